@@ -8,12 +8,12 @@
 
 #include "base/check.h"
 
-static struct timespec now_of(clockid_t id)
+static uint64_t now_ns(clockid_t id)
 {
     struct timespec now;
 
     CHECK(clock_gettime(id, &now) == 0);
-    return now;
+    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
 }
 
 /* 0 means "not yet" in many places, and some systems start this clock at boot. */
@@ -24,36 +24,26 @@ static uint64_t never_zero(uint64_t time)
 
 uint64_t clock_now_ms(void)
 {
-    struct timespec now = now_of(CLOCK_MONOTONIC);
-
-    return never_zero((uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000);
+    return never_zero(now_ns(CLOCK_MONOTONIC) / 1000000);
 }
 
 uint64_t clock_now_us(void)
 {
-    struct timespec now = now_of(CLOCK_MONOTONIC);
-
-    return never_zero((uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000);
+    return never_zero(now_ns(CLOCK_MONOTONIC) / 1000);
 }
 
 uint64_t clock_random(void)
 {
     uint64_t value;
-    ssize_t got;
 
-    do {
-        got = getrandom(&value, sizeof value, 0);
-    } while (got < 0 && errno == EINTR);
-    if (got != (ssize_t)sizeof value)
+    if (getentropy(&value, sizeof value) != 0)
         DIE("cannot get random numbers from the system: %s", strerror(errno));
     return value;
 }
 
 uint64_t clock_wall_ns(void)
 {
-    struct timespec now = now_of(CLOCK_REALTIME);
-
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+    return now_ns(CLOCK_REALTIME);
 }
 
 void clock_text(uint64_t wall_ns, char *out, size_t size)

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/text.h"
 
 struct codec codec_decoder(struct view in)
 {
@@ -136,20 +137,16 @@ void codec_bool(struct codec *c, bool *v)
 
 void codec_view(struct codec *c, struct view *v, size_t max)
 {
-    uint32_t size = 0;
+    uint32_t size = c->decoding ? 0 : (uint32_t)v->size;
     const uint8_t *p;
 
+    if (!c->decoding && (v->size > max || v->size > UINT32_MAX))
+        fail(c, ERR_TOO_LONG);
+    codec_u32(c, &size);
     if (!c->decoding) {
-        if (v->size > max || v->size > UINT32_MAX) {
-            fail(c, ERR_TOO_LONG);
-            return;
-        }
-        size = (uint32_t)v->size;
-        codec_u32(c, &size);
         put(c, v->data, v->size);
         return;
     }
-    codec_u32(c, &size);
     codec_require(c, size <= max);
     p = take(c, size);
     *v = c->err == 0 ? view_of(p, size) : view_of(NULL, 0);
@@ -157,23 +154,14 @@ void codec_view(struct codec *c, struct view *v, size_t max)
 
 void codec_text(struct codec *c, char *text, size_t size)
 {
-    struct view v = {0};
+    struct view v = view_of(text, c->decoding ? 0 : strnlen(text, size));
 
-    CHECK(size > 0);
-    if (!c->decoding) {
-        v = view_of(text, strnlen(text, size));
-        CHECK(v.size < size);
-        codec_view(c, &v, size - 1);
-        return;
-    }
+    CHECK(v.size < size);
     codec_view(c, &v, size - 1);
-    if (v.size > 0 && memchr(v.data, 0, v.size) != NULL) {
+    if (c->decoding && text_copy(text, size, v) != 0) {
         fail(c, ERR_MALFORMED);
-        v.size = 0;
+        text[0] = '\0';
     }
-    if (v.size > 0)
-        memcpy(text, v.data, v.size);
-    text[v.size] = '\0';
 }
 
 void codec_require(struct codec *c, bool ok)

@@ -1,12 +1,12 @@
 #include "base/logger.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +19,7 @@
 #include "base/err.h"
 #include "base/text.h"
 
-#define RING_SIZE    (64 * 1024) /* bytes of lines in the ring buffer */
+#define QUEUE_SIZE   (64 * 1024) /* bytes of lines that wait */
 #define MESSAGE_SIZE 1024        /* bytes of one message before escaping; longer ones are cut */
 #define LINE_LIMIT   (16 * 1024) /* bytes of one line: a message with everything escaped fits */
 /* Bytes at a time: a pipe that polls writable takes PIPE_BUF without blocking. */
@@ -43,10 +43,10 @@ static struct {
     pthread_cond_t wake; /* the writing thread waits here for lines */
     pthread_t thread;
     struct settings settings;
-    char ring[RING_SIZE];
-    size_t head, used; /* offset of the oldest byte, and bytes in the ring */
-    uint64_t dropped;  /* lines lost since the last report */
-    bool running;      /* the thread writes lines; else they are written at once */
+    char queue[QUEUE_SIZE]; /* others only append, so the thread reads it without the lock */
+    size_t used;
+    uint64_t dropped; /* lines lost since the last report */
+    bool running;     /* the thread writes lines; else they are written at once */
     bool stopping;
     uint64_t give_up_at; /* while stopping */
 } logger = {
@@ -104,11 +104,6 @@ static void append_printable(struct bytes *out, struct view in)
     }
 }
 
-static bool is_key_char(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
-}
-
 /* The length of the key if "key=" is at `p`, else 0. Names of the standard fields are no keys: a
  * value cannot forge them. */
 static size_t key_length(const char *p)
@@ -116,7 +111,7 @@ static size_t key_length(const char *p)
     static const char *const own[] = {"time", "level", "node", "event", "message"};
     size_t length = 0;
 
-    while (is_key_char(p[length]))
+    while (isalnum((unsigned char)p[length]) || p[length] == '_' || p[length] == '-')
         length++;
     if (p[length] != '=')
         return 0;
@@ -130,10 +125,8 @@ static size_t key_length(const char *p)
 /* The end of the words at `p`: before the next " key=", or the end of the text. */
 static const char *end_of_words(const char *p)
 {
-    for (; *p != '\0'; p++) {
-        if (*p == ' ' && key_length(p + 1) > 0)
-            break;
-    }
+    while (*p != '\0' && (*p != ' ' || key_length(p + 1) == 0))
+        p++;
     return p;
 }
 
@@ -148,44 +141,25 @@ static const char *end_of_value(const char *p)
     return quote != NULL ? quote + 1 : end_of_words(p);
 }
 
-static struct view without_quotes(struct view v)
-{
-    if (v.size >= 2 && v.data[0] == '"' && v.data[v.size - 1] == '"')
-        return view_of(v.data + 1, v.size - 2);
-    return v;
-}
-
 /* An integer as JSON writes it. */
-static bool is_number(struct view v)
+static bool is_number(const char *value, size_t size)
 {
-    size_t i = v.size > 0 && v.data[0] == '-' ? 1 : 0;
+    size_t sign = *value == '-', digits = strspn(value + sign, "0123456789");
 
-    if (i == v.size || v.size > 20 || (v.data[i] == '0' && v.size > i + 1))
-        return false;
-    for (; i < v.size; i++) {
-        if (v.data[i] < '0' || v.data[i] > '9')
-            return false;
-    }
-    return true;
+    return digits > 0 && sign + digits == size && size <= 20 && (value[sign] != '0' || digits == 1);
 }
 
-static void append_field(struct bytes *out, struct view key, struct view value)
+/* Appends the value that ends at `end`; returns the start of the next pair. */
+static const char *append_value(struct bytes *out, const char *value, const char *end)
 {
-    bytes_append_text(out, ",\"");
-    text_json_escape(out, key);
-    bytes_append_text(out, "\":");
-    if (is_number(value)) {
-        bytes_append(out, value.data, value.size);
-        return;
-    }
-    bytes_append_char(out, '"');
-    text_json_escape(out, without_quotes(value));
-    bytes_append_char(out, '"');
-}
+    size_t size = (size_t)(end - value);
+    bool quoted = size >= 2 && *value == '"' && end[-1] == '"';
+    const char *quote = is_number(value, size) ? "" : "\"";
 
-static struct view view_between(const char *start, const char *end)
-{
-    return view_of(start, (size_t)(end - start));
+    bytes_append_text(out, quote);
+    text_json_escape(out, quoted ? view_of(value + 1, size - 2) : view_of(value, size));
+    bytes_append_text(out, quote);
+    return end + (*end == ' ');
 }
 
 /* "event: words key=value key=value"; each part is optional. A value ends before the next key, so
@@ -197,25 +171,20 @@ static void append_json_fields(struct bytes *out, const char *message)
     const char *p = colon != NULL && colon < end ? colon : end;
 
     bytes_append_text(out, ",\"event\":\"");
-    text_json_escape(out, view_between(message, p));
+    text_json_escape(out, view_of(message, (size_t)(p - message)));
     bytes_append_char(out, '"');
     if (p == colon)
         p++;
-    while (*p == ' ')
-        p++;
+    p += strspn(p, " ");
     if (*p != '\0' && key_length(p) == 0) {
-        const char *words = p;
-
-        p = end_of_words(p);
-        append_field(out, view_of_text("message"), view_between(words, p));
-        p += *p == ' ';
+        bytes_append_text(out, ",\"message\":");
+        p = append_value(out, p, end_of_words(p));
     }
     while (*p != '\0') {
         const char *value = p + key_length(p) + 1;
 
-        end = end_of_value(value);
-        append_field(out, view_between(p, value - 1), view_between(value, end));
-        p = end + (*end == ' ');
+        bytes_printf(out, ",\"%.*s\":", (int)key_length(p), p);
+        p = append_value(out, value, end_of_value(value));
     }
 }
 
@@ -245,42 +214,15 @@ static void make_line(struct bytes *out, const struct settings *settings, enum l
     CHECK(!out->overflow);
 }
 
-/* ---- the ring buffer; all functions need the lock ---- */
+/* ---- the queue; all functions need the lock ---- */
 
-static bool ring_put(struct view line)
+static bool enqueue(struct view line)
 {
-    size_t tail = (logger.head + logger.used) % RING_SIZE;
-    size_t first = RING_SIZE - tail;
-
-    if (line.size > RING_SIZE - logger.used)
+    if (line.size > QUEUE_SIZE - logger.used)
         return false;
-    if (first > line.size)
-        first = line.size;
-    memcpy(logger.ring + tail, line.data, first);
-    memcpy(logger.ring, line.data + first, line.size - first);
+    memcpy(logger.queue + logger.used, line.data, line.size);
     logger.used += line.size;
     return true;
-}
-
-/* Copies the oldest bytes to `out`, whole lines if at least one fits, without removing them. */
-static size_t ring_peek(char out[static CHUNK_SIZE])
-{
-    size_t size = logger.used < CHUNK_SIZE ? logger.used : CHUNK_SIZE;
-    size_t first = RING_SIZE - logger.head;
-    const char *newline;
-
-    if (first > size)
-        first = size;
-    memcpy(out, logger.ring + logger.head, first);
-    memcpy(out + first, logger.ring, size - first);
-    newline = memrchr(out, '\n', size);
-    return newline == NULL ? size : (size_t)(newline - out) + 1;
-}
-
-static void ring_drop(size_t size)
-{
-    logger.head = (logger.head + size) % RING_SIZE;
-    logger.used -= size;
 }
 
 static void report_dropped(void)
@@ -291,7 +233,7 @@ static void report_dropped(void)
     bytes_init(&line, LINE_LIMIT);
     snprintf(message, sizeof message, "log lines dropped: count=%llu", (unsigned long long)logger.dropped);
     make_line(&line, &logger.settings, LOG_LEVEL_WARN, message);
-    if (ring_put(bytes_view(&line)))
+    if (enqueue(bytes_view(&line)))
         logger.dropped = 0;
     bytes_clear(&line);
 }
@@ -303,11 +245,13 @@ static void report_dropped(void)
 static size_t write_some(struct view lines)
 {
     struct pollfd output = {.fd = STDERR_FILENO, .events = POLLOUT};
+    size_t size = lines.size < CHUNK_SIZE ? lines.size : CHUNK_SIZE;
+    const uint8_t *newline = memrchr(lines.data, '\n', size); /* whole lines, if one fits */
     ssize_t written;
 
     if (poll(&output, 1, POLL_MS) <= 0)
         return 0;
-    written = write(STDERR_FILENO, lines.data, lines.size < CHUNK_SIZE ? lines.size : CHUNK_SIZE);
+    written = write(STDERR_FILENO, lines.data, newline == NULL ? size : (size_t)(newline - lines.data) + 1);
     if (written >= 0)
         return (size_t)written;
     return errno == EINTR || errno == EAGAIN ? 0 : lines.size;
@@ -315,8 +259,6 @@ static size_t write_some(struct view lines)
 
 static void *write_lines(void *unused)
 {
-    char chunk[CHUNK_SIZE];
-
     pthread_mutex_lock(&logger.lock);
     for (;;) {
         size_t size, written;
@@ -329,11 +271,12 @@ static void *write_lines(void *unused)
             pthread_cond_wait(&logger.wake, &logger.lock);
             continue;
         }
-        size = ring_peek(chunk);
+        size = logger.used;
         pthread_mutex_unlock(&logger.lock);
-        written = write_some(view_of(chunk, size));
+        written = write_some(view_of(logger.queue, size));
         pthread_mutex_lock(&logger.lock);
-        ring_drop(written);
+        logger.used -= written;
+        memmove(logger.queue, logger.queue + written, logger.used);
     }
     logger.running = false;
     logger.used = 0;
@@ -445,7 +388,7 @@ void logger_write(enum log_level level, const char *format, ...)
     pthread_mutex_lock(&logger.lock);
     running = logger.running;
     if (running) {
-        if (!ring_put(bytes_view(&line)))
+        if (!enqueue(bytes_view(&line)))
             logger.dropped++;
         pthread_cond_signal(&logger.wake);
     }

@@ -1,6 +1,6 @@
 /* logger.h -- log lines to stderr, as text or JSON, without blocking the caller.
  *
- * Any thread may log. Lines go into a ring buffer, and a thread of the logger writes them, so a
+ * Any thread may log. Lines go into a buffer, and a thread of the logger writes them, so a
  * blocked terminal or pipe costs lines (which are counted and reported), but no time. Before
  * logger_start and after logger_stop lines are written at once, and dropped after half a second.
  *

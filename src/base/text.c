@@ -1,107 +1,109 @@
 #include "base/text.h"
 
 #include <arpa/inet.h>
-#include <netinet/in.h>
+#include <ctype.h>
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/err.h"
 
-static bool is_digit(char c)
+#define DIGITS     "0123456789"
+#define NAME_CHARS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-._"
+
+struct view text_cut(struct view *rest, char c)
 {
-    return c >= '0' && c <= '9';
-}
+    const uint8_t *end = rest->size == 0 ? NULL : memchr(rest->data, c, rest->size);
+    struct view before = *rest;
 
-static bool is_name_char(char c)
-{
-    return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-' || c == '.' || c == '_';
-}
-
-/* Parses the decimal digits at *text and moves it past them. */
-static int parse_digits(const char **text, uint64_t *out)
-{
-    const char *p = *text;
-    uint64_t value = 0;
-
-    if (!is_digit(*p))
-        return ERR_INVALID;
-    for (; is_digit(*p); p++) {
-        uint64_t digit = (uint64_t)(*p - '0');
-
-        if (value > (UINT64_MAX - digit) / 10)
-            return ERR_TOO_LONG;
-        value = value * 10 + digit;
+    if (end == NULL) {
+        rest->size = 0;
+        return before;
     }
-    *text = p;
-    *out = value;
+    before.size = (size_t)(end - rest->data);
+    *rest = view_of(end + 1, rest->size - before.size - 1);
+    return before;
+}
+
+bool text_skip(struct view *text, const char *prefix)
+{
+    size_t length = strlen(prefix);
+
+    if (text->size < length || strncasecmp((const char *)text->data, prefix, length) != 0)
+        return false;
+    *text = view_of(text->data + length, text->size - length);
+    return true;
+}
+
+int text_copy(char *out, size_t size, struct view text)
+{
+    if (text.size >= size)
+        return ERR_TOO_LONG;
+    snprintf(out, size, "%.*s", (int)text.size, text.size > 0 ? (const char *)text.data : "");
+    return strlen(out) == text.size ? 0 : ERR_INVALID;
+}
+
+/* Whether the text is not empty and has only these characters. */
+static bool consists_of(const char *text, const char *characters)
+{
+    return *text != '\0' && text[strspn(text, characters)] == '\0';
+}
+
+/* The number at the start of `digits`, times `factor`. */
+static int scale(const char *digits, uint64_t factor, uint64_t max, uint64_t *out)
+{
+    uint64_t value;
+
+    errno = 0;
+    value = strtoull(digits, NULL, 10);
+    if (errno != 0 || value > max / factor)
+        return ERR_TOO_LONG;
+    *out = value * factor;
     return 0;
 }
 
 int text_u64(const char *text, uint64_t max, uint64_t *out)
 {
-    uint64_t value;
-    int err;
-
-    if (text[strspn(text, "0123456789")] != '\0')
-        return ERR_INVALID;
-    err = parse_digits(&text, &value);
-    if (err != 0)
-        return err;
-    if (value > max)
-        return ERR_TOO_LONG;
-    *out = value;
-    return 0;
+    return consists_of(text, DIGITS) ? scale(text, 1, max, out) : ERR_INVALID;
 }
 
 struct unit {
-    const char *name;
-    uint64_t factor;
+    uint64_t factor;      /* 0: the end of a list */
+    const char *names[5]; /* then NULL */
 };
 
 /* A number and one of the units, in any case, with optional spaces around both. */
 static int parse_quantity(const char *text, const struct unit *units, uint64_t max, uint64_t *out)
 {
-    static const char blanks[] = " \t\r\n";
-    uint64_t value;
-    size_t length;
-    int err;
+    char unit[8] = "", more;
 
-    text += strspn(text, blanks);
-    err = parse_digits(&text, &value);
-    if (err != 0)
-        return err;
-    text += strspn(text, blanks);
-    length = strcspn(text, blanks);
-    if (text[length + strspn(text + length, blanks)] != '\0')
+    text += strspn(text, " \t\r\n");
+    if (strspn(text, DIGITS) == 0 || sscanf(text, "%*[0-9] %7s %c", unit, &more) == 2)
         return ERR_INVALID;
-    while (strlen(units->name) != length || strncasecmp(units->name, text, length) != 0) {
-        if ((++units)->name == NULL)
-            return ERR_INVALID;
-    }
-    if (value > max / units->factor)
-        return ERR_TOO_LONG;
-    *out = value * units->factor;
-    return 0;
+    for (; units->factor != 0; units++)
+        for (const char *const *name = units->names; *name != NULL; name++)
+            if (strcasecmp(*name, unit) == 0)
+                return scale(text, units->factor, max, out);
+    return ERR_INVALID;
 }
 
 int text_size(const char *text, uint64_t max, uint64_t *out)
 {
-#define POWER(letter, shift)                                                                                           \
-    {letter, UINT64_C(1) << (shift)}, {letter "i", UINT64_C(1) << (shift)}, {letter "B", UINT64_C(1) << (shift)},      \
-    {                                                                                                                  \
-        letter "iB", UINT64_C(1) << (shift)                                                                            \
-    }
-    static const struct unit units[] = {{"", 1},        {"B", 1},       {"bytes", 1},   POWER("K", 10),
-                                        POWER("M", 20), POWER("G", 30), POWER("T", 40), {NULL, 0}};
+    static const struct unit units[] = {{1, {"", "B", "bytes"}},
+                                        {1ULL << 10, {"K", "Ki", "KB", "KiB"}},
+                                        {1ULL << 20, {"M", "Mi", "MB", "MiB"}},
+                                        {1ULL << 30, {"G", "Gi", "GB", "GiB"}},
+                                        {1ULL << 40, {"T", "Ti", "TB", "TiB"}},
+                                        {0}};
 
     return parse_quantity(text, units, max, out);
 }
 
 int text_ms(const char *text, uint64_t max, uint64_t *out)
 {
-    static const struct unit units[] = {{"", 1},        {"ms", 1},      {"s", 1000}, {"m", 60000},
-                                        {"min", 60000}, {"h", 3600000}, {NULL, 0}};
+    static const struct unit units[] = {{1, {"", "ms"}}, {1000, {"s"}}, {60000, {"m", "min"}}, {3600000, {"h"}}, {0}};
 
     return parse_quantity(text, units, max, out);
 }
@@ -145,36 +147,18 @@ void text_percent_encode(struct bytes *out, struct view in)
     for (size_t i = 0; i < in.size; i++) {
         char c = (char)in.data[i];
 
-        if (is_name_char(c) || c == '~' || c == '/') {
+        if (isalnum(in.data[i]) || c == '-' || c == '.' || c == '_' || c == '~' || c == '/')
             bytes_append_char(out, c);
-        } else {
-            char escaped[3] = {'%', hex[in.data[i] >> 4], hex[in.data[i] & 15]};
-
-            bytes_append(out, escaped, sizeof escaped);
-        }
+        else
+            bytes_append(out, (char[]){'%', hex[in.data[i] >> 4], hex[in.data[i] & 15]}, 3);
     }
-}
-
-/* Returns the part of *rest before the first `c`, and leaves the part after it. */
-static struct view cut(struct view *rest, char c)
-{
-    const uint8_t *end = rest->size == 0 ? NULL : memchr(rest->data, c, rest->size);
-    struct view before = *rest;
-
-    if (end == NULL) {
-        rest->size = 0;
-        return before;
-    }
-    before.size = (size_t)(end - rest->data);
-    *rest = view_of(end + 1, rest->size - before.size - 1);
-    return before;
 }
 
 bool text_query(struct view query, const char *name, struct view *value)
 {
     while (query.size > 0) {
-        struct view rest = cut(&query, '&');
-        struct view found = cut(&rest, '=');
+        struct view rest = text_cut(&query, '&');
+        struct view found = text_cut(&rest, '=');
 
         if (view_equal(found, view_of_text(name))) {
             *value = rest;
@@ -235,36 +219,23 @@ bool text_is_utf8(struct view text)
     return text.size == 0;
 }
 
-/* One ASCII character of a JSON string. */
-static void json_escape_ascii(struct bytes *out, char c)
-{
-    static const char plain[] = "\"\\\b\f\n\r\t";
-    static const char letters[] = "\"\\bfnrt";
-    const char *found = c == '\0' ? NULL : strchr(plain, c);
-
-    if (found != NULL) {
-        bytes_append_char(out, '\\');
-        bytes_append_char(out, letters[found - plain]);
-    } else if ((unsigned char)c < 0x20 || c == 0x7f) {
-        bytes_printf(out, "\\u%04x", (unsigned)(unsigned char)c);
-    } else {
-        bytes_append_char(out, c);
-    }
-}
-
 void text_json_escape(struct bytes *out, struct view in)
 {
+    static const char letters[256] = {
+        ['"'] = '"', ['\\'] = '\\', ['\b'] = 'b', ['\f'] = 'f', ['\n'] = 'n', ['\r'] = 'r', ['\t'] = 't'};
+
     while (in.size > 0) {
         size_t length = text_utf8_length(in);
+        uint8_t first = in.data[0];
 
         if (length == 0) {
             bytes_append_text(out, "\xef\xbf\xbd");
             length = 1;
-        } else if (length == 1) {
-            json_escape_ascii(out, (char)in.data[0]);
-            /* The C1 controls: valid, but terminals execute them. */
-        } else if (in.data[0] == 0xc2 && in.data[1] < 0xa0) {
-            bytes_printf(out, "\\u%04x", (unsigned)in.data[1]);
+        } else if (letters[first] != '\0') {
+            bytes_append(out, (char[]){'\\', letters[first]}, 2);
+        } else if (first < 0x20 || first == 0x7f || (first == 0xc2 && in.data[1] < 0xa0)) {
+            /* The last are the C1 controls: valid, but terminals execute them. */
+            bytes_printf(out, "\\u%04x", (unsigned)in.data[length - 1]);
         } else {
             bytes_append(out, in.data, length);
         }
@@ -278,52 +249,24 @@ static bool is_ipv6(const char *host)
     struct in6_addr ignored;
     char bare[INET6_ADDRSTRLEN];
     size_t length = strcspn(host, "%");
-    const char *zone = host + length;
 
-    if (length >= sizeof bare)
-        return false;
-    memcpy(bare, host, length);
-    bare[length] = '\0';
-    if (inet_pton(AF_INET6, bare, &ignored) != 1)
-        return false;
-    if (*zone == '\0')
-        return true;
-    for (zone++; is_name_char(*zone); zone++)
-        ;
-    return *zone == '\0' && zone[-1] != '%';
-}
-
-static bool is_host_name(const char *host)
-{
-    while (is_name_char(*host))
-        host++;
-    return *host == '\0';
-}
-
-static int copy_text(char *out, size_t size, const char *start, size_t length)
-{
-    if (length >= size)
-        return ERR_TOO_LONG;
-    memcpy(out, start, length);
-    out[length] = '\0';
-    return 0;
+    return text_copy(bare, sizeof bare, view_of(host, length)) == 0 && inet_pton(AF_INET6, bare, &ignored) == 1 &&
+           (host[length] == '\0' || consists_of(host + length + 1, NAME_CHARS));
 }
 
 static int parse_host(const char *start, size_t length, struct address *out)
 {
     int err;
 
-    if (length == 0) {
-        start = "localhost";
-        length = strlen(start);
-    }
+    if (length == 0)
+        return text_copy(out->host, sizeof out->host, view_of_text("localhost"));
     if (*start != '[') {
-        err = copy_text(out->host, sizeof out->host, start, length);
-        return err != 0 ? err : is_host_name(out->host) ? 0 : ERR_INVALID;
+        err = text_copy(out->host, sizeof out->host, view_of(start, length));
+        return err != 0 ? err : consists_of(out->host, NAME_CHARS) ? 0 : ERR_INVALID;
     }
     if (length < 3 || start[length - 1] != ']')
         return ERR_INVALID;
-    err = copy_text(out->host, sizeof out->host, start + 1, length - 2);
+    err = text_copy(out->host, sizeof out->host, view_of(start + 1, length - 2));
     return err != 0 ? err : is_ipv6(out->host) ? 0 : ERR_INVALID;
 }
 
@@ -347,10 +290,10 @@ int address_parse_typed(const char *text, uint16_t otherwise, struct address *ou
         port_length = length - (size_t)(colon + 1 - text);
         length = (size_t)(colon - text);
     }
-    if (port_length == 0 && strspn(text, "0123456789") >= length) /* empty, or only a port */
+    if (port_length == 0 && strspn(text, DIGITS) >= length) /* empty, or only a port */
         return ERR_INVALID;
-    if (port_length > 0 &&
-        (copy_text(port, sizeof port, colon + 1, port_length) != 0 || text_u64(port, UINT16_MAX, &number) != 0))
+    if (port_length > 0 && (text_copy(port, sizeof port, view_of(colon + 1, port_length)) != 0 ||
+                            text_u64(port, UINT16_MAX, &number) != 0))
         return ERR_INVALID;
     if (number == 0)
         return ERR_INVALID;
@@ -367,11 +310,22 @@ int address_parse(const char *text, struct address *out)
     return address_parse_typed(text, 0, out);
 }
 
-void address_format(const struct address *a, char *out, size_t size)
+const char *address_format(const struct address *a, char *out, size_t size)
 {
     bool v6 = strchr(a->host, ':') != NULL;
 
     snprintf(out, size, "%s%s%s:%u", v6 ? "[" : "", a->host, v6 ? "]" : "", (unsigned)a->port);
+    return out;
+}
+
+int address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX])
+{
+    struct address address;
+    int err = address_parse_typed(text, otherwise, &address);
+
+    if (err == 0)
+        address_format(&address, out, ADDRESS_MAX);
+    return err;
 }
 
 int address_parse_url(const char *text, uint16_t otherwise, struct address *out)

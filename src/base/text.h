@@ -8,6 +8,13 @@
 
 #include "base/bytes.h"
 
+/* Returns the part of *rest before the first `c`, or all of it, and leaves the part after it. */
+struct view text_cut(struct view *rest, char c);
+/* Removes `prefix`, in any case, from the front of *text. False: it is not there. */
+bool text_skip(struct view *text, const char *prefix);
+/* Copies `text` and a NUL. ERR_TOO_LONG; ERR_INVALID: it has a NUL already. */
+int text_copy(char *out, size_t size, struct view text);
+
 /* Decimal digits only, without sign or spaces; else ERR_INVALID. ERR_TOO_LONG: over `max` or
  * 2^64. */
 int text_u64(const char *text, uint64_t max, uint64_t *out);
@@ -56,8 +63,10 @@ int address_parse(const char *text, struct address *out);
 int address_parse_typed(const char *text, uint16_t otherwise, struct address *out);
 /* The same; behind "https://" is a port that speaks TLS. */
 int address_parse_url(const char *text, uint16_t otherwise, struct address *out);
-/* Size at least ADDRESS_MAX. */
-void address_format(const struct address *a, char *out, size_t size);
+/* Size at least ADDRESS_MAX. Returns `out`. */
+const char *address_format(const struct address *a, char *out, size_t size);
+/* address_parse_typed, then address_format; `out` may be `text`. */
+int address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX]);
 /* "localhost", 127.x.y.z, ::1. */
 bool address_is_loopback(const char *host);
 
