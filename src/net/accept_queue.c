@@ -125,87 +125,48 @@ static int accept_one(struct accept_queue *q)
 
 /* ---- greetings ---- */
 
-enum input { INPUT_INCOMPLETE, INPUT_COMPLETE, INPUT_CHALLENGE, INPUT_INVALID };
-
-static enum input check_frame(const struct accept_queue *q, const struct pending_connection *c, const uint8_t *data,
-                              size_t size)
-{
-    struct frame_header h;
-    size_t whole = c->challenged ? FRAME_MAC_HEADER_SIZE : FRAME_HEADER_SIZE;
-
-    if (size < FRAME_HEADER_SIZE)
-        return INPUT_INCOMPLETE;
-    if (frame_header_decode(data, FRAME_GREETING_MAX, &h) != 0)
-        return INPUT_INVALID;
-    if (size < whole + h.size)
-        return INPUT_INCOMPLETE;
-    if (h.type != FRAME_CHALLENGE || q->mode != ACCEPT_QUEUE_CHALLENGES)
-        return INPUT_COMPLETE;
-    return c->challenged || h.size != NONCE_SIZE ? INPUT_INVALID : INPUT_CHALLENGE;
-}
-
-static enum input check_input(const struct accept_queue *q, struct pending_connection *c, const uint8_t *data,
-                              size_t size)
-{
-    if (size < 4)
-        return INPUT_INCOMPLETE;
-    if (link_begins_like_http(data)) {
-        c->speaks_http = true;
-        return size == PEEK_MAX || memchr(data, '\n', size) != NULL ? INPUT_COMPLETE : INPUT_INCOMPLETE;
-    }
-    return frame_has_magic(data) ? check_frame(q, c, data, size) : INPUT_INVALID;
-}
-
 /* Reads a challenge and answers it with a nonce. Nothing else is read or written here, so there is
  * no need to wait: the answer fits. */
 static int exchange_nonces(struct pending_connection *c)
 {
     uint8_t frame[FRAME_HEADER_SIZE + NONCE_SIZE];
     struct view nonce = view_of(frame + FRAME_HEADER_SIZE, NONCE_SIZE);
-    struct iovec part = {.iov_base = frame, .iov_len = sizeof frame};
-    const struct socket_wait w = socket_wait_for(0, -1);
-    int err = socket_read(c->fd, frame, sizeof frame, w);
 
-    if (err == 0)
-        err = frame_verify(frame, nonce);
-    if (err != 0)
-        return err;
+    if (recv(c->fd, frame, sizeof frame, 0) != (ssize_t)sizeof frame || frame_verify(frame, nonce) != 0)
+        return ERR_MALFORMED;
     memcpy(c->nonces.caller, nonce.data, NONCE_SIZE);
     nonce_make(c->nonces.called);
     memcpy(frame + FRAME_HEADER_SIZE, c->nonces.called, NONCE_SIZE);
     frame_header_encode(FRAME_CHALLENGE, NONCE_SIZE, checksum(nonce.data, NONCE_SIZE, 0), frame);
     c->challenged = true;
-    return socket_write(c->fd, &part, 1, w);
+    return socket_write(c->fd, &(struct iovec){frame, sizeof frame}, 1, socket_wait_for(0, -1));
 }
 
-/* Whether the greeting is complete, so that a receiver can take the connection. */
-static bool is_ready(const struct accept_queue *q, struct place *p)
+enum input { INPUT_INCOMPLETE, INPUT_COMPLETE, INPUT_INVALID };
+
+/* Looks whether the greeting is complete, so that a receiver can take the connection. */
+static enum input check_input(const struct accept_queue *q, struct pending_connection *c)
 {
     uint8_t data[PEEK_MAX];
-    struct pending_connection *c = &p->connection;
+    struct frame_header h;
+    ssize_t size = recv(c->fd, data, sizeof data, MSG_PEEK | MSG_DONTWAIT);
 
-    for (;;) {
-        ssize_t size = recv(c->fd, data, sizeof data, MSG_PEEK | MSG_DONTWAIT);
-
-        if (size < 0 && errno == EINTR)
-            continue;
-        if (size < 0 && errno == EAGAIN)
-            return false;
-        switch (size <= 0 ? INPUT_INVALID : check_input(q, c, data, (size_t)size)) {
-        case INPUT_COMPLETE:
-            return true;
-        case INPUT_INCOMPLETE:
-            return false;
-        case INPUT_CHALLENGE:
-            if (exchange_nonces(c) == 0)
-                continue; /* a hello that came with the challenge causes no further edge */
-            break;
-        case INPUT_INVALID:
-            break;
-        }
-        drop(p);
-        return false;
-    }
+    if (size < 4)
+        return size > 0 || (size < 0 && errno == EAGAIN) ? INPUT_INCOMPLETE : INPUT_INVALID;
+    c->speaks_http = link_begins_like_http(data);
+    if (c->speaks_http)
+        return size == PEEK_MAX || memchr(data, '\n', (size_t)size) != NULL ? INPUT_COMPLETE : INPUT_INCOMPLETE;
+    if (size < FRAME_HEADER_SIZE)
+        return frame_has_magic(data) ? INPUT_INCOMPLETE : INPUT_INVALID;
+    if (frame_header_decode(data, FRAME_GREETING_MAX, &h) != 0)
+        return INPUT_INVALID;
+    if ((size_t)size < (c->challenged ? FRAME_MAC_HEADER_SIZE : FRAME_HEADER_SIZE) + h.size)
+        return INPUT_INCOMPLETE;
+    if (h.type != FRAME_CHALLENGE || q->mode != ACCEPT_QUEUE_CHALLENGES)
+        return INPUT_COMPLETE;
+    if (c->challenged || h.size != NONCE_SIZE || exchange_nonces(c) != 0)
+        return INPUT_INVALID;
+    return check_input(q, c); /* a hello that came with the challenge causes no further edge */
 }
 
 int accept_queue_next(struct accept_queue *q, struct pending_connection *out)
@@ -215,10 +176,13 @@ int accept_queue_next(struct accept_queue *q, struct pending_connection *out)
         int ready = epoll_wait(q->epoll, &e, 1, drop_expired(q));
         struct place *p = ready == 1 && e.data.u32 != LISTENER ? &q->places[e.data.u32] : NULL;
         int err = ready == 1 && p == NULL ? accept_one(q) : 0;
+        enum input input = p != NULL && p->connection.fd >= 0 ? check_input(q, &p->connection) : INPUT_INCOMPLETE;
 
         if (err != 0)
             return err;
-        if (p == NULL || p->connection.fd < 0 || !is_ready(q, p))
+        if (input == INPUT_INVALID)
+            drop(p);
+        if (input != INPUT_COMPLETE)
             continue;
         (void)epoll_ctl(q->epoll, EPOLL_CTL_DEL, p->connection.fd, NULL);
         *out = p->connection;

@@ -1,34 +1,23 @@
 #include "net/http_answer.h"
 
+#include <fnmatch.h>
+#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/chunks.h"
 #include "base/err.h"
 #include "base/text.h"
 
-#define LENGTH_NONE UINT64_MAX
-
-/* The fields of a response head that matter here. */
-struct head {
-    int status;
-    bool chunked;
-    uint64_t length; /* LENGTH_NONE: no Content-Length */
-    struct view location, nonce;
-};
-
 /* Takes a line from the front of *in, without its CR LF (or LF). False: no complete line. */
 static bool take_line(struct view *in, struct view *line)
 {
-    const uint8_t *end = in->size == 0 ? NULL : memchr(in->data, '\n', in->size);
+    size_t size = in->size;
 
-    if (end == NULL)
+    *line = text_cut(in, '\n');
+    if (line->size == size)
         return false;
-
-    size_t length = (size_t)(end - in->data);
-
-    *line = view_of(in->data, length > 0 && end[-1] == '\r' ? length - 1 : length);
-    *in = view_of(end + 1, in->size - length - 1);
+    if (line->size > 0 && line->data[line->size - 1] == '\r')
+        line->size--;
     return true;
 }
 
@@ -43,100 +32,70 @@ static struct view trim(struct view v)
 
 static bool equals_ignoring_case(struct view v, const char *text)
 {
-    return v.size == strlen(text) && strncasecmp((const char *)v.data, text, v.size) == 0;
+    return text_skip(&v, text) && v.size == 0;
 }
 
-/* Checks the beginning of "HTTP/1.1 307 ...", as far as it has arrived, so that another protocol is
- * noticed at once. */
-static bool begins_like_http(struct view raw)
+static int parse_length(struct view value, struct http_head *h)
 {
-    static const char prefix[] = "HTTP/1.";
-    size_t size = raw.size < sizeof prefix - 1 ? raw.size : sizeof prefix - 1;
-
-    return size == 0 || memcmp(raw.data, prefix, size) == 0;
-}
-
-static int parse_status(struct view line, int *status)
-{
-    const uint8_t *d = line.data + sizeof "HTTP/1.x " - 1;
-
-    if (line.size < sizeof "HTTP/1.x 200" - 1 || !begins_like_http(line) || d[-1] != ' ')
-        return ERR_MALFORMED;
-    if (line.size > sizeof "HTTP/1.x 200" - 1 && d[3] != ' ')
-        return ERR_MALFORMED;
-    for (int i = 0; i < 3; i++)
-        if (d[i] < '0' || d[i] > '9')
-            return ERR_MALFORMED;
-    *status = (d[0] - '0') * 100 + (d[1] - '0') * 10 + (d[2] - '0');
-    return *status >= 100 && *status < 600 ? 0 : ERR_MALFORMED;
-}
-
-static int parse_length(struct view value, uint64_t *length)
-{
+    uint64_t before = h->length;
     char digits[24];
-    uint64_t parsed;
 
-    if (value.size == 0 || value.size >= sizeof digits || memchr(value.data, '\0', value.size) != NULL)
+    if (text_copy(digits, sizeof digits, value) != 0 || text_u64(digits, HTTP_ANSWER_BODY_MAX, &h->length) != 0)
         return ERR_MALFORMED;
-    memcpy(digits, value.data, value.size);
-    digits[value.size] = '\0';
-    if (text_u64(digits, HTTP_ANSWER_BODY_MAX, &parsed) != 0)
-        return ERR_MALFORMED;
-    if (*length != LENGTH_NONE && *length != parsed)
+    if (h->has_length && h->length != before)
         return ERR_MALFORMED; /* two different lengths: an attempt at response splitting */
-    *length = parsed;
+    h->has_length = true;
     return 0;
 }
 
-static int parse_field(struct view line, struct head *h)
+static int parse_field(struct view line, struct http_head *h)
 {
-    static const char scheme[] = "Raftd ";
-    const uint8_t *colon = memchr(line.data, ':', line.size);
+    struct view value = line, name = text_cut(&value, ':');
 
-    if (colon == NULL || colon == line.data || line.data[0] == ' ' || line.data[0] == '\t')
+    if (name.size == line.size || name.size == 0 || name.data[0] == ' ' || name.data[0] == '\t')
         return ERR_MALFORMED;
-
-    struct view name = view_of(line.data, (size_t)(colon - line.data));
-    struct view value = trim(view_of(colon + 1, line.size - name.size - 1));
-
+    value = trim(value);
     if (equals_ignoring_case(name, "content-length"))
-        return parse_length(value, &h->length);
+        return parse_length(value, h);
     if (equals_ignoring_case(name, "transfer-encoding")) {
         h->chunked = equals_ignoring_case(value, "chunked");
         return h->chunked ? 0 : ERR_MALFORMED;
     }
     if (equals_ignoring_case(name, "location") && h->location.size == 0)
         h->location = value;
-    if (equals_ignoring_case(name, "www-authenticate") && view_starts_with(value, view_of_text(scheme)))
-        h->nonce = view_of(value.data + sizeof scheme - 1, value.size - (sizeof scheme - 1));
+    if (equals_ignoring_case(name, "www-authenticate") && text_skip(&value, "Raftd "))
+        h->nonce = value;
+    if (equals_ignoring_case(name, "authorization") && text_skip(&value, "Raftd "))
+        h->mac = value;
     return 0;
 }
 
-/* Takes one head, including its empty line. */
-static int take_head(struct view *in, struct head *h)
+int http_head_take(struct view *in, struct http_head *h)
 {
-    struct view rest = *in;
-    struct view line;
-    int err;
+    struct view rest = view_of(in->data, in->size < HTTP_ANSWER_HEAD_MAX ? in->size : HTTP_ANSWER_HEAD_MAX), line;
 
-    *h = (struct head){.length = LENGTH_NONE};
-    if (!begins_like_http(rest))
-        return ERR_MALFORMED;
-    if (!take_line(&rest, &line))
-        return HTTP_ANSWER_MORE;
-    err = parse_status(line, &h->status);
-    while (err == 0) {
-        if (!take_line(&rest, &line))
-            return HTTP_ANSWER_MORE;
-        if (line.size == 0)
-            break;
-        err = parse_field(line, h);
+    *h = (struct http_head){.status = 0};
+    (void)take_line(&rest, &h->line);
+    while (take_line(&rest, &line)) {
+        if (line.size == 0) {
+            *in = view_of(rest.data, in->size - (size_t)(rest.data - in->data));
+            return 0;
+        }
+        if (parse_field(line, h) != 0)
+            return ERR_MALFORMED;
     }
-    if (err == 0 && in->size - rest.size > HTTP_ANSWER_HEAD_MAX)
-        return ERR_MALFORMED; /* also if the head is complete */
-    if (err == 0)
-        *in = rest;
-    return err;
+    return in->size > HTTP_ANSWER_HEAD_MAX ? ERR_MALFORMED : HTTP_ANSWER_MORE;
+}
+
+/* Checks the status line as far as it has arrived, so that another protocol is noticed at once.
+ * Returns the status, if that is complete, or ERR_MALFORMED. */
+static int parse_status(struct view raw)
+{
+    char line[] = "HTTP/1.1 200 ";
+
+    if (raw.size > 0)
+        memcpy(line, raw.data, raw.size < sizeof line - 1 ? raw.size : sizeof line - 1);
+    return fnmatch("HTTP/1.[0-9] [1-5][0-9][0-9][ \r\n]", line, 0) == 0 ? atoi(strchr(line, ' ')) : ERR_MALFORMED;
 }
 
 static int take_chunks(struct view in, struct bytes *body)
@@ -156,39 +115,41 @@ static int take_chunks(struct view in, struct bytes *body)
     return c.state == CHUNKS_DONE ? 0 : HTTP_ANSWER_MORE;
 }
 
-static int take_body(struct view in, bool ended, const struct head *h, struct bytes *body)
+static int take_body(struct view in, bool ended, const struct http_head *h, struct bytes *body)
 {
     if (h->status == 204 || h->status == 304)
         return 0;
     if (h->chunked)
         return take_chunks(in, body);
-    if (h->length == LENGTH_NONE && in.size > HTTP_ANSWER_BODY_MAX)
+    if (!h->has_length && in.size > HTTP_ANSWER_BODY_MAX)
         return ERR_MALFORMED;
-    if (h->length == LENGTH_NONE ? !ended : in.size < h->length)
+    if (h->has_length ? in.size < h->length : !ended)
         return HTTP_ANSWER_MORE;
-    bytes_append(body, in.data, h->length == LENGTH_NONE ? in.size : h->length);
+    bytes_append(body, in.data, h->has_length ? h->length : in.size);
     return 0;
 }
 
-int http_answer_parse(struct view raw, bool ended, struct http_answer *out, struct bytes *body)
+int http_answer_parse(struct view raw, bool ended, struct http_head *out, struct bytes *body)
 {
-    struct view in = raw;
-    struct head h;
-    int err;
+    int status, err;
 
     bytes_reset(body);
-    do
-        err = take_head(&in, &h);
-    while (err == 0 && h.status < 200 && h.status != 101);
-    if (err == HTTP_ANSWER_MORE)
-        return in.size > HTTP_ANSWER_HEAD_MAX ? ERR_MALFORMED : HTTP_ANSWER_MORE;
-    if (err != 0 || h.status == 101) /* 101: no other protocol was asked for */
-        return ERR_MALFORMED;
-    err = take_body(in, ended, &h, body);
+    do {
+        status = parse_status(raw);
+        /* 101: no other protocol was asked for */
+        err = status < 0 || status == 101 ? ERR_MALFORMED : http_head_take(&raw, out);
+    } while (err == 0 && status < 200);
     if (err != 0)
         return err;
-    if (body->overflow)
-        return ERR_MALFORMED;
-    *out = (struct http_answer){.status = h.status, .location = h.location, .nonce = h.nonce};
-    return 0;
+    out->status = status;
+    err = take_body(raw, ended, out, body);
+    return body->overflow ? ERR_MALFORMED : err;
+}
+
+bool http_is_target(struct view v)
+{
+    for (size_t i = 0; i < v.size; i++)
+        if (v.data[i] <= ' ' || v.data[i] > '~')
+            return false;
+    return v.size > 0 && v.data[0] == '/';
 }

@@ -1,8 +1,6 @@
 #include "net/http_call.h"
 
-#include <poll.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -32,14 +30,17 @@ struct call {
     struct tls *tls;   /* NULL: none */
     const char *fault; /* of TLS; NULL: none */
     struct bytes raw;
-    struct http_answer answer; /* points into `raw` */
+    struct http_head answer; /* points into `raw` */
     struct bytes *body;
 };
 
-static bool same_place(const struct place *a, const struct place *b)
+static bool was_visited(const struct place *visited, unsigned count, const struct place *p)
 {
-    return a->at.port == b->at.port && a->at.tls == b->at.tls && strcasecmp(a->at.host, b->at.host) == 0 &&
-           strcmp(a->target, b->target) == 0;
+    for (const struct place *v = visited; v < visited + count; v++)
+        if (v->at.port == p->at.port && v->at.tls == p->at.tls && strcasecmp(v->at.host, p->at.host) == 0 &&
+            strcmp(v->target, p->target) == 0)
+            return true;
+    return false;
 }
 
 /* ---- TLS ---- */
@@ -67,36 +68,6 @@ static struct tls *start_tls(int fd, const char *host)
     return t;
 }
 
-/* `result` of tls_read or tls_write; 0: the socket is ready for the same call again. */
-static int await(const struct call *c, int result)
-{
-    return result == ERR_TIMEOUT ? socket_await(c->fd, tls_awaits(c->tls), c->wait) : result;
-}
-
-static int write_all(struct call *c, const struct bytes *data)
-{
-    struct iovec part = {.iov_base = data->data, .iov_len = data->size};
-    int n = 0;
-
-    if (c->tls == NULL)
-        return socket_write(c->fd, &part, 1, c->wait);
-    for (size_t sent = 0; sent < data->size && n >= 0; sent += (size_t)n)
-        n = await(c, tls_write(c->tls, data->data + sent, data->size - sent));
-    return n < 0 ? n : 0;
-}
-
-static int read_some(struct call *c, void *data, size_t size, size_t *got)
-{
-    int n = 0;
-
-    if (c->tls == NULL)
-        return socket_read_some(c->fd, data, size, c->wait, got);
-    while (n == 0)
-        n = await(c, tls_read(c->tls, data, size));
-    *got = n < 0 ? 0 : (size_t)n;
-    return n < 0 ? n : 0;
-}
-
 /* ---- one request and its response ---- */
 
 /* `mac`: "" for none. */
@@ -106,38 +77,33 @@ static int send_request(struct call *c, const char *mac)
     struct bytes head;
     int err;
 
-    address_format(&c->place.at, address, sizeof address);
     bytes_init(&head, 4096 + HTTP_CALL_BODY_MAX);
     bytes_printf(&head,
                  "%s %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: raftd\r\nAccept: application/json\r\nContent-Type: "
                  "application/json\r\nContent-Length: %zu\r\nConnection: close\r\n",
-                 c->method, c->place.target, address, c->request.size);
+                 c->method, c->place.target, address_format(&c->place.at, address, sizeof address), c->request.size);
     if (*mac != '\0')
         bytes_printf(&head, "Authorization: Raftd %s\r\n", mac);
     bytes_append(&head, "\r\n", 2);
     bytes_append(&head, c->request.data, c->request.size);
-    err = head.overflow ? ERR_TOO_LONG : write_all(c, &head);
+    err =
+        head.overflow ? ERR_TOO_LONG : tls_write_all(c->tls, c->fd, &(struct iovec){head.data, head.size}, 1, c->wait);
     bytes_clear(&head);
     return err;
 }
 
 static int read_answer(struct call *c)
 {
-    bool ended = false;
-
     for (;;) {
         uint8_t chunk[4096];
         size_t got = 0;
-        int err = read_some(c, chunk, sizeof chunk, &got);
+        int err = tls_read_some(c->tls, c->fd, chunk, sizeof chunk, c->wait, &got);
+        const bool ended = err == ERR_CLOSED;
 
-        if (err == ERR_CLOSED)
-            ended = true;
-        else if (err != 0)
+        if (err != 0 && !ended)
             return err;
         bytes_append(&c->raw, chunk, got);
-        if (c->raw.overflow)
-            return ERR_MALFORMED;
-        err = http_answer_parse(bytes_view(&c->raw), ended, &c->answer, c->body);
+        err = c->raw.overflow ? ERR_MALFORMED : http_answer_parse(bytes_view(&c->raw), ended, &c->answer, c->body);
         if (err != HTTP_ANSWER_MORE)
             return err;
         if (ended)
@@ -179,60 +145,54 @@ static int exchange_authenticated(struct call *c, const struct secret *secret)
 
 /* ---- redirections ---- */
 
-static bool is_target(struct view v)
-{
-    if (v.size == 0 || v.size >= TARGET_MAX || v.data[0] != '/')
-        return false;
-    for (size_t i = 0; i < v.size; i++)
-        if (v.data[i] <= ' ' || v.data[i] > '~')
-            return false;
-    return true;
-}
-
 /* Follows a Location from *p: "http://HOST:PORT/path", with https, too, or "/path". */
 static int follow(struct view location, struct place *p)
 {
-    const char *text = (const char *)location.data; /* the end of the line is behind it */
-    const bool tls = strncasecmp(text, "https://", 8) == 0;
-    const size_t scheme = tls ? 8 : strncasecmp(text, "http://", 7) == 0 ? 7 : 0;
+    const bool tls = text_skip(&location, "https://");
     struct place next = *p;
-    struct view target = location;
 
-    if (scheme > 0) {
-        const uint8_t *end = location.data + location.size, *slash = memchr(text + scheme, '/', location.size - scheme);
+    if (tls || text_skip(&location, "http://")) {
+        struct view rest = location, host = text_cut(&rest, '/');
         char authority[ADDRESS_MAX];
-        int length = (int)((slash == NULL ? end : slash) - location.data - (ptrdiff_t)scheme);
 
-        if (snprintf(authority, sizeof authority, "%.*s", length, text + scheme) >= (int)sizeof authority ||
+        if (text_copy(authority, sizeof authority, host) != 0 ||
             address_parse_typed(authority, tls ? 443 : 80, &next.at) != 0)
             return ERR_MALFORMED;
         next.at.tls = tls;
-        target = slash == NULL ? view_of_text("/") : view_of(slash, (size_t)(end - slash));
+        location = rest.size == 0 ? view_of_text("/") : view_of(rest.data - 1, rest.size + 1);
     }
-    if (!is_target(target))
+    if (!http_is_target(location) || text_copy(next.target, sizeof next.target, location) != 0)
         return ERR_MALFORMED;
-    memcpy(next.target, target.data, target.size);
-    next.target[target.size] = '\0';
     *p = next;
     return 0;
-}
-
-static bool was_visited(const struct place *visited, unsigned count, const struct place *p)
-{
-    for (unsigned i = 0; i < count; i++)
-        if (same_place(&visited[i], p))
-            return true;
-    return false;
 }
 
 static int failed(int err, const struct call *c, const char *what, struct why *why)
 {
     char address[ADDRESS_MAX];
 
-    address_format(&c->place.at, address, sizeof address);
-    return why_set(why, err, "%s http%s://%s%.100s: %s%s", c->method, c->place.at.tls ? "s" : "", address,
-                   c->place.target, what,
+    return why_set(why, err, "%s http%s://%s%.100s: %s%s", c->method, c->place.at.tls ? "s" : "",
+                   address_format(&c->place.at, address, sizeof address), c->place.target, what,
                    err == ERR_REFUSED ? "; its certificate must be valid for this host, and trusted by -tls-ca" : "");
+}
+
+static int exchange_redirected(struct call *c, const struct secret *secret, struct why *why)
+{
+    struct place visited[REDIRECTS_MAX + 1] = {0};
+
+    for (unsigned hops = 0; hops <= REDIRECTS_MAX && !was_visited(visited, hops, &c->place); hops++) {
+        int err = exchange_authenticated(c, secret), status = c->answer.status;
+
+        if (err != 0)
+            return failed(err, c, c->fault != NULL ? c->fault : err_text(err), why);
+        /* 400: a port that speaks TLS alone, and names its https URL */
+        if ((status != 307 && status != 308 && status != 400) || c->answer.location.size == 0)
+            return 0;
+        visited[hops] = c->place;
+        if (follow(c->answer.location, &c->place) != 0)
+            return failed(ERR_MALFORMED, c, "redirected to something else than an http URL", why);
+    }
+    return failed(ERR_UNREACHABLE, c, "redirected in a circle, or too often", why);
 }
 
 int http_call(const struct secret *secret, const char *method, struct address *to, const char *path,
@@ -245,33 +205,12 @@ int http_call(const struct secret *secret, const char *method, struct address *t
         .wait = socket_wait_for(timeout_ms, -1),
         .body = body,
     };
-    struct place visited[REDIRECTS_MAX + 1];
     int err;
 
-    if (!is_target(view_of_text(path)))
+    if (!http_is_target(view_of_text(path)) || text_copy(c.place.target, TARGET_MAX, view_of_text(path)) != 0)
         return why_set(why, ERR_INVALID, "%.100s is not a valid path for a request", path);
-    memcpy(c.place.target, path, strlen(path) + 1);
     bytes_init(&c.raw, RAW_MAX);
-    for (unsigned hops = 0;; hops++) {
-        err = exchange_authenticated(&c, secret);
-        if (err != 0) {
-            failed(err, &c, c.fault != NULL ? c.fault : err_text(err), why);
-            break;
-        }
-        /* 400: a port that speaks TLS alone, and names its https URL */
-        if ((c.answer.status != 307 && c.answer.status != 308 && c.answer.status != 400) || c.answer.location.size == 0)
-            break;
-        visited[hops] = c.place;
-        err = follow(c.answer.location, &c.place);
-        if (err != 0) {
-            failed(err, &c, "redirected to something else than an http URL", why);
-            break;
-        }
-        if (hops == REDIRECTS_MAX || was_visited(visited, hops + 1, &c.place)) {
-            err = failed(ERR_UNREACHABLE, &c, "redirected in a circle, or too often", why);
-            break;
-        }
-    }
+    err = exchange_redirected(&c, secret, why);
     bytes_clear(&c.raw);
     if (err != 0)
         return err == ERR_REFUSED ? ERR_UNREACHABLE : err;

@@ -1,19 +1,14 @@
 #include "net/link_private.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 #include "base/check.h"
-#include "base/checksum.h"
-#include "net/socket.h"
 
 #define DRAIN_MS    500 /* limits in time and bytes for reading on before a close */
 #define DRAIN_BYTES (1u << 20)
-#define RECORD_SIZE 16384 /* the largest of TLS */
 
 struct link *link_new(void)
 {
@@ -64,13 +59,10 @@ bool link_is_open(const struct link *l)
 
 void link_interrupt(struct link *l)
 {
-    uint64_t one = 1;
-
     atomic_store(&l->interrupted, true);
     /* It fails only if nothing waits for it: `wake` is missing, or already readable with a full
      * counter. */
-    while (write(l->wake, &one, sizeof one) < 0 && errno == EINTR)
-        ;
+    (void)eventfd_write(l->wake, 1);
 }
 
 void link_reset(struct link *l)
@@ -80,8 +72,7 @@ void link_reset(struct link *l)
     link_close(l);
     if (l->wake < 0)
         l->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    while (read(l->wake, &count, sizeof count) < 0 && errno == EINTR)
-        ;
+    (void)eventfd_read(l->wake, &count);
     atomic_store(&l->interrupted, false);
 }
 
@@ -110,58 +101,15 @@ int link_close_on_error(struct link *l, int err)
     return err;
 }
 
-/* ---- bytes, with TLS or without ---- */
-
 int link_error_of_tls(int err)
 {
     return err == ERR_IO ? ERR_CLOSED : err == ERR_REFUSED ? ERR_CORRUPT : err;
 }
 
-static int read_some(struct link *l, struct socket_wait w, size_t *got)
+static int io_error(const struct link *l, int err)
 {
-    int n;
-
-    if (l->tls == NULL)
-        return socket_read_some(l->fd, l->data + l->end, l->capacity - l->end, w, got);
-    while ((n = tls_read(l->tls, l->data + l->end, l->capacity - l->end)) == ERR_TIMEOUT &&
-           (n = socket_await(l->fd, POLLIN, w)) == 0)
-        ;
-    *got = n > 0 ? (size_t)n : 0;
-    return n > 0 ? 0 : link_error_of_tls(n);
+    return l->tls != NULL ? link_error_of_tls(err) : err;
 }
-
-/* Each write makes a record, so small parts are put together. */
-static int write_record(struct link *l)
-{
-    uint8_t record[RECORD_SIZE];
-    size_t size = 0;
-    int n;
-
-    for (int i = 0; i < l->rest_count && size < sizeof record; i++) {
-        size_t left = sizeof record - size, part = l->rest[i].iov_len;
-
-        memcpy(record + size, l->rest[i].iov_base, part < left ? part : left);
-        size += part < left ? part : left;
-    }
-    n = tls_write(l->tls, record, size);
-    if (n > 0)
-        socket_skip(&l->rest, &l->rest_count, (size_t)n);
-    return n > 0 ? 0 : link_error_of_tls(n);
-}
-
-/* Writes without waiting. ERR_TIMEOUT: l->rest is what is left. */
-static int write_now(struct link *l)
-{
-    int err = 0;
-
-    if (l->tls == NULL)
-        return socket_write_now(l->fd, &l->rest, &l->rest_count);
-    while (l->rest_count > 0 && err == 0)
-        err = write_record(l);
-    return err;
-}
-
-/* ---- headers ---- */
 
 static size_t header_size(const struct link *l, enum frame_type type)
 {
@@ -197,27 +145,12 @@ int link_fill(struct link *l, size_t size, struct socket_wait w)
     if (l->drained)
         err = socket_await(l->fd, POLLIN, w);
     if (err == 0)
-        err = read_some(l, w, &got);
+        err = tls_read_some(l->tls, l->fd, l->data + l->end, l->capacity - l->end, w, &got);
     if (err != 0)
-        return err;
+        return io_error(l, err);
     l->end += got;
     l->drained = l->end < l->capacity && (l->tls == NULL || tls_pending(l->tls) == 0);
     return 0;
-}
-
-/* Returns the size of the frame at `begin`, with its header; until the header is complete, the size
- * of the header. */
-static int frame_size(const struct link *l, uint32_t limit, struct frame_header *h, size_t *size)
-{
-    *size = FRAME_HEADER_SIZE;
-    if (l->end - l->begin < FRAME_HEADER_SIZE)
-        return 0;
-
-    int err = frame_header_decode(l->data + l->begin, limit, h);
-
-    if (err == 0)
-        *size = header_size(l, h->type) + h->size;
-    return err;
 }
 
 static int verify(struct link *l, const uint8_t *header, enum frame_type type, struct view payload)
@@ -252,16 +185,15 @@ void link_release_frame(struct link *l)
 
 int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struct frame_header *h)
 {
-    for (;;) {
-        size_t size;
-        int err = frame_size(l, limit, h, &size);
+    int err = 0;
 
-        if (err != 0 || (h->type != 0 && l->end - l->begin >= size))
-            return err;
-        err = link_fill(l, size, allow_for(w, h->size));
-        if (err != 0)
-            return err;
-    }
+    while (err == 0 && l->end - l->begin < FRAME_HEADER_SIZE)
+        err = link_fill(l, FRAME_HEADER_SIZE, w);
+    if (err == 0)
+        err = frame_header_decode(l->data + l->begin, limit, h);
+    while (err == 0 && l->end - l->begin < header_size(l, h->type) + h->size)
+        err = link_fill(l, header_size(l, h->type) + h->size, allow_for(w, h->size));
+    return err;
 }
 
 int link_read_frame(struct link *l, uint32_t limit, struct socket_wait w, enum frame_type *type, struct view *payload)
@@ -330,12 +262,7 @@ static void begin_frame(struct link *l, enum frame_type type, const struct iovec
 
 static int send_rest(struct link *l, struct socket_wait w)
 {
-    int err;
-
-    w = allow_for(w, l->size);
-    while ((err = write_now(l)) == ERR_TIMEOUT && (err = socket_await(l->fd, POLLOUT, w)) == 0)
-        ;
-    return err;
+    return io_error(l, tls_write_all(l->tls, l->fd, l->rest, l->rest_count, allow_for(w, l->size)));
 }
 
 int link_send_frame(struct link *l, enum frame_type type, const struct iovec *parts, int count, struct socket_wait w)
@@ -357,24 +284,14 @@ int link_decode_refusal(struct view payload, struct refusal *out)
  * nothing else. */
 static int look_for_refusal(struct link *l, struct refusal *refusal)
 {
-    for (;;) {
-        struct frame_header h = {0};
-        enum frame_type type;
-        struct view payload;
-        size_t size;
-        int err = frame_size(l, FRAME_GREETING_MAX, &h, &size);
+    const struct socket_wait long_past = {.until_ms = 0, .wake = l->wake};
+    enum frame_type type;
+    struct view payload;
+    int err = link_read_frame(l, FRAME_GREETING_MAX, long_past, &type, &payload);
 
-        if (err == 0 && h.type != 0 && l->end - l->begin >= size) {
-            err = link_take_frame(l, &h, &type, &payload);
-            if (err == 0)
-                err = type == FRAME_REFUSED ? link_decode_refusal(payload, refusal) : ERR_MALFORMED;
-            return err;
-        }
-        if (err == 0)
-            err = link_fill(l, size, link_wait(l, 0));
-        if (err != 0)
-            return err == ERR_TIMEOUT ? 0 : err;
-    }
+    if (err != 0)
+        return err == ERR_TIMEOUT ? 0 : err;
+    return type == FRAME_REFUSED ? link_decode_refusal(payload, refusal) : ERR_MALFORMED;
 }
 
 const struct welcome *link_welcomed(const struct link *l)
@@ -397,7 +314,7 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
     if (err != 0)
         return link_close_on_error(l, err);
     begin_frame(l, type, parts, count);
-    err = write_now(l);
+    err = io_error(l, tls_write_now(l->tls, l->fd, &l->rest, &l->rest_count));
     return err == ERR_TIMEOUT ? LINK_UNSENT : finish_send(l, err, refusal);
 }
 

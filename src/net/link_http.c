@@ -1,8 +1,7 @@
 /* link_http.c -- the small HTTP server on the port for members: one request, one response. */
-#include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
+#include "net/http_answer.h"
 #include "net/link_private.h"
 
 bool link_begins_like_http(const uint8_t first[4])
@@ -15,19 +14,13 @@ bool link_begins_like_http(const uint8_t first[4])
     return false;
 }
 
-/* Returns path and query of a request line; "/" if it has none that is safe in a header. */
-static struct view request_target(const char *line, size_t size)
+/* Splits a request line. The target is "/" if the line has none that is safe in a header. */
+static void split_line(struct view line, struct link_request *out)
 {
-    const char *start = memchr(line, ' ', size);
-    size_t length = 0;
-
-    if (start == NULL || ++start == line + size || *start != '/')
-        return view_of_text("/");
-    while (start + length < line + size && start[length] > ' ' && start[length] <= '~')
-        length++;
-    if (start + length == line + size || start[length] != ' ')
-        return view_of_text("/");
-    return view_of(start, length);
+    out->method = memchr(line.data, ' ', line.size) != NULL ? text_cut(&line, ' ') : view_of_text("");
+    out->target = text_cut(&line, ' ');
+    if (line.size == 0 || !http_is_target(out->target))
+        out->target = view_of_text("/");
 }
 
 static const char *reason_of(int status)
@@ -39,7 +32,6 @@ static const char *reason_of(int status)
 static int answer(struct link *l, int status, const char *header, struct view body, struct socket_wait w)
 {
     struct bytes out;
-    struct iovec part;
     int err;
 
     bytes_init(&out, 65536);
@@ -48,8 +40,7 @@ static int answer(struct link *l, int status, const char *header, struct view bo
         bytes_printf(&out, "%s\r\n", header);
     bytes_printf(&out, "Content-Type: text/plain\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n", body.size);
     bytes_append(&out, body.data, body.size);
-    part = (struct iovec){.iov_base = out.data, .iov_len = out.size};
-    err = out.overflow ? ERR_TOO_LONG : socket_write(l->fd, &part, 1, w);
+    err = out.overflow ? ERR_TOO_LONG : socket_write(l->fd, &(struct iovec){out.data, out.size}, 1, w);
     bytes_clear(&out);
     if (err == 0)
         link_close_gracefully(l);
@@ -61,9 +52,9 @@ static int answer(struct link *l, int status, const char *header, struct view bo
 int link_redirect_http(struct link *l, const char *client_url, struct socket_wait w)
 {
     static const char body[] = "raftd: this port is for members; clients are sent to the one that Location names\n";
-    const char *line_end;
+    const uint8_t *line_end;
     size_t url_length = strlen(client_url);
-    struct view target;
+    struct link_request request;
     struct bytes location;
     int err = 0;
 
@@ -73,76 +64,36 @@ int link_redirect_http(struct link *l, const char *client_url, struct socket_wai
         return err;
     while (url_length > 0 && client_url[url_length - 1] == '/')
         url_length--;
-    const char *line = (const char *)l->data + l->begin;
-
-    target = request_target(line, (size_t)(line_end - line));
+    split_line(view_of(l->data + l->begin, (size_t)(line_end - l->data) - l->begin), &request);
     bytes_init(&location, 2 * BUFFER_GREETING);
-    bytes_printf(&location, "Location: %.*s%.*s", (int)url_length, client_url, (int)target.size,
-                 (const char *)target.data);
+    bytes_printf(&location, "Location: %.*s%.*s", (int)url_length, client_url, (int)request.target.size,
+                 (const char *)request.target.data);
     bytes_append_char(&location, '\0');
     err = answer(l, 307, (const char *)location.data, view_of_text(body), w);
     bytes_clear(&location);
     return err == 0 ? ERR_REFUSED : err;
 }
 
-/* Returns the size of the request's head with its empty line; 0: incomplete. */
-static size_t head_size(struct view raw)
-{
-    const uint8_t *end = raw.size == 0 ? NULL : memmem(raw.data, raw.size, "\r\n\r\n", 4);
-
-    return end == NULL ? 0 : (size_t)(end - raw.data) + 4;
-}
-
-/* The rest of the last line that begins like this, in any case; size 0: there is none. The empty
- * line at the end of the head keeps the comparison within it. */
-static struct view line_after(const char *head, size_t size, const char *beginning)
-{
-    size_t length = strlen(beginning);
-    struct view rest = view_of(NULL, 0);
-
-    for (const char *at = head; (at = memchr(at, '\n', size - 1 - (size_t)(at - head))) != NULL;)
-        if (strncasecmp(++at, beginning, length) == 0)
-            rest = view_of(at + length, strcspn(at + length, "\r"));
-    return rest;
-}
-
-/* Reads Content-Length. ERR_MALFORMED: too large, or a Transfer-Encoding. */
-static int body_size(const char *head, size_t size, size_t *out)
-{
-    struct view length = line_after(head, size, "content-length:");
-
-    *out = length.size > 0 ? (size_t)strtoul((const char *)length.data, NULL, 10) : 0;
-    return *out < LINK_REQUEST_MAX && line_after(head, size, "transfer-encoding:").data == NULL ? 0 : ERR_MALFORMED;
-}
-
 int link_read_request(struct link *l, int timeout_ms, struct link_request *out)
 {
     struct socket_wait w = link_wait(l, timeout_ms);
-    size_t head = 0, body = 0;
-    const char *line, *blank;
-    struct view raw;
+    int err = 0;
 
-    for (;;) {
-        int err = 0;
+    while (err == 0) {
+        struct view raw = view_of(l->data + l->begin, l->end - l->begin), rest = raw;
+        struct http_head h;
 
-        raw = view_of(l->data + l->begin, l->end - l->begin);
-        if (head == 0 && (head = head_size(raw)) != 0)
-            err = body_size((const char *)raw.data, head, &body);
-        if (err == 0 && head != 0 && raw.size >= head + body)
-            break;
-        if (err == 0)
-            err = raw.size >= LINK_REQUEST_MAX || head + body > LINK_REQUEST_MAX ? ERR_MALFORMED
-                                                                                 : link_fill(l, LINK_REQUEST_MAX, w);
-        if (err != 0)
-            return link_close_on_error(l, err);
+        err = http_head_take(&rest, &h);
+        if (err < 0 || h.chunked || raw.size - rest.size + h.length > LINK_REQUEST_MAX)
+            return link_close_on_error(l, ERR_MALFORMED);
+        if (err == 0 && rest.size >= h.length) {
+            *out = (struct link_request){.body = view_of(rest.data, h.length), .mac = h.mac};
+            split_line(h.line, out);
+            return 0;
+        }
+        err = raw.size >= LINK_REQUEST_MAX ? ERR_MALFORMED : link_fill(l, LINK_REQUEST_MAX, w);
     }
-    line = (const char *)raw.data;
-    blank = memchr(line, ' ', head);
-    out->method = view_of(line, blank == NULL ? 0 : (size_t)(blank - line));
-    out->target = request_target(line, (size_t)((const char *)memchr(line, '\n', head) - line));
-    out->body = view_of(line + head, body);
-    out->mac = line_after(line, head, "authorization: raftd ");
-    return 0;
+    return link_close_on_error(l, err);
 }
 
 void link_answer(struct link *l, int status, const char *header, struct view body, int timeout_ms)

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/codec.h"
 #include "base/logger.h"
+#include "base/text.h"
 
 #define FILE_MAX 4096
 
@@ -51,41 +52,49 @@ static void finish(struct mac *m, uint8_t out[SECRET_KEY_SIZE])
 
 /* ---- the file ---- */
 
-static int open_file(const char *path, int *fd, struct why *why)
+/* Reads the open file as a text. */
+static int read_text(int fd, const char *path, char text[FILE_MAX], struct why *why)
 {
     struct stat stat;
-    int err = 0;
+    ssize_t size;
 
-    *fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
-    if (*fd < 0 || fstat(*fd, &stat) != 0) {
-        err = err_from_errno(errno);
-        return why_set(why, err, "the secret %s cannot be read: %s", path, err_text(err));
-    }
+    if (fd < 0 || fstat(fd, &stat) != 0)
+        return why_set(why, err_from_errno(errno), "the secret %s cannot be read: %s", path,
+                       err_text(err_from_errno(errno)));
     if (!S_ISREG(stat.st_mode))
         return why_set(why, ERR_INVALID, "the secret %s is not a regular file", path);
     if ((stat.st_mode & (S_IRWXG | S_IRWXO)) != 0)
         return why_set(why, ERR_PERMISSION, "other users can read or change the secret %s: chmod 600 %s", path, path);
+    size = read(fd, text, FILE_MAX);
+    if (size < 0 || size == FILE_MAX)
+        return why_set(why, size < 0 ? ERR_IO : ERR_INVALID,
+                       "the secret %s cannot be read, or is not a text of a few lines", path);
+    text[size] = '\0';
+    /* UTF-16 has a byte-order mark, or a zero byte in its first character. */
+    if (size >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0 || strlen(text) < 2))
+        return why_set(why, ERR_INVALID, "the secret %s is UTF-16: save it as UTF-8, or see iconv -f UTF-16", path);
     return 0;
 }
 
 /* Derives a key of fixed size, for this purpose only, from the text of a secret. */
-static void make_key(const char *text, size_t size, uint8_t out[SECRET_KEY_SIZE])
+static void make_key(const char *text, uint8_t out[SECRET_KEY_SIZE])
 {
     static const char purpose[] = "raftd members 1";
     struct mac *m = mac_new();
 
-    use_key(m, text, size);
+    use_key(m, text, strlen(text));
     mac_add(m, purpose, sizeof purpose);
     finish(m, out);
     mac_free(m);
 }
 
-static int take_line(const char *path, const char *line, size_t length, struct secret *out, struct why *why)
+static int take_line(const char *path, char *line, struct secret *out, struct why *why)
 {
     static const char blanks[] = " \t";
+    size_t length = strlen(line);
 
     while (length > 0 && strchr(blanks, line[length - 1]) != NULL)
-        length--;
+        line[--length] = '\0';
     /* Comments and the lines around a PEM key are publicly known, and must never count as a
      * secret. */
     if (length == 0 || line[strspn(line, blanks)] == '#' || strncmp(line, "-----", 5) == 0)
@@ -100,86 +109,45 @@ static int take_line(const char *path, const char *line, size_t length, struct s
     if (strchr(" \t\"'", *line) != NULL)
         log_warn("a secret begins with a blank or a quote, which is part of it and must be so at every member: file=%s",
                  path);
-    make_key(line, length, out->keys[out->count++]);
+    make_key(line, out->keys[out->count++]);
     return 0;
 }
 
 /* Release 0.1.0 took the byte-order mark for a part of the secret. So each member accepts the first
  * secret with and without the mark, and one whose file has it uses the form with it first. */
-static void add_marked(const char *first, size_t length, bool marked, struct secret *out)
-{
-    char text[sizeof mark - 1 + SECRET_TEXT_MAX];
-    uint8_t *other = out->keys[out->count++];
-
-    while (length > 0 && strchr(" \t", first[length - 1]) != NULL)
-        length--;
-    memcpy(text, mark, sizeof mark - 1);
-    memcpy(text + sizeof mark - 1, first, length);
-    make_key(text, sizeof mark - 1 + length, other);
-    if (marked) {
-        uint8_t plain[SECRET_KEY_SIZE];
-
-        memcpy(plain, out->keys[0], sizeof plain);
-        memcpy(out->keys[0], other, sizeof plain);
-        memcpy(other, plain, sizeof plain);
-    }
-    OPENSSL_cleanse(text, sizeof text);
-}
-
-static int take_lines(const char *path, const char *text, struct secret *out, struct why *why)
+static int take_lines(const char *path, char *text, struct secret *out, struct why *why)
 {
     const bool marked = strncmp(text, mark, sizeof mark - 1) == 0;
-    const char *first = text + (marked ? sizeof mark - 1 : 0);
-    const size_t first_length = strcspn(first, "\r\n");
-    bool first_counts = false;
-    int err = 0;
+    char *first = text + (marked ? sizeof mark - 1 : 0), *rest = first;
+    char with_mark[sizeof mark + SECRET_TEXT_MAX];
+    int err = take_line(path, strsep(&rest, "\r\n"), out, why);
+    const bool first_counts = out->count == 1;
 
-    text = first;
-    while (*text != '\0' && err == 0) {
-        size_t length = strcspn(text, "\r\n");
-
-        err = take_line(path, text, length, out, why);
-        first_counts = first_counts || (text == first && out->count == 1);
-        text += length + (text[length] != '\0');
-    }
+    while (rest != NULL && err == 0)
+        err = take_line(path, strsep(&rest, "\r\n"), out, why);
     if (err == 0 && out->count == 0)
         err = why_set(why, ERR_INVALID, "there is no secret in %s: openssl rand -hex 32 makes a good one", path);
     out->lines = out->count;
-    if (err == 0 && first_counts)
-        add_marked(first, first_length, marked, out);
+    if (err == 0 && first_counts) {
+        snprintf(with_mark, sizeof with_mark, "%s%.*s", mark, SECRET_TEXT_MAX, first);
+        make_key(marked ? with_mark : first, out->keys[0]);
+        make_key(marked ? first : with_mark, out->keys[out->count++]);
+        OPENSSL_cleanse(with_mark, sizeof with_mark);
+    }
     return err;
-}
-
-/* Recognises UTF-16 by its byte-order mark, or by a zero byte in its first character. */
-static bool is_utf16(const char *text, size_t size)
-{
-    return size >= 2 &&
-           (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0 || text[0] == '\0' || text[1] == '\0');
 }
 
 int secret_load(const char *path, struct secret *out, struct why *why)
 {
-    char text[FILE_MAX + 1];
+    char text[FILE_MAX] = "";
     struct secret found = {.count = 0};
-    ssize_t size = 0;
-    int fd = -1;
-    int err = open_file(path, &fd, why);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    int err = read_text(fd, path, text, why);
 
-    if (err != 0)
-        goto out;
-    size = read(fd, text, FILE_MAX);
-    if (size < 0 || size == FILE_MAX) {
-        err = why_set(why, size < 0 ? ERR_IO : ERR_INVALID,
-                      "the secret %s cannot be read, or is not a text of a few lines", path);
-        goto out;
-    }
-    text[size] = '\0';
-    err = is_utf16(text, (size_t)size)
-              ? why_set(why, ERR_INVALID, "the secret %s is UTF-16: save it as UTF-8, or see iconv -f UTF-16", path)
-              : take_lines(path, text, &found, why);
+    if (err == 0)
+        err = take_lines(path, text, &found, why);
     if (err == 0)
         *out = found;
-out:
     OPENSSL_cleanse(text, sizeof text);
     if (fd >= 0)
         (void)close(fd);
@@ -266,18 +234,12 @@ static void hex_format(const uint8_t *data, size_t size, char *out)
         snprintf(out + 2 * i, 3, "%02x", data[i]);
 }
 
-static bool hex_parse(struct view text, uint8_t *out, size_t size)
+static bool nonce_parse(struct view text, uint8_t out[NONCE_SIZE])
 {
-    if (text.size != 2 * size)
-        return false;
-    for (size_t i = 0; i < size; i++) {
-        char digits[3] = {(char)text.data[2 * i], (char)text.data[2 * i + 1], '\0'};
+    char digits[NONCE_TEXT_MAX];
 
-        if (strspn(digits, "0123456789abcdef") != 2)
-            return false;
-        out[i] = (uint8_t)strtoul(digits, NULL, 16);
-    }
-    return true;
+    return text_copy(digits, sizeof digits, text) == 0 && strspn(digits, "0123456789abcdef") == 2 * NONCE_SIZE &&
+           OPENSSL_hexstr2buf_ex(out, NONCE_SIZE, NULL, digits, '\0') == 1;
 }
 
 void nonce_format(const uint8_t nonce[NONCE_SIZE], char out[NONCE_TEXT_MAX])
@@ -285,10 +247,12 @@ void nonce_format(const uint8_t nonce[NONCE_SIZE], char out[NONCE_TEXT_MAX])
     hex_format(nonce, NONCE_SIZE, out);
 }
 
-/* Feeds the request to m, with this key; then call mac_make or mac_matches. */
-static void mac_over_request(struct mac *m, const uint8_t key[SECRET_KEY_SIZE], const uint8_t nonce[NONCE_SIZE],
-                             const struct authenticated_request *r)
+/* Writes "NONCE MAC". */
+static void sign(const uint8_t key[SECRET_KEY_SIZE], const uint8_t nonce[NONCE_SIZE],
+                 const struct authenticated_request *r, char out[REQUEST_MAC_MAX])
 {
+    struct mac *m = mac_new();
+    uint8_t made[MAC_SIZE];
     struct nonces nonces = {{0}, {0}};
 
     memcpy(nonces.called, nonce, NONCE_SIZE);
@@ -299,42 +263,35 @@ static void mac_over_request(struct mac *m, const uint8_t key[SECRET_KEY_SIZE], 
     mac_add(m, r->target.data, r->target.size);
     mac_add(m, " ", 1);
     mac_add(m, r->body.data, r->body.size);
+    mac_make(m, made);
+    mac_free(m);
+    nonce_format(nonce, out);
+    out[2 * NONCE_SIZE] = ' ';
+    hex_format(made, sizeof made, out + 2 * NONCE_SIZE + 1);
 }
 
 int request_mac_make(const struct secret *secret, struct view nonce, const struct authenticated_request *r,
                      char out[REQUEST_MAC_MAX])
 {
-    uint8_t given[NONCE_SIZE], made[MAC_SIZE];
-    struct mac *m = NULL;
+    uint8_t given[NONCE_SIZE];
 
-    if (secret->count == 0 || !hex_parse(nonce, given, sizeof given))
+    if (secret->count == 0 || !nonce_parse(nonce, given))
         return ERR_MALFORMED;
-    m = mac_new();
-    mac_over_request(m, secret->keys[0], given, r);
-    mac_make(m, made);
-    mac_free(m);
-    hex_format(given, sizeof given, out);
-    out[2 * NONCE_SIZE] = ' ';
-    hex_format(made, sizeof made, out + 2 * NONCE_SIZE + 1);
+    sign(secret->keys[0], given, r, out);
     return 0;
 }
 
 bool request_mac_matches(const struct secret *secret, struct view mac, const struct authenticated_request *r,
                          uint8_t nonce[NONCE_SIZE])
 {
-    uint8_t said[MAC_SIZE];
-    struct mac *m = NULL;
-    bool fits = false;
+    char expected[REQUEST_MAC_MAX];
 
-    if (mac.size != REQUEST_MAC_MAX - 1 || mac.data[2 * NONCE_SIZE] != ' ' ||
-        !hex_parse(view_of(mac.data, 2 * NONCE_SIZE), nonce, NONCE_SIZE) ||
-        !hex_parse(view_of(mac.data + 2 * NONCE_SIZE + 1, 2 * MAC_SIZE), said, sizeof said))
+    if (mac.size != REQUEST_MAC_MAX - 1 || !nonce_parse(view_of(mac.data, 2 * NONCE_SIZE), nonce))
         return false;
-    m = mac_new();
-    for (unsigned i = 0; i < secret->count && !fits; i++) {
-        mac_over_request(m, secret->keys[i], nonce, r);
-        fits = mac_matches(m, said);
+    for (unsigned i = 0; i < secret->count; i++) {
+        sign(secret->keys[i], nonce, r, expected);
+        if (CRYPTO_memcmp(expected, mac.data, mac.size) == 0)
+            return true;
     }
-    mac_free(m);
-    return fits;
+    return false;
 }

@@ -150,7 +150,7 @@ static int listen_failed(int error, const char *host, uint16_t port, struct why 
     struct address at = {.port = port};
     char text[ADDRESS_MAX];
 
-    snprintf(at.host, sizeof at.host, "%s", *host == '\0' ? "*" : host);
+    snprintf(at.host, sizeof at.host, "%s", host);
     address_format(&at, text, sizeof text);
     if (error == EADDRINUSE)
         return why_set(why, ERR_IN_USE,
@@ -229,11 +229,9 @@ static bool is_connected_to_itself(int fd)
     socklen_t our_size = sizeof ours;
     socklen_t their_size = sizeof theirs;
 
-    if (getsockname(fd, (struct sockaddr *)&ours, &our_size) != 0)
-        return false;
-    if (getpeername(fd, (struct sockaddr *)&theirs, &their_size) != 0)
-        return false;
-    return our_size == their_size && memcmp(&ours, &theirs, our_size) == 0;
+    return getsockname(fd, (struct sockaddr *)&ours, &our_size) == 0 &&
+           getpeername(fd, (struct sockaddr *)&theirs, &their_size) == 0 && our_size == their_size &&
+           memcmp(&ours, &theirs, our_size) == 0;
 }
 
 static int await_connection(int fd, struct socket_wait w)
@@ -305,54 +303,23 @@ int socket_connect(const struct address *to, struct socket_wait w, int *fd)
 /* For a connection that was established, nearly every error means that it has ended. */
 static int io_error(int error)
 {
-    switch (error) {
-    case EBADF:
-    case EFAULT:
-    case EINVAL:
-    case ENOTSOCK:
-        return ERR_IO;
-    default:
-        return out_of_resources(error) ? ERR_IO : ERR_CLOSED;
-    }
+    bool ours = error == EBADF || error == EFAULT || error == EINVAL || error == ENOTSOCK;
+
+    return ours || out_of_resources(error) ? ERR_IO : ERR_CLOSED;
 }
 
 int socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got)
 {
-    for (;;) {
-        ssize_t n = recv(fd, data, size, 0);
+    ssize_t n;
 
-        if (n > 0) {
-            *got = (size_t)n;
-            return 0;
-        }
-        if (n == 0)
-            return ERR_CLOSED;
-        if (errno == EINTR)
-            continue;
-        if (errno != EAGAIN)
-            return io_error(errno);
-
-        int err = socket_await(fd, POLLIN, w);
+    while ((n = recv(fd, data, size, 0)) < 0) {
+        int err = errno == EAGAIN || errno == EINTR ? socket_await(fd, POLLIN, w) : io_error(errno);
 
         if (err != 0)
             return err;
     }
-}
-
-int socket_read(int fd, void *data, size_t size, struct socket_wait w)
-{
-    uint8_t *at = data;
-
-    while (size > 0) {
-        size_t got = 0;
-        int err = socket_read_some(fd, at, size, w, &got);
-
-        if (err != 0)
-            return err;
-        at += got;
-        size -= got;
-    }
-    return 0;
+    *got = (size_t)n;
+    return n > 0 ? 0 : ERR_CLOSED;
 }
 
 void socket_skip(struct iovec **parts, int *count, size_t size)

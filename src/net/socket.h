@@ -39,11 +39,9 @@ int socket_connect(const struct address *to, struct socket_wait w, int *fd);
 
 #define SOCKET_UNACKED_MS 2000
 
-/* Read or write exactly that much, or return ERR_TIMEOUT, ERR_CLOSED, ERR_IO. socket_write changes
- * the iovecs. */
-int socket_read(int fd, void *data, size_t size, struct socket_wait w);
+/* Writes everything, or returns ERR_TIMEOUT, ERR_CLOSED, ERR_IO. Changes the iovecs. */
 int socket_write(int fd, struct iovec *parts, int count, struct socket_wait w);
-/* Reads what has arrived, at least one byte. */
+/* Reads what has arrived, at least one byte. The same errors. */
 int socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got);
 /* Writes without waiting. ERR_TIMEOUT: *parts and *count are what is left. */
 int socket_write_now(int fd, struct iovec **parts, int *count);

@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 
+#define RECORD_SIZE     16384      /* the largest */
 #define RECORDS_PER_KEY (1u << 24) /* AES-GCM protects no more [RFC 8446, 5.5] */
 
 struct tls {
@@ -307,4 +308,52 @@ void tls_finish(struct tls *t)
 const char *tls_fault(const struct tls *t)
 {
     return t->fault;
+}
+
+/* ---- with TLS or without ---- */
+
+int tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_wait w, size_t *got)
+{
+    int n;
+
+    if (t == NULL)
+        return socket_read_some(fd, data, size, w, got);
+    while ((n = tls_read(t, data, size)) == ERR_TIMEOUT && (n = socket_await(fd, t->awaits, w)) == 0)
+        ;
+    *got = n > 0 ? (size_t)n : 0;
+    return n > 0 ? 0 : n;
+}
+
+/* Each write makes a record, so small parts are put together. */
+int tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count)
+{
+    if (t == NULL)
+        return socket_write_now(fd, parts, count);
+    while (*count > 0) {
+        uint8_t record[RECORD_SIZE];
+        size_t size = 0;
+        int n;
+
+        for (int i = 0; i < *count && size < sizeof record; i++) {
+            size_t left = sizeof record - size, part = (*parts)[i].iov_len;
+
+            memcpy(record + size, (*parts)[i].iov_base, part < left ? part : left);
+            size += part < left ? part : left;
+        }
+        n = tls_write(t, record, size);
+        if (n < 0)
+            return n;
+        socket_skip(parts, count, (size_t)n);
+    }
+    return 0;
+}
+
+int tls_write_all(struct tls *t, int fd, struct iovec *parts, int count, struct socket_wait w)
+{
+    int err;
+
+    while ((err = tls_write_now(t, fd, &parts, &count)) == ERR_TIMEOUT &&
+           (err = socket_await(fd, t != NULL ? t->awaits : POLLOUT, w)) == 0)
+        ;
+    return err;
 }

@@ -8,8 +8,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct http_answer part = {0};
-    struct http_answer whole = {0};
+    struct http_head part = {0};
+    struct http_head whole = {0};
     struct bytes body, body_again;
     struct view raw;
     int err, first;

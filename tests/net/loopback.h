@@ -56,6 +56,23 @@ static inline void loopback_send_text(int fd, const char *text)
     loopback_send(fd, text, strlen(text));
 }
 
+/* Reads exactly that much. */
+static inline int loopback_read(int fd, void *data, size_t size, struct socket_wait w)
+{
+    uint8_t *at = data;
+
+    while (size > 0) {
+        size_t got = 0;
+        int err = socket_read_some(fd, at, size, w, &got);
+
+        if (err != 0)
+            return err;
+        at += got;
+        size -= got;
+    }
+    return 0;
+}
+
 /* Closes with a reset. */
 static inline void loopback_reset(int fd)
 {

@@ -19,7 +19,7 @@
 
 static struct bytes body;
 
-static int parse_bytes(struct view raw, bool ended, struct http_answer *a)
+static int parse_bytes(struct view raw, bool ended, struct http_head *a)
 {
     if (body.limit == 0)
         bytes_init(&body, HTTP_ANSWER_BODY_MAX);
@@ -28,7 +28,7 @@ static int parse_bytes(struct view raw, bool ended, struct http_answer *a)
 
 static int parse(const char *raw, bool ended)
 {
-    struct http_answer a;
+    struct http_head a;
 
     return parse_bytes(view_of_text(raw), ended, &a);
 }
@@ -41,7 +41,7 @@ struct parsed {
 
 static void expect_parsed(const struct parsed *p)
 {
-    struct http_answer a = {0};
+    struct http_head a = {0};
 
     ck_assert_msg(parse_bytes(view_of_text(p->raw), p->until_close, &a) == 0, "%s", p->raw);
     ck_assert_int_eq(a.status, p->status);
@@ -116,7 +116,7 @@ START_TEST(heads_and_bodies_have_limits)
 {
     size_t size = 3 * HTTP_ANSWER_BODY_MAX;
     char *raw = malloc(size + 1);
-    struct http_answer a;
+    struct http_head a;
     size_t head;
 
     memset(raw, 'x', size);

@@ -252,7 +252,7 @@ START_TEST(shutdown_from_another_thread_ends_accept_and_read)
     socket_close(listener);
     loopback_pair(&client, &server);
     pthread_create(&thread, NULL, shut_soon, &server);
-    ck_assert_int_eq(socket_read(server, &c, 1, socket_wait_for(WAIT, -1)), ERR_CLOSED);
+    ck_assert_int_eq(loopback_read(server, &c, 1, socket_wait_for(WAIT, -1)), ERR_CLOSED);
     pthread_join(thread, NULL);
     socket_close(client);
     socket_close(server);
@@ -300,7 +300,7 @@ static void *read_slowly(void *arg)
         size_t piece = r->size - at < 300000 ? r->size - at : 300000;
 
         sleep_ms(2);
-        r->err = socket_read(r->fd, r->data + at, piece, socket_wait_for(WAIT, -1));
+        r->err = loopback_read(r->fd, r->data + at, piece, socket_wait_for(WAIT, -1));
         at += piece;
     }
     return NULL;
@@ -381,7 +381,7 @@ START_TEST(single_bytes_do_not_extend_the_deadline)
 
     loopback_pair(&client, &server);
     pthread_create(&thread, NULL, drip, &client);
-    ck_assert_int_eq(socket_read(server, buffer, sizeof buffer, socket_wait_for(100, -1)), ERR_TIMEOUT);
+    ck_assert_int_eq(loopback_read(server, buffer, sizeof buffer, socket_wait_for(100, -1)), ERR_TIMEOUT);
     socket_close(server); /* which ends the other thread */
     pthread_join(thread, NULL);
     socket_close(client);
@@ -424,7 +424,7 @@ START_TEST(an_end_and_a_reset_are_both_ERR_CLOSED)
             loopback_reset(client);
         else
             socket_close(client);
-        ck_assert_int_eq(socket_read(server, &c, 1, socket_wait_for(WAIT, -1)), ERR_CLOSED);
+        ck_assert_int_eq(loopback_read(server, &c, 1, socket_wait_for(WAIT, -1)), ERR_CLOSED);
         ck_assert_int_eq(socket_write(server, &part, 1, socket_wait_for(WAIT, -1)), ERR_CLOSED);
         socket_close(server);
     }
