@@ -584,14 +584,32 @@ START_TEST(a_path_may_fill_its_room_but_not_exceed_it)
 }
 END_TEST
 
-TEST_MAIN("text", names_with_one_typo_are_almost_equal, numbers_are_decimal_digits, anything_but_digits_is_no_number,
-          a_number_over_its_maximum_is_too_long, sizes_have_units_of_1024, sizes_with_other_units_are_invalid,
-          times_have_units, a_size_over_its_maximum_is_too_long, percent_decoding_is_done_once_and_leaves_the_rest,
-          a_percent_sign_without_two_hex_digits_is_malformed, a_decoded_text_may_fill_its_room_but_not_exceed_it,
-          encoding_leaves_unreserved_characters_and_slashes, every_byte_survives_encoding_and_decoding,
-          a_query_is_searched_for_a_name, a_name_that_is_not_in_the_query_is_not_found,
-          utf8_sequences_are_measured_and_false_ones_refused, json_strings_are_escaped,
-          each_byte_that_is_not_utf8_becomes_a_replacement_character, addresses_are_a_host_and_a_port,
-          what_is_no_address_is_refused, a_url_may_name_a_port_that_speaks_tls, a_host_has_255_bytes_at_most,
-          a_typed_address_may_lack_its_port, a_formatted_address_parses_again, loopback_hosts_are_known,
-          paths_are_joined_with_one_slash, a_path_may_fill_its_room_but_not_exceed_it)
+START_TEST(views_are_cut_skipped_and_copied)
+{
+    struct view rest = view_of_text("ab,Cde");
+    char out[3];
+
+    ck_assert_int_eq(text_copy(out, sizeof out, text_cut(&rest, ',')), 0);
+    ck_assert_str_eq(out, "ab");
+    ck_assert_int_eq(text_copy(out, sizeof out, rest), ERR_TOO_LONG);
+    ck_assert(!text_skip(&rest, "cdef"));
+    ck_assert(text_skip(&rest, "cD"));
+    ck_assert(view_equal(text_cut(&rest, ','), view_of_text("e")));
+    ck_assert_uint_eq(rest.size, 0);
+    ck_assert_int_eq(text_copy(out, sizeof out, view_of("a", 2)), ERR_INVALID);
+    ck_assert_int_eq(text_copy(out, sizeof out, view_of(NULL, 0)), 0);
+    ck_assert_str_eq(out, "");
+}
+END_TEST
+
+TEST_MAIN("text", views_are_cut_skipped_and_copied, names_with_one_typo_are_almost_equal, numbers_are_decimal_digits,
+          anything_but_digits_is_no_number, a_number_over_its_maximum_is_too_long, sizes_have_units_of_1024,
+          sizes_with_other_units_are_invalid, times_have_units, a_size_over_its_maximum_is_too_long,
+          percent_decoding_is_done_once_and_leaves_the_rest, a_percent_sign_without_two_hex_digits_is_malformed,
+          a_decoded_text_may_fill_its_room_but_not_exceed_it, encoding_leaves_unreserved_characters_and_slashes,
+          every_byte_survives_encoding_and_decoding, a_query_is_searched_for_a_name,
+          a_name_that_is_not_in_the_query_is_not_found, utf8_sequences_are_measured_and_false_ones_refused,
+          json_strings_are_escaped, each_byte_that_is_not_utf8_becomes_a_replacement_character,
+          addresses_are_a_host_and_a_port, what_is_no_address_is_refused, a_url_may_name_a_port_that_speaks_tls,
+          a_host_has_255_bytes_at_most, a_typed_address_may_lack_its_port, a_formatted_address_parses_again,
+          loopback_hosts_are_known, paths_are_joined_with_one_slash, a_path_may_fill_its_room_but_not_exceed_it)
