@@ -8,8 +8,6 @@
  * - POST /cluster/invitation {"cluster":ID,"leader":HOST:PORT}: 200 with
  *   {"cluster":ID,"id":ID,"name":NAME}, or 409 if the server has data or is in a cluster with
  *   others. */
-#include <jansson.h>
-
 #include "http/api/json_body.h"
 #include "http/front/routes.h"
 
@@ -17,15 +15,10 @@ void cluster_join_handle(struct exchange *x)
 {
     struct service_member_change change = {0};
     struct service_membership membership = {0};
-    json_t *object = json_body_object(x);
-    bool valid;
+    json_auto_t *object = json_body_object(x);
 
-    if (object == NULL)
-        return;
-    valid = json_body_string(x, object, "name", change.name, sizeof change.name) &&
-            json_body_address(x, object, "connectionString", 0, change.client);
-    json_decref(object);
-    if (!valid)
+    if (object == NULL || !json_body_string(x, object, "name", change.name, sizeof change.name) ||
+        !json_body_address(x, object, "connectionString", 0, change.client))
         return;
     if (change.client[0] == '\0') {
         json_body_refuse(x, "connectionString", "http://HOST:PORT of the server that joins");
@@ -41,18 +34,14 @@ void cluster_identity_handle(struct exchange *x)
 {
     struct service_status status;
     struct service_stamp stamp;
-    json_t *object = json_object();
 
     service_status(x->http->node, &status);
     service_stamp(x->http->node, &stamp);
-    json_body_add(object, "cluster", status.cluster);
-    json_body_add(object, "id", status.id);
-    json_object_set_new(object, "name", json_string(stamp.node));
-    if (status.peer != NULL)
-        json_object_set_new(object, "peer", json_string(status.peer));
-    if (status.forming != NULL)
-        json_object_set_new(object, "forming", json_string(status.forming));
-    exchange_send_json(x, 200, object, &stamp);
+    exchange_send_json(x, 200,
+                       json_pack("{s:I, s:I, s:s, s:s*, s:s*}", "cluster", (json_int_t)status.cluster, "id",
+                                 (json_int_t)status.id, "name", stamp.node, "peer", status.peer, "forming",
+                                 status.forming),
+                       &stamp);
 }
 
 void cluster_invitation_handle(struct exchange *x)
@@ -60,28 +49,21 @@ void cluster_invitation_handle(struct exchange *x)
     struct service_result *result = x->worker->result;
     struct service_membership self = {0};
     struct service_invitation invitation = {0};
-    json_t *object = json_body_object(x);
-    bool valid;
+    json_auto_t *object = json_body_object(x);
 
-    if (object == NULL)
+    if (object == NULL || !json_body_id(x, object, "cluster", &invitation.cluster) ||
+        !json_body_address(x, object, "leader", 0, invitation.leader) ||
+        !json_body_id(x, object, "replaces", &invitation.replaces))
         return;
-    valid = json_body_id(x, object, "cluster", &invitation.cluster) &&
-            json_body_address(x, object, "leader", 0, invitation.leader) &&
-            json_body_id(x, object, "replaces", &invitation.replaces);
     invitation.learner = json_is_true(json_object_get(object, "learner"));
-    json_decref(object);
-    if (!valid)
-        return;
     if (invitation.cluster == 0 || invitation.leader[0] == '\0') {
         exchange_error(x, 400, "bad_request", "bad request: an invitation has \"cluster\" and \"leader\"");
         return;
     }
     service_invited(x->http->node, &invitation, &self, result);
-    if (!exchange_succeeded(x, REQUEST_MEMBER))
-        return;
-    object = json_object();
-    json_body_add(object, "cluster", self.cluster);
-    json_body_add(object, "id", self.id);
-    json_object_set_new(object, "name", json_string(self.name));
-    exchange_send_json(x, 200, object, &result->stamp);
+    if (exchange_succeeded(x, REQUEST_MEMBER))
+        exchange_send_json(x, 200,
+                           json_pack("{s:I, s:I, s:s}", "cluster", (json_int_t)self.cluster, "id", (json_int_t)self.id,
+                                     "name", self.name),
+                           &result->stamp);
 }

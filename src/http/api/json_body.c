@@ -1,7 +1,5 @@
 #include "http/api/json_body.h"
 
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "http/front/http_parse.h"
@@ -15,24 +13,21 @@ bool json_body_refuse(struct exchange *x, const char *name, const char *must)
 
 json_t *json_body_object(struct exchange *x)
 {
-    struct view body;
     json_error_t error;
     json_t *value;
 
     if (!exchange_body(x, JSON_BODY_MAX, NULL))
         return NULL;
-    body = x->body;
-    if (parse_json_depth(body) > DEPTH_MAX) {
+    if (parse_json_depth(x->body) > DEPTH_MAX) {
         exchange_error(x, 400, "bad_request", "bad request: the JSON nests deeper than %d", DEPTH_MAX);
         return NULL;
     }
-    value = json_loadb(body.size == 0 ? "" : (const char *)body.data, body.size, JSON_REJECT_DUPLICATES, &error);
+    value =
+        json_loadb(x->body.size == 0 ? "" : (const char *)x->body.data, x->body.size, JSON_REJECT_DUPLICATES, &error);
     if (json_is_object(value))
         return value;
-    if (value == NULL)
-        exchange_error(x, 400, "bad_request", "bad request: the body is not a JSON object: %s", error.text);
-    else
-        exchange_error(x, 400, "bad_request", "bad request: the body is not a JSON object");
+    exchange_error(x, 400, "bad_request", "bad request: the body is not a JSON object%s%s", value == NULL ? ": " : "",
+                   value == NULL ? error.text : "");
     json_decref(value);
     return NULL;
 }
@@ -44,12 +39,9 @@ bool json_body_string(struct exchange *x, const json_t *object, const char *name
     out[0] = '\0';
     if (value == NULL || json_is_null(value))
         return true;
-    if (!json_is_string(value) || json_string_length(value) >= size) {
-        char must[48];
-
-        snprintf(must, sizeof must, "a string of at most %zu bytes", size - 1);
-        return json_body_refuse(x, name, must);
-    }
+    if (!json_is_string(value) || json_string_length(value) >= size)
+        return exchange_error(x, 400, "bad_request", "bad request: \"%s\" must be a string of at most %zu bytes", name,
+                              size - 1);
     memcpy(out, json_string_value(value), json_string_length(value) + 1);
     return true;
 }
@@ -57,16 +49,9 @@ bool json_body_string(struct exchange *x, const json_t *object, const char *name
 bool json_body_address(struct exchange *x, const json_t *object, const char *name, uint16_t default_port,
                        char out[ADDRESS_MAX])
 {
-    struct address address;
-
     if (!json_body_string(x, object, name, out, ADDRESS_MAX))
         return false;
-    if (out[0] == '\0')
-        return true;
-    if (address_parse_typed(out, default_port, &address) != 0)
-        return json_body_refuse(x, name, "HOST:PORT");
-    address_format(&address, out, ADDRESS_MAX);
-    return true;
+    return out[0] == '\0' || address_normalise(out, default_port, out) == 0 || json_body_refuse(x, name, "HOST:PORT");
 }
 
 bool json_body_id(struct exchange *x, const json_t *object, const char *name, uint64_t *out)

@@ -12,11 +12,8 @@
  *   that the change would get. With ?force=1 a change is allowed even if the reachable voters are
  *   no quorum after it.
  * - Members other than the leader answer changes with 307. */
-#include <jansson.h>
-#include <stdio.h>
 #include <string.h>
 
-#include "base/err.h"
 #include "base/text.h"
 #include "http/api/json_body.h"
 #include "http/front/http_parse.h"
@@ -64,21 +61,15 @@ static void answer_change(struct exchange *x, const struct service_member_change
 {
     const struct service_result *result = x->worker->result;
     const struct service_outlook *o = &result->outlook;
-    json_t *object;
 
-    if (result->code != SERVICE_OK || !change->dry_run) {
+    if (result->code != SERVICE_OK || !change->dry_run)
         exchange_finish(x, REQUEST_MEMBER, 204);
-        return;
-    }
-    object = json_object();
-    json_object_set_new(object, "message", json_string(result->text));
-    json_object_set_new(object, "changes", json_boolean(o->changes));
-    json_body_add(object, "voters", o->voters);
-    json_body_add(object, "learners", o->learners);
-    json_body_add(object, "reachable", o->reachable);
-    json_body_add(object, "quorum", o->quorum);
-    json_body_add(object, "can_lose", o->can_lose);
-    exchange_send_json(x, 200, object, &result->stamp);
+    else
+        exchange_send_json(x, 200,
+                           json_pack("{s:o*, s:b, s:i, s:i, s:i, s:i, s:i}", "message", json_string(result->text),
+                                     "changes", o->changes, "voters", o->voters, "learners", o->learners, "reachable",
+                                     o->reachable, "quorum", o->quorum, "can_lose", o->can_lose),
+                           &result->stamp);
 }
 
 static void add_member(struct exchange *x)
@@ -86,37 +77,31 @@ static void add_member(struct exchange *x)
     struct service_result *result = x->worker->result;
     struct service_member_change change = {0};
     struct service_membership membership = {0};
-    json_t *object = json_body_object(x);
-    bool valid;
+    json_auto_t *object = json_body_object(x);
 
-    if (object == NULL)
+    if (object == NULL ||
+        !json_body_check_fields(x, object, "id, name, client, peer, role, replaces, profile, waits") ||
+        !json_body_id(x, object, "id", &change.id) ||
+        !json_body_string(x, object, "name", change.name, sizeof change.name) ||
+        !json_body_address(x, object, "client", CLIENT_PORT, change.client) ||
+        !json_body_address(x, object, "peer", 0, change.peer) ||
+        !json_body_string(x, object, "replaces", change.replaces, sizeof change.replaces) ||
+        !take_role(x, object, &change) || !take_profile(x, object, &change) || !take_options(x, &change))
         return;
-    valid = json_body_check_fields(x, object, "id, name, client, peer, role, replaces, profile, waits") &&
-            json_body_id(x, object, "id", &change.id) &&
-            json_body_string(x, object, "name", change.name, sizeof change.name) &&
-            json_body_address(x, object, "client", CLIENT_PORT, change.client) &&
-            json_body_address(x, object, "peer", 0, change.peer) &&
-            json_body_string(x, object, "replaces", change.replaces, sizeof change.replaces) &&
-            take_role(x, object, &change) && take_profile(x, object, &change) && take_options(x, &change);
     change.waits = json_is_true(json_object_get(object, "waits"));
-    json_decref(object);
-    if (!valid)
-        return;
     if (change.client[0] == '\0') {
         json_body_refuse(x, "client", "the HOST:PORT at which clients reach the new member");
         return;
     }
     service_member_add(x->http->node, &change, SERVICE_DEADLINE_MS, &membership, result);
-    if (result->code != SERVICE_OK || change.dry_run) {
+    if (result->code != SERVICE_OK || change.dry_run)
         answer_change(x, &change);
-        return;
-    }
-    object = json_object();
-    json_body_add(object, "cluster", membership.cluster);
-    json_body_add(object, "id", membership.id);
-    json_object_set_new(object, "name", json_string(membership.name));
-    json_body_add(object, "index", membership.index);
-    exchange_send_json(x, result->created ? 201 : 200, object, &result->stamp);
+    else
+        exchange_send_json(x, result->created ? 201 : 200,
+                           json_pack("{s:I, s:I, s:s, s:I}", "cluster", (json_int_t)membership.cluster, "id",
+                                     (json_int_t)membership.id, "name", membership.name, "index",
+                                     (json_int_t)membership.index),
+                           &result->stamp);
 }
 
 void cluster_members_handle(struct exchange *x)
@@ -144,17 +129,12 @@ static bool take_member(struct exchange *x, char name[SERVICE_NAME_MAX])
 static void update_member(struct exchange *x, const char *name)
 {
     struct service_member_change change = {0};
-    json_t *object = json_body_object(x);
-    bool valid;
+    json_auto_t *object = json_body_object(x);
 
-    if (object == NULL)
-        return;
-    valid = json_body_check_fields(x, object, "role, client, peer") &&
-            json_body_address(x, object, "client", CLIENT_PORT, change.client) &&
-            json_body_address(x, object, "peer", 0, change.peer) && take_role(x, object, &change) &&
-            take_options(x, &change);
-    json_decref(object);
-    if (!valid)
+    if (object == NULL || !json_body_check_fields(x, object, "role, client, peer") ||
+        !json_body_address(x, object, "client", CLIENT_PORT, change.client) ||
+        !json_body_address(x, object, "peer", 0, change.peer) || !take_role(x, object, &change) ||
+        !take_options(x, &change))
         return;
     if (change.client[0] == '\0' && change.peer[0] == '\0' && change.role == SERVICE_ROLE_UNCHANGED) {
         exchange_error(x, 400, "bad_request", "bad request: give one of \"role\", \"client\" and \"peer\"");

@@ -61,3 +61,12 @@ void profile_get(struct exchange *x, void (*then)(struct exchange *x))
     if (profile_take_key(x, buffer, &key) && exchange_consistency(x, &consistency))
         exchange_get(x, key, consistency, then);
 }
+
+void profile_answer_read(struct exchange *x)
+{
+    struct reply r = {.status = 200, .type = "application/octet-stream", .etag = x->worker->result->etag};
+
+    r.body = bytes_view(&x->worker->value);
+    if (exchange_succeeded(x, REQUEST_READ))
+        exchange_send(x, &r, &x->worker->result->stamp);
+}

@@ -9,6 +9,8 @@
 bool profile_take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct view *key);
 /* Reads that key; `then` answers. */
 void profile_get(struct exchange *x, void (*then)(struct exchange *x));
+/* Answers with the value that was read, or with the error. */
+void profile_answer_read(struct exchange *x);
 
 /* An id from 0 to 2^53 - 1 as Go's ParseUint parses it with base 0: 10, 0x10, 0o10, 010, 0b10,
  * 1_000. ERR_INVALID, ERR_TOO_LONG. */

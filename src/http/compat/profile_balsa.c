@@ -46,7 +46,7 @@ static bool take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct
 
 static bool take_node(struct exchange *x, char name[SERVICE_NAME_MAX])
 {
-    struct view value;
+    struct view value = {0};
 
     if (!take_value(x, "nodeId", (uint8_t *)name, SERVICE_NAME_MAX - 1, &value))
         return false;
@@ -89,20 +89,12 @@ static void set(struct exchange *x)
 
 static void get(struct exchange *x)
 {
-    struct service_result *result = x->worker->result;
-    struct reply r = {.status = 200, .type = "application/octet-stream"};
     enum service_consistency consistency;
     uint8_t buffer[SERVICE_KEY_MAX];
-    struct view key;
+    struct view key = {0};
 
-    if (!exchange_check_site(x) || !take_key(x, buffer, &key) || !exchange_consistency(x, &consistency))
-        return;
-    service_get(x->http->node, key, consistency, SERVICE_DEADLINE_MS, &x->worker->value, result);
-    if (!exchange_succeeded(x, REQUEST_READ))
-        return;
-    r.etag = result->etag;
-    r.body = bytes_view(&x->worker->value);
-    exchange_send(x, &r, &result->stamp);
+    if (exchange_check_site(x) && take_key(x, buffer, &key) && exchange_consistency(x, &consistency))
+        exchange_get(x, key, consistency, profile_answer_read);
 }
 
 static void remove_key(struct exchange *x)

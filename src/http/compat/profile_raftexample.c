@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/err.h"
 #include "base/text.h"
 #include "http/compat/profile.h"
 
@@ -20,16 +19,10 @@
 
 static void answer_read(struct exchange *x)
 {
-    struct service_result *result = x->worker->result;
-    struct reply r = {.status = 200, .type = "application/octet-stream", .etag = result->etag};
-
-    r.body = bytes_view(&x->worker->value);
-    if (result->code == SERVICE_NOT_FOUND)
-        exchange_error_with(x, 404, "no_such_key", "", "Failed to GET", &result->stamp);
-    else if (result->code != SERVICE_OK)
-        exchange_refuse(x, REQUEST_READ);
+    if (x->worker->result->code == SERVICE_NOT_FOUND)
+        exchange_error_with(x, 404, "no_such_key", "", "Failed to GET", &x->worker->result->stamp);
     else
-        exchange_send(x, &r, &result->stamp);
+        profile_answer_read(x);
 }
 
 static void answer_write(struct exchange *x)
@@ -61,21 +54,17 @@ static bool take_member(struct exchange *x, const char *failed, char name[SERVIC
 
 static void post(struct exchange *x)
 {
-    char name[SERVICE_NAME_MAX], url[URL_MAX], peer[ADDRESS_MAX];
-    struct address address;
-    struct view body;
+    char name[SERVICE_NAME_MAX], url[URL_MAX] = "", peer[ADDRESS_MAX];
 
     if (!take_member(x, "Failed on POST", name) || !exchange_body(x, URL_MAX - 1, NULL))
         return;
-    body = x->body;
-    snprintf(url, sizeof url, "%.*s", (int)body.size, body.size > 0 ? (const char *)body.data : "");
+    (void)text_copy(url, sizeof url, x->body);
     url[strcspn(url, "\r\n")] = '\0';
-    if (address_parse(url, &address) != 0) {
+    if (address_normalise(url, 0, peer) != 0) {
         exchange_error_with(x, 400, "bad_request", "",
                             "Failed on POST: the body must be the member's URL, http://HOST:PORT", NULL);
         return;
     }
-    address_format(&address, peer, sizeof peer);
     service_member_expect(x->http->node, name, peer, SERVICE_DEADLINE_MS, x->worker->result);
     exchange_finish(x, REQUEST_MEMBER, 204);
 }

@@ -109,13 +109,10 @@ static void answer_write(struct exchange *x)
 static void save(struct exchange *x)
 {
     struct service_write w = {.op = SERVICE_SET, .condition = SERVICE_ALWAYS};
-    json_t *object = take_object(x);
+    json_auto_t *object = take_object(x);
 
-    if (object == NULL)
-        return;
-    if (take_pair(x, object, &w))
+    if (object != NULL && take_pair(x, object, &w))
         exchange_write(x, &w, answer_write);
-    json_decref(object);
 }
 
 static void answer_read(struct exchange *x)
@@ -136,22 +133,18 @@ static void answer_read(struct exchange *x)
 
 /* ---- members ---- */
 
-/* A raftpb.Member as Go's encoding/json writes it: fields that are zero are left out. */
-static json_t *node_object(uint64_t id, const char *peer, int type, uint64_t since_ns)
+static json_t *unless_zero(uint64_t number)
 {
-    json_t *object = json_object(), *since = json_object();
+    return number != 0 ? json_integer((json_int_t)number) : NULL;
+}
 
-    json_object_set_new(object, "id", json_integer((json_int_t)id));
-    json_object_set_new(object, "addr",
-                        json_string(strncmp(peer, "localhost:", 10) == 0 ? peer + strlen("localhost") : peer));
-    if (type != TYPE_VOTER)
-        json_object_set_new(object, "type", json_integer(type));
-    if (since_ns >= 1000000000)
-        json_object_set_new(since, "seconds", json_integer((json_int_t)(since_ns / 1000000000)));
-    if (since_ns % 1000000000 != 0)
-        json_object_set_new(since, "nanos", json_integer((json_int_t)(since_ns % 1000000000)));
-    json_object_set_new(object, "createdAt", since);
-    return object;
+/* A raftpb.Member as Go's encoding/json writes it: fields that are zero are left out. */
+static json_t *node_object(uint64_t id, const char *peer, unsigned type, uint64_t since_ns)
+{
+    return json_pack("{s:I, s:s, s:o*, s:{s:o*, s:o*}}", "id", (json_int_t)id, "addr",
+                     strncmp(peer, "localhost:", 10) == 0 ? peer + strlen("localhost") : peer, "type",
+                     unless_zero(type), "createdAt", "seconds", unless_zero(since_ns / 1000000000), "nanos",
+                     unless_zero(since_ns % 1000000000));
 }
 
 static void list(struct exchange *x)
@@ -170,18 +163,10 @@ static void list(struct exchange *x)
     exchange_send_json(x, 200, array, NULL);
 }
 
-/* Whether the member is this server and leads: then leadership must be transferred first. */
-static bool is_leader_here(struct exchange *x, uint64_t id)
-{
-    struct service_status status;
-
-    service_status(x->http->node, &status);
-    return status.leader == id && status.id == id;
-}
-
 static void remove_node(struct exchange *x)
 {
     char name[SERVICE_NAME_MAX], text[120];
+    struct service_status status;
     uint64_t id = 0;
 
     if (profile_parse_id(x->rest, &id) != 0) {
@@ -189,7 +174,8 @@ static void remove_node(struct exchange *x)
                             NULL);
         return;
     }
-    if (is_leader_here(x, id)) {
+    service_status(x->http->node, &status);
+    if (status.leader == id && status.id == id) {
         snprintf(text, sizeof text,
                  "raft: operation not permitted, member %llx is the leader, transfer leadership first",
                  (unsigned long long)id);

@@ -5,35 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/check.h"
 #include "server/service/service.h"
 
+#define HEADER_MAX   (ADDRESS_MAX + 80)
 #define BRACKETS_MAX 16 /* jansson recurses, and a receiver's stack is small */
-
-struct answer {
-    int status;
-    char header[ADDRESS_MAX + 80]; /* a line; "": none */
-    struct bytes body;
-};
-
-static void reply_text(struct answer *a, int status, const char *text)
-{
-    a->status = status;
-    bytes_reset(&a->body);
-    bytes_printf(&a->body, "raftd: %s\n", text);
-}
-
-static void reply_json(struct answer *a, json_t *value)
-{
-    char *text = json_dumps(value, JSON_COMPACT);
-
-    CHECK(text != NULL);
-    a->status = 200;
-    bytes_reset(&a->body);
-    bytes_printf(&a->body, "%s\n", text);
-    free(text);
-    json_decref(value);
-}
 
 static json_t *object_of(struct view body)
 {
@@ -54,15 +29,8 @@ static void take_text(const json_t *object, const char *name, char *out, size_t 
 /* Reads an address and normalises it; "" stays. False: it is invalid. */
 static bool take_address(const json_t *object, const char *name, char out[ADDRESS_MAX])
 {
-    struct address parsed;
-
     take_text(object, name, out, ADDRESS_MAX);
-    if (out[0] == '\0')
-        return true;
-    if (address_parse(out, &parsed) != 0)
-        return false;
-    address_format(&parsed, out, ADDRESS_MAX);
-    return true;
+    return out[0] == '\0' || address_normalise(out, 0, out) == 0;
 }
 
 static uint64_t take_id(const json_t *object, const char *name)
@@ -70,44 +38,6 @@ static uint64_t take_id(const json_t *object, const char *name)
     json_int_t id = json_integer_value(json_object_get(object, name));
 
     return id > 0 && (uint64_t)id < MEMBER_ID_LIMIT ? (uint64_t)id : 0;
-}
-
-static void reply_failure(struct answer *a, const struct service_result *r)
-{
-    switch (r->code) {
-    case SERVICE_INVALID:
-        reply_text(a, 400, r->text);
-        return;
-    case SERVICE_NOT_FOUND:
-        reply_text(a, 404, r->text);
-        return;
-    case SERVICE_CONFLICT:
-    case SERVICE_CONDITION_FAILED:
-        reply_text(a, 409, r->text);
-        return;
-    case SERVICE_NOT_LEADER:
-        if (r->stamp.leader_peer[0] == '\0')
-            break;
-        snprintf(a->header, sizeof a->header, "Location: http://%s/cluster/members", r->stamp.leader_peer);
-        reply_text(a, 307, "not the leader");
-        return;
-    case SERVICE_UNKNOWN:
-        reply_text(a, 504, "no answer from a quorum in time");
-        return;
-    case SERVICE_FAILED:
-        reply_text(a, 500, r->text);
-        return;
-    case SERVICE_OK:
-    case SERVICE_NO_LEADER:
-    case SERVICE_LOST:
-    case SERVICE_NO_QUORUM:
-    case SERVICE_BUSY:
-    case SERVICE_NO_SPACE:
-    case SERVICE_STOPPING:
-    case SERVICE_QUARANTINED:
-        break;
-    }
-    reply_text(a, 503, "not possible at the moment: no leader, no space, or the server is busy");
 }
 
 /* ---- requests: each returns the answer; NULL: *r says why there is none, or OK ---- */
@@ -177,20 +107,14 @@ static json_t *invitation(struct node *n, const json_t *object, struct service_r
 static json_t *change_member(struct node *n, bool removes, struct view rest, const json_t *object,
                              struct service_result *r)
 {
-    struct service_member_change change = {.role = SERVICE_ROLE_LEARNER};
+    const struct view id = text_cut(&rest, '?');
+    struct service_member_change change = {.role = SERVICE_ROLE_LEARNER,
+                                           .force = view_equal(rest, view_of_text("force=1"))};
     char name[SERVICE_NAME_MAX];
-    size_t length = rest.size;
-    const uint8_t *query = length == 0 ? NULL : memchr(rest.data, '?', length);
 
-    if (query != NULL) {
-        length = (size_t)(query - rest.data);
-        change.force = view_equal(view_of(query, rest.size - length), view_of_text("?force=1"));
-    }
-    if (length == 0 || length >= sizeof name ||
+    if (id.size == 0 || text_copy(name, sizeof name, id) != 0 ||
         (!removes && (!take_address(object, "client", change.client) || !take_address(object, "peer", change.peer))))
         return refuse(r, SERVICE_INVALID, "the path must have the id of a member, and addresses must be HOST:PORT");
-    memcpy(name, rest.data, length);
-    name[length] = '\0';
     if (removes)
         service_member_remove(n, name, &change, SERVICE_DEADLINE_MS, r);
     else
@@ -200,13 +124,13 @@ static json_t *change_member(struct node *n, bool removes, struct view rest, con
 
 /* ---- the secret ---- */
 
-static void give_nonce(struct node *n, char text[NONCE_TEXT_MAX])
+static void give_nonce(struct node *n, char header[HEADER_MAX])
 {
     struct shared *s = node_lock(n);
     uint8_t *nonce = n->nonces[n->nonces_given++ % NODE_NONCES];
 
     nonce_make(nonce);
-    nonce_format(nonce, text);
+    nonce_format(nonce, stpcpy(header, "WWW-Authenticate: Raftd "));
     node_unlock(n, &s);
 }
 
@@ -226,27 +150,20 @@ static bool take_nonce(struct node *n, const uint8_t nonce[NONCE_SIZE])
     return found;
 }
 
-/* Where members share a secret, only requests that prove to know it change anything. False: the
- * answer is a 401 with a nonce. */
-static bool is_trusted(struct node *n, const struct link_request *q, struct answer *a)
+/* Where members share a secret, only requests that prove to know it change anything. */
+static bool is_trusted(struct node *n, const struct link_request *q)
 {
     const struct authenticated_request request = {q->method, q->target, q->body};
     struct secret secret = node_secret(n);
     uint8_t nonce[NONCE_SIZE];
-    char text[NONCE_TEXT_MAX];
 
-    if (secret.count == 0 || view_equal(q->method, view_of_text("GET")))
-        return true;
-    if (q->mac.size > 0 && request_mac_matches(&secret, q->mac, &request, nonce) && take_nonce(n, nonce))
-        return true;
-    give_nonce(n, text);
-    snprintf(a->header, sizeof a->header, "WWW-Authenticate: Raftd %s", text);
-    reply_text(a, 401, "the members here share a secret (-secret), which this server does not have");
-    return false;
+    return secret.count == 0 || view_equal(q->method, view_of_text("GET")) ||
+           (request_mac_matches(&secret, q->mac, &request, nonce) && take_nonce(n, nonce));
 }
 
-static json_t *do_request(struct node *n, const struct link_request *q, const json_t *object, struct service_result *r)
+static json_t *do_request(struct node *n, const struct link_request *q, struct service_result *r)
 {
+    json_auto_t *object = object_of(q->body);
     const struct view members = view_of_text("/cluster/members/");
     bool removes = view_equal(q->method, view_of_text("DELETE")), posts = view_equal(q->method, view_of_text("POST")),
          adds = view_equal(q->target, view_of_text("/cluster/members"));
@@ -263,32 +180,49 @@ static json_t *do_request(struct node *n, const struct link_request *q, const js
     return adds ? add_member(n, object, r) : invitation(n, object, r);
 }
 
-static void answer_request(struct node *n, const struct link_request *q, struct answer *a)
-{
-    struct service_result *result = xcalloc(1, sizeof *result);
-    json_t *object = object_of(q->body), *value = do_request(n, q, object, result);
+struct answer {
+    int status;
+    const char *text; /* unless there is JSON */
+};
 
-    if (value != NULL)
-        reply_json(a, value);
-    else if (result->code == SERVICE_OK)
-        reply_text(a, 200, "done");
-    else
-        reply_failure(a, result);
-    json_decref(object);
-    free(result);
+static struct answer answer_for(const struct service_result *r, char header[HEADER_MAX])
+{
+    if (r->code == SERVICE_OK)
+        return (struct answer){200, "done"};
+    if (r->code == SERVICE_INVALID)
+        return (struct answer){400, r->text};
+    if (r->code == SERVICE_NOT_FOUND)
+        return (struct answer){404, r->text};
+    if (r->code == SERVICE_CONFLICT || r->code == SERVICE_CONDITION_FAILED)
+        return (struct answer){409, r->text};
+    if (r->code == SERVICE_FAILED)
+        return (struct answer){500, r->text};
+    if (r->code == SERVICE_UNKNOWN)
+        return (struct answer){504, "no answer from a quorum in time"};
+    if (r->code != SERVICE_NOT_LEADER || r->stamp.leader_peer[0] == '\0')
+        return (struct answer){503, "not possible at the moment: no leader, no space, or the server is busy"};
+    snprintf(header, HEADER_MAX, "Location: http://%s/cluster/members", r->stamp.leader_peer);
+    return (struct answer){307, "not the leader"};
 }
 
 void peer_http_serve(struct node *n, struct link *link, int timeout_ms)
 {
+    struct answer a = {401, "the members here share a secret (-secret), which this server does not have"};
+    struct service_result result = {.code = SERVICE_OK};
     struct link_request request;
-    struct answer answer = {.status = 0};
+    char header[HEADER_MAX] = "", body[LINK_REQUEST_MAX], *json = NULL;
 
     if (link_read_request(link, timeout_ms, &request) != 0)
         return;
-    bytes_init(&answer.body, LINK_REQUEST_MAX);
-    if (is_trusted(n, &request, &answer))
-        answer_request(n, &request, &answer);
-    link_answer(link, answer.status, answer.header[0] != '\0' ? answer.header : NULL, bytes_view(&answer.body),
-                timeout_ms);
-    bytes_clear(&answer.body);
+    if (is_trusted(n, &request)) {
+        json_auto_t *value = do_request(n, &request, &result);
+
+        json = json_dumps(value, JSON_COMPACT);
+        a = answer_for(&result, header);
+    } else {
+        give_nonce(n, header);
+    }
+    snprintf(body, sizeof body, json != NULL ? "%s\n" : "raftd: %s\n", json != NULL ? json : a.text);
+    link_answer(link, a.status, header[0] != '\0' ? header : NULL, view_of_text(body), timeout_ms);
+    free(json);
 }
