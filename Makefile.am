@@ -161,7 +161,6 @@ libserver_a_SOURCES = \
 	src/server/state/deliver.c src/server/state/deliver.h \
 	src/server/state/membership.c src/server/state/membership.h \
 	src/server/event.c src/server/event.h \
-	src/server/join/bootstrap.c src/server/join/bootstrap.h \
 	src/server/state/integrity.c src/server/state/integrity.h \
 	src/server/join/join.c src/server/join/join.h \
 	src/server/node.c src/server/node.h \
@@ -213,9 +212,9 @@ libhttp_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
 # ---- raftd ----
 bin_PROGRAMS += raftd
-raftd_SOURCES = src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c src/cmd/options_tables.c src/cmd/options_tables.h \
+raftd_SOURCES = src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
 	src/cmd/recover.c src/cmd/replay.c src/cmd/restore.c src/cmd/run.c src/cmd/run.h src/cmd/subcommand.c src/cmd/subcommand.h \
-	src/cmd/start_check.c src/cmd/start_check.h src/cmd/verify.c
+	src/cmd/start_check.c src/cmd/verify.c
 raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftd_LDADD = libhttp.a libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
 	$(CIVETWEB_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
@@ -475,7 +474,7 @@ tests_server_test_node_members_SOURCES = tests/server/test_node_members.c tests/
 tests_server_test_node_members_LDADD = $(server_test_ldadd)
 
 check_PROGRAMS += tests/test_options
-tests_test_options_SOURCES = tests/test_options.c src/cmd/options.c src/cmd/options_complete.c src/cmd/options_tables.c src/cmd/options.h tests/suite.h
+tests_test_options_SOURCES = tests/test_options.c src/cmd/options.c src/cmd/options_complete.c src/cmd/options.h tests/suite.h
 tests_test_options_LDADD = libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 
 # ---- tests: http ----
@@ -665,8 +664,8 @@ tests_fuzz_fuzz_journal_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_datadir_SOURCES = tests/fuzz/fuzz_datadir.c tests/fuzz/scratch.h tests/fuzz/fuzz.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_datadir_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)
 tests_fuzz_fuzz_datadir_LDFLAGS = $(FUZZ_LINK)
-tests_fuzz_fuzz_options_SOURCES = tests/fuzz/fuzz_options.c src/cmd/options.c src/cmd/options_complete.c src/cmd/options_tables.c src/cmd/options.h \
-	src/cmd/options_tables.h tests/fuzz/fuzz.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_options_SOURCES = tests/fuzz/fuzz_options.c src/cmd/options.c src/cmd/options_complete.c src/cmd/options.h \
+	tests/fuzz/fuzz.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_options_LDADD = libwire.a libbase.a $(XXHASH_LIBS)
 tests_fuzz_fuzz_options_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_linear_SOURCES = tests/fuzz/fuzz_linear.c tests/fuzz/choices.h tests/linear.c tests/linear.h \

@@ -20,14 +20,14 @@ server: base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_
 http/front:  base/* wire/key.h net/socket.h net/tls.h server/service/service.h http/compat/profile.h
 http/api:    base/* wire/key.h wire/pairs.h server/service/service.h http/front/*
 http/compat: base/* wire/key.h server/service/service.h http/front/*
-cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h http/front/http.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h server/join/bootstrap.h
+cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h http/front/http.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
 '
 
 # header outside libc: the only files that may include it.
 outside='
 pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/logger.c src/base/yield.h src/store/env.c src/store/env_private.h src/store/kv_recent.c src/store/log_store.c src/http/front/http_private.h
 civetweb.h: src/http/front/workers.c
-jansson.h:  src/http/* src/cmd/main.c src/server/join/bootstrap.c src/server/join/join.c src/server/join/peer_http.c
+jansson.h:  src/http/* src/cmd/main.c src/server/join/join.c src/server/join/peer_http.c
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
 openssl/evp.h: src/net/secret.c

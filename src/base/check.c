@@ -25,44 +25,42 @@ void check_die(const char *format, ...)
     _exit(1);
 }
 
-static void *or_die(void *memory, unsigned long size)
+static void *or_die(void *memory, size_t size)
 {
     if (memory == NULL)
-        DIE("out of memory: cannot allocate %lu bytes: allow more (ulimit -v, ulimit -d), or lower -threads or "
+        DIE("out of memory: cannot allocate %zu bytes: allow more (ulimit -v, ulimit -d), or lower -threads or "
             "-max-value-size",
             size);
     return memory;
 }
 
 /* malloc(0) may return NULL, which would look like an error: allocate at least one byte. */
-static unsigned long at_least_one(unsigned long size)
+static size_t at_least_one(size_t size)
 {
     return size == 0 ? 1 : size;
 }
 
-void *xmalloc(unsigned long size)
+void *xmalloc(size_t size)
 {
     return or_die(malloc(at_least_one(size)), size);
 }
 
-void *xcalloc(unsigned long count, unsigned long size)
+void *xcalloc(size_t count, size_t size)
 {
     return or_die(calloc(at_least_one(count), at_least_one(size)), size);
 }
 
-void *xrealloc(void *old, unsigned long size)
+void *xrealloc(void *old, size_t size)
 {
     return or_die(realloc(old, at_least_one(size)), size);
 }
 
-void *xaligned(unsigned long alignment, unsigned long size)
+void *xaligned(size_t alignment, size_t size)
 {
     return or_die(aligned_alloc(alignment, size), size);
 }
 
 char *xstrdup(const char *text)
 {
-    unsigned long size = strlen(text) + 1;
-
-    return memcpy(xmalloc(size), text, size);
+    return or_die(strdup(text), strlen(text) + 1);
 }

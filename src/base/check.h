@@ -9,6 +9,7 @@
 #endif
 
 #include <assert.h>
+#include <stddef.h>
 
 /* Ends the process (abort) with file, line and the condition if it is false. */
 #define CHECK(condition)                                                                                               \
@@ -25,11 +26,11 @@ _Noreturn void check_failed(const char *condition, const char *file, int line);
 _Noreturn void check_die(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Allocate memory or end the process. Free it with free(). */
-void *xmalloc(unsigned long size);
-void *xcalloc(unsigned long count, unsigned long size);
-void *xrealloc(void *old, unsigned long size);
+void *xmalloc(size_t size);
+void *xcalloc(size_t count, size_t size);
+void *xrealloc(void *old, size_t size);
 /* The size is a multiple of the alignment. */
-void *xaligned(unsigned long alignment, unsigned long size);
+void *xaligned(size_t alignment, size_t size);
 char *xstrdup(const char *text);
 
 #endif

@@ -14,22 +14,14 @@
 #include "base/logger.h"
 #include "cmd/options.h"
 #include "cmd/run.h"
-#include "cmd/start_check.h"
 #include "cmd/subcommand.h"
 #include "server/node.h"
 #include "store/guard.h"
-
-#define EXIT_USAGE 64
 
 /* LMDB allocates megabytes of which it touches little. The threshold is fixed because glibc raises
  * it when the first such block is freed, and then takes such blocks from the heap and clears
  * them. */
 #define MMAP_THRESHOLD_BYTES (128 << 10)
-
-static void *json_memory(size_t size)
-{
-    return xmalloc(size);
-}
 
 /* The stores are memory-mapped: if their disk cannot be read, or their file was truncated, a read
  * raises a signal. guard.h then reports the file, and the process ends. */
@@ -46,7 +38,7 @@ static void prepare_process(void)
     pthread_sigmask(SIG_BLOCK, &set, NULL);
     guard_install();
     /* Without memory jansson leaves out a field and returns no error. */
-    json_set_alloc_funcs(json_memory, free);
+    json_set_alloc_funcs(xmalloc, free);
     /* getaddrinfo cannot be interrupted, and a stop waits for it. So a name server that does not
      * answer gets 1 s. */
     (void)setenv("RES_OPTIONS", "timeout:1 attempts:1", 0);
@@ -88,13 +80,11 @@ static int parse(int argc, char **argv, struct options *options, struct why *why
 {
     int err = options_parse(argc, argv, options, why);
     const char *word = argc > 1 && argv[1][0] != '-' ? argv[1] : options->datadir;
-    struct why mistaken = {""};
 
     /* Also checked after an error: in "raftd verfy FILE DATADIR" the misspelt command is the
      * cause. */
-    if (options->profile != PROFILE_RAFTD || word == NULL || subcommand_check_datadir(word, &mistaken) == 0)
+    if (options->profile != PROFILE_RAFTD || word == NULL || subcommand_check_datadir(word, why) == 0)
         return err;
-    *why = mistaken;
     return ERR_INVALID;
 }
 
@@ -107,9 +97,8 @@ static int end_with(int status, const char *why)
 int main(int argc, char **argv)
 {
     struct options options;
-    struct run run;
     struct why why = {""};
-    enum run_end ending = RUN_FAILED;
+    bool succeeded = false;
 
     occupy_standard_descriptors();
     /* A write beyond the limit then returns an error, which the stores treat as a full disk. */
@@ -123,7 +112,7 @@ int main(int argc, char **argv)
     if (argc > 1 && strcmp(argv[1], "verify") == 0)
         return verify_main(argc - 1, argv + 1);
     if (parse(argc, argv, &options, &why) != 0)
-        return end_with(EXIT_USAGE, why.text);
+        return end_with(SUBCOMMAND_USAGE, why.text);
     if (options.help || options.version) {
         if (options.help)
             options_help(&options);
@@ -133,19 +122,14 @@ int main(int argc, char **argv)
     }
     prepare_process();
     logger_configure(options_log_level(&options), options_log_format(&options), options.name);
-    run_init(&run, &options);
-    if (options.check) {
-        announce(&options);
-        return start_check(&options, run.bind);
-    }
-    if (logger_start() != 0)
+    if (!options.check && logger_start() != 0)
         return end_with(EXIT_FAILURE, "no thread can be started: see ulimit -u");
     announce(&options);
-    do
-        ending = run_member(&run, &why);
-    while (ending == RUN_INVITED);
+    if (options.check)
+        return start_check(&options);
+    succeeded = run_server(&options, &why);
     logger_stop();
-    if (ending == RUN_FAILED && why.text[0] != '\0')
+    if (!succeeded && why.text[0] != '\0')
         return end_with(EXIT_FAILURE, why.text);
-    return ending == RUN_FAILED ? EXIT_FAILURE : EXIT_SUCCESS;
+    return succeeded ? EXIT_SUCCESS : EXIT_FAILURE;
 }

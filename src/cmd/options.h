@@ -11,6 +11,8 @@
 #include "base/profile.h"
 #include "base/text.h"
 
+#define JOIN_TIMEOUT_MS  30000
+#define CLIENT_PORT      4001
 #define OPTIONS_JOIN_MAX (16 * (ADDRESS_MAX + 16)) /* for the largest cluster, with the NUL */
 
 struct options {
@@ -44,9 +46,12 @@ struct options {
     /* shaj13 */
     const char *raft_address, *api_address;
     char unknown_variables[400]; /* ignored variables that begin with RAFTD_ */
+    /* These follow from the others. */
+    char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
+    const char *listen;                          /* `bind`, or its default */
+    bool rejoins;                                /* a member that was removed joins anew */
     /* Buffers for the strings above. */
-    char targets[OPTIONS_JOIN_MAX], list[OPTIONS_JOIN_MAX], own_host[256], own_client_bind[256], own_name[24],
-        own_datadir[48];
+    char targets[OPTIONS_JOIN_MAX], list[OPTIONS_JOIN_MAX], own_host[256], own_client_bind[256], own_datadir[48];
 };
 
 /* Chooses the profile and parses with its options. The command line (`-x v`, `-x=v`, `--x v`,
@@ -54,6 +59,8 @@ struct options {
  * the defaults. The strings point into argv, the environment and *out itself, which must not be
  * moved. ERR_INVALID: *why is the line to print before exit status 64. */
 int options_parse(int argc, char **argv, struct options *out, struct why *why);
+/* Its last step: checks the options, and sets those that follow from them. */
+int options_complete(struct options *o, struct why *why);
 void options_help(const struct options *o); /* prints the help of o->profile to stdout */
 enum log_level options_log_level(const struct options *o);
 enum log_format options_log_format(const struct options *o);

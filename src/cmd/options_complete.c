@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cmd/options_tables.h"
+#include "cmd/options.h"
 #include "wire/members.h"
 
 #define HEARTBEAT_MS          100 /* the default's maximum */
@@ -22,18 +22,15 @@ static const char *host_option(const struct options *o)
 }
 
 /* A member on another machine that is given a loopback address would connect to itself. */
-static int check_host(const struct options *o, const char *host, const char *option, const struct address *target,
-                      struct why *why)
+static int check_host(const struct options *o, const char *option, const struct address *target, struct why *why)
 {
-    const char *ours = host_option(o);
-
-    if (!address_is_loopback(host) || address_is_loopback(target->host))
+    if (!address_is_loopback(o->host) || address_is_loopback(target->host))
         return 0;
     return why_set(
         why, ERR_INVALID,
         "%s is an address that only this machine can reach, but %s names %s: set %s to the name or address by "
         "which the others reach this server",
-        host, option, target->host, ours);
+        o->host, option, target->host, host_option(o));
 }
 
 /* Reads the next address of a list: 1, or 0 at its end. Commas, blanks or both separate the
@@ -72,9 +69,9 @@ static bool append(char list[OPTIONS_JOIN_MAX], const char *scheme, const char *
 }
 
 /* Parses the addresses in `targets`, which `option` gave, and writes them to o->targets in their
- * normalised form. `host` is this server's. */
-static int take_targets(struct options *o, const char *host, const char *option, const char *targets,
-                        uint16_t default_port, struct why *why)
+ * normalised form. */
+static int take_targets(struct options *o, const char *option, const char *targets, uint16_t default_port,
+                        struct why *why)
 {
     struct address a = {.port = 0}, elsewhere = {.host = "localhost"};
     char one[ADDRESS_MAX];
@@ -83,12 +80,11 @@ static int take_targets(struct options *o, const char *host, const char *option,
     while ((more = next_address(&targets, option, default_port, &a, why)) > 0) {
         if (!address_is_loopback(a.host))
             elsewhere = a;
-        address_format(&a, one, sizeof one);
-        if (!append(o->targets, a.tls ? "https://" : "", one))
+        if (!append(o->targets, a.tls ? "https://" : "", address_format(&a, one, sizeof one)))
             return why_set(why, ERR_INVALID, "%s names too many: at most %d bytes", option, OPTIONS_JOIN_MAX - 1);
     }
     o->join = o->targets;
-    return more < 0 ? more : check_host(o, host, option, &elsewhere, why);
+    return more < 0 ? more : check_host(o, option, &elsewhere, why);
 }
 
 static int compare_texts(const void *a, const void *b)
@@ -96,12 +92,17 @@ static int compare_texts(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* Host names are case-insensitive. */
-static void format_folded(const struct address *a, char out[ADDRESS_MAX])
+static char *own_address(const struct options *o, uint64_t port, char out[ADDRESS_MAX])
 {
-    address_format(a, out, ADDRESS_MAX);
-    for (; *out != '\0'; out++)
-        *out = (char)tolower((unsigned char)*out);
+    snprintf(out, ADDRESS_MAX, strchr(o->host, ':') != NULL ? "[%.255s]:%u" : "%.255s:%u", o->host, (unsigned)port);
+    return out;
+}
+
+/* Host names are case-insensitive. */
+static void fold(char *address)
+{
+    for (; *address != '\0'; address++)
+        *address = (char)tolower((unsigned char)*address);
 }
 
 /* Parses and sorts the list of -cluster into o->list. The other members go into o->targets: this
@@ -110,24 +111,23 @@ static int take_list(struct options *o, struct why *why)
 {
     char all[RAFT_MEMBERS_MAX][ADDRESS_MAX], ours[ADDRESS_MAX];
     const char *scheme = "";
-    struct address a = {.port = (uint16_t)o->port};
+    struct address a = {.port = 0};
     const char *at = o->cluster;
     int more;
 
-    snprintf(a.host, sizeof a.host, "%s", o->host);
-    format_folded(&a, ours);
+    fold(own_address(o, o->port, ours));
     while ((more = next_address(&at, "-cluster", CLIENT_PORT, &a, why)) > 0) {
         if (o->cluster_size == RAFT_MEMBERS_MAX)
             return why_set(why, ERR_INVALID, "-cluster names more than %d members, the limit", RAFT_MEMBERS_MAX);
-        if (check_host(o, o->host, "-cluster", &a, why) != 0)
+        if (check_host(o, "-cluster", &a, why) != 0)
             return ERR_INVALID;
         scheme = a.tls ? "https://" : scheme;
-        format_folded(&a, all[o->cluster_size++]);
+        address_format(&a, all[o->cluster_size], ADDRESS_MAX);
+        fold(all[o->cluster_size++]);
     }
     if (more < 0)
         return more;
     qsort(all, o->cluster_size, sizeof all[0], compare_texts);
-    o->id = 0;
     for (unsigned i = 0; i < o->cluster_size; i++) {
         if (i > 0 && strcmp(all[i], all[i - 1]) == 0)
             return why_set(why, ERR_INVALID, "-cluster names %s twice", all[i]);
@@ -150,7 +150,6 @@ static int take_list(struct options *o, struct why *why)
 static int check_combinations(const struct options *o, struct why *why)
 {
     struct address a;
-    char text[ADDRESS_MAX];
 
     if (o->peer_port == o->port || o->admin_port == o->port || o->admin_port == o->peer_port)
         return why_set(why, ERR_INVALID, "the ports for clients, for members and -admin must differ");
@@ -161,8 +160,7 @@ static int check_combinations(const struct options *o, struct why *why)
                        MEMBER_NAME_MAX - 1, o->name);
     if (strcmp(o->log_format, "text") != 0 && strcmp(o->log_format, "json") != 0)
         return why_set(why, ERR_INVALID, "-log-format is text or json, not \"%s\"", o->log_format);
-    snprintf(text, sizeof text, strchr(o->host, ':') != NULL ? "[%s]:1" : "%s:1", o->host);
-    if (strlen(o->host) >= sizeof a.host || address_parse(text, &a) != 0)
+    if (strlen(o->host) >= sizeof a.host || address_parse(o->client, &a) != 0)
         return why_set(why, ERR_INVALID, "%s wants a name or an address without port and brackets, not \"%s\"",
                        host_option(o), o->host);
     if (strcmp(a.host, "0.0.0.0") == 0 || strcmp(a.host, "::") == 0)
@@ -197,12 +195,12 @@ static int complete_raftd(struct options *o, struct why *why)
             "invited becomes a learner by the \"role\" in the request that invites it");
     if (o->cluster != NULL)
         return take_list(o, why);
-    return o->join != NULL ? take_targets(o, o->host, "-join", o->join, CLIENT_PORT, why) : 0;
+    return o->join != NULL ? take_targets(o, "-join", o->join, CLIENT_PORT, why) : 0;
 }
 
 /* Parses the URLs of --cluster into o->list. This member's URL sets its host and peer port; the
  * others are the members to join. */
-static int take_urls(struct options *o, struct why *why)
+static int complete_raftexample(struct options *o, struct why *why)
 {
     char others[OPTIONS_JOIN_MAX] = "", one[ADDRESS_MAX];
     struct address a;
@@ -227,60 +225,36 @@ static int take_urls(struct options *o, struct why *why)
     if (o->id > o->cluster_size)
         return why_set(why, ERR_INVALID, "--id %llu is none of the %llu URLs in --cluster", (unsigned long long)o->id,
                        (unsigned long long)o->cluster_size);
-    return others[0] != '\0' ? take_targets(o, o->own_host, "--cluster", others, 0, why) : 0;
-}
-
-static int complete_raftexample(struct options *o, struct why *why)
-{
-    int err;
-
-    if (o->cluster == NULL)
-        o->cluster = "http://127.0.0.1:9021";
-    err = take_urls(o, why);
-    if (err != 0)
-        return err;
     o->host = o->own_host;
     o->client_bind = "";
-    snprintf(o->own_name, sizeof o->own_name, "%llu", (unsigned long long)o->id);
     snprintf(o->own_datadir, sizeof o->own_datadir, "raftexample-%llu", (unsigned long long)o->id);
-    o->name = o->own_name;
     o->datadir = o->own_datadir;
+    o->name = o->datadir + strlen("raftexample-");
     o->join_timeout_ms = NO_TIMEOUT_MS; /* it waits until the cluster has added it */
-    return 0;
+    return others[0] != '\0' ? take_targets(o, "--cluster", others, 0, why) : 0;
 }
 
-/* Parses HOST:PORT or :PORT to listen on. *everywhere: without a host, or with 0.0.0.0, it is no
- * address that other members could use. */
-static int take_listen(const char *option, const char *text, struct address *out, bool *everywhere, struct why *why)
+/* Without a host, or with 0.0.0.0, an address to listen on is none that other members could use. */
+static bool is_everywhere(const char *text, const struct address *a)
 {
-    if (address_parse(text, out) != 0)
-        return why_set(why, ERR_INVALID, "%s wants HOST:PORT or :PORT, not \"%s\"", option, text);
-    *everywhere = text[0] == ':' || strcmp(out->host, "0.0.0.0") == 0;
-    return 0;
+    return text[0] == ':' || strcmp(a->host, "0.0.0.0") == 0;
 }
 
 static int complete_shaj13(struct options *o, struct why *why)
 {
     struct address api, raft;
-    bool api_everywhere = false, raft_everywhere = false;
-    int err = take_listen("-api", o->api_address != NULL ? o->api_address : ":9090", &api, &api_everywhere, why);
 
-    if (err == 0)
-        err = take_listen("-raft", o->raft_address != NULL ? o->raft_address : ":8080", &raft, &raft_everywhere, why);
-    if (err != 0)
-        return err;
-    if (o->datadir == NULL)
-        o->datadir = "raft-state";
-    snprintf(o->own_host, sizeof o->own_host, "%s",
-             !raft_everywhere  ? raft.host
-             : !api_everywhere ? api.host
-                               : "localhost");
-    snprintf(o->own_client_bind, sizeof o->own_client_bind, "%s", api_everywhere ? "" : api.host);
-    o->host = o->own_host;
+    if (address_parse(o->api_address, &api) != 0)
+        return why_set(why, ERR_INVALID, "-api wants HOST:PORT or :PORT, not \"%s\"", o->api_address);
+    if (address_parse(o->raft_address, &raft) != 0)
+        return why_set(why, ERR_INVALID, "-raft wants HOST:PORT or :PORT, not \"%s\"", o->raft_address);
+    snprintf(o->own_client_bind, sizeof o->own_client_bind, "%s", is_everywhere(o->api_address, &api) ? "" : api.host);
+    memcpy(o->own_host, is_everywhere(o->raft_address, &raft) ? o->own_client_bind : raft.host, sizeof o->own_host);
+    o->host = o->own_host[0] != '\0' ? o->own_host : "localhost";
     o->client_bind = o->own_client_bind;
     o->port = api.port;
     o->peer_port = raft.port;
-    return o->join != NULL ? take_targets(o, o->own_host, "-join", o->join, SHAJ13_PEER_PORT, why) : 0;
+    return o->join != NULL ? take_targets(o, "-join", o->join, SHAJ13_PEER_PORT, why) : 0;
 }
 
 static int complete_balsa(struct options *o, struct why *why)
@@ -314,7 +288,14 @@ int options_complete(struct options *o, struct why *why)
     if (o->heartbeat_ms == 0)
         o->heartbeat_ms = o->election_ms / 3 < HEARTBEAT_MS ? o->election_ms / 3 : HEARTBEAT_MS;
     err = complete[o->profile](o, why);
-    o->bind = numeric_address(o->bind);
+    if (err != 0)
+        return err;
+    o->listen = o->bind = numeric_address(o->bind);
+    if (o->listen == NULL)
+        o->listen = !address_is_loopback(o->host) ? "" : strchr(o->host, ':') ? "::1" : "127.0.0.1";
     o->client_bind = numeric_address(o->client_bind);
-    return err == 0 ? check_combinations(o, why) : err;
+    o->rejoins = o->joins || (o->join != NULL && o->cluster == NULL);
+    own_address(o, o->port, o->client);
+    own_address(o, o->peer_port, o->peer);
+    return check_combinations(o, why);
 }

@@ -12,13 +12,10 @@
 #include "base/logger.h"
 #include "base/sd_notify.h"
 #include "base/text.h"
-#include "cmd/start_check.h"
 #include "http/front/http.h"
 #include "net/http_call.h"
-#include "server/join/bootstrap.h"
 #include "server/join/join.h"
 #include "server/node.h"
-#include "store/datadir.h"
 #include "wire/members.h"
 
 #define DRAIN_MS        3000 /* a stop may take 5 s; of these: */
@@ -38,26 +35,21 @@
 #define MMAP_OPEN_BYTES (8 << 20)
 #define KEPT_FREE_BYTES (16 << 20) /* of the heap, before memory is returned to the kernel */
 
-static void set_addresses(struct run *r)
-{
-    struct address a = {.port = (uint16_t)r->options->port};
+struct run {
+    const struct options *options;
+    struct join_request join; /* targets NULL: do not join. Its secret is that of the member */
+    struct service_invitation invitation;
+    bool new_cluster;          /* this run has created the cluster, and does not listen yet */
+    struct tls_context *tls;   /* for the HTTP server, which takes it over; NULL: none */
+    int64_t certificate_end_s; /* since 1970; 0: there is no certificate */
+    uint64_t warn_at_ms;       /* no warning of that end before */
+    struct datadir *datadir;
+    struct node *node;
+    struct http *http;
+    char state[64]; /* as reported to the service manager */
+};
 
-    snprintf(a.host, sizeof a.host, "%s", r->options->host);
-    address_format(&a, r->client, sizeof r->client);
-    a.port = (uint16_t)r->options->peer_port;
-    address_format(&a, r->peer, sizeof r->peer);
-    r->bind = r->options->bind;
-    if (r->bind == NULL)
-        r->bind = !address_is_loopback(r->options->host) ? "" : strchr(r->options->host, ':') ? "::1" : "127.0.0.1";
-}
-
-static void make_name(const struct options *o, struct identity *identity)
-{
-    if (o->name != NULL)
-        snprintf(identity->name, sizeof identity->name, "%s", o->name);
-    else if (identity->name[0] == '\0')
-        member_name_make_up(clock_random(), identity->name);
-}
+enum run_end { RUN_STOPPED, RUN_REMOVED, RUN_FAILED, RUN_INVITED };
 
 /* Gives the member a new random id, unless keep_id: a member that was alone in its own cluster and
  * is invited keeps its id, which no other cluster has seen. */
@@ -67,7 +59,10 @@ static int initialise_member(struct run *r, bool keep_id, struct why *why)
 
     if (!keep_id)
         identity.id = (clock_random() >> 11) | 1; /* below 2^53, as JSON needs */
-    make_name(r->options, &identity);
+    if (r->options->name != NULL)
+        snprintf(identity.name, sizeof identity.name, "%s", r->options->name);
+    else if (identity.name[0] == '\0')
+        member_name_make_up(clock_random(), identity.name);
     identity.cluster = 0;
     identity.joined = 0;
     identity.removed = false;
@@ -78,21 +73,17 @@ static int load_identity(struct run *r, struct why *why)
 {
     const struct identity *identity = datadir_identity(r->datadir);
 
-    bool rejoins = r->waits ? r->options->joins : r->join[0] != '\0' && r->options->cluster == NULL;
-
-    if (start_check_identity(r->options, identity, rejoins, why) != 0)
+    if (start_check_identity(r->options, identity, why) != 0)
         return ERR_INVALID;
     if (identity->joined == 0 || identity->removed)
-        return initialise_member(r, identity->joined == 0 && identity->id != 0 && r->join[0] != '\0', why);
+        return initialise_member(r, identity->joined == 0 && identity->id != 0 && r->join.targets != NULL, why);
     if (r->options->name != NULL && strcmp(r->options->name, identity->name) != 0)
         log_warn("-name ignored, a member keeps its name: name=%s", identity->name);
-    if (r->join[0] != '\0') {
-        if (rejoins || !r->waits)
-            log_info("-%s ignored, already a member, unless no member answers where it was: cluster=%llu id=%llu",
-                     r->options->cluster != NULL ? "cluster" : "join", (unsigned long long)identity->cluster,
-                     (unsigned long long)identity->id);
-        r->join[0] = '\0';
-    }
+    if (r->join.targets != NULL && (r->options->rejoins || !r->join.waits))
+        log_info("-%s ignored, already a member, unless no member answers where it was: cluster=%llu id=%llu",
+                 r->options->cluster != NULL ? "cluster" : "join", (unsigned long long)identity->cluster,
+                 (unsigned long long)identity->id);
+    r->join.targets = NULL;
     return 0;
 }
 
@@ -105,40 +96,19 @@ static bool stop_requested(void *context)
     return sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
 }
 
-/* Asks the other members of -cluster whether the cluster exists already: *taken. */
-static int ask_others(const struct run *r, bool *taken, struct why *why)
-{
-    const struct options *o = r->options;
-    const struct bootstrap_request request = {
-        .others = r->join,
-        .list = r->waits ? NULL : o->cluster,
-        .bootstraps = r->bootstraps,
-        .timeout_ms = r->waits ? 0 : o->join_timeout_ms,
-        .stop = stop_requested,
-    };
-
-    return bootstrap_ask(&request, taken, why);
-}
-
 /* The other members of --cluster, each with its position in the list as its name. */
 static void list_others(const struct options *o, struct members *out)
 {
-    const char *at = o->cluster;
+    struct view rest = view_of_text(o->cluster);
 
-    memset(out, 0, sizeof *out);
     for (unsigned place = 1; place <= o->cluster_size; place++) {
         struct member *m = &out->list[out->count];
-        char url[ADDRESS_MAX + 16];
-        struct address address;
-        size_t length = strcspn(at, ",");
+        struct view address = text_cut(&rest, ',');
 
-        snprintf(url, sizeof url, "%.*s", (int)length, at);
-        if (place != o->id && address_parse(url, &address) == 0) {
+        if (place != o->id && text_copy(m->peer, sizeof m->peer, address) == 0) {
             snprintf(m->name, sizeof m->name, "%u", place);
-            address_format(&address, m->peer, sizeof m->peer);
             out->count++;
         }
-        at += length + (at[length] == ',');
     }
 }
 
@@ -150,24 +120,24 @@ static int bootstrap(struct run *r, struct why *why)
     bool taken = false;
     int err = 0;
 
-    if (o->joins && r->join[0] == '\0')
+    if (o->joins && r->join.targets == NULL)
         return why_set(why, ERR_INVALID, "--join needs --cluster, too, with the URLs of the existing members");
-    if (r->bootstraps) {
+    if (r->join.bootstraps) {
         sd_notify_send("READY=1\nSTATUS=waiting for the other members of -cluster");
-        err = ask_others(r, &taken, why);
+        err = join_ask_others(&r->join, &taken, why);
         if (err != 0)
             return err;
         if (!taken)
-            r->join[0] = '\0';
+            r->join.targets = NULL;
     }
-    if (r->join[0] != '\0')
+    if (r->join.targets != NULL)
         return 0;
     log_info("Initializing new cluster: id=%llu", (unsigned long long)datadir_identity(r->datadir)->id);
-    if (r->bootstraps && r->waits) {
-        others = xmalloc(sizeof *others);
+    if (r->join.bootstraps && r->join.waits) {
+        others = xcalloc(1, sizeof *others);
         list_others(o, others);
     }
-    err = node_bootstrap(r->datadir, r->client, r->peer, o->profile, others, why);
+    err = node_bootstrap(r->datadir, o->client, o->peer, o->profile, others, why);
     free(others);
     r->new_cluster = err == 0;
     return err;
@@ -216,8 +186,8 @@ static int serve_clients(struct run *r, struct why *why)
     };
 
     r->tls = NULL;
-    snprintf(http.bind, sizeof http.bind, "%s", o->client_bind != NULL ? o->client_bind : r->bind);
-    snprintf(http.admin_bind, sizeof http.admin_bind, "%s", r->bind);
+    snprintf(http.bind, sizeof http.bind, "%s", o->client_bind != NULL ? o->client_bind : o->listen);
+    snprintf(http.admin_bind, sizeof http.admin_bind, "%s", o->listen);
     log_info("Initializing HTTP server");
     return http_start(&http, r->node, &r->http, why);
 }
@@ -242,7 +212,7 @@ static int open_member(struct run *r, struct why *why)
         .heartbeat_ms = o->heartbeat_ms,
         .profile = o->profile,
         .tls = o->tls_cert != NULL,
-        .forming = o->profile == PROFILE_RAFTD ? o->cluster : NULL,
+        .forming = r->join.forming,
         .max_db_size = o->max_db_size,
         .max_value_size = o->max_value_size,
         .log_max_entries = o->log_max_entries,
@@ -253,12 +223,12 @@ static int open_member(struct run *r, struct why *why)
         .readers = (unsigned)o->threads + READERS_EXTRA,
     };
     bool first_start = false;
-    int err = o->secret != NULL ? secret_load(o->secret, &r->secret, why) : 0;
+    int err = o->secret != NULL ? secret_load(o->secret, &r->join.secret, why) : 0;
 
     if (err == 0)
         err = load_tls(r, why);
     if (err == 0)
-        err = datadir_open(o->datadir, r->client, &r->datadir, why);
+        err = datadir_open(o->datadir, o->client, &r->datadir, why);
     if (err == 0)
         err = load_identity(r, why);
     if (err != 0)
@@ -272,10 +242,10 @@ static int open_member(struct run *r, struct why *why)
             return err;
     }
     options.datadir = r->datadir;
-    memcpy(options.client, r->client, sizeof options.client);
-    memcpy(options.peer, r->peer, sizeof options.peer);
-    options.secret = r->secret;
-    snprintf(options.bind, sizeof options.bind, "%s", r->bind);
+    memcpy(options.client, o->client, sizeof options.client);
+    memcpy(options.peer, o->peer, sizeof options.peer);
+    options.secret = r->join.secret;
+    snprintf(options.bind, sizeof options.bind, "%s", o->listen);
     err = node_open(&options, &r->node, why);
     mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
     mallopt(M_TRIM_THRESHOLD, KEPT_FREE_BYTES);
@@ -289,31 +259,21 @@ static int open_member(struct run *r, struct why *why)
     if (err != 0)
         return err;
     r->new_cluster = false;
-    log_info("Listening at: http%s://%s", o->tls_cert != NULL ? "s" : "", r->client);
-    sd_notify_send("READY=1\nSTATUS=listening at http%s://%s", o->tls_cert != NULL ? "s" : "", r->client);
+    log_info("Listening at: http%s://%s", o->tls_cert != NULL ? "s" : "", o->client);
+    sd_notify_send("READY=1\nSTATUS=listening at http%s://%s", o->tls_cert != NULL ? "s" : "", o->client);
     return 0;
 }
 
 static int join_cluster(struct run *r, struct why *why)
 {
-    const struct identity *identity = datadir_identity(r->datadir);
-    struct join_request request = {
-        .secret = r->secret,
-        .targets = r->join,
-        .id = identity->id,
-        .name = identity->name,
-        .client = r->client,
-        .peer = r->peer,
-        .profile = r->options->profile,
-        .learner = r->learner,
-        .replaces = r->replaces,
-        .waits = r->waits,
-        .timeout_ms = r->options->join_timeout_ms,
-        .stop = stop_requested,
-    };
     struct joined joined = {0, 0};
-    int err = join_run(&request, &joined, why);
+    bool taken = false;
+    int err = r->join.forming != NULL && !r->join.bootstraps ? join_ask_others(&r->join, &taken, why) : 0;
 
+    r->join.id = datadir_identity(r->datadir)->id;
+    r->join.name = datadir_identity(r->datadir)->name;
+    if (err == 0)
+        err = join_run(&r->join, &joined, why);
     if (err == 0)
         err = node_joined(r->node, joined.cluster, joined.index, why);
     if (err == 0)
@@ -339,12 +299,12 @@ static void reload_secret(struct run *r)
 
     if (r->options->secret == NULL)
         return;
-    if (secret_load(r->options->secret, &r->secret, &why) != 0) {
+    if (secret_load(r->options->secret, &r->join.secret, &why) != 0) {
         log_error("the old secret stays in use: error=\"%s\"", why.text);
         return;
     }
-    node_set_secret(r->node, &r->secret);
-    log_info("the secret was read again: file=%s secrets=%u", r->options->secret, r->secret.lines);
+    node_set_secret(r->node, &r->join.secret);
+    log_info("the secret was read again: file=%s secrets=%u", r->options->secret, r->join.secret.lines);
 }
 
 /* SIGHUP: open connections keep the certificate that they began with. */
@@ -398,7 +358,6 @@ static void report_state(struct run *r)
 /* Waits for a signal or an event of the node, and checks the member's files meanwhile. */
 static enum run_end wait_for_end(struct run *r, struct why *why)
 {
-    struct service_invitation invitation = {0};
     sigset_t signals;
     int err = 0;
 
@@ -423,7 +382,7 @@ static enum run_end wait_for_end(struct run *r, struct why *why)
             reload_secret(r);
             reload_tls(r);
         }
-        switch (node_news(r->node, why, &invitation)) {
+        switch (node_news(r->node, why, &r->invitation)) {
         case NODE_FAILED:
             return RUN_FAILED; /* main prints why */
         case NODE_REMOVED:
@@ -431,9 +390,9 @@ static enum run_end wait_for_end(struct run *r, struct why *why)
             record_removal(r);
             return RUN_REMOVED;
         case NODE_INVITED:
-            snprintf(r->join, sizeof r->join, "%s", invitation.leader);
-            r->learner = r->learner || invitation.learner;
-            r->replaces = invitation.replaces;
+            r->join.targets = r->invitation.leader;
+            r->join.learner = r->join.learner || r->invitation.learner;
+            r->join.replaces = r->invitation.replaces;
             nanosleep(&(struct timespec){.tv_nsec = ANSWER_FIRST_MS * 1000000L}, NULL);
             return RUN_INVITED;
         case NODE_NOTHING:
@@ -480,15 +439,12 @@ static void undo_bootstrap(struct run *r)
         log_error("the new cluster cannot be removed: error=\"%s\"", why.text);
 }
 
-enum run_end run_member(struct run *r, struct why *why)
+static enum run_end run_member(struct run *r, struct why *why)
 {
     enum run_end ending = RUN_FAILED;
-    bool taken = false;
     int err = open_member(r, why);
 
-    if (err == 0 && r->join[0] != '\0' && r->options->cluster != NULL && !r->waits && !r->bootstraps)
-        err = ask_others(r, &taken, why);
-    if (err == 0 && r->join[0] != '\0')
+    if (err == 0 && r->join.targets != NULL)
         err = join_cluster(r, why);
     if (err == ERR_STOPPED)
         ending = RUN_STOPPED;
@@ -506,12 +462,24 @@ enum run_end run_member(struct run *r, struct why *why)
     return ending;
 }
 
-void run_init(struct run *r, const struct options *o)
+bool run_server(const struct options *o, struct why *why)
 {
-    *r = (struct run){.options = o};
-    set_addresses(r);
-    r->learner = o->learner;
-    r->waits = o->profile == PROFILE_RAFTEXAMPLE;
-    r->bootstraps = o->cluster != NULL && !o->joins && o->id == 1 && o->cluster_size > 1;
-    snprintf(r->join, sizeof r->join, "%s", o->join != NULL ? o->join : "");
+    const struct join_request join = {
+        .targets = o->join,
+        .client = o->client,
+        .peer = o->peer,
+        .profile = o->profile,
+        .learner = o->learner,
+        .waits = o->profile == PROFILE_RAFTEXAMPLE,
+        .timeout_ms = o->join_timeout_ms,
+        .forming = o->profile == PROFILE_RAFTD ? o->cluster : NULL,
+        .bootstraps = !o->joins && o->id == 1 && o->cluster_size > 1,
+        .stop = stop_requested,
+    };
+    struct run r = {.options = o, .join = join};
+    enum run_end ending = RUN_INVITED;
+
+    while (ending == RUN_INVITED) /* it starts anew, to join that cluster */
+        ending = run_member(&r, why);
+    return ending != RUN_FAILED;
 }

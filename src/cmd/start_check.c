@@ -1,6 +1,6 @@
 /* The ports are opened for a moment, because there is no other way to know whether they are free.
  * The store is not read: a start replaces a damaged one, and reading a large one takes long. */
-#include "cmd/start_check.h"
+#include "cmd/run.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -17,7 +17,6 @@
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
-#include "store/datadir.h"
 #include "store/verify.h"
 
 static void print_error(void *context, const char *text)
@@ -126,9 +125,9 @@ static void check_member(const struct options *o, const struct datadir *d, struc
         verify_log(datadir_path(d, DATADIR_LOG), &no_map, v, &log);
 }
 
-int start_check_identity(const struct options *o, const struct identity *i, bool rejoins, struct why *why)
+int start_check_identity(const struct options *o, const struct identity *i, struct why *why)
 {
-    if (!i->removed || rejoins)
+    if (!i->removed || o->rejoins)
         return 0;
     return why_set(why, ERR_INVALID,
                    "%s belongs to member %s, which was removed from its cluster: start it with -join to join anew as "
@@ -160,9 +159,8 @@ static void print_plan(const struct options *o, const struct identity *i)
         printf("%s: a start makes a new cluster, with this server as its only member\n", o->datadir);
 }
 
-int start_check(const struct options *o, const char *bind)
+int start_check(const struct options *o)
 {
-    bool rejoins = o->profile == PROFILE_RAFTEXAMPLE ? o->joins : o->join != NULL && o->cluster == NULL;
     struct datadir *d = NULL;
     const struct tls_files files = {o->tls_cert, o->tls_key, o->tls_ca};
     struct tls_context *tls = NULL;
@@ -180,7 +178,7 @@ int start_check(const struct options *o, const char *bind)
         check_record(o->record, o->datadir, &v);
     err = datadir_look(o->datadir, &d, &why);
     if (err == 0)
-        err = start_check_identity(o, datadir_identity(d), rejoins, &why);
+        err = start_check_identity(o, datadir_identity(d), &why);
     if (err == 0)
         check_member(o, d, &v);
     else if (err == ERR_NOT_FOUND)
@@ -188,9 +186,9 @@ int start_check(const struct options *o, const char *bind)
     else
         verify_fault(&v, "%s", why.text);
     if (err != ERR_LOCKED) { /* else the running server uses the ports */
-        check_port(o->client_bind != NULL ? o->client_bind : bind, o->port, &v);
-        check_port(bind, o->peer_port, &v);
-        check_port(bind, o->admin_port, &v);
+        check_port(o->client_bind != NULL ? o->client_bind : o->listen, o->port, &v);
+        check_port(o->listen, o->peer_port, &v);
+        check_port(o->listen, o->admin_port, &v);
     }
     if (v.faults == 0)
         print_plan(o, d != NULL ? datadir_identity(d) : NULL);

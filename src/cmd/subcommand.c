@@ -1,7 +1,6 @@
 #include "cmd/subcommand.h"
 
 #include <limits.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,22 +30,8 @@ static const struct suboption *find(const struct subcommand *c, const char *name
     return NULL;
 }
 
-static int usage_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-static int usage_error(const char *format, ...)
-{
-    va_list args;
-
-    fprintf(stderr, "raftd: ");
-    va_start(args, format);
-    vfprintf(stderr, format, args);
-    va_end(args);
-    fprintf(stderr, "\n");
-    return SUBCOMMAND_USAGE;
-}
-
 /* Parses the option at argv[*i]. If its argument is the next word, *i moves there. */
-static int take_option(const struct subcommand *c, int argc, char **argv, int *i)
+static int take_option(const struct subcommand *c, int argc, char **argv, int *i, struct why *why)
 {
     const char *name = argv[*i] + (argv[*i][1] == '-' ? 2 : 1);
     size_t size = strcspn(name, "=");
@@ -57,41 +42,41 @@ static int take_option(const struct subcommand *c, int argc, char **argv, int *i
         return EXIT_SUCCESS;
     }
     if (o == NULL || (o->argument == NULL && name[size] == '='))
-        return usage_error("unknown option %s; raftd %s -help lists them", argv[*i], c->name);
-    if (o->argument == NULL) {
+        return why_set(why, SUBCOMMAND_USAGE, "unknown option %s; raftd %s -help lists them", argv[*i], c->name);
+    if (o->argument == NULL)
         *o->flag = true;
-        return SUBCOMMAND_RUNS;
-    }
-    if (name[size] == '=')
+    else if (name[size] == '=')
         *o->text_out = name + size + 1;
     else if (*i + 1 < argc)
         *o->text_out = argv[++*i];
     else
-        return usage_error("option %s wants an argument, %s", argv[*i], o->argument);
+        return why_set(why, SUBCOMMAND_USAGE, "option %s wants an argument, %s", argv[*i], o->argument);
     return SUBCOMMAND_RUNS;
 }
 
 int subcommand_parse(const struct subcommand *c, int argc, char **argv, const char **arguments)
 {
+    struct why why = {""};
     size_t count = 0;
+    int status = SUBCOMMAND_RUNS;
 
-    for (int i = 1; i < argc; i++) {
-        int status = SUBCOMMAND_RUNS;
-
+    for (int i = 1; i < argc && status == SUBCOMMAND_RUNS; i++) {
         if (argv[i][0] == '-' && argv[i][1] != '\0')
-            status = take_option(c, argc, argv, &i);
+            status = take_option(c, argc, argv, &i, &why);
         else if (c->operands[count] == NULL)
-            status = usage_error("unexpected argument \"%s\": see raftd %s -help", argv[i], c->name);
+            status =
+                why_set(&why, SUBCOMMAND_USAGE, "unexpected argument \"%.300s\": see raftd %s -help", argv[i], c->name);
         else
             arguments[count++] = argv[i];
-        if (status != SUBCOMMAND_RUNS)
-            return status;
     }
-    if (c->operands[count] != NULL)
-        return usage_error("%s is missing: see raftd %s -help (to start a server in a directory of that name, "
-                           "write it as a path)",
-                           c->operands[count], c->name);
-    return SUBCOMMAND_RUNS;
+    if (status == SUBCOMMAND_RUNS && c->operands[count] != NULL)
+        status = why_set(&why, SUBCOMMAND_USAGE,
+                         "%s is missing: see raftd %s -help (to start a server in a directory of that name, "
+                         "write it as a path)",
+                         c->operands[count], c->name);
+    if (status == SUBCOMMAND_USAGE)
+        fprintf(stderr, "raftd: %s\n", why.text);
+    return status;
 }
 
 /* ---- command names given as DATADIR ---- */

@@ -19,21 +19,16 @@
 #define BACKOFF_WAITING_MS 500 /* an operator who adds this server waits for it */
 #define LINE_MAX_BYTES     640
 #define BACKOFF_STEP_MS    20 /* between two looks whether to stop, during a pause */
+#define ASK_MS             1000
+#define ASK_PAUSE_MS       100 /* between two rounds */
 #define SEEK_MS            500
 #define SEEK_AFTER_MS      2000 /* so long without a leader: the known addresses are tried first */
 
-/* Writes HOST:PORT of the target to `out`, which is returned. */
-static const char *format_target(const struct address *target, char out[ADDRESS_MAX])
-{
-    address_format(target, out, ADDRESS_MAX);
-    return out;
-}
-
 static uint64_t json_number(json_t *root, const char *name)
 {
-    json_t *value = json_object_get(root, name);
+    json_int_t value = json_integer_value(json_object_get(root, name));
 
-    return json_is_integer(value) && json_integer_value(value) > 0 ? (uint64_t)json_integer_value(value) : 0;
+    return value > 0 ? (uint64_t)value : 0;
 }
 
 struct reply {
@@ -100,44 +95,24 @@ static int attempt(const struct join_request *j, struct address target, int time
     else
         err = reply.status >= 400 && reply.status < 500 && reply.status != 429 && reply.status != 408 ? ERR_REFUSED
                                                                                                       : ERR_UNREACHABLE;
-    return why_set(why, err, "%s answers %d %s", format_target(&target, at), reply.status, reply.line);
+    return why_set(why, err, "%s answers %d %s", address_format(&target, at, sizeof at), reply.status, reply.line);
 }
 
-static int next_target(const char **rest, struct address *out)
+static int next_target(struct view *rest, struct address *out)
 {
     char text[ADDRESS_MAX];
-    size_t length = strcspn(*rest, ",");
 
-    if (length == 0 || length >= sizeof text)
-        return ERR_INVALID;
-    memcpy(text, *rest, length);
-    text[length] = '\0';
-    *rest += length + ((*rest)[length] == ',');
-    return address_parse_url(text, 0, out);
+    return text_copy(text, sizeof text, text_cut(rest, ',')) == 0 ? address_parse_url(text, 0, out) : ERR_INVALID;
 }
 
 static bool pause_or_stop(const struct join_request *j, raft_time until)
 {
-    while (clock_now_ms() < until) {
-        if (j->stop != NULL && j->stop(j->stop_context))
-            return true;
+    while (j->stop == NULL || !j->stop(j->stop_context)) {
+        if (clock_now_ms() >= until)
+            return false;
         nanosleep(&(struct timespec){.tv_nsec = BACKOFF_STEP_MS * 1000000L}, NULL);
     }
-    return j->stop != NULL && j->stop(j->stop_context);
-}
-
-/* Logs one line for each attempt. A server that waits to be added logs that once, and then nothing
- * above DEBUG. */
-static void report(const struct join_request *j, struct address target, unsigned tries, int err, const struct why *why,
-                   bool *told)
-{
-    char at[ADDRESS_MAX];
-
-    if (err == ERR_NOT_FOUND && !*told)
-        log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->peer);
-    *told = *told || err == ERR_NOT_FOUND;
-    log_at(*told ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN, "join failed: target=%s attempt=%u error=\"%s\"",
-           format_target(&target, at), tries, why->text);
+    return true;
 }
 
 int join_run(const struct join_request *j, struct joined *out, struct why *why)
@@ -145,7 +120,7 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
     const raft_time backoff_max = j->waits ? BACKOFF_WAITING_MS : BACKOFF_MAX_MS;
     bool told = false;
     raft_time until = clock_now_ms() + j->timeout_ms, backoff = BACKOFF_FIRST_MS;
-    const char *rest = j->targets;
+    struct view rest = {NULL, 0};
     struct address target;
     char at[ADDRESS_MAX];
     int err = 0;
@@ -153,22 +128,27 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
     for (unsigned tries = 1;; tries++) {
         raft_time now = clock_now_ms(), left = until > now ? until - now : 1;
 
-        if (*rest == '\0')
-            rest = j->targets;
+        if (rest.size == 0)
+            rest = view_of_text(j->targets);
         if (next_target(&rest, &target) != 0)
             return why_set(why, ERR_INVALID, "-join wants HOST:PORT[,HOST:PORT...], not \"%s\"", j->targets);
         if (pause_or_stop(j, now))
             return why_set(why, ERR_STOPPED, "stopped while joining");
         log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u",
-               format_target(&target, at), tries);
+               address_format(&target, at, sizeof at), tries);
         err = attempt(j, target, left < ATTEMPT_MS ? (int)left : ATTEMPT_MS, out, why);
         if (err == 0 || err == ERR_REFUSED)
             return err;
-        report(j, target, tries, err, why, &told);
+        /* A server that waits to be added logs that once, and then nothing above DEBUG. */
+        if (err == ERR_NOT_FOUND && !told)
+            log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->peer);
+        told = told || err == ERR_NOT_FOUND;
+        log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN, "join failed: target=%s attempt=%u error=\"%s\"",
+               address_format(&target, at, sizeof at), tries, why->text);
         now = clock_now_ms();
         if (now + backoff >= until)
             break;
-        if (*rest == '\0') {
+        if (rest.size == 0) {
             (void)pause_or_stop(j, now + backoff);
             backoff = backoff * 2 < backoff_max ? backoff * 2 : backoff_max;
         }
@@ -180,7 +160,9 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
                    (unsigned long long)j->timeout_ms, last.text);
 }
 
-json_t *join_identity(struct address *to, int timeout_ms, struct why *why)
+/* Gets {"cluster":0|ID,"id","name"}, and where the server has them "peer", its address for members,
+ * and "forming", the list of its -cluster. *to is set to the address that answered. NULL: *why. */
+static json_t *get_identity(struct address *to, int timeout_ms, struct why *why)
 {
     struct reply reply;
     char at[ADDRESS_MAX];
@@ -190,25 +172,22 @@ json_t *join_identity(struct address *to, int timeout_ms, struct why *why)
     if (reply.status == 200 && reply.json != NULL)
         return reply.json;
     json_decref(reply.json);
-    why_set(why, 0, "%s does not tell its identity: status %d", format_target(to, at), reply.status);
+    why_set(why, 0, "%s does not tell its identity: status %d", address_format(to, at, sizeof at), reply.status);
     return NULL;
 }
 
 /* *to is set to the address that answered. */
 static void identify(struct address *to, int timeout_ms, struct join_self *out)
 {
-    struct address address;
-    struct why why;
-    json_t *answer = join_identity(to, timeout_ms, &why);
+    json_auto_t *answer = get_identity(to, timeout_ms, NULL);
     const char *name = json_string_value(json_object_get(answer, "name")),
                *peer = json_string_value(json_object_get(answer, "peer"));
 
     *out = (struct join_self){.cluster = json_number(answer, "cluster"), .id = json_number(answer, "id")};
     if (name != NULL && member_name_valid(name))
         snprintf(out->name, sizeof out->name, "%s", name);
-    if (peer != NULL && address_parse(peer, &address) == 0)
-        address_format(&address, out->peer, sizeof out->peer);
-    json_decref(answer);
+    if (peer != NULL)
+        (void)address_normalise(peer, 0, out->peer);
 }
 
 void join_identify(const char *address, int timeout_ms, struct join_self *out)
@@ -223,15 +202,14 @@ void join_identify(const char *address, int timeout_ms, struct join_self *out)
 /* Checks that the server at `target` has the name that was given with the address. */
 static int check_name(struct address target, const char *name, int timeout_ms, struct why *why)
 {
-    json_t *answer = join_identity(&target, timeout_ms, why);
+    json_auto_t *answer = get_identity(&target, timeout_ms, why);
     const char *found = json_string_value(json_object_get(answer, "name"));
     char at[ADDRESS_MAX];
-    int err = answer != NULL ? 0 : ERR_UNREACHABLE;
 
-    if (found != NULL && strcmp(found, name) != 0)
-        err = why_set(why, ERR_REFUSED, "the server at %s is %.100s, not %s", format_target(&target, at), found, name);
-    json_decref(answer);
-    return err;
+    if (found == NULL || strcmp(found, name) == 0)
+        return answer != NULL ? 0 : ERR_UNREACHABLE;
+    return why_set(why, ERR_REFUSED, "the server at %s is %.100s, not %s", address_format(&target, at, sizeof at),
+                   found, name);
 }
 
 int join_invite(const char *address, struct join_invitation *i, int timeout_ms, struct why *why)
@@ -283,10 +261,73 @@ int join_change(const struct join_change *c, int timeout_ms, int *status, struct
     return err;
 }
 
+/* ---- the first start with -cluster ---- */
+
+enum standing { STANDING_FREE, STANDING_UNKNOWN, STANDING_MEMBER };
+
+/* Asks one server. *why: the reason, if the result is UNKNOWN. */
+static enum standing ask(struct view target, const char *list, struct why *why)
+{
+    struct address address;
+    struct view rest = target;
+    json_auto_t *answer = next_target(&rest, &address) == 0 ? get_identity(&address, ASK_MS, why) : NULL;
+    const json_t *cluster = json_object_get(answer, "cluster");
+    const char *theirs = json_string_value(json_object_get(answer, "forming"));
+
+    if (!json_is_integer(cluster))
+        return STANDING_UNKNOWN;
+    if (json_integer_value(cluster) != 0)
+        return STANDING_MEMBER;
+    if (list == NULL || (theirs != NULL && strcmp(theirs, list) == 0))
+        return STANDING_FREE;
+    why_set(why, 0, "%.*s was not started with the same -cluster: \"%.120s\" there, \"%.120s\" here", (int)target.size,
+            (const char *)target.data, theirs != NULL ? theirs : "", list);
+    return STANDING_UNKNOWN;
+}
+
+/* The first member of the list bootstraps the cluster, and the others join. There is only one
+ * cluster then, unless the first member loses its data and bootstraps again. So it waits until each
+ * other member has answered that it belongs to no cluster. A majority of the list would not do: of
+ * three members, the first could have lost its data and reach one that has not joined yet, while
+ * the third, which has joined and keeps acknowledged writes, is unreachable. If no other member
+ * belongs to a cluster, nothing is left of one that the first had bootstrapped, so a new one
+ * contradicts nothing. If one does, the first member joins through it or another, which also says
+ * what to do about a member that lost its data.
+ *
+ * A member that has bootstrapped or joined asks no other, so an existing cluster does not need all
+ * members to be up. */
+int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
+{
+    const raft_time until = clock_now_ms() + j->timeout_ms;
+    struct why missing = {"the first member of the list has not bootstrapped it"}, told = {""};
+
+    do {
+        enum standing all = STANDING_FREE;
+
+        for (struct view rest = view_of_text(j->targets); rest.size > 0 && all != STANDING_MEMBER;) {
+            enum standing one = ask(text_cut(&rest, ','), j->forming, &missing);
+
+            all = one == STANDING_FREE ? all : one;
+        }
+        *taken = all == STANDING_MEMBER;
+        if (*taken || (all == STANDING_FREE && j->bootstraps))
+            return 0;
+        if (j->bootstraps && strcmp(missing.text, told.text) != 0)
+            log_info("waiting for all members to form the cluster: missing=\"%s\"", missing.text);
+        told = missing;
+        if (pause_or_stop(j, clock_now_ms() + ASK_PAUSE_MS))
+            return why_set(why, ERR_STOPPED, "stopped while the cluster was being formed");
+    } while (clock_now_ms() < until + ASK_PAUSE_MS);
+    return why_set(why, ERR_TIMEOUT,
+                   "no cluster was formed within %llu ms (-join-timeout): all of the list must be up at its first "
+                   "start; %.200s",
+                   (unsigned long long)j->timeout_ms, missing.text);
+}
+
 /* ---- the seeker: finds members after all have moved ---- */
 
 struct seeker_job {
-    const char *rest; /* of shared.address.seeds */
+    struct view rest; /* of shared.address.seeds */
     int timeout_ms;
     struct address target;
     struct join_self found; /* the server there */
@@ -297,7 +338,6 @@ static void *seeker_job_new(const struct task_context *c)
 {
     struct seeker_job *j = xcalloc(1, sizeof *j);
 
-    j->rest = "";
     j->timeout_ms = (int)c->election_ms;
     return j;
 }
@@ -322,11 +362,11 @@ static void seeker_take(struct shared *s, raft_time now, void *job)
     struct seeker_job *j = job;
 
     s->address.seek_at = now + SEEK_MS;
-    if (*j->rest == '\0')
-        j->rest = s->address.seeds;
+    if (j->rest.size == 0)
+        j->rest = view_of_text(s->address.seeds);
     if (next_target(&j->rest, &j->target) != 0)
         s->address.seeds = NULL;
-    s->address.seeds_asked = s->address.seeds_asked || *j->rest == '\0';
+    s->address.seeds_asked = s->address.seeds_asked || j->rest.size == 0;
 }
 
 static void seeker_work(void *job)
@@ -341,19 +381,18 @@ static void seeker_done(struct shared *s, raft_time now, void *job)
     struct seeker_job *j = job;
     struct join_self *f = &j->found;
     const struct member *m = membership_find(&s->membership, f->id);
-    struct raft_status status;
     struct address known;
     char at[ADDRESS_MAX];
 
     (void)now;
-    raft_status(s->raft, &status);
     if (f->cluster != 0 && f->cluster != s->self.cluster && !j->told) {
         log_warn("-join or -cluster names a server of another cluster, and this server stays in its own: address=%s "
                  "cluster=%llu own-cluster=%llu to-do=\"to join that cluster, start this server with a new DATADIR\"",
-                 format_target(&j->target, at), (unsigned long long)f->cluster, (unsigned long long)s->self.cluster);
+                 address_format(&j->target, at, sizeof at), (unsigned long long)f->cluster,
+                 (unsigned long long)s->self.cluster);
         j->told = true;
     }
-    if (f->cluster != s->self.cluster || f->id == s->self.id || status.leader != 0)
+    if (f->cluster != s->self.cluster || f->id == s->self.id || raft_leader(s->raft) != 0)
         return;
     if (f->peer[0] == '\0' && m != NULL && address_parse(m->peer, &known) == 0) {
         j->target.port = known.port; /* most likely the host has changed, and the port has not */

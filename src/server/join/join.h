@@ -1,5 +1,5 @@
-/* join.h -- requests between servers by HTTP: to join, to invite, to tell an identity; and the task
- * by which members find each other after all of them have moved. */
+/* join.h -- requests between servers by HTTP: to form a cluster, to join, to invite, to tell an
+ * identity; and the task by which members find each other after all of them have moved. */
 #ifndef SERVER_JOIN_JOIN_H
 #define SERVER_JOIN_JOIN_H
 
@@ -22,9 +22,17 @@ struct join_request {
     bool waits;       /* until the cluster expects this name; only a CONFLICT is final then */
     raft_id replaces; /* the member whose place this one takes; 0: none */
     raft_time timeout_ms;
+    const char *forming;         /* targets without a cluster must have this -cluster; NULL: any */
+    bool bootstraps;             /* this server is the first of that list */
     bool (*stop)(void *context); /* called between attempts; true ends with ERR_STOPPED */
     void *stop_context;
 };
+/* For the first start of members that were all given the same list of themselves. Asks the targets
+ * until one answers that it is a member of a cluster (*taken), or, if this server bootstraps, all
+ * answer that they are not. ERR_STOPPED; ERR_TIMEOUT: *why names a member that is missing. Called
+ * without the lock. */
+int join_ask_others(const struct join_request *j, bool *taken, struct why *why);
+
 struct joined {
     uint64_t cluster;
     raft_index index;
@@ -35,14 +43,8 @@ struct joined {
  * may take timeout_ms. */
 int join_run(const struct join_request *j, struct joined *out, struct why *why);
 
-/* Gets the identity of the server at *to: {"cluster":0|ID,"id","name"}, and where it has them
- * "peer", its address for members, and "forming", the list of its -cluster. *to is set to the
- * address that answered. The caller frees the result with json_decref. NULL: *why. */
-struct json_t;
-struct json_t *join_identity(struct address *to, int timeout_ms, struct why *why);
-
-/* The same in short, for the server at `address`. id 0: it is unknown; the others may be "", the
- * address of a server of an earlier version always. */
+/* The identity of the server at `address`. id 0: it is unknown; the others may be "", the address
+ * of a server of an earlier version always. */
 struct join_self {
     uint64_t cluster; /* 0: none */
     raft_id id;
