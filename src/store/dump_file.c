@@ -66,7 +66,7 @@ static int open_with(struct dump_file *f, int flags)
     dump_file_close(f);
     f->fd = open(f->path, flags | O_CLOEXEC, 0600);
     if (f->fd < 0)
-        return errno == ENOENT ? ERR_NOT_FOUND : err_from_errno(errno);
+        return err_from_errno(errno);
     if (fstat(f->fd, &st) != 0) {
         dump_file_close(f);
         return ERR_IO;
@@ -134,24 +134,15 @@ static bool leaves_reserve(const struct dump_file *f, size_t size)
 
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
 {
-    const uint64_t begin = offset;
     int err = f->fd >= 0 ? 0 : open_with(f, O_RDWR);
 
-    if (err == 0 && !leaves_reserve(f, bytes.size))
-        return ERR_NO_SPACE;
-    while (err == 0 && bytes.size > 0) {
-        ssize_t n = pwrite(f->fd, bytes.data, bytes.size, (off_t)offset);
-
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return n == 0 ? ERR_NO_SPACE : err_from_errno(errno);
-        bytes = view_of(bytes.data + n, bytes.size - (size_t)n);
-        offset += (uint64_t)n;
-        if (offset > f->size)
-            f->size = offset;
-    }
-    return err == 0 && offset > begin ? file_write_out(f->fd, begin, offset - begin) : err;
+    if (err == 0)
+        err = leaves_reserve(f, bytes.size) ? file_write(f->fd, offset, bytes.data, bytes.size) : ERR_NO_SPACE;
+    if (err != 0 || bytes.size == 0)
+        return err;
+    if (offset + bytes.size > f->size)
+        f->size = offset + bytes.size;
+    return file_write_out(f->fd, offset, bytes.size);
 }
 
 int dump_file_sync(struct dump_file *f)

@@ -22,7 +22,6 @@
 #include "base/text.h"
 #include "store/env_private.h"
 
-/* LMDB's list of free pages: transaction -> count and page numbers, descending */
 #define AHEAD_MIN  (64u << 10) /* of zeros: the file grows in multiples of this */
 #define AHEAD_MAX  (1u << 20)
 #define TRIM_LEAST (1u << 20)  /* bytes; less is not worth the work */
@@ -140,7 +139,7 @@ int env_stay_ahead(struct env *e)
     return 0;
 }
 
-/* ---- free pages ---- */
+/* ---- LMDB's list of free pages: transaction -> count and page numbers, descending ---- */
 
 /* The newest transaction whose free pages are needed neither by a reader other than `own` nor by a
  * start after a power cut. */
@@ -234,12 +233,10 @@ static void mark_free(struct env_reader *r, size_t newest, uint8_t *marks, size_
 {
     MDB_val key, pages;
     MDB_cursor *c = NULL;
-    int rc = mdb_cursor_open(r->txn, FREE_DBI, &c);
 
-    if (rc != 0)
+    if (mdb_cursor_open(r->txn, FREE_DBI, &c) != 0)
         return;
-    for (rc = mdb_cursor_get(c, &key, &pages, MDB_FIRST); rc == 0 && number_at(&key, 0) <= newest;
-         rc = mdb_cursor_get(c, &key, &pages, MDB_NEXT))
+    while (mdb_cursor_get(c, &key, &pages, MDB_NEXT) == 0 && number_at(&key, 0) <= newest)
         for (size_t i = number_at(&pages, 0); i > 0; i--)
             if (number_at(&pages, i) < end)
                 marks[number_at(&pages, i)] = 1;
@@ -268,16 +265,10 @@ uint64_t env_free_run(struct env *e, uint64_t size)
     return longest * e->page_size;
 }
 
-static uint64_t reclaimable_bytes(struct env *e, uint64_t used)
-{
-    const uint64_t size = env_disk_size(e);
-
-    return size > used ? size - used : 0;
-}
-
 void env_trim(struct env *e, uint64_t used, uint64_t most)
 {
-    struct trimming t = {.env = e, .reclaimable = reclaimable_bytes(e, used), .until = clock_now_ms() + TRIM_MS};
+    const uint64_t size = env_disk_size(e);
+    struct trimming t = {.env = e, .reclaimable = size > used ? size - used : 0, .until = clock_now_ms() + TRIM_MS};
     struct env_reader *r;
 
     if (e->no_holes || t.reclaimable <= TRIM_LEAST ||

@@ -2,8 +2,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "base/err.h"
@@ -29,21 +29,10 @@ int dir_sync(const char *path)
 
 int dir_of(const char *path, char parent[PATH_MAX])
 {
-    size_t size = strlen(path);
+    char copy[PATH_MAX];
+    int err = path_add(copy, path, "");
 
-    while (size > 1 && path[size - 1] == '/')
-        size--;
-    while (size > 0 && path[size - 1] != '/')
-        size--;
-    if (size >= PATH_MAX)
-        return ERR_TOO_LONG;
-    if (size == 0) {
-        path = ".";
-        size = 1;
-    }
-    memcpy(parent, path, size);
-    parent[size] = '\0';
-    return 0;
+    return err == 0 ? path_add(parent, dirname(copy), "") : err;
 }
 
 int dir_sync_parent(const char *path)
@@ -56,18 +45,26 @@ int dir_sync_parent(const char *path)
 
 int file_read(int fd, uint64_t offset, void *out, size_t size)
 {
-    uint8_t *at = out;
+    for (size_t done = 0; done < size;) {
+        ssize_t n = TEMP_FAILURE_RETRY(pread(fd, (uint8_t *)out + done, size - done, (off_t)(offset + done)));
 
-    while (size > 0) {
-        ssize_t n = pread(fd, at, size, (off_t)offset);
-
-        if (n < 0 && errno == EINTR)
-            continue;
         if (n <= 0)
             return n == 0 ? ERR_CORRUPT : err_from_errno(errno);
-        at += n;
-        offset += (uint64_t)n;
-        size -= (size_t)n;
+        done += (size_t)n;
+    }
+    return 0;
+}
+
+int file_write(int fd, uint64_t offset, const void *data, size_t size)
+{
+    for (size_t done = 0; done < size;) {
+        ssize_t n = TEMP_FAILURE_RETRY(pwrite(fd, (const uint8_t *)data + done, size - done, (off_t)(offset + done)));
+
+        if (n == 0)
+            errno = ENOSPC;
+        if (n <= 0)
+            return err_from_errno(errno);
+        done += (size_t)n;
     }
     return 0;
 }

@@ -17,6 +17,8 @@ int dir_sync_parent(const char *path); /* for a file or directory */
 
 /* Reads `size` bytes. ERR_CORRUPT: the file ends before. */
 int file_read(int fd, uint64_t offset, void *out, size_t size);
+/* Writes `size` bytes. After an error, which is in errno too, a part of them may be written. */
+int file_write(int fd, uint64_t offset, const void *data, size_t size);
 /* Starts and awaits writing of the file's data from `offset` on (size 0: up to the end). That alone
  * makes nothing durable: it neither flushes the disk's cache nor commits the file system's journal,
  * and so delays no other sync; but the sync that follows is short. 0, ERR_NO_SPACE, ERR_IO. */

@@ -33,14 +33,11 @@ static void note(const struct guard *g)
 
 void guard_end(const struct guard *g, const char *what)
 {
+    const char *const line[] = {"raftd: ", g->path, " cannot be used: ", what, "; ", g->advice, "\n"};
+
     note(g);
-    put(STDERR_FILENO, "raftd: ");
-    put(STDERR_FILENO, g->path);
-    put(STDERR_FILENO, " cannot be used: ");
-    put(STDERR_FILENO, what);
-    put(STDERR_FILENO, "; ");
-    put(STDERR_FILENO, g->advice);
-    put(STDERR_FILENO, "\n");
+    for (unsigned i = 0; i < sizeof line / sizeof line[0]; i++)
+        put(STDERR_FILENO, line[i]);
     _exit(EXIT_FAILURE);
 }
 

@@ -41,7 +41,6 @@ struct log_journal {
     uint64_t sequence; /* of the next record */
     uint32_t end;      /* end of the present generation's records, in its half */
     uint8_t *block;    /* aligned; a whole record is written from here, and read into it */
-    struct bytes header;
 };
 
 static void walk_header(struct codec *c, struct header *h)
@@ -70,9 +69,9 @@ static uint32_t record_size(uint64_t bytes)
     return (sectors_of(bytes) * SECTOR + BLOCK - 1) / BLOCK * BLOCK;
 }
 
-static off_t half_offset(uint64_t generation)
+static uint64_t half_offset(uint64_t generation)
 {
-    return (off_t)(generation % 2 * JOURNAL_HALF_SIZE);
+    return generation % 2 * JOURNAL_HALF_SIZE;
 }
 
 /* ---- the file ---- */
@@ -86,29 +85,13 @@ static bool leave_direct(int fd)
     return flags >= 0 && (flags & O_DIRECT) != 0 && fcntl(fd, F_SETFL, flags & ~O_DIRECT) == 0;
 }
 
-static int write_all(int fd, const uint8_t *data, size_t size, off_t offset)
-{
-    while (size > 0) {
-        ssize_t n = pwrite(fd, data, size, offset);
-
-        if (n < 0 && (errno == EINTR || (errno == EINVAL && leave_direct(fd))))
-            continue;
-        if (n <= 0)
-            return n < 0 ? err_from_errno(errno) : ERR_IO;
-        data += n;
-        size -= (size_t)n;
-        offset += n;
-    }
-    return 0;
-}
-
 static int fill_with_zeros(int fd)
 {
     static const uint8_t zeros[64 << 10];
     int err = 0;
 
-    for (off_t at = 0; at < (off_t)FILE_SIZE && err == 0; at += (off_t)sizeof zeros)
-        err = write_all(fd, zeros, sizeof zeros, at);
+    for (size_t at = 0; at < FILE_SIZE && err == 0; at += sizeof zeros)
+        err = file_write(fd, at, zeros, sizeof zeros);
     if (err == 0 && fsync(fd) != 0)
         err = err_from_errno(errno);
     return err;
@@ -134,43 +117,37 @@ int log_journal_make(const char *directory, struct why *why)
 }
 
 /* Uses O_DIRECT if the file system can: a write is then one request to the disk and one flush. */
-static int open_direct(const char *path)
+static int open_file(struct log_journal *j, const char *directory, bool read_only, struct why *why)
 {
-    int fd = open(path, O_WRONLY | O_DSYNC | O_DIRECT | O_CLOEXEC);
+    const int flags = O_CLOEXEC | (read_only ? O_RDONLY : O_WRONLY | O_DSYNC | O_DIRECT);
+    struct stat st;
 
-    return fd < 0 && errno == EINVAL ? open(path, O_WRONLY | O_DSYNC | O_CLOEXEC) : fd;
+    if (path_join(j->path, sizeof j->path, directory, FILE_NAME) != 0)
+        return why_set(why, ERR_TOO_LONG, "%s: the name is too long", directory);
+    j->fd = open(j->path, flags);
+    if (j->fd < 0 && errno == EINVAL)
+        j->fd = open(j->path, flags & ~O_DIRECT);
+    if (j->fd < 0)
+        return why_set(why, errno == ENOENT ? ERR_CORRUPT : err_from_errno(errno), "cannot open %s: %s", j->path,
+                       strerror(errno));
+    if (fstat(j->fd, &st) != 0 || st.st_size != (off_t)FILE_SIZE)
+        return why_set(why, ERR_CORRUPT, "%s is damaged: it should have %u bytes", j->path, FILE_SIZE);
+    return 0;
 }
 
 int log_journal_open(const char *directory, struct log_journal_id id, bool read_only, struct log_journal **out,
                      struct why *why)
 {
-    struct log_journal *j = xcalloc(1, sizeof *j);
-    struct stat st;
-    int err = path_join(j->path, sizeof j->path, directory, FILE_NAME);
+    struct log_journal *j = xmalloc(sizeof *j);
+    int err;
 
-    j->fd = -1;
-    j->id = id;
-    j->generation = id.checkpointed + 1;
-    bytes_init(&j->header, HEADER_SIZE);
+    *j = (struct log_journal){.fd = -1, .id = id, .generation = id.checkpointed + 1};
     j->block = xaligned(BLOCK, record_size(JOURNAL_RECORD_MAX));
-    if (err != 0) {
-        why_set(why, err, "%s: the name is too long", directory);
-        goto out;
-    }
-    j->fd = read_only ? open(j->path, O_RDONLY | O_CLOEXEC) : open_direct(j->path);
-    if (j->fd < 0) {
-        err = errno == ENOENT ? ERR_CORRUPT : err_from_errno(errno);
-        why_set(why, err, "cannot open %s: %s", j->path, strerror(errno));
-        goto out;
-    }
-    if (fstat(j->fd, &st) != 0 || st.st_size != (off_t)FILE_SIZE) {
-        err = why_set(why, ERR_CORRUPT, "%s is damaged: it should have %u bytes", j->path, FILE_SIZE);
-        goto out;
-    }
-    *out = j;
-    j = NULL;
-out:
-    log_journal_close(j);
+    err = open_file(j, directory, read_only, why);
+    if (err == 0)
+        *out = j;
+    else
+        log_journal_close(j);
     return err;
 }
 
@@ -180,7 +157,6 @@ void log_journal_close(struct log_journal *j)
         return;
     if (j->fd >= 0)
         close(j->fd);
-    bytes_clear(&j->header);
     free(j->block);
     free(j);
 }
@@ -191,8 +167,7 @@ static int read_half(const struct log_journal *j, uint64_t generation, uint8_t *
 {
     /* without O_DIRECT, so that nothing must be aligned */
     int fd = open(j->path, O_RDONLY | O_CLOEXEC);
-    int err =
-        fd < 0 ? err_from_errno(errno) : file_read(fd, (uint64_t)half_offset(generation), data, JOURNAL_HALF_SIZE);
+    int err = fd < 0 ? err_from_errno(errno) : file_read(fd, half_offset(generation), data, JOURNAL_HALF_SIZE);
 
     if (fd >= 0)
         close(fd);
@@ -258,18 +233,11 @@ static enum found find_record(struct log_journal *j, const uint8_t *half, uint32
 static int decode_entries(const uint8_t *record, const struct header *h, struct entry **entries)
 {
     struct view in = view_of(record + HEADER_SIZE, h->size);
-    unsigned n = 0;
-    int err = 0;
 
-    while (err == 0 && n < h->count) {
-        err = entry_decode(&in, &entries[n]);
-        if (err == 0 && entry_pos(entries[n]).index != h->first + n)
-            err = ERR_CORRUPT;
-        n += entries[n] != NULL;
-    }
-    if (err == 0 && in.size != 0)
-        err = ERR_CORRUPT;
-    return err == 0 ? 0 : ERR_CORRUPT;
+    for (unsigned i = 0; i < h->count; i++)
+        if (entry_decode(&in, &entries[i]) != 0 || entry_pos(entries[i]).index != h->first + i)
+            return ERR_CORRUPT;
+    return in.size == 0 ? 0 : ERR_CORRUPT;
 }
 
 static int hand_over_record(const uint8_t *record, const struct header *h, log_journal_take *take, void *context)
@@ -420,7 +388,8 @@ static uint32_t build_record(struct log_journal *j, const struct log_write *w, s
                        .hard = w->hard,
                        .base = base,
                        .first = w->first};
-    struct codec c = codec_encoder(&j->header);
+    struct bytes header = {.data = j->block, .capacity = HEADER_SIZE, .limit = HEADER_SIZE};
+    struct codec c = codec_encoder(&header);
     uint32_t size = 0;
 
     for (raft_index i = w->first; i <= w->last; i++) {
@@ -434,10 +403,8 @@ static uint32_t build_record(struct log_journal *j, const struct log_write *w, s
     size = record_size(h.size);
     /* at least up to the last sector */
     memset(j->block + HEADER_SIZE + h.size, 0, size - HEADER_SIZE - h.size);
-    bytes_reset(&j->header);
     walk_header(&c, &h);
     CHECK(codec_finish(&c) == 0);
-    memcpy(j->block, j->header.data, HEADER_SIZE);
     codec_put_u64(j->block, checksum(j->block + CHECKSUM_SIZE, HEADER_SIZE - CHECKSUM_SIZE + h.size, 0));
     add_sector_checksums(j, size);
     return size;
@@ -454,7 +421,9 @@ int log_journal_append(struct log_journal *j, const struct log_write *w, struct 
         return ERR_IO;
     size = build_record(j, w, base);
     CHECK(size <= JOURNAL_HALF_SIZE - j->end);
-    err = write_all(j->fd, j->block, size, half_offset(j->generation) + (off_t)j->end);
+    do
+        err = file_write(j->fd, half_offset(j->generation) + j->end, j->block, size);
+    while (err != 0 && errno == EINVAL && leave_direct(j->fd));
     if (err != 0) {
         j->unsure = err == ERR_NO_SPACE;
         j->failed = !j->unsure;

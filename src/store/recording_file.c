@@ -43,23 +43,18 @@ static int open_own(struct recording_file *f, struct why *why)
 {
     struct stat st = {0};
     int fd = open(f->path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    int err = 0;
 
-    if (fd < 0 || fstat(fd, &st) != 0) {
-        int error = errno;
-
-        if (fd >= 0)
-            close(fd);
-        return why_set(why, err_from_errno(error), "%s cannot be written: %s", f->path, strerror(error));
-    }
-    if (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+    if (fd < 0 || fstat(fd, &st) != 0)
+        err = why_set(why, err_from_errno(errno), "%s cannot be written: %s", f->path, strerror(errno));
+    else if (flock(fd, LOCK_EX | LOCK_NB) != 0)
+        err = why_set(why, ERR_LOCKED, "%s is written by another process: give each member a file of its own", f->path);
+    else if (!S_ISREG(st.st_mode) || !is_recording(fd))
+        err = why_set(why, ERR_EXISTS, "%s exists and is not a recording: choose another file for -record", f->path);
+    if (err != 0 && fd >= 0)
         close(fd);
-        return why_set(why, ERR_LOCKED, "%s is written by another process: give each member a file of its own",
-                       f->path);
-    }
-    if (!S_ISREG(st.st_mode) || !is_recording(fd)) {
-        close(fd);
-        return why_set(why, ERR_EXISTS, "%s exists and is not a recording: choose another file for -record", f->path);
-    }
+    if (err != 0)
+        return err;
     f->fd = fd;
     f->size = f->written_out = (uint64_t)st.st_size;
     return 0;
@@ -115,14 +110,6 @@ static int rotate(struct recording_file *f)
     return open_own(f, NULL);
 }
 
-/* Removes an incomplete block, which is useless and takes space. */
-static int drop_partial_block(struct recording_file *f, int error)
-{
-    if (ftruncate(f->fd, (off_t)f->size) != 0)
-        return ERR_IO; /* readers skip the incomplete block */
-    return err_from_errno(error);
-}
-
 int recording_file_append(struct recording_file *f, struct view block, bool has_state)
 {
     int err = f->fd < 0 ? open_own(f, NULL) : 0;
@@ -131,15 +118,10 @@ int recording_file_append(struct recording_file *f, struct view block, bool has_
         err = rotate(f);
     if (err != 0)
         return err;
-    for (size_t done = 0; done < block.size;) {
-        ssize_t n = write(f->fd, block.data + done, block.size - done);
-
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return drop_partial_block(f, n == 0 ? ENOSPC : errno);
-        done += (size_t)n;
-    }
+    err = file_write(f->fd, f->size, block.data, block.size);
+    /* An incomplete block is useless and takes space. If it cannot be removed, readers skip it. */
+    if (err != 0)
+        return ftruncate(f->fd, (off_t)f->size) == 0 ? err : ERR_IO;
     f->size += block.size;
     /* Writes out bit by bit, so that a sync of the log does not have to wait for much of it. */
     if (f->size - f->written_out >= WRITE_OUT_BYTES) {
@@ -151,29 +133,19 @@ int recording_file_append(struct recording_file *f, struct view block, bool has_
 
 int recording_file_read(const char *path, struct bytes *out, struct why *why)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    FILE *file = fopen(path, "re");
     struct stat st;
-    ssize_t n = 0;
+    const bool opened = file != NULL && fstat(fileno(file), &st) == 0;
+    int err = 0;
 
-    if (fd < 0 || fstat(fd, &st) != 0)
-        n = -1;
-    else
-        bytes_init(out, (size_t)st.st_size);
-    while (n >= 0 && out->size < out->limit) {
-        n = read(fd, bytes_reserve(out, out->limit - out->size), out->limit - out->size);
-        if (n <= 0)
-            break;
-        out->size += (size_t)n;
+    bytes_init(out, opened ? (size_t)st.st_size : 0);
+    if (opened && out->limit > 0)
+        out->size = fread(bytes_reserve(out, out->limit), 1, out->limit, file);
+    if (!opened || ferror(file)) {
+        err = why_set(why, err_from_errno(errno), "%s cannot be read: %s", path, strerror(errno));
+        bytes_clear(out);
     }
-    if (n < 0) {
-        int error = errno;
-
-        if (fd >= 0) {
-            close(fd);
-            bytes_clear(out);
-        }
-        return why_set(why, err_from_errno(error), "%s cannot be read: %s", path, strerror(error));
-    }
-    close(fd);
-    return 0;
+    if (file != NULL)
+        fclose(file);
+    return err;
 }

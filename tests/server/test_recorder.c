@@ -2,6 +2,7 @@
  * the member, and a replay gives the same states. This program replaces write of libc. */
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -23,21 +24,21 @@ static void *job;
 static char path[600];
 static size_t room = SIZE_MAX; /* bytes that the disk still takes */
 
-ssize_t write(int fd, const void *buf, size_t n)
+ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
 {
-    static ssize_t (*real)(int, const void *, size_t);
-    void *symbol = dlsym(RTLD_NEXT, "write");
+    static ssize_t (*real)(int, const void *, size_t, off_t);
+    void *symbol = dlsym(RTLD_NEXT, "pwrite");
 
-    memcpy(&real, &symbol, sizeof symbol); /* ISO C knows no conversion for it */
-    if (fd <= STDERR_FILENO)
-        return real(fd, buf, n);
+    memcpy(&real, &symbol, sizeof symbol);    /* ISO C knows no conversion for it */
+    if ((fcntl(fd, F_GETFL) & O_APPEND) == 0) /* the log or the store, not the recording */
+        return real(fd, buf, n, offset);
     if (room == 0) {
         errno = ENOSPC;
         return -1;
     }
     n = n < room ? n : room;
     room -= room == SIZE_MAX ? 0 : n;
-    return real(fd, buf, n);
+    return real(fd, buf, n, offset);
 }
 
 /* ---- a member that is recorded ---- */
