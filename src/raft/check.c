@@ -144,8 +144,6 @@ static void check_changes(const struct raft *r)
 {
     const struct seen *s = r->seen;
 
-    if (!s->any)
-        return;
     assert(r->term >= s->term);
     if (r->term == s->term && s->vote != 0)
         assert(r->vote == s->vote || MUTANT(VOTE_TWICE)); /* one vote in a term */
@@ -180,6 +178,5 @@ void raft_check(const struct raft *r)
         .applied = r->applied,
         .base = r->terms.base.index,
         .ticket = r->ticket,
-        .any = true,
     };
 }

@@ -203,11 +203,6 @@ void become_follower(struct raft *r, raft_term term, raft_id leader)
 
 /* ---- inputs ---- */
 
-static void advance_time(struct raft *r, raft_time now)
-{
-    r->now = most(r->now, now);
-}
-
 raft_time raft_tick_due(const struct raft *r)
 {
     raft_time due = reads_tick_due(r);
@@ -222,8 +217,7 @@ raft_time raft_tick_due(const struct raft *r)
 
 void raft_tick(struct raft *r, raft_time now)
 {
-    TAP(r, .verb = RAFT_DO_TICK, .now = now);
-    advance_time(r, now);
+    INPUT(r, .verb = RAFT_DO_TICK, .now = now);
     reads_tick(r);
     if (r->role == RAFT_LEADER)
         leader_tick(r);
@@ -256,21 +250,17 @@ static bool of_our_term(struct raft *r, const struct raft_message *m)
 
 void raft_receive(struct raft *r, raft_time now, const struct raft_message *m, struct raft_taken *taken)
 {
-    TAP(r, .verb = RAFT_DO_RECEIVE, .now = now, .message = m);
+    INPUT(r, .verb = RAFT_DO_RECEIVE, .now = now, .message = m);
     *taken = (struct raft_taken){.first = 0};
-    advance_time(r, now);
     if (m->to != r->self || m->from == 0 || m->from == r->self || m->term == 0)
         return;
     if (m->term > r->term && m->term - r->term > RAFT_TERM_JUMP_MAX)
         return;
-    if (m->type == RAFT_VOTE) {
-        election_asked(r, m);
-        return;
-    }
-    if (!of_our_term(r, m))
+    if (m->type != RAFT_VOTE && !of_our_term(r, m)) /* a vote has its own rules for terms */
         return;
     switch (m->type) {
     case RAFT_VOTE:
+        election_asked(r, m);
         break;
     case RAFT_VOTED:
         election_answered(r, m);
@@ -299,14 +289,6 @@ void raft_receive(struct raft *r, raft_time now, const struct raft_message *m, s
 
 /* ---- the log and the commit index ---- */
 
-static void base_moved(struct raft *r)
-{
-    if (r->role != RAFT_LEADER)
-        return;
-    for (unsigned i = 0; i < r->peer_count; i++)
-        progress_compacted(r, &r->peers[i]);
-}
-
 bool log_room_for_term(struct raft *r, raft_term term)
 {
     if (!terms_full(&r->terms, term))
@@ -316,7 +298,7 @@ bool log_room_for_term(struct raft *r, raft_term term)
     if (r->terms.runs[(r->terms.head + 1) % TERMS_MAX].index - 1 > r->applied)
         return false;
     terms_forget_run(&r->terms);
-    base_moved(r);
+    progress_compacted(r);
     return true;
 }
 
@@ -366,8 +348,7 @@ bool raft_saves_alone(const struct raft *r)
 
 void raft_next_write(struct raft *r, raft_time now, struct raft_write *w)
 {
-    TAP(r, .verb = RAFT_DO_NEXT_WRITE, .now = now);
-    advance_time(r, now);
+    INPUT(r, .verb = RAFT_DO_NEXT_WRITE, .now = now);
     assert(!r->write_in_flight);
     r->write_in_flight = true;
     r->write_since = r->now;
@@ -386,8 +367,7 @@ void raft_next_write(struct raft *r, raft_time now, struct raft_write *w)
 
 void raft_wrote(struct raft *r, raft_time now, const struct raft_write *w)
 {
-    TAP(r, .verb = RAFT_DO_WROTE, .now = now, .write = w);
-    advance_time(r, now);
+    INPUT(r, .verb = RAFT_DO_WROTE, .now = now, .write = w);
     assert(r->write_in_flight);
     assert(r->writing >= r->durable);
     r->write_in_flight = false;
@@ -409,8 +389,7 @@ void raft_wrote(struct raft *r, raft_time now, const struct raft_write *w)
 
 void raft_write_failed(struct raft *r, raft_time now)
 {
-    TAP(r, .verb = RAFT_DO_WRITE_FAILED, .now = now);
-    advance_time(r, now);
+    INPUT(r, .verb = RAFT_DO_WRITE_FAILED, .now = now);
     assert(r->write_in_flight);
     r->write_in_flight = false;
     r->write_failed = true;
@@ -419,7 +398,7 @@ void raft_write_failed(struct raft *r, raft_time now)
 
 void raft_set_full(struct raft *r, bool full)
 {
-    TAP(r, .verb = RAFT_DO_SET_FULL, .amount = full);
+    INPUT(r, .verb = RAFT_DO_SET_FULL, .amount = full);
     r->full = full;
 }
 
@@ -439,7 +418,7 @@ raft_time raft_apply_due(const struct raft *r)
 
 void raft_next_apply(struct raft *r, raft_index *first, raft_index *last)
 {
-    TAP(r, .verb = RAFT_DO_NEXT_APPLY);
+    INPUT(r, .verb = RAFT_DO_NEXT_APPLY);
     assert(!r->apply_in_flight);
     *first = r->applied + 1;
     *last = most(apply_limit(r), r->applied);
@@ -449,8 +428,7 @@ void raft_next_apply(struct raft *r, raft_index *first, raft_index *last)
 
 void raft_applied(struct raft *r, raft_time now, raft_index index)
 {
-    TAP(r, .verb = RAFT_DO_APPLIED, .now = now, .index = index);
-    advance_time(r, now);
+    INPUT(r, .verb = RAFT_DO_APPLIED, .now = now, .index = index);
     assert(index <= r->applying);
     r->apply_in_flight = false;
     r->applied = most(r->applied, index);
@@ -471,8 +449,7 @@ static void reset_disk_log(struct raft *r, struct raft_pos pos)
 void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const struct raft_config *c,
                     raft_index config_index)
 {
-    TAP(r, .verb = RAFT_DO_INSTALLED, .now = now, .pos = pos, .config = c, .index = config_index);
-    advance_time(r, now);
+    INPUT(r, .verb = RAFT_DO_INSTALLED, .now = now, .pos = pos, .config = c, .index = config_index);
     r->apply_in_flight = false;
     if (pos.index == r->applied && config_index > r->committed.index)
         config_installed(r, c, config_index); /* known only to a lost store */
@@ -482,14 +459,14 @@ void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const st
         (MUTANT(INSTALL_KEEPS_LOG) && pos.index <= r->terms.last)) {
         terms_forget(&r->terms, pos.index); /* later entries match, as far as is known */
         /* A member with a quarantined store may have become leader meanwhile. */
-        base_moved(r);
+        progress_compacted(r);
         if (r->durable < pos.index)
             reset_disk_log(r, pos);
     } else {
         assert(r->role != RAFT_LEADER); /* a leader's log has all committed entries */
         assert(r->commit <= pos.index);
         terms_reset(&r->terms, pos);
-        /* Acknowledged to a leader whose log conflicts with a committed snapshot:. */
+        /* Acknowledged to a leader whose log conflicts with a committed snapshot. */
         r->matched = 0;
         for (unsigned i = 0; i < r->peer_count; i++)
             /* Such acknowledgements are void. */
@@ -542,7 +519,7 @@ void raft_compact(struct raft *r, raft_index index, uint64_t keep_max)
 {
     raft_index before;
 
-    TAP(r, .verb = RAFT_DO_COMPACT, .index = index, .amount = keep_max);
+    INPUT(r, .verb = RAFT_DO_COMPACT, .index = index, .amount = keep_max);
     assert(index <= r->applied);
     r->store_durable = most(r->store_durable, index);
     before = log_begin(r, keep_max) - 1;
@@ -550,7 +527,7 @@ void raft_compact(struct raft *r, raft_index index, uint64_t keep_max)
         return; /* its term is not known, and the log on disk needs the term of its base */
     r->keep = (struct raft_pos){.index = before, .term = terms_at(&r->terms, before)};
     terms_forget(&r->terms, before);
-    base_moved(r);
+    progress_compacted(r);
 }
 
 /* ---- status ---- */

@@ -150,13 +150,12 @@ struct ready {
     raft_index index;
 };
 
-/* The state at the last raft_check, for invariants about changes. */
+/* The state at the last raft_check, for invariants about changes; zeros before the first. */
 struct seen {
     raft_term term;
     raft_id vote;
     raft_index commit, applied, base;
     uint64_t ticket;
-    bool any;
 };
 
 struct raft {
@@ -242,13 +241,15 @@ static inline uint64_t most(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-/* Passes an input to the tap, if there is one. The first statement of each function that is a verb
- * of input.h. */
-#define TAP(r, ...)                                                                                                    \
-    do {                                                                                                               \
-        if ((r)->tap != NULL)                                                                                          \
-            (r)->tap((r)->tap_context, (r), &(struct raft_input){__VA_ARGS__});                                        \
-    } while (0)
+/* The first statement of each function that is a verb of input.h: passes the input to the tap, if
+ * there is one, and advances the time. */
+static inline void input_begin(struct raft *r, const struct raft_input *in)
+{
+    if (r->tap != NULL)
+        r->tap(r->tap_context, r, in);
+    r->now = most(r->now, in->now);
+}
+#define INPUT(r, ...) input_begin(r, &(struct raft_input){__VA_ARGS__})
 
 /* core.c */
 void raft_note(struct raft *r, enum raft_event_type type, raft_id peer, raft_index index);
@@ -322,10 +323,9 @@ void follower_answer(const struct raft *r, const struct progress *p, struct raft
 
 /* progress.c */
 void progress_begin(struct raft *r, struct progress *p);
-void progress_probe(struct raft *r, struct progress *p, raft_index next);
 void progress_acked(struct raft *r, struct progress *p, raft_index index);
 void progress_refused(struct raft *r, struct progress *p, raft_index index, raft_term hint);
-void progress_compacted(struct raft *r, struct progress *p); /* the log was compacted */
+void progress_compacted(struct raft *r); /* the log was compacted */
 void progress_message(const struct raft *r, const struct progress *p, struct raft_message *m);
 bool progress_sending(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes);
 raft_time progress_due(const struct raft *r, const struct progress *p);

@@ -238,8 +238,7 @@ bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_
 
 bool raft_offered(struct raft *r, raft_time now, raft_id from, raft_term term, struct raft_pos pos)
 {
-    TAP(r, .verb = RAFT_DO_OFFERED, .now = now, .peer = from, .pos = pos, .amount = term);
-    r->now = most(r->now, now);
+    INPUT(r, .verb = RAFT_DO_OFFERED, .now = now, .peer = from, .pos = pos, .amount = term);
     return follower_offered(r, from, term, pos);
 }
 
@@ -247,8 +246,7 @@ bool raft_offered(struct raft *r, raft_time now, raft_id from, raft_term term, s
 
 void raft_link_lost(struct raft *r, raft_time now, raft_id peer)
 {
-    TAP(r, .verb = RAFT_DO_LINK_LOST, .now = now, .peer = peer);
-    r->now = most(r->now, now);
+    INPUT(r, .verb = RAFT_DO_LINK_LOST, .now = now, .peer = peer);
     if (r->role != RAFT_FOLLOWER || peer == 0 || r->leader != peer)
         return;
     r->heard = r->now - least(r->now, r->election_ms); /* so that leader_is_alive is false */

@@ -9,20 +9,11 @@ void raft_listen(struct raft *r, raft_tap *tap, void *context)
 }
 
 /* Return values follow from the state, so a comparison of states covers them. */
-static void repeat_task(struct raft *r, const struct raft_input *in)
-{
-    struct raft_write write;
-    raft_index first, last;
-
-    if (in->verb == RAFT_DO_NEXT_WRITE)
-        raft_next_write(r, in->now, &write);
-    else
-        raft_next_apply(r, &first, &last);
-}
-
 void raft_repeat(struct raft *r, const struct raft_input *in)
 {
     struct raft_taken taken;
+    struct raft_write write;
+    raft_index first, last;
 
     switch (in->verb) {
     case RAFT_DO_TICK:
@@ -50,8 +41,10 @@ void raft_repeat(struct raft *r, const struct raft_input *in)
         (void)raft_offered(r, in->now, in->peer, in->amount, in->pos);
         break;
     case RAFT_DO_NEXT_WRITE:
+        raft_next_write(r, in->now, &write);
+        break;
     case RAFT_DO_NEXT_APPLY:
-        repeat_task(r, in);
+        raft_next_apply(r, &first, &last);
         break;
     case RAFT_DO_SENDING:
         (void)raft_sending(r, in->now, in->message, (uint32_t)in->amount);

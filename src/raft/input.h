@@ -63,7 +63,7 @@ struct raft_input {
 };
 
 /* Calls `tap` with each input just before it takes effect; `tap` may read r, but not change it.
- * NULL: no tap, which costs one comparison. */
+ * NULL: no tap. */
 typedef void raft_tap(void *context, const struct raft *r, const struct raft_input *in);
 void raft_listen(struct raft *r, raft_tap *tap, void *context);
 

@@ -31,8 +31,7 @@ bool raft_wants_noop(const struct raft *r)
 
 raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type, const struct raft_config *c)
 {
-    TAP(r, .verb = RAFT_DO_PROPOSE, .now = now, .amount = type, .config = c);
-    r->now = most(r->now, now);
+    INPUT(r, .verb = RAFT_DO_PROPOSE, .now = now, .amount = type, .config = c);
     if (r->role != RAFT_LEADER || r->transfer_to != 0)
         return 0;
     /* A leader cannot commit anything without an entry of its term [paper 5.4.2], so the no-op is
@@ -194,8 +193,7 @@ void raft_transfer(struct raft *r, raft_time now, raft_id to)
     const struct progress *best = NULL;
     struct progress *p = NULL;
 
-    TAP(r, .verb = RAFT_DO_TRANSFER, .now = now, .peer = to);
-    r->now = most(r->now, now);
+    INPUT(r, .verb = RAFT_DO_TRANSFER, .now = now, .peer = to);
     if (r->role != RAFT_LEADER || r->transfer_to != 0)
         return;
     best = best_target(r);

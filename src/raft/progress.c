@@ -8,8 +8,6 @@
  *
  * Every append, also an empty one, names the entry before `next`. So a peer that lost an append
  * refuses the next heartbeat: this is how losses are detected. */
-#include <string.h>
-
 #include "raft/core.h"
 
 /* ---- the window of appends in flight ---- */
@@ -64,7 +62,7 @@ static void need_snapshot(struct raft *r, struct progress *p)
     raft_note(r, RAFT_EVENT_SNAPSHOT, p->id, p->next);
 }
 
-void progress_probe(struct raft *r, struct progress *p, raft_index next)
+static void progress_probe(struct raft *r, struct progress *p, raft_index next)
 {
     if (next <= r->terms.base.index) {
         need_snapshot(r, p);
@@ -109,10 +107,11 @@ void progress_begin(struct raft *r, struct progress *p)
     raft_note(r, RAFT_EVENT_PEER, p->id, r->terms.last);
 }
 
-void progress_compacted(struct raft *r, struct progress *p)
+void progress_compacted(struct raft *r)
 {
-    if (leader_serves(r, p) && p->next <= r->terms.base.index)
-        need_snapshot(r, p);
+    for (unsigned i = 0; i < r->peer_count; i++)
+        if (leader_serves(r, &r->peers[i]) && r->peers[i].next <= r->terms.base.index)
+            need_snapshot(r, &r->peers[i]);
 }
 
 /* Rounds of catching up [thesis 4.2.1]: a round ends when the peer has the entries that the log had
@@ -176,21 +175,9 @@ void progress_refused(struct raft *r, struct progress *p, raft_index index, raft
 
 static unsigned entries_to_send(const struct raft *r, const struct progress *p)
 {
-    uint64_t waiting = r->terms.last + 1 - p->next;
+    bool may_send = (p->state == RAFT_PROBE && !p->probed) || (p->state == RAFT_REPLICATE && window_open(&p->window));
 
-    switch (p->state) {
-    case RAFT_PROBE:
-        if (p->probed)
-            return 0;
-        break;
-    case RAFT_REPLICATE:
-        if (!window_open(&p->window))
-            return 0;
-        break;
-    case RAFT_NEEDS_SNAPSHOT:
-        return 0;
-    }
-    return (unsigned)least(waiting, RAFT_APPEND_MAX);
+    return may_send ? (unsigned)least(r->terms.last + 1 - p->next, RAFT_APPEND_MAX) : 0;
 }
 
 void progress_message(const struct raft *r, const struct progress *p, struct raft_message *m)
@@ -247,8 +234,7 @@ void raft_unreachable(struct raft *r, raft_time now, raft_id peer)
 {
     struct progress *p = progress_find(r, peer);
 
-    TAP(r, .verb = RAFT_DO_UNREACHABLE, .now = now, .peer = peer);
-    r->now = most(r->now, now);
+    INPUT(r, .verb = RAFT_DO_UNREACHABLE, .now = now, .peer = peer);
     if (p == NULL)
         return;
     p->not_before = r->now + r->heartbeat_ms;

@@ -93,8 +93,7 @@ static uint64_t new_ticket(struct raft *r)
 
 uint64_t raft_read(struct raft *r, raft_time now)
 {
-    TAP(r, .verb = RAFT_DO_READ, .now = now);
-    r->now = most(r->now, now);
+    INPUT(r, .verb = RAFT_DO_READ, .now = now);
     return new_ticket(r);
 }
 

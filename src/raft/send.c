@@ -178,8 +178,7 @@ bool raft_sending(struct raft *r, raft_time now, const struct raft_message *m, u
 {
     struct progress *p = progress_find(r, m->to);
 
-    TAP(r, .verb = RAFT_DO_SENDING, .now = now, .message = m, .amount = bytes);
-    r->now = most(r->now, now);
+    INPUT(r, .verb = RAFT_DO_SENDING, .now = now, .message = m, .amount = bytes);
     if (p == NULL || m->from != r->self || (!hard_state_saved(r) && !MUTANT(SPEAK_BEFORE_SAVED)))
         return false;
     if (p->removed_at != 0 && r->now >= p->removed_until)

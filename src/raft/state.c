@@ -40,62 +40,56 @@ INLINE unsigned counted(struct row *w, unsigned v, unsigned max, const char *nam
     return 0;
 }
 
-static uint64_t number_apart(struct row *w, uint64_t v, const char *name)
-{
-    return number(w, v, name);
-}
-
-#define WALK(field)        (field) = (__typeof__(field))number_apart(w, (uint64_t)(field), #field)
-#define WALK_HERE(field)   (field) = (__typeof__(field))number(w, (uint64_t)(field), #field)
+#define WALK(field)        (field) = (__typeof__(field))number(w, (uint64_t)(field), #field)
 #define WALK_COUNT(n, max) (n) = counted(w, (n), (max), #n)
 
 /* Fields that nearly every input changes. raft_digest uses them for each input, so all of it is
  * inline. */
 INLINE void walk_member(struct row *w, struct raft *r)
 {
-    WALK_HERE(r->now);
-    WALK_HERE(r->rng_state);
-    WALK_HERE(r->role);
-    WALK_HERE(r->term);
-    WALK_HERE(r->vote);
-    WALK_HERE(r->leader);
-    WALK_HERE(r->election_at);
-    WALK_HERE(r->heard);
-    WALK_HERE(r->transfer);
-    WALK_HERE(r->terms.base.index);
-    WALK_HERE(r->terms.last);
-    WALK_HERE(r->commit);
-    WALK_HERE(r->applied);
-    WALK_HERE(r->matched);
-    WALK_HERE(r->refused);
-    WALK_HERE(r->store_durable);
-    WALK_HERE(r->saved.term);
-    WALK_HERE(r->saved.vote);
-    WALK_HERE(r->durable);
-    WALK_HERE(r->writing);
-    WALK_HERE(r->write_in_flight);
-    WALK_HERE(r->write_failed);
-    WALK_HERE(r->full);
-    WALK_HERE(r->write_since);
-    WALK_HERE(r->keep.index);
-    WALK_HERE(r->kept);
-    WALK_HERE(r->reset);
-    WALK_HERE(r->busy);
-    WALK_HERE(r->late);
-    WALK_HERE(r->apply_in_flight);
-    WALK_HERE(r->applying);
-    WALK_HERE(r->committed.index);
-    WALK_HERE(r->latest.index);
-    WALK_HERE(r->transfer_to);
-    WALK_HERE(r->transfer_by);
-    WALK_HERE(r->ticket);
-    WALK_HERE(r->round);
-    WALK_HERE(r->confirmed);
-    WALK_HERE(r->lost);
-    WALK_HERE(r->expire_ticket);
-    WALK_HERE(r->expire_at);
-    WALK_HERE(r->asked);
-    WALK_HERE(r->ask_at);
+    WALK(r->now);
+    WALK(r->rng_state);
+    WALK(r->role);
+    WALK(r->term);
+    WALK(r->vote);
+    WALK(r->leader);
+    WALK(r->election_at);
+    WALK(r->heard);
+    WALK(r->transfer);
+    WALK(r->terms.base.index);
+    WALK(r->terms.last);
+    WALK(r->commit);
+    WALK(r->applied);
+    WALK(r->matched);
+    WALK(r->refused);
+    WALK(r->store_durable);
+    WALK(r->saved.term);
+    WALK(r->saved.vote);
+    WALK(r->durable);
+    WALK(r->writing);
+    WALK(r->write_in_flight);
+    WALK(r->write_failed);
+    WALK(r->full);
+    WALK(r->write_since);
+    WALK(r->keep.index);
+    WALK(r->kept);
+    WALK(r->reset);
+    WALK(r->busy);
+    WALK(r->late);
+    WALK(r->apply_in_flight);
+    WALK(r->applying);
+    WALK(r->committed.index);
+    WALK(r->latest.index);
+    WALK(r->transfer_to);
+    WALK(r->transfer_by);
+    WALK(r->ticket);
+    WALK(r->round);
+    WALK(r->confirmed);
+    WALK(r->lost);
+    WALK(r->expire_ticket);
+    WALK(r->expire_at);
+    WALK(r->asked);
+    WALK(r->ask_at);
     WALK_COUNT(r->ready_count, READY_MAX);
     WALK_COUNT(r->peer_count, PEERS_MAX);
 }
@@ -126,13 +120,11 @@ static void walk_config(struct row *w, struct raft_config *c)
 
 static void walk_terms(struct row *w, struct terms *t)
 {
-    unsigned head = t->head;
-
     WALK_COUNT(t->count, TERMS_MAX);
     if (w->loading)
-        t->head = head = 0;
+        t->head = 0;
     for (unsigned i = 0; i < t->count; i++) {
-        struct raft_pos *run = &t->runs[(head + i) % TERMS_MAX];
+        struct raft_pos *run = &t->runs[(t->head + i) % TERMS_MAX];
 
         WALK(run->index);
         WALK(run->term);
@@ -215,7 +207,7 @@ static void walk_peer(struct row *w, struct progress *p)
     walk_window(w, &p->window);
 }
 
-#define PEER_NUMBERS 45
+#define PEER_NUMBERS 46
 
 _Static_assert(MEMBER_NUMBERS + 8 + 2 * (1 + 2 * RAFT_MEMBERS_MAX) + 1 + 2 * TERMS_MAX + 3 * READY_MAX +
                        PEERS_MAX * (PEER_NUMBERS + 2 + 2 * WINDOW_MESSAGES_MAX) <=

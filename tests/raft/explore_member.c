@@ -174,7 +174,7 @@ static void work_anew(void)
     memcpy((char *)work + after_terms, (char *)blank + after_terms, peers - after_terms);
     memcpy((char *)work + after_peers, (char *)blank + after_peers, sizeof *blank - after_peers);
     work->seen = &work->seen_before;
-    work->seen_before.any = false;
+    work->seen_before = (struct seen){.term = 0};
 }
 
 static struct raft *unpack(uint32_t member)
