@@ -2,9 +2,7 @@
  * no server uses. Changes nothing. */
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,8 +16,8 @@
 #include "base/err.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
-#include "store/dump_reader.h"
 #include "store/verify.h"
+#include "wire/dump.h"
 #include "wire/pairs.h"
 
 #define PIECE_BYTES (64u << 10)
@@ -37,7 +35,7 @@ static void print_fault(void *context, const char *fault)
 /* A backup is read once from its beginning, because it may come through a pipe. */
 struct source {
     const char *name;
-    int fd;
+    FILE *file;
     struct verify v;
     struct view piece; /* read last; empty at the end, and after an error, which was printed */
     uint8_t buffer[PIECE_BYTES];
@@ -45,23 +43,23 @@ struct source {
 
 static void read_piece(struct source *s)
 {
-    size_t size = 0;
-    ssize_t n = 1;
+    size_t size = fread(s->buffer, 1, sizeof s->buffer, s->file);
 
-    while (n != 0 && size < sizeof s->buffer) {
-        n = read(s->fd, s->buffer + size, sizeof s->buffer - size);
-        if (n < 0 && errno != EINTR) {
-            verify_fault(&s->v, "it cannot be read: %s", strerror(errno));
-            break;
-        }
-        size += n > 0 ? (size_t)n : 0;
-    }
+    if (ferror(s->file))
+        verify_fault(&s->v, "it cannot be read: %s", strerror(errno));
     s->piece = view_of(s->buffer, s->v.faults == 0 ? size : 0);
 }
 
-/* Decodes the whole dump. *records: the number of records. */
-static void walk_dump(struct source *s, struct dump_decoder *d, uint64_t *records)
+static void print_whole(const struct source *s, const char *kind, uint64_t cluster, struct raft_pos pos, uint64_t keys)
 {
+    printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " keys as of entry %" PRIu64 " of term %" PRIu64 "\n",
+           s->name, kind, cluster, keys, pos.index, pos.term);
+}
+
+static void verify_dump(struct source *s)
+{
+    struct dump_decoder *d = dump_decoder_new();
+    uint64_t records = 0;
     enum dump_step step = DUMP_WANTS_MORE;
     struct dump_record record;
     const char *fault = NULL;
@@ -75,36 +73,25 @@ static void walk_dump(struct source *s, struct dump_decoder *d, uint64_t *record
             read_piece(s);
             dump_decoder_feed(d, s->piece);
         }
-        *records += fault == NULL && step == DUMP_RECORD;
+        records += fault == NULL && step == DUMP_RECORD;
         end = end || step == DUMP_END;
     }
     if (fault == NULL && !end && s->v.faults == 0)
         fault = "it ends before its trailer does";
     if (fault != NULL)
-        verify_fault(&s->v, "at byte %" PRIu64 ", after %" PRIu64 " records: %s", dump_decoder_offset(d), *records,
+        verify_fault(&s->v, "at byte %" PRIu64 ", after %" PRIu64 " records: %s", dump_decoder_offset(d), records,
                      fault);
-}
-
-static void verify_dump(struct source *s)
-{
-    struct dump_decoder *d = dump_decoder_new();
-    uint64_t records = 0;
-
-    walk_dump(s, d, &records);
     if (s->v.faults == 0)
-        printf("%s: a whole dump of cluster %" PRIu64 ": %" PRIu64 " keys as of entry %" PRIu64 " of term %" PRIu64
-               "\n",
-               s->name, dump_decoder_header(d)->cluster, records, dump_decoder_header(d)->position.index,
-               dump_decoder_header(d)->position.term);
+        print_whole(s, "dump", dump_decoder_header(d)->cluster, dump_decoder_header(d)->position, records);
     dump_decoder_free(d);
 }
 
-/* Parses all lines and prints errors. *pairs: the number of pairs. */
-static void walk_lines(struct source *s, struct pairs_item *header, uint64_t *pairs)
+static void verify_lines(struct source *s)
 {
     struct pairs_reader *r = pairs_reader_new();
     enum pairs_step step = PAIRS_HEADER;
-    struct pairs_item item;
+    struct pairs_item item, header = {.cluster = 0};
+    uint64_t pairs = 0;
 
     pairs_reader_feed(r, s->piece);
     while (s->v.faults == 0 && !(step == PAIRS_WANTS_MORE && s->piece.size == 0)) {
@@ -118,33 +105,23 @@ static void walk_lines(struct source *s, struct pairs_item *header, uint64_t *pa
         if (s->v.faults == 0 && pairs_reader_next(r, &step, &item) != 0)
             verify_fault(&s->v, "%s", pairs_reader_fault(r));
         else if (step == PAIRS_HEADER)
-            *header = item;
+            header = item;
         else if (step == PAIRS_PAIR)
-            ++*pairs;
+            pairs++;
     }
+    if (s->v.faults == 0)
+        print_whole(s, "backup", header.cluster, (struct raft_pos){header.index, header.term}, pairs);
     pairs_reader_free(r);
 }
 
-static void verify_lines(struct source *s)
-{
-    struct pairs_item header = {.cluster = 0};
-    uint64_t pairs = 0;
-
-    walk_lines(s, &header, &pairs);
-    if (s->v.faults == 0)
-        printf("%s: a whole backup of cluster %" PRIu64 ": %" PRIu64 " keys as of entry %" PRIu64 " of term %" PRIu64
-               "\n",
-               s->name, header.cluster, pairs, header.index, header.term);
-}
-
 /* Whether the backup is complete and valid. */
-static bool verify_backup(const char *name, int fd)
+static bool verify_backup(const char *name, FILE *file)
 {
     struct source *s = xcalloc(1, sizeof *s);
     bool whole = false;
 
     s->name = name;
-    s->fd = fd;
+    s->file = file;
     s->v = (struct verify){.report = print_fault, .context = &s->name};
     read_piece(s);
     if (s->v.faults == 0 && pairs_expected(s->piece))
@@ -158,12 +135,12 @@ static bool verify_backup(const char *name, int fd)
 
 static int verify_file(const char *path, bool *whole, struct why *why)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    FILE *file = fopen(path, "re");
 
-    if (fd < 0)
+    if (file == NULL)
         return why_set(why, err_from_errno(errno), "cannot read %s: %s", path, strerror(errno));
-    *whole = verify_backup(path, fd);
-    close(fd);
+    *whole = verify_backup(path, file);
+    fclose(file);
     return 0;
 }
 
@@ -273,19 +250,6 @@ static int verify_datadir(const char *path, bool *sound, struct why *why)
 
 /* ---- the command ---- */
 
-static int verify(const char *path, bool *sound, struct why *why)
-{
-    struct stat st;
-
-    if (strcmp(path, "-") == 0) {
-        *sound = verify_backup("standard input", STDIN_FILENO);
-        return 0;
-    }
-    if (stat(path, &st) != 0)
-        return why_set(why, err_from_errno(errno), "cannot read %s: %s", path, strerror(errno));
-    return S_ISDIR(st.st_mode) ? verify_datadir(path, sound, why) : verify_file(path, sound, why);
-}
-
 int verify_main(int argc, char **argv)
 {
     const struct subcommand command = {
@@ -298,12 +262,18 @@ int verify_main(int argc, char **argv)
     const char *path = NULL;
     int status = subcommand_parse(&command, argc, argv, &path);
     struct why why = {""};
+    struct stat st;
     bool sound = false;
     int err = 0;
 
     if (status != SUBCOMMAND_RUNS)
         return status;
-    err = verify(path, &sound, &why);
+    if (strcmp(path, "-") == 0)
+        sound = verify_backup("standard input", stdin);
+    else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
+        err = verify_datadir(path, &sound, &why);
+    else
+        err = verify_file(path, &sound, &why);
     if (err != 0)
         fprintf(stderr, "raftd: %s\n", why.text);
     return err == 0 && sound ? EXIT_SUCCESS : EXIT_FAILURE;
