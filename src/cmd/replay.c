@@ -102,12 +102,12 @@ static void print_servers(const struct replay *p)
     char line[EVENT_LINE_MAX];
 
     for (unsigned i = 0; i < c->count; i++) {
+        const struct member *known = member_find(&p->members, c->members[i].id);
         struct member *m = &now.list[i];
 
         snprintf(m->name, sizeof m->name, "%" PRIu64, c->members[i].id);
-        for (unsigned k = 0; k < p->members.count; k++)
-            if (p->members.list[k].id == c->members[i].id)
-                *m = p->members.list[k];
+        if (known != NULL)
+            *m = *known;
         m->role = c->members[i].role;
     }
     event_servers(&now, line, sizeof line);
@@ -201,25 +201,29 @@ static void summarize(struct replay *p, const char *path)
            status.term, status.commit, replay_hash(p));
 }
 
-static int replay(const char *path, struct report *report, bool *good, struct why *why)
+/* Returns the exit status. */
+static int replay(const char *path, struct report *report)
 {
     const struct replay_watch watch = {
         .context = report, .input = on_input, .event = on_event, .fault = on_fault, .remark = on_remark};
     struct replay p;
-    int err = 0;
+    struct why why = {""};
+    int err, status;
 
     replay_init(&p, &watch);
     current = &p;
     (void)signal(SIGABRT, on_abort);
-    err = run_files(&p, path, why);
+    err = run_files(&p, path, &why);
     if (err == 0 && p.runs == 0)
-        err = why_set(why, ERR_CORRUPT, "%s is no recording of raftd -record", path);
+        err = why_set(&why, ERR_CORRUPT, "%s is no recording of raftd -record", path);
     if (err == 0)
         summarize(&p, path);
-    *good = p.faults == 0;
+    else
+        fprintf(stderr, "raftd: %s\n", why.text);
+    status = err == 0 && p.faults == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
     (void)signal(SIGABRT, SIG_DFL);
     replay_clear(&p);
-    return err;
+    return status;
 }
 
 int replay_main(int argc, char **argv)
@@ -239,15 +243,7 @@ int replay_main(int argc, char **argv)
     };
     const char *path = NULL;
     int status = subcommand_parse(&command, argc, argv, &path);
-    struct why why = {""};
-    bool good = false;
-    int err = 0;
 
-    if (status != SUBCOMMAND_RUNS)
-        return status;
     report.debug = report.debug || report.trace;
-    err = replay(path, &report, &good, &why);
-    if (err != 0)
-        fprintf(stderr, "raftd: %s\n", why.text);
-    return err == 0 && good ? EXIT_SUCCESS : EXIT_FAILURE;
+    return status == SUBCOMMAND_RUNS ? replay(path, &report) : status;
 }

@@ -1,126 +1,100 @@
 #include "server/event.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "server/state/membership.h"
-
-#define PEER_MAX    (MEMBER_NAME_MAX + 24)
+#define PEER_MAX    24
+#define PART_MAX    (ADDRESS_MAX + 48)
 #define SERVERS_MAX 760 /* bytes: a log line has 1023, so longer lists are cut */
 
 /* The member's name, or its id where that is unknown. */
 static const char *peer_text(const struct event_names *names, raft_id id, char out[PEER_MAX])
 {
+    const struct member *m = names != NULL && names->members != NULL ? member_find(names->members, id) : NULL;
+
     snprintf(out, PEER_MAX, "%llu", (unsigned long long)id);
-    for (unsigned i = 0; names != NULL && names->members != NULL && i < names->members->count; i++)
-        if (names->members->list[i].id == id)
-            snprintf(out, PEER_MAX, "%s", names->members->list[i].name);
-    return out;
+    return m != NULL ? m->name : out;
 }
 
 /* Writes key="Node at ADDR [State]" and a space; nothing without names. */
-static void node_text(const struct event_names *names, const char *key, const char *state, char *out, size_t size)
+static const char *node_text(const struct event_names *names, const char *key, const char *state, char out[PART_MAX])
 {
     out[0] = '\0';
     if (names != NULL)
-        snprintf(out, size, "%s=\"Node at %s [%s]\" ", key, names->self, state);
+        snprintf(out, PART_MAX, "%s=\"Node at %s [%s]\" ", key, names->self, state);
+    return out;
 }
 
-static enum log_level format_role(const struct raft_event *e, const struct event_names *names, char *out, size_t size)
+__attribute__((format(printf, 4, 5))) static enum log_level say(char *out, size_t size, enum log_level level,
+                                                                const char *format, ...)
 {
-    unsigned long long term = e->term, index = e->index;
-    char peer[PEER_MAX], node[ADDRESS_MAX + 48];
+    va_list args;
 
-    peer_text(names, e->peer, peer);
-    if (e->type == RAFT_EVENT_FOLLOWER) {
-        node_text(names, "follower", "Follower", node, sizeof node);
-        snprintf(out, size, "entering follower state: %sterm=%llu leader=%s", node, term, peer);
-    } else if (e->type == RAFT_EVENT_CANDIDATE) {
-        node_text(names, "node", "Candidate", node, sizeof node);
-        snprintf(out, size, "entering candidate state: %sterm=%llu", node, term);
-    } else {
-        node_text(names, "leader", "Leader", node, sizeof node);
-        snprintf(out, size, "entering leader state: %sterm=%llu last-index=%llu", node, term, index);
-    }
-    return LOG_LEVEL_INFO;
-}
-
-static enum log_level format_missing(const struct raft_event *e, const struct event_names *names, char *out,
-                                     size_t size)
-{
-    char last[48] = "";
-
-    if (names != NULL)
-        snprintf(last, sizeof last, " last-index=%llu", (unsigned long long)names->last);
-    snprintf(out, size, "failed to get previous log: previous-index=%llu%s error=\"log not found\"",
-             (unsigned long long)e->index, last);
-    return LOG_LEVEL_WARN;
+    va_start(args, format);
+    vsnprintf(out, size, format, args);
+    va_end(args);
+    return level;
 }
 
 enum log_level event_format(const struct raft_event *e, const struct event_names *names, char *out, size_t size)
 {
     unsigned long long term = e->term, index = e->index;
-    char room[PEER_MAX];
+    char room[PEER_MAX], part[PART_MAX] = "";
     const char *peer = peer_text(names, e->peer, room);
 
     switch (e->type) {
     case RAFT_EVENT_FOLLOWER:
+        return say(out, size, LOG_LEVEL_INFO, "entering follower state: %sterm=%llu leader=%s",
+                   node_text(names, "follower", "Follower", part), term, peer);
     case RAFT_EVENT_CANDIDATE:
+        return say(out, size, LOG_LEVEL_INFO, "entering candidate state: %sterm=%llu",
+                   node_text(names, "node", "Candidate", part), term);
     case RAFT_EVENT_LEADER:
-        return format_role(e, names, out, size);
+        return say(out, size, LOG_LEVEL_INFO, "entering leader state: %sterm=%llu last-index=%llu",
+                   node_text(names, "leader", "Leader", part), term, index);
     case RAFT_EVENT_PRECANDIDATE:
-        snprintf(out, size, "heartbeat timeout reached, starting election: term=%llu last-leader=%s", term, peer);
-        return LOG_LEVEL_WARN;
+        return say(out, size, LOG_LEVEL_WARN, "heartbeat timeout reached, starting election: term=%llu last-leader=%s",
+                   term, peer);
     case RAFT_EVENT_VOTED:
-        snprintf(out, size, "vote granted: from=%s term=%llu tally=%llu", peer, term, index);
-        return LOG_LEVEL_DEBUG;
+        return say(out, size, LOG_LEVEL_DEBUG, "vote granted: from=%s term=%llu tally=%llu", peer, term, index);
     case RAFT_EVENT_NO_QUORUM:
-        snprintf(out, size, "stepping down, no quorum answers: term=%llu", term);
-        return LOG_LEVEL_WARN;
+        return say(out, size, LOG_LEVEL_WARN, "stepping down, no quorum answers: term=%llu", term);
     case RAFT_EVENT_DISK_HANGS:
-        snprintf(out, size, "stepping down, the disk does not answer: term=%llu", term);
-        return LOG_LEVEL_ERROR;
+        return say(out, size, LOG_LEVEL_ERROR, "stepping down, the disk does not answer: term=%llu", term);
     case RAFT_EVENT_GRANTED:
-        snprintf(out, size, "vote granted: to=%s term=%llu", peer, term);
-        return LOG_LEVEL_DEBUG;
+        return say(out, size, LOG_LEVEL_DEBUG, "vote granted: to=%s term=%llu", peer, term);
     case RAFT_EVENT_REFUSED:
-        snprintf(out, size, "vote refused: to=%s term=%llu", peer, term);
-        return LOG_LEVEL_DEBUG;
+        return say(out, size, LOG_LEVEL_DEBUG, "vote refused: to=%s term=%llu", peer, term);
     case RAFT_EVENT_TRUNCATED:
-        snprintf(out, size, "log truncated: from=%llu leader=%s term=%llu", index, peer, term);
-        return LOG_LEVEL_WARN;
+        return say(out, size, LOG_LEVEL_WARN, "log truncated: from=%llu leader=%s term=%llu", index, peer, term);
     case RAFT_EVENT_CONFIG:
-        snprintf(out, size, "updating configuration: index=%llu term=%llu", index, term);
-        return LOG_LEVEL_INFO;
+        return say(out, size, LOG_LEVEL_INFO, "updating configuration: index=%llu term=%llu", index, term);
     case RAFT_EVENT_PEER:
-        snprintf(out, size, "added peer, starting replication: peer=%s next=%llu", peer, index + 1);
-        return LOG_LEVEL_INFO;
+        return say(out, size, LOG_LEVEL_INFO, "added peer, starting replication: peer=%s next=%llu", peer, index + 1);
     case RAFT_EVENT_PROBE:
-        snprintf(out, size, "appendEntries rejected, sending older logs: peer=%s next=%llu", peer, index + 1);
-        return LOG_LEVEL_WARN;
+        return say(out, size, LOG_LEVEL_WARN, "appendEntries rejected, sending older logs: peer=%s next=%llu", peer,
+                   index + 1);
     case RAFT_EVENT_RETRY:
-        snprintf(out, size, "peer not reached, comparing logs again: peer=%s next=%llu", peer, index + 1);
-        return LOG_LEVEL_DEBUG;
+        return say(out, size, LOG_LEVEL_DEBUG, "peer not reached, comparing logs again: peer=%s next=%llu", peer,
+                   index + 1);
     case RAFT_EVENT_MISSING:
-        return format_missing(e, names, out, size);
+        if (names != NULL)
+            snprintf(part, sizeof part, " last-index=%llu", (unsigned long long)names->last);
+        return say(out, size, LOG_LEVEL_WARN,
+                   "failed to get previous log: previous-index=%llu%s error=\"log not found\"", index, part);
     case RAFT_EVENT_REPLICATE:
-        snprintf(out, size, "pipelining replication: peer=%s match=%llu", peer, index);
-        return LOG_LEVEL_INFO;
+        return say(out, size, LOG_LEVEL_INFO, "pipelining replication: peer=%s match=%llu", peer, index);
     case RAFT_EVENT_SNAPSHOT:
-        snprintf(out, size, "peer needs a snapshot: peer=%s first-index=%llu", peer, index);
-        return LOG_LEVEL_INFO;
+        return say(out, size, LOG_LEVEL_INFO, "peer needs a snapshot: peer=%s first-index=%llu", peer, index);
     case RAFT_EVENT_TRANSFER:
-        snprintf(out, size, "leadership transfer: to=%s term=%llu", peer, term);
-        return LOG_LEVEL_INFO;
+        return say(out, size, LOG_LEVEL_INFO, "leadership transfer: to=%s term=%llu", peer, term);
     case RAFT_EVENT_TIMEOUT_NOW:
-        snprintf(out, size, "leadership offered: from=%s term=%llu", peer, term);
-        return LOG_LEVEL_INFO;
+        return say(out, size, LOG_LEVEL_INFO, "leadership offered: from=%s term=%llu", peer, term);
     case RAFT_EVENT_INSTALLED:
-        snprintf(out, size, "installed snapshot: index=%llu leader=%s", index, peer);
-        return LOG_LEVEL_INFO;
+        return say(out, size, LOG_LEVEL_INFO, "installed snapshot: index=%llu leader=%s", index, peer);
     }
-    snprintf(out, size, "unknown event: type=%d", (int)e->type);
-    return LOG_LEVEL_WARN;
+    return say(out, size, LOG_LEVEL_WARN, "unknown event: type=%d", (int)e->type);
 }
 
 void event_servers(const struct members *m, char *out, size_t size)

@@ -34,37 +34,26 @@ uint64_t replay_hash(struct replay *p)
 
 /* ---- reports ---- */
 
-static void remark(struct replay *p, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void remark(struct replay *p, const char *format, ...)
-{
-    char text[400];
-    va_list args;
-
-    va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    if (p->watch.remark != NULL)
-        p->watch.remark(p->watch.context, p, text);
-}
+enum finding { REMARK, FAULT };
 
 /* After a fault all later states would be wrong, too. So nothing is repeated until the next
  * recorded state. */
-static void fault(struct replay *p, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void fault(struct replay *p, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void report(struct replay *p, enum finding what, const char *format, ...)
 {
+    replay_report *callback = what == FAULT ? p->watch.fault : p->watch.remark;
     char text[400];
     va_list args;
 
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    p->faults++;
-    if (p->watch.fault != NULL)
-        p->watch.fault(p->watch.context, p, text);
-    raft_free(p->raft);
-    p->raft = NULL;
+    p->faults += what == FAULT;
+    if (callback != NULL)
+        callback(p->watch.context, p, text);
+    if (what == FAULT) {
+        raft_free(p->raft);
+        p->raft = NULL;
+    }
 }
 
 /* ---- inputs ---- */
@@ -89,7 +78,7 @@ static void run_inputs(struct replay *p, struct recording_reader *r)
         if (in->now != 0)
             p->wall_ns = p->clock_ns + in->now * 1000000;
         if (raft_digest(p->raft) != p->decoded->digest) {
-            fault(p, "the state before input %llu is not the recorded one", (unsigned long long)p->next);
+            report(p, FAULT, "the state before input %llu is not the recorded one", (unsigned long long)p->next);
             return;
         }
         p->verb = in->verb;
@@ -100,7 +89,7 @@ static void run_inputs(struct replay *p, struct recording_reader *r)
         tell(p, in);
     }
     if (err != 0 && err != ERR_NOT_FOUND)
-        fault(p, "input %llu cannot be decoded", (unsigned long long)p->next);
+        report(p, FAULT, "input %llu cannot be decoded", (unsigned long long)p->next);
 }
 
 /* ---- states ---- */
@@ -109,13 +98,12 @@ static void load(struct replay *p, const struct recording_head *h)
 {
     struct raft_status status;
 
-    raft_free(p->raft);
     p->raft = raft_new(1, 0, 2, 1); /* any values: the recorded state replaces them */
     if (!raft_load(p->raft, p->recorded, h->numbers) || replay_hash(p) != h->hash)
-        fault(p, "the state cannot be decoded by raftd %s: raftd %s wrote it", PACKAGE_VERSION, h->version);
+        report(p, FAULT, "the state cannot be decoded by raftd %s: raftd %s wrote it", PACKAGE_VERSION, h->version);
     else if (h->first == 0) {
         raft_status(p->raft, &status);
-        remark(p, "a start: term %llu, last entry %llu, applied up to %llu", (unsigned long long)status.term,
+        report(p, REMARK, "a start: term %llu, last entry %llu, applied up to %llu", (unsigned long long)status.term,
                (unsigned long long)status.last, (unsigned long long)status.applied);
     }
 }
@@ -132,11 +120,11 @@ static void compare(struct replay *p, const struct recording_head *h)
     while (at < count && at < h->numbers && p->replayed[at] == p->recorded[at])
         at++;
     if (at < count && at < h->numbers)
-        fault(p, "the state before input %llu is not the recorded one: %s is %llu, was %llu",
-              (unsigned long long)h->first, names[at], (unsigned long long)p->replayed[at],
-              (unsigned long long)p->recorded[at]);
+        report(p, FAULT, "the state before input %llu is not the recorded one: %s is %llu, was %llu",
+               (unsigned long long)h->first, names[at], (unsigned long long)p->replayed[at],
+               (unsigned long long)p->recorded[at]);
     else
-        fault(p, "the state before input %llu is not the recorded one", (unsigned long long)h->first);
+        report(p, FAULT, "the state before input %llu is not the recorded one", (unsigned long long)h->first);
 }
 
 /* Keeps the latest configuration, and earlier members as far as there is room: events may still
@@ -166,32 +154,25 @@ static void look_ahead(struct replay *p, struct view rest)
         learn_members(p, next.members);
 }
 
-static void begin_run(struct replay *p, const struct recording_head *h)
-{
-    raft_free(p->raft);
-    p->raft = NULL;
-    p->run = h->run;
-    p->next = h->first;
-    p->runs++;
-}
-
 static void run_block(struct replay *p, struct view block, struct view rest)
 {
     struct recording_reader r;
     struct recording_head h;
 
     if (recording_open(&r, block, &h, p->recorded) != 0) {
-        fault(p, "a block cannot be decoded");
+        report(p, FAULT, "a block cannot be decoded");
         return;
     }
-    if (h.run != p->run)
-        begin_run(p, &h);
-    if (p->raft != NULL && h.first != p->next) {
-        remark(p, "%llu inputs were not recorded", (unsigned long long)(h.first - p->next));
+    if (p->raft != NULL && h.run == p->run && h.first != p->next) {
+        report(p, REMARK, "%llu inputs were not recorded", (unsigned long long)(h.first - p->next));
         p->missing += h.first - p->next;
+    }
+    if (h.run != p->run || h.first != p->next) {
         raft_free(p->raft);
         p->raft = NULL;
     }
+    p->runs += h.run != p->run;
+    p->run = h.run;
     p->next = h.first;
     p->clock_ns = h.wall_ns;
     learn_members(p, h.members);
@@ -210,10 +191,11 @@ void replay_run(struct replay *p, struct view recording)
 
     while (recording_find(rest, &skipped, &block) == 0) {
         if (skipped > 0)
-            remark(p, "%zu bytes are not a complete block: a crash or a full disk truncated it", skipped);
+            report(p, REMARK, "%zu bytes are not a complete block: a crash or a full disk truncated it", skipped);
         rest = view_of(block.data + block.size, rest.size - skipped - block.size);
         run_block(p, block, rest);
     }
     if (rest.size > 0)
-        remark(p, "the last %zu bytes are not a complete block: a crash or a full disk truncated it", rest.size);
+        report(p, REMARK, "the last %zu bytes are not a complete block: a crash or a full disk truncated it",
+               rest.size);
 }

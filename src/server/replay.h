@@ -11,6 +11,7 @@
 #include "wire/members.h"
 
 struct replay;
+typedef void replay_report(void *context, const struct replay *p, const char *text);
 
 struct replay_watch {
     void *context;
@@ -18,10 +19,8 @@ struct replay_watch {
      * NULL. */
     void (*input)(void *context, const struct replay *p, const struct raft_input *in);
     void (*event)(void *context, const struct replay *p, const struct raft_event *e);
-    /* a state differs from the recorded one */
-    void (*fault)(void *context, const struct replay *p, const char *text);
-    void (*remark)(void *context, const struct replay *p,
-                   const char *text); /* inputs are missing, after a full disk or a kill */
+    replay_report *fault;  /* a state differs from the recorded one */
+    replay_report *remark; /* inputs are missing, after a full disk or a kill */
 };
 
 struct replay {

@@ -29,11 +29,6 @@ static struct entry *allocate(uint32_t payload_size)
     return e;
 }
 
-static uint32_t payload_size_of(const struct entry *e)
-{
-    return e->size - ENTRY_HEADER_SIZE;
-}
-
 /* The position, size and type, bound to the payload: a header in front of another entry's payload
  * does not verify. */
 static uint64_t header_checksum(const uint8_t *bytes, uint64_t payload_checksum)
@@ -60,7 +55,7 @@ uint8_t *entry_room(struct entry *e)
 
 void entry_finish(struct entry *e)
 {
-    e->payload_checksum = checksum(e->bytes + ENTRY_HEADER_SIZE, payload_size_of(e), 0);
+    e->payload_checksum = checksum(e->bytes + ENTRY_HEADER_SIZE, e->size - ENTRY_HEADER_SIZE, 0);
 }
 
 void entry_stamp(struct entry *e, struct raft_pos pos)
@@ -104,7 +99,7 @@ enum raft_entry_type entry_type(const struct entry *e)
 
 struct view entry_payload(const struct entry *e)
 {
-    return view_of(e->bytes + ENTRY_HEADER_SIZE, payload_size_of(e));
+    return view_of(e->bytes + ENTRY_HEADER_SIZE, e->size - ENTRY_HEADER_SIZE);
 }
 
 /* Whether the type is known and the reserved bytes are 0. */

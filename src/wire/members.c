@@ -200,3 +200,30 @@ struct member *members_by_name(struct members *m, const char *name)
             return &m->list[i];
     return NULL;
 }
+
+struct member *members_by_name_or_id(struct members *m, const char *name_or_id)
+{
+    struct member *found = members_by_name(m, name_or_id);
+    uint64_t id = 0;
+
+    if (found != NULL || text_u64(name_or_id, UINT64_MAX, &id) != 0)
+        return found;
+    return members_by_id(m, id);
+}
+
+const struct member *member_find(const struct members *m, raft_id id)
+{
+    for (unsigned i = 0; i < m->count; i++)
+        if (m->list[i].id == id)
+            return &m->list[i];
+    return NULL;
+}
+
+unsigned member_voters(const struct members *m)
+{
+    unsigned voters = 0;
+
+    for (unsigned i = 0; i < m->count; i++)
+        voters += m->list[i].role == RAFT_VOTER;
+    return voters;
+}

@@ -63,11 +63,15 @@ void members_config(const struct members *m, struct raft_config *out);
 /* Moves the member with that id, which must exist, from `list` to `gone`. `now_ns`: since 1970. */
 void members_remove(struct members *m, raft_id id, uint64_t now_ns);
 /* The removed member with this name or id. A name that a present member uses belongs to that
- * one. */
-/* NULL: not there. */
+ * one. NULL: not there. */
 const struct member_gone *members_gone(const struct members *m, const char *name, raft_id id);
 
-struct member *members_by_id(struct members *m, raft_id id);         /* NULL: not there */
-struct member *members_by_name(struct members *m, const char *name); /* NULL: not there */
+/* NULL: not there. */
+const struct member *member_find(const struct members *m, raft_id id);
+struct member *members_by_id(struct members *m, raft_id id);
+struct member *members_by_name(struct members *m, const char *name);
+struct member *members_by_name_or_id(struct members *m, const char *name_or_id); /* id in decimal */
+
+unsigned member_voters(const struct members *m);
 
 #endif

@@ -14,27 +14,6 @@ static void walk_pos(struct codec *c, struct raft_pos *pos)
     entry_position_walk(c, &pos->term);
 }
 
-static void walk_append(struct codec *c, struct raft_message *m)
-{
-    uint32_t count = m->append.count;
-
-    walk_pos(c, &m->append.prev);
-    entry_position_walk(c, &m->append.commit);
-    codec_u64(c, &m->append.round);
-    codec_u32(c, &count);
-    codec_require(c, count <= RAFT_APPEND_MAX);
-    m->append.count = count;
-}
-
-static void walk_appended(struct codec *c, struct raft_message *m)
-{
-    codec_bool(c, &m->appended.ok);
-    entry_position_walk(c, &m->appended.index);
-    entry_position_walk(c, &m->appended.hint);
-    codec_u64(c, &m->appended.round);
-    codec_bool(c, &m->appended.full);
-}
-
 static void walk_body(struct codec *c, struct raft_message *m)
 {
     switch (m->type) {
@@ -48,10 +27,18 @@ static void walk_body(struct codec *c, struct raft_message *m)
         codec_bool(c, &m->voted.granted);
         return;
     case RAFT_APPEND:
-        walk_append(c, m);
+        walk_pos(c, &m->append.prev);
+        entry_position_walk(c, &m->append.commit);
+        codec_u64(c, &m->append.round);
+        codec_u32(c, &m->append.count);
+        codec_require(c, m->append.count <= RAFT_APPEND_MAX);
         return;
     case RAFT_APPENDED:
-        walk_appended(c, m);
+        codec_bool(c, &m->appended.ok);
+        entry_position_walk(c, &m->appended.index);
+        entry_position_walk(c, &m->appended.hint);
+        codec_u64(c, &m->appended.round);
+        codec_bool(c, &m->appended.full);
         return;
     case RAFT_SNAPSHOT:
         walk_pos(c, &m->snapshot.pos);
@@ -117,25 +104,18 @@ void incoming_free(struct incoming *in)
 static int decode_config(struct view payload, struct raft_config **out)
 {
     struct members members;
-    struct raft_config config;
-    unsigned voters = 0;
-    int err = members_decode(payload, &members);
 
-    if (err != 0)
-        return err;
-    members_config(&members, &config);
-    for (unsigned i = 0; i < config.count; i++)
-        voters += config.members[i].role == RAFT_VOTER;
-    if (voters == 0)
+    if (members_decode(payload, &members) != 0 || member_voters(&members) == 0)
         return ERR_MALFORMED;
     *out = xmalloc(sizeof **out);
-    **out = config;
+    members_config(&members, *out);
     return 0;
 }
 
-/* Decodes the next entry of an append from *rest. `before` is the position before it. */
-static int decode_entry(struct view *rest, struct raft_pos before, struct incoming *in)
+/* Decodes the next entry of an append from *rest. */
+static int decode_entry(struct view *rest, struct incoming *in)
 {
+    const struct raft_pos before = in->count == 0 ? in->message.append.prev : entry_pos(in->entries[in->count - 1]);
     struct entry *e = NULL;
     int err = entry_decode(rest, &e);
 
@@ -159,21 +139,6 @@ static int decode_entry(struct view *rest, struct raft_pos before, struct incomi
     return err;
 }
 
-static int decode_entries(struct view *rest, struct incoming *in)
-{
-    struct raft_pos before = in->message.append.prev;
-
-    for (unsigned i = 0; i < in->message.append.count; i++) {
-        int err = decode_entry(rest, before, in);
-
-        if (err != 0)
-            return err;
-        before = entry_pos(in->entries[i]);
-    }
-    in->message.append.heads = in->heads;
-    return 0;
-}
-
 int message_decode(struct view payload, struct incoming *in)
 {
     struct codec c = codec_decoder(payload);
@@ -182,8 +147,11 @@ int message_decode(struct view payload, struct incoming *in)
     incoming_clear(in);
     walk_message(&c, &in->message);
     err = c.err;
-    if (err == 0 && in->message.type == RAFT_APPEND)
-        err = decode_entries(&c.in, in);
+    if (in->message.type == RAFT_APPEND) {
+        in->message.append.heads = in->heads;
+        while (err == 0 && in->count < in->message.append.count)
+            err = decode_entry(&c.in, in);
+    }
     if (err == 0)
         err = codec_finish(&c); /* no bytes may be left */
     if (err != 0)

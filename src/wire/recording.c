@@ -260,6 +260,7 @@ void recording_begin(struct recording_block *b, const struct recording_head *hea
         put_number(&c, state[i]);
     b->size = (size_t)(c.out - b->data);
     b->inputs = 0;
+    b->has_state = h.numbers > 0;
     memset(b->before, 0, sizeof b->before);
 }
 
@@ -329,20 +330,14 @@ static bool is_block(const uint8_t *at, size_t left, size_t *size)
 
 int recording_find(struct view in, size_t *skipped, struct view *block)
 {
-    uint8_t magic[RECORDING_MAGIC_SIZE];
-    const uint8_t *at = in.data;
     size_t size = 0;
 
-    codec_put_u32(magic, MAGIC);
-    while (at != NULL && in.size > 0) {
-        size_t left = in.size - (size_t)(at - in.data);
-
-        if (is_block(at, left, &size)) {
-            *skipped = (size_t)(at - in.data);
-            *block = view_of(at, size);
+    for (size_t at = 0; at < in.size; at++) {
+        if (is_block(in.data + at, in.size - at, &size)) {
+            *skipped = at;
+            *block = view_of(in.data + at, size);
             return 0;
         }
-        at = left < RECORDING_HEADER_SIZE ? NULL : memmem(at + 1, left - 1, magic, sizeof magic);
     }
     return ERR_NOT_FOUND;
 }

@@ -45,6 +45,7 @@ struct recording_block {
     uint8_t *data; /* RECORDING_BLOCK_MAX bytes */
     size_t size;
     uint64_t inputs;
+    bool has_state;
     uint64_t before[RECORDING_KINDS][RECORDING_PLACES];
 };
 /* Writes the head and `head.numbers` numbers of `state`. */

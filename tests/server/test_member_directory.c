@@ -56,13 +56,13 @@ START_TEST(a_member_has_a_name_or_an_id)
     snprintf(m.list[2].name, sizeof m.list[2].name, "1");
     membership_init(&d, &m, 1);
 
-    ck_assert_uint_eq(membership_find_name(&d, "n2")->id, 2);
-    ck_assert_uint_eq(membership_find_name(&d, "2")->id, 2);
-    ck_assert_uint_eq(membership_find_name(&d, "1")->id, 3);
-    ck_assert_ptr_null(membership_find_name(&d, "n9"));
-    ck_assert_ptr_null(membership_find_name(&d, "9"));
-    ck_assert_ptr_null(membership_find_name(&d, ""));
-    ck_assert_ptr_null(membership_find_name(&d, "-2"));
+    ck_assert_uint_eq(members_by_name_or_id(&d.latest, "n2")->id, 2);
+    ck_assert_uint_eq(members_by_name_or_id(&d.latest, "2")->id, 2);
+    ck_assert_uint_eq(members_by_name_or_id(&d.latest, "1")->id, 3);
+    ck_assert_ptr_null(members_by_name_or_id(&d.latest, "n9"));
+    ck_assert_ptr_null(members_by_name_or_id(&d.latest, "9"));
+    ck_assert_ptr_null(members_by_name_or_id(&d.latest, ""));
+    ck_assert_ptr_null(members_by_name_or_id(&d.latest, "-2"));
 }
 END_TEST
 

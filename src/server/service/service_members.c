@@ -105,13 +105,7 @@ void service_cluster(struct node *n, struct service_cluster *out)
     node_unlock(n, &s);
 }
 
-/* ---- changing ---- */
-
-static enum service_code refuse(struct service_result *r, enum service_code code, const char *text)
-{
-    snprintf(r->text, sizeof r->text, "%s", text);
-    return code;
-}
+/* ---- waiting ---- */
 
 /* Waits until `index` is committed and applied here; releases the lock meanwhile. */
 static enum service_code await_index(struct node *n, struct shared **s, raft_index index, raft_time until)
@@ -132,20 +126,20 @@ static enum service_code await_index(struct node *n, struct shared **s, raft_ind
 
 static enum service_code begin_transfer(struct shared *s, const char *name_or_id, struct service_result *r)
 {
-    const struct member *m = membership_find_name(&s->membership, name_or_id);
+    const struct member *m = members_by_name_or_id(&s->membership.latest, name_or_id);
     raft_id to = 0;
 
     if (name_or_id[0] != '\0') {
         if (m == NULL)
-            return refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
+            return change_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
         if (m->role != RAFT_VOTER)
-            return refuse(r, SERVICE_CONFLICT, "it is a learner: only a voter can lead");
+            return change_refuse(r, SERVICE_CONFLICT, "it is a learner: only a voter can lead");
         to = m->id;
     }
     if (to == s->self.id)
         return SERVICE_OK;
     if (!shared_has_other_voter(s))
-        return refuse(r, SERVICE_CONFLICT, "there is no other voter");
+        return change_refuse(r, SERVICE_CONFLICT, "there is no other voter");
     raft_transfer(s->raft, clock_now_ms(), to);
     return SERVICE_UNKNOWN; /* until another member leads */
 }
@@ -154,17 +148,16 @@ static enum service_code begin_transfer(struct shared *s, const char *name_or_id
 static enum service_code transfer(struct node *n, struct shared *s, const char *name_or_id, raft_time until,
                                   struct service_result *r)
 {
-    struct raft_status status;
     enum service_code code = begin_transfer(s, name_or_id, r);
 
     while (code == SERVICE_UNKNOWN && s->lifecycle.phase != PHASE_DRAINING && s->lifecycle.failure == 0 &&
            clock_now_ms() < until) {
         node_pause(n, s, clock_now_ms() + RETRY_MS);
-        raft_status(s->raft, &status);
-        if (status.role != RAFT_LEADER && status.leader != 0)
+        if (!raft_is_leader(s->raft) && raft_leader(s->raft) != 0)
             code = SERVICE_OK;
-        else if (status.role == RAFT_LEADER && !status.transferring)
-            code = refuse(r, SERVICE_CONFLICT, "the other member did not take over in time; this one still leads");
+        else if (raft_is_leader(s->raft) && !raft_is_transferring(s->raft))
+            code =
+                change_refuse(r, SERVICE_CONFLICT, "the other member did not take over in time; this one still leads");
     }
     return code;
 }
@@ -173,8 +166,7 @@ void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_
 {
     struct shared *s = node_lock(n);
 
-    *r = (struct service_result){.code = SERVICE_OK};
-    r->code = service_leads(s);
+    *r = (struct service_result){.code = service_leads(s)};
     if (r->code == SERVICE_OK)
         r->code = transfer(n, s, name_or_id, clock_now_ms() + deadline_ms, r);
     service_fill_stamp(s, &r->stamp);
@@ -215,7 +207,7 @@ static enum service_code propose(struct node *n, struct shared **s, struct attem
     case RAFT_CHANGE_NOT_LEADER:
         return SERVICE_NO_LEADER;
     case RAFT_CHANGE_TOO_FAR:
-        return refuse(a->r, SERVICE_CONFLICT, "the cluster would be left without a voter");
+        return change_refuse(a->r, SERVICE_CONFLICT, "the cluster would be left without a voter");
     case RAFT_CHANGE_IN_FLIGHT:
     case RAFT_CHANGE_TOO_EARLY:
         return SERVICE_BUSY;
@@ -293,18 +285,14 @@ static void change_members(struct node *n, const struct change *c, raft_time unt
     struct attempt *a = xcalloc(1, sizeof *a);
     struct shared *s = node_lock(n);
     raft_id self = s->self.id;
-    enum turn turn = TURN_AGAIN;
+    enum turn turn;
 
     a->change = *c;
     a->change.patience = clock_now_ms() + n->options.election_ms;
     a->until = until;
     a->r = r;
-    for (;;) {
-        turn = change_round(n, &s, a);
-        if (turn != TURN_AGAIN || clock_now_ms() >= until)
-            break;
+    while ((turn = change_round(n, &s, a)) == TURN_AGAIN && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + RETRY_MS);
-    }
     service_fill_stamp(s, &r->stamp);
     if (turn == TURN_OVER && r->code == SERVICE_OK && !c->asked->dry_run)
         r->stamp.index = a->index;
@@ -318,25 +306,23 @@ static void change_members(struct node *n, const struct change *c, raft_time unt
 
 static bool valid_address(const char *text)
 {
-    struct address a;
-
-    return address_parse(text, &a) == 0;
+    return text[0] != '\0' && member_address_valid(text);
 }
 
 static enum service_code check_add(const struct service_member_change *c, struct service_result *r)
 {
-    if (c->id >= (uint64_t)1 << 53)
-        return refuse(r, SERVICE_INVALID, "\"id\" must be below 2^53");
+    if (c->id >= MEMBER_ID_LIMIT)
+        return change_refuse(r, SERVICE_INVALID, "\"id\" must be below 2^53");
     if (c->id == 0 && c->client[0] == '\0' && valid_address(c->peer))
         return SERVICE_OK;
     if (!valid_address(c->client))
-        return refuse(r, SERVICE_INVALID, "\"client\" must be HOST:PORT");
+        return change_refuse(r, SERVICE_INVALID, "\"client\" must be HOST:PORT");
     if (c->id == 0)
         return SERVICE_OK; /* the server itself tells the rest */
     if (!member_name_valid(c->name))
-        return refuse(r, SERVICE_INVALID, "\"name\" must be 1 to 63 letters, digits, \"-\", \"_\" and \".\"");
+        return change_refuse(r, SERVICE_INVALID, "\"name\" must be 1 to 63 letters, digits, \"-\", \"_\" and \".\"");
     if (!valid_address(c->peer))
-        return refuse(r, SERVICE_INVALID, "\"peer\" must be HOST:PORT");
+        return change_refuse(r, SERVICE_INVALID, "\"peer\" must be HOST:PORT");
     return SERVICE_OK;
 }
 
@@ -428,10 +414,9 @@ static void prepare_invitation(struct node *n, struct service_member_change *c, 
     const struct change change = {.kind = CHANGE_ADD, .asked = c};
     struct members *next = xmalloc(sizeof *next);
     struct shared *s = node_lock(n);
-    const struct member *old = NULL;
+    const struct member *old = members_by_name_or_id(&s->membership.latest, c->replaces);
 
     r->code = plan(s, &change, next, r);
-    old = c->replaces[0] != '\0' ? membership_find_name(&s->membership, c->replaces) : NULL;
     out->cluster = s->self.cluster;
     out->learner = c->role == SERVICE_ROLE_LEARNER;
     out->replaces = old != NULL ? old->id : 0;
@@ -467,11 +452,11 @@ static enum service_code check_secret(struct node *n, const struct service_membe
     link_free(link);
     if (!asks || refusal.reason != REFUSAL_SECRET)
         return SERVICE_OK;
-    snprintf(r->text, sizeof r->text,
-             "the server at %s does not have the same secret as the members of this cluster, or only one side has any: "
-             "start it with -secret and their file, or without it if they have none",
-             c->peer);
-    return SERVICE_CONFLICT;
+    return change_refuse(
+        r, SERVICE_CONFLICT,
+        "the server at %s does not have the same secret as the members of this cluster, or only one side has any: "
+        "start it with -secret and their file, or without it if they have none",
+        c->peer);
 }
 
 /* Invites a server that is no member yet. */
@@ -490,13 +475,10 @@ static void invite(struct node *n, struct service_member_change *c, raft_time un
     now = clock_now_ms();
     r->created = join_invite(c->client[0] != '\0' ? c->client : c->peer, &invitation,
                              until > now ? (int)(until - now) : 0, &why) == 0;
-    if (r->created) {
+    if (r->created)
         r->code = await_member(n, invitation.id, until, out, r);
-        return;
-    }
-    /* it refuses or is unreachable, which this server cannot change */
-    r->code = SERVICE_CONFLICT;
-    snprintf(r->text, sizeof r->text, "%.390s", why.text);
+    else /* it refuses or is unreachable, which this server cannot change */
+        r->code = change_refuse(r, SERVICE_CONFLICT, "%.390s", why.text);
 }
 
 /* Adds a member that is named by its id. */
@@ -521,11 +503,9 @@ void service_member_add(struct node *n, const struct service_member_change *c, u
     *r = (struct service_result){.code = SERVICE_OK};
     memset(out, 0, sizeof *out);
     r->code = check_add(c, r);
-    if (r->code != SERVICE_OK) {
+    if (r->code != SERVICE_OK)
         service_stamp(n, &r->stamp);
-        return;
-    }
-    if (asked.id == 0)
+    else if (asked.id == 0)
         r->code = find_member(n, &asked, r);
     if (r->code != SERVICE_OK)
         return;
@@ -545,7 +525,7 @@ void service_member_expect(struct node *n, const char *name, const char *peer, u
     *r = (struct service_result){.code = SERVICE_OK};
     if (!member_name_valid(name) || !valid_address(peer)) {
         service_stamp(n, &r->stamp);
-        r->code = refuse(r, SERVICE_INVALID, "a member has a name and an address HOST:PORT");
+        r->code = change_refuse(r, SERVICE_INVALID, "a member has a name and an address HOST:PORT");
         return;
     }
     snprintf(asked.name, sizeof asked.name, "%s", name);
@@ -561,9 +541,9 @@ void service_member_update(struct node *n, const char *name_or_id, const struct 
     const struct change change = {.kind = CHANGE_UPDATE, .name_or_id = name_or_id, .asked = c};
 
     *r = (struct service_result){.code = SERVICE_OK};
-    if ((c->client[0] != '\0' && !valid_address(c->client)) || (c->peer[0] != '\0' && !valid_address(c->peer))) {
+    if (!member_address_valid(c->client) || !member_address_valid(c->peer)) {
         service_stamp(n, &r->stamp);
-        r->code = refuse(r, SERVICE_INVALID, "\"client\" and \"peer\" must be HOST:PORT");
+        r->code = change_refuse(r, SERVICE_INVALID, "\"client\" and \"peer\" must be HOST:PORT");
         return;
     }
     change_members(n, &change, clock_now_ms() + deadline_ms, r);
@@ -631,10 +611,10 @@ void service_invited(struct node *n, const struct service_invitation *i, struct 
     if (pristine && s->lifecycle.phase == PHASE_INVITED) /* it may be stopping by now */
         accept_invitation(n, s, i, self);
     else
-        r->code =
-            refuse(r, SERVICE_CONFLICT,
-                   "this server holds data or has other members, so it joins no other cluster: start one with a new "
-                   "DATADIR and -join");
+        r->code = change_refuse(
+            r, SERVICE_CONFLICT,
+            "this server holds data or has other members, so it joins no other cluster: start one with a new "
+            "DATADIR and -join");
     if (stopped && !pristine && s->lifecycle.phase == PHASE_INVITED)
         s->lifecycle.phase = PHASE_SERVING;
     service_fill_stamp(s, &r->stamp);

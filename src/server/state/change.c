@@ -8,10 +8,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 
-static enum service_code refuse(struct service_result *r, enum service_code code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
-static enum service_code refuse(struct service_result *r, enum service_code code, const char *format, ...)
+enum service_code change_refuse(struct service_result *r, enum service_code code, const char *format, ...)
 {
     va_list args;
 
@@ -22,16 +19,6 @@ static enum service_code refuse(struct service_result *r, enum service_code code
 }
 
 /* ---- questions about a configuration ---- */
-
-static struct member *find_named(struct members *m, const char *name_or_id)
-{
-    struct member *found = members_by_name(m, name_or_id);
-    uint64_t id = 0;
-
-    if (found != NULL || text_u64(name_or_id, UINT64_MAX, &id) != 0)
-        return found;
-    return members_by_id(m, id);
-}
 
 static bool is_gone(const struct members *m, const char *name_or_id)
 {
@@ -73,15 +60,17 @@ static enum service_code check_reach(const struct members *m, const struct membe
         if (other == wants || other->id == wants->replaces)
             continue;
         if ((member_is_local(wants->client) || member_is_local(wants->peer)) && !member_is_local(other->peer))
-            return refuse(r, SERVICE_CONFLICT,
-                          "%s is an address that only its own machine can reach, and member %s is elsewhere (%s): "
-                          "start the server with -host and the name or address by which others reach it",
-                          member_is_local(wants->client) ? wants->client : wants->peer, other->name, other->peer);
+            return change_refuse(
+                r, SERVICE_CONFLICT,
+                "%s is an address that only its own machine can reach, and member %s is elsewhere (%s): "
+                "start the server with -host and the name or address by which others reach it",
+                member_is_local(wants->client) ? wants->client : wants->peer, other->name, other->peer);
         if (!member_is_local(wants->peer) && member_is_local(other->peer))
-            return refuse(r, SERVICE_CONFLICT,
-                          "member %s has the address %s, which a server elsewhere (%s) cannot reach: restart that "
-                          "member with -host and the name or address by which others reach it",
-                          other->name, other->peer, wants->peer);
+            return change_refuse(
+                r, SERVICE_CONFLICT,
+                "member %s has the address %s, which a server elsewhere (%s) cannot reach: restart that "
+                "member with -host and the name or address by which others reach it",
+                other->name, other->peer, wants->peer);
     }
     return SERVICE_OK;
 }
@@ -92,11 +81,12 @@ static enum service_code check_addresses(const struct shared *s, const struct me
     const struct member *owner = address_owner(m, wants);
 
     if (owner != NULL)
-        return refuse(r, SERVICE_CONFLICT,
-                      "the address %s belongs to member %s (id %llu); if that one is gone for good, or has lost its "
-                      "DATADIR: curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again",
-                      strcmp(owner->client, wants->client) == 0 ? wants->client : wants->peer, owner->name,
-                      (unsigned long long)owner->id, s->self.about.tls ? "s" : "", s->self.client, owner->name);
+        return change_refuse(
+            r, SERVICE_CONFLICT,
+            "the address %s belongs to member %s (id %llu); if that one is gone for good, or has lost its "
+            "DATADIR: curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again",
+            strcmp(owner->client, wants->client) == 0 ? wants->client : wants->peer, owner->name,
+            (unsigned long long)owner->id, s->self.about.tls ? "s" : "", s->self.client, owner->name);
     return check_reach(m, wants, r);
 }
 
@@ -106,14 +96,15 @@ static enum service_code check_addresses(const struct shared *s, const struct me
 static enum service_code find_replaced(struct members *next, const struct service_member_change *c, struct member **old,
                                        struct service_result *r)
 {
-    *old = find_named(next, c->replaces);
+    *old = members_by_name_or_id(next, c->replaces);
     if (*old != NULL && (*old)->id == c->id)
-        return refuse(r, SERVICE_INVALID, "a member cannot replace itself");
+        return change_refuse(r, SERVICE_INVALID, "a member cannot replace itself");
     if (*old != NULL && (*old)->role == RAFT_VOTER && c->role == SERVICE_ROLE_LEARNER)
-        return refuse(r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote", (*old)->name);
+        return change_refuse(r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote",
+                             (*old)->name);
     if (*old != NULL || (is_gone(next, c->replaces) && members_by_id(next, c->id) != NULL))
         return SERVICE_OK;
-    return refuse(r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
+    return change_refuse(r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
 }
 
 /* Whether a server that is no member yet may become one. */
@@ -125,19 +116,20 @@ static enum service_code check_newcomer(const struct shared *s, struct members *
     if (m != NULL && is_expected(m))
         return SERVICE_OK;
     if (m != NULL)
-        return refuse(r, SERVICE_CONFLICT,
-                      "the name %s belongs to member %llu; if that one is gone for good, or has lost its DATADIR: "
-                      "curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again; else choose "
-                      "another name with -name",
-                      c->name, (unsigned long long)m->id, s->self.about.tls ? "s" : "", s->self.client, c->name);
+        return change_refuse(
+            r, SERVICE_CONFLICT,
+            "the name %s belongs to member %llu; if that one is gone for good, or has lost its DATADIR: "
+            "curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again; else choose "
+            "another name with -name",
+            c->name, (unsigned long long)m->id, s->self.about.tls ? "s" : "", s->self.client, c->name);
     if (c->id != 0 && members_gone(next, "", c->id) != NULL)
-        return refuse(r, SERVICE_CONFLICT, "member %llu was removed, and an id is never used again",
-                      (unsigned long long)c->id);
+        return change_refuse(r, SERVICE_CONFLICT, "member %llu was removed, and an id is never used again",
+                             (unsigned long long)c->id);
     if (c->waits)
-        return refuse(r, SERVICE_NOT_FOUND, "member %s has not been added to this cluster yet", c->name);
+        return change_refuse(r, SERVICE_NOT_FOUND, "member %s has not been added to this cluster yet", c->name);
     if (next->count == RAFT_MEMBERS_MAX)
-        return refuse(r, SERVICE_CONFLICT, "the cluster has %d members, which is the limit: remove one first",
-                      RAFT_MEMBERS_MAX);
+        return change_refuse(r, SERVICE_CONFLICT, "the cluster has %d members, which is the limit: remove one first",
+                             RAFT_MEMBERS_MAX);
     return SERVICE_OK;
 }
 
@@ -146,16 +138,12 @@ static struct member *place_newcomer(struct members *next, const struct service_
 {
     struct member *m = members_by_name(next, c->name);
 
-    if (m != NULL) {
-        m->id = c->id; /* a learner, so no vote is lost with an id that no server has used */
-        return m;
+    if (m == NULL) {
+        m = &next->list[next->count++];
+        *m = (struct member){.created_ns = clock_wall_ns(), .stays_learner = c->role == SERVICE_ROLE_LEARNER};
+        m->role = RAFT_LEARNER; /* it gets its vote when it has caught up [thesis 4.2.1] */
     }
-    m = &next->list[next->count++];
-    memset(m, 0, sizeof *m);
-    m->id = c->id;
-    m->created_ns = clock_wall_ns();
-    m->role = RAFT_LEARNER; /* it gets its vote when it has caught up [thesis 4.2.1] */
-    m->stays_learner = c->role == SERVICE_ROLE_LEARNER;
+    m->id = c->id; /* a learner, so no vote is lost with an id that no server has used */
     return m;
 }
 
@@ -196,7 +184,7 @@ static enum service_code plan_expect(const struct shared *s, const struct servic
 
     r->created = m == NULL;
     if (m != NULL && !is_expected(m) && strcmp(m->peer, c->peer) != 0)
-        return refuse(r, SERVICE_CONFLICT, "member %s is there, at %s; remove it first", c->name, m->peer);
+        return change_refuse(r, SERVICE_CONFLICT, "member %s is there, at %s; remove it first", c->name, m->peer);
     if (m == NULL)
         code = check_newcomer(s, next, c, r);
     if (code != SERVICE_OK)
@@ -214,14 +202,14 @@ static enum service_code plan_update(const struct shared *s, const struct change
                                      struct service_result *r)
 {
     const struct service_member_change *c = u->asked;
-    struct member *m = find_named(next, u->name_or_id);
+    struct member *m = members_by_name_or_id(next, u->name_or_id);
 
     if (m == NULL)
-        return refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
+        return change_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
     if (c->role == SERVICE_ROLE_VOTER && m->role == RAFT_LEARNER && !raft_caught_up(s->raft, m->id))
-        return refuse(r, SERVICE_CONFLICT, "the learner has not caught up yet; try again when its lag is small");
+        return change_refuse(r, SERVICE_CONFLICT, "the learner has not caught up yet; try again when its lag is small");
     if (c->role == SERVICE_ROLE_LEARNER && m->role == RAFT_VOTER && member_voters(next) == 1)
-        return refuse(r, SERVICE_CONFLICT, "it is the only voter");
+        return change_refuse(r, SERVICE_CONFLICT, "it is the only voter");
     if (c->role != SERVICE_ROLE_UNCHANGED) {
         m->role = c->role == SERVICE_ROLE_VOTER ? RAFT_VOTER : RAFT_LEARNER;
         m->stays_learner = c->role == SERVICE_ROLE_LEARNER;
@@ -237,15 +225,15 @@ static enum service_code plan_update(const struct shared *s, const struct change
 
 static enum service_code plan_remove(const char *name_or_id, struct members *next, struct service_result *r)
 {
-    struct member *m = find_named(next, name_or_id);
+    struct member *m = members_by_name_or_id(next, name_or_id);
 
     if (m == NULL && is_gone(next, name_or_id))
         return SERVICE_OK; /* asked twice */
     if (m == NULL)
-        return refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
+        return change_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
     if (m->role == RAFT_VOTER && member_voters(next) == 1)
-        return refuse(r, SERVICE_CONFLICT,
-                      "it is the only voter: the cluster would end with it; stop the server instead");
+        return change_refuse(r, SERVICE_CONFLICT,
+                             "it is the only voter: the cluster would end with it; stop the server instead");
     members_remove(next, m->id, clock_wall_ns());
     return SERVICE_OK;
 }
@@ -282,17 +270,10 @@ static bool answers_now(const struct shared *s, raft_time now, const struct memb
 
 static void look_out(const struct shared *s, raft_time now, const struct members *next, struct service_outlook *out)
 {
-    memset(out, 0, sizeof *out);
-    for (unsigned i = 0; i < next->count; i++) {
-        const struct member *m = &next->list[i];
-
-        if (m->role != RAFT_VOTER) {
-            out->learners++;
-            continue;
-        }
-        out->voters++;
-        out->reachable += answers_now(s, now, m);
-    }
+    *out = (struct service_outlook){.voters = member_voters(next)};
+    out->learners = next->count - out->voters;
+    for (unsigned i = 0; i < next->count; i++)
+        out->reachable += next->list[i].role == RAFT_VOTER && answers_now(s, now, &next->list[i]);
     out->quorum = out->voters / 2 + 1;
     out->can_lose = out->reachable > out->quorum ? out->reachable - out->quorum : 0;
 }
@@ -335,15 +316,16 @@ static enum service_code check_move(const struct shared *s, raft_time now, const
             now < c->patience)
             return SERVICE_BUSY; /* a new leader: running members may not have answered yet */
         if (progress.active)
-            return refuse(r, SERVICE_CONFLICT,
-                          "member %s is up and says itself where it is reached (clients %s, members %s): to move it, "
-                          "restart it with -host, -port or -peer-port; this request is for a member that is down",
-                          m->name, known->client, known->peer);
+            return change_refuse(
+                r, SERVICE_CONFLICT,
+                "member %s is up and says itself where it is reached (clients %s, members %s): to move it, "
+                "restart it with -host, -port or -peer-port; this request is for a member that is down",
+                m->name, known->client, known->peer);
     }
     return SERVICE_OK;
 }
 
-static void say_outlook(const struct change *c, const struct members *next, struct service_result *r)
+static void say_outlook(const struct change *c, struct service_result *r)
 {
     const struct service_outlook *o = &r->outlook;
     size_t used =
@@ -362,8 +344,7 @@ static void say_outlook(const struct change *c, const struct members *next, stru
                  c->asked->replaces);
     else
         snprintf(r->text + used, sizeof r->text - used,
-                 "; when the new member has caught up it gets its vote: %u voters, can lose %u",
-                 member_voters(next) + 1,
+                 "; when the new member has caught up it gets its vote: %u voters, can lose %u", o->voters + 1,
                  o->reachable + 1 > (o->voters + 1) / 2 + 1 ? o->reachable + 1 - ((o->voters + 1) / 2 + 1) : 0);
 }
 
@@ -379,15 +360,16 @@ enum service_code change_judge(const struct shared *s, raft_time now, const stru
         return code;
     look_out(s, now, next, o);
     o->changes = r->created || !change_is_none(s, next);
-    say_outlook(c, next, r);
+    say_outlook(c, r);
     if (o->reachable >= o->quorum || c->asked->force || same_votes(next, &s->membership.latest))
         return SERVICE_OK;
     if (now < c->patience && is_new_to(s, now, next))
         return SERVICE_BUSY;
-    return refuse(r, SERVICE_CONFLICT,
-                  "after this: %u voters, only %u of them reachable now, which is no majority: the cluster would stop; "
-                  "wait for the others, or add force=1 to the query",
-                  o->voters, o->reachable);
+    return change_refuse(
+        r, SERVICE_CONFLICT,
+        "after this: %u voters, only %u of them reachable now, which is no majority: the cluster would stop; "
+        "wait for the others, or add force=1 to the query",
+        o->voters, o->reachable);
 }
 
 bool change_keeps_quorum(const struct shared *s, raft_time now, const struct members *next)
@@ -400,16 +382,11 @@ bool change_keeps_quorum(const struct shared *s, raft_time now, const struct mem
 
 bool change_is_none(const struct shared *s, const struct members *next)
 {
-    struct bytes x, y;
-    bool same = false;
+    struct entry *now = members_entry(&s->membership.latest), *then = members_entry(next);
+    bool same = view_equal(entry_payload(now), entry_payload(then));
 
-    bytes_init(&x, MEMBERS_SIZE_MAX);
-    bytes_init(&y, MEMBERS_SIZE_MAX);
-    members_encode(&s->membership.latest, &x);
-    members_encode(next, &y);
-    same = view_equal(bytes_view(&x), bytes_view(&y));
-    bytes_clear(&x);
-    bytes_clear(&y);
+    entry_unref(now);
+    entry_unref(then);
     return same;
 }
 

@@ -16,6 +16,9 @@ struct change {
     raft_time patience; /* a new leader counts a member as unreachable only after so long */
 };
 
+/* Sets r->text and returns `code`. */
+enum service_code change_refuse(struct service_result *r, enum service_code code, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* Applies the change to *next, which is the configuration in force; no change if it is so already.
  * A refusal has its text in r->text; r->created: the member is new. An addition with id 0 only
  * checks whether it is possible. */

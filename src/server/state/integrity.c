@@ -24,13 +24,6 @@ static void note(struct integrity *g, raft_index index, uint64_t hash)
         g->checkpoints[index / INTEGRITY_STEP % INTEGRITY_CHECKPOINTS] = at;
 }
 
-static void forget(struct integrity *g)
-{
-    memset(&g->last, 0, sizeof g->last);
-    memset(g->recent, 0, sizeof g->recent);
-    memset(g->checkpoints, 0, sizeof g->checkpoints);
-}
-
 /* The hash of this member's store at `index`, if it is known. */
 static bool hash_at(const struct integrity *g, raft_index index, uint64_t *hash)
 {
@@ -75,7 +68,8 @@ void integrity_installed(struct shared *s, const struct kv_position *p)
     g->quarantined = false;
     g->noted = false;
     g->empty = false;
-    forget(g);
+    memset(g->recent, 0, sizeof g->recent);
+    memset(g->checkpoints, 0, sizeof g->checkpoints);
     note(g, p->applied.index, p->hash);
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
         s->peers[i].reported.report_at = 0;
@@ -178,7 +172,7 @@ enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *
 
 /* How the voters compare with a member that differs from this leader at some index. */
 struct tally {
-    unsigned voters, with_it;
+    unsigned majority, with_it;
     unsigned with_us;       /* they agreed with the leader there, or later where the difference was
                              * the same */
     unsigned with_us_since; /* or at a later index */
@@ -191,7 +185,7 @@ struct tally {
  * or the same one before and after. */
 static struct tally count_voters(const struct shared *s, raft_term term, const struct reported_hash *o)
 {
-    struct tally t = {0};
+    struct tally t = {.majority = member_voters(&s->membership.latest) / 2 + 1};
 
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const struct member *m = &s->membership.latest.list[i];
@@ -199,7 +193,6 @@ static struct tally count_voters(const struct shared *s, raft_term term, const s
 
         if (m->role != RAFT_VOTER)
             continue;
-        t.voters++;
         if (m->id == s->self.id) {
             t.with_us++;
             t.with_us_since++;
@@ -215,11 +208,6 @@ static struct tally count_voters(const struct shared *s, raft_term term, const s
     return t;
 }
 
-static unsigned majority(const struct tally *t)
-{
-    return t->voters / 2 + 1;
-}
-
 bool integrity_is_disputed(const struct shared *s)
 {
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
@@ -229,7 +217,7 @@ bool integrity_is_disputed(const struct shared *s)
         if (p->id == 0 || p->non_member || !differs(&p->reported, raft_current_term(s->raft)))
             continue;
         t = count_voters(s, raft_current_term(s->raft), &p->reported);
-        if (t.with_us_since < majority(&t))
+        if (t.with_us_since < t.majority)
             return true;
     }
     return false;
@@ -277,12 +265,12 @@ static void judge(struct shared *s, raft_term term, struct peer *p)
 
     note_agreements(s, term, &p->reported);
     t = count_voters(s, term, &p->reported);
-    if (t.with_it >= majority(&t)) {
+    if (t.with_it >= t.majority) {
         quarantine_ourselves(s, &p->reported, t.with_it);
-    } else if (t.with_us >= majority(&t) || BROKEN(LEADER_IS_RIGHT)) {
+    } else if (t.with_us >= t.majority || BROKEN(LEADER_IS_RIGHT)) {
         log_difference(p, "verdict=\"it is sent a snapshot\"");
         p->reported.owed = true;
-    } else if (p->reported.apart >= PATIENCE && t.with_us_since < majority(&t)) {
+    } else if (p->reported.apart >= PATIENCE && t.with_us_since < t.majority) {
         log_difference(
             p, "verdict=\"none: no majority has either hash\" to-do=\"GET /backup?stale of each, which finds damage; "
                "then write the keys again that differ, or remove the member that is wrong: raftd-operations(7), "
@@ -408,25 +396,20 @@ raft_time integrity_due(const struct shared *s, const struct peer *p)
     return p->reported.owed ? 0 : p->reported.report_at;
 }
 
-static void fill_report(const struct shared *s, const struct peer *p, raft_term term, struct hash_report *out)
+static void fill_report(const struct shared *s, const struct peer *p, const struct raft_status *status,
+                        struct hash_report *out)
 {
     const struct integrity *g = &s->integrity;
 
     *out = (struct hash_report){.from = s->self.id,
                                 .to = p->id,
-                                .term = term,
+                                .term = status->term,
                                 .version = INTEGRITY_VERSION,
                                 .quarantined = integrity_is_quarantined(s),
                                 .applied = g->last,
                                 .checkpoint = g->checkpoints[g->last.index / INTEGRITY_STEP % INTEGRITY_CHECKPOINTS]};
-    if (out->quarantined) {
-        struct raft_status status;
-
-        raft_status(s->raft, &status);
-        out->applied =
-            /* The least index of the snapshot, whatever the store has. */
-            (struct hash_at){status.applying, 0};
-    }
+    if (out->quarantined) /* the least index of the snapshot, whatever the store has */
+        out->applied = (struct hash_at){status->applying, 0};
 }
 
 enum integrity_frame integrity_next(struct shared *s, raft_time now, struct peer *p, struct hash_report *report,
@@ -445,7 +428,7 @@ enum integrity_frame integrity_next(struct shared *s, raft_time now, struct peer
     o->report_at = now + s->report_ms;
     if (status.leader != p->id || (s->integrity.last.index == 0 && !s->integrity.quarantined))
         return INTEGRITY_NOTHING;
-    fill_report(s, p, status.term, report);
+    fill_report(s, p, &status, report);
     return INTEGRITY_REPORT;
 }
 

@@ -1,7 +1,5 @@
 #include "server/state/membership.h"
 
-#include <string.h>
-
 #include "base/check.h"
 #include "base/text.h"
 #include "server/mutants.h"
@@ -34,23 +32,6 @@ void membership_truncate(struct membership *d, raft_index from)
     d->latest_index = d->previous_index;
 }
 
-const struct member *member_find(const struct members *m, raft_id id)
-{
-    for (unsigned i = 0; i < m->count; i++)
-        if (m->list[i].id == id)
-            return &m->list[i];
-    return NULL;
-}
-
-unsigned member_voters(const struct members *m)
-{
-    unsigned voters = 0;
-
-    for (unsigned i = 0; i < m->count; i++)
-        voters += m->list[i].role == RAFT_VOTER;
-    return voters;
-}
-
 bool member_is_local(const char *address)
 {
     struct address a;
@@ -61,16 +42,4 @@ bool member_is_local(const char *address)
 const struct member *membership_find(const struct membership *d, raft_id id)
 {
     return member_find(&d->latest, id);
-}
-
-const struct member *membership_find_name(const struct membership *d, const char *name_or_id)
-{
-    uint64_t id = 0;
-
-    for (unsigned i = 0; i < d->latest.count; i++)
-        if (strcmp(d->latest.list[i].name, name_or_id) == 0)
-            return &d->latest.list[i];
-    if (text_u64(name_or_id, UINT64_MAX, &id) != 0)
-        return NULL;
-    return membership_find(d, id);
 }

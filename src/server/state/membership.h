@@ -19,15 +19,10 @@ void membership_append(struct membership *d, const struct members *m, raft_index
 /* Entries from `from` on are gone. */
 void membership_truncate(struct membership *d, raft_index from);
 
-/* For any list of members, in force or not. */
-const struct member *member_find(const struct members *m, raft_id id); /* NULL: not there */
-unsigned member_voters(const struct members *m);
 /* Whether only its own machine reaches this HOST:PORT. */
 bool member_is_local(const char *address);
 
 /* NULL: not in latest. */
 const struct member *membership_find(const struct membership *d, raft_id id);
-const struct member *membership_find_name(const struct membership *d,
-                                          const char *name_or_id); /* a name, or an id in decimal */
 
 #endif

@@ -91,9 +91,9 @@ static void go_back(struct snapshot_out *t)
 }
 
 /* The core keeps the entries behind the snapshot, as long as it is told of each chunk. */
-static bool core_agrees(struct shared *s, raft_time now, const struct peer *p, const struct raft_status *status)
+static bool core_agrees(struct shared *s, raft_time now, const struct peer *p, raft_term term)
 {
-    struct raft_message m = {.type = RAFT_SNAPSHOT, .from = s->self.id, .to = p->id, .term = status->term};
+    struct raft_message m = {.type = RAFT_SNAPSHOT, .from = s->self.id, .to = p->id, .term = term};
     struct raft_progress progress;
     raft_index least = 0;
 
@@ -130,12 +130,11 @@ static uint64_t chunk_size(const struct shared *s, const struct snapshot_out *t)
 bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk *c, size_t *size)
 {
     struct snapshot_out *t = &p->out;
-    struct raft_status status;
+    const raft_term term = raft_current_term(s->raft);
 
-    raft_status(s->raft, &status);
     if (!t->wanted || !s->snapshot.dump.ready || snapshot_due(s, p) > now)
         return false;
-    if (!core_agrees(s, now, p, &status)) {
+    if (!core_agrees(s, now, p, term)) {
         t->wanted = false; /* until snapshot_look; a snapshot too old for it is replaced */
         return false;
     }
@@ -149,7 +148,7 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
         t->ask_at = now + s->snapshot.answer_ms;
     }
     *size = t->known ? (size_t)chunk_size(s, t) : 0;
-    *c = (struct chunk){.from = s->self.id, .to = p->id, .term = status.term, .dump = t->id, .offset = t->sent};
+    *c = (struct chunk){.from = s->self.id, .to = p->id, .term = term, .dump = t->id, .offset = t->sent};
     t->sent += *size;
     if (*size > 0 && t->mark == 0) {
         t->mark = t->sent;

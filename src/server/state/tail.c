@@ -18,30 +18,19 @@ void tail_init(struct tail *t, raft_index last)
     t->ring = xcalloc(TAIL_ENTRIES_MAX, sizeof(struct entry *));
 }
 
-static void drop_last(struct tail *t)
+static void drop(struct tail *t, raft_index index)
 {
-    struct entry **e = slot(t, t->last);
+    struct entry **e = slot(t, index);
 
     t->bytes -= (*e)->size;
     entry_unref(*e);
     *e = NULL;
-    t->last--;
-}
-
-static void drop_first(struct tail *t)
-{
-    struct entry **e = slot(t, t->first);
-
-    t->bytes -= (*e)->size;
-    entry_unref(*e);
-    *e = NULL;
-    t->first++;
 }
 
 void tail_reset(struct tail *t, raft_index last)
 {
     while (t->first <= t->last)
-        drop_last(t);
+        drop(t, t->last--);
     t->first = last + 1;
     t->last = last;
 }
@@ -72,11 +61,9 @@ uint64_t tail_bytes_from(const struct tail *t, raft_index from)
 void tail_put(struct tail *t, raft_index index, struct entry *e)
 {
     while (t->last >= index && t->first <= t->last)
-        drop_last(t);
-    if (t->first > t->last) {
-        t->first = index;
-        t->last = index - 1;
-    }
+        drop(t, t->last--);
+    if (t->first > t->last)
+        tail_reset(t, index - 1);
     CHECK(index == t->last + 1);
     CHECK(t->last + 1 - t->first < TAIL_ENTRIES_MAX);
     t->last = index;
@@ -89,7 +76,7 @@ void tail_trim(struct tail *t, raft_index durable)
     /* Half of the ring is for entries not yet on disk, so the window may have the other half. */
     while (!BROKEN(TAIL_STAYS) && t->first <= t->last && t->first <= durable &&
            (t->bytes > TAIL_WINDOW_BYTES || t->last + 1 - t->first > TAIL_ENTRIES_MAX / 2))
-        drop_first(t);
+        drop(t, t->first++);
 }
 
 unsigned tail_borrow(const struct tail *t, raft_index first, unsigned max_count, uint64_t max_bytes, struct entry **out,

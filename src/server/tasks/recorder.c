@@ -21,7 +21,7 @@ struct recorder {
     struct recording_file *file; /* written by the task, recorder_close and on_abort */
     uint64_t run, inputs;
     struct recording_block blocks[2];
-    bool has_state[2];
+    uint8_t data[2][RECORDING_BLOCK_MAX];
     struct recording_block *current; /* NULL: inputs are left out */
     struct recording_block *full;    /* to be written; owned by the task once that has taken it */
     /* finished while `full` is written: then there is no block to record in */
@@ -40,9 +40,9 @@ struct recorder {
 /* The recorder whose blocks are written when an assertion fails. */
 static _Atomic(struct recorder *) active_recorder;
 
-static bool has_state(const struct recorder *c, const struct recording_block *b)
+static int write_block(struct recorder *c, struct recording_block *b)
 {
-    return c->has_state[b - c->blocks];
+    return b != NULL ? recording_file_append(c->file, recording_end(b), b->has_state) : 0;
 }
 
 /* ---- under the lock ---- */
@@ -51,21 +51,22 @@ static void begin_block(struct recorder *c, const struct raft *r, struct recordi
 {
     const struct membership *d = &c->shared->membership;
     size_t numbers = raft_save(r, c->state, NULL);
+    /* A block that continues no other one begins with the state. */
+    const bool with_state = c->wants_state || c->current == NULL;
     struct recording_head head = {.run = c->run,
                                   .first = c->inputs,
                                   .wall_ns = c->shared->lifecycle.wall_ns,
                                   .hash = recording_hash(c->state, numbers),
                                   .version = PACKAGE_VERSION,
-                                  .numbers = c->wants_state ? (uint32_t)numbers : 0};
+                                  .numbers = with_state ? (uint32_t)numbers : 0};
 
-    if (c->wants_state || d->latest_index != c->members_index) {
+    if (with_state || d->latest_index != c->members_index) {
         bytes_reset(&c->members);
         members_encode(&d->latest, &c->members);
         head.members = bytes_view(&c->members);
         c->members_index = d->latest_index;
     }
     recording_begin(b, &head, c->state);
-    c->has_state[b - c->blocks] = c->wants_state;
     c->wants_state = false;
     c->current = b;
 }
@@ -103,7 +104,6 @@ static void record_input(void *context, const struct raft *r, const struct raft_
 struct recorder_job {
     struct recorder *recorder;
     struct recording_block *block; /* NULL: nothing to write */
-    bool has_state;
     int err;
 };
 
@@ -129,28 +129,21 @@ static void recorder_take(struct shared *s, raft_time now, void *job)
     struct recorder_job *j = job;
 
     c->look_at = now + FLUSH_MS;
-    if (c->current == NULL && c->full == NULL) {
-        c->wants_state = true;
+    if (c->current == NULL && c->full == NULL)
         begin_block(c, s->raft, &c->blocks[0]);
-    } else if (c->full == NULL && c->current->inputs > 0)
+    else if (c->full == NULL && c->current->inputs > 0)
         switch_block(c, s->raft);
     j->recorder = c;
     j->block = c->full;
-    if (j->block == NULL)
-        return;
-    j->has_state = has_state(c, j->block);
     atomic_store(&c->written, false);
-    c->taken = true;
+    c->taken = j->block != NULL;
 }
 
 static void recorder_work(void *job)
 {
     struct recorder_job *j = job;
 
-    j->err = 0;
-    if (j->block == NULL)
-        return;
-    j->err = recording_file_append(j->recorder->file, recording_end(j->block), j->has_state);
+    j->err = write_block(j->recorder, j->block);
     atomic_store(&j->recorder->written, true);
 }
 
@@ -190,10 +183,8 @@ static void recorder_done(struct shared *s, raft_time now, void *job)
         log_warn("recording resumed: file=%s inputs-left-out=%llu", recording_file_path(c->file),
                  (unsigned long long)c->left_out);
     c->left_out = 0;
-    if (c->current != NULL)
-        return;
-    c->wants_state = true;
-    begin_block(c, s->raft, j->block);
+    if (c->current == NULL)
+        begin_block(c, s->raft, j->block);
 }
 
 const struct task_ops recorder_ops = {
@@ -208,12 +199,6 @@ const struct task_ops recorder_ops = {
 
 /* ---- open, close, abort ---- */
 
-static void write_block(struct recorder *c, struct recording_block *b)
-{
-    if (b != NULL)
-        (void)recording_file_append(c->file, recording_end(b), has_state(c, b));
-}
-
 /* Usually the thread that fails holds the lock. If not, a block may be inconsistent, and a replay
  * skips it. */
 static void on_abort(int number)
@@ -224,9 +209,9 @@ static void on_abort(int number)
         for (unsigned i = 0; i < 1000 && c->taken && !atomic_load(&c->written); i++)
             (void)nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
         if (!c->taken)
-            write_block(c, c->full);
-        write_block(c, c->next);
-        write_block(c, c->current);
+            (void)write_block(c, c->full);
+        (void)write_block(c, c->next);
+        (void)write_block(c, c->current);
     }
     (void)signal(number, SIG_DFL);
     (void)raise(number);
@@ -244,10 +229,9 @@ int recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct
     c->shared = s;
     c->file = file;
     c->run = clock_random();
-    c->wants_state = true;
     bytes_init(&c->members, MEMBERS_SIZE_MAX);
     for (unsigned i = 0; i < 2; i++)
-        c->blocks[i].data = xmalloc(RECORDING_BLOCK_MAX);
+        c->blocks[i].data = c->data[i];
     begin_block(c, s->raft, &c->blocks[0]);
     s->recorder = c;
     raft_listen(s->raft, record_input, c);
@@ -266,19 +250,15 @@ void recorder_close(struct shared *s)
     (void)signal(SIGABRT, SIG_DFL);
     atomic_store(&active_recorder, NULL);
     raft_listen(s->raft, NULL, NULL);
-    write_block(c, c->full);
-    write_block(c, c->next);
+    (void)write_block(c, c->full);
+    (void)write_block(c, c->next);
     c->full = NULL;
     if (c->current != NULL) {
-        struct recording_block *last = c->current;
-
         switch_block(c, s->raft); /* the empty block behind it has the hash of the final state */
-        write_block(c, last);
-        write_block(c, c->current);
+        (void)write_block(c, c->full);
+        (void)write_block(c, c->current);
     }
     recording_file_close(c->file);
-    for (unsigned i = 0; i < 2; i++)
-        free(c->blocks[i].data);
     bytes_clear(&c->members);
     free(c);
     s->recorder = NULL;

@@ -35,8 +35,7 @@ enum snapshotter_step {
 };
 
 struct snapshotter_job {
-    struct kv_store *kv;
-    const char *dump_path, *dump_fresh_path, *incoming_path;
+    struct task_context c;
     enum snapshotter_step step;
     uint64_t cluster;
     raft_index target, synced;
@@ -45,7 +44,6 @@ struct snapshotter_job {
     bool looks;    /* the free space is checked: was_full .. disk_left */
     bool was_full, full;
     uint64_t largest, disk_left;
-    const atomic_bool *cancel;
     int err;
 };
 
@@ -53,11 +51,7 @@ static void *snapshotter_job_new(const struct task_context *c)
 {
     struct snapshotter_job *j = xcalloc(1, sizeof *j);
 
-    j->kv = c->kv;
-    j->dump_path = c->dump_path;
-    j->dump_fresh_path = c->dump_fresh_path;
-    j->incoming_path = c->incoming_path;
-    j->cancel = c->cancel;
+    j->c = *c;
     return j;
 }
 
@@ -263,8 +257,8 @@ static void snapshotter_work(void *job)
 
     j->err = 0;
     if (j->looks) {
-        j->full = kv_store_is_full(j->kv, j->largest, j->was_full);
-        j->disk_left = kv_store_disk_left(j->kv);
+        j->full = kv_store_is_full(j->c.kv, j->largest, j->was_full);
+        j->disk_left = kv_store_disk_left(j->c.kv);
     }
     switch (j->step) {
     case SNAPSHOTTER_NOTHING:
@@ -273,19 +267,19 @@ static void snapshotter_work(void *job)
         if (BROKEN(COMPACT_UNSYNCED))
             j->synced = j->target;
         else
-            j->err = kv_store_sync(j->kv, &j->synced);
+            j->err = kv_store_sync(j->c.kv, &j->synced);
         break;
     case SNAPSHOTTER_DUMP:
-        j->err = kv_store_dump(j->kv, j->cluster, j->dump_fresh_path, j->dump_path, j->cancel, &j->id);
+        j->err = kv_store_dump(j->c.kv, j->cluster, j->c.dump_fresh_path, j->c.dump_path, j->c.cancel, &j->id);
         break;
     case SNAPSHOTTER_REMOVE:
-        j->err = dump_file_remove(j->dump_path);
+        j->err = dump_file_remove(j->c.dump_path);
         break;
     case SNAPSHOTTER_DROP:
-        j->err = dump_file_remove(j->incoming_path);
+        j->err = dump_file_remove(j->c.incoming_path);
         break;
     case SNAPSHOTTER_RECALL:
-        j->err = dump_file_whole(j->incoming_path, j->cancel, &j->good);
+        j->err = dump_file_whole(j->c.incoming_path, j->c.cancel, &j->good);
         break;
     }
 }
