@@ -107,9 +107,6 @@ libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
 	src/store/datadir.c src/store/datadir.h \
-	src/store/datadir_copy.c \
-	src/store/datadir_identity.c \
-	src/store/datadir_private.h \
 	src/store/dump_file.c src/store/dump_file.h \
 	src/store/dump_reader.c src/store/dump_reader.h \
 	src/store/dump_writer.c src/store/dump_writer.h \
