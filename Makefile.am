@@ -17,7 +17,7 @@ check_LIBRARIES =
 dist_check_SCRIPTS =
 noinst_PROGRAMS =
 TESTS = $(check_PROGRAMS) $(dist_check_SCRIPTS)
-EXTRA_DIST =
+EXTRA_DIST = tests/records.h
 EXTRA_PROGRAMS =
 check_DATA =
 CLEANFILES = $(EXTRA_PROGRAMS)
@@ -52,6 +52,7 @@ libbase_a_SOURCES = \
 	src/base/codec.c src/base/codec.h \
 	src/base/err.c src/base/err.h \
 	src/base/failpoint.c src/base/failpoint.h \
+	src/base/mutants.h \
 	src/base/notifier.c src/base/notifier.h \
 	src/base/eventcount.c src/base/eventcount.h \
 	src/base/logger.c src/base/logger.h \
@@ -88,6 +89,7 @@ libraft_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/wire ----
 noinst_LIBRARIES += libwire.a
 libwire_a_SOURCES = \
+	src/wire/changes.c src/wire/changes.h \
 	src/wire/command.c src/wire/command.h \
 	src/wire/content.c src/wire/content.h \
 	src/wire/dump.c src/wire/dump.h \
@@ -99,6 +101,8 @@ libwire_a_SOURCES = \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \
 	src/wire/pairs.c src/wire/pairs.h \
+	src/wire/record.c src/wire/record.h \
+	src/wire/txn.c src/wire/txn.h \
 	src/wire/recording.c src/wire/recording.h \
 	src/wire/snapshot_transfer.c src/wire/snapshot_transfer.h
 libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
@@ -120,6 +124,7 @@ libstore_a_SOURCES = \
 	src/store/kv_quarantine.c \
 	src/store/kv_dump.c \
 	src/store/kv_private.h \
+	src/store/kv_command.c src/store/kv_command.h \
 	src/store/kv_recent.c src/store/kv_recent.h \
 	src/store/kv_record.c \
 	src/store/kv_restore.c \
@@ -155,6 +160,7 @@ libserver_a_SOURCES = \
 	src/server/tasks/applier.c \
 	src/server/tasks/scrubber.c \
 	src/server/state/change.c src/server/state/change.h \
+	src/server/state/changeover.c src/server/state/changeover.h \
 	src/server/state/deliver.c src/server/state/deliver.h \
 	src/server/state/membership.c src/server/state/membership.h \
 	src/server/event.c src/server/event.h \
@@ -165,7 +171,6 @@ libserver_a_SOURCES = \
 	src/server/receiver.c \
 	src/server/tasks/recorder.c src/server/tasks/recorder.h \
 	src/server/replay.c src/server/replay.h \
-	src/server/mutants.h \
 	src/server/state/request.c src/server/state/request.h \
 	src/server/task.c src/server/task.h \
 	src/server/tasks/sender.c \
@@ -340,6 +345,9 @@ check_PROGRAMS += tests/store/test_space
 tests_store_test_space_SOURCES = tests/store/test_space.c $(store_test_support)
 tests_store_test_space_LDADD = $(store_test_ldadd)
 
+check_PROGRAMS += tests/store/test_kv_command
+tests_store_test_kv_command_SOURCES = tests/store/test_kv_command.c $(store_test_support)
+tests_store_test_kv_command_LDADD = $(store_test_ldadd)
 check_PROGRAMS += tests/store/test_kv_recent
 tests_store_test_kv_recent_SOURCES = tests/store/test_kv_recent.c $(store_test_support)
 tests_store_test_kv_recent_LDADD = $(store_test_ldadd)
@@ -529,6 +537,7 @@ libsim_a_SOURCES = \
 	tests/sim/sim.c tests/sim/sim.h \
 	tests/sim/trace.c \
 	tests/linear.c tests/linear.h \
+	src/store/kv_command.c src/store/kv_command.h \
 	src/store/kv_recent.c src/store/kv_recent.h
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
 SIM_ADD = $(SIM_BELOW) libraft.a $(XXHASH_LIBS)
@@ -554,7 +563,7 @@ SIM_TASKS = \
 	src/server/state/deliver.c \
 	src/server/state/membership.c \
 	src/server/event.c \
-	src/server/state/request.c \
+	src/server/state/request.c src/server/state/changeover.c \
 	src/server/tasks/sender.c \
 	src/server/incoming.c \
 	src/server/start.c \
@@ -680,6 +689,7 @@ tests_fuzz_fuzz_http_LDFLAGS = $(FUZZ_LINK)
 # ---- tests: end to end ----
 
 e2e_tests = \
+	tests/e2e/upgrade.sh \
 	tests/e2e/walkthrough.sh \
 	tests/e2e/restart.sh \
 	tests/e2e/http.sh \

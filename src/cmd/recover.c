@@ -19,6 +19,8 @@
 
 #define ENV_MAX_SIZE ((uint64_t)256 << 30) /* address space of a store, unless it is larger */
 #define READERS      8
+#define BATCH        256u /* entries that are applied in one transaction */
+#define BATCH_BYTES  (4u << 20)
 
 /* The contents of the DATADIR. */
 struct recovery {
@@ -157,24 +159,53 @@ static void print_unknown_entries(const struct recovery *r)
 
 /* ---- a new cluster ---- */
 
-static int append_config(struct recovery *r, const struct members *members, struct why *why)
+/* Applies all entries of the log that the store lacks. */
+static int apply_log(struct recovery *r)
 {
-    const struct log_state *s = &r->state;
-    raft_term term = (s->hard.term > last_term(s) ? s->hard.term : last_term(s)) + 1;
-    struct entry *e = members_entry(members);
-    struct log_write w = {
-        .hard = {.term = term},
-        .first = s->last + 1,
-        .last = s->last + 1,
-        .keep_from = s->base.index + 1,
-        .entries = &e,
-    };
+    struct command_result results[BATCH];
+    struct entry *entries[BATCH];
     int err = 0;
 
-    entry_stamp(e, (struct raft_pos){s->last + 1, term});
-    err = log_store_write(r->log, &w);
-    entry_unref(e);
-    return err == 0 ? 0 : why_set(why, err, "the log cannot be written: %s", err_text(err));
+    while (err == 0 && r->position.applied.index < r->state.last) {
+        unsigned count = 0;
+
+        err = log_store_read(r->log, r->position.applied.index + 1, r->state.last, BATCH_BYTES, BATCH, entries, &count);
+        if (err == 0)
+            err = kv_store_apply(r->kv, entries, count, results, NULL, NULL);
+        if (err == 0)
+            err = kv_store_commit(r->kv);
+        if (err == 0)
+            err = kv_store_position(r->kv, &r->position);
+        while (count > 0)
+            entry_unref(entries[--count]);
+    }
+    return err;
+}
+
+/* Moves the store to entry `index`, which is that configuration, and then the log, as for a
+ * snapshot: a start finishes what a crash interrupts between the two. The term is saved before. */
+static int leap(struct recovery *r, const struct members *members, raft_index index, struct why *why)
+{
+    raft_term term = (r->state.hard.term > last_term(&r->state) ? r->state.hard.term : last_term(&r->state)) + 1;
+    struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
+    struct kv_position *p = &r->position;
+    bool rebuilds = p->quarantined && p->applied.index == 0;
+    int err = apply_log(r);
+
+    p->applied = w.base;
+    p->config_index = index;
+    p->changed = p->changed != 0 ? index : 0;
+    p->members = *members;
+    if (err == 0 && rebuilds)
+        err = kv_store_end_quarantine(r->kv);
+    if (err == 0)
+        err = log_store_write(r->log, &w);
+    if (err == 0)
+        err = kv_store_move(r->kv, p);
+    w.reset = true;
+    if (err == 0)
+        err = log_store_write(r->log, &w);
+    return err == 0 ? 0 : why_set(why, err, "the log cannot be applied to the store: %s", err_text(err));
 }
 
 /* The identity is written first. A crash after it leaves a member of a new cluster with the old
@@ -194,6 +225,8 @@ static int force_new_cluster(struct recovery *r, struct why *why)
                        ": it was just received from another member; start "
                        "the server once, stop it, and try again",
                        r->position.applied.index);
+    if (r->position.applied.index < r->state.base.index)
+        return why_set(why, ERR_INVALID, "the store is gone, and the log cannot rebuild it: recover another member");
     next.list[0] = (struct member){.id = identity.id, .client = "localhost:4001", .peer = "localhost:14001"};
     if (self != NULL) /* else the next start sets its addresses */
         next.list[0] = *self;
@@ -205,11 +238,11 @@ static int force_new_cluster(struct recovery *r, struct why *why)
     if (err != 0)
         return err;
     identity.cluster = (clock_random() >> 11) | 1;
-    identity.joined = r->state.last + 1;
+    identity.joined = r->state.last + KV_INDEX_LEAP;
     identity.removed = false;
     err = datadir_save(r->datadir, &identity, why);
     if (err == 0)
-        err = append_config(r, &next, why);
+        err = leap(r, &next, identity.joined, why);
     if (err != 0)
         return err;
     printf("\n%s is the only member of the new cluster %" PRIu64 " by entry %" PRIu64

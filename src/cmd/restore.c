@@ -5,9 +5,9 @@
  *   with another id is refused (net/link).
  * - The member has a new random id, so its votes and acknowledgements count for no other member.
  * - Term and index continue above those of the backup. If its last entry is at (I, T), the new log
- *   begins after (I + 1, T + 1), which is the configuration with this member alone; the store
- *   contains it like an installed snapshot. So a Raftd-Index or an ETag that a client remembers
- *   never refers to another entry. The values keep their ETags.
+ *   begins after (I + 10^12, T + 1), which is the configuration with this member alone; the store
+ *   contains it like an installed snapshot, in the newest format. So a Raftd-Index or an ETag that
+ *   a client remembers never refers to another entry. The keys keep their ETags and attributes.
  *
  * The identity is written last: a DATADIR that a crash has left incomplete does not start
  * (datadir_create). */
@@ -104,7 +104,7 @@ static int spool(struct restoration *r, struct why *why)
 static int take_item(struct dump_writer *w, enum pairs_step step, const struct pairs_item *item, struct restoration *r,
                      struct why *why)
 {
-    struct dump_record record = {.key = item->key, .value = item->value, .index = item->etag};
+    struct record record = item->pair;
     int err = 0;
 
     if (step == PAIRS_HEADER) {
@@ -112,10 +112,13 @@ static int take_item(struct dump_writer *w, enum pairs_step step, const struct p
         r->header.position = (struct raft_pos){.index = item->index != 0 ? item->index : 1, .term = item->term};
         if (item->index >= POSITION_LIMIT || item->term >= POSITION_LIMIT)
             return why_set(why, ERR_FORMAT, "%s: line 1: no server has such an index or term", r->from);
+        r->header.changed = r->header.position.index;
         dump_writer_header(w, &r->header);
     } else if (step == PAIRS_PAIR) {
         if (record.index == 0 || record.index > r->header.position.index)
             record.index = r->header.position.index;
+        if (record.created == 0 || record.created > record.index)
+            record.created = record.index;
         err = dump_writer_record(w, &record);
     }
     return err == 0 ? 0 : write_error(err, why);
@@ -189,7 +192,7 @@ static int check_backup(struct restoration *r, struct why *why)
 {
     struct dump_reader *in = dump_reader_new(r->dump);
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record record;
+    struct record record;
     int err = 0;
 
     while (err == 0 && step != DUMP_END) {
@@ -220,8 +223,9 @@ static void make_identity(struct restoration *r, const char *name)
         snprintf(r->identity.name, sizeof r->identity.name, "%s", name);
     else
         member_name_make_up(clock_random(), r->identity.name);
-    r->position.applied = (struct raft_pos){.index = r->header.position.index + 1, .term = r->header.position.term + 1};
-    r->position.config_index = r->position.applied.index;
+    r->position.applied =
+        (struct raft_pos){.index = r->header.position.index + KV_INDEX_LEAP, .term = r->header.position.term + 1};
+    r->position.config_index = r->position.changed = r->position.applied.index;
     r->identity.joined = r->position.applied.index;
     members->count = 1;
     /* The first start sets its addresses. */

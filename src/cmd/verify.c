@@ -61,7 +61,7 @@ static void verify_dump(struct source *s)
     struct dump_decoder *d = dump_decoder_new();
     uint64_t records = 0;
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record record;
+    struct record record;
     const char *fault = NULL;
     bool end = false;
 

@@ -424,7 +424,7 @@ int node_bootstrap(struct datadir *d, const char *client, const char *peer, enum
     struct members members = {.count = 1};
     struct member *self = &members.list[0];
     struct log_store *log = NULL;
-    struct entry *first = NULL;
+    struct entry *first[2];
     int err = log_store_open(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
 
     if (err != 0)
@@ -438,10 +438,13 @@ int node_bootstrap(struct datadir *d, const char *client, const char *peer, enum
     self->created_ns = clock_wall_ns();
     if (expected != NULL)
         expect(&members, expected);
-    first = members_entry(&members);
-    entry_stamp(first, (struct raft_pos){1, 1});
-    err = log_store_write(log, &(struct log_write){.hard = {.term = 1}, .first = 1, .last = 1, .entries = &first});
-    entry_unref(first);
+    first[0] = members_entry(&members);
+    first[1] = command_entry(&(struct command){.op = COMMAND_FORMAT, .expected = KV_STORE_FORMAT});
+    entry_stamp(first[0], (struct raft_pos){1, 1});
+    entry_stamp(first[1], (struct raft_pos){2, 1});
+    err = log_store_write(log, &(struct log_write){.hard = {.term = 1}, .first = 1, .last = 2, .entries = first});
+    entry_unref(first[0]);
+    entry_unref(first[1]);
     log_store_close(log);
     if (err != 0)
         return why_set(why, err, "the first entry of the log cannot be written: %s", err_text(err));

@@ -139,7 +139,7 @@ void node_drain(struct node *n, unsigned timeout_ms);
 /* Stops all threads in order, syncs and closes the stores. NULL is fine. */
 void node_close(struct node *n);
 
-/* Writes the first entry of a new cluster into the empty stores of `d`, and then its identity:
+/* Writes the first entries of a new cluster into the empty stores of `d`, and then its identity:
  * after a crash in between there is no cluster. Its members are this server and the `expected`
  * ones (NULL: none), given by name and peer address, which are learners until they join. */
 int node_bootstrap(struct datadir *d, const char *client, const char *peer, enum profile profile,

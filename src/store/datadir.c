@@ -643,23 +643,22 @@ static int copy_part(const struct datadir *d, const char *copy, const char *part
 
 int datadir_keep_copy(struct datadir *d, char *out, size_t size, struct why *why)
 {
-    static const char *const parts[] = {IDENTITY_FILE, "log/data.mdb", "log/journal"};
-    char name[48], log_path[PATH_MAX];
+    static const char *const parts[] = {IDENTITY_FILE, "log/data.mdb", "log/journal", "kv/data.mdb"};
+    char name[48], log_path[PATH_MAX], kv_path[PATH_MAX];
     time_t now = time(NULL);
     struct tm utc;
     int err = 0;
 
     gmtime_r(&now, &utc);
     strftime(name, sizeof name, "recover-%Y%m%dT%H%M%SZ", &utc);
-    if (path_join(out, size, d->path, name) != 0 || path_join(log_path, sizeof log_path, out, "log") != 0)
+    if (path_join(out, size, d->path, name) != 0 || path_join(log_path, sizeof log_path, out, "log") != 0 ||
+        path_join(kv_path, sizeof kv_path, out, "kv") != 0)
         return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
-    if (mkdir(out, 0700) != 0)
+    if (mkdir(out, 0700) != 0 || mkdir(log_path, 0700) != 0 || mkdir(kv_path, 0700) != 0)
         return fail(why, "make", out);
-    if (mkdir(log_path, 0700) != 0)
-        return fail(why, "make", log_path);
     for (unsigned i = 0; i < sizeof parts / sizeof parts[0] && err == 0; i++)
         err = copy_part(d, out, parts[i], why);
-    if (err == 0 && (dir_sync(log_path) != 0 || dir_sync(out) != 0 || dir_sync(d->path) != 0))
+    if (err == 0 && (dir_sync(log_path) != 0 || dir_sync(kv_path) != 0 || dir_sync(out) != 0 || dir_sync(d->path) != 0))
         return why_set(why, ERR_IO, "cannot sync %s", out);
     return err;
 }

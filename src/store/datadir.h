@@ -83,8 +83,8 @@ int datadir_check_log(const struct datadir *d, struct why *why);
 int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why);
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. */
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
-/* Copies identity and log durably to a new directory DATADIR/recover-TIME and its path to `out`.
- * Nothing may write to the log meanwhile. ERR_NO_SPACE, ERR_IO. */
+/* Copies identity, log and store durably to a new directory DATADIR/recover-TIME and its path to
+ * `out`. Nothing may write to them meanwhile. ERR_NO_SPACE, ERR_IO. */
 int datadir_keep_copy(struct datadir *d, char *out, size_t size, struct why *why);
 /* Removes log and store, before an unused member joins another cluster or a removed one joins
  * again. Both must be closed. The identity is saved first, with cluster 0, so the next open

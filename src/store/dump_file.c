@@ -84,7 +84,7 @@ static int read_id(struct dump_file *f, struct dump_id *id)
 {
     struct dump_reader *r = dump_reader_new(f);
     enum dump_step step;
-    struct dump_record record;
+    struct record record;
     uint8_t sum[8];
     int err = f->size < DUMP_LEAST_BYTES ? ERR_CORRUPT : dump_reader_next(r, &step, &record);
 
@@ -172,7 +172,7 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
     struct dump_file *f = dump_file_new(path);
     struct dump_reader *r = dump_reader_new(f);
     enum dump_step step;
-    struct dump_record record;
+    struct record record;
     int err = dump_file_open(f, NULL);
 
     if (err == 0)
@@ -191,7 +191,7 @@ int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole
     struct dump_file *f = dump_file_new(path);
     struct dump_reader *r = dump_reader_new(f);
     enum dump_step step = DUMP_HEADER;
-    struct dump_record record;
+    struct record record;
     uint64_t size = 0;
     int err = dump_file_open(f, NULL);
 

@@ -53,7 +53,7 @@ static int feed(struct dump_reader *r)
     return 0;
 }
 
-int dump_reader_next(struct dump_reader *r, enum dump_step *step, struct dump_record *record)
+int dump_reader_next(struct dump_reader *r, enum dump_step *step, struct record *record)
 {
     int err = dump_decoder_next(r->decoder, step, record);
 

@@ -16,7 +16,7 @@ void dump_reader_free(struct dump_reader *r); /* NULL is fine */
 /* Reads the next step: DUMP_HEADER once, DUMP_RECORD for each record, DUMP_END when all was read
  * and the checksum is right. *record is valid until the next call. ERR_CORRUPT, ERR_FORMAT: see
  * dump_reader_fault. ERR_IO. */
-int dump_reader_next(struct dump_reader *r, enum dump_step *step, struct dump_record *record);
+int dump_reader_next(struct dump_reader *r, enum dump_step *step, struct record *record);
 const struct dump_header *dump_reader_header(const struct dump_reader *r); /* after DUMP_HEADER */
 
 /* After an error: a description without full stop, and the byte of the file where it was found. */

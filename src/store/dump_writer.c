@@ -80,7 +80,7 @@ void dump_writer_staged(struct dump_writer *w)
     dump_encode_staged(w->encoder, &w->out);
 }
 
-int dump_writer_record(struct dump_writer *w, const struct dump_record *r)
+int dump_writer_record(struct dump_writer *w, const struct record *r)
 {
     dump_encode_record(w->encoder, r, &w->out);
     return w->out.size >= PIECE_BYTES ? flush(w) : 0;

@@ -24,7 +24,7 @@ void dump_writer_free(struct dump_writer *w); /* NULL is fine; the file may then
 void dump_writer_header(struct dump_writer *w, const struct dump_header *h);
 void dump_writer_staged(struct dump_writer *w); /* dump_encode_staged */
 /* ERR_NO_SPACE, ERR_IO, ERR_STOPPED */
-int dump_writer_record(struct dump_writer *w, const struct dump_record *r);
+int dump_writer_record(struct dump_writer *w, const struct record *r);
 int dump_writer_end(struct dump_writer *w, struct dump_id *out); /* does not sync */
 
 #endif

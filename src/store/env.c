@@ -352,10 +352,8 @@ uint64_t env_used(struct env *e, MDB_txn *txn)
 {
     uint64_t pages = 2 + pages_of(txn, FREE_DBI) + pages_of(txn, META_DBI); /* 2 meta pages */
 
-    for (unsigned i = 0; i < ENV_TABLES_MAX; i++) {
-        if (e->tables[i] != 0)
-            pages += pages_of(txn, e->tables[i]);
-    }
+    for (unsigned i = 0; i < e->options.table_count; i++)
+        pages += pages_of(txn, e->tables[i]); /* 0 if the format lacks it */
     return pages * e->page_size;
 }
 

@@ -30,23 +30,23 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-#define ENV_TABLES_MAX 3
+#define ENV_TABLES_MAX 4
 
 struct env_table {
     const char *name;
     unsigned flags; /* of mdb_dbi_open */
+    uint64_t since; /* the first format that has it; later ones come last */
 };
 
 struct env_options {
-    const char *kind; /* 8 characters: the kind of content, written into the environment */
-    uint64_t format;  /* the format that this version writes, and the newest that it reads */
-    /* the oldest format that it reads, for env_format and env_put_format; 0: only `format` */
-    uint64_t oldest;
-    uint64_t map_size;  /* bytes of address space, rounded up to pages */
-    uint64_t map_least; /* if so much cannot be reserved, this much; 0: map_size or nothing */
-    uint64_t headroom;  /* at least this much beyond the present size of the file */
-    unsigned flags;     /* of mdb_env_open, besides MDB_NOTLS */
-    unsigned readers;   /* how many env_readers there may be at once */
+    const char *kind;        /* 8 characters: the kind of content, written into the environment */
+    uint64_t format;         /* of a new environment */
+    uint64_t oldest, newest; /* the formats that this version reads */
+    uint64_t map_size;       /* bytes of address space, rounded up to pages */
+    uint64_t map_least;      /* if so much cannot be reserved, this much; 0: map_size or nothing */
+    uint64_t headroom;       /* at least this much beyond the present size of the file */
+    unsigned flags;          /* of mdb_env_open, besides MDB_NOTLS */
+    unsigned readers;        /* how many env_readers there may be at once */
     /* makes and writes nothing, takes no lock: the caller makes sure that nothing writes */
     bool read_only;
     const char *note, *note_text; /* guard.h: written when a page is invalid; NULL: no note */
@@ -83,10 +83,10 @@ bool env_holds(struct env_reader *r, const void *data, size_t size);
 /* Removes a closed environment; 0 if there is none. An interrupted removal can be repeated. */
 int env_remove(const char *path);
 
-/* env_format: the format at the time of opening. env_put_format notes, in the transaction that
- * converts the content, that it has the present format, and makes missing tables. */
+/* env_format: the format at the time of opening. env_put_format raises it and makes its tables, if
+ * the transaction commits. */
 uint64_t env_format(const struct env *e);
-int env_put_format(struct env *e, MDB_txn *txn);
+int env_put_format(struct env *e, MDB_txn *txn, uint64_t format);
 
 MDB_dbi env_table(const struct env *e, unsigned which);
 MDB_val env_val(struct view v); /* LMDB does not write through it, though its type is not const */

@@ -108,14 +108,28 @@ static int mdb_start(const char *path, const struct env_options *o, MDB_env **ou
     return rc == ENOMEM ? mdb_start_with(path, o, least, out) : rc;
 }
 
-static int put_format(MDB_txn *txn, const struct env_options *o)
+/* Opens the tables of that format. `flags`: of mdb_dbi_open, whose code it returns. */
+static int open_handles(MDB_txn *txn, const struct env_options *o, uint64_t format, unsigned flags)
 {
-    uint8_t format[KIND_SIZE + sizeof(uint64_t)];
+    MDB_dbi dbi = 0;
+    int rc = 0;
+
+    for (unsigned i = 0; rc == 0 && i < o->table_count && o->tables[i].since <= format; i++) {
+        rc = mdb_dbi_open(txn, o->tables[i].name, o->tables[i].flags | flags, &dbi);
+        CHECK(rc != 0 || dbi == FIRST_DBI + i);
+    }
+    return rc;
+}
+
+static int put_format(MDB_txn *txn, const struct env_options *o, uint64_t format)
+{
+    uint8_t value[KIND_SIZE + sizeof format];
+    int rc = open_handles(txn, o, format, MDB_CREATE);
 
     CHECK(strlen(o->kind) == KIND_SIZE);
-    memcpy(format, o->kind, KIND_SIZE);
-    codec_put_u64(format + KIND_SIZE, o->format);
-    return env_txn_put_meta(txn, FORMAT_NAME, view_of(format, sizeof format));
+    memcpy(value, o->kind, KIND_SIZE);
+    codec_put_u64(value + KIND_SIZE, format);
+    return rc == 0 ? env_txn_put_meta(txn, FORMAT_NAME, view_of(value, sizeof value)) : rc;
 }
 
 static int write_tables(MDB_env *mdb, const struct env_options *o)
@@ -127,10 +141,8 @@ static int write_tables(MDB_env *mdb, const struct env_options *o)
     if (rc != 0)
         return rc;
     rc = mdb_dbi_open(txn, NULL, 0, &dbi);
-    for (unsigned i = 0; rc == 0 && i < o->table_count; i++)
-        rc = mdb_dbi_open(txn, o->tables[i].name, o->tables[i].flags | MDB_CREATE, &dbi);
     if (rc == 0)
-        rc = put_format(txn, o);
+        rc = put_format(txn, o, o->format);
     if (rc == 0)
         return mdb_txn_commit(txn);
     mdb_txn_abort(txn);
@@ -198,10 +210,11 @@ static int check_format(struct env *e, MDB_txn *txn, const struct env_options *o
         return why_set(why, ERR_CORRUPT, "%s is damaged: its format record is invalid", e->path);
     format = codec_get_u64(value.data + KIND_SIZE);
     e->format = format;
-    if (format > o->format || format < (o->oldest != 0 ? o->oldest : o->format))
+    if (format > o->newest || format < o->oldest)
         return why_set(why, ERR_FORMAT,
-                       "%s has format %" PRIu64 ", but this version of raftd knows only format %" PRIu64, e->path,
-                       format, o->format);
+                       "%s has format %" PRIu64 ", but this version of raftd knows only format %" PRIu64
+                       " to format %" PRIu64,
+                       e->path, format, o->oldest, o->newest);
     return 0;
 }
 
@@ -219,13 +232,8 @@ static int open_tables(struct env *e, const struct env_options *o, struct why *w
         CHECK(meta == META_DBI);
         err = check_format(e, txn, o, why);
     }
-    for (unsigned i = 0; rc == 0 && err == 0 && i < o->table_count; i++) {
-        rc = mdb_dbi_open(txn, o->tables[i].name, o->tables[i].flags, &e->tables[i]);
-        if (rc == MDB_NOTFOUND && e->format < o->format) {
-            e->tables[i] = NO_TABLE; /* until env_put_format */
-            rc = 0;
-        }
-    }
+    if (rc == 0 && err == 0)
+        rc = open_handles(txn, o, e->format, 0);
     if (rc != 0 || err != 0)
         mdb_txn_abort(txn);
     else
@@ -257,6 +265,8 @@ static struct env *env_new(const char *path, const struct env_options *o)
 
     e->path = xstrdup(path);
     e->options = *o;
+    for (unsigned i = 0; i < o->table_count; i++)
+        e->tables[i] = FIRST_DBI + i;
     e->guard = (struct guard){.path = e->path, .note = o->note, .text = o->note_text, .advice = o->advice};
     e->file = xcalloc(1, sizeof *e->file);
     e->file->users = 1;
@@ -377,13 +387,7 @@ uint64_t env_format(const struct env *e)
     return e->format;
 }
 
-int env_put_format(struct env *e, MDB_txn *txn)
+int env_put_format(struct env *e, MDB_txn *txn, uint64_t format)
 {
-    const struct env_options *o = &e->options;
-    int rc = 0;
-
-    for (unsigned i = 0; i < o->table_count && rc == 0; i++)
-        if (e->tables[i] == NO_TABLE)
-            rc = mdb_dbi_open(txn, o->tables[i].name, o->tables[i].flags | MDB_CREATE, &e->tables[i]);
-    return env_error(e, rc == 0 ? put_format(txn, o) : rc);
+    return env_error(e, put_format(txn, &e->options, format));
 }

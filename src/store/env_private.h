@@ -10,9 +10,9 @@
 #include "store/env.h"
 #include "store/guard.h"
 
-#define META_DBI 1u /* the unnamed database: what mdb_dbi_open gives for no name */
-#define NO_TABLE 0u /* no table has this handle */
-#define FREE_DBI 0u /* LMDB's list of free pages, readable through mdb_stat */
+#define META_DBI  1u /* the unnamed database: what mdb_dbi_open gives for no name */
+#define FIRST_DBI 2u /* LMDB numbers the tables in the order in which they are opened */
+#define FREE_DBI  0u /* LMDB's list of free pages, readable through mdb_stat */
 
 /* One open file of an environment. env_swap replaces it; readers that began in it keep it open. */
 struct env_file {

@@ -14,14 +14,14 @@
 
 static int write_records(struct dump_writer *w, struct kv_view *v, uint64_t *sum)
 {
-    struct dump_record record;
+    struct record record;
     int err = kv_view_seek(v, view_of(NULL, 0), false);
 
     while (err == 0) {
-        err = kv_view_next(v, &record.key, &record.value, &record.index);
+        err = kv_view_next(v, &record);
         if (err != 0)
             break;
-        *sum += content_record_hash(record.key, record.index, record.value);
+        *sum += content_record_hash(&record);
         err = dump_writer_record(w, &record);
     }
     return err == ERR_NOT_FOUND ? 0 : err;
@@ -40,6 +40,7 @@ static int write_all(struct dump_writer *w, struct kv_view *v, uint64_t cluster,
     header->position = position->applied;
     header->config_index = position->config_index;
     header->restoring = restoring;
+    header->changed = position->changed;
     header->members = position->members;
     dump_writer_header(w, header);
     err = write_records(w, v, &sum);
@@ -115,12 +116,16 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
 
 /* ---- from a file ---- */
 
-/* Writes position and members, which come from the snapshot and not from the log. */
-static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_position *p, uint64_t records)
+/* Writes position and members, which do not come from the log, and notes them in *state. */
+static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_position *p, struct kv_state *state)
 {
     struct bytes members;
-    int err = kv_put_position(s, txn, p->applied, records);
+    int err = 0;
 
+    state->applied = p->applied;
+    state->changed = p->changed;
+    state->config = content_config_hash(p->config_index, &p->members);
+    err = kv_put_position(s, txn, state);
     bytes_init(&members, MEMBERS_SIZE_MAX);
     members_encode(&p->members, &members);
     if (err == 0)
@@ -138,17 +143,16 @@ struct loading {
     struct kv_position as;     /* position and members that the store will have */
     struct env *fresh;         /* the shadow environment being filled */
     enum dump_step step;
-    struct kv_sum sum;
-    struct kv_restoring restoring;
+    struct kv_state state;
     uint64_t used; /* bytes, once all is loaded */
 };
 
-static int load_record(struct loading *l, MDB_cursor *live, MDB_cursor *partial, const struct dump_record *r)
+static int load_record(struct loading *l, MDB_cursor *live, MDB_cursor *partial, const struct record *r)
 {
-    uint64_t *sum = r->staged ? &l->restoring.sum : &l->sum.records;
+    uint64_t *sum = r->staged ? &l->state.restoring.sum : &l->state.records;
 
-    l->restoring.count += r->staged;
-    return env_error(l->fresh, kv_record_put(r->staged ? partial : live, r->key, r->value, r->index, MDB_APPEND, sum));
+    l->state.restoring.count += r->staged;
+    return env_error(l->fresh, kv_record_append(r->staged ? partial : live, r, sum));
 }
 
 /* Loads records up to the end of a piece of the file, in one transaction. The last transaction also
@@ -156,7 +160,7 @@ static int load_record(struct loading *l, MDB_cursor *live, MDB_cursor *partial,
 static int load_piece(struct loading *l)
 {
     uint64_t end = dump_reader_offset(l->r) + PIECE_BYTES;
-    struct dump_record record;
+    struct record record;
     MDB_cursor *live = NULL, *partial = NULL;
     MDB_txn *txn;
     int err = env_write_begin(l->fresh, &txn);
@@ -166,6 +170,8 @@ static int load_piece(struct loading *l)
     err = env_error(l->fresh, mdb_cursor_open(txn, env_table(l->fresh, TABLE_1), &live));
     if (err == 0)
         err = env_error(l->fresh, mdb_cursor_open(txn, env_table(l->fresh, TABLE_2), &partial));
+    if (err == 0 && l->step == DUMP_HEADER && l->as.changed != 0)
+        err = env_put_format(l->fresh, txn, KV_STORE_FORMAT);
     while (err == 0 && l->step != DUMP_END && dump_reader_offset(l->r) < end) {
         err = dump_reader_next(l->r, &l->step, &record);
         if (err == 0 && l->step == DUMP_RECORD)
@@ -174,9 +180,9 @@ static int load_piece(struct loading *l)
     mdb_cursor_close(partial);
     mdb_cursor_close(live);
     if (err == 0 && l->step == DUMP_END)
-        err = put_installed(l->store, txn, &l->as, l->sum.records);
-    if (err == 0 && l->step == DUMP_END && l->restoring.begin != 0)
-        err = kv_put_restoring(l->store, txn, &l->restoring);
+        err = put_installed(l->store, txn, &l->as, &l->state);
+    if (err == 0 && l->step == DUMP_END && l->state.restoring.begin != 0)
+        err = kv_put_restoring(l->store, txn, &l->state.restoring);
     if (err != 0)
         return env_write_abort(l->fresh, txn, err);
     l->used = env_used(l->fresh, txn);
@@ -207,17 +213,17 @@ static int load_all(struct loading *l)
 static int read_header(struct loading *l, uint64_t cluster, const struct kv_position *as)
 {
     const struct dump_header *h = dump_reader_header(l->r);
-    struct dump_record record;
+    struct record record;
     int err = dump_reader_next(l->r, &l->step, &record);
 
     if (err != 0)
         return err;
-    l->restoring = (struct kv_restoring){.live = TABLE_1, .begin = h->restoring};
+    l->state.restoring = (struct kv_restoring){.live = TABLE_1, .begin = h->restoring};
     if (as != NULL)
         l->as = *as;
     else
         l->as = (struct kv_position){
-            .applied = h->position, .config_index = h->config_index, .members = h->members, .restoring = h->restoring};
+            .applied = h->position, .config_index = h->config_index, .members = h->members, .changed = h->changed};
     if (as != NULL && h->restoring != 0)
         return ERR_FORMAT; /* a snapshot on its way between members, not a backup */
     return as == NULL && h->cluster != cluster ? ERR_INVALID : 0;
@@ -237,13 +243,10 @@ static int replace(struct loading *l, uint64_t cluster, const struct kv_position
     env_discard_shadow(s->env, l->fresh);
     if (err != 0)
         return err;
-    l->sum.config = content_config_hash(l->as.config_index, &l->as.members);
-    s->applied = l->as.applied;
-    s->sum = l->sum;
-    s->restoring = l->restoring;
+    s->state = l->state;
     s->committed = l->used;
     atomic_store(&s->used, l->used);
-    kv_recent_restart(s->recent, s->applied.index);
+    kv_recent_restart(s->recent, s->state.applied.index);
     kv_update_free_space(s);
     return atomic_load(&s->quarantined) ? kv_store_end_quarantine(s) : 0;
 }
@@ -276,4 +279,16 @@ int kv_store_restore(struct kv_store *s, struct dump_file *file, const struct kv
         why_set(why, err, "the store cannot be written: %s", err_text(err));
     dump_reader_free(l.r);
     return err;
+}
+
+int kv_store_move(struct kv_store *s, const struct kv_position *as)
+{
+    MDB_txn *txn;
+    int err = env_write_begin(s->env, &txn);
+
+    if (err != 0)
+        return err;
+    err = put_installed(s, txn, as, &s->state);
+    err = err == 0 ? env_write_commit(s->env, txn) : env_write_abort(s->env, txn, err);
+    return err == 0 ? env_sync(s->env) : err;
 }

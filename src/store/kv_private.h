@@ -6,20 +6,17 @@
 #include <stdatomic.h>
 
 #include "store/env.h"
+#include "store/kv_command.h"
 #include "store/kv_recent.h"
 #include "store/kv_store.h"
 #include "wire/content.h"
 
-enum { TABLE_1, TABLE_2 };                      /* which one is live is in struct kv_restoring */
+/* Which table is live is in struct kv_restoring. Table T has the index LEASES + T (kv_record.c). */
+enum { TABLE_1, TABLE_2, LEASES };
 extern const struct env_options kv_env_options; /* sizes excepted */
 
 #define INDEX_SIZE  8u
 #define RECORD_HEAD 16u /* a value's header: u64 index of its last change, u64 hash (kv_record.c) */
-
-/* The two parts of the store's hash (kv_record.c). */
-struct kv_sum {
-    uint64_t records, config;
-};
 
 /* The replacement of the store by commands of the log (kv_restore.c). */
 struct kv_restoring {
@@ -27,6 +24,14 @@ struct kv_restoring {
     unsigned live;
     raft_index begin;    /* index of its COMMAND_RESTORE_BEGIN; 0: no restore in progress */
     uint64_t count, sum; /* of its records so far: their number, and the sum of their hashes */
+};
+
+/* The store as of one entry, besides its records and members. */
+struct kv_state {
+    struct raft_pos applied;
+    uint64_t records, config; /* the two parts of its hash (kv_record.c) */
+    raft_index changed;       /* as in struct kv_position */
+    struct kv_restoring restoring;
 };
 
 struct kv_view {
@@ -44,24 +49,19 @@ struct kv_store {
     char *path, *note_path;
     atomic_bool quarantined; /* there is a note of that on the disk (kv_quarantine.c) */
     uint64_t max_size, reserve;
-    /* for the applier only, as are the next two; changed only after a commit */
-    struct raft_pos applied;
-    struct kv_sum sum;
-    struct kv_restoring restoring;
+    struct kv_state state; /* as of the last commit; for the applier only */
     struct {
         MDB_txn *txn; /* NULL: everything applied is committed */
         MDB_cursor *cursor;
-        struct raft_pos at;            /* position of the last entry applied */
-        struct kv_sum sum;             /* after that entry */
-        struct kv_restoring restoring; /* the same */
-        struct entry *config;          /* the last configuration entry, or NULL */
-        bool grows;                    /* a set or a restore has added data */
-        uint64_t bytes;                /* of the records that were set */
-    } open;                            /* the open transaction; for the applier only */
-    struct kv_recent *recent;          /* its changes, for kv_store_get */
-    atomic_ullong used;                /* bytes, including the open transaction */
-    uint64_t committed;                /* the same without it; for the applier only */
-    atomic_ullong disk_free;           /* bytes, at the time disk_looked_at (clock_now_ms) */
+        struct kv_state state; /* after the last entry applied */
+        struct entry *config;  /* the last configuration entry, or NULL */
+        bool grows;            /* a set or a restore has added data */
+        uint64_t bytes;        /* of the records that were set */
+    } open;                    /* the open transaction; for the applier only */
+    struct kv_recent *recent;  /* its changes, for kv_store_get */
+    atomic_ullong used;        /* bytes, including the open transaction */
+    uint64_t committed;        /* the same without it; for the applier only */
+    atomic_ullong disk_free;   /* bytes, at the time disk_looked_at (clock_now_ms) */
     atomic_ullong disk_looked_at;
     /* As of the last commit: bytes of the file that LMDB uses, by how many more it may grow under
      * the limit on the size of files (UINT64_MAX: no limit), and, where these are few, its longest
@@ -73,15 +73,17 @@ struct kv_store {
 
 /* ---- kv_record.c ---- */
 
-/* Writes a record and adds its hash to *sum. `flags`: of mdb_cursor_put, whose code it returns. */
-int kv_record_put(MDB_cursor *c, struct view key, struct view value, raft_index index, unsigned flags, uint64_t *sum);
-/* Reads the header without verifying the hash. ERR_CORRUPT: too short. */
-int kv_record_head(const MDB_val *data, raft_index *index, uint64_t *hash);
-/* Reads header and value. ERR_CORRUPT: too short, or the hash is wrong. */
-int kv_record_split(struct view key, const MDB_val *data, struct view *value, raft_index *index);
-/* Converts a store of format 1 (no hashes) or 2 (one table) to the present one, in one
- * transaction. */
-int kv_upgrade(struct kv_store *s);
+/* Writes a record to the table of the cursor, and adds its hash to *sum. Its key must be greater
+ * than all that are there: MDB_KEYEXIST. Returns LMDB's code. */
+int kv_record_append(MDB_cursor *c, const struct record *r, uint64_t *sum);
+/* Reads a record without verifying its hash. ERR_CORRUPT: too short. */
+int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
+/* The same; ERR_CORRUPT also if the hash is wrong. */
+int kv_record_split(struct view key, const MDB_val *data, struct record *out);
+/* The least key from `from` on that has this lease in that table; 0: a time of its own. */
+int kv_record_find_leased(struct kv_store *s, MDB_txn *txn, unsigned table, uint64_t lease, struct view from,
+                          struct view *key);
+struct kv_tables kv_record_tables(struct kv_store *s); /* of the open transaction */
 
 /* ---- kv_restore.c ---- */
 
@@ -110,10 +112,9 @@ int kv_quarantine_read(const char *path, struct kv_quarantine *out);
 
 /* ---- kv_store.c: records besides the key-value pairs, as of a transaction ---- */
 
-/* Only position and sum of the hashes. */
-int kv_read_applied(struct kv_store *s, MDB_txn *txn, struct raft_pos *out, uint64_t *records);
+int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out); /* without `config` */
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out);
-int kv_put_position(struct kv_store *s, MDB_txn *txn, struct raft_pos applied, uint64_t records);
+int kv_put_position(struct kv_store *s, MDB_txn *txn, const struct kv_state *state);
 int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload);
 int kv_put_installed(struct kv_store *s, MDB_txn *txn, raft_index index);
 

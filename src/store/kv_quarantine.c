@@ -124,9 +124,8 @@ int kv_store_remove(const char *path)
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
 {
     struct kv_view *v = NULL;
-    struct view key = {NULL, 0}, value;
+    struct record r = {.index = 0};
     uint64_t size = 0;
-    raft_index index;
     int err = kv_view_open(s, &v);
 
     *looked = 0;
@@ -134,16 +133,16 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint6
         return err;
     err = kv_view_seek(v, bytes_view(after), after->size > 0);
     while (err == 0 && *looked < most && size < bytes) {
-        err = kv_view_next(v, &key, &value, &index);
+        err = kv_view_next(v, &r);
         if (err == ERR_NOT_FOUND)
             break;
         if (err == 0)
-            size += key.size + value.size;
+            size += r.key.size + r.value.size;
         (*looked)++;
     }
-    if (err != ERR_NOT_FOUND && key.data != NULL) {
+    if (err != ERR_NOT_FOUND && r.key.data != NULL) {
         bytes_reset(after);
-        bytes_append(after, key.data, key.size);
+        bytes_append(after, r.key.data, r.key.size);
     }
     kv_view_close(v);
     return err;

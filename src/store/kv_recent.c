@@ -1,177 +1,158 @@
 #include "store/kv_recent.h"
 
 #include <pthread.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/checksum.h"
-#include "base/err.h"
 
-#define CHANGES_MAX 4096u
-#define BYTES_MAX   (1u << 20) /* of entries that are kept in memory */
-#define BUCKETS     1024u
+#define BYTES_MAX      (6u << 20) /* as much as the pages of the open transaction may take */
+#define ENTRY_KEYS_MAX 1024u      /* more would keep readers from the lock */
+#define BUCKETS        4096u
 
-struct change {
-    struct view key; /* points into the entry */
-    struct entry *entry;
-    struct change *next; /* in the same bucket */
-};
-
-struct changes {
-    unsigned count;
-    uint64_t bytes;
-    struct change *buckets[BUCKETS];
-    /* elements beyond `count` were never touched, and take no memory */
-    struct change list[CHANGES_MAX];
+struct item {
+    struct item *next; /* in the same bucket */
+    bool deleted;
+    struct record record;
+    uint8_t bytes[]; /* key and value */
 };
 
 struct kv_recent {
-    /* guards what follows; only the applier changes it, and reads it without the lock */
-    pthread_mutex_t lock;
-    raft_index upto;         /* index of the last entry that is listed or committed */
-    struct changes *changes; /* NULL: none */
+    pthread_mutex_t lock; /* guards what follows */
+    raft_index upto;      /* index of the last entry that is listed or committed */
+    uint64_t bytes;
+    struct item *buckets[BUCKETS];
 };
 
-static struct command command_of(const struct entry *e)
-{
-    struct command c;
-
-    CHECK(command_decode(entry_payload(e), &c) == 0); /* it was applied */
-    return c;
-}
-
-/* The link to the key's change, or to where it belongs. The hash seed is a private address, so that
+/* The link to the key's item, or to where it belongs. The hash seed is a private address, so that
  * clients cannot choose keys that share a bucket. */
-static struct change **place_of(struct changes *c, struct view key)
+static struct item **place_of(struct kv_recent *r, struct view key)
 {
-    struct change **at = &c->buckets[checksum(key.data, key.size, (uintptr_t)c) % BUCKETS];
+    struct item **at = &r->buckets[checksum(key.data, key.size, (uintptr_t)r) % BUCKETS];
 
-    while (*at != NULL && !view_equal((*at)->key, key))
+    while (*at != NULL && !view_equal((*at)->record.key, key))
         at = &(*at)->next;
     return at;
 }
 
-/* False: the list is full. */
-static bool put(struct changes *c, struct entry *e)
+static size_t size_of(const struct record *record)
 {
-    struct view key = command_of(e).key;
-    struct change **at = place_of(c, key);
-    struct change *change = *at;
-    uint64_t bytes = c->bytes + e->size - (change != NULL ? change->entry->size : 0);
+    return sizeof(struct item) + record->key.size + record->value.size;
+}
 
-    if (bytes > BYTES_MAX || (change == NULL && c->count == CHANGES_MAX))
+static void drop(struct kv_recent *r, struct item **at)
+{
+    struct item *item = *at;
+
+    *at = item->next;
+    r->bytes -= size_of(&item->record);
+    free(item);
+}
+
+static void put(struct kv_recent *r, const struct key_change *change)
+{
+    const struct record *from = &change->record;
+    struct item **at = place_of(r, from->key), *item = xmalloc(size_of(from));
+
+    if (*at != NULL)
+        drop(r, at);
+    *item = (struct item){.next = *at, .deleted = change->kind != KEY_SET, .record = *from};
+    item->record.key.data = memcpy(item->bytes, from->key.data, from->key.size);
+    item->record.value.data = memcpy(item->bytes + from->key.size, from->value.data, from->value.size);
+    *at = item;
+    r->bytes += size_of(from);
+}
+
+/* Lists all changes of the entry behind `upto`, or none. They are at *offset or later. */
+static bool add_entry(struct kv_recent *r, const struct entry *e, const struct changes *changes, size_t *offset)
+{
+    uint64_t bytes = r->bytes, count = 0;
+    struct key_change change;
+
+    if (entry_type(e) == RAFT_COMMAND && entry_payload(e).data[0] == COMMAND_SET_MANY)
         return false;
-    if (change == NULL) {
-        *at = change = &c->list[c->count++];
-        *change = (struct change){.key = key};
+    for (size_t at = *offset; changes_next(changes, &at, &change) && change.record.index <= r->upto + 1;) {
+        if (change.record.index <= r->upto)
+            *offset = at;
+        else if ((bytes += size_of(&change.record)) > BYTES_MAX || ++count > ENTRY_KEYS_MAX)
+            return false;
     }
-    entry_unref(change->entry);
-    change->entry = entry_ref(e);
-    change->key = key;
-    c->bytes = bytes;
+    for (; count > 0 && changes_next(changes, offset, &change); count--) {
+        changes_find_value(&change, e);
+        put(r, &change);
+    }
     return true;
 }
 
-/* Returns whether all changes of the entry are now in the list. */
-static bool note(struct changes *c, struct entry *e, const struct command_result *result)
+raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, const struct changes *changes,
+                         size_t offset)
 {
-    if (entry_type(e) != RAFT_COMMAND)
-        return true;
-    switch (result->outcome) {
-    case COMMAND_CREATED:
-    case COMMAND_REPLACED:
-    case COMMAND_DELETED:
-        return put(c, e);
-    case COMMAND_ABSENT:
-    case COMMAND_FAILED_CONDITION:
-    case COMMAND_STAGED:
-    case COMMAND_ABANDONED:
-        return true; /* no key is changed */
-    case COMMAND_RESTORED:
-    case COMMAND_ALL_SET:
-        break;
-    }
-    return false;
-}
-
-static struct changes *changes_new(void)
-{
-    struct changes *c = xmalloc(sizeof *c);
-
-    memset(c, 0, offsetof(struct changes, list));
-    return c;
-}
-
-void kv_recent_add(struct kv_recent *r, struct entry *const *entries, unsigned count,
-                   const struct command_result *results)
-{
-    struct changes *changes = r->changes != NULL ? r->changes : changes_new();
+    raft_index next = 0;
 
     pthread_mutex_lock(&r->lock);
-    r->changes = changes;
-    for (unsigned i = 0; i < count; i++)
-        if (entry_pos(entries[i]).index == r->upto + 1 && note(changes, entries[i], &results[i]))
-            r->upto++;
+    for (next = r->upto + 1; next >= changes->first && next <= changes->last && next > changes->unlisted; next++) {
+        if (!add_entry(r, entries[next - changes->first], changes, &offset))
+            break;
+        r->upto = next;
+    }
     pthread_mutex_unlock(&r->lock);
+    return next - 1;
 }
 
-static void changes_free(struct changes *c)
+static void drop_up_to(struct kv_recent *r, raft_index index)
 {
-    if (c == NULL)
-        return;
-    for (unsigned i = 0; i < c->count; i++)
-        entry_unref(c->list[i].entry);
-    free(c);
+    for (unsigned i = 0; i < BUCKETS && r->bytes > 0; i++) {
+        for (struct item **at = &r->buckets[i]; *at != NULL;) {
+            if ((*at)->record.index <= index)
+                drop(r, at);
+            else
+                at = &(*at)->next;
+        }
+    }
 }
 
 void kv_recent_restart(struct kv_recent *r, raft_index index)
 {
-    struct changes *old = r->changes;
-
     pthread_mutex_lock(&r->lock);
-    r->changes = NULL;
+    drop_up_to(r, UINT64_MAX);
     r->upto = index;
     pthread_mutex_unlock(&r->lock);
-    changes_free(old);
 }
 
 void kv_recent_committed(struct kv_recent *r, raft_index index)
 {
-    /* else an error rolled back entries that are listed, and not all are applied again */
-    if (index >= r->upto)
-        kv_recent_restart(r, index);
+    pthread_mutex_lock(&r->lock);
+    drop_up_to(r, index);
+    r->upto = index > r->upto ? index : r->upto;
+    pthread_mutex_unlock(&r->lock);
 }
 
-raft_index kv_recent_upto(const struct kv_recent *r)
+raft_index kv_recent_upto(struct kv_recent *r)
 {
-    return r->upto;
-}
-
-struct entry *kv_recent_find(struct kv_recent *r, struct view key, raft_index *upto)
-{
-    struct entry *found = NULL;
+    raft_index upto = 0;
 
     pthread_mutex_lock(&r->lock);
-    if (r->changes != NULL) {
-        const struct change *change = *place_of(r->changes, key);
+    upto = r->upto;
+    pthread_mutex_unlock(&r->lock);
+    return upto;
+}
 
-        found = change != NULL ? entry_ref(change->entry) : NULL;
+bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, struct record *out, raft_index *upto)
+{
+    const struct item *item = NULL;
+
+    pthread_mutex_lock(&r->lock);
+    item = *place_of(r, key);
+    if (item != NULL) {
+        *out = item->deleted ? (struct record){.index = 0} : item->record;
+        bytes_append(value, out->value.data, out->value.size);
+        out->key = key;
+        out->value = bytes_view(value);
     }
     *upto = r->upto;
     pthread_mutex_unlock(&r->lock);
-    return found;
-}
-
-int kv_recent_value(const struct entry *e, struct view *value)
-{
-    struct command c = command_of(e);
-
-    if (c.op == COMMAND_DELETE)
-        return ERR_NOT_FOUND;
-    *value = c.value;
-    return 0;
+    return item != NULL;
 }
 
 struct kv_recent *kv_recent_new(raft_index committed)
@@ -187,7 +168,7 @@ void kv_recent_free(struct kv_recent *r)
 {
     if (r == NULL)
         return;
-    changes_free(r->changes);
+    drop_up_to(r, UINT64_MAX);
     pthread_mutex_destroy(&r->lock);
     free(r);
 }

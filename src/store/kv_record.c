@@ -1,118 +1,178 @@
 /* kv_record.c -- one record of the store, and the hash that protects it.
  *
- * The hash of a record is the XXH3 of key, index of its last change, and value. It is stored in the
- * record, because LMDB has no checksums, and verified when the record is read for a client, a
+ * The hash of a record is the XXH3 of key, index of its last change, attributes and value. It is in
+ * the record, because LMDB has no checksums, and verified when the record is read for a client, a
  * snapshot or a condition. The hash of the store is the sum of all these, modulo 2^64, and of a
  * hash of the configuration (wire/content.h). So it does not depend on the order of changes, costs
  * one hash for each change (the hash of a replaced record is stored in it), and is equal on members
- * that have applied the same entries. */
-#include <stdlib.h>
+ * that have applied the same entries.
+ *
+ * An index finds the keys of a lease, and those with a time to live: its keys are u64 lease (0: the
+ * record has a time of its own) and the record's key. It follows from the records, so neither the
+ * hash nor a dump has it. */
 #include <string.h>
 
-#include "base/check.h"
 #include "base/codec.h"
 #include "store/kv_private.h"
 
-#define FORMAT_WITH_HASHES 2u
+#define LEASE_SIZE 8u
 
-int kv_record_put(MDB_cursor *c, struct view key, struct view value, raft_index index, unsigned flags, uint64_t *sum)
+/* ---- the index ---- */
+
+static MDB_val index_key(uint64_t lease, struct view key, uint8_t *buffer)
 {
-    MDB_val k = env_val(key);
-    MDB_val data = {.mv_size = RECORD_HEAD + value.size, .mv_data = NULL};
-    uint64_t hash = content_record_hash(key, index, value);
-    int rc = mdb_cursor_put(c, &k, &data, flags | MDB_RESERVE);
+    codec_put_u64(buffer, lease);
+    if (key.size > 0)
+        memcpy(buffer + LEASE_SIZE, key.data, key.size);
+    return env_val(view_of(buffer, LEASE_SIZE + key.size));
+}
+
+static bool is_indexed(const struct record *r)
+{
+    return r->lease != 0 || r->ttl_ms != 0;
+}
+
+static int update_index(MDB_cursor *c, const struct record *old, const struct record *next)
+{
+    uint8_t buffer[LEASE_SIZE + RECORD_KEY_MAX];
+    MDB_val key, none = {0, buffer};
+    int rc = 0;
+
+    if (is_indexed(old) == is_indexed(next) && old->lease == next->lease)
+        return 0;
+    key = index_key(old->lease, next->key, buffer);
+    if (is_indexed(old))
+        rc = mdb_del(mdb_cursor_txn(c), mdb_cursor_dbi(c) + LEASES, &key, NULL);
+    rc = rc == MDB_NOTFOUND ? 0 : rc; /* the old record was damaged */
+    key = index_key(next->lease, next->key, buffer);
+    return rc == 0 && is_indexed(next) ? mdb_put(mdb_cursor_txn(c), mdb_cursor_dbi(c) + LEASES, &key, &none, 0) : rc;
+}
+
+int kv_record_find_leased(struct kv_store *s, MDB_txn *txn, unsigned table, uint64_t lease, struct view from,
+                          struct view *key)
+{
+    uint8_t buffer[LEASE_SIZE + RECORD_KEY_MAX + 1];
+    MDB_val k = index_key(lease, from, buffer), data;
+    MDB_cursor *c = NULL;
+    int rc = mdb_cursor_open(txn, env_table(s->env, LEASES + table), &c);
+
+    if (rc == 0)
+        rc = mdb_cursor_get(c, &k, &data, MDB_SET_RANGE);
+    mdb_cursor_close(c);
+    if (rc != 0)
+        return env_error(s->env, rc);
+    if (k.mv_size <= LEASE_SIZE || k.mv_size > LEASE_SIZE + RECORD_KEY_MAX)
+        return ERR_CORRUPT;
+    *key = view_of((const uint8_t *)k.mv_data + LEASE_SIZE, k.mv_size - LEASE_SIZE);
+    return codec_get_u64(k.mv_data) == lease ? 0 : ERR_NOT_FOUND;
+}
+
+/* ---- records ---- */
+
+static int put(MDB_cursor *c, const struct record *r, unsigned flags, uint64_t *sum)
+{
+    uint8_t head[RECORD_HEAD + RECORD_EXTENSION_SIZE];
+    uint64_t hash = content_record_hash(r), index = record_encode(r, head + RECORD_HEAD);
+    size_t size = RECORD_HEAD + record_extension_size(index);
+    MDB_val key = env_val(r->key), data = {.mv_size = size + r->value.size, .mv_data = NULL};
+    int rc = mdb_cursor_put(c, &key, &data, flags | MDB_RESERVE);
 
     if (rc != 0)
         return rc;
-    codec_put_u64(data.mv_data, index);
-    codec_put_u64((uint8_t *)data.mv_data + INDEX_SIZE, hash);
-    if (value.size > 0)
-        memcpy((uint8_t *)data.mv_data + RECORD_HEAD, value.data, value.size);
+    codec_put_u64(head, index);
+    codec_put_u64(head + INDEX_SIZE, hash);
+    memcpy(data.mv_data, head, size);
+    if (r->value.size > 0)
+        memcpy((uint8_t *)data.mv_data + size, r->value.data, r->value.size);
     *sum += hash;
     return 0;
 }
 
-int kv_record_head(const MDB_val *data, raft_index *index, uint64_t *hash)
+int kv_record_append(MDB_cursor *c, const struct record *r, uint64_t *sum)
 {
-    if (data->mv_size < RECORD_HEAD)
+    int rc = put(c, r, MDB_APPEND, sum);
+
+    return rc == 0 ? update_index(c, &(struct record){.index = 0}, r) : rc;
+}
+
+int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash)
+{
+    const uint8_t *bytes = data->mv_data;
+    uint64_t index = data->mv_size >= RECORD_HEAD ? codec_get_u64(bytes) : 0;
+    size_t size = RECORD_HEAD + record_extension_size(index);
+
+    if (data->mv_size < RECORD_HEAD || key.size > RECORD_KEY_MAX)
         return ERR_CORRUPT;
-    *index = codec_get_u64(data->mv_data);
-    *hash = codec_get_u64((const uint8_t *)data->mv_data + INDEX_SIZE);
+    if (data->mv_size < size) { /* damaged, as its hash will show; it can still be replaced */
+        index = ~RECORD_EXTENDED;
+        size = RECORD_HEAD;
+    }
+    *out = (struct record){.key = key, .value = view_of(bytes + size, data->mv_size - size)};
+    record_decode(index, bytes + RECORD_HEAD, out);
+    *hash = codec_get_u64(bytes + INDEX_SIZE);
     return 0;
 }
 
-int kv_record_split(struct view key, const MDB_val *data, struct view *value, raft_index *index)
+int kv_record_split(struct view key, const MDB_val *data, struct record *out)
 {
-    struct view found;
-    uint64_t hash;
-    raft_index changed;
-    int err = kv_record_head(data, &changed, &hash);
+    uint64_t hash = 0;
+    int err = kv_record_head(key, data, out, &hash);
 
-    if (err != 0)
-        return err;
-    found = view_of((const uint8_t *)data->mv_data + RECORD_HEAD, data->mv_size - RECORD_HEAD);
-    if (content_record_hash(key, changed, found) != hash)
+    /* The hash of a first version has its index in the place of these two. */
+    if (err == 0 && out->version <= 1 && (out->version != 1 || out->created != out->index))
         return ERR_CORRUPT;
-    *value = found;
-    *index = changed;
-    return 0;
+    return err == 0 && content_record_hash(out) != hash ? ERR_CORRUPT : err;
 }
 
-/* ---- from older formats ---- */
+/* ---- struct kv_tables ---- */
 
-/* Converts a record of format 1, which has no hash. The put may change the page that LMDB's
- * pointers lead to, so it gets copies. */
-static int upgrade_record(struct kv_store *s, MDB_cursor *c, const MDB_val *key, const MDB_val *old, uint64_t *records)
+static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
-    uint8_t *copy = xmalloc(key->mv_size + old->mv_size), *record = copy + key->mv_size;
-    struct view value = view_of(record + INDEX_SIZE, old->mv_size - INDEX_SIZE);
-    int err = 0;
+    struct kv_store *s = context;
+    MDB_cursor_op op = (flags & KV_FIND_FROM) == 0 ? MDB_SET : key.size > 0 ? MDB_SET_RANGE : MDB_FIRST;
+    MDB_val k = env_val(key), data;
+    uint64_t hash = 0;
+    int rc = mdb_cursor_get(s->open.cursor, &k, &data, op);
 
-    memcpy(copy, key->mv_data, key->mv_size);
-    memcpy(record, old->mv_data, old->mv_size);
-    err = env_error(s->env, kv_record_put(c, view_of(copy, key->mv_size), value, codec_get_u64(record), 0, records));
-    free(copy);
-    return err;
+    if (rc != 0)
+        return env_error(s->env, rc);
+    key = view_of(k.mv_data, k.mv_size);
+    return (flags & KV_FIND_VERIFIED) != 0 ? kv_record_split(key, &data, out) : kv_record_head(key, &data, out, &hash);
 }
 
-static int upgrade_records(struct kv_store *s, MDB_txn *txn, uint64_t *records)
+static int find_leased(void *context, uint64_t lease, struct view *key)
 {
-    MDB_val key, data;
-    MDB_cursor *c;
-    int err = env_error(s->env, mdb_cursor_open(txn, env_table(s->env, TABLE_1), &c));
+    struct kv_store *s = context;
 
-    if (err != 0)
-        return err;
-    for (;;) {
-        err = env_error(s->env, mdb_cursor_get(c, &key, &data, MDB_NEXT));
-        if (err == 0 && data.mv_size < INDEX_SIZE)
-            err = ERR_CORRUPT;
-        if (err == 0)
-            err = upgrade_record(s, c, &key, &data, records);
-        if (err != 0)
-            break;
+    return kv_record_find_leased(s, s->open.txn, s->open.state.restoring.live, lease, view_of(NULL, 0), key);
+}
+
+/* The search is short: as a rule `find` has left the cursor on the key's page. */
+static int write_change(void *context, const struct key_change *change)
+{
+    struct kv_store *s = context;
+    const struct record *r = &change->record;
+    struct record old = {.index = 0};
+    MDB_val key = env_val(r->key), data;
+    uint64_t hash = 0;
+    int rc = mdb_cursor_get(s->open.cursor, &key, &data, MDB_SET);
+
+    if (rc != 0 && rc != MDB_NOTFOUND)
+        return env_error(s->env, rc);
+    if (rc == 0 ? kv_record_head(r->key, &data, &old, &hash) != 0 : change->kind != KEY_SET)
+        return ERR_CORRUPT;
+    s->open.state.records -= hash;
+    if (change->kind == KEY_SET) {
+        s->open.bytes += RECORD_HEAD + r->value.size;
+        s->open.grows = true;
+        rc = put(s->open.cursor, r, 0, &s->open.state.records);
+    } else {
+        rc = mdb_cursor_del(s->open.cursor, 0);
     }
-    mdb_cursor_close(c);
-    return err == ERR_NOT_FOUND ? 0 : err;
+    return env_error(s->env, rc == 0 && s->open.state.changed != 0 ? update_index(s->open.cursor, &old, r) : rc);
 }
 
-int kv_upgrade(struct kv_store *s)
+struct kv_tables kv_record_tables(struct kv_store *s)
 {
-    struct raft_pos applied;
-    uint64_t records = 0; /* format 1 has no sum */
-    MDB_txn *txn;
-    int err = env_write_begin(s->env, &txn);
-
-    if (err != 0)
-        return err;
-    if (env_format(s->env) < FORMAT_WITH_HASHES) {
-        err = kv_read_applied(s, txn, &applied, &records);
-        if (err == 0)
-            err = upgrade_records(s, txn, &records);
-        if (err == 0)
-            err = kv_put_position(s, txn, applied, records);
-    }
-    if (err == 0)
-        err = env_put_format(s->env, txn);
-    return err == 0 ? env_write_commit(s->env, txn) : env_write_abort(s->env, txn, err);
+    return (struct kv_tables){s, find, find_leased, write_change};
 }

@@ -69,7 +69,7 @@ void kv_note_pending(struct kv_store *s)
     uint64_t pages = 0, bytes = 0, grown = 0, used = kv_store_used(s);
 
     if (s->open.txn != NULL) {
-        pages = (s->open.at.index - s->applied.index) * env_page_size(s->env);
+        pages = (s->open.state.applied.index - s->state.applied.index) * env_page_size(s->env);
         bytes = s->open.bytes + (pages < used ? pages : used);
         grown = minus(used, s->committed);
     }

@@ -1,8 +1,9 @@
 /* Tables "map" and "map.2", one of which is live (kv_restore.c): key -> u64 index of its last
- * change, u64 hash, value (kv_record.c). Records: "position" u64 index and u64 term of the last
- * entry applied, u64 sum of the hashes of all records; "members" u64 index of the configuration
- * entry, then its payload (wire/members.h); "installed" u64 index of the snapshot loaded last;
- * "restoring" see kv_restore.c.
+ * change, u64 hash, extension (wire/record.h), value. From format 4 on each has an index, "leases"
+ * and "leases.2" (kv_record.c). Records: "position" u64 index and u64 term of the last entry
+ * applied, u64 sum of the hashes of all records, from format 4 on u64 index of the last change;
+ * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
+ * u64 index of the snapshot loaded last; "restoring" see kv_restore.c.
  *
  * The address space is many times larger. A value of several pages needs adjacent pages; the end of
  * the file has some even if the free pages are scattered, so a committed entry can always be
@@ -30,31 +31,29 @@
 
 /* ---- opening ---- */
 
-const struct env_options kv_env_options = {.kind = "raftdmap",
-                                           .format = KV_STORE_FORMAT,
-                                           .oldest = KV_STORE_OLDEST,
-                                           /* after a power cut the log is applied again */
-                                           .flags = MDB_NOMETASYNC,
-                                           .table_count = 2,
-                                           .tables = {[TABLE_1] = {"map", 0}, [TABLE_2] = {"map.2", 0}}};
+const struct env_options kv_env_options = {
+    .kind = "raftdmap",
+    .format = KV_STORE_OLDEST,
+    .oldest = KV_STORE_OLDEST,
+    .newest = KV_STORE_FORMAT,
+    .flags = MDB_NOMETASYNC, /* after a power cut the log is applied again */
+    .table_count = 4,
+    .tables = {{"map", 0, 3}, {"map.2", 0, 3}, {"leases", 0, 4}, {"leases.2", 0, 4}}};
 
-int kv_read_applied(struct kv_store *s, MDB_txn *txn, struct raft_pos *out, uint64_t *records)
+int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 {
     struct view value;
     int err = env_meta_get(s->env, txn, "position", &value);
 
-    if (err == ERR_NOT_FOUND) {
-        *out = (struct raft_pos){0}; /* a new store */
-        *records = 0;
-        return 0;
-    }
+    *out = (struct kv_state){.restoring.live = TABLE_1};
     if (err != 0)
-        return err;
-    if (value.size != 24 && !(value.size == 16 && env_format(s->env) < KV_STORE_FORMAT))
+        return err == ERR_NOT_FOUND ? 0 : err; /* a new store has none */
+    if (value.size != 24 && value.size != 32)
         return ERR_CORRUPT;
-    *out = (struct raft_pos){.index = codec_get_u64(value.data), .term = codec_get_u64(value.data + 8)};
-    *records = value.size == 24 ? codec_get_u64(value.data + 16) : 0;
-    return 0;
+    out->applied = (struct raft_pos){.index = codec_get_u64(value.data), .term = codec_get_u64(value.data + 8)};
+    out->records = codec_get_u64(value.data + 16);
+    out->changed = value.size == 32 ? codec_get_u64(value.data + 24) : 0;
+    return kv_read_restoring(s, txn, &out->restoring);
 }
 
 static int load(struct kv_store *s)
@@ -67,11 +66,9 @@ static int load(struct kv_store *s)
         return err;
     err = kv_read_position(s, r->txn, &position);
     if (err == 0)
-        err = kv_read_restoring(s, r->txn, &s->restoring);
+        err = kv_read_state(s, r->txn, &s->state);
     if (err == 0) {
-        s->applied = position.applied;
-        s->sum.config = content_config_hash(position.config_index, &position.members);
-        s->sum.records = position.hash - s->sum.config;
+        s->state.config = position.hash - s->state.records;
         s->committed = env_used(s->env, r->txn);
         atomic_store(&s->used, s->committed);
     }
@@ -117,7 +114,7 @@ int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct 
     options.headroom = reserve_of(size);
     options.map_size = size * ADDRESS_FACTOR + ADDRESS_MORE;
     options.map_least = size + options.headroom;
-    options.readers = readers + 5; /* for raftd itself: positions, statistics, the scrub */
+    options.readers = readers + 7; /* for raftd itself: positions, statistics, tasks */
     options.note = s->note_path;
     options.note_text = "unreadable\nit has an invalid page\n";
     options.advice = "the next start replaces it by a copy of the leader's";
@@ -129,21 +126,13 @@ int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct 
     s->reserve = options.headroom;
     s->views = xcalloc(options.readers, sizeof *s->views);
     env_work(s->env, true);
-    err = env_format(s->env) < KV_STORE_FORMAT ? kv_upgrade(s) : 0;
-    if (err == ERR_NO_SPACE) {
-        why_set(why, err,
-                "%s has an older format, and the disk has no space for its conversion, which takes as much again",
-                path);
-        goto out;
-    }
-    if (err == 0)
-        err = load(s);
+    err = load(s);
     env_work(s->env, false);
     if (err != 0) {
         why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
         goto out;
     }
-    s->recent = kv_recent_new(s->applied.index);
+    s->recent = kv_recent_new(s->state.applied.index);
     *out = s;
     s = NULL;
 out:
@@ -201,21 +190,21 @@ static int read_installed(struct kv_store *s, MDB_txn *txn, raft_index *index)
 
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
 {
-    struct kv_restoring restoring = {.begin = 0};
+    struct kv_state state;
     raft_index installed = 0;
-    int err = kv_read_applied(s, txn, &out->applied, &out->hash);
+    int err = kv_read_state(s, txn, &state);
 
     if (err == 0)
         err = read_members(s, txn, out);
     if (err == 0)
         err = read_installed(s, txn, &installed);
-    if (err == 0)
-        err = kv_read_restoring(s, txn, &restoring);
     if (err != 0)
         return err;
-    out->restoring = restoring.begin;
+    out->applied = state.applied;
+    out->changed = state.changed;
+    out->restoring = state.restoring.begin;
     out->installed = installed != 0 && installed == out->applied.index;
-    out->hash += content_config_hash(out->config_index, &out->members);
+    out->hash = state.records + content_config_hash(out->config_index, &out->members);
     return 0;
 }
 
@@ -241,60 +230,24 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
 
 /* ---- applying ---- */
 
-/* The old record must be valid if the command's condition depends on it. Otherwise only its hash is
- * needed, to subtract it from the sum. */
-static int read_old_record(const struct command *c, const MDB_val *old, raft_index *current, uint64_t *hash)
-{
-    struct view value;
-    int err = kv_record_head(old, current, hash);
-
-    return err == 0 && c->condition != COMMAND_ALWAYS ? kv_record_split(c->key, old, &value, current) : err;
-}
-
-/* A SET or a DELETE. */
-static int change(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
-{
-    raft_index current = 0;
-    uint64_t hash = 0;
-    MDB_val key = env_val(c->key), old;
-    int rc = mdb_cursor_get(s->open.cursor, &key, &old, MDB_SET);
-    int err = rc == 0 ? read_old_record(c, &old, &current, &hash) : rc == MDB_NOTFOUND ? 0 : env_error(s->env, rc);
-
-    if (err != 0)
-        return err;
-    if (!command_decide(c, index, current, result))
-        return 0;
-    s->open.sum.records -= hash;
-    if (c->op == COMMAND_DELETE)
-        return env_error(s->env, mdb_cursor_del(s->open.cursor, 0)); /* the cursor is at the key */
-    s->open.bytes += RECORD_HEAD + c->value.size;
-    s->open.grows = true;
-    return env_error(s->env, kv_record_put(s->open.cursor, c->key, c->value, index, 0, &s->open.sum.records));
-}
-
-static int set_many(struct kv_store *s, struct view records, raft_index index, struct command_result *result)
-{
-    struct command one = {.op = COMMAND_SET, .condition = COMMAND_ALWAYS};
-    struct command_result ignored;
-    int err = 0;
-
-    while (err == 0 && records.size > 0)
-        err = command_part_take(&records, &one.key, &one.value) == 0 ? change(s, &one, index, &ignored) : ERR_CORRUPT;
-    *result = (struct command_result){.outcome = COMMAND_ALL_SET, .index = index};
-    return err;
-}
-
 /* A command that does not decode although all checksums are right stops the store: skipping it
  * would make this member differ from those that understand it. */
-static int apply_command(struct kv_store *s, struct entry *e, raft_index index, struct command_result *result)
+static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
 {
+    const struct kv_tables tables = kv_record_tables(s);
     struct command c;
+    int err = 0;
 
     if (command_decode(entry_payload(e), &c) != 0)
         return ERR_CORRUPT;
-    if (command_is_restore(&c))
-        return kv_apply_restore(s, &c, index, result);
-    return c.op == COMMAND_SET_MANY ? set_many(s, c.value, index, result) : change(s, &c, index, result);
+    if (command_is_restore(&c)) {
+        err = kv_apply_restore(s, &c, entry_pos(e).index, result);
+        changes->unlisted = result->outcome == COMMAND_RESTORED ? result->index : changes->unlisted;
+        return err;
+    }
+    if (c.op == COMMAND_FORMAT)
+        err = env_put_format(s->env, s->open.txn, c.expected);
+    return err == 0 ? kv_command_apply(&tables, e, &c, &s->open.state.changed, changes, result) : err;
 }
 
 static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
@@ -303,33 +256,34 @@ static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
 
     if (members_decode(entry_payload(e), &members) != 0)
         return ERR_CORRUPT;
-    s->open.sum.config = content_config_hash(index, &members);
+    s->open.state.config = content_config_hash(index, &members);
     entry_unref(s->open.config);
     s->open.config = entry_ref(e);
     return 0;
 }
 
-static int apply_entry(struct kv_store *s, struct entry *e, raft_index index, struct command_result *result)
+static int apply_entry(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
 {
     switch (entry_type(e)) {
     case RAFT_NOOP:
         return 0;
     case RAFT_COMMAND:
-        return apply_command(s, e, index, result);
+        return apply_command(s, e, changes, result);
     case RAFT_CONFIG:
-        return apply_config(s, e, index);
+        return apply_config(s, e, entry_pos(e).index);
     }
     return ERR_CORRUPT;
 }
 
-int kv_put_position(struct kv_store *s, MDB_txn *txn, struct raft_pos applied, uint64_t records)
+int kv_put_position(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
-    uint8_t value[24];
+    uint8_t value[32];
 
-    codec_put_u64(value, applied.index);
-    codec_put_u64(value + 8, applied.term);
-    codec_put_u64(value + 16, records);
-    return env_meta_put(s->env, txn, "position", view_of(value, sizeof value));
+    codec_put_u64(value, state->applied.index);
+    codec_put_u64(value + 8, state->applied.term);
+    codec_put_u64(value + 16, state->records);
+    codec_put_u64(value + 24, state->changed);
+    return env_meta_put(s->env, txn, "position", view_of(value, state->changed != 0 ? 32 : 24));
 }
 
 int kv_put_installed(struct kv_store *s, MDB_txn *txn, raft_index index)
@@ -361,15 +315,13 @@ static int open_begin(struct kv_store *s)
 
     if (err != 0)
         return err;
-    err = env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, s->restoring.live), &s->open.cursor));
+    err = env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, s->state.restoring.live), &s->open.cursor));
     if (err != 0) {
         env_write_abort(s->env, s->open.txn, err);
         s->open.txn = NULL;
         return err;
     }
-    s->open.at = s->applied;
-    s->open.sum = s->sum;
-    s->open.restoring = s->restoring;
+    s->open.state = s->state;
     return 0;
 }
 
@@ -391,17 +343,15 @@ static int open_abort(struct kv_store *s, int err)
 static int commit(struct kv_store *s)
 {
     const struct entry *config = s->open.config;
-    struct raft_pos at = s->open.at;
-    struct kv_sum sum = s->open.sum;
-    struct kv_restoring restoring = s->open.restoring;
+    const struct kv_state state = s->open.state;
+    const struct kv_restoring *was = &s->state.restoring, *is = &state.restoring;
     uint64_t used = 0;
-    int err = kv_put_position(s, s->open.txn, at, sum.records);
+    int err = kv_put_position(s, s->open.txn, &state);
 
     if (err == 0 && config != NULL)
         err = kv_put_members(s, s->open.txn, entry_pos(config).index, entry_payload(config));
-    if (err == 0 && (restoring.begin != s->restoring.begin || restoring.count != s->restoring.count ||
-                     restoring.live != s->restoring.live))
-        err = kv_put_restoring(s, s->open.txn, &restoring);
+    if (err == 0 && (is->begin != was->begin || is->count != was->count || is->live != was->live))
+        err = kv_put_restoring(s, s->open.txn, is);
     if (err != 0)
         return open_abort(s, err);
     used = env_used(s->env, s->open.txn);
@@ -412,12 +362,10 @@ static int commit(struct kv_store *s)
     open_end(s);
     if (err != 0)
         return err;
-    s->applied = at;
-    s->sum = sum;
-    s->restoring = restoring;
+    s->state = state;
     s->committed = used;
     atomic_store(&s->used, used);
-    kv_recent_committed(s->recent, at.index);
+    kv_recent_committed(s->recent, state.applied.index);
     return 0;
 }
 
@@ -432,8 +380,9 @@ static int commit_empty(struct kv_store *s)
 }
 
 int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
-                   uint64_t *hashes)
+                   uint64_t *hashes, struct changes **changes)
 {
+    struct changes *list = NULL;
     uint64_t used = 0;
     int err = 0;
 
@@ -443,15 +392,17 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     if (err != 0)
         return err;
     env_work(s->env, true);
+    list = changes_new(s->open.state.applied.index + 1);
     for (unsigned i = 0; err == 0 && i < count; i++) {
         struct raft_pos pos = entry_pos(entries[i]);
 
-        CHECK(pos.index == s->open.at.index + 1); /* each entry is applied exactly once, in order */
-        CHECK(pos.term >= s->open.at.term);
-        s->open.at = pos;
-        err = apply_entry(s, entries[i], pos.index, &results[i]);
+        /* each entry is applied exactly once, in order */
+        CHECK(pos.index == s->open.state.applied.index + 1);
+        CHECK(pos.term >= s->open.state.applied.term);
+        s->open.state.applied = pos;
+        err = apply_entry(s, entries[i], list, &results[i]);
         if (hashes != NULL)
-            hashes[i] = s->open.sum.records + s->open.sum.config;
+            hashes[i] = s->open.state.records + s->open.state.config;
     }
     if (err == 0) {
         used = env_used(s->env, s->open.txn); /* small records take far more than their entries */
@@ -460,12 +411,15 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     }
     if (err == 0) {
         atomic_store(&s->used, used);
-        kv_note_pending(s);
-        kv_recent_add(s->recent, entries, count, results);
+        list->last = s->open.state.applied.index;
+        kv_recent_add(s->recent, entries, list, 0);
+        if (changes != NULL)
+            *changes = changes_ref(changes_finish(list));
     } else {
         err = open_abort(s, err);
-        kv_note_pending(s);
     }
+    changes_unref(list);
+    kv_note_pending(s);
     if (err == ERR_NO_SPACE) {
         int committed = commit_empty(s);
 
@@ -505,37 +459,29 @@ bool kv_store_is_replaced(struct kv_store *s)
 
 int kv_store_sync(struct kv_store *s, raft_index *synced)
 {
-    struct raft_pos applied = {0};
-    uint64_t records = 0;
-    struct env_reader *r;
-    int err = env_read_begin(s->env, &r);
-
-    if (err != 0)
-        return err;
+    struct kv_view *v = NULL;
+    int err = kv_view_open(s, &v);
     /* before the flush, which covers everything that is committed by now */
-    err = kv_read_applied(s, r->txn, &applied, &records);
-    env_read_end(s->env, r);
+    raft_index applied = err == 0 ? kv_view_applied(v) : 0;
+
+    kv_view_close(v);
     if (err == 0)
         err = env_sync(s->env);
     FAILPOINT("store-synced");
     if (err == 0)
-        *synced = applied.index;
+        *synced = applied;
     return err;
 }
 
 static int count_keys(struct kv_store *s, uint64_t *keys)
 {
-    struct kv_restoring restoring;
-    struct env_reader *r;
+    struct kv_view *v = NULL;
     MDB_stat st;
-    int err = env_read_begin(s->env, &r);
+    int err = kv_view_open(s, &v);
 
-    if (err != 0)
-        return err;
-    err = kv_read_restoring(s, r->txn, &restoring);
     if (err == 0)
-        err = env_error(s->env, mdb_stat(r->txn, env_table(s->env, restoring.live), &st));
-    env_read_end(s->env, r);
+        err = env_error(s->env, mdb_stat(v->reader->txn, env_table(s->env, v->table), &st));
+    kv_view_close(v);
     if (err == 0)
         *keys = st.ms_entries;
     return err;

@@ -13,14 +13,19 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "raft/raft.h"
+#include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/entry.h"
 #include "wire/members.h"
 #include "wire/snapshot_transfer.h"
 
-#define KV_STORE_FORMAT 3
+#define KV_STORE_OLDEST 3u /* the format of a new store, until it applies COMMAND_FORMAT */
+#define KV_STORE_FORMAT COMMAND_FORMAT_NEWEST
 #define KV_REASON_MAX   200
-#define KV_STORE_OLDEST 1 /* older formats are converted when they are opened */
+
+/* A cluster that is made from a backup or from one member goes on so far above the last index that
+ * it finds. The old cluster may have given out later ETags, which clients use as fencing tokens. */
+#define KV_INDEX_LEAP UINT64_C(1000000000000)
 
 struct kv_store;
 struct dump_file;
@@ -37,6 +42,7 @@ struct kv_position {
     struct raft_pos applied;
     raft_index config_index; /* 0: no configuration yet */
     struct members members;
+    raft_index changed;   /* index of the last change of a key; 0: the store has format 3 */
     raft_index restoring; /* index at which a restore in progress began; 0: none */
     /* loaded from a snapshot, and nothing applied since: the log may not include that position
      * yet */
@@ -53,25 +59,25 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  *
  * results[i], set for commands only, is final: after a crash the log gives the same result again.
  * kv_store_get sees the change at once, views only after kv_store_commit. hashes[i] (`hashes` may
- * be NULL) is the hash of the store after entry i (kv_position).
+ * be NULL) is the hash of the store after entry i (kv_position). *changes (may be NULL, too) gets
+ * a reference to what they changed.
  *
  * Any error undoes everything uncommitted, earlier calls included; those entries must be applied
  * again. ERR_NO_SPACE: try again when there is space. ERR_IO, ERR_CORRUPT (also if a condition
  * depends on a damaged record): the store cannot continue. Some pages are reserved for deletes,
  * which succeed when max_size already stops sets. */
 int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
-                   uint64_t *hashes);
+                   uint64_t *hashes, struct changes **changes);
 /* Commits what was applied, with position and configuration, so that views show it; 0 if there is
  * nothing to commit. Errors as for kv_store_apply; same thread. */
 int kv_store_commit(struct kv_store *s);
 
-/* Reads the newest value of one key without waiting for a commit: appends it to *value, and sets
- * *index to its last change and *applied to the entry as of which this holds. ERR_NOT_FOUND
- * (*applied is set); ERR_NO_RESOURCES and ERR_CORRUPT as for views (below). Any thread. */
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, raft_index *index, raft_index *applied);
+/* Reads the newest record of one key without waiting for a commit. Its value is appended to *value,
+ * which out->value shows. *applied: the entry as of which this holds. ERR_NOT_FOUND (*applied is
+ * set); ERR_NO_RESOURCES and ERR_CORRUPT as for views (below). Any thread. */
+int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, raft_index *applied);
 /* kv_store_get shows at least everything up to this entry. That is the last one applied, unless an
- * entry has changed many keys; then it and later ones are shown after kv_store_commit. For the
- * applier's thread. */
+ * entry has changed many keys; then it and later ones are shown after kv_store_commit. */
 raft_index kv_store_readable(const struct kv_store *s);
 
 /* Flushes; everything up to *synced is then durable. */
@@ -105,6 +111,10 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
  * and members come from *as, not from the backup. ERR_FORMAT: the backup is invalid, *why says
  * where, and the store stays empty. ERR_NO_SPACE, ERR_IO. */
 int kv_store_restore(struct kv_store *s, struct dump_file *file, const struct kv_position *as, struct why *why);
+
+/* Moves the store ahead to the position and members of *as, durably, as if it had been loaded from
+ * a snapshot. Nothing may be uncommitted. Errors as for kv_store_apply. */
+int kv_store_move(struct kv_store *s, const struct kv_position *as);
 
 /* ---- quarantine (kv_quarantine.c): a store that differs from others, or is damaged ---- */
 
@@ -155,13 +165,15 @@ struct kv_view;
 int kv_view_open(struct kv_store *s, struct kv_view **out); /* ERR_NO_RESOURCES: too many open */
 void kv_view_close(struct kv_view *v);                      /* NULL is fine */
 raft_index kv_view_applied(const struct kv_view *v);
-/* Reads one key; *value is valid until kv_view_close. *index: its last change. ERR_NOT_FOUND;
- * ERR_CORRUPT: the record is damaged. */
-int kv_view_get(struct kv_view *v, struct view key, struct view *value, raft_index *index);
+/* Reads one key; its value is valid until kv_view_close. ERR_NOT_FOUND; ERR_CORRUPT: the record
+ * is damaged. */
+int kv_view_get(struct kv_view *v, struct view key, struct record *out);
 /* kv_view_seek goes to the first key >= from, or > from if `after`. kv_view_next then returns key
- * after key in the order of memcmp; ERR_NOT_FOUND at the end. ERR_CORRUPT as above: *key is set,
- * and the next call continues after it. */
+ * after key in the order of memcmp; ERR_NOT_FOUND at the end. ERR_CORRUPT as above: the key is
+ * set, and the next call continues after it. */
 int kv_view_seek(struct kv_view *v, struct view from, bool after);
-int kv_view_next(struct kv_view *v, struct view *key, struct view *value, raft_index *index);
+int kv_view_next(struct kv_view *v, struct record *out);
+/* The first record with a time to live whose key is not less than `from`; errors as above. */
+int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out);
 
 #endif

@@ -4,28 +4,24 @@
 
 #define LMDB_KEY_MAX 511u
 
-static_assert(COMMAND_KEY_MAX <= LMDB_KEY_MAX, "a key must fit into LMDB's");
+static_assert(RECORD_KEY_MAX + 8 <= LMDB_KEY_MAX, "a key must fit into LMDB's");
 
 int kv_view_open(struct kv_store *s, struct kv_view **out)
 {
-    struct kv_restoring restoring = {.live = TABLE_1};
     struct env_reader *r;
-    struct raft_pos applied;
-    uint64_t records;
+    struct kv_state state;
     struct kv_view *v;
     int err = env_read_begin(s->env, &r);
 
     if (err != 0)
         return err;
-    err = kv_read_applied(s, r->txn, &applied, &records);
-    if (err == 0)
-        err = kv_read_restoring(s, r->txn, &restoring);
+    err = kv_read_state(s, r->txn, &state);
     if (err != 0) {
         env_read_end(s->env, r);
         return err;
     }
     v = &s->views[r->id];
-    *v = (struct kv_view){.store = s, .reader = r, .applied = applied.index, .table = restoring.live};
+    *v = (struct kv_view){.store = s, .reader = r, .applied = state.applied.index, .table = state.restoring.live};
     *out = v;
     return 0;
 }
@@ -41,17 +37,16 @@ raft_index kv_view_applied(const struct kv_view *v)
     return v->applied;
 }
 
-static int split(struct kv_view *v, struct view key, const MDB_val *data, struct view *value, raft_index *index)
+static int split(struct kv_view *v, struct view key, const MDB_val *data, struct record *out)
 {
-    return env_holds(v->reader, data->mv_data, data->mv_size) ? kv_record_split(key, data, value, index) : ERR_CORRUPT;
+    return env_holds(v->reader, data->mv_data, data->mv_size) ? kv_record_split(key, data, out) : ERR_CORRUPT;
 }
 
 /* Checks that the record next to the place of `key` is valid, and on the right side of it. */
 static int check_neighbour(struct kv_view *v, MDB_cursor *c, struct view key, MDB_cursor_op op)
 {
     MDB_val k = env_val(key), data;
-    struct view value;
-    raft_index index;
+    struct record record;
     int err = env_error(v->store->env, mdb_cursor_get(c, &k, &data, op));
     int order;
 
@@ -60,7 +55,7 @@ static int check_neighbour(struct kv_view *v, MDB_cursor *c, struct view key, MD
     order = k.mv_size <= LMDB_KEY_MAX ? view_compare(view_of(k.mv_data, k.mv_size), key) : 0;
     if (op == MDB_SET_RANGE ? order <= 0 : order >= 0)
         return ERR_CORRUPT;
-    return split(v, view_of(k.mv_data, k.mv_size), &data, &value, &index);
+    return split(v, view_of(k.mv_data, k.mv_size), &data, &record);
 }
 
 /* Confirms ERR_NOT_FOUND. LMDB has no checksums, so with a flipped bit in a key on the search path
@@ -81,7 +76,7 @@ static int confirm_absent(struct kv_view *v, struct view key)
     return err == 0 ? ERR_NOT_FOUND : err;
 }
 
-int kv_view_get(struct kv_view *v, struct view key, struct view *value, raft_index *index)
+int kv_view_get(struct kv_view *v, struct view key, struct record *out)
 {
     struct env *env = v->store->env;
     MDB_val k = env_val(key);
@@ -93,7 +88,7 @@ int kv_view_get(struct kv_view *v, struct view key, struct view *value, raft_ind
     env_work(env, true);
     err = env_error(env, mdb_get(v->reader->txn, env_table(env, v->table), &k, &data));
     if (err == 0)
-        err = split(v, key, &data, value, index);
+        err = split(v, key, &data, out);
     else if (err == ERR_NOT_FOUND)
         err = confirm_absent(v, key);
     env_work(env, false);
@@ -127,7 +122,7 @@ int kv_view_seek(struct kv_view *v, struct view from, bool after)
     return v->at_end ? 0 : err;
 }
 
-int kv_view_next(struct kv_view *v, struct view *key, struct view *value, raft_index *index)
+int kv_view_next(struct kv_view *v, struct record *out)
 {
     struct env *env = v->store->env;
     MDB_val k, data;
@@ -141,11 +136,24 @@ int kv_view_next(struct kv_view *v, struct view *key, struct view *value, raft_i
     v->waiting = false;
     v->at_end = err == ERR_NOT_FOUND;
     if (err == 0) {
-        *key = view_of(k.mv_data, k.mv_size);
-        err = k.mv_size <= LMDB_KEY_MAX ? split(v, *key, &data, value, index) : ERR_CORRUPT;
+        out->key = view_of(k.mv_data, k.mv_size);
+        err = k.mv_size <= LMDB_KEY_MAX ? split(v, out->key, &data, out) : ERR_CORRUPT;
     }
     env_work(env, false);
     return err;
+}
+
+int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out)
+{
+    int err;
+
+    env_work(v->store->env, true);
+    err = kv_record_find_leased(v->store, v->reader->txn, v->table, 0, from, &out->key);
+    env_work(v->store->env, false);
+    if (err != 0)
+        return err;
+    err = kv_view_get(v, out->key, out);
+    return err == ERR_NOT_FOUND || (err == 0 && out->ttl_ms == 0) ? ERR_CORRUPT : err;
 }
 
 /* ---- the newest value ---- */
@@ -155,44 +163,24 @@ raft_index kv_store_readable(const struct kv_store *s)
     return kv_recent_upto(s->recent);
 }
 
-static int get_committed(struct kv_store *s, struct view key, struct bytes *value, raft_index *index,
-                         raft_index *applied)
-{
-    struct kv_view *v = NULL;
-    struct view found;
-    int err = kv_view_open(s, &v);
-
-    if (err != 0)
-        return err;
-    err = kv_view_get(v, key, &found, index);
-    if (err == 0)
-        bytes_append(value, found.data, found.size);
-    *applied = kv_view_applied(v);
-    kv_view_close(v);
-    return err;
-}
-
-static int get_recent(const struct entry *change, struct bytes *value, raft_index *index)
-{
-    struct view found;
-    int err = kv_recent_value(change, &found);
-
-    if (err != 0)
-        return err;
-    bytes_append(value, found.data, found.size);
-    *index = entry_pos(change).index;
-    return 0;
-}
-
 /* The order matters: a commit first makes recent changes visible to views, and then removes them
  * from the list. */
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, raft_index *index, raft_index *applied)
+int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, raft_index *applied)
 {
-    raft_index upto = 0, committed = 0;
-    struct entry *change = kv_recent_find(s->recent, key, &upto);
-    int err = change != NULL ? get_recent(change, value, index) : get_committed(s, key, value, index, &committed);
+    struct kv_view *v = NULL;
+    int err = 0;
 
-    entry_unref(change);
-    *applied = committed > upto ? committed : upto;
+    if (kv_recent_find(s->recent, key, value, out, applied))
+        return out->index != 0 ? 0 : ERR_NOT_FOUND;
+    err = kv_view_open(s, &v);
+    if (err != 0)
+        return err;
+    err = kv_view_get(v, key, out);
+    if (err == 0) {
+        bytes_append(value, out->value.data, out->value.size);
+        out->value = bytes_view(value);
+    }
+    *applied = v->applied > *applied ? v->applied : *applied;
+    kv_view_close(v);
     return err;
 }

@@ -9,6 +9,7 @@
 #include "store/log_journal.h"
 #include "store/log_private.h"
 #include "store/log_table.h"
+#include "wire/command.h"
 
 /* entries that one write deletes, plus twice the number it writes: few enough to be fast, and
  * enough to keep up */
@@ -543,13 +544,30 @@ static bool suits_journal(const struct log_write *w)
     return !w->reset;
 }
 
+/* Older versions refuse the log by its number before it has an entry that they cannot decode. */
+static int raise_format(struct log_store *s, const struct log_write *w)
+{
+    int err = 0;
+
+    for (raft_index i = w->first; err == 0 && !s->table->raised && i <= w->last; i++) {
+        if (!command_needs_format(w->entries[i - w->first]))
+            continue;
+        pthread_mutex_lock(&s->table_lock);
+        err = log_table_raise_format(s->table);
+        pthread_mutex_unlock(&s->table_lock);
+    }
+    return err;
+}
+
 int log_store_write(struct log_store *s, const struct log_write *w)
 {
     const struct log_shape *shape = &s->shape;
     bool has_entries = w->first <= w->last;
     struct raft_pos base = next_base(s, w);
-    int err;
+    int err = raise_format(s, w);
 
+    if (err != 0)
+        return err;
     if (has_entries) {
         CHECK(w->first > base.index);
         CHECK(w->first <= (w->reset ? base.index : shape->last) + 1);

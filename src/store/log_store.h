@@ -18,7 +18,9 @@
 #include "raft/raft.h"
 #include "wire/entry.h"
 
-#define LOG_STORE_FORMAT 3
+/* A log has format 3 until it gets a command that the release 0.1.0 cannot decode. */
+#define LOG_STORE_FIRST  3
+#define LOG_STORE_FORMAT 4
 
 struct log_store;
 

@@ -162,15 +162,16 @@ static int load(struct log_table *t)
 
 const struct env_options log_env_options = {
     .kind = "raftdlog",
-    .format = LOG_STORE_FORMAT,
+    .format = LOG_STORE_FIRST,
+    .newest = LOG_STORE_FORMAT,
     .oldest = OLDEST,
     .flags = 0, /* every commit is synced: a vote or an acknowledged entry must never be lost */
     .readers = LOG_READERS,
     .advice = "this member's log is damaged: " LOG_ADVICE,
     .table_count = LOG_TABLES,
-    .tables = {[ENTRIES] = {"entries", MDB_INTEGERKEY},
-               [RUNS] = {"runs", MDB_INTEGERKEY},
-               [CONFIGS] = {"configs", MDB_INTEGERKEY}}};
+    .tables = {[ENTRIES] = {"entries", MDB_INTEGERKEY, 0},
+               [RUNS] = {"runs", MDB_INTEGERKEY, 0},
+               [CONFIGS] = {"configs", MDB_INTEGERKEY, 0}}};
 
 int log_table_open(const char *path, uint64_t max_size, struct log_table **out, struct why *why)
 {
@@ -189,6 +190,7 @@ int log_table_open(const char *path, uint64_t max_size, struct log_table **out, 
         why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
         goto out;
     }
+    t->raised = env_format(t->env) == LOG_STORE_FORMAT;
     *out = t;
     t = NULL;
 out:
@@ -381,12 +383,25 @@ int log_table_adopt_journal(struct log_table *t)
         return err;
     err = put_pair(t, txn, "journal", 0, salt);
     if (err == 0)
-        err = env_put_format(t->env, txn);
+        err = env_put_format(t->env, txn, LOG_STORE_FIRST);
     if (err != 0)
         return env_write_abort(t->env, txn, err);
     err = env_write_commit(t->env, txn);
     if (err == 0)
         t->journal = (struct log_journal_id){.checkpointed = 0, .salt = salt};
+    return err;
+}
+
+int log_table_raise_format(struct log_table *t)
+{
+    MDB_txn *txn;
+    int err = env_write_begin(t->env, &txn);
+
+    if (err != 0)
+        return err;
+    err = env_put_format(t->env, txn, LOG_STORE_FORMAT);
+    err = err == 0 ? env_write_commit(t->env, txn) : env_write_abort(t->env, txn, err);
+    t->raised = err == 0;
     return err;
 }
 

@@ -15,6 +15,7 @@ struct log_table {
     struct log_shape shape;
     struct log_journal_id journal; /* salt 0: there is none yet */
     uint64_t used;                 /* bytes */
+    bool raised;                   /* it has the format LOG_STORE_FORMAT */
 };
 
 /* Errors as log_store_open. */
@@ -24,6 +25,7 @@ void log_table_close(struct log_table *t); /* NULL is fine */
 /* Notes that a journal was made, and chooses its salt. From now on this log cannot be opened
  * without it. */
 int log_table_adopt_journal(struct log_table *t);
+int log_table_raise_format(struct log_table *t);
 
 /* One transaction: the write *w (except keep_from), the deletion of everything up to `base`, and
  * the note that the journal is checkpointed up to `checkpointed`. Errors as for log_store_write. */

@@ -56,7 +56,10 @@ static int open_env(const char *path, const struct env_options *options, struct 
 struct store_walk {
     struct verify *v;
     const struct verify_store *store;
-    uint8_t last[COMMAND_KEY_MAX];
+    struct kv_store *kv;
+    MDB_txn *txn;
+    unsigned table;
+    uint8_t last[RECORD_KEY_MAX];
     size_t last_size;
     uint64_t count, sum;
 };
@@ -64,12 +67,12 @@ struct store_walk {
 static void look_at_record(void *context, const MDB_val *k, const MDB_val *data)
 {
     struct store_walk *w = context;
-    struct view key = view_of(k->mv_data, k->mv_size), value;
-    raft_index index = 0;
+    struct view key = view_of(k->mv_data, k->mv_size), indexed;
+    struct record r;
     uint64_t hash = 0;
 
     w->count++;
-    if (key.size == 0 || key.size > COMMAND_KEY_MAX) {
+    if (!record_key_is_valid(key)) {
         verify_fault(w->v, "record %" PRIu64 ": its key has %zu bytes", w->count, key.size);
         return;
     }
@@ -77,14 +80,17 @@ static void look_at_record(void *context, const MDB_val *k, const MDB_val *data)
         verify_fault(w->v, "record %" PRIu64 ": its key is not greater than the one before it", w->count);
     memcpy(w->last, key.data, key.size);
     w->last_size = key.size;
-    if (kv_record_split(key, data, &value, &index) != 0)
+    if (kv_record_split(key, data, &r) != 0)
         verify_fault(w->v, "record %" PRIu64 ": its hash is not that of its key, index and value", w->count);
-    if (kv_record_head(data, &index, &hash) != 0)
+    if (kv_record_head(key, data, &r, &hash) != 0)
         return;
     w->sum += hash;
-    if (index == 0 || index > w->store->applied.index)
+    if (r.index == 0 || r.index > w->store->applied.index)
         verify_fault(w->v, "record %" PRIu64 ": it was changed by entry %" PRIu64 ", but the store is at %" PRIu64,
-                     w->count, index, w->store->applied.index);
+                     w->count, r.index, w->store->applied.index);
+    if ((r.lease != 0 || r.ttl_ms != 0) &&
+        (kv_record_find_leased(w->kv, w->txn, w->table, r.lease, key, &indexed) != 0 || !view_equal(indexed, key)))
+        verify_fault(w->v, "record %" PRIu64 ": the index of leases and times to live does not have it", w->count);
 }
 
 /* Calls `look` for each record; 0 at the end of the table. */
@@ -112,12 +118,12 @@ static int walk_table(struct env *env, MDB_txn *txn, unsigned table,
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static void walk_store(struct env *env, MDB_txn *txn, const struct kv_position *p, const struct kv_restoring *restoring,
-                       struct verify *v, struct verify_store *out)
+static void walk_store(struct kv_store *s, MDB_txn *txn, const struct kv_position *p,
+                       const struct kv_restoring *restoring, struct verify *v, struct verify_store *out)
 {
-    struct store_walk w = {.v = v, .store = out};
+    struct store_walk w = {.v = v, .store = out, .kv = s, .txn = txn, .table = restoring->live};
     uint64_t expected = 0;
-    int err = walk_table(env, txn, restoring->live, look_at_record, &w, &expected);
+    int err = walk_table(s->env, txn, w.table, look_at_record, &w, &expected);
 
     if (err != 0)
         verify_fault(v, "the records cannot be read beyond number %" PRIu64 ": %s", w.count, err_text(err));
@@ -129,12 +135,12 @@ static void walk_store(struct env *env, MDB_txn *txn, const struct kv_position *
 }
 
 /* Checks the records of a restore in progress. */
-static void walk_partial_restore(struct env *env, MDB_txn *txn, const struct kv_restoring *restoring, struct verify *v,
-                                 const struct verify_store *store)
+static void walk_partial_restore(struct kv_store *s, MDB_txn *txn, const struct kv_restoring *restoring,
+                                 struct verify *v, const struct verify_store *store)
 {
-    struct store_walk w = {.v = v, .store = store};
+    struct store_walk w = {.v = v, .store = store, .kv = s, .txn = txn, .table = kv_staging_table(restoring)};
     uint64_t ignored = 0;
-    int err = walk_table(env, txn, kv_staging_table(restoring), look_at_record, &w, &ignored);
+    int err = walk_table(s->env, txn, w.table, look_at_record, &w, &ignored);
 
     if (err != 0)
         verify_fault(v, "the records of a restore in progress cannot be read beyond number %" PRIu64 ": %s", w.count,
@@ -163,18 +169,14 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
         err = kv_read_restoring(&s, r->txn, &restoring);
     if (err != 0) {
         verify_fault(v, "a metadata record (position, members, installed, restoring) is wrong: %s", err_text(err));
-    } else if (env_format(s.env) != KV_STORE_FORMAT) {
-        verify_fault(
-            v, "it has format %" PRIu64 ", an older one, and its records are not checked: a start converts it to %d",
-            env_format(s.env), KV_STORE_FORMAT);
     } else {
         *out = (struct verify_store){
             .applied = p.applied, .config_index = p.config_index, .hash = p.hash, .installed = p.installed};
         if (p.config_index > p.applied.index)
             verify_fault(v, "its configuration is of entry %" PRIu64 ", but it is at %" PRIu64, p.config_index,
                          p.applied.index);
-        walk_store(s.env, r->txn, &p, &restoring, v, out);
-        walk_partial_restore(s.env, r->txn, &restoring, v, out);
+        walk_store(&s, r->txn, &p, &restoring, v, out);
+        walk_partial_restore(&s, r->txn, &restoring, v, out);
         out->whole = true;
     }
     env_read_end(s.env, r);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/txn.h"
 
 /* Of an encoded command without the bytes of key and value: op, condition, expected, two
  * lengths. */
@@ -16,19 +17,26 @@ bool command_is_restore(const struct command *c)
     return c->op >= COMMAND_RESTORE_BEGIN && c->op <= COMMAND_RESTORE_ABANDON;
 }
 
+bool command_needs_format(const struct entry *e)
+{
+    struct view payload = entry_payload(e);
+
+    return entry_type(e) == RAFT_COMMAND && payload.size > 0 && payload.data[0] >= COMMAND_FORMAT;
+}
+
 static bool has_count(uint8_t op)
 {
-    return op == COMMAND_RESTORE_PART || op == COMMAND_RESTORE_END;
+    return op == COMMAND_RESTORE_PART || op == COMMAND_RESTORE_END || op == COMMAND_SET_TTL;
 }
 
 static bool has_key(uint8_t op)
 {
-    return op == COMMAND_SET || op == COMMAND_DELETE;
+    return op == COMMAND_SET || op == COMMAND_DELETE || op == COMMAND_SET_TTL;
 }
 
 static bool may_have_value(uint8_t op)
 {
-    return op == COMMAND_SET || op == COMMAND_RESTORE_PART || op == COMMAND_SET_MANY;
+    return op == COMMAND_SET || op == COMMAND_RESTORE_PART || op == COMMAND_SET_MANY || op >= COMMAND_SET_TTL;
 }
 
 static void walk_command(struct codec *c, struct command *command)
@@ -46,11 +54,13 @@ static void walk_command(struct codec *c, struct command *command)
     command->op = (enum command_op)op;
     command->condition = (enum command_condition)condition;
 
-    codec_require(c, op >= COMMAND_SET && op <= COMMAND_SET_MANY);
+    codec_require(c, op >= COMMAND_SET && op <= COMMAND_EXPIRE);
     codec_require(c, condition <= COMMAND_IF_NOT_INDEX);
     codec_require(c, (command->key.size > 0) == has_key(op));
     codec_require(c, may_have_value(op) || command->value.size == 0);
-    codec_require(c, op != COMMAND_SET_MANY || condition == COMMAND_ALWAYS);
+    codec_require(c, op < COMMAND_SET_MANY || has_key(op) || condition == COMMAND_ALWAYS);
+    codec_require(c, op != COMMAND_FORMAT || command->expected == COMMAND_FORMAT_NEWEST);
+    codec_require(c, op != COMMAND_SET_TTL || command->count <= RECORD_TTL_MAX_MS);
 }
 
 struct entry *command_entry(const struct command *c)
@@ -114,7 +124,7 @@ bool command_decide(const struct command *c, raft_index index, raft_index curren
         *out = (struct command_result){.outcome = COMMAND_FAILED_CONDITION, .index = current};
         return false;
     }
-    if (c->op == COMMAND_SET) {
+    if (c->op != COMMAND_DELETE) {
         *out = (struct command_result){.outcome = exists ? COMMAND_REPLACED : COMMAND_CREATED, .index = index};
         return true;
     }
@@ -139,56 +149,69 @@ void command_decide_restore(const struct command *c, raft_index index, raft_inde
 
 /* ---- the records of a RESTORE_PART or a SET_MANY ---- */
 
-static void walk_record(struct codec *c, uint16_t *key_size, uint32_t *value_size)
-{
-    codec_u16(c, key_size);
-    codec_u32(c, value_size);
+#define LEASED 0x8000u /* in the size of a key: lease and time to live follow the value */
 
-    codec_require(c, *key_size >= 1 && *key_size <= COMMAND_KEY_MAX);
+static void walk_bytes(struct codec *c, struct view *v, size_t size)
+{
+    if (!c->decoding) {
+        bytes_append(c->out, v->data, size);
+        return;
+    }
+    codec_require(c, size <= c->in.size);
+    if (c->err != 0)
+        return;
+    *v = view_of(c->in.data, size);
+    c->in = view_of(c->in.data + size, c->in.size - size);
 }
 
-void command_part_append(struct bytes *out, struct view key, struct view value)
+static void walk_record(struct codec *c, struct record *r)
 {
-    uint16_t key_size = (uint16_t)key.size;
-    uint32_t value_size = (uint32_t)value.size;
+    uint16_t key_size = (uint16_t)(r->key.size | (r->lease != 0 || r->ttl_ms != 0 ? LEASED : 0));
+    uint32_t value_size = (uint32_t)r->value.size;
+
+    codec_u16(c, &key_size);
+    codec_u32(c, &value_size);
+    walk_bytes(c, &r->key, key_size & ~LEASED);
+    walk_bytes(c, &r->value, value_size);
+    if ((key_size & LEASED) != 0) {
+        codec_u64(c, &r->lease);
+        codec_u64(c, &r->ttl_ms);
+        codec_require(c, (r->lease == 0) != (r->ttl_ms == 0) && r->ttl_ms <= RECORD_TTL_MAX_MS);
+    }
+    codec_require(c, record_key_is_valid(r->key));
+}
+
+void command_part_append(struct bytes *out, const struct record *r)
+{
     struct codec c = codec_encoder(out);
+    struct record copy = *r;
 
-    CHECK(key.size >= 1 && key.size <= COMMAND_KEY_MAX && value.size <= COMMAND_PART_MAX);
-    walk_record(&c, &key_size, &value_size);
-    bytes_append(out, key.data, key.size);
-    if (value.size > 0)
-        bytes_append(out, value.data, value.size);
+    CHECK(r->value.size <= COMMAND_PART_MAX);
+    walk_record(&c, &copy);
 }
 
-int command_part_take(struct view *rest, struct view *key, struct view *value)
+int command_part_take(struct view *rest, struct record *out)
 {
-    struct codec c;
-    uint16_t key_size = 0;
-    uint32_t value_size = 0;
-    size_t left = 0;
+    struct codec c = codec_decoder(*rest);
+    struct record r = {.index = 0};
 
-    if (rest->size < COMMAND_PART_OVERHEAD)
+    walk_record(&c, &r);
+    if (c.err != 0)
         return ERR_MALFORMED;
-    c = codec_decoder(view_of(rest->data, COMMAND_PART_OVERHEAD));
-    walk_record(&c, &key_size, &value_size);
-    left = rest->size - COMMAND_PART_OVERHEAD;
-    if (codec_finish(&c) != 0 || left < key_size || left - key_size < value_size)
-        return ERR_MALFORMED;
-    *key = view_of(rest->data + COMMAND_PART_OVERHEAD, key_size);
-    *value = view_of(key->data + key_size, value_size);
-    *rest = view_of(value->data + value_size, left - key_size - value_size);
+    *rest = c.in;
+    *out = r;
     return 0;
 }
 
 int command_verify(struct view payload)
 {
     struct command c;
-    struct view key, value;
+    struct record r;
     int err = command_decode(payload, &c);
 
-    if (err != 0 || (c.op != COMMAND_RESTORE_PART && c.op != COMMAND_SET_MANY))
-        return err;
-    while (err == 0 && c.value.size > 0)
-        err = command_part_take(&c.value, &key, &value);
+    if (err == 0 && c.op >= COMMAND_TXN)
+        return txn_is_valid(c.value) ? 0 : ERR_MALFORMED;
+    while (err == 0 && !has_key((uint8_t)c.op) && c.value.size > 0)
+        err = command_part_take(&c.value, &r);
     return err;
 }

@@ -9,8 +9,10 @@
 #include "base/bytes.h"
 #include "raft/raft.h"
 #include "wire/entry.h"
+#include "wire/record.h"
 
-#define COMMAND_KEY_MAX 480 /* LMDB allows 511; the rest is reserved */
+#define COMMAND_FORMAT_NEWEST 4u   /* of the store */
+#define COMMAND_COMPARES_TOLD 128u /* struct command_result says of so many whether they held */
 
 enum command_op {
     COMMAND_SET = 1,
@@ -23,7 +25,13 @@ enum command_op {
     COMMAND_RESTORE_END = 5,     /* abandoned unless `count` records are staged */
     COMMAND_RESTORE_ABANDON = 6, /* the leader that handled the restore has failed */
     /* `value`: command_part_append; in one transaction, the last record of a key counts. */
-    COMMAND_SET_MANY = 7
+    COMMAND_SET_MANY = 7,
+    /* The changeover to the store format `expected`. Before it, the commands below have no effect,
+     * and records have no attributes. */
+    COMMAND_FORMAT = 8,
+    COMMAND_SET_TTL = 9, /* a SET of a key that lives `count` milliseconds */
+    COMMAND_TXN = 10,    /* `value`: txn.h */
+    COMMAND_EXPIRE = 11  /* the same, by which a leader deletes keys whose time is over */
 };
 
 /* If-Match and If-None-Match [RFC 9110 13.1], by the log index of the key's last change. */
@@ -40,7 +48,7 @@ struct command {
     enum command_condition condition;
     raft_index expected; /* of the two INDEX conditions */
     struct view key;     /* 1 .. COMMAND_KEY_MAX bytes, of a SET or DELETE; else none */
-    struct view value;   /* of a SET, a RESTORE_PART or a SET_MANY */
+    struct view value;   /* of a SET, and as noted above */
     uint64_t count;      /* records before this RESTORE_PART; all records of a RESTORE_END */
 };
 
@@ -48,12 +56,13 @@ enum command_outcome {
     COMMAND_CREATED = 1, /* SET: the key is new */
     COMMAND_REPLACED,
     COMMAND_DELETED,
-    COMMAND_ABSENT,           /* DELETE: no such key; nothing changed */
-    COMMAND_FAILED_CONDITION, /* nothing changed */
+    COMMAND_ABSENT,           /* no such key to delete or keep, or lease; nothing changed */
+    COMMAND_FAILED_CONDITION, /* nothing changed, but by the steps that a transaction has left */
     COMMAND_STAGED,           /* RESTORE_BEGIN, RESTORE_PART */
     COMMAND_RESTORED,         /* RESTORE_END: the staged records are the store */
     COMMAND_ABANDONED,        /* the staged records are deleted; the store is unchanged */
-    COMMAND_ALL_SET           /* SET_MANY */
+    COMMAND_ALL_SET,          /* SET_MANY */
+    COMMAND_DONE              /* FORMAT; a transaction in which no comparison that ran failed */
 };
 
 struct command_result {
@@ -61,6 +70,9 @@ struct command_result {
     /* Of the key's last change after this command; 0: the key does not exist. STAGED: of the
      * RESTORE_BEGIN. ALL_SET: of all keys. */
     raft_index index;
+    /* Of a transaction: how many keys it deleted, and a bit for each comparison that does not hold,
+     * also for those that were skipped. */
+    uint64_t deleted, failed[COMMAND_COMPARES_TOLD / 64];
 };
 
 /* A finished entry (entry_finish) of type RAFT_COMMAND: one allocation, key and value copied
@@ -72,17 +84,18 @@ int command_decode(struct view payload, struct command *out);
  * ERR_MALFORMED. */
 int command_verify(struct view payload);
 
-/* Appends a record to the value of a RESTORE_PART or a SET_MANY, and takes the first one from it
- * (*rest moves on). ERR_MALFORMED. */
-/* Bytes for each record besides key and value. */
-#define COMMAND_PART_OVERHEAD 6u
-#define COMMAND_PART_MAX      (ENTRY_PAYLOAD_MAX - (64u << 10)) /* bytes of such a value */
-void command_part_append(struct bytes *out, struct view key, struct view value);
-int command_part_take(struct view *rest, struct view *key, struct view *value);
+#define COMMAND_PART_OVERHEAD 6u                                /* bytes before a record's key */
+#define COMMAND_PART_MAX      (ENTRY_PAYLOAD_MAX - (64u << 10)) /* bytes of all records */
+/* Appends key, value, lease and time to live to the value of a RESTORE_PART or a SET_MANY, and
+ * takes the first record from it (*rest moves on). ERR_MALFORMED. */
+void command_part_append(struct bytes *out, const struct record *r);
+int command_part_take(struct view *rest, struct record *out);
 bool command_is_restore(const struct command *c);
+/* Whether the entry is a COMMAND_FORMAT, or a command that needs one before it. */
+bool command_needs_format(const struct entry *e);
 
-/* Decides a SET or DELETE, for the real store and the simulator's: whether `c`, as entry `index`,
- * changes a key whose last change was `current` (0: no such key), and its result. */
+/* Decides a SET or DELETE: whether `c`, as entry `index`, changes a key whose last change was
+ * `current` (0: no such key), and its result. */
 bool command_decide(const struct command *c, raft_index index, raft_index current, struct command_result *out);
 /* The same for a restore. `begin` is the unfinished restore (0: none), with `staged` records.
  * FAILED_CONDITION: `c` belongs to another restore and changes nothing. ABANDONED: the staged

@@ -2,9 +2,13 @@
 
 #include "base/checksum.h"
 
-uint64_t content_record_hash(struct view key, raft_index index, struct view value)
+uint64_t content_record_hash(const struct record *r)
 {
-    return checksum(value.data, value.size, checksum(key.data, key.size, index));
+    uint8_t extension[RECORD_EXTENSION_SIZE];
+    uint64_t seed =
+        record_encode(r, extension) != r->index ? checksum(extension, sizeof extension, r->index) : r->index;
+
+    return checksum(r->value.data, r->value.size, checksum(r->key.data, r->key.size, seed));
 }
 
 uint64_t content_config_hash(raft_index index, const struct members *members)

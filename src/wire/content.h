@@ -7,10 +7,11 @@
 #include "base/bytes.h"
 #include "raft/raft.h"
 #include "wire/members.h"
+#include "wire/record.h"
 
 /* XXH3 of the value, seeded with that of the key, seeded with the index of the key's last
- * change. */
-uint64_t content_record_hash(struct view key, raft_index index, struct view value);
+ * change, or with the XXH3 of the record's extension, which that index seeds. */
+uint64_t content_record_hash(const struct record *r);
 /* XXH3 of the configuration, seeded with its index; 0 without a configuration (index 0). */
 uint64_t content_config_hash(raft_index index, const struct members *members);
 

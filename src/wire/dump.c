@@ -7,18 +7,17 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
-#include "wire/command.h"
 #include "wire/content.h"
 #include "wire/entry.h"
 
 #define MAGIC         UINT64_C(0x31504d5544444652) /* "RFDDUMP1" */
 #define PREFIX_SIZE   16u
 #define FORMAT_MAX    0xffffu /* the high bytes are 0 in all formats */
-#define HEADER_MAX    (40u + 4u + MEMBERS_SIZE_MAX)
+#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX)
 #define HEAD_SIZE     14u /* of a record, and of the trailer up to its checksum */
 #define HASH_SIZE     8u
 #define CHECKSUM_SIZE 8u
-#define BUFFER_MAX    (2 * (HEAD_SIZE + COMMAND_KEY_MAX + ENTRY_PAYLOAD_MAX) + (8u << 20))
+#define BUFFER_MAX    (2 * (HEAD_SIZE + RECORD_KEY_MAX + ENTRY_PAYLOAD_MAX) + (8u << 20))
 #define SEED          0
 /* Consumed bytes are deleted from the buffer in steps of this size. */
 #define GATHERED_BYTES (64u << 10)
@@ -37,7 +36,7 @@ static void walk_prefix(struct codec *c, struct prefix *p)
     codec_u32(c, &p->size);
 }
 
-static void walk_header(struct codec *c, struct dump_header *h, struct view *members)
+static void walk_header(struct codec *c, uint32_t format, struct dump_header *h, struct view *members)
 {
     codec_u64(c, &h->cluster);
     entry_position_walk(c, &h->position.index);
@@ -45,8 +44,11 @@ static void walk_header(struct codec *c, struct dump_header *h, struct view *mem
     codec_u64(c, &h->config_index);
     codec_u64(c, &h->restoring);
     codec_view(c, members, MEMBERS_SIZE_MAX);
+    if (format == DUMP_FORMAT)
+        codec_u64(c, &h->changed);
 
     codec_require(c, h->config_index <= h->position.index && h->restoring <= h->position.index);
+    codec_require(c, h->changed <= h->position.index && (h->changed != 0) == (format == DUMP_FORMAT));
 }
 
 /* The beginning of each record, and of the trailer: there the key size is 0 and `number` is the
@@ -63,7 +65,7 @@ static void walk_head(struct codec *c, struct head *h)
     codec_u32(c, &h->value_size);
     codec_u64(c, &h->number);
 
-    codec_require(c, h->key_size <= COMMAND_KEY_MAX && h->value_size <= ENTRY_PAYLOAD_MAX);
+    codec_require(c, h->key_size <= RECORD_KEY_MAX && h->value_size <= ENTRY_PAYLOAD_MAX);
     codec_require(c, h->key_size != 0 || h->value_size == 0);
 }
 
@@ -101,7 +103,7 @@ static void sum_from(struct dump_encoder *e, const struct bytes *out, size_t bef
 void dump_encode_header(struct dump_encoder *e, const struct dump_header *h, struct bytes *out)
 {
     struct dump_header copy = *h;
-    struct prefix prefix = {.magic = MAGIC, .format = DUMP_FORMAT};
+    struct prefix prefix = {.magic = MAGIC, .format = h->changed != 0 ? DUMP_FORMAT : DUMP_FORMAT_OLDEST};
     struct codec c = codec_encoder(out);
     size_t before = out->size;
     struct bytes members;
@@ -112,7 +114,7 @@ void dump_encode_header(struct dump_encoder *e, const struct dump_header *h, str
     CHECK(!members.overflow);
     view = bytes_view(&members);
     walk_prefix(&c, &prefix);
-    walk_header(&c, &copy, &view);
+    walk_header(&c, prefix.format, &copy, &view);
     bytes_clear(&members);
     CHECK(!out->overflow);
     codec_put_u32(out->data + before + PREFIX_SIZE - 4, (uint32_t)(out->size - before - PREFIX_SIZE));
@@ -120,20 +122,21 @@ void dump_encode_header(struct dump_encoder *e, const struct dump_header *h, str
     sum_from(e, out, before);
 }
 
-void dump_encode_record(struct dump_encoder *e, const struct dump_record *r, struct bytes *out)
+void dump_encode_record(struct dump_encoder *e, const struct record *r, struct bytes *out)
 {
-    struct head head = {.key_size = (uint16_t)r->key.size, .value_size = (uint32_t)r->value.size, .number = r->index};
+    uint8_t extension[RECORD_EXTENSION_SIZE];
+    struct head head = {(uint16_t)r->key.size, (uint32_t)r->value.size, record_encode(r, extension)};
     struct codec c = codec_encoder(out);
     size_t before = out->size;
 
     CHECK(r->key.size > 0);
     walk_head(&c, &head);
+    bytes_append(out, extension, record_extension_size(head.number));
     bytes_append(out, r->key.data, r->key.size);
-    if (r->value.size > 0)
-        bytes_append(out, r->value.data, r->value.size);
+    bytes_append(out, r->value.data, r->value.size);
     sum_from(e, out, before);
     if (!e->in_staged)
-        e->hash += content_record_hash(r->key, r->index, r->value);
+        e->hash += content_record_hash(r);
     e->count++;
 }
 
@@ -179,10 +182,10 @@ struct dump_decoder {
     struct bytes in;
     size_t used; /* of `in`, consumed */
     enum stage stage;
-    uint32_t header_size;
+    struct prefix prefix;
     uint64_t count, hash;
     struct dump_header header;
-    uint8_t last[COMMAND_KEY_MAX]; /* the key of the last record */
+    uint8_t last[RECORD_KEY_MAX]; /* the key of the last record */
     size_t last_size;
     uint64_t taken; /* consumed since the beginning of the dump */
     const char *fault;
@@ -264,11 +267,11 @@ static int decode_prefix(struct dump_decoder *d, struct view in)
         return wrong(d, ERR_FORMAT, "it is not a backup of raftd");
     if (prefix.format > FORMAT_MAX)
         return wrong(d, ERR_CORRUPT, "bytes are missing; curl -d removes some: send the unchanged file with curl -T");
-    if (prefix.format != DUMP_FORMAT)
+    if (prefix.format < DUMP_FORMAT_OLDEST || prefix.format > DUMP_FORMAT)
         return wrong(d, ERR_FORMAT, "this version of raftd does not support its format");
     if (prefix.size > HEADER_MAX)
         return wrong(d, ERR_CORRUPT, "the size of the header is wrong");
-    d->header_size = prefix.size;
+    d->prefix = prefix;
     d->stage = STAGE_HEADER;
     return 0;
 }
@@ -278,7 +281,7 @@ static int decode_header(struct dump_decoder *d, struct view in)
     struct codec c = codec_decoder(in);
     struct view members = {NULL, 0};
 
-    walk_header(&c, &d->header, &members);
+    walk_header(&c, d->prefix.format, &d->header, &members);
     if (codec_finish(&c) != 0 || members_decode(members, &d->header.members) != 0)
         return wrong(d, ERR_CORRUPT, "the header does not decode");
     d->hash = content_config_hash(d->header.config_index, &d->header.members);
@@ -305,12 +308,23 @@ static int end_records(struct dump_decoder *d, uint64_t count)
     return 0;
 }
 
+/* Whether record_encode could have written these attributes. */
+static bool is_extension(const struct record *r)
+{
+    if (r->ttl_ms > RECORD_TTL_MAX_MS || (r->lease != 0 && (r->ttl_ms != 0 || r->key.size > COMMAND_KEY_MAX)))
+        return false;
+    if (r->version == 1)
+        return r->created == r->index && (r->lease != 0 || r->ttl_ms != 0);
+    return r->version > 1 && r->created > 0 && r->created <= r->index;
+}
+
 /* A record or the end of the records. Nothing is consumed until all its bytes are there. */
-static int decode_record(struct dump_decoder *d, enum dump_step *step, struct dump_record *record)
+static int decode_record(struct dump_decoder *d, enum dump_step *step, struct record *record)
 {
     struct codec c;
     struct head head = {0};
     struct view whole;
+    size_t size = HEAD_SIZE;
 
     if (d->in.size - d->used < HEAD_SIZE)
         return 0;
@@ -318,20 +332,23 @@ static int decode_record(struct dump_decoder *d, enum dump_step *step, struct du
     walk_head(&c, &head);
     if (codec_finish(&c) != 0)
         return wrong(d, ERR_CORRUPT, "the sizes of a record are over their limits");
-    if (!consume(d, HEAD_SIZE + head.key_size + head.value_size, &whole))
+    size += head.key_size > 0 ? record_extension_size(head.number) : 0;
+    if (!consume(d, size + head.key_size + head.value_size, &whole))
         return 0;
     if (head.key_size == 0)
         return end_records(d, head.number);
-    record->key = view_of(whole.data + HEAD_SIZE, head.key_size);
-    record->value = view_of(whole.data + HEAD_SIZE + head.key_size, head.value_size);
-    record->index = head.number;
+    record->key = view_of(whole.data + size, head.key_size);
+    record->value = view_of(whole.data + size + head.key_size, head.value_size);
+    record_decode(head.number, whole.data + HEAD_SIZE, record);
     record->staged = d->stage == STAGE_STAGED_RECORDS;
     if (record->index == 0 || record->index > d->header.position.index)
         return wrong(d, ERR_CORRUPT, "the index of a record is 0 or above that of the dump");
+    if (!record_key_is_valid(record->key) || (size > HEAD_SIZE && (d->header.changed == 0 || !is_extension(record))))
+        return wrong(d, ERR_CORRUPT, "the key or the attributes of a record are impossible");
     if (!in_order(d, record->key))
         return wrong(d, ERR_CORRUPT, "a key is not greater than the one before it");
     if (!record->staged)
-        d->hash += content_record_hash(record->key, record->index, record->value);
+        d->hash += content_record_hash(record);
     d->count++;
     *step = DUMP_RECORD;
     return 0;
@@ -346,7 +363,7 @@ static int decode_checksum(struct dump_decoder *d, enum dump_step *step, struct 
     return 0;
 }
 
-static int decode_next(struct dump_decoder *d, enum dump_step *step, struct dump_record *record)
+static int decode_next(struct dump_decoder *d, enum dump_step *step, struct record *record)
 {
     struct view in;
     int err = 0;
@@ -359,7 +376,7 @@ static int decode_next(struct dump_decoder *d, enum dump_step *step, struct dump
             return err;
     }
     if (d->stage == STAGE_HEADER) {
-        if (!consume(d, d->header_size, &in))
+        if (!consume(d, d->prefix.size, &in))
             return 0;
         *step = DUMP_HEADER;
         return decode_header(d, in);
@@ -388,7 +405,7 @@ static int decode_next(struct dump_decoder *d, enum dump_step *step, struct dump
     return d->used < d->in.size ? wrong(d, ERR_CORRUPT, "there are bytes behind the trailer") : 0;
 }
 
-int dump_decoder_next(struct dump_decoder *d, enum dump_step *step, struct dump_record *record)
+int dump_decoder_next(struct dump_decoder *d, enum dump_step *step, struct record *record)
 {
     *step = DUMP_WANTS_MORE;
     if (d->err == 0)

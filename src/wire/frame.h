@@ -37,6 +37,7 @@
 #define PROTOCOL_VERSION_MAX    3
 #define PROTOCOL_VERSION_HASHES 2 /* the first with FRAME_HASH and FRAME_HASH_MISMATCH */
 #define PROTOCOL_VERSION_ABOUT  3 /* the first with FRAME_ABOUT */
+#define PROTOCOL_VERSION_FORMAT 3 /* the first for members of store format 4 */
 #define PROTOCOL_VERSION_TLS    3 /* the first that encrypts links with a secret */
 
 enum frame_type {

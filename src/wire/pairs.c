@@ -33,19 +33,48 @@ static void append_base64(struct bytes *out, struct view in)
     }
 }
 
-void pairs_append(struct bytes *out, struct view key, struct view value, uint64_t etag)
+void pairs_append_head(struct bytes *out, const struct record *r)
 {
     bytes_append_text(out, "{\"key\":\"");
-    key_encode(out, key);
-    bytes_printf(out, "\",\"etag\":%" PRIu64, etag);
-    if (text_is_utf8(value)) {
-        bytes_append_text(out, ",\"value\":\"");
-        text_json_escape(out, value);
-    } else {
-        bytes_append_text(out, ",\"value_base64\":\"");
-        append_base64(out, value);
+    key_encode(out, r->key);
+    bytes_printf(out, "\",\"etag\":%" PRIu64, r->index);
+    if (r->ttl_ms != 0)
+        bytes_printf(out, ",\"ttl\":%" PRIu64, (r->ttl_ms + 999) / 1000);
+}
+
+bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most)
+{
+    size_t end = v->value.size - v->sent > most ? v->sent + most : v->value.size;
+
+    if (v->sent == 0) {
+        v->is_text = text_is_utf8(v->value);
+        bytes_append_text(out, v->is_text ? ",\"value\":\"" : ",\"value_base64\":\"");
     }
-    bytes_append_text(out, "\"}\n");
+    /* A piece ends behind a whole character, or a whole group of base64. */
+    while (end < v->value.size && (v->is_text ? (v->value.data[end] & 0xc0) == 0x80 : end % 3 != 0))
+        end++;
+    if (end > 0)
+        (v->is_text ? text_json_escape : append_base64)(out, view_of(v->value.data + v->sent, end - v->sent));
+    v->sent = end;
+    if (end == v->value.size)
+        bytes_append_text(out, "\"}\n");
+    return end == v->value.size;
+}
+
+void pairs_append(struct bytes *out, const struct record *r)
+{
+    pairs_append_head(out, r);
+    pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
+}
+
+void pairs_append_backup(struct bytes *out, const struct record *r)
+{
+    pairs_append_head(out, r);
+    if (r->version > 1)
+        bytes_printf(out, ",\"created\":%" PRIu64 ",\"version\":%" PRIu64, r->created, r->version);
+    if (r->lease != 0)
+        bytes_printf(out, ",\"lease\":%" PRIu64, r->lease);
+    pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
 }
 
 void pairs_append_header(struct bytes *out, uint64_t cluster, uint64_t index, uint64_t term)
@@ -76,11 +105,25 @@ bool pairs_expected(struct view begin)
 
 enum stage { STAGE_HEADER, STAGE_PAIRS, STAGE_END };
 
-/* The last three are from the formats of etcd and Consul. */
-enum field { KEY, ETAG, VALUE, VALUE_BASE64, COUNT, XXH3, RAFTD_BACKUP, CLUSTER, INDEX, TERM, KVS, CREATED, FLAGS };
+/* The fields of pairs, then those of backups, then those of the formats of etcd and Consul. */
+enum { KEY, ETAG, VALUE, VALUE_BASE64, TTL, DELETE, PAIR_FIELDS };
+enum {
+    CREATED = PAIR_FIELDS,
+    KEY_VERSION,
+    LEASE,
+    COUNT,
+    XXH3,
+    RAFTD_BACKUP,
+    CLUSTER,
+    INDEX,
+    TERM,
+    KVS,
+    REVISION,
+    FLAGS
+};
 static const char *const field_names[] = {
-    "key",     "etag",  "value", "value_base64", "count",           "xxh3", "raftd_backup",
-    "cluster", "index", "term",  "kvs",          "create_revision", "flags"};
+    "key",   "etag", "value",        "value_base64", "ttl",   "delete", "created", "version",         "lease",
+    "count", "xxh3", "raftd_backup", "cluster",      "index", "term",   "kvs",     "create_revision", "flags"};
 #define FIELDS (sizeof field_names / sizeof field_names[0])
 
 struct pairs_reader {
@@ -96,7 +139,7 @@ struct pairs_reader {
     enum stage stage;
     uint64_t line, count;
     struct json_line_field fields[FIELDS]; /* of the last line */
-    uint8_t key[COMMAND_KEY_MAX], last[COMMAND_KEY_MAX];
+    uint8_t key[RECORD_KEY_MAX], last[RECORD_KEY_MAX];
     size_t last_size;
     struct bytes key_text, value_text; /* buffers for strings with escapes */
     struct bytes decoded;              /* buffer for a value in base64 */
@@ -214,7 +257,7 @@ static void add_to_sums(struct pairs_reader *r, struct view line, struct view pl
 }
 
 /* Sets *out, unless the field is missing. */
-static int take_number(struct pairs_reader *r, enum field name, uint64_t *out)
+static int take_number(struct pairs_reader *r, unsigned name, uint64_t *out)
 {
     char fault[80];
 
@@ -311,21 +354,43 @@ static int check_order(struct pairs_reader *r, struct view key)
     return 0;
 }
 
-static int take_pair(struct pairs_reader *r, struct pairs_item *item)
+static int take_key(struct pairs_reader *r, struct view *out)
 {
     const struct json_line_field *key = &r->fields[KEY];
+    size_t most = r->bulk ? COMMAND_KEY_MAX : RECORD_KEY_MAX;
 
     if (key->kind == LINE_ABSENT)
         return fail(r, "there is no \"key\" (in small letters): a pair is {\"key\":\"K\",\"value\":\"V\"}");
-    if (key->kind != LINE_STRING || key_decode(json_line_string(key, &r->key_text), r->key, &item->key) != 0 ||
-        item->key.size == 0)
+    out->data = r->key;
+    if (key->kind != LINE_STRING ||
+        text_percent_decode(json_line_string(key, &r->key_text), r->key, most, &out->size) != 0 ||
+        !record_key_is_valid(*out))
         return fail(r, "\"key\" is no percent-encoded key of 1 to 480 bytes (a % in it is written %25)");
-    if (!r->bulk && check_order(r, item->key) != 0)
+    return 0;
+}
+
+static int take_ttl(struct pairs_reader *r, uint64_t *ms)
+{
+    uint64_t seconds = 0;
+
+    if (r->fields[TTL].kind == LINE_ABSENT || view_equal(r->fields[TTL].raw, view_of_text("null")))
+        return 0;
+    if (json_line_number(&r->fields[TTL], &seconds) != 0 || seconds == 0 || seconds > RECORD_TTL_MAX_MS / 1000)
+        return fail(r, "\"ttl\" is to be 1 to 9000000000 seconds, without quotation marks; a key without it stays");
+    *ms = 1000 * seconds;
+    return 0;
+}
+
+static int take_pair(struct pairs_reader *r, struct record *pair)
+{
+    if (take_key(r, &pair->key) != 0 || take_ttl(r, &pair->ttl_ms) != 0)
+        return ERR_MALFORMED;
+    if (!r->bulk && (check_order(r, pair->key) != 0 || take_number(r, ETAG, &pair->index) != 0 ||
+                     take_number(r, CREATED, &pair->created) != 0 || take_number(r, KEY_VERSION, &pair->version) != 0 ||
+                     take_number(r, LEASE, &pair->lease) != 0))
         return ERR_MALFORMED;
     r->count++;
-    if (!r->bulk && take_number(r, ETAG, &item->etag) != 0)
-        return ERR_MALFORMED;
-    return take_value(r, &item->value);
+    return take_value(r, &pair->value);
 }
 
 static int take_trailer(struct pairs_reader *r)
@@ -355,7 +420,7 @@ static bool is_foreign(const struct pairs_reader *r)
 {
     const struct json_line_field *f = r->fields;
 
-    if (f[CREATED].kind != LINE_ABSENT)
+    if (f[REVISION].kind != LINE_ABSENT)
         return true;
     if (f[KEY].kind == LINE_ABSENT || f[VALUE].kind == LINE_ABSENT)
         return f[KVS].kind == LINE_NESTED;
@@ -401,7 +466,7 @@ static int take(struct pairs_reader *r, struct view line, enum pairs_step *step,
         return take_trailer(r);
     }
     *step = PAIRS_PAIR;
-    return take_pair(r, item);
+    return take_pair(r, &item->pair);
 }
 
 /* Without a complete line: an error if the line is too long already, or if no more bytes come. */

@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <time.h>
 
+#include "../records.h"
 #include "base/check.h"
 #include "store/datadir.h"
 #include "store/kv_store.h"
@@ -102,7 +103,7 @@ static void apply(unsigned count, unsigned key, unsigned step)
     for (unsigned i = 0; i < count; i++)
         entries[i] = set_at(kv_last + 1 + i, key + i * step);
     start = now_ns(CLOCK_MONOTONIC);
-    CHECK(kv_store_apply(kv, entries, count, results, NULL) == 0);
+    CHECK(kv_store_apply(kv, entries, count, results, NULL, NULL) == 0);
     CHECK(kv_store_commit(kv) == 0);
     samples[0] = now_ns(CLOCK_MONOTONIC) - start;
     kv_last += count;
@@ -155,7 +156,7 @@ static void bench_get(const char *what, unsigned rounds, unsigned keys)
         snprintf(name, sizeof name, "key/%09u", random_below(keys));
         start = now_ns(CLOCK_MONOTONIC);
         CHECK(kv_view_open(kv, &v) == 0);
-        CHECK(kv_view_get(v, view_of_text(name), &value, &index) == 0);
+        CHECK(view_get(v, view_of_text(name), &value, &index) == 0);
         kv_view_close(v);
         samples[i] = now_ns(CLOCK_MONOTONIC) - start;
     }

@@ -104,6 +104,26 @@ finish() {
     exit
 }
 
+# ---- the released version ----
+
+released=7c6802a
+
+has_release() {
+    [ -e "$top/.git" ] && git -C "$top" cat-file -e "$released^{commit}" 2>/dev/null
+}
+
+# build_release: its program, as $build/released/raftd, which stays there for other tests.
+build_release() {
+    local source=$build/released/source
+    (
+        flock 9
+        [ ! -e "$build/released/raftd" ] || exit 0
+        rm -rf "$source" && mkdir -p "$source/build" && git -C "$top" archive "$released" | tar -x -C "$source" &&
+            cd "$source" && autoreconf -i && cd build && ../configure -q CFLAGS=-O0 && make -j"$(nproc)" raftd &&
+            mv raftd "$build/released" && rm -rf "$source"
+    ) 9<"$build/Makefile" >"$dir/released.out" 2>&1 || tail -n 20 "$dir/released.out"
+}
+
 # ---- statements ----
 
 ok() {

@@ -11,7 +11,6 @@ if [ -z "${RAFTD_TEST_MOUNTS:-}" ]; then
 fi
 . "$(dirname "$0")/lib.sh"
 begin 23
-released=7c6802a
 service=/lib/systemd/system/raftd.service
 
 # ---- packages, which stay in the build tree for the next run ----
@@ -20,16 +19,6 @@ service=/lib/systemd/system/raftd.service
 is_current() {
     [ -e "$1" ] && [ -z "$(cd "$top" && find src man README LICENSE Makefile.am configure.ac scripts/debian \
         scripts/package.sh -newer "$1" -print -quit)" ]
-}
-
-# build_release: the program of the released commit, as $build/released/raftd.
-build_release() {
-    local source=$build/released/source
-    rm -rf "$source" && mkdir -p "$source/build" || return 1
-    git -C "$top" archive "$released" | tar -x -C "$source" || return 1
-    (cd "$source" && autoreconf -i && cd build && ../configure -q CFLAGS=-O0 &&
-        make -j"$(nproc)" raftd) || return 1
-    mv "$source/build/raftd" "$build/released" && rm -rf "$source"
 }
 
 # package_release FILE: the release had no package. This one has its program, and all else from the
@@ -50,11 +39,11 @@ if ! is_current "$package"; then
 fi
 [ -e "$package" ] || finish
 first=$package
-if [ ! -e "$top/.git" ] || ! git -C "$top" cat-file -e "$released^{commit}" 2>/dev/null; then
+if ! has_release; then
     echo "# the history of git has no commit $released here: no upgrade from it"
 else
     first=$dir/released.deb
-    [ -e "$build/released/raftd" ] || build_release >"$dir/released.log" 2>&1 || tail -n 20 "$dir/released.log"
+    build_release
     check "the release is packaged" package_release "$first"
 fi
 echo "# packages are there after $SECONDS s"

@@ -128,7 +128,7 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
 }
 
 int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
-                   uint64_t *hashes)
+                   uint64_t *hashes, struct changes **changes)
 {
     struct command c;
 
@@ -156,6 +156,8 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
         if (c.op == COMMAND_SET || c.op == COMMAND_DELETE)
             command_decide(&c, pos.index, 0, &results[i]);
     }
+    *changes = changes_new(entry_pos(entries[0]).index);
+    (*changes)->last = s->now.applied.index;
     return 0;
 }
 

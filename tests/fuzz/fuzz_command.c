@@ -17,12 +17,13 @@ static void check_decision(const struct command *c, raft_index current)
 /* The records of a part, encoded again, are the same bytes as far as they decode. */
 static void check_part(struct view value)
 {
-    struct view rest = value, key, text;
+    struct view rest = value;
+    struct record record;
     struct bytes again;
 
     bytes_init(&again, value.size + 1);
-    while (rest.size > 0 && command_part_take(&rest, &key, &text) == 0)
-        command_part_append(&again, key, text);
+    while (rest.size > 0 && command_part_take(&rest, &record) == 0)
+        command_part_append(&again, &record);
     CHECK(view_starts_with(value, bytes_view(&again)));
     CHECK(again.size + rest.size == value.size);
     bytes_clear(&again);

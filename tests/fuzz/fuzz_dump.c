@@ -20,7 +20,7 @@ static struct outcome read_dump(struct view in, size_t piece)
     struct dump_decoder *d = dump_decoder_new();
     struct outcome o = {0, 0, false};
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record r;
+    struct record r;
 
     while (o.err == 0 && !o.end) {
         o.err = dump_decoder_next(d, &step, &r);

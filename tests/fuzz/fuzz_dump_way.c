@@ -25,14 +25,14 @@ static void add_record(struct dump_encoder *e, struct made *m, struct choices *i
 {
     static const unsigned sizes[] = {0, 1, 100, sizeof value};
     unsigned i = m->count + m->staged;
-    struct dump_record r;
+    struct record r;
 
     snprintf(m->records[i].key, sizeof m->records[i].key, "k%u%c", 10 + i, 'a' + (int)choose(in, 20));
     m->records[i].size = sizes[choose(in, 4)];
     m->records[i].index = 1 + choose_byte(in);
-    r = (struct dump_record){.key = view_of_text(m->records[i].key),
-                             .value = view_of(value, m->records[i].size),
-                             .index = m->records[i].index};
+    r = (struct record){.key = view_of_text(m->records[i].key),
+                        .value = view_of(value, m->records[i].size),
+                        .index = m->records[i].index};
     dump_encode_record(e, &r, &m->bytes);
 }
 
@@ -58,7 +58,7 @@ static void make(struct made *m, struct choices *in)
     dump_encoder_free(e);
 }
 
-static void check_record(const struct made *m, unsigned i, const struct dump_record *r)
+static void check_record(const struct made *m, unsigned i, const struct record *r)
 {
     CHECK(i < m->count + m->staged);
     CHECK(view_equal(r->key, view_of_text(m->records[i].key)));
@@ -72,7 +72,7 @@ static bool arrives(const struct made *m, struct view in, size_t piece, bool who
 {
     struct dump_decoder *d = dump_decoder_new();
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record r;
+    struct record r;
     unsigned records = 0;
     int err = 0;
 

@@ -23,13 +23,13 @@ static void check_pair(const struct pairs_item *item)
 
     bytes_init(&out, 1 << 24);
     pairs_append_header(&out, 1, 2, 3);
-    pairs_append(&out, item->key, item->value, item->etag);
+    pairs_append(&out, &item->pair);
     pairs_reader_feed(r, bytes_view(&out));
     CHECK(pairs_reader_next(r, &step, &again) == 0 && step == PAIRS_HEADER);
     CHECK(pairs_reader_next(r, &step, &again) == 0 && step == PAIRS_PAIR);
-    CHECK(view_equal(again.key, item->key));
-    CHECK(view_equal(again.value, item->value));
-    CHECK(again.etag == item->etag);
+    CHECK(view_equal(again.pair.key, item->pair.key));
+    CHECK(view_equal(again.pair.value, item->pair.value));
+    CHECK(again.pair.index == item->pair.index);
     bytes_clear(&out);
     pairs_reader_free(r);
 }

@@ -423,7 +423,7 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
     pthread_mutex_unlock(&n->lock);
 }
 
-bool service_scan_next(struct service_scan *s, struct view *key, struct view *value, uint64_t *etag)
+bool service_scan_next(struct service_scan *s, struct record *out)
 {
     struct node *n = s->node;
     const struct pair *p = s->at < n->count ? &n->pairs[s->at] : NULL;
@@ -434,9 +434,7 @@ bool service_scan_next(struct service_scan *s, struct view *key, struct view *va
         s->complete = true;
         return false;
     }
-    *key = key_of(p);
-    *value = view_of(p->value, p->value_size);
-    *etag = p->etag;
+    *out = (struct record){.key = key_of(p), .value = view_of(p->value, p->value_size), .index = p->etag};
     s->at++;
     s->given++;
     return true;
@@ -501,15 +499,13 @@ bool service_backup_read(struct service_backup *b, size_t size, struct bytes *ou
     return out->size > before;
 }
 
-bool service_backup_next(struct service_backup *b, struct view *key, struct view *value, uint64_t *etag)
+bool service_backup_next(struct service_backup *b, struct record *out)
 {
     const struct pair *p = b->at < b->node->count ? &b->node->pairs[b->at] : NULL;
 
     if (p == NULL || is_interrupted(b))
         return false;
-    *key = key_of(p);
-    *value = view_of(p->value, p->value_size);
-    *etag = p->etag;
+    *out = (struct record){.key = key_of(p), .value = view_of(p->value, p->value_size), .index = p->etag};
     b->at++;
     return true;
 }
@@ -548,7 +544,7 @@ void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk
     pthread_mutex_unlock(&n->lock);
 }
 
-bool service_bulk_set(struct service_bulk *b, struct view key, struct view value, uint64_t line)
+bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line)
 {
     struct node *n = b->node;
 
@@ -556,7 +552,7 @@ bool service_bulk_set(struct service_bulk *b, struct view key, struct view value
     if (n->fake.bulk_breaks != 0 && b->written == n->fake.bulk_breaks)
         b->code = n->fake.bulk_code;
     if (b->code == SERVICE_OK) {
-        put(n, key, value, ++n->index);
+        put(n, pair->key, pair->value, ++n->index);
         b->written = line;
     }
     pthread_mutex_unlock(&n->lock);
@@ -613,10 +609,10 @@ bool service_upload_bytes(struct service_upload *u, struct view bytes, struct se
     return false;
 }
 
-bool service_upload_pair(struct service_upload *u, struct view key, struct view value, struct service_result *r)
+bool service_upload_pair(struct service_upload *u, const struct record *pair, struct service_result *r)
 {
     (void)r;
-    fake_set(u->fresh, key, value);
+    fake_set(u->fresh, pair->key, pair->value);
     return true;
 }
 

@@ -102,12 +102,12 @@ struct outcome {
 static void append_item(struct outcome *o, const struct pairs_item *item)
 {
     o->pairs++;
-    o->key_size = item->key.size;
-    o->value_size = item->value.size;
-    ck_assert_uint_le(item->value.size, sizeof o->value);
-    memcpy(o->key, item->key.data, item->key.size);
-    if (item->value.size > 0)
-        memcpy(o->value, item->value.data, item->value.size);
+    o->key_size = item->pair.key.size;
+    o->value_size = item->pair.value.size;
+    ck_assert_uint_le(item->pair.value.size, sizeof o->value);
+    memcpy(o->key, item->pair.key.data, item->pair.key.size);
+    if (item->pair.value.size > 0)
+        memcpy(o->value, item->pair.value.data, item->pair.value.size);
 }
 
 static struct outcome read_lines(struct view in, size_t piece)
@@ -188,7 +188,7 @@ START_TEST(lines_carry_any_bytes)
 
         bytes_reset(&out);
         pairs_append_header(&out, 1, 2, 3);
-        pairs_append(&out, k, v, 9);
+        pairs_append(&out, &(struct record){.key = k, .value = v, .index = 9});
         bytes_append_text(&out, "{\"count\":1}\n");
         o = read_lines(bytes_view(&out), 1000);
         ck_assert_msg(o.err == 0 && o.end && o.pairs == 1, "size %u: %s", size, o.fault);

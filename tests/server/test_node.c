@@ -53,8 +53,7 @@ START_TEST(a_listing_is_a_snapshot)
     struct service_status status;
     struct server *s = &servers[0];
     struct service_scan *scan = NULL;
-    struct view key, value;
-    uint64_t etag = 0;
+    struct record r;
     bool complete = false;
     char name[8];
 
@@ -74,11 +73,11 @@ START_TEST(a_listing_is_a_snapshot)
     ck_assert_uint_eq(status.scans, 1);
     for (unsigned i = 3; i < 6; i++) {
         snprintf(name, sizeof name, "a%u", i);
-        ck_assert(service_scan_next(scan, &key, &value, &etag));
-        ck_assert(view_equal(key, view_of_text(name)));
+        ck_assert(service_scan_next(scan, &r));
+        ck_assert(view_equal(r.key, view_of_text(name)));
     }
-    ck_assert(!service_scan_next(scan, &key, &value, &etag));
-    ck_assert(!service_scan_next(scan, &key, &value, &etag));
+    ck_assert(!service_scan_next(scan, &r));
+    ck_assert(!service_scan_next(scan, &r));
     service_scan_close(scan, &complete);
     ck_assert(complete);
     service_status(s->node, &status);

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../records.h"
 #include "../store/crash_disk.h"
 #include "../store/store_test.h"
 #include "../suite.h"
@@ -112,7 +113,7 @@ static enum start_result check_key(struct kv_view *v, unsigned k, raft_index at,
     int err;
 
     snprintf(key, sizeof key, "%02u", k);
-    err = kv_view_get(v, view_of_text(key), &found, &etag);
+    err = view_get(v, view_of_text(key), &found, &etag);
     if (err != 0 && err != ERR_NOT_FOUND)
         return refused(why, key, err);
     if (there == (err == 0) && (!there || (etag == about && view_equal(found, view_of(value, value_of(about, value))))))
@@ -298,7 +299,7 @@ static void make_leader_snapshot(struct kv_store *source, raft_index until, stru
         struct entry *e = i == 1 ? members_entry_at(1, 1, &m.s.membership.latest) : entry_of(i);
         struct command_result result;
 
-        ck_assert_int_eq(kv_store_apply(source, &e, 1, &result, NULL), 0);
+        ck_assert_int_eq(kv_store_apply(source, &e, 1, &result, NULL, NULL), 0);
         entry_unref(e);
     }
     ck_assert_int_eq(kv_store_commit(source), 0);

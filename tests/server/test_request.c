@@ -4,9 +4,11 @@
 
 #include <stdlib.h>
 
+#include "../records.h"
 #include "../suite.h"
 #include "base/check.h"
 #include "server_test.h"
+#include "store/kv_command.h"
 
 static struct test_member m;
 
@@ -253,7 +255,7 @@ START_TEST(a_read_of_one_key_waits_for_a_bulk_write)
     struct bytes records;
 
     bytes_init(&records, 100);
-    command_part_append(&records, view_of_text("k"), view_of_text("v"));
+    part_append(&records, view_of_text("k"), view_of_text("v"));
     set.value = bytes_view(&records);
     lead_with_entries(&m, 0);
     apply_with_reads(command_entry(&set), &r, 1);
@@ -677,14 +679,39 @@ END_TEST
 
 /* ---- waits for a change of a key ---- */
 
-/* That an entry with this command was applied. Returns whether r was woken, and has it sleep
- * again. */
-static bool wakes(struct request *r, const struct command *c, enum command_outcome outcome)
+static int find_any(void *context, struct view key, unsigned flags, struct record *out)
 {
+    (void)context;
+    (void)flags;
+    *out = (struct record){.key = key, .index = 1};
+    return 0;
+}
+
+static int write_none(void *context, const struct key_change *change)
+{
+    (void)context;
+    (void)change;
+    return 0;
+}
+
+/* That an entry with this command was applied to a store that has all keys. Returns whether r was
+ * woken, and has it sleep again. */
+static bool wakes(struct request *r, const struct command *c)
+{
+    const struct kv_tables tables = {.find = find_any, .write = write_none};
     struct entry *e = command_entry(c);
+    struct changes *changes = changes_new(2);
+    struct command_result result;
+    raft_index changed = 1;
     bool woken;
 
-    requests_changed(&m.s, e, &(struct command_result){.outcome = outcome});
+    entry_stamp(e, (struct raft_pos){2, 1});
+    if (command_is_restore(c))
+        changes->unlisted = 2;
+    else
+        ck_assert_int_eq(kv_command_apply(&tables, e, c, &changed, changes, &result), 0);
+    requests_changed(&m.s, changes);
+    changes_unref(changes);
     entry_unref(e);
     woken = requests_take(&m.s.requests) == r; /* without a leader its read ends at once */
     if (woken)
@@ -702,25 +729,25 @@ START_TEST(a_wait_is_woken_by_changes_of_its_key)
     member_open(&m, 1, 3, CLOSED_PORT);
     request_wait(&m.s, &r, view_of_text("k"));
     request_sleep(&m.s, &r);
-    ck_assert(wakes(&r, &set, COMMAND_CREATED));
-    ck_assert(wakes(&r, &set, COMMAND_REPLACED));
-    ck_assert(wakes(&r, &set, COMMAND_DELETED));
-    ck_assert(!wakes(&r, &set, COMMAND_FAILED_CONDITION));
-    ck_assert(!wakes(&r, &other, COMMAND_CREATED));
+    ck_assert(wakes(&r, &set));
+    ck_assert(wakes(&r, &set));
+    ck_assert(wakes(&r, &(struct command){.op = COMMAND_DELETE, .key = set.key}));
+    ck_assert(!wakes(&r, &(struct command){.op = COMMAND_SET, .condition = COMMAND_IF_ABSENT, .key = set.key}));
+    ck_assert(!wakes(&r, &other));
     bytes_init(&records, 1000);
-    command_part_append(&records, view_of_text("a"), view_of_text("1"));
+    part_append(&records, view_of_text("a"), view_of_text("1"));
     many.value = bytes_view(&records);
-    ck_assert(!wakes(&r, &many, COMMAND_ALL_SET));
-    command_part_append(&records, view_of_text("k"), view_of_text("1"));
+    ck_assert(!wakes(&r, &many));
+    part_append(&records, view_of_text("k"), view_of_text("1"));
     many.value = bytes_view(&records);
-    ck_assert(wakes(&r, &many, COMMAND_ALL_SET));
+    ck_assert(wakes(&r, &many));
     bytes_clear(&records);
-    ck_assert(wakes(&r, &restore, COMMAND_RESTORED));
+    ck_assert(wakes(&r, &restore));
     requests_superseded(&m.s, 1); /* by a snapshot */
     ck_assert_ptr_eq(requests_take(&m.s.requests), &r);
     request_sleep(&m.s, &r);
     request_end_wait(&m.s, &r);
-    ck_assert(!wakes(&r, &set, COMMAND_REPLACED));
+    ck_assert(!wakes(&r, &set));
     member_destroy(&m);
 }
 END_TEST
@@ -733,7 +760,7 @@ START_TEST(a_change_before_the_sleep_is_not_lost)
 
     member_open(&m, 1, 3, CLOSED_PORT);
     request_wait(&m.s, &r, view_of_text("k"));
-    ck_assert(!wakes(&r, &set, COMMAND_REPLACED));
+    ck_assert(!wakes(&r, &set));
     request_sleep(&m.s, &r);
     ck_assert_ptr_eq(requests_take(&m.s.requests), &r);
     request_sleep(&m.s, &r);
@@ -755,7 +782,7 @@ START_TEST(a_wait_that_was_forgotten_sleeps_no_more)
     request_sleep(&m.s, &r);
     request_forget(&m.s, &r, m.now);
     request_wait(&m.s, &r, view_of_text("k"));
-    ck_assert(!wakes(&r, &set, COMMAND_REPLACED));
+    ck_assert(!wakes(&r, &set));
     member_destroy(&m);
 }
 END_TEST

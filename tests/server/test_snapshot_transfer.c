@@ -500,7 +500,7 @@ static uint64_t make_dump(struct bytes *out, struct raft_pos pos)
     h->position = pos;
     bytes_init(out, 1u << 16);
     dump_encode_header(e, h, out);
-    dump_encode_record(e, &(struct dump_record){.key = view_of_text("key"), .value = view_of_text("value"), .index = 1},
+    dump_encode_record(e, &(struct record){.key = view_of_text("key"), .value = view_of_text("value"), .index = 1},
                        out);
     sum = dump_encode_end(e, out);
     dump_encoder_free(e);

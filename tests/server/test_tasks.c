@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <time.h>
 
+#include "../records.h"
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "net/link.h"
@@ -262,7 +263,7 @@ START_TEST(the_applier_answers_with_results)
     ck_assert_uint_eq(r[1].result.index, index + 1);
     ck_assert_uint_eq(m.s.counters.batches_applied, 2);
     ck_assert_int_eq(kv_view_open(m.kv, &view), 0);
-    ck_assert_int_eq(kv_view_get(view, view_of_text("k"), &value, &etag), 0);
+    ck_assert_int_eq(view_get(view, view_of_text("k"), &value, &etag), 0);
     ck_assert(view_equal(value, view_of_text("2")));
     ck_assert_uint_eq(etag, index + 1);
     kv_view_close(view);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../records.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "sim.h"
@@ -286,7 +287,7 @@ static int read_key(struct machine *m, struct view key, struct store_record *fou
     int err = 0;
 
     bytes_init(&value, SIM_VALUE_MAX);
-    err = kv_store_get(&m->kv, key, &value, &found->index, applied);
+    err = store_get(&m->kv, key, &value, &found->index, applied);
     if (err == 0)
         found->value = codec_get_u64(value.data);
     bytes_clear(&value);
@@ -300,7 +301,7 @@ static int read_view(struct machine *m, struct view key, struct store_record *fo
     int err = 0;
 
     CHECK(kv_view_open(&m->kv, &v) == 0);
-    err = kv_view_get(v, key, &value, &found->index);
+    err = view_get(v, key, &value, &found->index);
     if (err == 0)
         found->value = codec_get_u64(value.data);
     *applied = kv_view_applied(v);

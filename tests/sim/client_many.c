@@ -3,6 +3,7 @@
  * each proposed when the one before it is applied (service_upload.c). */
 #include <string.h>
 
+#include "../records.h"
 #include "base/check.h"
 #include "sim.h"
 
@@ -30,7 +31,7 @@ static void append_record(struct world *w, struct bytes *records, unsigned key, 
     char name[16];
 
     key_name(key, name, sizeof name);
-    command_part_append(records, view_of_text(name), value_bytes(w, value));
+    part_append(records, view_of_text(name), value_bytes(w, value));
 }
 
 /* ---- a bulk write ---- */

@@ -75,7 +75,7 @@ bool dump_file_is_open(const struct dump_file *f)
 int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
 {
     struct dump_decoder *d = dump_decoder_new();
-    struct dump_record record;
+    struct record record;
     enum dump_step step = DUMP_WANTS_MORE;
     int err = file_at(path)->size == 0 ? ERR_NOT_FOUND : 0;
 
@@ -95,7 +95,7 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
 int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole)
 {
     struct dump_decoder *d = dump_decoder_new();
-    struct dump_record record;
+    struct record record;
     enum dump_step step = DUMP_HEADER;
 
     (void)cancel;
@@ -112,7 +112,7 @@ int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole
 static int read_id(const struct dump_file *f, struct dump_id *id)
 {
     struct dump_decoder *d = dump_decoder_new();
-    struct dump_record record;
+    struct record record;
     enum dump_step step = DUMP_WANTS_MORE;
 
     dump_decoder_feed(d, bytes_view(&f->copy));
@@ -182,7 +182,7 @@ int dump_file_remove(const char *path)
  * object are silent, two members would have it, and no majority could tell which is right. */
 static void encode_slot(struct dump_encoder *e, unsigned key, struct store_record slot, struct bytes *out)
 {
-    struct dump_record r = {.index = slot.index};
+    struct record r = {.index = slot.index};
     uint8_t value[8];
     char name[16];
 
@@ -240,7 +240,7 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
     return 0;
 }
 
-static void take_record(struct store_state *state, const struct dump_record *r)
+static void take_record(struct store_state *state, const struct record *r)
 {
     unsigned key = key_number(r->key);
     struct store_record slot = {r->index, codec_get_u64(r->value.data)};
@@ -258,7 +258,7 @@ static void take_record(struct store_state *state, const struct dump_record *r)
 static int decode(struct view in, struct store_state *state)
 {
     struct dump_decoder *d = dump_decoder_new();
-    struct dump_record record;
+    struct record record;
     enum dump_step step = DUMP_WANTS_MORE;
     int err = 0;
 

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../records.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "sim.h"
+#include "store/kv_command.h"
 
 struct kv_view {
     struct store_record records[SIM_KEYS_MAX];
@@ -99,33 +101,30 @@ static struct store_record record_of(raft_index index, struct view value)
 
 /* As the real store: a condition on a damaged record is an error, and an overwritten record is
  * intact again. */
-static int change(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
+static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
-    unsigned key = key_number(c->key);
+    const struct kv_store *s = context;
+    unsigned number = key_number(key);
+
+    CHECK(number < SIM_KEYS_MAX);
+    if ((flags & KV_FIND_VERIFIED) != 0 && (s->now.damaged & 1u << number) != 0)
+        return ERR_CORRUPT;
+    *out = (struct record){.key = key, .index = s->now.records[number].index};
+    return out->index != 0 ? 0 : ERR_NOT_FOUND;
+}
+
+static int write_change(void *context, const struct key_change *change)
+{
+    struct kv_store *s = context;
+    const struct record *r = &change->record;
+    unsigned key = key_number(r->key);
     struct store_record *slot = &s->now.records[key];
 
-    CHECK(key < SIM_KEYS_MAX);
-    if (c->condition != COMMAND_ALWAYS && (s->now.damaged & 1u << key) != 0)
-        return ERR_CORRUPT;
-    if (!command_decide(c, index, slot->index, result))
-        return 0;
     s->now.damaged &= ~(1u << key);
     s->now.wrong &= ~(1u << key);
     s->now.hash -= store_record_hash(key, slot);
-    *slot = c->op == COMMAND_SET ? record_of(index, c->value) : (struct store_record){0, 0};
+    *slot = change->kind == KEY_SET ? record_of(r->index, r->value) : (struct store_record){0, 0};
     s->now.hash += store_record_hash(key, slot);
-    return 0;
-}
-
-static int set_many(struct kv_store *s, struct view records, raft_index index, struct command_result *result)
-{
-    struct command one = {.op = COMMAND_SET};
-
-    while (records.size > 0) {
-        CHECK(command_part_take(&records, &one.key, &one.value) == 0);
-        CHECK(change(s, &one, index, result) == 0);
-    }
-    *result = (struct command_result){.outcome = COMMAND_ALL_SET, .index = index};
     return 0;
 }
 
@@ -145,7 +144,7 @@ static void stage(struct staged_restore *g, struct view records, raft_index inde
     struct view key, value;
 
     while (records.size > 0) {
-        CHECK(command_part_take(&records, &key, &value) == 0);
+        CHECK(part_take(&records, &key, &value) == 0);
         if (stage_one(g, key_number(key), record_of(index, value)))
             continue;
         *g = (struct staged_restore){.begin = 0};
@@ -179,21 +178,22 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
     *g = (struct staged_restore){.begin = c->op == COMMAND_RESTORE_BEGIN ? index : 0};
 }
 
-static int apply_command(struct kv_store *s, struct entry *e, struct command_result *result)
+static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
 {
-    raft_index index = entry_pos(e).index;
+    const struct kv_tables tables = {.context = s, .find = find, .write = write_change};
+    raft_index index = entry_pos(e).index, changed = 0;
     struct command c;
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
-    if (c.op == COMMAND_SET_MANY)
-        return set_many(s, c.value, index, result);
     if (!command_is_restore(&c))
-        return change(s, &c, index, result);
+        return kv_command_apply(&tables, e, &c, &changed, changes, result);
     apply_restore(s, &c, index, result);
+    if (result->outcome == COMMAND_RESTORED)
+        changes->unlisted = index;
     return 0;
 }
 
-static int apply_one(struct kv_store *s, struct entry *e, struct command_result *result)
+static int apply_one(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
 {
     int err = 0;
 
@@ -201,7 +201,7 @@ static int apply_one(struct kv_store *s, struct entry *e, struct command_result 
     case RAFT_NOOP:
         break;
     case RAFT_COMMAND:
-        err = apply_command(s, e, result);
+        err = apply_command(s, e, changes, result);
         break;
     case RAFT_CONFIG:
         entry_unref(s->now.config);
@@ -232,7 +232,7 @@ static int fails(struct kv_store *s)
 }
 
 int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
-                   uint64_t *hashes)
+                   uint64_t *hashes, struct changes **changes)
 {
     struct machine *m = s->machine;
     int err = fails(s);
@@ -240,15 +240,17 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     if (err != 0)
         return err;
     check_apply(s, entries, count);
+    *changes = changes_new(entry_pos(entries[0]).index);
     for (unsigned i = 0; i < count; i++) {
-        err = apply_one(s, entries[i], &results[i]);
+        err = apply_one(s, entries[i], *changes, &results[i]);
         if (err != 0) {
             state_replace(&s->now, &s->committed);
             return err;
         }
         hashes[i] = s->now.hash;
     }
-    kv_recent_add(s->recent, entries, count, results);
+    (*changes)->last = s->now.applied.index;
+    kv_recent_add(s->recent, entries, changes_finish(*changes), 0);
     trace(m->world, TRACE_APPLY, m, entry_pos(entries[0]).index, entry_pos(entries[count - 1]).index, s->now.hash, 0);
     return 0;
 }
@@ -310,7 +312,7 @@ raft_index kv_view_applied(const struct kv_view *v)
     return v->applied;
 }
 
-int kv_view_get(struct kv_view *v, struct view key, struct view *value, raft_index *index)
+int kv_view_get(struct kv_view *v, struct view key, struct record *out)
 {
     unsigned number = key_number(key);
 
@@ -319,8 +321,7 @@ int kv_view_get(struct kv_view *v, struct view key, struct view *value, raft_ind
     if ((v->damaged & 1u << number) != 0)
         return ERR_CORRUPT;
     codec_put_u64(v->value, v->records[number].value);
-    *value = view_of(v->value, sizeof v->value);
-    *index = v->records[number].index;
+    *out = (struct record){.key = key, .value = view_of(v->value, sizeof v->value), .index = v->records[number].index};
     return 0;
 }
 
@@ -329,21 +330,20 @@ raft_index kv_store_readable(const struct kv_store *s)
     return kv_recent_upto(s->recent);
 }
 
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, raft_index *index, raft_index *applied)
+int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, raft_index *applied)
 {
-    struct entry *change = kv_recent_find(s->recent, key, applied);
-    struct view found = {NULL, 0};
     struct kv_view *v = NULL;
     int err = 0;
 
+    if (kv_recent_find(s->recent, key, value, out, applied))
+        return out->index != 0 ? 0 : ERR_NOT_FOUND;
     CHECK(kv_view_open(s, &v) == 0);
-    err = change != NULL ? kv_recent_value(change, &found) : kv_view_get(v, key, &found, index);
-    if (err == 0 && change != NULL)
-        *index = entry_pos(change).index;
-    if (err == 0)
-        bytes_append(value, found.data, found.size);
+    err = kv_view_get(v, key, out);
+    if (err == 0) {
+        bytes_append(value, out->value.data, out->value.size);
+        out->value = bytes_view(value);
+    }
     kv_view_close(v);
-    entry_unref(change);
     return err;
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs each mutant of src/raft/mutants.h and src/server/mutants.h in the simulator: some seed must
+# Runs each mutant of src/raft/mutants.h and src/base/mutants.h in the simulator: some seed must
 # fail. The log is a table: mutant, number of seeds and events, the check that failed, and the
 # broken rule. SEEDS: how many seeds a mutant may survive.
 set -eu

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../records.h"
 #include "store_test.h"
 
 #define KEYS 50u
@@ -146,7 +147,7 @@ static bool key_holds(struct kv_view *v, raft_index applied, unsigned k, struct 
     bool same;
 
     snprintf(key, sizeof key, "%02u", k);
-    err = kv_view_get(v, view_of_text(key), &value, &index);
+    err = view_get(v, view_of_text(key), &value, &index);
     if (applied < k || changed == 0 || changed > applied || changed % 7 == 0)
         same = err == ERR_NOT_FOUND;
     else {

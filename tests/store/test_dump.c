@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../records.h"
 #include "base/check.h"
 #include "store/dump_file.h"
 #include "store_test.h"
@@ -89,8 +90,8 @@ static void expect_same(struct kv_store *a, struct kv_store *b)
     ck_assert_int_eq(kv_view_seek(x, view_of(NULL, 0), false), 0);
     ck_assert_int_eq(kv_view_seek(y, view_of(NULL, 0), false), 0);
     while (err == 0) {
-        err = kv_view_next(x, &key[0], &value[0], &index[0]);
-        ck_assert_int_eq(kv_view_next(y, &key[1], &value[1], &index[1]), err);
+        err = view_next(x, &key[0], &value[0], &index[0]);
+        ck_assert_int_eq(view_next(y, &key[1], &value[1], &index[1]), err);
         if (err != 0)
             break;
         ck_assert(view_equal(key[0], key[1]));
@@ -195,11 +196,11 @@ START_TEST(readers_keep_their_state_during_a_load)
     fill(to, "old", 1, (struct raft_pos){10, 1});
     ck_assert_int_eq(kv_view_open(to, &v), 0);
     ck_assert_int_eq(load(), 0);
-    ck_assert_int_eq(kv_view_get(v, view_of_text("old3"), &value, &index), 0);
-    ck_assert_int_eq(kv_view_get(v, view_of_text("key3"), &value, &index), ERR_NOT_FOUND);
+    ck_assert_int_eq(view_get(v, view_of_text("old3"), &value, &index), 0);
+    ck_assert_int_eq(view_get(v, view_of_text("key3"), &value, &index), ERR_NOT_FOUND);
     kv_view_close(v);
     ck_assert_int_eq(kv_view_open(to, &v), 0);
-    ck_assert_int_eq(kv_view_get(v, view_of_text("old3"), &value, &index), ERR_NOT_FOUND);
+    ck_assert_int_eq(view_get(v, view_of_text("old3"), &value, &index), ERR_NOT_FOUND);
     kv_view_close(v);
 }
 END_TEST
@@ -303,7 +304,7 @@ START_TEST(a_restored_store_gets_the_given_position)
     ck_assert_uint_eq(position_of(to).config_index, 100);
     ck_assert_str_eq(position_of(to).members.list[0].name, "nine");
     ck_assert_int_eq(kv_view_open(to, &v), 0);
-    ck_assert_int_eq(kv_view_get(v, view_of_text("key7"), &value, &index), 0);
+    ck_assert_int_eq(view_get(v, view_of_text("key7"), &value, &index), 0);
     ck_assert_uint_eq(value.size, 4900);
     ck_assert_uint_eq(index, 8); /* the indexes in ETags survive */
     kv_view_close(v);
@@ -392,10 +393,10 @@ START_TEST(several_snapshots_can_be_loaded_one_after_the_other)
         for (unsigned i = 0; i < 4 && round > 0; i++)
             ck_assert_int_eq(kv_view_open(to, &views[i]), 0);
         for (unsigned i = 0; i < 4 && round > 0; i++) {
-            ck_assert_int_eq(kv_view_get(views[i], view_of_text("key3"), &value, &index), 0);
+            ck_assert_int_eq(view_get(views[i], view_of_text("key3"), &value, &index), 0);
             kv_view_close(views[i]);
         }
-        ck_assert_int_eq(kv_view_get(old, view_of_text("old3"), &value, &index), 0);
+        ck_assert_int_eq(view_get(old, view_of_text("old3"), &value, &index), 0);
         expect_same(from, to);
         ck_assert(!path_exists(temp_path("to.next")));
     }

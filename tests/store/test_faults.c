@@ -13,6 +13,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "../records.h"
 #include "history.h"
 #include "store_test.h"
 
@@ -458,7 +459,7 @@ static void set_large(struct kv_store *s, raft_index *applied, uint8_t fill, boo
         c.value = view_of(value, gone ? 0 : sizeof value);
         entries[i] = command_at(*applied + 1 + i, 1, &c);
     }
-    ck_assert_int_eq(kv_store_apply(s, entries, LARGE, results, NULL), 0);
+    ck_assert_int_eq(kv_store_apply(s, entries, LARGE, results, NULL, NULL), 0);
     unref_all(entries, LARGE);
     *applied += LARGE;
 }
@@ -483,7 +484,7 @@ START_TEST(a_reader_keeps_its_pages_when_the_disk_is_short)
     ck_assert_uint_eq(kv_view_applied(early.view), LARGE);
     for (unsigned i = 0; i < LARGE; i++) {
         snprintf(key, sizeof key, "%u", i);
-        ck_assert_int_eq(kv_view_get(early.view, view_of_text(key), &value, &index), 0);
+        ck_assert_int_eq(view_get(early.view, view_of_text(key), &value, &index), 0);
         ck_assert_uint_eq(value.data[0], 1);
     }
     kv_view_close(early.view);

@@ -10,6 +10,7 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
+#include "../records.h"
 #include "history.h"
 #include "store_test.h"
 
@@ -116,7 +117,7 @@ START_TEST(the_store_continues_when_there_is_space_again)
     ck_assert_int_eq(err, ERR_NO_SPACE);
     ck_assert_int_eq(kv_view_open(s, &v), 0);
     ck_assert_uint_eq(kv_view_applied(v), applied);
-    ck_assert_int_eq(kv_view_get(v, view_of_text("0"), &got, &index), 0);
+    ck_assert_int_eq(view_get(v, view_of_text("0"), &got, &index), 0);
     kv_view_close(v);
 
     empty_disk();

@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../records.h"
 #include "spoil.h"
 #include "store/dump_file.h"
 #include "store/guard.h"
@@ -72,7 +73,7 @@ static int get(const char *key)
     int err;
 
     ck_assert_int_eq(kv_view_open(s, &v), 0);
-    err = kv_view_get(v, view_of_text(key), &value, &index);
+    err = view_get(v, view_of_text(key), &value, &index);
     kv_view_close(v);
     return err;
 }
@@ -151,11 +152,11 @@ START_TEST(each_entry_has_a_hash)
                          ? command_at(i + 1, 1, &(struct command){.op = COMMAND_DELETE, .key = view_of_text(key)})
                          : set_at(i + 1, 1, key, value, strlen(value));
     }
-    ck_assert_int_eq(kv_store_apply(s, entries, count, results, at_once), 0);
+    ck_assert_int_eq(kv_store_apply(s, entries, count, results, at_once, NULL), 0);
     ck_assert_int_eq(kv_store_commit(s), 0);
     ck_assert_uint_eq(at_once[count - 1], hash_of(s));
     for (unsigned i = 0; i < count; i++) {
-        ck_assert_int_eq(kv_store_apply(other, &entries[i], 1, results, &one), 0);
+        ck_assert_int_eq(kv_store_apply(other, &entries[i], 1, results, &one, NULL), 0);
         ck_assert_uint_eq(one, at_once[i]);
         if (random_below(3) == 0)
             ck_assert_int_eq(kv_store_commit(other), 0);
@@ -248,12 +249,12 @@ START_TEST(a_scan_reports_a_damaged_key_and_continues)
     spoil("b", 130);
     ck_assert_int_eq(kv_view_open(s, &v), 0);
     ck_assert_int_eq(kv_view_seek(v, view_of(NULL, 0), false), 0);
-    ck_assert_int_eq(kv_view_next(v, &key, &value, &index), 0);
-    ck_assert_int_eq(kv_view_next(v, &key, &value, &index), ERR_CORRUPT);
+    ck_assert_int_eq(view_next(v, &key, &value, &index), 0);
+    ck_assert_int_eq(view_next(v, &key, &value, &index), ERR_CORRUPT);
     ck_assert(view_equal(key, view_of_text("b")));
-    ck_assert_int_eq(kv_view_next(v, &key, &value, &index), 0);
+    ck_assert_int_eq(view_next(v, &key, &value, &index), 0);
     ck_assert(view_equal(key, view_of_text("c")));
-    ck_assert_int_eq(kv_view_next(v, &key, &value, &index), ERR_NOT_FOUND);
+    ck_assert_int_eq(view_next(v, &key, &value, &index), ERR_NOT_FOUND);
     kv_view_close(v);
 }
 END_TEST
@@ -273,7 +274,7 @@ START_TEST(a_condition_on_a_damaged_record_is_an_error)
     set("key", "value");
     spoil("key", 1);
     e = command_at(2, 1, &c);
-    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL), ERR_CORRUPT);
+    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, NULL), ERR_CORRUPT);
     entry_unref(e);
 }
 END_TEST
@@ -374,28 +375,21 @@ START_TEST(another_value_gives_another_hash)
 }
 END_TEST
 
-START_TEST(a_store_of_format_1_is_converted)
+/* No release wrote it. */
+START_TEST(a_store_of_format_1_is_refused)
 {
-    uint64_t before = 0;
+    struct entry *e = set_at(1, 1, "k", "v", 1);
+    struct command_result result;
+    struct kv_store *old = NULL;
+    struct why why;
 
-    apply_to(s, config_at(++applied, 1, 3));
-    for (unsigned i = 0; i < 3000; i++) {
-        char key[16], value[600];
-
-        snprintf(key, sizeof key, "key-%u", i * 7919 % 10000);
-        memset(value, 'a' + (int)(i % 26), sizeof value);
-        apply_to(s, set_at(++applied, 1, key, value, i % 500 == 0 ? sizeof value : i % 97));
-    }
-    before = hash_of(s);
-    kv_store_close(s);
-    ck_assert_int_eq(spoil_format(temp_path("kv")), 0);
-    s = open_at("kv");
-    ck_assert_uint_eq(hash_of(s), before);
-    ck_assert_int_eq(get("key-0"), 0);
-    set("more", "1");
-    delete_key("more");
-    reopen();
-    ck_assert_uint_eq(hash_of(s), before);
+    ck_assert_int_eq(kv_store_open(temp_path("old"), 0, 1, &old, &why), 0);
+    ck_assert_int_eq(apply_and_commit(old, &e, 1, &result), 0);
+    entry_unref(e);
+    kv_store_close(old);
+    ck_assert_int_eq(spoil_format(temp_path("old")), 0);
+    ck_assert_int_eq(kv_store_open(temp_path("old"), 0, 1, &old, &why), ERR_FORMAT);
+    ck_assert_ptr_nonnull(strstr(why.text, "has format 1"));
 }
 END_TEST
 
@@ -592,7 +586,7 @@ static void tests(TCase *c)
     tcase_add_test(c, no_snapshot_is_made_of_a_damaged_store);
     tcase_add_test(c, no_snapshot_is_made_of_a_store_with_a_wrong_hash);
     tcase_add_test(c, another_value_gives_another_hash);
-    tcase_add_test(c, a_store_of_format_1_is_converted);
+    tcase_add_test(c, a_store_of_format_1_is_refused);
     tcase_add_test(c, a_quarantine_survives_a_restart_and_ends_with_a_load);
     tcase_add_test(c, a_quarantine_can_be_ended);
     tcase_add_test(c, a_quarantined_store_stays_until_the_snapshot_was_verified);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../records.h"
 #include "store_test.h"
 
 #define READERS 4u
@@ -35,7 +36,7 @@ static void teardown(void)
 
 static int try_apply(struct entry *e, struct command_result *result)
 {
-    int err = kv_store_apply(s, &e, 1, result, NULL);
+    int err = kv_store_apply(s, &e, 1, result, NULL, NULL);
 
     applied += err == 0;
     entry_unref(e);
@@ -69,7 +70,7 @@ static void expect(const char *key, const char *value, raft_index index)
     int err = 0;
 
     bytes_init(&got, 100);
-    err = kv_store_get(s, view_of_text(key), &got, &changed, &as_of);
+    err = store_get(s, view_of_text(key), &got, &changed, &as_of);
     ck_assert_int_eq(err, value != NULL ? 0 : ERR_NOT_FOUND);
     ck_assert(value == NULL || view_equal(bytes_view(&got), view_of_text(value)));
     ck_assert_uint_eq(changed, index);
@@ -84,7 +85,7 @@ static void expect_in_view(const char *key, int expected)
     raft_index index = 0;
 
     ck_assert_int_eq(kv_view_open(s, &v), 0);
-    ck_assert_int_eq(kv_view_get(v, view_of_text(key), &value, &index), expected);
+    ck_assert_int_eq(view_get(v, view_of_text(key), &value, &index), expected);
     kv_view_close(v);
 }
 
@@ -148,8 +149,8 @@ START_TEST(an_entry_with_many_keys_is_read_after_the_commit)
 
     set("a", "1");
     bytes_init(&records, 100);
-    command_part_append(&records, view_of_text("a"), view_of_text("2"));
-    command_part_append(&records, view_of_text("b"), view_of_text("2"));
+    part_append(&records, view_of_text("a"), view_of_text("2"));
+    part_append(&records, view_of_text("b"), view_of_text("2"));
 
     ck_assert_int_eq(apply(&(struct command){.op = COMMAND_SET_MANY, .value = bytes_view(&records)}), COMMAND_ALL_SET);
     set("a", "3");
@@ -181,7 +182,7 @@ static void fill(unsigned keys, size_t size)
 
 START_TEST(the_list_of_changes_has_a_limit)
 {
-    fill(10000, 1);
+    fill(100000, 1);
     ck_assert_uint_lt(kv_store_readable(s), applied);
     ck_assert_uint_gt(kv_store_readable(s), 1000);
     commit();
@@ -273,7 +274,7 @@ static void *read_rising(void *arg)
         int err = 0;
 
         bytes_reset(&value);
-        err = kv_store_get(s, view_of_text(key), &value, &changed, &as_of);
+        err = store_get(s, view_of_text(key), &value, &changed, &as_of);
         ck_assert_int_eq(err, least < KEYS && err != 0 ? ERR_NOT_FOUND : 0);
         if (err != 0)
             continue;

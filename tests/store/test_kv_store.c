@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../records.h"
 #include "base/check.h"
 #include "store_test.h"
 
@@ -80,7 +81,7 @@ static void expect(struct kv_view *v, const char *key, const char *value, raft_i
 {
     struct view got;
     raft_index at;
-    int err = kv_view_get(v, view_of_text(key), &got, &at);
+    int err = view_get(v, view_of_text(key), &got, &at);
 
     if (value == NULL) {
         ck_assert_int_eq(err, ERR_NOT_FOUND);
@@ -118,9 +119,9 @@ static struct command_result set_many(unsigned count, const char *value)
     bytes_init(&records, 1 << 20);
     for (unsigned i = 0; i < count; i++) {
         snprintf(key, sizeof key, "k%06u", i);
-        command_part_append(&records, view_of_text(key), view_of_text(value));
+        part_append(&records, view_of_text(key), view_of_text(value));
     }
-    command_part_append(&records, view_of_text("k000000"), view_of_text("last"));
+    part_append(&records, view_of_text("k000000"), view_of_text("last"));
     c.value = bytes_view(&records);
     result = do_command(c);
     bytes_clear(&records);
@@ -164,8 +165,8 @@ START_TEST(an_entry_with_one_malformed_key_sets_none)
     struct entry *e = NULL;
 
     bytes_init(&records, 1000);
-    command_part_append(&records, view_of_text("a"), view_of_text("1"));
-    command_part_append(&records, view_of_text("b"), view_of_text("2"));
+    part_append(&records, view_of_text("a"), view_of_text("1"));
+    part_append(&records, view_of_text("b"), view_of_text("2"));
     c.value = view_of(records.data, records.size - 1);
     e = command_at(1, 1, &c);
     ck_assert_int_eq(apply_and_commit(s, &e, 1, &result), ERR_CORRUPT);
@@ -192,7 +193,7 @@ START_TEST(a_new_store_is_empty)
     ck_assert_uint_eq(kv_view_applied(v), 0);
     expect(v, "a", NULL, 0);
     ck_assert_int_eq(kv_view_seek(v, view_of_text(""), false), 0);
-    ck_assert_int_eq(kv_view_next(v, &key, &value, &index), ERR_NOT_FOUND);
+    ck_assert_int_eq(view_next(v, &key, &value, &index), ERR_NOT_FOUND);
     ck_assert_int_eq(kv_store_stats(s, &stats), 0);
     ck_assert_uint_eq(stats.keys, 0);
     ck_assert_uint_eq(stats.bytes_max, MAP_SIZE);
@@ -345,7 +346,7 @@ static void expect_next(struct kv_view *v, const char *key)
 {
     struct view k, value;
     raft_index index;
-    int err = kv_view_next(v, &k, &value, &index);
+    int err = view_next(v, &k, &value, &index);
 
     if (key == NULL) {
         ck_assert_int_eq(err, ERR_NOT_FOUND);
@@ -411,10 +412,10 @@ START_TEST(keys_of_every_size_and_byte)
     }
     v = view();
     for (size_t size = 1; size <= sizeof key; size++) {
-        ck_assert_int_eq(kv_view_get(v, view_of(key, size), &value, &index), 0);
+        ck_assert_int_eq(view_get(v, view_of(key, size), &value, &index), 0);
         ck_assert_uint_eq(index, size);
     }
-    ck_assert_int_eq(kv_view_get(v, view_of(key, 0), &value, &index), ERR_NOT_FOUND);
+    ck_assert_int_eq(view_get(v, view_of(key, 0), &value, &index), ERR_NOT_FOUND);
     kv_view_close(v);
 }
 END_TEST
@@ -430,7 +431,7 @@ START_TEST(values_of_many_sizes)
     for (size_t size = 0; size <= sizeof value; size = size * 4 + 3) {
         apply(set_at(applied + 1, 1, "key", value, size));
         v = view();
-        ck_assert_int_eq(kv_view_get(v, view_of_text("key"), &got, &index), 0);
+        ck_assert_int_eq(view_get(v, view_of_text("key"), &got, &index), 0);
         ck_assert(view_equal(got, view_of(value, size)));
         kv_view_close(v);
     }
@@ -464,7 +465,7 @@ START_TEST(free_space_includes_uncommitted_entries)
     while (kv_store_space(s, NULL) > 0) {
         snprintf(key, sizeof key, "key %u", ++sets);
         e = set_at(applied + 1, 1, key, "v", 1);
-        ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL), 0);
+        ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, NULL), 0);
         applied++;
         entry_unref(e);
     }
@@ -612,8 +613,8 @@ static void *read_pairs(void *arg)
         raft_index ia = 0, ib = 0;
         bool done = kv_view_applied(v) >= 400;
 
-        if (kv_view_get(v, view_of_text("a"), &a, &ia) == 0) {
-            ck_assert_int_eq(kv_view_get(v, view_of_text("b"), &b, &ib), 0);
+        if (view_get(v, view_of_text("a"), &a, &ia) == 0) {
+            ck_assert_int_eq(view_get(v, view_of_text("b"), &b, &ib), 0);
             ck_assert(view_equal(a, b));
             ck_assert_uint_eq(ia + 1, ib);
             ck_assert_uint_eq(ib, kv_view_applied(v));
@@ -682,14 +683,14 @@ START_TEST(random_histories_equal_a_model)
         if (model[k].index == 0)
             continue;
         there++;
-        ck_assert_int_eq(kv_view_next(v, &key, &got, &index), 0);
+        ck_assert_int_eq(view_next(v, &key, &got, &index), 0);
         ck_assert_uint_eq((key.data[0] - '0') * 10u + (key.data[1] - '0'), k);
         ck_assert_uint_eq(index, model[k].index);
         ck_assert_uint_eq(got.size, model[k].size);
         for (size_t i = 0; i < got.size; i++)
             ck_assert_uint_eq(got.data[i], k);
     }
-    ck_assert_int_eq(kv_view_next(v, &key, &got, &index), ERR_NOT_FOUND);
+    ck_assert_int_eq(view_next(v, &key, &got, &index), ERR_NOT_FOUND);
     ck_assert_uint_gt(there, 20);
     kv_view_close(v);
 }

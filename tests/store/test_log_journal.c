@@ -482,10 +482,11 @@ START_TEST(a_log_without_a_journal_is_converted)
     const struct env_options older = {
         .kind = "raftdlog",
         .format = 1,
+        .newest = 1,
         .map_size = LOG_SIZE,
         .readers = 1,
         .table_count = 3,
-        .tables = {{"entries", MDB_INTEGERKEY}, {"runs", MDB_INTEGERKEY}, {"configs", MDB_INTEGERKEY}}};
+        .tables = {{"entries", MDB_INTEGERKEY, 0}, {"runs", MDB_INTEGERKEY, 0}, {"configs", MDB_INTEGERKEY, 0}}};
     struct env *e;
     struct why why;
 
@@ -512,11 +513,11 @@ static void make_plain_copy(void)
     unsigned count = find_records(offsets);
     const struct env_options options = {
         .kind = "raftdlog",
-        .format = LOG_STORE_FORMAT,
+        .newest = LOG_STORE_FORMAT,
         .map_size = LOG_SIZE,
         .readers = 1,
         .table_count = 3,
-        .tables = {{"entries", MDB_INTEGERKEY}, {"runs", MDB_INTEGERKEY}, {"configs", MDB_INTEGERKEY}}};
+        .tables = {{"entries", MDB_INTEGERKEY, 0}, {"runs", MDB_INTEGERKEY, 0}, {"configs", MDB_INTEGERKEY, 0}}};
     uint8_t format[16] = "raftdlog";
     struct env *e = NULL;
     MDB_txn *txn = NULL;

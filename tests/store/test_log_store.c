@@ -456,14 +456,50 @@ START_TEST(an_environment_of_another_kind_is_refused)
 }
 END_TEST
 
+static int open_as_the_release(struct why *why)
+{
+    const struct env_options release = {.kind = "raftdlog",
+                                        .newest = 3,
+                                        .map_size = LOG_SIZE,
+                                        .readers = 1,
+                                        .table_count = 1,
+                                        .tables = {{"entries", MDB_INTEGERKEY, 0}}};
+    struct env *e = NULL;
+    int err = env_open(temp_path("raised"), &release, &e, why);
+
+    env_close(e);
+    return err;
+}
+
+START_TEST(the_entry_of_the_changeover_raises_the_format)
+{
+    struct entry *entries[] = {set_at(1, 1, "k", "v", 1),
+                               command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .expected = 4})};
+    struct log_store *log;
+    struct why why;
+
+    for (unsigned i = 0; i < 2; i++) {
+        struct log_write w = {.hard.term = 1, .first = i + 1, .last = i + 1, .entries = &entries[i]};
+
+        ck_assert_int_eq(log_store_open(temp_path("raised"), LOG_SIZE, &log, &why), 0);
+        ck_assert_int_eq(log_store_write(log, &w), 0);
+        log_store_close(log);
+        ck_assert_int_eq(open_as_the_release(&why), i == 0 ? 0 : ERR_FORMAT);
+    }
+    ck_assert_ptr_nonnull(strstr(why.text, "has format 4"));
+    unref_all(entries, 2);
+}
+END_TEST
+
 START_TEST(a_newer_format_is_refused_with_both_numbers)
 {
     const struct env_options newer = {.kind = "raftdlog",
                                       .format = 42,
+                                      .newest = 42,
                                       .map_size = 1 << 20,
                                       .readers = 1,
                                       .table_count = 1,
-                                      .tables = {{"entries", MDB_INTEGERKEY}}};
+                                      .tables = {{"entries", MDB_INTEGERKEY, 0}}};
     struct log_store *other;
     struct env *e;
     struct why why;
@@ -640,6 +676,7 @@ static void add(TCase *t)
     tcase_add_test(t, random_histories_equal_a_model);
     tcase_add_test(t, a_flipped_bit_is_found);
     tcase_add_test(t, an_environment_of_another_kind_is_refused);
+    tcase_add_test(t, the_entry_of_the_changeover_raises_the_format);
     tcase_add_test(t, a_newer_format_is_refused_with_both_numbers);
     tcase_add_test(t, a_full_address_space_is_ERR_NO_SPACE_and_changes_nothing);
     tcase_add_test(t, a_lack_of_address_space_names_the_limit_to_raise);

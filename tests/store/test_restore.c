@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../records.h"
 #include "store/dump_file.h"
 #include "store/verify.h"
 #include "store_test.h"
@@ -70,7 +71,7 @@ static enum command_outcome part_to(struct kv_store *to, raft_index index, raft_
     bytes_init(&records, 1 << 20);
     for (uint64_t i = count; i < count + PART; i++) {
         snprintf(key, sizeof key, "r%04u", (unsigned)i);
-        command_part_append(&records, view_of_text(key), view_of_text(key));
+        part_append(&records, view_of_text(key), view_of_text(key));
     }
     c.value = bytes_view(&records);
     outcome = apply_to(to, index, &c).outcome;
@@ -105,7 +106,7 @@ static raft_index index_of(struct kv_store *of, const char *key)
     raft_index index = 0;
 
     ck_assert_int_eq(kv_view_open(of, &v), 0);
-    if (kv_view_get(v, view_of_text(key), &value, &index) != 0)
+    if (view_get(v, view_of_text(key), &value, &index) != 0)
         index = 0;
     kv_view_close(v);
     return index;
@@ -183,7 +184,7 @@ START_TEST(a_restore_becomes_visible_at_its_end)
     ck_assert_uint_eq(index_of(s, "meanwhile"), 0);
     ck_assert_uint_eq(index_of(s, "r0001"), first); /* an ETag that was never used before */
     ck_assert_uint_eq(position_of(s).restoring, 0);
-    ck_assert_int_eq(kv_view_get(before, view_of_text("meanwhile"), &value, &first), 0);
+    ck_assert_int_eq(view_get(before, view_of_text("meanwhile"), &value, &first), 0);
     kv_view_close(before);
     set("r0001", "changed");
     ck_assert_uint_eq(index_of(s, "r0001"), applied);
@@ -247,8 +248,8 @@ START_TEST(a_restore_with_unordered_keys_changes_nothing)
     struct command c = {.op = COMMAND_RESTORE_PART, .expected = restore};
 
     bytes_init(&records, 1000);
-    command_part_append(&records, view_of_text("b"), view_of_text("1"));
-    command_part_append(&records, view_of_text("a"), view_of_text("2"));
+    part_append(&records, view_of_text("b"), view_of_text("1"));
+    part_append(&records, view_of_text("a"), view_of_text("2"));
     c.value = bytes_view(&records);
     ck_assert_int_eq(apply(&c).outcome, COMMAND_ABANDONED);
     bytes_clear(&records);

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "../records.h"
 #include "store_test.h"
 
 #define LIMIT     (16u << 20)
@@ -66,7 +67,7 @@ static void apply_batch(void)
     struct command_result results[BATCH_MAX];
 
     if (batched > 0)
-        ck_assert_int_eq(kv_store_apply(s, batch, batched, results, NULL), 0);
+        ck_assert_int_eq(kv_store_apply(s, batch, batched, results, NULL, NULL), 0);
     if (random_below(16) == 0)
         ck_assert_int_eq(kv_store_commit(s), 0);
     applied += batched;
@@ -104,7 +105,7 @@ static void apply_at_once(uint64_t *uncommitted)
     struct command_result result;
 
     *uncommitted += batch[0]->size;
-    ck_assert_int_eq(kv_store_apply(s, batch, 1, &result, NULL), 0);
+    ck_assert_int_eq(kv_store_apply(s, batch, 1, &result, NULL, NULL), 0);
     if (*uncommitted > COMMIT_BYTES || kv_store_commits_early(s)) {
         ck_assert_int_eq(kv_store_commit(s), 0);
         *uncommitted = 0;
@@ -136,7 +137,7 @@ static void expect_all(void)
         int err;
 
         name_of(key, name);
-        err = kv_view_get(v, view_of_text(name), &value, &index);
+        err = view_get(v, view_of_text(name), &value, &index);
         ck_assert_int_eq(err, sizes[key] == 0 ? ERR_NOT_FOUND : 0);
         ck_assert(err != 0 || (value.size == sizes[key] && value.data[0] == (uint8_t)key));
     }

@@ -250,7 +250,7 @@ START_TEST(faults_in_the_store_are_reported)
     ck_assert_int_eq(unlink(temp_path("kv.doubt")), 0);
     ck_assert_msg(look() == 0, "%s", reported);
     ck_assert_int_eq(spoil_format(temp_path("kv")), 0);
-    expect("it has format 1");
+    expect("has format 1");
 }
 END_TEST
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "../records.h"
 #include "../suite.h"
 #include "base/codec.h"
 #include "base/err.h"
@@ -176,8 +177,8 @@ START_TEST(a_restore_has_four_commands)
     struct bytes part;
 
     bytes_init(&part, 1000);
-    command_part_append(&part, view_of_text("a"), view_of_text("1"));
-    command_part_append(&part, view_of_text("bb"), view_of_text(""));
+    part_append(&part, view_of_text("a"), view_of_text("1"));
+    part_append(&part, view_of_text("bb"), view_of_text(""));
     for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
         struct command c = commands[i], out;
         struct entry *e = NULL;
@@ -204,8 +205,8 @@ START_TEST(many_keys_are_set_by_one_command)
     struct bytes records;
 
     bytes_init(&records, 1000);
-    command_part_append(&records, view_of_text("a"), view_of_text("1"));
-    command_part_append(&records, view_of_text("a"), view_of_text("2"));
+    part_append(&records, view_of_text("a"), view_of_text("1"));
+    part_append(&records, view_of_text("a"), view_of_text("2"));
     c.value = bytes_view(&records);
     e = command_entry(&c);
     ck_assert_int_eq(decode_entry(e, &out), 0);
@@ -225,17 +226,17 @@ START_TEST(the_records_of_a_part_come_one_after_the_other)
     struct view rest, key, value;
 
     bytes_init(&part, 1000);
-    command_part_append(&part, view_of_text("a"), view_of_text("1"));
-    command_part_append(&part, view_of_text("bb"), view_of_text(""));
+    part_append(&part, view_of_text("a"), view_of_text("1"));
+    part_append(&part, view_of_text("bb"), view_of_text(""));
     rest = bytes_view(&part);
-    ck_assert_int_eq(command_part_take(&rest, &key, &value), 0);
+    ck_assert_int_eq(part_take(&rest, &key, &value), 0);
     ck_assert(view_equal(key, view_of_text("a")) && view_equal(value, view_of_text("1")));
-    ck_assert_int_eq(command_part_take(&rest, &key, &value), 0);
+    ck_assert_int_eq(part_take(&rest, &key, &value), 0);
     ck_assert(view_equal(key, view_of_text("bb")) && value.size == 0);
     ck_assert_uint_eq(rest.size, 0);
     for (size_t size = 0; size < part.size; size++) { /* truncated anywhere, it is malformed */
         rest = view_of(part.data, size);
-        while (rest.size > 0 && command_part_take(&rest, &key, &value) == 0)
+        while (rest.size > 0 && part_take(&rest, &key, &value) == 0)
             continue;
         ck_assert(size == 0 || size == COMMAND_PART_OVERHEAD + 2 || rest.size > 0);
     }

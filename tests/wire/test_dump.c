@@ -34,7 +34,7 @@ static struct bytes a_dump(const char *const *keys, unsigned count)
     bytes_init(&out, 1 << 20);
     dump_encode_header(e, &h, &out);
     for (unsigned i = 0; i < count; i++) {
-        struct dump_record r = {.key = view_of_text(keys[i]), .value = view_of_text(keys[i]), .index = i + 1};
+        struct record r = {.key = view_of_text(keys[i]), .value = view_of_text(keys[i]), .index = i + 1};
 
         dump_encode_record(e, &r, &out);
     }
@@ -48,7 +48,7 @@ static int read_in_pieces(struct view in, size_t piece, unsigned *records)
 {
     struct dump_decoder *d = dump_decoder_new();
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record r;
+    struct record r;
     bool right = true;
     int err = 0;
 
@@ -154,7 +154,7 @@ static struct bytes a_dump_amid_a_restore(void)
     bytes_init(&out, 1 << 20);
     dump_encode_header(e, &h, &out);
     for (unsigned i = 0; i < 5; i++) {
-        struct dump_record r = {.key = view_of_text(keys[i % 3]), .value = view_of_text("x"), .index = i + 1};
+        struct record r = {.key = view_of_text(keys[i % 3]), .value = view_of_text("x"), .index = i + 1};
 
         if (i == 2)
             dump_encode_staged(e, &out);
@@ -171,7 +171,7 @@ START_TEST(staged_records_follow_in_their_own_order)
     struct bytes dump = a_dump_amid_a_restore();
     struct dump_decoder *d = dump_decoder_new();
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record r;
+    struct record r;
     unsigned records[2] = {0, 0}, unused = 0;
 
     dump_decoder_feed(d, bytes_view(&dump));
@@ -200,7 +200,7 @@ START_TEST(errors_have_an_offset)
     struct bytes dump = a_dump(keys, 5);
     struct dump_decoder *d = dump_decoder_new();
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record r;
+    struct record r;
 
     dump.data[dump.size - 1] ^= 1;
     dump_decoder_feed(d, bytes_view(&dump));

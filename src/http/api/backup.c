@@ -51,14 +51,14 @@ static void stream_pairs(struct exchange *x, struct service_backup *b)
     const struct service_backup_info *info = service_backup_info(b);
     struct checksum_stream *sum = checksum_stream_new(0);
     struct bytes *out = &x->worker->text;
-    struct view key, value;
-    uint64_t etag, count = 0;
+    struct record pair;
+    uint64_t count = 0;
     bool connected = true;
 
     bytes_reset(out);
     pairs_append_header(out, info->cluster, info->index, info->term);
-    while (connected && x->method != METHOD_HEAD && service_backup_next(b, &key, &value, &etag)) {
-        pairs_append(out, key, value, etag);
+    while (connected && x->method != METHOD_HEAD && service_backup_next(b, &pair)) {
+        pairs_append_backup(out, &pair);
         count++;
         connected = send_lines(x, sum, out, STREAM_PIECE);
     }
@@ -156,7 +156,7 @@ static bool take_lines(struct upload *u)
     do {
         if (pairs_reader_next(u->lines, &step, &item) != 0)
             return refuse_lines(u, pairs_reader_fault(u->lines));
-        if (step == PAIRS_PAIR && !service_upload_pair(u->to, item.key, item.value, u->x->worker->result))
+        if (step == PAIRS_PAIR && !service_upload_pair(u->to, &item.pair, u->x->worker->result))
             return false;
     } while (step != PAIRS_WANTS_MORE);
     return true;

@@ -42,8 +42,9 @@ static bool take_lines(struct bulk *b)
         b->line = item.line;
         if (b->err != 0 || step == PAIRS_WANTS_MORE)
             return b->err == 0;
-        b->too_large = item.value.size > b->x->http->max_value_size;
-        if (b->too_large || !service_bulk_set(b->to, item.key, item.value, item.line))
+        b->too_large = item.pair.value.size > b->x->http->max_value_size;
+        if (b->too_large ||
+            !service_bulk_set(b->to, &(struct record){.key = item.pair.key, .value = item.pair.value}, item.line))
             return false;
         b->keys++;
     }

@@ -33,6 +33,8 @@ static json_t *member_object(const struct service_member *m)
         json_object_set_new(object, "version", json_string(m->version));
     if (m->tls)
         json_object_set_new(object, "tls", json_true());
+    if (m->awaited)
+        json_object_set_new(object, "delays_format", json_true());
     if (m->replaces != 0)
         json_body_add(object, "replaces", m->replaces);
     if (m->store != SERVICE_STORE_UNKNOWN) {
@@ -87,6 +89,7 @@ void cluster_handle(struct exchange *x)
     json_object_set_new(object, "leader_id", c->leader != 0 ? json_integer((json_int_t)c->leader) : json_null());
     json_body_add(object, "commit", c->commit);
     json_body_add(object, "config_index", c->config_index);
+    json_body_add(object, "format", c->format);
     json_object_set_new(object, "members", members_array(c));
     free(c);
     exchange_send_json(x, 200, object, NULL);

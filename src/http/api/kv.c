@@ -218,24 +218,23 @@ static const char *const form_types[] = {
     [FORM_PAIRS] = "application/x-ndjson",
 };
 
-static void append_item(struct listing *l, struct view key, struct view value, uint64_t etag)
+static void append_item(struct listing *l, const struct record *r)
 {
     struct bytes *out = l->out;
 
     if (l->form == FORM_TEXT) {
-        key_encode(out, key);
+        key_encode(out, r->key);
         bytes_append_char(out, '\n');
         return;
     }
     if (l->form == FORM_PAIRS) {
-        pairs_append(out, key, value, etag);
+        pairs_append(out, r);
         return;
     }
     if (l->count > 0)
         bytes_append_char(out, ',');
-    bytes_append_text(out, "{\"key\":\"");
-    key_encode(out, key);
-    bytes_printf(out, "\",\"etag\":%llu}", (unsigned long long)etag);
+    pairs_append_head(out, r);
+    bytes_append_char(out, '}');
 }
 
 /* Sends the buffer if it is large enough. False: the connection has ended, or the request is
@@ -252,21 +251,20 @@ static bool flush_if_large(struct listing *l)
 
 static void append_items(struct listing *l)
 {
-    struct view key, value;
-    uint64_t etag;
+    struct record r;
 
     if (l->form == FORM_JSON)
         bytes_append_text(l->out, "{\"items\":[");
-    while (service_scan_next(l->scan, &key, &value, &etag)) {
+    while (service_scan_next(l->scan, &r)) {
         if (l->count == l->limit) {
             l->cut = true;
             break;
         }
-        append_item(l, key, value, etag);
+        append_item(l, &r);
         l->count++;
         if (l->count == l->limit) {
-            memcpy(l->last, key.data, key.size);
-            l->last_size = key.size;
+            memcpy(l->last, r.key.data, r.key.size);
+            l->last_size = r.key.size;
         }
         if (!flush_if_large(l))
             break;

@@ -80,7 +80,7 @@ static void add_member(struct exchange *x)
     json_auto_t *object = json_body_object(x);
 
     if (object == NULL ||
-        !json_body_check_fields(x, object, "id, name, client, peer, role, replaces, profile, waits") ||
+        !json_body_check_fields(x, object, "id, name, client, peer, role, replaces, profile, waits, protocol") ||
         !json_body_id(x, object, "id", &change.id) ||
         !json_body_string(x, object, "name", change.name, sizeof change.name) ||
         !json_body_address(x, object, "client", CLIENT_PORT, change.client) ||
@@ -88,6 +88,9 @@ static void add_member(struct exchange *x)
         !json_body_string(x, object, "replaces", change.replaces, sizeof change.replaces) ||
         !take_role(x, object, &change) || !take_profile(x, object, &change) || !take_options(x, &change))
         return;
+    /* A server that joins sends its id and its profile; an operator need not. */
+    change.outdated = change.id != 0 && json_object_get(object, "profile") != NULL &&
+                      json_integer_value(json_object_get(object, "protocol")) < SERVICE_PROTOCOL;
     change.waits = json_is_true(json_object_get(object, "waits"));
     if (change.client[0] == '\0') {
         json_body_refuse(x, "client", "the HOST:PORT at which clients reach the new member");

@@ -142,6 +142,7 @@ static const struct {
     [SERVICE_INVALID] = {400, "invalid", "", NULL, NULL},
     [SERVICE_CONFLICT] = {409, "conflict", "", NULL, NULL},
     [SERVICE_QUARANTINED] = {503, "store_quarantined", RETRY, NULL, NULL},
+    [SERVICE_OLD_FORMAT] = {503, "old_format", RETRY, NULL, NULL},
     [SERVICE_FAILED] = {500, "failed", "", NULL, NULL},
 };
 
@@ -199,6 +200,26 @@ static void explain_quorum(struct exchange *x, const char *extra)
     free(c);
 }
 
+/* Names the members that the changeover waits for, in the text of worker->result. */
+static void explain_format(struct exchange *x)
+{
+    struct bytes *names = &x->worker->extra;
+    struct service_cluster *c = xmalloc(sizeof *c);
+
+    service_cluster(x->http->node, c);
+    bytes_reset(names);
+    for (unsigned i = 0; i < c->count; i++)
+        if (c->members[i].awaited)
+            bytes_printf(names, "%s%s", names->size == 0 ? "upgrade, start or remove " : ", ", c->members[i].name);
+    if (names->size == 0)
+        bytes_append_text(names, "they do, so try again within a minute");
+    snprintf(x->worker->result->text, sizeof x->worker->result->text,
+             "this needs store format 4, which a cluster takes a minute after all its members run a version that "
+             "knows it: %.*s",
+             (int)names->size, (const char *)names->data);
+    free(c);
+}
+
 static bool lacks_quorum(enum service_code code)
 {
     return code == SERVICE_NO_LEADER || code == SERVICE_LOST || code == SERVICE_UNKNOWN || code == SERVICE_NO_QUORUM;
@@ -219,6 +240,8 @@ void exchange_refuse(struct exchange *x, enum request_kind what)
     const char *extra = refusals[code].extra, *fields = "";
     char line[sizeof result->text + 48], etag[40];
 
+    if (code == SERVICE_OLD_FORMAT)
+        explain_format(x);
     if (code == SERVICE_STOPPING)
         x->close = true;
     if (code == SERVICE_NOT_LEADER && leader_address(x)[0] != '\0') {

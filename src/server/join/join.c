@@ -75,10 +75,10 @@ static int attempt(const struct join_request *j, struct address target, int time
     int err = 0;
 
     snprintf(replaces, sizeof replaces, "%llu", (unsigned long long)j->replaces);
-    request = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:s*}", "name", j->name, "id", (json_int_t)j->id,
+    request = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:s*, s:i}", "name", j->name, "id", (json_int_t)j->id,
                         "client", j->client, "peer", j->peer, "profile", profile_name(j->profile), "role",
                         j->learner ? "learner" : NULL, "waits", j->waits ? json_true() : NULL, "replaces",
-                        j->replaces != 0 ? replaces : NULL);
+                        j->replaces != 0 ? replaces : NULL, "protocol", PROTOCOL_VERSION_MAX);
     CHECK(request != NULL);
     err = send_request(&j->secret, "POST", &target, "/cluster/members", request, timeout_ms, &reply, why);
     if (err != 0)

@@ -72,6 +72,7 @@ static json_t *add_member(struct node *n, const json_t *object, struct service_r
     take_text(object, "profile", profile, sizeof profile);
     change.role = strcmp(role, "learner") == 0 ? SERVICE_ROLE_LEARNER : SERVICE_ROLE_UNCHANGED;
     change.profile = profile[0] == '\0' ? PROFILE_RAFTD : profile_of_name(profile);
+    change.outdated = take_id(object, "protocol") < SERVICE_PROTOCOL;
     change.waits = json_is_true(json_object_get(object, "waits"));
     if (change.id == 0 || change.profile == PROFILES || !take_address(object, "client", change.client) ||
         !take_address(object, "peer", change.peer))

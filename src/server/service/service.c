@@ -131,6 +131,20 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
     return serves;
 }
 
+enum service_code service_await_format(struct node *n)
+{
+    raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
+    enum service_code code = SERVICE_OK;
+
+    do {
+        struct shared *s = node_lock(n);
+
+        code = changeover_state(s);
+        node_unlock(n, &s);
+    } while (service_try_again(n, code, until));
+    return code;
+}
+
 void service_look_for_room(struct node *n, unsigned *tries)
 {
     struct shared *s = node_lock(n);

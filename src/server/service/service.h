@@ -12,10 +12,12 @@
 #include "base/bytes.h"
 #include "base/profile.h"
 #include "base/text.h"
+#include "wire/record.h"
 
 #define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
 #define SERVICE_KEY_MAX     480
 #define SERVICE_NAME_MAX    64
+#define SERVICE_PROTOCOL    3 /* that a server must name to join after the changeover of formats */
 #define SERVICE_MEMBERS_MAX 16
 
 struct node;
@@ -35,6 +37,7 @@ enum service_code {
     SERVICE_INVALID,          /* an argument is invalid: text says which */
     SERVICE_CONFLICT,         /* the state forbids it, e.g. a change in flight: text says what */
     SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
+    SERVICE_OLD_FORMAT,       /* it needs the changeover to store format 4; not applied */
     SERVICE_FAILED            /* this server failed: text says what */
 };
 
@@ -96,7 +99,7 @@ struct service_bulk;
 void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk **out, struct service_result *r);
 /* Adds a pair from `line` of the request, which is behind all earlier ones. False: an earlier batch
  * failed, and no more is taken. */
-bool service_bulk_set(struct service_bulk *b, struct view key, struct view value, uint64_t line);
+bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line);
 /* Writes the rest, waits for all of it, and frees b (NULL is fine). All up to line *written took
  * effect. OK: all; LOST also if this member does not lead any more; UNKNOWN: some of those behind
  * *written may have taken effect. */
@@ -148,7 +151,7 @@ struct service_scan;
 void service_scan_open(struct node *n, struct view prefix, struct view after, enum service_consistency c,
                        unsigned deadline_ms, struct service_scan **out, struct service_result *r);
 /* False at the end. The views are valid until the next call. */
-bool service_scan_next(struct service_scan *s, struct view *key, struct view *value, uint64_t *etag);
+bool service_scan_next(struct service_scan *s, struct record *out);
 /* Both may be NULL. */
 void service_scan_close(struct service_scan *s, bool *complete);
 
@@ -172,7 +175,7 @@ const struct service_backup_info *service_backup_info(const struct service_backu
 bool service_backup_read(struct service_backup *b, size_t size, struct bytes *out);
 /* Gives the next pair instead, in byte order of the keys. False at the end, or on failure. Valid
  * until the next call. */
-bool service_backup_next(struct service_backup *b, struct view *key, struct view *value, uint64_t *etag);
+bool service_backup_next(struct service_backup *b, struct record *out);
 bool service_backup_failed(const struct service_backup *b); /* a read failed before the end */
 void service_backup_close(struct service_backup *b);        /* NULL is fine */
 
@@ -189,7 +192,7 @@ void service_upload_open(struct node *n, struct service_upload **out, struct ser
 /* Adds the next bytes of a dump. False: it is invalid or there is no space for it; *r says what. */
 bool service_upload_bytes(struct service_upload *u, struct view bytes, struct service_result *r);
 /* Adds the next pair instead of bytes; its key must be greater than the one before. */
-bool service_upload_pair(struct service_upload *u, struct view key, struct view value, struct service_result *r);
+bool service_upload_pair(struct service_upload *u, const struct record *pair, struct service_result *r);
 /* Replaces the store by the complete upload. It may take long; each step takes at most deadline_ms.
  * OK: done, with *keys keys; UNKNOWN: the last step may still take effect; all else: nothing was
  * changed. Writes that are acknowledged meanwhile are replaced. */
@@ -218,6 +221,7 @@ struct service_member {
     uint64_t match, lag;
     int64_t last_contact_ms; /* -1: never */
     bool active;
+    bool awaited;              /* this leader waits for it before the changeover of formats */
     enum service_store store;  /* compared with the leader's; of this member: not quarantined */
     uint64_t store_hash_index; /* the index of that comparison */
 };
@@ -229,6 +233,7 @@ struct service_gone {
 struct service_cluster {
     uint64_t id, term, config_index, commit;
     uint64_t leader; /* id; 0: none known */
+    unsigned format; /* of the store */
     unsigned count;
     struct service_member members[SERVICE_MEMBERS_MAX];
     unsigned gone_count; /* removed recently, the oldest first */
@@ -249,8 +254,9 @@ struct service_member_change {
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* of a new member: name or id of the member that it replaces; "": none */
     char replaces[SERVICE_NAME_MAX];
-    bool dry_run; /* change nothing; outlook and text say what would change */
-    bool force;   /* even if the reachable voters are no quorum afterwards */
+    bool outdated; /* a server that joins, and does not name protocol 3 or later */
+    bool dry_run;  /* change nothing; outlook and text say what would change */
+    bool force;    /* even if the reachable voters are no quorum afterwards */
 };
 struct service_membership {
     uint64_t cluster, id, index; /* index: of the configuration entry */

@@ -104,25 +104,19 @@ bool service_backup_read(struct service_backup *b, size_t size, struct bytes *ou
     return true;
 }
 
-bool service_backup_next(struct service_backup *b, struct view *key, struct view *value, uint64_t *etag)
+bool service_backup_next(struct service_backup *b, struct record *out)
 {
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record record;
 
     if (b->reader == NULL)
         b->reader = dump_reader_new(b->file);
     do {
-        if (b->failed || dump_reader_next(b->reader, &step, &record) != 0) {
+        if (b->failed || dump_reader_next(b->reader, &step, out) != 0) {
             b->failed = true;
             return false;
         }
     } while (step == DUMP_HEADER);
-    if (step == DUMP_END)
-        return false;
-    *key = record.key;
-    *value = record.value;
-    *etag = record.index;
-    return true;
+    return step != DUMP_END;
 }
 
 bool service_backup_failed(const struct service_backup *b)

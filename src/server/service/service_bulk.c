@@ -196,16 +196,17 @@ static void note_place(struct service_bulk *b, struct place p, struct view key)
     b->places[b->count++] = p;
 }
 
-bool service_bulk_set(struct service_bulk *b, struct view key, struct view value, uint64_t line)
+bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line)
 {
-    size_t size = COMMAND_PART_OVERHEAD + key.size + value.size;
+    size_t size = COMMAND_PART_OVERHEAD + pair->key.size + pair->value.size, at = 0;
 
     if (b->gathered.size > 0 && (b->gathered.size + size > BATCH_BYTES || b->count == b->most))
         send_batch(b);
     if (b->code != SERVICE_OK)
         return false;
-    note_place(b, (struct place){(uint32_t)b->gathered.size, (uint32_t)size, (uint32_t)key.size}, key);
-    command_part_append(&b->gathered, key, value);
+    at = b->gathered.size;
+    command_part_append(&b->gathered, pair);
+    note_place(b, (struct place){(uint32_t)at, (uint32_t)(b->gathered.size - at), (uint32_t)pair->key.size}, pair->key);
     b->last_line = line;
     return true;
 }

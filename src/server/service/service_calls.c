@@ -238,8 +238,11 @@ static void take_outcome(const struct request *q, struct service_result *r)
 
 static void find(struct node *n, struct view key, struct bytes *value, struct service_result *r)
 {
+    struct record found = {.index = 0};
+
     bytes_reset(value);
-    r->code = service_of_store(n, kv_store_get(n->kv, key, value, &r->etag, &r->stamp.index), key, r);
+    r->code = service_of_store(n, kv_store_get(n->kv, key, value, &found, &r->stamp.index), key, r);
+    r->etag = found.index;
 }
 
 /* Whether the key is as before and there is time left: then the wait sleeps, and ends with another

@@ -70,6 +70,7 @@ void service_cluster(struct node *n, struct service_cluster *out)
     out->config_index = s->membership.latest_index;
     out->commit = status.commit;
     out->leader = status.leader;
+    out->format = s->changeover.done ? KV_STORE_FORMAT : KV_STORE_OLDEST;
     out->count = s->membership.latest.count;
     for (unsigned i = 0; i < out->count; i++) {
         const struct member *m = &s->membership.latest.list[i];
@@ -88,6 +89,7 @@ void service_cluster(struct node *n, struct service_cluster *out)
         to->profile = m->profile;
         snprintf(to->version, sizeof to->version, "%s", about->version);
         to->tls = about->tls;
+        to->awaited = changeover_awaits(s, now, m->id);
         to->created_ns = m->created_ns;
         fill_tracked(s, now, &status, to);
         if (!to->tracked)
@@ -190,6 +192,10 @@ static enum service_code plan(const struct shared *s, const struct change *c, st
     enum service_code code = service_leads(s);
 
     *next = s->membership.latest;
+    if (code == SERVICE_OK && c->asked->outdated && changeover_state(s) != SERVICE_OLD_FORMAT)
+        code =
+            change_refuse(r, s->changeover.done ? SERVICE_CONFLICT : SERVICE_BUSY,
+                          "this cluster has store format 4, which needs \"protocol\":3: upgrade the server that joins");
     if (code == SERVICE_OK)
         code = change_plan(s, c, next, r);
     return code == SERVICE_OK ? change_judge(s, clock_now_ms(), c, next, r) : code;

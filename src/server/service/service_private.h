@@ -14,6 +14,8 @@ uint64_t service_cluster_id(struct node *n); /* 0: this server is a member of no
 enum service_code service_leads(const struct shared *s);
 /* The same for new requests: while this member hands over, they wait for the next leader. */
 enum service_code service_may_begin(const struct shared *s);
+/* OK if the cluster has store format 4, else the reason. Waits for a changeover in flight. */
+enum service_code service_await_format(struct node *n);
 /* For a write that failed or was lost for want of a leader: pauses and returns true if it may be
  * tried again. False: `until` has passed, or this server does not serve. */
 bool service_try_again(struct node *n, enum service_code code, raft_time until);

@@ -126,7 +126,7 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
         service_scan_close(scan, NULL);
 }
 
-bool service_scan_next(struct service_scan *s, struct view *key, struct view *value, uint64_t *etag)
+bool service_scan_next(struct service_scan *s, struct record *out)
 {
     struct service_result ignored;
     int err = 0;
@@ -137,13 +137,14 @@ bool service_scan_next(struct service_scan *s, struct view *key, struct view *va
         s->ended = true;
         return false;
     }
-    err = kv_view_next(s->view, key, value, etag);
-    if (err == 0 && view_starts_with(*key, bytes_view(&s->prefix)))
+    out->key = view_of(NULL, 0);
+    err = kv_view_next(s->view, out);
+    if (err == 0 && out->key.size <= SERVICE_KEY_MAX && view_starts_with(out->key, bytes_view(&s->prefix)))
         return true;
     s->ended = true;
     s->complete = err == 0 || err == ERR_NOT_FOUND;
     if (err == ERR_CORRUPT)
-        quarantine_damaged(s->node, *key, &ignored);
+        quarantine_damaged(s->node, out->key, &ignored);
     return false;
 }
 

@@ -21,6 +21,7 @@
 #include "store/dump_writer.h"
 
 #define PART_BYTES    (1u << 20) /* bytes of records in one entry, unless one record is larger */
+#define VALUE_MAX     (COMMAND_PART_MAX - COMMAND_PART_OVERHEAD - RECORD_KEY_MAX - RECORD_EXTENSION_SIZE)
 #define BUSY_PAUSE_MS 5
 
 struct service_upload {
@@ -29,6 +30,7 @@ struct service_upload {
     struct dump_decoder *decoder; /* of a dump that comes as bytes */
     struct dump_writer *writer;   /* of a dump that is made from pairs */
     enum dump_step step;
+    bool needs_format; /* a store of format 3 cannot take the backup */
     uint64_t size;
 };
 
@@ -96,14 +98,16 @@ static bool reject_backup(struct service_result *r, uint64_t offset, const char 
 /* Verifies the bytes that the decoder has, and that each record fits into an entry. */
 static bool verify_bytes(struct service_upload *u, struct service_result *r)
 {
-    struct dump_record record;
+    struct record record;
 
     do {
         if (dump_decoder_next(u->decoder, &u->step, &record) != 0)
             return reject_backup(r, dump_decoder_offset(u->decoder), dump_decoder_fault(u->decoder));
         if (u->step == DUMP_HEADER && dump_decoder_header(u->decoder)->restoring != 0)
             return reject_backup(r, 0, "it is a snapshot of a member during a restore, not a backup");
-        if (u->step == DUMP_RECORD && record.value.size > COMMAND_PART_MAX - COMMAND_KEY_MAX - COMMAND_PART_OVERHEAD)
+        if (u->step == DUMP_HEADER)
+            u->needs_format = dump_decoder_header(u->decoder)->changed != 0;
+        if (u->step == DUMP_RECORD && record.value.size > VALUE_MAX)
             return reject_backup(r, dump_decoder_offset(u->decoder), "a value exceeds the limit of any server");
     } while (u->step != DUMP_WANTS_MORE && u->step != DUMP_END);
     return true;
@@ -132,20 +136,22 @@ bool service_upload_bytes(struct service_upload *u, struct view bytes, struct se
 
 static void start_writer(struct service_upload *u)
 {
-    static const struct dump_header header = {.position = {1, 1}};
+    static const struct dump_header header = {.position = {1, 1}, .changed = 1};
 
     u->writer = dump_writer_new(u->file, &u->node->leaving);
     dump_writer_header(u->writer, &header);
 }
 
-bool service_upload_pair(struct service_upload *u, struct view key, struct view value, struct service_result *r)
+bool service_upload_pair(struct service_upload *u, const struct record *pair, struct service_result *r)
 {
-    struct dump_record record = {.key = key, .value = value, .index = 1};
+    struct record record = {
+        .key = pair->key, .value = pair->value, .index = 1, .lease = pair->lease, .ttl_ms = pair->ttl_ms};
     int err = 0;
 
     if (u->writer == NULL)
         start_writer(u);
-    if (value.size > COMMAND_PART_MAX - COMMAND_KEY_MAX - COMMAND_PART_OVERHEAD)
+    u->needs_format = u->needs_format || pair->lease != 0 || pair->ttl_ms != 0;
+    if (pair->value.size > VALUE_MAX)
         return reject_backup(r, 0, "a value exceeds the limit of any server");
     err = dump_writer_record(u->writer, &record);
     return err == 0 || fail(r, err);
@@ -156,7 +162,7 @@ static bool verify_file(struct service_upload *u, struct service_result *r)
 {
     struct dump_reader *reader = dump_reader_new(u->file);
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record record;
+    struct record record;
     int err = 0;
 
     while (err == 0 && step != DUMP_END)
@@ -257,13 +263,13 @@ static bool put_part(struct restoring *x)
     return true;
 }
 
-static bool put_record(struct restoring *x, const struct dump_record *record)
+static bool put_record(struct restoring *x, const struct record *record)
 {
     size_t size = COMMAND_PART_OVERHEAD + record->key.size + record->value.size;
 
     if (x->part.size + size > PART_BYTES && !put_part(x))
         return false;
-    command_part_append(&x->part, record->key, record->value);
+    command_part_append(&x->part, record);
     x->gathered++;
     return true;
 }
@@ -272,7 +278,7 @@ static bool put_records(struct restoring *x, struct dump_file *file)
 {
     struct dump_reader *reader = dump_reader_new(file);
     enum dump_step step = DUMP_WANTS_MORE;
-    struct dump_record record;
+    struct record record;
     bool good = true;
 
     while (good && step != DUMP_END) {
@@ -318,7 +324,9 @@ void service_upload_restore(struct service_upload *u, unsigned deadline_ms, uint
 
     *r = (struct service_result){.code = SERVICE_OK};
     service_stamp(u->node, &r->stamp);
-    if (!complete(u, r) || !has_room(u, r))
+    if (u->needs_format)
+        r->code = service_await_format(u->node);
+    if (r->code != SERVICE_OK || !complete(u, r) || !has_room(u, r))
         return;
     bytes_init(&x.part, COMMAND_PART_MAX);
     if (put_step(&x, &begin) && put_records(&x, u->file))

@@ -94,13 +94,19 @@ static void name_leader(struct shared *s, struct welcome *w)
     snprintf(w->leader_peer, sizeof w->leader_peer, "%s", address);
 }
 
+/* After the changeover older members could decode neither entries nor snapshots. */
+static uint16_t least_version(const struct shared *s)
+{
+    return s->changeover.done ? PROTOCOL_VERSION_FORMAT : PROTOCOL_VERSION_MIN;
+}
+
 int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal)
 {
     uint16_t version = h->version_max < PROTOCOL_VERSION_MAX ? h->version_max : PROTOCOL_VERSION_MAX;
     char text[sizeof refusal->text];
 
-    if (version < h->version_min || version < PROTOCOL_VERSION_MIN) {
-        snprintf(text, sizeof text, "no common protocol version: ours %d to %d, yours %d to %d", PROTOCOL_VERSION_MIN,
+    if (version < h->version_min || version < least_version(s)) {
+        snprintf(text, sizeof text, "no common protocol version: ours %d to %d, yours %d to %d", least_version(s),
                  PROTOCOL_VERSION_MAX, h->version_min, h->version_max);
         return refuse(s, REFUSAL_VERSION, refusal, text);
     }
@@ -261,7 +267,7 @@ bool deliver_is_removed(const struct shared *s)
 void deliver_our_hello(const struct shared *s, raft_id to, struct hello *out)
 {
     memset(out, 0, sizeof *out);
-    out->version_min = PROTOCOL_VERSION_MIN;
+    out->version_min = least_version(s);
     out->version_max = PROTOCOL_VERSION_MAX;
     out->cluster = s->self.cluster;
     out->from = s->self.id;

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/logger.h"
+#include "base/mutants.h"
 #include "base/text.h"
-#include "server/mutants.h"
 #include "server/state/shared.h"
 
 /* Reports in a row that differ before a decision: by then all voters have reported. */

@@ -1,8 +1,8 @@
 #include "server/state/membership.h"
 
 #include "base/check.h"
+#include "base/mutants.h"
 #include "base/text.h"
-#include "server/mutants.h"
 
 void membership_init(struct membership *d, const struct members *m, raft_index index)
 {

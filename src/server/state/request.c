@@ -1,7 +1,7 @@
 #include "server/state/request.h"
 
 #include "base/checksum.h"
-#include "server/mutants.h"
+#include "base/mutants.h"
 #include "server/state/shared.h"
 
 /* A batch window has a part for each expected client: clients that were answered together ask again
@@ -307,20 +307,15 @@ static void wake_all(struct shared *s)
             request_wake(s, r);
 }
 
-void requests_changed(struct shared *s, const struct entry *e, const struct command_result *result)
+void requests_changed(struct shared *s, const struct changes *changes)
 {
-    struct command c;
-    struct view value;
+    struct key_change change;
 
-    if (s->requests.waits_open == 0 || command_decode(entry_payload(e), &c) != 0)
-        return;
-    if (result->outcome == COMMAND_CREATED || result->outcome == COMMAND_REPLACED || result->outcome == COMMAND_DELETED)
-        wake_key(s, c.key);
-    else if (result->outcome == COMMAND_ALL_SET)
-        while (command_part_take(&c.value, &c.key, &value) == 0)
-            wake_key(s, c.key);
-    else if (result->outcome == COMMAND_RESTORED)
+    if (changes->unlisted != 0)
         wake_all(s);
+    else
+        for (size_t at = 0; s->requests.waits_open > 0 && changes_next(changes, &at, &change);)
+            wake_key(s, change.record.key);
 }
 
 /* ---- how requests end ---- */

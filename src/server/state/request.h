@@ -13,6 +13,7 @@
 #include <sys/queue.h>
 
 #include "raft/raft.h"
+#include "wire/changes.h"
 #include "wire/command.h"
 
 struct shared;
@@ -125,8 +126,8 @@ struct request *requests_take(struct requests *q);
 
 /* The applier's report: entry `index` of `term` is applied with this result (NULL: no command). */
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result);
-/* The same for the waits: that command is applied. */
-void requests_changed(struct shared *s, const struct entry *e, const struct command_result *result);
+/* The same for the waits. */
+void requests_changed(struct shared *s, const struct changes *changes);
 /* A snapshot as of `index` replaced the store, which does not tell the results of the entries up
  * to there. */
 void requests_superseded(struct shared *s, raft_index index);

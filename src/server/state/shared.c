@@ -93,6 +93,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     s->store.readable = p->applied.index;
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
+    s->changeover.done = p->changed != 0;
     requests_superseded(s, p->applied.index);
     if (p->config_index > s->self.joined && membership_find(&s->membership, s->self.id) == NULL)
         s->lifecycle.removed = true; /* for good: ids are never reused */

@@ -13,6 +13,7 @@
 #include "net/secret.h"
 #include "raft/raft.h"
 #include "server/service/service.h"
+#include "server/state/changeover.h"
 #include "server/state/integrity.h"
 #include "server/state/membership.h"
 #include "server/state/peers.h"
@@ -148,6 +149,7 @@ struct shared {
     /* How often the store's hash is reported, and some records are checked. */
     raft_time report_ms, scrub_ms;
     struct integrity integrity; /* the applier, the scrubber, receivers */
+    struct changeover changeover;
     struct tail tail;
     struct requests requests;
     struct membership membership;

@@ -2,7 +2,7 @@
 
 #include "base/check.h"
 #include "base/logger.h"
-#include "server/mutants.h"
+#include "base/mutants.h"
 #include "server/state/shared.h"
 
 #define WINDOW_MAX   (1u << 20)

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "server/mutants.h"
+#include "base/mutants.h"
 
 static struct entry **slot(const struct tail *t, raft_index index)
 {

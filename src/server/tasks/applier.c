@@ -16,7 +16,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
-#include "server/mutants.h"
+#include "base/mutants.h"
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
@@ -50,6 +50,7 @@ struct applier_job {
     struct entry *entries[APPLY_ENTRIES_MAX];
     struct command_result results[APPLY_ENTRIES_MAX];
     uint64_t hashes[APPLY_ENTRIES_MAX];
+    struct changes *changes;
     uint64_t store_bytes;
     bool commits_early;
     raft_index store_readable;
@@ -79,6 +80,7 @@ static void applier_job_free(void *job)
     struct applier_job *j = job;
 
     tail_return(j->entries, &j->count);
+    changes_unref(j->changes);
     free(j);
 }
 
@@ -224,7 +226,7 @@ static void applier_apply(struct applier_job *j)
         }
     }
     if (j->err == 0)
-        j->err = kv_store_apply(j->kv, j->entries, j->count, j->results, j->hashes);
+        j->err = kv_store_apply(j->kv, j->entries, j->count, j->results, j->hashes, &j->changes);
 }
 
 static void applier_work(void *job)
@@ -253,47 +255,47 @@ static void applier_work(void *job)
     j->store_readable = kv_store_readable(j->kv);
 }
 
-static void applier_finish_requests(struct shared *s, struct applier_job *j)
-{
-    for (unsigned i = 0; i < j->count; i++) {
-        struct entry *e = j->entries[i];
-        struct raft_pos pos = entry_pos(e);
-
-        requests_applied(s, pos.index, pos.term, entry_type(e) == RAFT_COMMAND ? &j->results[i] : NULL);
-        if (entry_type(e) == RAFT_COMMAND)
-            requests_changed(s, e, &j->results[i]);
-    }
-}
-
 /* A member that is missing from an applied configuration was removed [thesis 4.2.2]. */
-static void applier_look_for_removal(struct shared *s, const struct applier_job *j)
+static void note_config(struct shared *s, const struct entry *e)
 {
-    for (unsigned i = 0; i < j->count; i++) {
-        struct entry *e = j->entries[i];
-        struct members *m = NULL;
+    struct members *m = xmalloc(sizeof *m);
 
-        if (entry_type(e) != RAFT_CONFIG || entry_pos(e).index <= s->self.joined)
-            continue;
-        m = xmalloc(sizeof *m);
-        CHECK(members_decode(entry_payload(e), m) == 0);
-        /* For good: ids are not used again. */
-        s->lifecycle.removed = s->lifecycle.removed || members_by_id(m, s->self.id) == NULL;
-        free(m);
+    CHECK(members_decode(entry_payload(e), m) == 0);
+    /* For good: ids are not used again. */
+    s->lifecycle.removed = s->lifecycle.removed || members_by_id(m, s->self.id) == NULL;
+    free(m);
+}
+
+/* Notes the changeover, and whether a restore is under way: if its leader is gone, the next
+ * leader's timer abandons it. */
+static void note_command(struct shared *s, const struct command_result *result)
+{
+    if (result->outcome == COMMAND_STAGED)
+        s->store.restoring = result->index;
+    if (result->outcome == COMMAND_RESTORED || result->outcome == COMMAND_ABANDONED)
+        s->store.restoring = 0;
+    if (result->outcome == COMMAND_DONE && !s->changeover.done) {
+        s->changeover.done = true;
+        log_info("store format raised: format=%u index=%llu", KV_STORE_FORMAT, (unsigned long long)result->index);
     }
 }
 
-/* Notes whether a restore is under way. If its leader is gone, the next leader's timer abandons
- * it. */
-static void applier_look_for_restore(struct shared *s, const struct applier_job *j)
+/* Tells the results to all that wait for them, once for each entry. */
+static void applier_report(struct shared *s, raft_time now, const struct applier_job *j)
 {
+    s->counters.batches_applied++;
+    raft_applied(s->raft, now, j->first + j->count - 1);
     for (unsigned i = 0; i < j->count; i++) {
-        if (entry_type(j->entries[i]) != RAFT_COMMAND)
-            continue;
-        if (j->results[i].outcome == COMMAND_STAGED)
-            s->store.restoring = j->results[i].index;
-        else if (j->results[i].outcome == COMMAND_RESTORED || j->results[i].outcome == COMMAND_ABANDONED)
-            s->store.restoring = 0;
+        enum raft_entry_type type = entry_type(j->entries[i]);
+        struct raft_pos pos = entry_pos(j->entries[i]);
+
+        requests_applied(s, pos.index, pos.term, type == RAFT_COMMAND ? &j->results[i] : NULL);
+        if (type == RAFT_COMMAND)
+            note_command(s, &j->results[i]);
+        else if (type == RAFT_CONFIG && pos.index > s->self.joined)
+            note_config(s, j->entries[i]);
     }
+    requests_changed(s, j->changes);
 }
 
 static void applier_applied(struct shared *s, raft_time now, struct applier_job *j)
@@ -307,13 +309,8 @@ static void applier_applied(struct shared *s, raft_time now, struct applier_job 
         s->store.uncommitted_bytes += j->entries[i]->size;
     s->store.applied = j->first + j->count - 1;
     integrity_applied(s, j->first, j->count, j->hashes);
-    if (j->again)
-        return;
-    s->counters.batches_applied++;
-    raft_applied(s->raft, now, s->store.applied);
-    applier_finish_requests(s, j);
-    applier_look_for_removal(s, j);
-    applier_look_for_restore(s, j);
+    if (!j->again)
+        applier_report(s, now, j);
 }
 
 /* Entries that were applied but not committed are applied again. */
@@ -405,6 +402,8 @@ static void applier_done(struct shared *s, raft_time now, void *job)
         applier_applied(s, now, j);
     }
     tail_return(j->entries, &j->count);
+    changes_unref(j->changes);
+    j->changes = NULL;
 }
 
 const struct task_ops applier_ops = {

@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "server/mutants.h"
+#include "base/mutants.h"
 #include "server/state/change.h"
 
 #define HAND_OVER_RETRY_MS 1000 /* a failed attempt stops clients for an election timeout */

@@ -17,10 +17,11 @@ enum housekeeping {
     HOUSEKEEPING_NOOP,
     HOUSEKEEPING_CONFIG,
     HOUSEKEEPING_HAND_OVER,
-    HOUSEKEEPING_ABANDON
+    HOUSEKEEPING_ABANDON,
+    HOUSEKEEPING_FORMAT /* state/changeover.h */
 };
 
-/* The most urgent one, except HOUSEKEEPING_ABANDON. */
+/* The most urgent one, except the last two. */
 enum housekeeping housekeeping_due(const struct shared *s);
 /* Hands over if that is due. Else returns the entry to propose, with the next configuration in *out
  * if it is HOUSEKEEPING_CONFIG. */

@@ -38,7 +38,7 @@ static void *scrubber_job_new(const struct task_context *c)
     struct scrubber_job *j = xcalloc(1, sizeof *j);
 
     j->kv = c->kv;
-    bytes_init(&j->after, COMMAND_KEY_MAX);
+    bytes_init(&j->after, RECORD_KEY_MAX);
     return j;
 }
 

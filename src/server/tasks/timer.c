@@ -7,8 +7,8 @@
 
 #include "base/check.h"
 #include "base/logger.h"
+#include "base/mutants.h"
 #include "server/event.h"
-#include "server/mutants.h"
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
 #include "server/task.h"
@@ -46,6 +46,8 @@ static raft_time timer_due(const struct shared *s, unsigned which)
     (void)which;
     if (s->lifecycle.failure != 0 || deliver_is_removed(s))
         return RAFT_NEVER;
+    if (due > changeover_due(s))
+        due = changeover_due(s);
     if (due > s->leader.housekeeping_at && housekeeping_due(s) != HOUSEKEEPING_NONE)
         return s->leader.housekeeping_at;
     if (due > s->store.abandon_at && housekeeping_must_abandon(s))
@@ -91,6 +93,8 @@ static void timer_take(struct shared *s, raft_time now, void *job)
         j->restoring = s->store.restoring;
         s->store.abandon_at = now + ABANDON_RETRY_MS;
     }
+    if (changeover_due(s) <= now && changeover_look(s, now) && j->housekeeping == HOUSEKEEPING_NONE)
+        j->housekeeping = HOUSEKEEPING_FORMAT;
 }
 
 static void timer_work(void *job)
@@ -108,13 +112,16 @@ static void timer_work(void *job)
     case HOUSEKEEPING_CONFIG:
         j->entry = members_entry(&j->members);
         break;
+    case HOUSEKEEPING_FORMAT:
+        j->entry = command_entry(&(struct command){.op = COMMAND_FORMAT, .expected = KV_STORE_FORMAT});
+        break;
     case HOUSEKEEPING_ABANDON:
         j->entry = command_entry(&(struct command){.op = COMMAND_RESTORE_ABANDON, .expected = j->restoring});
         break;
     }
 }
 
-static bool still_wanted(const struct shared *s, const struct timer_job *j)
+static bool still_wanted(struct shared *s, raft_time now, const struct timer_job *j)
 {
     struct raft_config next;
 
@@ -122,6 +129,8 @@ static bool still_wanted(const struct shared *s, const struct timer_job *j)
         return raft_wants_noop(s->raft);
     if (j->housekeeping == HOUSEKEEPING_ABANDON)
         return housekeeping_must_abandon(s) && s->store.restoring == j->restoring;
+    if (j->housekeeping == HOUSEKEEPING_FORMAT)
+        return changeover_look(s, now);
     members_config(&j->members, &next);
     return j->config_index == s->membership.latest_index && raft_may_change(s->raft, &next) == RAFT_CHANGE_OK;
 }
@@ -133,12 +142,14 @@ static void timer_done(struct shared *s, raft_time now, void *job)
 
     if (j->housekeeping == HOUSEKEEPING_NONE)
         return;
-    if (still_wanted(s, j) || BROKEN(HOUSEKEEPING_UNASKED))
+    if (still_wanted(s, now, j) || BROKEN(HOUSEKEEPING_UNASKED))
         index = shared_propose(s, now, j->entry, j->housekeeping == HOUSEKEEPING_CONFIG ? &j->members : NULL);
     if (index == 0)
         entry_unref(j->entry);
     else if (j->housekeeping == HOUSEKEEPING_CONFIG)
         event_log_change(&s->membership.previous, &j->members, index);
+    else if (j->housekeeping == HOUSEKEEPING_FORMAT)
+        s->changeover.proposed = raft_current_term(s->raft);
     j->entry = NULL;
     s->leader.housekeeping_at = index != 0 ? 0 : now + HOUSEKEEPING_RETRY_MS;
 }

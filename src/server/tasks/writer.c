@@ -9,7 +9,7 @@
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
-#include "server/mutants.h"
+#include "base/mutants.h"
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"

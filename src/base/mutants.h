@@ -1,11 +1,11 @@
-/* mutants.h -- rules of the tasks that a test build can break, as raft/mutants.h does it for the
+/* mutants.h -- rules of the server that a test build can break, as raft/mutants.h does it for the
  * core.
  *
  * Only a build with SERVER_MUTANT defined holds any of this: it must define `int server_mutant` and
  * set it to one of the names below (0 breaks nothing). In every other build BROKEN(x) is the
  * constant false and the compiler drops it. */
-#ifndef SERVER_MUTANTS_H
-#define SERVER_MUTANTS_H
+#ifndef BASE_MUTANTS_H
+#define BASE_MUTANTS_H
 
 /* X(name, what is broken): the list exists once; the enum and the texts are made of it. */
 #define SERVER_MUTANTS(X)                                                                                              \

@@ -1,0 +1,55 @@
+#include "server/state/changeover.h"
+
+#include "server/state/shared.h"
+
+#define LOOK_MS 100
+
+/* A member tells its format on each new link, before any message. */
+static bool takes_format(const struct shared *s, raft_id id)
+{
+    const struct peer *p = peer_find(s, id);
+
+    return (p != NULL ? &p->about : &s->self.about)->store_format >= KV_STORE_FORMAT;
+}
+
+bool changeover_awaits(const struct shared *s, raft_time now, raft_id id)
+{
+    struct raft_progress progress;
+
+    return !s->changeover.done && id != s->self.id && raft_progress(s->raft, now, id, &progress) &&
+           !(takes_format(s, id) && progress.heard != 0 && progress.active);
+}
+
+enum service_code changeover_state(const struct shared *s)
+{
+    raft_term term = raft_current_term(s->raft);
+
+    if (s->changeover.done)
+        return SERVICE_OK;
+    if (s->changeover.proposed == term || raft_term_at(s->raft, raft_applied_index(s->raft)) != term)
+        return SERVICE_NO_LEADER;
+    return SERVICE_OLD_FORMAT;
+}
+
+raft_time changeover_due(const struct shared *s)
+{
+    return changeover_state(s) == SERVICE_OLD_FORMAT && raft_is_leader(s->raft) ? s->changeover.look_at : RAFT_NEVER;
+}
+
+bool changeover_look(struct shared *s, raft_time now)
+{
+    struct changeover *c = &s->changeover;
+    /* A new leader does not know what its predecessor has seen. */
+    bool older = c->term != raft_current_term(s->raft), awaits = false;
+
+    for (unsigned i = 0; i < s->membership.latest.count; i++) {
+        older = older || !takes_format(s, s->membership.latest.list[i].id);
+        awaits = awaits || changeover_awaits(s, now, s->membership.latest.list[i].id);
+    }
+    if (older)
+        c->ready_at = now + c->wait_ms;
+    c->term = raft_current_term(s->raft);
+    c->look_at = now + LOOK_MS;
+    return !older && !awaits && now >= c->ready_at &&
+           raft_may_change(s->raft, raft_config_latest(s->raft)) == RAFT_CHANGE_OK;
+}

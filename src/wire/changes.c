@@ -1,0 +1,100 @@
+#include "wire/changes.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+
+/* A change is these numbers, with seven bits in a byte, then the key, then a value that its entry
+ * does not have. The list never leaves the process. */
+enum { KIND, INDEX, AGE, KEY_VERSION, LEASE, TTL, KEY_SIZE, VALUE_SIZE, VALUE_AT, NUMBERS };
+
+struct changes *changes_new(raft_index first)
+{
+    struct changes *c = xmalloc(sizeof *c);
+
+    *c = (struct changes){.refs = 1, .first = first, .last = first - 1};
+    bytes_init(&c->list, SIZE_MAX / 2);
+    return c;
+}
+
+void changes_add(struct changes *c, const struct key_change *change, const struct entry *e)
+{
+    const struct record *r = &change->record;
+    uintptr_t at = (uintptr_t)r->value.data - (uintptr_t)e->bytes;
+    uint64_t n[NUMBERS] = {[KIND] = 2u * change->kind + change->had_ttl,
+                           [INDEX] = r->index - c->first,
+                           [AGE] = change->kind == KEY_SET ? r->index - r->created : 0,
+                           [KEY_VERSION] = r->version,
+                           [LEASE] = r->lease,
+                           [TTL] = r->ttl_ms,
+                           [KEY_SIZE] = r->key.size,
+                           [VALUE_SIZE] = r->value.size,
+                           [VALUE_AT] = at < e->size ? at : 0};
+    uint8_t head[10 * NUMBERS], *p = head;
+
+    if (c->list.size > CHANGES_BYTES_MAX) {
+        c->unlisted = r->index;
+        return;
+    }
+    for (unsigned i = 0; i < NUMBERS; i++) {
+        for (; n[i] >= 0x80; n[i] >>= 7)
+            *p++ = (uint8_t)(n[i] | 0x80);
+        *p++ = (uint8_t)n[i];
+    }
+    bytes_append(&c->list, head, (size_t)(p - head));
+    bytes_append(&c->list, r->key.data, r->key.size);
+    bytes_append(&c->list, r->value.data, at < e->size ? 0 : r->value.size);
+    c->has_ttl = c->has_ttl || change->had_ttl || r->ttl_ms != 0;
+}
+
+struct changes *changes_finish(struct changes *c)
+{
+    if (c->list.size > 0)
+        c->list.data = xrealloc(c->list.data, c->list.capacity = c->list.size);
+    return c;
+}
+
+struct changes *changes_ref(struct changes *c)
+{
+    atomic_fetch_add(&c->refs, 1);
+    return c;
+}
+
+void changes_unref(struct changes *c)
+{
+    if (c == NULL || atomic_fetch_sub(&c->refs, 1) > 1)
+        return;
+    bytes_clear(&c->list);
+    free(c);
+}
+
+bool changes_next(const struct changes *c, size_t *offset, struct key_change *out)
+{
+    uint64_t n[NUMBERS] = {0};
+    const uint8_t *p = NULL;
+
+    if (*offset == c->list.size)
+        return false;
+    p = c->list.data + *offset;
+    for (unsigned i = 0; i < NUMBERS; i++)
+        for (unsigned shift = 0; shift == 0 || p[-1] >= 0x80; shift += 7)
+            n[i] |= (uint64_t)(*p++ & 0x7f) << shift;
+    *out = (struct key_change){.kind = (enum key_event)(n[KIND] / 2), .had_ttl = n[KIND] % 2, .value_at = n[VALUE_AT]};
+    out->record = (struct record){.key = {p, n[KEY_SIZE]},
+                                  .value = {p + n[KEY_SIZE], n[VALUE_SIZE]},
+                                  .index = c->first + n[INDEX],
+                                  .created = c->first + n[INDEX] - n[AGE],
+                                  .version = n[KEY_VERSION],
+                                  .lease = n[LEASE],
+                                  .ttl_ms = n[TTL]};
+    *offset = (size_t)(p - c->list.data) + n[KEY_SIZE] + (n[VALUE_AT] == 0 ? n[VALUE_SIZE] : 0);
+    return true;
+}
+
+void changes_find_value(struct key_change *change, const struct entry *e)
+{
+    if (change->value_at == 0)
+        return;
+    CHECK(change->value_at + change->record.value.size <= e->size);
+    change->record.value.data = e->bytes + change->value_at;
+}

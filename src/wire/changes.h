@@ -1,0 +1,45 @@
+/* changes.h -- the effect of consecutive entries on the store: each key that they set or deleted,
+ * in order. Reads of uncommitted keys, waits, watches and the clocks of keys all learn from it.
+ *
+ * A change takes its key and about 10 bytes: the value stays in the entry. One thread fills a list;
+ * then only its reference count changes, atomically. */
+#ifndef WIRE_CHANGES_H
+#define WIRE_CHANGES_H
+
+#include "wire/entry.h"
+#include "wire/record.h"
+
+#define CHANGES_BYTES_MAX (8u << 20)
+
+enum key_event { KEY_SET, KEY_DELETED, KEY_EXPIRED };
+
+struct key_change {
+    enum key_event kind;
+    bool had_ttl; /* before the change */
+    /* Of a deletion only key and index. From changes_next, `value` has only its size. */
+    struct record record;
+    uint64_t value_at; /* in the bytes of the entry; 0: not there, and `value` is whole */
+};
+
+struct changes {
+    atomic_uint refs;
+    bool has_ttl;           /* some key had or has a time to live */
+    raft_index first, last; /* the entries */
+    /* The last one whose changes are not all listed: the end of a restore, or one that changed too
+     * many keys; 0: none. */
+    raft_index unlisted;
+    struct bytes list;
+};
+
+struct changes *changes_new(raft_index first); /* with one reference */
+void changes_add(struct changes *c, const struct key_change *change, const struct entry *e);
+struct changes *changes_finish(struct changes *c); /* frees unused memory; returns c */
+struct changes *changes_ref(struct changes *c);
+void changes_unref(struct changes *c); /* NULL is fine */
+
+/* The change at *offset of the list, which moves on; false at the end. */
+bool changes_next(const struct changes *c, size_t *offset, struct key_change *out);
+/* Completes the value of a change from its entry. */
+void changes_find_value(struct key_change *change, const struct entry *e);
+
+#endif

@@ -1,0 +1,41 @@
+/* record.h -- a key with its value and attributes, and the bytes of the attributes, which are the
+ * same in the store and in dumps.
+ *
+ * A lease over many keys is a record, too, under a key that is longer than any of a client and
+ * sorts behind them all. Its value names the user who made it. So hashes, dumps, backups and clocks
+ * treat it as any key with a time to live. */
+#ifndef WIRE_RECORD_H
+#define WIRE_RECORD_H
+
+#include "base/bytes.h"
+
+#define COMMAND_KEY_MAX   480                     /* of clients; LMDB allows 511 */
+#define RECORD_KEY_MAX    (COMMAND_KEY_MAX + 8)   /* the size of a lease's key */
+#define RECORD_TTL_MIN_MS 1000                    /* that a client may ask for */
+#define RECORD_TTL_MAX_MS UINT64_C(9000000000000) /* as in etcd */
+
+struct record {
+    struct view key, value;
+    uint64_t index;   /* of the entry that changed it last */
+    uint64_t created; /* of the entry that created it */
+    uint64_t version; /* 1 at its creation, and one more with each set; 0 counts as 1 */
+    uint64_t lease;   /* it is deleted with the lease of this id; 0: none */
+    uint64_t ttl_ms;  /* its own time to live; 0: none */
+    bool staged;      /* in a dump: of an unfinished restore, not of the store */
+};
+
+/* This bit of an encoded index says that the attributes follow: u64 created, version, lease and
+ * ttl_ms. Without it they are the index, 1, 0 and 0, as for all records of store format 3. */
+#define RECORD_EXTENDED       (UINT64_C(1) << 63)
+#define RECORD_EXTENSION_SIZE 32u
+
+/* Returns the encoded index; `extension` gets what follows it. */
+uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSION_SIZE]);
+size_t record_extension_size(uint64_t encoded_index);
+void record_decode(uint64_t encoded_index, const uint8_t *extension, struct record *r);
+
+struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_KEY_MAX]);
+uint64_t record_lease_id(struct view key); /* 0: it is no key of a lease */
+bool record_key_is_valid(struct view key); /* of a client or of a lease */
+
+#endif

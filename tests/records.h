@@ -1,0 +1,53 @@
+/* records.h -- for tests that look only at key, value and index of a record. */
+#ifndef TESTS_RECORDS_H
+#define TESTS_RECORDS_H
+
+#include "store/kv_store.h"
+
+static inline int view_get(struct kv_view *v, struct view key, struct view *value, raft_index *index)
+{
+    struct record r = {.index = 0};
+    int err = kv_view_get(v, key, &r);
+
+    *value = r.value;
+    *index = r.index;
+    return err;
+}
+
+static inline int view_next(struct kv_view *v, struct view *key, struct view *value, raft_index *index)
+{
+    struct record r = {.index = 0};
+    int err = kv_view_next(v, &r);
+
+    *key = r.key;
+    *value = r.value;
+    *index = r.index;
+    return err;
+}
+
+static inline int store_get(struct kv_store *s, struct view key, struct bytes *value, raft_index *index,
+                            raft_index *applied)
+{
+    struct record r = {.index = 0};
+    int err = kv_store_get(s, key, value, &r, applied);
+
+    *index = r.index;
+    return err;
+}
+
+static inline void part_append(struct bytes *out, struct view key, struct view value)
+{
+    command_part_append(out, &(struct record){.key = key, .value = value});
+}
+
+static inline int part_take(struct view *rest, struct view *key, struct view *value)
+{
+    struct record r = {.index = 0};
+    int err = command_part_take(rest, &r);
+
+    *key = r.key;
+    *value = r.value;
+    return err;
+}
+
+#endif

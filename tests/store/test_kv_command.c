@@ -1,0 +1,371 @@
+/* test_kv_command.c -- store format 4: the changeover, attributes of keys, transactions, leases,
+ * and the lists of changes. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/codec.h"
+#include "store/verify.h"
+#include "store_test.h"
+#include "wire/txn.h"
+
+#define T(text)   view_of_text(text)
+#define PUT(k, v) ((struct txn_step){.kind = TXN_PUT, .key = T(k), .value = T(v)})
+#define SKIP(n)   ((struct txn_step){.kind = TXN_SKIP, .skip = (n)})
+#define IF(k, etag, otherwise)                                                                                         \
+    ((struct txn_step){.kind = TXN_COMPARE, .key = T(k), .number = (etag), .skip = (otherwise)})
+#define TXN(...) txn((struct txn_step[]){__VA_ARGS__}, sizeof(struct txn_step[]){__VA_ARGS__} / sizeof(struct txn_step))
+
+static const char *directory;
+static struct kv_store *s;
+static raft_index last;
+static struct command_result result;
+static struct bytes told, value; /* the changes of the last entry, as text */
+
+static struct kv_store *open_store(const char *name)
+{
+    struct kv_store *store = NULL;
+
+    ck_assert_int_eq(kv_store_open(temp_path(name), 1u << 30, 4, &store, NULL), 0);
+    return store;
+}
+
+static void setup(void)
+{
+    directory = temp_make();
+    s = open_store("kv");
+    last = 0;
+    bytes_init(&told, 1u << 28);
+    bytes_init(&value, 1u << 20);
+}
+
+static void fail_with(void *context, const char *line)
+{
+    (void)context;
+    ck_abort_msg("verify: %s", line);
+}
+
+static void teardown(void)
+{
+    struct verify_store verified;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    kv_store_close(s);
+    verify_store(temp_path("kv"), &(struct verify){.report = fail_with}, &verified);
+    bytes_clear(&told);
+    bytes_clear(&value);
+    temp_remove(directory);
+}
+
+/* Returns its changes: "KEY=VALUE " for a set, "-KEY " for a deletion; "?" if they are unlisted. */
+static const char *apply(struct command c)
+{
+    struct entry *e = command_at(++last, 1, &c);
+    struct changes *changes = NULL;
+    struct key_change change;
+
+    ck_assert_int_eq(command_verify(entry_payload(e)), 0);
+    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, &changes), 0);
+    bytes_reset(&told);
+    for (size_t at = 0; changes->unlisted == 0 && changes_next(changes, &at, &change);) {
+        struct view key = record_lease_id(change.record.key) != 0 ? T("lease") : change.record.key;
+
+        changes_find_value(&change, e);
+        bytes_printf(&told, change.kind == KEY_SET ? "%.*s=%.*s " : "-%.*s%.*s ", (int)key.size, (const char *)key.data,
+                     (int)change.record.value.size, (const char *)change.record.value.data);
+    }
+    bytes_append_text(&told, changes->unlisted != 0 ? "?" : "");
+    bytes_append_char(&told, '\0');
+    changes_unref(changes);
+    entry_unref(e);
+    return (const char *)told.data;
+}
+
+static const char *txn(const struct txn_step *steps, size_t count)
+{
+    struct bytes encoded;
+    const char *changes;
+
+    bytes_init(&encoded, 1u << 20);
+    for (size_t i = 0; i < count; i++)
+        txn_append(&encoded, &steps[i]);
+    changes = apply((struct command){.op = COMMAND_TXN, .value = bytes_view(&encoded)});
+    bytes_clear(&encoded);
+    return changes;
+}
+
+static void change_over(void)
+{
+    apply((struct command){.op = COMMAND_FORMAT, .expected = 4});
+}
+
+static const char *set(const char *key, uint64_t ttl_ms)
+{
+    return apply((struct command){
+        .op = ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET, .key = T(key), .value = T("v"), .count = ttl_ms});
+}
+
+/* The same before and after the commit. */
+static void expect(const char *key, struct record expected)
+{
+    for (unsigned i = 0; i < 2; i++) {
+        struct record r;
+        raft_index applied;
+
+        ck_assert_int_eq(kv_store_get(s, T(key), &value, &r, &applied), 0);
+        ck_assert_uint_eq(r.index, expected.index);
+        ck_assert_uint_eq(r.created, expected.created);
+        ck_assert_uint_eq(r.version, expected.version);
+        ck_assert_uint_eq(r.lease, expected.lease);
+        ck_assert_uint_eq(r.ttl_ms, expected.ttl_ms);
+        ck_assert_int_eq(kv_store_commit(s), 0);
+    }
+}
+
+static const struct kv_position *position(void)
+{
+    static struct kv_position p;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_store_position(s, &p), 0);
+    return &p;
+}
+
+/* The keys of one letter that have a time to live. */
+static const char *keys_with_ttl(void)
+{
+    static char keys[20];
+    char from[2] = "a";
+    struct kv_view *v;
+    struct record r;
+
+    memset(keys, 0, sizeof keys);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_view_open(s, &v), 0);
+    for (unsigned i = 0; kv_view_find_ttl(v, T(from), &r) != ERR_NOT_FOUND && r.key.size == 1; i++) {
+        keys[i] = (char)r.key.data[0];
+        from[0] = (char)(keys[i] + 1);
+    }
+    kv_view_close(v);
+    return keys;
+}
+
+/* Replaces s by a new store that has loaded its snapshot. Returns the format of that. */
+static unsigned transfer(void)
+{
+    uint64_t hash = position()->hash, changed = position()->changed;
+    struct dump_id id;
+    uint8_t head[12];
+    FILE *f;
+
+    ck_assert_int_eq(kv_store_dump(s, 7, temp_path("fresh"), temp_path("dump"), NULL, &id), 0);
+    kv_store_close(s);
+    ck_assert_int_eq(kv_store_remove(temp_path("kv")), 0);
+    s = open_store("kv");
+    ck_assert_int_eq(kv_store_load(s, 7, temp_path("dump"), NULL), 0);
+    ck_assert_uint_eq(position()->hash, hash);
+    ck_assert_uint_eq(position()->changed, changed);
+    f = fopen(temp_path("dump"), "re");
+    ck_assert_uint_eq(fread(head, sizeof head, 1, f), 1);
+    fclose(f);
+    return codec_get_u32(head + 8);
+}
+
+START_TEST(attributes_begin_with_the_changeover)
+{
+    uint64_t hash;
+
+    set("a", 0);
+    set("a", 0);
+    ck_assert_str_eq(set("a", 1000), "");
+    ck_assert_str_eq(TXN(PUT("a", "1")), "");
+    ck_assert_uint_eq(transfer(), 2);
+    hash = position()->hash;
+    change_over();
+    ck_assert_uint_eq(position()->hash, hash);
+    expect("a", (struct record){.index = 2, .created = 2, .version = 1});
+    set("a", 1500);
+    expect("a", (struct record){.index = 6, .created = 2, .version = 2, .ttl_ms = 1500});
+    change_over();
+    ck_assert_uint_eq(position()->changed, 6);
+    ck_assert_uint_eq(transfer(), 3);
+    expect("a", (struct record){.index = 6, .created = 2, .version = 2, .ttl_ms = 1500});
+    apply((struct command){.op = COMMAND_DELETE, .key = T("a")});
+    set("a", 0);
+    expect("a", (struct record){.index = 9, .created = 9, .version = 1});
+}
+END_TEST
+
+START_TEST(a_changeover_that_is_rolled_back_can_be_repeated)
+{
+    static const char large[2u << 20];
+    struct entry *e = set_at(2, 1, "large", large, sizeof large);
+
+    kv_store_close(s);
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 20, 4, &s, NULL), 0);
+    change_over();
+    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, NULL), ERR_NO_SPACE);
+    entry_unref(e);
+    ck_assert_uint_eq(position()->changed, 0);
+    last = 0;
+    change_over();
+    set("a", 1000);
+    ck_assert_str_eq(keys_with_ttl(), "a");
+}
+END_TEST
+
+START_TEST(the_index_has_the_keys_with_a_time_to_live)
+{
+    raft_index begin;
+
+    change_over();
+    for (char key[] = "a"; key[0] <= 'd'; key[0]++)
+        set(key, 1000);
+    set("a", 2000);
+    set("b", 0);
+    apply((struct command){.op = COMMAND_DELETE, .key = T("c")});
+    ck_assert_str_eq(keys_with_ttl(), "ad");
+    apply((struct command){.op = COMMAND_RESTORE_BEGIN});
+    begin = last;
+    command_part_append(&value, &(struct record){.key = T("a")});
+    command_part_append(&value, &(struct record){.key = T("e"), .ttl_ms = 3000});
+    apply((struct command){.op = COMMAND_RESTORE_PART, .expected = begin, .value = bytes_view(&value)});
+    transfer();
+    ck_assert_str_eq(keys_with_ttl(), "ad");
+    ck_assert_str_eq(apply((struct command){.op = COMMAND_RESTORE_END, .expected = begin, .count = 2}), "?");
+    ck_assert_str_eq(keys_with_ttl(), "e");
+    ck_assert_uint_eq(position()->changed, last);
+}
+END_TEST
+
+START_TEST(comparisons_choose_the_steps_before_any_runs)
+{
+    change_over();
+    ck_assert_str_eq(TXN(IF("a", 0, 2), PUT("a", "then"), SKIP(1), PUT("a", "else")), "a=then ");
+    ck_assert_int_eq(result.outcome, COMMAND_DONE);
+    ck_assert_str_eq(TXN(IF("a", 0, 2), PUT("a", "then"), SKIP(1), PUT("a", "else")), "a=else ");
+    ck_assert_int_eq(result.outcome, COMMAND_FAILED_CONDITION);
+    ck_assert_str_eq(TXN(PUT("b", "1"), IF("b", 0, 1), PUT("c", "2")), "b=1 c=2 ");
+    ck_assert_str_eq(TXN(IF("a", 1, 9), IF("b", 4, 9), IF("c", 0, 9), PUT("d", "")), "");
+    ck_assert_uint_eq(result.failed[0], 5);
+    ck_assert_uint_eq(position()->changed, 4);
+}
+END_TEST
+
+START_TEST(each_attribute_can_be_compared)
+{
+    static const struct {
+        const char *key, *end, *value;
+        int64_t number;
+        uint8_t target, relation;
+        bool holds;
+    } cases[] = {
+        {"a", "", "", 2, TXN_CREATED, TXN_EQUAL, true},    {"a", "", "", 1, TXN_VERSION, TXN_GREATER, true},
+        {"a", "", "", 3, TXN_INDEX, TXN_LESS, false},      {"b", "", "", 4, TXN_LEASE, TXN_EQUAL, true},
+        {"a", "", "w", 0, TXN_VALUE, TXN_LESS, true},      {"x", "", "w", 0, TXN_VALUE, TXN_NOT_EQUAL, false},
+        {"x", "", "", -1, TXN_VERSION, TXN_GREATER, true}, {"a", "b", "", 2, TXN_VERSION, TXN_EQUAL, true},
+        {"a", "c", "", 2, TXN_VERSION, TXN_EQUAL, false},  {"", "c", "v", 0, TXN_VALUE, TXN_EQUAL, true},
+        {"x", "y", "", 0, TXN_CREATED, TXN_EQUAL, true},
+    };
+
+    change_over();
+    set("a", 0);
+    set("a", 0);
+    set("b", 1000);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        TXN({.target = cases[i].target,
+             .relation = cases[i].relation,
+             .number = (uint64_t)cases[i].number,
+             .key = T(cases[i].key),
+             .end = T(cases[i].end),
+             .value = T(cases[i].value)});
+        ck_assert_msg((result.outcome == COMMAND_DONE) == cases[i].holds, "case %zu", i);
+    }
+}
+END_TEST
+
+static const char *delete_prefix(const char *prefix)
+{
+    uint8_t end[COMMAND_KEY_MAX];
+
+    return TXN({.kind = TXN_DELETE, .key = T(prefix), .end = txn_prefix_end(T(prefix), end)});
+}
+
+START_TEST(a_prefix_is_deleted)
+{
+    change_over();
+    TXN(PUT("a", ""), PUT("a\xff", ""), PUT("a\xff/", ""), PUT("b", ""), PUT("\xff\xff", ""));
+    ck_assert_str_eq(delete_prefix("a\xff"), "-a\xff -a\xff/ ");
+    ck_assert_uint_eq(result.deleted, 2);
+    ck_assert_str_eq(delete_prefix("c"), "");
+    ck_assert_str_eq(delete_prefix("\xff"), "-\xff\xff ");
+    ck_assert_str_eq(delete_prefix(""), "-a -b ");
+    ck_assert_uint_eq(position()->hash, 0);
+}
+END_TEST
+
+START_TEST(too_many_changes_are_made_but_not_listed)
+{
+    char key[COMMAND_KEY_MAX + 1];
+
+    change_over();
+    for (unsigned i = 0; i < 20000; i++) {
+        snprintf(key, sizeof key, "%0480u", i);
+        set(key, 0);
+    }
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_str_eq(delete_prefix("0"), "?");
+    ck_assert_uint_eq(result.deleted, 20000);
+    ck_assert_uint_eq(kv_store_readable(s), last - 1);
+    ck_assert_uint_eq(position()->hash, 0);
+}
+END_TEST
+
+START_TEST(a_key_that_a_bulk_write_repeats_changes_once)
+{
+    change_over();
+    command_part_append(&value, &(struct record){.key = T("a"), .value = T("1")});
+    command_part_append(&value, &(struct record){.key = T("a"), .value = T("2"), .ttl_ms = 1000});
+    command_part_append(&value, &(struct record){.key = T("b")});
+    ck_assert_str_eq(apply((struct command){.op = COMMAND_SET_MANY, .value = bytes_view(&value)}), "a=2 b= ");
+    ck_assert_str_eq(keys_with_ttl(), "a");
+}
+END_TEST
+
+START_TEST(a_lease_takes_its_keys_with_it)
+{
+    uint8_t buffer[RECORD_KEY_MAX];
+    struct view lease = record_lease_key(77, buffer);
+    struct txn_step attach = {.kind = TXN_PUT, .key = T("b"), .number = 77, .keeps_value = true};
+
+    change_over();
+    TXN(PUT("b", "kept"));
+    ck_assert_str_eq(TXN(PUT("z", ""), attach), "");
+    ck_assert_int_eq(result.outcome, COMMAND_ABSENT);
+    TXN({.kind = TXN_PUT, .key = lease, .value = T("user"), .ttl_ms = 5000});
+    ck_assert_str_eq(TXN(attach), "b=kept ");
+    TXN({.kind = TXN_PUT, .key = T("a"), .number = 77}, {.kind = TXN_PUT, .key = T("c"), .number = 77});
+    TXN({.kind = TXN_PUT, .key = T("b"), .keeps_lease = true}, PUT("c", "free"));
+    expect("b", (struct record){.index = 7, .created = 2, .version = 3, .lease = 77});
+    ck_assert_str_eq(delete_prefix("\xff"), "");
+    transfer();
+    ck_assert_str_eq(TXN({.kind = TXN_DELETE, .key = lease}), "-lease -a -b ");
+}
+END_TEST
+
+static void add(TCase *t)
+{
+    tcase_add_test(t, attributes_begin_with_the_changeover);
+    tcase_add_test(t, a_changeover_that_is_rolled_back_can_be_repeated);
+    tcase_add_test(t, the_index_has_the_keys_with_a_time_to_live);
+    tcase_add_test(t, comparisons_choose_the_steps_before_any_runs);
+    tcase_add_test(t, each_attribute_can_be_compared);
+    tcase_add_test(t, a_prefix_is_deleted);
+    tcase_add_test(t, too_many_changes_are_made_but_not_listed);
+    tcase_add_test(t, a_key_that_a_bulk_write_repeats_changes_once);
+    tcase_add_test(t, a_lease_takes_its_keys_with_it);
+}
+
+int main(void)
+{
+    return run_tests("kv_command", setup, teardown, add);
+}
