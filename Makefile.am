@@ -94,6 +94,7 @@ libwire_a_SOURCES = \
 	src/wire/content.c src/wire/content.h \
 	src/wire/dump.c src/wire/dump.h \
 	src/wire/entry.c src/wire/entry.h \
+	src/wire/feed.c src/wire/feed.h \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/integrity.c src/wire/integrity.h \
 	src/wire/json_line.c src/wire/json_line.h \
@@ -125,6 +126,7 @@ libstore_a_SOURCES = \
 	src/store/kv_dump.c \
 	src/store/kv_private.h \
 	src/store/kv_command.c src/store/kv_command.h \
+	src/store/kv_decide.c \
 	src/store/kv_recent.c src/store/kv_recent.h \
 	src/store/kv_record.c \
 	src/store/kv_restore.c \
@@ -161,6 +163,8 @@ libserver_a_SOURCES = \
 	src/server/tasks/scrubber.c \
 	src/server/state/change.c src/server/state/change.h \
 	src/server/state/changeover.c src/server/state/changeover.h \
+	src/server/state/clocks.c src/server/state/clocks.h src/server/tasks/expirer.c \
+	src/server/state/history.c src/server/state/history.h \
 	src/server/state/deliver.c src/server/state/deliver.h \
 	src/server/state/membership.c src/server/state/membership.h \
 	src/server/event.c src/server/event.h \
@@ -538,6 +542,7 @@ libsim_a_SOURCES = \
 	tests/sim/trace.c \
 	tests/linear.c tests/linear.h \
 	src/store/kv_command.c src/store/kv_command.h \
+	src/store/kv_decide.c \
 	src/store/kv_recent.c src/store/kv_recent.h
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
 SIM_ADD = $(SIM_BELOW) libraft.a $(XXHASH_LIBS)
@@ -564,6 +569,7 @@ SIM_TASKS = \
 	src/server/state/membership.c \
 	src/server/event.c \
 	src/server/state/request.c src/server/state/changeover.c \
+	src/server/state/clocks.c src/server/state/history.c \
 	src/server/tasks/sender.c \
 	src/server/incoming.c \
 	src/server/start.c \

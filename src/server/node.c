@@ -76,8 +76,8 @@ static int start_task(struct node *n, const struct task_ops *ops, unsigned which
  * entries. */
 static int start_tasks(struct node *n)
 {
-    static const struct task_ops *const always[] = {&timer_ops,   &writer_ops,      &checkpointer_ops,
-                                                    &applier_ops, &snapshotter_ops, &scrubber_ops};
+    static const struct task_ops *const always[] = {&timer_ops,       &writer_ops,   &checkpointer_ops, &applier_ops,
+                                                    &snapshotter_ops, &scrubber_ops, &decider_ops,      &expirer_ops};
     struct shared *s = node_lock(n);
     int err = 0;
 

@@ -50,6 +50,8 @@ extern const struct task_ops timer_ops;        /* one */
 extern const struct task_ops writer_ops;       /* one */
 extern const struct task_ops checkpointer_ops; /* one */
 extern const struct task_ops applier_ops;      /* one */
+extern const struct task_ops decider_ops;      /* one */
+extern const struct task_ops expirer_ops;      /* one */
 extern const struct task_ops snapshotter_ops;  /* one */
 extern const struct task_ops scrubber_ops;     /* one */
 /* One, if there is something to record (recorder.h). */

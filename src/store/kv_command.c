@@ -31,7 +31,7 @@ static int write_change(struct applying *a, const struct key_change *change)
 {
     a->changed = a->changed != 0 ? a->index : 0;
     changes_add(a->changes, change, a->entry);
-    return a->tables->write(a->tables->context, change);
+    return a->tables->write != NULL ? a->tables->write(a->tables->context, change) : 0;
 }
 
 /* `next` has key, value, lease and time to live. In format 3 every set is a creation, and so is

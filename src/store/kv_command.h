@@ -1,7 +1,7 @@
 /* kv_command.h -- the effect of each command on the keys: the state machine without its tables.
  *
  * The caller provides those: the store's open transaction, the recent changes during a commit
- * (kv_recent.c), or the memory of the simulator. */
+ * (kv_decide.c), or the memory of the simulator. */
 #ifndef STORE_KV_COMMAND_H
 #define STORE_KV_COMMAND_H
 
@@ -19,7 +19,7 @@ struct kv_tables {
     int (*find)(void *context, struct view key, unsigned flags, struct record *out);
     /* The least key that has this lease. */
     int (*find_leased)(void *context, uint64_t lease, struct view *key);
-    int (*write)(void *context, const struct key_change *change);
+    int (*write)(void *context, const struct key_change *change); /* NULL: it is only listed */
 };
 
 /* Applies the command `c` of entry `e`, which is no part of a restore, and lists its changes.

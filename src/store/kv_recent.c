@@ -41,73 +41,78 @@ static size_t size_of(const struct record *record)
     return sizeof(struct item) + record->key.size + record->value.size;
 }
 
-static void drop(struct kv_recent *r, struct item **at)
-{
-    struct item *item = *at;
-
-    *at = item->next;
-    r->bytes -= size_of(&item->record);
-    free(item);
-}
-
 static void put(struct kv_recent *r, const struct key_change *change)
 {
     const struct record *from = &change->record;
-    struct item **at = place_of(r, from->key), *item = xmalloc(size_of(from));
+    struct item **at = place_of(r, from->key), *item = *at, *next = item != NULL ? item->next : NULL;
+    size_t had = item != NULL ? size_of(&item->record) : 0;
 
-    if (*at != NULL)
-        drop(r, at);
-    *item = (struct item){.next = *at, .deleted = change->kind != KEY_SET, .record = *from};
+    if (item == NULL || had != size_of(from))
+        item = xrealloc(item, size_of(from));
+    item->next = next;
+    item->deleted = change->kind != KEY_SET;
+    item->record = *from;
     item->record.key.data = memcpy(item->bytes, from->key.data, from->key.size);
     item->record.value.data = memcpy(item->bytes + from->key.size, from->value.data, from->value.size);
     *at = item;
-    r->bytes += size_of(from);
+    r->bytes += size_of(from) - had;
 }
 
-/* Lists all changes of the entry behind `upto`, or none. They are at *offset or later. */
-static bool add_entry(struct kv_recent *r, const struct entry *e, const struct changes *changes, size_t *offset)
+/* Whether all changes of the entry can be listed. They begin at `offset`. */
+static bool fits(const struct kv_recent *r, const struct entry *e, const struct changes *changes, size_t offset)
 {
+    uint8_t op = entry_payload(e).data[0];
     uint64_t bytes = r->bytes, count = 0;
     struct key_change change;
 
-    if (entry_type(e) == RAFT_COMMAND && entry_payload(e).data[0] == COMMAND_SET_MANY)
-        return false;
-    for (size_t at = *offset; changes_next(changes, &at, &change) && change.record.index <= r->upto + 1;) {
-        if (change.record.index <= r->upto)
-            *offset = at;
-        else if ((bytes += size_of(&change.record)) > BYTES_MAX || ++count > ENTRY_KEYS_MAX)
+    if (op < COMMAND_TXN)
+        return op != COMMAND_SET_MANY && bytes + e->size <= BYTES_MAX;
+    while (changes_next(changes, &offset, &change) && change.record.index == entry_pos(e).index)
+        if ((bytes += size_of(&change.record)) > BYTES_MAX || ++count > ENTRY_KEYS_MAX)
             return false;
-    }
-    for (; count > 0 && changes_next(changes, offset, &change); count--) {
-        changes_find_value(&change, e);
-        put(r, &change);
-    }
     return true;
 }
 
 raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, const struct changes *changes,
                          size_t offset)
 {
-    raft_index next = 0;
+    raft_index upto = changes->last, fitted = 0;
+    struct key_change change;
 
     pthread_mutex_lock(&r->lock);
-    for (next = r->upto + 1; next >= changes->first && next <= changes->last && next > changes->unlisted; next++) {
-        if (!add_entry(r, entries[next - changes->first], changes, &offset))
+    if (r->upto + 1 < changes->first || r->upto < changes->unlisted || r->upto > upto)
+        upto = r->upto;
+    for (size_t next = offset; changes_next(changes, &next, &change) && change.record.index <= upto; offset = next) {
+        const struct entry *e = entries[change.record.index - changes->first];
+
+        if (change.record.index <= r->upto)
+            continue;
+        if (change.record.index != fitted && !fits(r, e, changes, offset)) {
+            upto = change.record.index - 1;
             break;
-        r->upto = next;
+        }
+        fitted = change.record.index;
+        changes_find_value(&change, e);
+        put(r, &change);
     }
+    r->upto = upto;
     pthread_mutex_unlock(&r->lock);
-    return next - 1;
+    return upto;
 }
 
 static void drop_up_to(struct kv_recent *r, raft_index index)
 {
     for (unsigned i = 0; i < BUCKETS && r->bytes > 0; i++) {
         for (struct item **at = &r->buckets[i]; *at != NULL;) {
-            if ((*at)->record.index <= index)
-                drop(r, at);
-            else
-                at = &(*at)->next;
+            struct item *item = *at;
+
+            if (item->record.index > index) {
+                at = &item->next;
+                continue;
+            }
+            *at = item->next;
+            r->bytes -= size_of(&item->record);
+            free(item);
         }
     }
 }

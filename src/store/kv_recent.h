@@ -15,7 +15,9 @@
 #include "wire/command.h"
 
 struct kv_recent;
+struct kv_store;
 
+struct kv_recent *kv_store_recent(struct kv_store *s); /* that of the store */
 struct kv_recent *kv_recent_new(raft_index committed); /* index of the last committed entry */
 void kv_recent_free(struct kv_recent *r);              /* NULL is fine */
 

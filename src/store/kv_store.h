@@ -71,6 +71,11 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
 /* Commits what was applied, with position and configuration, so that views show it; 0 if there is
  * nothing to commit. Errors as for kv_store_apply; same thread. */
 int kv_store_commit(struct kv_store *s);
+/* For another thread, during kv_store_commit: gives results and changes as kv_store_apply will for
+ * a store of that format, and shows them to kv_store_get. Returns for how many entries: it stops at
+ * the first that is not about single keys, and at any error. */
+unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
+                         struct command_result *results, struct changes **changes);
 
 /* Reads the newest record of one key without waiting for a commit. Its value is appended to *value,
  * which out->value shows. *applied: the entry as of which this holds. ERR_NOT_FOUND (*applied is

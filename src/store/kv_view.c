@@ -158,6 +158,11 @@ int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out)
 
 /* ---- the newest value ---- */
 
+struct kv_recent *kv_store_recent(struct kv_store *s)
+{
+    return s->recent;
+}
+
 raft_index kv_store_readable(const struct kv_store *s)
 {
     return kv_recent_upto(s->recent);

@@ -20,7 +20,8 @@ struct changes *changes_new(raft_index first)
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e)
 {
     const struct record *r = &change->record;
-    uintptr_t at = (uintptr_t)r->value.data - (uintptr_t)e->bytes;
+    uintptr_t at = e != NULL ? (uintptr_t)r->value.data - (uintptr_t)e->bytes : 0;
+    bool in_entry = e != NULL && at < e->size;
     uint64_t n[NUMBERS] = {[KIND] = 2u * change->kind + change->had_ttl,
                            [INDEX] = r->index - c->first,
                            [AGE] = change->kind == KEY_SET ? r->index - r->created : 0,
@@ -29,7 +30,7 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
                            [TTL] = r->ttl_ms,
                            [KEY_SIZE] = r->key.size,
                            [VALUE_SIZE] = r->value.size,
-                           [VALUE_AT] = at < e->size ? at : 0};
+                           [VALUE_AT] = in_entry ? at : 0};
     uint8_t head[10 * NUMBERS], *p = head;
 
     if (c->list.size > CHANGES_BYTES_MAX) {
@@ -43,7 +44,7 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
     }
     bytes_append(&c->list, head, (size_t)(p - head));
     bytes_append(&c->list, r->key.data, r->key.size);
-    bytes_append(&c->list, r->value.data, at < e->size ? 0 : r->value.size);
+    bytes_append(&c->list, r->value.data, in_entry ? 0 : r->value.size);
     c->has_ttl = c->has_ttl || change->had_ttl || r->ttl_ms != 0;
 }
 
@@ -70,16 +71,22 @@ void changes_unref(struct changes *c)
 
 bool changes_next(const struct changes *c, size_t *offset, struct key_change *out)
 {
-    uint64_t n[NUMBERS] = {0};
+    uint64_t n[NUMBERS];
     const uint8_t *p = NULL;
 
     if (*offset == c->list.size)
         return false;
     p = c->list.data + *offset;
-    for (unsigned i = 0; i < NUMBERS; i++)
-        for (unsigned shift = 0; shift == 0 || p[-1] >= 0x80; shift += 7)
-            n[i] |= (uint64_t)(*p++ & 0x7f) << shift;
-    *out = (struct key_change){.kind = (enum key_event)(n[KIND] / 2), .had_ttl = n[KIND] % 2, .value_at = n[VALUE_AT]};
+    for (unsigned i = 0; i < NUMBERS; i++) {
+        uint64_t number = *p++ & 0x7f;
+
+        for (unsigned shift = 7; p[-1] >= 0x80; shift += 7)
+            number |= (uint64_t)(*p++ & 0x7f) << shift;
+        n[i] = number;
+    }
+    out->kind = (enum key_event)(n[KIND] / 2);
+    out->had_ttl = n[KIND] % 2 != 0;
+    out->value_at = n[VALUE_AT];
     out->record = (struct record){.key = {p, n[KEY_SIZE]},
                                   .value = {p + n[KEY_SIZE], n[VALUE_SIZE]},
                                   .index = c->first + n[INDEX],

@@ -32,6 +32,7 @@ struct changes {
 };
 
 struct changes *changes_new(raft_index first); /* with one reference */
+/* The value is copied unless it is a view of `e`, which may be NULL. */
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e);
 struct changes *changes_finish(struct changes *c); /* frees unused memory; returns c */
 struct changes *changes_ref(struct changes *c);

@@ -161,6 +161,14 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     return 0;
 }
 
+/* The decider does not run here. */
+unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
+                         struct command_result *results, struct changes **changes)
+{
+    (void)s, (void)format, (void)entries, (void)count, (void)results, (void)changes;
+    return 0;
+}
+
 uint64_t kv_store_used(const struct kv_store *s)
 {
     (void)s;

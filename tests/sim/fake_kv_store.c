@@ -325,6 +325,11 @@ int kv_view_get(struct kv_view *v, struct view key, struct record *out)
     return 0;
 }
 
+struct kv_recent *kv_store_recent(struct kv_store *s)
+{
+    return s->recent;
+}
+
 raft_index kv_store_readable(const struct kv_store *s)
 {
     return kv_recent_upto(s->recent);

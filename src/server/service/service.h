@@ -12,7 +12,7 @@
 #include "base/bytes.h"
 #include "base/profile.h"
 #include "base/text.h"
-#include "wire/record.h"
+#include "wire/feed.h"
 
 #define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
 #define SERVICE_KEY_MAX     480
@@ -66,6 +66,8 @@ struct service_result {
     struct service_stamp stamp;
     uint64_t etag;                  /* the key's last change, after a write or a failed condition */
     bool created;                   /* the key is new, or the member was added now */
+    uint64_t ttl_ms;                /* of a key that was read */
+    uint64_t deleted, failed[2];    /* of a transaction, as in struct command_result */
     struct service_outlook outlook; /* of a change of members */
     char text[800];                 /* for INVALID, CONFLICT, FAILED, dry run: a sentence */
 };
@@ -74,7 +76,12 @@ void service_stamp(struct node *n, struct service_stamp *out); /* at once */
 
 /* ---- keys ---- */
 
-enum service_op { SERVICE_SET, SERVICE_DELETE };
+enum service_op {
+    SERVICE_SET,
+    SERVICE_DELETE,
+    SERVICE_RENEW, /* gives the key its full time again, without an entry; CONFLICT: it has none */
+    SERVICE_TXN    /* `value` has the steps (wire/txn.h); without key and condition */
+};
 enum service_condition {
     SERVICE_ALWAYS,
     SERVICE_IF_EXISTS,   /* If-Match: * */
@@ -88,6 +95,7 @@ struct service_write {
     uint64_t expected;
     struct view key; /* 1 .. SERVICE_KEY_MAX bytes */
     struct view value;
+    uint64_t ttl_ms; /* of a set; 0: the key stays */
 };
 /* OK once committed and applied on this member. A delete of a missing key is NOT_FOUND. */
 void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r);
@@ -154,6 +162,12 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
 bool service_scan_next(struct service_scan *s, struct record *out);
 /* Both may be NULL. */
 void service_scan_close(struct service_scan *s, bool *complete);
+
+/* The changes that this member applies; after a call of its `changes`, service_notifier tells of
+ * the next ones. */
+struct feed_source service_feed(struct node *n);
+/* Whether it can apply them: it knows a leader, and its store is neither quarantined nor full. */
+bool service_follows(struct node *n);
 
 /* ---- backups ---- */
 
@@ -315,6 +329,7 @@ struct service_status {
     uint64_t keys, store_used, store_file, store_max, log_file;
     uint64_t uptime_ms;
     uint64_t requests_waiting;
+    uint64_t clocks; /* of keys with a time to live; only a leader has them */
     /* open scans, each of which keeps old pages of the store from reuse */
     uint64_t scans, oldest_scan_ms;
     uint64_t store_hash, store_hash_index; /* the state hash after that entry; 0: unknown */

@@ -17,7 +17,8 @@
  * bytes cost more than the flushes that it saves. */
 #define BATCH_BYTES (512u << 10)
 #define BATCHES     8u
-#define PAUSE_MS    2 /* before another try */
+#define TTL_KEYS    1024u /* in a batch: the leader starts their clocks under the lock */
+#define PAUSE_MS    2     /* before another try */
 
 struct batch {
     struct request request;
@@ -43,6 +44,7 @@ struct service_bulk {
     uint64_t last_line;        /* of the next batch */
     uint64_t written;          /* the last line that took effect */
     struct service_stamp stamp;
+    bool has_format;        /* the cluster takes keys with a time to live */
     bool gap;               /* a batch in flight failed, so those behind it do not count */
     enum service_code code; /* OK, or the first failure in the order of the batches */
 };
@@ -199,9 +201,16 @@ static void note_place(struct service_bulk *b, struct place p, struct view key)
 bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line)
 {
     size_t size = COMMAND_PART_OVERHEAD + pair->key.size + pair->value.size, at = 0;
+    bool asks = pair->ttl_ms != 0 && !b->has_format;
 
-    if (b->gathered.size > 0 && (b->gathered.size + size > BATCH_BYTES || b->count == b->most))
+    if (pair->ttl_ms != 0 && b->most > TTL_KEYS)
+        b->most = TTL_KEYS;
+    if (b->gathered.size > 0 && (b->gathered.size + size > BATCH_BYTES || b->count >= b->most || asks))
         send_batch(b);
+    if (b->code == SERVICE_OK && asks) {
+        fail(b, service_await_format(b->node));
+        b->has_format = true;
+    }
     if (b->code != SERVICE_OK)
         return false;
     at = b->gathered.size;

@@ -12,8 +12,10 @@
 #include "base/failpoint.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
+#include "wire/txn.h"
 
 #define ROOM_PAUSE_US       2000u /* before another look whether there is space */
+#define TXN_KEY_BYTES       4096u /* each key of a transaction may split a page */
 #define LEADERLESS_PAUSE_US (1000u * LEADERLESS_PAUSE_MS)
 
 _Static_assert((int)SERVICE_IF_NOT_INDEX == (int)COMMAND_IF_NOT_INDEX, "the conditions have the same order");
@@ -30,10 +32,11 @@ struct service_call {
     /* us: end of the pause before the next try, or of a wait that sleeps; 0: it does neither */
     uint64_t retry_at;
     bool retried;
-    unsigned room_tries;  /* for service_look_for_room */
-    raft_time wait_until; /* 0: it does not wait for a change */
-    uint64_t etag;        /* of a wait: the key must have another one */
-    size_t key_size;      /* of a read */
+    unsigned room_tries;    /* for service_look_for_room */
+    raft_time wait_until;   /* 0: it does not wait for a change */
+    uint64_t etag;          /* of a wait: the key must have another one */
+    struct command renewal; /* its condition */
+    size_t key_size;        /* of a read */
     uint8_t key[SERVICE_KEY_MAX];
 };
 
@@ -56,16 +59,40 @@ void service_call_free(struct service_call *c)
     free(c);
 }
 
+/* Deletions need no space. */
+static uint64_t space_needed(const struct service_write *w)
+{
+    uint64_t size = w->op == SERVICE_SET ? w->key.size + w->value.size : 0;
+    struct txn_step step;
+
+    for (struct view rest = w->value; w->op == SERVICE_TXN && txn_take(&rest, &step);)
+        size += step.kind == TXN_PUT ? step.key.size + step.value.size + TXN_KEY_BYTES : 0;
+    return size;
+}
+
 void service_call_write(struct service_call *c, const struct service_write *w)
 {
-    c->entry = command_entry(&(struct command){
-        .op = w->op == SERVICE_SET ? COMMAND_SET : COMMAND_DELETE,
+    enum command_op set = w->ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
+    const struct command command = {
+        .op = w->op == SERVICE_TXN      ? COMMAND_TXN
+              : w->op == SERVICE_DELETE ? COMMAND_DELETE
+                                        : set,
         .condition = (enum command_condition)w->condition,
         .expected = w->expected,
         .key = w->key,
         .value = w->value,
-    });
-    c->size = w->op == SERVICE_SET ? w->key.size + w->value.size : 0;
+        .count = w->ttl_ms,
+    };
+
+    if (w->op == SERVICE_RENEW) {
+        service_call_get(c, w->key, SERVICE_LINEARIZABLE);
+        c->renewal = command;
+        c->request.renews = true;
+        return;
+    }
+    c->entry = command_entry(&command);
+    c->request.renews = false;
+    c->size = space_needed(w);
     c->deadline_ms = SERVICE_DEADLINE_MS;
 }
 
@@ -77,6 +104,7 @@ void service_call_get(struct service_call *c, struct view key, enum service_cons
     c->consistency = consistency;
     c->deadline_ms = SERVICE_DEADLINE_MS;
     c->wait_until = 0;
+    c->request.renews = false;
 }
 
 void service_call_wait(struct service_call *c, struct view key, uint64_t etag, unsigned ms)
@@ -94,6 +122,8 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, u
 
     if (s->lifecycle.phase == PHASE_JOINING)
         c->began = 0; /* a leader may take long, so it does not wait for one */
+    if (code == SERVICE_OK && command_needs_format(c->entry))
+        code = changeover_state(s);
     if (code == SERVICE_OK && !space_allows(s, c->size, room, used))
         code = SERVICE_NO_SPACE;
     if (code == SERVICE_OK)
@@ -103,6 +133,9 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, u
 
 static enum service_code begin_read(struct shared *s, struct service_call *c)
 {
+    c->request.term = raft_current_term(s->raft);
+    if (c->request.renews && service_may_begin(s) != SERVICE_OK)
+        return service_may_begin(s);
     if (integrity_is_quarantined(s))
         return SERVICE_QUARANTINED;
     if (c->consistency == SERVICE_STALE) {
@@ -143,7 +176,7 @@ void service_calls_begin(struct node *n, struct service_call *const *calls, unsi
 static bool pauses(const struct node *n, struct service_call *c)
 {
     bool leaderless = c->code == SERVICE_NO_LEADER || c->code == SERVICE_LOST || c->code == SERVICE_NO_QUORUM;
-    raft_time most = c->entry != NULL ? SERVICE_DEADLINE_MS : 4 * n->options.election_ms;
+    raft_time most = c->entry != NULL || c->request.renews ? SERVICE_DEADLINE_MS : 4 * n->options.election_ms;
 
     if (clock_now_ms() >= c->began + (most < c->deadline_ms ? most : c->deadline_ms) ||
         (!leaderless && (c->code != SERVICE_NO_SPACE || c->room_tries == 0)))
@@ -229,6 +262,8 @@ static void take_outcome(const struct request *q, struct service_result *r)
     FAILPOINT("answer-known");
     r->stamp.index = q->index;
     r->etag = q->result.index;
+    r->deleted = q->result.deleted;
+    memcpy(r->failed, q->result.failed, sizeof r->failed);
     r->created = q->result.outcome == COMMAND_CREATED;
     if (q->result.outcome == COMMAND_ABSENT)
         r->code = SERVICE_NOT_FOUND;
@@ -236,13 +271,40 @@ static void take_outcome(const struct request *q, struct service_result *r)
         r->code = SERVICE_CONDITION_FAILED;
 }
 
-static void find(struct node *n, struct view key, struct bytes *value, struct service_result *r)
+/* NO_QUORUM has the call try again: the key is being deleted, or the leader is new. */
+static enum service_code renew(struct node *n, const struct service_call *c, const struct record *found,
+                               struct service_result *r)
 {
-    struct record found = {.index = 0};
+    struct command_result ignored;
+    struct shared *s = NULL;
+    bool renewed = false;
 
+    if (!command_decide(&c->renewal, 0, found->index, &ignored))
+        return SERVICE_CONDITION_FAILED;
+    if (found->ttl_ms == 0) {
+        snprintf(r->text, sizeof r->text, "this key has no time to renew: write it with ?ttl=30s to give it one");
+        return SERVICE_CONFLICT;
+    }
+    s = node_lock(n);
+    renewed = clocks_renew(s, clock_now_ms(), c->request.term, found);
+    node_unlock(n, &s);
+    return renewed ? SERVICE_OK : SERVICE_NO_QUORUM;
+}
+
+static void find(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
+{
+    struct view key = view_of(c->key, c->key_size);
+    struct record found = {.index = 0};
+    struct bytes none = {.limit = 0};
+
+    value = c->request.renews ? &none : value;
     bytes_reset(value);
     r->code = service_of_store(n, kv_store_get(n->kv, key, value, &found, &r->stamp.index), key, r);
     r->etag = found.index;
+    r->ttl_ms = found.ttl_ms;
+    bytes_clear(&none);
+    if (r->code == SERVICE_OK && c->request.renews)
+        r->code = c->code = renew(n, c, &found, r);
 }
 
 /* Whether the key is as before and there is time left: then the wait sleeps, and ends with another
@@ -285,8 +347,8 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     if (c->code == SERVICE_OK && c->entry != NULL)
         take_outcome(&c->request, r);
     else if (c->code == SERVICE_OK && c->key_size > 0)
-        find(n, view_of(c->key, c->key_size), value, r);
-    if (c->request.key_hash != 0 && sleeps(n, c, r))
+        find(n, c, value, r);
+    if ((c->code == SERVICE_NO_QUORUM && pauses(n, c)) || (c->request.key_hash != 0 && sleeps(n, c, r)))
         return false;
     entry_unref(c->entry);
     c->entry = NULL;

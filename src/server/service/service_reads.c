@@ -1,4 +1,4 @@
-/* service_reads.c -- scans of many keys, and errors of the store. */
+/* service_reads.c -- scans of many keys, their changes, and errors of the store. */
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "server/service/service_private.h"
+#include "store/log_store.h"
 
 #define SCANS_MAX 64u
 
@@ -158,4 +159,39 @@ void service_scan_close(struct service_scan *s, bool *complete)
     atomic_store(&scans[s->slot], 0);
     bytes_clear(&s->prefix);
     free(s);
+}
+
+/* ---- changes ---- */
+
+static struct changes *read_changes(void *node, raft_index index, raft_index *last)
+{
+    struct shared *s = node_lock(node);
+    struct changes *changes = history_after(s, index);
+
+    *last = s->history.last;
+    node_unlock(node, &s);
+    return changes;
+}
+
+/* The log store has its newest entries in memory. */
+static struct entry *read_entry(void *node, raft_index index)
+{
+    struct entry *e = NULL;
+    unsigned count = 0;
+
+    return log_store_read(((struct node *)node)->log, index, index, UINT64_MAX, 1, &e, &count) == 0 ? e : NULL;
+}
+
+struct feed_source service_feed(struct node *n)
+{
+    return (struct feed_source){n, read_changes, read_entry};
+}
+
+bool service_follows(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    bool follows = raft_leader(s->raft) != 0 && !integrity_is_quarantined(s) && s->space.retry_apply_at == 0;
+
+    node_unlock(n, &s);
+    return follows;
 }

@@ -14,6 +14,10 @@
 /* More clients than that go in two halves: one is answered while the other is on the disks. */
 #define EXPECTED_MAX  128u
 #define EXPECTED_UNIT 16u
+/* Renewals come by the clocks of their clients, not together. Each counts for more than one client,
+ * so their batches grow as long as they fill in time. */
+#define RENEWAL_UNIT      19u
+#define RENEWAL_WINDOW_US 150u
 
 static void append(struct request_list *l, struct request *r)
 {
@@ -80,10 +84,12 @@ static bool is_in_batch(const struct request *r)
  * present number; a quarter if the batch waited in vain, since those clients may be gone. */
 static bool go(struct request_batch *g, uint64_t now_us, bool await_batch)
 {
+    bool renews = g->list.first != NULL && g->list.first->renews;
     unsigned expected = (g->expected + EXPECTED_UNIT / 2) / EXPECTED_UNIT,
-             there = EXPECTED_UNIT * (g->count + g->under_way);
+             there = (renews ? RENEWAL_UNIT : EXPECTED_UNIT) * (g->count + g->under_way);
     bool enough = g->count >= (expected > EXPECTED_MAX ? expected / 2 : expected - expected / 16);
-    unsigned spread = SPREAD_US + WINDOW_US * expected, window = spread < BATCH_US ? spread : BATCH_US;
+    unsigned spread = SPREAD_US + (renews ? RENEWAL_WINDOW_US : WINDOW_US) * expected,
+             window = spread < BATCH_US ? spread : BATCH_US;
     uint64_t moment, latest;
 
     if (g->list.first == NULL)
@@ -218,7 +224,7 @@ bool request_begin_read(struct shared *s, struct request *r)
     if (raft_leader(s->raft) == 0 || (integrity_is_quarantined(s) && !BROKEN(DOUBT_READS)))
         return false;
     s->counters.reads++;
-    join_batch(&s->requests, &s->requests.new_reads, r);
+    join_batch(&s->requests, r->renews ? &s->requests.new_renewals : &s->requests.new_reads, r);
     if (r->key_hash != 0)
         s->requests.new_reads.since = 1; /* it goes at once: no thread looks at its window */
     return true;
@@ -226,18 +232,17 @@ bool request_begin_read(struct shared *s, struct request *r)
 
 static void ask(struct requests *q, struct request *r, uint64_t ticket)
 {
-    leave_batch(&q->new_reads, r);
+    leave_batch(r->batch, r);
     r->ticket = ticket;
     append(&q->reads, r);
     if (q->unconfirmed == NULL)
         q->unconfirmed = r;
-    q->new_reads.under_way++;
+    r->batch->under_way++;
 }
 
 /* One ticket for the whole batch: it is drawn after each of the reads came. */
-static void ask_batch(struct shared *s, uint64_t now_us)
+static void ask_batch(struct shared *s, struct request_batch *g, uint64_t now_us)
 {
-    struct request_batch *g = &s->requests.new_reads;
     uint64_t ticket;
 
     if (!go(g, now_us, false))
@@ -379,6 +384,7 @@ void requests_give_up(struct shared *s)
     wake_all(s);
     end_all(s, &s->requests.reads, REQUEST_UNKNOWN);
     end_all(s, &s->requests.new_reads.list, REQUEST_UNKNOWN);
+    end_all(s, &s->requests.new_renewals.list, REQUEST_UNKNOWN);
     end_all(s, &s->requests.new_writes.list, REQUEST_LOST);
     for (unsigned i = 0; i < REQUEST_BUCKETS; i++)
         end_all(s, &s->requests.writes[i], REQUEST_UNKNOWN);
@@ -436,6 +442,7 @@ static void advance_reads(struct shared *s)
 void requests_advance(struct shared *s, uint64_t now_us)
 {
     propose_batch(s, now_us);
-    ask_batch(s, now_us);
+    ask_batch(s, &s->requests.new_reads, now_us);
+    ask_batch(s, &s->requests.new_renewals, now_us);
     advance_reads(s);
 }

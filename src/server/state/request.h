@@ -37,10 +37,11 @@ struct request {
     bool notifies;       /* set before it begins: for requests_take, and wakes the notifier */
     unsigned eventcount; /* of those in struct node */
     raft_index index;    /* write: of its entry; read: serve once the map shows this */
-    raft_term term;      /* write: of its entry */
+    raft_term term;      /* write: of its entry; renewal: in which it began */
     uint64_t ticket;     /* read */
     /* Read: of one key, so store.readable counts, not store.committed. */
     bool of_key;
+    bool renews;                 /* read: of a renewal, which may wait longer for others */
     struct request_batch *batch; /* the batch that it is in, or was sent with; NULL: none */
     struct entry *entry;         /* write: not proposed yet */
     /* Us: its thread then locks and unlocks, so that the batch is sent; 0: another thread does. */
@@ -80,7 +81,7 @@ struct request_batch {
 
 struct requests {
     struct request_list writes[REQUEST_BUCKETS]; /* by index */
-    struct request_batch new_writes, new_reads;
+    struct request_batch new_writes, new_reads, new_renewals;
     uint64_t batched_bytes;      /* of the entries of new writes */
     struct request_list reads;   /* in the order of their tickets */
     struct request *unconfirmed; /* the first read that no quorum has confirmed yet; those before it

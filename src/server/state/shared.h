@@ -14,6 +14,8 @@
 #include "raft/raft.h"
 #include "server/service/service.h"
 #include "server/state/changeover.h"
+#include "server/state/clocks.h"
+#include "server/state/history.h"
 #include "server/state/integrity.h"
 #include "server/state/membership.h"
 #include "server/state/peers.h"
@@ -102,6 +104,8 @@ struct shared {
         raft_index readable;
         /* Shown by views, so by listings and backups. */
         raft_index committed;
+        bool may_decide; /* the applier commits, and the decider may answer in its place */
+        bool deciding;   /* the decider does; the applier waits */
         /* The oldest and newest apply of the open transaction. */
         raft_time uncommitted_since, uncommitted_last;
         uint64_t uncommitted_bytes; /* its size */
@@ -150,6 +154,8 @@ struct shared {
     raft_time report_ms, scrub_ms;
     struct integrity integrity; /* the applier, the scrubber, receivers */
     struct changeover changeover;
+    struct clocks clocks;
+    struct history history;
     struct tail tail;
     struct requests requests;
     struct membership membership;

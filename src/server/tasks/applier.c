@@ -9,6 +9,9 @@
  * may take COMMIT_BYTES of memory. Each commit writes every changed page and flushes twice. So a
  * commit that can wait saves most of the disk's work where the same keys change again and again.
  *
+ * A commit takes many milliseconds. Meanwhile a second task, the decider, answers from memory
+ * (kv_store_decide); the applier then applies those entries without answering again.
+ *
  * Entries that left memory are read from the log in `work`, so a member that was away catches up at
  * disk speed. */
 #include <stdlib.h>
@@ -25,6 +28,7 @@
 
 #define APPLY_ENTRIES_MAX 1024u
 #define APPLY_BYTES_MAX   (4u << 20)
+#define DECIDED_MAX       2048u
 #define NO_SPACE_RETRY_MS 1000
 #define IDLE_MS           20
 #define COMMIT_MS         500
@@ -44,7 +48,7 @@ struct applier_job {
     struct log_store *log;
     struct kv_store *kv;
     enum applier_step step;
-    bool again;             /* applied and answered before; an error rolled the transaction back */
+    bool again;             /* answered before: by the decider, or before a rollback */
     raft_index first, last; /* as requested; the entries applied end at first + count - 1 */
     unsigned count;
     struct entry *entries[APPLY_ENTRIES_MAX];
@@ -53,6 +57,7 @@ struct applier_job {
     struct changes *changes;
     uint64_t store_bytes;
     bool commits_early;
+    unsigned format; /* of the store, for the decider */
     raft_index store_readable;
     const char *incoming_path;
     uint64_t cluster;
@@ -119,6 +124,8 @@ static raft_time commit_due(const struct shared *s)
         return 0;
     if (s->requests.read_needs > s->store.committed && s->requests.read_needs <= s->store.applied)
         return 0;
+    if (s->clocks.search_at > s->store.committed)
+        return 0;
     return earlier(idle ? s->store.uncommitted_last + IDLE_MS : RAFT_NEVER, s->store.uncommitted_since + COMMIT_MS);
 }
 
@@ -153,7 +160,7 @@ static raft_time applier_due(const struct shared *s, unsigned which)
     raft_time commit = commit_due(s), apply = apply_due(s);
 
     (void)which;
-    return earlier(commit, apply);
+    return s->store.deciding ? RAFT_NEVER : earlier(commit, apply);
 }
 
 static void applier_take(struct shared *s, raft_time now, void *job)
@@ -165,6 +172,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
 
     if (commit_due(s) <= now) {
         j->step = APPLIER_COMMIT;
+        s->store.may_decide = s->space.apply_most == 0 && !s->space.commits_early;
         return;
     }
     raft_status(s->raft, &status);
@@ -296,6 +304,8 @@ static void applier_report(struct shared *s, raft_time now, const struct applier
             note_config(s, j->entries[i]);
     }
     requests_changed(s, j->changes);
+    clocks_note(s, now, j->changes);
+    history_add(s, j->changes);
 }
 
 static void applier_applied(struct shared *s, raft_time now, struct applier_job *j)
@@ -385,13 +395,22 @@ static void applier_loaded(struct shared *s, raft_time now, const struct applier
     space_changed(s);
 }
 
+static void end_round(struct shared *s, struct applier_job *j)
+{
+    if (j->store_readable > s->store.readable) /* else the other task has reported first */
+        s->store.readable = j->store_readable;
+    tail_return(j->entries, &j->count);
+    changes_unref(j->changes);
+    j->changes = NULL;
+}
+
 static void applier_done(struct shared *s, raft_time now, void *job)
 {
     struct applier_job *j = job;
 
     s->store.bytes = j->store_bytes;
     s->space.commits_early = j->commits_early;
-    s->store.readable = j->store_readable;
+    s->store.may_decide = false;
     if (j->step == APPLIER_LOAD || j->step == APPLIER_DROP) {
         applier_loaded(s, now, j);
     } else if (j->err != 0) {
@@ -401,9 +420,7 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     } else {
         applier_applied(s, now, j);
     }
-    tail_return(j->entries, &j->count);
-    changes_unref(j->changes);
-    j->changes = NULL;
+    end_round(s, j);
 }
 
 const struct task_ops applier_ops = {
@@ -414,4 +431,63 @@ const struct task_ops applier_ops = {
     .take = applier_take,
     .work = applier_work,
     .done = applier_done,
+};
+
+/* ---- the decider ---- */
+
+/* Its lead is limited, because listings wait until the applier has caught up. */
+static raft_time decider_due(const struct shared *s, unsigned which)
+{
+    (void)which;
+    if (!s->store.may_decide || s->requests.waiting == 0 || apply_due(s) == RAFT_NEVER || snapshot_has_come(s))
+        return RAFT_NEVER;
+    return raft_applied_index(s->raft) - s->store.applied < DECIDED_MAX ? raft_apply_due(s->raft) : RAFT_NEVER;
+}
+
+static void decider_take(struct shared *s, raft_time now, void *job)
+{
+    struct applier_job *j = job;
+    uint64_t bytes = 0;
+
+    (void)now;
+    s->store.deciding = true;
+    j->format = s->changeover.done ? KV_STORE_FORMAT : KV_STORE_OLDEST;
+    raft_next_apply(s->raft, &j->first, &j->last);
+    j->last = earlier(j->last, j->first + APPLY_ENTRIES_MAX - 1);
+    j->count = tail_borrow(&s->tail, j->first, (unsigned)(j->last - j->first + 1), APPLY_BYTES_MAX, j->entries, &bytes);
+}
+
+static void decider_work(void *job)
+{
+    struct applier_job *j = job;
+    unsigned decided =
+        j->count > 0 ? kv_store_decide(j->kv, j->format, j->entries, j->count, j->results, &j->changes) : 0;
+
+    while (j->count > decided)
+        entry_unref(j->entries[--j->count]);
+    j->store_readable = kv_store_readable(j->kv);
+}
+
+static void decider_done(struct shared *s, raft_time now, void *job)
+{
+    struct applier_job *j = job;
+
+    s->store.deciding = false;
+    if (j->count > 0) {
+        applier_report(s, now, j);
+    } else { /* the next entry has to wait for the applier */
+        s->store.may_decide = false;
+        raft_applied(s->raft, now, j->first - 1);
+    }
+    end_round(s, j);
+}
+
+const struct task_ops decider_ops = {
+    .name = "decider",
+    .job_new = applier_job_new,
+    .job_free = applier_job_free,
+    .due = decider_due,
+    .take = decider_take,
+    .work = decider_work,
+    .done = decider_done,
 };

@@ -1,0 +1,142 @@
+#include "server/state/clocks.h"
+
+#define entry hsearch_entry /* libc has a struct of that name, too */
+#include <search.h>
+#undef entry
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/checksum.h"
+#include "server/state/shared.h"
+#include "wire/txn.h"
+
+/* Clocks of deleted keys that end at once. More would hold the lock for too long; they end when
+ * their time is over, with a deletion that has no effect. */
+#define ENDED_MAX 16384u
+#define TREES     65536u /* a hash table that need not grow under the lock */
+
+struct key_clock {
+    struct view key; /* first, so that the tree compares clocks as views */
+    raft_index etag;
+    raft_time end;
+    LIST_ENTRY(key_clock) link;
+    uint8_t bytes[];
+};
+
+raft_term clocks_term(const struct shared *s)
+{
+    return s->changeover.done && raft_is_leader(s->raft) ? raft_current_term(s->raft) : 0;
+}
+
+void **clocks_reset(struct shared *s, raft_term term)
+{
+    void **old = s->clocks.trees;
+
+    s->clocks = (struct clocks){.term = term, .search_at = term != 0 ? raft_applied_index(s->raft) : 0};
+    return old;
+}
+
+void clocks_free(void **trees)
+{
+    for (unsigned i = 0; trees != NULL && i < TREES; i++)
+        if (trees[i] != NULL)
+            tdestroy(trees[i], free);
+    free(trees);
+}
+
+static void **tree_of(struct clocks *c, struct view key)
+{
+    if (c->trees == NULL)
+        c->trees = xcalloc(TREES, sizeof(void *));
+    return &c->trees[checksum(key.data, key.size, 0) % TREES];
+}
+
+static int compare_keys(const void *a, const void *b)
+{
+    return view_compare(*(const struct view *)a, *(const struct view *)b);
+}
+
+static struct key_clock *find(struct clocks *c, struct view key)
+{
+    struct key_clock **found = tfind(&key, tree_of(c, key), compare_keys);
+
+    return found != NULL ? *found : NULL;
+}
+
+/* `k`: the clock that the key has, or NULL. */
+static void start(struct clocks *c, struct key_clock *k, raft_time now, const struct record *r)
+{
+    if (k != NULL) {
+        LIST_REMOVE(k, link);
+    } else {
+        k = xmalloc(sizeof *k + r->key.size);
+        k->key = view_of(memcpy(k->bytes, r->key.data, r->key.size), r->key.size);
+        if (tsearch(k, tree_of(c, k->key), compare_keys) == NULL)
+            DIE("out of memory");
+        c->slot = c->count++ == 0 ? now / CLOCKS_SLOT_MS + 1 : c->slot;
+    }
+    k->etag = r->index;
+    k->end = now + r->ttl_ms;
+    LIST_INSERT_HEAD(&c->slots[(k->end / CLOCKS_SLOT_MS + 1) % CLOCKS_SLOTS], k, link);
+}
+
+static void end(struct clocks *c, struct key_clock *k)
+{
+    LIST_REMOVE(k, link);
+    tdelete(k, tree_of(c, k->key), compare_keys);
+    c->count--;
+    free(k);
+}
+
+void clocks_note(struct shared *s, raft_time now, const struct changes *changes)
+{
+    struct clocks *c = &s->clocks;
+    struct key_change change;
+    unsigned ended = 0;
+
+    if (c->term == 0)
+        return;
+    if (changes->unlisted != 0)
+        c->search_at = c->unlisted = changes->unlisted;
+    for (size_t at = 0; changes->has_ttl && changes_next(changes, &at, &change);) {
+        const struct record *r = &change.record;
+        bool ends = change.had_ttl && r->ttl_ms == 0 && ended++ < ENDED_MAX;
+        struct key_clock *k = ends || r->ttl_ms != 0 ? find(c, r->key) : NULL;
+
+        /* A search may find a key that was set since. A restore may bring a lower ETag. */
+        if (r->ttl_ms != 0 && (k == NULL || k->etag < r->index || (k->etag > r->index && k->etag < c->unlisted)))
+            start(c, k, now, r);
+        else if (ends && k != NULL)
+            end(c, k);
+    }
+}
+
+bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct record *r)
+{
+    struct key_clock *k = s->clocks.term == term ? find(&s->clocks, r->key) : NULL;
+
+    if (k == NULL || k->etag != r->index)
+        return false;
+    start(&s->clocks, k, now, r);
+    return true;
+}
+
+void clocks_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps)
+{
+    struct clocks *c = &s->clocks;
+    struct key_clock *next = NULL;
+
+    for (; c->count > 0 && c->slot * CLOCKS_SLOT_MS <= now; c->slot++) {
+        for (struct key_clock *k = LIST_FIRST(&c->slots[c->slot % CLOCKS_SLOTS]); k != NULL; k = next) {
+            next = LIST_NEXT(k, link);
+            if (k->end >= now) /* in a later turn of the wheel */
+                continue;
+            if (most-- == 0)
+                return;
+            txn_append(steps, &(struct txn_step){.kind = TXN_COMPARE, .key = k->key, .number = k->etag, .skip = 1});
+            txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->key});
+            end(c, k);
+        }
+    }
+}

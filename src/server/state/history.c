@@ -1,0 +1,88 @@
+#include "server/state/history.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "server/state/shared.h"
+
+static uint64_t size_of(const struct changes *c)
+{
+    return sizeof *c + c->list.size + 32; /* with what the allocator adds */
+}
+
+static void forget_up_to(struct history *h, raft_index index)
+{
+    h->base = index > h->base ? index : h->base;
+    for (; h->begin < h->end && h->lists[h->begin]->last <= index; h->begin++) {
+        h->bytes -= size_of(h->lists[h->begin]);
+        changes_unref(h->lists[h->begin]);
+    }
+}
+
+static void forget_compacted(struct shared *s)
+{
+    struct raft_status status;
+
+    raft_status(s->raft, &status);
+    forget_up_to(&s->history, status.base.index);
+}
+
+static void notify(struct shared *s)
+{
+    s->requests.finished |= (uint32_t)s->history.awaited << REQUEST_NOTIFIER;
+    s->history.awaited = false;
+}
+
+void history_reset(struct shared *s, raft_index index)
+{
+    notify(s);
+    forget_up_to(&s->history, s->history.last);
+    free(s->history.lists);
+    s->history = (struct history){.base = index, .last = index};
+}
+
+void history_add(struct shared *s, struct changes *changes)
+{
+    struct history *h = &s->history;
+
+    CHECK(changes->first == h->last + 1);
+    if (h->end == h->capacity) {
+        if (h->begin > 0)
+            memmove(h->lists, h->lists + h->begin, (h->end - h->begin) * sizeof(struct changes *));
+        h->end -= h->begin;
+        h->begin = 0;
+        h->capacity = 2 * h->end + 64;
+        h->lists = xrealloc(h->lists, h->capacity * sizeof(struct changes *));
+    }
+    h->lists[h->end++] = changes_ref(changes);
+    h->bytes += size_of(changes);
+    h->last = changes->last;
+    while (h->bytes - size_of(h->lists[h->begin]) > HISTORY_BYTES_MAX)
+        forget_up_to(h, h->lists[h->begin]->last);
+    forget_up_to(h, changes->unlisted);
+    forget_compacted(s);
+    notify(s);
+}
+
+static int compare_with_list(const void *index, const void *list)
+{
+    const struct changes *c = *(struct changes *const *)list;
+
+    return (*(const raft_index *)index > c->last) - (*(const raft_index *)index < c->first);
+}
+
+struct changes *history_after(struct shared *s, raft_index index)
+{
+    struct history *h = &s->history;
+    struct changes **found = NULL;
+    raft_index next = index + 1;
+
+    h->awaited = true;
+    forget_compacted(s);
+    if (index < h->base || index >= h->last)
+        return NULL;
+    found = bsearch(&next, h->lists + h->begin, h->end - h->begin, sizeof(struct changes *), compare_with_list);
+    CHECK(found != NULL);
+    return changes_ref(*found);
+}

@@ -1,0 +1,29 @@
+/* history.h -- what the entries of the log have changed, for watches. The log has the values.
+ *
+ * It reaches back to the start of this member, its last snapshot, the last restore or the log's
+ * first entry, whichever is latest, within HISTORY_BYTES_MAX. */
+#ifndef SERVER_STATE_HISTORY_H
+#define SERVER_STATE_HISTORY_H
+
+#include "wire/changes.h"
+
+#define HISTORY_BYTES_MAX (4u << 20) /* besides the oldest list */
+
+struct shared;
+
+struct history {
+    raft_index base, last;  /* the changes behind `base` are known, up to `last` */
+    struct changes **lists; /* begin..end, without gaps */
+    size_t begin, end, capacity;
+    uint64_t bytes;
+    bool awaited; /* the event loop is notified of the next list */
+};
+
+/* Frees all lists; the next one will follow `index`. */
+void history_reset(struct shared *s, raft_index index);
+void history_add(struct shared *s, struct changes *changes); /* takes a reference of its own */
+/* A reference to the list that has the entry behind `index`. NULL: that is not known any more, or
+ * not applied yet. */
+struct changes *history_after(struct shared *s, raft_index index);
+
+#endif

@@ -1,0 +1,148 @@
+/* expirer.c -- the task of a leader that gives a clock to each key with a time to live
+ * (state/clocks.h), and proposes the deletion of those whose time is over.
+ *
+ * It works in pieces, with one entry in flight, so that writes of clients come between them. */
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "server/state/shared.h"
+#include "server/task.h"
+
+#define KEYS_MAX 1024u /* of one piece */
+#define RETRY_MS 100
+
+struct expirer_job {
+    struct kv_store *kv;
+    void **old_clocks;
+    raft_index search;     /* clocks.search_at of the search under way */
+    struct bytes from;     /* the key at which it goes on */
+    struct changes *found; /* NULL: this round does not search */
+    int err;
+    struct bytes steps; /* deletions that are not proposed yet */
+    struct entry *entry;
+};
+
+static void *expirer_job_new(const struct task_context *c)
+{
+    struct expirer_job *j = xcalloc(1, sizeof *j);
+
+    j->kv = c->kv;
+    bytes_init(&j->from, RECORD_KEY_MAX + 1);
+    bytes_init(&j->steps, COMMAND_PART_MAX);
+    return j;
+}
+
+static void expirer_job_free(void *job)
+{
+    struct expirer_job *j = job;
+
+    clocks_free(j->old_clocks);
+    bytes_clear(&j->from);
+    bytes_clear(&j->steps);
+    changes_unref(j->found);
+    entry_unref(j->entry);
+    free(j);
+}
+
+static raft_time expirer_due(const struct shared *s, unsigned which)
+{
+    const struct clocks *c = &s->clocks;
+
+    (void)which;
+    if (s->lifecycle.stopping || s->lifecycle.failure != 0)
+        return RAFT_NEVER;
+    if (c->term != clocks_term(s))
+        return 0;
+    if (c->proposed > raft_applied_index(s->raft) || integrity_is_quarantined(s))
+        return RAFT_NEVER;
+    if (c->search_at != 0)
+        return s->store.committed >= c->search_at && s->store.committed >= c->proposed ? c->retry_at : RAFT_NEVER;
+    return c->retry_at != 0 ? c->retry_at : c->count > 0 ? c->slot * CLOCKS_SLOT_MS : RAFT_NEVER;
+}
+
+static void expirer_take(struct shared *s, raft_time now, void *job)
+{
+    struct expirer_job *j = job;
+
+    if (s->clocks.term != clocks_term(s)) {
+        j->old_clocks = clocks_reset(s, clocks_term(s));
+        j->search = 0;
+        bytes_clear(&j->steps);
+    } else if (j->steps.size == 0 && s->clocks.search_at != 0) {
+        if (j->search != s->clocks.search_at)
+            bytes_reset(&j->from);
+        j->search = s->clocks.search_at;
+        j->found = changes_new(1);
+    } else if (j->steps.size == 0) {
+        clocks_expire(s, now, KEYS_MAX, &j->steps);
+    }
+}
+
+/* ERR_NOT_FOUND at the end. Goes on behind a damaged record. */
+static int search(struct expirer_job *j)
+{
+    struct kv_view *v = NULL;
+    int err = kv_view_open(j->kv, &v);
+
+    for (unsigned i = 0; err == 0 && i < KEYS_MAX; i++) {
+        struct key_change set = {.kind = KEY_SET};
+
+        err = kv_view_find_ttl(v, bytes_view(&j->from), &set.record);
+        set.record.value.size = 0;
+        if (err == 0)
+            changes_add(j->found, &set, NULL);
+        if (set.record.key.size > 0 && (err == 0 || err == ERR_CORRUPT)) {
+            bytes_reset(&j->from);
+            bytes_append(&j->from, set.record.key.data, set.record.key.size);
+            bytes_append_char(&j->from, '\0');
+        }
+    }
+    kv_view_close(v);
+    return err;
+}
+
+static void expirer_work(void *job)
+{
+    struct expirer_job *j = job;
+
+    clocks_free(j->old_clocks);
+    j->old_clocks = NULL;
+    j->err = j->found != NULL ? search(j) : 0;
+    if (j->steps.size > 0)
+        j->entry = command_entry(&(struct command){.op = COMMAND_EXPIRE, .value = bytes_view(&j->steps)});
+}
+
+static void expirer_done(struct shared *s, raft_time now, void *job)
+{
+    struct expirer_job *j = job;
+    struct clocks *c = &s->clocks;
+
+    if (j->found != NULL)
+        clocks_note(s, now, j->found);
+    if (j->err == ERR_NOT_FOUND && c->search_at == j->search)
+        c->search_at = 0;
+    if (j->err == ERR_CORRUPT)
+        integrity_quarantine(s, "a record with a time to live is damaged");
+    /* In another term the keys may have been renewed by another leader. */
+    if (j->entry != NULL && c->term == clocks_term(s) && !s->space.exhausted &&
+        shared_propose(s, now, j->entry, NULL) != 0) {
+        c->proposed = entry_pos(j->entry).index;
+        j->entry = NULL;
+        bytes_clear(&j->steps);
+    }
+    c->retry_at = j->entry != NULL || (j->err != 0 && j->err != ERR_NOT_FOUND) ? now + RETRY_MS : 0;
+    changes_unref(j->found);
+    entry_unref(j->entry);
+    j->found = NULL;
+    j->entry = NULL;
+}
+
+const struct task_ops expirer_ops = {
+    .name = "expirer",
+    .job_new = expirer_job_new,
+    .job_free = expirer_job_free,
+    .due = expirer_due,
+    .take = expirer_take,
+    .work = expirer_work,
+    .done = expirer_done,
+};
