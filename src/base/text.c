@@ -210,11 +210,34 @@ size_t text_utf8_length(struct view in)
     return length;
 }
 
+static bool is_plain(uint8_t c)
+{
+    return (c >= 0x20) & (c < 0x7f) & (c != '"') & (c != '\\');
+}
+
+size_t text_plain_length(struct view in)
+{
+    enum { BLOCK = 16 }; /* bytes tested together: the compiler vectorises the loop */
+    size_t at = 0;
+
+    for (; in.size - at >= BLOCK; at += BLOCK) {
+        uint8_t others = 0;
+
+        for (size_t i = 0; i < BLOCK; i++)
+            others |= !is_plain(in.data[at + i]);
+        if (others != 0)
+            break;
+    }
+    while (at < in.size && is_plain(in.data[at]))
+        at++;
+    return at;
+}
+
 bool text_is_utf8(struct view text)
 {
     size_t length;
 
-    while ((length = text_utf8_length(text)) > 0)
+    while ((length = text_plain_length(text)) > 0 || (length = text_utf8_length(text)) > 0)
         text = view_of(text.data + length, text.size - length);
     return text.size == 0;
 }
@@ -225,7 +248,7 @@ void text_json_escape(struct bytes *out, struct view in)
         ['"'] = '"', ['\\'] = '\\', ['\b'] = 'b', ['\f'] = 'f', ['\n'] = 'n', ['\r'] = 'r', ['\t'] = 't'};
 
     while (in.size > 0) {
-        size_t length = text_utf8_length(in);
+        size_t plain = text_plain_length(in), length = plain > 0 ? plain : text_utf8_length(in);
         uint8_t first = in.data[0];
 
         if (length == 0) {

@@ -44,6 +44,8 @@ bool text_is_almost(struct view a, struct view b);
 size_t text_utf8_length(struct view in);
 bool text_is_utf8(struct view text); /* all of it */
 
+/* How many bytes at the start are printable ASCII that a JSON string takes as it is. */
+size_t text_plain_length(struct view in);
 /* Appends an escaped JSON string without its quotes; each byte that is not UTF-8 becomes U+FFFD. */
 void text_json_escape(struct bytes *out, struct view in);
 

@@ -5,12 +5,12 @@
 #include "base/err.h"
 #include "base/text.h"
 
-#define BLOCK     16 /* bytes tested together: the compiler vectorises the loop */
 #define DEPTH_MAX 64 /* of arrays and objects in a field: one bit of a uint64_t each */
 
 struct cursor {
     const uint8_t *at, *end;
-    bool in_string; /* a string has begun and not ended */
+    bool in_string;      /* a string has begun and not ended */
+    struct view unknown; /* the last name that was not asked for */
 };
 
 static bool take(struct cursor *c, uint8_t wanted)
@@ -28,28 +28,6 @@ static void skip_space(struct cursor *c)
 }
 
 /* ---- strings ---- */
-
-/* Whether a character of a string needs no further check: neither its end, nor an escape, nor part
- * of a longer UTF-8 sequence. */
-static bool is_plain(uint8_t c)
-{
-    return c >= 0x20 && c < 0x80 && c != '"' && c != '\\';
-}
-
-static void skip_plain(struct cursor *c)
-{
-    while (c->end - c->at >= BLOCK) {
-        unsigned others = 0;
-
-        for (unsigned i = 0; i < BLOCK; i++)
-            others |= !is_plain(c->at[i]);
-        if (others != 0)
-            break;
-        c->at += BLOCK;
-    }
-    while (c->at < c->end && is_plain(*c->at))
-        c->at++;
-}
 
 /* The four hex digits after \u. */
 static bool take_unit(struct cursor *c, uint32_t *unit)
@@ -103,7 +81,9 @@ static bool take_string(struct cursor *c, struct json_line_field *out)
     for (;;) {
         size_t length = 0;
 
-        skip_plain(c);
+        do
+            c->at += text_plain_length(view_of(c->at, (size_t)(c->end - c->at)));
+        while (take(c, 0x7f));
         if (take(c, '"')) {
             c->in_string = false;
             out->raw = view_of(begin, (size_t)(c->at - begin) - 1);
@@ -330,7 +310,8 @@ static bool take_field(struct cursor *c, const char *const *names, unsigned coun
         return false;
     skip_space(c);
     i = find_name(&name, names, count);
-    if (i == count)
+    c->unknown = i == count ? name.raw : c->unknown;
+    if (i == count || out == NULL)
         return true;
     if (out[i].kind != LINE_ABSENT)
         return false;
@@ -363,6 +344,14 @@ int json_line_parse(struct view line, const char *const *names, unsigned count, 
     for (unsigned i = 0; i < count; i++)
         out[i] = (struct json_line_field){.kind = LINE_ABSENT};
     return take_object(&c, names, count, out) && c.at == c.end ? 0 : ERR_MALFORMED;
+}
+
+struct view json_line_unknown(struct view line, const char *const *names, unsigned count)
+{
+    struct cursor c = {.at = line.data, .end = line.data + line.size};
+
+    (void)take_object(&c, names, count, NULL);
+    return c.unknown;
 }
 
 /* ---- error messages for invalid lines ---- */

@@ -25,6 +25,8 @@ struct json_line_field {
 /* Sets out[i] to the field names[i], which is ASCII. Other fields are checked and ignored.
  * ERR_MALFORMED: no JSON object, a string that is not UTF-8, or one of these names twice. */
 int json_line_parse(struct view line, const char *const *names, unsigned count, struct json_line_field *out);
+/* Of a line that parses: the name of a field that is not in `names`; data NULL: there is none. */
+struct view json_line_unknown(struct view line, const char *const *names, unsigned count);
 /* The contents of a string: a view of the line, or of `buffer`, which is reset first, if it had
  * escape sequences. */
 struct view json_line_string(const struct json_line_field *text, struct bytes *buffer);
