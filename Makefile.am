@@ -200,6 +200,7 @@ libserver_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libhttp.a
 libhttp_a_SOURCES = \
 	src/http/api/backup.c src/http/api/bulk.c src/http/api/kv.c \
+	src/http/api/listing.c src/http/api/txn.c src/http/front/watch.c \
 	src/http/api/cluster.c src/http/api/join.c src/http/api/members.c \
 	src/http/api/info.c src/http/api/metrics.c \
 	src/http/api/json_body.c src/http/api/json_body.h \
@@ -853,11 +854,12 @@ EXTRA_DIST += tests/nemesis/nemesis.py tests/nemesis/members.py tests/nemesis/li
 
 # ---- tests: benchmark ----
 
-EXTRA_DIST += tests/bench/README
+EXTRA_DIST += tests/bench/README tests/bench/paced.py
 EXTRA_PROGRAMS += tests/bench/bare
 tests_bench_bare_SOURCES = tests/bench/bare.c
 tests_bench_bare_LDADD = $(CIVETWEB_LIBS)
 EXTRA_PROGRAMS += tests/bench/load
+check_DATA += tests/bench/load$(EXEEXT)
 tests_bench_load_SOURCES = tests/bench/load.c tests/bench/report.c tests/bench/report.h
 tests_bench_load_LDADD = libnet.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 # Its library is there once scripts/bench.sh -zookeeper has installed it; configure does not ask for it.

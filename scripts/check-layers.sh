@@ -17,8 +17,8 @@ server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h s
 server/service: base/* raft/raft.h wire/* net/* store/log_store.h store/kv_store.h store/dump_reader.h store/dump_writer.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
-http/front:  base/* wire/key.h net/socket.h net/tls.h server/service/service.h http/compat/profile.h
-http/api:    base/* wire/key.h wire/pairs.h server/service/service.h http/front/*
+http/front:  base/* wire/key.h wire/pairs.h net/socket.h net/tls.h server/service/service.h http/compat/profile.h
+http/api:    base/* wire/key.h wire/pairs.h wire/txn.h server/service/service.h http/front/*
 http/compat: base/* wire/key.h server/service/service.h http/front/*
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h http/front/http.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
 '

@@ -6,8 +6,8 @@
 #
 #   scripts/scale-bench.sh [-rounds N] [-seconds N] [-keys N] [-json FILE] [WHAT...]
 #
-# WHAT: values members idle keys bulk far failover (all). -rounds (1), -seconds of each measurement
-# (5), -keys in the large store (10000000), -json: the medians as JSON, too.
+# WHAT: values members idle keys bulk far failover ttl watches (all). -rounds (1), -seconds of each
+# measurement (5), -keys in the large store (10000000), -json: the medians as JSON, too.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -25,12 +25,12 @@ while [ $# -gt 0 ]; do
         shift
         ;;
     -h | -help | --help) usage 0 ;;
-    values | members | idle | keys | bulk | far | failover) break ;;
+    values | members | idle | keys | bulk | far | failover | ttl | watches) break ;;
     *) usage 64 >&2 ;;
     esac
     shift
 done
-[ $# -gt 0 ] || set -- values members idle keys bulk far failover
+[ $# -gt 0 ] || set -- values members idle keys bulk far failover ttl watches
 
 first_port=${RAFTD_BENCH_PORT:-4201}
 home=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-scale.XXXXXX")
@@ -120,6 +120,48 @@ measure_members() {
         load PUT "$count-members" PUT/s 1 64 put 1000
         end_cluster
     done
+}
+
+# paced WHAT COUNT [SECONDS]: starts tests/bench/paced.py, and returns when it begins.
+paced() {
+    : >"$home/$1"
+    "$top/tests/bench/paced.py" "$1" "$leader_port" "${3:-$seconds}" "$2" >"$home/$1" &
+    helpers+=" $!"
+    wait_for 60 grep -q ready "$home/$1" || die "paced.py $1 does not begin"
+}
+
+leader_metric() {
+    curl -s "localhost:$leader_port/metrics" | sed -n "s/^$1 //p"
+}
+
+measure_ttl() {
+    local before
+    start_cluster 3
+    load PUT plain PUT/s 1 64 put 1000
+    load PUT with-ttl PUT/s 1 64 ttl 1000
+    paced renew 100000
+    before=$(leader_metric process_cpu_seconds_total)
+    wait $!
+    note cost renewals-at-the-leader %CPU "$(leader_metric process_cpu_seconds_total | awk "{ print (\$1 - $before) * 100 / $seconds }")"
+    note PATCH 100000-keys PATCH/s "$(tail -n 1 "$home/renew")"
+    end_helpers
+    end_cluster
+}
+
+measure_watches() {
+    local before
+    start_cluster 3
+    load PUT one-client PUT/s 1 1 put 1000
+    before=$(leader_metric process_resident_memory_bytes)
+    paced watch 10000
+    note cost a-watch bytes $((($(leader_metric process_resident_memory_bytes) - before) / 10000))
+    wait $!
+    note cost change-to-10000-watches ms "$(tail -n 1 "$home/watch")"
+    paced watch 10000 $((seconds + 60))
+    paced renew 100000 $((seconds + 60))
+    load PUT one-beside-both PUT/s 1 1 put 1000
+    end_helpers
+    end_cluster
 }
 
 # hold_connections COUNT: opens connections with one request each, and keeps them open.
@@ -254,7 +296,7 @@ medians() {
             for (i = 1; i <= count[name]; i++) if (all[name, i, field] != "-") list[++n] = all[name, i, field] + 0
             for (i = 2; i <= n; i++)
                 for (j = i; j > 1 && list[j - 1] > list[j]; j--) { t = list[j]; list[j] = list[j - 1]; list[j - 1] = t }
-            worst = list[name ~ /^failover/ ? n : 1]
+            worst = list[name ~ /^(failover|cost)/ ? n : 1]
             return n == 0 ? 0 : n % 2 ? list[(n + 1) / 2] : (list[n / 2] + list[n / 2 + 1]) / 2
         }
         { name = $1 " " $2 " " $3; if (!count[name]++) order[++names] = name

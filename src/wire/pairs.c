@@ -128,6 +128,7 @@ static const char *const field_names[] = {
 
 struct pairs_reader {
     bool bulk;  /* a bulk write: pairs only, without header and trailer */
+    bool txn;   /* besides `bulk` */
     bool ended; /* pairs_reader_end was called */
     bool cut;   /* the last line of a backup has no newline */
     size_t line_max;
@@ -167,6 +168,14 @@ struct pairs_reader *pairs_reader_new_bulk(size_t line_max)
 
     r->line_max = line_max;
     r->bulk = true;
+    return r;
+}
+
+struct pairs_reader *pairs_reader_new_txn(void)
+{
+    struct pairs_reader *r = pairs_reader_new();
+
+    r->bulk = r->txn = true;
     return r;
 }
 
@@ -393,6 +402,34 @@ static int take_pair(struct pairs_reader *r, struct record *pair)
     return take_value(r, &pair->value);
 }
 
+/* Nothing is ignored: a misspelt condition would let two clients succeed. */
+static int take_step(struct pairs_reader *r, struct view line, struct pairs_item *item)
+{
+    const struct json_line_field *f = r->fields;
+    struct view unknown = json_line_unknown(line, field_names, PAIR_FIELDS);
+    char fault[160];
+
+    if (unknown.data != NULL) {
+        snprintf(fault, sizeof fault,
+                 "unknown field \"%.*s\": a line takes key, etag, value, value_base64, ttl, delete",
+                 unknown.size < 40 ? (int)unknown.size : 40, (const char *)unknown.data);
+        return fail(r, fault);
+    }
+    if (take_key(r, &item->pair.key) != 0 || take_ttl(r, &item->pair.ttl_ms) != 0 ||
+        take_number(r, ETAG, &item->pair.index) != 0)
+        return ERR_MALFORMED;
+    if (f[DELETE].kind != LINE_ABSENT && f[DELETE].kind != LINE_LITERAL)
+        return fail(r, "\"delete\" is to be true, without quotation marks");
+    item->checks = f[ETAG].kind != LINE_ABSENT;
+    item->sets = f[VALUE].kind != LINE_ABSENT || f[VALUE_BASE64].kind != LINE_ABSENT;
+    item->deletes = view_equal(f[DELETE].raw, view_of_text("true"));
+    if (item->sets && item->deletes)
+        return fail(r, "it has a value and \"delete\": leave one of them out");
+    if (!item->sets && !item->deletes && (!item->checks || item->pair.ttl_ms != 0))
+        return fail(r, "a line has \"value\" (and \"ttl\") to set, \"delete\":true, or \"etag\" alone to check");
+    return item->sets ? take_value(r, &item->pair.value) : 0;
+}
+
 static int take_trailer(struct pairs_reader *r)
 {
     const struct json_line_field *sum = &r->fields[XXH3];
@@ -466,7 +503,7 @@ static int take(struct pairs_reader *r, struct view line, enum pairs_step *step,
         return take_trailer(r);
     }
     *step = PAIRS_PAIR;
-    return take_pair(r, &item->pair);
+    return r->txn ? take_step(r, line, item) : take_pair(r, &item->pair);
 }
 
 /* Without a complete line: an error if the line is too long already, or if no more bytes come. */

@@ -48,13 +48,16 @@ enum pairs_step { PAIRS_WANTS_MORE, PAIRS_HEADER, PAIRS_PAIR, PAIRS_END };
 struct pairs_item {
     uint64_t cluster, index, term; /* of PAIRS_HEADER; 0: missing */
     /* Of PAIRS_PAIR, valid until the next call of any function of the reader. */
-    struct record pair; /* numbers that are missing are 0 */
-    uint64_t line;      /* number of the line, from 1; also of an invalid one */
+    struct record pair;         /* numbers that are missing are 0 */
+    bool checks, sets, deletes; /* in a transaction: the line has "etag", a value, "delete" */
+    uint64_t line;              /* number of the line, from 1; also of an invalid one */
 };
 struct pairs_reader;
 struct pairs_reader *pairs_reader_new(void); /* for a backup */
 /* For a bulk write: pairs in any order, without header and trailer. */
 struct pairs_reader *pairs_reader_new_bulk(size_t line_max);
+/* For a transaction: the same, with "etag" and "delete", and no unknown fields. */
+struct pairs_reader *pairs_reader_new_txn(void);
 void pairs_reader_free(struct pairs_reader *r); /* NULL is allowed */
 void pairs_reader_feed(struct pairs_reader *r, struct view bytes);
 void pairs_reader_end(struct pairs_reader *r); /* the input is complete */

@@ -85,6 +85,12 @@ static void put(struct request *r)
                   load.rest.size);
 }
 
+static void put_ttl(struct request *r)
+{
+    write_request(r, load.rest.size, "PUT /db/bench-%lu?ttl=1h" HOST "Content-Length: %zu\r\n\r\n", random_key(),
+                  load.rest.size);
+}
+
 static void get(struct request *r)
 {
     write_request(r, 0, "GET /db/bench-%lu" HOST "\r\n", random_key());
@@ -132,7 +138,7 @@ static const struct kind {
     void (*write)(struct request *r);
 } kinds[] = {
     {"put", prepare_put, put},    {"get", prepare_put, get},    {"mixed", prepare_put, mixed},
-    {"fill", prepare_fill, fill}, {"bulk", prepare_bulk, bulk},
+    {"fill", prepare_fill, fill}, {"bulk", prepare_bulk, bulk}, {"ttl", prepare_put, put_ttl},
 };
 
 /* ---- connections ---- */
@@ -179,7 +185,7 @@ static void ask(struct connection *c)
 }
 
 /* 0: complete; ERR_TIMEOUT: incomplete; else the connection is lost. */
-static int receive(struct connection *c, struct http_answer *answer)
+static int receive(struct connection *c, struct http_head *answer)
 {
     static struct bytes body = {.limit = HTTP_ANSWER_BODY_MAX};
     int err = HTTP_ANSWER_MORE;
@@ -201,7 +207,7 @@ static int receive(struct connection *c, struct http_answer *answer)
 
 static void serve(struct connection *c, uint32_t events)
 {
-    struct http_answer answer;
+    struct http_head answer;
     int err = receive(c, &answer);
 
     if (err == ERR_TIMEOUT) {
@@ -263,6 +269,7 @@ static void drive(struct connection *all, uint64_t end_us)
 static const char usage[] =
     "usage: load [-timeout SECONDS] HOST:PORT CONNECTIONS SECONDS WHAT NUMBER [SIZE]\n"
     "WHAT: put, get, mixed  of NUMBER keys, at random; mixed has nine GETs for each PUT\n"
+    "      ttl              as put, with a time to live\n"
     "      fill             PUT of new keys with values of 1 to 4 KB; another NUMBER, other keys\n"
     "      bulk             POST /db/ of NUMBER lines\n"
     "SIZE: of the values, in bytes (256)\n"

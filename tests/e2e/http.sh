@@ -114,7 +114,7 @@ equals "a chunked body arrives whole" chunks "$body"
 matches "Expect: 100-continue is answered" '^HTTP/1.1 100 .*HTTP/1.1 204 ' "$(curl -s -i -X PUT -H 'Expect: 100-continue' \
     --expect100-timeout 60 --data-binary "@$dir/fits" "localhost:$(port 1)/db/big")"
 
-answers PATCH 1 /db/foo 405 -d x
+answers PROPFIND 1 /db/foo 405 -d x
 matches "405 lists the allowed methods" 'GET.*PUT|PUT.*GET' "$(header Allow)"
 answers PUT 1 /status 405 -d x
 matches "and of /status" GET "$(header Allow)"

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/notifier.h"
+#include "wire/txn.h"
 
 struct pair {
     uint8_t *key, *value;
@@ -205,9 +206,9 @@ static void do_write(struct node *n, const struct service_write *w, struct servi
 {
     struct pair *p;
 
-    CHECK(w->key.size > 0);
-    CHECK(w->op == SERVICE_SET || w->value.size == 0);
-    if (begin_call(n, r)) {
+    CHECK((w->key.size > 0) == (w->op != SERVICE_TXN));
+    CHECK(w->op == SERVICE_TXN ? txn_is_valid(w->value) : w->op == SERVICE_SET || w->value.size == 0);
+    if (begin_call(n, r) && (w->op == SERVICE_SET || w->op == SERVICE_DELETE)) {
         p = find(n, w->key);
         r->etag = p != NULL ? p->etag : 0;
         r->created = p == NULL;
@@ -301,7 +302,8 @@ void service_call_write(struct service_call *c, const struct service_write *w)
     c->reads = false;
     c->wait_until = 0;
     c->write = *w;
-    c->write.key = view_of(memcpy(c->key, w->key.data, w->key.size), w->key.size);
+    if (w->key.size > 0)
+        c->write.key = view_of(memcpy(c->key, w->key.data, w->key.size), w->key.size);
     bytes_reset(&c->value);
     bytes_append(&c->value, w->value.data, w->value.size);
     c->write.value = bytes_view(&c->value);
@@ -447,6 +449,25 @@ void service_scan_close(struct service_scan *s, bool *complete)
     if (complete != NULL)
         *complete = s->complete;
     free(s);
+}
+
+/* It has no history: tests/e2e has the tests of watches. */
+static struct changes *no_changes(void *node, raft_index index, raft_index *last)
+{
+    (void)node;
+    (void)index;
+    *last = 100;
+    return NULL;
+}
+
+struct feed_source service_feed(struct node *n)
+{
+    return (struct feed_source){.context = n, .changes = no_changes};
+}
+
+bool service_follows(struct node *n)
+{
+    return !n->fake.no_leader;
 }
 
 /* ---- backups: the pairs; as a dump, a line for each ---- */

@@ -512,7 +512,7 @@ START_TEST(every_answer_names_its_server)
         "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n",
         "GET /nowhere HTTP/1.1\r\nHost: x\r\n\r\n",
         "OPTIONS /db/k HTTP/1.1\r\nHost: x\r\n\r\n",
-        "PATCH /db/k HTTP/1.1\r\nHost: x\r\n\r\n",
+        "PROPFIND /db/k HTTP/1.1\r\nHost: x\r\n\r\n",
         "GET /cluster HTTP/1.1\r\nHost: x\r\n\r\n",
         "GET /status HTTP/1.1\r\nHost: x\r\n\r\n",
         "POST /join HTTP/1.1\r\nHost: x\r\n\r\n",

@@ -274,7 +274,7 @@ START_TEST(a_body_that_nobody_asked_for_is_ignored)
     send_text(c, "GET /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc"
                  "DELETE /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc"
                  "POST /nowhere HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc"
-                 "PATCH /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc"
+                 "PROPFIND /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\nabc"
                  "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");
     ck_assert_str_eq(receive(c, false)->body, "v");
     ck_assert_int_eq(receive(c, false)->status, 204);

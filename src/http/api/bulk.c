@@ -43,8 +43,7 @@ static bool take_lines(struct bulk *b)
         if (b->err != 0 || step == PAIRS_WANTS_MORE)
             return b->err == 0;
         b->too_large = item.pair.value.size > b->x->http->max_value_size;
-        if (b->too_large ||
-            !service_bulk_set(b->to, &(struct record){.key = item.pair.key, .value = item.pair.value}, item.line))
+        if (b->too_large || !service_bulk_set(b->to, &item.pair, item.line))
             return false;
         b->keys++;
     }

@@ -22,7 +22,7 @@ static const char *const bucket_names[LATENCY_BUCKETS + 1] = {
 };
 static const char *const method_names[METHODS] = {
     [METHOD_GET] = "GET",       [METHOD_HEAD] = "HEAD",       [METHOD_POST] = "POST",   [METHOD_PUT] = "PUT",
-    [METHOD_DELETE] = "DELETE", [METHOD_OPTIONS] = "OPTIONS", [METHOD_OTHER] = "other",
+    [METHOD_DELETE] = "DELETE", [METHOD_OPTIONS] = "OPTIONS", [METHOD_PATCH] = "PATCH", [METHOD_OTHER] = "other",
 };
 
 static uint64_t value_of(const _Atomic uint64_t *counter)
@@ -112,6 +112,7 @@ static void append_raft(struct bytes *out, const struct service_status *s)
     gauge(out, "raftd_log_first_index", s->log_first, "The first log index kept.");
     gauge(out, "raftd_log_last_index", s->log_last, "The last log index.");
     gauge(out, "raftd_requests_waiting", s->requests_waiting, "Requests that wait for an answer of the cluster.");
+    gauge(out, "raftd_expiring_keys", s->clocks, "Keys with a time to live; counted only by the leader.");
     gauge(out, "raftd_scans", s->scans, "Open listings; each prevents the reuse of old pages of the store.");
     family(out, "raftd_oldest_scan_seconds", "gauge", "Age of the oldest open listing.");
     bytes_printf(out, "raftd_oldest_scan_seconds %.3f\n", (double)s->oldest_scan_ms / 1000);
@@ -204,6 +205,7 @@ static void append_http(struct bytes *out, struct http *h)
     gauge(out, "raftd_http_threads", h->threads, "Threads for requests that may have to wait: -threads.");
     gauge(out, "raftd_http_connections", atomic_load(&h->working), "Client connections that occupy a thread.");
     gauge(out, "raftd_http_clients", atomic_load(&h->clients), "Client connections.");
+    gauge(out, "raftd_watches", atomic_load(&h->watches), "Open streams of changes.");
     counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
             "Connections closed because they were too slow, or idle while descriptors were short.");
     family(out, "raftd_http_requests_total", "counter", "Requests answered.");

@@ -96,6 +96,7 @@ static void handle(struct exchange *x)
         delete_member(x);
         break;
     case METHOD_HEAD:
+    case METHOD_PATCH:
     case METHOD_OPTIONS:
     case METHOD_OTHER:
         exchange_error_with(x, 405, "method_not_allowed",

@@ -132,7 +132,7 @@ static void on_event(struct loop *l, struct watched *w, uint32_t events)
     if (c->state == CLIENT_GONE)
         return;
     if ((events & (EPOLLERR | EPOLLHUP)) != 0 ||
-        ((events & EPOLLRDHUP) != 0 && c->state == CLIENT_RUNNING && c->x->waits)) {
+        ((events & EPOLLRDHUP) != 0 && (c->watcher != NULL || (c->state == CLIENT_RUNNING && c->x->waits)))) {
         client_close(l, c);
         return;
     }
@@ -224,6 +224,8 @@ static void stop_request(struct loop *l, struct client *c)
     } else if (c->state == CLIENT_RUNNING && c->relay == NULL) {
         STAILQ_REMOVE(&l->waiting, c, client, waiting);
     }
+    if (c->watcher != NULL)
+        watch_end(l, c);
     if (c->relay != NULL)
         atomic_store(&c->x->abandoned, true);
     if (c->state == CLIENT_RUNNING || c->state == CLIENT_ANSWERED)
@@ -423,6 +425,12 @@ static void end_request(struct loop *l, struct client *c)
 {
     struct exchange *x = c->x;
 
+    if (x->watches && !c->half_closed) {
+        watch_begin(l, c);
+        release_exchange(l, c);
+        c->state = CLIENT_WATCHING;
+        return;
+    }
     atomic_fetch_sub(&l->http->in_flight, 1);
     TAILQ_REMOVE(&l->clients, c, link);
     TAILQ_INSERT_TAIL(&l->clients, c, link);
@@ -456,6 +464,12 @@ void client_advance(struct loop *l, struct client *c)
             if (!client_flush(l, c))
                 return;
             end_request(l, c);
+            break;
+        case CLIENT_WATCHING:
+            if (!client_flush(l, c) || watch_resume(l, c->watcher))
+                return;
+            watch_end(l, c);
+            linger(l, c);
             break;
         case CLIENT_LINGERING:
             discard_input(l, c);
@@ -495,8 +509,10 @@ void client_tick(struct loop *l, struct client *c)
 
     if (c->state == CLIENT_LINGERING && l->now >= c->began_ms + limits->linger_ms) {
         client_close(l, c);
-    } else if (c->output.size > 0 && idle_ms >= stall_ms) {
+    } else if (c->output.size > 0 && idle_ms >= (c->watcher != NULL ? limits->watch_stall_ms : stall_ms)) {
         cut(l, c);
+    } else if (c->watcher != NULL) {
+        watch_tick(l, c->watcher);
     } else if (c->relay != NULL && relay_awaits_client(c->relay) && is_late(l, c, stall_ms)) {
         relay_give_up(l, c->relay);
     } else if (c->state == CLIENT_RECEIVING && !c->begun) {

@@ -87,7 +87,10 @@ struct exchange {
     bool to_worker;              /* the event loop cannot handle it */
     bool waits;                  /* for a change of a key, unless the client has gone */
     bool bulk;                   /* a bulk write: every answer has the header Raftd-Written */
-    uint64_t written;
+    bool confirmed;              /* a worker need not repeat the read that the loop has made */
+    bool watches;                /* the answer goes on with the changes behind `since` (watch.c) */
+    uint64_t written, since;
+    uint64_t failed[2]; /* of a transaction, for the worker that answers it */
 };
 
 /* ---- the request ---- */
@@ -109,6 +112,10 @@ bool exchange_check_host(struct exchange *x);
 /* The consistency that the parameter ?stale asks for. False, and answered, if its value is
  * invalid. */
 bool exchange_consistency(struct exchange *x, enum service_consistency *consistency);
+/* A flag of the query; the key of the path (`name` NULL) or of a parameter, empty if there is none.
+ * False, and answered, if it is invalid. */
+bool exchange_flag(struct exchange *x, const char *name, bool *out);
+bool exchange_key(struct exchange *x, const char *name, uint8_t buffer[SERVICE_KEY_MAX], struct view *out);
 /* Receives the whole body: x->body. False if it is longer than `limit` bytes, malformed or late.
  * `option` is the option that sets the limit, for the error text, or NULL. */
 bool exchange_body(struct exchange *x, uint64_t limit, const char *option);
@@ -176,6 +183,7 @@ struct stream {
     uint64_t size;
 };
 void exchange_stream_begin(struct exchange *x, const struct stream *head, const struct service_stamp *stamp);
+struct view stream_chunk(struct worker *w, struct view data); /* in w->out */
 /* Resets `data`; false: the connection has ended. */
 bool exchange_stream_write(struct exchange *x, struct bytes *data);
 /* Not complete: closes the connection without the last chunk, so that the client notices. */

@@ -28,6 +28,9 @@ const struct http_limits http_limits_default = {
     .linger_ms = 1000,
     .idle_ms = 2000,
     .tick_ms = 250,
+    .watch_stall_ms = 30000,
+    .revision_ms = 10000,
+    .leaderless_ms = 5000,
 };
 
 /* The stores and the peers need some descriptors, and a request at a worker two. */

@@ -225,7 +225,7 @@ static unsigned weight_of(const char *list, const char *token)
     return weight;
 }
 
-#define A_LISTING "GET /db/?prefix=KEY, which lists the keys to read or delete one by one"
+#define A_LISTING "GET /db/?prefix=KEY or DELETE /db/?prefix=KEY"
 
 /* Parameters of other systems, and the equivalent in raftd. */
 static const struct {
@@ -235,6 +235,8 @@ static const struct {
     {"prevIndex", "the header If-Match: \"ETAG\""},
     {"prevValue", "the header If-Match: \"ETAG\""},
     {"recursive", A_LISTING},
+    {"waitIndex", "GET /db/?prefix=KEY&watch&since=N"},
+    {"refresh", "PATCH /db/KEY"},
     {"cas", "the header If-Match: \"ETAG\", or If-None-Match: * for 0"}, /* Consul */
     {"acquire", "the header If-None-Match: *"},
     {"release", "the header If-Match: \"ETAG\""},

@@ -12,7 +12,16 @@
 #include "base/bytes.h"
 #include "server/service/service.h"
 
-enum http_method { METHOD_GET, METHOD_HEAD, METHOD_POST, METHOD_PUT, METHOD_DELETE, METHOD_OPTIONS, METHOD_OTHER };
+enum http_method {
+    METHOD_GET,
+    METHOD_HEAD,
+    METHOD_POST,
+    METHOD_PUT,
+    METHOD_DELETE,
+    METHOD_OPTIONS,
+    METHOD_PATCH,
+    METHOD_OTHER
+};
 #define METHODS       (METHOD_OTHER + 1)
 #define METHOD_BIT(m) (1U << (m))
 

@@ -30,12 +30,15 @@ struct http_counts {
 
 /* Timeouts. http_start takes http_limits_default; tests take shorter ones. */
 struct http_limits {
-    unsigned stall_ms;      /* in the middle of a request or answer, without a byte */
-    unsigned keep_alive_ms; /* idle time between two requests */
-    unsigned body_ms;       /* for a whole request, plus 1 ms for each 64 bytes */
-    unsigned linger_ms;     /* after the last answer: how long the input is read on */
-    unsigned idle_ms;       /* instead of stall_ms while requests wait for a worker */
-    unsigned tick_ms;       /* how often these are checked */
+    unsigned stall_ms;       /* in the middle of a request or answer, without a byte */
+    unsigned keep_alive_ms;  /* idle time between two requests */
+    unsigned body_ms;        /* for a whole request, plus 1 ms for each 64 bytes */
+    unsigned linger_ms;      /* after the last answer: how long the input is read on */
+    unsigned idle_ms;        /* instead of stall_ms while requests wait for a worker */
+    unsigned tick_ms;        /* how often these are checked */
+    unsigned watch_stall_ms; /* instead of stall_ms for a watch */
+    unsigned revision_ms;    /* between two lines of a watch */
+    unsigned leaderless_ms;  /* without a leader, until watches end */
 };
 extern const struct http_limits http_limits_default;
 
@@ -69,6 +72,7 @@ struct http {
     _Atomic unsigned clients;         /* connections */
     _Atomic unsigned in_flight;       /* requests whose answer has not been sent completely */
     _Atomic unsigned working;         /* of these, how many hold a worker */
+    _Atomic unsigned watches;         /* and how many are watches */
     _Atomic uint64_t cut;             /* connections closed for being slow, or idle */
     int64_t started_s;                /* wall clock, for process_start_time_seconds */
     bool speaks_tls;

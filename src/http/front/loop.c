@@ -114,6 +114,8 @@ static void tick(struct loop *l)
         return;
     l->tick_at = l->now + l->http->limits.tick_ms;
     l->full = false;
+    if (l->feed.count == 0 || service_follows(l->http->node))
+        l->followed_at = l->now;
     calls_tick(l);
     for (; c != NULL; c = next) {
         next = TAILQ_NEXT(c, link);
@@ -141,14 +143,15 @@ static void *run(void *data)
 {
     struct loop *l = data;
     struct epoll_event events[EVENTS];
+    int count = 0;
 
     while (!atomic_load(&l->stopping)) {
         unsigned seen = notifier_read(l->notifier);
         bool more;
-        int count;
 
         calls_answer(l);
-        more = accept_clients(l) || l->call_count > 0;
+        more = watches_serve(l, seen, count > 0 ? (unsigned)count : 0);
+        more = accept_clients(l) || more || l->call_count > 0;
         count = epoll_wait(l->epoll, events, EVENTS, !more && notifier_arm(l->notifier, seen) ? wait_ms(l) : 0);
         if (count == 0 || clock_now_ms() > l->now) /* else more calls may come, and share a batch */
             calls_begin(l);
@@ -178,6 +181,7 @@ void loop_start(struct http *h, struct why *why)
     l->notifier = service_notifier(h->node);
     l->self = worker_new(h);
     l->now = clock_now_ms();
+    feed_init(&l->feed, service_feed(h->node));
     TAILQ_INIT(&l->clients);
     STAILQ_INIT(&l->waiting);
     l->epoll = epoll_create1(EPOLL_CLOEXEC);

@@ -23,6 +23,7 @@ enum client_state {
     CLIENT_RECEIVING, /* a request, or idle */
     CLIENT_RUNNING,   /* the handler has not answered yet */
     CLIENT_ANSWERED,  /* the answer is being sent */
+    CLIENT_WATCHING,  /* the answer goes on with changes; there is no exchange any more */
     CLIENT_LINGERING, /* the last answer was sent; what still comes is discarded */
     CLIENT_GONE       /* closed; it is freed when its worker has finished */
 };
@@ -42,6 +43,7 @@ struct client {
     bool begun;          /* head and x belong to a request */
     struct exchange *x;  /* the request that is being received or answered; NULL: idle */
     struct relay *relay; /* to the worker that answers; NULL: none */
+    struct watcher *watcher;
     struct bytes output; /* not accepted by the socket yet: from `sent` on */
     size_t sent;
     size_t looked;        /* of the input: where the search for the head's end goes on */
@@ -85,6 +87,9 @@ struct loop {
     unsigned call_count;
     uint64_t buffered; /* bytes of answers in memory */
     uint64_t due;      /* us: when to look at the calls, whatever happens */
+    struct feed feed;
+    unsigned fed;         /* the count of the notifier when the feed was last up to date */
+    uint64_t followed_at; /* when this member last had a leader, or no watches */
     uint8_t room[65536];
 };
 
@@ -121,6 +126,16 @@ bool client_flush(struct loop *l, struct client *c); /* true: everything is sent
 /* Receives more: the number of bytes; 0: none at present; ERR_CLOSED. */
 int client_receive(struct loop *l, struct client *c, void *data, size_t size);
 void client_tick(struct loop *l, struct client *c); /* ends what takes too long */
+
+/* ---- watch.c ---- */
+
+void watch_begin(struct loop *l, struct client *c); /* for c->x, whose answer has been sent */
+void watch_end(struct loop *l, struct client *c);
+/* The socket has taken all output. False: that was the end of the stream. */
+bool watch_resume(struct loop *l, struct watcher *w);
+void watch_tick(struct loop *l, struct watcher *w);
+/* Sends some changes. `notified`: the count of the notifier. Returns whether there are more. */
+bool watches_serve(struct loop *l, unsigned notified, unsigned events);
 
 /* ---- relay.c ---- */
 

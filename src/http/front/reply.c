@@ -43,56 +43,36 @@ static char *put_number(char *p, uint64_t number)
 
 static const char *status_line(int status)
 {
-    switch (status) {
-    case 200:
-        return "HTTP/1.1 200 OK\r\n";
-    case 201:
-        return "HTTP/1.1 201 Created\r\n";
-    case 204:
-        return "HTTP/1.1 204 No Content\r\n";
-    case 304:
-        return "HTTP/1.1 304 Not Modified\r\n";
-    case 307:
-        return "HTTP/1.1 307 Temporary Redirect\r\n";
-    case 400:
-        return "HTTP/1.1 400 Bad Request\r\n";
-    case 403:
-        return "HTTP/1.1 403 Forbidden\r\n";
-    case 404:
-        return "HTTP/1.1 404 Not Found\r\n";
-    case 405:
-        return "HTTP/1.1 405 Method Not Allowed\r\n";
-    case 408:
-        return "HTTP/1.1 408 Request Timeout\r\n";
-    case 409:
-        return "HTTP/1.1 409 Conflict\r\n";
-    case 412:
-        return "HTTP/1.1 412 Precondition Failed\r\n";
-    case 413:
-        return "HTTP/1.1 413 Content Too Large\r\n";
-    case 414:
-        return "HTTP/1.1 414 URI Too Long\r\n";
-    case 417:
-        return "HTTP/1.1 417 Expectation Failed\r\n";
-    case 421:
-        return "HTTP/1.1 421 Misdirected Request\r\n";
-    case 428:
-        return "HTTP/1.1 428 Precondition Required\r\n";
-    case 429:
-        return "HTTP/1.1 429 Too Many Requests\r\n";
-    case 431:
-        return "HTTP/1.1 431 Request Header Fields Too Large\r\n";
-    case 503:
-        return "HTTP/1.1 503 Service Unavailable\r\n";
-    case 504:
-        return "HTTP/1.1 504 Gateway Timeout\r\n";
-    case 505:
-        return "HTTP/1.1 505 HTTP Version Not Supported\r\n";
-    case 507:
-        return "HTTP/1.1 507 Insufficient Storage\r\n";
-    default:
-        return "HTTP/1.1 500 Internal Server Error\r\n";
-    }
+    static const char *const lines[] = {
+        [200] = "200 OK",
+        [201] = "201 Created",
+        [204] = "204 No Content",
+        [304] = "304 Not Modified",
+        [307] = "307 Temporary Redirect",
+        [400] = "400 Bad Request",
+        [403] = "403 Forbidden",
+        [404] = "404 Not Found",
+        [405] = "405 Method Not Allowed",
+        [408] = "408 Request Timeout",
+        [409] = "409 Conflict",
+        [410] = "410 Gone",
+        [412] = "412 Precondition Failed",
+        [413] = "413 Content Too Large",
+        [414] = "414 URI Too Long",
+        [417] = "417 Expectation Failed",
+        [421] = "421 Misdirected Request",
+        [428] = "428 Precondition Required",
+        [429] = "429 Too Many Requests",
+        [431] = "431 Request Header Fields Too Large",
+        [503] = "503 Service Unavailable",
+        [504] = "504 Gateway Timeout",
+        [505] = "505 HTTP Version Not Supported",
+        [507] = "507 Insufficient Storage",
+
+    };
+    const char *line = (size_t)status < sizeof lines / sizeof lines[0] ? lines[status] : NULL;
+
+    return line != NULL ? line : "500 Internal Server Error";
 }
 
 /* Formatted once a second. */
@@ -115,8 +95,9 @@ static const char *date(struct worker *w)
 /* The header lines that all answers have. */
 static char *put_head(char *p, struct exchange *x, int status, const char *type, const struct service_stamp *stamp)
 {
+    p = PUT(p, "HTTP/1.1 ");
     p = put_text(p, status_line(status));
-    p = PUT(p, "Date: ");
+    p = PUT(p, "\r\nDate: ");
     p = put_text(p, date(x->worker));
     p = PUT(p, "\r\nRaftd-Node: ");
     p = put_text(p, stamp->node);
@@ -244,22 +225,20 @@ void exchange_stream_begin(struct exchange *x, const struct stream *head, const 
     write_all(x, begin, (size_t)(p - begin));
 }
 
+struct view stream_chunk(struct worker *w, struct view data)
+{
+    bytes_reset(&w->out);
+    bytes_printf(&w->out, "%zx\r\n", data.size);
+    bytes_append(&w->out, data.data, data.size);
+    bytes_append_text(&w->out, "\r\n");
+    return bytes_view(&w->out);
+}
+
 bool exchange_stream_write(struct exchange *x, struct bytes *data)
 {
-    struct bytes *out = &x->worker->out;
-    bool chunked = !x->http_1_0 && !x->has_length;
-    bool ok = true;
+    struct view piece = x->http_1_0 || x->has_length ? bytes_view(data) : stream_chunk(x->worker, bytes_view(data));
+    bool ok = data->size == 0 || x->method == METHOD_HEAD || write_all(x, piece.data, piece.size);
 
-    if (data->size > 0 && x->method != METHOD_HEAD) {
-        bytes_reset(out);
-        if (chunked)
-            bytes_printf(out, "%zx\r\n", data->size);
-        bytes_append(out, data->data, data->size);
-        if (chunked)
-            bytes_append_text(out, "\r\n");
-        CHECK(!out->overflow);
-        ok = write_all(x, out->data, out->size);
-    }
     bytes_reset(data);
     return ok;
 }

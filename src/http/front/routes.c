@@ -9,8 +9,9 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "wire/key.h"
 
-#define LISTING "prefix, after, limit, stale"
+#define LISTING "prefix, after, limit, stale, watch, since"
 #define MEMBERS "dry-run, force"
 
 static const struct route admin_list[] = {
@@ -32,11 +33,12 @@ static const struct route admin_list[] = {
 const struct route_table admin_routes = {admin_list, sizeof admin_list / sizeof admin_list[0], NULL};
 
 static const struct route raftd_list[] = {
-    {"/db/", true, READS | BODIES | DELETES, "GET, HEAD, POST, PUT, DELETE, OPTIONS", .handle = kv_handle,
-     .changes = ""},
-    {"/db/", false, READS | BODIES | DELETES, "GET, HEAD, POST, OPTIONS", .handle = kv_list, .reads = LISTING,
-     .changes = "", .blocks = READS | BODIES},
-    {"/db", false, READS, "GET, HEAD, OPTIONS", .handle = kv_list, .reads = LISTING, .blocks = READS},
+    {"/db/", true, READS | BODIES | DELETES | METHOD_BIT(METHOD_PATCH), "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS",
+     .handle = kv_handle, .changes = "ttl", .deletes = ""},
+    {"/db/", false, READS | BODIES | DELETES, "GET, HEAD, POST, DELETE, OPTIONS", .handle = kv_list, .reads = LISTING,
+     .changes = "", .deletes = "prefix, all, dry-run", .blocks = BODIES | DELETES},
+    {"/db", false, READS, "GET, HEAD, OPTIONS", .handle = kv_list, .reads = LISTING},
+    {"/txn", false, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = txn_handle, .changes = ""},
     {"/cluster/identity", false, READS, "GET, HEAD, OPTIONS", .handle = cluster_identity_handle},
     {"/cluster/invitation", false, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = cluster_invitation_handle,
      .blocks = BODIES},
@@ -100,6 +102,8 @@ static bool check_parameters(struct exchange *x, const struct route *r)
     const char *known = (METHOD_BIT(x->method) & READS) != 0 ? r->reads : r->changes;
     char fault[200];
 
+    if (r->deletes != NULL && (x->method == METHOD_DELETE || x->method == METHOD_PATCH))
+        known = r->deletes;
     if (known == NULL || x->query.data == NULL ||
         parse_parameters((const char *)x->query.data, known, fault, sizeof fault))
         return true;
@@ -163,12 +167,36 @@ void exchange_serve(struct exchange *x)
         dispatch(x);
 }
 
+bool exchange_flag(struct exchange *x, const char *name, bool *out)
+{
+    return parse_flag(x->query, name, out) == 0 ||
+           exchange_error(x, 400, "bad_request", "bad request: %s takes no value, or 1 or 0", name);
+}
+
+bool exchange_key(struct exchange *x, const char *name, uint8_t buffer[SERVICE_KEY_MAX], struct view *out)
+{
+    const char *what = name != NULL ? name : "the key";
+    struct view raw;
+    int err = 0;
+
+    *out = view_of_text("");
+    if (name == NULL)
+        err = key_decode(x->rest, buffer, out);
+    else if (text_query(x->query, name, &raw))
+        err = parse_query_value(raw, buffer, SERVICE_KEY_MAX, out);
+    if (err == ERR_TOO_LONG)
+        return exchange_error(x, 414, "key_too_long", "%s is longer than %d bytes, the limit of a key", what,
+                              SERVICE_KEY_MAX);
+    return err == 0 ||
+           exchange_error(x, 400, "bad_request", "bad request: %s has a %% without two hexadecimal digits", what);
+}
+
 bool exchange_consistency(struct exchange *x, enum service_consistency *consistency)
 {
     bool stale;
 
-    if (parse_flag(x->query, "stale", &stale) != 0)
-        return exchange_error(x, 400, "bad_request", "bad request: stale takes no value, or 1 or 0");
+    if (!exchange_flag(x, "stale", &stale))
+        return false;
     *consistency = stale ? SERVICE_STALE : SERVICE_LINEARIZABLE;
     return true;
 }

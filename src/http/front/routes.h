@@ -17,7 +17,8 @@ struct route {
     /* Allowed parameters of GET and HEAD, and of the other methods, with commas between. Any other
      * parameter is refused. NULL: unknown parameters are ignored. */
     const char *reads, *changes;
-    unsigned blocks; /* methods with which the handler may wait, so that a worker runs it */
+    const char *deletes; /* those of DELETE and PATCH, if they are not `changes` */
+    unsigned blocks;     /* methods with which the handler may wait, so that a worker runs it */
 };
 struct route_table {
     const struct route *routes;
@@ -34,6 +35,8 @@ const struct route_table *routes_of(enum profile profile);
 void kv_handle(struct exchange *x);
 void kv_list(struct exchange *x);
 void bulk_handle(struct exchange *x); /* called by kv_list: POST or PUT without a key */
+void txn_handle(struct exchange *x);
+void txn_delete_prefix(struct exchange *x); /* called by kv_list */
 /* A hint for a file of JSON lines that is written to one key by mistake; "": it is none. */
 const char *bulk_hint(struct view path);
 void cluster_handle(struct exchange *x);

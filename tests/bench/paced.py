@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+"""Clients that keep a pace, for scripts/scale-bench.sh. Each prints "ready" when it begins.
+
+paced.py watch PORT SECONDS COUNT   opens so many watches and changes their key twice a second;
+                                    prints the median of the ms from the PUT to the last watch
+paced.py renew PORT SECONDS COUNT   writes so many keys with a time to live and renews each every
+                                    10 s, evenly; prints the renewals a second
+"""
+import resource
+import select
+import socket
+import statistics
+import sys
+import time
+
+port, seconds, count = map(int, sys.argv[2:])
+poll, sockets = select.epoll(), {}
+
+
+def request(line, body=b""):
+    return (b"%s HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\nContent-Length: %d\r\n\r\n%s"
+            % (line, len(body), body))
+
+
+def connect():
+    s = socket.create_connection(("127.0.0.1", port))
+    sockets[s.fileno()] = s
+    poll.register(s, select.EPOLLIN)
+    return s
+
+
+def receive(s):
+    return s.recv(4096) or sys.exit("the server closed a connection")
+
+
+def ask(s, line, body=b""):
+    s.sendall(request(line, body))
+    assert receive(s).startswith(b"HTTP/1.1 20")
+
+
+def watch():
+    for _ in range(count):
+        s = connect()
+        s.sendall(request(b"GET /db/?prefix=watched&watch"))
+        while b"revision" not in receive(s):
+            pass
+    print("ready", flush=True)
+    writer, took = connect(), []
+    for _ in range(2 * seconds):
+        began, left = time.monotonic(), count
+        ask(writer, b"PUT /db/watched", b"v" * 256)
+        while left > 0:
+            events = poll.poll(10) or sys.exit("a change did not come")
+            left -= sum(b"watched" in receive(sockets[fd]) for fd, _ in events)
+        took.append(time.monotonic() - began)
+        time.sleep(max(0, 0.5 - took[-1]))
+    print(1000 * statistics.median(took))
+
+
+def renew():
+    idle, sent = [connect() for _ in range(256)], 0
+    ask(idle[0], b"POST /db/", b"".join(b'{"key":"session-%d","value":"","ttl":30}\n' % i for i in range(count)))
+    print("ready", flush=True)
+    began = time.monotonic()
+    while (passed := time.monotonic() - began) < seconds:
+        while idle and sent < passed * count / 10:
+            idle.pop().sendall(request(b"PATCH /db/session-%d" % (sent * 7919 % count)))
+            sent += 1
+        time.sleep(0.0005)
+        for fd, _ in poll.poll(0):
+            assert receive(sockets[fd]).startswith(b"HTTP/1.1 204")
+            idle.append(sockets[fd])
+    print(sent / seconds)
+
+
+resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+{"watch": watch, "renew": renew}[sys.argv[1]]()
