@@ -105,8 +105,6 @@ int log_journal_make(const char *directory, struct why *why)
 
     if (err != 0)
         return why_set(why, err, "%s: the name is too long", directory);
-    /* A journal of an older format keeps its size: an interrupted call can then be repeated,
-     * because the next start still reads the old content. */
     fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
     err = fd < 0 ? err_from_errno(errno) : fill_with_zeros(fd);
     if (fd >= 0)
@@ -174,12 +172,6 @@ static int read_half(const struct log_journal *j, uint64_t generation, uint8_t *
     return err;
 }
 
-/* The size of that record in the file. */
-static uint32_t size_in_file(const struct log_journal *j, const struct header *h)
-{
-    return j->id.plain ? (HEADER_SIZE + h->size + BLOCK - 1) / BLOCK * BLOCK : record_size(h->size);
-}
-
 /* The result of looking for a record. */
 enum found {
     FOUND_RECORD,
@@ -199,10 +191,6 @@ static bool sector_is_sound(const struct log_journal *j, const uint8_t *sector)
 /* Copies the content of the record's sectors to j->block. False: a checksum is wrong. */
 static bool read_sectors(struct log_journal *j, const uint8_t *record, const struct header *h)
 {
-    if (j->id.plain) {
-        memcpy(j->block, record, HEADER_SIZE + h->size);
-        return true;
-    }
     for (uint32_t i = 0; i < sectors_of(h->size); i++) {
         if (!sector_is_sound(j, record + i * SECTOR))
             return false;
@@ -216,11 +204,11 @@ static enum found find_record(struct log_journal *j, const uint8_t *half, uint32
 {
     struct codec c = codec_decoder(view_of(half + at, HEADER_SIZE));
 
-    if (!j->id.plain && !sector_is_sound(j, half + at))
+    if (!sector_is_sound(j, half + at))
         return FOUND_DAMAGE;
     walk_header(&c, h);
     if (h->magic != MAGIC || h->generation != generation || h->salt != j->id.salt || h->size > JOURNAL_RECORD_MAX ||
-        size_in_file(j, h) > JOURNAL_HALF_SIZE - at)
+        record_size(h->size) > JOURNAL_HALF_SIZE - at)
         return FOUND_NONE;
     if (!read_sectors(j, half + at, h))
         return FOUND_DAMAGE;
@@ -287,7 +275,7 @@ static int replay_half(struct log_journal *j, uint64_t generation, bool first, u
         if (found != FOUND_RECORD || (h.sequence != j->sequence && !(first && number == 0)))
             break;
         err = hand_over_record(j->block, &h, take, context);
-        at += size_in_file(j, &h);
+        at += record_size(h.size);
         j->sequence = h.sequence + 1;
         number++;
     }
@@ -416,7 +404,6 @@ int log_journal_append(struct log_journal *j, const struct log_write *w, struct 
     int err;
 
     CHECK(!w->reset);
-    CHECK(!j->id.plain);
     if (j->failed)
         return ERR_IO;
     size = build_record(j, w, base);

@@ -53,7 +53,6 @@ int log_journal_make(const char *directory, struct why *why);
 struct log_journal_id {
     uint64_t checkpointed; /* they have everything up to this generation */
     uint64_t salt;         /* not 0 */
-    bool plain;            /* older format without sector checksums, for replay only */
 };
 /* read_only: for replay only. ERR_CORRUPT: the file is missing or too short. */
 int log_journal_open(const char *directory, struct log_journal_id id, bool read_only, struct log_journal **out,

@@ -6,8 +6,6 @@
 #include "raft/raft.h"
 #include "store/env.h"
 
-#define LOG_FORMAT_WITH_SECTOR_CHECKSUMS 3u /* older ones have no checksum for each sector */
-
 #define LOG_ADVICE "remove the member from its cluster, and join again with another DATADIR"
 
 enum { ENTRIES, RUNS, CONFIGS, LOG_TABLES };

@@ -273,30 +273,6 @@ static int read_journal(struct log_store *s, const char *path, struct why *why)
     return 0;
 }
 
-/* Checkpoints a journal of an older format and replaces it by a new one. */
-static int renew_journal(struct log_store *s, const char *path, struct why *why)
-{
-    int err = checkpoint_all(s);
-
-    log_journal_close(s->journal);
-    s->journal = NULL;
-    if (err != 0)
-        return why_set(why, err, "%s cannot be converted to the present format: %s", path, err_text(err));
-    err = make_journal(s, path, why);
-    return err == 0 ? read_journal(s, path, why) : err;
-}
-
-static int open_journal(struct log_store *s, const char *path, struct why *why)
-{
-    int err = s->table->journal.salt == 0 ? make_journal(s, path, why) : 0;
-
-    if (err == 0)
-        err = read_journal(s, path, why);
-    if (err == 0 && s->table->journal.plain)
-        err = renew_journal(s, path, why);
-    return err;
-}
-
 int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why)
 {
     struct log_store *s = xcalloc(1, sizeof *s);
@@ -311,7 +287,9 @@ int log_store_open(const char *path, uint64_t max_size, struct log_store **out, 
     note_table(s);
     s->first = s->shape.base.index + 1;
     s->last = s->shape.last;
-    err = open_journal(s, path, why);
+    err = s->table->journal.salt == 0 ? make_journal(s, path, why) : 0;
+    if (err == 0)
+        err = read_journal(s, path, why);
     if (err != 0)
         goto out;
     note_use(s);

@@ -16,8 +16,6 @@
 /* for senders, the applier and a snapshot transfer; a further reader gets ERR_NO_RESOURCES */
 #define LOG_READERS 32u
 
-#define OLDEST 1u /* the format without a journal */
-
 static_assert(sizeof(size_t) == sizeof(raft_index), "MDB_INTEGERKEY takes a size_t");
 
 /* ---- opening ---- */
@@ -126,10 +124,9 @@ static int load_journal(struct log_table *t, MDB_txn *txn)
     int err = env_meta_get(t->env, txn, "journal", &value);
 
     if (err == ERR_NOT_FOUND)
-        return 0; /* a new log, or the format without a journal */
+        return 0; /* a new log */
     if (err == 0)
         err = load_pair(t, txn, "journal", &t->journal.checkpointed, &t->journal.salt);
-    t->journal.plain = env_format(t->env) < LOG_FORMAT_WITH_SECTOR_CHECKSUMS;
     return err == 0 && t->journal.salt == 0 ? ERR_CORRUPT : err;
 }
 
@@ -164,7 +161,7 @@ const struct env_options log_env_options = {
     .kind = "raftdlog",
     .format = LOG_STORE_FIRST,
     .newest = LOG_STORE_FORMAT,
-    .oldest = OLDEST,
+    .oldest = LOG_STORE_FIRST,
     .flags = 0, /* every commit is synced: a vote or an acknowledged entry must never be lost */
     .readers = LOG_READERS,
     .advice = "this member's log is damaged: " LOG_ADVICE,
@@ -382,8 +379,6 @@ int log_table_adopt_journal(struct log_table *t)
     if (err != 0)
         return err;
     err = put_pair(t, txn, "journal", 0, salt);
-    if (err == 0)
-        err = env_put_format(t->env, txn, LOG_STORE_FIRST);
     if (err != 0)
         return env_write_abort(t->env, txn, err);
     err = env_write_commit(t->env, txn);

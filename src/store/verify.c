@@ -361,7 +361,6 @@ static void walk_journal(struct log_walk *w, const char *path)
         return; /* there is no journal yet */
     if (!read_pair(w, "journal", &id.checkpointed, &id.salt))
         return;
-    id.plain = env_format(w->env) < LOG_FORMAT_WITH_SECTOR_CHECKSUMS;
     err = log_journal_open(path, id, true, &journal, &why);
     if (err == 0)
         err = log_journal_replay(journal, look_at_write, w, &why);

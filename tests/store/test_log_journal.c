@@ -476,109 +476,6 @@ START_TEST(a_reset_makes_the_journal_void)
 }
 END_TEST
 
-/* A log of the format without a journal gets one. */
-START_TEST(a_log_without_a_journal_is_converted)
-{
-    const struct env_options older = {
-        .kind = "raftdlog",
-        .format = 1,
-        .newest = 1,
-        .map_size = LOG_SIZE,
-        .readers = 1,
-        .table_count = 3,
-        .tables = {{"entries", MDB_INTEGERKEY, 0}, {"runs", MDB_INTEGERKEY, 0}, {"configs", MDB_INTEGERKEY, 0}}};
-    struct env *e;
-    struct why why;
-
-    log_store_close(s);
-    ck_assert_int_eq(env_remove(temp_path("log")), 0);
-    ck_assert_int_eq(env_open(temp_path("log"), &older, &e, NULL), 0);
-    env_close(e);
-    s = open_at("log");
-    write_steps(10);
-    expect_copy();
-    log_store_close(s);
-    ck_assert_int_eq(env_open(temp_path("log"), &older, &e, &why), ERR_FORMAT);
-    s = open_at("log");
-    expect_history(s);
-}
-END_TEST
-
-/* Converts the copy to the format without sector checksums. */
-static void make_plain_copy(void)
-{
-    static uint8_t plain[JOURNAL_HALF_SIZE];
-    const uint8_t *half = read_half();
-    size_t offsets[JOURNAL_HALF_SIZE / BLOCK], end = 0;
-    unsigned count = find_records(offsets);
-    const struct env_options options = {
-        .kind = "raftdlog",
-        .newest = LOG_STORE_FORMAT,
-        .map_size = LOG_SIZE,
-        .readers = 1,
-        .table_count = 3,
-        .tables = {{"entries", MDB_INTEGERKEY, 0}, {"runs", MDB_INTEGERKEY, 0}, {"configs", MDB_INTEGERKEY, 0}}};
-    uint8_t format[16] = "raftdlog";
-    struct env *e = NULL;
-    MDB_txn *txn = NULL;
-    int fd;
-
-    copy_log();
-    for (unsigned i = 0; i < count; i++) {
-        size_t size = 88 + codec_get_u32(half + offsets[i] + 84);
-
-        for (size_t at = 0; at < size; at += PAYLOAD)
-            memcpy(plain + end + at, half + offsets[i] + at / PAYLOAD * SECTOR,
-                   size - at < PAYLOAD ? size - at : PAYLOAD);
-        end += (size + BLOCK - 1) / BLOCK * BLOCK;
-    }
-    fd = open(temp_path("copy/journal"), O_RDWR);
-    ck_assert_int_ge(fd, 0);
-    ck_assert_int_eq(pwrite(fd, plain, sizeof plain, JOURNAL_HALF_SIZE), (ssize_t)sizeof plain);
-    close(fd);
-    codec_put_u64(format + 8, 2);
-    ck_assert_int_eq(env_open(temp_path("copy"), &options, &e, NULL), 0);
-    ck_assert_int_eq(env_write_begin(e, &txn), 0);
-    ck_assert_int_eq(env_meta_put(e, txn, "format", view_of(format, sizeof format)), 0);
-    ck_assert_int_eq(env_write_commit(e, txn), 0);
-    env_close(e);
-}
-
-START_TEST(a_journal_without_sector_checksums_is_converted)
-{
-    write_records(30);
-    make_plain_copy();
-    log_store_close(s);
-    s = open_at("copy");
-    expect_history(s);
-    write_steps(30);
-    expect_history(s);
-    log_store_close(s);
-    s = open_at("copy");
-    expect_history(s);
-}
-END_TEST
-
-/* The new journal overwrites the old one piece by piece. If the disk is full or the power fails
- * meanwhile, the next start repeats that. */
-START_TEST(a_conversion_can_be_interrupted)
-{
-    const struct rlimit all = {RLIM_INFINITY, RLIM_INFINITY}, little = {1 << 20, RLIM_INFINITY};
-    struct log_store *stopped = NULL;
-    struct why why;
-
-    write_records(30);
-    make_plain_copy();
-    signal(SIGXFSZ, SIG_IGN);
-    ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &little), 0);
-    ck_assert_int_ne(log_store_open(temp_path("copy"), LOG_SIZE, &stopped, &why), 0);
-    ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &all), 0);
-    log_store_close(s);
-    s = open_at("copy");
-    expect_history(s);
-}
-END_TEST
-
 /* Fills the present generation and writes `records` to the next one, without a checkpoint of the
  * first. */
 static void go_beyond_a_half(unsigned records)
@@ -898,9 +795,6 @@ static void add(TCase *t)
     tcase_add_test(t, a_value_is_not_taken_for_a_record);
     tcase_add_test(t, large_writes_bypass_the_journal);
     tcase_add_test(t, a_reset_makes_the_journal_void);
-    tcase_add_test(t, a_log_without_a_journal_is_converted);
-    tcase_add_test(t, a_journal_without_sector_checksums_is_converted);
-    tcase_add_test(t, a_conversion_can_be_interrupted);
     tcase_add_test(t, damage_at_the_end_of_a_generation_is_reported);
     tcase_add_test(t, damage_between_generations_is_reported_whatever_follows);
     tcase_add_test(t, a_forged_record_of_a_future_generation_is_ignored);

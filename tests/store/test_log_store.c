@@ -491,10 +491,11 @@ START_TEST(the_entry_of_the_changeover_raises_the_format)
 }
 END_TEST
 
-START_TEST(a_newer_format_is_refused_with_both_numbers)
+/* Format 2, which no release wrote, and 42. */
+START_TEST(another_format_is_refused_with_both_numbers)
 {
     const struct env_options newer = {.kind = "raftdlog",
-                                      .format = 42,
+                                      .format = _i == 0 ? 2 : 42,
                                       .newest = 42,
                                       .map_size = 1 << 20,
                                       .readers = 1,
@@ -509,7 +510,7 @@ START_TEST(a_newer_format_is_refused_with_both_numbers)
     ck_assert_int_eq(env_open(temp_path("newer"), &newer, &e, NULL), 0);
     env_close(e);
     ck_assert_int_eq(log_store_open(temp_path("newer"), LOG_SIZE, &other, &why), ERR_FORMAT);
-    ck_assert_ptr_nonnull(strstr(why.text, "format 42"));
+    ck_assert_ptr_nonnull(strstr(why.text, _i == 0 ? "has format 2" : "has format 42"));
     ck_assert_ptr_nonnull(strstr(why.text, ours));
 }
 END_TEST
@@ -677,7 +678,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_flipped_bit_is_found);
     tcase_add_test(t, an_environment_of_another_kind_is_refused);
     tcase_add_test(t, the_entry_of_the_changeover_raises_the_format);
-    tcase_add_test(t, a_newer_format_is_refused_with_both_numbers);
+    tcase_add_loop_test(t, another_format_is_refused_with_both_numbers, 0, 2);
     tcase_add_test(t, a_full_address_space_is_ERR_NO_SPACE_and_changes_nothing);
     tcase_add_test(t, a_lack_of_address_space_names_the_limit_to_raise);
     tcase_add_test(t, an_incomplete_log_is_made_again);
