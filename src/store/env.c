@@ -337,6 +337,26 @@ int env_meta_put(struct env *e, MDB_txn *txn, const char *name, struct view valu
     return env_error(e, env_txn_put_meta(txn, name, value));
 }
 
+int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out, size_t count)
+{
+    struct view value = {NULL, 0};
+    int err = env_meta_get(e, txn, name, &value);
+
+    for (size_t i = 0; i < count; i++)
+        out[i] = value.size == 8 * count ? codec_get_u64(value.data + 8 * i) : 0;
+    return err == ERR_NOT_FOUND ? 0 : err == 0 && value.size != 8 * count ? ERR_CORRUPT : err;
+}
+
+int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_t *numbers, size_t count)
+{
+    uint8_t value[4 * 8] = {0};
+
+    CHECK(8 * count <= sizeof value);
+    for (size_t i = 0; i < count; i++)
+        codec_put_u64(value + 8 * i, numbers[i]);
+    return env_meta_put(e, txn, name, view_of(value, 8 * count));
+}
+
 /* ---- sizes ---- */
 
 static uint64_t pages_of(MDB_txn *txn, MDB_dbi dbi)

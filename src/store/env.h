@@ -112,6 +112,9 @@ unsigned env_readers_open(struct env *e);
  * the transaction. ERR_NOT_FOUND, ERR_CORRUPT. */
 int env_meta_get(struct env *e, MDB_txn *txn, const char *name, struct view *out);
 int env_meta_put(struct env *e, MDB_txn *txn, const char *name, struct view value);
+/* The same for a record of `count` u64, at most 4; a missing one reads as zeros. */
+int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out, size_t count);
+int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_t *numbers, size_t count);
 
 /* Bytes of pages in use as of `txn`, including a write transaction's own changes, without free
  * pages. */

@@ -68,7 +68,6 @@ static int write_partial_restore(struct dump_writer *w, struct kv_view *v, const
 static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel, bool all,
                    struct dump_id *out)
 {
-    struct kv_restoring restoring = {.begin = 0};
     struct dump_writer *w = NULL;
     struct kv_view *view = NULL;
     int err = kv_view_open(s, &view);
@@ -76,12 +75,9 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     if (err != 0)
         return err;
     w = dump_writer_new(file, cancel);
-    if (all)
-        err = kv_read_restoring(s, view->reader->txn, &restoring);
-    if (err == 0)
-        err = write_all(w, view, cluster, restoring.begin);
-    if (err == 0 && restoring.begin != 0)
-        err = write_partial_restore(w, view, &restoring);
+    err = write_all(w, view, cluster, all ? view->state.restoring.begin : 0);
+    if (err == 0 && all && view->state.restoring.begin != 0)
+        err = write_partial_restore(w, view, &view->state.restoring);
     kv_view_close(view);
     if (err == 0)
         err = dump_writer_end(w, out);
@@ -125,13 +121,13 @@ static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_posit
     state->applied = p->applied;
     state->changed = p->changed;
     state->config = content_config_hash(p->config_index, &p->members);
-    err = kv_put_position(s, txn, state);
+    err = kv_put_state(s, txn, state);
     bytes_init(&members, MEMBERS_SIZE_MAX);
     members_encode(&p->members, &members);
     if (err == 0)
         err = kv_put_members(s, txn, p->config_index, bytes_view(&members));
     if (err == 0)
-        err = kv_put_installed(s, txn, p->applied.index);
+        err = env_numbers_put(s->env, txn, "installed", &p->applied.index, 1);
     bytes_clear(&members);
     return err;
 }
@@ -181,8 +177,6 @@ static int load_piece(struct loading *l)
     mdb_cursor_close(live);
     if (err == 0 && l->step == DUMP_END)
         err = put_installed(l->store, txn, &l->as, &l->state);
-    if (err == 0 && l->step == DUMP_END && l->state.restoring.begin != 0)
-        err = kv_put_restoring(l->store, txn, &l->state.restoring);
     if (err != 0)
         return env_write_abort(l->fresh, txn, err);
     l->used = env_used(l->fresh, txn);

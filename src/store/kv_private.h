@@ -38,7 +38,7 @@ struct kv_view {
     struct kv_store *store;
     struct env_reader *reader;
     MDB_cursor *cursor; /* NULL: before kv_view_seek */
-    raft_index applied;
+    struct kv_state state;
     unsigned table; /* the table that it reads */
     bool waiting;   /* the cursor is at the pair that kv_view_next returns next */
     bool at_end;
@@ -87,8 +87,6 @@ struct kv_tables kv_record_tables(struct kv_store *s); /* of the open transactio
 
 /* ---- kv_restore.c ---- */
 
-int kv_read_restoring(struct kv_store *s, MDB_txn *txn, struct kv_restoring *out);
-int kv_put_restoring(struct kv_store *s, MDB_txn *txn, const struct kv_restoring *r);
 unsigned kv_staging_table(const struct kv_restoring *r); /* the one that is not live */
 /* Applies entry `index`, a command for which command_is_restore, in the open transaction. */
 int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result);
@@ -114,8 +112,7 @@ int kv_quarantine_read(const char *path, struct kv_quarantine *out);
 
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out); /* without `config` */
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out);
-int kv_put_position(struct kv_store *s, MDB_txn *txn, const struct kv_state *state);
+int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state);
 int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload);
-int kv_put_installed(struct kv_store *s, MDB_txn *txn, raft_index index);
 
 #endif

@@ -12,38 +12,6 @@
 #include "base/codec.h"
 #include "store/kv_private.h"
 
-#define RECORD_SIZE 32u
-
-int kv_read_restoring(struct kv_store *s, MDB_txn *txn, struct kv_restoring *out)
-{
-    struct view value;
-    int err = env_meta_get(s->env, txn, "restoring", &value);
-
-    if (err == ERR_NOT_FOUND) {
-        *out = (struct kv_restoring){.live = TABLE_1}; /* no restore so far */
-        return 0;
-    }
-    if (err == 0 && (value.size != RECORD_SIZE || codec_get_u64(value.data) > TABLE_2))
-        err = ERR_CORRUPT;
-    if (err == 0)
-        *out = (struct kv_restoring){.live = (unsigned)codec_get_u64(value.data),
-                                     .begin = codec_get_u64(value.data + 8),
-                                     .count = codec_get_u64(value.data + 16),
-                                     .sum = codec_get_u64(value.data + 24)};
-    return err;
-}
-
-int kv_put_restoring(struct kv_store *s, MDB_txn *txn, const struct kv_restoring *r)
-{
-    uint8_t value[RECORD_SIZE];
-
-    codec_put_u64(value, r->live);
-    codec_put_u64(value + 8, r->begin);
-    codec_put_u64(value + 16, r->count);
-    codec_put_u64(value + 24, r->sum);
-    return env_meta_put(s->env, txn, "restoring", view_of(value, sizeof value));
-}
-
 unsigned kv_staging_table(const struct kv_restoring *r)
 {
     return r->live == TABLE_1 ? TABLE_2 : TABLE_1;

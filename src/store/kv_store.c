@@ -42,37 +42,33 @@ const struct env_options kv_env_options = {
 
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 {
-    struct view value;
-    int err = env_meta_get(s->env, txn, "position", &value);
+    uint64_t p[4], r[4] = {0};
+    int err = env_numbers_get(s->env, txn, "position", p, 4);
 
-    *out = (struct kv_state){.restoring.live = TABLE_1};
-    if (err != 0)
-        return err == ERR_NOT_FOUND ? 0 : err; /* a new store has none */
-    if (value.size != 24 && value.size != 32)
-        return ERR_CORRUPT;
-    out->applied = (struct raft_pos){.index = codec_get_u64(value.data), .term = codec_get_u64(value.data + 8)};
-    out->records = codec_get_u64(value.data + 16);
-    out->changed = value.size == 32 ? codec_get_u64(value.data + 24) : 0;
-    return kv_read_restoring(s, txn, &out->restoring);
+    if (err == ERR_CORRUPT) /* or it has format 3 */
+        err = env_numbers_get(s->env, txn, "position", p, 3);
+    if (err == 0)
+        err = env_numbers_get(s->env, txn, "restoring", r, 4);
+    *out = (struct kv_state){.applied = {p[0], p[1]}, .records = p[2], .changed = p[3]};
+    out->restoring = (struct kv_restoring){.live = (unsigned)r[0], .begin = r[1], .count = r[2], .sum = r[3]};
+    return r[0] > TABLE_2 ? ERR_CORRUPT : err;
 }
 
 static int load(struct kv_store *s)
 {
     struct kv_position position;
-    struct env_reader *r;
-    int err = env_read_begin(s->env, &r);
+    struct kv_view *v = NULL;
+    int err = kv_view_open(s, &v);
 
-    if (err != 0)
-        return err;
-    err = kv_read_position(s, r->txn, &position);
     if (err == 0)
-        err = kv_read_state(s, r->txn, &s->state);
+        err = kv_read_position(s, v->reader->txn, &position);
     if (err == 0) {
+        s->state = v->state;
         s->state.config = position.hash - s->state.records;
-        s->committed = env_used(s->env, r->txn);
+        s->committed = env_used(s->env, v->reader->txn);
         atomic_store(&s->used, s->committed);
     }
-    env_read_end(s->env, r);
+    kv_view_close(v);
     kv_update_free_space(s);
     return err;
 }
@@ -173,21 +169,6 @@ static int read_members(struct kv_store *s, MDB_txn *txn, struct kv_position *ou
     return err == 0 ? 0 : ERR_CORRUPT;
 }
 
-static int read_installed(struct kv_store *s, MDB_txn *txn, raft_index *index)
-{
-    struct view value;
-    int err = env_meta_get(s->env, txn, "installed", &value);
-
-    *index = 0;
-    if (err == ERR_NOT_FOUND)
-        return 0;
-    if (err == 0 && value.size != INDEX_SIZE)
-        return ERR_CORRUPT;
-    if (err == 0)
-        *index = codec_get_u64(value.data);
-    return err;
-}
-
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
 {
     struct kv_state state;
@@ -197,7 +178,7 @@ int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
     if (err == 0)
         err = read_members(s, txn, out);
     if (err == 0)
-        err = read_installed(s, txn, &installed);
+        err = env_numbers_get(s->env, txn, "installed", &installed, 1);
     if (err != 0)
         return err;
     out->applied = state.applied;
@@ -275,34 +256,24 @@ static int apply_entry(struct kv_store *s, struct entry *e, struct changes *chan
     return ERR_CORRUPT;
 }
 
-int kv_put_position(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
+int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
-    uint8_t value[32];
+    const struct kv_restoring *r = &state->restoring, *was = &s->state.restoring;
+    const uint64_t position[] = {state->applied.index, state->applied.term, state->records, state->changed};
+    int err = env_numbers_put(s->env, txn, "position", position, state->changed != 0 ? 4 : 3);
 
-    codec_put_u64(value, state->applied.index);
-    codec_put_u64(value + 8, state->applied.term);
-    codec_put_u64(value + 16, state->records);
-    codec_put_u64(value + 24, state->changed);
-    return env_meta_put(s->env, txn, "position", view_of(value, state->changed != 0 ? 32 : 24));
-}
-
-int kv_put_installed(struct kv_store *s, MDB_txn *txn, raft_index index)
-{
-    uint8_t value[INDEX_SIZE];
-
-    codec_put_u64(value, index);
-    return env_meta_put(s->env, txn, "installed", view_of(value, sizeof value));
+    if (err == 0 && (r->begin != 0 || was->begin != 0 || r->live != was->live))
+        err = env_numbers_put(s->env, txn, "restoring", (uint64_t[]){r->live, r->begin, r->count, r->sum}, 4);
+    return err;
 }
 
 int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload)
 {
-    struct bytes value;
-    uint8_t number[INDEX_SIZE];
+    struct bytes value = {.limit = INDEX_SIZE + ENTRY_PAYLOAD_MAX};
+    struct codec c = codec_encoder(&value);
     int err;
 
-    bytes_init(&value, INDEX_SIZE + ENTRY_PAYLOAD_MAX);
-    codec_put_u64(number, index);
-    bytes_append(&value, number, sizeof number);
+    codec_u64(&c, &index);
     bytes_append(&value, payload.data, payload.size);
     err = env_meta_put(s->env, txn, "members", bytes_view(&value));
     bytes_clear(&value);
@@ -344,14 +315,11 @@ static int commit(struct kv_store *s)
 {
     const struct entry *config = s->open.config;
     const struct kv_state state = s->open.state;
-    const struct kv_restoring *was = &s->state.restoring, *is = &state.restoring;
     uint64_t used = 0;
-    int err = kv_put_position(s, s->open.txn, &state);
+    int err = kv_put_state(s, s->open.txn, &state);
 
     if (err == 0 && config != NULL)
         err = kv_put_members(s, s->open.txn, entry_pos(config).index, entry_payload(config));
-    if (err == 0 && (is->begin != was->begin || is->count != was->count || is->live != was->live))
-        err = kv_put_restoring(s, s->open.txn, is);
     if (err != 0)
         return open_abort(s, err);
     used = env_used(s->env, s->open.txn);

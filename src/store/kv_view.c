@@ -21,7 +21,7 @@ int kv_view_open(struct kv_store *s, struct kv_view **out)
         return err;
     }
     v = &s->views[r->id];
-    *v = (struct kv_view){.store = s, .reader = r, .applied = state.applied.index, .table = state.restoring.live};
+    *v = (struct kv_view){.store = s, .reader = r, .state = state, .table = state.restoring.live};
     *out = v;
     return 0;
 }
@@ -34,7 +34,7 @@ void kv_view_close(struct kv_view *v)
 
 raft_index kv_view_applied(const struct kv_view *v)
 {
-    return v->applied;
+    return v->state.applied.index;
 }
 
 static int split(struct kv_view *v, struct view key, const MDB_val *data, struct record *out)
@@ -185,7 +185,7 @@ int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struc
         bytes_append(value, out->value.data, out->value.size);
         out->value = bytes_view(value);
     }
-    *applied = v->applied > *applied ? v->applied : *applied;
+    *applied = v->state.applied.index > *applied ? v->state.applied.index : *applied;
     kv_view_close(v);
     return err;
 }

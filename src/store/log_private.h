@@ -11,5 +11,7 @@
 enum { ENTRIES, RUNS, CONFIGS, LOG_TABLES };
 extern const struct env_options log_env_options; /* sizes excepted */
 raft_index log_index_of(const MDB_val *key);     /* 0: it is none */
+/* A record of two numbers; a new log has none, which reads as zeros. */
+int log_read_pair(struct env *e, MDB_txn *txn, const char *name, uint64_t *a, uint64_t *b);
 
 #endif

@@ -35,20 +35,14 @@ static MDB_val key_of(const raft_index *index)
     return env_val(view_of(index, sizeof *index));
 }
 
-static int load_pair(struct log_table *t, MDB_txn *txn, const char *name, uint64_t *a, uint64_t *b)
+int log_read_pair(struct env *e, MDB_txn *txn, const char *name, uint64_t *a, uint64_t *b)
 {
-    struct view value;
-    int err = env_meta_get(t->env, txn, name, &value);
+    uint64_t pair[2];
+    int err = env_numbers_get(e, txn, name, pair, 2);
 
-    if (err == ERR_NOT_FOUND)
-        return 0; /* a new log */
-    if (err != 0)
-        return err;
-    if (value.size != 16)
-        return ERR_CORRUPT;
-    *a = codec_get_u64(value.data);
-    *b = codec_get_u64(value.data + 8);
-    return 0;
+    *a = pair[0];
+    *b = pair[1];
+    return err;
 }
 
 static int load_run(struct log_table *t, const MDB_val *key, const MDB_val *data)
@@ -126,7 +120,7 @@ static int load_journal(struct log_table *t, MDB_txn *txn)
     if (err == ERR_NOT_FOUND)
         return 0; /* a new log */
     if (err == 0)
-        err = load_pair(t, txn, "journal", &t->journal.checkpointed, &t->journal.salt);
+        err = log_read_pair(t->env, txn, "journal", &t->journal.checkpointed, &t->journal.salt);
     return err == 0 && t->journal.salt == 0 ? ERR_CORRUPT : err;
 }
 
@@ -140,9 +134,9 @@ static int load(struct log_table *t)
         return err;
     err = env_reader_cursor(t->env, r, ENTRIES, &c);
     if (err == 0)
-        err = load_pair(t, r->txn, "hard", &t->shape.hard.term, &t->shape.hard.vote);
+        err = log_read_pair(t->env, r->txn, "hard", &t->shape.hard.term, &t->shape.hard.vote);
     if (err == 0)
-        err = load_pair(t, r->txn, "base", &t->shape.base.index, &t->shape.base.term);
+        err = log_read_pair(t->env, r->txn, "base", &t->shape.base.index, &t->shape.base.term);
     if (err == 0)
         err = load_journal(t, r->txn);
     if (err == 0)
@@ -208,11 +202,7 @@ void log_table_close(struct log_table *t)
 
 static int put_pair(struct log_table *t, MDB_txn *txn, const char *name, uint64_t a, uint64_t b)
 {
-    uint8_t value[16];
-
-    codec_put_u64(value, a);
-    codec_put_u64(value + 8, b);
-    return env_meta_put(t->env, txn, name, view_of(value, sizeof value));
+    return env_numbers_put(t->env, txn, name, (uint64_t[]){a, b}, 2);
 }
 
 /* Deletes entries from .. to, which must be at the end of the table that `op` goes to. */

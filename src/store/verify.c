@@ -154,7 +154,7 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
 {
     struct kv_store s = {.env = NULL};
     struct kv_quarantine note = {.there = false};
-    struct kv_restoring restoring;
+    struct kv_state state;
     struct kv_position p;
     struct env_reader *r = NULL;
     int err = kv_quarantine_read(path, &note);
@@ -166,7 +166,7 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
         return;
     err = kv_read_position(&s, r->txn, &p);
     if (err == 0)
-        err = kv_read_restoring(&s, r->txn, &restoring);
+        err = kv_read_state(&s, r->txn, &state);
     if (err != 0) {
         verify_fault(v, "a metadata record (position, members, installed, restoring) is wrong: %s", err_text(err));
     } else {
@@ -175,8 +175,8 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
         if (p.config_index > p.applied.index)
             verify_fault(v, "its configuration is of entry %" PRIu64 ", but it is at %" PRIu64, p.config_index,
                          p.applied.index);
-        walk_store(&s, r->txn, &p, &restoring, v, out);
-        walk_partial_restore(&s, r->txn, &restoring, v, out);
+        walk_store(&s, r->txn, &p, &state.restoring, v, out);
+        walk_partial_restore(&s, r->txn, &state.restoring, v, out);
         out->whole = true;
     }
     env_read_end(s.env, r);
@@ -273,18 +273,11 @@ static void look_at_entry(void *context, const MDB_val *key, const MDB_val *data
 
 static bool read_pair(struct log_walk *w, const char *name, uint64_t *a, uint64_t *b)
 {
-    struct view value;
-    int err = env_meta_get(w->env, w->txn, name, &value);
+    int err = log_read_pair(w->env, w->txn, name, a, b);
 
-    if (err == ERR_NOT_FOUND)
-        return true; /* a new log */
-    if (err != 0 || value.size != 16) {
-        verify_fault(w->v, "its record \"%s\" is wrong: %s", name, err != 0 ? err_text(err) : "it has not 16 bytes");
-        return false;
-    }
-    *a = codec_get_u64(value.data);
-    *b = codec_get_u64(value.data + 8);
-    return true;
+    if (err != 0)
+        verify_fault(w->v, "its record \"%s\" is wrong: %s", name, err_text(err));
+    return err == 0;
 }
 
 static uint64_t count_of(struct log_walk *w, unsigned table)
