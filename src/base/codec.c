@@ -135,21 +135,25 @@ void codec_bool(struct codec *c, bool *v)
     *v = byte == 1;
 }
 
+void codec_bytes(struct codec *c, struct view *v, size_t size)
+{
+    const uint8_t *p = c->decoding ? take(c, size) : NULL;
+
+    if (c->decoding)
+        *v = view_of(p, c->err == 0 ? size : 0);
+    else
+        put(c, v->data, size);
+}
+
 void codec_view(struct codec *c, struct view *v, size_t max)
 {
     uint32_t size = c->decoding ? 0 : (uint32_t)v->size;
-    const uint8_t *p;
 
     if (!c->decoding && (v->size > max || v->size > UINT32_MAX))
         fail(c, ERR_TOO_LONG);
     codec_u32(c, &size);
-    if (!c->decoding) {
-        put(c, v->data, v->size);
-        return;
-    }
-    codec_require(c, size <= max);
-    p = take(c, size);
-    *v = c->err == 0 ? view_of(p, size) : view_of(NULL, 0);
+    codec_require(c, !c->decoding || size <= max);
+    codec_bytes(c, v, size);
 }
 
 void codec_text(struct codec *c, char *text, size_t size)

@@ -30,7 +30,9 @@ void codec_u32(struct codec *c, uint32_t *v);
 void codec_u64(struct codec *c, uint64_t *v);
 void codec_bool(struct codec *c, bool *v); /* one byte; anything but 0 and 1 is malformed */
 
-/* A length (u32) and that many bytes, at most `max`. When decoding, *v points into the input. */
+/* `size` bytes without a length. When decoding, *v points into the input. */
+void codec_bytes(struct codec *c, struct view *v, size_t size);
+/* A length (u32) and that many bytes, at most `max`. */
 void codec_view(struct codec *c, struct view *v, size_t max);
 /* The same for a NUL-terminated text in a buffer of `size` bytes; malformed if it contains a NUL or
  * does not fit. */
@@ -42,6 +44,23 @@ void codec_require(struct codec *c, bool ok);
 int codec_finish(const struct codec *c);
 /* The same; if it is 0, copies the decoded structure to *out, which is else unchanged. */
 int codec_finish_to(const struct codec *c, void *out, const void *decoded, size_t size);
+
+/* Defines NAME_encode(const struct NAME *, struct bytes *) and NAME_decode(struct view, struct
+ * NAME *) from the walk function of a structure. */
+#define CODEC_DEFINE(name, walk)                                                                                       \
+    void name##_encode(const struct name *in, struct bytes *out)                                                       \
+    {                                                                                                                  \
+        struct codec c = codec_encoder(out);                                                                           \
+        struct name copy = *in;                                                                                        \
+        (walk)(&c, &copy);                                                                                             \
+    }                                                                                                                  \
+    int name##_decode(struct view in, struct name *out)                                                                \
+    {                                                                                                                  \
+        struct codec c = codec_decoder(in);                                                                            \
+        struct name decoded = {0};                                                                                     \
+        (walk)(&c, &decoded);                                                                                          \
+        return codec_finish_to(&c, out, &decoded, sizeof decoded);                                                     \
+    }
 
 /* Single integers without a cursor. */
 uint16_t codec_get_u16(const void *p);

@@ -88,12 +88,7 @@ int command_decode(struct view payload, struct command *out)
     struct command command = {0};
 
     walk_command(&c, &command);
-
-    int err = codec_finish(&c);
-
-    if (err == 0)
-        *out = command;
-    return err;
+    return codec_finish_to(&c, out, &command, sizeof command);
 }
 
 static bool condition_holds(const struct command *c, raft_index current)
@@ -151,19 +146,6 @@ void command_decide_restore(const struct command *c, raft_index index, raft_inde
 
 #define LEASED 0x8000u /* in the size of a key: lease and time to live follow the value */
 
-static void walk_bytes(struct codec *c, struct view *v, size_t size)
-{
-    if (!c->decoding) {
-        bytes_append(c->out, v->data, size);
-        return;
-    }
-    codec_require(c, size <= c->in.size);
-    if (c->err != 0)
-        return;
-    *v = view_of(c->in.data, size);
-    c->in = view_of(c->in.data + size, c->in.size - size);
-}
-
 static void walk_record(struct codec *c, struct record *r)
 {
     uint16_t key_size = (uint16_t)(r->key.size | (r->lease != 0 || r->ttl_ms != 0 ? LEASED : 0));
@@ -171,8 +153,8 @@ static void walk_record(struct codec *c, struct record *r)
 
     codec_u16(c, &key_size);
     codec_u32(c, &value_size);
-    walk_bytes(c, &r->key, key_size & ~LEASED);
-    walk_bytes(c, &r->value, value_size);
+    codec_bytes(c, &r->key, key_size & ~LEASED);
+    codec_bytes(c, &r->value, value_size);
     if ((key_size & LEASED) != 0) {
         codec_u64(c, &r->lease);
         codec_u64(c, &r->ttl_ms);

@@ -56,9 +56,10 @@ int frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload)
 
 /* Texts from the other side are written to our log: characters that could end or change a line
  * become question marks. */
-static void make_printable(char *text)
+static void walk_printable(struct codec *c, char *text, size_t size)
 {
-    for (; *text != '\0'; text++)
+    codec_text(c, text, size);
+    for (; c->decoding && *text != '\0'; text++)
         if ((unsigned char)*text < ' ' || *text == '\x7f')
             *text = '?';
 }
@@ -85,23 +86,7 @@ static void walk_hello(struct codec *c, struct hello *h)
     codec_require(c, member_address_valid(h->client) && member_address_valid(h->peer));
     codec_require(c, profile < PROFILES);
 }
-
-void hello_encode(const struct hello *h, struct bytes *out)
-{
-    struct codec c = codec_encoder(out);
-    struct hello copy = *h;
-
-    walk_hello(&c, &copy);
-}
-
-int hello_decode(struct view in, struct hello *out)
-{
-    struct codec c = codec_decoder(in);
-    struct hello h = {0};
-
-    walk_hello(&c, &h);
-    return codec_finish_to(&c, out, &h, sizeof h);
-}
+CODEC_DEFINE(hello, walk_hello)
 
 static void walk_welcome(struct codec *c, struct welcome *w)
 {
@@ -114,53 +99,18 @@ static void walk_welcome(struct codec *c, struct welcome *w)
     codec_require(c, w->leader < MEMBER_ID_LIMIT && member_address_valid(w->leader_peer));
     codec_require(c, (w->leader == 0) == (w->leader_peer[0] == '\0'));
 }
-
-void welcome_encode(const struct welcome *w, struct bytes *out)
-{
-    struct codec c = codec_encoder(out);
-    struct welcome copy = *w;
-
-    walk_welcome(&c, &copy);
-}
-
-int welcome_decode(struct view in, struct welcome *out)
-{
-    struct codec c = codec_decoder(in);
-    struct welcome w = {0};
-
-    walk_welcome(&c, &w);
-    return codec_finish_to(&c, out, &w, sizeof w);
-}
+CODEC_DEFINE(welcome, walk_welcome)
 
 static void walk_about(struct codec *c, struct about *a)
 {
-    codec_text(c, a->version, sizeof a->version);
+    walk_printable(c, a->version, sizeof a->version);
     codec_u16(c, &a->store_format);
     codec_bool(c, &a->tls);
     for (size_t i = 0; i < sizeof a->users; i++)
         codec_u8(c, &a->users[i]);
+    c->in.size = 0; /* fields of later versions */
 }
-
-void about_encode(const struct about *a, struct bytes *out)
-{
-    struct codec c = codec_encoder(out);
-    struct about copy = *a;
-
-    walk_about(&c, &copy);
-}
-
-int about_decode(struct view in, struct about *out)
-{
-    struct codec c = codec_decoder(in);
-    struct about a = {.version = ""};
-
-    walk_about(&c, &a);
-    if (c.err != 0)
-        return c.err;
-    make_printable(a.version);
-    *out = a;
-    return 0;
-}
+CODEC_DEFINE(about, walk_about)
 
 static void walk_refusal(struct codec *c, struct refusal *r)
 {
@@ -168,26 +118,9 @@ static void walk_refusal(struct codec *c, struct refusal *r)
 
     codec_u8(c, &reason);
     entry_position_walk(c, &r->config_index);
-    codec_text(c, r->text, sizeof r->text);
+    walk_printable(c, r->text, sizeof r->text);
     r->reason = (enum refusal_reason)reason;
 
     codec_require(c, reason >= REFUSAL_VERSION && reason <= REFUSAL_SECRET);
 }
-
-void refusal_encode(const struct refusal *r, struct bytes *out)
-{
-    struct codec c = codec_encoder(out);
-    struct refusal copy = *r;
-
-    walk_refusal(&c, &copy);
-}
-
-int refusal_decode(struct view in, struct refusal *out)
-{
-    struct codec c = codec_decoder(in);
-    struct refusal r = {0};
-
-    walk_refusal(&c, &r);
-    make_printable(r.text);
-    return codec_finish_to(&c, out, &r, sizeof r);
-}
+CODEC_DEFINE(refusal, walk_refusal)

@@ -82,7 +82,7 @@ struct hello {
     char peer[ADDRESS_MAX];
     enum profile profile; /* its API for clients */
 };
-void hello_encode(const struct hello *h, struct bytes *out);
+void hello_encode(const struct hello *in, struct bytes *out);
 int hello_decode(struct view in, struct hello *out); /* ERR_MALFORMED */
 
 struct welcome {
@@ -92,7 +92,7 @@ struct welcome {
     raft_id leader;
     char leader_peer[ADDRESS_MAX]; /* its address for members, or "" */
 };
-void welcome_encode(const struct welcome *w, struct bytes *out);
+void welcome_encode(const struct welcome *in, struct bytes *out);
 int welcome_decode(struct view in, struct welcome *out);
 
 /* A member tells others this about itself. Later versions may add fields at its end, so the decoder
@@ -103,7 +103,7 @@ struct about {
     bool tls;              /* its port for clients speaks TLS alone */
     uint8_t users[32];     /* hash of the file with the users; all zero: none */
 };
-void about_encode(const struct about *a, struct bytes *out);
+void about_encode(const struct about *in, struct bytes *out);
 int about_decode(struct view in, struct about *out);
 
 enum refusal_reason {
@@ -121,7 +121,7 @@ struct refusal {
     raft_index config_index;
     char text[200]; /* for the refused server's log */
 };
-void refusal_encode(const struct refusal *r, struct bytes *out);
+void refusal_encode(const struct refusal *in, struct bytes *out);
 int refusal_decode(struct view in, struct refusal *out);
 
 #endif

@@ -25,23 +25,7 @@ static void walk_report(struct codec *c, struct hash_report *r)
     walk_hash(c, &r->applied);
     walk_hash(c, &r->checkpoint);
 }
-
-void hash_report_encode(const struct hash_report *r, struct bytes *out)
-{
-    struct codec c = codec_encoder(out);
-    struct hash_report copy = *r;
-
-    walk_report(&c, &copy);
-}
-
-int hash_report_decode(struct view payload, struct hash_report *out)
-{
-    struct codec c = codec_decoder(payload);
-    struct hash_report r = {0};
-
-    walk_report(&c, &r);
-    return codec_finish_to(&c, out, &r, sizeof r);
-}
+CODEC_DEFINE(hash_report, walk_report)
 
 static void walk_mismatch(struct codec *c, struct hash_mismatch *v)
 {
@@ -49,20 +33,4 @@ static void walk_mismatch(struct codec *c, struct hash_mismatch *v)
     walk_hash(c, &v->yours);
     codec_u64(c, &v->ours);
 }
-
-void hash_mismatch_encode(const struct hash_mismatch *v, struct bytes *out)
-{
-    struct codec c = codec_encoder(out);
-    struct hash_mismatch copy = *v;
-
-    walk_mismatch(&c, &copy);
-}
-
-int hash_mismatch_decode(struct view payload, struct hash_mismatch *out)
-{
-    struct codec c = codec_decoder(payload);
-    struct hash_mismatch v = {0};
-
-    walk_mismatch(&c, &v);
-    return codec_finish_to(&c, out, &v, sizeof v);
-}
+CODEC_DEFINE(hash_mismatch, walk_mismatch)

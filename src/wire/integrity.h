@@ -28,8 +28,8 @@ struct hash_report {
      * note their hash (server/state/integrity.h). */
     struct hash_at applied, checkpoint;
 };
-void hash_report_encode(const struct hash_report *r, struct bytes *out);
-int hash_report_decode(struct view payload, struct hash_report *out); /* ERR_MALFORMED */
+void hash_report_encode(const struct hash_report *in, struct bytes *out);
+int hash_report_decode(struct view in, struct hash_report *out); /* ERR_MALFORMED */
 
 struct hash_mismatch {
     raft_id from, to;
@@ -37,7 +37,7 @@ struct hash_mismatch {
     struct hash_at yours; /* as reported by the receiver */
     uint64_t ours;        /* the majority's hash at the same index */
 };
-void hash_mismatch_encode(const struct hash_mismatch *v, struct bytes *out);
-int hash_mismatch_decode(struct view payload, struct hash_mismatch *out); /* ERR_MALFORMED */
+void hash_mismatch_encode(const struct hash_mismatch *in, struct bytes *out);
+int hash_mismatch_decode(struct view in, struct hash_mismatch *out); /* ERR_MALFORMED */
 
 #endif

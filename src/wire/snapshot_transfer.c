@@ -63,20 +63,4 @@ static void walk_taken(struct codec *c, struct chunk_taken *t)
     codec_u64(c, &t->offset);
     codec_require(c, t->offset <= t->dump.size);
 }
-
-void chunk_taken_encode(const struct chunk_taken *t, struct bytes *out)
-{
-    struct codec c = codec_encoder(out);
-    struct chunk_taken copy = *t;
-
-    walk_taken(&c, &copy);
-}
-
-int chunk_taken_decode(struct view payload, struct chunk_taken *out)
-{
-    struct codec c = codec_decoder(payload);
-    struct chunk_taken t = {0};
-
-    walk_taken(&c, &t);
-    return codec_finish_to(&c, out, &t, sizeof t);
-}
+CODEC_DEFINE(chunk_taken, walk_taken)

@@ -39,7 +39,7 @@ struct chunk_taken {
     struct dump_id dump;
     uint64_t offset; /* the receiver has all bytes before it */
 };
-void chunk_taken_encode(const struct chunk_taken *t, struct bytes *out);
-int chunk_taken_decode(struct view payload, struct chunk_taken *t);
+void chunk_taken_encode(const struct chunk_taken *in, struct bytes *out);
+int chunk_taken_decode(struct view in, struct chunk_taken *t);
 
 #endif
