@@ -88,7 +88,7 @@ static void on_input(void *context, const struct replay *p, const struct raft_in
         return;
     if (s->trace)
         print_input(time, p, in);
-    raft_status(p->raft, &status);
+    status = raft_status(p->raft);
     if (status.commit > s->commit)
         printf("%s committed: index=%" PRIu64 " term=%" PRIu64 "\n", time, status.commit, status.term);
     s->commit = status.commit;
@@ -123,7 +123,7 @@ static void on_event(void *context, const struct replay *p, const struct raft_ev
 
     if (!is_in_range(s, p, time))
         return;
-    raft_status(p->raft, &status);
+    status = raft_status(p->raft);
     names.last = status.last;
     for (unsigned i = 0; i < p->members.count; i++)
         if (p->members.list[i].id == status.self)
@@ -194,7 +194,7 @@ static void summarize(struct replay *p, const char *path)
     struct raft_status status = {.term = 0};
 
     if (p->raft != NULL)
-        raft_status(p->raft, &status);
+        status = raft_status(p->raft);
     printf("%s: %s: %" PRIu64 " inputs in %" PRIu64 " runs, %" PRIu64 " whole states compared; in the end term %" PRIu64
            ", entry %" PRIu64 " committed, state %016" PRIx64 "\n",
            path, p->faults == 0 ? "every state is as recorded" : "NOT as recorded", p->inputs, p->runs, p->compared,

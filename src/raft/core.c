@@ -532,9 +532,9 @@ void raft_compact(struct raft *r, raft_index index, uint64_t keep_max)
 
 /* ---- status ---- */
 
-void raft_status(const struct raft *r, struct raft_status *out)
+struct raft_status raft_status(const struct raft *r)
 {
-    *out = (struct raft_status){
+    return (struct raft_status){
         .role = r->role,
         .self = r->self,
         .leader = r->leader,

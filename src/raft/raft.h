@@ -297,7 +297,7 @@ struct raft_status {
     raft_index config_committed_index;
     bool transferring;
 };
-void raft_status(const struct raft *r, struct raft_status *out);
+struct raft_status raft_status(const struct raft *r);
 /* Single fields of it. */
 bool raft_is_leader(const struct raft *r);
 bool raft_is_transferring(const struct raft *r);

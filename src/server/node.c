@@ -275,12 +275,11 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
     raft_time until = clock_now_ms() + timeout_ms;
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     while (is_lone_voter(s) && status.role != RAFT_LEADER && s->lifecycle.failure == 0 && clock_now_ms() < until) {
         node_pause(n, s, clock_now_ms() + LEAD_LOOK_MS);
-        raft_status(s->raft, &status);
+        status = raft_status(s->raft);
     }
     node_unlock(n, &s);
 }
@@ -302,10 +301,9 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
     raft_time began = clock_now_ms();
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
     bool led;
 
-    raft_status(s->raft, &status);
     led = status.role == RAFT_LEADER && !is_lone_voter(s) && hears_members(n, s);
     s->lifecycle.hands_over = led;
     while (led && (s->lifecycle.bulks > 0 || s->store.client_restores) && clock_now_ms() < began + timeout_ms / 2)
@@ -315,7 +313,7 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
         if (!status.transferring)
             raft_transfer(s->raft, clock_now_ms(), 0);
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
-        raft_status(s->raft, &status);
+        status = raft_status(s->raft);
         led = hears_members(n, s);
     }
     node_unlock(n, &s);
@@ -336,10 +334,10 @@ void node_drain(struct node *n, unsigned timeout_ms)
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
     requests_give_up(s);
     raft_transfer(s->raft, clock_now_ms(), 0);
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     while (status.transferring && s->lifecycle.failure == 0 && clock_now_ms() < until) {
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
-        raft_status(s->raft, &status);
+        status = raft_status(s->raft);
     }
     node_unlock(n, &s);
 }

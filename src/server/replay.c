@@ -102,7 +102,7 @@ static void load(struct replay *p, const struct recording_head *h)
     if (!raft_load(p->raft, p->recorded, h->numbers) || replay_hash(p) != h->hash)
         report(p, FAULT, "the state cannot be decoded by raftd %s: raftd %s wrote it", PACKAGE_VERSION, h->version);
     else if (h->first == 0) {
-        raft_status(p->raft, &status);
+        status = raft_status(p->raft);
         report(p, REMARK, "a start: term %llu, last entry %llu, applied up to %llu", (unsigned long long)status.term,
                (unsigned long long)status.last, (unsigned long long)status.applied);
     }

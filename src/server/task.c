@@ -61,11 +61,9 @@ static void note_event(const struct node *n, struct deferred *o, const struct ra
 {
     const struct shared *s = &n->shared;
     struct event_names names = {.members = &s->membership.latest, .self = s->self.peer};
-    struct raft_status status;
     unsigned at = o->event_count++;
 
-    raft_status(s->raft, &status);
-    names.last = status.last;
+    names.last = raft_status(s->raft).last;
     if (e->type == RAFT_EVENT_LEADER) {
         o->events[at].level = LOG_LEVEL_INFO;
         snprintf(o->events[at].line, EVENT_LINE_MAX, "election won: tally=%u term=%llu",

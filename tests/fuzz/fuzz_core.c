@@ -53,9 +53,8 @@ static struct head *head_at(struct head *log, raft_index index)
 
 static struct raft_status status(void)
 {
-    struct raft_status s;
+    struct raft_status s = raft_status(w.raft);
 
-    raft_status(w.raft, &s);
     return s;
 }
 

@@ -45,9 +45,8 @@ static struct world {
 
 static struct raft_status status(void)
 {
-    struct raft_status s;
+    struct raft_status s = raft_status(w.s.raft);
 
-    raft_status(w.s.raft, &s);
     return s;
 }
 

@@ -23,10 +23,9 @@ static inline raft_id choose_member(struct choices *in)
 /* All of an append except its entries. */
 static inline void choose_append(struct choices *in, const struct raft *r, unsigned entries_max, struct raft_message *m)
 {
-    struct raft_status s;
+    struct raft_status s = raft_status(r);
     raft_term term;
 
-    raft_status(r, &s);
     m->append.prev.index = choose_near(in, s.last, POSITION_LIMIT);
     term = raft_term_at(r, m->append.prev.index);
     m->append.prev.term = choose(in, 8) == 0 ? choose_near(in, term, m->term + 1) : term;
@@ -39,9 +38,8 @@ static inline void choose_append(struct choices *in, const struct raft *r, unsig
 static inline void choose_rest(struct choices *in, const struct raft *r, bool ok, uint64_t ticket,
                                struct raft_message *m)
 {
-    struct raft_status s;
+    struct raft_status s = raft_status(r);
 
-    raft_status(r, &s);
     if (m->type == RAFT_APPENDED) {
         m->appended.ok = ok;
         m->appended.index = choose_near(in, s.last, POSITION_LIMIT);

@@ -118,9 +118,8 @@ static uint64_t chance(uint64_t below)
 
 static struct raft_status status_of(const struct node *n)
 {
-    struct raft_status s;
+    struct raft_status s = raft_status(n->raft);
 
-    raft_status(n->raft, &s);
     return s;
 }
 

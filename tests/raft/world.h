@@ -70,7 +70,7 @@ MAYBE struct raft_status status(const struct raft *r)
     struct raft_status s;
 
     raft_check(r);
-    raft_status(r, &s);
+    s = raft_status(r);
     return s;
 }
 

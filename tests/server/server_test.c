@@ -313,9 +313,8 @@ void deliver_append_refusal(struct test_member *m, raft_id from, raft_index inde
 
 struct raft_status status_of(const struct test_member *m)
 {
-    struct raft_status status;
+    struct raft_status status = raft_status(m->s.raft);
 
-    raft_status(m->s.raft, &status);
     return status;
 }
 

@@ -211,7 +211,7 @@ static enum start_result check_member(struct log_store *log, struct kv_store *kv
     if (err == 0)
         err = log_store_state(log, &state);
     if (err == 0) {
-        raft_status(s->raft, &status);
+        status = raft_status(s->raft);
         result = check_hard_state(&status, &state, position.applied.index, why);
     }
     if (result == GOOD)

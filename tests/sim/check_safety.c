@@ -562,9 +562,8 @@ static void check_cut(struct machine *m, raft_index durable, raft_term term)
 void check_machine(struct machine *m)
 {
     struct raft_status old = m->seen;
-    struct raft_status now;
+    struct raft_status now = raft_status(m->shared.raft);
 
-    raft_status(m->shared.raft, &now);
     check_growth(m, &old, &now);
     m->seen = now;
     if (now.durable < old.durable)
@@ -587,9 +586,8 @@ void check_machine(struct machine *m)
 /* A start must recover everything on disk, and its term must not be lower than the one on disk. */
 void check_started(struct machine *m)
 {
-    struct raft_status now;
+    struct raft_status now = raft_status(m->shared.raft);
 
-    raft_status(m->shared.raft, &now);
     if (now.term < m->log.hard.term)
         sim_fail(m->world, "term", "m%u starts in term %" PRIu64 ", its disk knows %" PRIu64, N(m), now.term,
                  m->log.hard.term);

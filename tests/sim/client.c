@@ -99,10 +99,8 @@ void client_overwrite(struct world *w, struct machine *leader, unsigned key)
 static bool begin_write(struct world *w, struct client *c, struct machine *m, struct pending *p, unsigned key)
 {
     enum op_kind kind = sim_chance(w, w->config.deletes) ? OP_DELETE : OP_SET;
-    struct raft_status status;
 
-    raft_status(m->shared.raft, &status);
-    if (status.role != RAFT_LEADER)
+    if (raft_status(m->shared.raft).role != RAFT_LEADER)
         return false;
     if (!c->unsure && sim_chance(w, w->config.many))
         return many_begin(w, c, m, p);

@@ -13,10 +13,9 @@
 static bool propose(struct machine *m, struct request *r, const struct command *c)
 {
     struct entry *e = command_entry(c);
-    struct raft_status status;
+    struct raft_status status = raft_status(m->shared.raft);
     raft_index index = 0;
 
-    raft_status(m->shared.raft, &status);
     if (status.role == RAFT_LEADER)
         index = shared_propose(&m->shared, machine_ms(m), e, NULL);
     if (index == 0)

@@ -16,7 +16,7 @@ bool operator_propose(struct machine *m, const struct members *next, unsigned jo
     if (raft_may_change(m->shared.raft, &config) != RAFT_CHANGE_OK)
         return false;
     e = members_entry(next);
-    raft_status(m->shared.raft, &status);
+    status = raft_status(m->shared.raft);
     index = shared_propose(&m->shared, machine_ms(m), e, next);
     if (index == 0) {
         entry_unref(e);

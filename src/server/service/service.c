@@ -105,7 +105,7 @@ enum service_code service_propose(struct node *n, struct entry *e, struct reques
     if (code == SERVICE_OK && !space_allows(s, e->size, room, used))
         code = SERVICE_NO_SPACE;
     if (code == SERVICE_OK) {
-        raft_status(s->raft, &status);
+        status = raft_status(s->raft);
         index = shared_propose(s, clock_now_ms(), e, NULL);
         code = index != 0 ? SERVICE_OK : SERVICE_BUSY;
     }

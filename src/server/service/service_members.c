@@ -64,7 +64,7 @@ void service_cluster(struct node *n, struct service_cluster *out)
     struct raft_status status;
 
     memset(out, 0, sizeof *out);
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     out->id = s->self.cluster;
     out->term = status.term;
     out->config_index = s->membership.latest_index;

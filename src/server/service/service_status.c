@@ -36,7 +36,7 @@ void service_status(struct node *n, struct service_status *out)
     (void)kv_store_stats(n->kv, &stats); /* zeros if it cannot be read */
     out->log_file = log_store_disk_size(n->log);
     s = node_lock(n);
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     out->version = PACKAGE_VERSION;
     out->role = role_text(s, &status);
     out->cluster = s->self.cluster;
@@ -85,9 +85,8 @@ static bool awaits_vote(const struct shared *s)
 static bool is_unready(const struct shared *s, char *why, unsigned size)
 {
     const struct snapshot_in *snapshot = &s->snapshot.incoming;
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     if (s->lifecycle.failure != 0)
         snprintf(why, size, "%s", s->lifecycle.failure_why.text);
     else if (s->lifecycle.phase == PHASE_JOINING)

@@ -11,12 +11,9 @@
 
 static int refuse(struct shared *s, enum refusal_reason reason, struct refusal *out, const char *text)
 {
-    struct raft_status status;
-
-    raft_status(s->raft, &status);
     memset(out, 0, sizeof *out);
     out->reason = reason;
-    out->config_index = status.config_committed_index;
+    out->config_index = raft_status(s->raft).config_committed_index;
     snprintf(out->text, sizeof out->text, "%s", text);
     s->counters.peers_refused++;
     return ERR_REFUSED;
@@ -34,12 +31,9 @@ static bool config_has(const struct raft_config *c, raft_id id)
  * configuration: ids are never reused [thesis 4.2.3 has the harm that removed servers can do]. */
 static bool was_removed(const struct shared *s, const struct hello *h)
 {
-    struct raft_status status;
-
     if (config_has(raft_config_committed(s->raft), h->from))
         return false;
-    raft_status(s->raft, &status);
-    return h->config_index < status.config_committed_index;
+    return h->config_index < raft_status(s->raft).config_committed_index;
 }
 
 static int refuse_removed(struct shared *s, const struct hello *h, struct refusal *out)
@@ -193,9 +187,8 @@ static void note_sender(struct shared *s, raft_time now, const struct hello *h)
  * is dropped. */
 static bool has_absurd_term(struct shared *s, raft_time now, const struct hello *h, const struct raft_message *m)
 {
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     if (m->term <= status.term || m->term - status.term <= RAFT_TERM_JUMP_MAX)
         return false;
     if (now >= s->leader.absurd_logged_at) {
@@ -211,9 +204,8 @@ static bool has_absurd_term(struct shared *s, raft_time now, const struct hello 
  * catch up to. */
 static void note_commit(struct shared *s, raft_time now, raft_id leader_before, const struct raft_message *m)
 {
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     if (m->type != RAFT_APPEND || m->from != status.leader || m->term != status.term)
         return;
     s->leader.heard_at = now;
@@ -223,9 +215,8 @@ static void note_commit(struct shared *s, raft_time now, raft_id leader_before, 
 
 bool deliver_caught_up(const struct shared *s)
 {
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     return status.applied >= s->lifecycle.catch_up_to && raft_term_at(s->raft, status.applied) == status.term &&
            status.applied + LAG_MAX >= status.commit;
 }
@@ -248,7 +239,7 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
     if (membership_find(&s->membership, h->from) == NULL)
         peers_add_non_member(s, h->from, h->peer);
     s->counters.messages_received++;
-    raft_status(s->raft, &before);
+    before = raft_status(s->raft);
     raft_receive(s->raft, now, m, &taken);
     note_commit(s, now, before.leader, m);
     if (taken.count > 0)

@@ -22,10 +22,7 @@ static void forget_up_to(struct history *h, raft_index index)
 
 static void forget_compacted(struct shared *s)
 {
-    struct raft_status status;
-
-    raft_status(s->raft, &status);
-    forget_up_to(&s->history, status.base.index);
+    forget_up_to(&s->history, raft_status(s->raft).base.index);
 }
 
 static void notify(struct shared *s)

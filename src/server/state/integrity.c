@@ -356,7 +356,7 @@ int integrity_reported(struct shared *s, const struct hello *h, const struct has
 
     if (r->from != h->from || r->to != s->self.id)
         return ERR_MALFORMED;
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     if (status.role != RAFT_LEADER || r->term != status.term)
         return 0;
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
@@ -416,9 +416,8 @@ enum integrity_frame integrity_next(struct shared *s, raft_time now, struct peer
                                     struct hash_mismatch *mismatch)
 {
     struct reported_hash *o = &p->reported;
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     if (o->owed) {
         o->owed = false; /* its next report decides again */
         *mismatch = (struct hash_mismatch){
@@ -442,9 +441,8 @@ bool integrity_needs_snapshot(const struct shared *s, const struct peer *p, raft
 
 bool integrity_wants_snapshot(const struct shared *s, raft_id from, raft_term term, struct raft_pos pos)
 {
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     return integrity_is_quarantined(s) && status.leader == from && status.term == term && pos.index >= status.applied &&
            pos.index <= status.commit;
 }

@@ -78,14 +78,11 @@ static bool lives_elsewhere(const struct shared *s, const struct member *m)
 
 bool peers_must_greet(const struct shared *s)
 {
-    struct raft_status status;
-
     if (s->address.moved || !s->address.moved_lately)
         return s->address.moved;
     /* The configuration in force may still be truncated, and the next leader may know only the one
      * before it. */
-    raft_status(s->raft, &status);
-    return status.config_committed_index < s->membership.latest_index;
+    return raft_status(s->raft).config_committed_index < s->membership.latest_index;
 }
 
 void peers_assign(struct shared *s)

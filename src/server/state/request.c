@@ -209,7 +209,7 @@ static void propose_batch(struct shared *s, uint64_t now_us)
 
     if (g->list.first == NULL)
         return;
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     if (status.role != RAFT_LEADER || status.transferring)
         end_all(s, &g->list, REQUEST_LOST);
     /* Entries proposed while a batch is being written wait for its end anyway, so the next batch

@@ -9,9 +9,8 @@
 
 raft_index shared_config_index(const struct shared *s)
 {
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     return status.config_committed_index > s->self.joined ? status.config_committed_index : s->self.joined;
 }
 
@@ -35,10 +34,9 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
 {
     enum raft_entry_type type = entry_type(e);
     struct raft_config config;
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
     raft_index index = 0;
 
-    raft_status(s->raft, &status);
     if (!tail_has_room(&s->tail, status.durable, e->size))
         return 0;
     if (members != NULL)
@@ -80,7 +78,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
 
     members_config(&p->members, &config);
     raft_installed(s->raft, now, p->applied, &config, p->config_index);
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     /* The applier checked that the old store was older. */
     CHECK(status.applied == p->applied.index);
     if (status.last == p->applied.index)

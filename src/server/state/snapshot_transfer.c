@@ -35,9 +35,8 @@ void snapshot_look(struct shared *s, raft_time now, struct peer *p)
 raft_index snapshot_least(const struct shared *s)
 {
     raft_index most = 0, least = 0;
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
         const struct peer *p = &s->peers[i];
 

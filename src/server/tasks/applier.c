@@ -145,7 +145,7 @@ static raft_time apply_due(const struct shared *s)
     /* Committed entries are in the log, so a stop need not apply them first. */
     if (s->lifecycle.failure != 0 || s->lifecycle.stopping)
         return RAFT_NEVER;
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     if (integrity_is_quarantined(s) && !snapshot_has_come(s))
         return RAFT_NEVER;
     if (s->store.applied == status.applied && !snapshot_has_come(s))
@@ -175,7 +175,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
         s->store.may_decide = s->space.apply_most == 0 && !s->space.commits_early;
         return;
     }
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     if (snapshot_has_come(s)) {
         j->step = snapshot_is_news(s, &status) ? APPLIER_LOAD : APPLIER_DROP;
         j->cluster = s->self.cluster;

@@ -118,7 +118,7 @@ static bool is_removed_candidate(const struct shared *s)
 
     if (!s->lifecycle.removed)
         return false;
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     return status.role == RAFT_PRECANDIDATE || status.role == RAFT_CANDIDATE;
 }
 

@@ -120,11 +120,11 @@ static void compaction_end(struct shared *s, raft_time now, raft_index target, r
     struct raft_status before, after;
     raft_index synced = store_synced < target ? store_synced : target;
 
-    raft_status(s->raft, &before);
+    before = raft_status(s->raft);
     /* The store on disk may be ahead of the core: a snapshot that was just installed is not
      * reported yet. */
     raft_compact(s->raft, synced < before.applied ? synced : before.applied, entries_for_peers(s));
-    raft_status(s->raft, &after);
+    after = raft_status(s->raft);
     if (after.base.index == before.base.index && store_synced >= target) {
         /* Nothing can be deleted. */
         s->log.compact_at = now + COMPACT_MS;
@@ -146,9 +146,8 @@ static void compaction_end(struct shared *s, raft_time now, raft_index target, r
 /* After a check of the free space: notes how long writes wait for space that a compaction frees. */
 static void compaction_note_space(struct shared *s, raft_time now)
 {
-    struct raft_status status;
+    struct raft_status status = raft_status(s->raft);
 
-    raft_status(s->raft, &status);
     s->space.compacting_until = space_comes(s, &status) ? now + SPACE_MS : 0;
 }
 
@@ -203,7 +202,7 @@ static raft_time snapshotter_due(const struct shared *s, unsigned which)
     (void)which;
     if (s->lifecycle.failure != 0 || s->lifecycle.stopping)
         return RAFT_NEVER;
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     if (incoming_is_stale(s, &status) || incoming_is_offered(s))
         return 0;
     if (s->snapshot.dump.ready && dump_kept_until(s) < due)
@@ -227,7 +226,7 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
     j->looks = s->space.look_at <= now;
     j->was_full = s->space.full;
     j->largest = s->space.largest;
-    raft_status(s->raft, &status);
+    status = raft_status(s->raft);
     s->snapshot.dump.look_at = now + LOOK_MS;
     j->cluster = s->self.cluster;
     j->step = SNAPSHOTTER_NOTHING;
