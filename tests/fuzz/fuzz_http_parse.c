@@ -45,18 +45,18 @@ static void check_key(struct view raw)
 }
 
 /* Whether the service accepts a write if the key has that tag; 0: there is no such key. */
-static bool lets_through(enum service_condition condition, uint64_t expected, uint64_t etag)
+static bool lets_through(enum command_condition condition, uint64_t expected, uint64_t etag)
 {
     switch (condition) {
-    case SERVICE_ALWAYS:
+    case COMMAND_ALWAYS:
         return true;
-    case SERVICE_IF_EXISTS:
+    case COMMAND_IF_EXISTS:
         return etag != 0;
-    case SERVICE_IF_INDEX:
+    case COMMAND_IF_INDEX:
         return etag == expected && etag != 0;
-    case SERVICE_IF_ABSENT:
+    case COMMAND_IF_ABSENT:
         return etag == 0;
-    case SERVICE_IF_NOT_INDEX:
+    case COMMAND_IF_NOT_INDEX:
         return etag != expected;
     }
     return false;
@@ -66,7 +66,7 @@ static bool lets_through(enum service_condition condition, uint64_t expected, ui
  * way. */
 static void check_conditions(const char *text)
 {
-    enum service_condition match, none_match;
+    enum command_condition match, none_match;
     uint64_t expected, other, tags[] = {0, 1, 2, 17, 18, 0, 0};
 
     CHECK(parse_write_condition(text, text, &match, &expected) != 0);
@@ -76,7 +76,7 @@ static void check_conditions(const char *text)
         return;
     }
     CHECK(parse_tag_list(text, 17) != TAG_MALFORMED);
-    CHECK(match != SERVICE_IF_INDEX || expected == UINT64_MAX || parse_tag_list(text, expected) == TAG_MATCHES);
+    CHECK(match != COMMAND_IF_INDEX || expected == UINT64_MAX || parse_tag_list(text, expected) == TAG_MATCHES);
     tags[5] = expected != UINT64_MAX ? expected : 0;
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
         CHECK(!lets_through(match, expected, tags[i]) || parse_condition_holds(text, NULL, tags[i]));

@@ -188,15 +188,15 @@ static bool begin(struct node *n, struct service_result *r)
 static bool condition_holds(const struct service_write *w, const struct pair *p)
 {
     switch (w->condition) {
-    case SERVICE_ALWAYS:
+    case COMMAND_ALWAYS:
         return true;
-    case SERVICE_IF_EXISTS:
+    case COMMAND_IF_EXISTS:
         return p != NULL;
-    case SERVICE_IF_INDEX:
+    case COMMAND_IF_INDEX:
         return p != NULL && p->etag == w->expected;
-    case SERVICE_IF_ABSENT:
+    case COMMAND_IF_ABSENT:
         return p == NULL;
-    case SERVICE_IF_NOT_INDEX:
+    case COMMAND_IF_NOT_INDEX:
         return p == NULL || p->etag != w->expected;
     }
     return false;

@@ -12,7 +12,7 @@
 
 START_TEST(one_server_serves_and_recovers)
 {
-    struct service_write w = {.op = SERVICE_SET, .condition = SERVICE_IF_ABSENT, .key = view_of_text("k")};
+    struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_IF_ABSENT, .key = view_of_text("k")};
     struct server *s = &servers[0];
     char value[64], why[100];
     struct why error = {""};

@@ -121,7 +121,7 @@ struct upload {
 static bool check_cluster(struct exchange *x)
 {
     const char *match = x->headers[HEADER_IF_MATCH];
-    enum service_condition condition;
+    enum command_condition condition;
     struct service_status status;
     uint64_t cluster = 0;
 
@@ -130,7 +130,7 @@ static bool check_cluster(struct exchange *x)
             x, 428, "precondition_required",
             "PUT /backup replaces all data of a cluster: name the cluster, with If-Match: \"ID\" (GET "
             "/cluster has the id)");
-    if (parse_write_condition(match, NULL, &condition, &cluster) != 0 || condition != SERVICE_IF_INDEX)
+    if (parse_write_condition(match, NULL, &condition, &cluster) != 0 || condition != COMMAND_IF_INDEX)
         return exchange_error(x, 400, "bad_request", "bad request: If-Match takes the id of the cluster, in quotes");
     service_status(x->http->node, &status);
     if (status.cluster == cluster)
@@ -195,15 +195,12 @@ static void replace(struct exchange *x, struct service_upload *to)
 {
     struct service_result *result = x->worker->result;
     uint64_t keys = 0;
-    json_t *object = NULL;
 
     service_upload_restore(to, SERVICE_DEADLINE_MS, &keys, result);
-    if (!exchange_succeeded(x, REQUEST_WRITE))
-        return;
-    object = json_object();
-    json_body_add(object, "keys", keys);
-    json_body_add(object, "index", result->stamp.index);
-    exchange_send_json(x, 200, object, &result->stamp);
+    if (exchange_succeeded(x, REQUEST_WRITE))
+        exchange_send_json(x, 200,
+                           json_pack("{s:I, s:I}", "keys", (json_int_t)keys, "index", (json_int_t)result->stamp.index),
+                           &result->stamp);
 }
 
 static void put(struct exchange *x)

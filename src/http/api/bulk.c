@@ -87,11 +87,9 @@ static void answer(struct bulk *b)
         exchange_error(x, 400, "bad_request", "bad request: %s%s", pairs_reader_fault(b->lines),
                        x->written > 0 ? "; the lines before it were written" : "");
     } else {
-        json_t *object = json_object();
-
-        json_object_set_new(object, "written", json_integer((json_int_t)b->keys));
-        json_object_set_new(object, "index", json_integer((json_int_t)result->stamp.index));
-        exchange_send_json(x, 200, object, &result->stamp);
+        exchange_send_json(
+            x, 200, json_pack("{s:I, s:I}", "written", (json_int_t)b->keys, "index", (json_int_t)result->stamp.index),
+            &result->stamp);
     }
 }
 

@@ -20,19 +20,11 @@
 
 static json_t *member_object(const struct service_member *m)
 {
-    json_t *object = json_object();
+    json_t *object =
+        json_pack("{s:I, s:s, s:s, s:b, s:s, s:s, s:s, s:s*, s:o*}", "id", (json_int_t)m->id, "name", m->name, "role",
+                  m->role, "voter", m->voter, "client", m->client, "peer", m->peer, "profile", profile_name(m->profile),
+                  "version", m->version[0] != '\0' ? m->version : NULL, "tls", m->tls ? json_true() : NULL);
 
-    json_body_add(object, "id", m->id);
-    json_object_set_new(object, "name", json_string(m->name));
-    json_object_set_new(object, "role", json_string(m->role));
-    json_object_set_new(object, "voter", json_boolean(m->voter));
-    json_object_set_new(object, "client", json_string(m->client));
-    json_object_set_new(object, "peer", json_string(m->peer));
-    json_object_set_new(object, "profile", json_string(profile_name(m->profile)));
-    if (m->version[0] != '\0')
-        json_object_set_new(object, "version", json_string(m->version));
-    if (m->tls)
-        json_object_set_new(object, "tls", json_true());
     if (m->awaited)
         json_object_set_new(object, "delays_format", json_true());
     if (m->replaces != 0)
@@ -98,9 +90,8 @@ void cluster_handle(struct exchange *x)
 void cluster_list_members(struct exchange *x)
 {
     struct service_cluster *c = read_cluster(x);
-    json_t *object = json_object();
+    json_t *object = json_pack("{s:o}", "members", members_array(c));
 
-    json_object_set_new(object, "members", members_array(c));
     free(c);
     exchange_send_json(x, 200, object, NULL);
 }
@@ -117,20 +108,16 @@ static struct view trim(struct view v)
 /* {"name":..} or {"id":..}. */
 static bool take_target_object(struct exchange *x, char name[SERVICE_NAME_MAX])
 {
-    json_t *object = json_body_object(x);
+    json_auto_t *object = json_body_object(x);
     uint64_t id = 0;
-    bool valid;
 
-    if (object == NULL)
+    if (object == NULL || !json_body_string(x, object, "name", name, SERVICE_NAME_MAX) ||
+        !json_body_id(x, object, "id", &id))
         return false;
-    valid = json_body_string(x, object, "name", name, SERVICE_NAME_MAX) && json_body_id(x, object, "id", &id);
-    json_decref(object);
-    if (valid && name[0] == '\0' && id != 0)
+    if (name[0] == '\0' && id != 0)
         snprintf(name, SERVICE_NAME_MAX, "%llu", (unsigned long long)id);
     /* Probably a misspelt field: only an empty body leaves the choice to the leader. */
-    if (valid && name[0] == '\0')
-        return json_body_refuse(x, "name", "the name of the new leader");
-    return valid;
+    return name[0] != '\0' || json_body_refuse(x, "name", "the name of the new leader");
 }
 
 static bool take_target(struct exchange *x, char name[SERVICE_NAME_MAX])
@@ -142,13 +129,9 @@ static bool take_target(struct exchange *x, char name[SERVICE_NAME_MAX])
     body = trim(x->body);
     if (body.size > 0 && body.data[0] == '{')
         return take_target_object(x, name);
-    if (body.size >= SERVICE_NAME_MAX || (body.size > 0 && memchr(body.data, '\0', body.size) != NULL))
-        return exchange_error(x, 400, "bad_request", "bad request: a member's name has at most %d bytes",
-                              SERVICE_NAME_MAX - 1);
-    if (body.size > 0)
-        memcpy(name, body.data, body.size);
-    name[body.size] = '\0';
-    return true;
+    return text_copy(name, SERVICE_NAME_MAX, body) == 0 ||
+           exchange_error(x, 400, "bad_request", "bad request: a member's name has at most %d bytes",
+                          SERVICE_NAME_MAX - 1);
 }
 
 void cluster_leader_handle(struct exchange *x)

@@ -118,7 +118,7 @@ static void get(struct exchange *x, struct view key)
 
 static void answer_or_repeat(struct exchange *x);
 
-static void write_if(struct exchange *x, struct view key, enum service_condition condition, uint64_t expected)
+static void write_if(struct exchange *x, struct view key, enum command_condition condition, uint64_t expected)
 {
     struct service_write w = {.key = key, .condition = condition, .expected = expected};
     struct view ttl;
@@ -152,7 +152,7 @@ static void answer_or_repeat(struct exchange *x)
         answer(x);
     } else {
         (void)key_decode(x->rest, buffer, &key);
-        write_if(x, key, result->etag != 0 ? SERVICE_IF_INDEX : SERVICE_IF_ABSENT, result->etag);
+        write_if(x, key, result->etag != 0 ? COMMAND_IF_INDEX : COMMAND_IF_ABSENT, result->etag);
     }
 }
 
@@ -160,7 +160,7 @@ void kv_handle(struct exchange *x)
 {
     bool sets = x->method != METHOD_DELETE;
     uint8_t buffer[SERVICE_KEY_MAX];
-    enum service_condition condition;
+    enum command_condition condition;
     uint64_t expected;
     struct view key;
 

@@ -17,13 +17,6 @@
 static const uint64_t bucket_us[LATENCY_BUCKETS] = {
     50, 100, 250, 500, 1000, 2500, 5000, 10000, 50000, 250000, 1000000, 5000000,
 };
-static const char *const bucket_names[LATENCY_BUCKETS + 1] = {
-    "5e-05", "0.0001", "0.00025", "0.0005", "0.001", "0.0025", "0.005", "0.01", "0.05", "0.25", "1", "5", "+Inf",
-};
-static const char *const method_names[METHODS] = {
-    [METHOD_GET] = "GET",       [METHOD_HEAD] = "HEAD",       [METHOD_POST] = "POST",   [METHOD_PUT] = "PUT",
-    [METHOD_DELETE] = "DELETE", [METHOD_OPTIONS] = "OPTIONS", [METHOD_PATCH] = "PATCH", [METHOD_OTHER] = "other",
-};
 
 static uint64_t value_of(const _Atomic uint64_t *counter)
 {
@@ -222,9 +215,11 @@ static void append_http(struct bytes *out, struct http *h)
            "Time from a request's head to the end of its answer.");
     for (unsigned b = 0; b <= LATENCY_BUCKETS; b++) {
         requests += value_of(&sum->latency[b]);
-        bytes_printf(out, "raftd_http_request_duration_seconds_bucket{le=\"%s\"} %" PRIu64 "\n", bucket_names[b],
-                     requests);
+        if (b < LATENCY_BUCKETS)
+            bytes_printf(out, "raftd_http_request_duration_seconds_bucket{le=\"%g\"} %" PRIu64 "\n",
+                         (double)bucket_us[b] / 1e6, requests);
     }
+    bytes_printf(out, "raftd_http_request_duration_seconds_bucket{le=\"+Inf\"} %" PRIu64 "\n", requests);
     bytes_printf(out, "raftd_http_request_duration_seconds_sum %.6f\n", (double)value_of(&sum->latency_us) / 1e6);
     bytes_printf(out, "raftd_http_request_duration_seconds_count %" PRIu64 "\n", requests);
     free(sum);

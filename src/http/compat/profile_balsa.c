@@ -70,7 +70,7 @@ static void finish(struct exchange *x, enum request_kind what)
 
 static void set(struct exchange *x)
 {
-    struct service_write w = {.op = SERVICE_SET, .condition = SERVICE_ALWAYS};
+    struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS};
     uint8_t buffer[SERVICE_KEY_MAX];
     struct bytes *value = &x->worker->value;
 
@@ -99,7 +99,7 @@ static void get(struct exchange *x)
 
 static void remove_key(struct exchange *x)
 {
-    struct service_write w = {.op = SERVICE_DELETE, .condition = SERVICE_ALWAYS};
+    struct service_write w = {.op = SERVICE_DELETE, .condition = COMMAND_ALWAYS};
     uint8_t buffer[SERVICE_KEY_MAX];
 
     if (!take_key(x, buffer, &w.key))

@@ -32,7 +32,7 @@ static void answer_write(struct exchange *x)
 
 static void put(struct exchange *x)
 {
-    struct service_write w = {.op = SERVICE_SET, .condition = SERVICE_ALWAYS};
+    struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS};
     uint8_t buffer[SERVICE_KEY_MAX];
 
     if (!profile_take_key(x, buffer, &w.key) || !exchange_body(x, x->http->max_value_size, OPTION_VALUE))

@@ -108,7 +108,7 @@ static void answer_write(struct exchange *x)
 
 static void save(struct exchange *x)
 {
-    struct service_write w = {.op = SERVICE_SET, .condition = SERVICE_ALWAYS};
+    struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS};
     json_auto_t *object = take_object(x);
 
     if (object != NULL && take_pair(x, object, &w))

@@ -49,13 +49,8 @@ static bool refuse(struct exchange *x, int status, const char *fault)
 
 static enum http_method method_of(struct view name)
 {
-    static const char *const names[METHOD_OTHER] = {
-        [METHOD_GET] = "GET",       [METHOD_HEAD] = "HEAD",       [METHOD_POST] = "POST",   [METHOD_PUT] = "PUT",
-        [METHOD_DELETE] = "DELETE", [METHOD_OPTIONS] = "OPTIONS", [METHOD_PATCH] = "PATCH",
-    };
-
     for (unsigned i = 0; i < METHOD_OTHER; i++)
-        if (view_equal(name, view_of_text(names[i])))
+        if (view_equal(name, view_of_text(method_names[i])))
             return (enum http_method)i;
     return METHOD_OTHER;
 }

@@ -7,6 +7,8 @@
 #include "base/err.h"
 #include "base/text.h"
 
+const char *const method_names[METHODS] = {"GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH", "other"};
+
 static bool view_is_text(struct view v, const char *text)
 {
     return view_equal(v, view_of_text(text));
@@ -38,9 +40,7 @@ int parse_query_value(struct view raw, uint8_t *out, size_t size, struct view *v
 
 static const char *skip_space(const char *p)
 {
-    while (*p == ' ' || *p == '\t')
-        p++;
-    return p;
+    return p + strspn(p, " \t");
 }
 
 /* Reads the next entity tag [RFC 9110 8.8.3] of a comma-separated list, which may have empty items.
@@ -90,7 +90,7 @@ int parse_tag(const char *value, uint64_t *etag)
     return next_tag(&value, etag) == 1 && next_tag(&value, &other) == 0 ? 0 : ERR_INVALID;
 }
 
-int parse_write_condition(const char *if_match, const char *if_none_match, enum service_condition *condition,
+int parse_write_condition(const char *if_match, const char *if_none_match, enum command_condition *condition,
                           uint64_t *expected)
 {
     const char *list = if_match != NULL ? if_match : if_none_match;
@@ -101,7 +101,7 @@ int parse_write_condition(const char *if_match, const char *if_none_match, enum 
     if (if_match != NULL && if_none_match != NULL)
         return ERR_INVALID;
     if (list == NULL || is_star(list)) {
-        *condition = list == NULL ? SERVICE_ALWAYS : if_match != NULL ? SERVICE_IF_EXISTS : SERVICE_IF_ABSENT;
+        *condition = list == NULL ? COMMAND_ALWAYS : if_match != NULL ? COMMAND_IF_EXISTS : COMMAND_IF_ABSENT;
         *expected = 0;
         return 0;
     }
@@ -114,10 +114,10 @@ int parse_write_condition(const char *if_match, const char *if_none_match, enum 
     if (more < 0 || count == 0)
         return ERR_INVALID;
     if (if_match != NULL) {
-        *condition = SERVICE_IF_INDEX;
+        *condition = COMMAND_IF_INDEX;
         *expected = first != 0 ? first : UINT64_MAX; /* no key has it */
     } else {
-        *condition = count == 1 ? SERVICE_IF_NOT_INDEX : SERVICE_IF_ABSENT;
+        *condition = count == 1 ? COMMAND_IF_NOT_INDEX : COMMAND_IF_ABSENT;
         *expected = count == 1 ? first : 0;
     }
     return 0;
@@ -154,11 +154,7 @@ int parse_number(struct view query, const char *name, uint64_t max, uint64_t *ou
 
     if (!text_query(query, name, &value))
         return 0;
-    if (value.size == 0 || value.size >= sizeof digits || memchr(value.data, '\0', value.size) != NULL)
-        return ERR_INVALID;
-    memcpy(digits, value.data, value.size);
-    digits[value.size] = '\0';
-    err = text_u64(digits, max, &number);
+    err = text_copy(digits, sizeof digits, value) == 0 ? text_u64(digits, max, &number) : ERR_INVALID;
     if (err != 0)
         return err;
     if (number == 0)
@@ -340,11 +336,8 @@ int parse_content_length(const char *value, uint64_t *out)
 
     if (size == 0 || *skip_space(p + size) != '\0')
         return ERR_INVALID;
-    if (size >= sizeof digits)
-        return ERR_TOO_LONG;
-    memcpy(digits, p, size);
-    digits[size] = '\0';
-    return text_u64(digits, JSON_NUMBER_MAX, out);
+    return text_copy(digits, sizeof digits, view_of(p, size)) == 0 ? text_u64(digits, JSON_NUMBER_MAX, out)
+                                                                   : ERR_TOO_LONG;
 }
 
 unsigned parse_json_depth(struct view json)

@@ -24,6 +24,7 @@ enum http_method {
 };
 #define METHODS       (METHOD_OTHER + 1)
 #define METHOD_BIT(m) (1U << (m))
+extern const char *const method_names[METHODS];
 
 /* Ids and indexes are below 2^53, so that JSON parsers in every language keep them exactly. */
 #define JSON_NUMBER_MAX ((1ULL << 53) - 1)
@@ -45,7 +46,7 @@ int parse_tag(const char *value, uint64_t *etag);
  * condition can hold: if the write fails because of a tag for which parse_condition_holds is true,
  * repeat it with that tag. ERR_INVALID: both headers, a malformed list, or a foreign tag in
  * If-None-Match. */
-int parse_write_condition(const char *if_match, const char *if_none_match, enum service_condition *condition,
+int parse_write_condition(const char *if_match, const char *if_none_match, enum command_condition *condition,
                           uint64_t *expected);
 /* Whether a key with that tag satisfies these headers; 0: there is no such key. */
 bool parse_condition_holds(const char *if_match, const char *if_none_match, uint64_t etag);

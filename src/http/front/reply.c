@@ -41,6 +41,16 @@ static char *put_number(char *p, uint64_t number)
     return put(p, digits + n, sizeof digits - n);
 }
 
+static char *put_line(char *p, const char *name, const char *value)
+{
+    return PUT(put_text(put_text(p, name), value), "\r\n");
+}
+
+static char *put_count(char *p, const char *name, uint64_t value)
+{
+    return PUT(put_number(put_text(p, name), value), "\r\n");
+}
+
 static const char *status_line(int status)
 {
     static const char *const lines[] = {
@@ -75,19 +85,15 @@ static const char *status_line(int status)
     return line != NULL ? line : "500 Internal Server Error";
 }
 
-/* Formatted once a second. */
+/* Formatted once a second. raftd sets no locale, so the names are English. */
 static const char *date(struct worker *w)
 {
-    static const char days[] = "SunMonTueWedThuFriSat", months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
     time_t now = time(NULL);
     struct tm tm;
 
     if (w->date_s == now)
         return w->date;
-    gmtime_r(&now, &tm);
-    snprintf(w->date, sizeof w->date, "%.3s, %02u %.3s %04u %02u:%02u:%02u GMT", days + 3 * tm.tm_wday,
-             (unsigned)tm.tm_mday % 100, months + 3 * tm.tm_mon, (unsigned)(tm.tm_year + 1900) % 10000,
-             (unsigned)tm.tm_hour % 100, (unsigned)tm.tm_min % 100, (unsigned)tm.tm_sec % 100);
+    strftime(w->date, sizeof w->date, "%a, %d %b %Y %T GMT", gmtime_r(&now, &tm));
     w->date_s = now;
     return w->date;
 }
@@ -95,35 +101,22 @@ static const char *date(struct worker *w)
 /* The header lines that all answers have. */
 static char *put_head(char *p, struct exchange *x, int status, const char *type, const struct service_stamp *stamp)
 {
-    p = PUT(p, "HTTP/1.1 ");
-    p = put_text(p, status_line(status));
-    p = PUT(p, "\r\nDate: ");
-    p = put_text(p, date(x->worker));
-    p = PUT(p, "\r\nRaftd-Node: ");
-    p = put_text(p, stamp->node);
-    p = PUT(p, "\r\nRaftd-Leader: ");
-    p = put_text(p, stamp->leader);
-    p = PUT(p, "\r\nRaftd-Term: ");
-    p = put_number(p, stamp->term);
-    p = PUT(p, "\r\nRaftd-Index: ");
-    p = put_number(p, stamp->index);
-    p = PUT(p, "\r\n");
-    if (x->bulk) {
-        p = PUT(p, "Raftd-Written: ");
-        p = put_number(p, x->written);
-        p = PUT(p, "\r\n");
-    }
+    p = put_line(p, "HTTP/1.1 ", status_line(status));
+    p = put_line(p, "Date: ", date(x->worker));
+    p = put_line(p, "Raftd-Node: ", stamp->node);
+    p = put_line(p, "Raftd-Leader: ", stamp->leader);
+    p = put_count(p, "Raftd-Term: ", stamp->term);
+    p = put_count(p, "Raftd-Index: ", stamp->index);
+    if (x->bulk)
+        p = put_count(p, "Raftd-Written: ", x->written);
     if (x->method == METHOD_GET || x->method == METHOD_HEAD)
         p = PUT(p, "Cache-Control: no-cache\r\n");
     if (x->close)
         p = PUT(p, "Connection: close\r\n");
     else if (x->http_1_0)
         p = PUT(p, "Connection: keep-alive\r\n");
-    if (type != NULL) {
-        p = PUT(p, "Content-Type: ");
-        p = put_text(p, type);
-        p = PUT(p, "\r\n");
-    }
+    if (type != NULL)
+        p = put_line(p, "Content-Type: ", type);
     return p;
 }
 
@@ -170,19 +163,12 @@ void exchange_send(struct exchange *x, const struct reply *r, const struct servi
     }
     if (r->extra.size > 0)
         p = put(p, (const char *)r->extra.data, r->extra.size);
-    if (r->status != 204 && r->status != 304) {
-        p = PUT(p, "Content-Length: ");
-        p = put_number(p, r->body.size);
-        p = PUT(p, "\r\n");
-    }
+    if (r->status != 204 && r->status != 304)
+        p = put_count(p, "Content-Length: ", r->body.size);
     p = PUT(p, "\r\n");
     if (together)
         p = put(p, (const char *)r->body.data, r->body.size);
-    if (!body || together) {
-        write_all(x, begin, (size_t)(p - begin));
-        return;
-    }
-    if (write_all(x, begin, (size_t)(p - begin)))
+    if (write_all(x, begin, (size_t)(p - begin)) && body && !together)
         write_all(x, r->body.data, r->body.size);
 }
 
@@ -214,13 +200,10 @@ void exchange_stream_begin(struct exchange *x, const struct stream *head, const 
     p = put_head(p, x, 200, head->type, stamp);
     if (head->extra.size > 0)
         p = put(p, (const char *)head->extra.data, head->extra.size);
-    if (x->has_length) {
-        p = PUT(p, "Content-Length: ");
-        p = put_number(p, head->size);
-        p = PUT(p, "\r\n");
-    } else if (!x->http_1_0) {
+    if (x->has_length)
+        p = put_count(p, "Content-Length: ", head->size);
+    else if (!x->http_1_0)
         p = PUT(p, "Transfer-Encoding: chunked\r\n");
-    }
     p = PUT(p, "\r\n");
     write_all(x, begin, (size_t)(p - begin));
 }

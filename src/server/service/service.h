@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/profile.h"
 #include "base/text.h"
+#include "wire/command.h"
 #include "wire/feed.h"
 
 #define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
@@ -82,16 +83,9 @@ enum service_op {
     SERVICE_RENEW, /* gives the key its full time again, without an entry; CONFLICT: it has none */
     SERVICE_TXN    /* `value` has the steps (wire/txn.h); without key and condition */
 };
-enum service_condition {
-    SERVICE_ALWAYS,
-    SERVICE_IF_EXISTS,   /* If-Match: * */
-    SERVICE_IF_INDEX,    /* If-Match: "N" */
-    SERVICE_IF_ABSENT,   /* If-None-Match: * */
-    SERVICE_IF_NOT_INDEX /* If-None-Match: "N" */
-};
 struct service_write {
     enum service_op op;
-    enum service_condition condition;
+    enum command_condition condition;
     uint64_t expected;
     struct view key; /* 1 .. SERVICE_KEY_MAX bytes */
     struct view value;

@@ -18,8 +18,6 @@
 #define TXN_KEY_BYTES       4096u /* each key of a transaction may split a page */
 #define LEADERLESS_PAUSE_US (1000u * LEADERLESS_PAUSE_MS)
 
-_Static_assert((int)SERVICE_IF_NOT_INDEX == (int)COMMAND_IF_NOT_INDEX, "the conditions have the same order");
-
 struct service_call {
     struct request request; /* first, so that one of requests_take is a call */
     void *owner;
@@ -77,7 +75,7 @@ void service_call_write(struct service_call *c, const struct service_write *w)
         .op = w->op == SERVICE_TXN      ? COMMAND_TXN
               : w->op == SERVICE_DELETE ? COMMAND_DELETE
                                         : set,
-        .condition = (enum command_condition)w->condition,
+        .condition = w->condition,
         .expected = w->expected,
         .key = w->key,
         .value = w->value,
