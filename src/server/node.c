@@ -195,17 +195,12 @@ static void log_initial(const struct membership *d)
 /* The option that moves the port for members. */
 static const char *port_option(enum profile profile)
 {
-    switch (profile) {
-    case PROFILE_RAFTD:
-        return "-peer-port, by default -port + 10000";
-    case PROFILE_RAFTEXAMPLE:
-        return "this member's URL in --cluster";
-    case PROFILE_SHAJ13:
-        return "-raft";
-    case PROFILE_BALSA:
-        break;
-    }
-    return "-raft-server-port";
+    static const char *const options[] = {[PROFILE_RAFTD] = "-peer-port, by default -port + 10000",
+                                          [PROFILE_RAFTEXAMPLE] = "this member's URL in --cluster",
+                                          [PROFILE_SHAJ13] = "-raft",
+                                          [PROFILE_BALSA] = "-raft-server-port"};
+
+    return options[profile];
 }
 
 static int listen_to_members(const struct node_options *o, int *listener, struct why *why)
@@ -275,12 +270,9 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
     raft_time until = clock_now_ms() + timeout_ms;
-    struct raft_status status = raft_status(s->raft);
 
-    while (is_lone_voter(s) && status.role != RAFT_LEADER && s->lifecycle.failure == 0 && clock_now_ms() < until) {
+    while (is_lone_voter(s) && !raft_is_leader(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + LEAD_LOOK_MS);
-        status = raft_status(s->raft);
-    }
     node_unlock(n, &s);
 }
 
@@ -301,19 +293,17 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
     raft_time began = clock_now_ms();
-    struct raft_status status = raft_status(s->raft);
     bool led;
 
-    led = status.role == RAFT_LEADER && !is_lone_voter(s) && hears_members(n, s);
+    led = raft_is_leader(s->raft) && !is_lone_voter(s) && hears_members(n, s);
     s->lifecycle.hands_over = led;
     while (led && (s->lifecycle.bulks > 0 || s->store.client_restores) && clock_now_ms() < began + timeout_ms / 2)
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
-    while (led && (status.role == RAFT_LEADER || status.leader == 0) && s->lifecycle.failure == 0 &&
+    while (led && (raft_is_leader(s->raft) || raft_leader(s->raft) == 0) && s->lifecycle.failure == 0 &&
            clock_now_ms() < began + timeout_ms) {
-        if (!status.transferring)
+        if (!raft_is_transferring(s->raft))
             raft_transfer(s->raft, clock_now_ms(), 0);
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
-        status = raft_status(s->raft);
         led = hears_members(n, s);
     }
     node_unlock(n, &s);
@@ -324,7 +314,6 @@ void node_drain(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
     raft_time until = clock_now_ms() + timeout_ms;
-    struct raft_status status;
 
     atomic_store(&n->leaving, true);
     s->lifecycle.phase = s->lifecycle.phase == PHASE_JOINING ? PHASE_JOINING : PHASE_DRAINING;
@@ -334,11 +323,8 @@ void node_drain(struct node *n, unsigned timeout_ms)
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
     requests_give_up(s);
     raft_transfer(s->raft, clock_now_ms(), 0);
-    status = raft_status(s->raft);
-    while (status.transferring && s->lifecycle.failure == 0 && clock_now_ms() < until) {
+    while (raft_is_transferring(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
-        status = raft_status(s->raft);
-    }
     node_unlock(n, &s);
 }
 
@@ -365,11 +351,8 @@ static void join_threads(struct node *n)
 {
     for (unsigned i = 0; i < n->receiver_count; i++)
         pthread_join(n->receivers[i].thread, NULL);
-    for (unsigned i = n->task_count; i > 0; i--) {
-        struct task *r = &n->tasks[i - 1];
-
-        pthread_join(r->thread, NULL);
-    }
+    for (unsigned i = n->task_count; i > 0; i--)
+        pthread_join(n->tasks[i - 1].thread, NULL);
     for (unsigned i = 0; i < n->task_count; i++) {
         n->tasks[i].ops->job_free(n->tasks[i].job);
         sem_destroy(&n->tasks[i].wake);

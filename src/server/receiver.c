@@ -79,12 +79,6 @@ static bool admit_non_member(struct receiver *r, const struct shared *s)
     return r->non_member;
 }
 
-static int refuse_non_member(struct refusal *refusal)
-{
-    *refusal = (struct refusal){.reason = REFUSAL_NOT_READY, .text = "busy with other servers that are not members"};
-    return ERR_REFUSED;
-}
-
 /* Answers a hello. 0: *idle_ms is how long the link may be idle. ERR_REFUSED: the refusal was
  * sent. */
 static int greet(struct receiver *r, const struct hello *hello, int timeout_ms, int *idle_ms)
@@ -98,8 +92,10 @@ static int greet(struct receiver *r, const struct hello *hello, int timeout_ms, 
     bool trusted = known || s->self.secret.count > 0 || s->membership.latest.count == 0;
     int err = is_duplicate(r, s, hello, &refusal) ? ERR_REFUSED : deliver_hello(s, hello, &welcome, &refusal);
 
-    if (err == 0 && !trusted && !admit_non_member(r, s))
-        err = refuse_non_member(&refusal);
+    if (err == 0 && !trusted && !admit_non_member(r, s)) {
+        refusal = (struct refusal){.reason = REFUSAL_NOT_READY, .text = "busy with other servers that are not members"};
+        err = ERR_REFUSED;
+    }
     if (err == 0) {
         interrupt_older(r, hello->from);
         r->peer = hello->from;

@@ -123,9 +123,9 @@ static int check_same_server(const struct log_state *log, struct raft_pos applie
                    (unsigned long long)applied.index, first, last);
 }
 
-static int restore(struct shared *s, struct log_store *log, struct kv_store *kv, raft_time now, struct why *why)
+static int restore(struct shared *s, struct log_store *log, struct kv_store *kv, struct kv_position *position,
+                   raft_time now, struct why *why)
 {
-    struct kv_position *position = xmalloc(sizeof *position);
     struct log_state state;
     struct raft_config config;
     raft_index last = 0;
@@ -133,27 +133,21 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
 
     if (err == 0)
         err = log_store_state(log, &state);
-    if (err != 0) {
-        why_set(why, err, "the stores cannot be read: %s", err_text(err));
-        goto out;
-    }
+    if (err != 0)
+        return why_set(why, err, "the stores cannot be read: %s", err_text(err));
     if (position->installed && !log_holds(&state, position->applied)) {
         err = begin_log_anew(log, kv, position->applied, &state);
-        if (err != 0) {
-            why_set(why, err, "the log cannot be reset behind an installed snapshot: %s", err_text(err));
-            goto out;
-        }
+        if (err != 0)
+            return why_set(why, err, "the log cannot be reset behind an installed snapshot: %s", err_text(err));
     }
     last = state.last;
     if (position->quarantined)
         err = recover_quarantined(s, kv, &state, position);
-    if (err != 0) {
-        why_set(why, err, "the note of the quarantine cannot be removed: %s", err_text(err));
-        goto out;
-    }
+    if (err != 0)
+        return why_set(why, err, "the note of the quarantine cannot be removed: %s", err_text(err));
     err = check_same_server(&state, position->applied, why);
     if (err != 0)
-        goto out;
+        return err;
     members_config(&position->members, &config);
     membership_init(&s->membership, &position->members, position->config_index);
     raft_recover(s->raft, state.hard, state.base, &config, position->config_index);
@@ -161,7 +155,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
         raft_recover_run(s->raft, state.runs[i]);
     err = restore_configs(s, log, &state, why);
     if (err != 0)
-        goto out;
+        return err;
     tail_init(&s->tail, last);
     log_store_used(log, &s->log.bytes, &s->log.entries);
     s->store.applied = position->applied.index;
@@ -174,14 +168,13 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     integrity_begin(s, position);
     peers_assign(s);
     raft_start(s->raft, now, last, position->applied.index);
-out:
-    free(position);
-    return err;
+    return 0;
 }
 
 int shared_recover(struct shared *s, const struct shared_start *start, struct log_store *log, struct kv_store *kv,
                    raft_time now, struct why *why)
 {
+    struct kv_position *position = xmalloc(sizeof *position);
     int err = 0;
 
     memset(s, 0, sizeof *s);
@@ -205,7 +198,8 @@ int shared_recover(struct shared *s, const struct shared_start *start, struct lo
     s->scrub_ms = SCRUB_MS;
     s->lifecycle.phase = start->cluster == 0 ? PHASE_JOINING : PHASE_SERVING;
     s->raft = raft_new(start->self, start->seed, start->election_ms, start->heartbeat_ms);
-    err = restore(s, log, kv, now, why);
+    err = restore(s, log, kv, position, now, why);
+    free(position);
     if (err != 0)
         shared_close(s);
     return err;

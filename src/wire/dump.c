@@ -354,61 +354,38 @@ static int decode_record(struct dump_decoder *d, enum dump_step *step, struct re
     return 0;
 }
 
-static int decode_checksum(struct dump_decoder *d, enum dump_step *step, struct view in)
+/* Decodes the part that comes next, if all its bytes are there. */
+static int decode_part(struct dump_decoder *d, enum dump_step *step, struct record *record)
 {
-    if (codec_get_u64(in.data) != checksum_stream_value(d->sum))
-        return wrong(d, ERR_CORRUPT, "the checksum of the trailer is not that of what is before it");
-    d->stage = STAGE_END;
-    *step = DUMP_END;
-    return 0;
-}
-
-static int decode_next(struct dump_decoder *d, enum dump_step *step, struct record *record)
-{
+    const size_t sizes[STAGE_END + 1] = {PREFIX_SIZE, d->prefix.size, [STAGE_HASH] = HASH_SIZE, CHECKSUM_SIZE};
     struct view in;
-    int err = 0;
 
-    if (d->stage == STAGE_PREFIX) {
-        if (!consume(d, PREFIX_SIZE, &in))
-            return 0;
-        err = decode_prefix(d, in);
-        if (err != 0)
-            return err;
-    }
+    if (d->stage == STAGE_RECORDS || d->stage == STAGE_STAGED_RECORDS)
+        return decode_record(d, step, record);
+    if (!consume(d, sizes[d->stage], &in))
+        return 0;
+    if (d->stage == STAGE_PREFIX)
+        return decode_prefix(d, in);
     if (d->stage == STAGE_HEADER) {
-        if (!consume(d, d->prefix.size, &in))
-            return 0;
         *step = DUMP_HEADER;
         return decode_header(d, in);
     }
-    while (d->stage == STAGE_RECORDS || d->stage == STAGE_STAGED_RECORDS) {
-        enum stage before = d->stage;
-
-        err = decode_record(d, step, record);
-        if (err != 0 || d->stage == before)
-            return err;
-    }
-    if (d->stage == STAGE_HASH) {
-        if (!consume(d, HASH_SIZE, &in))
-            return 0;
-        if (codec_get_u64(in.data) != d->hash)
-            return wrong(d, ERR_CORRUPT, "the hash of its content is not the one in its trailer");
-        d->stage = STAGE_CHECKSUM;
-    }
-    if (d->stage == STAGE_CHECKSUM) {
-        if (!consume(d, CHECKSUM_SIZE, &in))
-            return 0;
-        err = decode_checksum(d, step, in);
-        if (err != 0)
-            return err;
-    }
-    return d->used < d->in.size ? wrong(d, ERR_CORRUPT, "there are bytes behind the trailer") : 0;
+    if (d->stage == STAGE_HASH && codec_get_u64(in.data) != d->hash)
+        return wrong(d, ERR_CORRUPT, "the hash of its content is not the one in its trailer");
+    if (d->stage == STAGE_CHECKSUM && codec_get_u64(in.data) != checksum_stream_value(d->sum))
+        return wrong(d, ERR_CORRUPT, "the checksum of the trailer is not that of what is before it");
+    if (d->stage != STAGE_END && ++d->stage == STAGE_END)
+        *step = DUMP_END;
+    return d->stage == STAGE_END && d->used < d->in.size ? wrong(d, ERR_CORRUPT, "there are bytes behind the trailer")
+                                                         : 0;
 }
 
 int dump_decoder_next(struct dump_decoder *d, enum dump_step *step, struct record *record)
 {
     *step = DUMP_WANTS_MORE;
-    if (d->err == 0)
-        d->err = decode_next(d, step, record);
+    for (uint64_t before = UINT64_MAX; d->err == 0 && *step == DUMP_WANTS_MORE && d->taken != before;) {
+        before = d->taken;
+        d->err = decode_part(d, step, record);
+    }
     return d->err;
 }

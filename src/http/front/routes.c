@@ -50,17 +50,12 @@ const struct route_table raftd_routes = {raftd_list, sizeof raftd_list / sizeof 
 
 const struct route_table *routes_of(enum profile profile)
 {
-    switch (profile) {
-    case PROFILE_RAFTD:
-        break;
-    case PROFILE_RAFTEXAMPLE:
-        return &raftexample_routes;
-    case PROFILE_SHAJ13:
-        return &shaj13_routes;
-    case PROFILE_BALSA:
-        return &balsa_routes;
-    }
-    return &raftd_routes;
+    static const struct route_table *const tables[] = {[PROFILE_RAFTD] = &raftd_routes,
+                                                       [PROFILE_RAFTEXAMPLE] = &raftexample_routes,
+                                                       [PROFILE_SHAJ13] = &shaj13_routes,
+                                                       [PROFILE_BALSA] = &balsa_routes};
+
+    return tables[profile];
 }
 
 static const struct route *find_route(const struct route_table *table, struct view path, struct view *rest)
@@ -86,13 +81,6 @@ static void answer_options(struct exchange *x, const struct route *r, int status
         exchange_error_with(x, 405, "method_not_allowed", allow, "raftd: this path does not know that method", NULL);
     else
         exchange_send(x, &(struct reply){.status = status, .extra = view_of_text(allow)}, NULL);
-}
-
-static void answer_server_options(struct exchange *x)
-{
-    static const struct route any = {.allow = "GET, HEAD, POST, PUT, DELETE, OPTIONS"};
-
-    answer_options(x, &any, 204);
 }
 
 /* An ignored parameter would mislead: a client that sends another system's condition would believe
@@ -162,7 +150,7 @@ void exchange_serve(struct exchange *x)
     if (stage == HTTP_STOPPING && x->connection == NULL)
         exchange_error(x, 503, "stopping", "this server is stopping");
     else if (view_equal(x->path, view_of_text("*")))
-        answer_server_options(x);
+        answer_options(x, &(struct route){.allow = "GET, HEAD, POST, PUT, DELETE, OPTIONS"}, 204);
     else
         dispatch(x);
 }

@@ -22,21 +22,10 @@ struct service_backup {
 /* The code for an error of writing or reading the file. */
 static enum service_code code_of(struct node *n, int err, struct service_result *r)
 {
-    switch (err) {
-    case 0:
-        return SERVICE_OK;
-    case ERR_NO_RESOURCES:
-        return SERVICE_BUSY;
-    case ERR_NO_SPACE:
-        return SERVICE_NO_SPACE;
-    case ERR_STOPPED:
-        return SERVICE_STOPPING;
-    case ERR_CORRUPT:
+    if (err == ERR_CORRUPT || err == ERR_NO_RESOURCES || err == 0)
         return service_of_store(n, err, view_of(NULL, 0), r);
-    default:
-        snprintf(r->text, sizeof r->text, "the backup cannot be written: %s", err_text(err));
-        return SERVICE_FAILED;
-    }
+    snprintf(r->text, sizeof r->text, "the backup cannot be written: %s", err_text(err));
+    return err == ERR_NO_SPACE ? SERVICE_NO_SPACE : err == ERR_STOPPED ? SERVICE_STOPPING : SERVICE_FAILED;
 }
 
 /* Writes the backup to a file whose name is removed before its first byte. */

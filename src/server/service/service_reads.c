@@ -11,16 +11,6 @@
 
 #define SCANS_MAX 64u
 
-/* Quarantines the store: the record cannot be repaired, but a leader can send a snapshot of the
- * whole store. */
-static void quarantine_damaged(struct node *n, struct view key, struct service_result *r)
-{
-    struct shared *s = node_lock(n);
-
-    integrity_found_damage(s, key, r->text, sizeof r->text);
-    node_unlock(n, &s);
-}
-
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r)
 {
     if (err == 0)
@@ -30,26 +20,15 @@ enum service_code service_of_store(struct node *n, int err, struct view key, str
     if (err == ERR_NO_RESOURCES)
         return SERVICE_BUSY;
     if (err == ERR_CORRUPT) {
-        quarantine_damaged(n, key, r);
+        struct shared *s = node_lock(n);
+
+        /* The record cannot be repaired, but a leader can send a snapshot of the whole store. */
+        integrity_found_damage(s, key, r->text, sizeof r->text);
+        node_unlock(n, &s);
         return SERVICE_QUARANTINED;
     }
     snprintf(r->text, sizeof r->text, "the store cannot be read: %s", err_text(err));
     return SERVICE_FAILED;
-}
-
-/* Opens a view of the store that is as new as `c` demands; the stamp has its index. */
-static struct kv_view *open_view(struct node *n, enum service_consistency c, unsigned deadline_ms,
-                                 struct service_result *r)
-{
-    struct kv_view *view = NULL;
-
-    service_get(n, view_of_text(""), c, deadline_ms, NULL, r);
-    if (r->code != SERVICE_OK)
-        return NULL;
-    r->code = service_of_store(n, kv_view_open(n->kv, &view), view_of(NULL, 0), r);
-    if (r->code == SERVICE_OK)
-        r->stamp.index = kv_view_applied(view);
-    return view;
 }
 
 /* ---- scans ---- */
@@ -99,9 +78,7 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
 {
     bool from_after = after.size > 0 && view_compare(after, prefix) >= 0;
     struct service_scan *scan = NULL;
-    struct kv_view *view = NULL;
     unsigned slot = take_scan_slot();
-    int err = 0;
 
     if (slot == SCANS_MAX) {
         *r = (struct service_result){.code = SERVICE_OK};
@@ -109,17 +86,18 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
         r->code = SERVICE_BUSY;
         return;
     }
-    view = open_view(n, c, deadline_ms, r);
+    service_get(n, view_of_text(""), c, deadline_ms, NULL, r);
     scan = xcalloc(1, sizeof *scan);
     scan->node = n;
-    scan->view = view;
     scan->slot = slot;
     bytes_init(&scan->prefix, SERVICE_KEY_MAX);
     bytes_append(&scan->prefix, prefix.data, prefix.size);
     scan->until = clock_now_ms() + SERVICE_SCAN_MS;
+    if (r->code == SERVICE_OK)
+        r->code = service_of_store(n, kv_view_open(n->kv, &scan->view), view_of(NULL, 0), r);
     if (r->code == SERVICE_OK) {
-        err = kv_view_seek(view, from_after ? after : prefix, from_after);
-        r->code = err == ERR_NOT_FOUND ? SERVICE_OK : service_of_store(n, err, prefix, r);
+        r->stamp.index = kv_view_applied(scan->view);
+        r->code = service_of_store(n, kv_view_seek(scan->view, from_after ? after : prefix, from_after), prefix, r);
     }
     if (r->code == SERVICE_OK)
         *out = scan;
@@ -145,7 +123,7 @@ bool service_scan_next(struct service_scan *s, struct record *out)
     s->ended = true;
     s->complete = err == 0 || err == ERR_NOT_FOUND;
     if (err == ERR_CORRUPT)
-        quarantine_damaged(s->node, out->key, &ignored);
+        (void)service_of_store(s->node, err, out->key, &ignored);
     return false;
 }
 

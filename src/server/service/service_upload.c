@@ -306,17 +306,6 @@ static void put_end(struct restoring *x)
         x->r->code = SERVICE_LOST;
 }
 
-/* All records must fit beside the present store, in pages that they do not fill. */
-static bool has_room(struct service_upload *u, struct service_result *r)
-{
-    uint64_t wanted = u->size + u->size / 2, room = kv_store_space(u->node->kv, NULL);
-
-    if (wanted <= room)
-        return true;
-    r->code = SERVICE_NO_SPACE;
-    return false;
-}
-
 void service_upload_restore(struct service_upload *u, unsigned deadline_ms, uint64_t *keys, struct service_result *r)
 {
     const struct command begin = {.op = COMMAND_RESTORE_BEGIN};
@@ -326,8 +315,13 @@ void service_upload_restore(struct service_upload *u, unsigned deadline_ms, uint
     service_stamp(u->node, &r->stamp);
     if (u->needs_format)
         r->code = service_await_format(u->node);
-    if (r->code != SERVICE_OK || !complete(u, r) || !has_room(u, r))
+    if (r->code != SERVICE_OK || !complete(u, r))
         return;
+    /* All records must fit beside the present store, in pages that they do not fill. */
+    if (u->size + u->size / 2 > kv_store_space(u->node->kv, NULL)) {
+        r->code = SERVICE_NO_SPACE;
+        return;
+    }
     bytes_init(&x.part, COMMAND_PART_MAX);
     if (put_step(&x, &begin) && put_records(&x, u->file))
         put_end(&x);

@@ -307,13 +307,6 @@ static int sender_end_message(struct sender_job *j)
     return link_send_rest(j->link, j->timeout_ms + (int)(j->bytes / SEND_BYTES_PER_MS), &j->refusal);
 }
 
-static int sender_transmit_message(struct sender_job *j)
-{
-    int err = sender_begin_message(j);
-
-    return err == LINK_UNSENT ? sender_end_message(j) : err;
-}
-
 static int sender_transmit_chunk(struct sender_job *j)
 {
     struct iovec parts[2];
@@ -338,8 +331,11 @@ static int sender_transmit(struct sender_job *j)
     FAILPOINT("message-ready");
     if (j->step == SENDER_CHUNK)
         return sender_transmit_chunk(j);
-    if (j->step != SENDER_FRAME)
-        return sender_transmit_message(j);
+    if (j->step != SENDER_FRAME) {
+        int err = sender_begin_message(j);
+
+        return err == LINK_UNSENT ? sender_end_message(j) : err;
+    }
     /* A peer of an older version would treat a frame about hashes as an error. */
     if (j->frame_type != FRAME_CHUNK_TAKEN && link_welcomed(j->link)->version < PROTOCOL_VERSION_HASHES)
         return 0;
@@ -387,20 +383,6 @@ static void sender_send(struct sender_job *j)
         j->err = sender_transmit(j);
 }
 
-static void sender_send_chunk(struct sender_job *j)
-{
-    j->dump_err = sender_read_chunk(j);
-    if (j->dump_err == 0)
-        sender_send(j);
-}
-
-static void sender_send_rest(struct sender_job *j)
-{
-    j->err = sender_end_message(j);
-    if (j->err == ERR_CLOSED)
-        sender_send(j);
-}
-
 /* Sends a message of moderate size on a link that is open, which is most of what a sender does. */
 static bool sender_work_now(void *job)
 {
@@ -435,7 +417,9 @@ static void sender_work(void *job)
         sender_send(j);
         break;
     case SENDER_REST:
-        sender_send_rest(j);
+        j->err = sender_end_message(j);
+        if (j->err == ERR_CLOSED)
+            sender_send(j);
         break;
     case SENDER_DROP:
         break;
@@ -444,7 +428,9 @@ static void sender_work(void *job)
         j->err = sender_open(j);
         break;
     case SENDER_CHUNK:
-        sender_send_chunk(j);
+        j->dump_err = sender_read_chunk(j);
+        if (j->dump_err == 0)
+            sender_send(j);
         break;
     case SENDER_FORGET:
         dump_file_close(j->dump);
