@@ -9,7 +9,6 @@
  *
  * A restore of which a part was lost with a leader cannot end, because each part says how many
  * records came before it. */
-#include "base/codec.h"
 #include "store/kv_private.h"
 
 unsigned kv_staging_table(const struct kv_restoring *r)

@@ -16,7 +16,6 @@
 #include <strings.h>
 
 #include "base/check.h"
-#include "base/text.h"
 #include "http/compat/profile.h"
 #include "http/front/http_parse.h"
 

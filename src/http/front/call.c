@@ -1,6 +1,5 @@
 /* Reads and writes of keys for handlers. A worker waits for the result. The event loop has many
  * under way: those of one turn begin together and share a batch. */
-#include <stdatomic.h>
 #include <sys/resource.h>
 
 #include "base/clock.h"

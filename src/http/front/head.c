@@ -16,7 +16,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/text.h"
 #include "http/front/exchange.h"
 
 #define HEADER_LINES_MAX 64

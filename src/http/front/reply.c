@@ -2,7 +2,6 @@
  *
  * Every answer has a Date, and Raftd-Leader, which is empty if no leader is known. Answers to GET
  * and HEAD have "Cache-Control: no-cache", because a cache would make reads stale. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "server/service/service_private.h"
 #include "store/dump_reader.h"
 

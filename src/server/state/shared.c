@@ -1,11 +1,6 @@
 #include "server/state/shared.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/check.h"
-#include "base/logger.h"
 
 raft_index shared_config_index(const struct shared *s)
 {

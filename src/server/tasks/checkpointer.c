@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "store/log_store.h"

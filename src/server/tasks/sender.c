@@ -6,7 +6,6 @@
  * under the lock that they are still wanted. While this member leads a term its log only grows, so
  * entries read without the lock are right if it still leads that term. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/check.h"
 #include "base/failpoint.h"
