@@ -430,6 +430,10 @@ check_PROGRAMS += tests/server/test_request
 tests_server_test_request_SOURCES = tests/server/test_request.c $(server_test_support)
 tests_server_test_request_LDADD = $(server_test_ldadd)
 
+check_PROGRAMS += tests/server/test_clocks
+tests_server_test_clocks_SOURCES = tests/server/test_clocks.c $(server_test_support)
+tests_server_test_clocks_LDADD = $(server_test_ldadd)
+
 check_PROGRAMS += tests/server/test_byzantine_peer
 tests_server_test_byzantine_peer_SOURCES = tests/server/test_byzantine_peer.c $(server_test_support)
 tests_server_test_byzantine_peer_LDADD = $(server_test_ldadd)

@@ -114,7 +114,8 @@ void clocks_note(struct shared *s, raft_time now, const struct changes *changes)
 
 bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct record *r)
 {
-    struct key_clock *k = s->clocks.term == term ? find(&s->clocks, r->key) : NULL;
+    /* A member that lost the lead before the read began has had it confirmed as a follower. */
+    struct key_clock *k = clocks_term(s) == term && s->clocks.term == term ? find(&s->clocks, r->key) : NULL;
 
     if (k == NULL || k->etag != r->index)
         return false;

@@ -1,0 +1,142 @@
+/* test_clocks.c -- the clocks of a leader and its expirer, on the real store; and the limit of the
+ * history. */
+#include "../suite.h"
+#include "server_test.h"
+
+static struct test_member m;
+static void *expirer;
+
+static void commit(void)
+{
+    run_all(&m);
+    deliver_ack(&m, 2, status_of(&m).last);
+    run_all(&m);
+}
+
+static raft_index write_command(struct command c)
+{
+    raft_index index = shared_propose(&m.s, m.now, command_entry(&c), NULL);
+
+    ck_assert_uint_ne(index, 0);
+    commit();
+    return index;
+}
+
+static struct record set(uint64_t ttl_ms)
+{
+    struct record r = {.key = view_of_text("k"), .ttl_ms = ttl_ms};
+
+    r.index = write_command((struct command){.op = COMMAND_SET_TTL, .key = r.key, .count = ttl_ms});
+    return r;
+}
+
+/* Whether the expirer proposes an entry at that time. */
+static bool expires_at(raft_time now)
+{
+    raft_index last = status_of(&m).last;
+
+    m.now = now;
+    deliver_ack(&m, 2, last);
+    for (unsigned i = 0; run_task(&m, &expirer_ops, 0, expirer); i++)
+        ck_assert_uint_lt(i, 10);
+    return status_of(&m).last > last;
+}
+
+static bool renew(const struct record *r)
+{
+    return clocks_renew(&m.s, m.now, status_of(&m).term, r);
+}
+
+static void begin(void)
+{
+    lead_with_entries(&m, 0);
+    expirer = expirer_ops.job_new(&(struct task_context){.kv = m.kv});
+    write_command((struct command){.op = COMMAND_FORMAT, .expected = 4});
+    ck_assert(!expires_at(m.now));
+}
+
+static void end(void)
+{
+    expirer_ops.job_free(expirer);
+    member_destroy(&m);
+}
+
+START_TEST(a_key_outlives_turns_of_the_wheel)
+{
+    struct record r;
+
+    begin();
+    r = set(3600000);
+    ck_assert(!expires_at(m.now + 3000000));
+    ck_assert(renew(&r));
+    ck_assert(!expires_at(m.now + 3600000));
+    ck_assert(expires_at(m.now + CLOCKS_SLOT_MS));
+    ck_assert(!renew(&r)); /* its deletion is under way */
+    ck_assert(kv_store_has_client_data(m.kv));
+    commit();
+    ck_assert(!kv_store_has_client_data(m.kv));
+    end();
+}
+END_TEST
+
+START_TEST(a_deposed_leader_renews_nothing_while_it_still_has_clocks)
+{
+    struct raft_status status;
+    struct record r;
+
+    begin();
+    r = set(1000);
+    ck_assert(renew(&r));
+    status = status_of(&m);
+    deliver_append(&m, 2, status.term + 1, (struct raft_pos){status.last, status.term}, status.last, NULL, 0);
+    ck_assert_uint_eq(m.s.clocks.count, 1);
+    ck_assert(!clocks_renew(&m.s, m.now, status.term, &r));
+    end();
+}
+END_TEST
+
+START_TEST(a_restored_key_gets_a_clock_although_its_etag_is_lower)
+{
+    struct bytes part = {.limit = 100};
+    raft_index restore;
+
+    begin();
+    command_part_append(&part, &(struct record){.key = view_of_text("k"), .ttl_ms = 1000});
+    restore = write_command((struct command){.op = COMMAND_RESTORE_BEGIN});
+    write_command((struct command){.op = COMMAND_RESTORE_PART, .expected = restore, .value = bytes_view(&part)});
+    set(3600000);
+    write_command((struct command){.op = COMMAND_RESTORE_END, .expected = restore, .count = 1});
+    ck_assert(!expires_at(m.now));
+    ck_assert(expires_at(m.now + 1000 + CLOCKS_SLOT_MS));
+    commit();
+    ck_assert(!kv_store_has_client_data(m.kv));
+    bytes_clear(&part);
+    end();
+}
+END_TEST
+
+START_TEST(the_history_forgets_its_oldest_changes)
+{
+    static const uint8_t key[COMMAND_KEY_MAX];
+    struct changes *c;
+
+    member_open(&m, 1, 3, CLOSED_PORT);
+    for (raft_index i = 1; i <= 30000; i++) {
+        c = changes_new(i);
+        c->last = i;
+        changes_add(c, &(struct key_change){.kind = KEY_DELETED, .record = {.key = {key, sizeof key}, .index = i}},
+                    NULL);
+        history_add(&m.s, changes_finish(c));
+        changes_unref(c);
+    }
+    ck_assert_ptr_null(history_after(&m.s, 30000 - HISTORY_BYTES_MAX / sizeof key));
+    ck_assert_ptr_null(history_after(&m.s, 30000));
+    c = history_after(&m.s, 24000);
+    ck_assert_uint_eq(c->first, 24001);
+    changes_unref(c);
+    member_destroy(&m);
+}
+END_TEST
+
+TEST_MAIN("clocks", a_key_outlives_turns_of_the_wheel, a_deposed_leader_renews_nothing_while_it_still_has_clocks,
+          a_restored_key_gets_a_clock_although_its_etag_is_lower, the_history_forgets_its_oldest_changes)
