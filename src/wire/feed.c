@@ -4,7 +4,8 @@
 
 #include "base/checksum.h"
 
-#define SKIPPED_MAX 256u /* in one call */
+#define SKIPPED_MAX  256u /* in one call */
+#define CACHED_BYTES (32u << 20)
 
 void feed_init(struct feed *f, struct feed_source source)
 {
@@ -19,12 +20,24 @@ static struct watch_list *bucket_of(struct feed *f, struct view prefix)
     return &f->buckets[checksum(prefix.data, prefix.size, (uintptr_t)f) % FEED_BUCKETS];
 }
 
+/* Drops the entries that no caller has, beyond `most` bytes. */
+static void trim_entries(struct feed *f, uint64_t most)
+{
+    uint64_t bytes = 0;
+
+    for (struct entry **e = f->entries; e < f->entries + FEED_ENTRIES; e++) {
+        if (*e != NULL && ((*e)->refs == 1 || f->count == 0) && (bytes += (*e)->size) > most) {
+            entry_unref(*e);
+            *e = NULL;
+        }
+    }
+}
+
 static void release(struct feed *f)
 {
     changes_unref(f->changes);
-    entry_unref(f->entry);
     f->changes = NULL;
-    f->entry = NULL;
+    trim_entries(f, 0);
 }
 
 void feed_add(struct feed *f, struct watch *w)
@@ -129,13 +142,24 @@ static bool load_changes(struct feed *f, raft_index after)
 
 static bool load_value(struct feed *f, struct key_change *change)
 {
-    if (f->entry == NULL || entry_pos(f->entry).index != change->record.index) {
-        entry_unref(f->entry);
-        f->entry = f->source.entry(f->source.context, change->record.index);
+    unsigned at = 0;
+    struct entry *e = NULL;
+
+    while (at < FEED_ENTRIES && (f->entries[at] == NULL || entry_pos(f->entries[at]).index != change->record.index))
+        at++;
+    if (at == FEED_ENTRIES) {
+        trim_entries(f, CACHED_BYTES);
+        for (at = 0; at < FEED_ENTRIES - 1 && f->entries[at] != NULL;)
+            at++;
+        entry_unref(f->entries[at]);
+        f->entries[at] = f->source.entry(f->source.context, change->record.index);
     }
-    if (f->entry != NULL)
-        changes_find_value(change, f->entry);
-    return f->entry != NULL;
+    e = f->entries[at];
+    memmove(f->entries + 1, f->entries, at * sizeof(struct entry *));
+    f->entries[0] = e;
+    if (e != NULL)
+        changes_find_value(change, e);
+    return e != NULL;
 }
 
 enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out)

@@ -11,6 +11,7 @@
 #include "wire/changes.h"
 
 #define FEED_BUCKETS 4096u
+#define FEED_ENTRIES 16u
 
 /* Both return a reference, or NULL. */
 struct feed_source {
@@ -39,8 +40,10 @@ struct feed {
     unsigned count, of_size[COMMAND_KEY_MAX + 1]; /* watches, by the size of their prefix */
     LIST_HEAD(watch_list, watch) buckets[FEED_BUCKETS];
     TAILQ_HEAD(watch_queue, watch) due;
-    struct changes *changes; /* the last ones from the source, which many watches need in turn */
-    struct entry *entry;
+    /* The last ones from the source, which many watches need in turn. Entries, the last used first,
+     * also stay while a caller has a reference, so that slow readers share one copy. */
+    struct changes *changes;
+    struct entry *entries[FEED_ENTRIES];
 };
 
 void feed_init(struct feed *f, struct feed_source source); /* holds nothing without watches */
@@ -52,7 +55,7 @@ void feed_make_due(struct feed *f, struct watch *w);
 struct watch *feed_take_due(struct feed *f); /* NULL: none is */
 
 enum feed_step {
-    FEED_CHANGE,   /* *out, valid until the next call; its value is in f->entry or f->changes */
+    FEED_CHANGE,   /* *out, until the next call; its value is in entries[0] or changes */
     FEED_REVISION, /* all changes of entry w->index have come */
     FEED_SKIPPED,  /* changes of other keys */
     FEED_IDLE,     /* w->index is up to date, and the next change makes w due */

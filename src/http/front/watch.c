@@ -3,17 +3,22 @@
  * The event loop makes one piece of a stream at a time, and only when the socket has taken the one
  * before. It serves a few watches in each turn, so that other clients come between them. */
 #include <inttypes.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "http/front/loop.h"
 #include "wire/pairs.h"
 
 #define PIECE_BYTES 16384
-#define SKIPS_MAX   16 /* of the feed, for one piece */
-#define LISTS_MAX   16 /* of changes that the feed looks at in one turn */
-#define PIECES      32 /* in one turn, and one more for each event of the turn before */
+#define LISTS_MAX   16  /* of changes that the feed looks at in one turn */
+#define TURN_US     200 /* for watches in one turn ... */
+#define EVENT_US    20  /* ... and more for each event of the turn before, to keep up with writers */
+/* The kernel would take megabytes, and show progress only when a third of them is read. */
+#define UNSENT_BYTES 65536
 
 struct watcher {
     struct watch watch; /* first, so that one of the feed is a watcher */
@@ -39,6 +44,7 @@ void watch_begin(struct loop *l, struct client *c)
     w->client = c;
     w->chunked = !c->x->http_1_0;
     w->revision_at = l->now + l->http->limits.revision_ms;
+    (void)setsockopt(c->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_BYTES}, sizeof(int));
     feed_add(&l->feed, &w->watch);
     atomic_store(&l->http->watches, l->feed.count);
 }
@@ -83,21 +89,21 @@ static void append_change(struct loop *l, struct watcher *w, const struct key_ch
                                                            : ",\"deleted\":true}\n");
     } else if (!pairs_append_value(out, &w->value, PIECE_BYTES)) {
         w->changes = changes_ref(l->feed.changes);
-        w->entry = change->value_at != 0 ? entry_ref(l->feed.entry) : NULL;
+        w->entry = change->value_at != 0 ? entry_ref(l->feed.entries[0]) : NULL;
     }
 }
 
 /* Returns whether the watch is up to date behind this piece. */
-static bool make_piece(struct loop *l, struct watcher *w, struct bytes *out)
+static bool make_piece(struct loop *l, struct watcher *w, uint64_t until, struct bytes *out)
 {
     enum feed_step step = FEED_SKIPPED;
     struct key_change change;
 
     if (w->changes != NULL && pairs_append_value(out, &w->value, PIECE_BYTES))
         release_value(w);
-    for (unsigned skips = 0; out->size < PIECE_BYTES && skips < SKIPS_MAX && step != FEED_IDLE && !w->ended;) {
+    for (bool late = false; out->size < PIECE_BYTES && !late && step != FEED_IDLE && !w->ended;) {
         step = feed_next(&l->feed, &w->watch, &change);
-        skips += step == FEED_SKIPPED;
+        late = step != FEED_CHANGE && clock_now_us() >= until;
         if (step == FEED_CHANGE) {
             append_change(l, w, &change, out);
         } else if (step == FEED_GONE) {
@@ -112,14 +118,14 @@ static bool make_piece(struct loop *l, struct watcher *w, struct bytes *out)
     return step == FEED_IDLE;
 }
 
-static void serve(struct loop *l, struct watcher *w)
+static void serve(struct loop *l, struct watcher *w, uint64_t until)
 {
     struct bytes *out = &l->self->text;
     struct view piece;
     bool idle;
 
     bytes_reset(out);
-    idle = make_piece(l, w, out);
+    idle = make_piece(l, w, until + TURN_US, out);
     piece = w->chunked ? stream_chunk(l->self, bytes_view(out)) : bytes_view(out);
     if (out->size > 0)
         client_write(l, w->client, piece.data, piece.size);
@@ -131,12 +137,16 @@ static void serve(struct loop *l, struct watcher *w)
 
 bool watches_serve(struct loop *l, unsigned notified, unsigned events)
 {
+    uint64_t until = l->feed.count > 0 ? clock_now_us() + TURN_US + (uint64_t)EVENT_US * events : 0;
     struct watcher *w = NULL;
 
     for (unsigned i = 0; i < LISTS_MAX && l->fed != notified; i++)
         l->fed = feed_advance(&l->feed) ? l->fed : notified;
-    for (unsigned i = 0; i < PIECES + events && (w = (struct watcher *)feed_take_due(&l->feed)) != NULL; i++)
+    while ((w = (struct watcher *)feed_take_due(&l->feed)) != NULL) {
         if (w->client->output.size == 0 && !w->ended) /* else the socket's event resumes it */
-            serve(l, w);
-    return w != NULL || l->fed != notified;
+            serve(l, w, until);
+        if (clock_now_us() >= until)
+            return true;
+    }
+    return l->fed != notified;
 }
