@@ -385,7 +385,7 @@ static int take_ttl(struct pairs_reader *r, uint64_t *ms)
     if (r->fields[TTL].kind == LINE_ABSENT || view_equal(r->fields[TTL].raw, view_of_text("null")))
         return 0;
     if (json_line_number(&r->fields[TTL], &seconds) != 0 || seconds == 0 || seconds > RECORD_TTL_MAX_MS / 1000)
-        return fail(r, "\"ttl\" is to be 1 to 9000000000 seconds, without quotation marks; a key without it stays");
+        return fail(r, "\"ttl\" is to be a whole number of seconds, 1 to 9000000000, without quotation marks");
     *ms = 1000 * seconds;
     return 0;
 }

@@ -459,8 +459,9 @@ START_TEST(methods_that_a_path_does_not_know)
     static const struct {
         const char *path, *allow;
     } paths[] = {
-        {"/db/k", "GET, HEAD, POST, PUT, DELETE, OPTIONS"},
-        {"/db/", "GET, HEAD, POST, OPTIONS"},
+        {"/db/k", "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS"},
+        {"/db/", "GET, HEAD, POST, DELETE, OPTIONS"},
+        {"/txn", "POST, OPTIONS"},
         {"/", "GET, HEAD, OPTIONS"},
         {"/cluster", "GET, HEAD, OPTIONS"},
         {"/cluster/members", "GET, HEAD, POST, OPTIONS"},

@@ -63,8 +63,9 @@ static void send_line(struct exchange *x, const char *line)
 
 void info_root(struct exchange *x)
 {
-    send_line(x, "raftd: /db/KEY /db/?prefix= /txn /cluster /backup /status /livez /readyz /leader /metrics, see "
-                 "raftd-http(7)\n");
+    send_line(
+        x, "raftd: /db/KEY /db/?prefix= /db/?watch /txn /cluster /backup /status /livez /readyz /leader /metrics, see "
+           "raftd-http(7)\n");
 }
 
 void info_livez(struct exchange *x)

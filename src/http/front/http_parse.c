@@ -237,6 +237,8 @@ static const struct {
     {"acquire", "the header If-None-Match: *"},
     {"release", "the header If-Match: \"ETAG\""},
     {"recurse", A_LISTING},
+    {"prefix", A_LISTING}, /* of other requests */
+    {"ttl", "PUT /db/KEY?ttl=30s or \"ttl\":30 in a line (PATCH renews without it)"},
 };
 
 static bool is_known(struct view name, const char *known, unsigned *place)
