@@ -38,9 +38,9 @@ void cluster_identity_handle(struct exchange *x)
     service_status(x->http->node, &status);
     service_stamp(x->http->node, &stamp);
     exchange_send_json(x, 200,
-                       json_pack("{s:I, s:I, s:s, s:s*, s:s*}", "cluster", (json_int_t)status.cluster, "id",
+                       json_pack("{s:I, s:I, s:s, s:s*, s:s*, s:i}", "cluster", (json_int_t)status.cluster, "id",
                                  (json_int_t)status.id, "name", stamp.node, "peer", status.peer, "forming",
-                                 status.forming),
+                                 status.forming, "protocol", SERVICE_PROTOCOL),
                        &stamp);
 }
 

@@ -184,6 +184,7 @@ static void identify(struct address *to, int timeout_ms, struct join_self *out)
                *peer = json_string_value(json_object_get(answer, "peer"));
 
     *out = (struct join_self){.cluster = json_number(answer, "cluster"), .id = json_number(answer, "id")};
+    out->protocol = json_number(answer, "protocol");
     if (name != NULL && member_name_valid(name))
         snprintf(out->name, sizeof out->name, "%s", name);
     if (peer != NULL)

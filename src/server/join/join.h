@@ -46,7 +46,8 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why);
 /* The identity of the server at `address`. id 0: it is unknown; the others may be "", the address
  * of a server of an earlier version always. */
 struct join_self {
-    uint64_t cluster; /* 0: none */
+    uint64_t protocol; /* the newest version that it speaks; 0: it does not say */
+    uint64_t cluster;  /* 0: none */
     raft_id id;
     char name[MEMBER_NAME_MAX], peer[ADDRESS_MAX];
 };

@@ -56,8 +56,9 @@ static json_t *identity(struct node *n)
 
     service_status(n, &status);
     service_stamp(n, &stamp);
-    return json_pack("{s:I, s:I, s:s, s:s, s:s?}", "cluster", (json_int_t)status.cluster, "id", (json_int_t)status.id,
-                     "name", stamp.node, "peer", status.peer, "forming", status.forming);
+    return json_pack("{s:I, s:I, s:s, s:s, s:s?, s:i}", "cluster", (json_int_t)status.cluster, "id",
+                     (json_int_t)status.id, "name", stamp.node, "peer", status.peer, "forming", status.forming,
+                     "protocol", SERVICE_PROTOCOL);
 }
 
 static json_t *add_member(struct node *n, const json_t *object, struct service_result *r)

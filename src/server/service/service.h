@@ -229,7 +229,7 @@ struct service_member {
     uint64_t match, lag;
     int64_t last_contact_ms; /* -1: never */
     bool active;
-    bool awaited;              /* this leader waits for it before the changeover of formats */
+    bool awaited;              /* the changeover of formats waits for it */
     enum service_store store;  /* compared with the leader's; of this member: not quarantined */
     uint64_t store_hash_index; /* the index of that comparison */
 };

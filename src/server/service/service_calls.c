@@ -122,6 +122,9 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, u
         c->began = 0; /* a leader may take long, so it does not wait for one */
     if (code == SERVICE_OK && command_needs_format(c->entry))
         code = changeover_state(s);
+    /* An older leader would ignore a time to live. */
+    if (code == SERVICE_NOT_LEADER && command_needs_format(c->entry) && changeover_awaits(s, 0, raft_leader(s->raft)))
+        code = SERVICE_OLD_FORMAT;
     if (code == SERVICE_OK && !space_allows(s, c->size, room, used))
         code = SERVICE_NO_SPACE;
     if (code == SERVICE_OK)

@@ -409,6 +409,7 @@ static enum service_code find_member(struct node *n, struct service_member_chang
         memcpy(c->name, self.name, sizeof c->name);
         memcpy(c->peer, self.peer, sizeof c->peer);
     }
+    c->outdated = c->id == 0 && self.protocol < SERVICE_PROTOCOL;
     node_unlock(n, &s);
     return code;
 }

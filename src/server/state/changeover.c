@@ -16,7 +16,9 @@ bool changeover_awaits(const struct shared *s, raft_time now, raft_id id)
 {
     struct raft_progress progress;
 
-    return !s->changeover.done && id != s->self.id && raft_progress(s->raft, now, id, &progress) &&
+    if (id == raft_leader(s->raft))
+        return !s->changeover.done && !takes_format(s, id);
+    return !s->changeover.done && raft_progress(s->raft, now, id, &progress) &&
            !(takes_format(s, id) && progress.heard != 0 && progress.active);
 }
 

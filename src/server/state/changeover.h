@@ -26,7 +26,8 @@ struct changeover {
 /* When the timer calls changeover_look, which returns whether to propose the entry. */
 raft_time changeover_due(const struct shared *s);
 bool changeover_look(struct shared *s, raft_time now);
-/* Whether this leader waits for the member: it is older, or does not answer. */
+/* Whether the changeover waits for the member: it is older, or does not answer. A follower knows
+ * that only of its leader. */
 bool changeover_awaits(const struct shared *s, raft_time now, raft_id id);
 /* For a leader. OK: it is done. NO_LEADER: the log may have the entry, so ask again in a moment.
  * Else OLD_FORMAT. */
