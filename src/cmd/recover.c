@@ -189,15 +189,15 @@ static int leap(struct recovery *r, const struct members *members, raft_index in
     raft_term term = (r->state.hard.term > last_term(&r->state) ? r->state.hard.term : last_term(&r->state)) + 1;
     struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
     struct kv_position *p = &r->position;
-    bool rebuilds = p->quarantined && p->applied.index == 0;
-    int err = apply_log(r);
+    /* The log rebuilds a store that was set aside. */
+    int err = p->quarantined && p->applied.index == 0 ? kv_store_end_quarantine(r->kv) : 0;
 
+    if (err == 0)
+        err = apply_log(r);
     p->applied = w.base;
     p->config_index = index;
     p->changed = p->changed != 0 ? index : 0;
     p->members = *members;
-    if (err == 0 && rebuilds)
-        err = kv_store_end_quarantine(r->kv);
     if (err == 0)
         err = log_store_write(r->log, &w);
     if (err == 0)
@@ -217,6 +217,7 @@ static int force_new_cluster(struct recovery *r, struct why *why)
     struct members next = {.count = 1};
     const struct member *self = members_by_id(&r->members, identity.id);
     char copy[4096];
+    bool has_store = false;
     int err = 0;
 
     if (r->position.applied.index > r->state.last)
@@ -234,7 +235,7 @@ static int force_new_cluster(struct recovery *r, struct why *why)
     next.list[0].stays_learner = false;
     next.list[0].replaces = 0;
     memcpy(next.list[0].name, identity.name, sizeof next.list[0].name);
-    err = datadir_keep_copy(r->datadir, copy, sizeof copy, why);
+    err = datadir_keep_copy(r->datadir, &has_store, copy, sizeof copy, why);
     if (err != 0)
         return err;
     identity.cluster = (clock_random() >> 11) | 1;
@@ -246,8 +247,9 @@ static int force_new_cluster(struct recovery *r, struct why *why)
     if (err != 0)
         return err;
     printf("\n%s is the only member of the new cluster %" PRIu64 " by entry %" PRIu64
-           ". What was changed is kept in %s.\n",
-           identity.name, identity.cluster, identity.joined, copy);
+           ". What was changed is kept in %s%s.\n",
+           identity.name, identity.cluster, identity.joined, copy,
+           has_store ? "" : ", but for the store: the disk has too little space for it");
     printf("Start it as before. Of the others none belongs to this cluster: give them an empty DATADIR and -join.\n");
     return 0;
 }

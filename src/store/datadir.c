@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -608,7 +609,7 @@ int datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *wh
     return err == 0 ? finish_wipe(d, why) : err;
 }
 
-/* ---- a copy of identity and log, made before raftd recover changes them ---- */
+/* ---- a copy of identity and data, made before raftd recover changes them ---- */
 
 static int copy_bytes(int from, int to, const char *name, struct why *why)
 {
@@ -641,14 +642,18 @@ static int copy_part(const struct datadir *d, const char *copy, const char *part
     return err;
 }
 
-int datadir_keep_copy(struct datadir *d, char *out, size_t size, struct why *why)
+int datadir_keep_copy(struct datadir *d, bool *has_store, char *out, size_t size, struct why *why)
 {
     static const char *const parts[] = {IDENTITY_FILE, "log/data.mdb", "log/journal", "kv/data.mdb"};
     char name[48], log_path[PATH_MAX], kv_path[PATH_MAX];
     time_t now = time(NULL);
     struct tm utc;
+    struct statvfs fs;
+    struct stat st;
     int err = 0;
 
+    *has_store = path_join(kv_path, sizeof kv_path, d->path, "kv/data.mdb") == 0 && stat(kv_path, &st) == 0 &&
+                 statvfs(d->path, &fs) == 0 && (uint64_t)st.st_size < (uint64_t)fs.f_bavail * fs.f_frsize / 2;
     gmtime_r(&now, &utc);
     strftime(name, sizeof name, "recover-%Y%m%dT%H%M%SZ", &utc);
     if (path_join(out, size, d->path, name) != 0 || path_join(log_path, sizeof log_path, out, "log") != 0 ||
@@ -656,7 +661,7 @@ int datadir_keep_copy(struct datadir *d, char *out, size_t size, struct why *why
         return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
     if (mkdir(out, 0700) != 0 || mkdir(log_path, 0700) != 0 || mkdir(kv_path, 0700) != 0)
         return fail(why, "make", out);
-    for (unsigned i = 0; i < sizeof parts / sizeof parts[0] && err == 0; i++)
+    for (unsigned i = 0; i < sizeof parts / sizeof parts[0] - !*has_store && err == 0; i++)
         err = copy_part(d, out, parts[i], why);
     if (err == 0 && (dir_sync(log_path) != 0 || dir_sync(kv_path) != 0 || dir_sync(out) != 0 || dir_sync(d->path) != 0))
         return why_set(why, ERR_IO, "cannot sync %s", out);

@@ -84,8 +84,9 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. */
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
 /* Copies identity, log and store durably to a new directory DATADIR/recover-TIME and its path to
- * `out`. Nothing may write to them meanwhile. ERR_NO_SPACE, ERR_IO. */
-int datadir_keep_copy(struct datadir *d, char *out, size_t size, struct why *why);
+ * `out`; the store only if it takes less than half of the free space. Nothing may write to them
+ * meanwhile. ERR_NO_SPACE, ERR_IO. */
+int datadir_keep_copy(struct datadir *d, bool *has_store, char *out, size_t size, struct why *why);
 /* Removes log and store, before an unused member joins another cluster or a removed one joins
  * again. Both must be closed. The identity is saved first, with cluster 0, so the next open
  * finishes an interrupted call. */
