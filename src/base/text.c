@@ -244,6 +244,7 @@ bool text_is_utf8(struct view text)
 
 void text_json_escape(struct bytes *out, struct view in)
 {
+    static const char hex[] = "0123456789abcdef";
     static const char letters[256] = {
         ['"'] = '"', ['\\'] = '\\', ['\b'] = 'b', ['\f'] = 'f', ['\n'] = 'n', ['\r'] = 'r', ['\t'] = 't'};
 
@@ -258,7 +259,8 @@ void text_json_escape(struct bytes *out, struct view in)
             bytes_append(out, (char[]){'\\', letters[first]}, 2);
         } else if (first < 0x20 || first == 0x7f || (first == 0xc2 && in.data[1] < 0xa0)) {
             /* The last are the C1 controls: valid, but terminals execute them. */
-            bytes_printf(out, "\\u%04x", (unsigned)in.data[length - 1]);
+            bytes_append(
+                out, (char[]){'\\', 'u', '0', '0', hex[in.data[length - 1] >> 4], hex[in.data[length - 1] & 15]}, 6);
         } else {
             bytes_append(out, in.data, length);
         }

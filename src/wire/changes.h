@@ -9,7 +9,7 @@
 #include "wire/entry.h"
 #include "wire/record.h"
 
-#define CHANGES_BYTES_MAX (8u << 20)
+#define CHANGES_BYTES_MAX (32u << 20)
 
 enum key_event { KEY_SET, KEY_DELETED, KEY_EXPIRED };
 

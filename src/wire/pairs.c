@@ -382,7 +382,8 @@ static int take_ttl(struct pairs_reader *r, uint64_t *ms)
 {
     uint64_t seconds = 0;
 
-    if (r->fields[TTL].kind == LINE_ABSENT || view_equal(r->fields[TTL].raw, view_of_text("null")))
+    if (r->fields[TTL].kind == LINE_ABSENT ||
+        (r->fields[TTL].kind == LINE_LITERAL && r->fields[TTL].raw.data[0] == 'n'))
         return 0;
     if (json_line_number(&r->fields[TTL], &seconds) != 0 || seconds == 0 || seconds > RECORD_TTL_MAX_MS / 1000)
         return fail(r, "\"ttl\" is to be a whole number of seconds, 1 to 9000000000, without quotation marks");

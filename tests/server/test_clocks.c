@@ -102,6 +102,7 @@ START_TEST(a_restored_key_gets_a_clock_although_its_etag_is_lower)
 
     begin();
     command_part_append(&part, &(struct record){.key = view_of_text("k"), .ttl_ms = 1000});
+    m.s.store.client_restores = true; /* else the timer abandons it */
     restore = write_command((struct command){.op = COMMAND_RESTORE_BEGIN});
     write_command((struct command){.op = COMMAND_RESTORE_PART, .expected = restore, .value = bytes_view(&part)});
     set(3600000);

@@ -308,13 +308,13 @@ START_TEST(too_many_changes_are_made_but_not_listed)
     char key[COMMAND_KEY_MAX + 1];
 
     change_over();
-    for (unsigned i = 0; i < 20000; i++) {
+    for (unsigned i = 0; i < 70000; i++) {
         snprintf(key, sizeof key, "%0480u", i);
         set(key, 0);
     }
     ck_assert_int_eq(kv_store_commit(s), 0);
     ck_assert_str_eq(delete_prefix("0"), "?");
-    ck_assert_uint_eq(result.deleted, 20000);
+    ck_assert_uint_eq(result.deleted, 70000);
     ck_assert_uint_eq(kv_store_readable(s), last - 1);
     ck_assert_uint_eq(position()->hash, 0);
 }

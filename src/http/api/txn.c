@@ -88,23 +88,29 @@ static void answer_failed(struct exchange *x, struct view steps)
     struct service_result *result = x->worker->result;
     struct bytes *out = &x->worker->text, *value = &x->worker->value;
     struct txn_step step;
+    bool good = true;
 
     bytes_reset(out);
-    for (unsigned i = 0; txn_take(&steps, &step) && step.kind == TXN_COMPARE; i++) {
+    for (unsigned i = 0; good && txn_take(&steps, &step) && step.kind == TXN_COMPARE; i++) {
         if ((x->failed[i / 64] >> i % 64 & 1) == 0)
             continue;
-        service_get(x->http->node, step.key, out->size == 0 ? SERVICE_LINEARIZABLE : SERVICE_STALE, SERVICE_DEADLINE_MS,
+        service_get(x->http->node, step.key, x->status == 0 ? SERVICE_LINEARIZABLE : SERVICE_STALE, SERVICE_DEADLINE_MS,
                     value, result);
-        if (result->code != SERVICE_NOT_FOUND && !exchange_succeeded(x, REQUEST_WRITE))
+        good = result->code == SERVICE_OK || result->code == SERVICE_NOT_FOUND;
+        if (x->status == 0 && !good) {
+            exchange_refuse(x, REQUEST_WRITE);
             return;
+        }
+        if (x->status == 0)
+            exchange_stream_begin(x, &(struct stream){.status = 412, .type = "application/x-ndjson"}, &result->stamp);
         pairs_append_head(out, &(struct record){.key = step.key, .index = result->etag, .ttl_ms = result->ttl_ms});
         if (result->code == SERVICE_OK)
             pairs_append_value(out, &(struct pairs_value){.value = bytes_view(value)}, SIZE_MAX);
         else
             bytes_append_text(out, "}\n");
+        good = good && exchange_stream_write(x, out);
     }
-    exchange_send(x, &(struct reply){.status = 412, .type = "application/x-ndjson", .body = bytes_view(out)},
-                  &result->stamp);
+    exchange_stream_end(x, good);
 }
 
 /* Leaves a condition that failed to a worker, which can wait for reads. */

@@ -177,6 +177,7 @@ void exchange_finish(struct exchange *x, enum request_kind what, int status);
 /* A long body, sent in pieces by a worker: chunked, or for HTTP/1.0 until the connection ends,
  * unless its length is known before. */
 struct stream {
+    int status;        /* 0: 200 */
     const char *type;  /* Content-Type */
     struct view extra; /* complete header lines, each with CR LF */
     bool has_length;   /* `size` is the exact length */

@@ -191,12 +191,12 @@ void exchange_stream_begin(struct exchange *x, const struct stream *head, const 
     char *begin, *p;
 
     CHECK(x->status == 0);
-    x->status = 200;
+    x->status = head->status != 0 ? head->status : 200;
     x->has_length = head->has_length;
     x->close = x->close || !x->body_taken || (x->http_1_0 && !x->has_length);
     bytes_reset(out);
     begin = p = (char *)bytes_reserve(out, HEAD_MAX + head->extra.size);
-    p = put_head(p, x, 200, head->type, stamp);
+    p = put_head(p, x, x->status, head->type, stamp);
     if (head->extra.size > 0)
         p = put(p, (const char *)head->extra.data, head->extra.size);
     if (x->has_length)

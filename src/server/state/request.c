@@ -18,6 +18,7 @@
  * so their batches grow as long as they fill in time. */
 #define RENEWAL_UNIT      19u
 #define RENEWAL_WINDOW_US 150u
+#define WAKE_BYTES_MAX    (4u << 20) /* of changes: to look up more keys would hold the lock */
 
 static void append(struct request_list *l, struct request *r)
 {
@@ -316,7 +317,7 @@ void requests_changed(struct shared *s, const struct changes *changes)
 {
     struct key_change change;
 
-    if (changes->unlisted != 0)
+    if (changes->unlisted != 0 || changes->list.size > WAKE_BYTES_MAX)
         wake_all(s);
     else
         for (size_t at = 0; s->requests.waits_open > 0 && changes_next(changes, &at, &change);)
