@@ -141,7 +141,7 @@ static const struct {
                           "raftd: this server is stopping: nothing was changed"},
     [SERVICE_INVALID] = {400, "invalid", "", NULL, NULL},
     [SERVICE_CONFLICT] = {409, "conflict", "", NULL, NULL},
-    [SERVICE_QUARANTINED] = {503, "store_quarantined", RETRY, NULL, NULL},
+    [SERVICE_QUARANTINED] = {503, "map_doubted", RETRY, NULL, NULL},
     [SERVICE_OLD_FORMAT] = {503, "old_format", RETRY, NULL, NULL},
     [SERVICE_FAILED] = {500, "failed", "", NULL, NULL},
 };
