@@ -1,7 +1,6 @@
 #include "store/env_private.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,7 +9,6 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/codec.h"
-#include "base/text.h"
 
 #define CHECKSUM_SIZE 8u
 
@@ -56,9 +54,8 @@ bool env_is_replaced(struct env *e)
     unsigned moves = atomic_load(&e->moves);
     struct env_file *f = env_file_use(e);
     struct stat ours, there;
-    char path[PATH_MAX];
-    bool other = path_join(path, sizeof path, e->path, "data.mdb") == 0 && fstat(f->fd, &ours) == 0 &&
-                 stat(path, &there) == 0 && (ours.st_ino != there.st_ino || ours.st_dev != there.st_dev);
+    bool other = fstat(f->fd, &ours) == 0 && stat(e->data_path, &there) == 0 &&
+                 (ours.st_ino != there.st_ino || ours.st_dev != there.st_dev);
 
     env_file_release(e, f);
     return other && moves % 2 == 0 && atomic_load(&e->moves) == moves;
@@ -89,10 +86,8 @@ bool env_holds(struct env_reader *r, const void *data, size_t size)
 
 void env_reader_clear(struct env_reader *r)
 {
-    if (r->cursor != NULL)
-        mdb_cursor_close(r->cursor);
-    if (r->txn != NULL)
-        mdb_txn_abort(r->txn);
+    mdb_cursor_close(r->cursor); /* NULL is fine for both */
+    mdb_txn_abort(r->txn);
     r->cursor = NULL;
     r->txn = NULL;
 }
@@ -129,7 +124,7 @@ void env_close(struct env *e)
     if (e == NULL)
         return;
     CHECK(e->open == 0);
-    for (unsigned i = 0; i < e->count; i++)
+    for (unsigned i = 0; i < e->options.readers; i++)
         env_reader_clear(&e->readers[i]);
     if (e->file != NULL)
         env_file_release(e, e->file);
@@ -141,7 +136,8 @@ void env_close(struct env *e)
 
 MDB_dbi env_table(const struct env *e, unsigned which)
 {
-    return e->tables[which];
+    CHECK(which < e->options.table_count);
+    return FIRST_DBI + which;
 }
 
 MDB_val env_val(struct view v)
@@ -163,15 +159,13 @@ int env_write_failed(struct env *e, int err)
 
 int env_write_begin(struct env *e, MDB_txn **out)
 {
-    int rc, err;
+    int err = atomic_load(&e->failed);
 
-    if (atomic_load(&e->failed) != 0)
-        return atomic_load(&e->failed);
-    err = env_stay_ahead(e);
-    if (err != 0)
-        return env_write_failed(e, err);
-    rc = mdb_txn_begin(e->file->mdb, NULL, 0, out);
-    return rc == 0 ? 0 : env_write_failed(e, env_error(e, rc));
+    if (err == 0)
+        err = env_stay_ahead(e);
+    if (err == 0)
+        err = env_error(e, mdb_txn_begin(e->file->mdb, NULL, 0, out));
+    return env_write_failed(e, err);
 }
 
 /* After a commit that failed for lack of space the environment is usable, unless writing the meta
@@ -203,6 +197,11 @@ int env_write_abort(struct env *e, MDB_txn *txn, int err)
 {
     mdb_txn_abort(txn);
     return env_write_failed(e, err);
+}
+
+int env_write_end(struct env *e, MDB_txn *txn, int err)
+{
+    return err == 0 ? env_write_commit(e, txn) : env_write_abort(e, txn, err);
 }
 
 /* ---- reading ---- */
@@ -274,12 +273,12 @@ int env_reader_cursor(struct env *e, struct env_reader *r, unsigned table, MDB_c
 {
     int rc = 0;
 
-    if (r->cursor != NULL && mdb_cursor_dbi(r->cursor) != e->tables[table]) {
+    if (r->cursor != NULL && mdb_cursor_dbi(r->cursor) != env_table(e, table)) {
         mdb_cursor_close(r->cursor);
         r->cursor = NULL;
     }
     if (r->cursor == NULL)
-        rc = mdb_cursor_open(r->txn, e->tables[table], &r->cursor);
+        rc = mdb_cursor_open(r->txn, env_table(e, table), &r->cursor);
     else
         rc = mdb_cursor_renew(r->txn, r->cursor);
     if (rc != 0)
@@ -373,7 +372,7 @@ uint64_t env_used(struct env *e, MDB_txn *txn)
     uint64_t pages = 2 + pages_of(txn, FREE_DBI) + pages_of(txn, META_DBI); /* 2 meta pages */
 
     for (unsigned i = 0; i < e->options.table_count; i++)
-        pages += pages_of(txn, e->tables[i]); /* 0 if the format lacks it */
+        pages += pages_of(txn, env_table(e, i)); /* 0 if the format lacks it */
     return pages * e->page_size;
 }
 

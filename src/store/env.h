@@ -100,6 +100,7 @@ int env_error(struct env *e, int rc);
 int env_write_begin(struct env *e, MDB_txn **out);
 int env_write_commit(struct env *e, MDB_txn *txn);         /* ends it in any case */
 int env_write_abort(struct env *e, MDB_txn *txn, int err); /* ends it, returns err */
+int env_write_end(struct env *e, MDB_txn *txn, int err);   /* commits if err is 0, else aborts */
 
 /* ERR_NO_RESOURCES: all readers are in use */
 int env_read_begin(struct env *e, struct env_reader **out);

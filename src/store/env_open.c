@@ -22,22 +22,6 @@
 #define KIND_SIZE        8u
 #define FORMAT_NAME      "format"
 
-static int why_open(struct why *why, const char *path, uint64_t map_size, int rc)
-{
-    int err = env_error_at(path, rc);
-
-    if (rc == ENOMEM)
-        return why_set(why, err,
-                       "cannot reserve %" PRIu64
-                       " MiB of address space for %s, or there is no memory: raise \"ulimit -v\" and \"ulimit -d\"",
-                       map_size >> 20, path);
-    if (err == ERR_CORRUPT)
-        return why_set(why, err, "%s is damaged: %s", path, mdb_strerror(rc));
-    if (err == ERR_FORMAT)
-        return why_set(why, err, "%s was written by another version of LMDB: %s", path, mdb_strerror(rc));
-    return why_set(why, err, "cannot open %s: %s", path, mdb_strerror(rc));
-}
-
 int env_remove(const char *path)
 {
     /* "journal": of the log (log_journal.h) */
@@ -68,6 +52,22 @@ static uint64_t map_least_for(const char *path, const struct env_options *o)
         size < (uint64_t)st.st_size + o->headroom)
         size = (uint64_t)st.st_size + o->headroom;
     return size;
+}
+
+static int why_open(struct why *why, const char *path, const struct env_options *o, int rc)
+{
+    int err = env_error_at(path, rc);
+
+    if (rc == ENOMEM)
+        return why_set(why, err,
+                       "cannot reserve %" PRIu64
+                       " MiB of address space for %s, or there is no memory: raise \"ulimit -v\" and \"ulimit -d\"",
+                       map_least_for(path, o) >> 20, path);
+    if (err == ERR_CORRUPT)
+        return why_set(why, err, "%s is damaged: %s", path, mdb_strerror(rc));
+    if (err == ERR_FORMAT)
+        return why_set(why, err, "%s was written by another version of LMDB: %s", path, mdb_strerror(rc));
+    return why_set(why, err, "cannot open %s: %s", path, mdb_strerror(rc));
 }
 
 static void on_assert(MDB_env *mdb, const char *text)
@@ -132,20 +132,22 @@ static int put_format(MDB_txn *txn, const struct env_options *o, uint64_t format
     return rc == 0 ? env_txn_put_meta(txn, FORMAT_NAME, view_of(value, sizeof value)) : rc;
 }
 
-static int write_tables(MDB_env *mdb, const struct env_options *o)
+/* Returns LMDB's code. */
+static int write_tables(const char *path, const struct env_options *o)
 {
-    MDB_txn *txn;
-    MDB_dbi dbi;
-    int rc = mdb_txn_begin(mdb, NULL, 0, &txn);
+    MDB_env *mdb = NULL;
+    MDB_txn *txn = NULL;
+    int rc = mdb_start(path, o, &mdb);
 
-    if (rc != 0)
-        return rc;
-    rc = mdb_dbi_open(txn, NULL, 0, &dbi);
+    if (rc == 0)
+        rc = mdb_txn_begin(mdb, NULL, 0, &txn);
     if (rc == 0)
         rc = put_format(txn, o, o->format);
     if (rc == 0)
-        return mdb_txn_commit(txn);
-    mdb_txn_abort(txn);
+        rc = mdb_txn_commit(txn);
+    else
+        mdb_txn_abort(txn);
+    mdb_env_close(mdb);
     return rc;
 }
 
@@ -154,7 +156,6 @@ static int make(const char *path, const struct env_options *options, struct why 
 {
     struct env_options o = *options;
     char fresh[PATH_MAX];
-    MDB_env *mdb;
     int rc, err;
 
     if (path_add(fresh, path, ".new") != 0)
@@ -165,13 +166,9 @@ static int make(const char *path, const struct env_options *options, struct why 
     if (mkdir(fresh, 0700) != 0)
         return why_set(why, err_from_errno(errno), "cannot make %s: %s", fresh, strerror(errno));
     o.flags = 0; /* fully synced */
-    rc = mdb_start(fresh, &o, &mdb);
+    rc = write_tables(fresh, &o);
     if (rc != 0)
-        return why_open(why, fresh, map_least_for(fresh, &o), rc);
-    rc = write_tables(mdb, &o);
-    mdb_env_close(mdb);
-    if (rc != 0)
-        return why_open(why, fresh, map_least_for(fresh, &o), rc);
+        return why_open(why, fresh, &o, rc);
     err = dir_sync(fresh);
     if (err == 0)
         err = env_remove(path); /* a lock file without data */
@@ -182,52 +179,46 @@ static int make(const char *path, const struct env_options *options, struct why 
     return err == 0 ? 0 : why_set(why, err, "cannot make %s: %s", path, err_text(err));
 }
 
-static int make_if_missing(const char *path, const struct env_options *o, struct why *why)
+static int make_if_missing(struct env *e, struct why *why)
 {
-    char file[PATH_MAX];
-    struct stat st;
-
-    if (path_join(file, sizeof file, path, "data.mdb") != 0)
-        return why_set(why, ERR_TOO_LONG, "%s: the name is too long", path);
-    if (stat(file, &st) == 0)
+    if (path_join(e->data_path, sizeof e->data_path, e->path, "data.mdb") != 0)
+        return why_set(why, ERR_TOO_LONG, "%s: the name is too long", e->path);
+    if (access(e->data_path, F_OK) == 0)
         return 0;
     if (errno != ENOENT)
-        return why_set(why, err_from_errno(errno), "cannot open %s: %s", file, strerror(errno));
-    if (o->read_only)
-        return why_set(why, ERR_NOT_FOUND, "%s is not there", file);
-    return make(path, o, why);
+        return why_set(why, err_from_errno(errno), "cannot open %s: %s", e->data_path, strerror(errno));
+    if (e->options.read_only)
+        return why_set(why, ERR_NOT_FOUND, "%s is not there", e->data_path);
+    return make(e->path, &e->options, why);
 }
 
 static int check_format(struct env *e, MDB_txn *txn, const struct env_options *o, struct why *why)
 {
     struct view value;
     int err = env_meta_get(e, txn, FORMAT_NAME, &value);
-    uint64_t format;
 
     if (err == ERR_NOT_FOUND || (err == 0 && (value.size < KIND_SIZE || memcmp(value.data, o->kind, KIND_SIZE) != 0)))
         return why_set(why, ERR_FORMAT, "%s is not a %s of raftd, or it is damaged", e->path, o->kind);
-    if (err != 0 || value.size != KIND_SIZE + sizeof format)
+    if (err != 0 || value.size != KIND_SIZE + sizeof e->format)
         return why_set(why, ERR_CORRUPT, "%s is damaged: its format record is invalid", e->path);
-    format = codec_get_u64(value.data + KIND_SIZE);
-    e->format = format;
-    if (format > o->newest || format < o->oldest)
+    e->format = codec_get_u64(value.data + KIND_SIZE);
+    if (e->format > o->newest || e->format < o->oldest)
         return why_set(why, ERR_FORMAT,
                        "%s has format %" PRIu64 ", but this version of raftd knows only format %" PRIu64
                        " to format %" PRIu64,
-                       e->path, format, o->oldest, o->newest);
+                       e->path, e->format, o->oldest, o->newest);
     return 0;
 }
 
 static int open_tables(struct env *e, const struct env_options *o, struct why *why)
 {
-    MDB_txn *txn;
+    MDB_txn *txn = NULL;
     MDB_dbi meta;
     int err = 0;
     int rc = mdb_txn_begin(e->file->mdb, NULL, MDB_RDONLY, &txn);
 
-    if (rc != 0)
-        return why_open(why, e->path, map_least_for(e->path, o), rc);
-    rc = mdb_dbi_open(txn, NULL, 0, &meta);
+    if (rc == 0)
+        rc = mdb_dbi_open(txn, NULL, 0, &meta);
     if (rc == 0) {
         CHECK(meta == META_DBI);
         err = check_format(e, txn, o, why);
@@ -240,7 +231,7 @@ static int open_tables(struct env *e, const struct env_options *o, struct why *w
         rc = mdb_txn_commit(txn); /* a table's handle lives on only if its transaction commits */
     if (rc == MDB_NOTFOUND)
         rc = MDB_CORRUPTED; /* a table is missing */
-    return rc != 0 ? why_open(why, e->path, map_least_for(e->path, o), rc) : err;
+    return rc != 0 ? why_open(why, e->path, o, rc) : err;
 }
 
 static int check_disk(const char *path, struct why *why)
@@ -265,13 +256,10 @@ static struct env *env_new(const char *path, const struct env_options *o)
 
     e->path = xstrdup(path);
     e->options = *o;
-    for (unsigned i = 0; i < o->table_count; i++)
-        e->tables[i] = FIRST_DBI + i;
     e->guard = (struct guard){.path = e->path, .note = o->note, .text = o->note_text, .advice = o->advice};
     e->file = xcalloc(1, sizeof *e->file);
     e->file->users = 1;
     e->file->sync_fd = -1;
-    e->count = o->readers;
     e->readers = xcalloc(o->readers, sizeof *e->readers);
     for (unsigned i = o->readers; i-- > 0;) {
         e->readers[i].id = i;
@@ -284,22 +272,20 @@ static struct env *env_new(const char *path, const struct env_options *o)
 
 /* Finds the mapping of LMDB's file in /proc/self/maps, because LMDB does not tell. If that fails,
  * addresses are not checked. */
-static void find_mapping(const struct env_file *f, struct guard *out)
+static void find_mapping(struct env_file *f)
 {
     FILE *maps = fopen("/proc/self/maps", "re");
     unsigned long long begin, end, inode;
     char line[PATH_MAX + 128];
     struct stat st;
 
-    out->base = NULL;
-    out->size = 0;
     if (maps == NULL)
         return;
-    while (fstat(f->fd, &st) == 0 && out->base == NULL && fgets(line, sizeof line, maps) != NULL) {
+    while (fstat(f->fd, &st) == 0 && f->guard.base == NULL && fgets(line, sizeof line, maps) != NULL) {
         if (sscanf(line, "%llx-%llx %*s %*x %*x:%*x %llu", &begin, &end, &inode) != 3 || inode != st.st_ino)
             continue;
-        out->base = (const void *)(uintptr_t)begin;
-        out->size = (size_t)(end - begin);
+        f->guard.base = (const void *)(uintptr_t)begin;
+        f->guard.size = (size_t)(end - begin);
     }
     fclose(maps);
 }
@@ -308,7 +294,7 @@ void env_watch(struct env *e, struct env_file *f)
 {
     guard_forget(&f->guard);
     f->guard = e->guard;
-    find_mapping(f, &f->guard);
+    find_mapping(f);
     mdb_env_set_userctx(f->mdb, &f->guard);
     mdb_env_set_assert(f->mdb, on_assert);
     guard_watch(&f->guard);
@@ -324,18 +310,6 @@ void env_note_sizes(struct env *e)
     e->ready = fstat(e->file->fd, &file) == 0 ? (uint64_t)file.st_size : 0;
 }
 
-static int open_for_sync(struct env *e, struct why *why)
-{
-    char file[PATH_MAX];
-    int err = path_join(file, sizeof file, e->path, "data.mdb");
-
-    if (err == 0)
-        e->file->sync_fd = open(file, O_RDONLY | O_CLOEXEC);
-    if (err == 0 && e->file->sync_fd < 0)
-        err = err_from_errno(errno);
-    return err == 0 ? 0 : why_set(why, err, "cannot open %s/data.mdb: %s", e->path, err_text(err));
-}
-
 static int open_file(struct env *e, struct why *why)
 {
     struct env_options o = e->options;
@@ -347,16 +321,16 @@ static int open_file(struct env *e, struct why *why)
     else
         err = check_disk(e->path, why);
     if (err == 0)
-        err = make_if_missing(e->path, &o, why);
+        err = make_if_missing(e, why);
     if (err != 0)
         return err;
     rc = mdb_start(e->path, &o, &e->file->mdb);
     if (rc != 0)
-        return why_open(why, e->path, map_least_for(e->path, &o), rc);
+        return why_open(why, e->path, &o, rc);
     mdb_env_get_fd(e->file->mdb, &e->file->fd);
-    err = open_for_sync(e, why);
-    if (err != 0)
-        return err;
+    e->file->sync_fd = open(e->data_path, O_RDONLY | O_CLOEXEC);
+    if (e->file->sync_fd < 0)
+        return why_set(why, err_from_errno(errno), "cannot open %s: %s", e->data_path, err_text(err_from_errno(errno)));
     env_watch(e, e->file);
     /* slots of killed processes would keep old pages from being reused */
     mdb_reader_check(e->file->mdb, &dead);

@@ -2,6 +2,7 @@
 #ifndef STORE_ENV_PRIVATE_H
 #define STORE_ENV_PRIVATE_H
 
+#include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -29,10 +30,10 @@ struct env {
     /* changed by the writer, under the lock; so the writer reads it without */
     struct env_file *file;
     char *path;
+    char data_path[PATH_MAX]; /* of data.mdb in it */
     struct env_options options;
     struct guard guard; /* finds it by the threads that work on it */
     uint64_t format;    /* of the file that was opened first */
-    MDB_dbi tables[ENV_TABLES_MAX];
     uint64_t page_size, map_pages;
     /* bytes of the file that are allocated and written, maybe with zeros; writer only */
     uint64_t ready;
@@ -50,7 +51,6 @@ struct env {
     pthread_mutex_t lock; /* a leaf: guards the pool below */
     struct env_reader *idle;
     unsigned open;
-    unsigned count;
     struct env_reader *readers;
 };
 

@@ -82,8 +82,6 @@ int env_swap(struct env *e, struct env *shadow)
     int err = env_sync(shadow);
 
     CHECK(shadow->open == 0);
-    for (unsigned i = 0; i < ENV_TABLES_MAX; i++)
-        CHECK(e->tables[i] == shadow->tables[i]);
     if (err == 0)
         err = env_error(shadow, mdb_env_set_flags(shadow->file->mdb, MDB_NOSYNC, 0));
     if (err != 0)

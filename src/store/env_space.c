@@ -149,7 +149,7 @@ static size_t newest_to_trim(struct env *e, const struct env_reader *own)
     size_t newest = (e->options.flags & MDB_NOMETASYNC) != 0 ? last - 1 : last;
 
     pthread_mutex_lock(&e->lock);
-    for (unsigned i = 0; i < e->count; i++)
+    for (unsigned i = 0; i < e->options.readers; i++)
         if (&e->readers[i] != own && e->readers[i].file == e->file && e->readers[i].since < newest)
             newest = e->readers[i].since;
     pthread_mutex_unlock(&e->lock);
