@@ -27,7 +27,6 @@
 /* A generation of the journal that is not checkpointed, merged into one write. */
 struct generation {
     uint64_t number; /* 0: none */
-    bool closed;     /* complete: the checkpointer may take it */
     struct raft_hard_state hard;
     struct raft_pos base;
     raft_index first; /* index of the first entry; count follow */
@@ -39,18 +38,18 @@ struct generation {
 struct log_store {
     struct log_table *table;
     struct log_journal *journal;
-    /* the log on disk, and the copy that log_store_state returned; for the writer only */
+    /* the log on disk, and the copy that log_store_state returned; the writer changes `shape` under
+     * memory_lock */
     struct log_shape shape, shown;
     /* As of the last write, so that a write asks only once; for the writer only. */
     uint64_t used;
     /* LMDB still has many entries that the journal deleted, unless it was checkpointed since */
     bool deletions_pending;
-    atomic_bool checkpoint_due; /* a generation is closed */
+    _Atomic(struct generation *) closed; /* complete: the checkpointer may take it; NULL: none */
 
     pthread_mutex_t table_lock; /* held while LMDB is written */
 
     pthread_mutex_t memory_lock; /* a leaf: guards what follows */
-    raft_index first, last;
     /* by number % 2; a closed one changes only under table_lock */
     struct generation generations[2];
     /* first and last entry of the tables as of their last commit */
@@ -107,7 +106,7 @@ static void generation_clear(struct generation *g)
  * has. */
 static void note_use(struct log_store *s)
 {
-    uint64_t all = s->table_last + 1 - s->table_first, deferred = s->first - s->table_first;
+    uint64_t all = s->table_last + 1 - s->table_first, deferred = s->shape.base.index + 1 - s->table_first;
     uint64_t deleted = deferred < all ? deferred : all, each = all == 0 ? 0 : s->table_used / all;
 
     s->used =
@@ -120,12 +119,10 @@ static void add_journaled(struct log_store *s, uint64_t number, const struct log
 {
     struct generation *g = generation_of(s, number);
 
-    log_shape_write(&s->shape, w, base);
     pthread_mutex_lock(&s->memory_lock);
+    log_shape_write(&s->shape, w, base);
     g->number = number;
     generation_add(g, w, base);
-    s->first = base.index + 1;
-    s->last = s->shape.last;
     note_use(s);
     pthread_mutex_unlock(&s->memory_lock);
 }
@@ -142,60 +139,48 @@ static void note_table(struct log_store *s)
 /* Writes a generation to LMDB. With table_lock. */
 static int checkpoint_generation(struct log_store *s, struct generation *g)
 {
-    struct log_write w = {.hard = g->hard, .first = 1, .last = 0, .entries = g->entries};
-    struct generation taken;
-    int err;
+    const raft_index first = g->count > 0 ? g->first : 1;
+    const struct log_write w = {.hard = g->hard, .first = first, .last = first + g->count - 1, .entries = g->entries};
+    struct generation taken = *g;
+    int err = log_table_write(s->table, &w, g->base, g->number);
 
-    if (g->count > 0) {
-        w.first = g->first;
-        w.last = g->first + g->count - 1;
-    }
-    err = log_table_write(s->table, &w, g->base, g->number);
     if (err != 0)
         return err;
     pthread_mutex_lock(&s->memory_lock);
-    taken = *g;
     *g = (struct generation){.number = 0};
-    if (taken.closed)
-        atomic_store(&s->checkpoint_due, false);
+    if (g == atomic_load(&s->closed))
+        atomic_store(&s->closed, NULL);
     note_table(s);
     pthread_mutex_unlock(&s->memory_lock);
     generation_clear(&taken);
     return 0;
 }
 
-static struct generation *closed_generation(struct log_store *s)
-{
-    struct generation *found = NULL;
-
-    pthread_mutex_lock(&s->memory_lock);
-    for (unsigned i = 0; i < 2; i++)
-        if (s->generations[i].closed)
-            found = &s->generations[i];
-    pthread_mutex_unlock(&s->memory_lock);
-    return found;
-}
-
 bool log_store_wants_checkpoint(struct log_store *s)
 {
-    return atomic_load(&s->checkpoint_due);
+    return atomic_load(&s->closed) != NULL;
 }
 
 static int checkpoint_closed(struct log_store *s)
 {
-    struct generation *g = closed_generation(s);
+    struct generation *g = atomic_load(&s->closed);
 
     return g == NULL ? 0 : checkpoint_generation(s, g);
 }
 
-int log_store_checkpoint(struct log_store *s)
+static int with_table_lock(struct log_store *s, int (*checkpoint)(struct log_store *))
 {
     int err;
 
     pthread_mutex_lock(&s->table_lock);
-    err = checkpoint_closed(s);
+    err = checkpoint(s);
     pthread_mutex_unlock(&s->table_lock);
     return err;
+}
+
+int log_store_checkpoint(struct log_store *s)
+{
+    return with_table_lock(s, checkpoint_closed);
 }
 
 /* Writes everything to LMDB. A record whose append failed, but which may be on the disk, becomes
@@ -241,16 +226,6 @@ static int replay(void *context, uint64_t number, const struct log_write *w, str
     return 0;
 }
 
-static int make_journal(struct log_store *s, const char *path, struct why *why)
-{
-    int err = log_journal_make(path, why);
-
-    if (err != 0)
-        return err;
-    err = log_table_adopt_journal(s->table);
-    return err == 0 ? 0 : why_set(why, err, "%s cannot be written: %s", path, err_text(err));
-}
-
 /* The store gets its journal only after all of it was read. If a damaged one were set,
  * log_store_close would checkpoint the records before the damage, and the next start would not
  * notice it. */
@@ -268,8 +243,7 @@ static int read_journal(struct log_store *s, const char *path, struct why *why)
     }
     s->journal = journal;
     before = generation_of(s, log_journal_generation(journal) - 1);
-    before->closed = before->number != 0;
-    atomic_store(&s->checkpoint_due, before->closed);
+    atomic_store(&s->closed, before->number != 0 ? before : NULL);
     return 0;
 }
 
@@ -285,11 +259,7 @@ int log_store_open(const char *path, uint64_t max_size, struct log_store **out, 
         goto out;
     log_shape_copy(&s->shape, &s->table->shape);
     note_table(s);
-    s->first = s->shape.base.index + 1;
-    s->last = s->shape.last;
-    err = s->table->journal.salt == 0 ? make_journal(s, path, why) : 0;
-    if (err == 0)
-        err = read_journal(s, path, why);
+    err = read_journal(s, path, why);
     if (err != 0)
         goto out;
     note_use(s);
@@ -381,14 +351,12 @@ static int write_table(struct log_store *s, const struct log_write *w, struct ra
 
     if (err != 0)
         return err;
-    log_shape_write(&s->shape, w, base);
     pthread_mutex_lock(&s->memory_lock);
+    log_shape_write(&s->shape, w, base);
     for (unsigned i = 0; i < 2; i++)
         generation_clear(&s->generations[i]);
-    atomic_store(&s->checkpoint_due, false);
+    atomic_store(&s->closed, NULL);
     note_table(s);
-    s->first = s->shape.base.index + 1;
-    s->last = s->shape.last;
     note_use(s);
     pthread_mutex_unlock(&s->memory_lock);
     return 0;
@@ -418,26 +386,11 @@ static int write_through(struct log_store *s, const struct log_write *w, struct 
     return err;
 }
 
-static int lock_and_checkpoint_all(struct log_store *s)
-{
-    int err;
-
-    pthread_mutex_lock(&s->table_lock);
-    err = checkpoint_all(s);
-    pthread_mutex_unlock(&s->table_lock);
-    return err;
-}
-
 /* Continues the journal in its other half, which is checkpointed, and leaves this one to the
  * checkpointer. */
 static void switch_journal_half(struct log_store *s)
 {
-    struct generation *g = generation_of(s, log_journal_generation(s->journal));
-
-    pthread_mutex_lock(&s->memory_lock);
-    g->closed = true;
-    atomic_store(&s->checkpoint_due, true);
-    pthread_mutex_unlock(&s->memory_lock);
+    atomic_store(&s->closed, generation_of(s, log_journal_generation(s->journal)));
     log_journal_next(s->journal);
     FAILPOINT("journal-turned");
 }
@@ -453,57 +406,46 @@ static bool recheck_deletions(struct log_store *s)
 /* Makes sure that the journal has space, by a checkpoint if necessary. */
 static int make_journal_space(struct log_store *s, uint64_t bytes)
 {
-    int err = s->deletions_pending && recheck_deletions(s) ? lock_and_checkpoint_all(s) : 0;
+    int err = s->deletions_pending && recheck_deletions(s) ? with_table_lock(s, checkpoint_all) : 0;
 
     if (err != 0 && err != ERR_NO_SPACE) /* no problem if the journal has space */
         return err;
     if (log_journal_has_space(s->journal, bytes))
         return 0;
     if (log_journal_unsure(s->journal))
-        return lock_and_checkpoint_all(s);
+        return with_table_lock(s, checkpoint_all);
     err = log_store_checkpoint(s);
     if (err == 0)
         switch_journal_half(s);
     return err;
 }
 
-/* Returns the part of the write from `first` on that fits into one record. */
-static struct log_write next_part(const struct log_write *w, raft_index first, uint64_t *bytes)
-{
-    struct log_write part = *w;
-
-    *bytes = 0;
-    if (first > w->last)
-        return part;
-    part.first = part.last = first;
-    part.entries = w->entries + (first - w->first);
-    *bytes = part.entries[0]->size;
-    while (part.last < w->last && *bytes + part.entries[part.last + 1 - first]->size <= JOURNAL_RECORD_MAX) {
-        *bytes += part.entries[part.last + 1 - first]->size;
-        part.last++;
-    }
-    return part;
-}
-
 /* If there is no space for a later record, the earlier ones stay: they are the beginning of the
  * write that will be tried again. */
 static int write_journal(struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
-    raft_index first = w->first;
+    struct log_write part = *w;
 
-    do {
+    for (;;) {
         uint64_t bytes = 0;
-        struct log_write part = next_part(w, first, &bytes);
-        int err = make_journal_space(s, bytes);
+        unsigned count = 0; /* of the entries that fit into one record; each fits by itself */
+        int err;
 
+        while (part.first + count <= w->last && bytes + part.entries[count]->size <= JOURNAL_RECORD_MAX)
+            bytes += part.entries[count++]->size;
+        part.last = count > 0 ? part.first + count - 1 : w->last;
+        err = make_journal_space(s, bytes);
         if (err == 0)
             err = log_journal_append(s->journal, &part, base);
         if (err != 0)
             return err;
         add_journaled(s, log_journal_generation(s->journal), &part, base);
-        first = part.last + 1;
-    } while (first <= w->last);
-    if (s->deletions_pending && !atomic_load(&s->checkpoint_due))
+        if (part.last == w->last)
+            break;
+        part.first += count;
+        part.entries += count;
+    }
+    if (s->deletions_pending && !log_store_wants_checkpoint(s))
         switch_journal_half(s);
     return 0;
 }
@@ -565,17 +507,12 @@ int log_store_write(struct log_store *s, const struct log_write *w)
 /* The entry, if it is in memory. The newer generation has all entries from its first one on. */
 static struct entry *entry_in_memory(const struct log_store *s, raft_index index)
 {
-    const struct generation *newer = &s->generations[0], *older = &s->generations[1];
+    const unsigned newer = s->generations[0].number < s->generations[1].number;
+    const struct generation *g = &s->generations[newer];
 
-    if (newer->number < older->number) {
-        newer = older;
-        older = &s->generations[0];
-    }
-    if (newer->count > 0 && index >= newer->first)
-        return index - newer->first < newer->count ? newer->entries[index - newer->first] : NULL;
-    if (older->count > 0 && index >= older->first)
-        return index - older->first < older->count ? older->entries[index - older->first] : NULL;
-    return NULL;
+    if (g->count == 0 || index < g->first)
+        g = &s->generations[1 - newer];
+    return index >= g->first && index - g->first < g->count ? g->entries[index - g->first] : NULL;
 }
 
 /* Returns how many entries were found in memory. If 0, `first` is in LMDB, and *limit becomes the
@@ -609,9 +546,9 @@ int log_store_read(struct log_store *s, raft_index first, raft_index last, uint6
     CHECK(first <= last);
     CHECK(max_count > 0);
     pthread_mutex_lock(&s->memory_lock);
-    there = first >= s->first && first <= s->last;
-    if (last > s->last)
-        last = s->last;
+    there = first > s->shape.base.index && first <= s->shape.last;
+    if (last > s->shape.last)
+        last = s->shape.last;
     if (there)
         n = read_from_memory(s, first, &last, max_bytes, max_count, out);
     pthread_mutex_unlock(&s->memory_lock);

@@ -13,22 +13,20 @@
 struct log_table {
     struct env *env;
     struct log_shape shape;
-    struct log_journal_id journal; /* salt 0: there is none yet */
-    uint64_t used;                 /* bytes */
-    bool raised;                   /* it has the format LOG_STORE_FORMAT */
+    struct log_journal_id journal;
+    uint64_t used; /* bytes */
+    bool raised;   /* it has the format LOG_STORE_FORMAT */
 };
 
-/* Errors as log_store_open. */
+/* Makes the journal of a new log, too. Errors as log_store_open. */
 int log_table_open(const char *path, uint64_t max_size, struct log_table **out, struct why *why);
 void log_table_close(struct log_table *t); /* NULL is fine */
 
-/* Notes that a journal was made, and chooses its salt. From now on this log cannot be opened
- * without it. */
-int log_table_adopt_journal(struct log_table *t);
 int log_table_raise_format(struct log_table *t);
 
 /* One transaction: the write *w (except keep_from), the deletion of everything up to `base`, and
- * the note that the journal is checkpointed up to `checkpointed`. Errors as for log_store_write. */
+ * the note that the journal is checkpointed up to `checkpointed`. With w->reset, `base` is
+ * w->base. Errors as for log_store_write. */
 int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed);
 
 /* As log_store_read, for committed entries. */

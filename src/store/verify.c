@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/codec.h"
 #include "store/kv_private.h"
@@ -59,8 +58,7 @@ struct store_walk {
     struct kv_store *kv;
     MDB_txn *txn;
     unsigned table;
-    uint8_t last[RECORD_KEY_MAX];
-    size_t last_size;
+    struct view last; /* the key before; valid as long as the transaction */
     uint64_t count, sum;
 };
 
@@ -76,10 +74,9 @@ static void look_at_record(void *context, const MDB_val *k, const MDB_val *data)
         verify_fault(w->v, "record %" PRIu64 ": its key has %zu bytes", w->count, key.size);
         return;
     }
-    if (w->last_size > 0 && view_compare(view_of(w->last, w->last_size), key) >= 0)
+    if (w->last.size > 0 && view_compare(w->last, key) >= 0)
         verify_fault(w->v, "record %" PRIu64 ": its key is not greater than the one before it", w->count);
-    memcpy(w->last, key.data, key.size);
-    w->last_size = key.size;
+    w->last = key;
     if (kv_record_split(key, data, &r) != 0)
         verify_fault(w->v, "record %" PRIu64 ": its hash is not that of its key, index and value", w->count);
     if (kv_record_head(key, data, &r, &hash) != 0)
@@ -99,21 +96,16 @@ static int walk_table(struct env *env, MDB_txn *txn, unsigned table,
 {
     MDB_cursor *c = NULL;
     MDB_val key, data;
-    MDB_stat st;
+    MDB_stat st = {.ms_entries = 0};
     uint64_t seen = 0;
     int err = env_error(env, mdb_stat(txn, env_table(env, table), &st));
 
     if (err == 0)
         err = env_error(env, mdb_cursor_open(txn, env_table(env, table), &c));
-    if (err != 0)
-        return err;
     *expected = st.ms_entries;
-    while (seen++ <= *expected) { /* a damaged tree may have cycles */
-        err = env_error(env, mdb_cursor_get(c, &key, &data, MDB_NEXT));
-        if (err != 0)
-            break;
+    /* The count ends the walk, because a damaged tree may have cycles. */
+    while (err == 0 && seen++ <= *expected && (err = env_error(env, mdb_cursor_get(c, &key, &data, MDB_NEXT))) == 0)
         look(context, &key, &data);
-    }
     mdb_cursor_close(c);
     return err == ERR_NOT_FOUND ? 0 : err;
 }
