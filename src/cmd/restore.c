@@ -41,9 +41,10 @@ struct restoration {
     int fd;
     uint8_t piece[PIECE_BYTES]; /* read and not yet used */
     size_t size;
-    bool ended; /* the reader of lines has all of the input */
     struct datadir *datadir;
     struct dump_file *dump;
+    struct pairs_reader *lines;  /* NULL: the input is a dump */
+    struct dump_writer *writer;  /* of the dump that is made from lines */
     struct dump_header header;   /* of the dump */
     struct kv_position position; /* of the new store */
     struct identity identity;
@@ -55,11 +56,8 @@ struct restoration {
 /* Reads the next bytes of the file into `piece`; none at its end. */
 static int read_piece(struct restoration *r, struct why *why)
 {
-    ssize_t n = 0;
+    ssize_t n = TEMP_FAILURE_RETRY(read(r->fd, r->piece, sizeof r->piece));
 
-    do
-        n = read(r->fd, r->piece, sizeof r->piece);
-    while (n < 0 && errno == EINTR);
     if (n < 0)
         return why_set(why, err_from_errno(errno), "cannot read %s: %s", r->from, strerror(errno));
     r->size = (size_t)n;
@@ -79,30 +77,13 @@ static int open_source(struct restoration *r, const char *file, struct why *why)
     return r->size > 0 ? 0 : why_set(why, ERR_FORMAT, "%s is empty", r->from);
 }
 
-static int write_error(int err, struct why *why)
+static int explain_write(int err, struct why *why)
 {
-    return why_set(why, err, "cannot write the backup into the data directory: %s", err_text(err));
-}
-
-/* Copies a dump that comes through a pipe to a file. */
-static int spool(struct restoration *r, struct why *why)
-{
-    uint64_t offset = 0;
-    int err = 0;
-
-    while (err == 0 && r->size > 0) {
-        err = dump_file_write(r->dump, offset, view_of(r->piece, r->size));
-        if (err != 0)
-            return write_error(err, why);
-        offset += r->size;
-        err = read_piece(r, why);
-    }
-    return err;
+    return err == 0 ? 0 : why_set(why, err, "cannot write the backup into the data directory: %s", err_text(err));
 }
 
 /* Converts an item of a backup in lines to a record of a dump. */
-static int take_item(struct dump_writer *w, enum pairs_step step, const struct pairs_item *item, struct restoration *r,
-                     struct why *why)
+static int take_item(struct restoration *r, enum pairs_step step, const struct pairs_item *item, struct why *why)
 {
     struct record record = item->pair;
     int err = 0;
@@ -113,60 +94,37 @@ static int take_item(struct dump_writer *w, enum pairs_step step, const struct p
         if (item->index >= POSITION_LIMIT || item->term >= POSITION_LIMIT)
             return why_set(why, ERR_FORMAT, "%s: line 1: no server has such an index or term", r->from);
         r->header.changed = r->header.position.index;
-        dump_writer_header(w, &r->header);
+        dump_writer_header(r->writer, &r->header);
     } else if (step == PAIRS_PAIR) {
         if (record.index == 0 || record.index > r->header.position.index)
             record.index = r->header.position.index;
         if (record.created == 0 || record.created > record.index)
             record.created = record.index;
-        err = dump_writer_record(w, &record);
+        err = dump_writer_record(r->writer, &record);
     }
-    return err == 0 ? 0 : write_error(err, why);
+    return explain_write(err, why);
 }
 
-static int feed_lines(struct restoration *r, struct pairs_reader *in, struct why *why)
+/* Adds `piece` to the dump; an empty one ends it. */
+static int take_piece(struct restoration *r, struct why *why)
 {
-    int err = r->size > 0 ? 0 : read_piece(r, why);
-
-    if (err != 0)
-        return err;
-    if (r->size > 0)
-        pairs_reader_feed(in, view_of(r->piece, r->size));
-    else
-        pairs_reader_end(in);
-    r->ended = r->size == 0;
-    r->size = 0;
-    return 0;
-}
-
-static int convert(struct restoration *r, struct why *why)
-{
-    struct dump_writer *w = dump_writer_new(r->dump, NULL);
-    struct pairs_reader *in = pairs_reader_new();
-    enum pairs_step step = PAIRS_WANTS_MORE;
+    enum pairs_step step = PAIRS_HEADER;
     struct pairs_item item;
-    struct dump_id id;
     int err = 0;
 
-    while (err == 0) {
-        err = pairs_reader_next(in, &step, &item);
+    if (r->lines == NULL)
+        return explain_write(dump_file_write(r->dump, dump_file_size(r->dump), view_of(r->piece, r->size)), why);
+    if (r->size > 0)
+        pairs_reader_feed(r->lines, view_of(r->piece, r->size));
+    else
+        pairs_reader_end(r->lines);
+    while (err == 0 && step != PAIRS_WANTS_MORE) {
+        err = pairs_reader_next(r->lines, &step, &item);
         if (err != 0)
-            why_set(why, err, "%s: %s", r->from, pairs_reader_fault(in));
-        else if (step != PAIRS_WANTS_MORE)
-            err = take_item(w, step, &item, r, why);
-        else if (r->ended)
-            break;
-        else
-            err = feed_lines(r, in, why);
+            return why_set(why, err, "%s: %s", r->from, pairs_reader_fault(r->lines));
+        err = take_item(r, step, &item, why);
     }
-    if (err == 0) {
-        err = dump_writer_end(w, &id);
-        if (err != 0)
-            write_error(err, why);
-    }
-    pairs_reader_free(in);
-    dump_writer_free(w);
-    return err;
+    return err == 0 && r->size == 0 ? explain_write(dump_writer_end(r->writer, NULL), why) : err;
 }
 
 /* Makes the backup available as a dump in a file, from either format and from a file or a pipe. */
@@ -181,29 +139,31 @@ static int take_backup(struct restoration *r, const char *file, struct why *why)
         return err == 0 ? 0 : why_set(why, err, "cannot open %s: %s", file, err_text(err));
     }
     r->dump = dump_file_new(datadir_path(r->datadir, DATADIR_SCRATCH));
-    err = dump_file_create_nameless(r->dump);
-    if (err != 0)
-        return write_error(err, why);
-    return lines ? convert(r, why) : spool(r, why);
+    r->lines = lines ? pairs_reader_new() : NULL;
+    r->writer = dump_writer_new(r->dump, NULL);
+    err = explain_write(dump_file_create_nameless(r->dump), why);
+    while (err == 0 && (err = take_piece(r, why)) == 0 && r->size > 0)
+        err = read_piece(r, why);
+    pairs_reader_free(r->lines);
+    dump_writer_free(r->writer);
+    return err;
 }
 
 /* Checks the whole backup before anything is made of it, reads its header, and counts its keys. */
 static int check_backup(struct restoration *r, struct why *why)
 {
     struct dump_reader *in = dump_reader_new(r->dump);
-    enum dump_step step = DUMP_WANTS_MORE;
     struct record record;
     int err = 0;
 
-    while (err == 0 && step != DUMP_END) {
-        err = dump_reader_next(in, &step, &record);
-        r->keys += err == 0 && step == DUMP_RECORD;
-    }
-    if (err != 0)
+    while ((err = dump_reader_record(in, &record)) == 0)
+        r->keys++;
+    r->header = *dump_reader_header(in);
+    if (err == ERR_NOT_FOUND)
+        err = 0;
+    else
         why_set(why, err, "%s is not a complete backup: at byte %" PRIu64 ", %s", r->from, dump_reader_offset(in),
                 dump_reader_fault(in));
-    else
-        r->header = *dump_reader_header(in);
     if (err == 0 && (r->header.position.index >= POSITION_LIMIT || r->header.position.term >= POSITION_LIMIT))
         err = why_set(why, ERR_FORMAT, "%s: no server has such an index or term", r->from);
     dump_reader_free(in);
@@ -249,22 +209,15 @@ static int write_map(struct restoration *r, struct why *why)
 static int write_log(struct restoration *r, struct why *why)
 {
     const struct raft_pos at = r->position.applied;
-    const struct log_write w = {.hard = {.term = at.term},
-                                .reset = true,
-                                .base = at,
-                                .first = at.index + 1,
-                                .last = at.index,
-                                .keep_from = at.index + 1};
+    const struct log_write w = {.hard = {.term = at.term}, .reset = true, .base = at, .first = 1, .last = 0};
     struct log_store *log = NULL;
     int err = log_store_open(datadir_path(r->datadir, DATADIR_LOG), ENV_MAX_SIZE, &log, why);
 
-    if (err == 0) {
-        err = log_store_write(log, &w);
-        if (err != 0)
-            why_set(why, err, "the log cannot be written: %s", err_text(err));
-    }
+    if (err != 0)
+        return err;
+    err = log_store_write(log, &w);
     log_store_close(log);
-    return err;
+    return err == 0 ? 0 : why_set(why, err, "the log cannot be written: %s", err_text(err));
 }
 
 static int restore(struct restoration *r, const char *file, const char *path, const char *name, struct why *why)
@@ -310,7 +263,6 @@ int restore_main(int argc, char **argv)
         return SUBCOMMAND_USAGE;
     }
     r = xcalloc(1, sizeof *r);
-    r->fd = -1;
     err = restore(r, arguments[0], arguments[1], name, &why);
     if (err == 0) {
         printf("%" PRIu64 " keys as of entry %" PRIu64 " of cluster %" PRIu64 " are now cluster %" PRIu64

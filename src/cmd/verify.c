@@ -12,7 +12,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/check.h"
 #include "base/err.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
@@ -38,16 +37,16 @@ struct source {
     FILE *file;
     struct verify v;
     struct view piece; /* read last; empty at the end, and after an error, which was printed */
-    uint8_t buffer[PIECE_BYTES];
 };
 
 static void read_piece(struct source *s)
 {
-    size_t size = fread(s->buffer, 1, sizeof s->buffer, s->file);
+    static uint8_t buffer[PIECE_BYTES];
+    size_t size = fread(buffer, 1, sizeof buffer, s->file);
 
     if (ferror(s->file))
         verify_fault(&s->v, "it cannot be read: %s", strerror(errno));
-    s->piece = view_of(s->buffer, s->v.faults == 0 ? size : 0);
+    s->piece = view_of(buffer, s->v.faults == 0 ? size : 0);
 }
 
 static void print_whole(const struct source *s, const char *kind, uint64_t cluster, struct raft_pos pos, uint64_t keys)
@@ -60,27 +59,23 @@ static void verify_dump(struct source *s)
 {
     struct dump_decoder *d = dump_decoder_new();
     uint64_t records = 0;
-    enum dump_step step = DUMP_WANTS_MORE;
+    enum dump_step step;
     struct record record;
-    const char *fault = NULL;
     bool end = false;
+    int err = 0;
 
-    dump_decoder_feed(d, s->piece);
-    while (s->piece.size > 0 && fault == NULL) {
-        if (dump_decoder_next(d, &step, &record) != 0)
-            fault = dump_decoder_fault(d);
-        else if (step == DUMP_WANTS_MORE) {
-            read_piece(s);
-            dump_decoder_feed(d, s->piece);
+    while (err == 0 && s->piece.size > 0) {
+        dump_decoder_feed(d, s->piece);
+        while ((err = dump_decoder_next(d, &step, &record)) == 0 && step != DUMP_WANTS_MORE) {
+            records += step == DUMP_RECORD;
+            end = step == DUMP_END;
         }
-        records += fault == NULL && step == DUMP_RECORD;
-        end = end || step == DUMP_END;
+        if (err == 0)
+            read_piece(s);
     }
-    if (fault == NULL && !end && s->v.faults == 0)
-        fault = "it ends before its trailer does";
-    if (fault != NULL)
+    if (s->v.faults == 0 && (err != 0 || !end))
         verify_fault(&s->v, "at byte %" PRIu64 ", after %" PRIu64 " records: %s", dump_decoder_offset(d), records,
-                     fault);
+                     err != 0 ? dump_decoder_fault(d) : "it ends before its trailer does");
     if (s->v.faults == 0)
         print_whole(s, "dump", dump_decoder_header(d)->cluster, dump_decoder_header(d)->position, records);
     dump_decoder_free(d);
@@ -117,20 +112,14 @@ static void verify_lines(struct source *s)
 /* Whether the backup is complete and valid. */
 static bool verify_backup(const char *name, FILE *file)
 {
-    struct source *s = xcalloc(1, sizeof *s);
-    bool whole = false;
+    struct source s = {.name = name, .file = file, .v = {.report = print_fault, .context = &name}};
 
-    s->name = name;
-    s->file = file;
-    s->v = (struct verify){.report = print_fault, .context = &s->name};
-    read_piece(s);
-    if (s->v.faults == 0 && pairs_expected(s->piece))
-        verify_lines(s);
-    else if (s->v.faults == 0)
-        verify_dump(s);
-    whole = s->v.faults == 0;
-    free(s);
-    return whole;
+    read_piece(&s);
+    if (pairs_expected(s.piece))
+        verify_lines(&s);
+    else
+        verify_dump(&s);
+    return s.v.faults == 0;
 }
 
 static int verify_file(const char *path, bool *whole, struct why *why)
@@ -194,28 +183,24 @@ static void summarize(const char *path, const struct identity *i, const struct f
            f->store.hash);
 }
 
-static void check_identity(const char *path, const struct identity *i, struct findings *f)
-{
-    struct verify v = {.report = print_fault, .context = &path};
-
-    if (i->joined != 0 && (i->cluster == 0 || i->id == 0 || i->name[0] == '\0'))
-        verify_fault(&v, "its identity is of a member, but has no cluster, id or name");
-    f->faults += v.faults;
-}
-
 static bool is_there(const struct datadir *d, enum datadir_path which)
 {
     return access(datadir_path(d, which), F_OK) == 0;
 }
 
-static void verify_stores(const struct datadir *d, struct findings *f)
+static void verify_parts(const char *path, const struct datadir *d, struct findings *f)
 {
+    const struct identity *i = datadir_identity(d);
     struct why why = {""};
     bool whole = false;
 
+    if (i->joined != 0 && (i->cluster == 0 || i->id == 0 || i->name[0] == '\0')) {
+        print_fault(&path, "its identity is of a member, but has no cluster, id or name");
+        f->faults++;
+    }
     if (is_there(d, DATADIR_KV)) /* a member that was killed in its first start has none yet */
         verify_in_child(d, DATADIR_KV, f);
-    if (datadir_identity(d)->joined != 0 || is_there(d, DATADIR_LOG))
+    if (i->joined != 0 || is_there(d, DATADIR_LOG))
         verify_in_child(d, DATADIR_LOG, f);
     if (!is_there(d, DATADIR_DUMP))
         return;
@@ -236,8 +221,7 @@ static int verify_datadir(const char *path, bool *sound, struct why *why)
         *sound = false;
         err = 0;
     } else if (err == 0) {
-        check_identity(path, datadir_identity(d), f);
-        verify_stores(d, f);
+        verify_parts(path, d, f);
         *sound = f->faults == 0;
         if (*sound)
             summarize(path, datadir_identity(d), f);

@@ -9,9 +9,9 @@
 struct dump_reader {
     struct dump_file *file;
     struct dump_decoder *decoder;
-    uint8_t *piece;
     uint64_t offset; /* read so far */
     const char *fault;
+    uint8_t piece[PIECE_BYTES];
 };
 
 struct dump_reader *dump_reader_new(struct dump_file *f)
@@ -20,7 +20,6 @@ struct dump_reader *dump_reader_new(struct dump_file *f)
 
     r->file = f;
     r->decoder = dump_decoder_new();
-    r->piece = xmalloc(PIECE_BYTES);
     return r;
 }
 
@@ -29,7 +28,6 @@ void dump_reader_free(struct dump_reader *r)
     if (r == NULL)
         return;
     dump_decoder_free(r->decoder);
-    free(r->piece);
     free(r);
 }
 
@@ -37,16 +35,11 @@ static int feed(struct dump_reader *r)
 {
     uint64_t left = dump_file_size(r->file) - r->offset;
     size_t size = left < PIECE_BYTES ? (size_t)left : PIECE_BYTES;
-    int err = 0;
+    int err = size == 0 ? ERR_CORRUPT : dump_file_read(r->file, r->offset, r->piece, size);
 
-    if (size == 0) {
-        r->fault = "it ends before its trailer does";
-        return ERR_CORRUPT;
-    }
-    err = dump_file_read(r->file, r->offset, r->piece, size);
     if (err != 0) {
-        r->fault = "it cannot be read";
-        return err;
+        r->fault = size == 0 ? "it ends before its trailer does" : "it cannot be read";
+        return err == ERR_NOT_FOUND ? ERR_IO : err; /* or it would pass for the end */
     }
     r->offset += size;
     dump_decoder_feed(r->decoder, view_of(r->piece, size));
@@ -67,6 +60,16 @@ int dump_reader_next(struct dump_reader *r, enum dump_step *step, struct record 
         err = ERR_CORRUPT;
     }
     return err;
+}
+
+int dump_reader_record(struct dump_reader *r, struct record *record)
+{
+    enum dump_step step = DUMP_HEADER;
+    int err = 0;
+
+    while (err == 0 && step == DUMP_HEADER)
+        err = dump_reader_next(r, &step, record);
+    return err == 0 && step == DUMP_END ? ERR_NOT_FOUND : err;
 }
 
 const struct dump_header *dump_reader_header(const struct dump_reader *r)

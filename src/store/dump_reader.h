@@ -17,6 +17,8 @@ void dump_reader_free(struct dump_reader *r); /* NULL is fine */
  * and the checksum is right. *record is valid until the next call. ERR_CORRUPT, ERR_FORMAT: see
  * dump_reader_fault. ERR_IO. */
 int dump_reader_next(struct dump_reader *r, enum dump_step *step, struct record *record);
+/* The same for the next record; ERR_NOT_FOUND in place of DUMP_END. */
+int dump_reader_record(struct dump_reader *r, struct record *record);
 const struct dump_header *dump_reader_header(const struct dump_reader *r); /* after DUMP_HEADER */
 
 /* After an error: a description without full stop, and the byte of the file where it was found. */

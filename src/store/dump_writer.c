@@ -16,7 +16,6 @@ struct dump_writer {
     struct dump_encoder *encoder;
     struct bytes out;
     struct raft_pos pos;
-    uint64_t written;
     uint64_t began; /* ms: when this piece was begun */
     const atomic_bool *cancel;
 };
@@ -58,10 +57,9 @@ static int flush(struct dump_writer *w)
 
     if (w->cancel != NULL && atomic_load(w->cancel))
         return ERR_STOPPED;
-    err = dump_file_write(w->file, w->written, bytes_view(&w->out));
+    err = dump_file_write(w->file, dump_file_size(w->file), bytes_view(&w->out));
     if (err != 0)
         return err;
-    w->written += w->out.size;
     bytes_reset(&w->out);
     if (w->cancel != NULL)
         dump_rest_since(w->began);
@@ -91,7 +89,7 @@ int dump_writer_end(struct dump_writer *w, struct dump_id *out)
     uint64_t sum = dump_encode_end(w->encoder, &w->out);
     int err = flush(w);
 
-    if (err == 0)
-        *out = (struct dump_id){.pos = w->pos, .size = w->written, .checksum = sum};
+    if (err == 0 && out != NULL)
+        *out = (struct dump_id){.pos = w->pos, .size = dump_file_size(w->file), .checksum = sum};
     return err;
 }

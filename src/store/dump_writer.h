@@ -25,6 +25,6 @@ void dump_writer_header(struct dump_writer *w, const struct dump_header *h);
 void dump_writer_staged(struct dump_writer *w); /* dump_encode_staged */
 /* ERR_NO_SPACE, ERR_IO, ERR_STOPPED */
 int dump_writer_record(struct dump_writer *w, const struct record *r);
-int dump_writer_end(struct dump_writer *w, struct dump_id *out); /* does not sync */
+int dump_writer_end(struct dump_writer *w, struct dump_id *out); /* no sync; `out` may be NULL */
 
 #endif

@@ -17,10 +17,7 @@ static int write_records(struct dump_writer *w, struct kv_view *v, uint64_t *sum
     struct record record;
     int err = kv_view_seek(v, view_of(NULL, 0), false);
 
-    while (err == 0) {
-        err = kv_view_next(v, &record);
-        if (err != 0)
-            break;
+    while (err == 0 && (err = kv_view_next(v, &record)) == 0) {
         *sum += content_record_hash(&record);
         err = dump_writer_record(w, &record);
     }
@@ -31,6 +28,7 @@ static int write_all(struct dump_writer *w, struct kv_view *v, uint64_t cluster,
 {
     struct kv_position *position = xcalloc(1, sizeof *position);
     struct dump_header *header = xcalloc(1, sizeof *header);
+    struct kv_view staged = {.store = v->store, .reader = v->reader, .table = kv_staging_table(&v->state.restoring)};
     uint64_t sum = 0;
     int err = kv_read_position(v->store, v->reader->txn, position);
 
@@ -47,21 +45,15 @@ static int write_all(struct dump_writer *w, struct kv_view *v, uint64_t cluster,
     /* A store whose content does not match its hash is not given to other members. */
     if (err == 0 && sum + content_config_hash(position->config_index, &position->members) != position->hash)
         err = ERR_CORRUPT;
+    /* With the records of a restore in progress, a member that gets the snapshot continues it. */
+    if (err == 0 && restoring != 0) {
+        dump_writer_staged(w);
+        err = write_records(w, &staged, &sum);
+    }
 out:
     free(header);
     free(position);
     return err;
-}
-
-/* Writes the records of a restore in progress, so that a member that gets the snapshot can continue
- * it. */
-static int write_partial_restore(struct dump_writer *w, struct kv_view *v, const struct kv_restoring *r)
-{
-    struct kv_view partial = {.store = v->store, .reader = v->reader, .table = kv_staging_table(r)};
-    uint64_t ignored = 0;
-
-    dump_writer_staged(w);
-    return write_records(w, &partial, &ignored);
 }
 
 /* Closes the view as soon as the last record is written. */
@@ -76,8 +68,6 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
         return err;
     w = dump_writer_new(file, cancel);
     err = write_all(w, view, cluster, all ? view->state.restoring.begin : 0);
-    if (err == 0 && all && view->state.restoring.begin != 0)
-        err = write_partial_restore(w, view, &view->state.restoring);
     kv_view_close(view);
     if (err == 0)
         err = dump_writer_end(w, out);
@@ -157,7 +147,7 @@ static int load_piece(struct loading *l)
 {
     uint64_t end = dump_reader_offset(l->r) + PIECE_BYTES;
     struct record record;
-    MDB_cursor *live = NULL, *partial = NULL;
+    MDB_cursor *live = NULL, *partial = NULL; /* they end with the transaction */
     MDB_txn *txn;
     int err = env_write_begin(l->fresh, &txn);
 
@@ -173,8 +163,6 @@ static int load_piece(struct loading *l)
         if (err == 0 && l->step == DUMP_RECORD)
             err = load_record(l, live, partial, &record);
     }
-    mdb_cursor_close(partial);
-    mdb_cursor_close(live);
     if (err == 0 && l->step == DUMP_END)
         err = put_installed(l->store, txn, &l->as, &l->state);
     if (err != 0)
@@ -213,14 +201,13 @@ static int read_header(struct loading *l, uint64_t cluster, const struct kv_posi
     if (err != 0)
         return err;
     l->state.restoring = (struct kv_restoring){.live = TABLE_1, .begin = h->restoring};
-    if (as != NULL)
+    if (as != NULL) {
         l->as = *as;
-    else
-        l->as = (struct kv_position){
-            .applied = h->position, .config_index = h->config_index, .members = h->members, .changed = h->changed};
-    if (as != NULL && h->restoring != 0)
-        return ERR_FORMAT; /* a snapshot on its way between members, not a backup */
-    return as == NULL && h->cluster != cluster ? ERR_INVALID : 0;
+        return h->restoring != 0 ? ERR_FORMAT : 0; /* a snapshot between members, not a backup */
+    }
+    l->as = (struct kv_position){
+        .applied = h->position, .config_index = h->config_index, .members = h->members, .changed = h->changed};
+    return h->cluster != cluster ? ERR_INVALID : 0;
 }
 
 static int replace(struct loading *l, uint64_t cluster, const struct kv_position *as)
@@ -280,9 +267,7 @@ int kv_store_move(struct kv_store *s, const struct kv_position *as)
     MDB_txn *txn;
     int err = env_write_begin(s->env, &txn);
 
-    if (err != 0)
-        return err;
-    err = put_installed(s, txn, as, &s->state);
-    err = err == 0 ? env_write_commit(s->env, txn) : env_write_abort(s->env, txn, err);
+    if (err == 0)
+        err = env_write_end(s->env, txn, put_installed(s, txn, as, &s->state));
     return err == 0 ? env_sync(s->env) : err;
 }

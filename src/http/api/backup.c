@@ -165,10 +165,11 @@ static bool take_piece(void *context, struct view piece)
 {
     struct upload *u = context;
 
-    if (!u->begun && piece.size > 0) {
-        u->begun = true;
-        u->lines = pairs_expected(piece) ? pairs_reader_new() : NULL;
-    }
+    if (!u->begun && piece.size == 0)
+        return refuse_lines(u, "the body is empty");
+    if (!u->begun && pairs_expected(piece))
+        u->lines = pairs_reader_new();
+    u->begun = true;
     if (u->lines == NULL)
         return piece.size == 0 || service_upload_bytes(u->to, piece, u->x->worker->result);
     if (piece.size > 0)
@@ -178,41 +179,23 @@ static bool take_piece(void *context, struct view piece)
     return take_lines(u);
 }
 
-/* False, and answered, if the backup is invalid. */
-static bool take_body(struct exchange *x, struct upload *u)
-{
-    bool good = exchange_body_pieces(x, service_upload_limit(x->http->node), "-max-db-size", take_piece, u);
-
-    if (good && !u->begun)
-        good = refuse_lines(u, "the body is empty");
-    if (!good && x->status == 0)
-        exchange_refuse(x, REQUEST_WRITE);
-    return good;
-}
-
-static void replace(struct exchange *x, struct service_upload *to)
-{
-    struct service_result *result = x->worker->result;
-    uint64_t keys = 0;
-
-    service_upload_restore(to, SERVICE_DEADLINE_MS, &keys, result);
-    if (exchange_succeeded(x, REQUEST_WRITE))
-        exchange_send_json(x, 200,
-                           json_pack("{s:I, s:I}", "keys", (json_int_t)keys, "index", (json_int_t)result->stamp.index),
-                           &result->stamp);
-}
-
 static void put(struct exchange *x)
 {
+    struct service_result *result = x->worker->result;
     struct upload u = {.x = x};
+    uint64_t keys = 0;
 
     if (!check_cluster(x))
         return;
-    service_upload_open(x->http->node, &u.to, x->worker->result);
+    service_upload_open(x->http->node, &u.to, result);
     if (!exchange_succeeded(x, REQUEST_WRITE))
         return;
-    if (take_body(x, &u))
-        replace(x, u.to);
+    if (exchange_body_pieces(x, service_upload_limit(x->http->node), "-max-db-size", take_piece, &u))
+        service_upload_restore(u.to, SERVICE_DEADLINE_MS, &keys, result);
+    if (x->status == 0 && exchange_succeeded(x, REQUEST_WRITE))
+        exchange_send_json(x, 200,
+                           json_pack("{s:I, s:I}", "keys", (json_int_t)keys, "index", (json_int_t)result->stamp.index),
+                           &result->stamp);
     pairs_reader_free(u.lines);
     service_upload_close(u.to);
 }

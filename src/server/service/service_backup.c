@@ -59,6 +59,7 @@ void service_backup_open(struct node *n, enum service_consistency c, unsigned de
     b = xcalloc(1, sizeof *b);
     b->node = n;
     b->file = dump_file_new(datadir_path(n->options.datadir, DATADIR_SCRATCH));
+    b->reader = dump_reader_new(b->file);
     service_get(n, view_of_text(""), c, deadline_ms, NULL, r);
     if (r->code == SERVICE_OK)
         write_file(b, r);
@@ -94,17 +95,10 @@ bool service_backup_read(struct service_backup *b, size_t size, struct bytes *ou
 
 bool service_backup_next(struct service_backup *b, struct record *out)
 {
-    enum dump_step step = DUMP_WANTS_MORE;
+    int err = b->failed ? ERR_IO : dump_reader_record(b->reader, out);
 
-    if (b->reader == NULL)
-        b->reader = dump_reader_new(b->file);
-    do {
-        if (b->failed || dump_reader_next(b->reader, &step, out) != 0) {
-            b->failed = true;
-            return false;
-        }
-    } while (step == DUMP_HEADER);
-    return step != DUMP_END;
+    b->failed = err != 0 && err != ERR_NOT_FOUND;
+    return err == 0;
 }
 
 bool service_backup_failed(const struct service_backup *b)

@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/check.h"
@@ -29,9 +30,14 @@ struct service_upload {
     struct dump_file *file;
     struct dump_decoder *decoder; /* of a dump that comes as bytes */
     struct dump_writer *writer;   /* of a dump that is made from pairs */
-    enum dump_step step;
-    bool needs_format; /* a store of format 3 cannot take the backup */
-    uint64_t size;
+    bool needs_format;            /* a store of format 3 cannot take the backup */
+
+    /* During service_upload_restore: */
+    unsigned deadline_ms;
+    raft_index begin;  /* the entry that began the restore */
+    uint64_t count;    /* records proposed before the current part */
+    unsigned gathered; /* records in the current part */
+    struct bytes part;
 };
 
 uint64_t service_upload_limit(struct node *n)
@@ -67,6 +73,7 @@ static bool fail(struct service_result *r, int err)
 
 void service_upload_open(struct node *n, struct service_upload **out, struct service_result *r)
 {
+    static const struct dump_header header = {.position = {1, 1}, .changed = 1};
     raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
     struct service_upload *u = NULL;
     int err = 0;
@@ -78,6 +85,8 @@ void service_upload_open(struct node *n, struct service_upload **out, struct ser
     u = xcalloc(1, sizeof *u);
     u->node = n;
     u->file = dump_file_new(datadir_path(n->options.datadir, DATADIR_SCRATCH));
+    u->writer = dump_writer_new(u->file, &n->leaving);
+    dump_writer_header(u->writer, &header); /* it reaches the file only with pairs or the end */
     err = dump_file_create_nameless(u->file);
     if (err == 0) {
         *out = u;
@@ -95,21 +104,23 @@ static bool reject_backup(struct service_result *r, uint64_t offset, const char 
     return false;
 }
 
-/* Verifies the bytes that the decoder has, and that each record fits into an entry. */
-static bool verify_bytes(struct service_upload *u, struct service_result *r)
+/* Verifies the next bytes, and that each record fits into an entry. */
+static bool verify_bytes(struct service_upload *u, struct view bytes, struct service_result *r)
 {
+    enum dump_step step;
     struct record record;
 
+    dump_decoder_feed(u->decoder, bytes);
     do {
-        if (dump_decoder_next(u->decoder, &u->step, &record) != 0)
+        if (dump_decoder_next(u->decoder, &step, &record) != 0)
             return reject_backup(r, dump_decoder_offset(u->decoder), dump_decoder_fault(u->decoder));
-        if (u->step == DUMP_HEADER && dump_decoder_header(u->decoder)->restoring != 0)
+        if (step == DUMP_HEADER && dump_decoder_header(u->decoder)->restoring != 0)
             return reject_backup(r, 0, "it is a snapshot of a member during a restore, not a backup");
-        if (u->step == DUMP_HEADER)
+        if (step == DUMP_HEADER)
             u->needs_format = dump_decoder_header(u->decoder)->changed != 0;
-        if (u->step == DUMP_RECORD && record.value.size > VALUE_MAX)
+        if (step == DUMP_RECORD && record.value.size > VALUE_MAX)
             return reject_backup(r, dump_decoder_offset(u->decoder), "a value exceeds the limit of any server");
-    } while (u->step != DUMP_WANTS_MORE && u->step != DUMP_END);
+    } while (step != DUMP_WANTS_MORE && step != DUMP_END);
     return true;
 }
 
@@ -119,27 +130,12 @@ bool service_upload_bytes(struct service_upload *u, struct view bytes, struct se
 
     if (u->decoder == NULL)
         u->decoder = dump_decoder_new();
-    while (bytes.size > 0) { /* in pieces: the decoder's input is limited */
-        struct view piece = view_of(bytes.data, bytes.size < PART_BYTES ? bytes.size : PART_BYTES);
-
-        bytes = view_of(bytes.data + piece.size, bytes.size - piece.size);
-        dump_decoder_feed(u->decoder, piece);
-        if (!verify_bytes(u, r))
+    /* In pieces: the decoder's input is limited. */
+    for (size_t at = 0; at < bytes.size; at += PART_BYTES)
+        if (!verify_bytes(u, view_of(bytes.data + at, MIN(bytes.size - at, PART_BYTES)), r))
             return false;
-        err = dump_file_write(u->file, u->size, piece);
-        if (err != 0)
-            return fail(r, err);
-        u->size += piece.size;
-    }
-    return true;
-}
-
-static void start_writer(struct service_upload *u)
-{
-    static const struct dump_header header = {.position = {1, 1}, .changed = 1};
-
-    u->writer = dump_writer_new(u->file, &u->node->leaving);
-    dump_writer_header(u->writer, &header);
+    err = dump_file_write(u->file, dump_file_size(u->file), bytes);
+    return err == 0 || fail(r, err);
 }
 
 bool service_upload_pair(struct service_upload *u, const struct record *pair, struct service_result *r)
@@ -148,44 +144,11 @@ bool service_upload_pair(struct service_upload *u, const struct record *pair, st
         .key = pair->key, .value = pair->value, .index = 1, .lease = pair->lease, .ttl_ms = pair->ttl_ms};
     int err = 0;
 
-    if (u->writer == NULL)
-        start_writer(u);
     u->needs_format = u->needs_format || pair->lease != 0 || pair->ttl_ms != 0;
     if (pair->value.size > VALUE_MAX)
         return reject_backup(r, 0, "a value exceeds the limit of any server");
     err = dump_writer_record(u->writer, &record);
     return err == 0 || fail(r, err);
-}
-
-/* Reads the file again from its beginning, to verify what the disk has. */
-static bool verify_file(struct service_upload *u, struct service_result *r)
-{
-    struct dump_reader *reader = dump_reader_new(u->file);
-    enum dump_step step = DUMP_WANTS_MORE;
-    struct record record;
-    int err = 0;
-
-    while (err == 0 && step != DUMP_END)
-        err = dump_reader_next(reader, &step, &record);
-    if (err != 0)
-        reject_backup(r, dump_reader_offset(reader), dump_reader_fault(reader));
-    dump_reader_free(reader);
-    return err == 0;
-}
-
-/* Ends the upload: the file is a whole dump then. */
-static bool complete(struct service_upload *u, struct service_result *r)
-{
-    struct dump_id id = {.size = 0};
-    int err = 0;
-
-    if (u->decoder == NULL) {
-        if (u->writer == NULL) /* an upload without pairs */
-            start_writer(u);
-        err = dump_writer_end(u->writer, &id);
-        u->size = id.size;
-    }
-    return err == 0 ? verify_file(u, r) : fail(r, err);
 }
 
 void service_upload_close(struct service_upload *u)
@@ -205,131 +168,96 @@ void service_upload_close(struct service_upload *u)
 
 /* ---- the entries ---- */
 
-struct restoring {
-    struct node *node;
-    unsigned deadline_ms;
-    raft_index begin;  /* the entry that began the restore */
-    uint64_t count;    /* records proposed before the current part */
-    unsigned gathered; /* records in the current part */
-    struct bytes part;
-    struct service_result *r;
-};
-
-/* Proposes an entry and waits until it is applied. OK: *q has its result. */
-static enum service_code put_entry(struct restoring *x, const struct command *c, struct request *q)
+/* Proposes an entry with the current part, and waits until it is applied. If an entry before the
+ * end fails, or its outcome is unknown, the store is unchanged. */
+static bool put_entry(struct service_upload *u, enum command_op op, struct service_result *r)
 {
-    raft_time until = clock_now_ms() + x->deadline_ms;
-    struct entry *e = command_entry(c);
-    enum service_code code = SERVICE_OK;
+    const struct command c = {.op = op, .expected = u->begin, .count = u->count, .value = bytes_view(&u->part)};
+    const bool ends = op == COMMAND_RESTORE_END;
+    raft_time until = clock_now_ms() + u->deadline_ms;
+    struct entry *e = command_entry(&c);
+    struct request q = {0};
 
-    *q = (struct request){0};
-    while ((code = service_propose(x->node, e, q, &x->r->stamp)) == SERVICE_BUSY && clock_now_ms() < until)
+    while ((r->code = service_propose(u->node, e, &q, &r->stamp)) == SERVICE_BUSY && clock_now_ms() < until)
         nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
-    if (code == SERVICE_OK)
-        code = service_await_entry(x->node, q, until);
+    if (r->code == SERVICE_OK)
+        r->code = service_await_entry(u->node, &q, until);
     else
         entry_unref(e);
-    return code;
+    if (r->code == SERVICE_UNKNOWN && !ends)
+        r->code = SERVICE_NO_QUORUM;
+    if (r->code == SERVICE_OK && ends)
+        r->stamp.index = q.index;
+    if (r->code == SERVICE_OK && q.result.outcome != (ends ? COMMAND_RESTORED : COMMAND_STAGED))
+        r->code = SERVICE_LOST; /* another restore has begun, or this one was abandoned */
+    if (op == COMMAND_RESTORE_BEGIN)
+        u->begin = q.index;
+    return r->code == SERVICE_OK;
 }
 
-/* Proposes an entry before the end. If it fails, or its outcome is unknown, the store is
- * unchanged. */
-static bool put_step(struct restoring *x, const struct command *c)
+static bool put_part(struct service_upload *u, struct service_result *r)
 {
-    struct request q;
-
-    x->r->code = put_entry(x, c, &q);
-    if (x->r->code == SERVICE_UNKNOWN)
-        x->r->code = SERVICE_NO_QUORUM;
-    if (x->r->code == SERVICE_OK && q.result.outcome != COMMAND_STAGED)
-        x->r->code = SERVICE_LOST; /* another restore has begun, or this one was abandoned */
-    if (c->op == COMMAND_RESTORE_BEGIN)
-        x->begin = q.index;
-    return x->r->code == SERVICE_OK;
-}
-
-static bool put_part(struct restoring *x)
-{
-    struct command c = {
-        .op = COMMAND_RESTORE_PART, .expected = x->begin, .count = x->count, .value = bytes_view(&x->part)};
-
-    if (x->gathered == 0)
-        return true;
-    if (!put_step(x, &c))
+    if (u->gathered > 0 && !put_entry(u, COMMAND_RESTORE_PART, r))
         return false;
-    x->count += x->gathered;
-    x->gathered = 0;
-    bytes_reset(&x->part);
+    u->count += u->gathered;
+    u->gathered = 0;
+    bytes_reset(&u->part);
     return true;
 }
 
-static bool put_record(struct restoring *x, const struct record *record)
+static bool put_record(struct service_upload *u, const struct record *record, struct service_result *r)
 {
     size_t size = COMMAND_PART_OVERHEAD + record->key.size + record->value.size;
 
-    if (x->part.size + size > PART_BYTES && !put_part(x))
+    if (u->part.size + size > PART_BYTES && !put_part(u, r))
         return false;
-    command_part_append(&x->part, record);
-    x->gathered++;
+    command_part_append(&u->part, record);
+    u->gathered++;
     return true;
 }
 
-static bool put_records(struct restoring *x, struct dump_file *file)
+/* Reads the file from its beginning: before the restore has begun, to verify what the disk has;
+ * after that, to propose its records. */
+static bool read_file(struct service_upload *u, struct service_result *r)
 {
-    struct dump_reader *reader = dump_reader_new(file);
-    enum dump_step step = DUMP_WANTS_MORE;
+    struct dump_reader *reader = dump_reader_new(u->file);
     struct record record;
-    bool good = true;
+    int err = 0;
 
-    while (good && step != DUMP_END) {
-        int err = dump_reader_next(reader, &step, &record);
-
-        if (err != 0) /* the file was complete when it was verified */
-            good = reject_backup(x->r, dump_reader_offset(reader), dump_reader_fault(reader));
-        else if (step == DUMP_RECORD)
-            good = put_record(x, &record);
-    }
+    while ((err = dump_reader_record(reader, &record)) == 0)
+        if (u->begin != 0 && !put_record(u, &record, r))
+            break;
+    if (err != 0 && err != ERR_NOT_FOUND)
+        reject_backup(r, dump_reader_offset(reader), dump_reader_fault(reader));
     dump_reader_free(reader);
-    return good && put_part(x);
-}
-
-static void put_end(struct restoring *x)
-{
-    struct command c = {.op = COMMAND_RESTORE_END, .expected = x->begin, .count = x->count};
-    struct request q;
-
-    x->r->code = put_entry(x, &c, &q);
-    if (x->r->code != SERVICE_OK)
-        return;
-    x->r->stamp.index = q.index;
-    if (q.result.outcome != COMMAND_RESTORED)
-        x->r->code = SERVICE_LOST;
+    return err == ERR_NOT_FOUND;
 }
 
 void service_upload_restore(struct service_upload *u, unsigned deadline_ms, uint64_t *keys, struct service_result *r)
 {
-    const struct command begin = {.op = COMMAND_RESTORE_BEGIN};
-    struct restoring x = {.node = u->node, .deadline_ms = deadline_ms, .r = r};
+    int err = 0;
 
     *r = (struct service_result){.code = SERVICE_OK};
     service_stamp(u->node, &r->stamp);
     if (u->needs_format)
         r->code = service_await_format(u->node);
-    if (r->code != SERVICE_OK || !complete(u, r))
+    if (r->code == SERVICE_OK && u->decoder == NULL && (err = dump_writer_end(u->writer, NULL)) != 0)
+        fail(r, err);
+    if (r->code != SERVICE_OK || !read_file(u, r))
         return;
     /* All records must fit beside the present store, in pages that they do not fill. */
-    if (u->size + u->size / 2 > kv_store_space(u->node->kv, NULL)) {
+    if (dump_file_size(u->file) * 3 / 2 > kv_store_space(u->node->kv, NULL)) {
         r->code = SERVICE_NO_SPACE;
         return;
     }
-    bytes_init(&x.part, COMMAND_PART_MAX);
-    if (put_step(&x, &begin) && put_records(&x, u->file))
-        put_end(&x);
-    *keys = x.count;
-    bytes_clear(&x.part);
+    bytes_init(&u->part, COMMAND_PART_MAX);
+    u->deadline_ms = deadline_ms;
+    if (put_entry(u, COMMAND_RESTORE_BEGIN, r) && read_file(u, r) && put_part(u, r))
+        put_entry(u, COMMAND_RESTORE_END, r);
+    *keys = u->count;
+    bytes_clear(&u->part);
     if (r->code == SERVICE_OK)
-        log_info("the store was replaced by a backup: index=%llu keys=%llu", (unsigned long long)r->stamp.index,
-                 (unsigned long long)*keys);
+        log_info("the store was replaced by a backup: index=%" PRIu64 " keys=%" PRIu64, r->stamp.index, *keys);
     else
-        log_warn("a backup was not restored: keys-gathered=%llu", (unsigned long long)x.count);
+        log_warn("a backup was not restored: keys-gathered=%" PRIu64, *keys);
 }
