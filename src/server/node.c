@@ -74,7 +74,7 @@ static int start_task(struct node *n, const struct task_ops *ops, unsigned which
 
 /* The task table grows while its first tasks run already: under the lock, so that others see whole
  * entries. */
-static int start_tasks(struct node *n)
+static int start_threads(struct node *n)
 {
     static const struct task_ops *const always[] = {&timer_ops,       &writer_ops,   &checkpointer_ops, &applier_ops,
                                                     &snapshotter_ops, &scrubber_ops, &decider_ops,      &expirer_ops};
@@ -89,22 +89,10 @@ static int start_tasks(struct node *n)
         err = start_task(n, &seeker_ops, 0);
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX && err == 0; i++)
         err = start_task(n, &sender_ops, i);
-    node_unlock(n, &s);
-    return err;
-}
-
-static int start_receivers(struct node *n)
-{
-    struct shared *s = node_lock(n);
-    int err = 0;
-
-    while (n->receiver_count < NODE_RECEIVERS && err == 0) {
-        struct receiver *r = &n->receivers[n->receiver_count];
-
-        r->node = n;
-        err = thread_start(&r->thread, "receiver", receiver_run, r);
-        if (err == 0)
-            n->receiver_count++;
+    for (unsigned i = 0; i < NODE_RECEIVERS && err == 0; i++) {
+        n->receivers[i].node = n;
+        err = thread_start(&n->receivers[i].thread, "receiver", receiver_run, &n->receivers[i]);
+        n->receiver_count += err == 0;
     }
     node_unlock(n, &s);
     return err;
@@ -123,18 +111,6 @@ static int open_map(struct node *n, struct why *why)
     log_error("the store is set aside: reason=\"%s\"", damage.text);
     err = kv_store_set_aside(path, damage.text, why);
     return err == 0 ? kv_store_open(path, o->max_db_size, o->readers, &n->kv, why) : err;
-}
-
-static int open_stores(struct node *n, struct why *why)
-{
-    const struct node_options *o = &n->options;
-    int err = datadir_check_log(o->datadir, why);
-
-    if (err == 0)
-        err = log_store_open(datadir_path(o->datadir, DATADIR_LOG), LOG_MAX_SIZE, &n->log, why);
-    if (err != 0)
-        return err;
-    return open_map(n, why);
 }
 
 static int open_shared(struct node *n, struct why *why)
@@ -193,15 +169,10 @@ static void log_initial(const struct membership *d)
 }
 
 /* The option that moves the port for members. */
-static const char *port_option(enum profile profile)
-{
-    static const char *const options[] = {[PROFILE_RAFTD] = "-peer-port, by default -port + 10000",
-                                          [PROFILE_RAFTEXAMPLE] = "this member's URL in --cluster",
-                                          [PROFILE_SHAJ13] = "-raft",
-                                          [PROFILE_BALSA] = "-raft-server-port"};
-
-    return options[profile];
-}
+static const char *const port_options[] = {[PROFILE_RAFTD] = "-peer-port, by default -port + 10000",
+                                           [PROFILE_RAFTEXAMPLE] = "this member's URL in --cluster",
+                                           [PROFILE_SHAJ13] = "-raft",
+                                           [PROFILE_BALSA] = "-raft-server-port"};
 
 static int listen_to_members(const struct node_options *o, int *listener, struct why *why)
 {
@@ -209,7 +180,7 @@ static int listen_to_members(const struct node_options *o, int *listener, struct
     int err = socket_listen(o->bind, o->peer_port, listener, &cause);
 
     if (err == ERR_IN_USE || err == ERR_PERMISSION)
-        return why_set(why, err, "%s (the port for members: %s)", cause.text, port_option(o->profile));
+        return why_set(why, err, "%s (the port for members: %s)", cause.text, port_options[o->profile]);
     return err == 0 ? 0 : why_set(why, err, "%s", cause.text);
 }
 
@@ -230,7 +201,11 @@ int node_open(const struct node_options *options, struct node **out, struct why 
     else
         err = listen_to_members(options, &n->listener, why);
     if (err == 0)
-        err = open_stores(n, why);
+        err = datadir_check_log(options->datadir, why);
+    if (err == 0)
+        err = log_store_open(datadir_path(options->datadir, DATADIR_LOG), LOG_MAX_SIZE, &n->log, why);
+    if (err == 0)
+        err = open_map(n, why);
     if (err == 0)
         err = open_shared(n, why);
     if (err == 0)
@@ -245,9 +220,7 @@ int node_open(const struct node_options *options, struct node **out, struct why 
         err = why_set(why, ERR_NO_RESOURCES, "no more files can be opened: see ulimit -n");
         goto out;
     }
-    err = start_tasks(n);
-    if (err == 0)
-        err = start_receivers(n);
+    err = start_threads(n);
     if (err != 0) {
         why_set(why, err, "no more threads can be started: see ulimit -u, and -v and -d for their stacks");
         goto out;

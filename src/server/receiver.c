@@ -5,7 +5,6 @@
  * thread only after its peer has sent its hello, and only NODE_NON_MEMBERS threads serve
  * non-members at a time. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -27,16 +26,15 @@
 /* between two log lines: a server without the secret tries again and again */
 #define UNAUTHENTICATED_LOG_MS 10000
 
-/* A member that connects again has lost its old connection, even if this server has not noticed.
- * The receiver of that one ends. */
-static void interrupt_older(struct receiver *r, raft_id peer)
+/* The next receiver behind `other` (NULL: the first), except r, that serves this peer; or NULL. */
+static struct receiver *next_serving(const struct receiver *r, raft_id peer, struct receiver *other)
 {
-    for (unsigned i = 0; i < r->node->receiver_count; i++) {
-        struct receiver *other = &r->node->receivers[i];
+    struct receiver *all = r->node->receivers;
 
-        if (other != r && other->peer == peer && other->link != NULL)
-            link_interrupt(other->link);
-    }
+    for (other = other == NULL ? all : other + 1; other < all + r->node->receiver_count; other++)
+        if (other != r && other->peer == peer)
+            return other;
+    return NULL;
 }
 
 /* Whether the member speaks on another link at this moment, from another address than the hello
@@ -46,11 +44,8 @@ static bool is_duplicate(struct receiver *r, const struct shared *s, const struc
 {
     raft_time now = clock_now_ms();
 
-    for (unsigned i = 0; i < r->node->receiver_count; i++) {
-        struct receiver *other = &r->node->receivers[i];
-
-        if (other == r || other->peer != hello->from || hello->peer[0] == '\0' || hello->cluster != s->self.cluster ||
-            strcmp(other->address, hello->peer) == 0 ||
+    for (struct receiver *other = NULL; (other = next_serving(r, hello->from, other)) != NULL;) {
+        if (hello->peer[0] == '\0' || hello->cluster != s->self.cluster || strcmp(other->address, hello->peer) == 0 ||
             atomic_load(&other->heard_at) + r->node->options.election_ms < now)
             continue;
         if (!other->duplicate_logged)
@@ -58,8 +53,7 @@ static bool is_duplicate(struct receiver *r, const struct shared *s, const struc
                       "first=%s second=%s",
                       hello->name, other->address, hello->peer);
         other->duplicate_logged = true;
-        memset(refusal, 0, sizeof *refusal);
-        refusal->reason = REFUSAL_DUPLICATE;
+        *refusal = (struct refusal){.reason = REFUSAL_DUPLICATE};
         snprintf(refusal->text, sizeof refusal->text, "member %s speaks from %.100s at this moment", hello->name,
                  other->address);
         return true;
@@ -97,7 +91,11 @@ static int greet(struct receiver *r, const struct hello *hello, int timeout_ms, 
         err = ERR_REFUSED;
     }
     if (err == 0) {
-        interrupt_older(r, hello->from);
+        /* A member that connects again has lost its old connection, even if this server has not
+ * noticed. The receiver of that one ends. */
+        for (struct receiver *other = NULL; (other = next_serving(r, hello->from, other)) != NULL;)
+            if (other->link != NULL)
+                link_interrupt(other->link);
         r->peer = hello->from;
         r->duplicate_logged = false;
         atomic_store(&r->heard_at, 0);
@@ -209,21 +207,12 @@ static int receive_one(struct receiver *r, const struct hello *hello, struct inc
     return ERR_MALFORMED;
 }
 
-/* Whether another receiver serves a newer connection of this member. */
-static bool has_reconnected(const struct receiver *r, raft_id peer)
-{
-    for (unsigned i = 0; i < r->node->receiver_count; i++)
-        if (&r->node->receivers[i] != r && r->node->receivers[i].peer == peer)
-            return true;
-    return false;
-}
-
 /* The peer closed the connection: most likely its process has ended. */
 static void report_loss(struct receiver *r, raft_id peer)
 {
     struct shared *s = node_lock(r->node);
 
-    if (!s->lifecycle.stopping && !has_reconnected(r, peer))
+    if (!s->lifecycle.stopping && next_serving(r, peer, NULL) == NULL) /* no newer connection */
         raft_link_lost(s->raft, clock_now_ms(), peer);
     node_unlock(r->node, &s);
 }
@@ -256,37 +245,36 @@ static void serve(struct receiver *r, const struct pending_connection *c)
 {
     const struct node_options *o = &r->node->options;
     int timeout_ms = (int)o->election_ms;
-    struct hello *hello = malloc(sizeof *hello);
+    struct hello hello;
     struct incoming *in = NULL;
     char url[ADDRESS_MAX + 9], from[ADDRESS_MAX];
     int idle_ms = 0, err = 0;
 
     snprintf(url, sizeof url, "http%s://%s", o->tls ? "s" : "", o->client);
-    if (hello == NULL || (c->speaks_http && !admit_http(r))) {
+    if (c->speaks_http && !admit_http(r)) {
         socket_close(c->fd);
-        free(hello);
         return;
     }
     socket_peer(c->fd, from);
     /* Other profiles have no routes for members among those for clients. */
     err = link_accept(r->link, c->fd, c->challenged ? &c->nonces : NULL, o->profile == PROFILE_RAFTD ? url : NULL,
-                      timeout_ms, hello);
+                      timeout_ms, &hello);
     if (err == ERR_PERMISSION)
         log_unauthenticated(r->node, from);
     if (err == LINK_SPEAKS_HTTP)
         peer_http_serve(r->node, r->link, timeout_ms);
     if (err == 0)
-        err = greet(r, hello, timeout_ms, &idle_ms);
-    if (err == 0)
-        in = incoming_new();
+        err = greet(r, &hello, timeout_ms, &idle_ms);
+    if (err != 0)
+        return;
+    in = incoming_new();
     while (err == 0)
-        err = receive_one(r, hello, in, timeout_ms, idle_ms);
-    if (in != NULL && err == ERR_CLOSED)
-        report_loss(r, hello->from);
-    if (in != NULL && err != ERR_CLOSED && err != ERR_TIMEOUT && err != ERR_REFUSED)
-        log_warn("peer connection dropped: peer=%llu error=\"%s\"", (unsigned long long)hello->from, err_text(err));
+        err = receive_one(r, &hello, in, timeout_ms, idle_ms);
+    if (err == ERR_CLOSED)
+        report_loss(r, hello.from);
+    if (err != ERR_CLOSED && err != ERR_TIMEOUT && err != ERR_REFUSED)
+        log_warn("peer connection dropped: peer=%llu error=\"%s\"", (unsigned long long)hello.from, err_text(err));
     incoming_free(in);
-    free(hello);
 }
 
 /* Registers the link (or with NULL removes it), so that other threads can interrupt it. False: the

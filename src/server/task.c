@@ -4,8 +4,12 @@
  * non-blocking part of a due task itself, if that task's thread is asleep. */
 #include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
 #ifdef __SANITIZE_THREAD__
 #include <sanitizer/tsan_interface.h>
+#define NOTE_POST(s) __tsan_acquire(s)
+#else
+#define NOTE_POST(s) (void)(s)
 #endif
 
 #include "base/clock.h"
@@ -204,27 +208,12 @@ static struct timespec time_of(raft_time ms)
 
 /* The thread sanitizer of gcc 12 knows sem_post but not sem_clockwait, so it is told that one
  * happens before the other. */
-static void note_post(sem_t *s)
-{
-#ifdef __SANITIZE_THREAD__
-    __tsan_acquire(s);
-#else
-    (void)s;
-#endif
-}
-
-/* Whether it was posted before `until`. */
-static bool await_post(sem_t *wake, raft_time until)
+static void await_post(sem_t *wake, raft_time until)
 {
     struct timespec at = time_of(until);
-    int rc = 0;
 
-    do
-        rc = sem_clockwait(wake, CLOCK_MONOTONIC, &at);
-    while (rc != 0 && errno == EINTR);
-    if (rc == 0)
-        note_post(wake);
-    return rc == 0;
+    if (TEMP_FAILURE_RETRY(sem_clockwait(wake, CLOCK_MONOTONIC, &at)) == 0)
+        NOTE_POST(wake);
 }
 
 /* Whether it was finished before `until`. */
@@ -281,7 +270,7 @@ static struct shared *task_sleep(struct task *r, struct shared *s, raft_time unt
     r->until = until;
     do {
         node_unlock(r->node, &s);
-        (void)await_post(&r->wake, until);
+        await_post(&r->wake, until);
         s = node_lock(r->node);
         /* The thread that has the job wakes this one after returning it. */
         r->until = until = RAFT_NEVER;

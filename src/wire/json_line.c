@@ -27,6 +27,16 @@ static void skip_space(struct cursor *c)
         c->at++;
 }
 
+/* Takes a bracket, brace, colon or comma, and the space around it. */
+static bool take_mark(struct cursor *c, uint8_t wanted)
+{
+    skip_space(c);
+    if (!take(c, wanted))
+        return false;
+    skip_space(c);
+    return true;
+}
+
 /* ---- strings ---- */
 
 /* The four hex digits after \u. */
@@ -215,20 +225,7 @@ static bool take_plain_value(struct cursor *c, struct json_line_field *out)
 
 static bool take_name(struct cursor *c, struct json_line_field *name)
 {
-    skip_space(c);
-    if (!take(c, '"') || !take_string(c, name))
-        return false;
-    skip_space(c);
-    if (!take(c, ':'))
-        return false;
-    skip_space(c);
-    return true;
-}
-
-static bool take_closing(struct cursor *c, bool object)
-{
-    skip_space(c);
-    return take(c, object ? '}' : ']');
+    return take(c, '"') && take_string(c, name) && take_mark(c, ':');
 }
 
 /* An array or an object. `objects` has a bit for each open one that says which of the two it is, so
@@ -250,16 +247,15 @@ static bool take_nested(struct cursor *c, struct json_line_field *out)
             objects = objects << 1 | object;
         else if (!take_plain_value(c, &ignored))
             return false;
-        while (depth > 0 && take_closing(c, (objects & 1) != 0)) {
+        while (depth > 0 && take_mark(c, (objects & 1) != 0 ? '}' : ']')) {
             objects >>= 1;
             depth--;
             opened = false;
         }
-        if (depth > 0 && !opened && !take(c, ','))
+        if (depth > 0 && !opened && !take_mark(c, ','))
             return false;
         if (depth > 0 && (objects & 1) != 0 && !take_name(c, &ignored))
             return false;
-        skip_space(c);
     } while (depth > 0);
     out->kind = LINE_NESTED;
     out->raw = view_of(begin, (size_t)(c->at - begin));
@@ -308,7 +304,6 @@ static bool take_field(struct cursor *c, const char *const *names, unsigned coun
 
     if (!take_name(c, &name) || !take_value(c, &value))
         return false;
-    skip_space(c);
     i = find_name(&name, names, count);
     c->unknown = i == count ? name.raw : c->unknown;
     if (i == count || out == NULL)
@@ -321,20 +316,15 @@ static bool take_field(struct cursor *c, const char *const *names, unsigned coun
 
 static bool take_object(struct cursor *c, const char *const *names, unsigned count, struct json_line_field *out)
 {
-    skip_space(c);
-    if (!take(c, '{'))
+    if (!take_mark(c, '{'))
         return false;
-    skip_space(c);
-    if (!take(c, '}')) {
-        do {
-            if (!take_field(c, names, count, out))
-                return false;
-        } while (take(c, ','));
-        if (!take(c, '}'))
+    if (take_mark(c, '}'))
+        return true;
+    do {
+        if (!take_field(c, names, count, out))
             return false;
-    }
-    skip_space(c);
-    return true;
+    } while (take_mark(c, ','));
+    return take_mark(c, '}');
 }
 
 int json_line_parse(struct view line, const char *const *names, unsigned count, struct json_line_field *out)

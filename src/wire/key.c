@@ -1,7 +1,5 @@
 #include "wire/key.h"
 
-#include <string.h>
-
 #include "base/text.h"
 
 int key_decode(struct view raw, uint8_t out[COMMAND_KEY_MAX], struct view *key)
@@ -17,11 +15,11 @@ int key_decode(struct view raw, uint8_t out[COMMAND_KEY_MAX], struct view *key)
 
 void key_encode(struct bytes *out, struct view key)
 {
+    struct view rest = key;
     bool after_dots = false;
 
     for (size_t at = 0; at <= key.size;) {
-        const uint8_t *slash = at < key.size ? memchr(key.data + at, '/', key.size - at) : NULL;
-        struct view segment = view_of(key.data + at, slash != NULL ? (size_t)(slash - key.data) - at : key.size - at);
+        struct view segment = text_cut(&rest, '/');
         bool dots = view_equal(segment, view_of_text(".")) || view_equal(segment, view_of_text(".."));
 
         if (at > 0)

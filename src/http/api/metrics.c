@@ -124,9 +124,14 @@ static void append_raft(struct bytes *out, const struct service_status *s)
     counter(out, "raftd_peers_refused_total", s->counters.peers_refused, "Connections refused on the peer port.");
 }
 
-/* Prometheus stores floating-point numbers, which hold so many bits of the hash exactly. */
-static void append_store_hash(struct bytes *out, const struct service_status *s)
+static void append_store(struct bytes *out, const struct service_status *s)
 {
+    gauge(out, "raftd_store_keys", s->keys, "Keys in the store.");
+    gauge(out, "raftd_store_used_bytes", s->store_used, "Bytes of the store in use.");
+    gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store's file.");
+    gauge(out, "raftd_store_max_bytes", s->store_max, "Maximum size of the store: -max-db-size.");
+    gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
+    /* Prometheus stores floating-point numbers, which hold so many bits of the hash exactly. */
     gauge(out, "raftd_map_hash", s->store_hash & ((UINT64_C(1) << 52) - 1),
           "The lower 52 bits of the store's hash: equal on members that have applied the same entries.");
     gauge(out, "raftd_map_hash_index", s->store_hash_index, "The log index that the hash belongs to.");
@@ -135,15 +140,6 @@ static void append_store_hash(struct bytes *out, const struct service_status *s)
     counter(out, "raftd_map_records_scrubbed_total", s->records_scrubbed, "Records checked by the scrubber.");
     counter(out, "raftd_map_scrubs_total", s->scrub_passes, "Passes of the scrubber over all records.");
     counter(out, "raftd_map_records_damaged_total", s->records_damaged, "Damaged records found by the scrubber.");
-}
-
-static void append_store(struct bytes *out, const struct service_status *s)
-{
-    gauge(out, "raftd_store_keys", s->keys, "Keys in the store.");
-    gauge(out, "raftd_store_used_bytes", s->store_used, "Bytes of the store in use.");
-    gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store's file.");
-    gauge(out, "raftd_store_max_bytes", s->store_max, "Maximum size of the store: -max-db-size.");
-    gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
 }
 
 enum member_field { FIELD_MATCH, FIELD_LAG, FIELD_ACTIVE, FIELD_AGREES };
@@ -182,7 +178,7 @@ static void append_members(struct bytes *out, struct http *h)
 
 static void append_http(struct bytes *out, struct http *h)
 {
-    struct http_counts *sum = xcalloc(1, sizeof *sum);
+    struct http_counts sum = {0};
     uint64_t requests = 0;
     int64_t expiry = 0;
 
@@ -190,7 +186,7 @@ static void append_http(struct bytes *out, struct http *h)
     if (h->tls != NULL)
         expiry = tls_context_expiry(h->tls);
     for (const struct worker *w = h->workers; w != NULL; w = w->next)
-        metrics_add(sum, &w->counts);
+        metrics_add(&sum, &w->counts);
     pthread_mutex_unlock(&h->lock);
     if (expiry != 0)
         gauge(out, "raftd_tls_certificate_expiry_timestamp_seconds", (uint64_t)expiry,
@@ -204,7 +200,7 @@ static void append_http(struct bytes *out, struct http *h)
     family(out, "raftd_http_requests_total", "counter", "Requests answered.");
     for (unsigned m = 0; m < METHODS; m++) {
         for (unsigned s = 1; s <= 5; s++) {
-            uint64_t n = value_of(&sum->requests[m][s]);
+            uint64_t n = value_of(&sum.requests[m][s]);
 
             if (n > 0)
                 bytes_printf(out, "raftd_http_requests_total{method=\"%s\",code=\"%uxx\"} %" PRIu64 "\n",
@@ -214,15 +210,14 @@ static void append_http(struct bytes *out, struct http *h)
     family(out, "raftd_http_request_duration_seconds", "histogram",
            "Time from a request's head to the end of its answer.");
     for (unsigned b = 0; b <= LATENCY_BUCKETS; b++) {
-        requests += value_of(&sum->latency[b]);
+        requests += value_of(&sum.latency[b]);
         if (b < LATENCY_BUCKETS)
             bytes_printf(out, "raftd_http_request_duration_seconds_bucket{le=\"%g\"} %" PRIu64 "\n",
                          (double)bucket_us[b] / 1e6, requests);
     }
     bytes_printf(out, "raftd_http_request_duration_seconds_bucket{le=\"+Inf\"} %" PRIu64 "\n", requests);
-    bytes_printf(out, "raftd_http_request_duration_seconds_sum %.6f\n", (double)value_of(&sum->latency_us) / 1e6);
+    bytes_printf(out, "raftd_http_request_duration_seconds_sum %.6f\n", (double)value_of(&sum.latency_us) / 1e6);
     bytes_printf(out, "raftd_http_request_duration_seconds_count %" PRIu64 "\n", requests);
-    free(sum);
 }
 
 /* ---- the process ---- */
@@ -280,7 +275,6 @@ void metrics_handle(struct exchange *x)
     bytes_reset(out);
     append_raft(out, &status);
     append_store(out, &status);
-    append_store_hash(out, &status);
     append_members(out, x->http);
     append_http(out, x->http);
     append_process(out, x->http);
