@@ -220,7 +220,7 @@ static int force_new_cluster(struct recovery *r, struct why *why)
     bool has_store = false;
     int err = 0;
 
-    if (r->position.applied.index > r->state.last)
+    if (r->position.applied.index >= r->state.base.index && !log_holds(&r->state, r->position.applied))
         return why_set(why, ERR_INVALID,
                        "the store is ahead of the log, at entry %" PRIu64
                        ": it was just received from another member; start "

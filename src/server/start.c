@@ -54,17 +54,6 @@ static int restore_configs(struct shared *s, struct log_store *log, const struct
     return 0;
 }
 
-static bool log_holds(const struct log_state *log, struct raft_pos pos)
-{
-    raft_term term = log->base.term;
-
-    if (pos.index < log->base.index || pos.index > log->last)
-        return false;
-    for (unsigned i = 0; i < log->run_count && log->runs[i].index <= pos.index; i++)
-        term = log->runs[i].term;
-    return term == pos.term;
-}
-
 /* A crash came after a snapshot replaced the store and before the log was reset behind it. Nothing
  * was acknowledged in between that the store lacks; it must be as durable as the log's new
  * beginning first. */

@@ -42,6 +42,18 @@ struct log_state {
 };
 int log_store_state(struct log_store *s, struct log_state *out);
 
+/* Whether the log has that entry, or begins behind it. */
+static inline bool log_holds(const struct log_state *log, struct raft_pos pos)
+{
+    raft_term term = log->base.term;
+
+    if (pos.index < log->base.index || pos.index > log->last)
+        return false;
+    for (unsigned i = 0; i < log->run_count && log->runs[i].index <= pos.index; i++)
+        term = log->runs[i].term;
+    return term == pos.term;
+}
+
 /* One atomic write, durable on return: sets the hard state; with reset deletes all entries, so that
  * the log begins after `base`; replaces everything from `first` on by entries first .. last (first
  * > last: no entries); deletes entries before keep_from, but only a limited number at once

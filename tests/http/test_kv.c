@@ -508,6 +508,8 @@ START_TEST(each_refusal_has_its_status)
         ck_assert_str_eq(field(a, "Retry-After"), cases[i].retry);
         ck_assert_str_eq(field(a, "Content-Type"), "application/json");
         ck_assert_int_eq(strncmp(a->body, "{\"error\":\"", 10), 0);
+        if (cases[i].code == SERVICE_QUARANTINED) /* as in the release */
+            ck_assert_ptr_nonnull(strstr(a->body, "\"map_doubted\""));
     }
     end_world(w);
 }

@@ -16,7 +16,7 @@
 #define PIECE_BYTES 16384
 #define LISTS_MAX   16  /* of changes that the feed looks at in one turn */
 #define TURN_US     200 /* for watches in one turn ... */
-#define EVENT_US    20  /* ... and more for each event of the turn before, to keep up with writers */
+#define EVENT_US    20  /* ... and for each event of the last one, to keep up with writers */
 /* The kernel would take megabytes, and show progress only when a third of them is read. */
 #define UNSENT_BYTES 65536
 

@@ -57,10 +57,10 @@ void service_call_free(struct service_call *c)
     free(c);
 }
 
-/* Deletions need no space. */
+/* Deletions need no space. A key with a time to live is in an index, too. */
 static uint64_t space_needed(const struct service_write *w)
 {
-    uint64_t size = w->op == SERVICE_SET ? w->key.size + w->value.size : 0;
+    uint64_t size = w->op == SERVICE_SET ? (w->ttl_ms != 0 ? 2 : 1) * w->key.size + w->value.size : 0;
     struct txn_step step;
 
     for (struct view rest = w->value; w->op == SERVICE_TXN && txn_take(&rest, &step);)

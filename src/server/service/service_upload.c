@@ -23,6 +23,7 @@
 
 #define PART_BYTES    (1u << 20) /* bytes of records in one entry, unless one record is larger */
 #define VALUE_MAX     (COMMAND_PART_MAX - COMMAND_PART_OVERHEAD - RECORD_KEY_MAX - RECORD_EXTENSION_SIZE)
+#define INDEX_BYTES   20u /* beside a key */
 #define BUSY_PAUSE_MS 5
 
 struct service_upload {
@@ -31,6 +32,7 @@ struct service_upload {
     struct dump_decoder *decoder; /* of a dump that comes as bytes */
     struct dump_writer *writer;   /* of a dump that is made from pairs */
     bool needs_format;            /* a store of format 3 cannot take the backup */
+    uint64_t indexed;             /* bytes that the index of leases and times to live takes */
 
     /* During service_upload_restore: */
     unsigned deadline_ms;
@@ -104,6 +106,16 @@ static bool reject_backup(struct service_result *r, uint64_t offset, const char 
     return false;
 }
 
+static bool note_record(struct service_upload *u, const struct record *record, uint64_t offset,
+                        struct service_result *r)
+{
+    if (record->lease != 0 || record->ttl_ms != 0 || record->key.size > COMMAND_KEY_MAX) {
+        u->needs_format = true;
+        u->indexed += record->key.size + INDEX_BYTES;
+    }
+    return record->value.size <= VALUE_MAX || reject_backup(r, offset, "a value exceeds the limit of any server");
+}
+
 /* Verifies the next bytes, and that each record fits into an entry. */
 static bool verify_bytes(struct service_upload *u, struct view bytes, struct service_result *r)
 {
@@ -118,8 +130,8 @@ static bool verify_bytes(struct service_upload *u, struct view bytes, struct ser
             return reject_backup(r, 0, "it is a snapshot of a member during a restore, not a backup");
         if (step == DUMP_HEADER)
             u->needs_format = dump_decoder_header(u->decoder)->changed != 0;
-        if (step == DUMP_RECORD && record.value.size > VALUE_MAX)
-            return reject_backup(r, dump_decoder_offset(u->decoder), "a value exceeds the limit of any server");
+        if (step == DUMP_RECORD && !note_record(u, &record, dump_decoder_offset(u->decoder), r))
+            return false;
     } while (step != DUMP_WANTS_MORE && step != DUMP_END);
     return true;
 }
@@ -144,9 +156,8 @@ bool service_upload_pair(struct service_upload *u, const struct record *pair, st
         .key = pair->key, .value = pair->value, .index = 1, .lease = pair->lease, .ttl_ms = pair->ttl_ms};
     int err = 0;
 
-    u->needs_format = u->needs_format || pair->lease != 0 || pair->ttl_ms != 0;
-    if (pair->value.size > VALUE_MAX)
-        return reject_backup(r, 0, "a value exceeds the limit of any server");
+    if (!note_record(u, pair, 0, r))
+        return false;
     err = dump_writer_record(u->writer, &record);
     return err == 0 || fail(r, err);
 }
@@ -246,7 +257,7 @@ void service_upload_restore(struct service_upload *u, unsigned deadline_ms, uint
     if (r->code != SERVICE_OK || !read_file(u, r))
         return;
     /* All records must fit beside the present store, in pages that they do not fill. */
-    if (dump_file_size(u->file) * 3 / 2 > kv_store_space(u->node->kv, NULL)) {
+    if ((dump_file_size(u->file) + u->indexed) * 3 / 2 > kv_store_space(u->node->kv, NULL)) {
         r->code = SERVICE_NO_SPACE;
         return;
     }
