@@ -278,6 +278,29 @@ answers() {
     equals "$method ${path:0:60} answers $expected" "$expected" "$status"
 }
 
+# etag: that of the last answer of `http`, without its quotes.
+etag() {
+    header ETag | tr -d '"'
+}
+
+# post_lines N PATH [LINE...]: as `http`, at the leader; without a LINE it sends standard input.
+post_lines() {
+    if [ $# -gt 2 ]; then printf '%s\n' "${@:3}"; else cat; fi >"$dir/lines"
+    http POST "$1" "$2" -L -m $((10 * slow)) -H 'Content-Type: application/x-ndjson' --data-binary @"$dir/lines"
+}
+
+# listing N PREFIX: prints the lines of JSON of these keys.
+listing() {
+    http GET "$1" "/db/?prefix=$2" -H 'Accept: application/x-ndjson'
+    echo "$body"
+}
+
+# put_backup N FILE: as `http`; replaces the data of that member's cluster.
+put_backup() {
+    look "$1" /cluster
+    http PUT "$1" /backup -L -m $((10 * slow)) -H "If-Match: \"$(number cluster)\"" -T "$2"
+}
+
 # look N PATH: puts the answer of member N, with its head, into `body`, using `ask`; fails if it is
 # empty.
 look() {

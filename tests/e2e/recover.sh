@@ -19,6 +19,8 @@ eventually "three have a vote" 10 has_voters "$(port 1)" 3
 for n in 1 2 3 4 5; do answers PUT 1 "/db/k$n" 201 -L -d "v$n"; done
 eventually "member 3 has them" 5 test_value 3 k5 v5
 id=$(cluster_id 1)
+answers GET 3 /db/k5 200
+old_etag=$(etag)
 
 # ---- looking ----
 
@@ -65,6 +67,12 @@ check "with one vote" has_voters "$(port 3)" 1
 for n in 1 2 3 4 5; do check "k$n is there" test_value 3 "k$n" "v$n"; done
 check "in another cluster" [ "$(cluster_id 3)" != "$id" ]
 answers PUT 3 /db/new 201 -d cluster
+new_etag=$(etag)
+equals "ETags go on 10^12 higher" 1 $(((new_etag - old_etag) / 10 ** 12))
+answers GET 3 /db/k5 200
+equals "an old key keeps its ETag" "$old_etag" "$(etag)"
+answers GET 3 "/db/?watch&since=$old_etag" 410
+answers PUT 3 '/db/timed?ttl=1h' 201 -d 1
 eventually "the others go on as the old one" 10 ready 1
 equals "with its id" "$id" "$(cluster_id 1)"
 eventually "and log once that a member is in another cluster" 5 grep -qi 'another cluster' "$dir/node.1.log" "$dir/node.2.log"
@@ -92,4 +100,11 @@ start 3
 eventually "and it leads alone again" 10 ready 3
 check "with one vote" has_voters "$(port 3)" 1
 check "and they are kept" test_value 3 uncommitted perhaps
+answers GET 3 /db/uncommitted 200
+equals "with the ETags of their entries" 1 $(($(etag) / 10 ** 12))
+answers PUT 3 /db/new 204 -d again
+equals "later ones are 10^12 higher again" 1 $((($(etag) - new_etag) / 10 ** 12))
+answers PATCH 3 /db/timed 204
+stop 3
+check "the directory is sound" "$raftd" verify "$dir/node.3"
 finish

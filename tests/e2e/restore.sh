@@ -220,4 +220,35 @@ if [ "$size" -gt 8000000 ]; then
     matches "a backup that does not fit beside the old data is refused" '507 .*-max-db-size' "$status $body"
 fi
 check "nothing was changed" test_value 5 kept 1
+
+# A key with a time takes its space twice: the store has an index of them.
+start 6 -max-db-size 16M
+eventually "another small server" 10 ready 6
+{
+    echo '{"raftd_backup":1}'
+    printf '{"key":"%0470d","value":"","ttl":3600}\n' {1..16000}
+    echo '{"count":16000}'
+} >"$dir/timed"
+put_backup 6 "$dir/timed"
+equals "a backup whose index does not fit is refused" 507 "$status"
+check "and writes go on" write_until after 1 $slow 6
+
+# ---- raftd restore ----
+
+answers GET 5 /db/kept 200
+old_etag=$(etag)
+for form in octet-stream x-ndjson; do
+    answers GET 5 /backup 200 -H "Accept: application/$form"
+    index=$(header Raftd-Index)
+    rm -rf "$dir/node.7"
+    check "raftd restore takes it ($form)" "$raftd" restore "$dir/body" "$dir/node.7"
+    start 7
+    eventually "the new cluster is ready" 10 ready 7
+    answers GET 7 /db/kept 200
+    equals "a key keeps its ETag" "$old_etag" "$(etag)"
+    answers PUT 7 /db/kept 204 -d 2 -H "If-Match: \"$old_etag\""
+    equals "ETags go on 10^12 higher" 1 $((($(etag) - index) / 10 ** 12))
+    answers GET 7 "/db/?watch&since=$index" 410
+    stop 7
+done
 finish

@@ -1,0 +1,261 @@
+#!/usr/bin/env python3
+"""The clients of watch.sh: watch.py CASE URL... runs the function of that name, and fails with the
+line that did not hold."""
+import base64
+import http.client
+import json
+import os
+import socket
+import ssl
+import struct
+import sys
+import time
+import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
+
+PATIENCE = 90  # seconds
+GONE = {"gone": True}
+
+
+def same(expected, actual):
+    assert expected == actual, f"expected {expected!r:.300}, got {actual!r:.300}"
+
+
+def eventually(condition):
+    end = time.monotonic() + PATIENCE
+    while not condition():
+        assert time.monotonic() < end, "the time is over"
+        time.sleep(0.05)
+
+
+def send(url, method, path, body=b"", version="1.1"):
+    """Returns the answer when its head has come."""
+    to = urllib.parse.urlsplit(url)
+    link = socket.create_connection(("127.0.0.1", to.port), PATIENCE)
+    link.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65536)
+    link.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+    if to.scheme == "https":
+        link = ssl.create_default_context(cafile=os.environ["CA"]).wrap_socket(link, server_hostname="localhost")
+    with link:
+        link.sendall(f"{method} {path} HTTP/{version}\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n"
+                     "Content-Type: application/x-ndjson\r\n\r\n".encode() + body)
+        answer = http.client.HTTPResponse(link)
+    answer.begin()
+    if answer.status == 307:
+        return send(answer.headers["Location"], method, path, body)
+    return answer
+
+
+def revision_of(url, method, path, body=b""):
+    answer = send(url, method, path, body)
+    text = answer.read()
+    assert answer.status < 300, text
+    return int(answer.headers["Raftd-Index"])
+
+
+def put(url, key, value):
+    """Returns the line that a watch must get."""
+    line = {"key": key, "etag": revision_of(url, "PUT", "/db/" + key, value)}
+    try:
+        return {**line, "value": value.decode()}
+    except UnicodeDecodeError:
+        return {**line, "value_base64": base64.b64encode(value).decode()}
+
+
+def post(url, path, lines):
+    return revision_of(url, "POST", path, "\n".join(map(json.dumps, lines)).encode())
+
+
+def open_watches(url):
+    return int(send(url, "GET", "/metrics").read().split(b"\nraftd_watches ")[1].split()[0])
+
+
+class Watch:
+    def __init__(self, url, prefix, since=None, version="1.1"):
+        query = "" if since is None else f"&since={since}"
+        self.answer = send(url, "GET", f"/db/?watch&prefix={prefix}{query}", version=version)
+        same((200, "application/x-ndjson"), (self.answer.status, self.answer.headers["Content-Type"]))
+        self.revision = since or 0
+        self.listed = self.up_to_revision() if since is None else []
+
+    def line(self):
+        return json.loads(self.answer.readline())
+
+    def up_to_revision(self):
+        lines = []
+        while "key" in (line := self.line()):
+            lines.append(line)
+        assert line.get("revision", -1) >= self.revision, line
+        self.revision = line["revision"]
+        return lines
+
+    def take(self, count):
+        """The next changes. The line of a revision must follow its last change, and none before."""
+        changes, end = [], time.monotonic() + PATIENCE
+        while len(changes) < count:
+            assert time.monotonic() < end, f"{len(changes)} of {count} changes came"
+            before = self.revision
+            for line in self.up_to_revision():
+                assert before < line["etag"] == self.revision, (before, line["etag"], self.revision)
+                changes.append(line)
+        return changes
+
+    def expect(self, lines):
+        same(lines, self.take(len(lines)))
+
+
+def kinds(*urls):
+    url = urls[0]
+    old = put(url, "k/old", b"1")
+    timed = {"key": "k/timed", "value": "", "ttl": 3600}
+    timed["etag"] = post(url, "/txn", [timed])
+    listed_at = revision_of(url, "GET", "/db/?prefix=k/")
+    watches = [Watch(u, "k/") for u in urls]
+    lines = [put(url, "k/", b""), put(url, "k/%FF", b"\xff"), put(url, "k/old", b"1")]
+    lines.append({"key": "k/", "etag": revision_of(url, "DELETE", "/db/k/"), "deleted": True})
+
+    # None of these is a change under the prefix.
+    put(url, "k", b"")
+    put(url, "k0", b"")
+    same(204, send(url, "PATCH", "/db/k/timed").status)
+    same(404, send(url, "DELETE", "/db/k/none").status)
+    same(412, send(url, "POST", "/txn", b'{"key":"k/old","etag":0,"value":""}').status)
+
+    at = post(url, "/txn", [{"key": "k/a", "value": "2"}, {"key": "k0", "value": ""}, {"key": "k/old", "delete": True}])
+    lines += [{"key": "k/a", "etag": at, "value": "2"}, {"key": "k/old", "etag": at, "deleted": True}]
+    lines.append({"key": "k/a", "etag": post(url, "/db/", [{"key": "k/a", "value": "3"}]), "value": "3"})
+    at = revision_of(url, "DELETE", "/db/?prefix=k")
+    lines += [{"key": key, "etag": at, "deleted": True} for key in ("k/a", "k/timed", "k/%FF")]
+    lines.append({"key": "k/brief", "etag": revision_of(url, "PUT", "/db/k/brief?ttl=1"), "ttl": 1, "value": ""})
+    for watch in watches:
+        same([old, timed], watch.listed)
+        watch.expect(lines)
+        expiry = watch.take(1)
+        same([{"key": "k/brief", "etag": watch.revision, "deleted": True, "expired": True}], expiry)
+    for url in urls:
+        for since in {listed_at, *(line["etag"] for line in lines)}:
+            Watch(url, "k/", since).expect([line for line in lines + expiry if line["etag"] > since])
+
+
+def future(url, other):
+    since = put(url, "future", b"")["etag"] + 3
+    watch = Watch(other, "future", since)
+    lines = [put(url, "future", b"%d" % i) for i in range(6)]
+    watch.expect([line for line in lines if line["etag"] > since])
+
+
+def under_load(*urls):
+    count, steady, moving = 400, Watch(urls[0], "load/"), Watch(urls[1], "load/")
+    moved, late = [], []
+    with ThreadPoolExecutor(8) as pool:
+        writes = pool.map(lambda i: put(urls[0], f"load/{i % 7}", b"%d" % i), range(count))
+        for i in range(20):
+            moved += moving.take(count // 20)
+            moving = Watch(urls[i % 3], "load/", moving.revision)
+            late.append(Watch(urls[i % 3], "load/"))
+        lines = sorted(writes, key=lambda line: line["etag"])
+    steady.expect(lines)
+    same(lines, moved)
+    for watch in late:
+        state = {line["key"]: line for line in lines if line["etag"] <= watch.revision}
+        same([state[key] for key in sorted(state)], watch.listed)
+        watch.expect([line for line in lines if line["etag"] > watch.revision])
+
+
+def large(url):
+    """Characters, escapes and groups of base64 lie across the ends of the pieces of 16 KiB."""
+    values = [b"x" * shift + "\U0001f600".encode() * 9000 for shift in range(4)]
+    values += [byte * size for byte in (b"x", b"\xfe") for size in range(16383, 16388)]
+    values += ['"\\\n\0\x85\u20acabcd'.encode() * 80000, bytes(range(256)) * 4096, b"x" * 50000 + b"\xff"]
+    watches = [Watch(url, "large/"), Watch(url, "large/", version="1.0")]
+    same(["chunked", None], [watch.answer.headers["Transfer-Encoding"] for watch in watches])
+    lines = [put(url, f"large/{i:02}", value) for i, value in enumerate(values)]
+    for watch in watches + [Watch(url, "large/", watches[0].revision)]:
+        watch.expect(lines)
+    same(lines, Watch(url, "large/").listed)
+
+
+def many(url):
+    since = put(url, "many", b"")["etag"]
+    watches = [Watch(url, f"many/{i % 10}", since if i % 3 else None) for i in range(500)]
+    eventually(lambda: open_watches(url) == 500)
+    for _ in range(2):
+        lines = [put(url, f"many/{i}", b"1") for i in range(10)]
+        for i, watch in enumerate(watches):
+            watch.expect([lines[i % 10]])
+        for _ in range(250):
+            watches.pop().answer.close()
+        eventually(lambda: open_watches(url) == len(watches))
+
+
+def backlog(url, prefix):
+    """More than the buffers of a connection hold."""
+    return [put(url, f"{prefix}{i:02}", b"%x" % i * 1000000) for i in range(12)]
+
+
+def paused(url):
+    watch, leaving, other = Watch(url, "paused/"), Watch(url, "paused/"), Watch(url, "other")
+    lines = backlog(url, "paused/")
+    other.expect([put(url, "other", b"")])
+    watch.expect(lines)
+    leaving.answer.close()  # within a value
+    send(url, "GET", "/db/?watch&prefix=paused/").close()  # within its listing
+    eventually(lambda: open_watches(url) == 2)
+
+
+def behind(url):
+    """The member has a short log."""
+    watch, idle = Watch(url, "behind/"), Watch(url, "idle")
+    lines = backlog(url, "behind/")
+
+    def is_compacted():
+        for _ in range(50):
+            put(url, "filler", b"")
+        return send(url, "HEAD", f"/db/?watch&since={lines[-1]['etag']}").status == 410
+
+    eventually(is_compacted)
+    got = [line for line in map(json.loads, watch.answer.read().splitlines()) if "revision" not in line]
+    same(lines[:len(got) - 1] + [GONE], got)
+    idle.expect([put(url, "idle", b"")])
+    same(lines, Watch(url, "behind/").listed)
+
+
+def quiet(url):
+    began = time.monotonic()
+    watch, ahead = Watch(url, "quiet"), Watch(url, "quiet", 10**9)
+    elsewhere = put(url, "elsewhere", b"")["etag"]
+    for lines in (1, 2):
+        same([], watch.up_to_revision())
+        assert time.monotonic() - began > 9.5 * lines
+    assert watch.revision >= elsewhere
+    same({"revision": 10**9}, ahead.line())
+
+
+def stalled(url):
+    """The member has no other watch."""
+    since = backlog(url, "stalled/")[0]["etag"]
+    began = time.monotonic()
+    watch = Watch(url, "stalled/", since)
+    eventually(lambda: open_watches(url) == 1)
+    eventually(lambda: open_watches(url) == 0)
+    assert time.monotonic() - began > 29.5
+    try:
+        watch.answer.read()
+    except (ConnectionResetError, http.client.IncompleteRead):
+        return
+    raise AssertionError("the stream ends as if it were whole")
+
+
+def trickle(url):
+    lines = backlog(url, "trickle/")
+    watch = Watch(url, "trickle/", lines[0]["etag"] - 1)
+    begin = b""
+    for _ in range(35):
+        begin += watch.answer.read(20000)
+        time.sleep(1)
+    same(lines[0], json.loads(begin + watch.answer.readline()))
+    watch.expect(lines[1:])
+
+
+if __name__ == "__main__":
+    globals()[sys.argv[1]](*sys.argv[2:])
