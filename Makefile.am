@@ -701,6 +701,11 @@ tests_fuzz_fuzz_http_LDFLAGS = $(FUZZ_LINK)
 
 e2e_tests = \
 	tests/e2e/upgrade.sh \
+	tests/e2e/watch.sh \
+	tests/e2e/recipes.sh \
+	tests/e2e/ttl.sh \
+	tests/e2e/txn.sh \
+	tests/e2e/hung-store.sh \
 	tests/e2e/walkthrough.sh \
 	tests/e2e/restart.sh \
 	tests/e2e/http.sh \
@@ -737,9 +742,12 @@ e2e_tests = \
 	tests/e2e/walkthrough-balsa.sh \
 	tests/e2e/profiles-mixed.sh \
 	tests/nemesis/scenarios.sh
-EXTRA_DIST += $(e2e_tests) tests/e2e/lib.sh tests/e2e/profiles.sh
+EXTRA_DIST += $(e2e_tests) tests/e2e/lib.sh tests/e2e/watch.py tests/e2e/profiles.sh
 # What the sanitizer of threads learns from: each kind of transfer, and threads at their busiest.
 e2e_threaded = \
+	tests/e2e/watch.sh \
+	tests/e2e/ttl.sh \
+	tests/e2e/txn.sh \
 	tests/e2e/http.sh \
 	tests/e2e/join-remove.sh \
 	tests/e2e/backup.sh \
@@ -773,7 +781,7 @@ memory_tests = $(BASE_TESTS) $(WIRE_TESTS) $(NET_TESTS) $(HTTP_TESTS) \
 
 # Programs of the scripts above.
 tests/e2e/hostile.log: tests/e2e/attack$(EXEEXT)
-tests/e2e/hung-disk.log tests/e2e/io-faults.log tests/nemesis/scenarios.log: tests/e2e/iofault.so$(EXEEXT)
+tests/e2e/hung-disk.log tests/e2e/hung-store.log tests/e2e/io-faults.log tests/nemesis/scenarios.log: tests/e2e/iofault.so$(EXEEXT)
 tests/e2e/integrity.log: tests/e2e/spoil_map$(EXEEXT)
 tests/e2e/power-cut.log: $(POWER_DISK)
 tests/e2e/secret.log tests/e2e/slow-link.log tests/e2e/stopped-receiver.log: tests/e2e/slow_link$(EXEEXT)
@@ -810,6 +818,9 @@ nemesis_programs = tests/nemesis/clock.so$(EXEEXT) tests/nemesis/check_history$(
 
 # Those that show the product at work, for the quick run.
 e2e_quick = \
+	tests/e2e/watch.sh \
+	tests/e2e/ttl.sh \
+	tests/e2e/txn.sh \
 	tests/e2e/backup.sh \
 	tests/e2e/walkthrough.sh \
 	tests/e2e/restart.sh \
