@@ -183,9 +183,12 @@ has_voters() {
     ask "$1" /cluster && answer_has "$2" '"voter":true'
 }
 
-# runs PID: whether that process is there.
+# runs PID: whether that process is there, and no zombie without threads. One can stay for long: on
+# a busy machine `read -t` of bash 5.2 can leave any signals blocked, SIGCHLD among them.
 runs() {
-    kill -0 "$1" 2>/dev/null
+    local state=
+    { read -r state <"/proc/${1:-0}/stat"; } 2>/dev/null || true
+    [[ -n $state && $state != *') Z '* ]] || [ "$(find "/proc/$1/task" -maxdepth 1 2>/dev/null | wc -l)" -gt 2 ]
 }
 
 is_gone() {

@@ -150,7 +150,8 @@ bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, s
     pthread_mutex_lock(&r->lock);
     item = *place_of(r, key);
     if (item != NULL) {
-        *out = item->deleted ? (struct record){.index = 0} : item->record;
+        *out = item->record;
+        out->index = item->deleted ? 0 : out->index;
         bytes_append(value, out->value.data, out->value.size);
         out->key = key;
         out->value = bytes_view(value);

@@ -224,13 +224,13 @@ static int put_entries(struct log_table *t, MDB_txn *txn, const struct log_write
     for (raft_index i = first; rc == 0 && i <= w->last; i++) {
         struct entry *e = w->entries[i - w->first];
         struct raft_pos pos = entry_pos(e);
-        MDB_val key = key_of(&pos.index);
+        MDB_val key = key_of(&pos.index), data = {.mv_size = e->size, .mv_data = e->bytes};
         uint8_t term[8];
 
         CHECK(pos.index == i);
         CHECK(pos.term >= before);
         codec_put_u64(term, pos.term);
-        rc = mdb_cursor_put(c, &key, &(MDB_val){e->size, e->bytes}, MDB_APPEND);
+        rc = mdb_cursor_put(c, &key, &data, MDB_APPEND);
         if (rc == 0 && pos.term != before)
             rc = mdb_put(txn, env_table(t->env, RUNS), &key, &(MDB_val){sizeof term, term}, MDB_APPEND);
         if (rc == 0 && entry_type(e) == RAFT_CONFIG)

@@ -194,12 +194,9 @@ ready() {
     is_ready "$(port "$1")"
 }
 
-# ended N: whether its process has ended; exit_status is then its status. It may be a zombie: on a
-# busy machine `read -t` of bash 5.2 can leave any signals blocked, SIGCHLD among them.
+# ended N: whether its process has ended; exit_status is then its status.
 ended() {
-    local state=
-    { read -r state <"/proc/${pids[$1]}/stat"; } 2>/dev/null
-    [[ -z $state || $state == *') Z '* ]] || return 1
+    runs "${pids[$1]}" && return 1
     wait "${pids[$1]}" 2>/dev/null
     exit_status=$?
     unset "pids[$1]"
@@ -394,7 +391,7 @@ start_writer() {
 stop_writers() {
     local pid
     for pid in "${helpers[@]}"; do
-        kill -KILL "$pid" 2>/dev/null # SIGTERM may be blocked: see `ended`
+        kill -KILL "$pid" 2>/dev/null # SIGTERM may be blocked: see `runs`
         wait "$pid" 2>/dev/null
     done
     helpers=()

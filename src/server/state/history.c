@@ -55,7 +55,7 @@ void history_add(struct shared *s, struct changes *changes)
     h->lists[h->end++] = changes_ref(changes);
     h->bytes += size_of(changes);
     h->last = changes->last;
-    while (h->bytes - size_of(h->lists[h->begin]) > HISTORY_BYTES_MAX)
+    while (h->bytes - size_of(h->lists[h->begin]) > HISTORY_BYTES_MAX + size_of(changes))
         forget_up_to(h, h->lists[h->begin]->last);
     forget_up_to(h, changes->unlisted);
     forget_compacted(s);

@@ -7,7 +7,7 @@
 
 #include "wire/changes.h"
 
-#define HISTORY_BYTES_MAX (4u << 20) /* besides the oldest list */
+#define HISTORY_BYTES_MAX (4u << 20) /* besides the oldest and the newest list */
 
 struct shared;
 
