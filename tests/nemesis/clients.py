@@ -5,6 +5,7 @@ promises: 503, 429 and 507 mean not applied; 504 and a broken connection mean un
 import collections
 import json
 import random
+import select
 import socket
 import threading
 import time
@@ -39,7 +40,8 @@ class Answer:
 class Connection:
     """A minimal HTTP client for raftd's answers; http.client is several times slower."""
 
-    def __init__(self, host):
+    def __init__(self, host, stopping=None):
+        self.stopping = stopping  # an event that ends the waiting for an answer
         try:
             self.socket = socket.create_connection((host, CLIENT_PORT), 1)
         except OSError as e:
@@ -48,29 +50,58 @@ class Connection:
         self.rest = b""
 
     def receive(self, until):
+        while self.stopping and not select.select([self.socket], [], [], 0.1)[0]:
+            if self.stopping.is_set() or time.monotonic() > until:
+                raise TimeoutError
         self.socket.settimeout(max(0.001, until - time.monotonic()))
         got = self.socket.recv(65536)
         if not got:
             raise ConnectionError("closed")
         self.rest += got
 
+    def take(self, size, until):
+        while len(self.rest) < size:
+            self.receive(until)
+        taken, self.rest = self.rest[:size], self.rest[size:]
+        return taken
+
+    def take_up_to(self, end, until):
+        while end not in self.rest:
+            self.receive(until)
+        taken, self.rest = self.rest.split(end, 1)
+        return taken
+
+    def chunks(self, until):
+        while chunk := self.take(int(self.take_up_to(b"\r\n", until), 16) + 2, until)[:-2]:
+            yield chunk
+
+    def lines(self, until):
+        """The whole lines of a chunked body, as they come."""
+        begun = b""
+        for chunk in self.chunks(until):
+            *lines, begun = (begun + chunk).split(b"\n")
+            yield from lines
+
     def ask(self, method, path, headers, body, until):
+        answer = self.begin(method, path, headers, body, until)
+        if answer.headers.get("transfer-encoding") == "chunked":
+            answer.body = b"".join(self.chunks(until))
+        return answer
+
+    def begin(self, method, path, headers, body, until):
+        """Sends a request and reads the answer, except for a chunked body."""
         head = f"{method} {path} HTTP/1.1\r\nHost: raftd\r\nContent-Length: {len(body)}\r\n{headers}\r\n".encode()
         self.socket.settimeout(max(0.001, until - time.monotonic()))
         self.socket.sendall(head + body)
-        while b"\r\n\r\n" not in self.rest:
-            self.receive(until)
-        head, self.rest = self.rest.split(b"\r\n\r\n", 1)
-        lines = head.decode("latin-1").split("\r\n")
+        lines = self.take_up_to(b"\r\n\r\n", until).decode("latin-1").split("\r\n")
         fields = dict((name.lower(), value.strip()) for name, _, value in (line.partition(":") for line in lines[1:]))
-        size = int(fields.get("content-length", 0))
-        while len(self.rest) < size:
-            self.receive(until)
-        body, self.rest = self.rest[:size], self.rest[size:]
+        body = self.take(int(fields.get("content-length", 0)), until)
         return Answer(int(lines[0].split()[1]), fields, body)
 
 
-class Client(threading.Thread):
+class Caller(threading.Thread):
+    """The connections and unique values of one client."""
+
     def __init__(self, cluster, number, seed, wrong):
         super().__init__(name=f"client {number}", daemon=True)
         self.cluster, self.number, self.wrong = cluster, number, wrong
@@ -81,11 +112,6 @@ class Client(threading.Thread):
         self.connections = {}
         self.leader = None
         self.history = []
-        self.known = {}  # key: (index, number, body) as last seen
-        self.once = {}  # key: number that it must have at the end
-        self.appended = {}  # key of a list: numbers that it must hold
-
-    # ---- asking ----
 
     def ask(self, member, method, path, headers, body, until):
         """An answer; NotSent: the request was not sent; OSError, ValueError: unknown outcome."""
@@ -106,13 +132,13 @@ class Client(threading.Thread):
             self.connections[kind] = connection
         return answer
 
-    def write(self, method, key, headers, body, until):
+    def write(self, method, path, headers, body, until):
         """The last answer, or the outcome without one: "unknown" or "never"."""
         member = self.leader if self.leader and self.rng.random() < 0.9 else self.rng.choice(self.cluster.inside())
         self.leader = None
         for _ in range(4):
             try:
-                answer = self.ask(member, method, f"/db/{key}", headers, body, until)
+                answer = self.ask(member, method, path, headers, body, until)
             except NotSent:
                 return "never"
             except (OSError, ValueError):
@@ -129,7 +155,28 @@ class Client(threading.Thread):
     def deadline(self):
         return time.monotonic() + self.rng.choice((0.3, 1, 3, 8))
 
-    # ---- what it does ----
+    def hang_up(self):
+        for connection in self.connections.values():
+            connection.socket.close()
+
+    def next_number(self):
+        self.count += 1
+        return self.count * IDS + self.number
+
+    def body_of(self, number, rest=""):
+        if not rest and self.rng.random() < 0.02:
+            rest = str(number % 10) * LARGE
+        return f"{number} {rest}".encode()
+
+
+class Client(Caller):
+    """Reads and writes single keys."""
+
+    def __init__(self, cluster, number, seed, wrong):
+        super().__init__(cluster, number, seed, wrong)
+        self.known = {}  # key: (index, number, body) as last seen
+        self.once = {}  # key: number that it must have at the end
+        self.appended = {}  # key of a list: numbers that it must hold
 
     def run(self):
         while not self.stopping.is_set():
@@ -151,17 +198,7 @@ class Client(threading.Thread):
             else:
                 self.write_many()
             self.stopping.wait(self.rng.random() * 0.01)
-        for connection in self.connections.values():
-            connection.socket.close()
-
-    def next_number(self):
-        self.count += 1
-        return self.count * IDS + self.number
-
-    def body_of(self, number, rest=""):
-        if not rest and self.rng.random() < 0.02:
-            rest = str(number % 10) * LARGE
-        return f"{number} {rest}".encode()
+        self.hang_up()
 
     def split_value(self, key, body):
         """The number at the start of a value; the rest must be what was written with it."""
@@ -205,7 +242,7 @@ class Client(threading.Thread):
             expected = 0
         invoked = time.monotonic_ns()
         body = b"" if kind == "delete" else self.body_of(number, rest)
-        answer = self.write("DELETE" if kind == "delete" else "PUT", key, headers, body, self.deadline())
+        answer = self.write("DELETE" if kind == "delete" else "PUT", f"/db/{key}", headers, body, self.deadline())
         outcome, existed, index = answer, False, 0
         if isinstance(answer, Answer):
             outcome = self.outcome_of(answer, kind, key)
@@ -242,7 +279,7 @@ class Client(threading.Thread):
         """A bulk write of its own keys: as many as the answer says must be there."""
         numbers = [self.next_number() for _ in range(self.rng.choice((2, 10, 50)))]
         lines = "".join(json.dumps({"key": f"o{n}", "value": f"{n} "}) + "\n" for n in numbers)
-        answer = self.write("POST", "", "Content-Type: application/x-ndjson\r\n", lines.encode(), self.deadline())
+        answer = self.write("POST", "/db/", "Content-Type: application/x-ndjson\r\n", lines.encode(), self.deadline())
         if isinstance(answer, Answer):
             written = int(answer.headers.get("raftd-written", 0))
             self.once.update((f"o{n}", n) for n in numbers[:written])
@@ -254,7 +291,7 @@ class Client(threading.Thread):
         number = self.next_number()
         key = f"o{number}"
         while not self.stopping.is_set():
-            answer = self.write("PUT", key, "If-None-Match: *\r\n", self.body_of(number), self.deadline())
+            answer = self.write("PUT", f"/db/{key}", "If-None-Match: *\r\n", self.body_of(number), self.deadline())
             if isinstance(answer, Answer) and answer.status in (201, 412):
                 self.once[key] = number
                 return

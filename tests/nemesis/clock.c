@@ -3,7 +3,10 @@
  * the real one, and the wall clock is off by SECONDS.
  *
  * Deadlines on the monotonic clock are translated, so a thread that sleeps until a deadline wakes
- * when its own clock shows it. Without the file the clocks are right. */
+ * when its own clock shows it. Without the file the clocks are right.
+ *
+ * A process keeps its rate until it reads the file again, which a paused one does late. So it tells
+ * each rate on stderr, for the check that no key expires early. */
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -62,6 +65,16 @@ static int64_t fake_of(const struct era *e, int64_t real)
     return e->fake + (int64_t)((double)(real - e->real) * e->rate);
 }
 
+/* The rate counts from the first time; threads may have used the one before until the second. */
+static void tell(const struct era *e)
+{
+    char text[128];
+    int size = snprintf(text, sizeof text, "clock.so: rate %g %lld %lld\n", e->rate, (long long)e->real,
+                        (long long)true_ns(CLOCK_MONOTONIC));
+
+    (void)syscall(SYS_write, STDERR_FILENO, text, (size_t)size);
+}
+
 static void look(int64_t now)
 {
     const char *path = getenv("CLOCK_RULE");
@@ -76,11 +89,12 @@ static void look(int64_t now)
             rate = 1.0;
         close(fd);
     }
-    if ((rate >= old->rate && rate <= old->rate && seconds * SECOND == old->wall_offset) ||
+    if ((old != &first && rate >= old->rate && rate <= old->rate && seconds * SECOND == old->wall_offset) ||
         (e = malloc(sizeof *e)) == NULL)
         return;
     *e = (struct era){.rate = rate, .real = now, .fake = fake_of(old, now), .wall_offset = seconds * SECOND};
     atomic_store(&current, e);
+    tell(e);
 }
 
 static const struct era *era_now(int64_t now)

@@ -14,6 +14,7 @@ import time
 
 CLIENT_PORT, PEER_PORT = 7000, 7001
 ALARMS = re.compile(r"ERROR: (Address|Leak)Sanitizer|WARNING: ThreadSanitizer|runtime error:|assertion|CHECK failed")
+RATES = re.compile(r"clock\.so: rate (\S+) (\d+) (\d+)")
 LEADS = re.compile(r"entering leader state: .*\bterm=(\d+)")
 
 
@@ -181,6 +182,15 @@ class Member:
         return next((line for line in reversed(run.splitlines()) if line.startswith("raftd: ")), None)
 
     # ---- what it did ----
+
+    def fast_clocks(self):
+        """(rate, begin, end) of the times in which its clock ran fast, as clock.c has told them."""
+        if not os.path.exists(self.log):
+            return []
+        with open(self.log, errors="replace") as log:
+            told = RATES.findall(log.read())
+        ends = [int(settled) / 1e9 for _, _, settled in told[1:]] + [time.monotonic()]
+        return [(float(rate), int(begin) / 1e9, end) for (rate, begin, _), end in zip(told, ends) if float(rate) > 1]
 
     def replay(self):
         """Replays its recording: (inputs, None) if all states are the same, or (0, the difference)."""

@@ -5,8 +5,30 @@
 
 A run passes if the history of every key is linearizable, no acknowledged write is lost, no term has
 two leaders, no member ends by itself without a reason, no sanitizer or assertion reports an error,
-and after all faults have ended the cluster works again, with the same store at every member. The seed gives the plan of the faults and what each client wants; what the machine makes of it is
-never quite the same. A run that fails leaves its directory and says how to repeat it."""
+and after all faults have ended the cluster works again, with the same store at every member.
+
+Beside the clients of single keys (clients.py, checked by check_history.c) there are those of users.py,
+checked by revisions.py:
+
+    locks         are taken with ttl, waited for, renewed by PATCH, and given back or abandoned. No key
+                  expires before its time has passed since its write or its last renewal with 204 was
+                  sent; while clocks run fast, the fastest one counts. Fencing tokens grow. After the
+                  faults every key with a ttl expires; how late is not checked.
+    transactions  and deletions by prefix take effect at one revision or not at all, and only if their
+                  conditions hold. Each listing has what the writes up to its revision have left.
+    watches       begin with or behind a listing, break off at any line, resume with since at any
+                  member, and begin anew after three times 410 or "gone"; one at each member reads its
+                  stream to the end. They have each change once, in order, none left out, and agree with
+                  all listings and each other. After the faults each reaches the last write, and every
+                  member resumes one. 410 and "gone" are counted and always allowed; a small -log brings
+                  more of them.
+
+test_checkers.py shows that the checkers reject doctored histories. -jepsen DIRECTORY writes the
+histories of the single keys for Porcupine (jepsen.py).
+
+The seed gives the plan of the faults and what each client wants; what the machine makes of it is
+never quite the same. A run that fails says how to repeat it and leaves its directory, with the faults
+in "events" and the histories in "history" and "revisions"."""
 import argparse
 import os
 import random
@@ -18,15 +40,19 @@ import sys
 import tempfile
 import threading
 import time
+import traceback
 
 sys.dont_write_bytecode = True  # the source tree stays as it is
 
 import faults
 from clients import Client, IDS
+import jepsen
 from links import Links
 from members import Cluster, PowerDisk
 import namespaces
 from operators import Operator
+import revisions
+import users
 
 STEP_S = 0.05
 SHIMS = ("tests/e2e/iofault.so", "tests/nemesis/clock.so")
@@ -65,6 +91,15 @@ class Run:
                                         os.path.join(self.directory, f"disk.{member.number}"))
         self.links = namespaces.Namespaces(self.cluster) if options.namespaces else Links(self.cluster.routes(), options.seed)
         self.clients = []
+        numbers = iter(range(options.clients + 1, IDS - 2))
+
+        def user(kind, *more):
+            return kind(self.cluster, next(numbers), options.seed, self.trouble, *more)
+        self.lockers = [user(users.Locker) for _ in range(10)]
+        self.writers = self.lockers + [user(users.Transactor) for _ in range(3)]
+        self.watchers = [user(users.Watcher, prefix) for prefix in users.WATCHED]
+        self.watchers += [user(users.Resident, users.LOCKS) for _ in range(options.members)]
+        self.inspector = user(users.Watcher, users.ALL)  # for the main thread
         self.operator = Operator(self.cluster, options.seed, self.note, self.trouble)
         self.excused = {}  # (member, status): until when it may end so
         self.applied = {}  # member: the conditions that it has
@@ -99,6 +134,10 @@ class Run:
         self.note(f"TROUBLE {text}")
         with self.lock:
             self.troubles.append(text)
+
+    def thread_failed(self, failure):
+        lines = traceback.format_exception(failure.exc_type, failure.exc_value, failure.exc_traceback)
+        self.trouble(f"{failure.thread.name} failed: {''.join(lines)}")
 
     # ---- making true what the faults want ----
 
@@ -229,6 +268,33 @@ class Run:
         self.clients.append(writer)
         return first
 
+    def stop(self, clients):
+        for client in clients:
+            client.stopping.set()
+        for client in clients:
+            client.join()
+
+    def finish_users(self):
+        """All keys with a ttl expire, the watches catch up, and every member lists what is left."""
+        inspector = self.inspector
+        self.until("keys with a ttl do not expire", inspector.all_expired)
+        for member in self.cluster.inside():
+            self.until(f"member {member.number} resumes no watch", lambda: inspector.resumes_at(member))
+        self.until("a watch lacks the last write", lambda: all(w.revision >= inspector.revision for w in self.watchers))
+        self.stop(self.watchers)
+        for prefix in (users.ALL, users.RECEIPTS):  # the receipts last, for all that was seen
+            for member in self.cluster.inside():
+                self.until(f"member {member.number} does not list {prefix}", lambda: inspector.list(prefix, member))
+
+    def check_revisions(self):
+        history = [record for user in (*self.writers, *self.watchers, self.inspector) for record in user.history]
+        history += [revisions.Era(m.number, *era) for m in self.cluster.members for era in m.fast_clocks()]
+        revisions.save(history, os.path.join(self.directory, "revisions"))
+        check = revisions.Check(history)
+        for rule, text in check.wrong[:10]:
+            self.trouble(f"{rule}: {text}")
+        return f"locks: {sum(locker.taken for locker in self.lockers)}, {check.summary()}"
+
     def read_all(self):
         """Reads all keys from every member at the end."""
         reader = Client(self.cluster, IDS - 2, self.options.seed, self.trouble)
@@ -260,6 +326,8 @@ class Run:
             for client in self.clients:
                 for o in client.history:
                     f.write(" ".join(map(str, o)) + "\n")
+        if self.options.jepsen:
+            jepsen.export(path, self.options.jepsen)
         checker = subprocess.run([os.path.join(self.options.build, "tests/nemesis/check_history"), path],
                                  stdout=subprocess.PIPE, text=True, check=False)
         if checker.returncode != 0:
@@ -284,25 +352,26 @@ class Run:
         self.cluster.formed = True
         self.clients = [Client(self.cluster, i + 1, self.options.seed, self.trouble) for i in range(self.options.clients)]
         workers = list(self.clients)
-        for client in workers:
+        for client in workers + self.writers + self.watchers:
             client.start()
         if self.options.faults is None or "members" in self.options.faults:
             self.operator.start()
         self.run_plan()
         self.operator.finish()
         first = self.heal()
+        for writer in self.writers:  # their keys expire while the other clients go on
+            writer.stopping.set()
+        self.until("no transaction succeeds", lambda: self.inspector.mark(ttl=1))
         time.sleep(1)
-        for client in workers:
-            client.stopping.set()
-        for client in workers:
-            client.join()
+        self.stop(workers + self.writers)
+        self.finish_users()
         self.until("the stores differ", self.stores_agree)
         self.read_all()
         for member in self.cluster.inside():
             status = member.end(signal.SIGTERM, self.patience)
             if status != 0:
                 self.trouble(f"member {member.number} stops with status {status}")
-        result = self.check_history()
+        result = f"{self.check_history()}; {self.check_revisions()}"
         acknowledged = sum(o.outcome == "done" and o.kind != "read" for c in workers for o in c.history)
         acknowledged += sum(len(c.once) for c in workers)
         terms = max(self.cluster.leaders_of_terms(), default=0)
@@ -331,11 +400,12 @@ def parse():
     p.add_argument("-lanes", type=int, default=3, help="faults at a time")
     p.add_argument("-faults", type=lambda text: text.split(","),
                    help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, members; or single kinds (faults.py)")
-    p.add_argument("-clients", type=int, default=8)
+    p.add_argument("-clients", type=int, default=8, help="of single keys")
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")
     p.add_argument("-log", type=int, default=2000, help="entries that a log may hold: with a small one members need snapshots")
     p.add_argument("-build", default=os.environ.get("top_builddir", "build"), help="where raftd was built")
     p.add_argument("-namespaces", action="store_true", help="drop packets between network namespaces; else connections suffer")
+    p.add_argument("-jepsen", metavar="DIRECTORY", help="write the history of each single key there, for Porcupine")
     p.add_argument("-keep", action="store_true", help="the directory, even if all is well")
     options = p.parse_args()
     options.build = os.path.abspath(options.build)
@@ -350,6 +420,7 @@ def main():
         print("SKIPPED: this machine gives no network namespaces")
         sys.exit(77)
     run = Run(options)
+    threading.excepthook = run.thread_failed
     summary = ""
     try:
         summary = run.run()

@@ -1,18 +1,29 @@
 #!/usr/bin/env bash
 # The nemesis runs of make check-e2e: a few short ones with fixed plans, which together have every
 # group of faults except power cuts (tests/e2e/power-cut.sh), three at a time. Longer ones:
-# scripts/soak.sh.
+# scripts/soak.sh. The test of their checkers comes first.
 set -u
 build=${top_builddir:?}
 python=/usr/bin/python3
 [ -x $python ] || { echo "SKIPPED: $python is not installed (apt-get install python3)" && exit 77; }
 runs=0 failed=0
 
+# report STATUS WHAT OUTPUT
+report() {
+    runs=$((runs + 1))
+    if [ "$1" = 0 ]; then
+        echo "ok $runs - $2"
+    else
+        failed=$((failed + 1))
+        echo "not ok $runs - $2"
+    fi
+    printf '%s\n' "$3"
+}
+
 # scenario WHAT OPTION...
 scenario() {
     local what=$1 output status=0
     shift
-    runs=$((runs + 1))
     output=$($python "$(dirname "$0")/nemesis.py" -build "$build" "$@" 2>&1) || status=$?
     if [ $status = 77 ]; then # -namespaces comes last
         echo "$output: through connections instead"
@@ -20,14 +31,11 @@ scenario() {
         status=0
         output=$($python "$(dirname "$0")/nemesis.py" -build "$build" "$@" 2>&1) || status=$?
     fi
-    if [ $status = 0 ]; then
-        echo "ok $runs - $what"
-    else
-        failed=$((failed + 1))
-        echo "not ok $runs - $what"
-    fi
-    printf '%s\n' "$output"
+    report $status "$what" "$output"
 }
+
+output=$($python "$(dirname "$0")/test_checkers.py" 2>&1)
+report $? "the checkers reject doctored histories" "$output"
 
 if grep -qE '__(asan|tsan)_init' "$build/raftd"; then
     faults=process,link,members
@@ -40,6 +48,7 @@ else
     scenario "clocks go wrong, descriptors and memory run out, links break" -seed 123 -seconds 9 \
         -faults clock,descriptors,memory,link
     scenario "members change while processes end and links break" -seed 5 -seconds 9 -faults members,process,link
+    scenario "watches fall behind a short log" -seed 7 -seconds 5 -faults halves -lanes 1 -log 100
 fi
 echo "$((runs - failed)) ok, $failed not ok"
 [ $failed -eq 0 ]
