@@ -38,6 +38,7 @@
 #include <unistd.h>
 
 #define RULES_MAX  4096
+#define SECTOR     512
 #define DELAY_STEP 10 /* milliseconds between two checks whether a delay is over */
 
 enum operation { OPERATION_WRITE, OPERATION_SYNC, OPERATION_FDATASYNC, OPERATION_NAME, OPERATION_LOOK };
@@ -194,7 +195,9 @@ ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
     enum rule_result v = apply_rules_fd(fd, OPERATION_WRITE);
 
     find_real("pwrite", &real);
-    return v == FAIL ? -1 : real(fd, buf, v == HALF ? n / 2 : n, offset);
+    if (v == HALF) /* disks write a sector as a whole, and the journal relies on that */
+        n = n % SECTOR == 0 && offset % SECTOR == 0 ? n / 2 / SECTOR * SECTOR : n / 2;
+    return v == FAIL ? -1 : real(fd, buf, n, offset);
 }
 
 ssize_t write(int fd, const void *buf, size_t n)
