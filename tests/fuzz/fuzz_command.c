@@ -1,7 +1,8 @@
-/* The decoder of commands, and the evaluation of their conditions. */
+/* The decoder of commands and of the steps of transactions, and the evaluation of their conditions. */
 #include "base/check.h"
 #include "fuzz.h"
 #include "wire/command.h"
+#include "wire/txn.h"
 
 static void check_decision(const struct command *c, raft_index current)
 {
@@ -11,7 +12,7 @@ static void check_decision(const struct command *c, raft_index current)
     CHECK(r.outcome >= COMMAND_CREATED);
     CHECK(r.outcome <= COMMAND_FAILED_CONDITION);
     CHECK(changes == (r.outcome <= COMMAND_DELETED));
-    CHECK(r.index == (changes ? (c->op == COMMAND_SET ? 1000 : 0) : current));
+    CHECK(r.index == (changes ? (c->op != COMMAND_DELETE ? 1000 : 0) : current));
 }
 
 /* The records of a part, encoded again, are the same bytes as far as they decode. */
@@ -29,6 +30,53 @@ static void check_part(struct view value)
     bytes_clear(&again);
 }
 
+/* One of "equal", "greater" and "less" holds, but none for the value of an absent key. */
+static void check_comparison(struct txn_step step, const struct record *r)
+{
+    int holds[TXN_NOT_EQUAL + 1];
+
+    for (step.relation = TXN_EQUAL; step.relation <= TXN_NOT_EQUAL; step.relation++)
+        holds[step.relation] = txn_holds(&step, r);
+    CHECK(holds[TXN_NOT_EQUAL] == holds[TXN_GREATER] + holds[TXN_LESS]);
+    CHECK(holds[TXN_EQUAL] + holds[TXN_NOT_EQUAL] == (step.target != TXN_VALUE || r->index != 0));
+}
+
+/* The range of a prefix has the keys that begin with it, and no others. */
+static void check_prefix(struct view prefix, struct view key)
+{
+    uint8_t end[COMMAND_KEY_MAX];
+    struct txn_step range = {.key = prefix};
+
+    if (prefix.size > COMMAND_KEY_MAX || key.size > COMMAND_KEY_MAX || view_compare(key, prefix) < 0)
+        return;
+    range.end = txn_prefix_end(prefix, end);
+    CHECK(txn_range_has(&range, key) == view_starts_with(key, prefix));
+}
+
+/* As check_part, for steps. Returns whether they are a valid transaction. */
+static bool check_steps(struct view value)
+{
+    struct view rest = value;
+    struct txn_step step;
+    struct bytes again;
+    unsigned count = 0;
+
+    bytes_init(&again, value.size + 1);
+    for (; txn_take(&rest, &step); count++) {
+        CHECK(step.kind != TXN_PUT || (record_key_is_valid(step.key) && step.end.size == 0));
+        CHECK(step.ttl_ms <= RECORD_TTL_MAX_MS);
+        check_comparison(step, &(struct record){.index = 0});
+        check_comparison(step, &(struct record){.value = step.key, .index = 7, .created = 3, .version = 2});
+        check_prefix(step.key, step.key);
+        check_prefix(step.key, step.end);
+        txn_append(&again, &step);
+    }
+    CHECK(view_starts_with(value, bytes_view(&again)));
+    CHECK(again.size + rest.size == value.size);
+    bytes_clear(&again);
+    return rest.size == 0 && count <= TXN_STEPS_MAX;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct command c;
@@ -39,6 +87,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     CHECK(c.key.size <= COMMAND_KEY_MAX);
     if (command_is_restore(&c) || c.op == COMMAND_SET_MANY) {
         check_part(c.value);
+    } else if (c.op == COMMAND_TXN || c.op == COMMAND_EXPIRE) {
+        CHECK(check_steps(c.value) == (command_verify(view_of(data, size)) == 0));
+    } else if (c.op == COMMAND_FORMAT) {
+        CHECK(c.expected == COMMAND_FORMAT_NEWEST);
     } else {
         CHECK(c.key.size >= 1);
         check_decision(&c, 0);

@@ -15,6 +15,18 @@ struct outcome {
     bool end;
 };
 
+/* Attributes are possible ones, and format 2 has none. */
+static void check_record(const struct dump_header *h, const struct record *r)
+{
+    CHECK(record_key_is_valid(r->key));
+    CHECK(r->version >= 1 && r->created <= r->index);
+    CHECK(r->version > 1 || r->created == r->index);
+    CHECK(r->ttl_ms <= RECORD_TTL_MAX_MS);
+    CHECK(r->lease == 0 || r->ttl_ms == 0);
+    CHECK(h->changed != 0 || (r->version == 1 && r->lease == 0 && r->ttl_ms == 0));
+    CHECK(h->changed <= h->position.index);
+}
+
 static struct outcome read_dump(struct view in, size_t piece)
 {
     struct dump_decoder *d = dump_decoder_new();
@@ -26,6 +38,8 @@ static struct outcome read_dump(struct view in, size_t piece)
         o.err = dump_decoder_next(d, &step, &r);
         if (o.err != 0)
             break;
+        if (step == DUMP_RECORD)
+            check_record(dump_decoder_header(d), &r);
         o.records += step == DUMP_RECORD;
         o.end = step == DUMP_END;
         if (step == DUMP_WANTS_MORE) {

@@ -1,5 +1,5 @@
-/* Encodes a snapshot and decodes it in pieces of any size: the records must be the same. With a
- * changed, missing or additional byte it must be refused. */
+/* Encodes a snapshot of either format and decodes it in pieces of any size: the records must be the
+ * same. With a changed, missing or additional byte it must be refused. */
 #include <stdio.h>
 
 #include "base/check.h"
@@ -12,28 +12,40 @@
 struct made {
     struct bytes bytes;
     unsigned count, staged; /* records */
+    raft_index changed;     /* 0: format 2 */
     struct {
         char key[8];
-        unsigned size; /* of its value */
-        raft_index index;
+        struct record record;
     } records[2 * RECORDS_MAX];
 };
 
 static const uint8_t value[4096];
 
+static void choose_attributes(struct record *r, struct choices *in)
+{
+    unsigned life = choose(in, 4);
+
+    r->version = 1 + choose(in, 3);
+    if (r->version > 1)
+        r->created = 1 + choose(in, (unsigned)r->index);
+    r->lease = life == 1 ? choose_u64(in) : 0;
+    r->ttl_ms = life == 2 ? choose_near(in, RECORD_TTL_MIN_MS, RECORD_TTL_MAX_MS + 1) : 0;
+}
+
 static void add_record(struct dump_encoder *e, struct made *m, struct choices *in)
 {
     static const unsigned sizes[] = {0, 1, 100, sizeof value};
     unsigned i = m->count + m->staged;
-    struct record r;
+    struct record *r = &m->records[i].record;
 
     snprintf(m->records[i].key, sizeof m->records[i].key, "k%u%c", 10 + i, 'a' + (int)choose(in, 20));
-    m->records[i].size = sizes[choose(in, 4)];
-    m->records[i].index = 1 + choose_byte(in);
-    r = (struct record){.key = view_of_text(m->records[i].key),
-                        .value = view_of(value, m->records[i].size),
-                        .index = m->records[i].index};
-    dump_encode_record(e, &r, &m->bytes);
+    r->key = view_of_text(m->records[i].key);
+    r->value = view_of(value, sizes[choose(in, 4)]);
+    r->index = r->created = 1 + choose_byte(in);
+    r->version = 1;
+    if (m->changed != 0)
+        choose_attributes(r, in);
+    dump_encode_record(e, r, &m->bytes);
 }
 
 static void make(struct made *m, struct choices *in)
@@ -46,6 +58,7 @@ static void make(struct made *m, struct choices *in)
         h.members = (struct members){.count = 1, .list = {{.id = 1, .role = RAFT_VOTER, .name = "a", .peer = "h:1"}}};
         h.restoring = choose(in, 2) * 500;
     }
+    h.changed = m->changed = choose(in, 3) * 500;
     dump_encode_header(e, &h, &m->bytes);
     for (; m->count < records; m->count++)
         add_record(e, m, in);
@@ -60,10 +73,17 @@ static void make(struct made *m, struct choices *in)
 
 static void check_record(const struct made *m, unsigned i, const struct record *r)
 {
+    const struct record *made = NULL;
+
     CHECK(i < m->count + m->staged);
-    CHECK(view_equal(r->key, view_of_text(m->records[i].key)));
-    CHECK(view_equal(r->value, view_of(value, m->records[i].size)));
-    CHECK(r->index == m->records[i].index);
+    made = &m->records[i].record;
+    CHECK(view_equal(r->key, made->key));
+    CHECK(view_equal(r->value, made->value));
+    CHECK(r->index == made->index);
+    CHECK(r->created == made->created);
+    CHECK(r->version == made->version);
+    CHECK(r->lease == made->lease);
+    CHECK(r->ttl_ms == made->ttl_ms);
     CHECK(r->staged == (i >= m->count));
 }
 
@@ -91,6 +111,7 @@ static bool arrives(const struct made *m, struct view in, size_t piece, bool who
         records += err == 0 && step == DUMP_RECORD;
     }
     CHECK(!whole || records == m->count + m->staged);
+    CHECK(!whole || dump_decoder_header(d)->changed == m->changed);
     dump_decoder_free(d);
     return err == 0 && step == DUMP_END;
 }
