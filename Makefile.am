@@ -528,9 +528,10 @@ tests_test_linear_LDADD = libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 check_LIBRARIES += libsim.a
 libsim_a_SOURCES = \
 	tests/sim/check_bounds.c \
+	tests/sim/check_keys.c \
 	tests/sim/check_linear.c \
 	tests/sim/check_safety.c \
-	tests/sim/client.c tests/sim/client_many.c \
+	tests/sim/client.c tests/sim/client_many.c tests/sim/client_txn.c tests/sim/client_watch.c \
 	tests/sim/fake_dump.c \
 	tests/sim/fake_kv_store.c \
 	tests/sim/fake_link.c \
@@ -538,6 +539,7 @@ libsim_a_SOURCES = \
 	tests/sim/fake_logger.c \
 	tests/sim/fault.c \
 	tests/sim/machine.c \
+	tests/sim/model.c \
 	tests/sim/net.c \
 	tests/sim/operator.c \
 	tests/sim/run.c tests/sim/run.h \
@@ -574,7 +576,7 @@ SIM_TASKS = \
 	src/server/state/membership.c \
 	src/server/event.c \
 	src/server/state/request.c src/server/state/changeover.c \
-	src/server/state/clocks.c src/server/state/history.c \
+	src/server/state/clocks.c src/server/state/history.c src/server/tasks/expirer.c \
 	src/server/tasks/sender.c \
 	src/server/incoming.c \
 	src/server/start.c \
@@ -587,7 +589,8 @@ SIM_TASKS = \
 	src/server/tasks/timer.c \
 	src/server/state/snapshot_transfer.c \
 	src/server/tasks/writer.c
-tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h
+tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
+	src/store/kv_command.c src/store/kv_decide.c src/wire/feed.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) -DRAFT_MUTANT -DSERVER_MUTANT
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS)
 

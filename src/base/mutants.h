@@ -26,7 +26,24 @@
     X(NEVER_COMPARES, "a leader compares nobody's hash with its own")                                                  \
     X(LEADER_IS_RIGHT, "who differs from the leader is wrong, whatever the others say")                                \
     X(DOUBT_STAYS, "a member goes on doubting its map when a leader has sent another one")                             \
-    X(DOUBT_READS, "a member goes on serving reads from a map that it knows to be wrong")
+    X(DOUBT_READS, "a member goes on serving reads from a map that it knows to be wrong")                              \
+    X(FORMAT_TOO_SOON, "the changeover is proposed without the wait")                                                  \
+    X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
+    X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \
+    X(RENEWAL_IGNORED, "a renewal succeeds and leaves the clock as it is")                                             \
+    X(RENEW_WITHOUT_CLOCK, "a renewal succeeds while the key's deletion is under way")                                 \
+    X(CLOCKS_STAY, "clocks are kept across terms")                                                                     \
+    X(EXPIRE_ANY_ETAG, "an expiry deletes a key that was written since")                                               \
+    X(NO_SEARCH, "a new leader does not search the store for keys with a time to live")                                \
+    X(RESTORE_NO_SEARCH, "restored keys get no clocks")                                                                \
+    X(TXN_PARTLY, "some steps of a transaction run although its comparison fails")                                     \
+    X(RANGE_PARTLY, "a delete by prefix ends after one key")                                                           \
+    X(WATCH_SKIPS, "a watch that lags is moved to the newest change")                                                  \
+    X(WATCH_REPEATS, "a watch gets changes from before its revision")                                                  \
+    X(WATCH_OVER_GAP, "an idle watch goes on behind a gap in the history")                                             \
+    X(WATCH_OVER_RESTORE, "the history reaches back beyond a restore")                                                 \
+    X(WATCH_SLEEPS, "the event loop is not told of new changes")                                                       \
+    X(DECIDE_STALE, "the decider answers from a store that does not show all earlier entries")
 
 #define SERVER_MUTANT_NAME(name, text) SERVER_MUTANT_##name,
 enum server_mutant_name { SERVER_MUTANT_NONE, SERVER_MUTANTS(SERVER_MUTANT_NAME) SERVER_MUTANT_END };

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/err.h"
+#include "base/mutants.h"
 #include "wire/txn.h"
 
 /* One command that is being applied. */
@@ -150,7 +151,7 @@ static int choose_steps(struct applying *a, struct view steps, uint64_t runs[TXN
         if (!holds)
             a->result->outcome = COMMAND_FAILED_CONDITION;
         if (!holds || step.kind == TXN_SKIP)
-            next = i + 1 + step.skip;
+            next = i + 1 + (BROKEN(TXN_PARTLY) ? step.skip / 2u : step.skip);
         if (step.kind == TXN_PUT)
             err = check_put(a, &step);
     }
@@ -187,7 +188,7 @@ static int delete_range(struct applying *a, const struct txn_step *step)
         err = find_in_range(a, step, step->key, 0, &r);
         if (r.index != 0)
             err = erase(a, r.key, r.ttl_ms);
-    } while (err == 0 && r.index != 0 && step->end.size > 0);
+    } while (err == 0 && r.index != 0 && step->end.size > 0 && !BROKEN(RANGE_PARTLY));
     while (err == 0 && lease != 0 && (err = a->tables->find_leased(a->tables->context, lease, &r.key)) == 0)
         err = erase(a, r.key, 0);
     return err == ERR_NOT_FOUND ? 0 : err;

@@ -1,5 +1,6 @@
 /* kv_decide.c -- the results of entries without the store's write transaction: keys are read as a
  * client reads them, and changes go only to the recent ones. */
+#include "base/mutants.h"
 #include "store/kv_command.h"
 #include "store/kv_recent.h"
 #include "store/kv_store.h"
@@ -32,14 +33,14 @@ unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *cons
     unsigned done = 0;
 
     bytes_init(&d.value, ENTRY_PAYLOAD_MAX);
-    for (count = kv_store_readable(s) == list->last ? count : 0; done < count; done++) {
+    for (count = kv_store_readable(s) == list->last || BROKEN(DECIDE_STALE) ? count : 0; done < count; done++) {
         struct command c;
 
         list->last++;
         if (entry_type(entries[done]) != RAFT_COMMAND || command_decode(entry_payload(entries[done]), &c) != 0 ||
             (c.op > COMMAND_DELETE && c.op < COMMAND_SET_TTL) ||
             kv_command_apply(&tables, entries[done], &c, &changed, list, &results[done]) != 0 ||
-            kv_recent_add(kv_store_recent(s), entries, list, listed) != list->last)
+            (kv_recent_add(kv_store_recent(s), entries, list, listed) != list->last && !BROKEN(DECIDE_STALE)))
             break;
         listed = list->list.size;
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/checksum.h"
+#include "base/mutants.h"
 
 #define SKIPPED_MAX  256u /* in one call */
 #define CACHED_BYTES (32u << 20)
@@ -96,7 +97,7 @@ static void wake(struct feed *f, struct view prefix, const struct changes *c, si
             continue;
         if (w->until == c->last)
             return; /* an earlier change has woken them all */
-        if (catch_up(f, w)) {
+        if (catch_up(f, w) || BROKEN(WATCH_SKIPS)) {
             w->list = c->first;
             w->offset = offset;
         }
@@ -116,7 +117,7 @@ bool feed_advance(struct feed *f)
             if (f->of_size[size] > 0)
                 wake(f, view_of(change.record.key.data, size), c, at);
     /* The history has a gap: each watch has to see whether it is beyond that. */
-    for (unsigned i = 0; c == NULL && last > f->index && i < FEED_BUCKETS; i++) {
+    for (unsigned i = 0; c == NULL && last > f->index && !BROKEN(WATCH_OVER_GAP) && i < FEED_BUCKETS; i++) {
         for (struct watch *w = LIST_FIRST(&f->buckets[i]); w != NULL; w = LIST_NEXT(w, same_hash)) {
             catch_up(f, w);
             w->until = last;
@@ -175,7 +176,8 @@ enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out
     w->list = f->changes->first;
     for (size_t next = w->offset; changes_next(f->changes, &next, out) && (w->open == 0 || r->index == w->open);) {
         w->offset = next;
-        if (r->index > w->index && r->key.size <= COMMAND_KEY_MAX && view_starts_with(r->key, w->prefix)) {
+        if ((r->index > w->index || BROKEN(WATCH_REPEATS)) && r->key.size <= COMMAND_KEY_MAX &&
+            view_starts_with(r->key, w->prefix)) {
             w->open = r->index;
             return out->value_at == 0 || load_value(f, out) ? FEED_CHANGE : FEED_GONE;
         }

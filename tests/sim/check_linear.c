@@ -19,18 +19,9 @@
 /* The newest version of a key as of log position `index`. */
 static struct version version_at(const struct key_fact *k, raft_index index)
 {
-    uint64_t low = 0;
-    uint64_t high = k->count;
+    const struct version *v = model_version(k, index);
 
-    while (low < high) {
-        uint64_t middle = (low + high) / 2;
-
-        if (k->versions[middle].since <= index)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low == 0 ? (struct version){.since = 0} : k->versions[low - 1];
+    return v != NULL ? *v : (struct version){.since = 0};
 }
 
 static void raise_floor(struct key_fact *k, raft_index index)
@@ -45,7 +36,7 @@ void check_read(struct world *w, struct op *op, raft_index applied, struct store
     struct version seen = version_at(k, applied);
     struct version needed = version_at(k, op->floor);
 
-    if (seen.record.value != found.value || (found.value != 0 && seen.record.index != found.index))
+    if (memcmp(&seen.record, &found, sizeof found) != 0)
         sim_fail(w, "state machine safety",
                  "client %u reads value %" PRIu64 " of k%u where entry %" PRIu64 " left value %" PRIu64, op->client,
                  found.value, op->key, seen.since, seen.record.value);
@@ -110,6 +101,24 @@ bool linearizable(const struct op *const *ops, unsigned count)
     return result != LINEAR_NO;
 }
 
+/* No client asks for an expiry: it is a delete at the moment of its commit. */
+static void add_expiries(struct world *w, unsigned key)
+{
+    const struct key_fact *k = &w->checker.keys[key];
+
+    for (uint64_t i = 0; i < k->count; i++) {
+        struct op *op = NULL;
+
+        if (k->versions[i].kind != KEY_EXPIRED)
+            continue;
+        op = op_new(w, &w->clients[0], OP_DELETE, key);
+        op->outcome = OP_OK;
+        op->existed = true;
+        op->invoked = k->versions[i].at - 1;
+        op->returned = k->versions[i].at + 1;
+    }
+}
+
 static void check_key(struct world *w, unsigned key)
 {
     const struct op **ops = xcalloc(w->op_count + 1, sizeof *ops);
@@ -147,6 +156,8 @@ static void check_never(struct world *w)
 void check_end(struct world *w)
 {
     check_never(w);
-    for (unsigned key = 0; w->config.whole_history && key < w->config.keys; key++)
+    for (unsigned key = 0; w->config.whole_history && key < w->config.keys; key++) {
+        add_expiries(w, key);
         check_key(w, key);
+    }
 }

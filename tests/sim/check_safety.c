@@ -257,34 +257,7 @@ void check_apply(struct kv_store *s, struct entry *const *entries, unsigned coun
         sim_fail(w, "durability", "m%u applies %" PRIu64 " before its log has it on disk", N(m), last);
 }
 
-static void note_version(struct key_fact *k, raft_index index, struct store_record slot)
-{
-    if (k->count == k->capacity) {
-        k->capacity = 2 * k->capacity + 64;
-        k->versions = xrealloc(k->versions, k->capacity * sizeof *k->versions);
-    }
-    k->versions[k->count++] = (struct version){index, slot};
-}
-
-/* The first member that applies an entry sets the expected result; all others must get the same
- * one. */
-static void note_first(struct kv_store *s, raft_index index, struct fact *f)
-{
-    struct checker *c = &s->machine->world->checker;
-
-    f->store_hash = store_true_hash(&s->now) | 1;
-    f->reported = store_right_hash(&s->now);
-    c->applied = index;
-    for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
-        struct key_fact *k = &c->keys[key];
-        struct store_record slot = store_true_record(&s->now, key);
-
-        if (slot.index != (k->count == 0 ? 0 : k->versions[k->count - 1].record.index))
-            note_version(k, index, slot);
-    }
-}
-
-/* State machine safety [5.4.3]: the same entry at the same index, and the same store after it. */
+/* State machine safety [5.4.3]: the same entry at the same index, and the model's store after it. */
 void check_applied(struct kv_store *s, const struct entry *e)
 {
     struct machine *m = s->machine;
@@ -297,10 +270,11 @@ void check_applied(struct kv_store *s, const struct entry *e)
     if (f->term != pos.term || (pos.index > m->log.base.index && f->chain != disk_chain_at(&m->log, pos.index)))
         sim_fail(w, "state machine safety", "m%u applies another entry %" PRIu64 " than was committed", N(m),
                  pos.index);
-    else if (pos.index == w->checker.applied + 1)
-        note_first(s, pos.index, f);
     else if (f->store_hash != (store_true_hash(&s->now) | 1))
-        sim_fail(w, "state machine safety", "m%u's store differs after entry %" PRIu64, N(m), pos.index);
+        sim_fail(w, f->is_txn ? "all or nothing" : "state machine safety", "m%u's store differs after entry %" PRIu64,
+                 N(m), pos.index);
+    if (pos.index > w->checker.applied)
+        w->checker.applied = pos.index;
 }
 
 /* An installed snapshot must equal what all members had at that index. */
@@ -432,6 +406,8 @@ void check_leads(struct machine *m, const struct raft_status *now)
     if (t->leader != 0 && t->leader != N(m))
         sim_fail(w, "election safety", "m%u and m%u both lead term %" PRIu64, t->leader, N(m), now->term);
     t->leader = N(m);
+    t->elected = fastest_clock(w);
+    m->formats.waits_since = machine_ms(m);
     w->checker.leaders++;
     for (unsigned i = 0; i < w->machine_count; i++)
         votes += t->vote[i] == m->id && is_voter(config, w->machines[i].id);
@@ -457,6 +433,19 @@ static void check_quorum(struct machine *m, raft_index index, raft_term term)
     if (holders < majority(config))
         sim_fail(w, "durability", "m%u commits %" PRIu64 ", which %u of %u disks have", N(m), index, holders,
                  majority(config));
+}
+
+/* The model takes a committed entry from any disk; check_quorum objects if none has it. */
+static void apply_to_model(struct world *w, raft_index index, struct fact *f)
+{
+    for (unsigned i = 0; i < w->machine_count; i++) {
+        const struct entry *e = disk_entry_at(&w->machines[i].log, index);
+
+        if (e != NULL && entry_pos(e).term == f->term) {
+            model_apply(w, e, f);
+            return;
+        }
+    }
 }
 
 /* Only a leader may raise the highest commit index; the others follow. */
@@ -487,6 +476,7 @@ void check_commit(struct machine *m, const struct raft_status *old, const struct
             f->term = raft_term_at(m->shared.raft, i);
             f->by = now->term;
             f->chain = variant(c, i, f->term)->chain;
+            apply_to_model(w, i, f);
         }
         c->committed = now->commit;
         for (unsigned i = 0; i < w->machine_count; i++) {

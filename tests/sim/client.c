@@ -1,25 +1,25 @@
 /* client.c -- clients that write unique values to a few keys, read them from any member, time out,
  * and try another member. They use the same functions as src/server/service/service.c:
  * request_begin_batched_write, request_begin_read, and kv_store_get or a view. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "../records.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "sim.h"
 
 #define TOKEN_SHIFT 8
 
-void key_name(unsigned key, char *out, size_t size)
+struct view key_name(unsigned key)
 {
-    snprintf(out, size, "k%u", key);
+    static const char names[SIM_KEYS_MAX][3] = {"j0", "j1", "k2", "k3", "l4", "l5"};
+
+    return view_of(names[key], 2);
 }
 
 unsigned key_number(struct view key)
 {
-    if (key.size != 2 || key.data[0] != 'k' || key.data[1] < '0' || key.data[1] >= '0' + SIM_KEYS_MAX)
+    if (key.size != 2 || key.data[1] < '0' || key.data[1] >= '0' + SIM_KEYS_MAX)
         return SIM_KEYS_MAX;
     return (unsigned)(key.data[1] - '0');
 }
@@ -60,6 +60,15 @@ struct view value_bytes(struct world *w, uint64_t value)
     return view_of(bytes, sim_chance(w, w->config.large) ? w->config.value_max : 8);
 }
 
+uint64_t ttl_draw(const struct machine *leader)
+{
+    struct world *w = leader->world;
+
+    if (changeover_state(&leader->shared) != SERVICE_OK || !sim_chance(w, w->config.ttls))
+        return 0;
+    return 1 + sim_below(w, w->config.ttl_max_ms);
+}
+
 static void op_returns(struct world *w, struct client *c, struct op *op, enum op_outcome outcome)
 {
     op->outcome = outcome;
@@ -69,12 +78,11 @@ static void op_returns(struct world *w, struct client *c, struct op *op, enum op
 
 /* ---- beginning ---- */
 
-static struct entry *write_entry(struct world *w, struct client *c, struct op *op)
+static struct entry *write_entry(struct world *w, struct client *c, struct op *op, uint64_t ttl_ms)
 {
-    char key[2] = {'k', (char)('0' + op->key)};
-    struct command command = {.key = view_of(key, sizeof key)};
+    struct command command = {.key = key_name(op->key), .count = ttl_ms};
 
-    command.op = op->kind == OP_DELETE ? COMMAND_DELETE : COMMAND_SET;
+    command.op = op->kind == OP_DELETE ? COMMAND_DELETE : ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
     if (op->kind != OP_DELETE)
         command.value = value_bytes(w, op->value);
     if (op->kind == OP_SET_IF) {
@@ -89,7 +97,7 @@ static struct entry *write_entry(struct world *w, struct client *c, struct op *o
 void client_overwrite(struct world *w, struct machine *leader, unsigned key)
 {
     struct client *c = &w->clients[0];
-    struct entry *e = write_entry(w, c, op_new(w, c, OP_SET, key));
+    struct entry *e = write_entry(w, c, op_new(w, c, OP_SET, key), 0);
 
     if (shared_propose(&leader->shared, machine_ms(leader), e, NULL) == 0)
         entry_unref(e);
@@ -104,6 +112,8 @@ static bool begin_write(struct world *w, struct client *c, struct machine *m, st
         return false;
     if (!c->unsure && sim_chance(w, w->config.many))
         return many_begin(w, c, m, p);
+    if (!c->unsure && changeover_state(&m->shared) == SERVICE_OK && sim_chance(w, w->config.txns))
+        return txn_begin(w, c, m, p);
     /* After a write with an unknown outcome the client repeats it, on the condition that the first
      * one had no effect. */
     if (c->unsure && key == c->again) {
@@ -112,7 +122,7 @@ static bool begin_write(struct world *w, struct client *c, struct machine *m, st
     } else if (sim_chance(w, w->config.conditions))
         kind = OP_SET_IF;
     p->ops = 1;
-    request_begin_batched_write(&m->shared, &p->request, write_entry(w, c, op_new(w, c, kind, key)));
+    request_begin_batched_write(&m->shared, &p->request, write_entry(w, c, op_new(w, c, kind, key), ttl_draw(m)));
     return true;
 }
 
@@ -123,18 +133,33 @@ static void begun(struct world *w, const struct client *c, const struct machine 
         trace(w, TRACE_INVOKE, m, c->number, w->ops[i].kind, w->ops[i].key, w->ops[i].value);
 }
 
+/* Clients renew a key in some periods and not in others, so that it can expire. */
+static bool is_renewed(const struct world *w, unsigned key)
+{
+    const struct store_record *r = &w->checker.model.records[key];
+
+    return r->ttl_ms != 0 && sim_mix(r->index, w->now / 1000 / r->ttl_ms) % 3 == 0;
+}
+
 static bool begin_one(struct world *w, struct client *c, struct machine *m, struct pending *p)
 {
     bool again = c->unsure && c->again + 1 != w->quiet;
     unsigned key = again ? c->again : (unsigned)sim_below(w, w->config.keys);
+    bool reads = sim_chance(w, w->config.reads);
 
     memset(p, 0, sizeof *p);
     p->op = w->op_count;
-    if (sim_chance(w, w->config.reads) || key + 1 == w->quiet) {
+    /* A key that is written all the time would never expire. */
+    if (!reads && !again && w->checker.model.records[key].ttl_ms != 0 && sim_chance(w, 900))
+        key = 0;
+    if (reads || key + 1 == w->quiet) {
         op_new(w, c, OP_READ, key);
         p->ops = 1;
         p->quarantined = integrity_is_quarantined(&m->shared);
-        p->request.of_key = w->op_count % 4 != 0;
+        p->sent = fastest_clock(w);
+        p->request.renews = raft_is_leader(m->shared.raft) && is_renewed(w, key);
+        p->request.term = raft_current_term(m->shared.raft);
+        p->request.of_key = p->request.renews || w->op_count % 4 != 0;
         if (!request_begin_read(&m->shared, &p->request)) {
             w->op_count--;
             return false;
@@ -263,12 +288,16 @@ static void op_done(struct world *w, struct client *c, const struct request *q, 
         op_returns(w, c, op, OP_NEVER);
         return;
     }
-    op_returns(w, c, op, r->outcome == COMMAND_FAILED_CONDITION ? OP_FAILED : OP_OK);
+    c->successes++;
+    if (op->branch != 0 && op->branch != r->outcome) {
+        op_returns(w, c, op, OP_NEVER);
+        return;
+    }
+    op_returns(w, c, op, op->branch == 0 && r->outcome == COMMAND_FAILED_CONDITION ? OP_FAILED : OP_OK);
     op->existed = r->outcome == COMMAND_REPLACED || r->outcome == COMMAND_DELETED;
     /* The response to a bulk write or restore does not have the index of each record. */
     if (op->outcome == OP_OK && op->kind != OP_PUT && op->kind != OP_DROP)
-        c->known[op->key] = (struct store_record){op->kind == OP_DELETE ? 0 : op->index, op->value};
-    c->successes++;
+        c->known[op->key] = (struct store_record){.index = op->kind == OP_DELETE ? 0 : op->index, .value = op->value};
     check_write(w, op, r);
 }
 
@@ -277,17 +306,20 @@ static void write_done(struct world *w, struct client *c, struct pending *p)
     p->active = false;
     for (size_t i = p->op; i < p->op + p->ops; i++)
         op_done(w, c, &p->request, &w->ops[i]);
+    if (p->request.state == REQUEST_DONE)
+        check_result(w, p->request.index, &p->request.result);
 }
 
 static int read_key(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
 {
     struct bytes value;
+    struct record r;
     int err = 0;
 
     bytes_init(&value, SIM_VALUE_MAX);
-    err = store_get(&m->kv, key, &value, &found->index, applied);
+    err = kv_store_get(&m->kv, key, &value, &r, applied);
     if (err == 0)
-        found->value = codec_get_u64(value.data);
+        *found = store_record_of(&r);
     bytes_clear(&value);
     return err;
 }
@@ -295,13 +327,13 @@ static int read_key(struct machine *m, struct view key, struct store_record *fou
 static int read_view(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
 {
     struct kv_view *v = NULL;
-    struct view value;
+    struct record r;
     int err = 0;
 
     CHECK(kv_view_open(&m->kv, &v) == 0);
-    err = view_get(v, key, &value, &found->index);
+    err = kv_view_get(v, key, &r);
     if (err == 0)
-        found->value = codec_get_u64(value.data);
+        *found = store_record_of(&r);
     *applied = kv_view_applied(v);
     kv_view_close(v);
     return err;
@@ -310,10 +342,9 @@ static int read_view(struct machine *m, struct view key, struct store_record *fo
 static void read_store(struct world *w, struct client *c, struct machine *m, struct pending *p)
 {
     struct op *op = &w->ops[p->op];
-    char key[2] = {'k', (char)('0' + op->key)};
-    struct store_record found = {0, 0};
+    struct store_record found = {.index = 0};
     raft_index applied = 0;
-    int err = (p->request.of_key ? read_key : read_view)(m, view_of(key, sizeof key), &found, &applied);
+    int err = (p->request.of_key ? read_key : read_view)(m, key_name(op->key), &found, &applied);
 
     p->active = false;
     /* A read that began before the member was quarantined may still return a wrong value; later
@@ -331,10 +362,32 @@ static void read_store(struct world *w, struct client *c, struct machine *m, str
     c->known[op->key] = found;
     c->successes++;
     check_read(w, op, applied, found);
+    if (p->request.renews && found.ttl_ms != 0) {
+        p->renews = found;
+        p->active = true;
+    }
+}
+
+/* As service_calls.c: the thread has read the key without the lock, and takes that afterwards. */
+static void renew(struct world *w, const struct client *c, struct machine *m, struct pending *p)
+{
+    unsigned key = w->ops[p->op].key;
+    uint8_t value[8];
+    struct record found = store_record_show(key, &p->renews, value);
+    bool renewed = clocks_renew(&m->shared, machine_ms(m), p->request.term, &found);
+
+    p->active = false;
+    trace(w, TRACE_RENEW, m, c->number, key, found.index, renewed);
+    w->tally.renewals += renewed;
+    w->tally.renewals_refused += !renewed;
+    if (renewed)
+        check_renewal(w, key, found.index, p->sent);
 }
 
 static void client_reads(struct world *w, struct client *c, struct machine *m)
 {
+    bool renews = false;
+
     if (m->up && m->generation == c->generation && m->paused) {
         schedule(w, c, m->resume_at > w->now ? m->resume_at - w->now : 1);
         return;
@@ -344,14 +397,19 @@ static void client_reads(struct world *w, struct client *c, struct machine *m)
 
         if (!p->active)
             continue;
-        if (m->up && m->generation == c->generation)
-            read_store(w, c, m, p);
-        else {
+        if (!m->up || m->generation != c->generation) {
             p->active = false;
             w->ops[p->op].outcome = OP_NEVER;
-        }
+        } else if (p->renews.index != 0)
+            renew(w, c, m, p);
+        else
+            read_store(w, c, m, p);
+        renews = renews || p->active;
     }
-    client_idles(w, c);
+    if (renews)
+        schedule(w, c, sim_below(w, sim_chance(w, w->config.slow_wakeup) ? 4000 * w->config.election_ms : 2000));
+    else
+        client_idles(w, c);
 }
 
 static void client_poll(struct world *w, struct client *c)

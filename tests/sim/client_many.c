@@ -3,7 +3,6 @@
  * each proposed when the one before it is applied (service_upload.c). */
 #include <string.h>
 
-#include "../records.h"
 #include "base/check.h"
 #include "sim.h"
 
@@ -25,18 +24,21 @@ static bool propose(struct machine *m, struct request *r, const struct command *
     return index != 0;
 }
 
-static void append_record(struct world *w, struct bytes *records, unsigned key, uint64_t value)
+/* A lease is only an attribute here: nobody grants or revokes it. */
+static void append_record(struct machine *m, struct bytes *records, unsigned key, uint64_t value)
 {
-    char name[16];
+    struct record r = {.key = key_name(key), .value = value_bytes(m->world, value)};
 
-    key_name(key, name, sizeof name);
-    part_append(records, view_of_text(name), value_bytes(w, value));
+    r.ttl_ms = ttl_draw(m);
+    if (r.ttl_ms == 0 && m->shared.changeover.done)
+        r.lease = sim_below(m->world, 3);
+    command_part_append(records, &r);
 }
 
 /* ---- a bulk write ---- */
 
 /* Some keys in a random order. A few keys occur twice; the later value counts. */
-static void many_records(struct world *w, struct client *c, struct bytes *records)
+static void many_records(struct world *w, struct client *c, struct machine *m, struct bytes *records)
 {
     unsigned first = (unsigned)sim_below(w, w->config.keys);
     unsigned count = (unsigned)sim_between(w, 1, w->config.keys);
@@ -47,8 +49,8 @@ static void many_records(struct world *w, struct client *c, struct bytes *record
         if (key + 1 == w->quiet)
             continue;
         if (sim_chance(w, 100))
-            append_record(w, records, key, w->next_value++);
-        append_record(w, records, key, op_new(w, c, OP_PUT, key)->value);
+            append_record(m, records, key, w->next_value++);
+        append_record(m, records, key, op_new(w, c, OP_PUT, key)->value);
     }
 }
 
@@ -60,7 +62,7 @@ bool many_begin(struct world *w, struct client *c, struct machine *m, struct pen
 
     bytes_init(&records, ROOM);
     p->op = w->op_count;
-    many_records(w, c, &records);
+    many_records(w, c, m, &records);
     p->ops = (unsigned)(w->op_count - p->op);
     command.value = bytes_view(&records);
     begun = p->ops > 0 && propose(m, &p->request, &command);
@@ -98,7 +100,7 @@ static void next_part(struct client *c, struct machine *m, struct pending *p, st
 
         if (op->kind == OP_DROP)
             continue;
-        append_record(w, records, op->key, op->value);
+        append_record(m, records, op->key, op->value);
         (*count)++;
     }
 }

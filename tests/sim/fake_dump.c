@@ -182,17 +182,11 @@ int dump_file_remove(const char *path)
  * object are silent, two members would have it, and no majority could tell which is right. */
 static void encode_slot(struct dump_encoder *e, unsigned key, struct store_record slot, struct bytes *out)
 {
-    struct record r = {.index = slot.index};
     uint8_t value[8];
-    char name[16];
+    struct record r = store_record_show(key, &slot, value);
 
-    if (slot.index == 0)
-        return;
-    key_name(key, name, sizeof name);
-    codec_put_u64(value, slot.value);
-    r.key = view_of_text(name);
-    r.value = view_of(value, sizeof value);
-    dump_encode_record(e, &r, out);
+    if (slot.index != 0)
+        dump_encode_record(e, &r, out);
 }
 
 static void encode(const struct store_state *state, uint64_t cluster, struct bytes *out)
@@ -203,6 +197,7 @@ static void encode(const struct store_state *state, uint64_t cluster, struct byt
     h->cluster = cluster;
     h->position = state->applied;
     h->config_index = state->config_index;
+    h->changed = state->changed;
     h->restoring = state->staged.begin;
     if (state->config != NULL)
         CHECK(members_decode(entry_payload(state->config), &h->members) == 0);
@@ -243,7 +238,7 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
 static void take_record(struct store_state *state, const struct record *r)
 {
     unsigned key = key_number(r->key);
-    struct store_record slot = {r->index, codec_get_u64(r->value.data)};
+    struct store_record slot = store_record_of(r);
 
     CHECK(key < SIM_KEYS_MAX);
     if (r->staged) {
@@ -276,6 +271,7 @@ static int decode(struct view in, struct store_state *state)
         state->applied = h->position;
         state->installed = h->position.index;
         state->config_index = h->config_index;
+        state->changed = h->changed;
         state->staged.begin = h->restoring;
         state->config = members_entry(&h->members);
     }

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../records.h"
 #include "base/check.h"
 #include "base/codec.h"
 #include "sim.h"
@@ -81,6 +80,7 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
     out->quarantined = s->quarantined;
     memcpy(out->quarantine_reason, s->quarantine_reason, sizeof out->quarantine_reason);
     out->config_index = s->committed.config_index;
+    out->changed = s->committed.changed;
     out->restoring = s->committed.staged.begin;
     out->installed = s->committed.installed != 0 && s->committed.installed == s->committed.applied.index;
     if (s->committed.config != NULL)
@@ -90,26 +90,52 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
 
 uint64_t store_record_hash(unsigned key, const struct store_record *slot)
 {
-    return slot->index == 0 ? 0 : sim_mix(sim_mix(key + 1, slot->index), slot->value);
+    uint64_t attributes = sim_mix(slot->created << 32 | slot->version, slot->lease << 32 | slot->ttl_ms);
+
+    return slot->index == 0 ? 0 : sim_mix(sim_mix(key + attributes, slot->index), slot->value);
 }
 
-static struct store_record record_of(raft_index index, struct view value)
+struct store_record store_record_of(const struct record *r)
 {
-    CHECK(value.size >= 8);
-    return (struct store_record){index, codec_get_u64(value.data)};
+    CHECK(r->value.size >= 8);
+    return (struct store_record){r->index, codec_get_u64(r->value.data), r->created, r->version, r->lease, r->ttl_ms};
+}
+
+struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[8])
+{
+    codec_put_u64(value, slot->value);
+    return (struct record){.key = key_name(key),
+                           .value = view_of(value, 8),
+                           .index = slot->index,
+                           .created = slot->created,
+                           .version = slot->version,
+                           .lease = slot->lease,
+                           .ttl_ms = slot->ttl_ms};
+}
+
+/* SIM_KEYS_MAX: all keys are less. */
+static unsigned first_from(const struct store_record *records, struct view from)
+{
+    unsigned key = 0;
+
+    while (key < SIM_KEYS_MAX && (records[key].index == 0 || view_compare(key_name(key), from) < 0))
+        key++;
+    return key;
 }
 
 /* As the real store: a condition on a damaged record is an error, and an overwritten record is
  * intact again. */
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
+    static uint8_t value[8];
     const struct kv_store *s = context;
-    unsigned number = key_number(key);
+    unsigned number = (flags & KV_FIND_FROM) != 0 ? first_from(s->now.records, key) : key_number(key);
 
-    CHECK(number < SIM_KEYS_MAX);
+    if (number == SIM_KEYS_MAX)
+        return ERR_NOT_FOUND;
     if ((flags & KV_FIND_VERIFIED) != 0 && (s->now.damaged & 1u << number) != 0)
         return ERR_CORRUPT;
-    *out = (struct record){.key = key, .index = s->now.records[number].index};
+    *out = store_record_show(number, &s->now.records[number], value);
     return out->index != 0 ? 0 : ERR_NOT_FOUND;
 }
 
@@ -123,7 +149,7 @@ static int write_change(void *context, const struct key_change *change)
     s->now.damaged &= ~(1u << key);
     s->now.wrong &= ~(1u << key);
     s->now.hash -= store_record_hash(key, slot);
-    *slot = change->kind == KEY_SET ? record_of(r->index, r->value) : (struct store_record){0, 0};
+    *slot = change->kind == KEY_SET ? store_record_of(r) : (struct store_record){.index = 0};
     s->now.hash += store_record_hash(key, slot);
     return 0;
 }
@@ -141,11 +167,13 @@ static bool stage_one(struct staged_restore *g, unsigned key, struct store_recor
 
 static void stage(struct staged_restore *g, struct view records, raft_index index, struct command_result *result)
 {
-    struct view key, value;
+    struct record r;
 
     while (records.size > 0) {
-        CHECK(part_take(&records, &key, &value) == 0);
-        if (stage_one(g, key_number(key), record_of(index, value)))
+        CHECK(command_part_take(&records, &r) == 0);
+        r.index = r.created = index;
+        r.version = 1;
+        if (stage_one(g, key_number(r.key), store_record_of(&r)))
             continue;
         *g = (struct staged_restore){.begin = 0};
         *result = (struct command_result){.outcome = COMMAND_ABANDONED};
@@ -153,8 +181,9 @@ static void stage(struct staged_restore *g, struct view records, raft_index inde
     }
 }
 
-static void install_staged(struct store_state *s)
+static void install_staged(struct store_state *s, raft_index index)
 {
+    s->changed = s->changed != 0 ? index : 0;
     memcpy(s->records, s->staged.records, sizeof s->records);
     s->damaged = s->wrong = 0;
     s->hash = 0;
@@ -174,19 +203,19 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
         return;
     }
     if (result->outcome == COMMAND_RESTORED)
-        install_staged(&s->now);
+        install_staged(&s->now, index);
     *g = (struct staged_restore){.begin = c->op == COMMAND_RESTORE_BEGIN ? index : 0};
 }
 
 static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
 {
     const struct kv_tables tables = {.context = s, .find = find, .write = write_change};
-    raft_index index = entry_pos(e).index, changed = 0;
+    raft_index index = entry_pos(e).index;
     struct command c;
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
     if (!command_is_restore(&c))
-        return kv_command_apply(&tables, e, &c, &changed, changes, result);
+        return kv_command_apply(&tables, e, &c, &s->now.changed, changes, result);
     apply_restore(s, &c, index, result);
     if (result->outcome == COMMAND_RESTORED)
         changes->unlisted = index;
@@ -318,11 +347,16 @@ int kv_view_get(struct kv_view *v, struct view key, struct record *out)
 
     if (number >= SIM_KEYS_MAX || v->records[number].index == 0)
         return ERR_NOT_FOUND;
-    if ((v->damaged & 1u << number) != 0)
-        return ERR_CORRUPT;
-    codec_put_u64(v->value, v->records[number].value);
-    *out = (struct record){.key = key, .value = view_of(v->value, sizeof v->value), .index = v->records[number].index};
-    return 0;
+    *out = store_record_show(number, &v->records[number], v->value);
+    return (v->damaged & 1u << number) != 0 ? ERR_CORRUPT : 0;
+}
+
+int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out)
+{
+    for (unsigned key = first_from(v->records, from); key < SIM_KEYS_MAX; key++)
+        if (v->records[key].ttl_ms != 0)
+            return kv_view_get(v, key_name(key), out);
+    return ERR_NOT_FOUND;
 }
 
 struct kv_recent *kv_store_recent(struct kv_store *s)
@@ -374,17 +408,14 @@ int kv_store_end_quarantine(struct kv_store *s)
 
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
 {
-    char key[16];
-
     (void)bytes;
     for (*looked = 0; *looked < most; (*looked)++) {
         unsigned next = after->size == 0 ? 0 : key_number(bytes_view(after)) + 1;
 
         if (next >= SIM_KEYS_MAX)
             return ERR_NOT_FOUND;
-        key_name(next, key, sizeof key);
         bytes_reset(after);
-        bytes_append_text(after, key);
+        bytes_append(after, key_name(next).data, key_name(next).size);
         if ((s->now.damaged & 1u << next) != 0)
             return ERR_CORRUPT;
     }
@@ -416,7 +447,7 @@ uint64_t store_right_hash(const struct store_state *s)
 
 uint64_t store_true_hash(const struct store_state *s)
 {
-    uint64_t hash = store_right_hash(s);
+    uint64_t hash = store_right_hash(s) + 2 * s->changed;
 
     if (s->staged.begin == 0)
         return hash;

@@ -20,6 +20,11 @@ raft_term disk_term_at(const struct log_store *s, raft_index index)
     return index > s->base.index && index <= s->last ? entry_pos(slot(s, index)->entry).term : 0;
 }
 
+struct entry *disk_entry_at(const struct log_store *s, raft_index index)
+{
+    return index > s->base.index && index <= s->last ? slot(s, index)->entry : NULL;
+}
+
 uint64_t disk_chain_at(const struct log_store *s, raft_index index)
 {
     return index <= s->base.index ? s->base_chain : slot(s, index)->chain;
@@ -60,16 +65,23 @@ static void delete_before(struct log_store *s, raft_index keep_from)
     memmove(s->entries, s->entries + gone, (s->last - until) * sizeof *s->entries);
 }
 
-void disk_log_form(struct log_store *s, const struct members *m)
+static void form_with(struct log_store *s, struct entry *e)
 {
-    struct entry *e = members_entry(m);
-    struct log_write write = {.hard = {1, 0}, .first = 1, .last = 1, .entries = &e};
+    struct log_write write = {.hard = {1, 0}, .first = s->last + 1, .last = s->last + 1, .entries = &e};
 
-    entry_stamp(e, (struct raft_pos){1, 1});
+    entry_stamp(e, (struct raft_pos){write.first, 1});
     check_log_write(s, &write);
     append(s, e);
     s->hard.term = 1;
     entry_unref(e);
+}
+
+/* As node_bootstrap. */
+void disk_log_form(struct log_store *s, const struct members *m)
+{
+    form_with(s, members_entry(m));
+    if (s->machine->world->config.format_entry)
+        form_with(s, command_entry(&(struct command){.op = COMMAND_FORMAT, .expected = KV_STORE_FORMAT}));
 }
 
 void disk_log_clear(struct log_store *s)

@@ -82,6 +82,27 @@ static void draw_clients(struct sim_config *c, struct world *r)
     c->conditions = (unsigned)sim_below(r, 300);
 }
 
+/* Times are far shorter than raftd allows, because a run lasts a few seconds. */
+static void draw_features(struct sim_config *c, struct world *r)
+{
+    uint64_t longest_ms = c->election_ms < 250 ? 4 * c->election_ms : 1000;
+
+    c->commit_max = sim_chance(r, 500) ? sim_below(r, 50000) : 0;
+    c->format_entry = sim_chance(r, 550);
+    if (!c->format_entry && sim_chance(r, 700)) {
+        c->changeover_ms = sim_between(r, 1, longest_ms / 2);
+        c->older = sim_below(r, 500);
+    }
+    if (sim_chance(r, 550)) {
+        c->ttls = sim_between(r, 100, 900);
+        c->ttl_max_ms = sim_between(r, 1, longest_ms);
+    }
+    if (sim_chance(r, 500))
+        c->txns = sim_below(r, 400);
+    if (sim_chance(r, 400))
+        c->watchers = sim_between(r, 1, SIM_WATCHERS_MAX);
+}
+
 void config_draw(struct sim_config *c, uint64_t seed)
 {
     static const raft_time timeouts[] = {50, 100, 150, 300, 1000};
@@ -119,6 +140,7 @@ void config_draw(struct sim_config *c, uint64_t seed)
     if (sim_chance(r, 250))
         c->restores = (unsigned)sim_below(r, 60);
     c->log_bytes = sim_chance(r, 600) ? c->log_max * SIM_ENTRY_COST : SIM_LOG_BYTES;
+    draw_features(c, r);
 }
 
 /* ---- one fault ---- */

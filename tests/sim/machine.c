@@ -14,7 +14,9 @@
 #define TASK_APPLIER     2
 #define TASK_SNAPSHOTTER 3
 #define TASK_SCRUBBER    4
-#define TASK_SENDER      5
+#define TASK_DECIDER     5
+#define TASK_EXPIRER     6
+#define TASK_SENDER      7
 
 const struct core_watch *core_watch;
 
@@ -83,11 +85,24 @@ uint64_t machine_moment(const struct machine *m, raft_time ms)
     return m->clock_us + ((ms - m->clock_ms) * 1000000 + m->clock_rate - 1) / m->clock_rate;
 }
 
+uint64_t fastest_clock(const struct world *w)
+{
+    return w->fastest.shown + (w->now - w->fastest.since) * w->fastest.rate;
+}
+
 void machine_clock(struct machine *m, unsigned rate)
 {
+    struct world *w = m->world;
+
     m->clock_ms = machine_ms(m);
-    m->clock_us = m->world->now;
+    m->clock_us = w->now;
     m->clock_rate = rate;
+    w->fastest.shown = fastest_clock(w);
+    w->fastest.since = w->now;
+    w->fastest.rate = 1000;
+    for (unsigned i = 0; i < w->machine_count; i++)
+        if (w->machines[i].clock_rate > w->fastest.rate)
+            w->fastest.rate = w->machines[i].clock_rate;
 }
 
 /* ---- its tasks ---- */
@@ -110,6 +125,8 @@ static void tasks_init(struct machine *m)
                  : i == TASK_APPLIER     ? &applier_ops
                  : i == TASK_SNAPSHOTTER ? &snapshotter_ops
                  : i == TASK_SCRUBBER    ? &scrubber_ops
+                 : i == TASK_DECIDER     ? &decider_ops
+                 : i == TASK_EXPIRER     ? &expirer_ops
                                          : &sender_ops;
         r->which = i >= TASK_SENDER ? i - TASK_SENDER : 0;
         context.which = r->which;
@@ -191,6 +208,8 @@ static uint64_t work_time(struct machine *m, unsigned task)
 
     if (task == TASK_WRITER)
         return time + sync_time(m);
+    if (task == TASK_APPLIER && m->shared.store.may_decide)
+        time += sim_below(w, w->config.commit_max);
     if (sim_chance(w, w->config.instant))
         return time;
     if (task == TASK_APPLIER || task == TASK_SNAPSHOTTER)
@@ -223,11 +242,18 @@ static bool do_work(struct machine *m, struct sim_task *r)
 
 static void do_done(struct machine *m, struct sim_task *r)
 {
+    const struct history *h = &m->shared.history;
+    raft_index before = h->last;
+
     trace(m->world, TRACE_DONE, m, (uint64_t)(r - m->tasks), 0, 0, 0);
     m->world->current = m;
     r->busy = false;
     r->run_at = SIM_NEVER;
     r->ops->done(&m->shared, machine_ms(m), r->job);
+    if (r->ops == &decider_ops && h->last > before) {
+        m->world->tally.decided += h->last - before;
+        check_decided(m, h->lists[h->end - 1]);
+    }
     machine_touched(m);
 }
 
@@ -327,10 +353,13 @@ void machine_touched(struct machine *m)
     struct world *w = m->world;
 
     requests_advance(&m->shared, 1000 * machine_ms(m));
+    if ((m->shared.requests.finished & 1u << REQUEST_NOTIFIER) != 0)
+        watchers_notify(m);
     m->shared.requests.finished = 0; /* no thread sleeps here */
     report_events(m);
     raft_check(m->shared.raft);
     check_machine(m);
+    check_changeover(m);
     check_bounds(m);
     if (m->clients != 0)
         clients_poll(w, m);
@@ -351,6 +380,22 @@ void machine_touched(struct machine *m)
 }
 
 /* ---- starts and stops ---- */
+
+/* A member that is not upgraded yet, or has gone back, differs only in the format that it tells. */
+static void choose_format(struct machine *m)
+{
+    struct world *w = m->world;
+
+    if (w->config.changeover_ms != 0)
+        m->shared.changeover.wait_ms = w->config.changeover_ms;
+    if (!w->healed && !w->checker.format_proposed && sim_chance(w, w->config.older)) {
+        w->tally.older_starts++;
+        m->shared.self.about.store_format = KV_STORE_OLDEST;
+        sim_push(w, sim_below(w, 5000 * w->config.election_ms), EVENT_UPGRADE, m->slot, m->generation, 0);
+    }
+    m->formats = (struct formats_seen){.changeover = m->shared.changeover};
+    m->formats.told[m->slot] = m->shared.self.about.store_format;
+}
 
 void machine_start(struct machine *m)
 {
@@ -395,6 +440,7 @@ void machine_start(struct machine *m)
     m->paused = false;
     m->leaves = false;
     m->generation++;
+    choose_format(m);
     tasks_init(m);
     trace(w, TRACE_START, m, m->log.hard.term, m->log.last, m->kv.committed.applied.index, 0);
     check_started(m);
@@ -418,6 +464,7 @@ void machine_stop(struct machine *m, unsigned lost_transactions)
     m->paused = false;
     m->generation++;
     clients_stopped(m->world, m);
+    watchers_stopped(m);
     trace(m->world, TRACE_STOP, m, lost_transactions, (uint64_t)-m->shared.lifecycle.failure,
           m->shared.lifecycle.removed, 0);
     for (unsigned i = 0; i < SIM_TASKS; i++)

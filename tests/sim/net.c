@@ -162,10 +162,36 @@ static void send_one(struct world *w, uint32_t packet)
     sim_push(w, at - w->now, EVENT_PACKET, c->to, c->to_generation, packet);
 }
 
+static void undecodable(struct world *w, const struct conn *c, int err)
+{
+    sim_fail(w, "wire", "m%u sent m%u a frame that does not decode: %s", c->from + 1, c->to + 1, err_text(err));
+}
+
+/* This frame is sent once, as the first of a connection, so it relies on the order of TCP. It
+ * arrives with the greeting. */
+static void deliver_about(struct world *w, const struct conn *c, struct view payload)
+{
+    struct machine *m = &w->machines[c->to];
+    struct about about;
+    int err = about_decode(payload, &about);
+
+    if (err != 0) {
+        undecodable(w, c, err);
+    } else if (m->generation == c->to_generation) {
+        peer_note_about(&m->shared, c->hello.from, &about);
+        m->formats.told[c->from] = about.store_format;
+    }
+}
+
 void net_transmit(struct world *w, struct conn *c, enum frame_type type, const struct iovec *parts, int count)
 {
     uint32_t packet = 0;
 
+    if (type == FRAME_ABOUT) {
+        CHECK(count == 1);
+        deliver_about(w, c, view_of(parts[0].iov_base, parts[0].iov_len));
+        return;
+    }
     /* Connections that had long delays before the healing are replaced. */
     if (c->closed || (w->healed && c->last_arrival > w->now + 100000)) {
         conn_break(w, c); /* answered by a reset, if a packet gets there and back */
@@ -222,6 +248,8 @@ static void deliver_one_message(struct world *w, struct machine *m, struct packe
     }
     trace(w, TRACE_PACKET, m, c->from + 1, w->incoming->message.type, w->incoming->message.term,
           w->incoming->message.type == RAFT_APPEND ? w->incoming->message.append.count : 0);
+    if (w->incoming->message.term > m->formats.heard[c->from])
+        m->formats.heard[c->from] = w->incoming->message.term;
     w->asks_again = check_repeats_vote(m, &w->incoming->message) ? w->incoming->message.from : 0;
     err = deliver_message(&m->shared, machine_ms(m), &c->hello, w->incoming, &refusal);
     incoming_clear(w->incoming);
@@ -231,11 +259,6 @@ static void deliver_one_message(struct world *w, struct machine *m, struct packe
         c->closed = true;
     } else if (err != 0)
         conn_break(w, c);
-}
-
-static void undecodable(struct world *w, const struct conn *c, int err)
-{
-    sim_fail(w, "wire", "m%u sent m%u a frame that does not decode: %s", c->from + 1, c->to + 1, err_text(err));
 }
 
 static bool is_another(const struct snapshot_in *now, const struct snapshot_in *before)
@@ -306,17 +329,6 @@ static void deliver_mismatch(struct world *w, struct machine *m, struct packet *
         check_mismatch(m, &w->machines[p->conn->from], &mismatch);
 }
 
-static void deliver_about(struct world *w, struct machine *m, struct packet *p)
-{
-    struct about about;
-    int err = about_decode(view_of(p->data, p->size), &about);
-
-    if (err != 0)
-        undecodable(w, p->conn, err);
-    else
-        peer_note_about(&m->shared, p->conn->hello.from, &about);
-}
-
 static void deliver(struct world *w, struct machine *m, struct packet *p)
 {
     if (p->type == FRAME_CHUNK)
@@ -327,8 +339,6 @@ static void deliver(struct world *w, struct machine *m, struct packet *p)
         deliver_report(w, m, p);
     else if (p->type == FRAME_HASH_MISMATCH)
         deliver_mismatch(w, m, p);
-    else if (p->type == FRAME_ABOUT)
-        deliver_about(w, m, p);
     else
         deliver_one_message(w, m, p);
 }

@@ -60,6 +60,14 @@ static const struct field {
     FIELD(log_bytes, SIM_LOG_BYTES, SIM_LOG_BYTES),
     FIELD(chunk, 500, 1000000000),
     FIELD(whole_history, 0, 1),
+    FIELD(commit_max, 0, 1000000000),
+    FIELD(format_entry, 0, 1),
+    FIELD(changeover_ms, 0, 1000),
+    FIELD(older, 0, 1000),
+    FIELD(ttls, 0, 1000),
+    FIELD(txns, 0, 1000),
+    FIELD(ttl_max_ms, 0, 1000),
+    FIELD(watchers, 0, SIM_WATCHERS_MAX),
 /* clang-format on */
 #undef FIELD
 };

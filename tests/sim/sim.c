@@ -151,6 +151,7 @@ struct world *world_new(const struct sim_config *config)
     w->rng = sim_mix(config->seed, 1);
     w->fault_rng = sim_mix(config->seed, 2);
     w->now = WORLD_BEGINS;
+    w->fastest.rate = 1000;
     w->heap_capacity = 1024;
     w->heap = xcalloc(w->heap_capacity, sizeof *w->heap);
     w->incoming = incoming_new();
@@ -167,6 +168,8 @@ static void world_begin(struct world *w)
         w->clients[i].number = i;
         sim_push(w, sim_below(w, 300000), EVENT_CLIENT, 0, 0, i); /* token 0 */
     }
+    for (unsigned i = 0; i < w->config.watchers; i++)
+        sim_push(w, sim_below(w, 300000), EVENT_WATCHER, 0, 0, i);
     if (w->script != NULL) {
         for (unsigned i = 0; i < w->script->count; i++)
             sim_push(w, w->script->faults[i].at, EVENT_FAULT, 0, 0, i + 1);
@@ -246,6 +249,19 @@ static void handle(struct world *w, const struct sim_event *e)
         if (m->generation == e->generation)
             machine_touched(m);
         break;
+    case EVENT_WATCHER:
+        watcher_step(w, e->argument);
+        break;
+    case EVENT_FEED:
+        if (m->generation == e->generation)
+            watchers_serve(m);
+        break;
+    case EVENT_UPGRADE:
+        if (m->generation == e->generation) {
+            machine_stop(m, 0);
+            machine_start(m);
+        }
+        break;
     case EVENT_FAULT:
         fault_next(w, e->argument);
         break;
@@ -285,7 +301,7 @@ static bool waits_for_pause(struct world *w, const struct sim_event *e)
     struct sim_event later = *e;
 
     if (e->type != EVENT_WORK && e->type != EVENT_DONE && e->type != EVENT_PACKET && e->type != EVENT_LOST &&
-        e->type != EVENT_BATCH_DUE)
+        e->type != EVENT_BATCH_DUE && e->type != EVENT_FEED)
         return false;
     if (!m->up || !m->paused)
         return false;
@@ -386,7 +402,7 @@ static void leave_minority_stopped(struct world *w)
     }
 }
 
-/* A hung process is restarted at once, and its work is lost. */
+/* A hung process is restarted at once, and its work is lost. So is one of an older format. */
 static void wake_machine(struct world *w, struct machine *m)
 {
     m->disk_full = false;
@@ -397,7 +413,7 @@ static void wake_machine(struct world *w, struct machine *m)
     machine_clock(m, 1000);
     if (!m->known || m->gone)
         return;
-    if (m->up && w->now < m->hangs_until)
+    if (m->up && (w->now < m->hangs_until || m->shared.self.about.store_format < KV_STORE_FORMAT))
         machine_stop(m, 0);
     if (m->up && m->paused) {
         m->resume_at = w->now;
@@ -419,6 +435,7 @@ void world_heal(struct world *w)
     w->config.slow_sync = w->config.slow_wakeup = 0;
     w->config.sync_max = w->config.sync_max < 3000 ? w->config.sync_max : 3000;
     w->config.sync_min = w->config.sync_min < 1000 ? w->config.sync_min : 1000;
+    w->config.commit_max = w->config.commit_max < 10000 ? w->config.commit_max : 10000;
     w->config.delay_max = w->config.delay_max < 3000 ? w->config.delay_max : 3000;
     w->config.delay_min = w->config.delay_min < 1000 ? w->config.delay_min : 1000;
     w->config.wakeup_max = w->config.wakeup_max < 500 ? w->config.wakeup_max : 500;
@@ -520,10 +537,14 @@ static const char *world_not_idle(struct world *w)
             why = "a member has not applied all";
         else if (m->shared.requests.waiting > w->operator_.waits)
             why = "a request is forgotten";
+        else if (watchers_lag(m))
+            why = "a watch lacks a change";
+        else if (complete && w->config.changeover_ms != 0 && !m->shared.changeover.done)
+            why = "the changeover has not come";
         else if (complete)
             why = member_keeps_too_much(m);
     }
-    return why;
+    return why != NULL ? why : keys_unexpired(w);
 }
 
 /* If no majority has the same store, the leader logs that, and an operator overwrites the keys that

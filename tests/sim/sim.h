@@ -20,20 +20,22 @@
 #include "server/task.h"
 #include "store/kv_recent.h"
 #include "store/log_store.h"
+#include "wire/feed.h"
 
-#define SIM_NEVER       UINT64_MAX
-#define WORLD_BEGINS    1000000u
-#define SIM_MACHINES    12 /* members that a run can have, including removed ones */
-#define SIM_CLIENTS_MAX 8
-#define SIM_KEYS_MAX    6
-#define SIM_VALUE_MAX   (128u << 10)
-#define SIM_TASKS       (5 + RAFT_MEMBERS_MAX)
-#define SIM_DUMP        "dump" /* file names */
-#define SIM_INCOMING    "incoming"
-#define SIM_FILE_MAX    (1u << 20)
-#define SIM_CLUSTER     UINT64_C(0x5eed)
-#define SIM_ENTRY_COST  100u /* bytes that an entry counts in a log on disk, whatever its size */
-#define SIM_LOG_BYTES   (UINT64_C(1) << 40)
+#define SIM_NEVER        UINT64_MAX
+#define WORLD_BEGINS     1000000u
+#define SIM_MACHINES     12 /* members that a run can have, including removed ones */
+#define SIM_CLIENTS_MAX  8
+#define SIM_WATCHERS_MAX 4
+#define SIM_KEYS_MAX     6
+#define SIM_VALUE_MAX    (128u << 10)
+#define SIM_TASKS        (7 + RAFT_MEMBERS_MAX)
+#define SIM_DUMP         "dump" /* file names */
+#define SIM_INCOMING     "incoming"
+#define SIM_FILE_MAX     (1u << 20)
+#define SIM_CLUSTER      UINT64_C(0x5eed)
+#define SIM_ENTRY_COST   100u /* bytes that an entry counts in a log on disk, whatever its size */
+#define SIM_LOG_BYTES    (UINT64_C(1) << 40)
 
 struct world;
 struct machine;
@@ -114,6 +116,13 @@ struct sim_config {
     uint64_t log_bytes;
     uint64_t chunk;         /* bytes of a snapshot sent at once */
     uint64_t whole_history; /* 1: check also with the exhaustive linearizability checker */
+    uint64_t commit_max;    /* what a commit of the store takes more than other work */
+    uint64_t format_entry;  /* 1: the log begins with the changeover, as that of a new cluster */
+    uint64_t changeover_ms; /* a leader's wait before the changeover; 0: that of raftd */
+    uint64_t older;         /* per mille of starts before the changeover tell an older format */
+    uint64_t ttls, txns;    /* per mille of sets have a time to live; of writes are transactions */
+    uint64_t ttl_max_ms;
+    uint64_t watchers;
 };
 
 /* One fault with the random choices that it made, so that it can be written to a script and
@@ -165,14 +174,19 @@ struct log_store {
 raft_term disk_term_at(const struct log_store *s, raft_index index); /* 0: no such entry */
 /* `index` is that of the base or of an entry */
 uint64_t disk_chain_at(const struct log_store *s, raft_index index);
-/* writes entry 1, the first configuration */
+struct entry *disk_entry_at(const struct log_store *s, raft_index index); /* NULL: none */
+/* writes entry 1, the first configuration, and the changeover if the run begins with it */
 void disk_log_form(struct log_store *s, const struct members *m);
 void disk_log_clear(struct log_store *s);
 
 struct store_record {
     raft_index index; /* 0: no such key */
     uint64_t value;
+    uint64_t created, version, lease, ttl_ms; /* as in struct record */
 };
+struct store_record store_record_of(const struct record *r);
+/* The other way; the value is a view of `value`. */
+struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[8]);
 /* The staged records of a restore (store/kv_restore.c). */
 struct staged_restore {
     raft_index begin; /* 0: no restore */
@@ -182,6 +196,7 @@ struct staged_restore {
 struct store_state {
     struct raft_pos applied;
     raft_index config_index;
+    raft_index changed;   /* the last change of a key; 0: store format 3 */
     struct entry *config; /* a reference; NULL: none yet */
     struct store_record records[SIM_KEYS_MAX];
     uint64_t hash;
@@ -221,6 +236,14 @@ void disk_files_start(struct machine *m);
  * not synced. */
 void disk_store_crash(struct kv_store *s, unsigned transactions);
 
+/* What a process has learnt that bears on the changeover, in times of its clock. */
+struct formats_seen {
+    unsigned told[SIM_MACHINES];   /* the store format; 0: none */
+    raft_term heard[SIM_MACHINES]; /* the highest term of a message */
+    raft_time waits_since;         /* its election, or its last look at a member of an older format */
+    struct changeover changeover;
+};
+
 struct machine {
     struct world *world;
     unsigned slot;
@@ -255,7 +278,10 @@ struct machine {
     /* the highest index that the core has called durable and has not truncated */
     raft_index reported_durable;
     unsigned snapshots_begun; /* snapshot transfers to it that began after the healing */
+    struct feed *feed;        /* NULL: this process has had no watch */
+    bool notified, turn_due;  /* the feed has lists to look at; an EVENT_FEED is scheduled */
     /* the last state that the checkers saw */
+    struct formats_seen formats;
     struct raft_status seen;
     struct counters counted;
 };
@@ -303,6 +329,9 @@ enum sim_event_type {
     EVENT_LOST,      /* the link from machine `argument` is found closed */
     EVENT_CLIENT,    /* the next step of a client */
     EVENT_BATCH_DUE, /* the window of a write batch ends (request.h) */
+    EVENT_WATCHER,   /* the next step of a watcher */
+    EVENT_FEED,      /* a turn of the event loop that serves watches */
+    EVENT_UPGRADE,   /* a member that tells an older format is started again */
     EVENT_FAULT,     /* the next fault begins */
     EVENT_START,     /* a machine starts */
     EVENT_LEAVE,     /* a removed member stops for good */
@@ -343,6 +372,10 @@ enum trace_type {
     TRACE_CORRUPT,
     TRACE_INVOKE,
     TRACE_RETURN,
+    TRACE_RENEW,
+    TRACE_EXPIRE,
+    TRACE_WATCH,
+    TRACE_WATCHED,
     TRACE_MEMBERS,
     TRACE_COMMIT,
     TRACE_HEAL
@@ -362,8 +395,11 @@ struct fact { /* about one index of the committed log */
     raft_term term;
     raft_term by; /* the term of the leader that committed it */
     uint64_t chain;
-    uint64_t store_hash; /* after this entry; 0: nobody has applied it yet */
-    uint64_t reported;   /* the hash that a member with a correct store reports for this index */
+    uint64_t store_hash;          /* of the model after this entry */
+    uint64_t reported;            /* the hash that a member with a correct store reports for this index */
+    struct command_result result; /* by the model */
+    uint32_t changed;             /* bits of keys */
+    bool is_txn;
 };
 struct variant { /* an entry that was on some disk; by log matching, (index, term) identify it */
     raft_index index;
@@ -372,13 +408,18 @@ struct variant { /* an entry that was on some disk; by log matching, (index, ter
     raft_index config_before; /* the newest configuration entry at or before it */
 };
 struct term_fact {
-    unsigned leader; /* slot + 1; 0: none seen */
+    unsigned leader;  /* slot + 1; 0: none seen */
+    uint64_t elected; /* by fastest_clock */
     /* on disk: the id that the member in this slot voted for; 0: none */
     unsigned vote[SIM_MACHINES];
 };
 struct version {
     raft_index since; /* the entry that wrote it; a restore can write records with an older index */
     struct store_record record;
+    enum key_event kind;
+    uint64_t at; /* when it was committed */
+    /* By fastest_clock: the same, or when the last successful renewal was sent. */
+    uint64_t fresh;
 };
 struct key_fact {
     uint64_t count, capacity;
@@ -395,13 +436,15 @@ struct checker {
     struct term_fact *terms;
     uint64_t terms_capacity;
     struct key_fact keys[SIM_KEYS_MAX];
-    uint64_t leaders; /* elections won */
+    uint64_t leaders;         /* elections won */
+    struct store_state model; /* after all committed entries (model.c) */
+    bool format_proposed;
 };
 
 /* ---- clients ---- */
 
-/* OP_PUT, OP_DROP: a set or delete in a bulk write or restore, whose result does not say whether
- * the key existed. */
+/* OP_PUT, OP_DROP: a set or delete in a bulk write, transaction or restore, whose result does not
+ * say whether the key existed. A renewal is an OP_READ. */
 enum op_kind { OP_READ, OP_SET, OP_DELETE, OP_SET_IF, OP_PUT, OP_DROP };
 enum op_outcome {
     OP_PENDING, /* in progress, or the outcome stays unknown */
@@ -420,14 +463,18 @@ struct op {
     raft_index index;        /* of the entry */
     uint64_t invoked, returned;
     bool existed; /* a completed set or delete: whether the key existed */
+    /* In a transaction: it takes effect with this outcome of the command; 0: not in one. */
+    enum command_outcome branch;
 };
 #define CLIENT_BATCH 16
 struct pending {
     struct request request;
-    size_t op;          /* the number of the first operation */
-    unsigned ops;       /* operations of one request */
-    bool active, ready; /* ready: a confirmed read, whose client may read the store */
-    bool quarantined;   /* the member was already quarantined when the operation began */
+    size_t op;                  /* the number of the first operation */
+    unsigned ops;               /* operations of one request */
+    bool active, ready;         /* ready: a confirmed read, whose client may read the store */
+    bool quarantined;           /* the member was already quarantined when the operation began */
+    uint64_t sent;              /* by fastest_clock */
+    struct store_record renews; /* what a renewal has read; index 0: nothing yet */
 };
 /* A restore of a backup, entry by entry (client_many.c). */
 struct restore {
@@ -454,6 +501,32 @@ struct client {
     unsigned again;
 };
 
+/* What a client has had of a stream of changes. */
+struct stream {
+    uint32_t keys;       /* bits of those with its prefix */
+    raft_index revision; /* all changes up to this one */
+    uint32_t had;        /* bits of keys, of the next revision that changes any */
+};
+struct watcher {
+    struct watch watch;      /* first, so that one of the feed is a watcher */
+    struct machine *machine; /* NULL: not connected */
+    struct stream stream;
+    bool resumes;       /* it will ask with `since`, not for a listing */
+    bool slow, blocked; /* its socket is full at times; at present */
+};
+
+/* What has happened in a run: raftsim --stats prints it. */
+#define SIM_TALLIES(X)                                                                                                 \
+    X(changeovers)                                                                                                     \
+    X(older_starts)                                                                                                    \
+    X(decided) X(ttl_sets) X(renewals) X(renewals_refused) X(expiries) X(expiries_void) X(txns) X(txns_failed)         \
+        X(range_deletions) X(listings) X(resumptions) X(changes_watched) X(watches_gone)
+struct tally {
+#define TALLY_FIELD(name) uint64_t name;
+    SIM_TALLIES(TALLY_FIELD)
+#undef TALLY_FIELD
+};
+
 struct active_fault { /* a fault with an end */
     enum sim_fault fault;
     unsigned a, b;
@@ -471,6 +544,11 @@ struct world {
     uint64_t steps;
     uint64_t installs;  /* installed snapshots */
     uint64_t corrupted; /* corrupted stores */
+    struct tally tally;
+    struct {
+        uint64_t since, shown; /* when its rate last changed, and what it showed then */
+        unsigned rate;
+    } fastest;
     struct sim_event *heap;
     unsigned heap_count, heap_capacity;
     struct machine machines[SIM_MACHINES];
@@ -497,6 +575,7 @@ struct world {
     unsigned next_fault;
     /* clients */
     struct client clients[SIM_CLIENTS_MAX];
+    struct watcher watchers[SIM_WATCHERS_MAX];
     struct op *ops;
     size_t op_count, op_capacity;
     uint64_t next_value;
@@ -541,6 +620,8 @@ void machine_stop(struct machine *m, unsigned lost_transactions);
 void machine_links_lost(struct machine *m); /* the other members see its connections closed */
 void machine_pause(struct machine *m, uint64_t duration);
 void machine_clock(struct machine *m, unsigned rate);
+/* Nanoseconds of a clock that at each moment runs as fast as the fastest of any machine. */
+uint64_t fastest_clock(const struct world *w);
 raft_time machine_ms(const struct machine *m);
 /* The first microsecond of virtual time at which the machine's clock shows `ms`. */
 uint64_t machine_moment(const struct machine *m, raft_time ms);
@@ -602,8 +683,9 @@ void client_overwrite(struct world *w, struct machine *leader, unsigned key);
 /* the last of w->ops */
 struct op *op_new(struct world *w, const struct client *c, enum op_kind kind, unsigned key);
 struct view value_bytes(struct world *w, uint64_t value); /* valid until the next call */
-void key_name(unsigned key, char *out, size_t size);
-unsigned key_number(struct view key); /* SIM_KEYS_MAX: not a key of the simulator */
+uint64_t ttl_draw(const struct machine *leader);          /* for a set; 0: none */
+struct view key_name(unsigned key);                       /* they ascend, and two share their first byte */
+unsigned key_number(struct view key);                     /* SIM_KEYS_MAX: not a key of the simulator */
 
 /* ---- bulk writes and restores (client_many.c) ---- */
 bool many_begin(struct world *w, struct client *c, struct machine *m, struct pending *p);
@@ -612,6 +694,23 @@ bool restore_begin(struct world *w, struct client *c, struct machine *m, struct 
  * p->request has the result of the whole restore. */
 bool restore_goes_on(struct client *c, struct machine *m, struct pending *p);
 void restore_given_up(struct client *c, struct machine *m, struct pending *p);
+
+/* ---- transactions and deletes by prefix (client_txn.c) ---- */
+bool txn_begin(struct world *w, struct client *c, struct machine *m, struct pending *p);
+struct view prefix_draw(struct world *w, uint32_t *keys); /* *keys: bits of those that have it */
+
+/* ---- watches (client_watch.c) ---- */
+void watcher_step(struct world *w, uint32_t number);
+void watchers_notify(struct machine *m);
+void watchers_serve(struct machine *m);
+void watchers_stopped(struct machine *m);
+bool watchers_lag(const struct machine *m); /* whether one lacks a committed change */
+
+/* ---- the model of the store (model.c) ---- */
+/* Applies the next committed entry, and completes its fact. */
+void model_apply(struct world *w, const struct entry *e, struct fact *f);
+/* The newest version of a key as of entry `index`; NULL: none. */
+struct version *model_version(const struct key_fact *k, raft_index index);
 
 /* ---- checks: each calls sim_fail if a rule is broken ---- */
 void sim_fail(struct world *w, const char *check, const char *format, ...) __attribute__((format(printf, 3, 4)));
@@ -633,6 +732,19 @@ void check_leads(struct machine *m, const struct raft_status *now);
 void check_commit(struct machine *m, const struct raft_status *old, const struct raft_status *now);
 void check_read(struct world *w, struct op *op, raft_index applied, struct store_record found);
 void check_write(struct world *w, struct op *op, const struct command_result *result);
+/* check_keys.c */
+void check_result(struct world *w, raft_index index, const struct command_result *result);
+/* An entry of `term` deletes the newest version of the key, as expired. */
+void check_expiry(struct world *w, unsigned key, raft_term term);
+/* A renewal has succeeded that was sent at that time of fastest_clock. */
+void check_renewal(struct world *w, unsigned key, raft_index etag, uint64_t sent);
+raft_index stream_next(const struct world *w, const struct stream *s); /* revision; 0: none yet */
+void check_change(struct world *w, struct stream *s, const struct key_change *change);
+void check_revision(struct world *w, struct stream *s, raft_index revision);
+void check_gone(const struct machine *m, raft_index revision);
+void check_decided(const struct machine *m, const struct changes *list);
+void check_changeover(struct machine *m);
+const char *keys_unexpired(const struct world *w); /* NULL: no key has a time to live */
 /* elections and snapshot transfers since the healing (sim.c) */
 void check_convergence(struct world *w);
 void check_end(struct world *w);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "sim.h"
+#include "wire/txn.h"
 
 /* Three members, idle, with a leader and some entries on their disks. */
 static struct world *a_world(void)
@@ -593,6 +594,309 @@ START_TEST(no_progress_after_healing)
 }
 END_TEST
 
+/* ---- transactions, expiry, watches, changeover ---- */
+
+#define TTL_MS 1000u
+
+/* Without clients: the test proposes all commands. */
+static struct world *a_silent_world(uint64_t format_entry)
+{
+    struct sim_config config;
+    struct world *w = NULL;
+
+    config_default(&config, 1);
+    config.clients = 0;
+    config.format_entry = format_entry;
+    w = world_new(&config);
+    world_run_for(w, 2000000);
+    ck_assert(!w->failed);
+    return w;
+}
+
+/* Sets the keys 0 and 1 in one transaction; returns its index when all members have applied it. */
+static raft_index set_two(struct world *w, uint64_t ttl_ms)
+{
+    struct machine *m = machine_leader(w);
+    struct bytes steps;
+    raft_index index = 0;
+
+    bytes_init(&steps, 1000);
+    for (unsigned key = 0; key < 2; key++)
+        txn_append(&steps, &(struct txn_step){.kind = TXN_PUT,
+                                              .key = key_name(key),
+                                              .value = value_bytes(w, w->next_value++),
+                                              .ttl_ms = ttl_ms});
+    index = shared_propose(&m->shared, machine_ms(m),
+                           command_entry(&(struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)}), NULL);
+    bytes_clear(&steps);
+    machine_touched(m);
+    world_run_for(w, 200000);
+    ck_assert_uint_eq(w->checker.committed, index);
+    return index;
+}
+
+START_TEST(a_transaction_applied_partly)
+{
+    struct world *w = a_silent_world(1);
+    struct machine *m = machine_leader(w);
+    const struct entry *e = disk_entry_at(&m->log, set_two(w, 0));
+
+    check_applied(&m->kv, e);
+    ck_assert(!w->failed);
+    m->kv.now.hash -= store_record_hash(1, &m->kv.now.records[1]);
+    check_applied(&m->kv, e);
+    objects(w, "all or nothing");
+}
+END_TEST
+
+START_TEST(a_wrong_result)
+{
+    struct world *w = a_silent_world(1);
+    raft_index index = set_two(w, 0);
+    const struct command_result wrong[] = {{.outcome = COMMAND_FAILED_CONDITION, .index = index},
+                                           {.outcome = COMMAND_DONE, .index = index - 1},
+                                           {.outcome = COMMAND_DONE, .index = index, .deleted = 1},
+                                           {.outcome = COMMAND_DONE, .index = index, .failed = {1}}};
+
+    check_result(w, index, &(struct command_result){.outcome = COMMAND_DONE, .index = index});
+    ck_assert(!w->failed);
+    check_result(w, index, &wrong[_i]);
+    objects(w, "result");
+}
+END_TEST
+
+/* The time of key 0 is just over, and no member has noticed it. */
+static struct world *a_world_with_a_key_due(void)
+{
+    struct world *w = a_silent_world(1);
+
+    set_two(w, TTL_MS);
+    w->now = w->checker.keys[0].versions[0].at + 1000 * TTL_MS;
+    check_expiry(w, 0, machine_leader(w)->seen.term);
+    ck_assert(!w->failed);
+    return w;
+}
+
+static void expiry_is_early(struct world *w)
+{
+    ck_assert(!w->failed);
+    check_expiry(w, 0, machine_leader(w)->seen.term);
+    objects(w, "never early");
+}
+
+START_TEST(an_expiry_a_microsecond_early)
+{
+    struct world *w = a_world_with_a_key_due();
+
+    w->now--;
+    expiry_is_early(w);
+}
+END_TEST
+
+START_TEST(an_expiry_soon_after_a_renewal)
+{
+    struct world *w = a_world_with_a_key_due();
+
+    check_renewal(w, 0, w->checker.committed, fastest_clock(w));
+    expiry_is_early(w);
+}
+END_TEST
+
+START_TEST(an_expiry_soon_after_an_election)
+{
+    struct world *w = a_world_with_a_key_due();
+
+    check_leads(machine_leader(w), &machine_leader(w)->seen);
+    expiry_is_early(w);
+}
+END_TEST
+
+START_TEST(an_expiry_of_a_key_that_stays)
+{
+    struct world *w = a_silent_world(1);
+
+    set_two(w, 0);
+    expiry_is_early(w);
+}
+END_TEST
+
+START_TEST(a_fast_clock_may_halve_the_time)
+{
+    struct world *w = a_silent_world(1);
+
+    machine_clock(machine_leader(w), 2000);
+    set_two(w, TTL_MS);
+    ck_assert_ptr_nonnull(keys_unexpired(w));
+    world_run_for(w, 500 * TTL_MS);
+    ck_assert(!w->failed);
+    ck_assert_ptr_null(keys_unexpired(w));
+    world_free(w);
+}
+END_TEST
+
+START_TEST(a_renewal_that_succeeds_after_the_expiry)
+{
+    struct world *w = a_silent_world(1);
+    raft_index etag = set_two(w, TTL_MS);
+    uint64_t later = fastest_clock(w);
+
+    world_run_for(w, 2000 * TTL_MS);
+    check_renewal(w, 0, etag, w->checker.keys[0].versions[0].fresh); /* only its answer is late */
+    ck_assert(!w->failed);
+    check_renewal(w, 0, etag, later);
+    objects(w, "never early");
+}
+END_TEST
+
+/* Two revisions, A and B, with two changes each: 0 and 1, 2 and 3. The last line of each stream is
+ * the first wrong one. Behind !, a change has a wrong value; behind -, it is a deletion. R makes B
+ * the end of a restore. */
+static const char *const streams[] = {"00",      "01A1",    "2",   "012", "A",     "0A",   "01B",
+                                      "10A32BA", "01A23B3", "0!1", "0-1", "R01A2", "R01AB"};
+
+START_TEST(a_broken_stream)
+{
+    struct world *w = a_silent_world(1);
+    raft_index first = set_two(w, 0);
+    struct stream s = {.keys = 3};
+    char before = 0;
+
+    set_two(w, 0);
+    for (const char *line = streams[_i]; *line != '\0'; before = *line++) {
+        unsigned n = (unsigned)*line % 4;
+        uint8_t value[8];
+        struct key_change change = {
+            .kind = before == '-' ? KEY_DELETED : KEY_SET,
+            .record = store_record_show(n % 2, &w->checker.keys[n % 2].versions[n / 2].record, value)};
+
+        ck_assert(!w->failed);
+        value[0] ^= before == '!';
+        if (*line == 'R')
+            w->checker.facts[first + 1] = (struct fact){.result.outcome = COMMAND_RESTORED};
+        else if (*line >= 'A')
+            check_revision(w, &s, first + (*line == 'B'));
+        else if (*line >= '0')
+            check_change(w, &s, &change);
+    }
+    objects(w, "changes");
+}
+END_TEST
+
+START_TEST(a_watch_that_lags_or_ends_without_need)
+{
+    struct world *w = a_silent_world(1);
+    struct machine *m = machine_leader(w);
+    raft_index index = set_two(w, 0);
+
+    w->watchers[0] = (struct watcher){.machine = m, .stream = {.keys = 1, .revision = index}};
+    ck_assert(!watchers_lag(m));
+    w->watchers[0].stream.revision--;
+    ck_assert(watchers_lag(m));
+    w->watchers[0].machine = NULL;
+    history_reset(&m->shared, index);
+    check_gone(m, index - 1);
+    ck_assert(!w->failed);
+    check_gone(m, index);
+    objects(w, "changes");
+}
+END_TEST
+
+START_TEST(a_decider_that_leaves_out_changes)
+{
+    struct world *w = a_silent_world(1);
+    struct machine *m = machine_leader(w);
+    struct changes *list = history_after(&m->shared, set_two(w, 0) - 1);
+
+    check_decided(m, list);
+    ck_assert(!w->failed);
+    list->list.size /= 2;
+    check_decided(m, list);
+    changes_unref(list);
+    objects(w, "changes");
+}
+END_TEST
+
+START_TEST(a_changeover_too_soon)
+{
+    struct world *w = a_silent_world(0);
+    struct machine *m = machine_leader(w);
+
+    m->shared.changeover.wait_ms = 1000;
+    m->shared.changeover.proposed = m->seen.term;
+    check_changeover(m);
+    ck_assert(!w->failed);
+    m->formats.changeover.proposed = 0;
+    if (_i == 0)
+        m->shared.changeover.wait_ms = 2000;
+    else if (_i == 1)
+        m->formats.told[a_follower(w)->slot] = KV_STORE_OLDEST;
+    else if (_i == 2)
+        m->formats.heard[a_follower(w)->slot]--;
+    else
+        m->seen.config_index = m->seen.commit + 1;
+    check_changeover(m);
+    objects(w, "changeover");
+}
+END_TEST
+
+START_TEST(a_transaction_before_the_changeover)
+{
+    struct world *w = a_silent_world(0);
+
+    set_two(w, 0);
+    objects(w, "changeover");
+}
+END_TEST
+
+/* The name of a count that is still 0; NULL: none. */
+static const char *add_tally(struct tally *sum, const struct tally *t)
+{
+    const char *missing = NULL;
+
+#define TALLY_ADD(name) missing = (sum->name += t->name) == 0 ? #name : missing;
+    SIM_TALLIES(TALLY_ADD)
+#undef TALLY_ADD
+    return missing;
+}
+
+/* A checker proves nothing about operations that no run has. */
+START_TEST(drawn_runs_have_every_operation)
+{
+    struct tally sum = {0};
+    const char *missing = "";
+
+    for (uint64_t seed = 1; seed <= 200 && missing != NULL; seed++) {
+        struct sim_config config;
+        struct world *w = NULL;
+
+        config_draw(&config, seed);
+        w = world_new(&config);
+        world_run(w);
+        missing = add_tally(&sum, &w->tally);
+        world_free(w);
+    }
+    ck_assert_pstr_eq(missing, NULL);
+}
+END_TEST
+
+static void add_key_tests(TCase *tests)
+{
+    tcase_add_test(tests, a_transaction_applied_partly);
+    tcase_add_loop_test(tests, a_wrong_result, 0, 4);
+    tcase_add_test(tests, an_expiry_a_microsecond_early);
+    tcase_add_test(tests, an_expiry_soon_after_a_renewal);
+    tcase_add_test(tests, an_expiry_soon_after_an_election);
+    tcase_add_test(tests, an_expiry_of_a_key_that_stays);
+    tcase_add_test(tests, a_fast_clock_may_halve_the_time);
+    tcase_add_test(tests, a_renewal_that_succeeds_after_the_expiry);
+    tcase_add_loop_test(tests, a_broken_stream, 0, sizeof streams / sizeof *streams);
+    tcase_add_test(tests, a_watch_that_lags_or_ends_without_need);
+    tcase_add_test(tests, a_decider_that_leaves_out_changes);
+    tcase_add_loop_test(tests, a_changeover_too_soon, 0, 4);
+    tcase_add_test(tests, a_transaction_before_the_changeover);
+    tcase_add_test(tests, drawn_runs_have_every_operation);
+}
+
 int main(void)
 {
     Suite *suite = suite_create("checkers");
@@ -633,6 +937,7 @@ int main(void)
     tcase_add_test(tests, a_second_snapshot_from_the_same_leader);
     tcase_add_test(tests, a_snapshot_from_before_the_healing);
     tcase_add_test(tests, no_progress_after_healing);
+    add_key_tests(tests);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

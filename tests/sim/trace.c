@@ -5,7 +5,7 @@
 #include "server/event.h"
 #include "sim.h"
 
-static const char *const tasks[] = {"timer", "writer", "applier", "snapshotter", "scrubber"};
+static const char *const tasks[] = {"timer", "writer", "applier", "snapshotter", "scrubber", "decider", "expirer"};
 static const char *const messages[] = {
     "?", "vote", "voted", "append", "appended", "snapshot", "read-index", "read-index-response", "timeout-now"};
 static const char *const ops[] = {"read", "set", "delete", "set-if", "put", "drop"};
@@ -26,6 +26,24 @@ static void record_core(const struct trace_record *r, struct bytes *out)
 
     event_format(&e, NULL, line, sizeof line);
     bytes_printf(out, "%s", line);
+}
+
+static void record_client(const struct trace_record *r, struct bytes *out)
+{
+    unsigned long long a = r->a, b = r->b, c = r->c, d = r->d;
+
+    if (r->type == TRACE_INVOKE)
+        bytes_printf(out, "client %llu: %s k%llu value=%llu", a, b <= OP_DROP ? ops[b] : "?", c, d);
+    else if (r->type == TRACE_RETURN)
+        bytes_printf(out, "client %llu: %s value=%llu index=%llu", a, outcomes[b & 3], c, d);
+    else if (r->type == TRACE_RENEW)
+        bytes_printf(out, "client %llu: renewal of k%llu etag=%llu %s", a, b, c, d ? "succeeds" : "is refused");
+    else if (r->type == TRACE_EXPIRE)
+        bytes_printf(out, "k%llu etag=%llu expires at index=%llu", a, b, c);
+    else if (r->type == TRACE_WATCH)
+        bytes_printf(out, "watcher %llu: keys=%#llx behind %llu%s", a, b, c, d ? "" : ", from a listing");
+    else
+        bytes_printf(out, "watcher %llu: has all up to %llu%s", a, b, c ? ", the rest is gone" : "");
 }
 
 static void record_text(const struct trace_record *r, struct bytes *out)
@@ -105,10 +123,12 @@ static void record_text(const struct trace_record *r, struct bytes *out)
                               : "and all others unreadable");
         break;
     case TRACE_INVOKE:
-        bytes_printf(out, "client %llu: %s k%llu value=%llu", a, b <= OP_DROP ? ops[b] : "?", c, d);
-        break;
     case TRACE_RETURN:
-        bytes_printf(out, "client %llu: %s value=%llu index=%llu", a, outcomes[b & 3], c, d);
+    case TRACE_RENEW:
+    case TRACE_EXPIRE:
+    case TRACE_WATCH:
+    case TRACE_WATCHED:
+        record_client(r, out);
         break;
     case TRACE_MEMBERS:
         bytes_printf(out, "operator: configuration of %llu members at index=%llu", a, b);

@@ -1,5 +1,6 @@
 #include "server/state/changeover.h"
 
+#include "base/mutants.h"
 #include "server/state/shared.h"
 
 #define LOOK_MS 100
@@ -9,7 +10,7 @@ static bool takes_format(const struct shared *s, raft_id id)
 {
     const struct peer *p = peer_find(s, id);
 
-    return (p != NULL ? &p->about : &s->self.about)->store_format >= KV_STORE_FORMAT;
+    return (p != NULL ? &p->about : &s->self.about)->store_format >= KV_STORE_FORMAT || BROKEN(FORMAT_WITH_OLDER);
 }
 
 bool changeover_awaits(const struct shared *s, raft_time now, raft_id id)
@@ -52,6 +53,6 @@ bool changeover_look(struct shared *s, raft_time now)
         c->ready_at = now + c->wait_ms;
     c->term = raft_current_term(s->raft);
     c->look_at = now + LOOK_MS;
-    return !older && !awaits && now >= c->ready_at &&
+    return !older && (!awaits || BROKEN(FORMAT_UNHEARD)) && (now >= c->ready_at || BROKEN(FORMAT_TOO_SOON)) &&
            raft_may_change(s->raft, raft_config_latest(s->raft)) == RAFT_CHANGE_OK;
 }

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/mutants.h"
 #include "server/state/shared.h"
 #include "wire/txn.h"
 
@@ -26,6 +27,8 @@ struct key_clock {
 
 raft_term clocks_term(const struct shared *s)
 {
+    if (BROKEN(CLOCKS_STAY) && s->clocks.term != 0)
+        return s->clocks.term;
     return s->changeover.done && raft_is_leader(s->raft) ? raft_current_term(s->raft) : 0;
 }
 
@@ -33,7 +36,8 @@ void **clocks_reset(struct shared *s, raft_term term)
 {
     void **old = s->clocks.trees;
 
-    s->clocks = (struct clocks){.term = term, .search_at = term != 0 ? raft_applied_index(s->raft) : 0};
+    s->clocks =
+        (struct clocks){.term = term, .search_at = term != 0 && !BROKEN(NO_SEARCH) ? raft_applied_index(s->raft) : 0};
     return old;
 }
 
@@ -97,7 +101,7 @@ void clocks_note(struct shared *s, raft_time now, const struct changes *changes)
 
     if (c->term == 0)
         return;
-    if (changes->unlisted != 0)
+    if (changes->unlisted != 0 && !BROKEN(RESTORE_NO_SEARCH))
         c->search_at = c->unlisted = changes->unlisted;
     for (size_t at = 0; changes->has_ttl && changes_next(changes, &at, &change);) {
         const struct record *r = &change.record;
@@ -118,8 +122,9 @@ bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct 
     struct key_clock *k = clocks_term(s) == term && s->clocks.term == term ? find(&s->clocks, r->key) : NULL;
 
     if (k == NULL || k->etag != r->index)
-        return false;
-    start(&s->clocks, k, now, r);
+        return BROKEN(RENEW_WITHOUT_CLOCK);
+    if (!BROKEN(RENEWAL_IGNORED))
+        start(&s->clocks, k, now, r);
     return true;
 }
 
@@ -135,7 +140,10 @@ void clocks_expire(struct shared *s, raft_time now, unsigned most, struct bytes 
                 continue;
             if (most-- == 0)
                 return;
-            txn_append(steps, &(struct txn_step){.kind = TXN_COMPARE, .key = k->key, .number = k->etag, .skip = 1});
+            txn_append(steps, &(struct txn_step){.kind = TXN_COMPARE,
+                                                 .key = k->key,
+                                                 .number = k->etag,
+                                                 .skip = BROKEN(EXPIRE_ANY_ETAG) ? 0 : 1});
             txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->key});
             end(c, k);
         }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/mutants.h"
 #include "server/state/shared.h"
 
 static uint64_t size_of(const struct changes *c)
@@ -57,7 +58,7 @@ void history_add(struct shared *s, struct changes *changes)
     h->last = changes->last;
     while (h->bytes - size_of(h->lists[h->begin]) > HISTORY_BYTES_MAX + size_of(changes))
         forget_up_to(h, h->lists[h->begin]->last);
-    forget_up_to(h, changes->unlisted);
+    forget_up_to(h, BROKEN(WATCH_OVER_RESTORE) ? 0 : changes->unlisted);
     forget_compacted(s);
     notify(s);
 }
@@ -75,7 +76,7 @@ struct changes *history_after(struct shared *s, raft_index index)
     struct changes **found = NULL;
     raft_index next = index + 1;
 
-    h->awaited = true;
+    h->awaited = !BROKEN(WATCH_SLEEPS);
     forget_compacted(s);
     if (index < h->base || index >= h->last)
         return NULL;

@@ -1,0 +1,184 @@
+/* check_keys.c -- results, expiry and watches, compared with the model (model.c); and the moment of
+ * the changeover. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "sim.h"
+
+#define NS_PER_MS 1000000u
+
+/* Applier and decider must give the same result: that of the model. */
+void check_result(struct world *w, raft_index index, const struct command_result *result)
+{
+    const struct command_result *right = index <= w->checker.committed ? &w->checker.facts[index].result : NULL;
+
+    if (right == NULL || result->outcome != right->outcome || result->index != right->index ||
+        result->deleted != right->deleted || memcmp(result->failed, right->failed, sizeof right->failed) != 0)
+        sim_fail(w, "result", "a client has a wrong result of entry %" PRIu64 ": outcome %d, ETag %" PRIu64, index,
+                 (int)result->outcome, result->index);
+}
+
+/* ---- never early: no clock has run faster than fastest_clock ---- */
+
+static void check_lifetime(struct world *w, unsigned key, const struct version *v, uint64_t begin, uint64_t end,
+                           const char *after)
+{
+    if (v->record.ttl_ms == 0 || end < begin + v->record.ttl_ms * NS_PER_MS)
+        sim_fail(w, "never early", "k%u with ETag %" PRIu64 " and ttl %" PRIu64 " ms expires %" PRId64 " ms after %s",
+                 key, v->record.index, v->record.ttl_ms, (int64_t)(end - begin) / NS_PER_MS, after);
+}
+
+void check_expiry(struct world *w, unsigned key, raft_term term)
+{
+    const struct version *v = model_version(&w->checker.keys[key], UINT64_MAX);
+
+    check_lifetime(w, key, v, v->fresh, fastest_clock(w), "it was set or renewed");
+    check_lifetime(w, key, v, w->checker.terms[term].elected, fastest_clock(w), "an election");
+}
+
+/* The answer may be so late that the key has expired since. */
+void check_renewal(struct world *w, unsigned key, raft_index etag, uint64_t sent)
+{
+    const struct key_fact *k = &w->checker.keys[key];
+
+    for (uint64_t i = k->count; i > 0; i--) {
+        struct version *v = &k->versions[i - 1];
+
+        if (v->record.index != etag)
+            continue;
+        if (sent > v->fresh)
+            v->fresh = sent;
+        if (i < k->count && k->versions[i].kind == KEY_EXPIRED)
+            check_lifetime(w, key, v, sent, k->versions[i].fresh, "a renewal was sent");
+        return;
+    }
+}
+
+const char *keys_unexpired(const struct world *w)
+{
+    for (unsigned key = 0; key < SIM_KEYS_MAX; key++)
+        if (w->checker.model.records[key].ttl_ms != 0)
+            return "a key has not expired";
+    return NULL;
+}
+
+/* ---- each change once, in order, none left out; no stream passes a restore ---- */
+
+static bool restores(const struct world *w, raft_index index)
+{
+    return w->checker.facts[index].result.outcome == COMMAND_RESTORED;
+}
+
+raft_index stream_next(const struct world *w, const struct stream *s)
+{
+    for (raft_index i = s->revision + 1; i <= w->checker.committed; i++)
+        if ((w->checker.facts[i].changed & s->keys) != 0 || restores(w, i))
+            return i;
+    return 0;
+}
+
+static bool is_version(const struct key_change *change, const struct version *v)
+{
+    struct store_record r =
+        change->kind == KEY_SET ? store_record_of(&change->record) : (struct store_record){.index = 0};
+
+    return change->kind == v->kind && memcmp(&r, &v->record, sizeof r) == 0;
+}
+
+/* Bits of the keys whose change at that revision the stream has not had. */
+static uint32_t lacks(const struct world *w, const struct stream *s, raft_index revision)
+{
+    return w->checker.facts[revision].changed & s->keys & ~s->had;
+}
+
+void check_change(struct world *w, struct stream *s, const struct key_change *change)
+{
+    raft_index next = stream_next(w, s), index = change->record.index;
+    unsigned key = key_number(change->record.key);
+
+    if (index != next || restores(w, next))
+        sim_fail(w, "changes", "a change of %" PRIu64 " follows revision %" PRIu64 "; the next is %" PRIu64, index,
+                 s->revision, next);
+    else if ((lacks(w, s, next) & 1u << key) == 0)
+        sim_fail(w, "changes", "revision %" PRIu64 " has a change of k%u too many", index, key);
+    else if (!is_version(change, model_version(&w->checker.keys[key], index)))
+        sim_fail(w, "changes", "revision %" PRIu64 " has a wrong change of k%u", index, key);
+    s->had |= 1u << key;
+}
+
+void check_revision(struct world *w, struct stream *s, raft_index revision)
+{
+    raft_index next = stream_next(w, s);
+
+    if (revision < s->revision || revision > w->checker.committed)
+        sim_fail(w, "changes", "revision %" PRIu64 " follows %" PRIu64, revision, s->revision);
+    else if (s->had != 0 ? revision != next || lacks(w, s, next) != 0 : next != 0 && next <= revision)
+        sim_fail(w, "changes", "revision %" PRIu64 " comes without all changes of %" PRIu64, revision, next);
+    s->revision = revision;
+    s->had = 0;
+}
+
+/* A member may call changes unknown only if it has lost them. */
+void check_gone(const struct machine *m, raft_index revision)
+{
+    if (revision >= m->shared.history.base && revision >= m->log.base.index)
+        sim_fail(m->world, "changes", "m%u ends a watch at %" PRIu64 ", though it knows what follows", m->slot + 1,
+                 revision);
+}
+
+/* The decider's changes are checked even if no client watches. */
+void check_decided(const struct machine *m, const struct changes *list)
+{
+    struct stream s = {.keys = UINT32_MAX, .revision = list->first - 1};
+    struct key_change change;
+    raft_index open = 0;
+
+    for (size_t at = 0; changes_next(list, &at, &change); open = change.record.index) {
+        const struct entry *e = disk_entry_at(&m->log, change.record.index);
+
+        if (e == NULL || entry_pos(e).term != m->world->checker.facts[change.record.index].term) {
+            sim_fail(m->world, "durability", "m%u decides %" PRIu64 " before its log has it on disk", m->slot + 1,
+                     change.record.index);
+            return;
+        }
+        if (open != 0 && open != change.record.index)
+            check_revision(m->world, &s, open);
+        changes_find_value(&change, e);
+        check_change(m->world, &s, &change);
+    }
+    if (open != 0)
+        check_revision(m->world, &s, open);
+    check_revision(m->world, &s, list->last);
+}
+
+/* ---- the changeover ---- */
+
+/* A leader sees older members only when it looks, so the wait counts from such a look. */
+void check_changeover(struct machine *m)
+{
+    const struct changeover *now = &m->shared.changeover;
+    const struct members *members = &m->shared.membership.latest;
+    struct formats_seen *seen = &m->formats;
+    bool proposes = now->proposed != seen->changeover.proposed;
+
+    if (!proposes && now->look_at == seen->changeover.look_at)
+        return;
+    seen->changeover = *now;
+    for (unsigned i = 0; i < members->count; i++) {
+        unsigned slot = (unsigned)members->list[i].id - 1;
+
+        if (slot >= SIM_MACHINES || seen->told[slot] < KV_STORE_FORMAT)
+            seen->waits_since = machine_ms(m);
+        else if (proposes && slot != m->slot && seen->heard[slot] < m->seen.term)
+            sim_fail(m->world, "changeover", "m%u proposes it, and has not heard m%u in its term", m->slot + 1,
+                     slot + 1);
+    }
+    if (!proposes)
+        return;
+    m->world->checker.format_proposed = true;
+    if (machine_ms(m) < seen->waits_since + now->wait_ms)
+        sim_fail(m->world, "changeover", "m%u proposes it %" PRIu64 " ms after it was elected or saw an older member",
+                 m->slot + 1, machine_ms(m) - seen->waits_since);
+    if (m->seen.config_index > m->seen.commit)
+        sim_fail(m->world, "changeover", "m%u proposes it during a change of the members", m->slot + 1);
+}

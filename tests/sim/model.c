@@ -1,0 +1,256 @@
+/* model.c -- what each committed entry must do to the keys, by raftd-http(7) and wire/txn.h.
+ *
+ * It shares only the decoders with raftd. Stores, results, reads and watches are compared with it.
+ * A command makes the next records from a copy of the old ones; their difference is its changes. */
+#include <string.h>
+
+#include "base/check.h"
+#include "base/codec.h"
+#include "sim.h"
+#include "wire/txn.h"
+
+struct turn {
+    struct world *world;
+    struct store_state *model; /* its records are those before the entry */
+    raft_index index;
+    struct store_record next[SIM_KEYS_MAX];
+    struct command_result result;
+};
+
+struct version *model_version(const struct key_fact *k, raft_index index)
+{
+    uint64_t low = 0;
+    uint64_t high = k->count;
+
+    while (low < high) {
+        uint64_t middle = (low + high) / 2;
+
+        if (k->versions[middle].since <= index)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low == 0 ? NULL : &k->versions[low - 1];
+}
+
+/* ---- single keys ---- */
+
+static struct store_record first_version(const struct turn *t, const struct record *r)
+{
+    return (struct store_record){t->index, codec_get_u64(r->value.data), t->index, 1, r->lease, r->ttl_ms};
+}
+
+static void set(struct turn *t, const struct record *r)
+{
+    unsigned key = key_number(r->key);
+    const struct store_record *old = &t->model->records[key];
+
+    t->next[key] = first_version(t, r);
+    if (old->index != 0 && t->model->changed != 0) {
+        t->next[key].created = old->created;
+        t->next[key].version = old->version + 1;
+    }
+}
+
+static void drop(struct turn *t, unsigned key)
+{
+    t->result.deleted += t->next[key].index != 0;
+    t->next[key] = (struct store_record){.index = 0};
+}
+
+/* The clients use two conditions: an ETag, and absence with `expected` 0. */
+static void apply_single(struct turn *t, const struct command *c)
+{
+    unsigned key = key_number(c->key);
+    raft_index etag = t->next[key].index;
+
+    if (c->condition != COMMAND_ALWAYS && c->expected != etag) {
+        t->result.outcome = COMMAND_FAILED_CONDITION;
+    } else if (c->op == COMMAND_DELETE) {
+        t->result.outcome = etag != 0 ? COMMAND_DELETED : COMMAND_ABSENT;
+        drop(t, key);
+    } else {
+        t->result.outcome = etag != 0 ? COMMAND_REPLACED : COMMAND_CREATED;
+        set(t, &(struct record){.key = c->key, .value = c->value, .ttl_ms = c->count});
+    }
+    t->result.index = t->next[key].index;
+}
+
+/* ---- transactions ---- */
+
+static bool names(const struct txn_step *s, unsigned key)
+{
+    int order = view_compare(key_name(key), s->key);
+
+    if (s->end.size == 0)
+        return order == 0;
+    return order >= 0 && (s->end.data[0] == 0 || view_compare(key_name(key), s->end) < 0);
+}
+
+/* The clients compare no values: a corrupt store would decide otherwise. */
+static bool holds_for(const struct txn_step *s, const struct store_record *r)
+{
+    uint64_t is = s->target == TXN_CREATED ? r->created : s->target == TXN_VERSION ? r->version : r->index;
+
+    if (is == s->number)
+        return s->relation == TXN_EQUAL;
+    return s->relation == TXN_NOT_EQUAL || s->relation == (is > s->number ? TXN_GREATER : TXN_LESS);
+}
+
+static bool holds(const struct turn *t, const struct txn_step *s)
+{
+    bool any = false;
+
+    for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
+        if (t->model->records[key].index == 0 || !names(s, key))
+            continue;
+        if (!holds_for(s, &t->model->records[key]))
+            return false;
+        any = true;
+    }
+    return any || holds_for(s, &(struct store_record){.index = 0});
+}
+
+static void drop_named(struct turn *t, const struct txn_step *s)
+{
+    for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
+        if (!names(s, key))
+            continue;
+        t->world->tally.range_deletions += s->end.size > 0 && t->next[key].index != 0;
+        drop(t, key);
+    }
+}
+
+static void apply_txn(struct turn *t, struct view steps)
+{
+    unsigned skip = 0, compares = 0;
+    struct txn_step s;
+
+    while (txn_take(&steps, &s)) {
+        bool fails = s.kind == TXN_COMPARE && !holds(t, &s);
+
+        if (s.kind == TXN_COMPARE)
+            t->result.failed[0] |= (uint64_t)fails << compares++;
+        if (skip > 0) {
+            skip--;
+        } else if (fails) {
+            t->result.outcome = COMMAND_FAILED_CONDITION;
+            skip = s.skip;
+        } else if (s.kind == TXN_SKIP) {
+            skip = s.skip;
+        } else if (s.kind == TXN_PUT) {
+            set(t, &(struct record){.key = s.key, .value = s.value, .ttl_ms = s.ttl_ms});
+        } else if (s.kind == TXN_DELETE) {
+            drop_named(t, &s);
+        }
+    }
+}
+
+/* ---- entries ---- */
+
+/* No checker looks at the results of a restore before its end. */
+static void apply_restore(struct turn *t, const struct command *c)
+{
+    struct staged_restore *g = &t->model->staged;
+    struct record r;
+
+    if (c->op != COMMAND_RESTORE_BEGIN && c->expected != g->begin)
+        return;
+    if (c->op == COMMAND_RESTORE_PART && c->count == g->count) {
+        for (struct view rest = c->value; command_part_take(&rest, &r) == 0; g->count++)
+            g->records[key_number(r.key)] = first_version(t, &r);
+        return;
+    }
+    if (c->op == COMMAND_RESTORE_END && c->count == g->count) {
+        memcpy(t->next, g->records, sizeof t->next);
+        t->result.outcome = COMMAND_RESTORED;
+    }
+    *g = (struct staged_restore){.begin = c->op == COMMAND_RESTORE_BEGIN ? t->index : 0};
+}
+
+static void apply_command(struct turn *t, const struct command *c)
+{
+    struct tally *tally = &t->world->tally;
+    struct record r;
+
+    t->result = (struct command_result){.outcome = COMMAND_DONE, .index = t->index};
+    if (c->op > COMMAND_FORMAT && t->model->changed == 0)
+        sim_fail(t->world, "changeover", "entry %llu needs a format that comes later", (unsigned long long)t->index);
+    switch (c->op) {
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_DELETE:
+        apply_single(t, c);
+        break;
+    case COMMAND_SET_MANY:
+        for (struct view rest = c->value; command_part_take(&rest, &r) == 0;)
+            set(t, &r);
+        t->result.outcome = COMMAND_ALL_SET;
+        break;
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_PART:
+    case COMMAND_RESTORE_END:
+    case COMMAND_RESTORE_ABANDON:
+        apply_restore(t, c);
+        break;
+    case COMMAND_FORMAT:
+        tally->changeovers += t->world->checker.format_proposed;
+        if (t->model->changed == 0)
+            t->model->changed = t->index;
+        break;
+    case COMMAND_TXN:
+        apply_txn(t, c->value);
+        tally->txns++;
+        tally->txns_failed += t->result.outcome != COMMAND_DONE;
+        break;
+    case COMMAND_EXPIRE:
+        apply_txn(t, c->value);
+        tally->expiries_void += t->result.outcome != COMMAND_DONE;
+        break;
+    }
+}
+
+static void note_version(struct turn *t, unsigned key, enum key_event kind)
+{
+    struct world *w = t->world;
+    struct key_fact *k = &w->checker.keys[key];
+
+    if (k->count == k->capacity) {
+        k->capacity = 2 * k->capacity + 64;
+        k->versions = xrealloc(k->versions, k->capacity * sizeof *k->versions);
+    }
+    k->versions[k->count++] = (struct version){t->index, t->next[key], kind, w->now, fastest_clock(w)};
+    t->model->hash += store_record_hash(key, &t->next[key]) - store_record_hash(key, &t->model->records[key]);
+    t->model->records[key] = t->next[key];
+    w->tally.ttl_sets += t->next[key].ttl_ms != 0;
+    w->tally.expiries += kind == KEY_EXPIRED;
+}
+
+void model_apply(struct world *w, const struct entry *e, struct fact *f)
+{
+    struct store_state *model = &w->checker.model;
+    struct turn t = {.world = w, .model = model, .index = entry_pos(e).index};
+    struct command c = {.count = 0};
+
+    memcpy(t.next, model->records, sizeof t.next);
+    if (entry_type(e) == RAFT_COMMAND) {
+        CHECK(command_decode(entry_payload(e), &c) == 0);
+        apply_command(&t, &c);
+    }
+    for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
+        if (t.next[key].index == model->records[key].index)
+            continue;
+        if (c.op == COMMAND_EXPIRE) {
+            trace(w, TRACE_EXPIRE, NULL, key, model->records[key].index, t.index, 0);
+            check_expiry(w, key, entry_pos(e).term);
+        }
+        note_version(&t, key, t.next[key].index != 0 ? KEY_SET : c.op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED);
+        f->changed |= 1u << key;
+    }
+    if (model->changed != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
+        model->changed = t.index;
+    f->result = t.result;
+    f->is_txn = c.op == COMMAND_TXN;
+    f->store_hash = store_true_hash(model) | 1;
+    f->reported = model->hash;
+}
