@@ -1,4 +1,4 @@
-/* The decoder of commands and of the steps of transactions, and the evaluation of their conditions. */
+/* The decoder of commands and transactions, and the evaluation of their conditions. */
 #include "base/check.h"
 #include "fuzz.h"
 #include "wire/command.h"

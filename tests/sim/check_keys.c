@@ -54,6 +54,15 @@ void check_renewal(struct world *w, unsigned key, raft_index etag, uint64_t sent
     }
 }
 
+/* The clocks of a later leader know nothing of it, whether or not the key lives to expire. */
+void check_renewer(struct world *w, raft_term term, uint64_t sent)
+{
+    for (raft_term later = term + 1; later < w->checker.terms_capacity; later++)
+        if (w->checker.terms[later].leader != 0 && w->checker.terms[later].elected < sent)
+            sim_fail(w, "never early", "a renewal succeeds in term %" PRIu64 ", after the election of term %" PRIu64,
+                     term, later);
+}
+
 const char *keys_unexpired(const struct world *w)
 {
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++)

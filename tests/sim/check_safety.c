@@ -257,7 +257,7 @@ void check_apply(struct kv_store *s, struct entry *const *entries, unsigned coun
         sim_fail(w, "durability", "m%u applies %" PRIu64 " before its log has it on disk", N(m), last);
 }
 
-/* State machine safety [5.4.3]: the same entry at the same index, and the model's store after it. */
+/* State machine safety [5.4.3]: the same entry at the same index, then the model's store. */
 void check_applied(struct kv_store *s, const struct entry *e)
 {
     struct machine *m = s->machine;

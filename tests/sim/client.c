@@ -380,8 +380,10 @@ static void renew(struct world *w, const struct client *c, struct machine *m, st
     trace(w, TRACE_RENEW, m, c->number, key, found.index, renewed);
     w->tally.renewals += renewed;
     w->tally.renewals_refused += !renewed;
-    if (renewed)
-        check_renewal(w, key, found.index, p->sent);
+    if (!renewed)
+        return;
+    check_renewer(w, p->request.term, p->sent);
+    check_renewal(w, key, found.index, p->sent);
 }
 
 static void client_reads(struct world *w, struct client *c, struct machine *m)

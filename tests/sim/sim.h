@@ -236,11 +236,11 @@ void disk_files_start(struct machine *m);
  * not synced. */
 void disk_store_crash(struct kv_store *s, unsigned transactions);
 
-/* What a process has learnt that bears on the changeover, in times of its clock. */
+/* A process's knowledge for the changeover, in times of its clock. */
 struct formats_seen {
     unsigned told[SIM_MACHINES];   /* the store format; 0: none */
     raft_term heard[SIM_MACHINES]; /* the highest term of a message */
-    raft_time waits_since;         /* its election, or its last look at a member of an older format */
+    raft_time waits_since;         /* its election, or its last look at an older member */
     struct changeover changeover;
 };
 
@@ -396,7 +396,7 @@ struct fact { /* about one index of the committed log */
     raft_term by; /* the term of the leader that committed it */
     uint64_t chain;
     uint64_t store_hash;          /* of the model after this entry */
-    uint64_t reported;            /* the hash that a member with a correct store reports for this index */
+    uint64_t reported;            /* the hash that a member with a correct store reports */
     struct command_result result; /* by the model */
     uint32_t changed;             /* bits of keys */
     bool is_txn;
@@ -501,7 +501,7 @@ struct client {
     unsigned again;
 };
 
-/* What a client has had of a stream of changes. */
+/* A client's position in a stream of changes. */
 struct stream {
     uint32_t keys;       /* bits of those with its prefix */
     raft_index revision; /* all changes up to this one */
@@ -515,12 +515,15 @@ struct watcher {
     bool slow, blocked; /* its socket is full at times; at present */
 };
 
-/* What has happened in a run: raftsim --stats prints it. */
+/* Counts of operations in a run; raftsim --stats prints them. */
 #define SIM_TALLIES(X)                                                                                                 \
     X(changeovers)                                                                                                     \
     X(older_starts)                                                                                                    \
-    X(decided) X(ttl_sets) X(renewals) X(renewals_refused) X(expiries) X(expiries_void) X(txns) X(txns_failed)         \
-        X(range_deletions) X(listings) X(resumptions) X(changes_watched) X(watches_gone)
+    X(decided)                                                                                                         \
+    X(ttl_sets)                                                                                                        \
+    X(renewals)                                                                                                        \
+    X(renewals_refused) X(expiries) X(expiries_void) X(txns) X(txns_failed) X(range_deletions) X(listings)             \
+        X(resumptions) X(changes_watched) X(watches_gone)
 struct tally {
 #define TALLY_FIELD(name) uint64_t name;
     SIM_TALLIES(TALLY_FIELD)
@@ -684,8 +687,9 @@ void client_overwrite(struct world *w, struct machine *leader, unsigned key);
 struct op *op_new(struct world *w, const struct client *c, enum op_kind kind, unsigned key);
 struct view value_bytes(struct world *w, uint64_t value); /* valid until the next call */
 uint64_t ttl_draw(const struct machine *leader);          /* for a set; 0: none */
-struct view key_name(unsigned key);                       /* they ascend, and two share their first byte */
-unsigned key_number(struct view key);                     /* SIM_KEYS_MAX: not a key of the simulator */
+/* Names ascend, and two share their first byte. Traces call a key "k" and its number. */
+struct view key_name(unsigned key);
+unsigned key_number(struct view key); /* SIM_KEYS_MAX: not a key of the simulator */
 
 /* ---- bulk writes and restores (client_many.c) ---- */
 bool many_begin(struct world *w, struct client *c, struct machine *m, struct pending *p);
@@ -738,6 +742,7 @@ void check_result(struct world *w, raft_index index, const struct command_result
 void check_expiry(struct world *w, unsigned key, raft_term term);
 /* A renewal has succeeded that was sent at that time of fastest_clock. */
 void check_renewal(struct world *w, unsigned key, raft_index etag, uint64_t sent);
+void check_renewer(struct world *w, raft_term term, uint64_t sent);    /* the leader of `term` */
 raft_index stream_next(const struct world *w, const struct stream *s); /* revision; 0: none yet */
 void check_change(struct world *w, struct stream *s, const struct key_change *change);
 void check_revision(struct world *w, struct stream *s, raft_index revision);

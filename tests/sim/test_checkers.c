@@ -608,6 +608,7 @@ static struct world *a_silent_world(uint64_t format_entry)
     config.clients = 0;
     config.format_entry = format_entry;
     w = world_new(&config);
+    w->healed = true; /* so the expirer is never slow */
     world_run_for(w, 2000000);
     ck_assert(!w->failed);
     return w;
@@ -744,6 +745,19 @@ START_TEST(a_renewal_that_succeeds_after_the_expiry)
     check_renewal(w, 0, etag, w->checker.keys[0].versions[0].fresh); /* only its answer is late */
     ck_assert(!w->failed);
     check_renewal(w, 0, etag, later);
+    objects(w, "never early");
+}
+END_TEST
+
+START_TEST(a_renewal_by_a_deposed_leader)
+{
+    struct world *w = a_silent_world(1);
+    raft_term term = machine_leader(w)->seen.term;
+
+    check_renewer(w, term, fastest_clock(w));
+    check_renewer(w, term - 1, 0);
+    ck_assert(!w->failed);
+    check_renewer(w, term - 1, fastest_clock(w));
     objects(w, "never early");
 }
 END_TEST
@@ -889,6 +903,7 @@ static void add_key_tests(TCase *tests)
     tcase_add_test(tests, an_expiry_of_a_key_that_stays);
     tcase_add_test(tests, a_fast_clock_may_halve_the_time);
     tcase_add_test(tests, a_renewal_that_succeeds_after_the_expiry);
+    tcase_add_test(tests, a_renewal_by_a_deposed_leader);
     tcase_add_loop_test(tests, a_broken_stream, 0, sizeof streams / sizeof *streams);
     tcase_add_test(tests, a_watch_that_lags_or_ends_without_need);
     tcase_add_test(tests, a_decider_that_leaves_out_changes);

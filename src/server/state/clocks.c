@@ -140,10 +140,9 @@ void clocks_expire(struct shared *s, raft_time now, unsigned most, struct bytes 
                 continue;
             if (most-- == 0)
                 return;
-            txn_append(steps, &(struct txn_step){.kind = TXN_COMPARE,
-                                                 .key = k->key,
-                                                 .number = k->etag,
-                                                 .skip = BROKEN(EXPIRE_ANY_ETAG) ? 0 : 1});
+            txn_append(steps,
+                       &(struct txn_step){
+                           .kind = TXN_COMPARE, .key = k->key, .number = k->etag, .skip = !BROKEN(EXPIRE_ANY_ETAG)});
             txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->key});
             end(c, k);
         }
