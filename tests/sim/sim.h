@@ -522,8 +522,10 @@ struct watcher {
     X(decided)                                                                                                         \
     X(ttl_sets)                                                                                                        \
     X(renewals)                                                                                                        \
-    X(renewals_refused) X(expiries) X(expiries_void) X(txns) X(txns_failed) X(range_deletions) X(listings)             \
-        X(resumptions) X(changes_watched) X(watches_gone)
+    X(renewals_refused)                                                                                                \
+    X(expiries)                                                                                                        \
+    X(expiries_void)                                                                                                   \
+    X(txns) X(txns_failed) X(range_deletions) X(listings) X(resumptions) X(changes_watched) X(watches_gone)
 struct tally {
 #define TALLY_FIELD(name) uint64_t name;
     SIM_TALLIES(TALLY_FIELD)
