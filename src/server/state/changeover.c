@@ -50,7 +50,7 @@ bool changeover_look(struct shared *s, raft_time now)
         awaits = awaits || changeover_awaits(s, now, s->membership.latest.list[i].id);
     }
     if (older)
-        c->ready_at = now + c->wait_ms;
+        c->ready_at = now + LOOK_MS + c->wait_ms; /* it may stay until the next look */
     c->term = raft_current_term(s->raft);
     c->look_at = now + LOOK_MS;
     return !older && (!awaits || BROKEN(FORMAT_UNHEARD)) && (now >= c->ready_at || BROKEN(FORMAT_TOO_SOON)) &&
