@@ -121,6 +121,7 @@ libstore_a_SOURCES = \
 	src/store/env_space.c \
 	src/store/env_private.h \
 	src/store/file.c src/store/file.h \
+	src/store/flush.c \
 	src/store/guard.c src/store/guard.h \
 	src/store/kv_quarantine.c \
 	src/store/kv_dump.c \

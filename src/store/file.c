@@ -8,6 +8,8 @@
 
 #include "base/err.h"
 
+_Thread_local struct file_flush file_flush;
+
 int path_add(char out[PATH_MAX], const char *path, const char *suffix)
 {
     return snprintf(out, PATH_MAX, "%s%s", path, suffix) < PATH_MAX ? 0 : ERR_TOO_LONG;

@@ -1,6 +1,6 @@
 /* file.h -- operations on files and directories other than LMDB's.
  *
- * No state; any thread. */
+ * Any thread. */
 #ifndef STORE_FILE_H
 #define STORE_FILE_H
 
@@ -23,5 +23,12 @@ int file_write(int fd, uint64_t offset, const void *data, size_t size);
  * makes nothing durable: it neither flushes the disk's cache nor commits the file system's journal,
  * and so delays no other sync; but the sync that follows is short. 0, ERR_NO_SPACE, ERR_IO. */
 int file_write_out(int fd, uint64_t offset, uint64_t size);
+
+/* This thread's calls of fdatasync first write the file out up to `size`, `piece` bytes at a time
+ * (flush.c). A piece should have about FILE_FLUSH_BYTES of changed pages. */
+#define FILE_FLUSH_BYTES (128u << 10)
+extern _Thread_local struct file_flush {
+    uint64_t size, piece;
+} file_flush;
 
 #endif

@@ -399,13 +399,18 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
 
 int kv_store_commit(struct kv_store *s)
 {
-    const uint64_t before = s->committed;
+    const uint64_t before = s->committed, used = kv_store_used(s), pending = atomic_load(&s->pending);
+    const uint64_t changed = pending < used ? pending : used;
     int err = 0;
 
     if (s->open.txn == NULL)
         return 0;
     env_work(s->env, true);
+    /* In pieces it takes longer, which pays only if kv_store_decide can answer meanwhile. */
+    if (changed > 2 * FILE_FLUSH_BYTES && kv_store_readable(s) >= s->open.state.applied.index)
+        file_flush = (struct file_flush){atomic_load(&s->file_size) + changed, used / changed * FILE_FLUSH_BYTES};
     err = commit(s);
+    file_flush.size = 0;
     if (err == 0 && (s->committed + EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
         (void)commit_empty(s); /* the commit is valid in any case */
     /* also after ERR_NO_SPACE: LMDB may next take free pages that are holes, not those that have

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "store/file.h"
 #include "store/log_journal.h"
 #include "store/log_private.h"
 #include "store/log_table.h"
@@ -180,7 +181,14 @@ static int with_table_lock(struct log_store *s, int (*checkpoint)(struct log_sto
 
 int log_store_checkpoint(struct log_store *s)
 {
-    return with_table_lock(s, checkpoint_closed);
+    uint64_t size = 0, growth = 0;
+    int err;
+
+    env_file_size(s->table->env, &size, &growth);
+    file_flush = (struct file_flush){size + JOURNAL_HALF_SIZE, FILE_FLUSH_BYTES};
+    err = with_table_lock(s, checkpoint_closed);
+    file_flush.size = 0;
+    return err;
 }
 
 /* Writes everything to LMDB. A record whose append failed, but which may be on the disk, becomes
@@ -414,7 +422,7 @@ static int make_journal_space(struct log_store *s, uint64_t bytes)
         return 0;
     if (log_journal_unsure(s->journal))
         return with_table_lock(s, checkpoint_all);
-    err = log_store_checkpoint(s);
+    err = with_table_lock(s, checkpoint_closed);
     if (err == 0)
         switch_journal_half(s);
     return err;
