@@ -9,11 +9,6 @@
 
 #define CAPACITY_MIN 64
 
-struct view view_of(const void *data, size_t size)
-{
-    return (struct view){.data = data, .size = size};
-}
-
 struct view view_of_text(const char *text)
 {
     return view_of(text, strlen(text));

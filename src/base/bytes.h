@@ -11,7 +11,11 @@ struct view {
     size_t size;
 };
 
-struct view view_of(const void *data, size_t size);
+static inline struct view view_of(const void *data, size_t size)
+{
+    return (struct view){.data = data, .size = size};
+}
+
 struct view view_of_text(const char *text); /* without its NUL */
 bool view_equal(struct view a, struct view b);
 int view_compare(struct view a, struct view b); /* memcmp order; a prefix comes first */

@@ -45,48 +45,6 @@ static void put(struct codec *c, const void *data, size_t size)
         fail(c, ERR_TOO_LONG);
 }
 
-uint16_t codec_get_u16(const void *p)
-{
-    uint16_t v;
-
-    memcpy(&v, p, sizeof v);
-    return le16toh(v);
-}
-
-uint32_t codec_get_u32(const void *p)
-{
-    uint32_t v;
-
-    memcpy(&v, p, sizeof v);
-    return le32toh(v);
-}
-
-uint64_t codec_get_u64(const void *p)
-{
-    uint64_t v;
-
-    memcpy(&v, p, sizeof v);
-    return le64toh(v);
-}
-
-void codec_put_u16(void *p, uint16_t v)
-{
-    v = htole16(v);
-    memcpy(p, &v, sizeof v);
-}
-
-void codec_put_u32(void *p, uint32_t v)
-{
-    v = htole32(v);
-    memcpy(p, &v, sizeof v);
-}
-
-void codec_put_u64(void *p, uint64_t v)
-{
-    v = htole64(v);
-    memcpy(p, &v, sizeof v);
-}
-
 /* An integer of `size` bytes. Inline, so that the size is a constant. */
 static inline uint64_t integer(struct codec *c, uint64_t v, size_t size)
 {

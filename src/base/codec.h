@@ -8,9 +8,11 @@
 #ifndef BASE_CODEC_H
 #define BASE_CODEC_H
 
+#include <endian.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "base/bytes.h"
 
@@ -63,11 +65,46 @@ int codec_finish_to(const struct codec *c, void *out, const void *decoded, size_
     }
 
 /* Single integers without a cursor. */
-uint16_t codec_get_u16(const void *p);
-uint32_t codec_get_u32(const void *p);
-uint64_t codec_get_u64(const void *p);
-void codec_put_u16(void *p, uint16_t v);
-void codec_put_u32(void *p, uint32_t v);
-void codec_put_u64(void *p, uint64_t v);
+static inline uint16_t codec_get_u16(const void *p)
+{
+    uint16_t v;
+
+    memcpy(&v, p, sizeof v);
+    return le16toh(v);
+}
+
+static inline uint32_t codec_get_u32(const void *p)
+{
+    uint32_t v;
+
+    memcpy(&v, p, sizeof v);
+    return le32toh(v);
+}
+
+static inline uint64_t codec_get_u64(const void *p)
+{
+    uint64_t v;
+
+    memcpy(&v, p, sizeof v);
+    return le64toh(v);
+}
+
+static inline void codec_put_u16(void *p, uint16_t v)
+{
+    v = htole16(v);
+    memcpy(p, &v, sizeof v);
+}
+
+static inline void codec_put_u32(void *p, uint32_t v)
+{
+    v = htole32(v);
+    memcpy(p, &v, sizeof v);
+}
+
+static inline void codec_put_u64(void *p, uint64_t v)
+{
+    v = htole64(v);
+    memcpy(p, &v, sizeof v);
+}
 
 #endif

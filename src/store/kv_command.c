@@ -190,7 +190,8 @@ static int delete_range(struct applying *a, const struct txn_step *step)
             err = erase(a, r.key, r.ttl_ms);
     } while (err == 0 && r.index != 0 && step->end.size > 0 && !BROKEN(RANGE_PARTLY));
     while (err == 0 && lease != 0 && (err = a->tables->find_leased(a->tables->context, lease, &r.key)) == 0)
-        err = erase(a, r.key, 0);
+        if ((err = find(a, r.key, 0, &r)) == 0)
+            err = r.index != 0 ? erase(a, r.key, 0) : ERR_CORRUPT;
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 

@@ -19,7 +19,8 @@ struct kv_tables {
     int (*find)(void *context, struct view key, unsigned flags, struct record *out);
     /* The least key that has this lease. */
     int (*find_leased)(void *context, uint64_t lease, struct view *key);
-    int (*write)(void *context, const struct key_change *change); /* NULL: it is only listed */
+    /* Of the key that the last `find` was for, or has found. NULL: changes are only listed. */
+    int (*write)(void *context, const struct key_change *change);
 };
 
 /* Applies the command `c` of entry `e`, which is no part of a restore, and lists its changes.

@@ -54,14 +54,16 @@ struct kv_store {
         MDB_txn *txn; /* NULL: everything applied is committed */
         MDB_cursor *cursor;
         struct kv_state state; /* after the last entry applied */
-        struct entry *config;  /* the last configuration entry, or NULL */
-        bool grows;            /* a set or a restore has added data */
-        uint64_t bytes;        /* of the records that were set */
-    } open;                    /* the open transaction; for the applier only */
-    struct kv_recent *recent;  /* its changes, for kv_store_get */
-    atomic_ullong used;        /* bytes, including the open transaction */
-    uint64_t committed;        /* the same without it; for the applier only */
-    atomic_ullong disk_free;   /* bytes, at the time disk_looked_at (clock_now_ms) */
+        struct record found;   /* at the cursor, for a write of that key */
+        uint64_t found_hash;
+        struct entry *config; /* the last configuration entry, or NULL */
+        bool grows;           /* a set or a restore has added data */
+        uint64_t bytes;       /* of the records that were set */
+    } open;                   /* the open transaction; for the applier only */
+    struct kv_recent *recent; /* its changes, for kv_store_get */
+    atomic_ullong used;       /* bytes, including the open transaction */
+    uint64_t committed;       /* the same without it; for the applier only */
+    atomic_ullong disk_free;  /* bytes, at the time disk_looked_at (clock_now_ms) */
     atomic_ullong disk_looked_at;
     /* As of the last commit: bytes of the file that LMDB uses, by how many more it may grow under
      * the limit on the size of files (UINT64_MAX: no limit), and, where these are few, its longest

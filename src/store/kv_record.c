@@ -107,7 +107,9 @@ int kv_record_head(struct view key, const MDB_val *data, struct record *out, uin
         index = ~RECORD_EXTENDED;
         size = RECORD_HEAD;
     }
-    *out = (struct record){.key = key, .value = view_of(bytes + size, data->mv_size - size)};
+    out->key = key;
+    out->value = view_of(bytes + size, data->mv_size - size);
+    out->staged = false;
     record_decode(index, bytes + RECORD_HEAD, out);
     *hash = codec_get_u64(bytes + INDEX_SIZE);
     return 0;
@@ -131,13 +133,13 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
     struct kv_store *s = context;
     MDB_cursor_op op = (flags & KV_FIND_FROM) == 0 ? MDB_SET : key.size > 0 ? MDB_SET_RANGE : MDB_FIRST;
     MDB_val k = env_val(key), data;
-    uint64_t hash = 0;
-    int rc = mdb_cursor_get(s->open.cursor, &k, &data, op);
+    int err = env_error(s->env, mdb_cursor_get(s->open.cursor, &k, &data, op));
 
-    if (rc != 0)
-        return env_error(s->env, rc);
-    key = view_of(k.mv_data, k.mv_size);
-    return (flags & KV_FIND_VERIFIED) != 0 ? kv_record_split(key, &data, out) : kv_record_head(key, &data, out, &hash);
+    s->open.found.lease = s->open.found.ttl_ms = s->open.found_hash = 0;
+    if (err == 0)
+        err = kv_record_head(view_of(k.mv_data, k.mv_size), &data, &s->open.found, &s->open.found_hash);
+    *out = s->open.found;
+    return err == 0 && (flags & KV_FIND_VERIFIED) != 0 ? kv_record_split(out->key, &data, out) : err;
 }
 
 static int find_leased(void *context, uint64_t lease, struct view *key)
@@ -147,21 +149,13 @@ static int find_leased(void *context, uint64_t lease, struct view *key)
     return kv_record_find_leased(s, s->open.txn, s->open.state.restoring.live, lease, view_of(NULL, 0), key);
 }
 
-/* The search is short: as a rule `find` has left the cursor on the key's page. */
 static int write_change(void *context, const struct key_change *change)
 {
     struct kv_store *s = context;
     const struct record *r = &change->record;
-    struct record old = {.index = 0};
-    MDB_val key = env_val(r->key), data;
-    uint64_t hash = 0;
-    int rc = mdb_cursor_get(s->open.cursor, &key, &data, MDB_SET);
+    int rc = 0;
 
-    if (rc != 0 && rc != MDB_NOTFOUND)
-        return env_error(s->env, rc);
-    if (rc == 0 ? kv_record_head(r->key, &data, &old, &hash) != 0 : change->kind != KEY_SET)
-        return ERR_CORRUPT;
-    s->open.state.records -= hash;
+    s->open.state.records -= s->open.found_hash;
     if (change->kind == KEY_SET) {
         s->open.bytes += RECORD_HEAD + r->value.size;
         s->open.grows = true;
@@ -169,7 +163,8 @@ static int write_change(void *context, const struct key_change *change)
     } else {
         rc = mdb_cursor_del(s->open.cursor, 0);
     }
-    return env_error(s->env, rc == 0 && s->open.state.changed != 0 ? update_index(s->open.cursor, &old, r) : rc);
+    return env_error(s->env,
+                     rc == 0 && s->open.state.changed != 0 ? update_index(s->open.cursor, &s->open.found, r) : rc);
 }
 
 struct kv_tables kv_record_tables(struct kv_store *s)

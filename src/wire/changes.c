@@ -1,6 +1,7 @@
 #include "wire/changes.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 
@@ -31,20 +32,23 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
                            [KEY_SIZE] = r->key.size,
                            [VALUE_SIZE] = r->value.size,
                            [VALUE_AT] = in_entry ? at : 0};
-    uint8_t head[10 * NUMBERS], *p = head;
+    uint8_t *p = NULL;
 
     if (c->list.size > CHANGES_BYTES_MAX) {
         c->unlisted = r->index;
         return;
     }
+    p = bytes_reserve(&c->list, 10 * NUMBERS + r->key.size);
     for (unsigned i = 0; i < NUMBERS; i++) {
-        for (; n[i] >= 0x80; n[i] >>= 7)
-            *p++ = (uint8_t)(n[i] | 0x80);
-        *p++ = (uint8_t)n[i];
+        uint64_t number = n[i];
+
+        for (; number >= 0x80; number >>= 7)
+            *p++ = (uint8_t)(number | 0x80);
+        *p++ = (uint8_t)number;
     }
-    bytes_append(&c->list, head, (size_t)(p - head));
-    bytes_append(&c->list, r->key.data, r->key.size);
-    bytes_append(&c->list, r->value.data, in_entry ? 0 : r->value.size);
+    c->list.size = (size_t)((uint8_t *)mempcpy(p, r->key.data, r->key.size) - c->list.data);
+    if (!in_entry)
+        bytes_append(&c->list, r->value.data, r->value.size);
     c->has_ttl = c->has_ttl || change->had_ttl || r->ttl_ms != 0;
 }
 
