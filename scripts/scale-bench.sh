@@ -138,6 +138,8 @@ measure_ttl() {
     local before
     start_cluster 3
     load PUT plain PUT/s 1 64 put 1000
+    end_cluster
+    start_cluster 3 # else only the second load would meet the compaction of the log
     load PUT with-ttl PUT/s 1 64 ttl 1000
     paced renew 100000
     before=$(leader_metric process_cpu_seconds_total)

@@ -19,7 +19,7 @@
 
 #define ENV_MAX_SIZE ((uint64_t)256 << 30) /* address space of a store, unless it is larger */
 #define READERS      8
-#define BATCH        256u /* entries that are applied in one transaction */
+#define BATCH        128u /* entries that are applied in one transaction */
 #define BATCH_BYTES  (4u << 20)
 
 /* The contents of the DATADIR. */

@@ -342,7 +342,7 @@ int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out
     int err = env_meta_get(e, txn, name, &value);
 
     for (size_t i = 0; i < count; i++)
-        out[i] = value.size == 8 * count ? codec_get_u64(value.data + 8 * i) : 0;
+        out[i] = value.data != NULL && value.size == 8 * count ? codec_get_u64(value.data + 8 * i) : 0;
     return err == ERR_NOT_FOUND ? 0 : err == 0 && value.size != 8 * count ? ERR_CORRUPT : err;
 }
 

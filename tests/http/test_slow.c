@@ -449,6 +449,11 @@ START_TEST(an_answer_of_a_worker_leaves_no_port_in_use)
 {
     struct world *w = start_world(1, &quick);
 
+    /* Connections of an earlier owner of the port may still wait. */
+    for (int tries = 0; tries < 20 && count_time_wait(private_port(w)) > 0; tries++) {
+        end_world(w);
+        w = start_world(1, &quick);
+    }
     for (int i = 0; i < 20; i++)
         ck_assert_int_eq(list(w), 200);
     ck_assert_uint_eq(count_time_wait(private_port(w)), 0);
