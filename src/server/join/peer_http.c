@@ -152,7 +152,7 @@ static bool take_nonce(struct node *n, const uint8_t nonce[NONCE_SIZE])
     return found;
 }
 
-/* Where members share a secret, only requests that prove to know it change anything. */
+/* A request that changes anything must prove that it knows the secret, if members share one. */
 static bool is_trusted(struct node *n, const struct link_request *q)
 {
     const struct authenticated_request request = {q->method, q->target, q->body};
