@@ -48,7 +48,7 @@ equals "a join to a name without an address, too" 1 $?
 matches "and names it" 'no\.such\.host\.invalid' "$(cat "$dir/node.5.log")"
 "$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" -join "localhost:$(port 5)" -join-timeout 1000 "$dir/node.5" >"$dir/node.5.log" 2>&1
 equals "a join to itself, too" 1 $?
-"$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" -name third -join "localhost:$(port 1)" -join-timeout 2000 "$dir/node.5" >"$dir/node.5.log" 2>&1
+"$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" -name third -join "localhost:$(port 1)" -join-timeout $((2000 * slow)) "$dir/node.5" >"$dir/node.5.log" 2>&1
 equals "a name that another member has is refused" 1 $?
 matches "and the reason is given" 'third' "$(cat "$dir/node.5.log")"
 check "the cluster has four members as before" has_voters "$(port 1)" 4

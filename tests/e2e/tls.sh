@@ -78,7 +78,7 @@ eventually "a server joins over https" 10 ready 4
 start 5 "${with_tls[@]}" -join "localhost:$(port 2)" -admin "$(port 8)"
 eventually "and one whose list has no https" 10 secure_ready 5
 check "its -admin port speaks TLS, too" secure -o /dev/null "https://localhost:$(port 8)/metrics"
-start 6 -join "https://localhost:$(port 1)" -join-timeout 500
+start 6 -join "https://localhost:$(port 1)" -join-timeout $((400 * slow))
 eventually "one that does not trust the authority ends" 10 ended 6
 check "and logs what to do" logged 6 "-tls-ca"
 
