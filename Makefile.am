@@ -73,6 +73,7 @@ libraft_a_SOURCES = \
 	src/raft/config.c \
 	src/raft/core.c src/raft/core.h \
 	src/raft/election.c \
+	src/raft/field.h \
 	src/raft/follower.c \
 	src/raft/input.c src/raft/input.h \
 	src/raft/leader.c \

@@ -9,7 +9,7 @@ cd "${top_srcdir:-$(dirname "$0")/..}"
 edges='
 raft:
 base:
-wire:   base/* raft/raft.h raft/input.h
+wire:   base/* raft/raft.h raft/field.h raft/input.h
 net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
 server/state:   base/* raft/raft.h wire/* net/secret.h store/kv_store.h server/service/service.h

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/codec.h"
 #include "store/file.h"
 #include "wire/recording.h"
 
@@ -32,10 +33,10 @@ int recording_file_older(const char *path, char *out, size_t size)
  * a crash also begins like one. */
 static bool is_recording(int fd)
 {
-    uint8_t begin[RECORDING_MAGIC_SIZE];
+    uint8_t begin[sizeof(uint32_t)];
     ssize_t n = pread(fd, begin, sizeof begin, 0);
 
-    return n == 0 || (n == (ssize_t)sizeof begin && recording_has_magic(begin));
+    return n == 0 || (n == (ssize_t)sizeof begin && codec_get_u32(begin) == RECORDING_MAGIC);
 }
 
 /* Opens f->path and locks it. */

@@ -5,53 +5,28 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "raft/field.h"
 #include "wire/command.h"
 #include "wire/members.h"
 
-static void walk_pos(struct codec *c, struct raft_pos *pos)
-{
-    entry_position_walk(c, &pos->index);
-    entry_position_walk(c, &pos->term);
-}
+#define ANY(f)      FIELD(raft_message, f)
+#define POSITION(f) FIELD_UP_TO(raft_message, f, ENTRY_POSITION_LIMIT - 1)
 
-static void walk_body(struct codec *c, struct raft_message *m)
+static const struct raft_field fields[RAFT_TIMEOUT_NOW + 1][6] = {
+    [RAFT_VOTE] = FIELDS(POSITION(vote.last.index), POSITION(vote.last.term), ANY(vote.pre), ANY(vote.transfer)),
+    [RAFT_VOTED] = FIELDS(ANY(voted.pre), ANY(voted.granted)),
+    [RAFT_APPEND] = FIELDS(POSITION(append.prev.index), POSITION(append.prev.term), POSITION(append.commit),
+                           ANY(append.round), FIELD_UP_TO(raft_message, append.count, RAFT_APPEND_MAX)),
+    [RAFT_APPENDED] = FIELDS(ANY(appended.ok), POSITION(appended.index), POSITION(appended.hint), ANY(appended.round),
+                             ANY(appended.full)),
+    [RAFT_SNAPSHOT] = FIELDS(POSITION(snapshot.pos.index), POSITION(snapshot.pos.term)),
+    [RAFT_READ_INDEX] = FIELDS(ANY(read.ticket), POSITION(read.index)),
+    [RAFT_READ_INDEX_RESPONSE] = FIELDS(ANY(read.ticket), POSITION(read.index)),
+};
+
+const struct raft_field *message_fields(enum raft_message_type type)
 {
-    switch (m->type) {
-    case RAFT_VOTE:
-        walk_pos(c, &m->vote.last);
-        codec_bool(c, &m->vote.pre);
-        codec_bool(c, &m->vote.transfer);
-        return;
-    case RAFT_VOTED:
-        codec_bool(c, &m->voted.pre);
-        codec_bool(c, &m->voted.granted);
-        return;
-    case RAFT_APPEND:
-        walk_pos(c, &m->append.prev);
-        entry_position_walk(c, &m->append.commit);
-        codec_u64(c, &m->append.round);
-        codec_u32(c, &m->append.count);
-        codec_require(c, m->append.count <= RAFT_APPEND_MAX);
-        return;
-    case RAFT_APPENDED:
-        codec_bool(c, &m->appended.ok);
-        entry_position_walk(c, &m->appended.index);
-        entry_position_walk(c, &m->appended.hint);
-        codec_u64(c, &m->appended.round);
-        codec_bool(c, &m->appended.full);
-        return;
-    case RAFT_SNAPSHOT:
-        walk_pos(c, &m->snapshot.pos);
-        return;
-    case RAFT_READ_INDEX:
-    case RAFT_READ_INDEX_RESPONSE:
-        codec_u64(c, &m->read.ticket);
-        entry_position_walk(c, &m->read.index);
-        return;
-    case RAFT_TIMEOUT_NOW:
-        return;
-    }
-    codec_require(c, false);
+    return fields[type];
 }
 
 static void walk_message(struct codec *c, struct raft_message *m)
@@ -63,7 +38,20 @@ static void walk_message(struct codec *c, struct raft_message *m)
     member_id_walk(c, &m->to);
     entry_position_walk(c, &m->term);
     m->type = (enum raft_message_type)type;
-    walk_body(c, m);
+    codec_require(c, type >= RAFT_VOTE && type <= RAFT_TIMEOUT_NOW);
+    if (c->err != 0)
+        return;
+    for (const struct raft_field *f = fields[type]; f->name != NULL; f++) {
+        void *at = (char *)m + f->offset;
+
+        if (f->size == sizeof(uint64_t))
+            codec_u64(c, at);
+        else if (f->size == sizeof(bool))
+            codec_bool(c, at);
+        else
+            codec_u32(c, at);
+        codec_require(c, field_get(f, m) <= f->max);
+    }
 }
 
 void message_encode(const struct raft_message *m, struct bytes *out)

@@ -6,6 +6,9 @@
 #include "raft/raft.h"
 #include "wire/entry.h"
 
+/* The fields that follow the term in a type of message, on the wire and in recordings. */
+const struct raft_field *message_fields(enum raft_message_type type); /* raft/field.h; 0 has none */
+
 /* Appends the fixed part. The frame then has the bytes of an append's entries unchanged (entry.h),
  * `count` of them. */
 void message_encode(const struct raft_message *m, struct bytes *out);

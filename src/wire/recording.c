@@ -6,10 +6,11 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "raft/field.h"
 #include "wire/members.h"
+#include "wire/message.h"
 
-#define MAGIC       UINT32_C(0x31424652) /* "RFB1" */
-#define NUMBER_MAX  10                   /* bytes of a varint */
+#define NUMBER_MAX  10 /* bytes of a varint */
 #define DIGEST_SIZE 4
 /* The largest input: an append of RAFT_APPEND_MAX entries, each a configuration of the largest
  * size. */
@@ -33,10 +34,12 @@ uint64_t recording_hash(const uint64_t *state, size_t count)
 /* Encodes and decodes inputs with one function, as codec.h does, but faster: it runs with the lock
  * held. */
 struct cursor {
-    bool decoding, wrong;
+    struct recording_input *room; /* for the parts of a decoded input; NULL: encoding */
+    bool wrong;
     uint8_t *out;
-    const uint8_t *in, *end;
-    uint64_t *before;
+    struct view in;                      /* decoding: what is left */
+    uint64_t (*kinds)[RECORDING_PLACES]; /* the previous numbers of each kind of input, */
+    uint64_t *before;                    /* and of this kind */
     unsigned place;
 };
 
@@ -53,9 +56,10 @@ static uint64_t get_number(struct cursor *c)
 {
     uint64_t v = 0;
 
-    for (unsigned shift = 0; c->in < c->end && shift < 64; shift += 7) {
-        uint8_t byte = *c->in++;
+    for (unsigned shift = 0; c->in.size > 0 && shift < 64; shift += 7) {
+        uint8_t byte = *c->in.data++;
 
+        c->in.size--;
         v |= (uint64_t)(byte & 0x7f) << shift;
         if (byte < 0x80)
             return v;
@@ -70,7 +74,7 @@ static uint64_t number(struct cursor *c, uint64_t v)
     uint64_t difference = v - *before;
 
     c->place += c->place < RECORDING_PLACES - 1;
-    if (c->decoding) {
+    if (c->room != NULL) {
         difference = get_number(c);
         v = *before + (difference >> 1 ^ -(difference & 1));
     } else
@@ -78,8 +82,6 @@ static uint64_t number(struct cursor *c, uint64_t v)
     *before = v;
     return v;
 }
-
-#define WALK(field) (field) = (__typeof__(field))number(c, (uint64_t)(field))
 
 /* Checks the range of a number that comes from a file. */
 static void require(struct cursor *c, bool ok)
@@ -89,19 +91,34 @@ static void require(struct cursor *c, bool ok)
 
 /* ---- an input ---- */
 
-static void walk_pos(struct cursor *c, struct raft_pos *p)
+static const struct raft_field pos_fields[] = FIELDS(FIELD(raft_pos, index), FIELD(raft_pos, term));
+static const struct raft_field head_fields[] = FIELDS(FIELD(raft_head, term), FIELD(raft_head, type));
+static const struct raft_field config_fields[] = FIELDS(FIELD(raft_config, count));
+static const struct raft_field member_fields[] = FIELDS(FIELD(raft_member, id), FIELD(raft_member, role));
+static const struct raft_field type_fields[] = FIELDS(FIELD(raft_message, type));
+static const struct raft_field envelope_fields[] =
+    FIELDS(FIELD(raft_message, from), FIELD(raft_message, to), FIELD(raft_message, term));
+static const struct raft_field write_fields[] = FIELDS(
+    FIELD(raft_write, hard.term), FIELD(raft_write, hard.vote), FIELD(raft_write, reset), FIELD(raft_write, base.index),
+    FIELD(raft_write, base.term), FIELD(raft_write, first), FIELD(raft_write, last), FIELD(raft_write, keep_from));
+
+/* Decoding changes `object`, which then is a part of c->room. */
+static void walk(struct cursor *c, const void *object, const struct raft_field *f)
 {
-    WALK(p->index);
-    WALK(p->term);
+    for (; f->name != NULL; f++) {
+        if (c->room != NULL)
+            field_set(f, (void *)(uintptr_t)object, number(c, 0));
+        else
+            number(c, field_get(f, object));
+    }
 }
 
-static void walk_config(struct cursor *c, struct raft_config *config)
+static void walk_config(struct cursor *c, const struct raft_config *config)
 {
-    WALK(config->count);
+    walk(c, config, config_fields);
     require(c, config->count <= RAFT_MEMBERS_MAX);
     for (unsigned i = 0; i < config->count && !c->wrong; i++) {
-        WALK(config->members[i].id);
-        WALK(config->members[i].role);
+        walk(c, &config->members[i], member_fields);
         require(c, config->members[i].role == RAFT_LEARNER || config->members[i].role == RAFT_VOTER);
     }
 }
@@ -112,123 +129,66 @@ static bool is_like(const struct raft_head *a, const struct raft_head *b)
 }
 
 /* Runs of entries of one term and type; each configuration is a run of its own. */
-static void put_heads(struct cursor *c, const struct raft_head *heads, unsigned count)
+static void walk_heads(struct cursor *c, const struct raft_message *m)
 {
-    for (unsigned first = 0, i = 1; first < count; i++) {
-        if (i < count && is_like(&heads[first], &heads[i]))
-            continue;
-        number(c, i - first);
-        number(c, heads[first].term);
-        number(c, heads[first].type);
-        if (heads[first].type == RAFT_CONFIG)
-            walk_config(c, (struct raft_config *)(uintptr_t)heads[first].config);
-        first = i;
+    if (c->room != NULL)
+        c->room->message.append.heads = c->room->heads;
+    for (uint64_t first = 0; first < m->append.count && !c->wrong;) {
+        const struct raft_head *h = &m->append.heads[first];
+        uint64_t run = 1, left = m->append.count - first;
+
+        while (c->room == NULL && run < left && is_like(h, h + run))
+            run++;
+        run = number(c, run);
+        walk(c, h, head_fields);
+        require(c, run >= 1 && run <= left && (run == 1 || h->type != RAFT_CONFIG));
+        require(c, h->type >= RAFT_NOOP && h->type <= RAFT_CONFIG);
+        for (uint64_t i = first; c->room != NULL && !c->wrong && i < first + run; i++)
+            c->room->heads[i] =
+                (struct raft_head){h->term, h->type, h->type == RAFT_CONFIG ? &c->room->configs[i] : NULL};
+        if (h->type == RAFT_CONFIG && !c->wrong)
+            walk_config(c, h->config);
+        first += run;
     }
 }
 
-static void get_heads(struct cursor *c, struct recording_input *room, unsigned count)
+/* Differences are between messages of the same type and direction. */
+static void walk_message(struct cursor *c, const struct raft_message *m, unsigned has)
 {
-    for (unsigned first = 0; first < count && !c->wrong;) {
-        uint64_t row = number(c, 0);
-        struct raft_head head = {.term = number(c, 0)};
-
-        head.type = (enum raft_entry_type)number(c, 0);
-        require(c, row >= 1 && row <= count - first && (row == 1 || head.type != RAFT_CONFIG));
-        require(c, head.type >= RAFT_NOOP && head.type <= RAFT_CONFIG);
-        if (c->wrong)
-            return;
-        if (head.type == RAFT_CONFIG) {
-            walk_config(c, &room->configs[first]);
-            head.config = &room->configs[first];
-        }
-        for (uint64_t i = 0; i < row; i++)
-            room->heads[first++] = head;
-    }
-}
-
-static void walk_body(struct cursor *c, struct raft_message *m)
-{
-    switch (m->type) {
-    case RAFT_VOTE:
-        walk_pos(c, &m->vote.last);
-        WALK(m->vote.pre);
-        WALK(m->vote.transfer);
-        break;
-    case RAFT_VOTED:
-        WALK(m->voted.pre);
-        WALK(m->voted.granted);
-        break;
-    case RAFT_APPEND:
-        walk_pos(c, &m->append.prev);
-        WALK(m->append.commit);
-        WALK(m->append.round);
-        WALK(m->append.count);
-        require(c, m->append.count <= RAFT_APPEND_MAX);
-        break;
-    case RAFT_APPENDED:
-        WALK(m->appended.ok);
-        WALK(m->appended.index);
-        WALK(m->appended.hint);
-        WALK(m->appended.round);
-        WALK(m->appended.full);
-        break;
-    case RAFT_SNAPSHOT:
-        walk_pos(c, &m->snapshot.pos);
-        break;
-    case RAFT_READ_INDEX:
-    case RAFT_READ_INDEX_RESPONSE:
-        WALK(m->read.ticket);
-        WALK(m->read.index);
-        break;
-    case RAFT_TIMEOUT_NOW:
-        break;
-    }
-}
-
-/* Differences are between messages of the same type. `kinds`: the previous numbers of received, or
- * of sent, messages. */
-static void walk_message(struct cursor *c, struct raft_message *m, uint64_t (*kinds)[RECORDING_PLACES])
-{
-    WALK(m->type);
+    walk(c, m, type_fields);
     require(c, m->type <= RAFT_TIMEOUT_NOW); /* 0: a sender asked, and no message was due */
     if (c->wrong)
         return;
-    c->before = kinds[m->type];
+    c->before = c->kinds[RAFT_VERB_END + (has & HAS_HEADS ? RAFT_TIMEOUT_NOW + 1U : 0) + m->type];
     c->place = 0;
-    WALK(m->from);
-    WALK(m->to);
-    WALK(m->term);
-    walk_body(c, m);
+    walk(c, m, envelope_fields);
+    walk(c, m, message_fields(m->type));
+    require(c, m->type != RAFT_APPEND || m->append.count <= RAFT_APPEND_MAX);
+    if (m->type == RAFT_APPEND && (has & HAS_HEADS))
+        walk_heads(c, m);
 }
 
-static void walk_write(struct cursor *c, struct raft_write *w)
+static void walk_input(struct cursor *c, struct raft_input *in, unsigned has)
 {
-    WALK(w->hard.term);
-    WALK(w->hard.vote);
-    WALK(w->reset);
-    walk_pos(c, &w->base);
-    WALK(w->first);
-    WALK(w->last);
-    WALK(w->keep_from);
-}
-
-static void walk_numbers(struct cursor *c, unsigned has, struct raft_input *in)
-{
+    c->before = c->kinds[in->verb];
     if (has & HAS_NOW)
-        WALK(in->now);
+        in->now = number(c, in->now);
     if (has & HAS_PEER)
-        WALK(in->peer);
+        in->peer = number(c, in->peer);
     if (has & HAS_POS)
-        walk_pos(c, &in->pos);
+        walk(c, &in->pos, pos_fields);
     if (has & HAS_INDEX)
-        WALK(in->index);
+        in->index = number(c, in->index);
     if (has & HAS_AMOUNT)
-        WALK(in->amount);
-}
-
-static uint64_t (*kinds_of(uint64_t before[RECORDING_KINDS][RECORDING_PLACES], unsigned has))[RECORDING_PLACES]
-{
-    return before + RAFT_VERB_END + (has & HAS_HEADS ? RAFT_TIMEOUT_NOW + 1 : 0);
+        in->amount = number(c, in->amount);
+    if ((has & HAS_CONFIG) && number(c, in->config != NULL) != 0 && in->config != NULL)
+        walk_config(c, in->config);
+    else
+        in->config = NULL;
+    if (has & HAS_WRITE)
+        walk(c, in->write, write_fields);
+    if (has & HAS_MESSAGE)
+        walk_message(c, in->message, has);
 }
 
 /* ---- writing ---- */
@@ -271,31 +231,13 @@ bool recording_has_room(const struct recording_block *b)
 
 void recording_input(struct recording_block *b, uint32_t digest, const struct raft_input *in)
 {
-    unsigned has = verb_has[in->verb];
-    struct cursor c = {.out = b->data + b->size, .before = b->before[in->verb]};
-    struct raft_input numbers = *in;
+    struct cursor c = {.out = b->data + b->size, .kinds = b->before};
+    struct raft_input copy = *in;
 
     *c.out++ = (uint8_t)in->verb;
     codec_put_u32(c.out, digest);
     c.out += DIGEST_SIZE;
-    walk_numbers(&c, has, &numbers);
-    if (has & HAS_CONFIG) {
-        number(&c, in->config != NULL);
-        if (in->config != NULL)
-            walk_config(&c, (struct raft_config *)(uintptr_t)in->config);
-    }
-    if (has & HAS_WRITE) {
-        struct raft_write write = *in->write;
-
-        walk_write(&c, &write);
-    }
-    if (has & HAS_MESSAGE) {
-        struct raft_message message = *in->message;
-
-        walk_message(&c, &message, kinds_of(b->before, has));
-        if ((has & HAS_HEADS) && message.type == RAFT_APPEND)
-            put_heads(&c, message.append.heads, message.append.count);
-    }
+    walk_input(&c, &copy, verb_has[in->verb]);
     b->size = (size_t)(c.out - b->data);
     b->inputs++;
 }
@@ -307,7 +249,7 @@ static uint64_t sum_of(const uint8_t *block, size_t size)
 
 struct view recording_end(struct recording_block *b)
 {
-    codec_put_u32(b->data, MAGIC);
+    codec_put_u32(b->data, RECORDING_MAGIC);
     codec_put_u32(b->data + 4, (uint32_t)(b->size - RECORDING_HEADER_SIZE));
     codec_put_u64(b->data + 8, sum_of(b->data, b->size));
     return view_of(b->data, b->size);
@@ -315,27 +257,16 @@ struct view recording_end(struct recording_block *b)
 
 /* ---- reading ---- */
 
-bool recording_has_magic(const uint8_t in[RECORDING_MAGIC_SIZE])
-{
-    return codec_get_u32(in) == MAGIC;
-}
-
-static bool is_block(const uint8_t *at, size_t left, size_t *size)
-{
-    if (left < RECORDING_HEADER_SIZE || !recording_has_magic(at))
-        return false;
-    *size = (size_t)codec_get_u32(at + 4) + RECORDING_HEADER_SIZE;
-    return *size <= left && *size <= RECORDING_BLOCK_MAX && sum_of(at, *size) == codec_get_u64(at + 8);
-}
-
 int recording_find(struct view in, size_t *skipped, struct view *block)
 {
-    size_t size = 0;
+    for (size_t i = 0; i + RECORDING_HEADER_SIZE <= in.size; i++) {
+        const uint8_t *at = in.data + i;
+        const uint64_t size = (uint64_t)codec_get_u32(at + 4) + RECORDING_HEADER_SIZE;
 
-    for (size_t at = 0; at < in.size; at++) {
-        if (is_block(in.data + at, in.size - at, &size)) {
-            *skipped = at;
-            *block = view_of(in.data + at, size);
+        if (codec_get_u32(at) == RECORDING_MAGIC && size <= in.size - i && size <= RECORDING_BLOCK_MAX &&
+            sum_of(at, (size_t)size) == codec_get_u64(at + 8)) {
+            *skipped = i;
+            *block = view_of(at, (size_t)size);
             return 0;
         }
     }
@@ -345,65 +276,40 @@ int recording_find(struct view in, size_t *skipped, struct view *block)
 int recording_open(struct recording_reader *r, struct view block, struct recording_head *head, uint64_t *state)
 {
     struct codec codec = codec_decoder(view_of(block.data + RECORDING_HEADER_SIZE, block.size - RECORDING_HEADER_SIZE));
-    struct cursor c = {.decoding = true};
+    struct cursor c = {0};
 
     memset(r, 0, sizeof *r);
     walk_head(&codec, head);
     if (codec.err != 0)
         return codec.err;
-    c.in = codec.in.data;
-    c.end = codec.in.data + codec.in.size;
+    c.in = codec.in;
     for (uint32_t i = 0; i < head->numbers; i++)
         state[i] = get_number(&c);
-    r->left = view_of(c.in, (size_t)(c.end - c.in));
+    r->left = c.in;
     return c.wrong ? ERR_MALFORMED : 0;
-}
-
-static void get_parts(struct cursor *c, unsigned has, struct recording_reader *r, struct recording_input *out)
-{
-    struct raft_input *in = &out->input;
-
-    if ((has & HAS_CONFIG) && number(c, 0) != 0) {
-        walk_config(c, &out->config);
-        in->config = &out->config;
-    }
-    if (has & HAS_WRITE) {
-        memset(&out->write, 0, sizeof out->write);
-        walk_write(c, &out->write);
-        in->write = &out->write;
-    }
-    if (has & HAS_MESSAGE) {
-        memset(&out->message, 0, sizeof out->message);
-        walk_message(c, &out->message, kinds_of(r->before, has));
-        in->message = &out->message;
-        if ((has & HAS_HEADS) && !c->wrong && out->message.type == RAFT_APPEND) {
-            out->message.append.heads = out->heads;
-            get_heads(c, out, out->message.append.count);
-        }
-    }
 }
 
 int recording_next(struct recording_reader *r, struct recording_input *out)
 {
     const uint8_t *at = r->left.data;
-    struct cursor c = {.decoding = true};
+    struct cursor c = {.room = out, .kinds = r->before};
     unsigned has = 0;
 
     if (r->left.size == 0)
         return ERR_NOT_FOUND;
     if (r->left.size < 1 + DIGEST_SIZE || at[0] == RAFT_DO_NOTHING || at[0] >= RAFT_VERB_END)
         return ERR_MALFORMED;
-    out->input = (struct raft_input){.verb = (enum raft_verb)at[0]};
-    out->digest = codec_get_u32(at + 1);
-    c.in = at + 1 + DIGEST_SIZE;
-    c.end = at + r->left.size;
-    c.before = r->before[at[0]];
     has = verb_has[at[0]];
-    walk_numbers(&c, has, &out->input);
-    get_parts(&c, has, r, out);
+    out->input = (struct raft_input){.verb = (enum raft_verb)at[0], .config = &out->config};
+    out->input.write = has & HAS_WRITE ? &out->write : NULL;
+    out->input.message = has & HAS_MESSAGE ? &out->message : NULL;
+    memset(&out->message, 0, sizeof out->message);
+    out->digest = codec_get_u32(at + 1);
+    c.in = view_of(at + 1 + DIGEST_SIZE, r->left.size - 1 - DIGEST_SIZE);
+    walk_input(&c, &out->input, has);
     if (out->input.verb == RAFT_DO_PROPOSE)
         require(&c, out->input.amount >= RAFT_NOOP && out->input.amount <= RAFT_CONFIG &&
                         (out->input.amount == RAFT_CONFIG) == (out->input.config != NULL));
-    r->left = view_of(c.in, (size_t)(c.end - c.in));
+    r->left = c.in;
     return c.wrong ? ERR_MALFORMED : 0;
 }

@@ -19,6 +19,7 @@
 #include "base/bytes.h"
 #include "raft/input.h"
 
+#define RECORDING_MAGIC       UINT32_C(0x31424652) /* "RFB1" */
 #define RECORDING_HEADER_SIZE 16
 /* Bytes of a block: the largest state and the largest input after it. */
 #define RECORDING_BLOCK_MAX (384u << 10)
@@ -55,10 +56,6 @@ void recording_input(struct recording_block *b, uint32_t digest, const struct ra
 struct view recording_end(struct recording_block *b); /* the finished block */
 
 /* ---- reading ---- */
-
-#define RECORDING_MAGIC_SIZE 4
-/* Whether a block can begin with this. */
-bool recording_has_magic(const uint8_t in[RECORDING_MAGIC_SIZE]);
 
 /* The first whole block in `in`; *skipped: invalid bytes before it. ERR_NOT_FOUND: none. */
 int recording_find(struct view in, size_t *skipped, struct view *block);

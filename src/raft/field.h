@@ -1,0 +1,49 @@
+/* field.h -- the numbers of a struct as a table, which serves for reading and for writing them. */
+#ifndef RAFT_FIELD_H
+#define RAFT_FIELD_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* A bool, an enum, or an unsigned integer of 32 or 64 bits. */
+struct raft_field {
+    const char *name; /* NULL: the end of a table */
+    size_t offset, size;
+    uint64_t max; /* the largest valid value */
+};
+#define FIELD_UP_TO(tag, f, limit)                                                                                     \
+    {                                                                                                                  \
+        .name = #tag "." #f, .offset = offsetof(struct tag, f), .size = sizeof(((struct tag *)0)->f), .max = (limit)   \
+    }
+#define FIELD(tag, f) FIELD_UP_TO(tag, f, UINT64_MAX)
+#define FIELDS(...)                                                                                                    \
+    {                                                                                                                  \
+        __VA_ARGS__,                                                                                                   \
+        {                                                                                                              \
+            0                                                                                                          \
+        }                                                                                                              \
+    }
+
+static inline uint64_t field_get(const struct raft_field *f, const void *object)
+{
+    const void *at = (const char *)object + f->offset;
+
+    if (f->size == sizeof(uint64_t))
+        return *(const uint64_t *)at;
+    return f->size == sizeof(bool) ? *(const bool *)at : *(const uint32_t *)at;
+}
+
+static inline void field_set(const struct raft_field *f, void *object, uint64_t value)
+{
+    void *at = (char *)object + f->offset;
+
+    if (f->size == sizeof(uint64_t))
+        *(uint64_t *)at = value;
+    else if (f->size == sizeof(bool))
+        *(bool *)at = value != 0;
+    else
+        *(uint32_t *)at = (uint32_t)value;
+}
+
+#endif
