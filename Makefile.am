@@ -139,7 +139,6 @@ libstore_a_SOURCES = \
 	src/store/log_store.c src/store/log_store.h \
 	src/store/log_table.c src/store/log_table.h src/store/log_shape.c src/store/log_shape.h \
 	src/store/log_journal.c src/store/log_journal.h \
-	src/store/recording_file.c src/store/recording_file.h \
 	src/store/verify.c src/store/verify.h
 libstore_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 

@@ -1,5 +1,5 @@
 /* recording.h -- the format of recordings: a member's inputs in blocks, which follow each other in
- * a file (store/recording_file.h).
+ * a file (server/tasks/recorder.h).
  *
  * A block can be decoded alone, but a replay needs the state before its first input: some blocks
  * begin with that state (see struct recording_head), the others continue the one before them.
@@ -20,6 +20,7 @@
 #include "raft/input.h"
 
 #define RECORDING_MAGIC       UINT32_C(0x31424652) /* "RFB1" */
+#define RECORDING_OLDER       ".1"                 /* added to the name of a file that is full */
 #define RECORDING_HEADER_SIZE 16
 /* Bytes of a block: the largest state and the largest input after it. */
 #define RECORDING_BLOCK_MAX (384u << 10)

@@ -14,7 +14,6 @@
 #include "server/replay.h"
 #include "server/tasks/recorder.h"
 #include "server_test.h"
-#include "store/recording_file.h"
 #include "wire/recording.h"
 
 #define LARGE ((uint64_t)1 << 30)
@@ -109,30 +108,20 @@ static uint64_t hash_of(const struct raft *r)
 
 /* ---- its recording ---- */
 
-static void on_fault(void *context, const struct replay *p, const char *text)
-{
-    (void)context;
-    (void)p;
-    ck_abort_msg("%s", text);
-}
-
 static struct replay replayed;
 
 static void replay_file(const char *name)
 {
     struct why why = {""};
-    struct bytes file;
 
-    ck_assert_msg(recording_file_read(name, &file, &why) == 0, "%s", why.text);
-    replay_run(&replayed, bytes_view(&file));
-    bytes_clear(&file);
+    ck_assert_msg(replay_run_file(&replayed, name, &why) == 0, "%s", why.text);
+    fflush(stdout);
+    ck_assert_uint_eq(replayed.faults, 0);
 }
 
 static void replay_begin(void)
 {
-    const struct replay_watch watch = {.fault = on_fault};
-
-    replay_init(&replayed, &watch);
+    replayed = (struct replay){.to = "0"}; /* prints no events */
 }
 
 /* Ends the recording and replays it: the states must be the same. */
@@ -208,7 +197,7 @@ START_TEST(a_full_file_is_rotated)
 
     repeat();
 
-    ck_assert_int_eq(recording_file_older(path, older, sizeof older), 0);
+    snprintf(older, sizeof older, "%s.1", path);
     ck_assert_uint_ge(size_of(older), most / 2);
     ck_assert_uint_lt(size_of(older) + size_of(path), 2 * most);
     replay_clear(&replayed);
@@ -326,8 +315,8 @@ static enum raft_verb last_verb_of(struct view recording)
 START_TEST(a_failed_assertion_flushes_the_recording)
 {
     const struct raft_write nothing = {.first = 1};
-    struct why why = {""};
-    struct bytes file;
+    static uint8_t data[RECORDING_BLOCK_MAX];
+    FILE *file = NULL;
     int status = 0;
     pid_t pid = 0;
 
@@ -343,23 +332,14 @@ START_TEST(a_failed_assertion_flushes_the_recording)
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert(!WIFEXITED(status) || WEXITSTATUS(status) != 0);
 
-    ck_assert_int_eq(recording_file_read(path, &file, &why), 0);
-    ck_assert_int_eq(last_verb_of(bytes_view(&file)), RAFT_DO_WROTE);
-    bytes_clear(&file);
+    file = fopen(path, "r");
+    ck_assert_ptr_nonnull(file);
+    ck_assert_int_eq(last_verb_of(view_of(data, fread(data, 1, sizeof data, file))), RAFT_DO_WROTE);
+    fclose(file);
     end_recording();
     member_destroy(&m);
 }
 END_TEST
-
-static unsigned faults;
-
-static void count_fault(void *context, const struct replay *p, const char *text)
-{
-    (void)context;
-    (void)p;
-    (void)text;
-    faults++;
-}
 
 /* A core that behaves differently from the recorded one is detected at the next input, or at the
  * next block. */
@@ -367,7 +347,6 @@ START_TEST(a_different_state_is_found)
 {
     static uint8_t buffer[RECORDING_BLOCK_MAX];
     static uint64_t state[RAFT_STATE_MAX];
-    const struct replay_watch watch = {.fault = count_fault};
     const struct raft_input tick = {.verb = RAFT_DO_TICK, .now = 5000};
     struct recording_block block = {.data = buffer};
     struct recording_head head = {.run = 1};
@@ -378,9 +357,9 @@ START_TEST(a_different_state_is_found)
     for (unsigned wrong = 0; wrong < 2; wrong++) {
         recording_begin(&block, &head, state);
         recording_input(&block, raft_digest(m.s.raft) + wrong, &tick);
-        replay_init(&replayed, &watch);
+        replay_begin();
         replay_run(&replayed, recording_end(&block));
-        ck_assert_uint_eq(faults, wrong);
+        ck_assert_uint_eq(replayed.faults, wrong);
         ck_assert_uint_eq(replayed.inputs, 1 - wrong);
         replay_clear(&replayed);
     }
@@ -391,19 +370,18 @@ END_TEST
 
 START_TEST(files_of_others_are_left_alone)
 {
-    struct recording_file *file = NULL;
     struct why why = {""};
     FILE *f = NULL;
 
     begin(LARGE);
-    ck_assert_int_eq(recording_file_open(path, LARGE, &file, &why), ERR_LOCKED);
+    ck_assert_int_eq(recorder_open(&m.s, path, LARGE, &why), ERR_LOCKED);
     end_recording();
     f = fopen(path, "w");
     ck_assert_int_gt(fprintf(f, "dear diary"), 0);
     ck_assert_int_eq(fclose(f), 0);
-    ck_assert_int_eq(recording_file_open(path, LARGE, &file, &why), ERR_EXISTS);
+    ck_assert_int_eq(recorder_open(&m.s, path, LARGE, &why), ERR_EXISTS);
     ck_assert_uint_eq(size_of(path), 10);
-    ck_assert_int_eq(recording_file_open(temp_path("."), LARGE, &file, &why), ERR_IO);
+    ck_assert_int_eq(recorder_open(&m.s, temp_path("."), LARGE, &why), ERR_IO);
     member_destroy(&m);
 }
 END_TEST

@@ -70,25 +70,18 @@ static void begins(struct machine *m)
     raft_listen(m->shared.raft, on_input, t);
 }
 
-static void on_fault(void *context, const struct replay *p, const char *text)
-{
-    const struct machine *m = context;
-
-    (void)p;
-    ck_abort_msg("seed %llu, m%u: %s", (unsigned long long)m->world->config.seed, m->slot + 1, text);
-}
-
 static void ends(struct machine *m)
 {
-    const struct replay_watch watch = {.context = m, .fault = on_fault};
     struct tape *t = &tapes[m->slot];
-    struct replay p;
+    struct replay p = {.to = "0"}; /* prints no events */
 
     end_block(t);
     next_block(t, m->shared.raft);
     end_block(t);
-    replay_init(&p, &watch);
     replay_run(&p, bytes_view(&t->file));
+    fflush(stdout);
+    ck_assert_msg(p.faults == 0, "seed %llu, m%u: not as recorded", (unsigned long long)m->world->config.seed,
+                  m->slot + 1);
     ck_assert_uint_eq(p.inputs, t->inputs);
     ck_assert_uint_eq(p.missing, 0);
     inputs += p.inputs;

@@ -1,33 +1,45 @@
 #include "server/tasks/recorder.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "store/recording_file.h"
+#include "store/file.h"
 #include "wire/recording.h"
 
-#define FLUSH_MS 250   /* a kill may lose the inputs of so long */
-#define RETRY_MS 10000 /* after an error of the file */
+#define FLUSH_MS        250   /* a kill may lose the inputs of so long */
+#define RETRY_MS        10000 /* after an error of the file */
+#define WRITE_OUT_BYTES (1u << 20)
+
+struct recording_file {
+    int fd; /* -1: not open */
+    char path[PATH_MAX], older[PATH_MAX];
+    uint64_t size, max;   /* limit for each of the two files */
+    uint64_t written_out; /* sent to the disk up to here */
+};
 
 struct recorder {
     const struct shared *shared; /* its lock guards this struct */
-    struct recording_file *file; /* written by the task, recorder_close and on_abort */
+    struct recording_file file;  /* written by the task, recorder_close and on_abort */
     uint64_t run, inputs;
     struct recording_block blocks[2];
     uint8_t data[2][RECORDING_BLOCK_MAX];
-    struct recording_block *current; /* NULL: inputs are left out */
-    struct recording_block *full;    /* to be written; owned by the task once that has taken it */
-    /* finished while `full` is written: then there is no block to record in */
-    struct recording_block *next;
-    bool taken;
-    atomic_bool written; /* the block that was taken */
+    unsigned oldest, finished;       /* the queue of blocks that are to be written */
+    struct recording_block *current; /* the one behind them; NULL: inputs are left out */
+    bool taken;                      /* the task owns the oldest block */
+    atomic_bool written;             /* the block that was taken */
     bool wants_state;
     uint64_t left_out;        /* inputs, while `current` is NULL */
     int err;                  /* the file's last error; 0: none */
@@ -40,17 +52,79 @@ struct recorder {
 /* The recorder whose blocks are written when an assertion fails. */
 static _Atomic(struct recorder *) active_recorder;
 
-static int write_block(struct recorder *c, struct recording_block *b)
+static struct recording_block *block_at(struct recorder *c, unsigned place)
 {
-    return b != NULL ? recording_file_append(c->file, recording_end(b), b->has_state) : 0;
+    return &c->blocks[(c->oldest + place) % 2];
+}
+
+/* ---- the file ---- */
+
+/* Whether the file is empty or begins with a block. A recording whose first block was cut short by
+ * a crash also begins like one. */
+static bool is_recording(int fd)
+{
+    uint8_t begin[sizeof(uint32_t)];
+    ssize_t n = pread(fd, begin, sizeof begin, 0);
+
+    return n == 0 || (n == (ssize_t)sizeof begin && codec_get_u32(begin) == RECORDING_MAGIC);
+}
+
+/* Opens f->path and locks it. */
+static int open_own(struct recording_file *f, struct why *why)
+{
+    struct stat st = {0};
+    int fd = open(f->path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    int err = 0;
+
+    if (fd < 0 || fstat(fd, &st) != 0)
+        err = why_set(why, err_from_errno(errno), "%s cannot be written: %s", f->path, strerror(errno));
+    else if (flock(fd, LOCK_EX | LOCK_NB) != 0)
+        err = why_set(why, ERR_LOCKED, "%s is written by another process: give each member a file of its own", f->path);
+    else if (!S_ISREG(st.st_mode) || !is_recording(fd))
+        err = why_set(why, ERR_EXISTS, "%s exists and is not a recording: choose another file for -record", f->path);
+    if (err != 0 && fd >= 0)
+        close(fd);
+    if (err != 0)
+        return err;
+    f->fd = fd;
+    f->size = f->written_out = (uint64_t)st.st_size;
+    return 0;
+}
+
+/* A new file begins only with a state. After an error the file is unchanged. */
+static int write_block(struct recording_file *f, struct recording_block *b)
+{
+    const struct view block = recording_end(b);
+    int err = f->fd < 0 ? open_own(f, NULL) : 0;
+
+    if (err == 0 && b->has_state && f->size >= f->max) {
+        if (rename(f->path, f->older) != 0)
+            return err_from_errno(errno);
+        close(f->fd);
+        f->fd = -1;
+        err = open_own(f, NULL);
+    }
+    if (err != 0)
+        return err;
+    err = file_write(f->fd, f->size, block.data, block.size);
+    /* An incomplete block is useless and takes space. If it cannot be removed, readers skip it. */
+    if (err != 0)
+        return ftruncate(f->fd, (off_t)f->size) == 0 ? err : ERR_IO;
+    f->size += block.size;
+    /* Writes out bit by bit, so that a sync of the log does not have to wait for much of it. */
+    if (f->size - f->written_out >= WRITE_OUT_BYTES) {
+        (void)file_write_out(f->fd, f->written_out, f->size - f->written_out);
+        f->written_out = f->size;
+    }
+    return 0;
 }
 
 /* ---- under the lock ---- */
 
-static void begin_block(struct recorder *c, const struct raft *r, struct recording_block *b)
+static void begin_block(struct recorder *c)
 {
     const struct membership *d = &c->shared->membership;
-    size_t numbers = raft_save(r, c->state, NULL);
+    size_t numbers = raft_save(c->shared->raft, c->state, NULL);
     /* A block that continues no other one begins with the state. */
     const bool with_state = c->wants_state || c->current == NULL;
     struct recording_head head = {.run = c->run,
@@ -66,24 +140,19 @@ static void begin_block(struct recorder *c, const struct raft *r, struct recordi
         head.members = bytes_view(&c->members);
         c->members_index = d->latest_index;
     }
-    recording_begin(b, &head, c->state);
+    c->current = block_at(c, c->finished);
+    recording_begin(c->current, &head, c->state);
     c->wants_state = false;
-    c->current = b;
 }
 
 /* Hands the current block to the task and begins the other one, unless the task is still writing
  * that. */
-static void switch_block(struct recorder *c, const struct raft *r)
+static void switch_block(struct recorder *c)
 {
-    struct recording_block *finished = c->current;
-
-    if (c->full != NULL) {
-        c->next = finished;
+    if (++c->finished < 2)
+        begin_block(c);
+    else
         c->current = NULL;
-        return;
-    }
-    c->full = finished;
-    begin_block(c, r, finished == &c->blocks[0] ? &c->blocks[1] : &c->blocks[0]);
 }
 
 static void record_input(void *context, const struct raft *r, const struct raft_input *in)
@@ -91,7 +160,7 @@ static void record_input(void *context, const struct raft *r, const struct raft_
     struct recorder *c = context;
 
     if (c->current != NULL && !recording_has_room(c->current))
-        switch_block(c, r);
+        switch_block(c);
     if (c->current != NULL)
         recording_input(c->current, raft_digest(r), in);
     else
@@ -120,7 +189,7 @@ static raft_time recorder_due(const struct shared *s, unsigned which)
     (void)which;
     if (c == NULL)
         return RAFT_NEVER;
-    return c->full != NULL ? 0 : c->look_at;
+    return c->finished > 0 ? 0 : c->look_at;
 }
 
 static void recorder_take(struct shared *s, raft_time now, void *job)
@@ -129,12 +198,12 @@ static void recorder_take(struct shared *s, raft_time now, void *job)
     struct recorder_job *j = job;
 
     c->look_at = now + FLUSH_MS;
-    if (c->current == NULL && c->full == NULL)
-        begin_block(c, s->raft, &c->blocks[0]);
-    else if (c->full == NULL && c->current->inputs > 0)
-        switch_block(c, s->raft);
+    if (c->finished == 0 && c->current == NULL)
+        begin_block(c);
+    else if (c->finished == 0 && c->current->inputs > 0)
+        switch_block(c);
     j->recorder = c;
-    j->block = c->full;
+    j->block = c->finished > 0 ? block_at(c, 0) : NULL;
     atomic_store(&c->written, false);
     c->taken = j->block != NULL;
 }
@@ -143,23 +212,19 @@ static void recorder_work(void *job)
 {
     struct recorder_job *j = job;
 
-    j->err = write_block(j->recorder, j->block);
+    j->err = j->block != NULL ? write_block(&j->recorder->file, j->block) : 0;
     atomic_store(&j->recorder->written, true);
 }
 
-static uint64_t inputs_of(const struct recording_block *b)
-{
-    return b != NULL ? b->inputs : 0;
-}
-
-/* Blocks that were filled meanwhile are dropped too: their inputs follow the lost ones. */
+/* The other block, filled meanwhile, is dropped too: its inputs follow the lost ones. */
 static void note_error(struct recorder *c, raft_time now, int err)
 {
     if (c->err == 0)
-        log_warn("recording paused: file=%s error=\"%s\"", recording_file_path(c->file), err_text(err));
+        log_warn("recording paused: file=%s error=\"%s\"", c->file.path, err_text(err));
     c->err = err;
-    c->left_out += inputs_of(c->full) + inputs_of(c->next) + inputs_of(c->current);
-    c->full = c->next = c->current = NULL;
+    c->left_out += c->blocks[0].inputs + c->blocks[1].inputs;
+    c->finished = 0;
+    c->current = NULL;
     c->look_at = now + RETRY_MS;
 }
 
@@ -176,15 +241,14 @@ static void recorder_done(struct shared *s, raft_time now, void *job)
         return;
     }
     c->err = 0;
-    c->full = c->next;
-    c->next = NULL;
-    c->wants_state = c->wants_state || recording_file_is_full(c->file);
+    c->oldest++;
+    c->finished--;
+    c->wants_state = c->wants_state || c->file.size >= c->file.max;
     if (c->left_out > 0)
-        log_warn("recording resumed: file=%s inputs-left-out=%llu", recording_file_path(c->file),
-                 (unsigned long long)c->left_out);
+        log_warn("recording resumed: file=%s inputs-left-out=%llu", c->file.path, (unsigned long long)c->left_out);
     c->left_out = 0;
     if (c->current == NULL)
-        begin_block(c, s->raft, j->block);
+        begin_block(c);
 }
 
 const struct task_ops recorder_ops = {
@@ -199,6 +263,12 @@ const struct task_ops recorder_ops = {
 
 /* ---- open, close, abort ---- */
 
+static void write_blocks_from(struct recorder *c, unsigned place)
+{
+    for (; place < c->finished + (c->current != NULL); place++)
+        (void)write_block(&c->file, block_at(c, place));
+}
+
 /* Usually the thread that fails holds the lock. If not, a block may be inconsistent, and a replay
  * skips it. */
 static void on_abort(int number)
@@ -208,10 +278,7 @@ static void on_abort(int number)
     if (c != NULL) {
         for (unsigned i = 0; i < 1000 && c->taken && !atomic_load(&c->written); i++)
             (void)nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
-        if (!c->taken)
-            (void)write_block(c, c->full);
-        (void)write_block(c, c->next);
-        (void)write_block(c, c->current);
+        write_blocks_from(c, c->taken ? 1 : 0);
     }
     (void)signal(number, SIG_DFL);
     (void)raise(number);
@@ -219,20 +286,25 @@ static void on_abort(int number)
 
 int recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct why *why)
 {
-    struct recorder *c = NULL;
-    struct recording_file *file = NULL;
-    int err = recording_file_open(path, max_bytes, &file, why);
+    struct recorder *c = xcalloc(1, sizeof *c);
+    int err = ERR_TOO_LONG;
 
-    if (err != 0)
+    c->file.fd = -1;
+    c->file.max = max_bytes / 2;
+    if (path_add(c->file.path, path, "") == 0 && path_add(c->file.older, path, RECORDING_OLDER) == 0)
+        err = open_own(&c->file, why);
+    else
+        why_set(why, err, "the name of the file for -record is too long");
+    if (err != 0 && err != ERR_NO_SPACE) { /* there may be space later */
+        free(c);
         return err;
-    c = xcalloc(1, sizeof *c);
+    }
     c->shared = s;
-    c->file = file;
     c->run = clock_random();
     bytes_init(&c->members, MEMBERS_SIZE_MAX);
     for (unsigned i = 0; i < 2; i++)
         c->blocks[i].data = c->data[i];
-    begin_block(c, s->raft, &c->blocks[0]);
+    begin_block(c);
     s->recorder = c;
     raft_listen(s->raft, record_input, c);
     atomic_store(&active_recorder, c);
@@ -250,15 +322,13 @@ void recorder_close(struct shared *s)
     (void)signal(SIGABRT, SIG_DFL);
     atomic_store(&active_recorder, NULL);
     raft_listen(s->raft, NULL, NULL);
-    (void)write_block(c, c->full);
-    (void)write_block(c, c->next);
-    c->full = NULL;
+    write_blocks_from(c, 0);
     if (c->current != NULL) {
-        switch_block(c, s->raft); /* the empty block behind it has the hash of the final state */
-        (void)write_block(c, c->full);
-        (void)write_block(c, c->current);
+        begin_block(c); /* an empty block, which has the hash of the final state */
+        (void)write_block(&c->file, c->current);
     }
-    recording_file_close(c->file);
+    if (c->file.fd >= 0)
+        close(c->file.fd);
     bytes_clear(&c->members);
     free(c);
     s->recorder = NULL;
