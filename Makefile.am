@@ -34,7 +34,7 @@ AM_TESTS_ENVIRONMENT = \
 	CK_DEFAULT_TIMEOUT=$${CK_DEFAULT_TIMEOUT:-60}; export CK_DEFAULT_TIMEOUT; \
 	CK_FORK='$(CK_FORK)'; export CK_FORK; $(YIELD_ENVIRONMENT)
 
-# Threads that give way by chance (base/yield.h): a test's log says by which.
+# Threads that give way by chance (tests/yield.h): a test's log says by which.
 if YIELDS
 YIELD_ENVIRONMENT = \
 	RAFTD_YIELD_SEED=$${RAFTD_YIELD_SEED:-$$$$}; export RAFTD_YIELD_SEED; \
@@ -51,7 +51,7 @@ libbase_a_SOURCES = \
 	src/base/clock.c src/base/clock.h \
 	src/base/codec.c src/base/codec.h \
 	src/base/err.c src/base/err.h \
-	src/base/failpoint.c src/base/failpoint.h \
+	src/base/failpoint.h \
 	src/base/mutants.h \
 	src/base/notifier.c src/base/notifier.h \
 	src/base/eventcount.c src/base/eventcount.h \
@@ -60,9 +60,12 @@ libbase_a_SOURCES = \
 	src/base/profile.c src/base/profile.h \
 	src/base/text.c src/base/text.h
 if YIELDS
-libbase_a_SOURCES += src/base/yield.c src/base/yield.h
+libbase_a_SOURCES += tests/yield.c tests/yield.h
 else
-EXTRA_DIST += src/base/yield.c src/base/yield.h
+EXTRA_DIST += tests/yield.c tests/yield.h
+endif
+if FAILPOINTS
+libbase_a_SOURCES += tests/failpoint.c
 endif
 libbase_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 

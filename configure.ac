@@ -92,9 +92,10 @@ AS_IF([test "$enable_werror" != no], [RAFTD_CFLAGS="$RAFTD_CFLAGS -Werror"])
 AS_IF([test "$enable_invariants" != no], [RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -DRAFTD_INVARIANTS=1"])
 
 AS_IF([test "$enable_failpoints" != no], [RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -DRAFTD_FAILPOINTS=1"])
+AM_CONDITIONAL([FAILPOINTS], [test "$enable_failpoints" != no])
 
 # In front of each file, so that no caller of a lock needs to know of it.
-AS_IF([test "$enable_yields" != no], [RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -include base/yield.h"])
+AS_IF([test "$enable_yields" != no], [RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -include \$(top_srcdir)/tests/yield.h"])
 AM_CONDITIONAL([YIELDS], [test "$enable_yields" != no])
 
 FUZZ_LDFLAGS=

@@ -1,4 +1,4 @@
-#include "base/yield.h"
+#include "yield.h"
 
 #include <errno.h>
 #include <stdatomic.h>

@@ -1,11 +1,23 @@
+/* failpoint.c -- the effect of FAILPOINT (base/failpoint.h) in a build with --enable-failpoints.
+ *
+ * The environment variable FAILPOINT names a file that begins with a struct failpoint_order; it is
+ * mapped into memory, so a test may change it at any time. */
 #include "base/failpoint.h"
 
 #include <fcntl.h>
 #include <signal.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
+
+#define FAILPOINT_NAME_MAX 60
+
+struct failpoint_order {
+    char name[FAILPOINT_NAME_MAX]; /* "": none */
+    uint32_t passes;               /* the process ends at the Nth pass */
+};
 
 static struct failpoint_order none;
 static struct failpoint_order *order = &none;
