@@ -1,8 +1,5 @@
 #include "base/codec.h"
 
-#include <endian.h>
-#include <string.h>
-
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
@@ -87,8 +84,6 @@ void codec_bool(struct codec *c, bool *v)
     uint8_t byte = !c->decoding && *v;
 
     codec_u8(c, &byte);
-    if (!c->decoding)
-        return;
     codec_require(c, byte <= 1);
     *v = byte == 1;
 }

@@ -28,12 +28,6 @@
 #define POLL_MS       100         /* how often a blocked output is polled */
 #define FINAL_WAIT_MS 500         /* ms to wait for a blocked output when there is no thread */
 
-struct settings {
-    enum log_format format;
-    bool journal; /* stderr is connected to the systemd journal */
-    char name[64];
-};
-
 static _Atomic int threshold = LOG_LEVEL_INFO; /* read without the lock by every log_* */
 
 /* `lock` is a leaf: no other lock is taken under it, and no code under it waits for a disk or a
@@ -42,8 +36,10 @@ static struct {
     pthread_mutex_t lock;
     pthread_cond_t wake; /* the writing thread waits here for lines */
     pthread_t thread;
-    struct settings settings;
-    char queue[QUEUE_SIZE]; /* others only append, so the thread reads it without the lock */
+    enum log_format format;
+    bool journal; /* stderr is connected to the systemd journal */
+    char name[64];
+    uint8_t queue[QUEUE_SIZE]; /* others only append, so the thread reads it without the lock */
     size_t used;
     uint64_t dropped; /* lines lost since the last report */
     bool running;     /* the thread writes lines; else they are written at once */
@@ -52,7 +48,7 @@ static struct {
 } logger = {
     .lock = PTHREAD_MUTEX_INITIALIZER,
     .wake = PTHREAD_COND_INITIALIZER,
-    .settings = {.format = LOG_FORMAT_TEXT, .name = "raftd"},
+    .name = "raftd",
 };
 
 static const struct {
@@ -188,54 +184,50 @@ static void append_json_fields(struct bytes *out, const char *message)
     }
 }
 
-static void make_line(struct bytes *out, const struct settings *settings, enum log_level level, const char *message)
+/* Needs the lock. */
+static void make_line(struct bytes *out, enum log_level level, const char *message)
 {
     char time[32];
 
     clock_text(clock_wall_ns(), time, sizeof time);
-    if (settings->journal)
+    if (logger.journal)
         bytes_append_text(out, levels[level].priority);
-    switch (settings->format) {
+    switch (logger.format) {
     case LOG_FORMAT_TEXT:
         bytes_printf(out, "%s %s ", time, levels[level].label);
-        append_printable(out, view_of_text(settings->name));
+        append_printable(out, view_of_text(logger.name));
         bytes_append_text(out, ": ");
         append_printable(out, view_of_text(message));
         break;
     case LOG_FORMAT_JSON:
         bytes_printf(out, "{\"time\":\"%s\",\"level\":\"%s\",\"node\":\"", time, levels[level].name);
-        text_json_escape(out, view_of_text(settings->name));
+        text_json_escape(out, view_of_text(logger.name));
         bytes_append_char(out, '"');
         append_json_fields(out, message);
         bytes_append_char(out, '}');
         break;
     }
     bytes_append_char(out, '\n');
-    CHECK(!out->overflow);
 }
 
-/* ---- the queue; all functions need the lock ---- */
-
-static bool enqueue(struct view line)
+/* Makes a line in the free part of the queue; false: it does not fit. Needs the lock. */
+static bool enqueue(enum log_level level, const char *message)
 {
-    if (line.size > QUEUE_SIZE - logger.used)
-        return false;
-    memcpy(logger.queue + logger.used, line.data, line.size);
-    logger.used += line.size;
-    return true;
+    struct bytes queue = {.data = logger.queue, .size = logger.used, .capacity = QUEUE_SIZE, .limit = QUEUE_SIZE};
+
+    make_line(&queue, level, message);
+    if (!queue.overflow)
+        logger.used = queue.size;
+    return !queue.overflow;
 }
 
 static void report_dropped(void)
 {
-    struct bytes line;
     char message[80];
 
-    bytes_init(&line, LINE_LIMIT);
     snprintf(message, sizeof message, "log lines dropped: count=%llu", (unsigned long long)logger.dropped);
-    make_line(&line, &logger.settings, LOG_LEVEL_WARN, message);
-    if (enqueue(bytes_view(&line)))
+    if (enqueue(LOG_LEVEL_WARN, message))
         logger.dropped = 0;
-    bytes_clear(&line);
 }
 
 /* ---- the writing thread ---- */
@@ -309,9 +301,9 @@ void logger_configure(enum log_level level, enum log_format format, const char *
     bool journal = is_journal(STDERR_FILENO);
 
     pthread_mutex_lock(&logger.lock);
-    logger.settings.format = format;
-    logger.settings.journal = journal;
-    snprintf(logger.settings.name, sizeof logger.settings.name, "%s", name != NULL ? name : "raftd");
+    logger.format = format;
+    logger.journal = journal;
+    snprintf(logger.name, sizeof logger.name, "%s", name != NULL ? name : "raftd");
     pthread_mutex_unlock(&logger.lock);
     atomic_store_explicit(&threshold, (int)level, memory_order_relaxed);
 }
@@ -371,30 +363,21 @@ void logger_write(enum log_level level, const char *format, ...)
 {
     int saved_errno = errno;
     char message[MESSAGE_SIZE];
-    struct settings settings;
-    struct bytes line;
+    struct bytes line = {.limit = LINE_LIMIT};
     va_list args;
-    bool running;
 
     va_start(args, format);
     vsnprintf(message, sizeof message, format, args);
     va_end(args);
     pthread_mutex_lock(&logger.lock);
-    settings = logger.settings;
+    if (!logger.running)
+        make_line(&line, level, message);
+    else if (!enqueue(level, message))
+        logger.dropped++;
+    pthread_cond_signal(&logger.wake);
     pthread_mutex_unlock(&logger.lock);
-    bytes_init(&line, LINE_LIMIT);
-    make_line(&line, &settings, level, message);
-
-    pthread_mutex_lock(&logger.lock);
-    running = logger.running;
-    if (running) {
-        if (!enqueue(bytes_view(&line)))
-            logger.dropped++;
-        pthread_cond_signal(&logger.wake);
-    }
-    pthread_mutex_unlock(&logger.lock);
-    if (!running)
-        write_at_once(bytes_view(&line));
+    CHECK(!line.overflow);
+    write_at_once(bytes_view(&line));
     bytes_clear(&line);
     errno = saved_errno;
 }

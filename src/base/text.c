@@ -281,18 +281,14 @@ static bool is_ipv6(const char *host)
 
 static int parse_host(const char *start, size_t length, struct address *out)
 {
-    int err;
+    const bool v6 = length > 0 && *start == '[';
+    const struct view host = length > 0 ? view_of(start, length) : view_of_text("localhost");
 
-    if (length == 0)
-        return text_copy(out->host, sizeof out->host, view_of_text("localhost"));
-    if (*start != '[') {
-        err = text_copy(out->host, sizeof out->host, view_of(start, length));
-        return err != 0 ? err : consists_of(out->host, NAME_CHARS) ? 0 : ERR_INVALID;
-    }
-    if (length < 3 || start[length - 1] != ']')
+    if (v6 && (length < 3 || start[length - 1] != ']'))
         return ERR_INVALID;
-    err = text_copy(out->host, sizeof out->host, view_of(start + 1, length - 2));
-    return err != 0 ? err : is_ipv6(out->host) ? 0 : ERR_INVALID;
+    if (text_copy(out->host, sizeof out->host, v6 ? view_of(start + 1, length - 2) : host) != 0)
+        return ERR_TOO_LONG;
+    return (v6 ? is_ipv6(out->host) : consists_of(out->host, NAME_CHARS)) ? 0 : ERR_INVALID;
 }
 
 int address_parse_typed(const char *text, uint16_t otherwise, struct address *out)

@@ -18,17 +18,6 @@ void entry_position_walk(struct codec *c, uint64_t *index_or_term)
     codec_require(c, *index_or_term < ENTRY_POSITION_LIMIT);
 }
 
-static struct entry *allocate(uint32_t payload_size)
-{
-    uint32_t size = ENTRY_HEADER_SIZE + payload_size;
-    struct entry *e = xmalloc(sizeof *e + size);
-
-    atomic_init(&e->refs, 1);
-    e->size = size;
-    e->payload_checksum = 0;
-    return e;
-}
-
 /* The position, size and type, bound to the payload: a header in front of another entry's payload
  * does not verify. */
 static uint64_t header_checksum(const uint8_t *bytes, uint64_t payload_checksum)
@@ -40,8 +29,11 @@ struct entry *entry_new(enum raft_entry_type type, uint32_t payload_size)
 {
     CHECK(payload_size <= ENTRY_PAYLOAD_MAX);
 
-    struct entry *e = allocate(payload_size);
+    struct entry *e = xmalloc(sizeof *e + ENTRY_HEADER_SIZE + payload_size);
 
+    atomic_init(&e->refs, 1);
+    e->size = ENTRY_HEADER_SIZE + payload_size;
+    e->payload_checksum = 0;
     memset(e->bytes, 0, ENTRY_HEADER_SIZE);
     codec_put_u32(e->bytes + AT_SIZE, payload_size);
     e->bytes[AT_TYPE] = (uint8_t)type;
@@ -137,7 +129,7 @@ int entry_decode(struct view *in, struct entry **out)
     if (!header_valid(bytes, payload_size))
         return ERR_MALFORMED;
 
-    struct entry *e = allocate(payload_size);
+    struct entry *e = entry_new((enum raft_entry_type)bytes[AT_TYPE], payload_size);
 
     e->payload_checksum = payload_checksum;
     memcpy(e->bytes, bytes, e->size);
