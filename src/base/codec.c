@@ -46,15 +46,10 @@ static void put(struct codec *c, const void *data, size_t size)
 static inline uint64_t integer(struct codec *c, uint64_t v, size_t size)
 {
     uint64_t little = htole64(v);
+    const uint8_t *p = c->decoding ? take(c, size) : NULL;
 
-    if (c->decoding) {
-        const uint8_t *p = take(c, size);
-
-        little = 0;
-        if (p != NULL)
-            memcpy(&little, p, size);
-        return le64toh(little);
-    }
+    if (c->decoding)
+        return p != NULL ? codec_get(p, size) : 0;
     put(c, &little, size);
     return v;
 }

@@ -64,47 +64,26 @@ int codec_finish_to(const struct codec *c, void *out, const void *decoded, size_
         return codec_finish_to(&c, out, &decoded, sizeof decoded);                                                     \
     }
 
-/* Single integers without a cursor. */
-static inline uint16_t codec_get_u16(const void *p)
+/* Single integers of up to 8 bytes, without a cursor. */
+static inline uint64_t codec_get(const void *p, size_t size)
 {
-    uint16_t v;
+    uint64_t v = 0;
 
-    memcpy(&v, p, sizeof v);
-    return le16toh(v);
-}
-
-static inline uint32_t codec_get_u32(const void *p)
-{
-    uint32_t v;
-
-    memcpy(&v, p, sizeof v);
-    return le32toh(v);
-}
-
-static inline uint64_t codec_get_u64(const void *p)
-{
-    uint64_t v;
-
-    memcpy(&v, p, sizeof v);
+    memcpy(&v, p, size);
     return le64toh(v);
 }
 
-static inline void codec_put_u16(void *p, uint16_t v)
-{
-    v = htole16(v);
-    memcpy(p, &v, sizeof v);
-}
-
-static inline void codec_put_u32(void *p, uint32_t v)
-{
-    v = htole32(v);
-    memcpy(p, &v, sizeof v);
-}
-
-static inline void codec_put_u64(void *p, uint64_t v)
+static inline void codec_put(void *p, uint64_t v, size_t size)
 {
     v = htole64(v);
-    memcpy(p, &v, sizeof v);
+    memcpy(p, &v, size);
 }
+
+#define codec_get_u16(p)    ((uint16_t)codec_get(p, 2))
+#define codec_get_u32(p)    ((uint32_t)codec_get(p, 4))
+#define codec_get_u64(p)    codec_get(p, 8)
+#define codec_put_u16(p, v) codec_put(p, (uint16_t){v}, 2)
+#define codec_put_u32(p, v) codec_put(p, (uint32_t){v}, 4)
+#define codec_put_u64(p, v) codec_put(p, v, 8)
 
 #endif
