@@ -36,9 +36,7 @@ bool config_valid(const struct raft_config *c)
 {
     if (c == NULL || c->count == 0 || c->count > RAFT_MEMBERS_MAX)
         return false;
-    for (unsigned i = 0; i < c->count; i++) {
-        const struct raft_member *m = &c->members[i];
-
+    for (const struct raft_member *m = c->members; m < c->members + c->count; m++) {
         if (m->id == 0 || config_find(c, m->id) != m)
             return false;
         if (m->role != RAFT_VOTER && m->role != RAFT_LEARNER)
@@ -121,10 +119,7 @@ const struct progress *progress_look(const struct raft *r, raft_id id)
 
 struct progress *progress_find(struct raft *r, raft_id id)
 {
-    for (unsigned i = 0; i < r->peer_count; i++)
-        if (r->peers[i].id == id)
-            return &r->peers[i];
-    return NULL;
+    return (struct progress *)(uintptr_t)progress_look(r, id);
 }
 
 /* A full table has at least PEERS_MAX - RAFT_MEMBERS_MAX non-members, so one slot can always be
@@ -133,9 +128,7 @@ static struct progress *peer_to_forget(struct raft *r)
 {
     struct progress *oldest = NULL;
 
-    for (unsigned i = 0; i < r->peer_count; i++) {
-        struct progress *p = &r->peers[i];
-
+    for (struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
         if (!p->member && (oldest == NULL || p->used < oldest->used))
             oldest = p;
     }
@@ -205,8 +198,7 @@ void config_adopt(struct raft *r, raft_index index, const struct raft_config *c)
 {
     assert(index > r->latest.index);
     r->committed = r->latest; /* it is committed, else the leader would not have proposed another */
-    r->latest.config = *c;
-    r->latest.index = index;
+    r->latest = (struct placed_config){*c, index};
     in_force(r);
 }
 
@@ -234,10 +226,8 @@ void config_installed(struct raft *r, const struct raft_config *c, raft_index in
 
     /* If the log was reset, the snapshot's configuration is the only valid one: those before it
      * came from a leader that conflicts with it. */
-    if (log_is_gone || index >= r->committed.index) {
-        r->committed.config = *c;
-        r->committed.index = index;
-    }
+    if (log_is_gone || index >= r->committed.index)
+        r->committed = (struct placed_config){*c, index};
     if (log_is_gone || r->latest.index < r->committed.index)
         r->latest = r->committed;
     in_force(r);

@@ -16,15 +16,6 @@ static uint32_t rng_next(struct raft *r)
     return (shifted >> rot) | (shifted << ((32 - rot) & 31));
 }
 
-static void rng_seed(struct raft *r, uint64_t seed)
-{
-    r->rng_state = 0;
-    r->rng_stream = r->self << 1 | 1; /* members with the same seed still differ */
-    rng_next(r);
-    r->rng_state += seed;
-    rng_next(r);
-}
-
 void timer_reset(struct raft *r)
 {
     r->election_at = r->now + r->election_ms + rng_next(r) % r->election_ms; /* [paper 5.2] */
@@ -36,9 +27,7 @@ void timer_in_turn(struct raft *r, raft_time first, raft_id loser)
     const struct raft_config *c = config_in_force(r);
     raft_time at = first;
 
-    for (unsigned i = 0; i < c->count; i++) {
-        const struct raft_member *m = &c->members[i];
-
+    for (const struct raft_member *m = c->members; m < c->members + c->count; m++) {
         if (m->role == RAFT_VOTER && m->id < r->self && m->id != r->leader && m->id != loser)
             at += 1 + r->election_ms / TURN_PART;
     }
@@ -60,7 +49,9 @@ struct raft *raft_new(raft_id self, uint64_t seed, raft_time election_ms, raft_t
     r->heartbeat_ms = heartbeat_ms;
     r->role = RAFT_FOLLOWER;
     r->seen = &r->seen_before;
-    rng_seed(r, seed);
+    r->rng_stream = self << 1 | 1; /* members with the same seed still differ */
+    r->rng_state = r->rng_stream + seed;
+    rng_next(r);
     /* Tickets differ from those before a restart: a late response to a read from before the crash
      * must not match a read of this run. */
     r->ticket = (uint64_t)rng_next(r) << 20 | 1;
@@ -82,8 +73,7 @@ void raft_recover(struct raft *r, struct raft_hard_state hard, struct raft_pos b
     terms_reset(&r->terms, base);
     r->keep = base;
     r->kept = base.index;
-    r->committed.config = *c;
-    r->committed.index = config_index;
+    r->committed = (struct placed_config){*c, config_index};
     r->latest = r->committed;
 }
 
@@ -102,8 +92,7 @@ void raft_recover_config(struct raft *r, raft_index index, const struct raft_con
     if (index <= r->latest.index)
         return; /* the store has it already */
     r->committed = r->latest;
-    r->latest.config = *c;
-    r->latest.index = index;
+    r->latest = (struct placed_config){*c, index};
 }
 
 void raft_start(struct raft *r, raft_time now, raft_index last, raft_index applied)
@@ -158,18 +147,6 @@ bool hard_state_saved(const struct raft *r)
     return r->saved.term == r->term && r->saved.vote == r->vote;
 }
 
-/* Pending responses belong to the old term. */
-static void drop_pending_responses(struct raft *r)
-{
-    for (unsigned i = 0; i < r->peer_count; i++) {
-        struct progress *p = &r->peers[i];
-
-        memset(&p->voted, 0, sizeof p->voted);
-        memset(&p->ack, 0, sizeof p->ack);
-        p->timeout_now = false;
-    }
-}
-
 void term_raise(struct raft *r, raft_term term)
 {
     assert(term > r->term);
@@ -180,7 +157,12 @@ void term_raise(struct raft *r, raft_term term)
     r->vote = 0;
     r->leader = 0;
     r->matched = 0; /* the log of the new leader may differ from the old one's */
-    drop_pending_responses(r);
+    /* Pending responses belong to the old term. */
+    for (struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
+        memset(&p->voted, 0, sizeof p->voted);
+        memset(&p->ack, 0, sizeof p->ack);
+        p->timeout_now = false;
+    }
     reads_lose(r);
 }
 

@@ -297,7 +297,6 @@ void election_asked(struct raft *r, const struct raft_message *m);
 void election_answered(struct raft *r, const struct raft_message *m);
 void election_count(struct raft *r); /* handles a quorum of votes */
 raft_time election_due(const struct raft *r, const struct progress *p);
-void election_request(const struct raft *r, struct raft_message *m);
 
 /* leader.c */
 void leader_begin(struct raft *r);

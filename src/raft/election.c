@@ -6,13 +6,6 @@
  * leader. */
 #include "raft/core.h"
 
-static bool may_start_election(const struct raft *r)
-{
-    /* While the term is not durable, no peer knows of this candidacy; another election would not be
-     * heard either. */
-    return may_lead(r) && hard_state_saved(r) && !disk_hangs(r);
-}
-
 static uint64_t has_granted(const struct progress *p)
 {
     return p->granted;
@@ -33,9 +26,7 @@ static bool quorum_grants(const struct raft *r)
 
 static void reset_votes(struct raft *r)
 {
-    for (unsigned i = 0; i < r->peer_count; i++) {
-        struct progress *p = &r->peers[i];
-
+    for (struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
         p->granted = false;
         p->refused = false;
         p->grants = 0;
@@ -55,16 +46,6 @@ void election_start(struct raft *r)
     raft_note(r, RAFT_EVENT_CANDIDATE, 0, config_voters(config_in_force(r)) / 2 + 1);
 }
 
-static void request_prevotes(struct raft *r, raft_id lost)
-{
-    r->role = RAFT_PRECANDIDATE;
-    reset_votes(r);
-    r->tries++;
-    if ((r->tries & (r->tries - 1)) == 0) /* a partitioned member tries for hours */
-        raft_note(r, RAFT_EVENT_PRECANDIDATE, lost, r->terms.last);
-    election_count(r);
-}
-
 void election_timeout(struct raft *r)
 {
     raft_id lost = r->leader;
@@ -72,8 +53,16 @@ void election_timeout(struct raft *r)
     if (lost != 0)
         become_follower(r, r->term, 0);
     timer_reset(r);
-    if (may_start_election(r))
-        request_prevotes(r, lost);
+    /* While the term is not durable, no peer knows of this candidacy; another election would not be
+     * heard either. */
+    if (!may_lead(r) || !hard_state_saved(r) || disk_hangs(r))
+        return;
+    r->role = RAFT_PRECANDIDATE;
+    reset_votes(r);
+    r->tries++;
+    if ((r->tries & (r->tries - 1)) == 0) /* a partitioned member tries for hours */
+        raft_note(r, RAFT_EVENT_PRECANDIDATE, lost, r->terms.last);
+    election_count(r);
 }
 
 void election_count(struct raft *r)
@@ -177,9 +166,7 @@ static bool may_win(const struct raft *r)
 {
     unsigned votes = 1;
 
-    for (unsigned i = 0; i < r->peer_count; i++) {
-        const struct progress *p = &r->peers[i];
-
+    for (const struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
         if (config_has_voter(config_in_force(r), p->id))
             votes += p->granted || (!p->refused && p->not_before <= r->now);
     }
@@ -220,12 +207,4 @@ raft_time election_due(const struct raft *r, const struct progress *p)
     if (p->granted || p->refused || !config_has_voter(config_in_force(r), p->id))
         return RAFT_NEVER;
     return p->vote_at;
-}
-
-void election_request(const struct raft *r, struct raft_message *m)
-{
-    m->vote.pre = r->role == RAFT_PRECANDIDATE;
-    m->term = m->vote.pre ? r->term + 1 : r->term;
-    m->vote.transfer = r->transfer && !m->vote.pre;
-    m->vote.last = terms_last(&r->terms);
 }

@@ -141,13 +141,6 @@ static void follow_commit(struct raft *r, raft_index commit)
     commit_to(r, least(commit, MUTANT(COMMIT_BEYOND) ? r->terms.last : r->matched));
 }
 
-/* An immediate response shows that this member is alive and confirms the read round. Otherwise one
- * response after the disk write is enough. */
-static bool answer_at_once(const struct raft *r, const struct raft_message *m, const struct progress *p, bool took)
-{
-    return !took || m->append.round > p->ack.round || r->now >= p->ack.at + r->heartbeat_ms;
-}
-
 /* No valid leader conflicts with a committed entry, nor with one that matched its own log
  * before. */
 static bool conflicts_with_committed(const struct raft *r, raft_index first)
@@ -173,7 +166,9 @@ static void refuse(struct raft *r, const struct raft_message *m)
 static void acknowledge(struct raft *r, const struct raft_message *m, bool took)
 {
     struct progress *p = progress_slot(r, m->from);
-    bool at_once = p->ack.pending || answer_at_once(r, m, p, took);
+    /* An immediate response shows that this member is alive and confirms the read round. Otherwise
+     * one response after the disk write is enough. */
+    bool at_once = p->ack.pending || !took || m->append.round > p->ack.round || r->now >= p->ack.at + r->heartbeat_ms;
 
     r->refused = 0;
     p->ack.round = most(p->ack.round, m->append.round);

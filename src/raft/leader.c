@@ -72,9 +72,7 @@ static const struct progress *best_target(const struct raft *r)
 {
     const struct progress *best = NULL;
 
-    for (unsigned i = 0; i < r->peer_count; i++) {
-        const struct progress *p = &r->peers[i];
-
+    for (const struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
         if (!p->member || !config_has_voter(config_in_force(r), p->id))
             continue;
         if (best == NULL || better_target(r, p, best))

@@ -77,15 +77,6 @@ static void progress_probe(struct raft *r, struct progress *p, raft_index next)
     thrifty_suspend(r);
 }
 
-static void replicate(struct raft *r, struct progress *p)
-{
-    if (p->snapshot.index != 0)
-        p->recovering = true;
-    p->state = RAFT_REPLICATE;
-    p->snapshot = (struct raft_pos){.index = 0};
-    raft_note(r, RAFT_EVENT_REPLICATE, p->id, p->match);
-}
-
 void progress_begin(struct raft *r, struct progress *p)
 {
     p->match = 0;
@@ -134,21 +125,19 @@ void progress_acked(struct raft *r, struct progress *p, raft_index index)
     p->match = index;
     p->next = most(p->next, index + 1);
     catch_up_round(r, p);
-    switch (p->state) {
-    case RAFT_PROBE:
-        /* The probe was accepted with its entries, durable or not: go on after them. */
-        if (p->window.count > 0)
-            p->next = most(p->next, p->window.ring[p->window.head].last + 1);
-        replicate(r, p);
-        break;
-    case RAFT_REPLICATE:
-        break;
-    case RAFT_NEEDS_SNAPSHOT:
+    /* The probe was accepted with its entries, durable or not: go on after them. */
+    if (p->state == RAFT_PROBE && p->window.count > 0)
+        p->next = most(p->next, p->window.ring[p->window.head].last + 1);
+    if (p->state == RAFT_NEEDS_SNAPSHOT) {
         if (index < r->terms.base.index)
             return;
         p->next = index + 1;
-        replicate(r, p);
-        break;
+    }
+    if (p->state != RAFT_REPLICATE) {
+        p->recovering = p->recovering || p->snapshot.index != 0;
+        p->state = RAFT_REPLICATE;
+        p->snapshot = (struct raft_pos){.index = 0};
+        raft_note(r, RAFT_EVENT_REPLICATE, p->id, p->match);
     }
     window_pop(&p->window, p->match);
 }
@@ -173,20 +162,15 @@ void progress_refused(struct raft *r, struct progress *p, raft_index index, raft
 
 /* ---- what to send ---- */
 
-static unsigned entries_to_send(const struct raft *r, const struct progress *p)
+void progress_message(const struct raft *r, const struct progress *p, struct raft_message *m)
 {
     bool may_send = (p->state == RAFT_PROBE && !p->probed) || (p->state == RAFT_REPLICATE && window_open(&p->window));
 
-    return may_send ? (unsigned)least(r->terms.last + 1 - p->next, RAFT_APPEND_MAX) : 0;
-}
-
-void progress_message(const struct raft *r, const struct progress *p, struct raft_message *m)
-{
     m->append.prev.index = p->next - 1;
     m->append.prev.term = terms_at(&r->terms, p->next - 1);
     m->append.commit = r->commit;
     m->append.round = r->ticket; /* the newest, so that one response confirms all waiting reads */
-    m->append.count = entries_to_send(r, p);
+    m->append.count = may_send ? (unsigned)least(r->terms.last + 1 - p->next, RAFT_APPEND_MAX) : 0;
 }
 
 bool progress_sending(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes)

@@ -16,14 +16,9 @@
  * round is in flight. */
 #include "raft/core.h"
 
-static uint64_t ready_until(const struct raft *r)
-{
-    return r->ready_count == 0 ? 0 : r->ready[r->ready_count - 1].until;
-}
-
 static uint64_t resolved_until(const struct raft *r)
 {
-    return most(ready_until(r), r->lost);
+    return r->ready_count == 0 ? r->lost : most(r->ready[r->ready_count - 1].until, r->lost);
 }
 
 static bool waiting(const struct raft *r)

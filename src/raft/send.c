@@ -26,8 +26,8 @@ static raft_time type_due(const struct raft *r, const struct progress *p, enum r
         return reads_ask_due(r, p);
     case RAFT_APPEND:
         return progress_due(r, p);
-    case RAFT_SNAPSHOT:
-        break;
+    case RAFT_SNAPSHOT: /* the caller makes it, so by_priority does not have it */
+        return leader_serves(r, p) && p->state == RAFT_NEEDS_SNAPSHOT ? 0 : RAFT_NEVER;
     }
     return RAFT_NEVER;
 }
@@ -63,7 +63,10 @@ static void make(const struct raft *r, const struct progress *p, enum raft_messa
         (void)reads_answer(r, p, &m->read.index);
         break;
     case RAFT_VOTE:
-        election_request(r, m);
+        m->vote.pre = r->role == RAFT_PRECANDIDATE;
+        m->term = m->vote.pre ? r->term + 1 : r->term;
+        m->vote.transfer = r->transfer && !m->vote.pre;
+        m->vote.last = terms_last(&r->terms);
         break;
     case RAFT_READ_INDEX:
         m->read.ticket = r->ticket;
@@ -84,12 +87,9 @@ void raft_next_message(const struct raft *r, raft_time now, raft_id peer, struct
     *m = (struct raft_message){.from = r->self, .to = peer};
     if (raft_send_due(r, peer) > now)
         return;
-    for (unsigned i = 0; i < TYPES; i++) {
-        if (type_due(r, p, by_priority[i]) > now)
-            continue;
-        make(r, p, by_priority[i], m);
-        return;
-    }
+    for (unsigned i = 0; i < TYPES && m->type == 0; i++)
+        if (type_due(r, p, by_priority[i]) <= now)
+            make(r, p, by_priority[i], m);
 }
 
 /* Whether we would still send this message, by the current state. */
@@ -120,15 +120,13 @@ static bool is_current(const struct raft *r, const struct progress *p, const str
     case RAFT_APPEND:
         return true;
     case RAFT_SNAPSHOT:
-        break;
+        return m->snapshot.pos.index >= r->terms.base.index; /* else later entries were compacted */
     }
     return false;
 }
 
 static bool mark_sent(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes)
 {
-    if (!is_current(r, p, m))
-        return false;
     switch (m->type) {
     case RAFT_VOTED:
         p->voted.pending = false;
@@ -158,19 +156,9 @@ static bool mark_sent(struct raft *r, struct progress *p, const struct raft_mess
     case RAFT_APPEND:
         return progress_sending(r, p, m, bytes);
     case RAFT_SNAPSHOT:
-        return false;
+        p->snapshot = m->snapshot.pos; /* entries after it are kept until the peer has them */
+        break;
     }
-    return true;
-}
-
-/* A snapshot is sent to the peer: entries after its position are kept until the peer has them. */
-static bool snapshot_sending(const struct raft *r, struct progress *p, const struct raft_message *m)
-{
-    if (!leader_serves(r, p) || m->term != r->term || p->state != RAFT_NEEDS_SNAPSHOT)
-        return false;
-    if (m->snapshot.pos.index < r->terms.base.index)
-        return false; /* too old: entries after it were compacted */
-    p->snapshot = m->snapshot.pos;
     return true;
 }
 
@@ -183,5 +171,5 @@ bool raft_sending(struct raft *r, raft_time now, const struct raft_message *m, u
         return false;
     if (p->removed_at != 0 && r->now >= p->removed_until)
         p->removed_at = 0; /* it had enough time to learn of its removal */
-    return m->type == RAFT_SNAPSHOT ? snapshot_sending(r, p, m) : mark_sent(r, p, m, bytes);
+    return is_current(r, p, m) && mark_sent(r, p, m, bytes);
 }

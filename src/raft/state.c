@@ -133,9 +133,7 @@ uint32_t raft_digest(const struct raft *r)
         sum = mix(sum, field_get(&changing_fields[i], r), &k);
     sum = mix(sum, r->ready_count, &k);
     sum = mix(sum, r->peer_count, &k);
-    for (unsigned i = 0; i < r->peer_count; i++) {
-        const struct progress *p = &r->peers[i];
-
+    for (const struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
         sum = mix(sum, p->match, &k);
         sum = mix(sum, p->next, &k);
         sum = mix(sum, p->append_at, &k);

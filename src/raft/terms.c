@@ -101,25 +101,10 @@ void terms_forget(struct terms *t, raft_index index)
 
 raft_index terms_find(const struct terms *t, raft_index limit, raft_term term)
 {
-    unsigned low = 0, high;
-
     limit = least(limit, t->last);
-    if (limit < t->base.index)
-        return limit;
-    if (terms_at(t, limit) <= term)
-        return limit;
-    high = runs_until(t, limit);
-    while (low < high) { /* finds the first run with a higher term; the result is just before it */
-        unsigned mid = low + (high - low) / 2;
-
-        if (run_at(t, mid)->term <= term)
-            low = mid + 1;
-        else
-            high = mid;
-    }
-    if (t->base.term > term)
+    if (limit >= t->base.index && t->base.term > term)
         return t->base.index - 1;
-    if (low == t->count)
-        return limit;
-    return most(run_at(t, low)->index - 1, t->base.index);
+    for (unsigned n = runs_until(t, limit); limit > t->base.index && run_at(t, n - 1)->term > term; n--)
+        limit = most(run_at(t, n - 1)->index - 1, t->base.index);
+    return limit;
 }

@@ -63,9 +63,7 @@ void thrifty_answered(struct raft *r, struct progress *p)
     if (p->state != RAFT_REPLICATE)
         return;
     p->thrifty = true;
-    for (unsigned i = 0; i < r->peer_count; i++) {
-        struct progress *q = &r->peers[i];
-
+    for (struct progress *q = r->peers; q < r->peers + r->peer_count; q++) {
         if (!is_needed(r, q))
             continue;
         count++;
