@@ -80,7 +80,6 @@ libraft_a_SOURCES = \
 	src/raft/follower.c \
 	src/raft/input.c src/raft/input.h \
 	src/raft/leader.c \
-	src/raft/mutants.h \
 	src/raft/progress.c \
 	src/raft/raft.h \
 	src/raft/reads.c \
@@ -305,7 +304,7 @@ EXPLORE_SOURCES = tests/raft/explore.c tests/raft/explore_member.c tests/raft/ex
 tests_raft_explore_SOURCES = $(EXPLORE_SOURCES)
 tests_raft_explore_LDADD = libraft.a libbase.a $(XXHASH_LIBS)
 tests_raft_explore_mutant_SOURCES = $(EXPLORE_SOURCES)
-tests_raft_explore_mutant_CPPFLAGS = $(AM_CPPFLAGS) -DRAFT_MUTANT
+tests_raft_explore_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT)
 tests_raft_explore_mutant_LDADD = libraft_mutant.a libbase.a $(XXHASH_LIBS)
 dist_check_SCRIPTS += tests/raft/explore.sh
 
@@ -565,14 +564,17 @@ tests/sim/mutants.log tests/sim/scripts.log: tests/sim/raftsim_mutant$(EXEEXT)
 tests_sim_raftsim_SOURCES = tests/sim/raftsim.c tests/mutants.h
 tests_sim_raftsim_LDADD = $(SIM_ADD)
 
+RAFT_MUTANT = -DRAFT_MUTANT -include $(top_srcdir)/tests/raft_mutants.h
+SERVER_MUTANT = -DSERVER_MUTANT -include $(top_srcdir)/tests/server_mutants.h
+EXTRA_DIST += tests/raft_mutants.h tests/server_mutants.h
 # The core with rules that can be broken, for raftsim_mutant alone.
 check_LIBRARIES += libraft_mutant.a
 libraft_mutant_a_SOURCES = $(libraft_a_SOURCES)
-libraft_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) -DRAFT_MUTANT
+libraft_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT)
 # And its roles: those that the simulator uses.
 check_LIBRARIES += libtasks_mutant.a
 libtasks_mutant_a_SOURCES = $(SIM_TASKS)
-libtasks_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) -DSERVER_MUTANT
+libtasks_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(SERVER_MUTANT)
 SIM_TASKS = \
 	src/server/tasks/applier.c src/server/tasks/scrubber.c src/server/state/integrity.c \
 	src/server/state/change.c \
@@ -595,7 +597,7 @@ SIM_TASKS = \
 	src/server/tasks/writer.c
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
 	src/store/kv_command.c src/store/kv_decide.c src/wire/feed.c
-tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) -DRAFT_MUTANT -DSERVER_MUTANT
+tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT) $(SERVER_MUTANT)
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS)
 
 check_PROGRAMS += tests/sim/test_checkers tests/sim/test_story tests/sim/test_scenario

@@ -20,7 +20,7 @@ while IFS=: read -r file test; do
 done < <(grep -roE 'START_TEST\([A-Za-z0-9_]+' --include='*.c' tests | sed 's/START_TEST(//')
 while IFS= read -r mutant; do
     known[sim/mutants.sh:$mutant]=yes
-done < <(sed -nE 's/^ *X\(([A-Z0-9_]+),.*/\1/p' src/raft/mutants.h src/base/mutants.h)
+done < <(sed -nE 's/^ *X\(([A-Z0-9_]+),.*/\1/p' tests/raft_mutants.h tests/server_mutants.h)
 
 # For each line of the catalogue, including the indented lines below it: its name and the tests in
 # it, or "Cannot be:".

@@ -1,4 +1,4 @@
-/* mutants.h -- chooses the mutant of a test program by its name (raft/mutants.h, base/mutants.h).
+/* mutants.h -- chooses the mutant of a test program by its name (raft_mutants.h, server_mutants.h).
  *
  * Include it only in the file with main: it defines the variables that the rules read. */
 #ifndef TESTS_MUTANTS_H
@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <string.h>
 
-#include "base/mutants.h"
-#include "raft/mutants.h"
+#include "raft_mutants.h"
+#include "server_mutants.h"
 
 #ifdef RAFT_MUTANT
 int raft_mutant;

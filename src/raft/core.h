@@ -12,11 +12,15 @@
 #include <stdint.h>
 
 #include "raft/input.h"
-#include "raft/mutants.h"
 #include "raft/raft.h"
 
 #ifdef NDEBUG
 #error "build without NDEBUG: the assertions stop a process whose state is wrong"
+#endif
+
+/* Marks a rule that a test build can break (tests/raft_mutants.h). */
+#ifndef RAFT_MUTANT
+#define MUTANT(name) false
 #endif
 
 #define TERMS_MAX 1024 /* runs of entries of the same term */

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs each mutant of src/raft/mutants.h and src/base/mutants.h in the simulator: some seed must
-# fail. The log is a table: mutant, number of seeds and events, the check that failed, and the
+# Runs each mutant of tests/raft_mutants.h and tests/server_mutants.h in the simulator: some seed
+# must fail. The log is a table: mutant, number of seeds and events, the check that failed, and the
 # broken rule. SEEDS: how many seeds a mutant may survive.
 set -eu
 cd "${top_builddir:-.}"

@@ -1,11 +1,10 @@
-/* mutants.h -- rules that a test build can break, one at a time, to prove that the simulator
- * detects it.
+/* raft_mutants.h -- rules of the core that a test build can break, one at a time, to prove
+ * that the simulator detects it.
  *
- * Only a build with RAFT_MUTANT has them: it defines `int raft_mutant` and sets it to one of the
- * names below (0: none). In every other build MUTANT(x) is the constant false, and the compiler
- * drops it. */
-#ifndef RAFT_MUTANTS_H
-#define RAFT_MUTANTS_H
+ * A build with RAFT_MUTANT includes this before each source file. Its program defines
+ * `int raft_mutant` and sets it to one of the names below (0: none). */
+#ifndef TESTS_RAFT_MUTANTS_H
+#define TESTS_RAFT_MUTANTS_H
 
 /* X(name, the broken rule). The enum and the texts are generated from this list. */
 #define RAFT_MUTANTS(X)                                                                                                \
@@ -49,8 +48,6 @@ enum raft_mutant_name { RAFT_MUTANT_NONE, RAFT_MUTANTS(RAFT_MUTANT_NAME) RAFT_MU
 #ifdef RAFT_MUTANT
 extern int raft_mutant;
 #define MUTANT(name) (raft_mutant == RAFT_MUTANT_##name)
-#else
-#define MUTANT(name) false
 #endif
 
 #endif

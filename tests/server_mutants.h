@@ -1,0 +1,56 @@
+/* server_mutants.h -- rules of the server that a test build can break, one at a time, to prove
+ * that the simulator detects it.
+ *
+ * A build with SERVER_MUTANT includes this before each source file. Its program defines
+ * `int server_mutant` and sets it to one of the names below (0: none). */
+#ifndef TESTS_SERVER_MUTANTS_H
+#define TESTS_SERVER_MUTANTS_H
+
+/* X(name, what is broken): the list exists once; the enum and the texts are made of it. */
+#define SERVER_MUTANTS(X)                                                                                              \
+    X(ANSWER_ANY_TERM, "a write is answered although another leader's entry took its place")                           \
+    X(READ_UNCOMMITTED, "a read is served before the map shows what it waits for")                                     \
+    X(VIEW_TOO_SOON, "a view is read as soon as a single key could be, before the map has committed")                  \
+    X(DIRECTORY_STAYS, "truncation does not take back the addresses of its configuration")                             \
+    X(IGNORE_NO_SPACE, "a log write that found no room counts as done")                                                \
+    X(IO_ERROR_COUNTS, "a log write that failed counts as done")                                                       \
+    X(WROTE_TOO_SOON, "a log write counts as done when it begins: votes and acks leave before the flush")              \
+    X(TAIL_STAYS, "entries stay in memory when they are on disk")                                                      \
+    X(COMPACT_UNSYNCED, "the log's prefix goes before the map is synced")                                              \
+    X(HALF_MAP, "a map is loaded before all of it came")                                                               \
+    X(APPLY_ON, "after an error of the map, what it took back is not applied again")                                   \
+    X(HOUSEKEEPING_UNASKED, "a housekeeping's entry is proposed although its reason is gone")                          \
+    X(DUMP_STAYS, "the file of the map stays when nobody is sent it any more")                                         \
+    X(NEVER_ABANDONS, "what a restore has gathered stays when its leader is gone")                                     \
+    X(NEVER_COMPARES, "a leader compares nobody's hash with its own")                                                  \
+    X(LEADER_IS_RIGHT, "who differs from the leader is wrong, whatever the others say")                                \
+    X(DOUBT_STAYS, "a member goes on doubting its map when a leader has sent another one")                             \
+    X(DOUBT_READS, "a member goes on serving reads from a map that it knows to be wrong")                              \
+    X(FORMAT_TOO_SOON, "the changeover is proposed without the wait")                                                  \
+    X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
+    X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \
+    X(RENEWAL_IGNORED, "a renewal succeeds and leaves the clock as it is")                                             \
+    X(RENEW_WITHOUT_CLOCK, "a renewal succeeds while the key's deletion is under way")                                 \
+    X(CLOCKS_STAY, "clocks are kept across terms")                                                                     \
+    X(EXPIRE_ANY_ETAG, "an expiry deletes a key that was written since")                                               \
+    X(NO_SEARCH, "a new leader does not search the store for keys with a time to live")                                \
+    X(RESTORE_NO_SEARCH, "restored keys get no clocks")                                                                \
+    X(TXN_PARTLY, "some steps of a transaction run although its comparison fails")                                     \
+    X(RANGE_PARTLY, "a delete by prefix ends after one key")                                                           \
+    X(WATCH_SKIPS, "a watch that lags is moved to the newest change")                                                  \
+    X(WATCH_REPEATS, "a watch gets changes from before its revision")                                                  \
+    X(WATCH_OVER_GAP, "an idle watch goes on behind a gap in the history")                                             \
+    X(WATCH_OVER_RESTORE, "the history reaches back beyond a restore")                                                 \
+    X(WATCH_SLEEPS, "the event loop is not told of new changes")                                                       \
+    X(DECIDE_STALE, "the decider answers from a store that does not show all earlier entries")
+
+#define SERVER_MUTANT_NAME(name, text) SERVER_MUTANT_##name,
+enum server_mutant_name { SERVER_MUTANT_NONE, SERVER_MUTANTS(SERVER_MUTANT_NAME) SERVER_MUTANT_END };
+#undef SERVER_MUTANT_NAME
+
+#ifdef SERVER_MUTANT
+extern int server_mutant;
+#define BROKEN(name) (server_mutant == SERVER_MUTANT_##name)
+#endif
+
+#endif
