@@ -151,9 +151,6 @@ libnet_a_SOURCES = \
 	src/net/http_answer.c src/net/http_answer.h \
 	src/net/http_call.c src/net/http_call.h \
 	src/net/link.c src/net/link.h \
-	src/net/link_handshake.c \
-	src/net/link_http.c \
-	src/net/link_private.h \
 	src/net/secret.c src/net/secret.h \
 	src/net/socket.c src/net/socket.h \
 	src/net/tls.c src/net/tls.h
@@ -175,6 +172,7 @@ libserver_a_SOURCES = \
 	src/server/join/join.c src/server/join/join.h \
 	src/server/node.c src/server/node.h \
 	src/server/join/peer_http.c src/server/join/peer_http.h \
+	src/server/service/service_json.c src/server/service/service_json.h \
 	src/server/receiver.c \
 	src/server/tasks/recorder.c src/server/tasks/recorder.h \
 	src/server/replay.c src/server/replay.h \
@@ -204,7 +202,7 @@ noinst_LIBRARIES += libhttp.a
 libhttp_a_SOURCES = \
 	src/http/api/backup.c src/http/api/bulk.c src/http/api/kv.c \
 	src/http/api/listing.c src/http/api/txn.c src/http/front/watch.c \
-	src/http/api/cluster.c src/http/api/join.c src/http/api/members.c \
+	src/http/api/cluster.c src/http/api/members.c \
 	src/http/api/info.c src/http/api/metrics.c \
 	src/http/api/json_body.c src/http/api/json_body.h \
 	src/http/compat/profile.c src/http/compat/profile.h \
@@ -501,7 +499,7 @@ HTTP_TESTS = tests/http/test_kv tests/http/test_protocol tests/http/test_cluster
 	tests/http/test_profiles tests/http/test_backup tests/http/test_bulk tests/http/test_connections
 check_PROGRAMS += $(HTTP_TESTS)
 HTTP_TEST_SOURCES = tests/http/client.c tests/http/client.h tests/http/fake_service.c tests/http/fake_service.h \
-	tests/suite.h
+	src/server/service/service_json.c tests/suite.h
 HTTP_TEST_LIBS = libhttp.a libnet.a libwire.a libbase.a $(CIVETWEB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) \
 	$(JANSSON_LIBS) $(CHECK_LIBS)
 tests_http_test_backup_SOURCES = tests/http/test_backup.c $(HTTP_TEST_SOURCES)
@@ -700,7 +698,7 @@ tests_fuzz_fuzz_linear_LDADD = libbase.a $(XXHASH_LIBS)
 tests_fuzz_fuzz_linear_LDFLAGS = $(FUZZ_LINK)
 # The server itself, with a map in memory: it needs a millisecond an input.
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c tests/http/fake_service.c tests/http/fake_service.h \
-	tests/fuzz/fuzz.h $(FUZZ_MAIN)
+	src/server/service/service_json.c tests/fuzz/fuzz.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_http_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=1
 tests_fuzz_fuzz_http_LDADD = libhttp.a libnet.a libwire.a libbase.a $(CIVETWEB_LIBS) $(XXHASH_LIBS) \
 	$(CRYPTO_LIBS) $(JANSSON_LIBS)

@@ -7,8 +7,6 @@
 #ifndef NET_ACCEPT_QUEUE_H
 #define NET_ACCEPT_QUEUE_H
 
-#include <stdbool.h>
-
 #include "net/secret.h"
 
 #define ACCEPT_QUEUE_MAX        256  /* connections at a time */
@@ -25,6 +23,7 @@ void accept_queue_free(struct accept_queue *q); /* closes all pending connection
 
 struct pending_connection {
     int fd; /* from now on the caller's */
+    uint64_t since_ms;
     bool speaks_http;
     bool challenged; /* then the hello is authenticated with `nonces` */
     struct nonces nonces;

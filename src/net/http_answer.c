@@ -70,12 +70,13 @@ static int parse_field(struct view line, struct http_head *h)
     return 0;
 }
 
-int http_head_take(struct view *in, struct http_head *h)
+/* Takes a head with its empty line from the front of *in, and skips its first line. */
+static int take_head(struct view *in, struct http_head *h)
 {
     struct view rest = view_of(in->data, in->size < HTTP_ANSWER_HEAD_MAX ? in->size : HTTP_ANSWER_HEAD_MAX), line;
 
     *h = (struct http_head){.status = 0};
-    (void)take_line(&rest, &h->line);
+    (void)take_line(&rest, &line);
     while (take_line(&rest, &line)) {
         if (line.size == 0) {
             *in = view_of(rest.data, in->size - (size_t)(rest.data - in->data));
@@ -137,13 +138,30 @@ int http_answer_parse(struct view raw, bool ended, struct http_head *out, struct
     do {
         status = parse_status(raw);
         /* 101: no other protocol was asked for */
-        err = status < 0 || status == 101 ? ERR_MALFORMED : http_head_take(&raw, out);
+        err = status < 0 || status == 101 ? ERR_MALFORMED : take_head(&raw, out);
     } while (err == 0 && status < 200);
     if (err != 0)
         return err;
     out->status = status;
     err = take_body(raw, ended, out, body);
     return body->overflow ? ERR_MALFORMED : err;
+}
+
+int http_request_parse(struct view raw, struct http_head *out, struct view *body)
+{
+    struct view rest = raw, lines = raw, line = text_cut(&lines, '\n');
+    int err = take_head(&rest, out);
+
+    out->method = text_cut(&line, ' ');
+    out->target = text_cut(&line, ' ');
+    if (line.size == 0 || !http_is_target(out->target))
+        out->target = view_of_text("/");
+    if (err < 0 || out->chunked || raw.size - rest.size + out->length > HTTP_REQUEST_MAX)
+        return ERR_MALFORMED;
+    if (err != 0 || rest.size < out->length)
+        return raw.size < HTTP_REQUEST_MAX ? HTTP_ANSWER_MORE : ERR_MALFORMED;
+    *body = view_of(rest.data, out->length);
+    return 0;
 }
 
 bool http_is_target(struct view v)

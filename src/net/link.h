@@ -5,12 +5,8 @@
 #ifndef NET_LINK_H
 #define NET_LINK_H
 
-#include <stdbool.h>
-#include <sys/uio.h>
-
-#include "base/bytes.h"
-#include "base/err.h"
 #include "net/secret.h"
+#include "net/socket.h"
 #include "wire/frame.h"
 
 struct link;
@@ -51,28 +47,10 @@ bool link_is_dead(struct link *l, struct refusal *refusal);
 
 /* Takes an accepted descriptor and reads the hello. `nonces`: from the accept queue
  * (accept_queue.h); NULL: none were exchanged. ERR_PERMISSION: the two secrets have no key in
- * common, or only one end has a secret; *hello is not set, and the other end was told.
- *
- * An HTTP client, such as -join with the peer port, is redirected to `client_url` (ERR_REFUSED).
- * With client_url NULL the link stays open, and LINK_SPEAKS_HTTP is returned; then call
- * link_read_request. */
-#define LINK_SPEAKS_HTTP 1
-int link_accept(struct link *l, int fd, const struct nonces *nonces, const char *client_url, int timeout_ms,
-                struct hello *hello);
-bool link_begins_like_http(const uint8_t first[4]);
+ * common, or only one end has a secret; *hello is not set, and the other end was told. */
+int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello);
 int link_welcome(struct link *l, const struct welcome *w, int timeout_ms);
 void link_refuse(struct link *l, const struct refusal *r, int timeout_ms); /* and closes */
-
-/* An HTTP request on the port for members. Its views are valid until the next call. */
-struct link_request {
-    struct view method, target, body;
-    struct view mac; /* the text after "Raftd " in Authorization; size 0: none */
-};
-/* Reads a whole request of at most LINK_REQUEST_MAX bytes, head included. Errors close the link. */
-#define LINK_REQUEST_MAX 4096
-int link_read_request(struct link *l, int timeout_ms, struct link_request *out);
-/* Sends a response and closes the link. `header`: one line without CR LF; NULL: none. */
-void link_answer(struct link *l, int status, const char *header, struct view body, int timeout_ms);
 
 /* Receives the next frame; *payload is valid until the next call. timeout_ms is for its beginning
  * (< 0: no limit). The rest must come within LINK_FRAME_TIMEOUT_MS plus the time for its size at
@@ -83,6 +61,7 @@ int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct v
 
 /* Any thread. The present wait and all later calls end with ERR_CLOSED, until link_reset. */
 void link_interrupt(struct link *l);
+struct socket_wait link_wait(const struct link *l, int timeout_ms); /* a wait that it ends */
 /* Closes the link, ends the interruption, and asks again for a missing descriptor. For the owner,
  * while no other thread can interrupt the link. */
 void link_reset(struct link *l);

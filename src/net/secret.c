@@ -7,7 +7,6 @@
 #include <openssl/evp.h>
 #include <openssl/params.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -22,32 +21,24 @@
 
 static const char mark[] = "\xef\xbb\xbf"; /* UTF-8's byte-order mark */
 
-struct mac {
-    EVP_MAC_CTX *ctx;
-    uint64_t number; /* number of the next frame */
-};
-
-/* Only lack of memory, or a libcrypto without SHA-256, can make these calls fail. */
-static void crypto_check(int result)
-{
-    if (result != 1)
-        DIE("libcrypto computes no HMAC-SHA256: no memory, or a configuration without it");
-}
-
-static void use_key(struct mac *m, const void *key, size_t size)
+/* HMAC-SHA256 of `first` and the parts behind it. */
+static void hmac(struct view key, struct view first, const struct iovec *parts, int count, uint8_t out[SECRET_KEY_SIZE])
 {
     OSSL_PARAM params[] = {OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, (char[]){"SHA256"}, 0),
                            OSSL_PARAM_construct_end()};
-
-    crypto_check(EVP_MAC_init(m->ctx, key, size, params));
-}
-
-static void finish(struct mac *m, uint8_t out[SECRET_KEY_SIZE])
-{
+    EVP_MAC *method = EVP_MAC_fetch(NULL, "HMAC", NULL);
+    EVP_MAC_CTX *ctx = method == NULL ? NULL : EVP_MAC_CTX_new(method);
     size_t made = 0;
+    bool ok = ctx != NULL && EVP_MAC_init(ctx, key.data, key.size, params) == 1 &&
+              EVP_MAC_update(ctx, first.data, first.size) == 1;
 
-    crypto_check(EVP_MAC_final(m->ctx, out, &made, SECRET_KEY_SIZE));
+    for (int i = 0; i < count && ok; i++)
+        ok = parts[i].iov_len == 0 || EVP_MAC_update(ctx, parts[i].iov_base, parts[i].iov_len) == 1;
+    if (!ok || EVP_MAC_final(ctx, out, &made, SECRET_KEY_SIZE) != 1)
+        DIE("libcrypto computes no HMAC-SHA256: no memory, or a configuration without it");
     CHECK(made == SECRET_KEY_SIZE);
+    EVP_MAC_CTX_free(ctx);
+    EVP_MAC_free(method);
 }
 
 /* ---- the file ---- */
@@ -80,12 +71,8 @@ static int read_text(int fd, const char *path, char text[FILE_MAX], struct why *
 static void make_key(const char *text, uint8_t out[SECRET_KEY_SIZE])
 {
     static const char purpose[] = "raftd members 1";
-    struct mac *m = mac_new();
 
-    use_key(m, text, strlen(text));
-    mac_add(m, purpose, sizeof purpose);
-    finish(m, out);
-    mac_free(m);
+    hmac(view_of_text(text), view_of(purpose, sizeof purpose), NULL, 0, out);
 }
 
 static int take_line(const char *path, char *line, struct secret *out, struct why *why)
@@ -162,77 +149,33 @@ void nonce_make(uint8_t out[NONCE_SIZE])
     codec_put_u64(out + 8, clock_random());
 }
 
-struct mac *mac_new(void)
-{
-    struct mac *m = xcalloc(1, sizeof *m);
-    EVP_MAC *hmac = EVP_MAC_fetch(NULL, "HMAC", NULL);
-
-    m->ctx = hmac == NULL ? NULL : EVP_MAC_CTX_new(hmac);
-    crypto_check(m->ctx != NULL);
-    EVP_MAC_free(hmac);
-    return m;
-}
-
-void mac_free(struct mac *m)
-{
-    if (m == NULL)
-        return;
-    EVP_MAC_CTX_free(m->ctx);
-    free(m);
-}
-
 void mac_begin(struct mac *m, const uint8_t key[SECRET_KEY_SIZE], const struct nonces *n, enum mac_side side)
 {
-    uint8_t session[SECRET_KEY_SIZE], whose = (uint8_t)side;
+    uint8_t input[1 + 2 * NONCE_SIZE] = {(uint8_t)side};
 
-    use_key(m, key, SECRET_KEY_SIZE);
-    mac_add(m, &whose, 1);
-    mac_add(m, n->caller, sizeof n->caller);
-    mac_add(m, n->called, sizeof n->called);
-    finish(m, session);
-    use_key(m, session, sizeof session);
-    OPENSSL_cleanse(session, sizeof session);
+    memcpy(input + 1, n, sizeof *n);
+    hmac(view_of(key, SECRET_KEY_SIZE), view_of(input, sizeof input), NULL, 0, m->key);
     m->number = 0;
 }
 
-void mac_next(struct mac *m)
+void mac_make(struct mac *m, const struct iovec *parts, int count, uint8_t out[MAC_SIZE])
 {
-    uint8_t number[8];
+    uint8_t number[8], whole[SECRET_KEY_SIZE];
 
-    crypto_check(EVP_MAC_init(m->ctx, NULL, 0, NULL)); /* the same key */
     codec_put_u64(number, m->number++);
-    mac_add(m, number, sizeof number);
-}
-
-void mac_add(struct mac *m, const void *data, size_t size)
-{
-    if (size > 0)
-        crypto_check(EVP_MAC_update(m->ctx, data, size));
-}
-
-void mac_make(struct mac *m, uint8_t out[MAC_SIZE])
-{
-    uint8_t whole[SECRET_KEY_SIZE];
-
-    finish(m, whole);
+    hmac(view_of(m->key, sizeof m->key), view_of(number, sizeof number), parts, count, whole);
     memcpy(out, whole, MAC_SIZE);
 }
 
-bool mac_matches(struct mac *m, const uint8_t mac[MAC_SIZE])
+bool mac_matches(struct mac *m, const struct iovec *parts, int count, const uint8_t mac[MAC_SIZE])
 {
     uint8_t expected[MAC_SIZE];
 
-    mac_make(m, expected);
+    mac_make(m, parts, count, expected);
     return CRYPTO_memcmp(expected, mac, MAC_SIZE) == 0;
 }
 
 /* ---- requests ---- */
-
-static void hex_format(const uint8_t *data, size_t size, char *out)
-{
-    for (size_t i = 0; i < size; i++)
-        snprintf(out + 2 * i, 3, "%02x", data[i]);
-}
 
 static bool nonce_parse(struct view text, uint8_t out[NONCE_SIZE])
 {
@@ -244,30 +187,32 @@ static bool nonce_parse(struct view text, uint8_t out[NONCE_SIZE])
 
 void nonce_format(const uint8_t nonce[NONCE_SIZE], char out[NONCE_TEXT_MAX])
 {
-    hex_format(nonce, NONCE_SIZE, out);
+    for (size_t i = 0; i < NONCE_SIZE; i++)
+        snprintf(out + 2 * i, 3, "%02x", nonce[i]);
 }
 
 /* Writes "NONCE MAC". */
 static void sign(const uint8_t key[SECRET_KEY_SIZE], const uint8_t nonce[NONCE_SIZE],
                  const struct authenticated_request *r, char out[REQUEST_MAC_MAX])
 {
-    struct mac *m = mac_new();
+    struct bytes text = {.limit = r->method.size + r->target.size + r->body.size + 3};
+    struct mac m;
     uint8_t made[MAC_SIZE];
     struct nonces nonces = {{0}, {0}};
 
     memcpy(nonces.called, nonce, NONCE_SIZE);
-    mac_begin(m, key, &nonces, MAC_REQUEST);
-    mac_next(m);
-    mac_add(m, r->method.data, r->method.size);
-    mac_add(m, " ", 1); /* neither part contains a blank */
-    mac_add(m, r->target.data, r->target.size);
-    mac_add(m, " ", 1);
-    mac_add(m, r->body.data, r->body.size);
-    mac_make(m, made);
-    mac_free(m);
+    /* Neither method nor target contains a blank. */
+    bytes_append(&text, r->method.data, r->method.size);
+    bytes_printf(&text, " %.*s ", (int)r->target.size, (const char *)r->target.data);
+    bytes_append(&text, r->body.data, r->body.size);
+    CHECK(!text.overflow);
+    mac_begin(&m, key, &nonces, MAC_REQUEST);
+    mac_make(&m, &(struct iovec){text.data, text.size}, 1, made);
+    OPENSSL_cleanse(&m, sizeof m);
+    bytes_clear(&text);
     nonce_format(nonce, out);
     out[2 * NONCE_SIZE] = ' ';
-    hex_format(made, sizeof made, out + 2 * NONCE_SIZE + 1);
+    nonce_format(made, out + 2 * NONCE_SIZE + 1); /* a MAC is as long */
 }
 
 int request_mac_make(const struct secret *secret, struct view nonce, const struct authenticated_request *r,

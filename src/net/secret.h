@@ -8,9 +8,7 @@
 #ifndef NET_SECRET_H
 #define NET_SECRET_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include <sys/uio.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
@@ -47,17 +45,14 @@ void nonce_make(uint8_t out[NONCE_SIZE]);
 enum mac_side { MAC_CALLER = 1, MAC_CALLED = 2, MAC_REQUEST = 3 }; /* who made it */
 
 /* Makes or checks the MACs of one direction of a connection. */
-struct mac;
-struct mac *mac_new(void); /* never NULL */
-void mac_free(struct mac *m);
-/* Begins a new connection; the state of the previous one is lost. */
+struct mac {
+    uint8_t key[SECRET_KEY_SIZE];
+    uint64_t number; /* of the next frame */
+};
 void mac_begin(struct mac *m, const uint8_t key[SECRET_KEY_SIZE], const struct nonces *n, enum mac_side side);
-/* For each frame in order: mac_next, then mac_add for its bytes in any pieces, then mac_make or
- * mac_matches. */
-void mac_next(struct mac *m);
-void mac_add(struct mac *m, const void *data, size_t size);
-void mac_make(struct mac *m, uint8_t out[MAC_SIZE]);
-bool mac_matches(struct mac *m, const uint8_t mac[MAC_SIZE]);
+/* One of these for each frame in order, with its bytes in any parts. */
+void mac_make(struct mac *m, const struct iovec *parts, int count, uint8_t out[MAC_SIZE]);
+bool mac_matches(struct mac *m, const struct iovec *parts, int count, const uint8_t mac[MAC_SIZE]);
 
 /* An HTTP request has a connection of its own. A server that is asked for a change responds with a
  * nonce, and the request is sent again with "NONCE MAC", both in hexadecimal digits. */

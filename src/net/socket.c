@@ -19,6 +19,8 @@
 #define KEEPALIVE_IDLE_S   10
 #define KEEPALIVE_PERIOD_S 2
 #define KEEPALIVE_PROBES   3
+#define DRAIN_MS           500 /* limits in time and bytes for reading on before a close */
+#define DRAIN_BYTES        (1u << 20)
 
 /* ---- waiting ---- */
 
@@ -29,24 +31,13 @@ struct socket_wait socket_wait_for(int timeout_ms, int wake)
     return (struct socket_wait){.until_ms = until_ms, .wake = wake};
 }
 
-/* The timeout for poll: -1 is without limit; a longer wait than it can express is repeated. */
-static int poll_timeout(struct socket_wait w)
-{
-    if (w.until_ms == UINT64_MAX)
-        return -1;
-
-    uint64_t now = clock_now_ms();
-    uint64_t left = w.until_ms > now ? w.until_ms - now : 0;
-
-    return left > INT_MAX ? INT_MAX : (int)left;
-}
-
 int socket_await(int fd, short events, struct socket_wait w)
 {
     struct pollfd polled[2] = {{.fd = fd, .events = events}, {.fd = w.wake, .events = POLLIN}};
 
     for (;;) {
-        int timeout = poll_timeout(w);
+        uint64_t now = clock_now_ms(), left = w.until_ms > now ? w.until_ms - now : 0;
+        int timeout = left > INT_MAX ? INT_MAX : (int)left; /* a longer wait is repeated */
         int ready = poll(polled, 2, timeout);
 
         if (ready > 0)
@@ -86,15 +77,16 @@ static bool out_of_resources(int error)
 /* ---- name resolution ---- */
 
 /* localhost is resolved to the loopback interface even if /etc/hosts lacks it, and without asking a
- * name server [RFC 6761, 6.3]: getaddrinfo returns the loopback addresses for a NULL name. */
-static int resolve(const char *host, uint16_t port, struct addrinfo **out)
+ * name server [RFC 6761, 6.3]: getaddrinfo returns the loopback addresses for a NULL name, or with
+ * AI_PASSIVE those that stand for all. */
+static int resolve(const char *host, uint16_t port, int flags, struct addrinfo **out)
 {
-    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
+    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV | flags};
     char service[8];
     int err;
 
     snprintf(service, sizeof service, "%u", (unsigned)port);
-    err = getaddrinfo(strcasecmp(host, "localhost") == 0 ? NULL : host, service, &hints, out);
+    err = getaddrinfo(flags == AI_PASSIVE || strcasecmp(host, "localhost") == 0 ? NULL : host, service, &hints, out);
     if (err == 0)
         return 0;
     if (err == EAI_MEMORY || (err == EAI_SYSTEM && out_of_resources(errno)))
@@ -104,44 +96,29 @@ static int resolve(const char *host, uint16_t port, struct addrinfo **out)
 
 /* ---- listening ---- */
 
-/* Returns 0 or an errno value. */
-static int listen_on(const struct sockaddr *address, socklen_t size, int *out)
+/* Tries the addresses of one family until one works. Returns 0 or an errno value. */
+static int listen_family(const struct addrinfo *list, int family, int *out)
 {
-    int fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int error;
+    int error = EADDRNOTAVAIL;
 
-    if (fd < 0)
-        return errno;
-    set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
-    if (address->sa_family == AF_INET6)
-        set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
-    if (bind(fd, address, size) == 0 && listen(fd, BACKLOG) == 0) {
-        *out = fd;
-        return 0;
+    for (const struct addrinfo *a = list; a != NULL; a = a->ai_next) {
+        if (a->ai_family != family)
+            continue;
+
+        int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+        if (fd < 0)
+            return errno == EAFNOSUPPORT || errno == EPROTONOSUPPORT ? EADDRNOTAVAIL : errno;
+        set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+        if (family == AF_INET6)
+            set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+        if (bind(fd, a->ai_addr, a->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0) {
+            *out = fd;
+            return 0;
+        }
+        error = errno;
+        socket_close(fd);
     }
-    error = errno;
-    socket_close(fd);
-    return error;
-}
-
-static int listen_everywhere(uint16_t port, int *fd)
-{
-    struct sockaddr_in6 six = {.sin6_family = AF_INET6, .sin6_port = htons(port), .sin6_addr = in6addr_any};
-    struct sockaddr_in four = {.sin_family = AF_INET, .sin_port = htons(port)};
-    int error = listen_on((const struct sockaddr *)&six, sizeof six, fd);
-
-    /* for a machine without IPv6 */
-    if (error == EAFNOSUPPORT || error == EADDRNOTAVAIL || error == EPROTONOSUPPORT)
-        error = listen_on((const struct sockaddr *)&four, sizeof four, fd);
-    return error;
-}
-
-/* Tries the addresses of one family until one works; `error` is the result of earlier attempts. */
-static int listen_family(const struct addrinfo *list, int family, int error, int *fd)
-{
-    for (const struct addrinfo *a = list; a != NULL && error != 0; a = a->ai_next)
-        if (a->ai_family == family)
-            error = listen_on(a->ai_addr, a->ai_addrlen, fd);
     return error;
 }
 
@@ -164,25 +141,19 @@ static int listen_failed(int error, const char *host, uint16_t port, struct why 
 
 int socket_listen(const char *host, uint16_t port, int *fd, struct why *why)
 {
+    const bool all = *host == '\0' || strcmp(host, "*") == 0;
     struct addrinfo *list = NULL;
-    int error;
-
-    if (*host == '\0' || strcmp(host, "*") == 0) {
-        error = listen_everywhere(port, fd);
-        return error == 0 ? 0 : listen_failed(error, "*", port, why);
-    }
-
-    int err = resolve(host, port, &list);
+    int error, err = resolve(host, port, all ? AI_PASSIVE : 0, &list);
 
     if (err != 0)
         return why_set(why, err, "cannot listen on \"%s\": %s; give a bare address of this host", host, err_text(err));
-    /* IPv4 first: for some clients "localhost" is only 127.0.0.1, and those that try both find it,
-     * too. */
-    error = listen_family(list, AF_INET, EADDRNOTAVAIL, fd);
+    /* All addresses of IPv6 include those of IPv4. For a name IPv4 comes first: for some clients
+     * "localhost" is only 127.0.0.1, and those that try both find it, too. */
+    error = listen_family(list, all ? AF_INET6 : AF_INET, fd);
     if (error == EADDRNOTAVAIL)
-        error = listen_family(list, AF_INET6, error, fd);
+        error = listen_family(list, all ? AF_INET : AF_INET6, fd);
     freeaddrinfo(list);
-    return error == 0 ? 0 : listen_failed(error, host, port, why);
+    return error == 0 ? 0 : listen_failed(error, all ? "*" : host, port, why);
 }
 
 int socket_accept(int listener, int timeout_ms, int *fd)
@@ -282,18 +253,15 @@ int socket_connect(const struct address *to, struct socket_wait w, int *fd)
 {
     struct addrinfo *list = NULL;
     unsigned left = 0;
-    int err = resolve(to->host, to->port, &list);
+    int err = resolve(to->host, to->port, 0, &list);
 
     if (err != 0)
         return err;
     for (const struct addrinfo *a = list; a != NULL; a = a->ai_next)
         left++;
     err = ERR_RESOLVE;
-    for (const struct addrinfo *a = list; a != NULL; a = a->ai_next) {
+    for (const struct addrinfo *a = list; a != NULL && err != 0 && err != ERR_CLOSED; a = a->ai_next)
         err = connect_one(a, share_of(w, left--), fd);
-        if (err == 0 || err == ERR_CLOSED)
-            break;
-    }
     freeaddrinfo(list);
     return err;
 }
@@ -352,18 +320,6 @@ int socket_write_now(int fd, struct iovec **parts, int *count)
     return 0;
 }
 
-int socket_write(int fd, struct iovec *parts, int count, struct socket_wait w)
-{
-    int err;
-
-    while ((err = socket_write_now(fd, &parts, &count)) == ERR_TIMEOUT) {
-        err = socket_await(fd, POLLOUT, w);
-        if (err != 0)
-            break;
-    }
-    return err;
-}
-
 void socket_peer(int fd, char out[ADDRESS_MAX])
 {
     struct sockaddr_storage peer = {0};
@@ -380,9 +336,15 @@ void socket_peer(int fd, char out[ADDRESS_MAX])
     address_format(&a, out, ADDRESS_MAX);
 }
 
-void socket_finish(int fd)
+void socket_drain(int fd, int wake)
 {
+    const struct socket_wait w = socket_wait_for(DRAIN_MS, wake);
+    uint8_t unread[4096];
+    size_t total = 0, got = 0;
+
     (void)shutdown(fd, SHUT_WR);
+    while (total < DRAIN_BYTES && socket_read_some(fd, unread, sizeof unread, w, &got) == 0)
+        total += got;
 }
 
 void socket_shutdown(int fd)

@@ -10,8 +10,6 @@
 #ifndef NET_SOCKET_H
 #define NET_SOCKET_H
 
-#include <stddef.h>
-#include <stdint.h>
 #include <sys/uio.h>
 
 #include "base/err.h"
@@ -39,9 +37,7 @@ int socket_connect(const struct address *to, struct socket_wait w, int *fd);
 
 #define SOCKET_UNACKED_MS 2000
 
-/* Writes everything, or returns ERR_TIMEOUT, ERR_CLOSED, ERR_IO. Changes the iovecs. */
-int socket_write(int fd, struct iovec *parts, int count, struct socket_wait w);
-/* Reads what has arrived, at least one byte. The same errors. */
+/* Reads what has arrived, at least one byte. ERR_TIMEOUT, ERR_CLOSED, ERR_IO. */
 int socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got);
 /* Writes without waiting. ERR_TIMEOUT: *parts and *count are what is left. */
 int socket_write_now(int fd, struct iovec **parts, int *count);
@@ -51,7 +47,9 @@ int socket_await(int fd, short events, struct socket_wait w);
 
 /* The address of the other end, in numbers; "?": unknown. */
 void socket_peer(int fd, char out[ADDRESS_MAX]);
-void socket_finish(int fd);   /* ends the output; the other end can read everything sent before */
+/* Ends the output and reads on for a moment. Closing a socket with unread input sends a reset,
+ * which can destroy data that the other end has not read yet. */
+void socket_drain(int fd, int wake);
 void socket_shutdown(int fd); /* any thread: ends all waits on it */
 void socket_close(int fd);    /* -1 is fine */
 

@@ -4,10 +4,6 @@
 #ifndef NET_TLS_H
 #define NET_TLS_H
 
-#include <stddef.h>
-#include <stdint.h>
-
-#include "base/err.h"
 #include "net/socket.h"
 
 /* Certificates and keys, shared by connections. A connection keeps those it was opened with, so the
@@ -64,7 +60,8 @@ size_t tls_pending(const struct tls *t);
 void tls_finish(struct tls *t);
 const char *tls_fault(const struct tls *t); /* a static text; NULL: there was none */
 
-/* As socket_read_some, socket_write_now and socket_write on `fd`, with TLS unless t is NULL. */
+/* As socket_read_some and socket_write_now on `fd`, with TLS unless t is NULL. tls_write_all waits
+ * until everything is written, and changes the iovecs. */
 int tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_wait w, size_t *got);
 int tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count);
 int tls_write_all(struct tls *t, int fd, struct iovec *parts, int count, struct socket_wait w);

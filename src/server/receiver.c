@@ -247,22 +247,20 @@ static void serve(struct receiver *r, const struct pending_connection *c)
     int timeout_ms = (int)o->election_ms;
     struct hello hello;
     struct incoming *in = NULL;
-    char url[ADDRESS_MAX + 9], from[ADDRESS_MAX];
+    char from[ADDRESS_MAX];
     int idle_ms = 0, err = 0;
 
-    snprintf(url, sizeof url, "http%s://%s", o->tls ? "s" : "", o->client);
-    if (c->speaks_http && !admit_http(r)) {
-        socket_close(c->fd);
+    if (c->speaks_http) {
+        if (admit_http(r))
+            peer_http_serve(r->node, c->fd, link_wait(r->link, timeout_ms));
+        else
+            socket_close(c->fd);
         return;
     }
     socket_peer(c->fd, from);
-    /* Other profiles have no routes for members among those for clients. */
-    err = link_accept(r->link, c->fd, c->challenged ? &c->nonces : NULL, o->profile == PROFILE_RAFTD ? url : NULL,
-                      timeout_ms, &hello);
+    err = link_accept(r->link, c->fd, c->challenged ? &c->nonces : NULL, timeout_ms, &hello);
     if (err == ERR_PERMISSION)
         log_unauthenticated(r->node, from);
-    if (err == LINK_SPEAKS_HTTP)
-        peer_http_serve(r->node, r->link, timeout_ms);
     if (err == 0)
         err = greet(r, &hello, timeout_ms, &idle_ms);
     if (err != 0)

@@ -1,4 +1,4 @@
-/* Arbitrary bytes on a new connection to the peer port: a hello or HTTP, then frames, through a
+/* Arbitrary bytes on a new connection to the peer port: a hello, then frames, through a
  * real link. The first byte chooses whether the frames get correct checksums. */
 #include <string.h>
 #include <sys/socket.h>
@@ -70,7 +70,7 @@ static void run_link(struct link *l, int fd)
     struct hello hello;
     enum frame_type type;
     struct view payload;
-    int err = link_accept(l, fd, NULL, "http://client.example:4001", 1000, &hello);
+    int err = link_accept(l, fd, NULL, 1000, &hello);
 
     if (err == 0)
         err = link_welcome(l, &welcome, 1000);

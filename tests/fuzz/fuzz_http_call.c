@@ -6,6 +6,18 @@
 #include "fuzz.h"
 #include "net/http_answer.h"
 
+/* The same bytes as a request at the port for members. */
+static void check_request(struct view raw)
+{
+    struct http_head head;
+    struct view body = {NULL, 0};
+    int err = http_request_parse(raw, &head, &body);
+
+    CHECK(http_is_target(head.target));
+    CHECK(err != HTTP_ANSWER_MORE || raw.size < HTTP_REQUEST_MAX);
+    CHECK(err != 0 || body.data + body.size <= raw.data + raw.size);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct http_head part = {0};
@@ -17,6 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size == 0)
         return 0;
     raw = view_of(data + 1, size - 1);
+    check_request(raw);
     bytes_init(&body, HTTP_ANSWER_BODY_MAX);
     bytes_init(&body_again, HTTP_ANSWER_BODY_MAX);
     first = http_answer_parse(view_of(raw.data, raw.size * (data[0] >> 1) / 127), false, &part, &body);

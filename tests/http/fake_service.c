@@ -717,48 +717,23 @@ static void predict_outcome(const struct service_member_change *c, struct servic
     snprintf(r->text, sizeof r->text, "after this: 2 voters and 1 learner, can lose 0");
 }
 
-void service_member_add(struct node *n, const struct service_member_change *c, unsigned deadline_ms,
-                        struct service_membership *out, struct service_result *r)
+void service_change_member(struct node *n, struct service_member_change *c, unsigned deadline_ms,
+                           struct service_result *r)
 {
+    struct fake_call *const calls[] = {&n->fake.added, &n->fake.expected, &n->fake.updated, &n->fake.removed};
+
     (void)deadline_ms;
-    if (begin(n, r)) {
-        record_call(&n->fake.added, c, NULL);
-        *out = (struct service_membership){.cluster = 123456789, .id = c->id != 0 ? c->id : 4, .index = ++n->index};
-        snprintf(out->name, sizeof out->name, "%s", c->name[0] != '\0' ? c->name : "four");
+    if (begin(n, r))
+        record_call(calls[c->kind], c, c->name);
+    if (r->code == SERVICE_OK && c->kind == CHANGE_ADD) {
+        c->cluster = 123456789;
+        c->id = c->id != 0 ? c->id : 4;
+        if (c->name[0] == '\0')
+            snprintf(c->name, sizeof c->name, "four");
+        r->stamp.index = ++n->index;
         r->created = !n->fake.known_member;
     }
     predict_outcome(c, r);
-    pthread_mutex_unlock(&n->lock);
-}
-
-void service_member_expect(struct node *n, const char *name, const char *peer, unsigned deadline_ms,
-                           struct service_result *r)
-{
-    (void)deadline_ms;
-    if (begin(n, r)) {
-        record_call(&n->fake.expected, NULL, name);
-        snprintf(n->fake.expected.change.peer, sizeof n->fake.expected.change.peer, "%s", peer);
-    }
-    pthread_mutex_unlock(&n->lock);
-}
-
-void service_member_update(struct node *n, const char *name_or_id, const struct service_member_change *c,
-                           unsigned deadline_ms, struct service_result *r)
-{
-    (void)deadline_ms;
-    if (begin(n, r))
-        record_call(&n->fake.updated, c, name_or_id);
-    predict_outcome(c, r);
-    pthread_mutex_unlock(&n->lock);
-}
-
-void service_member_remove(struct node *n, const char *name_or_id, const struct service_member_change *how,
-                           unsigned deadline_ms, struct service_result *r)
-{
-    (void)deadline_ms;
-    if (begin(n, r))
-        record_call(&n->fake.removed, how, name_or_id);
-    predict_outcome(how, r);
     pthread_mutex_unlock(&n->lock);
 }
 
@@ -770,16 +745,15 @@ void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_
     pthread_mutex_unlock(&n->lock);
 }
 
-void service_invited(struct node *n, const struct service_invitation *i, struct service_membership *self,
-                     struct service_result *r)
+uint64_t service_invited(struct node *n, const struct service_invitation *i, struct service_result *r)
 {
     if (begin(n, r)) {
         record_call(&n->fake.invited, NULL, NULL);
         n->fake.invitation = *i;
-        *self = (struct service_membership){.cluster = i->cluster, .id = 9};
-        snprintf(self->name, sizeof self->name, "nine");
+        snprintf(r->stamp.node, sizeof r->stamp.node, "nine");
     }
     pthread_mutex_unlock(&n->lock);
+    return 9;
 }
 
 void service_status(struct node *n, struct service_status *out)

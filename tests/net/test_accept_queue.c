@@ -80,12 +80,12 @@ START_TEST(a_member_is_accepted_while_others_are_silent)
     ck_assert(!v.speaks_http);
     ck_assert(!v.challenged);
     /* the greeting was not read from the socket */
-    ck_assert_int_eq(link_accept(l, v.fd, NULL, URL, WAIT, &heard), 0);
+    ck_assert_int_eq(link_accept(l, v.fd, NULL, WAIT, &heard), 0);
     ck_assert_str_eq(heard.name, "one");
 
     loopback_send(half, hello + size / 2, size - size / 2); /* a late greeting is accepted */
     ck_assert_int_eq(accept_queue_next(e.queue, &v), 0);
-    ck_assert_int_eq(link_accept(l, v.fd, NULL, URL, WAIT, &heard), 0);
+    ck_assert_int_eq(link_accept(l, v.fd, NULL, WAIT, &heard), 0);
     link_free(l);
     socket_close(silent);
     socket_close(half);
@@ -206,7 +206,7 @@ static void *answer_one(void *arg)
 
     s->err = accept_queue_next(s->port.queue, &v);
     ck_assert_int_eq(s->err, 0);
-    s->err = link_accept(s->link, v.fd, v.challenged ? &v.nonces : NULL, URL, WAIT, &s->hello);
+    s->err = link_accept(s->link, v.fd, v.challenged ? &v.nonces : NULL, WAIT, &s->hello);
     welcome.version = s->hello.version_max;
     if (s->err == 0)
         s->err = link_welcome(s->link, &welcome, WAIT);
@@ -541,24 +541,25 @@ END_TEST
 
 static void mac_of(struct mac *s, const char *text, uint8_t out[MAC_SIZE])
 {
-    mac_next(s);
-    mac_add(s, text, strlen(text) / 2);
-    mac_add(s, text + strlen(text) / 2, strlen(text) - strlen(text) / 2);
-    mac_make(s, out);
+    char copy[16];
+    size_t size = (size_t)snprintf(copy, sizeof copy, "%s", text);
+
+    mac_make(s, (struct iovec[]){{copy, size / 2}, {NULL, 0}, {copy + size / 2, size - size / 2}}, 3, out);
 }
 
 static bool fits(struct mac *s, const char *text, const uint8_t mac[MAC_SIZE])
 {
-    mac_next(s);
-    mac_add(s, text, strlen(text));
-    return mac_matches(s, mac);
+    char copy[16];
+    size_t size = (size_t)snprintf(copy, sizeof copy, "%s", text);
+
+    return mac_matches(s, &(struct iovec){copy, size}, 1, mac);
 }
 
 START_TEST(a_mac_is_valid_for_one_frame_of_one_direction_of_one_connection)
 {
     struct secret secret = a_secret(3, 2);
     struct nonces nonces = {{1}, {2}}, others = {{1}, {3}};
-    struct mac *ours = mac_new(), *theirs = mac_new();
+    struct mac ours[1], theirs[1];
     uint8_t first[MAC_SIZE], second[MAC_SIZE];
 
     mac_begin(ours, secret.keys[0], &nonces, MAC_CALLER);
@@ -581,8 +582,6 @@ START_TEST(a_mac_is_valid_for_one_frame_of_one_direction_of_one_connection)
     ck_assert(!fits(theirs, "frame", first));
     mac_begin(theirs, secret.keys[1], &nonces, MAC_CALLER);
     ck_assert(!fits(theirs, "frame", first));
-    mac_free(ours);
-    mac_free(theirs);
 }
 END_TEST
 
@@ -596,6 +595,8 @@ START_TEST(the_mac_of_a_request_covers_all_of_it)
     nonce_format(nonce, text);
     memcpy(second.keys[0], secret.keys[1], SECRET_KEY_SIZE);
     ck_assert_int_eq(request_mac_make(&second, view_of_text(text), &r, mac), 0);
+    /* as raftd-protocol(7) defines it */
+    ck_assert_str_eq(mac, "ab010000000000000000000000000000 b1e4b84f1f51fc55e96f04fe7ee38921");
     ck_assert(request_mac_matches(&secret, view_of_text(mac), &r, found));
     ck_assert_int_eq(memcmp(nonce, found, NONCE_SIZE), 0);
 

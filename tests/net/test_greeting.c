@@ -1,4 +1,4 @@
-/* The beginning of a connection: greetings, refusals, and clients at the wrong port. */
+/* The beginning of a connection: greetings and refusals. */
 #include <stdio.h>
 #include <string.h>
 
@@ -15,7 +15,7 @@ static int accept_bytes(const void *data, size_t size, int timeout_ms)
 
     loopback_pair(&client, &server);
     loopback_send(client, data, size);
-    err = link_accept(l, server, NULL, URL, timeout_ms, &hello);
+    err = link_accept(l, server, NULL, timeout_ms, &hello);
     ck_assert(link_is_open(l) == (err == 0));
     socket_close(client);
     link_free(l);
@@ -104,7 +104,8 @@ START_TEST(a_connection_must_begin_with_a_hello)
     size_t size = raw_hello(raw);
 
     ck_assert_int_eq(accept_bytes(raw, size, WAIT), 0);
-    ck_assert_int_eq(accept_bytes("\x16\x03\x01\x02junk", 8, WAIT), ERR_MALFORMED); /* TLS */
+    ck_assert_int_eq(accept_bytes("\x16\x03\x01\x02junk, as long as a header", FRAME_HEADER_SIZE, WAIT),
+                     ERR_MALFORMED); /* TLS */
     ck_assert_int_eq(accept_bytes("RFD2\x01\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", 24, WAIT), ERR_MALFORMED);
     size = raw_frame(FRAME_MESSAGE, view_of_text("x"), raw);
     ck_assert_int_eq(accept_bytes(raw, size, WAIT), ERR_MALFORMED);
@@ -143,146 +144,14 @@ START_TEST(a_slow_hello_does_not_extend_the_deadline)
     frame_header_encode(FRAME_HELLO, FRAME_GREETING_MAX, 0, raw);
     loopback_pair(&d.fd, &server);
     pthread_create(&thread, NULL, drip, &d);
-    ck_assert_int_eq(link_accept(l, server, NULL, URL, 100, &hello), ERR_TIMEOUT);
+    ck_assert_int_eq(link_accept(l, server, NULL, 100, &hello), ERR_TIMEOUT);
     pthread_join(thread, NULL);
     socket_close(d.fd);
     link_free(l);
 }
 END_TEST
 
-/* ---- HTTP on the peer port ---- */
-
-/* Returns the response to a client that sends `request`. */
-static void http_answer(const char *request, const char *url, char *answer, size_t size)
-{
-    struct link *l = link_new();
-    struct hello hello;
-    size_t at = 0;
-    size_t got = 0;
-    int client, server;
-
-    loopback_pair(&client, &server);
-    loopback_send_text(client, request);
-    socket_finish(client);
-    ck_assert_int_eq(link_accept(l, server, NULL, url, WAIT, &hello), ERR_REFUSED);
-    ck_assert(!link_is_open(l));
-    while (socket_read_some(client, answer + at, size - 1 - at, socket_wait_for(WAIT, -1), &got) == 0)
-        at += got;
-    answer[at] = '\0';
-    socket_close(client);
-    link_free(l);
-}
-
-START_TEST(http_is_redirected_to_the_client_port)
-{
-    char answer[8192];
-    const char *body;
-    unsigned length = 0;
-
-    http_answer("POST /join?x=1 HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\n{}", URL "/", answer, sizeof answer);
-    ck_assert_ptr_eq(strstr(answer, "HTTP/1.1 307 Temporary Redirect\r\n"), answer);
-    ck_assert_ptr_nonnull(strstr(answer, "\r\nLocation: " URL "/join?x=1\r\n"));
-    ck_assert_ptr_nonnull(strstr(answer, "\r\nConnection: close\r\n"));
-    body = strstr(answer, "\r\n\r\n");
-    ck_assert_ptr_nonnull(body);
-    ck_assert_int_eq(sscanf(strstr(answer, "Content-Length: "), "Content-Length: %u", &length), 1);
-    ck_assert_uint_eq(strlen(body + 4), length);
-    ck_assert_int_eq(body[strlen(body) - 1], '\n');
-}
-END_TEST
-
-START_TEST(an_unusual_request_line_is_redirected_to_the_root)
-{
-    static const char *const requests[] = {"GET \r\n\r\n", "GET /a\tb HTTP/1.1\r\n", "GET http://x/ HTTP/1.1\r\n",
-                                           "GET /no-end\r\n", "POST  / HTTP/1.1\r\n"};
-    char answer[8192];
-
-    for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
-        http_answer(requests[i], URL, answer, sizeof answer);
-        ck_assert_msg(strstr(answer, "\r\nLocation: " URL "/\r\n") != NULL, "%s: %s", requests[i], answer);
-    }
-}
-END_TEST
-
-START_TEST(a_request_line_without_end_is_malformed)
-{
-    char line[2 * FRAME_GREETING_MAX];
-
-    memset(line, 'x', sizeof line);
-    memcpy(line, "GET /", 5);
-    ck_assert_int_eq(accept_bytes(line, sizeof line, WAIT), ERR_MALFORMED);
-    ck_assert_int_eq(accept_bytes(line, 100, 50), ERR_TIMEOUT);
-}
-END_TEST
-
-/* A request to a member that handles HTTP on this port itself. */
-static int read_request(const char *request, size_t size, int timeout_ms, char answer[4096])
-{
-    struct link *l = link_new();
-    struct link_request q = {0};
-    struct hello hello;
-    size_t got = 0, at = 0;
-    int client, server, err;
-
-    loopback_pair(&client, &server);
-    loopback_send(client, request, size);
-    ck_assert_int_eq(link_accept(l, server, NULL, NULL, WAIT, &hello), LINK_SPEAKS_HTTP);
-    ck_assert(link_is_open(l));
-    err = link_read_request(l, timeout_ms, &q);
-    ck_assert(link_is_open(l) == (err == 0));
-    answer[0] = '\0';
-    if (err == 0) {
-        snprintf(answer, 4096, "%.*s %.*s %.*s", (int)q.method.size, (const char *)q.method.data, (int)q.target.size,
-                 (const char *)q.target.data, (int)q.body.size, (const char *)q.body.data);
-        link_answer(l, 307, "Location: http://h:1/x", view_of_text("so\n"), WAIT);
-        ck_assert(!link_is_open(l));
-        while (socket_read_some(client, answer + strlen(answer) + 1 + at, 1000, socket_wait_for(50, -1), &got) == 0)
-            at += got;
-        ck_assert_ptr_nonnull(memmem(answer, strlen(answer) + 1 + at, "\r\nLocation: http://h:1/x\r\n", 26));
-        ck_assert_ptr_nonnull(memmem(answer, strlen(answer) + 1 + at, "\r\n\r\nso\n", 7));
-    }
-    socket_close(client);
-    link_free(l);
-    return err;
-}
-
-static int read_text(const char *request, char answer[4096])
-{
-    return read_request(request, strlen(request), 100, answer);
-}
-
-START_TEST(a_request_is_read_completely)
-{
-    char answer[4096];
-
-    ck_assert_int_eq(read_text("POST /a?b HTTP/1.1\r\nHost: h\r\ncontent-LENGTH: 3\r\n\r\nxyz", answer), 0);
-    ck_assert_str_eq(answer, "POST /a?b xyz");
-    ck_assert_int_eq(read_text("GET /a HTTP/1.1\r\n\r\n", answer), 0);
-    ck_assert_str_eq(answer, "GET /a ");
-    ck_assert_int_eq(read_text("POSTX\r\n\r\n", answer), 0);
-    ck_assert_str_eq(answer, " / ");
-}
-END_TEST
-
-START_TEST(an_incomplete_or_too_large_request_is_refused)
-{
-    char answer[4096], large[2 * LINK_REQUEST_MAX];
-
-    ck_assert_int_eq(read_text("POST /a HTTP/1.1\r\nContent-Length: 3\r\n\r\nxy", answer), ERR_TIMEOUT);
-    ck_assert_int_eq(read_text("POST /a HTTP/1.1\r\nHost", answer), ERR_TIMEOUT);
-    ck_assert_int_eq(read_text("POST /a HTTP/1.1\r\nContent-Length: 5000\r\n\r\n", answer), ERR_MALFORMED);
-    ck_assert_int_eq(read_text("POST /a HTTP/1.1\r\nContent-Length: -1\r\n\r\n", answer), ERR_MALFORMED);
-    ck_assert_int_eq(read_text("POST /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", answer),
-                     ERR_MALFORMED);
-    memset(large, 'x', sizeof large);
-    memcpy(large, "GET /", 5);
-    ck_assert_int_eq(read_request(large, sizeof large, 100, answer), ERR_MALFORMED);
-}
-END_TEST
-
 TEST_MAIN("greeting", a_greeting_identifies_both_ends, a_refused_greeting_has_a_reason,
           a_welcome_from_another_or_with_another_version_is_malformed, an_unanswered_hello_times_out,
           a_connection_must_begin_with_a_hello, large_frames_are_refused_before_the_greeting,
-          a_slow_hello_does_not_extend_the_deadline, http_is_redirected_to_the_client_port,
-          an_unusual_request_line_is_redirected_to_the_root, a_request_line_without_end_is_malformed,
-          a_request_is_read_completely, an_incomplete_or_too_large_request_is_refused)
+          a_slow_hello_does_not_extend_the_deadline)

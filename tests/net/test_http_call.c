@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "base/clock.h"
 #include "certificates.h"
 #include "loopback.h"
 #include "net/http_answer.h"
-#include "net/link.h"
 
 #define ANSWERS 8
 
@@ -253,12 +253,15 @@ struct result {
 
 static struct result call(const struct address *to, const char *request, int timeout_ms)
 {
-    struct result r = {.from = *to};
+    struct result r = {.err = 0};
+    struct http_call c = {"POST", "/join", *to, NULL, clock_now_ms() + (uint64_t)timeout_ms};
     struct bytes answer;
 
-    bytes_init(&answer, HTTP_CALL_BODY_MAX);
+    bytes_init(&answer, HTTP_ANSWER_BODY_MAX);
     bytes_append_text(&answer, "left over from before");
-    r.err = http_call(NULL, "POST", &r.from, "/join", view_of_text(request), timeout_ms, &r.status, &answer, &r.why);
+    r.status = http_call(&c, view_of_text(request), &answer, &r.why);
+    r.err = r.status < 0 ? r.status : 0;
+    r.from = c.to;
     if (answer.size > 0 && answer.size < sizeof r.text)
         memcpy(r.text, answer.data, answer.size);
     bytes_clear(&answer);
@@ -368,8 +371,14 @@ START_TEST(redirection_loops_and_long_chains_end)
     static const char *const ways[] = {"/1", "/2", "/3", "/4", "/5", "/6"};
     char answers[6][128];
     struct server s;
-    struct result r = call_one("HTTP/1.1 307 Go\r\nLocation: /join\r\nContent-Length: 0\r\n\r\n", 0);
+    struct result r;
 
+    server_listen(&s);
+    for (int i = 0; i < ANSWERS; i++)
+        server_says(&s, "HTTP/1.1 307 Go\r\nLocation: /join\r\nContent-Length: 0\r\n\r\n");
+    server_run(&s);
+    r = call(&s.at, "{}", WAIT);
+    server_stop(&s);
     ck_assert_int_eq(r.err, ERR_UNREACHABLE);
     ck_assert_msg(strstr(r.why.text, "circle") != NULL, "%s", r.why.text);
     server_listen(&s);
@@ -536,57 +545,63 @@ START_TEST(an_invalid_path_is_refused)
 {
     struct address at = {.host = "127.0.0.1", .port = 9};
     struct why why;
-    int status;
     struct bytes b;
 
-    bytes_init(&b, HTTP_CALL_BODY_MAX);
-    ck_assert_int_eq(http_call(NULL, "GET", &at, "join", view_of(NULL, 0), 10, &status, &b, &why), ERR_INVALID);
-    ck_assert_int_eq(http_call(NULL, "GET", &at, "/a\r\nX: y", view_of(NULL, 0), 10, &status, &b, &why), ERR_INVALID);
+    bytes_init(&b, HTTP_ANSWER_BODY_MAX);
+    ck_assert_int_eq(http_call(&(struct http_call){"GET", "join", at, NULL, 0}, view_of(NULL, 0), &b, &why),
+                     ERR_INVALID);
+    ck_assert_int_eq(http_call(&(struct http_call){"GET", "/a\r\nX: y", at, NULL, 0}, view_of(NULL, 0), &b, &why),
+                     ERR_INVALID);
     bytes_clear(&b);
 }
 END_TEST
 
-/* A -join with a peer port reaches the client port. */
-struct peer_port {
-    int listener;
-    char url[64];
-};
+/* ---- requests at the port for members ---- */
 
-static void *peer_port_main(void *arg)
+static struct http_head asked;
+static struct view asked_body;
+
+static int parse_request(const char *text)
 {
-    const struct peer_port *p = arg;
-    struct link *l = link_new();
-    struct hello hello;
-    int fd;
-
-    ck_assert_int_eq(socket_accept(p->listener, WAIT, &fd), 0);
-    ck_assert_int_eq(link_accept(l, fd, NULL, p->url, WAIT, &hello), ERR_REFUSED);
-    link_free(l);
-    return NULL;
+    return http_request_parse(view_of_text(text), &asked, &asked_body);
 }
 
-START_TEST(a_request_to_a_peer_port_reaches_the_client_port)
+START_TEST(a_request_is_parsed_when_it_is_complete)
 {
-    struct server s;
-    struct peer_port p;
-    struct address at;
-    struct result r;
-    pthread_t thread;
+    static const char text[] = "POST /a?b HTTP/1.1\r\nHost: h\r\ncontent-LENGTH: 3\r\n\r\nxyz";
 
-    server_listen(&s);
-    server_says(&s, "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ndone");
-    server_run(&s);
-    p.listener = loopback_listen(&at);
-    snprintf(p.url, sizeof p.url, "http://127.0.0.1:%u", (unsigned)s.at.port);
-    pthread_create(&thread, NULL, peer_port_main, &p);
-    r = call(&at, "{}", WAIT);
-    pthread_join(thread, NULL);
-    socket_close(p.listener);
-    server_stop(&s);
-    ck_assert_msg(r.err == 0, "%s", r.why.text);
-    ck_assert_str_eq(r.text, "done");
-    ck_assert_uint_eq(r.from.port, s.at.port);
-    ck_assert_ptr_eq(strstr(s.asked, "POST /join HTTP/1.1\r\n"), s.asked);
+    for (size_t size = 0; size < strlen(text); size++)
+        ck_assert_int_eq(http_request_parse(view_of(text, size), &asked, &asked_body), HTTP_ANSWER_MORE);
+    ck_assert_int_eq(parse_request(text), 0);
+    ck_assert(view_equal(asked.method, view_of_text("POST")));
+    ck_assert(view_equal(asked.target, view_of_text("/a?b")));
+    ck_assert(view_equal(asked_body, view_of_text("xyz")));
+    ck_assert_int_eq(parse_request("GET /a HTTP/1.1\r\n\r\n"), 0);
+    ck_assert_uint_eq(asked_body.size, 0);
+}
+END_TEST
+
+START_TEST(an_unusual_request_line_has_the_root_as_its_target)
+{
+    static const char *const requests[] = {"GET \r\n\r\n",    "GET /a\tb HTTP/1.1\r\n", "GET http://x/ HTTP/1.1\r\n",
+                                           "GET /no-end\r\n", "POST  / HTTP/1.1\r\n",   "POSTX\r\n\r\n"};
+
+    for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
+        ck_assert_int_ge(parse_request(requests[i]), 0);
+        ck_assert_msg(view_equal(asked.target, view_of_text("/")), "%s", requests[i]);
+    }
+}
+END_TEST
+
+START_TEST(a_request_that_is_too_large_or_in_chunks_is_malformed)
+{
+    char large[HTTP_REQUEST_MAX + 1] = "GET /";
+
+    ck_assert_int_eq(parse_request("POST /a HTTP/1.1\r\nContent-Length: 5000\r\n\r\n"), ERR_MALFORMED);
+    ck_assert_int_eq(parse_request("POST /a HTTP/1.1\r\nContent-Length: -1\r\n\r\n"), ERR_MALFORMED);
+    ck_assert_int_eq(parse_request("POST /a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"), ERR_MALFORMED);
+    memset(large + 5, 'x', HTTP_REQUEST_MAX - 5);
+    ck_assert_int_eq(parse_request(large), ERR_MALFORMED);
 }
 END_TEST
 
@@ -597,4 +612,5 @@ TEST_MAIN("http_call", responses_are_parsed_and_every_prefix_is_incomplete, othe
           a_redirection_to_another_scheme_is_malformed, an_https_address_is_asked_with_tls, an_answer_may_lead_to_https,
           a_server_that_is_not_trusted_is_named_with_the_reason, other_protocols_and_early_ends_are_distinguished,
           unreachable_and_silent_servers_are_named, an_endless_response_is_rejected, an_invalid_path_is_refused,
-          a_request_to_a_peer_port_reaches_the_client_port)
+          a_request_is_parsed_when_it_is_complete, an_unusual_request_line_has_the_root_as_its_target,
+          a_request_that_is_too_large_or_in_chunks_is_malformed)

@@ -25,7 +25,7 @@ static struct link *a_receiver(int *client)
 
     loopback_pair(client, &server);
     loopback_send(*client, raw, raw_hello(raw));
-    ck_assert_int_eq(link_accept(l, server, NULL, URL, WAIT, &hello), 0);
+    ck_assert_int_eq(link_accept(l, server, NULL, WAIT, &hello), 0);
     ck_assert_int_eq(link_welcome(l, &w, WAIT), 0);
     return l;
 }
@@ -510,7 +510,7 @@ START_TEST(a_send_ends_if_the_other_end_does_not_read)
 
     loopback_pair(&client, &server);
     loopback_send(client, raw, raw_hello(raw));
-    ck_assert_int_eq(link_accept(l, server, NULL, URL, WAIT, &hello), 0);
+    ck_assert_int_eq(link_accept(l, server, NULL, WAIT, &hello), 0);
     ck_assert_int_eq(getsockopt(server, IPPROTO_TCP, TCP_USER_TIMEOUT, &set, &size), 0);
     ck_assert_int_eq(set, SOCKET_UNACKED_MS);
     ck_assert_int_eq(setsockopt(server, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof limit_ms), 0);
@@ -543,7 +543,7 @@ START_TEST(an_interrupt_ends_a_wait_and_all_later_ones)
     ck_assert_int_eq(receive(h.link, -1), ERR_CLOSED);
     ck_assert_int_eq(link_open(h.link, &h.at, &hello, WAIT, &refusal), ERR_CLOSED);
     loopback_pair(&client, &server);
-    ck_assert_int_eq(link_accept(h.link, server, NULL, URL, WAIT, &hello), ERR_CLOSED);
+    ck_assert_int_eq(link_accept(h.link, server, NULL, WAIT, &hello), ERR_CLOSED);
     socket_close(client);
     end_pair(&h, l);
 }
@@ -580,7 +580,7 @@ START_TEST(an_interrupt_ends_a_greeting)
         pthread_create(&thread, NULL, interrupt_soon, l);
         if (accepting) {
             loopback_pair(&client, &server);
-            ck_assert_int_eq(link_accept(l, server, NULL, URL, WAIT, &hello), ERR_CLOSED);
+            ck_assert_int_eq(link_accept(l, server, NULL, WAIT, &hello), ERR_CLOSED);
             socket_close(client);
         } else
             ck_assert_int_eq(link_open(l, &at, &hello, WAIT, &refusal), ERR_CLOSED);
@@ -615,7 +615,7 @@ START_TEST(a_link_without_a_descriptor_reports_it)
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
     while (count > 0)
         socket_close(held[--count]);
-    ck_assert_int_eq(link_accept(l, server, NULL, URL, WAIT, &hello), ERR_NO_RESOURCES);
+    ck_assert_int_eq(link_accept(l, server, NULL, WAIT, &hello), ERR_NO_RESOURCES);
     ck_assert(!link_is_open(l));
     ck_assert_int_eq(link_open(l, &at, &hello, WAIT, &refusal), ERR_NO_RESOURCES);
     link_interrupt(l);

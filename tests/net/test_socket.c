@@ -15,6 +15,7 @@
 
 #include "../suite.h"
 #include "loopback.h"
+#include "net/tls.h"
 
 #define MANY (4u << 20)
 
@@ -325,7 +326,7 @@ START_TEST(partial_writes_are_continued)
     }
     ck_assert_uint_eq(at, MANY);
     pthread_create(&thread, NULL, read_slowly, &r);
-    ck_assert_int_eq(socket_write(client, parts, PARTS, socket_wait_for(WAIT, -1)), 0);
+    ck_assert_int_eq(tls_write_all(NULL, client, parts, PARTS, socket_wait_for(WAIT, -1)), 0);
     pthread_join(thread, NULL);
     ck_assert_int_eq(r.err, 0);
     ck_assert(memcmp(sent, r.data, MANY) == 0);
@@ -343,8 +344,8 @@ START_TEST(an_empty_write_succeeds)
     int client, server;
 
     loopback_pair(&client, &server);
-    ck_assert_int_eq(socket_write(client, empty, 2, socket_wait_for(0, -1)), 0);
-    ck_assert_int_eq(socket_write(client, empty, 0, socket_wait_for(0, -1)), 0);
+    ck_assert_int_eq(tls_write_all(NULL, client, empty, 2, socket_wait_for(0, -1)), 0);
+    ck_assert_int_eq(tls_write_all(NULL, client, empty, 0, socket_wait_for(0, -1)), 0);
     ck_assert_int_eq(socket_await(server, POLLIN, socket_wait_for(0, -1)), ERR_TIMEOUT);
     socket_close(client);
     socket_close(server);
@@ -358,7 +359,7 @@ START_TEST(a_write_to_a_stalled_reader_times_out)
     int client, server;
 
     loopback_pair(&client, &server);
-    ck_assert_int_eq(socket_write(client, &part, 1, socket_wait_for(100, -1)), ERR_TIMEOUT);
+    ck_assert_int_eq(tls_write_all(NULL, client, &part, 1, socket_wait_for(100, -1)), ERR_TIMEOUT);
     socket_close(client);
     socket_close(server);
     free(sent);
@@ -400,7 +401,7 @@ START_TEST(available_data_is_read_at_once)
     loopback_send_text(client, "hello");
     ck_assert_int_eq(socket_read_some(server, buffer, sizeof buffer, socket_wait_for(WAIT, -1), &got), 0);
     ck_assert_uint_eq(got, 5);
-    socket_finish(client);
+    socket_drain(client, -1);
     ck_assert_int_eq(socket_read_some(server, buffer, sizeof buffer, socket_wait_for(WAIT, -1), &got), ERR_CLOSED);
     ck_assert_int_eq(socket_await(server, POLLIN, socket_wait_for(0, -1)), 0);
     socket_close(client);
@@ -425,7 +426,7 @@ START_TEST(an_end_and_a_reset_are_both_ERR_CLOSED)
         else
             socket_close(client);
         ck_assert_int_eq(loopback_read(server, &c, 1, socket_wait_for(WAIT, -1)), ERR_CLOSED);
-        ck_assert_int_eq(socket_write(server, &part, 1, socket_wait_for(WAIT, -1)), ERR_CLOSED);
+        ck_assert_int_eq(tls_write_all(NULL, server, &part, 1, socket_wait_for(WAIT, -1)), ERR_CLOSED);
         socket_close(server);
     }
     free(sent);

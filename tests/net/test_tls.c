@@ -183,7 +183,7 @@ START_TEST(an_end_differs_from_a_cut_connection)
         ck_assert_int_eq(tls_write(p.client, "x", 1), 1);
         if (!cut)
             tls_finish(p.client);
-        socket_finish(p.client_fd);
+        shutdown(p.client_fd, SHUT_WR);
         ck_assert_int_eq(read_one(p.server, p.server_fd, &c, 1), 1);
         ck_assert_int_eq(read_one(p.server, p.server_fd, &c, 1), cut ? ERR_IO : ERR_CLOSED);
         ck_assert_pstr_eq(tls_fault(p.server), cut ? "connection closed" : NULL);

@@ -11,8 +11,6 @@
 #include "net/accept_queue.h"
 #include "net/link.h"
 
-#define URL "http://client.example:4001"
-
 static inline struct hello a_hello(void)
 {
     return (struct hello){
@@ -57,7 +55,7 @@ static inline void *host_main(void *arg)
 
     h->err = accept_queue_next(h->queue, &c);
     if (h->err == 0)
-        h->err = link_accept(h->link, c.fd, c.challenged ? &c.nonces : NULL, URL, WAIT, &h->hello);
+        h->err = link_accept(h->link, c.fd, c.challenged ? &c.nonces : NULL, WAIT, &h->hello);
     if (h->err != 0)
         return NULL;
     if (h->refusal.reason != 0)

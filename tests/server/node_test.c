@@ -179,7 +179,6 @@ unsigned voters_of(struct server *s)
 void join(struct server *leader, struct server *s)
 {
     struct service_member_change change = {.id = datadir_identity(s->datadir)->id};
-    struct service_membership membership;
     struct why why = {""};
 
     open_node(s);
@@ -187,10 +186,10 @@ void join(struct server *leader, struct server *s)
     memcpy(change.client, s->options.client, sizeof change.client);
     memcpy(change.peer, s->options.peer, sizeof change.peer);
     change.profile = s->options.profile;
-    service_member_add(leader->node, &change, TIMEOUT_MS, &membership, &result);
+    service_change_member(leader->node, &change, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
-    ck_assert_uint_eq(membership.id, change.id);
-    ck_assert_int_eq(node_joined(s->node, membership.cluster, membership.index, &why), 0);
+    ck_assert_uint_eq(change.id, datadir_identity(s->datadir)->id);
+    ck_assert_int_eq(node_joined(s->node, change.cluster, result.stamp.index, &why), 0);
 }
 
 void start_three(void)
@@ -209,18 +208,19 @@ void start_three(void)
 
 enum service_code remove_member(struct server *leader, const char *name_or_id)
 {
-    const struct service_member_change how = {.id = 0};
+    struct service_member_change how = {.kind = CHANGE_REMOVE};
 
-    service_member_remove(leader->node, name_or_id, &how, TIMEOUT_MS, &result);
+    snprintf(how.name, sizeof how.name, "%s", name_or_id);
+    service_change_member(leader->node, &how, TIMEOUT_MS, &result);
     return result.code;
 }
 
-enum service_code invite(struct server *s, uint64_t cluster, const char *leader, struct service_membership *self)
+enum service_code invite(struct server *s, uint64_t cluster, const char *leader, uint64_t *id)
 {
     struct service_invitation i = {.cluster = cluster};
 
     snprintf(i.leader, sizeof i.leader, "%s", leader);
-    service_invited(s->node, &i, self, &result);
+    *id = service_invited(s->node, &i, &result);
     return result.code;
 }
 

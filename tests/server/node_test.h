@@ -49,7 +49,7 @@ void join(struct server *leader, struct server *s);
 /* Starts three voters; server 0 leads. */
 void start_three(void);
 enum service_code remove_member(struct server *leader, const char *name_or_id);
-enum service_code invite(struct server *s, uint64_t cluster, const char *leader, struct service_membership *self);
+enum service_code invite(struct server *s, uint64_t cluster, const char *leader, uint64_t *id);
 enum node_news await_news(struct server *s);
 
 #define ck_assert_value(server, key, expected)                                                                         \

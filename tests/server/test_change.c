@@ -25,13 +25,15 @@ static void a_leader_of(unsigned count, unsigned active)
 
 static enum service_code judged(enum change_kind kind, const char *whom, const struct service_member_change *asked)
 {
-    struct change c = {.kind = kind, .name_or_id = whom, .asked = asked, .patience = patience};
+    struct service_member_change request = *asked;
+    struct change c = {.asked = &request, .r = &r, .patience = patience};
 
+    request.kind = kind;
+    if (whom != NULL)
+        snprintf(request.name, sizeof request.name, "%s", whom);
     memset(&r, 0, sizeof r);
-    next = m.s.membership.latest;
-    r.code = change_plan(&m.s, &c, &next, &r);
-    if (r.code == SERVICE_OK)
-        r.code = change_judge(&m.s, m.now, &c, &next, &r);
+    r.code = change_plan(&m.s, m.now, &c);
+    next = c.next;
     return r.code;
 }
 

@@ -6,7 +6,7 @@
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "base/clock.h"
-#include "net/socket.h"
+#include "net/tls.h"
 #include "node_test.h"
 #include "server/state/shared.h"
 
@@ -317,7 +317,7 @@ START_TEST(hostile_connections_delay_no_member)
         ck_assert_int_eq(socket_connect(&at, socket_wait_for(500, -1), &fds[i]), 0);
         part = (struct iovec){noise, i % 3 == 0 ? 0 : sizeof noise};
         if (i % 3 != 0)
-            (void)socket_write(fds[i], &part, 1, socket_wait_for(100, -1));
+            (void)tls_write_all(NULL, fds[i], &part, 1, socket_wait_for(100, -1));
     }
     set_until_accepted(&servers[0], "k", "v");
     ck_assert_value(&servers[1], "k", "v");

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../net/loopback.h"
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "base/clock.h"
@@ -39,7 +40,6 @@ END_TEST
 START_TEST(an_interrupted_join_is_resumed)
 {
     struct service_member_change change = {.id = 102, .name = "s1"};
-    struct service_membership first, again;
     struct server *s = NULL;
     struct why why = {""};
     uint64_t until = 0;
@@ -52,18 +52,18 @@ START_TEST(an_interrupted_join_is_resumed)
     ck_assert_int_eq(set(s, "k", "w"), SERVICE_NO_LEADER); /* not a member, so it was not applied */
     memcpy(change.client, s->options.client, sizeof change.client);
     memcpy(change.peer, s->options.peer, sizeof change.peer);
-    service_member_add(servers[0].node, &change, TIMEOUT_MS, &first, &result);
+    service_change_member(servers[0].node, &change, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     close_server(s);
 
     ck_assert_int_eq(datadir_open(temp_path("s1"), "test", &s->datadir, &why), 0);
     ck_assert_uint_eq(datadir_identity(s->datadir)->joined, 0);
     open_node(s);
-    service_member_add(servers[0].node, &change, TIMEOUT_MS, &again, &result);
+    service_change_member(servers[0].node, &change, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     ck_assert(!result.created);
-    ck_assert_uint_eq(again.id, first.id);
-    ck_assert_int_eq(node_joined(s->node, again.cluster, again.index, &why), 0);
+    ck_assert_uint_eq(change.id, 102);
+    ck_assert_int_eq(node_joined(s->node, change.cluster, result.stamp.index, &why), 0);
     for (until = clock_now_ms() + TIMEOUT_MS; voters_of(s) < 2 && clock_now_ms() < until;)
         sleep_ms(5);
     ck_assert_uint_eq(voters_of(s), 2);
@@ -100,6 +100,61 @@ START_TEST(a_server_joins_through_any_member)
     for (unsigned i = 0; i < 3; i++)
         close_server(&servers[i]);
     end_test();
+}
+END_TEST
+
+/* All that a member of this profile answers at its port for members. */
+static const char *answer_to(enum profile profile, const char *request)
+{
+    static char answer[1024];
+    struct address at;
+    size_t size = 0, got = 0;
+    int fd = -1, err;
+
+    begin_test();
+    new_server(0)->options.profile = profile;
+    bootstrap(&servers[0]);
+    ck_assert_int_eq(address_parse(servers[0].options.peer, &at), 0);
+    ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), &fd), 0);
+    loopback_send_text(fd, request);
+    while ((err = socket_read_some(fd, answer + size, sizeof answer - 1 - size, socket_wait_for(WAIT, -1), &got)) == 0)
+        size += got;
+    ck_assert_int_eq(err, ERR_CLOSED);
+    answer[size] = '\0';
+    socket_close(fd);
+    close_server(&servers[0]);
+    end_test();
+    return answer;
+}
+
+START_TEST(http_is_redirected_to_the_client_port_by_its_first_line)
+{
+    const char *answer = answer_to(PROFILE_RAFTD, "POST /join?x=1 HTTP/1.1\r\n"), *body = strstr(answer, "\r\n\r\n");
+    char line[2 * ADDRESS_MAX];
+
+    ck_assert_ptr_eq(strstr(answer, "HTTP/1.1 307 Temporary Redirect\r\n"), answer);
+    snprintf(line, sizeof line, "\r\nLocation: http://%s/join?x=1\r\n", servers[0].options.client);
+    ck_assert_ptr_nonnull(strstr(answer, line));
+    ck_assert_ptr_nonnull(body);
+    snprintf(line, sizeof line, "\r\nContent-Length: %zu\r\nConnection: close\r\n", strlen(body + 4));
+    ck_assert_ptr_nonnull(strstr(answer, line));
+    ck_assert_int_eq(body[strlen(body) - 1], '\n');
+}
+END_TEST
+
+START_TEST(an_incomplete_request_is_closed_without_an_answer)
+{
+    ck_assert_str_eq(answer_to(PROFILE_BALSA, "POST /cluster/members HTTP/1.1\r\nContent-Length: 3\r\n\r\n{}"), "");
+}
+END_TEST
+
+START_TEST(the_port_for_members_adds_no_server_without_its_id)
+{
+    const char *answer = answer_to(PROFILE_BALSA, "POST /cluster/members HTTP/1.1\r\nContent-Length: 24\r\n\r\n"
+                                                  "{\"client\":\"127.0.0.1:1\"}");
+
+    ck_assert_ptr_eq(strstr(answer, "HTTP/1.1 400 "), answer);
+    ck_assert_ptr_nonnull(strstr(answer, "must have the id"));
 }
 END_TEST
 
@@ -206,7 +261,6 @@ END_TEST
 START_TEST(adding_a_member_twice_is_no_conflict)
 {
     struct service_member_change by_id = {.id = 102, .name = "s1"}, by_address = {.id = 0};
-    struct service_membership first, again;
 
     begin_test();
     bootstrap(new_server(0));
@@ -215,12 +269,12 @@ START_TEST(adding_a_member_twice_is_no_conflict)
     memcpy(by_id.client, servers[1].options.client, sizeof by_id.client);
     memcpy(by_id.peer, servers[1].options.peer, sizeof by_id.peer);
     memcpy(by_address.peer, servers[1].options.peer, sizeof by_address.peer);
-    service_member_add(servers[0].node, &by_id, TIMEOUT_MS, &first, &result);
+    service_change_member(servers[0].node, &by_id, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
-    service_member_add(servers[0].node, &by_address, TIMEOUT_MS, &again, &result);
+    service_change_member(servers[0].node, &by_address, TIMEOUT_MS, &result);
     ck_assert_msg(result.code == SERVICE_OK, "%s", result.text);
     ck_assert(!result.created);
-    ck_assert_uint_eq(again.id, first.id);
+    ck_assert_uint_eq(by_address.id, 102);
     for (unsigned i = 0; i < 2; i++)
         close_server(&servers[i]);
     end_test();
@@ -231,7 +285,6 @@ END_TEST
 START_TEST(a_server_with_another_secret_is_made_no_member)
 {
     struct service_member_change change = {.id = 102, .name = "s1"};
-    struct service_membership membership;
 
     begin_test();
     new_server(0)->options.secret.count = 1;
@@ -240,7 +293,7 @@ START_TEST(a_server_with_another_secret_is_made_no_member)
     open_node(new_server(1));
     memcpy(change.client, servers[1].options.client, sizeof change.client);
     memcpy(change.peer, servers[1].options.peer, sizeof change.peer);
-    service_member_add(servers[0].node, &change, TIMEOUT_MS, &membership, &result);
+    service_change_member(servers[0].node, &change, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_CONFLICT);
     ck_assert_ptr_nonnull(strstr(result.text, "secret"));
     ck_assert_ptr_null(membership_find(&servers[0].node->shared.membership, 102));
@@ -360,14 +413,14 @@ END_TEST
 
 START_TEST(an_empty_server_accepts_an_invitation)
 {
-    struct service_membership self;
+    uint64_t self = 0;
     struct why failure;
     struct service_invitation invitation;
 
     begin_test();
     bootstrap(new_server(0));
     ck_assert_int_eq(invite(&servers[0], 4711, "127.0.0.1:4001", &self), SERVICE_OK);
-    ck_assert_uint_eq(self.id, 101);
+    ck_assert_uint_eq(self, 101);
     /* It could lose data. */
     ck_assert_int_eq(set(&servers[0], "k", "v"), SERVICE_STOPPING);
     /* One at a time. */
@@ -383,7 +436,7 @@ END_TEST
 
 START_TEST(a_server_with_data_refuses_an_invitation)
 {
-    struct service_membership self;
+    uint64_t self = 0;
     struct service_status status;
 
     begin_test();
@@ -457,9 +510,11 @@ START_TEST(members_that_all_moved_find_each_other)
 END_TEST
 
 TEST_MAIN("membership", an_interrupted_bootstrap_is_none, an_interrupted_join_is_resumed,
-          a_server_joins_through_any_member, a_server_that_joined_is_ready_once_it_has_its_vote, a_join_ends,
-          a_leader_that_leaves_redirects_clients, leadership_is_transferred_to_the_named_member,
-          members_tell_each_other_about_themselves, a_write_waits_for_a_leader, adding_a_member_twice_is_no_conflict,
+          a_server_joins_through_any_member, http_is_redirected_to_the_client_port_by_its_first_line,
+          an_incomplete_request_is_closed_without_an_answer, the_port_for_members_adds_no_server_without_its_id,
+          a_server_that_joined_is_ready_once_it_has_its_vote, a_join_ends, a_leader_that_leaves_redirects_clients,
+          leadership_is_transferred_to_the_named_member, members_tell_each_other_about_themselves,
+          a_write_waits_for_a_leader, adding_a_member_twice_is_no_conflict,
           a_server_with_another_secret_is_made_no_member, a_removed_member_is_told,
           a_member_removed_while_stopped_is_told_at_its_start, a_leader_can_remove_itself,
           an_empty_server_accepts_an_invitation, a_server_with_data_refuses_an_invitation,

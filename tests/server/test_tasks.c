@@ -448,7 +448,7 @@ static void *listener_run(void *arg)
     int fd = -1;
 
     while (socket_accept(e->listener, TIMEOUT_MS, &fd) == 0) {
-        if (link_accept(link, fd, NULL, "http://nobody", TIMEOUT_MS, &hello) != 0)
+        if (link_accept(link, fd, NULL, TIMEOUT_MS, &hello) != 0)
             continue;
         if (link_welcome(link, &(struct welcome){.version = 1, .id = hello.to}, TIMEOUT_MS) == 0)
             listen_to(e, link, in);

@@ -108,16 +108,10 @@ static struct view trim(struct view v)
 /* {"name":..} or {"id":..}. */
 static bool take_target_object(struct exchange *x, char name[SERVICE_NAME_MAX])
 {
-    json_auto_t *object = json_body_object(x);
-    uint64_t id = 0;
+    json_auto_t *object = json_body_object(x, NULL);
+    struct why why;
 
-    if (object == NULL || !json_body_string(x, object, "name", name, SERVICE_NAME_MAX) ||
-        !json_body_id(x, object, "id", &id))
-        return false;
-    if (name[0] == '\0' && id != 0)
-        snprintf(name, SERVICE_NAME_MAX, "%llu", (unsigned long long)id);
-    /* Probably a misspelt field: only an empty body leaves the choice to the leader. */
-    return name[0] != '\0' || json_body_refuse(x, "name", "the name of the new leader");
+    return object != NULL && json_body_check(x, service_json_leader(object, name, &why), &why);
 }
 
 static bool take_target(struct exchange *x, char name[SERVICE_NAME_MAX])
@@ -136,7 +130,7 @@ static bool take_target(struct exchange *x, char name[SERVICE_NAME_MAX])
 
 void cluster_leader_handle(struct exchange *x)
 {
-    char name[SERVICE_NAME_MAX];
+    char name[SERVICE_NAME_MAX] = "";
 
     if (!take_target(x, name))
         return;

@@ -1,4 +1,4 @@
-/* /cluster/members and below: listing and changing the members.
+/* /cluster/members and below, /join, and the two paths that servers call to become members.
  *
  * - GET /cluster/members: {"members":[..]}, as in GET /cluster.
  * - POST /cluster/members {"name","client","peer","id","role","replaces"}: without "id" the server
@@ -11,15 +11,18 @@
  *   {"message":..,"changes":bool,"voters","learners","reachable","quorum","can_lose"}, or the error
  *   that the change would get. With ?force=1 a change is allowed even if the reachable voters are
  *   no quorum after it.
- * - Members other than the leader answer changes with 307. */
+ * - Members other than the leader answer changes with 307.
+ * - POST /join {"name":..,"connectionString":..}: 200 without a body; members other than the leader
+ *   answer 307. Without "name" the server at that address is asked for it.
+ * - GET /cluster/identity: {"cluster":ID,"id":ID,"name":NAME,"peer":HOST:PORT,"forming":LIST}.
+ *   Cluster 0: it is in none yet. LIST: its -cluster.
+ * - POST /cluster/invitation {"cluster":ID,"leader":HOST:PORT}: 200 with
+ *   {"cluster":ID,"id":ID,"name":NAME}, or 409 if the server has data or is in a cluster with
+ *   others. */
 #include <string.h>
 
-#include "base/text.h"
 #include "http/api/json_body.h"
-#include "http/front/http_parse.h"
 #include "http/front/routes.h"
-
-#define CLIENT_PORT 4001 /* the default of -port */
 
 /* ?dry-run=1 and ?force=1. */
 static bool take_options(struct exchange *x, struct service_member_change *change)
@@ -29,82 +32,28 @@ static bool take_options(struct exchange *x, struct service_member_change *chang
     return exchange_error(x, 400, "bad_request", "bad request: dry-run and force are 1 or 0");
 }
 
-static bool take_role(struct exchange *x, const json_t *object, struct service_member_change *change)
+/* Answers with the result of a function of service_json.h. */
+static void answer(struct exchange *x, int status, json_t *value)
 {
-    char role[16];
-
-    if (!json_body_string(x, object, "role", role, sizeof role))
-        return false;
-    if (strcmp(role, "voter") == 0)
-        change->role = SERVICE_ROLE_VOTER;
-    else if (strcmp(role, "learner") == 0)
-        change->role = SERVICE_ROLE_LEARNER;
-    else if (role[0] != '\0')
-        return json_body_refuse(x, "role", "\"voter\" or \"learner\"");
-    return true;
-}
-
-static bool take_profile(struct exchange *x, const json_t *object, struct service_member_change *change)
-{
-    char profile[16];
-
-    if (!json_body_string(x, object, "profile", profile, sizeof profile))
-        return false;
-    change->profile = profile[0] != '\0' ? profile_of_name(profile) : PROFILE_RAFTD;
-    if (change->profile != PROFILES)
-        return true;
-    return json_body_refuse(x, "profile", "the name of a profile");
-}
-
-/* A dry run is answered with the predicted outcome, a change without a body. */
-static void answer_change(struct exchange *x, const struct service_member_change *change)
-{
-    const struct service_result *result = x->worker->result;
-    const struct service_outlook *o = &result->outlook;
-
-    if (result->code != SERVICE_OK || !change->dry_run)
-        exchange_finish(x, REQUEST_MEMBER, 204);
+    if (value != NULL)
+        exchange_send_json(x, status, value, &x->worker->result->stamp);
     else
-        exchange_send_json(x, 200,
-                           json_pack("{s:o*, s:b, s:i, s:i, s:i, s:i, s:i}", "message", json_string(result->text),
-                                     "changes", o->changes, "voters", o->voters, "learners", o->learners, "reachable",
-                                     o->reachable, "quorum", o->quorum, "can_lose", o->can_lose),
-                           &result->stamp);
+        exchange_finish(x, REQUEST_MEMBER, 204);
 }
 
 static void add_member(struct exchange *x)
 {
-    struct service_result *result = x->worker->result;
-    struct service_member_change change = {0};
-    struct service_membership membership = {0};
-    json_auto_t *object = json_body_object(x);
+    struct service_member_change c = {.kind = CHANGE_ADD};
+    json_auto_t *object = json_body_object(x, "id, name, client, peer, role, replaces, profile, waits, protocol");
+    json_t *added = NULL;
+    struct why why;
 
-    if (object == NULL ||
-        !json_body_check_fields(x, object, "id, name, client, peer, role, replaces, profile, waits, protocol") ||
-        !json_body_id(x, object, "id", &change.id) ||
-        !json_body_string(x, object, "name", change.name, sizeof change.name) ||
-        !json_body_address(x, object, "client", CLIENT_PORT, change.client) ||
-        !json_body_address(x, object, "peer", 0, change.peer) ||
-        !json_body_string(x, object, "replaces", change.replaces, sizeof change.replaces) ||
-        !take_role(x, object, &change) || !take_profile(x, object, &change) || !take_options(x, &change))
+    if (object == NULL || !json_body_check(x, service_json_addition(object, &c, &why), &why) || !take_options(x, &c))
         return;
     /* A server that joins sends its id and its profile; an operator need not. */
-    change.outdated = change.id != 0 && json_object_get(object, "profile") != NULL &&
-                      json_integer_value(json_object_get(object, "protocol")) < SERVICE_PROTOCOL;
-    change.waits = json_is_true(json_object_get(object, "waits"));
-    if (change.client[0] == '\0') {
-        json_body_refuse(x, "client", "the HOST:PORT at which clients reach the new member");
-        return;
-    }
-    service_member_add(x->http->node, &change, SERVICE_DEADLINE_MS, &membership, result);
-    if (result->code != SERVICE_OK || change.dry_run)
-        answer_change(x, &change);
-    else
-        exchange_send_json(x, result->created ? 201 : 200,
-                           json_pack("{s:I, s:I, s:s, s:I}", "cluster", (json_int_t)membership.cluster, "id",
-                                     (json_int_t)membership.id, "name", membership.name, "index",
-                                     (json_int_t)membership.index),
-                           &result->stamp);
+    c.outdated = c.outdated && json_object_get(object, "profile") != NULL;
+    added = service_json_change(x->http->node, &c, x->worker->result);
+    answer(x, x->worker->result->created && !c.dry_run ? 201 : 200, added);
 }
 
 void cluster_members_handle(struct exchange *x)
@@ -129,37 +78,53 @@ static bool take_member(struct exchange *x, char name[SERVICE_NAME_MAX])
                           SERVICE_NAME_MAX - 1);
 }
 
-static void update_member(struct exchange *x, const char *name)
+static bool take_update(struct exchange *x, struct service_member_change *c)
 {
-    struct service_member_change change = {0};
-    json_auto_t *object = json_body_object(x);
+    json_auto_t *object = json_body_object(x, "role, client, peer");
+    struct why why;
 
-    if (object == NULL || !json_body_check_fields(x, object, "role, client, peer") ||
-        !json_body_address(x, object, "client", CLIENT_PORT, change.client) ||
-        !json_body_address(x, object, "peer", 0, change.peer) || !take_role(x, object, &change) ||
-        !take_options(x, &change))
-        return;
-    if (change.client[0] == '\0' && change.peer[0] == '\0' && change.role == SERVICE_ROLE_UNCHANGED) {
-        exchange_error(x, 400, "bad_request", "bad request: give one of \"role\", \"client\" and \"peer\"");
-        return;
-    }
-    service_member_update(x->http->node, name, &change, SERVICE_DEADLINE_MS, x->worker->result);
-    answer_change(x, &change);
+    if (object == NULL || !json_body_check(x, service_json_update(object, c, &why), &why))
+        return false;
+    return c->client[0] != '\0' || c->peer[0] != '\0' || c->role != SERVICE_ROLE_UNCHANGED ||
+           exchange_error(x, 400, "bad_request", "bad request: give one of \"role\", \"client\" and \"peer\"");
 }
 
 void cluster_member_handle(struct exchange *x)
 {
-    struct service_member_change how = {0};
-    char name[SERVICE_NAME_MAX];
+    struct service_member_change c = {.kind = x->method == METHOD_PUT ? CHANGE_UPDATE : CHANGE_REMOVE};
 
-    if (!take_member(x, name))
+    if (take_member(x, c.name) &&
+        (c.kind == CHANGE_UPDATE ? take_update(x, &c) : exchange_body(x, JSON_BODY_MAX, NULL)) && take_options(x, &c))
+        answer(x, 200, service_json_change(x->http->node, &c, x->worker->result));
+}
+
+void cluster_join_handle(struct exchange *x)
+{
+    struct service_member_change c = {.kind = CHANGE_ADD};
+    json_auto_t *object = json_body_object(x, NULL);
+    struct why why;
+
+    if (object == NULL || !json_body_check(x, service_json_join(object, &c, &why), &why))
         return;
-    if (x->method == METHOD_PUT) {
-        update_member(x, name);
-        return;
-    }
-    if (!exchange_body(x, JSON_BODY_MAX, NULL) || !take_options(x, &how))
-        return;
-    service_member_remove(x->http->node, name, &how, SERVICE_DEADLINE_MS, x->worker->result);
-    answer_change(x, &how);
+    service_change_member(x->http->node, &c, SERVICE_DEADLINE_MS, x->worker->result);
+    exchange_finish(x, REQUEST_MEMBER, 200);
+}
+
+/* Called by servers that bootstrap a cluster with this one, and by a leader before it adds this
+ * server by name. */
+void cluster_identity_handle(struct exchange *x)
+{
+    struct service_stamp stamp;
+
+    exchange_send_json(x, 200, service_json_identity(x->http->node, &stamp), &stamp);
+}
+
+void cluster_invitation_handle(struct exchange *x)
+{
+    struct service_invitation i = {.cluster = 0};
+    json_auto_t *object = json_body_object(x, NULL);
+    struct why why;
+
+    if (object != NULL && json_body_check(x, service_json_invitation(object, &i, &why), &why))
+        answer(x, 200, service_json_invited(x->http->node, &i, x->worker->result));
 }

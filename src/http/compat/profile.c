@@ -1,8 +1,6 @@
 #include "http/compat/profile.h"
 
 #include "base/err.h"
-#include "base/text.h"
-#include "http/front/http_parse.h"
 #include "wire/key.h"
 
 bool profile_take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct view *key)
@@ -18,23 +16,15 @@ bool profile_take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struc
     return exchange_error(x, 400, "bad_request", "bad request: a key has 1 to %d bytes", SERVICE_KEY_MAX);
 }
 
-/* The base that a prefix such as 0x selects, and the digits after it. */
-static unsigned base_of(struct view text, struct view *digits)
-{
-    uint8_t mark = text.size > 1 && text.data[0] == '0' ? text.data[1] | 0x20 : 0;
-    unsigned base = mark == 'x' ? 16 : mark == 'b' ? 2 : mark == 0 ? 10 : 8;
-    size_t skip = mark == 'x' || mark == 'b' || mark == 'o' ? 2 : mark == 0 ? 0 : 1;
-
-    *digits = view_of(text.data + skip, text.size - skip);
-    return base;
-}
-
 int profile_parse_id(struct view text, uint64_t *out)
 {
-    struct view digits;
-    unsigned base = base_of(text, &digits);
+    struct view digits = text;
+    const bool octal = text.size > 1 && text.data[0] == '0';
+    const unsigned base = text_skip(&digits, "0x") ? 16 : text_skip(&digits, "0b") ? 2 : octal ? 8 : 10;
     uint64_t value = 0;
 
+    if (base == 8 && !text_skip(&digits, "0o"))
+        (void)text_skip(&digits, "0");
     if (digits.size == 0 || digits.data[digits.size - 1] == '_')
         return ERR_INVALID;
     for (size_t i = 0; i < digits.size; i++) {

@@ -11,7 +11,6 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/logger.h"
-#include "base/text.h"
 #include "http/compat/profile.h"
 
 #define HERE "127.0.0.1" /* all nodes of balsa run on one machine */
@@ -66,7 +65,7 @@ static void finish(struct exchange *x, enum request_kind what)
     exchange_finish(x, what, 200);
 }
 
-/* ---- keys ---- */
+/* ---- keys and nodes ---- */
 
 static void set(struct exchange *x)
 {
@@ -97,41 +96,21 @@ static void get(struct exchange *x)
         exchange_get(x, key, consistency, profile_answer_read);
 }
 
-static void remove_key(struct exchange *x)
-{
-    struct service_write w = {.op = SERVICE_DELETE, .condition = COMMAND_ALWAYS};
-    uint8_t buffer[SERVICE_KEY_MAX];
-
-    if (!take_key(x, buffer, &w.key))
-        return;
-    service_write(x->http->node, &w, SERVICE_DEADLINE_MS, x->worker->result);
-    finish(x, REQUEST_WRITE);
-}
-
-/* ---- nodes ---- */
-
-static void remove_node(struct exchange *x)
-{
-    char name[SERVICE_NAME_MAX];
-
-    if (!take_node(x, name))
-        return;
-    service_member_remove(x->http->node, name, &(struct service_member_change){0}, SERVICE_DEADLINE_MS,
-                          x->worker->result);
-    finish(x, REQUEST_MEMBER);
-}
-
 static void remove_either(struct exchange *x)
 {
-    struct view value;
+    struct service_write w = {.op = SERVICE_DELETE, .condition = COMMAND_ALWAYS};
+    struct service_member_change change = {.kind = CHANGE_REMOVE};
+    uint8_t buffer[SERVICE_KEY_MAX];
+    const bool node = text_query(x->query, "nodeId", &(struct view){NULL, 0});
 
     log_info("Remove handler called");
-    if (!exchange_check_site(x))
+    if (!exchange_check_site(x) || !(node ? take_node(x, change.name) : take_key(x, buffer, &w.key)))
         return;
-    if (text_query(x->query, "nodeId", &value))
-        remove_node(x);
+    if (node)
+        service_change_member(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
     else
-        remove_key(x);
+        service_write(x->http->node, &w, SERVICE_DEADLINE_MS, x->worker->result);
+    finish(x, node ? REQUEST_MEMBER : REQUEST_WRITE);
 }
 
 /* The peer port. False, and answered, if it is invalid. */
@@ -162,8 +141,7 @@ static bool is_member(struct exchange *x, const char *name, const char *peer)
 static void join(struct exchange *x)
 {
     struct service_result *result = x->worker->result;
-    struct service_member_change change = {.profile = PROFILE_BALSA};
-    struct service_membership membership;
+    struct service_member_change change = {.kind = CHANGE_ADD, .profile = PROFILE_BALSA};
 
     log_info("Join handler called");
     if (!exchange_check_site(x) || !take_node(x, change.name) || !take_port(x, change.peer))
@@ -174,7 +152,7 @@ static void join(struct exchange *x)
         exchange_send(x, &(struct reply){.status = 200}, NULL);
         return;
     }
-    service_member_add(x->http->node, &change, SERVICE_DEADLINE_MS, &membership, result);
+    service_change_member(x->http->node, &change, SERVICE_DEADLINE_MS, result);
     if (result->code == SERVICE_NOT_LEADER || result->code == SERVICE_NO_LEADER)
         log_info("not a leader");
     if (result->code != SERVICE_OK)

@@ -11,7 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/text.h"
 #include "http/compat/profile.h"
 
 #define OPTION_VALUE "-max-value-size"
@@ -41,68 +40,46 @@ static void put(struct exchange *x)
     exchange_write(x, &w, answer_write);
 }
 
-/* The member's name is its id in decimal. False, and answered, if it is no id. */
-static bool take_member(struct exchange *x, const char *failed, char name[SERVICE_NAME_MAX])
+static bool take_url(struct exchange *x, char peer[ADDRESS_MAX])
 {
-    uint64_t id = 0;
+    char url[URL_MAX] = "";
 
-    if (profile_parse_id(x->rest, &id) != 0 || id == 0)
-        return exchange_error_with(x, 400, "bad_request", "", failed, NULL);
-    snprintf(name, SERVICE_NAME_MAX, "%llu", (unsigned long long)id);
-    return true;
-}
-
-static void post(struct exchange *x)
-{
-    char name[SERVICE_NAME_MAX], url[URL_MAX] = "", peer[ADDRESS_MAX];
-
-    if (!take_member(x, "Failed on POST", name) || !exchange_body(x, URL_MAX - 1, NULL))
-        return;
+    if (!exchange_body(x, URL_MAX - 1, NULL))
+        return false;
     (void)text_copy(url, sizeof url, x->body);
     url[strcspn(url, "\r\n")] = '\0';
-    if (address_normalise(url, 0, peer) != 0) {
-        exchange_error_with(x, 400, "bad_request", "",
-                            "Failed on POST: the body must be the member's URL, http://HOST:PORT", NULL);
-        return;
-    }
-    service_member_expect(x->http->node, name, peer, SERVICE_DEADLINE_MS, x->worker->result);
-    exchange_finish(x, REQUEST_MEMBER, 204);
+    return address_normalise(url, 0, peer) == 0 ||
+           exchange_error_with(x, 400, "bad_request", "",
+                               "Failed on POST: the body must be the member's URL, http://HOST:PORT", NULL);
 }
 
-static void delete_member(struct exchange *x)
+/* The member's name is its id in decimal. */
+static void change_member(struct exchange *x)
 {
-    char name[SERVICE_NAME_MAX];
+    const bool adds = x->method == METHOD_POST;
+    struct service_member_change change = {.kind = adds ? CHANGE_EXPECT : CHANGE_REMOVE};
+    uint64_t id = 0;
 
-    if (!take_member(x, "Failed on DELETE", name))
-        return;
-    service_member_remove(x->http->node, name, &(struct service_member_change){0}, SERVICE_DEADLINE_MS,
-                          x->worker->result);
-    exchange_finish(x, REQUEST_MEMBER, 204);
+    if (profile_parse_id(x->rest, &id) != 0 || id == 0) {
+        exchange_error_with(x, 400, "bad_request", "", adds ? "Failed on POST" : "Failed on DELETE", NULL);
+    } else if (!adds || take_url(x, change.peer)) {
+        snprintf(change.name, sizeof change.name, "%llu", (unsigned long long)id);
+        service_change_member(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
+        exchange_finish(x, REQUEST_MEMBER, 204);
+    }
 }
 
 static void handle(struct exchange *x)
 {
-    switch (x->method) {
-    case METHOD_GET:
+    if (x->method == METHOD_GET)
         profile_get(x, answer_read);
-        break;
-    case METHOD_PUT:
+    else if (x->method == METHOD_PUT)
         put(x);
-        break;
-    case METHOD_POST:
-        post(x);
-        break;
-    case METHOD_DELETE:
-        delete_member(x);
-        break;
-    case METHOD_HEAD:
-    case METHOD_PATCH:
-    case METHOD_OPTIONS:
-    case METHOD_OTHER:
+    else if (x->method == METHOD_POST || x->method == METHOD_DELETE)
+        change_member(x);
+    else
         exchange_error_with(x, 405, "method_not_allowed",
                             "Allow: PUT\r\nAllow: GET\r\nAllow: POST\r\nAllow: DELETE\r\n", "Method not allowed", NULL);
-        break;
-    }
 }
 
 static const struct route routes[] = {

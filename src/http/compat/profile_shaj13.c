@@ -17,7 +17,6 @@
 
 #include "base/check.h"
 #include "http/compat/profile.h"
-#include "http/front/http_parse.h"
 
 #define DEPTH_MAX     8    /* jansson recurses, and a worker's stack is small */
 #define JSON_GROWTH   6    /* a byte can be written as \u00xx */
@@ -26,8 +25,8 @@
 /* Values of raftpb.MemberType. Its staging member, 3, is a learner here. */
 enum { TYPE_VOTER = 0, TYPE_REMOVED = 1, TYPE_LEARNER = 2 };
 
-/* Answers with the original's text where it has one. */
-static void refuse(struct exchange *x, enum request_kind what)
+/* Answers with the original's text for an error where it has one; else as exchange_finish. */
+static void finish(struct exchange *x, enum request_kind what, int status)
 {
     enum service_code code = x->worker->result->code;
 
@@ -39,7 +38,7 @@ static void refuse(struct exchange *x, enum request_kind what)
     else if (code == SERVICE_UNKNOWN)
         exchange_error_with(x, 504, "unknown", "", "context deadline exceeded", NULL);
     else
-        exchange_refuse(x, what);
+        exchange_finish(x, what, status);
 }
 
 /* ---- keys ---- */
@@ -61,18 +60,15 @@ static json_t *field(json_t *object, const char *name)
 /* The object in the body, to be released with json_decref. NULL, and answered, if there is none. */
 static json_t *take_object(struct exchange *x)
 {
-    struct view body;
-    json_error_t error;
+    json_error_t error = {.text = "unexpected end of JSON input"};
     json_t *object = NULL;
 
     if (!exchange_body(x, x->http->max_value_size * JSON_GROWTH + JSON_OVERHEAD, "-max-value-size"))
         return NULL;
-    body = x->body;
-    snprintf(error.text, sizeof error.text, "it nests deeper than %d", DEPTH_MAX);
-    if (body.size > 0 && parse_json_depth(body) <= DEPTH_MAX)
-        object = json_loadb((const char *)body.data, body.size, JSON_ALLOW_NUL, &error);
-    else if (body.size == 0)
-        snprintf(error.text, sizeof error.text, "unexpected end of JSON input");
+    if (parse_json_depth(x->body) > DEPTH_MAX)
+        snprintf(error.text, sizeof error.text, "it nests deeper than %d", DEPTH_MAX);
+    else if (x->body.size > 0)
+        object = json_loadb((const char *)x->body.data, x->body.size, JSON_ALLOW_NUL, &error);
     if (json_is_object(object))
         return object;
     exchange_error_with(x, 400, "bad_request", "", object == NULL ? error.text : "json: the body is no object", NULL);
@@ -99,10 +95,7 @@ static bool take_pair(struct exchange *x, json_t *object, struct service_write *
 
 static void answer_write(struct exchange *x)
 {
-    if (x->worker->result->code != SERVICE_OK)
-        refuse(x, REQUEST_WRITE);
-    else
-        exchange_finish(x, REQUEST_WRITE, 204);
+    finish(x, REQUEST_WRITE, 204);
 }
 
 static void save(struct exchange *x)
@@ -121,7 +114,7 @@ static void answer_read(struct exchange *x)
     struct reply r = {.status = 200, .type = "text/plain; charset=utf-8"};
 
     if (result->code != SERVICE_OK && result->code != SERVICE_NOT_FOUND) {
-        refuse(x, REQUEST_READ);
+        finish(x, REQUEST_READ, 200);
         return;
     }
     bytes_append_char(value, '\n'); /* the original answers a missing key with an empty line */
@@ -164,7 +157,8 @@ static void list(struct exchange *x)
 
 static void remove_node(struct exchange *x)
 {
-    char name[SERVICE_NAME_MAX], text[120];
+    struct service_member_change change = {.kind = CHANGE_REMOVE};
+    char text[120];
     struct service_status status;
     uint64_t id = 0;
 
@@ -181,16 +175,13 @@ static void remove_node(struct exchange *x)
         exchange_error_with(x, 409, "conflict", "", text, NULL);
         return;
     }
-    snprintf(name, sizeof name, "%llu", (unsigned long long)id);
-    service_member_remove(x->http->node, name, &(struct service_member_change){0}, SERVICE_DEADLINE_MS,
-                          x->worker->result);
-    if (x->worker->result->code == SERVICE_OK) {
-        exchange_finish(x, REQUEST_MEMBER, 200);
-    } else if (x->worker->result->code == SERVICE_NOT_FOUND) {
+    snprintf(change.name, sizeof change.name, "%llu", (unsigned long long)id);
+    service_change_member(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
+    if (x->worker->result->code == SERVICE_NOT_FOUND) {
         snprintf(text, sizeof text, "raft: unknown member %llx", (unsigned long long)id);
         exchange_error_with(x, 404, "no_such_member", "", text, NULL);
     } else {
-        refuse(x, REQUEST_MEMBER);
+        finish(x, REQUEST_MEMBER, 200);
     }
 }
 

@@ -17,8 +17,7 @@
 #define BACKOFF_FIRST_MS   100
 #define BACKOFF_MAX_MS     2000
 #define BACKOFF_WAITING_MS 500 /* an operator who adds this server waits for it */
-#define LINE_MAX_BYTES     640
-#define BACKOFF_STEP_MS    20 /* between two looks whether to stop, during a pause */
+#define BACKOFF_STEP_MS    20  /* between two looks whether to stop, during a pause */
 #define ASK_MS             1000
 #define ASK_PAUSE_MS       100 /* between two rounds */
 #define SEEK_MS            500
@@ -31,71 +30,60 @@ static uint64_t json_number(json_t *root, const char *name)
     return value > 0 ? (uint64_t)value : 0;
 }
 
-struct reply {
-    int status;
-    json_t *json;              /* NULL: the body is no JSON; the caller frees it */
-    char line[LINE_MAX_BYTES]; /* the first of the body, or of the message in a JSON error */
-};
-
-/* Sends `request` (NULL: no body), and frees it. Errors as http_call's; *out is always valid. */
-static int send_request(const struct secret *secret, const char *method, struct address *to, const char *path,
-                        json_t *request, int timeout_ms, struct reply *out, struct why *why)
+static const char *json_text(json_t *root, const char *name)
 {
-    char *text = json_dumps(request, JSON_COMPACT);
-    const char *message = NULL;
-    struct bytes body;
-    int err = 0;
+    const char *text = json_string_value(json_object_get(root, name));
+
+    return text != NULL ? text : "";
+}
+
+/* Sends `request` (NULL: no body), and frees it. Returns the JSON of a successful answer, or NULL.
+ * *status is the result of http_call; *why has the first line of any answer, or of its message. */
+static json_t *call(struct http_call *c, json_t *request, int *status, struct why *why)
+{
+    char *text = json_dumps(request, JSON_COMPACT), at[ADDRESS_MAX];
+    struct bytes body = {.limit = HTTP_ANSWER_BODY_MAX + 1};
+    json_auto_t *answer = NULL;
+    const char *line = NULL;
 
     CHECK((text == NULL) == (request == NULL));
-    *out = (struct reply){.status = 0};
-    bytes_init(&body, HTTP_CALL_BODY_MAX);
-    err = http_call(secret, method, to, path, view_of_text(text != NULL ? text : ""), timeout_ms, &out->status, &body,
-                    why);
-    if (err == 0 && body.size > 0)
-        out->json = json_loadb((const char *)body.data, body.size, 0, NULL);
-    message = json_string_value(json_object_get(out->json, "message"));
-    if (message != NULL)
-        snprintf(out->line, sizeof out->line, "%s", strncmp(message, "raftd: ", 7) == 0 ? message + 7 : message);
-    else if (body.size > 0)
-        snprintf(out->line, sizeof out->line, "%.*s", (int)(body.size < 300 ? body.size : 300),
-                 (const char *)body.data);
-    out->line[strcspn(out->line, "\r\n")] = '\0';
+    *status = http_call(c, view_of_text(text != NULL ? text : ""), &body, why);
+    if (*status > 0) {
+        bytes_append_char(&body, '\0');
+        answer = json_loads((const char *)body.data, 0, NULL);
+        line = json_string_value(json_object_get(answer, "message"));
+        line = line == NULL ? (const char *)body.data : strncmp(line, "raftd: ", 7) == 0 ? line + 7 : line;
+        why_set(why, 0, "%s answers %d %.*s", address_format(&c->to, at, sizeof at), *status,
+                (int)strcspn(line, "\r\n"), line);
+    }
     json_decref(request);
     free(text);
     bytes_clear(&body);
-    return err;
+    return *status / 100 == 2 ? json_incref(answer) : NULL;
 }
 
-static int attempt(const struct join_request *j, struct address target, int timeout_ms, struct joined *out,
+static int attempt(const struct join_request *j, struct address to, raft_time until, struct joined *out,
                    struct why *why)
 {
-    char replaces[24], at[ADDRESS_MAX]; /* as text, because the field also takes names */
-    struct reply reply;
-    json_t *request = NULL;
-    int err = 0;
+    /* as text, because the field also takes names */
+    json_t *replaces = j->replaces != 0 ? json_sprintf("%llu", (unsigned long long)j->replaces) : NULL;
+    json_t *request = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:i}", "name", j->name, "id",
+                                (json_int_t)j->id, "client", j->client, "peer", j->peer, "profile",
+                                profile_name(j->profile), "role", j->learner ? "learner" : NULL, "waits",
+                                j->waits ? json_true() : NULL, "replaces", replaces, "protocol", PROTOCOL_VERSION_MAX);
+    json_auto_t *answer = NULL;
+    int status = 0;
 
-    snprintf(replaces, sizeof replaces, "%llu", (unsigned long long)j->replaces);
-    request = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:s*, s:i}", "name", j->name, "id", (json_int_t)j->id,
-                        "client", j->client, "peer", j->peer, "profile", profile_name(j->profile), "role",
-                        j->learner ? "learner" : NULL, "waits", j->waits ? json_true() : NULL, "replaces",
-                        j->replaces != 0 ? replaces : NULL, "protocol", PROTOCOL_VERSION_MAX);
     CHECK(request != NULL);
-    err = send_request(&j->secret, "POST", &target, "/cluster/members", request, timeout_ms, &reply, why);
-    if (err != 0)
-        return err;
-    out->cluster = json_number(reply.json, "cluster");
-    out->index = json_number(reply.json, "index");
-    json_decref(reply.json);
-    if ((reply.status == 200 || reply.status == 201) && out->cluster != 0 && out->index != 0)
+    answer = call(&(struct http_call){"POST", "/cluster/members", to, &j->secret, until}, request, &status, why);
+    *out = (struct joined){json_number(answer, "cluster"), json_number(answer, "index")};
+    if (out->cluster != 0 && out->index != 0)
         return 0;
     /* A 4xx is final, except 429, a proxy's 408, and a 404 while the server waits to be
      * expected. */
-    if (reply.status == 404 && j->waits)
-        err = ERR_NOT_FOUND;
-    else
-        err = reply.status >= 400 && reply.status < 500 && reply.status != 429 && reply.status != 408 ? ERR_REFUSED
-                                                                                                      : ERR_UNREACHABLE;
-    return why_set(why, err, "%s answers %d %s", address_format(&target, at, sizeof at), reply.status, reply.line);
+    if (status == 404 && j->waits)
+        return ERR_NOT_FOUND;
+    return status < 0 ? status : status / 100 == 4 && status != 429 && status != 408 ? ERR_REFUSED : ERR_UNREACHABLE;
 }
 
 static int next_target(struct view *rest, struct address *out)
@@ -126,7 +114,7 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
     int err = 0;
 
     for (unsigned tries = 1;; tries++) {
-        raft_time now = clock_now_ms(), left = until > now ? until - now : 1;
+        raft_time now = clock_now_ms();
 
         if (rest.size == 0)
             rest = view_of_text(j->targets);
@@ -134,17 +122,17 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
             return why_set(why, ERR_INVALID, "-join wants HOST:PORT[,HOST:PORT...], not \"%s\"", j->targets);
         if (pause_or_stop(j, now))
             return why_set(why, ERR_STOPPED, "stopped while joining");
-        log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u",
-               address_format(&target, at, sizeof at), tries);
-        err = attempt(j, target, left < ATTEMPT_MS ? (int)left : ATTEMPT_MS, out, why);
+        address_format(&target, at, sizeof at);
+        log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u", at, tries);
+        err = attempt(j, target, now + ATTEMPT_MS < until ? now + ATTEMPT_MS : until, out, why);
         if (err == 0 || err == ERR_REFUSED)
             return err;
         /* A server that waits to be added logs that once, and then nothing above DEBUG. */
         if (err == ERR_NOT_FOUND && !told)
             log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->peer);
         told = told || err == ERR_NOT_FOUND;
-        log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN, "join failed: target=%s attempt=%u error=\"%s\"",
-               address_format(&target, at, sizeof at), tries, why->text);
+        log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN, "join failed: target=%s attempt=%u error=\"%s\"", at, tries,
+               why->text);
         now = clock_now_ms();
         if (now + backoff >= until)
             break;
@@ -160,131 +148,73 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
                    (unsigned long long)j->timeout_ms, last.text);
 }
 
-/* Gets {"cluster":0|ID,"id","name"}, and where the server has them "peer", its address for members,
- * and "forming", the list of its -cluster. *to is set to the address that answered. NULL: *why. */
-static json_t *get_identity(struct address *to, int timeout_ms, struct why *why)
+void join_identify(struct address to, raft_time until, const char *forming, struct join_self *out, struct why *why)
 {
-    struct reply reply;
+    struct http_call c = {"GET", "/cluster/identity", to, NULL, until};
+    int status = 0;
+    json_auto_t *answer = call(&c, NULL, &status, why);
+    const char *name = json_text(answer, "name"), *theirs = json_text(answer, "forming");
     char at[ADDRESS_MAX];
 
-    if (send_request(NULL, "GET", to, "/cluster/identity", NULL, timeout_ms, &reply, why) != 0)
-        return NULL;
-    if (reply.status == 200 && reply.json != NULL)
-        return reply.json;
-    json_decref(reply.json);
-    why_set(why, 0, "%s does not tell its identity: status %d", address_format(to, at, sizeof at), reply.status);
-    return NULL;
-}
-
-/* *to is set to the address that answered. */
-static void identify(struct address *to, int timeout_ms, struct join_self *out)
-{
-    json_auto_t *answer = get_identity(to, timeout_ms, NULL);
-    const char *name = json_string_value(json_object_get(answer, "name")),
-               *peer = json_string_value(json_object_get(answer, "peer"));
-
-    *out = (struct join_self){.cluster = json_number(answer, "cluster"), .id = json_number(answer, "id")};
+    *out = (struct join_self){.cluster = json_number(answer, "cluster"), .id = json_number(answer, "id"), .at = c.to};
     out->protocol = json_number(answer, "protocol");
-    if (name != NULL && member_name_valid(name))
+    if (member_name_valid(name))
         snprintf(out->name, sizeof out->name, "%s", name);
-    if (peer != NULL)
-        (void)address_normalise(peer, 0, out->peer);
+    (void)address_normalise(json_text(answer, "peer"), 0, out->peer);
+    if (status > 0 && answer == NULL)
+        why_set(why, 0, "%s does not tell its identity: status %d", address_format(&c.to, at, sizeof at), status);
+    if (!json_is_integer(json_object_get(answer, "cluster")) || out->cluster != 0)
+        return;
+    out->free = forming == NULL || strcmp(theirs, forming) == 0;
+    if (!out->free)
+        why_set(why, 0, "%s was not started with the same -cluster: \"%.120s\" there, \"%.120s\" here",
+                address_format(&to, at, sizeof at), theirs, forming);
 }
 
-void join_identify(const char *address, int timeout_ms, struct join_self *out)
+raft_id join_invite(const struct secret *secret, struct address to, const char *name,
+                    const struct service_invitation *i, raft_time until, struct why *why)
 {
-    struct address target;
-
-    *out = (struct join_self){.id = 0};
-    if (address_parse(address, &target) == 0)
-        identify(&target, timeout_ms, out);
-}
-
-/* Checks that the server at `target` has the name that was given with the address. */
-static int check_name(struct address target, const char *name, int timeout_ms, struct why *why)
-{
-    json_auto_t *answer = get_identity(&target, timeout_ms, why);
-    const char *found = json_string_value(json_object_get(answer, "name"));
-    char at[ADDRESS_MAX];
-
-    if (found == NULL || strcmp(found, name) == 0)
-        return answer != NULL ? 0 : ERR_UNREACHABLE;
-    return why_set(why, ERR_REFUSED, "the server at %s is %.100s, not %s", address_format(&target, at, sizeof at),
-                   found, name);
-}
-
-int join_invite(const char *address, struct join_invitation *i, int timeout_ms, struct why *why)
-{
-    raft_time until = clock_now_ms() + (raft_time)timeout_ms, now;
-    struct address target;
-    struct reply reply;
+    struct join_self self = {.name = ""};
+    json_auto_t *answer = NULL;
     json_t *request = NULL;
-    int err = address_parse(address, &target);
+    char at[ADDRESS_MAX];
+    int status = 0;
 
-    if (err == 0 && i->name[0] != '\0')
-        err = check_name(target, i->name, timeout_ms, why);
-    if (err != 0)
-        return err;
-    now = clock_now_ms();
+    if (name[0] != '\0')
+        join_identify(to, until, NULL, &self, why);
+    if (strcmp(self.name, name) != 0) {
+        if (self.id != 0)
+            why_set(why, 0, "the server at %s is %s, not %s", address_format(&self.at, at, sizeof at), self.name, name);
+        return 0;
+    }
     request = json_pack("{s:I, s:s, s:b, s:I}", "cluster", (json_int_t)i->cluster, "leader", i->leader, "learner",
                         (int)i->learner, "replaces", (json_int_t)i->replaces);
     CHECK(request != NULL);
-    err = send_request(&i->secret, "POST", &target, "/cluster/invitation", request,
-                       until > now ? (int)(until - now) : 0, &reply, why);
-    if (err != 0)
-        return err;
-    i->id = json_number(reply.json, "id");
-    json_decref(reply.json);
-    if (reply.status == 200 && i->id != 0)
-        return 0;
-    return why_set(why, ERR_REFUSED, "%s answers %d %s", address, reply.status, reply.line);
+    answer = call(&(struct http_call){"POST", "/cluster/invitation", to, secret, until}, request, &status, why);
+    return json_number(answer, "id");
 }
 
-int join_change(const struct join_change *c, int timeout_ms, int *status, struct why *why)
+void join_change(const struct secret *secret, const struct service_member_change *c, raft_time until,
+                 struct service_result *r)
 {
-    char path[80];
-    struct address target;
-    struct reply reply;
-    json_t *request = NULL;
-    int err = address_parse(c->leader, &target);
+    const char *leader = r->stamp.leader_peer; /* this port does not depend on the profile */
+    struct http_call h = {c->kind == CHANGE_REMOVE ? "DELETE" : "PUT", .secret = secret, .until_ms = until};
+    json_auto_t *update = json_pack("{s:s, s:s, s:s}", "role", "learner", "client", c->client, "peer", c->peer);
+    struct why why = {""};
+    int status = 0;
 
-    if (err != 0)
-        return err;
-    if (!c->remove)
-        request = json_pack("{s:s, s:s*, s:s*}", "role", "learner", "client", c->client[0] != '\0' ? c->client : NULL,
-                            "peer", c->peer[0] != '\0' ? c->peer : NULL);
-    snprintf(path, sizeof path, "/cluster/members/%llu%s", (unsigned long long)c->member, c->force ? "?force=1" : "");
-    err = send_request(&c->secret, c->remove ? "DELETE" : "PUT", &target, path, request, timeout_ms, &reply, why);
-    *status = reply.status;
-    json_decref(reply.json);
-    if (err == 0 && *status >= 300)
-        why_set(why, 0, "%s answers %d %s", c->leader, *status, reply.line);
-    return err;
+    snprintf(h.target, sizeof h.target, "/cluster/members/%llu%s", (unsigned long long)c->id,
+             c->force ? "?force=1" : "");
+    if (address_parse(leader, &h.to) == 0)
+        json_decref(call(&h, c->kind == CHANGE_REMOVE ? NULL : json_incref(update), &status, &why));
+    if (status / 100 == 2)
+        return;
+    r->code = status == 409 ? SERVICE_CONFLICT : status == 503 ? SERVICE_NO_LEADER : SERVICE_UNKNOWN;
+    snprintf(r->text, sizeof r->text, "%s", why.text);
+    log_warn("the new leader did not make the change of members: leader=%s error=\"%s\"", leader, why.text);
 }
 
 /* ---- the first start with -cluster ---- */
-
-enum standing { STANDING_FREE, STANDING_UNKNOWN, STANDING_MEMBER };
-
-/* Asks one server. *why: the reason, if the result is UNKNOWN. */
-static enum standing ask(struct view target, const char *list, struct why *why)
-{
-    struct address address;
-    struct view rest = target;
-    json_auto_t *answer = next_target(&rest, &address) == 0 ? get_identity(&address, ASK_MS, why) : NULL;
-    const json_t *cluster = json_object_get(answer, "cluster");
-    const char *theirs = json_string_value(json_object_get(answer, "forming"));
-
-    if (!json_is_integer(cluster))
-        return STANDING_UNKNOWN;
-    if (json_integer_value(cluster) != 0)
-        return STANDING_MEMBER;
-    if (list == NULL || (theirs != NULL && strcmp(theirs, list) == 0))
-        return STANDING_FREE;
-    why_set(why, 0, "%.*s was not started with the same -cluster: \"%.120s\" there, \"%.120s\" here", (int)target.size,
-            (const char *)target.data, theirs != NULL ? theirs : "", list);
-    return STANDING_UNKNOWN;
-}
 
 /* The first member of the list bootstraps the cluster, and the others join. There is only one
  * cluster then, unless the first member loses its data and bootstraps again. So it waits until each
@@ -303,15 +233,21 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
     struct why missing = {"the first member of the list has not bootstrapped it"}, told = {""};
 
     do {
-        enum standing all = STANDING_FREE;
+        bool all_free = true;
 
-        for (struct view rest = view_of_text(j->targets); rest.size > 0 && all != STANDING_MEMBER;) {
-            enum standing one = ask(text_cut(&rest, ','), j->forming, &missing);
+        *taken = false;
+        for (struct view rest = view_of_text(j->targets); rest.size > 0 && !*taken;) {
+            struct join_self one = {.free = false};
+            struct why answer = missing;
+            struct address target;
 
-            all = one == STANDING_FREE ? all : one;
+            if (next_target(&rest, &target) == 0)
+                join_identify(target, clock_now_ms() + ASK_MS, j->forming, &one, &answer);
+            missing = one.free ? missing : answer;
+            all_free = all_free && one.free;
+            *taken = one.cluster != 0;
         }
-        *taken = all == STANDING_MEMBER;
-        if (*taken || (all == STANDING_FREE && j->bootstraps))
+        if (*taken || (all_free && j->bootstraps))
             return 0;
         if (j->bootstraps && strcmp(missing.text, told.text) != 0)
             log_info("waiting for all members to form the cluster: missing=\"%s\"", missing.text);
@@ -329,7 +265,7 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
 
 struct seeker_job {
     struct view rest; /* of shared.address.seeds */
-    int timeout_ms;
+    raft_time timeout_ms;
     struct address target;
     struct join_self found; /* the server there */
     bool told;              /* a seed that belongs to another cluster was logged */
@@ -339,7 +275,7 @@ static void *seeker_job_new(const struct task_context *c)
 {
     struct seeker_job *j = xcalloc(1, sizeof *j);
 
-    j->timeout_ms = (int)c->election_ms;
+    j->timeout_ms = c->election_ms;
     return j;
 }
 
@@ -374,7 +310,7 @@ static void seeker_work(void *job)
 {
     struct seeker_job *j = job;
 
-    identify(&j->target, j->timeout_ms, &j->found);
+    join_identify(j->target, clock_now_ms() + j->timeout_ms, NULL, &j->found, NULL);
 }
 
 static void seeker_done(struct shared *s, raft_time now, void *job)
@@ -389,15 +325,15 @@ static void seeker_done(struct shared *s, raft_time now, void *job)
     if (f->cluster != 0 && f->cluster != s->self.cluster && !j->told) {
         log_warn("-join or -cluster names a server of another cluster, and this server stays in its own: address=%s "
                  "cluster=%llu own-cluster=%llu to-do=\"to join that cluster, start this server with a new DATADIR\"",
-                 address_format(&j->target, at, sizeof at), (unsigned long long)f->cluster,
+                 address_format(&f->at, at, sizeof at), (unsigned long long)f->cluster,
                  (unsigned long long)s->self.cluster);
         j->told = true;
     }
     if (f->cluster != s->self.cluster || f->id == s->self.id || raft_leader(s->raft) != 0)
         return;
     if (f->peer[0] == '\0' && m != NULL && address_parse(m->peer, &known) == 0) {
-        j->target.port = known.port; /* most likely the host has changed, and the port has not */
-        address_format(&j->target, f->peer, sizeof f->peer);
+        f->at.port = known.port; /* most likely the host has changed, and the port has not */
+        address_format(&f->at, f->peer, sizeof f->peer);
     }
     if (f->peer[0] != '\0')
         peers_note_found(s, f->id, f->peer);

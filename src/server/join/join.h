@@ -3,12 +3,8 @@
 #ifndef SERVER_JOIN_JOIN_H
 #define SERVER_JOIN_JOIN_H
 
-#include <stdbool.h>
-
-#include "base/err.h"
-#include "base/text.h"
 #include "net/secret.h"
-#include "raft/raft.h"
+#include "server/service/service.h"
 #include "wire/members.h"
 
 /* In each request `secret` is the cluster's, for servers that demand it. */
@@ -43,15 +39,17 @@ struct joined {
  * may take timeout_ms. */
 int join_run(const struct join_request *j, struct joined *out, struct why *why);
 
-/* The identity of the server at `address`. id 0: it is unknown; the others may be "", the address
- * of a server of an earlier version always. */
+/* The identity of the server at `to`. id 0: it is unknown (*why); the others may be "", the
+ * address of a server of an earlier version always. */
 struct join_self {
     uint64_t protocol; /* the newest version that it speaks; 0: it does not say */
     uint64_t cluster;  /* 0: none */
     raft_id id;
     char name[MEMBER_NAME_MAX], peer[ADDRESS_MAX];
+    struct address at; /* that answered */
+    bool free;         /* in no cluster, and has the -cluster `forming` (NULL: any); or *why */
 };
-void join_identify(const char *address, int timeout_ms, struct join_self *out);
+void join_identify(struct address to, raft_time until, const char *forming, struct join_self *out, struct why *why);
 
 /* The task that asks the servers of shared.address.seeds in turn: once after the start, to log one
  * of another cluster, and again while there is no leader. If a server is a member of this cluster,
@@ -59,30 +57,13 @@ void join_identify(const char *address, int timeout_ms, struct join_self *out);
 struct task_ops;
 extern const struct task_ops seeker_ops;
 
-struct join_invitation {
-    struct secret secret;
-    uint64_t cluster;           /* in: the leader's */
-    char leader[ADDRESS_MAX];   /* in: the leader's, for clients or for members */
-    char name[MEMBER_NAME_MAX]; /* in: the expected name of the server; "": any */
-    bool learner;               /* in */
-    raft_id replaces;           /* in: the member whose place it takes; 0: none */
-    raft_id id;                 /* out: the server's */
-};
-/* A request by a leader that handed over to its successor: to remove it, or to make it a
- * learner. */
-struct join_change {
-    struct secret secret;
-    const char *leader; /* the successor's address, for clients or for members */
-    raft_id member;
-    bool remove;
-    const char *client, *peer; /* new addresses; "": unchanged */
-    bool force;
-};
-/* 0: an answer came with *status, and if that is no success with *why. Errors as http_call's. */
-int join_change(const struct join_change *c, int timeout_ms, int *status, struct why *why);
-
-/* Asks the pristine server at `address`, its port for clients or members, to join this cluster.
- * ERR_REFUSED: it has data or another name; *why is its answer. */
-int join_invite(const char *address, struct join_invitation *i, int timeout_ms, struct why *why);
+/* Asks the pristine server at `to`, its port for clients or members, to join. Returns its id. 0: it
+ * is unreachable, has data, or has another name than `name` ("": any); see *why. */
+raft_id join_invite(const struct secret *secret, struct address to, const char *name,
+                    const struct service_invitation *i, raft_time until, struct why *why);
+/* For a leader that handed over, c->id: asks its successor, which r->stamp names, to remove it or
+ * to make it a learner. Sets r->code and r->text if that fails. */
+void join_change(const struct secret *secret, const struct service_member_change *c, raft_time until,
+                 struct service_result *r);
 
 #endif

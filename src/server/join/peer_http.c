@@ -1,13 +1,13 @@
 #include "server/join/peer_http.h"
 
-#include <jansson.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "server/service/service.h"
+#include "net/http_answer.h"
+#include "net/tls.h"
+#include "server/service/service_json.h"
 
-#define HEADER_MAX   (ADDRESS_MAX + 80)
+#define HEADER_MAX   (ADDRESS_MAX + HTTP_REQUEST_MAX + 80)
 #define BRACKETS_MAX 16 /* jansson recurses, and a receiver's stack is small */
 
 static json_t *object_of(struct view body)
@@ -19,29 +19,6 @@ static json_t *object_of(struct view body)
     return brackets > BRACKETS_MAX || body.size == 0 ? NULL : json_loadb((const char *)body.data, body.size, 0, NULL);
 }
 
-static void take_text(const json_t *object, const char *name, char *out, size_t size)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    snprintf(out, size, "%s", text != NULL ? text : "");
-}
-
-/* Reads an address and normalises it; "" stays. False: it is invalid. */
-static bool take_address(const json_t *object, const char *name, char out[ADDRESS_MAX])
-{
-    take_text(object, name, out, ADDRESS_MAX);
-    return out[0] == '\0' || address_normalise(out, 0, out) == 0;
-}
-
-static uint64_t take_id(const json_t *object, const char *name)
-{
-    json_int_t id = json_integer_value(json_object_get(object, name));
-
-    return id > 0 && (uint64_t)id < MEMBER_ID_LIMIT ? (uint64_t)id : 0;
-}
-
-/* ---- requests: each returns the answer; NULL: *r says why there is none, or OK ---- */
-
 static json_t *refuse(struct service_result *r, enum service_code code, const char *text)
 {
     r->code = code;
@@ -49,79 +26,41 @@ static json_t *refuse(struct service_result *r, enum service_code code, const ch
     return NULL;
 }
 
-static json_t *identity(struct node *n)
+static bool is(struct view v, const char *text)
 {
-    struct service_status status;
-    struct service_stamp stamp;
-
-    service_status(n, &status);
-    service_stamp(n, &stamp);
-    return json_pack("{s:I, s:I, s:s, s:s, s:s?, s:i}", "cluster", (json_int_t)status.cluster, "id",
-                     (json_int_t)status.id, "name", stamp.node, "peer", status.peer, "forming", status.forming,
-                     "protocol", SERVICE_PROTOCOL);
+    return view_equal(v, view_of_text(text));
 }
 
-static json_t *add_member(struct node *n, const json_t *object, struct service_result *r)
+/* Returns the answer; NULL: *r says why there is none, or OK. */
+static json_t *do_request(struct node *n, const struct http_head *q, struct view body, struct service_result *r)
 {
-    struct service_member_change change = {.id = take_id(object, "id")};
-    struct service_membership membership;
-    char role[16], profile[16];
+    json_auto_t *object = object_of(body);
+    struct service_member_change c = {.kind = CHANGE_ADD};
+    struct service_invitation i = {.cluster = 0};
+    struct why why = {"the request must have the id of a member"};
+    struct view rest = q->target;
 
-    take_text(object, "name", change.name, sizeof change.name);
-    take_text(object, "role", role, sizeof role);
-    take_text(object, "replaces", change.replaces, sizeof change.replaces);
-    take_text(object, "profile", profile, sizeof profile);
-    change.role = strcmp(role, "learner") == 0 ? SERVICE_ROLE_LEARNER : SERVICE_ROLE_UNCHANGED;
-    change.profile = profile[0] == '\0' ? PROFILE_RAFTD : profile_of_name(profile);
-    change.outdated = take_id(object, "protocol") < SERVICE_PROTOCOL;
-    change.waits = json_is_true(json_object_get(object, "waits"));
-    if (change.id == 0 || change.profile == PROFILES || !take_address(object, "client", change.client) ||
-        !take_address(object, "peer", change.peer))
-        return refuse(r, SERVICE_INVALID,
-                      "a joining server must send its id, name, client and peer address, and profile");
-    service_member_add(n, &change, SERVICE_DEADLINE_MS, &membership, r);
-    if (r->code != SERVICE_OK)
-        return NULL;
-    return json_pack("{s:I, s:I, s:s, s:I}", "cluster", (json_int_t)membership.cluster, "id", (json_int_t)membership.id,
-                     "name", membership.name, "index", (json_int_t)membership.index);
-}
-
-static json_t *invitation(struct node *n, const json_t *object, struct service_result *r)
-{
-    struct service_membership self;
-    struct service_invitation i = {
-        .cluster = take_id(object, "cluster"),
-        .learner = json_is_true(json_object_get(object, "learner")),
-        .replaces = take_id(object, "replaces"),
-    };
-
-    if (i.cluster == 0 || !take_address(object, "leader", i.leader) || i.leader[0] == '\0')
-        return refuse(r, SERVICE_INVALID, "an invitation has \"cluster\" and \"leader\"");
-    service_invited(n, &i, &self, r);
-    if (r->code != SERVICE_OK)
-        return NULL;
-    return json_pack("{s:I, s:I, s:s}", "cluster", (json_int_t)self.cluster, "id", (json_int_t)self.id, "name",
-                     self.name);
-}
-
-/* Answers join_change: a leader that handed over to this member asks to be removed, or to be a
- * learner. `rest` of the path is "ID" or "ID?force=1". */
-static json_t *change_member(struct node *n, bool removes, struct view rest, const json_t *object,
-                             struct service_result *r)
-{
-    const struct view id = text_cut(&rest, '?');
-    struct service_member_change change = {.role = SERVICE_ROLE_LEARNER,
-                                           .force = view_equal(rest, view_of_text("force=1"))};
-    char name[SERVICE_NAME_MAX];
-
-    if (id.size == 0 || text_copy(name, sizeof name, id) != 0 ||
-        (!removes && (!take_address(object, "client", change.client) || !take_address(object, "peer", change.peer))))
-        return refuse(r, SERVICE_INVALID, "the path must have the id of a member, and addresses must be HOST:PORT");
-    if (removes)
-        service_member_remove(n, name, &change, SERVICE_DEADLINE_MS, r);
-    else
-        service_member_update(n, name, &change, SERVICE_DEADLINE_MS, r);
-    return NULL;
+    if (is(q->method, "GET") && is(rest, "/cluster/identity"))
+        return service_json_identity(n, &r->stamp);
+    if (text_skip(&rest, "/cluster/members/") && (is(q->method, "DELETE") || is(q->method, "PUT"))) {
+        /* from join_change: "ID" or "ID?force=1" */
+        if (text_copy(c.name, sizeof c.name, text_cut(&rest, '?')) != 0 || c.name[0] == '\0' ||
+            !service_json_update(object, &c, &why))
+            return refuse(r, SERVICE_INVALID, why.text);
+        c.kind = is(q->method, "PUT") ? CHANGE_UPDATE : CHANGE_REMOVE;
+        c.role = SERVICE_ROLE_LEARNER;
+        c.force = is(rest, "force=1");
+        return service_json_change(n, &c, r);
+    }
+    if (!is(q->method, "POST") || (!is(q->target, "/cluster/members") && !is(q->target, "/cluster/invitation")))
+        return refuse(r, SERVICE_NOT_FOUND, "this port is for members");
+    if (!json_is_object(object))
+        return refuse(r, SERVICE_INVALID, "the body is no JSON object");
+    if (is(rest, "/cluster/members") && service_json_addition(object, &c, &why) && c.id != 0)
+        return service_json_change(n, &c, r);
+    if (is(rest, "/cluster/invitation") && service_json_invitation(object, &i, &why))
+        return service_json_invited(n, &i, r);
+    return refuse(r, SERVICE_INVALID, why.text);
 }
 
 /* ---- the secret ---- */
@@ -153,34 +92,17 @@ static bool take_nonce(struct node *n, const uint8_t nonce[NONCE_SIZE])
 }
 
 /* A request that changes anything must prove that it knows the secret, if members share one. */
-static bool is_trusted(struct node *n, const struct link_request *q)
+static bool is_trusted(struct node *n, const struct http_head *q, struct view body)
 {
-    const struct authenticated_request request = {q->method, q->target, q->body};
+    const struct authenticated_request request = {q->method, q->target, body};
     struct secret secret = node_secret(n);
     uint8_t nonce[NONCE_SIZE];
 
-    return secret.count == 0 || view_equal(q->method, view_of_text("GET")) ||
+    return secret.count == 0 || is(q->method, "GET") ||
            (request_mac_matches(&secret, q->mac, &request, nonce) && take_nonce(n, nonce));
 }
 
-static json_t *do_request(struct node *n, const struct link_request *q, struct service_result *r)
-{
-    json_auto_t *object = object_of(q->body);
-    const struct view members = view_of_text("/cluster/members/");
-    bool removes = view_equal(q->method, view_of_text("DELETE")), posts = view_equal(q->method, view_of_text("POST")),
-         adds = view_equal(q->target, view_of_text("/cluster/members"));
-
-    if (view_equal(q->method, view_of_text("GET")) && view_equal(q->target, view_of_text("/cluster/identity")))
-        return identity(n);
-    if (view_starts_with(q->target, members) && (removes || view_equal(q->method, view_of_text("PUT"))))
-        return change_member(n, removes, view_of(q->target.data + members.size, q->target.size - members.size), object,
-                             r);
-    if (!posts || (!adds && !view_equal(q->target, view_of_text("/cluster/invitation"))))
-        return refuse(r, SERVICE_NOT_FOUND, "this port is for members");
-    if (!json_is_object(object))
-        return refuse(r, SERVICE_INVALID, "the body is no JSON object");
-    return adds ? add_member(n, object, r) : invitation(n, object, r);
-}
+/* ---- the connection ---- */
 
 struct answer {
     int status;
@@ -207,24 +129,55 @@ static struct answer answer_for(const struct service_result *r, char header[HEAD
     return (struct answer){307, "not the leader"};
 }
 
-void peer_http_serve(struct node *n, struct link *link, int timeout_ms)
+/* `header`: one line without CR LF, or "". */
+static void send_answer(int fd, struct answer a, const char *header, const json_t *value, struct socket_wait w)
 {
-    struct answer a = {401, "the members here share a secret (-secret), which this server does not have"};
-    struct service_result result = {.code = SERVICE_OK};
-    struct link_request request;
-    char header[HEADER_MAX] = "", body[LINK_REQUEST_MAX], *json = NULL;
+    const char *reason = a.status == 307 ? "Temporary Redirect" : a.status < 500 ? "Refused" : "Unavailable";
+    char *json = json_dumps(value, JSON_COMPACT);
+    const char *lead = json != NULL ? "" : "raftd: ", *text = json != NULL ? json : a.text;
+    struct bytes out = {.limit = HTTP_ANSWER_BODY_MAX};
 
-    if (link_read_request(link, timeout_ms, &request) != 0)
-        return;
-    if (is_trusted(n, &request)) {
-        json_auto_t *value = do_request(n, &request, &result);
-
-        json = json_dumps(value, JSON_COMPACT);
-        a = answer_for(&result, header);
-    } else {
-        give_nonce(n, header);
-    }
-    snprintf(body, sizeof body, json != NULL ? "%s\n" : "raftd: %s\n", json != NULL ? json : a.text);
-    link_answer(link, a.status, header[0] != '\0' ? header : NULL, view_of_text(body), timeout_ms);
+    bytes_printf(
+        &out,
+        "HTTP/1.1 %d %s\r\n%s%sContent-Type: text/plain\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n%s%s\n",
+        a.status, a.status == 200 ? "OK" : reason, header, header[0] != '\0' ? "\r\n" : "",
+        strlen(lead) + strlen(text) + 1, lead, text);
+    if (tls_write_all(NULL, fd, &(struct iovec){out.data, out.size}, 1, w) == 0)
+        socket_drain(fd, w.wake);
+    bytes_clear(&out);
     free(json);
+}
+
+void peer_http_serve(struct node *n, int fd, struct socket_wait w)
+{
+    const bool redirects = n->options.profile == PROFILE_RAFTD;
+    struct answer a = {.status = 0};
+    struct service_result result = {.code = SERVICE_OK};
+    char raw[HTTP_REQUEST_MAX], header[HEADER_MAX] = "";
+    json_auto_t *value = NULL;
+    struct http_head q = {.status = 0};
+    struct view body = {NULL, 0};
+    size_t size = 0, got = 0;
+    int err = HTTP_ANSWER_MORE;
+
+    while (err == HTTP_ANSWER_MORE && socket_read_some(fd, raw + size, sizeof raw - size, w, &got) == 0) {
+        size += got;
+        err = http_request_parse(view_of(raw, size), &q, &body);
+        if (redirects && memchr(raw, '\n', size) != NULL)
+            err = 0; /* the first line is enough for that */
+    }
+    if (err == 0 && redirects) {
+        snprintf(header, sizeof header, "Location: http%s://%s%.*s", n->options.tls ? "s" : "", n->options.client,
+                 (int)q.target.size, (const char *)q.target.data);
+        a = (struct answer){307, "this port is for members; clients are sent to the one that Location names"};
+    } else if (err == 0 && is_trusted(n, &q, body)) {
+        value = do_request(n, &q, body, &result);
+        a = answer_for(&result, header);
+    } else if (err == 0) {
+        give_nonce(n, header);
+        a = (struct answer){401, "the members here share a secret (-secret), which this server does not have"};
+    }
+    if (err == 0)
+        send_answer(fd, a, header, value, socket_wait_for((int)n->options.election_ms, w.wake));
+    socket_close(fd);
 }

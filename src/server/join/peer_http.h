@@ -1,5 +1,5 @@
-/* peer_http.h -- the requests that the port for members answers itself, if the port for clients
- * speaks another profile than raftd's and so has no routes for them:
+/* peer_http.h -- HTTP at the port for members. It is redirected to the port for clients, unless
+ * that speaks another profile than raftd's and so has no routes for these requests:
  *
  *     GET  /cluster/identity      {"cluster":ID,"id":ID,"name":NAME}; cluster 0: member of none yet
  *     POST /cluster/members       a server joins; a follower answers 307 with the leader's port
@@ -9,11 +9,11 @@
 #ifndef SERVER_JOIN_PEER_HTTP_H
 #define SERVER_JOIN_PEER_HTTP_H
 
-#include "net/link.h"
+#include "net/socket.h"
 #include "server/node.h"
 
-/* Reads one request from the link, answers it and closes the link. Called without the lock; may
- * take SERVICE_DEADLINE_MS. */
-void peer_http_serve(struct node *n, struct link *link, int timeout_ms);
+/* Answers the request whose first line has arrived at `fd`, and closes that. Called without the
+ * lock. `w` is for the rest of the request; the answer may take SERVICE_DEADLINE_MS more. */
+void peer_http_serve(struct node *n, int fd, struct socket_wait w);
 
 #endif

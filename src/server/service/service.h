@@ -249,7 +249,18 @@ struct service_cluster {
 };
 void service_cluster(struct node *n, struct service_cluster *out); /* at once */
 
+enum change_kind {
+    /* Adds a learner, which becomes a voter when it has caught up, unless role is LEARNER, and then
+     * takes the place of the member that it replaces; the configuration says so, so a later leader
+     * does it too. For an id that exists it changes what differs. Sets id, name and cluster. */
+    CHANGE_ADD,
+    CHANGE_EXPECT, /* adds a learner at `peer` without a server, until one of that name joins */
+    CHANGE_UPDATE, /* role or addresses; for this and the next `name` may be an id */
+    CHANGE_REMOVE
+};
 struct service_member_change {
+    enum change_kind kind;
+    uint64_t cluster;
     /* 0: the server at `client`, or if that is "" the one at `peer`, is invited to join and tells
      * its identity; a name then must be its own. */
     uint64_t id;
@@ -266,45 +277,24 @@ struct service_member_change {
     bool dry_run;  /* change nothing; outlook and text say what would change */
     bool force;    /* even if the reachable voters are no quorum afterwards */
 };
-struct service_membership {
-    uint64_t cluster, id, index; /* index: of the configuration entry */
-    char name[SERVICE_NAME_MAX];
-};
 /* All changes are idempotent: a change that is in force already is OK, and so is the removal of a
  * member that was removed recently. CONFLICT: among others a change after which the active voters
  * would be no quorum, unless it is forced. A leader that is to lose its own vote hands over and has
- * its successor make the change.
- *
- * Adds a member as a learner; it becomes a voter when it has caught up, unless role is LEARNER.
- * Adding a member that exists with the same id changes what differs. OK once committed. A member
- * that replaces another takes its place when it has caught up; the configuration says so, so a
- * later leader does it too. */
-void service_member_add(struct node *n, const struct service_member_change *c, unsigned deadline_ms,
-                        struct service_membership *out, struct service_result *r);
-/* Adds a member of that name that will be found at `peer` and may not be up yet: a learner without
- * a server, until one of that name joins. OK once committed; repeating it with the same address is
- * OK, too. */
-void service_member_expect(struct node *n, const char *name, const char *peer, unsigned deadline_ms,
+ * its successor make the change. OK once committed; the stamp has the configuration's index. */
+void service_change_member(struct node *n, struct service_member_change *c, unsigned deadline_ms,
                            struct service_result *r);
-/* Changes role or addresses of a member. */
-void service_member_update(struct node *n, const char *name_or_id, const struct service_member_change *c,
-                           unsigned deadline_ms, struct service_result *r);
-/* Only dry_run and force of `how` are used. */
-void service_member_remove(struct node *n, const char *name_or_id, const struct service_member_change *how,
-                           unsigned deadline_ms, struct service_result *r);
 /* Hands leadership to that voter ("": to the most suitable); OK when another member leads. */
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r);
 /* The leader of cluster `cluster` at address `leader` asks this server to join. OK (and then it
  * joins) if this server is pristine: no client data, no other member. CONFLICT otherwise, and
- * nothing is lost. */
+ * nothing is lost. Returns the id of this server. */
 struct service_invitation {
     uint64_t cluster;
     char leader[ADDRESS_MAX];
     bool learner;
     uint64_t replaces; /* the member that this one replaces; 0: none */
 };
-void service_invited(struct node *n, const struct service_invitation *i, struct service_membership *self,
-                     struct service_result *r);
+uint64_t service_invited(struct node *n, const struct service_invitation *i, struct service_result *r);
 
 /* ---- this server ---- */
 

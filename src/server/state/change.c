@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/text.h"
 
 enum service_code change_refuse(struct service_result *r, enum service_code code, const char *format, ...)
 {
@@ -27,37 +26,44 @@ static bool is_gone(const struct members *m, const char *name_or_id)
     return members_gone(m, name_or_id, id) != NULL;
 }
 
+bool change_is_active(const struct shared *s, raft_time now, raft_id id)
+{
+    struct raft_progress progress;
+
+    return id == s->self.id || (raft_progress(s->raft, now, id, &progress) && progress.active);
+}
+
+/* Whether it has not answered since this member became leader; it may run all the same. */
+static bool is_unheard(const struct shared *s, raft_time now, raft_id id)
+{
+    struct raft_progress progress;
+
+    return id != s->self.id && raft_progress(s->raft, now, id, &progress) && progress.heard == 0;
+}
+
 /* Added, but no server has joined under this name yet. */
 static bool is_expected(const struct member *m)
 {
     return m->client[0] == '\0';
 }
 
-/* Another member with one of these addresses; NULL: none. A member may take the address of the one
- * that it replaces. */
-static const struct member *address_owner(const struct members *m, const struct member *wants)
+/* A member may take the address of the one that it replaces, and of no other. "localhost" is a
+ * different machine for each member: either all are on one machine, or none has such an address. */
+static enum service_code check_addresses(const struct shared *s, const struct members *m, const struct member *wants,
+                                         struct service_result *r)
 {
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *other = &m->list[i];
 
         if (other == wants || other->id == wants->replaces)
             continue;
-        if (strcmp(other->peer, wants->peer) == 0 ||
-            (wants->client[0] != '\0' && strcmp(other->client, wants->client) == 0))
-            return other;
-    }
-    return NULL;
-}
-
-/* "localhost" is a different machine for each member: either all members are on one machine, or
- * none may have such an address. */
-static enum service_code check_reach(const struct members *m, const struct member *wants, struct service_result *r)
-{
-    for (unsigned i = 0; i < m->count; i++) {
-        const struct member *other = &m->list[i];
-
-        if (other == wants || other->id == wants->replaces)
-            continue;
+        if (strcmp(other->peer, wants->peer) == 0 || (!is_expected(wants) && strcmp(other->client, wants->client) == 0))
+            return change_refuse(
+                r, SERVICE_CONFLICT,
+                "the address %s belongs to member %s (id %llu); if that one is gone for good, or has lost its "
+                "DATADIR: curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again",
+                strcmp(other->client, wants->client) == 0 ? wants->client : wants->peer, other->name,
+                (unsigned long long)other->id, s->self.about.tls ? "s" : "", s->self.client, other->name);
         if ((member_is_local(wants->client) || member_is_local(wants->peer)) && !member_is_local(other->peer))
             return change_refuse(
                 r, SERVICE_CONFLICT,
@@ -74,37 +80,7 @@ static enum service_code check_reach(const struct members *m, const struct membe
     return SERVICE_OK;
 }
 
-static enum service_code check_addresses(const struct shared *s, const struct members *m, const struct member *wants,
-                                         struct service_result *r)
-{
-    const struct member *owner = address_owner(m, wants);
-
-    if (owner != NULL)
-        return change_refuse(
-            r, SERVICE_CONFLICT,
-            "the address %s belongs to member %s (id %llu); if that one is gone for good, or has lost its "
-            "DATADIR: curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again",
-            strcmp(owner->client, wants->client) == 0 ? wants->client : wants->peer, owner->name,
-            (unsigned long long)owner->id, s->self.about.tls ? "s" : "", s->self.client, owner->name);
-    return check_reach(m, wants, r);
-}
-
 /* ---- add ---- */
-
-/* The member to be replaced. NULL with OK: it is removed already, as asked. */
-static enum service_code find_replaced(struct members *next, const struct service_member_change *c, struct member **old,
-                                       struct service_result *r)
-{
-    *old = members_by_name_or_id(next, c->replaces);
-    if (*old != NULL && (*old)->id == c->id)
-        return change_refuse(r, SERVICE_INVALID, "a member cannot replace itself");
-    if (*old != NULL && (*old)->role == RAFT_VOTER && c->role == SERVICE_ROLE_LEARNER)
-        return change_refuse(r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote",
-                             (*old)->name);
-    if (*old != NULL || (is_gone(next, c->replaces) && members_by_id(next, c->id) != NULL))
-        return SERVICE_OK;
-    return change_refuse(r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
-}
 
 /* Whether a server that is no member yet may become one. */
 static enum service_code check_newcomer(const struct shared *s, struct members *next,
@@ -132,37 +108,33 @@ static enum service_code check_newcomer(const struct shared *s, struct members *
     return SERVICE_OK;
 }
 
-/* The entry that waits for a server of this name, or a new one. */
-static struct member *place_newcomer(struct members *next, const struct service_member_change *c)
+static enum service_code plan_add(const struct shared *s, const struct service_member_change *c, struct members *next,
+                                  struct service_result *r)
 {
-    struct member *m = members_by_name(next, c->name);
+    struct member *m = members_by_id(next, c->id), *namesake = members_by_name(next, c->name);
+    const struct member *old = members_by_name_or_id(next, c->replaces);
 
+    r->created = m == NULL;
+    if (old != NULL && old == m)
+        return change_refuse(r, SERVICE_INVALID, "a member cannot replace itself");
+    if (old != NULL && old->role == RAFT_VOTER && c->role == SERVICE_ROLE_LEARNER)
+        return change_refuse(r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote", old->name);
+    /* If the request is repeated, the old member may be removed already. */
+    if (old == NULL && c->replaces[0] != '\0' && (m == NULL || !is_gone(next, c->replaces)))
+        return change_refuse(r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
+    if (m == NULL || (namesake != NULL && namesake != m)) {
+        enum service_code code = check_newcomer(s, next, c, r);
+
+        if (code != SERVICE_OK)
+            return code;
+        m = namesake; /* the entry that waits for a server of this name */
+    }
     if (m == NULL) {
         m = &next->list[next->count++];
         *m = (struct member){.created_ns = clock_wall_ns(), .stays_learner = c->role == SERVICE_ROLE_LEARNER};
         m->role = RAFT_LEARNER; /* it gets its vote when it has caught up [thesis 4.2.1] */
     }
-    m->id = c->id; /* a learner, so no vote is lost with an id that no server has used */
-    return m;
-}
-
-static enum service_code plan_add(const struct shared *s, const struct service_member_change *c, struct members *next,
-                                  struct service_result *r)
-{
-    struct member *m = c->id != 0 ? members_by_id(next, c->id) : NULL, *old = NULL;
-    const struct member *namesake = members_by_name(next, c->name);
-    const bool comes = m == NULL || (namesake != NULL && namesake != m);
-    enum service_code code = SERVICE_OK;
-
-    r->created = m == NULL;
-    if (c->replaces[0] != '\0')
-        code = find_replaced(next, c, &old, r);
-    if (code == SERVICE_OK && comes)
-        code = check_newcomer(s, next, c, r);
-    if (code != SERVICE_OK)
-        return code;
-    if (comes)
-        m = place_newcomer(next, c);
+    m->id = c->id; /* an entry that waited is a learner: no vote is lost with its unused id */
     if (old != NULL) {
         m->replaces = old->id;
         m->stays_learner = old->role == RAFT_LEARNER && old->stays_learner;
@@ -179,35 +151,46 @@ static enum service_code plan_expect(const struct shared *s, const struct servic
                                      struct members *next, struct service_result *r)
 {
     struct member *m = members_by_name(next, c->name);
-    enum service_code code = SERVICE_OK;
 
-    r->created = m == NULL;
-    if (m != NULL && !is_expected(m) && strcmp(m->peer, c->peer) != 0)
+    if (m == NULL)
+        return plan_add(s, c, next, r);
+    if (!is_expected(m) && strcmp(m->peer, c->peer) != 0)
         return change_refuse(r, SERVICE_CONFLICT, "member %s is there, at %s; remove it first", c->name, m->peer);
-    if (m == NULL)
-        code = check_newcomer(s, next, c, r);
-    if (code != SERVICE_OK)
-        return code;
-    if (m == NULL)
-        m = place_newcomer(next, c);
-    memcpy(m->name, c->name, sizeof m->name);
     memcpy(m->peer, c->peer, sizeof m->peer);
     return check_addresses(s, next, m, r);
 }
 
 /* ---- update, remove ---- */
 
-static enum service_code plan_update(const struct shared *s, const struct change *u, struct members *next,
-                                     struct service_result *r)
+/* A member tells its own addresses in each hello: while it runs, another address would not last. */
+static enum service_code check_move(const struct shared *s, raft_time now, struct change *c, const struct member *m)
+{
+    const struct member *known = membership_find(&s->membership, m->id);
+
+    if (strcmp(known->client, m->client) == 0 && strcmp(known->peer, m->peer) == 0)
+        return SERVICE_OK;
+    if (now < c->patience && is_unheard(s, now, m->id))
+        return SERVICE_BUSY;
+    if (!change_is_active(s, now, m->id))
+        return SERVICE_OK;
+    return change_refuse(c->r, SERVICE_CONFLICT,
+                         "member %s is up and says itself where it is reached (clients %s, members %s): to move it, "
+                         "restart it with -host, -port or -peer-port; this request is for a member that is down",
+                         m->name, known->client, known->peer);
+}
+
+static enum service_code plan_update(const struct shared *s, raft_time now, struct change *u)
 {
     const struct service_member_change *c = u->asked;
-    struct member *m = members_by_name_or_id(next, u->name_or_id);
+    struct service_result *r = u->r;
+    struct member *m = members_by_name_or_id(&u->next, c->name);
+    enum service_code code;
 
     if (m == NULL)
         return change_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
     if (c->role == SERVICE_ROLE_VOTER && m->role == RAFT_LEARNER && !raft_caught_up(s->raft, m->id))
         return change_refuse(r, SERVICE_CONFLICT, "the learner has not caught up yet; try again when its lag is small");
-    if (c->role == SERVICE_ROLE_LEARNER && m->role == RAFT_VOTER && member_voters(next) == 1)
+    if (c->role == SERVICE_ROLE_LEARNER && m->role == RAFT_VOTER && member_voters(&u->next) == 1)
         return change_refuse(r, SERVICE_CONFLICT, "it is the only voter");
     if (c->role != SERVICE_ROLE_UNCHANGED) {
         m->role = c->role == SERVICE_ROLE_VOTER ? RAFT_VOTER : RAFT_LEARNER;
@@ -219,7 +202,8 @@ static enum service_code plan_update(const struct shared *s, const struct change
         memcpy(m->client, c->client, sizeof m->client);
     if (c->peer[0] != '\0')
         memcpy(m->peer, c->peer, sizeof m->peer);
-    return check_addresses(s, next, m, r);
+    code = check_addresses(s, &u->next, m, r);
+    return code == SERVICE_OK ? check_move(s, now, u, m) : code;
 }
 
 static enum service_code plan_remove(const char *name_or_id, struct members *next, struct service_result *r)
@@ -237,91 +221,45 @@ static enum service_code plan_remove(const char *name_or_id, struct members *nex
     return SERVICE_OK;
 }
 
-enum service_code change_plan(const struct shared *s, const struct change *c, struct members *next,
-                              struct service_result *r)
+static enum service_code apply(const struct shared *s, raft_time now, struct change *c)
 {
-    switch (c->kind) {
+    switch (c->asked->kind) {
     case CHANGE_ADD:
-        return plan_add(s, c->asked, next, r);
+        return plan_add(s, c->asked, &c->next, c->r);
     case CHANGE_EXPECT:
-        return plan_expect(s, c->asked, next, r);
+        return plan_expect(s, c->asked, &c->next, c->r);
     case CHANGE_UPDATE:
-        return plan_update(s, c, next, r);
+        return plan_update(s, now, c);
     case CHANGE_REMOVE:
-        return plan_remove(c->name_or_id, next, r);
+        return plan_remove(c->asked->name, &c->next, c->r);
     }
     return SERVICE_INVALID;
 }
 
 /* ---- judging ---- */
 
-/* A voter that moves counts as unreachable until it has answered from its new address. */
-static bool answers_now(const struct shared *s, raft_time now, const struct member *m)
+/* The voters of a configuration that is planned. */
+struct votes {
+    unsigned all, reachable, unheard;
+    unsigned unchanged; /* have a vote now, at the same address */
+};
+
+static struct votes count_votes(const struct shared *s, raft_time now, const struct members *next)
 {
-    const struct member *known = membership_find(&s->membership, m->id);
-    struct raft_progress progress;
+    struct votes v = {.all = member_voters(next)};
 
-    if (m->id == s->self.id)
-        return true;
-    return known != NULL && strcmp(known->peer, m->peer) == 0 && raft_progress(s->raft, now, m->id, &progress) &&
-           progress.active;
-}
+    for (const struct member *m = next->list; m < next->list + next->count; m++) {
+        const struct member *known = membership_find(&s->membership, m->id);
+        const bool stays = known != NULL && strcmp(known->peer, m->peer) == 0;
 
-static void look_out(const struct shared *s, raft_time now, const struct members *next, struct service_outlook *out)
-{
-    *out = (struct service_outlook){.voters = member_voters(next)};
-    out->learners = next->count - out->voters;
-    for (unsigned i = 0; i < next->count; i++)
-        out->reachable += next->list[i].role == RAFT_VOTER && answers_now(s, now, &next->list[i]);
-    out->quorum = out->voters / 2 + 1;
-    out->can_lose = out->reachable > out->quorum ? out->reachable - out->quorum : 0;
-}
-
-/* Whether some voter has not answered since this member became leader. */
-static bool is_new_to(const struct shared *s, raft_time now, const struct members *m)
-{
-    struct raft_progress progress;
-
-    for (unsigned i = 0; i < m->count; i++)
-        if (m->list[i].role == RAFT_VOTER && raft_progress(s->raft, now, m->list[i].id, &progress) &&
-            progress.heard == 0)
-            return true;
-    return false;
-}
-
-static bool same_votes(const struct members *a, const struct members *b)
-{
-    unsigned same = 0;
-
-    for (unsigned i = 0; i < a->count; i++)
-        for (unsigned k = 0; k < b->count; k++)
-            same += a->list[i].role == RAFT_VOTER && b->list[k].role == RAFT_VOTER && a->list[i].id == b->list[k].id &&
-                    strcmp(a->list[i].peer, b->list[k].peer) == 0;
-    return same == member_voters(a) && same == member_voters(b);
-}
-
-/* A member tells its own addresses in each hello: while it runs, another address would not last. */
-static enum service_code check_move(const struct shared *s, raft_time now, const struct change *c,
-                                    const struct members *next, struct service_result *r)
-{
-    for (unsigned i = 0; i < next->count; i++) {
-        const struct member *m = &next->list[i], *known = membership_find(&s->membership, m->id);
-        struct raft_progress progress;
-
-        if (known == NULL || (strcmp(known->client, m->client) == 0 && strcmp(known->peer, m->peer) == 0))
+        if (m->role != RAFT_VOTER)
             continue;
-        progress = (struct raft_progress){.active = m->id == s->self.id};
-        if (m->id != s->self.id && raft_progress(s->raft, now, m->id, &progress) && progress.heard == 0 &&
-            now < c->patience)
-            return SERVICE_BUSY; /* a new leader: running members may not have answered yet */
-        if (progress.active)
-            return change_refuse(
-                r, SERVICE_CONFLICT,
-                "member %s is up and says itself where it is reached (clients %s, members %s): to move it, "
-                "restart it with -host, -port or -peer-port; this request is for a member that is down",
-                m->name, known->client, known->peer);
+        /* A voter that moves counts as unreachable until it has answered from its new address. */
+        v.reachable += m->id == s->self.id || (stays && change_is_active(s, now, m->id));
+        v.unheard += is_unheard(s, now, m->id);
+        v.unchanged += stays && known->role == RAFT_VOTER;
     }
-    return SERVICE_OK;
+    return v;
 }
 
 static void say_outlook(const struct change *c, struct service_result *r)
@@ -336,7 +274,7 @@ static void say_outlook(const struct change *c, struct service_result *r)
     if (o->reachable < o->voters)
         used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u of them reachable now", o->reachable);
     used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", can lose %u", o->can_lose);
-    if (c->kind != CHANGE_ADD || !r->created || c->asked->role == SERVICE_ROLE_LEARNER)
+    if (c->asked->kind != CHANGE_ADD || !r->created || c->asked->role == SERVICE_ROLE_LEARNER)
         return;
     if (c->asked->replaces[0] != '\0')
         snprintf(r->text + used, sizeof r->text - used, "; when the new member has caught up it takes the place of %s",
@@ -347,22 +285,28 @@ static void say_outlook(const struct change *c, struct service_result *r)
                  o->reachable + 1 > (o->voters + 1) / 2 + 1 ? o->reachable + 1 - ((o->voters + 1) / 2 + 1) : 0);
 }
 
-enum service_code change_judge(const struct shared *s, raft_time now, const struct change *c,
-                               const struct members *next, struct service_result *r)
+enum service_code change_plan(const struct shared *s, raft_time now, struct change *c)
 {
+    struct service_result *r = c->r;
     struct service_outlook *o = &r->outlook;
-    enum service_code code = SERVICE_OK;
+    enum service_code code;
+    struct votes v;
 
-    if (c->kind == CHANGE_UPDATE)
-        code = check_move(s, now, c, next, r);
+    c->next = s->membership.latest;
+    r->created = false;
+    code = apply(s, now, c);
     if (code != SERVICE_OK)
         return code;
-    look_out(s, now, next, o);
-    o->changes = r->created || !change_is_none(s, next);
+    v = count_votes(s, now, &c->next);
+    *o = (struct service_outlook){.voters = v.all, .learners = c->next.count - v.all, .reachable = v.reachable};
+    o->quorum = v.all / 2 + 1;
+    o->can_lose = o->reachable > o->quorum ? o->reachable - o->quorum : 0;
+    o->changes = r->created || !change_is_none(s, &c->next);
     say_outlook(c, r);
-    if (o->reachable >= o->quorum || c->asked->force || same_votes(next, &s->membership.latest))
+    if (o->reachable >= o->quorum || c->asked->force ||
+        (v.unchanged == v.all && v.all == member_voters(&s->membership.latest)))
         return SERVICE_OK;
-    if (now < c->patience && is_new_to(s, now, next))
+    if (now < c->patience && v.unheard > 0)
         return SERVICE_BUSY;
     return change_refuse(
         r, SERVICE_CONFLICT,
@@ -373,10 +317,7 @@ enum service_code change_judge(const struct shared *s, raft_time now, const stru
 
 bool change_keeps_quorum(const struct shared *s, raft_time now, const struct members *next)
 {
-    struct service_outlook o;
-
-    look_out(s, now, next, &o);
-    return o.reachable >= o.quorum;
+    return count_votes(s, now, next).reachable > member_voters(next) / 2;
 }
 
 bool change_is_none(const struct shared *s, const struct members *next)
@@ -398,7 +339,7 @@ bool change_deposes_us(const struct shared *s, const struct members *next)
 
 const struct member *change_replaced(const struct shared *s, const struct member *m)
 {
-    const struct member *old = m->replaces != 0 ? membership_find(&s->membership, m->replaces) : NULL;
+    const struct member *old = membership_find(&s->membership, m->replaces);
 
     if (old == NULL)
         return NULL;

@@ -8,28 +8,24 @@
 #include "server/service/service.h"
 #include "server/state/shared.h"
 
-enum change_kind { CHANGE_ADD, CHANGE_EXPECT, CHANGE_UPDATE, CHANGE_REMOVE };
 struct change {
-    enum change_kind kind;
-    const char *name_or_id; /* the member to update or remove */
     const struct service_member_change *asked;
-    raft_time patience; /* a new leader counts a member as unreachable only after so long */
+    struct service_result *r;
+    struct members next; /* the configuration after it */
+    raft_time patience;  /* a new leader counts a member as unreachable only after so long */
 };
 
 /* Sets r->text and returns `code`. */
 enum service_code change_refuse(struct service_result *r, enum service_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Applies the change to *next, which is the configuration in force; no change if it is so already.
- * A refusal has its text in r->text; r->created: the member is new. An addition with id 0 only
- * checks whether it is possible. */
-enum service_code change_plan(const struct shared *s, const struct change *c, struct members *next,
-                              struct service_result *r);
-/* Sets r->outlook and r->text, a sentence, for the cluster after the change.
+/* Sets c->next, which is the configuration in force if that has the change already, and r->outlook
+ * and r->text, a sentence, for the cluster after it; r->created: the member is new. An addition
+ * with id 0 only checks whether it is possible. A refusal has its text in r->text. Among others:
  * CONFLICT: the voters that can be reached would be no quorum any more (unless it is forced), or a
  * running member would get another address.
  * BUSY: this leader is too new to know who can be reached. */
-enum service_code change_judge(const struct shared *s, raft_time now, const struct change *c,
-                               const struct members *next, struct service_result *r);
+enum service_code change_plan(const struct shared *s, raft_time now, struct change *c);
+bool change_is_active(const struct shared *s, raft_time now, raft_id id); /* it answers */
 bool change_is_none(const struct shared *s, const struct members *next);
 /* Whether this leader would lose its vote: it hands over first [thesis 4.2.2]. */
 bool change_deposes_us(const struct shared *s, const struct members *next);

@@ -1,0 +1,133 @@
+#include "server/service/service_json.h"
+
+#include <string.h>
+
+#include "wire/members.h"
+
+#define CLIENT_PORT 4001 /* the default of -port */
+
+/* Returns `ok`. */
+static bool require(bool ok, const char *name, const char *must, struct why *why)
+{
+    if (!ok)
+        why_set(why, 0, "\"%s\" must be %s", name, must);
+    return ok;
+}
+
+static bool take_text(const json_t *object, const char *name, char *out, size_t size, struct why *why)
+{
+    const json_t *value = json_object_get(object, name);
+
+    if (value == NULL || json_is_null(value) ||
+        (json_is_string(value) && text_copy(out, size, view_of_text(json_string_value(value))) == 0))
+        return true;
+    why_set(why, 0, "\"%s\" must be a string of at most %zu bytes", name, size - 1);
+    return false;
+}
+
+/* HOST:PORT, normalised. A host without a port gets `port`; 0: it must have one. */
+static bool take_address(const json_t *object, const char *name, uint16_t port, char out[ADDRESS_MAX], struct why *why)
+{
+    return take_text(object, name, out, ADDRESS_MAX, why) &&
+           require(out[0] == '\0' || address_normalise(out, port, out) == 0, name, "HOST:PORT", why);
+}
+
+static bool take_id(const json_t *object, const char *name, uint64_t *out, struct why *why)
+{
+    const json_t *value = json_object_get(object, name);
+
+    *out = (uint64_t)json_integer_value(value);
+    return require(value == NULL || json_is_null(value) || (json_is_integer(value) && *out < MEMBER_ID_LIMIT), name,
+                   "a number from 0 to 2^53 - 1", why);
+}
+
+bool service_json_update(const json_t *object, struct service_member_change *out, struct why *why)
+{
+    char role[16] = "";
+
+    if (!take_address(object, "client", CLIENT_PORT, out->client, why) ||
+        !take_address(object, "peer", 0, out->peer, why) || !take_text(object, "role", role, sizeof role, why))
+        return false;
+    if (strcmp(role, "voter") == 0)
+        out->role = SERVICE_ROLE_VOTER;
+    if (strcmp(role, "learner") == 0)
+        out->role = SERVICE_ROLE_LEARNER;
+    return require(role[0] == '\0' || out->role != SERVICE_ROLE_UNCHANGED, "role", "\"voter\" or \"learner\"", why);
+}
+
+bool service_json_addition(const json_t *object, struct service_member_change *out, struct why *why)
+{
+    char profile[16] = "";
+
+    if (!take_id(object, "id", &out->id, why) || !take_text(object, "name", out->name, sizeof out->name, why) ||
+        !service_json_update(object, out, why) || !take_text(object, "profile", profile, sizeof profile, why) ||
+        !take_text(object, "replaces", out->replaces, sizeof out->replaces, why))
+        return false;
+    out->profile = profile[0] != '\0' ? profile_of_name(profile) : PROFILE_RAFTD;
+    out->outdated = out->id != 0 && json_integer_value(json_object_get(object, "protocol")) < SERVICE_PROTOCOL;
+    out->waits = json_is_true(json_object_get(object, "waits"));
+    return require(out->profile != PROFILES, "profile", "the name of a profile", why) &&
+           require(out->client[0] != '\0', "client", "the HOST:PORT at which clients reach the new member", why);
+}
+
+bool service_json_join(const json_t *object, struct service_member_change *out, struct why *why)
+{
+    return take_text(object, "name", out->name, sizeof out->name, why) &&
+           take_address(object, "connectionString", 0, out->client, why) &&
+           require(out->client[0] != '\0', "connectionString", "http://HOST:PORT of the server that joins", why);
+}
+
+bool service_json_invitation(const json_t *object, struct service_invitation *out, struct why *why)
+{
+    out->learner = json_is_true(json_object_get(object, "learner"));
+    why_set(why, 0, "an invitation has \"cluster\" and \"leader\"");
+    return take_id(object, "cluster", &out->cluster, why) && take_address(object, "leader", 0, out->leader, why) &&
+           take_id(object, "replaces", &out->replaces, why) && out->cluster != 0 && out->leader[0] != '\0';
+}
+
+bool service_json_leader(const json_t *object, char out[SERVICE_NAME_MAX], struct why *why)
+{
+    uint64_t id = 0;
+
+    if (!take_text(object, "name", out, SERVICE_NAME_MAX, why) || !take_id(object, "id", &id, why))
+        return false;
+    if (out[0] == '\0' && id != 0)
+        snprintf(out, SERVICE_NAME_MAX, "%llu", (unsigned long long)id);
+    /* Probably a misspelt field: only an empty body leaves the choice to the leader. */
+    return require(out[0] != '\0', "name", "the name of the new leader", why);
+}
+
+json_t *service_json_change(struct node *n, struct service_member_change *c, struct service_result *r)
+{
+    const struct service_outlook *o = &r->outlook;
+
+    service_change_member(n, c, SERVICE_DEADLINE_MS, r);
+    if (r->code == SERVICE_OK && c->dry_run)
+        return json_pack("{s:o*, s:b, s:i, s:i, s:i, s:i, s:i}", "message", json_string(r->text), "changes", o->changes,
+                         "voters", o->voters, "learners", o->learners, "reachable", o->reachable, "quorum", o->quorum,
+                         "can_lose", o->can_lose);
+    if (r->code != SERVICE_OK || c->kind != CHANGE_ADD)
+        return NULL;
+    return json_pack("{s:I, s:I, s:s, s:I}", "cluster", (json_int_t)c->cluster, "id", (json_int_t)c->id, "name",
+                     c->name, "index", (json_int_t)r->stamp.index);
+}
+
+json_t *service_json_invited(struct node *n, const struct service_invitation *i, struct service_result *r)
+{
+    const json_int_t id = (json_int_t)service_invited(n, i, r);
+
+    if (r->code != SERVICE_OK)
+        return NULL;
+    return json_pack("{s:I, s:I, s:s}", "cluster", (json_int_t)i->cluster, "id", id, "name", r->stamp.node);
+}
+
+json_t *service_json_identity(struct node *n, struct service_stamp *stamp)
+{
+    struct service_status status;
+
+    service_status(n, &status);
+    service_stamp(n, stamp);
+    return json_pack("{s:I, s:I, s:s, s:s*, s:s*, s:i}", "cluster", (json_int_t)status.cluster, "id",
+                     (json_int_t)status.id, "name", stamp->node, "peer", status.peer, "forming", status.forming,
+                     "protocol", SERVICE_PROTOCOL);
+}
