@@ -204,6 +204,29 @@ START_TEST(a_join_ends)
 }
 END_TEST
 
+START_TEST(an_attempt_that_is_cut_short_does_not_hide_an_earlier_error)
+{
+    struct address closed, silent;
+    int ended = loopback_listen(&closed), listener = loopback_listen(&silent);
+    char targets[64];
+    struct join_request request = {
+        .targets = targets, .id = 9, .name = "n", .client = "a:1", .peer = "a:2", .timeout_ms = 300};
+    struct joined joined = {0, 0};
+    struct why why = {""};
+
+    begin_test();
+    socket_close(ended);
+    snprintf(targets, sizeof targets, "127.0.0.1:%u,127.0.0.1:%u", (unsigned)closed.port, (unsigned)silent.port);
+    ck_assert_int_eq(join_run(&request, &joined, &why), ERR_TIMEOUT);
+    ck_assert_msg(strstr(why.text, err_text(ERR_UNREACHABLE)) != NULL, "%s", why.text);
+    request.targets = strchr(targets, ',') + 1; /* there is no earlier error */
+    ck_assert_int_eq(join_run(&request, &joined, &why), ERR_TIMEOUT);
+    ck_assert_msg(strstr(why.text, err_text(ERR_TIMEOUT)) != NULL, "%s", why.text);
+    socket_close(listener);
+    end_test();
+}
+END_TEST
+
 static void *write_once(void *data)
 {
     struct service_write w = {.op = SERVICE_SET, .key = view_of_text("k"), .value = view_of_text("v")};
@@ -512,7 +535,8 @@ END_TEST
 TEST_MAIN("membership", an_interrupted_bootstrap_is_none, an_interrupted_join_is_resumed,
           a_server_joins_through_any_member, http_is_redirected_to_the_client_port_by_its_first_line,
           an_incomplete_request_is_closed_without_an_answer, the_port_for_members_adds_no_server_without_its_id,
-          a_server_that_joined_is_ready_once_it_has_its_vote, a_join_ends, a_leader_that_leaves_redirects_clients,
+          a_server_that_joined_is_ready_once_it_has_its_vote, a_join_ends,
+          an_attempt_that_is_cut_short_does_not_hide_an_earlier_error, a_leader_that_leaves_redirects_clients,
           leadership_is_transferred_to_the_named_member, members_tell_each_other_about_themselves,
           a_write_waits_for_a_leader, adding_a_member_twice_is_no_conflict,
           a_server_with_another_secret_is_made_no_member, a_removed_member_is_told,

@@ -107,6 +107,7 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
 {
     const raft_time backoff_max = j->waits ? BACKOFF_WAITING_MS : BACKOFF_MAX_MS;
     bool told = false;
+    struct why last = {""};
     raft_time until = clock_now_ms() + j->timeout_ms, backoff = BACKOFF_FIRST_MS;
     struct view rest = {NULL, 0};
     struct address target;
@@ -134,6 +135,9 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
         log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN, "join failed: target=%s attempt=%u error=\"%s\"", at, tries,
                why->text);
         now = clock_now_ms();
+        /* An attempt that -join-timeout has cut short says less than the one before it. */
+        if (tries == 1 || err != ERR_TIMEOUT || now < until)
+            last = *why;
         if (now + backoff >= until)
             break;
         if (rest.size == 0) {
@@ -141,8 +145,6 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
             backoff = backoff * 2 < backoff_max ? backoff * 2 : backoff_max;
         }
     }
-    struct why last = *why;
-
     return why_set(why, ERR_TIMEOUT,
                    "no cluster joined through %s within %llu ms (-join-timeout); the last error: %.260s", j->targets,
                    (unsigned long long)j->timeout_ms, last.text);
