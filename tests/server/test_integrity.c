@@ -36,6 +36,20 @@ static void a_leader_of(unsigned count)
     ck_assert_uint_eq(m.s.integrity.last.index, status_of(&m).applied);
 }
 
+/* Decodes the frame that is due for member `to`. */
+static enum frame_type next_frame(raft_id to, struct hash_report *r, struct hash_mismatch *v)
+{
+    enum frame_type type = FRAME_MESSAGE;
+    struct bytes frame;
+
+    bytes_init(&frame, 4096);
+    ck_assert(integrity_next(&m.s, m.now, peer(to), &type, &frame));
+    ck_assert_int_eq(hash_report_decode(bytes_view(&frame), r) == 0, type == FRAME_HASH);
+    ck_assert_int_eq(hash_mismatch_decode(bytes_view(&frame), v) == 0, type == FRAME_HASH_MISMATCH);
+    bytes_clear(&frame);
+    return type;
+}
+
 /* Member `from` reports a hash for the last entry that we have applied; it differs from ours by
  * `by`. */
 static int report(raft_id from, uint64_t by)
@@ -93,7 +107,7 @@ START_TEST(a_member_that_differs_from_a_majority_gets_a_mismatch)
     report(3, 0);
     ck_assert(peer(2)->reported.owed);
     ck_assert_uint_eq(integrity_due(&m.s, peer(2)), 0);
-    ck_assert_int_eq(integrity_next(&m.s, m.now, peer(2), &r, &v), INTEGRITY_MISMATCH);
+    ck_assert_int_eq(next_frame(2, &r, &v), FRAME_HASH_MISMATCH);
     ck_assert_uint_eq(v.to, 2);
     ck_assert_uint_eq(v.yours.hash, v.ours + 5);
     ck_assert(!m.s.integrity.quarantined);
@@ -490,7 +504,7 @@ START_TEST(a_quarantined_member_applies_and_answers_nothing)
     ck_assert_int_eq(q.state, REQUEST_UNKNOWN);
     ck_assert(!request_begin_read(&m.s, &q));
     ck_assert_uint_eq(integrity_due(&m.s, peer(2)), 0); /* the leader must learn it at once */
-    ck_assert_int_eq(integrity_next(&m.s, m.now, peer(2), &r, &v), INTEGRITY_REPORT);
+    ck_assert_int_eq(next_frame(2, &r, &v), FRAME_HASH);
     ck_assert(r.quarantined);
     ck_assert_uint_eq(r.applied.index, 3);
     ck_assert(run_task(&m, &scrubber_ops, 0, m.scrubber));
@@ -524,7 +538,7 @@ START_TEST(a_quarantine_during_an_apply_asks_for_that_batch)
     ck_assert_uint_le(applier_ops.due(&m.s, 0), m.now);
     applier_ops.take(&m.s, m.now, m.applier);
     judged(2, 2, m.s.integrity.last, 1);
-    ck_assert_int_eq(integrity_next(&m.s, m.now, peer(2), &r, &v), INTEGRITY_REPORT);
+    ck_assert_int_eq(next_frame(2, &r, &v), FRAME_HASH);
     ck_assert(r.quarantined);
     ck_assert_uint_eq(r.applied.index, 4);
     applier_ops.work(m.applier);

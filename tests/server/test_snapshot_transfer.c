@@ -363,11 +363,11 @@ static int came(const struct chunk *c)
 
 static void owes(uint64_t offset)
 {
-    struct snapshot_answer *a = &peer(2)->answer;
+    struct peer *p = peer(2);
 
-    ck_assert(a->owed);
-    ck_assert_uint_eq(a->offset, offset);
-    a->owed = false;
+    ck_assert(p->answer_owed);
+    ck_assert_uint_eq(p->answer.offset, offset);
+    p->answer_owed = false;
 }
 
 START_TEST(chunks_become_a_file)
@@ -413,10 +413,10 @@ START_TEST(a_newer_snapshot_restarts_the_transfer_and_an_older_one_does_not)
     newer.term = 6;
     ck_assert_int_eq(came(&newer), SNAPSHOT_WRITE);
     ck_assert_uint_eq(m.s.snapshot.incoming.id.pos.index, 101);
-    peer(2)->answer.owed = false;
+    peer(2)->answer_owed = false;
     ck_assert_int_eq(came(&late), 0);
 
-    ck_assert(!peer(2)->answer.owed);
+    ck_assert(!peer(2)->answer_owed);
     ck_assert_uint_eq(m.s.snapshot.incoming.id.pos.index, 101);
     ck_assert_uint_eq(m.s.snapshot.incoming.have, 6);
     member_destroy(&m);
@@ -459,7 +459,7 @@ START_TEST(a_chunk_that_comes_while_one_is_written_is_dropped)
     member_open(&m, 1, 3, CLOSED_PORT);
     ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &one), SNAPSHOT_WRITE);
     ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &one), 0);
-    ck_assert(!peer(2)->answer.owed);
+    ck_assert(!peer(2)->answer_owed);
     snapshot_wrote(&m.s, &one, 0);
     owes(6);
     member_destroy(&m);
@@ -476,7 +476,7 @@ START_TEST(a_disk_that_is_full_gone_or_broken)
     owes(6);
     ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &two), SNAPSHOT_WRITE);
     snapshot_wrote(&m.s, &two, ERR_NO_SPACE); /* it waits for space, and will be asked again */
-    ck_assert(!peer(2)->answer.owed);
+    ck_assert(!peer(2)->answer_owed);
     ck_assert_uint_eq(m.s.snapshot.incoming.have, 6);
     ck_assert_int_eq(snapshot_came(&m.s, m.now, &h, &two), SNAPSHOT_WRITE);
     snapshot_wrote(&m.s, &two, ERR_NOT_FOUND); /* somebody removed the file */

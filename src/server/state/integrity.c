@@ -396,39 +396,32 @@ raft_time integrity_due(const struct shared *s, const struct peer *p)
     return p->reported.owed ? 0 : p->reported.report_at;
 }
 
-static void fill_report(const struct shared *s, const struct peer *p, const struct raft_status *status,
-                        struct hash_report *out)
+bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_type *type, struct bytes *frame)
 {
     const struct integrity *g = &s->integrity;
-
-    *out = (struct hash_report){.from = s->self.id,
-                                .to = p->id,
-                                .term = status->term,
-                                .version = INTEGRITY_VERSION,
-                                .quarantined = integrity_is_quarantined(s),
-                                .applied = g->last,
-                                .checkpoint = g->checkpoints[g->last.index / INTEGRITY_STEP % INTEGRITY_CHECKPOINTS]};
-    if (out->quarantined) /* the least index of the snapshot, whatever the store has */
-        out->applied = (struct hash_at){status->applying, 0};
-}
-
-enum integrity_frame integrity_next(struct shared *s, raft_time now, struct peer *p, struct hash_report *report,
-                                    struct hash_mismatch *mismatch)
-{
     struct reported_hash *o = &p->reported;
     struct raft_status status = raft_status(s->raft);
+    struct hash_report report = {.from = s->self.id, .to = p->id, .term = status.term, .version = INTEGRITY_VERSION};
+    struct hash_mismatch mismatch = {s->self.id, p->id, status.term, .yours = {o->index, o->theirs}, .ours = o->ours};
 
     if (o->owed) {
         o->owed = false; /* its next report decides again */
-        *mismatch = (struct hash_mismatch){
-            .from = s->self.id, .to = p->id, .term = status.term, .yours = {o->index, o->theirs}, .ours = o->ours};
-        return status.role == RAFT_LEADER && differs(o, status.term) ? INTEGRITY_MISMATCH : INTEGRITY_NOTHING;
+        if (status.role != RAFT_LEADER || !differs(o, status.term))
+            return false;
+        *type = FRAME_HASH_MISMATCH;
+        hash_mismatch_encode(&mismatch, frame);
+        return true;
     }
     o->report_at = now + s->report_ms;
-    if (status.leader != p->id || (s->integrity.last.index == 0 && !s->integrity.quarantined))
-        return INTEGRITY_NOTHING;
-    fill_report(s, p, &status, report);
-    return INTEGRITY_REPORT;
+    if (status.leader != p->id || (g->last.index == 0 && !g->quarantined))
+        return false;
+    report.quarantined = integrity_is_quarantined(s);
+    /* In quarantine: the least index of the snapshot, whatever the store has. */
+    report.applied = report.quarantined ? (struct hash_at){status.applying, 0} : g->last;
+    report.checkpoint = g->checkpoints[g->last.index / INTEGRITY_STEP % INTEGRITY_CHECKPOINTS];
+    *type = FRAME_HASH;
+    hash_report_encode(&report, frame);
+    return true;
 }
 
 /* ---- replacing a quarantined store ---- */

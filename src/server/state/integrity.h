@@ -103,9 +103,8 @@ enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *
 
 /* When the sender has a mismatch or a report for p; RAFT_NEVER: nothing. */
 raft_time integrity_due(const struct shared *s, const struct peer *p);
-enum integrity_frame { INTEGRITY_NOTHING, INTEGRITY_REPORT, INTEGRITY_MISMATCH };
-enum integrity_frame integrity_next(struct shared *s, raft_time now, struct peer *p, struct hash_report *report,
-                                    struct hash_mismatch *mismatch);
+/* Encodes it; false: there is nothing to send after all. */
+bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_type *type, struct bytes *frame);
 /* Received from a peer. ERR_MALFORMED: the frame names another sender. */
 int integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r);
 int integrity_mismatched(struct shared *s, const struct hello *h, const struct hash_mismatch *v);

@@ -14,7 +14,7 @@ const struct peer *peer_find(const struct shared *s, raft_id id)
     return NULL;
 }
 
-static struct peer *peer_slot(struct shared *s, raft_id id)
+struct peer *peer_slot(struct shared *s, raft_id id)
 {
     const struct peer *p = peer_find(s, id);
 

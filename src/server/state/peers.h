@@ -47,12 +47,14 @@ struct peer {
     enum profile moved_profile;
     struct about about;            /* what it said of itself last; receivers */
     struct snapshot_out out;       /* the snapshot transfer to it; sender and snapshotter */
-    struct snapshot_answer answer; /* the answer to its snapshot chunks; the sender clears it */
+    struct chunk_taken answer;     /* to its snapshot chunks; a newer one replaces it */
+    bool answer_owed;              /* the sender clears it */
     struct reported_hash reported; /* the hash of its store, and when this member reports its own */
 };
 
 /* NULL: that server has no slot. */
 const struct peer *peer_find(const struct shared *s, raft_id id);
+struct peer *peer_slot(struct shared *s, raft_id id);
 /* Server `id` told about itself; version "": it is too old to do so. */
 void peer_note_about(struct shared *s, raft_id id, const struct about *about);
 

@@ -59,7 +59,7 @@ raft_time snapshot_due(const struct shared *s, const struct peer *p)
 {
     const struct snapshot_out *t = &p->out;
 
-    if (p->answer.owed || (t->open && !t->wanted))
+    if (p->answer_owed)
         return 0;
     if (!t->wanted || !s->snapshot.dump.ready)
         return RAFT_NEVER;
@@ -74,7 +74,7 @@ static void begin(struct shared *s, struct snapshot_out *t)
 {
     *t = (struct snapshot_out){.wanted = true,
                                .lacks_log = t->lacks_log,
-                               .open = t->open,
+
                                .begun = true,
                                .id = s->snapshot.dump.id,
                                .window = WINDOW_FIRST};
@@ -204,11 +204,16 @@ int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, co
 
 /* ---- the receiving side ---- */
 
-static void owe_answer(struct shared *s, raft_id to, const struct dump_id *id, uint64_t offset)
+/* Has the sender tell a leader how much of the incoming snapshot is here. */
+static void owe_answer(struct shared *s, raft_id to)
 {
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
-        if (s->peers[i].id == to)
-            s->peers[i].answer = (struct snapshot_answer){.owed = true, .id = *id, .offset = offset};
+    const struct snapshot_in *t = &s->snapshot.incoming;
+    struct peer *p = peer_slot(s, to);
+
+    if (p == NULL)
+        return;
+    p->answer = (struct chunk_taken){.from = s->self.id, .to = to, .dump = t->id, .offset = t->have};
+    p->answer_owed = true;
 }
 
 void snapshot_resumed(struct shared *s, uint64_t good, int err)
@@ -222,7 +227,7 @@ void snapshot_resumed(struct shared *s, uint64_t good, int err)
         t->state = SNAPSHOT_COMPLETE;
     log_info("snapshot transfer continues: index=%llu bytes=%llu of=%llu", (unsigned long long)t->id.pos.index,
              (unsigned long long)t->have, (unsigned long long)t->id.size);
-    owe_answer(s, t->offered_by, &t->id, t->have);
+    owe_answer(s, t->offered_by);
 }
 
 /* A snapshot as of one position has the same bytes on each member. So the file from before the
@@ -256,7 +261,7 @@ int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const 
         return 0; /* the leader will ask again */
     if (t->state == SNAPSHOT_COMPLETE || t->state == SNAPSHOT_LOADING) {
         if (dump_id_equal(&t->id, &c->dump))
-            owe_answer(s, c->from, &t->id, t->have);
+            owe_answer(s, c->from);
         return 0;
     }
     if (is_what_was_left(t, &c->dump)) {
@@ -270,7 +275,7 @@ int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const 
         *t = (struct snapshot_in){.state = SNAPSHOT_RECEIVING, .id = c->dump};
     }
     if (c->bytes.size == 0 || c->offset != t->have) {
-        owe_answer(s, c->from, &t->id, t->have);
+        owe_answer(s, c->from);
         return 0;
     }
     t->writing = true;
@@ -299,5 +304,5 @@ void snapshot_wrote(struct shared *s, const struct chunk *c, int err)
         shared_fail(s, err, "the snapshot that a leader sends cannot be written to a file");
         return;
     }
-    owe_answer(s, c->from, &t->id, t->have);
+    owe_answer(s, c->from);
 }

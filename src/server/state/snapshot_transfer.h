@@ -37,7 +37,6 @@ struct snapshot_out {
                           * not */
     bool begun;          /* a transfer of `id` has begun; the fields below are about it */
     bool known;          /* it has answered how many bytes it has */
-    bool open;           /* the sender has the file open */
     struct dump_id id;
     uint64_t acked, sent; /* bytes */
     uint64_t again;       /* answers below this may be repeated because chunks were sent twice */
@@ -48,13 +47,6 @@ struct snapshot_out {
     raft_time marked_at;
     raft_time send_at; /* the next chunk is not sent before that */
     raft_time ask_at;  /* without an answer until then the leader asks how many bytes it has */
-};
-
-/* The answer to a leader's chunks; a newer one replaces it. */
-struct snapshot_answer {
-    bool owed;
-    struct dump_id id;
-    uint64_t offset;
 };
 
 /* The receiving side: there is one transfer at a time, at DATADIR/incoming. */
@@ -85,8 +77,7 @@ raft_index snapshot_least(const struct shared *s);
 
 /* Asks the core whether p needs a snapshot. */
 void snapshot_look(struct shared *s, raft_time now, struct peer *p);
-/* When the sender has a chunk or an answer to send to p, or a file to close; RAFT_NEVER:
- * nothing. */
+/* When the sender has a chunk or an answer to send to p; RAFT_NEVER: nothing. */
 raft_time snapshot_due(const struct shared *s, const struct peer *p);
 /* The next chunk for p: *c without its bytes, of which there are *size from c->offset on. False:
  * none now. */

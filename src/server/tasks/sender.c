@@ -6,6 +6,8 @@
  * under the lock that they are still wanted. While this member leads a term its log only grows, so
  * entries read without the lock are right if it still leads that term. */
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/failpoint.h"
@@ -18,6 +20,7 @@
 #include "store/log_store.h"
 #include "wire/message.h"
 
+#define HEAD_BYTES_MAX     4096u /* of a frame, without its entries or the bytes of a chunk */
 #define SEND_BYTES_MAX     (256u << 10)
 #define SEND_NOW_BYTES_MAX (32u << 10) /* more is left to the sender's own thread */
 #define SEND_BYTES_PER_MS  1024u       /* more time for large messages; a slower link is given up */
@@ -28,42 +31,32 @@
 #define GREET_MS 500 /* between two hellos of a member that moved, until all know its address */
 
 enum sender_step {
+    SENDER_NOTHING,
     SENDER_CLOSE,
-    SENDER_LOAD,
-    SENDER_SEND,
-    SENDER_REST, /* the rest of a message that the socket did not take at once */
-    SENDER_DROP,
     SENDER_GREET,
-    SENDER_CHUNK, /* of a snapshot, when no message is due */
-    SENDER_FRAME, /* the answer to a chunk, or a frame about state hashes */
-    SENDER_FORGET /* closes the snapshot file: the peer has all of it */
+    SENDER_LOAD,
+    SENDER_CHUNK, /* reads the bytes of a chunk into the frame, and sends it */
+    SENDER_SEND,
+    SENDER_REST /* of a frame that the socket did not take at once */
 };
 
 struct sender_job {
-    unsigned slot; /* of shared.peers */
-    struct log_store *log;
-    struct link *link;
-    int timeout_ms;
+    struct task_context c;
     enum sender_step step;
-    struct address address;
+    struct link *link;
+    char address[ADDRESS_MAX];
     struct hello hello;
     struct about about;
     struct refusal refusal;
-    struct raft_message message;
-    struct bytes head;  /* the message's fixed part, encoded */
-    struct bytes frame; /* of SENDER_FRAME, encoded */
-    enum frame_type frame_type;
+    enum frame_type type;
+    struct bytes frame; /* its payload; in a message `entries` follow it */
+    size_t bytes;       /* of these entries, or of the chunk */
     struct entry *entries[RAFT_APPEND_MAX];
+    unsigned count;
     raft_index first;   /* of entries[0] */
     raft_index load_to; /* the last entry that may be read from disk */
     raft_term term;     /* in which the entries were requested */
-    unsigned count;
-    uint64_t bytes; /* of the entries in the message */
-    struct dump_file *dump;
-    struct dump_id dump_open; /* the snapshot in the open file */
     struct chunk chunk;
-    uint8_t *piece; /* the chunk's bytes, CHUNK_BYTES_MAX at most */
-    size_t piece_size;
     raft_time began;
     int dump_err; /* of the snapshot file, for which the peer is not to blame */
     int err;
@@ -73,13 +66,9 @@ static void *sender_job_new(const struct task_context *c)
 {
     struct sender_job *j = xcalloc(1, sizeof *j);
 
-    j->slot = c->which;
-    j->log = c->log;
+    j->c = *c;
     j->link = link_new();
-    j->timeout_ms = (int)c->election_ms;
-    j->dump = dump_file_new(c->dump_path);
-    bytes_init(&j->head, 4096);
-    bytes_init(&j->frame, 4096);
+    bytes_init(&j->frame, HEAD_BYTES_MAX + CHUNK_BYTES_MAX);
     return j;
 }
 
@@ -89,10 +78,7 @@ static void sender_job_free(void *job)
 
     tail_return(j->entries, &j->count);
     link_free(j->link);
-    bytes_clear(&j->head);
     bytes_clear(&j->frame);
-    dump_file_free(j->dump);
-    free(j->piece);
     free(j);
 }
 
@@ -103,22 +89,18 @@ static void sender_interrupt(void *job)
     link_interrupt(j->link);
 }
 
-/* Whether p must learn this member's new address. */
-static bool is_greeted(const struct peer *p)
+/* Whether p must learn this member's new address. A non-member must if it leads: its configuration
+ * may be one that this member lacks. */
+static bool is_greeted(const struct shared *s, const struct peer *p)
 {
-    return !p->non_member || p->leads;
+    return (!p->non_member || p->leads) && peers_must_greet(s);
 }
 
 /* A member that was removed during its candidacy would go on asking for votes until its process
  * ends. */
 static bool is_removed_candidate(const struct shared *s)
 {
-    struct raft_status status;
-
-    if (!s->lifecycle.removed)
-        return false;
-    status = raft_status(s->raft);
-    return status.role == RAFT_PRECANDIDATE || status.role == RAFT_CANDIDATE;
+    return deliver_is_removed(s) && raft_status(s->raft).role != RAFT_FOLLOWER;
 }
 
 static raft_time sender_due(const struct shared *s, unsigned which)
@@ -136,261 +118,173 @@ static raft_time sender_due(const struct shared *s, unsigned which)
     due = raft_send_due(s->raft, p->id);
     if (p->look_at != 0 && p->look_at < due)
         due = p->look_at;
-    if (due > 0 && snapshot_due(s, p) < due)
-        due = snapshot_due(s, p);
-    if (due > 0 && integrity_due(s, p) < due)
-        due = integrity_due(s, p);
-    return p->greet_at < due && is_greeted(p) && peers_must_greet(s) ? p->greet_at : due;
+    due = MIN(snapshot_due(s, p), due);
+    due = MIN(integrity_due(s, p), due);
+    return p->greet_at < due && is_greeted(s, p) ? p->greet_at : due;
 }
 
-static void sender_address(struct shared *s, const struct peer *p, struct sender_job *j)
-{
-    CHECK(address_parse(p->address, &j->address) == 0);
-    deliver_our_hello(s, p->id, &j->hello);
-    j->about = s->self.about;
-    link_set_secret(j->link, &s->self.secret);
-}
-
-/* Only durable entries are read from disk. Behind them the disk may have entries that were
- * replaced: without space they stay until their successors, which are in the tail, can be
- * written. */
-static void note_end_of_load(const struct shared *s, struct sender_job *j)
-{
-    const struct raft_message *m = &j->message;
-
-    j->load_to = m->append.prev.index + m->append.count;
-    if (j->load_to > raft_durable_index(s->raft))
-        j->load_to = raft_durable_index(s->raft);
-    CHECK(j->load_to > m->append.prev.index);
-}
-
-/* Takes the entries of an append from the tail, or from what the last round read from disk. False:
- * they must be read first. Entries read for an earlier term are dropped: they may have been
+/* The core's next message. Its entries are those that the last round read from disk, or come from
+ * the tail, or must be read first. Entries read for an earlier term are dropped: they may have been
  * replaced, even if this member leads again. */
-static bool sender_gather(struct shared *s, struct sender_job *j)
+static enum sender_step take_message(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)
 {
-    struct raft_message *m = &j->message;
-    raft_index first = m->append.prev.index + 1;
+    struct raft_message m;
+    uint64_t borrowed = 0;
+    unsigned wanted;
 
-    j->bytes = 0;
-    if (j->count > 0 && (m->type != RAFT_APPEND || m->append.count == 0 || j->first != first || j->term != m->term))
+    raft_next_message(s->raft, now, p->id, &m);
+    wanted = m.type == RAFT_APPEND ? m.append.count : 0;
+    while (j->count > wanted)
+        entry_unref(j->entries[--j->count]);
+    if (wanted > 0 && (j->count == 0 || j->first != m.append.prev.index + 1 || j->term != m.term)) {
         tail_return(j->entries, &j->count);
-    if (m->type != RAFT_APPEND || m->append.count == 0)
-        return true;
-    if (j->count == 0) {
-        j->first = first;
-        j->term = m->term;
-        j->count = tail_borrow(&s->tail, first, m->append.count, SEND_BYTES_MAX, j->entries, &j->bytes);
+        j->first = m.append.prev.index + 1;
+        j->term = m.term;
+        j->count = tail_borrow(&s->tail, j->first, wanted, SEND_BYTES_MAX, j->entries, &borrowed);
     }
-    if (j->count == 0) {
-        note_end_of_load(s, j);
-        return false;
+    if (wanted > 0 && j->count == 0) {
+        /* Only durable entries are read. Behind them the disk may have entries that were replaced:
+         * without space they stay until their successors, which are in the tail, can be written. */
+        j->load_to = MIN(m.append.prev.index + wanted, raft_durable_index(s->raft));
+        CHECK(j->load_to >= j->first);
+        return SENDER_LOAD;
     }
-    j->bytes = 0;
-    if (j->count < m->append.count)
-        m->append.count = j->count;
-    for (unsigned i = 0; i < m->append.count; i++)
+    if (wanted > 0)
+        m.append.count = j->count;
+    for (unsigned i = 0; i < j->count; i++)
         j->bytes += j->entries[i]->size;
-    return true;
+    if (!raft_sending(s->raft, now, &m, (uint32_t)j->bytes))
+        return SENDER_NOTHING;
+    p->look_at = wanted > 0 ? now + LOOK_MS : 0;
+    j->type = FRAME_MESSAGE;
+    message_encode(&m, &j->frame);
+    return SENDER_SEND;
 }
 
-/* The next step sends a frame of this type, to be encoded into the result. */
-static struct bytes *sender_frame(struct sender_job *j, enum frame_type type)
+/* Chooses the most urgent step, and encodes its frame. */
+static enum sender_step take_step(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)
 {
-    j->step = SENDER_FRAME;
-    j->frame_type = type;
-    bytes_reset(&j->frame);
-    return &j->frame;
-}
-
-/* The next step of a snapshot transfer, for when no message is due. */
-static bool sender_take_transfer(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)
-{
-    j->began = now;
-    if (p->answer.owed) {
-        p->answer.owed = false; /* if it is lost, the leader asks again */
-        chunk_taken_encode(
-            &(struct chunk_taken){.from = s->self.id, .to = p->id, .dump = p->answer.id, .offset = p->answer.offset},
-            sender_frame(j, FRAME_CHUNK_TAKEN));
-    } else if (p->out.open && !p->out.wanted) {
-        p->out.open = false;
-        j->step = SENDER_FORGET;
-        return true;
-    } else if (snapshot_next(s, now, p, &j->chunk, &j->piece_size)) {
-        p->out.open = true;
-        j->step = SENDER_CHUNK;
-    } else {
-        return false;
+    if (p->stale_link)
+        return SENDER_CLOSE;
+    if (!p->loaded && p->greet_at <= now && is_greeted(s, p)) {
+        p->greet_at = now + GREET_MS;
+        return SENDER_GREET;
     }
-    sender_address(s, p, j);
-    return true;
-}
-
-/* Hash reports are rare and short, so entries may wait for them. */
-static bool sender_take_hash(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)
-{
-    struct hash_report report;
-    struct hash_mismatch mismatch;
-
-    switch (integrity_next(s, now, p, &report, &mismatch)) {
-    case INTEGRITY_NOTHING:
-        return false;
-    case INTEGRITY_REPORT:
-        hash_report_encode(&report, sender_frame(j, FRAME_HASH));
-        break;
-    case INTEGRITY_MISMATCH:
-        hash_mismatch_encode(&mismatch, sender_frame(j, FRAME_HASH_MISMATCH));
-        break;
+    p->look_at = 0;
+    /* Hash reports are rare and short, so entries may wait for them. */
+    if (!p->loaded && integrity_due(s, p) <= now && integrity_next(s, now, p, &j->type, &j->frame))
+        return SENDER_SEND;
+    snapshot_look(s, now, p);
+    if (p->loaded || raft_send_due(s->raft, p->id) <= now)
+        return take_message(s, now, p, j);
+    if (p->answer_owed) {
+        p->answer_owed = false; /* if it is lost, the leader asks again */
+        j->type = FRAME_CHUNK_TAKEN;
+        chunk_taken_encode(&p->answer, &j->frame);
+        return SENDER_SEND;
     }
-    sender_address(s, p, j);
-    return true;
+    if (!snapshot_next(s, now, p, &j->chunk, &j->bytes))
+        return take_message(s, now, p, j);
+    j->type = FRAME_CHUNK;
+    chunk_encode(&j->chunk, &j->frame);
+    return SENDER_CHUNK;
 }
 
 static void sender_take(struct shared *s, raft_time now, void *job)
 {
     struct sender_job *j = job;
-    struct peer *p = &s->peers[j->slot];
+    struct peer *p = &s->peers[j->c.which];
 
-    if (p->stale_link) {
-        p->stale_link = false;
-        p->loaded = false;
-        j->step = SENDER_CLOSE;
-        return;
-    }
-    /* A non-member gets a hello too if it leads: its configuration may be one that this member
-     * lacks. */
-    if (p->greet_at <= now && is_greeted(p) && !p->loaded && peers_must_greet(s)) {
-        p->greet_at = now + GREET_MS;
-        j->step = SENDER_GREET;
-        sender_address(s, p, j);
-        return;
-    }
-    p->look_at = 0;
-    if (!p->loaded && integrity_due(s, p) <= now && sender_take_hash(s, now, p, j))
-        return;
-    snapshot_look(s, now, p);
-    if (!p->loaded && raft_send_due(s->raft, p->id) > now && sender_take_transfer(s, now, p, j))
-        return;
-    raft_next_message(s->raft, now, p->id, &j->message);
-    if (!sender_gather(s, j)) {
-        j->step = SENDER_LOAD;
-        return;
-    }
+    bytes_reset(&j->frame);
+    j->bytes = 0;
+    j->began = now;
+    j->step = take_step(s, now, p, j);
+    p->stale_link = false;
     p->loaded = false;
-    if (!raft_sending(s->raft, now, &j->message, (uint32_t)j->bytes)) {
-        j->step = SENDER_DROP;
-        return;
-    }
-    j->step = SENDER_SEND;
-    if (j->message.type == RAFT_APPEND && j->message.append.count > 0)
-        p->look_at = now + LOOK_MS;
-    sender_address(s, p, j);
+    /* For the case that the link has to be opened. */
+    memcpy(j->address, p->address, sizeof j->address);
+    deliver_our_hello(s, p->id, &j->hello);
+    j->about = s->self.about;
+    link_set_secret(j->link, &s->self.secret);
 }
 
-static int sender_begin_message(struct sender_job *j)
+/* Sends as much of the frame as the socket takes at once. */
+static int send_now(struct sender_job *j)
 {
     struct iovec parts[LINK_PARTS_MAX];
-    int count = 0;
 
-    bytes_reset(&j->head);
-    message_encode(&j->message, &j->head);
-    parts[count++] = (struct iovec){j->head.data, j->head.size};
-    if (j->message.type == RAFT_APPEND)
-        for (unsigned i = 0; i < j->message.append.count; i++)
-            parts[count++] = (struct iovec){j->entries[i]->bytes, j->entries[i]->size};
-    return link_send_now(j->link, FRAME_MESSAGE, parts, count, &j->refusal);
-}
-
-static int sender_end_message(struct sender_job *j)
-{
-    return link_send_rest(j->link, j->timeout_ms + (int)(j->bytes / SEND_BYTES_PER_MS), &j->refusal);
-}
-
-static int sender_transmit_chunk(struct sender_job *j)
-{
-    struct iovec parts[2];
-
-    bytes_reset(&j->head);
-    chunk_encode(&j->chunk, &j->head);
-    parts[0] = (struct iovec){j->head.data, j->head.size};
-    parts[1] = (struct iovec){j->piece, j->piece_size};
-    return link_send(j->link, FRAME_CHUNK, parts, j->piece_size > 0 ? 2 : 1,
-                     j->timeout_ms + (int)(j->piece_size / SEND_BYTES_PER_MS), &j->refusal);
-}
-
-static int sender_transmit_bytes(struct sender_job *j, enum frame_type type, const struct bytes *frame)
-{
-    struct iovec part = {frame->data, frame->size};
-
-    return link_send(j->link, type, &part, 1, j->timeout_ms, &j->refusal);
-}
-
-static int sender_transmit(struct sender_job *j)
-{
     FAILPOINT("message-ready");
-    if (j->step == SENDER_CHUNK)
-        return sender_transmit_chunk(j);
-    if (j->step != SENDER_FRAME) {
-        int err = sender_begin_message(j);
-
-        return err == LINK_UNSENT ? sender_end_message(j) : err;
-    }
     /* A peer of an older version would treat a frame about hashes as an error. */
-    if (j->frame_type != FRAME_CHUNK_TAKEN && link_welcomed(j->link)->version < PROTOCOL_VERSION_HASHES)
+    if ((j->type == FRAME_HASH || j->type == FRAME_HASH_MISMATCH) &&
+        link_welcomed(j->link)->version < PROTOCOL_VERSION_HASHES)
         return 0;
-    return sender_transmit_bytes(j, j->frame_type, &j->frame);
+    parts[0] = (struct iovec){j->frame.data, j->frame.size};
+    for (unsigned i = 0; i < j->count; i++)
+        parts[1 + i] = (struct iovec){j->entries[i]->bytes, j->entries[i]->size};
+    return link_send_now(j->link, j->type, parts, 1 + (int)j->count, &j->refusal);
 }
 
-/* Reads the chunk's bytes from the snapshot that it belongs to. ERR_NOT_FOUND: the file is another
- * snapshot's by now. */
-static int sender_read_chunk(struct sender_job *j)
+/* Sends what send_now, which returned `err`, has left. */
+static int send_rest(struct sender_job *j, int err)
 {
-    int err = 0;
+    int timeout_ms = (int)(j->c.election_ms + j->bytes / SEND_BYTES_PER_MS);
 
-    if (!dump_file_is_open(j->dump) || !dump_id_equal(&j->dump_open, &j->chunk.dump)) {
-        err = dump_file_open(j->dump, &j->dump_open);
-        if (err == 0 && !dump_id_equal(&j->dump_open, &j->chunk.dump))
-            err = ERR_NOT_FOUND;
-    }
-    if (err != 0 || j->piece_size == 0)
-        return err;
-    if (j->piece == NULL)
-        j->piece = xmalloc(CHUNK_BYTES_MAX);
-    return dump_file_read(j->dump, j->chunk.offset, j->piece, j->piece_size);
+    return err == LINK_UNSENT ? link_send_rest(j->link, timeout_ms, &j->refusal) : err;
 }
 
-static int sender_open(struct sender_job *j)
+static int open_link(struct sender_job *j)
 {
-    int err = link_open(j->link, &j->address, &j->hello, j->timeout_ms, &j->refusal);
+    struct bytes about = {.limit = HEAD_BYTES_MAX};
+    struct address address;
+    int err, timeout_ms = (int)j->c.election_ms;
 
+    CHECK(address_parse(j->address, &address) == 0);
+    err = link_open(j->link, &address, &j->hello, timeout_ms, &j->refusal);
     if (err != 0 || link_welcomed(j->link)->version < PROTOCOL_VERSION_ABOUT)
         return err;
-    bytes_reset(&j->head);
-    about_encode(&j->about, &j->head);
-    return sender_transmit_bytes(j, FRAME_ABOUT, &j->head);
+    about_encode(&j->about, &about);
+    err = link_send(j->link, FRAME_ABOUT, &(struct iovec){about.data, about.size}, 1, timeout_ms, &j->refusal);
+    bytes_clear(&about);
+    return err;
 }
 
 /* The peer closes a link that was idle for long, and so does its restart: then a new one is opened
  * at once. The message may arrive twice, which the core expects. */
-static void sender_send(struct sender_job *j)
+static int send_frame(struct sender_job *j)
 {
-    j->err = link_is_open(j->link) ? sender_transmit(j) : ERR_CLOSED;
-    if (j->err != ERR_CLOSED)
-        return;
-    j->err = sender_open(j);
-    if (j->err == 0)
-        j->err = sender_transmit(j);
+    int err = link_is_open(j->link) ? send_rest(j, j->step == SENDER_REST ? LINK_UNSENT : send_now(j)) : ERR_CLOSED;
+
+    if (err != ERR_CLOSED)
+        return err;
+    err = open_link(j);
+    return err == 0 ? send_rest(j, send_now(j)) : err;
 }
 
-/* Sends a message of moderate size on a link that is open, which is most of what a sender does. */
+/* Appends the chunk's bytes to the frame. ERR_NOT_FOUND: the file is another snapshot's by now. */
+static int read_chunk(struct sender_job *j)
+{
+    struct dump_file *f = dump_file_new(j->c.dump_path);
+    struct dump_id id;
+    int err = dump_file_open(f, &id);
+
+    if (err == 0 && !dump_id_equal(&id, &j->chunk.dump))
+        err = ERR_NOT_FOUND;
+    if (err == 0)
+        err = dump_file_read(f, j->chunk.offset, bytes_reserve(&j->frame, j->bytes), j->bytes);
+    if (err == 0)
+        j->frame.size += j->bytes;
+    dump_file_free(f);
+    return err;
+}
+
+/* Sends a frame of moderate size on a link that is open, which is most of what a sender does. */
 static bool sender_work_now(void *job)
 {
     struct sender_job *j = job;
 
     if (j->step != SENDER_SEND || j->bytes > SEND_NOW_BYTES_MAX || !link_is_open(j->link))
         return false;
-    FAILPOINT("message-ready");
-    j->err = sender_begin_message(j);
+    j->err = send_now(j);
     if (j->err == LINK_UNSENT)
         j->step = SENDER_REST;
     return j->err != LINK_UNSENT && j->err != ERR_CLOSED;
@@ -400,139 +294,102 @@ static void sender_work(void *job)
 {
     struct sender_job *j = job;
 
-    j->err = 0;
-    j->dump_err = 0;
     switch (j->step) {
+    case SENDER_NOTHING:
+        break;
     case SENDER_CLOSE:
-        tail_return(j->entries, &j->count);
         link_close(j->link);
-        break;
-    case SENDER_LOAD:
-        j->err = log_store_read(j->log, j->message.append.prev.index + 1, j->load_to, SEND_BYTES_MAX, RAFT_APPEND_MAX,
-                                j->entries, &j->count);
-        break;
-    case SENDER_SEND:
-    case SENDER_FRAME:
-        sender_send(j);
-        break;
-    case SENDER_REST:
-        j->err = sender_end_message(j);
-        if (j->err == ERR_CLOSED)
-            sender_send(j);
-        break;
-    case SENDER_DROP:
         break;
     case SENDER_GREET:
         link_close(j->link); /* only the hello that begins a link has our address */
-        j->err = sender_open(j);
+        j->err = open_link(j);
+        break;
+    case SENDER_LOAD:
+        j->err = log_store_read(j->c.log, j->first, j->load_to, SEND_BYTES_MAX, RAFT_APPEND_MAX, j->entries, &j->count);
         break;
     case SENDER_CHUNK:
-        j->dump_err = sender_read_chunk(j);
-        if (j->dump_err == 0)
-            sender_send(j);
+        j->dump_err = read_chunk(j);
+        j->err = j->dump_err == 0 ? send_frame(j) : j->dump_err;
+        bytes_clear(&j->frame); /* other frames need little memory */
         break;
-    case SENDER_FORGET:
-        dump_file_close(j->dump);
-        free(j->piece);
-        j->piece = NULL;
+    case SENDER_SEND:
+    case SENDER_REST:
+        j->err = send_frame(j);
         break;
     }
 }
 
-static void sender_refused(struct shared *s, raft_time now, struct peer *p, raft_id to, const struct refusal *r)
+/* Notes whether the peer has taken the hello or frame, and why it has refused. */
+static void note_link(struct shared *s, raft_time now, struct peer *p, const struct sender_job *j)
 {
-    if (p->refused != r->reason)
-        p->refused_since = now;
-    deliver_refusal(s, to, r, p->refused, now - p->refused_since);
-    p->refused = r->reason;
-}
-
-static void sender_sent(struct shared *s, raft_time now, struct peer *p, const struct sender_job *j)
-{
-    const raft_id to = j->hello.to;
-
-    if (j->err == 0) {
-        s->counters.messages_sent++;
-        if (!p->connected)
-            log_info("peer reached: peer=%llu address=%s", (unsigned long long)to, p->address);
-        p->connected = true;
+    if (j->err == ERR_REFUSED) {
+        if (p->refused != j->refusal.reason)
+            p->refused_since = now;
+        deliver_refusal(s, j->hello.to, &j->refusal, p->refused, now - p->refused_since);
+        p->refused = j->refusal.reason;
+    } else if (j->err == 0 || j->step == SENDER_GREET) {
         p->refused = 0;
-        return;
     }
-    if (j->err == ERR_REFUSED)
-        sender_refused(s, now, p, to, &j->refusal);
-    else if (p->connected)
-        log_warn("peer lost: peer=%llu address=%s error=\"%s\"", (unsigned long long)to, p->address, err_text(j->err));
-    p->connected = false;
-    peer_note_miss(s, p);
-    raft_unreachable(s->raft, now, to);
-}
-
-/* A snapshot file that cannot be read, or is another one than expected, is written again
- * (snapshotter.c). */
-static void sender_sent_chunk(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)
-{
-    snapshot_sent(s, now, now - j->began, p, &j->chunk, j->piece_size, j->dump_err != 0 ? j->dump_err : j->err);
-    if (j->dump_err == 0) {
-        sender_sent(s, now, p, j);
-        return;
-    }
-    if (s->snapshot.dump.ready && dump_id_equal(&s->snapshot.dump.id, &j->chunk.dump)) {
-        log_warn("the snapshot file cannot be read and will be written again: error=\"%s\"", err_text(j->dump_err));
-        s->snapshot.dump.ready = false;
-    }
-}
-
-static void sender_greeted(struct shared *s, raft_time now, struct peer *p, const struct sender_job *j)
-{
     p->connected = j->err == 0;
-    if (j->err == 0)
-        peers_note_leader(s, link_welcomed(j->link)->leader, link_welcomed(j->link)->leader_peer);
-    else
+    if (j->err != 0)
         peer_note_miss(s, p);
-    if (j->err == ERR_REFUSED)
-        sender_refused(s, now, p, j->hello.to, &j->refusal);
+}
+
+static void note_sent(struct shared *s, raft_time now, struct peer *p, const struct sender_job *j)
+{
+    const unsigned long long to = j->hello.to;
+
+    if (j->err == 0 && !p->connected)
+        log_info("peer reached: peer=%llu address=%s", to, p->address);
+    if (j->err != 0 && j->err != ERR_REFUSED && p->connected)
+        log_warn("peer lost: peer=%llu address=%s error=\"%s\"", to, p->address, err_text(j->err));
+    note_link(s, now, p, j);
+    if (j->err == 0)
+        s->counters.messages_sent++;
     else
-        p->refused = 0;
+        raft_unreachable(s->raft, now, to);
 }
 
 static void sender_done(struct shared *s, raft_time now, void *job)
 {
     struct sender_job *j = job;
-    struct peer *p = &s->peers[j->slot];
+    struct peer *p = &s->peers[j->c.which];
 
     switch (j->step) {
+    case SENDER_NOTHING:
+        break;
     case SENDER_CLOSE:
         p->connected = false;
         p->refused = 0; /* that was by the peer that had this slot before */
         break;
-    case SENDER_LOAD:
+    case SENDER_GREET:
+        note_link(s, now, p, j);
         if (j->err == 0)
-            p->loaded = true;
-        else if (j->err == ERR_NOT_FOUND)
-            /* truncated or compacted meanwhile: the core decides again */
-            raft_unreachable(s->raft, now, j->message.to);
-        else
+            peers_note_leader(s, link_welcomed(j->link)->leader, link_welcomed(j->link)->leader_peer);
+        break;
+    case SENDER_LOAD:
+        p->loaded = j->err == 0;
+        if (j->err == ERR_NOT_FOUND) /* truncated or compacted meanwhile: the core decides again */
+            raft_unreachable(s->raft, now, j->hello.to);
+        else if (j->err != 0)
             shared_fail(s, j->err, "the log cannot be read");
+        break;
+    case SENDER_CHUNK:
+        snapshot_sent(s, now, now - j->began, p, &j->chunk, j->bytes, j->err);
+        if (j->dump_err == 0) {
+            note_sent(s, now, p, j);
+        } else if (s->snapshot.dump.ready && dump_id_equal(&s->snapshot.dump.id, &j->chunk.dump)) {
+            log_warn("the snapshot file cannot be read and will be written again: error=\"%s\"", err_text(j->err));
+            s->snapshot.dump.ready = false;
+        }
         break;
     case SENDER_SEND:
     case SENDER_REST:
-    case SENDER_FRAME:
-        tail_return(j->entries, &j->count);
-        sender_sent(s, now, p, j);
-        break;
-    case SENDER_DROP:
-        tail_return(j->entries, &j->count);
-        break;
-    case SENDER_GREET:
-        sender_greeted(s, now, p, j);
-        break;
-    case SENDER_CHUNK:
-        sender_sent_chunk(s, now, p, j);
-        break;
-    case SENDER_FORGET:
+        note_sent(s, now, p, j);
         break;
     }
+    if (!p->loaded)
+        tail_return(j->entries, &j->count);
 }
 
 const struct task_ops sender_ops = {
