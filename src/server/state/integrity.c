@@ -131,27 +131,6 @@ static bool differs(const struct reported_hash *o, raft_term term)
     return counts(o, term) && o->compared && !o->quarantined && distance(o) != 0;
 }
 
-raft_id integrity_transfer_target(const struct shared *s, raft_time now)
-{
-    const struct peer *best = NULL;
-    raft_index longest = 0;
-
-    for (unsigned i = 0; i < s->membership.latest.count; i++) {
-        const struct member *m = &s->membership.latest.list[i];
-        const struct peer *p = m->role == RAFT_VOTER ? peer_find(s, m->id) : NULL;
-        struct raft_progress progress;
-
-        if (p == NULL || !raft_progress(s->raft, now, m->id, &progress) || !progress.active ||
-            (counts(&p->reported, raft_current_term(s->raft)) && p->reported.quarantined))
-            continue;
-        if (best == NULL || progress.match > longest) {
-            best = p;
-            longest = progress.match;
-        }
-    }
-    return best != NULL ? best->id : 0;
-}
-
 enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *index)
 {
     const struct peer *p = peer_find(s, id);
@@ -426,9 +405,8 @@ bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_
 
 /* ---- replacing a quarantined store ---- */
 
-bool integrity_needs_snapshot(const struct shared *s, const struct peer *p, raft_index *least)
+bool integrity_needs_snapshot(const struct shared *s, const struct peer *p)
 {
-    *least = p->reported.applied;
     return raft_is_leader(s->raft) && counts(&p->reported, raft_current_term(s->raft)) && p->reported.quarantined;
 }
 

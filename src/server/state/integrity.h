@@ -87,9 +87,6 @@ void integrity_found_damage(struct shared *s, struct view key, char *text, size_
 /* Whether the store is quarantined and some other member has, or may have, a snapshot: nothing is
  * applied or read. */
 bool integrity_is_quarantined(const struct shared *s);
-/* The best successor of a leader with a quarantined store: a voter that answers and has not
- * quarantined its own; 0: none. */
-raft_id integrity_transfer_target(const struct shared *s, raft_time now);
 
 /* ---- comparing ---- */
 
@@ -111,8 +108,8 @@ int integrity_mismatched(struct shared *s, const struct hello *h, const struct h
 
 /* ---- replacing a quarantined store ---- */
 
-/* Whether a leader must send p a snapshot because p quarantined its store, and its least index. */
-bool integrity_needs_snapshot(const struct shared *s, const struct peer *p, raft_index *least);
+/* Whether a leader must send p a snapshot because p quarantined its store. */
+bool integrity_needs_snapshot(const struct shared *s, const struct peer *p);
 /* Whether a snapshot as of `pos` from leader `from` of `term` is wanted although the log is as
  * long. */
 bool integrity_wants_snapshot(const struct shared *s, raft_id from, raft_term term, struct raft_pos pos);

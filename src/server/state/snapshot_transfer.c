@@ -1,5 +1,7 @@
 #include "server/state/snapshot_transfer.h"
 
+#include <sys/param.h>
+
 #include "base/check.h"
 #include "base/logger.h"
 #include "base/mutants.h"
@@ -18,9 +20,8 @@
 void snapshot_look(struct shared *s, raft_time now, struct peer *p)
 {
     struct raft_progress status;
-    raft_index least = 0;
     bool needed = p->id != 0 && !p->non_member && raft_progress(s->raft, now, p->id, &status) &&
-                  (status.state == RAFT_NEEDS_SNAPSHOT || integrity_needs_snapshot(s, p, &least));
+                  (status.state == RAFT_NEEDS_SNAPSHOT || integrity_needs_snapshot(s, p));
 
     p->out.wanted = needed && status.active && !integrity_is_disputed(s);
     p->out.lacks_log = needed && status.state == RAFT_NEEDS_SNAPSHOT;
@@ -34,20 +35,15 @@ void snapshot_look(struct shared *s, raft_time now, struct peer *p)
 
 raft_index snapshot_least(const struct shared *s)
 {
-    raft_index most = 0, least = 0;
-    struct raft_status status = raft_status(s->raft);
+    raft_index least = 0;
 
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
-        const struct peer *p = &s->peers[i];
-
-        if (!p->out.wanted)
-            continue;
-        if (p->out.lacks_log && status.base.index > most)
-            most = status.base.index;
-        if (integrity_needs_snapshot(s, p, &least) && least > most)
-            most = least;
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
+        if (p->out.wanted && p->out.lacks_log)
+            least = MAX(least, raft_status(s->raft).base.index);
+        if (p->out.wanted && integrity_needs_snapshot(s, p))
+            least = MAX(least, p->reported.applied);
     }
-    return most;
+    return least;
 }
 
 static bool sends_current(const struct shared *s, const struct snapshot_out *t)
@@ -94,12 +90,11 @@ static bool core_agrees(struct shared *s, raft_time now, const struct peer *p, r
 {
     struct raft_message m = {.type = RAFT_SNAPSHOT, .from = s->self.id, .to = p->id, .term = term};
     struct raft_progress progress;
-    raft_index least = 0;
 
     /* A member that only has a quarantined store has the log: it needs no entries. */
-    if (integrity_needs_snapshot(s, p, &least) && raft_progress(s->raft, now, p->id, &progress) &&
+    if (integrity_needs_snapshot(s, p) && raft_progress(s->raft, now, p->id, &progress) &&
         progress.state != RAFT_NEEDS_SNAPSHOT)
-        return s->snapshot.dump.id.pos.index >= least;
+        return s->snapshot.dump.id.pos.index >= p->reported.applied;
     m.snapshot.pos = s->snapshot.dump.id.pos;
     return raft_sending(s->raft, now, &m, 0);
 }

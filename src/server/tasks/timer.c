@@ -1,21 +1,36 @@
-/* timer.c -- the task that calls raft_tick and does the leader's housekeeping.
+/* timer.c -- the task that calls raft_tick and does the leader's housekeeping: all that it does
+ * without a request of a client.
+ *
+ * No housekeeping changes the voters so that the members that answer at that time are no quorum of
+ * them: a learner that caught up and then died is not promoted [thesis 4.2.1].
  *
  * An entry of the housekeeping is made in `work`, without the lock, and proposed in `done` if the
  * reason for it still holds. */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/logger.h"
 #include "base/mutants.h"
 #include "server/event.h"
+#include "server/state/change.h"
 #include "server/state/deliver.h"
-#include "server/state/shared.h"
 #include "server/task.h"
-#include "server/tasks/housekeeping.h"
 
-#define ABANDON_RETRY_MS 1000 /* a repeated COMMAND_RESTORE_ABANDON has no effect */
-#define SILENCE_MS       5000 /* without a message from any member, before that is logged */
+#define RETRY_MS           50
+#define HAND_OVER_RETRY_MS 1000 /* a failed attempt stops clients for an election timeout */
+#define ABANDON_RETRY_MS   1000 /* a repeated COMMAND_RESTORE_ABANDON has no effect */
+#define SILENCE_MS         5000 /* without a message from any member, before that is logged */
+
+enum housekeeping {
+    HOUSEKEEPING_NONE,
+    HOUSEKEEPING_NOOP,      /* the first entry of a term */
+    HOUSEKEEPING_CONFIG,    /* promotes a learner, removes a replaced member, has new addresses */
+    HOUSEKEEPING_HAND_OVER, /* this member is quarantined, full or replaced */
+    HOUSEKEEPING_ABANDON,   /* ends a restore whose leader is gone */
+    HOUSEKEEPING_FORMAT     /* state/changeover.h */
+};
 
 struct timer_job {
     enum housekeeping housekeeping;
@@ -39,6 +54,111 @@ static void timer_job_free(void *job)
     free(j);
 }
 
+static bool may_be_promoted(const struct shared *s, const struct member *m)
+{
+    return m->role == RAFT_LEARNER && !m->stays_learner && raft_caught_up(s->raft, m->id);
+}
+
+static bool has_moved(const struct shared *s, const struct member *m)
+{
+    const struct peer *p = peer_find(s, m->id);
+
+    return m->id == s->self.id ? s->address.moved : p != NULL && p->moved;
+}
+
+/* The most urgent one, except ABANDON and FORMAT, which have their own times. */
+static enum housekeeping housekeeping_due(const struct shared *s)
+{
+    if (raft_wants_noop(s->raft))
+        return HOUSEKEEPING_NOOP;
+    if ((integrity_is_quarantined(s) && raft_is_leader(s->raft)) || raft_target_with_room(s->raft) != 0)
+        return HOUSEKEEPING_HAND_OVER;
+    for (unsigned i = 0; i < s->membership.latest.count; i++) {
+        const struct member *m = &s->membership.latest.list[i], *old = change_replaced(s, m);
+        bool changes = may_be_promoted(s, m) || has_moved(s, m);
+
+        if ((changes || old != NULL) && raft_may_change(s->raft, raft_config_latest(s->raft)) == RAFT_CHANGE_OK)
+            return changes || old->id != s->self.id ? HOUSEKEEPING_CONFIG : HOUSEKEEPING_HAND_OVER;
+    }
+    return HOUSEKEEPING_NONE;
+}
+
+/* The member that receives a client's backup leads the restore. If that is not this leader, it was
+ * an earlier one, which is gone. */
+static bool must_abandon(const struct shared *s)
+{
+    return s->store.restoring != 0 && !s->store.client_restores && !BROKEN(NEVER_ABANDONS) && raft_is_leader(s->raft) &&
+           !raft_is_transferring(s->raft);
+}
+
+static void plan_moves(const struct shared *s, struct members *out)
+{
+    for (unsigned i = 0; i < out->count; i++) {
+        struct member *m = &out->list[i];
+        const struct peer *p = peer_find(s, m->id);
+
+        if (has_moved(s, m)) {
+            snprintf(m->client, sizeof m->client, "%s", m->id == s->self.id ? s->self.client : p->moved_client);
+            snprintf(m->peer, sizeof m->peer, "%s", m->id == s->self.id ? s->self.peer : p->moved_peer);
+            m->profile = m->id == s->self.id ? s->self.profile : p->moved_profile;
+        }
+    }
+}
+
+/* Changes one voter at most [thesis 4.1]: promotes a learner, or removes a member that was
+ * replaced. */
+static void plan_vote(const struct shared *s, raft_time now, struct members *out)
+{
+    const struct members moved = *out;
+
+    for (unsigned i = 0; i < moved.count; i++) {
+        const struct member *m = &moved.list[i], *old = change_replaced(s, m);
+
+        if (may_be_promoted(s, m))
+            out->list[i].role = RAFT_VOTER;
+        else if (old != NULL && old->id != s->self.id)
+            members_remove(out, old->id, s->lifecycle.wall_ns + now * 1000000);
+        else
+            continue;
+        if (change_keeps_quorum(s, now, out))
+            return;
+        *out = moved;
+    }
+}
+
+static bool is_being_replaced(const struct shared *s, raft_id id)
+{
+    for (unsigned i = 0; i < s->membership.latest.count; i++)
+        if (s->membership.latest.list[i].replaces == id)
+            return true; /* at once, or when the other one has caught up */
+    return false;
+}
+
+/* Hands over to the active voter with the longest log. A leader whose store is quarantined waits
+ * for one whose store is not. Others pass over members that are about to be replaced, which would
+ * only hand over again; if none is left, or disk space is the reason, the core chooses. */
+static void hand_over(struct shared *s, raft_time now)
+{
+    const bool quarantined = integrity_is_quarantined(s);
+    struct raft_progress progress;
+    raft_index longest = 0;
+    raft_id best = 0;
+
+    for (unsigned i = 0; i < s->membership.latest.count; i++) {
+        const struct member *m = &s->membership.latest.list[i];
+
+        if (m->id == s->self.id || m->role != RAFT_VOTER || !raft_progress(s->raft, now, m->id, &progress) ||
+            !progress.active || (best != 0 && progress.match <= longest) ||
+            (quarantined ? integrity_needs_snapshot(s, peer_find(s, m->id)) : is_being_replaced(s, m->id)))
+            continue;
+        best = m->id;
+        longest = progress.match;
+    }
+    if (best != 0 || !quarantined)
+        raft_transfer(s->raft, now, quarantined || raft_target_with_room(s->raft) == 0 ? best : 0);
+    s->leader.housekeeping_at = now + HAND_OVER_RETRY_MS;
+}
+
 static raft_time timer_due(const struct shared *s, unsigned which)
 {
     raft_time due = raft_tick_due(s->raft);
@@ -46,11 +166,10 @@ static raft_time timer_due(const struct shared *s, unsigned which)
     (void)which;
     if (s->lifecycle.failure != 0 || deliver_is_removed(s))
         return RAFT_NEVER;
-    if (due > changeover_due(s))
-        due = changeover_due(s);
+    due = MIN(changeover_due(s), due);
     if (due > s->leader.housekeeping_at && housekeeping_due(s) != HOUSEKEEPING_NONE)
         return s->leader.housekeeping_at;
-    if (due > s->store.abandon_at && housekeeping_must_abandon(s))
+    if (due > s->store.abandon_at && must_abandon(s))
         return s->store.abandon_at;
     return due;
 }
@@ -86,9 +205,21 @@ static void timer_take(struct shared *s, raft_time now, void *job)
 
     raft_tick(s->raft, now);
     log_silence(s, now);
-    j->housekeeping = s->leader.housekeeping_at <= now ? housekeeping_plan(s, now, &j->members) : HOUSEKEEPING_NONE;
+    j->housekeeping = s->leader.housekeeping_at <= now ? housekeeping_due(s) : HOUSEKEEPING_NONE;
+    if (j->housekeeping == HOUSEKEEPING_HAND_OVER) {
+        hand_over(s, now);
+        j->housekeeping = HOUSEKEEPING_NONE;
+    } else if (j->housekeeping == HOUSEKEEPING_CONFIG) {
+        j->members = s->membership.latest;
+        plan_moves(s, &j->members);
+        plan_vote(s, now, &j->members);
+        if (change_is_none(s, &j->members)) {
+            s->leader.housekeeping_at = now + RETRY_MS;
+            j->housekeeping = HOUSEKEEPING_NONE;
+        }
+    }
     j->config_index = s->membership.latest_index;
-    if (j->housekeeping == HOUSEKEEPING_NONE && s->store.abandon_at <= now && housekeeping_must_abandon(s)) {
+    if (j->housekeeping == HOUSEKEEPING_NONE && s->store.abandon_at <= now && must_abandon(s)) {
         j->housekeeping = HOUSEKEEPING_ABANDON;
         j->restoring = s->store.restoring;
         s->store.abandon_at = now + ABANDON_RETRY_MS;
@@ -128,7 +259,7 @@ static bool still_wanted(struct shared *s, raft_time now, const struct timer_job
     if (j->housekeeping == HOUSEKEEPING_NOOP)
         return raft_wants_noop(s->raft);
     if (j->housekeeping == HOUSEKEEPING_ABANDON)
-        return housekeeping_must_abandon(s) && s->store.restoring == j->restoring;
+        return must_abandon(s) && s->store.restoring == j->restoring;
     if (j->housekeeping == HOUSEKEEPING_FORMAT)
         return changeover_look(s, now);
     members_config(&j->members, &next);
@@ -151,7 +282,7 @@ static void timer_done(struct shared *s, raft_time now, void *job)
     else if (j->housekeeping == HOUSEKEEPING_FORMAT)
         s->changeover.proposed = raft_current_term(s->raft);
     j->entry = NULL;
-    s->leader.housekeeping_at = index != 0 ? 0 : now + HOUSEKEEPING_RETRY_MS;
+    s->leader.housekeeping_at = index != 0 ? 0 : now + RETRY_MS;
 }
 
 const struct task_ops timer_ops = {
