@@ -116,9 +116,10 @@ void integrity_found_damage(struct shared *s, struct view key, char *text, size_
 
 /* ---- reports of others ---- */
 
-static bool counts(const struct reported_hash *o, raft_term term)
+/* Whether the hashes were compared in this term. A quarantined store is not compared. */
+static bool counts(const struct shared *s, const struct reported_hash *o)
 {
-    return o->term == term;
+    return o->compared && o->term == raft_current_term(s->raft);
 }
 
 static uint64_t distance(const struct reported_hash *o)
@@ -126,9 +127,9 @@ static uint64_t distance(const struct reported_hash *o)
     return o->theirs - o->ours;
 }
 
-static bool differs(const struct reported_hash *o, raft_term term)
+static bool differs(const struct shared *s, const struct peer *p)
 {
-    return counts(o, term) && o->compared && !o->quarantined && distance(o) != 0;
+    return counts(s, &p->reported) && distance(&p->reported) != 0;
 }
 
 enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *index)
@@ -139,10 +140,10 @@ enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *
         *index = s->integrity.last.index;
         return s->integrity.quarantined ? SERVICE_STORE_DIFFERS : SERVICE_STORE_AGREES;
     }
-    if (p == NULL || !raft_is_leader(s->raft) || !counts(&p->reported, raft_current_term(s->raft)))
+    if (p == NULL || !raft_is_leader(s->raft) || p->reported.term != raft_current_term(s->raft))
         return SERVICE_STORE_UNKNOWN;
     *index = p->reported.quarantined ? p->reported.applied : p->reported.index;
-    if (p->reported.quarantined || differs(&p->reported, raft_current_term(s->raft)))
+    if (p->reported.quarantined || differs(s, p))
         return SERVICE_STORE_DIFFERS;
     return p->reported.compared ? SERVICE_STORE_AGREES : SERVICE_STORE_UNKNOWN;
 }
@@ -151,20 +152,25 @@ enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *
 
 /* How the voters compare with a member that differs from this leader at some index. */
 struct tally {
-    unsigned majority, with_it;
+    unsigned with_it;
     unsigned with_us;       /* they agreed with the leader there, or later where the difference was
                              * the same */
     unsigned with_us_since; /* or at a later index */
 };
+
+static bool is_majority(const struct shared *s, unsigned voters)
+{
+    return voters > member_voters(&s->membership.latest) / 2;
+}
 
 /* Two members that differ from the leader by the same amount agree with each other, wherever in
  * the log they were compared. A member that agrees with the leader before and after a difference
  * need not agree there: the leader's store may have been wrong until the key was written again. So
  * agreement counts only at an index at which the difference existed, too: it was reported there,
  * or the same one before and after. */
-static struct tally count_voters(const struct shared *s, raft_term term, const struct reported_hash *o)
+static struct tally count_voters(const struct shared *s, const struct reported_hash *o)
 {
-    struct tally t = {.majority = member_voters(&s->membership.latest) / 2 + 1};
+    struct tally t = {0};
 
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const struct member *m = &s->membership.latest.list[i];
@@ -175,7 +181,7 @@ static struct tally count_voters(const struct shared *s, raft_term term, const s
         if (m->id == s->self.id) {
             t.with_us++;
             t.with_us_since++;
-        } else if (p == NULL || !counts(&p->reported, term) || !p->reported.compared) {
+        } else if (p == NULL || !counts(s, &p->reported)) {
             continue;
         } else if (distance(&p->reported) == distance(o)) {
             t.with_it++;
@@ -189,31 +195,10 @@ static struct tally count_voters(const struct shared *s, raft_term term, const s
 
 bool integrity_is_disputed(const struct shared *s)
 {
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
-        const struct peer *p = &s->peers[i];
-        struct tally t;
-
-        if (p->id == 0 || p->non_member || !differs(&p->reported, raft_current_term(s->raft)))
-            continue;
-        t = count_voters(s, raft_current_term(s->raft), &p->reported);
-        if (t.with_us_since < t.majority)
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
+        if (!p->non_member && differs(s, p) && !is_majority(s, count_voters(s, &p->reported).with_us_since))
             return true;
-    }
     return false;
-}
-
-raft_time integrity_heard_by(const struct shared *s, raft_time now)
-{
-    return shared_has_other_voter(s) ? now + s->report_ms + s->report_ms / 4 : now;
-}
-
-static void quarantine_ourselves(struct shared *s, const struct reported_hash *o, unsigned against)
-{
-    char reason[KV_REASON_MAX];
-
-    snprintf(reason, sizeof reason, "%u voters have another hash: index=%llu hash=%016llx theirs=%016llx", against,
-             (unsigned long long)o->index, (unsigned long long)o->ours, (unsigned long long)o->theirs);
-    integrity_quarantine(s, reason);
 }
 
 static void log_difference(struct peer *p, const char *what)
@@ -227,29 +212,27 @@ static void log_difference(struct peer *p, const char *what)
     p->reported.logged = true;
 }
 
-static void note_agreements(const struct shared *s, raft_term term, struct reported_hash *o)
+static void judge(struct shared *s, struct peer *p)
 {
+    struct reported_hash *o = &p->reported;
+    char reason[KV_REASON_MAX];
+    struct tally t;
+
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
         const struct reported_hash *other = &s->peers[i].reported;
 
-        if (o->agreed[i] == 0 && counts(other, term) && other->compared && distance(other) == 0 &&
-            other->last >= o->from)
+        if (o->agreed[i] == 0 && counts(s, other) && distance(other) == 0 && other->last >= o->from)
             o->agreed[i] = other->last;
     }
-}
-
-static void judge(struct shared *s, raft_term term, struct peer *p)
-{
-    struct tally t;
-
-    note_agreements(s, term, &p->reported);
-    t = count_voters(s, term, &p->reported);
-    if (t.with_it >= t.majority) {
-        quarantine_ourselves(s, &p->reported, t.with_it);
-    } else if (t.with_us >= t.majority || BROKEN(LEADER_IS_RIGHT)) {
+    t = count_voters(s, o);
+    if (is_majority(s, t.with_it)) {
+        snprintf(reason, sizeof reason, "%u voters have another hash: index=%llu hash=%016llx theirs=%016llx",
+                 t.with_it, (unsigned long long)o->index, (unsigned long long)o->ours, (unsigned long long)o->theirs);
+        integrity_quarantine(s, reason);
+    } else if (is_majority(s, t.with_us) || BROKEN(LEADER_IS_RIGHT)) {
         log_difference(p, "verdict=\"it is sent a snapshot\"");
-        p->reported.owed = true;
-    } else if (p->reported.apart >= PATIENCE && t.with_us_since < t.majority) {
+        o->owed = true;
+    } else if (o->apart >= PATIENCE && !is_majority(s, t.with_us_since)) {
         log_difference(
             p, "verdict=\"none: no majority has either hash\" to-do=\"GET /backup?stale of each, which finds damage; "
                "then write the keys again that differ, or remove the member that is wrong: raftd-operations(7), "
@@ -257,94 +240,69 @@ static void judge(struct shared *s, raft_term term, struct peer *p)
     }
 }
 
-/* An index at which both hashes are known. */
-static bool compare(const struct integrity *g, const struct hash_at *at, struct reported_hash *o)
+/* Compares at the newest index of the report at which both hashes are known, if there is one. */
+static void compare(const struct integrity *g, const struct hash_report *r, struct reported_hash *o)
 {
-    uint64_t ours = 0;
+    uint64_t ours = 0, before = distance(o);
+    const struct hash_at *at = hash_at(g, r->applied.index, &ours) ? &r->applied : &r->checkpoint;
 
-    if (!hash_at(g, at->index, &ours))
-        return false;
-    o->compared = true;
+    if (!hash_at(g, at->index, &o->ours))
+        return;
     o->index = o->last = at->index;
     o->theirs = at->hash;
-    o->ours = ours;
-    return true;
-}
-
-/* The hash of the last entry may be forgotten by the time the mismatch arrives, if hundreds were
- * applied meanwhile. Checkpoints are kept for long, so a difference is named at one, if it existed
- * there already. Another amount is another difference, perhaps one of the leader's own store that
- * has been repaired by later writes. */
-static void name_checkpoint(const struct integrity *g, const struct hash_report *r, struct reported_hash *o)
-{
-    struct reported_hash at = *o;
-
-    if (distance(o) == 0 || !compare(g, &r->checkpoint, &at) || distance(&at) != distance(o))
-        return;
-    at.last = o->last;
-    *o = at;
-}
-
-/* Another amount is another difference, so the others have to agree with the leader again. */
-static void note_difference(struct reported_hash *o, const struct reported_hash *before)
-{
-    if (before->compared && distance(before) == distance(o)) {
-        o->from = o->index < o->from ? o->index : o->from;
-        return;
+    /* The hash of the last entry may be forgotten by the time the mismatch arrives, if hundreds
+     * were applied meanwhile. Checkpoints are kept for long, so a difference is named at one, if it
+     * existed there already. Another amount is another difference, perhaps one of the leader's own
+     * store that has been repaired by later writes. */
+    if (distance(o) != 0 && hash_at(g, r->checkpoint.index, &ours) && r->checkpoint.hash - ours == distance(o)) {
+        o->index = r->checkpoint.index;
+        o->theirs = r->checkpoint.hash;
+        o->ours = ours;
     }
-    o->from = o->index;
-    memset(o->agreed, 0, sizeof o->agreed);
-}
-
-static void take_report(struct shared *s, raft_term term, struct peer *p, const struct hash_report *r)
-{
-    struct reported_hash *o = &p->reported;
-    struct reported_hash before;
-
-    if (o->term != term) {
-        o->compared = false;
-        o->owed = false;
-        o->apart = 0;
+    /* For another difference the others have to agree with the leader again. */
+    if (!o->compared || distance(o) != before) {
+        o->from = o->index;
+        memset(o->agreed, 0, sizeof o->agreed);
     }
-    before = *o;
-    o->term = term;
-    o->quarantined = r->quarantined;
-    o->applied = r->applied.index;
-    if (r->quarantined) {
-        o->compared = false;
-        o->owed = false;
-        return;
-    }
-    if (r->version != INTEGRITY_VERSION || s->integrity.quarantined || BROKEN(NEVER_COMPARES))
-        return;
-    if (!compare(&s->integrity, &r->applied, o) && !compare(&s->integrity, &r->checkpoint, o))
-        return;
-    name_checkpoint(&s->integrity, r, o);
-    note_difference(o, &before);
-    o->apart = distance(o) == 0 ? 0 : before.apart + 1;
+    o->from = o->index < o->from ? o->index : o->from;
+    o->compared = true;
+    o->apart = distance(o) == 0 ? 0 : o->apart + 1;
     if (o->apart == 0 && o->logged) {
-        log_info("a member's store agrees again: peer=%llu index=%llu", (unsigned long long)p->id,
+        log_info("a member's store agrees again: peer=%llu index=%llu", (unsigned long long)r->from,
                  (unsigned long long)o->index);
         o->logged = false;
     }
 }
 
+static void take_report(const struct integrity *g, const struct hash_report *r, struct reported_hash *o)
+{
+    if (o->term != r->term)
+        o->apart = 0;
+    if (o->term != r->term || r->quarantined) {
+        o->compared = false;
+        o->owed = false;
+    }
+    o->term = r->term;
+    o->quarantined = r->quarantined;
+    o->applied = r->applied.index;
+    if (!r->quarantined && !g->quarantined && r->version == INTEGRITY_VERSION && !BROKEN(NEVER_COMPARES))
+        compare(g, r, o);
+}
+
 int integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r)
 {
-    struct raft_status status;
+    struct peer *p = peer_slot(s, r->from);
 
     if (r->from != h->from || r->to != s->self.id)
         return ERR_MALFORMED;
-    status = raft_status(s->raft);
-    if (status.role != RAFT_LEADER || r->term != status.term)
+    if (!raft_is_leader(s->raft) || r->term != raft_current_term(s->raft))
         return 0;
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
-        if (s->peers[i].id == r->from && !s->peers[i].non_member)
-            take_report(s, status.term, &s->peers[i], r);
+    if (p != NULL && !p->non_member)
+        take_report(&s->integrity, r, &p->reported);
     /* One report may decide about another member, too. */
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX && !s->integrity.quarantined; i++)
-        if (s->peers[i].id != 0 && !s->peers[i].non_member && differs(&s->peers[i].reported, status.term))
-            judge(s, status.term, &s->peers[i]);
+    for (p = s->peers; p < s->peers + RAFT_MEMBERS_MAX && !s->integrity.quarantined; p++)
+        if (!p->non_member && differs(s, p))
+            judge(s, p);
     return 0;
 }
 
@@ -385,7 +343,7 @@ bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_
 
     if (o->owed) {
         o->owed = false; /* its next report decides again */
-        if (status.role != RAFT_LEADER || !differs(o, status.term))
+        if (status.role != RAFT_LEADER || !differs(s, p))
             return false;
         *type = FRAME_HASH_MISMATCH;
         hash_mismatch_encode(&mismatch, frame);
@@ -403,17 +361,7 @@ bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_
     return true;
 }
 
-/* ---- replacing a quarantined store ---- */
-
 bool integrity_needs_snapshot(const struct shared *s, const struct peer *p)
 {
-    return raft_is_leader(s->raft) && counts(&p->reported, raft_current_term(s->raft)) && p->reported.quarantined;
-}
-
-bool integrity_wants_snapshot(const struct shared *s, raft_id from, raft_term term, struct raft_pos pos)
-{
-    struct raft_status status = raft_status(s->raft);
-
-    return integrity_is_quarantined(s) && status.leader == from && status.term == term && pos.index >= status.applied &&
-           pos.index <= status.commit;
+    return raft_is_leader(s->raft) && p->reported.term == raft_current_term(s->raft) && p->reported.quarantined;
 }

@@ -24,7 +24,6 @@
 #include <stdbool.h>
 
 #include "server/service/service.h"
-#include "server/state/snapshot_transfer.h"
 #include "store/kv_store.h"
 #include "wire/frame.h"
 #include "wire/integrity.h"
@@ -43,7 +42,7 @@ struct reported_hash {
     raft_index index; /* the last index at which its hash and ours were both known */
     uint64_t theirs, ours;
     raft_index last; /* the difference is still the same there; `index` may be an older place
-                      * (name_checkpoint) */
+                      * (a checkpoint) */
     raft_index from; /* it has differed by the same amount since there */
     /* For each peer, the first place since `from` at which it agreed with us; 0: none yet. */
     raft_index agreed[RAFT_MEMBERS_MAX];
@@ -93,8 +92,6 @@ bool integrity_is_quarantined(const struct shared *s);
 /* Whether a leader's store may be the wrong one: a member differs, and there is no majority for
  * the leader's. */
 bool integrity_is_disputed(const struct shared *s);
-/* When all members that answer have reported whether they differ from what the leader has now. */
-raft_time integrity_heard_by(const struct shared *s, raft_time now);
 /* The result for member `id` (this one, too), and its index; only a leader knows it of others. */
 enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *index);
 
@@ -105,13 +102,7 @@ bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_
 /* Received from a peer. ERR_MALFORMED: the frame names another sender. */
 int integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r);
 int integrity_mismatched(struct shared *s, const struct hello *h, const struct hash_mismatch *v);
-
-/* ---- replacing a quarantined store ---- */
-
 /* Whether a leader must send p a snapshot because p quarantined its store. */
 bool integrity_needs_snapshot(const struct shared *s, const struct peer *p);
-/* Whether a snapshot as of `pos` from leader `from` of `term` is wanted although the log is as
- * long. */
-bool integrity_wants_snapshot(const struct shared *s, raft_id from, raft_term term, struct raft_pos pos);
 
 #endif

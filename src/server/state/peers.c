@@ -29,23 +29,17 @@ void peer_note_about(struct shared *s, raft_id id, const struct about *about)
         p->about = *about;
 }
 
-static void occupy(struct peer *p, raft_id id, bool non_member)
+/* The server's slot; if it has none, it gets a free one or that of a non-member. NULL: sixteen
+ * other members have all slots, which happens only while this server is no member. */
+static struct peer *occupy(struct shared *s, raft_id id)
 {
-    memset(p, 0, sizeof *p);
-    p->id = id;
-    p->non_member = non_member;
-    p->stale_link = true; /* the link of the slot's last peer */
-}
-
-/* A free slot, or that of a non-member. NULL: sixteen other members have all slots, which happens
- * only while this server is no member. */
-static struct peer *vacant_slot(struct shared *s)
-{
-    struct peer *p = peer_slot(s, 0);
+    struct peer *p = peer_slot(s, peer_find(s, id) != NULL ? id : 0);
 
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX && p == NULL; i++)
         if (s->peers[i].non_member)
             p = &s->peers[i];
+    if (p != NULL && p->id != id) /* the link is that of the slot's last peer */
+        *p = (struct peer){.id = id, .non_member = true, .stale_link = true};
     return p;
 }
 
@@ -57,94 +51,73 @@ static void set_address(struct peer *p, const char *address)
     p->stale_link = true;
 }
 
-static void mark_removed_as_non_members(struct shared *s)
+static bool lives_elsewhere(const struct member *m, const struct hello *h)
 {
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
-        struct peer *p = &s->peers[i];
-
-        if (p->id != 0 && membership_find(&s->membership, p->id) == NULL) {
-            p->non_member = true;
-            p->moved = false;
-            p->leads = false;
-        }
-    }
-}
-
-static bool lives_elsewhere(const struct shared *s, const struct member *m)
-{
-    return strcmp(m->peer, s->self.peer) != 0 || strcmp(m->client, s->self.client) != 0 ||
-           m->profile != s->self.profile;
+    return strcmp(m->peer, h->peer) != 0 || strcmp(m->client, h->client) != 0 || m->profile != h->profile;
 }
 
 bool peers_must_greet(const struct shared *s)
 {
-    if (s->address.moved || !s->address.moved_lately)
-        return s->address.moved;
     /* The configuration in force may still be truncated, and the next leader may know only the one
      * before it. */
-    return raft_status(s->raft).config_committed_index < s->membership.latest_index;
+    return s->address.moved ||
+           (s->address.moved_lately && raft_status(s->raft).config_committed_index < s->membership.latest_index);
 }
 
 void peers_assign(struct shared *s)
 {
-    const struct member *before = members_by_id(&s->membership.previous, s->self.id);
+    const struct members *latest = &s->membership.latest;
+    const struct member *self = member_find(latest, s->self.id);
+    const struct member *before = member_find(&s->membership.previous, s->self.id);
+    struct hello ours = {.profile = s->self.profile};
+    struct peer *p;
 
-    s->address.moved_lately = before != NULL && lives_elsewhere(s, before);
-    /* The entry that made this server a member is still to come; it may have restarted at another
-     * address since. */
-    s->address.moved = s->membership.latest.count > 0 && membership_find(&s->membership, s->self.id) == NULL;
-    mark_removed_as_non_members(s);
-    for (unsigned i = 0; i < s->membership.latest.count; i++) {
-        const struct member *m = &s->membership.latest.list[i];
-        struct peer *p = peer_slot(s, m->id);
-
-        if (m->id == s->self.id) {
-            s->address.moved = lives_elsewhere(s, m);
-            continue;
-        }
-        if (p == NULL) {
-            p = vacant_slot(s);
-            CHECK(p != NULL);
-            occupy(p, m->id, false);
-        }
-        p->non_member = false;
+    memcpy(ours.client, s->self.client, sizeof ours.client);
+    memcpy(ours.peer, s->self.peer, sizeof ours.peer);
+    s->address.moved_lately = before != NULL && lives_elsewhere(before, &ours);
+    /* If the entry that made this server a member is still to come, it may have restarted at
+     * another address since. */
+    s->address.moved = self != NULL ? lives_elsewhere(self, &ours) : latest->count > 0;
+    for (p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
+        p->non_member = p->non_member || (p->id != 0 && member_find(latest, p->id) == NULL);
+        p->moved = p->moved && !p->non_member;
         p->leads = false;
-        if (p->moved && strcmp(p->moved_peer, m->peer) == 0 && strcmp(p->moved_client, m->client) == 0 &&
-            p->moved_profile == m->profile)
-            p->moved = false;
-        set_address(p, p->moved ? p->moved_peer : m->peer);
+    }
+    for (const struct member *m = latest->list; m < latest->list + latest->count; m++) {
+        if (m == self)
+            continue;
+        p = occupy(s, m->id);
+        CHECK(p != NULL);
+        p->non_member = false;
+        p->moved = p->moved && lives_elsewhere(m, &p->told);
+        set_address(p, p->moved ? p->told.peer : m->peer);
     }
 }
 
-void peer_note_move(struct shared *s, struct peer *p, const struct hello *h)
+void peers_note_hello(struct shared *s, const struct hello *h)
 {
-    const struct member *m = membership_find(&s->membership, p->id);
+    const struct member *m = membership_find(&s->membership, h->from);
+    struct peer *p = peer_slot(s, h->from);
 
-    if (m == NULL)
+    if (h->client[0] == '\0' || h->peer[0] == '\0')
+        return; /* a hello may leave them out; a configuration without them would not decode */
+    /* Its configuration entry may come later, with an address that it has left (deliver.c). */
+    peers_add_non_member(s, h->from, h->peer);
+    if (m == NULL || p == NULL)
         return;
-    p->moved = strcmp(m->client, h->client) != 0 || strcmp(m->peer, h->peer) != 0 || m->profile != h->profile;
-    memcpy(p->moved_client, h->client, sizeof p->moved_client);
-    memcpy(p->moved_peer, h->peer, sizeof p->moved_peer);
-    p->moved_profile = h->profile;
+    p->told = *h;
+    p->moved = lives_elsewhere(m, h);
     set_address(p, h->peer);
 }
 
 void peers_add_non_member(struct shared *s, raft_id id, const char *address)
 {
-    struct peer *p = peer_slot(s, id);
+    struct peer *p = address[0] != '\0' && membership_find(&s->membership, id) == NULL ? occupy(s, id) : NULL;
 
-    if (address[0] == '\0')
-        return;
-    if (p == NULL) {
-        p = vacant_slot(s);
-        if (p == NULL)
-            return;
-        occupy(p, id, true);
-    }
-    if (!p->non_member)
+    if (p == NULL)
         return;
     set_address(p, address);
-    memcpy(p->moved_peer, p->address, sizeof p->moved_peer);
+    memcpy(p->told.peer, p->address, sizeof p->told.peer);
 }
 
 void peers_note_leader(struct shared *s, raft_id leader, const char *address)
@@ -166,8 +139,6 @@ void peers_note_found(struct shared *s, raft_id id, const char *address)
 {
     struct peer *p = NULL;
 
-    if (id == s->self.id)
-        return;
     peers_note_leader(s, id, address); /* it may know members that this one does not */
     p = peer_slot(s, id);
     if (p == NULL || p->non_member || p->connected)
@@ -181,6 +152,6 @@ void peer_note_miss(struct shared *s, struct peer *p)
     const struct member *m = membership_find(&s->membership, p->id);
 
     if (p->found && m != NULL)
-        set_address(p, p->moved ? p->moved_peer : m->peer);
+        set_address(p, p->moved ? p->told.peer : m->peer);
     p->found = false;
 }

@@ -38,13 +38,11 @@ struct peer {
     bool found;
     /* When to send it a hello with this member's new address; the sender alone. */
     raft_time greet_at;
-    /* The addresses of the member's last hello. If they differ from the configuration (`moved`),
-     * they are used at once, and the leader's timer proposes them. */
+    /* Its last hello; of a non-member only `peer`. If the addresses differ from the configuration
+     * (`moved`), they are used at once, and the leader's timer proposes them. */
+    struct hello told;
     bool moved;
-    bool leads; /* a leader that the configuration does not have: it must learn this member's
-                 * address */
-    char moved_client[ADDRESS_MAX], moved_peer[ADDRESS_MAX];
-    enum profile moved_profile;
+    bool leads;                    /* a non-member that leads: it must learn our address */
     struct about about;            /* what it said of itself last; receivers */
     struct snapshot_out out;       /* the snapshot transfer to it; sender and snapshotter */
     struct chunk_taken answer;     /* to its snapshot chunks; a newer one replaces it */
@@ -65,8 +63,9 @@ void peers_assign(struct shared *s);
 /* Whether some member may not know this server's address: senders then greet all members, until a
  * committed configuration has the address. */
 bool peers_must_greet(const struct shared *s);
-/* The hello of member p says at which address it runs. */
-void peer_note_move(struct shared *s, struct peer *p, const struct hello *h);
+/* A hello tells the present addresses of its sender. They are used at once: with two members of
+ * which one moved, no leader could be elected that would commit the move. */
+void peers_note_hello(struct shared *s, const struct hello *h);
 /* This server moved, and a member that it told so named the leader, or a voter where nobody leads.
  * If that one is unknown here, or known at another address, it is greeted, too. */
 void peers_note_leader(struct shared *s, raft_id leader, const char *address);
@@ -76,7 +75,7 @@ void peers_note_leader(struct shared *s, raft_id leader, const char *address);
 void peers_note_found(struct shared *s, raft_id id, const char *address);
 void peer_note_miss(struct shared *s, struct peer *p);
 /* An unknown server must get a reply: gives it a free slot as a non-member at `address` (from its
- * hello; may be ""). Without a free slot, nothing happens. */
+ * hello; may be ""). For a member, or without a free slot, nothing happens. */
 void peers_add_non_member(struct shared *s, raft_id id, const char *address);
 
 #endif

@@ -2,13 +2,6 @@
 
 #include "base/check.h"
 
-raft_index shared_config_index(const struct shared *s)
-{
-    struct raft_status status = raft_status(s->raft);
-
-    return status.config_committed_index > s->self.joined ? status.config_committed_index : s->self.joined;
-}
-
 bool shared_has_other_voter(const struct shared *s)
 {
     const struct member *self = membership_find(&s->membership, s->self.id);
@@ -49,23 +42,6 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
     return index;
 }
 
-/* ---- an installed snapshot ---- */
-
-/* The core keeps the entries that follow the snapshot, if the log agrees with it; then a
- * configuration among them stays in force. */
-static void install_directory(struct shared *s, const struct kv_position *p, raft_index in_force)
-{
-    struct membership *d = &s->membership;
-
-    if (in_force == p->config_index) {
-        membership_init(d, &p->members, p->config_index);
-    } else if (d->previous_index < p->config_index) {
-        d->previous = p->members;
-        d->previous_index = p->config_index;
-    }
-    peers_assign(s);
-}
-
 void shared_installed(struct shared *s, raft_time now, const struct kv_position *p)
 {
     struct raft_config config;
@@ -80,7 +56,15 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
         tail_reset(&s->tail, status.last);
     else
         tail_trim(&s->tail, status.durable); /* what the store has is on disk with it */
-    install_directory(s, p, status.config_index);
+    /* The core keeps the entries that follow the snapshot, if the log agrees with it; then a
+     * configuration among them stays in force. */
+    if (status.config_index == p->config_index) {
+        membership_init(&s->membership, &p->members, p->config_index);
+    } else if (s->membership.previous_index < p->config_index) {
+        s->membership.previous = p->members;
+        s->membership.previous_index = p->config_index;
+    }
+    peers_assign(s);
     s->store.applied = p->applied.index;
     s->store.committed = p->applied.index;
     s->store.readable = p->applied.index;

@@ -175,9 +175,6 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
  * of a RAFT_CONFIG entry, else NULL. */
 raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, const struct members *members);
 
-/* The index of the newest configuration known to have this server as a member: that of its
- * joining, or the committed one. */
-raft_index shared_config_index(const struct shared *s);
 bool shared_has_other_voter(const struct shared *s); /* in the configuration in force */
 void shared_fail(struct shared *s, int err,
                  const char *what); /* the first failure counts; waiting requests get UNKNOWN */

@@ -66,16 +66,6 @@ raft_time snapshot_due(const struct shared *s, const struct peer *p)
     return t->ask_at;
 }
 
-static void begin(struct shared *s, struct snapshot_out *t)
-{
-    *t = (struct snapshot_out){.wanted = true,
-                               .lacks_log = t->lacks_log,
-
-                               .begun = true,
-                               .id = s->snapshot.dump.id,
-                               .window = WINDOW_FIRST};
-}
-
 /* Repeats all bytes behind the last answer. */
 static void go_back(struct snapshot_out *t)
 {
@@ -112,15 +102,6 @@ static void fit_window(const struct shared *s, struct snapshot_out *t, raft_time
         t->window *= 2;
 }
 
-static uint64_t chunk_size(const struct shared *s, const struct snapshot_out *t)
-{
-    uint64_t size = t->id.size - t->sent;
-
-    if (size > t->window / 2)
-        size = t->window / 2;
-    return size < s->snapshot.chunk_size ? size : s->snapshot.chunk_size;
-}
-
 bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk *c, size_t *size)
 {
     struct snapshot_out *t = &p->out;
@@ -133,7 +114,11 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
         return false;
     }
     if (!sends_current(s, t))
-        begin(s, t);
+        *t = (struct snapshot_out){.wanted = true,
+                                   .lacks_log = t->lacks_log,
+                                   .begun = true,
+                                   .id = s->snapshot.dump.id,
+                                   .window = WINDOW_FIRST};
     if (t->ask_at <= now) {
         if (t->sent > t->acked)
             fit_window(s, t, s->snapshot.answer_ms);
@@ -141,7 +126,7 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
         go_back(t);
         t->ask_at = now + s->snapshot.answer_ms;
     }
-    *size = t->known ? (size_t)chunk_size(s, t) : 0;
+    *size = t->known ? (size_t)MIN(MIN(t->id.size - t->sent, t->window / 2), s->snapshot.chunk_size) : 0;
     *c = (struct chunk){.from = s->self.id, .to = p->id, .term = term, .dump = t->id, .offset = t->sent};
     t->sent += *size;
     if (*size > 0 && t->mark == 0) {
@@ -155,10 +140,7 @@ void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer 
                    int err)
 {
     struct snapshot_out *t = &p->out;
-    raft_time rest = REST_FACTOR * took;
 
-    if (rest > s->snapshot.answer_ms)
-        rest = s->snapshot.answer_ms; /* this member may have been held up, not the link */
     if (!t->begun || !dump_id_equal(&t->id, &c->dump))
         return;
     if (err != 0) {
@@ -166,33 +148,33 @@ void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer 
         /* The peer may have restarted and be back soon. */
         t->ask_at = now + s->snapshot.answer_ms / RETRY_PART;
     } else if (size > 0) {
-        t->send_at = now + 1 + rest;
+        /* With a limit: this member may have been held up, not the link. */
+        t->send_at = now + 1 + MIN(REST_FACTOR * took, s->snapshot.answer_ms);
     }
 }
 
 int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a)
 {
+    struct peer *p = peer_slot(s, a->from);
+    struct snapshot_out *t = p != NULL ? &p->out : NULL;
+
     if (a->from != h->from || a->to != s->self.id)
         return ERR_MALFORMED;
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
-        struct snapshot_out *t = &s->peers[i].out;
-
-        if (s->peers[i].id != a->from || !t->begun || !dump_id_equal(&t->id, &a->dump))
-            continue;
-        /* The first answer tells where to begin. An answer that goes back: the peer had to begin
-         * again. An answer that repeats: a chunk was lost. */
-        if (!t->known || a->offset < t->acked || a->offset > t->sent)
-            t->sent = a->offset;
-        else if (a->offset == t->acked && a->offset >= t->again)
-            go_back(t);
-        if (!t->known || a->offset != t->acked)
-            t->ask_at = now + s->snapshot.answer_ms;
-        t->known = true;
-        t->acked = a->offset;
-        if (t->mark != 0 && t->acked >= t->mark) {
-            fit_window(s, t, now - t->marked_at);
-            t->mark = 0;
-        }
+    if (t == NULL || !t->begun || !dump_id_equal(&t->id, &a->dump))
+        return 0;
+    /* The first answer tells where to begin. An answer that goes back: the peer had to begin
+     * again. An answer that repeats: a chunk was lost. */
+    if (!t->known || a->offset < t->acked || a->offset > t->sent)
+        t->sent = a->offset;
+    else if (a->offset == t->acked && a->offset >= t->again)
+        go_back(t);
+    if (!t->known || a->offset != t->acked)
+        t->ask_at = now + s->snapshot.answer_ms;
+    t->known = true;
+    t->acked = a->offset;
+    if (t->mark != 0 && t->acked >= t->mark) {
+        fit_window(s, t, now - t->marked_at);
+        t->mark = 0;
     }
     return 0;
 }
@@ -216,21 +198,11 @@ void snapshot_resumed(struct shared *s, uint64_t good, int err)
     struct snapshot_in *t = &s->snapshot.incoming;
 
     t->writing = false;
-    t->state = SNAPSHOT_RECEIVING;
     t->have = err == 0 && good <= t->id.size ? good : 0;
-    if (t->have == t->id.size)
-        t->state = SNAPSHOT_COMPLETE;
+    t->state = t->have == t->id.size ? SNAPSHOT_COMPLETE : SNAPSHOT_RECEIVING;
     log_info("snapshot transfer continues: index=%llu bytes=%llu of=%llu", (unsigned long long)t->id.pos.index,
              (unsigned long long)t->have, (unsigned long long)t->id.size);
     owe_answer(s, t->offered_by);
-}
-
-/* A snapshot as of one position has the same bytes on each member. So the file from before the
- * start is the beginning of what is offered; if it were not, the checksum at the end would tell,
- * and the transfer would begin again. */
-static bool is_what_was_left(const struct snapshot_in *t, const struct dump_id *id)
-{
-    return t->state == SNAPSHOT_LEFT && t->id.pos.index == id->pos.index && t->id.pos.term == id->pos.term;
 }
 
 bool snapshot_is_news(const struct shared *s, const struct raft_status *status)
@@ -240,16 +212,23 @@ bool snapshot_is_news(const struct shared *s, const struct raft_status *status)
     return index > status->applied || (index == status->applied && integrity_is_quarantined(s));
 }
 
+/* Whether the snapshot is wanted although the log is as long. */
+static bool ends_quarantine(const struct shared *s, const struct chunk *c)
+{
+    struct raft_status status = raft_status(s->raft);
+
+    return integrity_is_quarantined(s) && status.leader == c->from && status.term == c->term &&
+           c->dump.pos.index >= status.applied && c->dump.pos.index <= status.commit;
+}
+
 int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c)
 {
     struct snapshot_in *t = &s->snapshot.incoming;
 
     if (c->from != h->from || c->to != s->self.id)
         return ERR_MALFORMED;
-    if (membership_find(&s->membership, h->from) == NULL)
-        peers_add_non_member(s, h->from, h->peer);
-    if (!raft_offered(s->raft, now, c->from, c->term, c->dump.pos) &&
-        !integrity_wants_snapshot(s, c->from, c->term, c->dump.pos))
+    peers_add_non_member(s, h->from, h->peer);
+    if (!raft_offered(s->raft, now, c->from, c->term, c->dump.pos) && !ends_quarantine(s, c))
         return 0; /* of an old leader, or a store that this member has: the core's own answers say
                    * so */
     if (t->writing)
@@ -259,7 +238,10 @@ int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const 
             owe_answer(s, c->from);
         return 0;
     }
-    if (is_what_was_left(t, &c->dump)) {
+    /* A snapshot as of one position has the same bytes on each member. So the file from before the
+     * start is the beginning of what is offered; if it were not, the checksum at the end would
+     * tell, and the transfer would begin again. */
+    if (t->state == SNAPSHOT_LEFT && t->id.pos.index == c->dump.pos.index && t->id.pos.term == c->dump.pos.term) {
         t->id = c->dump;
         t->offered_by = c->from;
         return 0; /* snapshot_resumed answers */

@@ -93,7 +93,6 @@ int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, co
 /* The snapshotter has checked the file (err 0): its first `good` bytes are valid. */
 void snapshot_resumed(struct shared *s, uint64_t good, int err);
 /* Whether the incoming snapshot is to replace the store: as a rule because it is newer. */
-struct raft_status;
 bool snapshot_is_news(const struct shared *s, const struct raft_status *status);
 
 /* A chunk was received. SNAPSHOT_WRITE: write it (incoming_write), then report it

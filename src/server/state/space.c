@@ -10,19 +10,15 @@ void space_changed(struct shared *s)
     raft_set_full(s->raft, s->space.full || s->space.exhausted);
 }
 
-/* Whether the log grows faster than its old entries are deleted. It must leave space for
- * deletes. */
-static bool log_outgrows_space(const struct shared *s)
-{
-    return space_is_short(s) && s->log.bytes / 3 > space_for_log(s) / 2 && !integrity_is_quarantined(s);
-}
-
 bool space_has(const struct shared *s, uint64_t size, uint64_t room, uint64_t used)
 {
     size += s->requests.batched_bytes; /* not in the tail yet */
     if (s->store.bytes > used)
         size += s->store.bytes - used; /* applied since */
-    if (!raft_quorum_has_room(s->raft) || log_outgrows_space(s))
+    if (!raft_quorum_has_room(s->raft))
+        return false;
+    /* The log grows faster than its old entries are deleted. It must leave space for deletes. */
+    if (space_is_short(s) && s->log.bytes / 3 > space_for_log(s) / 2 && !integrity_is_quarantined(s))
         return false;
     /* The tail's size is more than what is in flight: as a rule that much fits, and nothing is to
      * be counted. */
@@ -38,7 +34,6 @@ bool space_allows(struct shared *s, uint64_t size, uint64_t room, uint64_t used)
     return false;
 }
 
-/* Bytes that an entry takes on disk, on average. */
 uint64_t space_of_entry(const struct shared *s)
 {
     return s->log.entries == 0 ? 0 : s->log.bytes / s->log.entries;

@@ -12,10 +12,7 @@ static struct entry **slot(const struct tail *t, raft_index index)
 
 void tail_init(struct tail *t, raft_index last)
 {
-    t->first = last + 1;
-    t->last = last;
-    t->bytes = 0;
-    t->ring = xcalloc(TAIL_ENTRIES_MAX, sizeof(struct entry *));
+    *t = (struct tail){.first = last + 1, .last = last, .ring = xcalloc(TAIL_ENTRIES_MAX, sizeof(struct entry *))};
 }
 
 static void drop(struct tail *t, raft_index index)

@@ -290,7 +290,8 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
         s->snapshot.dump.ready = true;
         s->snapshot.dump.id = j->id;
         s->snapshot.dump.retry_at = 0;
-        s->snapshot.dump.offer_at = integrity_heard_by(s, now);
+        /* By then all members that answer have reported whether their stores differ. */
+        s->snapshot.dump.offer_at = shared_has_other_voter(s) ? now + s->report_ms + s->report_ms / 4 : now;
         s->log.compact_at = s->snapshot.dump.offer_at + PIN_MS;
         log_info("snapshot written for members that fell behind: index=%llu bytes=%llu",
                  (unsigned long long)j->id.pos.index, (unsigned long long)j->id.size);

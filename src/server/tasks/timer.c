@@ -98,9 +98,9 @@ static void plan_moves(const struct shared *s, struct members *out)
         const struct peer *p = peer_find(s, m->id);
 
         if (has_moved(s, m)) {
-            snprintf(m->client, sizeof m->client, "%s", m->id == s->self.id ? s->self.client : p->moved_client);
-            snprintf(m->peer, sizeof m->peer, "%s", m->id == s->self.id ? s->self.peer : p->moved_peer);
-            m->profile = m->id == s->self.id ? s->self.profile : p->moved_profile;
+            snprintf(m->client, sizeof m->client, "%s", m->id == s->self.id ? s->self.client : p->told.client);
+            snprintf(m->peer, sizeof m->peer, "%s", m->id == s->self.id ? s->self.peer : p->told.peer);
+            m->profile = m->id == s->self.id ? s->self.profile : p->told.profile;
         }
     }
 }
