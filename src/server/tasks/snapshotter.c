@@ -6,6 +6,7 @@
  *
  * A file is written only for a peer that is too far behind, and removed when no member needs it. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/logger.h"
@@ -25,13 +26,14 @@
 #define DUMP_RETRY_MS 1000u
 #define ROOM_LOOK_MS  1000u /* between two checks of the free space */
 
+/* The most urgent first. */
 enum snapshotter_step {
-    SNAPSHOTTER_NOTHING,
-    SNAPSHOTTER_COMPACT,
-    SNAPSHOTTER_DUMP,
-    SNAPSHOTTER_REMOVE, /* the snapshot file: no member needs it any more */
     SNAPSHOTTER_DROP,   /* an incoming snapshot: this member has caught up without it */
-    SNAPSHOTTER_RECALL  /* one from before the start: checks how much of it is intact */
+    SNAPSHOTTER_RECALL, /* one from before the start: checks how much of it is intact */
+    SNAPSHOTTER_REMOVE, /* the snapshot file: no member needs it any more */
+    SNAPSHOTTER_DUMP,
+    SNAPSHOTTER_COMPACT,
+    SNAPSHOTTER_NOTHING /* but the looks at peers and free space */
 };
 
 struct snapshotter_job {
@@ -41,8 +43,8 @@ struct snapshotter_job {
     raft_index target, synced;
     struct dump_id id;
     uint64_t good; /* intact bytes of an incoming snapshot */
-    bool looks;    /* the free space is checked: was_full .. disk_left */
-    bool was_full, full;
+    bool looks;    /* the free space is checked: full .. disk_left */
+    bool full;
     uint64_t largest, disk_left;
     int err;
 };
@@ -70,18 +72,18 @@ static bool compaction_is_wanted(const struct shared *s, const struct raft_statu
 
 /* Whether log entries will be deleted for want of space: by the core, or by the writer, which
  * follows it. */
-static bool space_comes(const struct shared *s, const struct raft_status *status)
+static bool space_comes(const struct shared *s)
 {
-    const uint64_t kept = status->last - status->base.index;
-    const uint64_t leaving = s->log.entries > kept ? s->log.entries - kept : 0;
+    const struct raft_status status = raft_status(s->raft);
+    const uint64_t leaving = s->log.entries - MIN(s->log.entries, status.last - status.base.index);
 
-    return space_is_short(s) && (compaction_is_wanted(s, status) || leaving * space_of_entry(s) > LEAVING_LEAST);
+    return space_is_short(s) && (compaction_is_wanted(s, &status) || leaving * space_of_entry(s) > LEAVING_LEAST);
 }
 
 /* Half of what the limits allow stays, for members that were away for a short time. The core keeps
  * LOG_TAIL entries before the target, too, which count where space is short and entries are
  * large. */
-static raft_index compaction_target(const struct shared *s, const struct raft_status *status)
+static raft_index compaction_target(const struct shared *s, raft_index last)
 {
     uint64_t keep = s->log.max_entries / 2;
     uint64_t cost = space_of_entry(s);
@@ -90,7 +92,7 @@ static raft_index compaction_target(const struct shared *s, const struct raft_st
         keep = space_for_log(s) / 2 / cost;
     if (space_is_short(s))
         keep -= keep < LOG_TAIL ? keep : LOG_TAIL;
-    return status->last > keep ? status->last - keep : 0;
+    return last > keep ? last - keep : 0;
 }
 
 /* How many entries may stay for slow peers: as many as take as long to send as a snapshot, or as
@@ -105,25 +107,14 @@ static uint64_t entries_for_peers(const struct shared *s)
     return worth_a_snapshot > LOG_TAIL ? worth_a_snapshot : LOG_TAIL;
 }
 
-/* Returns the last index to delete; the store must be synced before. */
-static raft_index compaction_begin(struct shared *s, raft_time now, const struct raft_status *status)
-{
-    s->log.compact_at = now + (space_is_short(s) ? SHORT_MS : COMPACT_MS);
-    if (space_is_short(s))
-        s->space.compacting_until = now + SPACE_MS;
-    return compaction_target(s, status);
-}
-
 /* Deletes entries up to `target`, as far as the store was synced. */
 static void compaction_end(struct shared *s, raft_time now, raft_index target, raft_index store_synced)
 {
-    struct raft_status before, after;
-    raft_index synced = store_synced < target ? store_synced : target;
+    struct raft_status before = raft_status(s->raft), after;
 
-    before = raft_status(s->raft);
     /* The store on disk may be ahead of the core: a snapshot that was just installed is not
      * reported yet. */
-    raft_compact(s->raft, synced < before.applied ? synced : before.applied, entries_for_peers(s));
+    raft_compact(s->raft, MIN(MIN(target, store_synced), before.applied), entries_for_peers(s));
     after = raft_status(s->raft);
     if (after.base.index == before.base.index && store_synced >= target) {
         /* Nothing can be deleted. */
@@ -143,108 +134,70 @@ static void compaction_end(struct shared *s, raft_time now, raft_index target, r
     s->log.last_snapshot = store_synced;
 }
 
-/* After a check of the free space: notes how long writes wait for space that a compaction frees. */
-static void compaction_note_space(struct shared *s, raft_time now)
-{
-    struct raft_status status = raft_status(s->raft);
-
-    s->space.compacting_until = space_comes(s, &status) ? now + SPACE_MS : 0;
-}
-
 /* ---- due work ---- */
 
-static bool snapshot_is_needed(const struct shared *s)
+/* When each step is due. */
+static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING])
 {
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
-        if (s->peers[i].out.wanted)
-            return !integrity_is_quarantined(s); /* a quarantined store is not copied to others */
-    return false;
-}
+    const struct snapshot_in *in = &s->snapshot.incoming;
+    const struct dump *dump = &s->snapshot.dump;
+    const struct raft_status status = raft_status(s->raft);
+    const raft_index least = snapshot_least(s);
+    const bool partial = (in->state == SNAPSHOT_RECEIVING || in->state == SNAPSHOT_LEFT) && !in->writing;
+    const bool serves = dump->ready && dump->id.pos.index >= least;
+    raft_time awaited = 0; /* by members that fell silent during the transfer */
+    bool needed = false;
 
-/* When the snapshot file may be removed. It stays for a while if a member fell silent during the
- * transfer. */
-static raft_time dump_kept_until(const struct shared *s)
-{
-    raft_time until = 0;
-
-    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
-        if (s->peers[i].out.awaits_it > until)
-            until = s->peers[i].out.awaits_it;
-    return snapshot_is_needed(s) || BROKEN(DUMP_STAYS) ? RAFT_NEVER : until;
-}
-
-/* Whether a member needs a newer snapshot than the file has. If views do not show all that it must
- * contain, it waits: the applier's next commit makes it due. */
-static bool dump_is_due(const struct shared *s)
-{
-    raft_index least = snapshot_least(s);
-
-    return snapshot_is_needed(s) && s->store.committed >= least &&
-           (!s->snapshot.dump.ready || s->snapshot.dump.id.pos.index < least);
-}
-
-static bool incoming_is_stale(const struct shared *s, const struct raft_status *status)
-{
-    return (s->snapshot.incoming.state == SNAPSHOT_RECEIVING || s->snapshot.incoming.state == SNAPSHOT_LEFT) &&
-           !s->snapshot.incoming.writing && !snapshot_is_news(s, status);
-}
-
-static bool incoming_is_offered(const struct shared *s)
-{
-    return s->snapshot.incoming.state == SNAPSHOT_LEFT && s->snapshot.incoming.offered_by != 0;
+    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
+        /* A quarantined store is not copied to others. */
+        needed = needed || (s->peers[i].out.wanted && !integrity_is_quarantined(s));
+        awaited = MAX(awaited, s->peers[i].out.awaits_it);
+    }
+    due[SNAPSHOTTER_DROP] = partial && !snapshot_is_news(s, &status) ? 0 : RAFT_NEVER;
+    due[SNAPSHOTTER_RECALL] = in->state == SNAPSHOT_LEFT && in->offered_by != 0 ? 0 : RAFT_NEVER;
+    due[SNAPSHOTTER_REMOVE] = dump->ready && !needed && !BROKEN(DUMP_STAYS) ? awaited : RAFT_NEVER;
+    /* If views do not show all that it must contain, the applier's next commit makes it due. */
+    due[SNAPSHOTTER_DUMP] = needed && !serves && s->store.committed >= least ? dump->retry_at : RAFT_NEVER;
+    due[SNAPSHOTTER_COMPACT] = compaction_is_wanted(s, &status) ? s->log.compact_at : RAFT_NEVER;
 }
 
 static raft_time snapshotter_due(const struct shared *s, unsigned which)
 {
-    struct raft_status status;
-    raft_time due = s->space.look_at;
+    raft_time due[SNAPSHOTTER_NOTHING], first = s->space.look_at;
 
     (void)which;
     if (s->lifecycle.failure != 0 || s->lifecycle.stopping)
         return RAFT_NEVER;
-    status = raft_status(s->raft);
-    if (incoming_is_stale(s, &status) || incoming_is_offered(s))
-        return 0;
-    if (s->snapshot.dump.ready && dump_kept_until(s) < due)
-        due = dump_kept_until(s);
-    if (dump_is_due(s) && s->snapshot.dump.retry_at < due)
-        due = s->snapshot.dump.retry_at;
-    if (s->snapshot.dump.ready && s->snapshot.dump.look_at < due)
-        due = s->snapshot.dump.look_at;
-    if (compaction_is_wanted(s, &status) && s->log.compact_at < due)
-        due = s->log.compact_at;
-    return due;
+    find_steps(s, due);
+    for (unsigned i = 0; i < SNAPSHOTTER_NOTHING; i++)
+        first = MIN(first, due[i]);
+    return s->snapshot.dump.ready ? MIN(first, s->snapshot.dump.look_at) : first;
 }
 
 static void snapshotter_take(struct shared *s, raft_time now, void *job)
 {
     struct snapshotter_job *j = job;
-    struct raft_status status;
+    raft_time due[SNAPSHOTTER_NOTHING];
 
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
         snapshot_look(s, now, &s->peers[i]);
     j->looks = s->space.look_at <= now;
-    j->was_full = s->space.full;
+    j->full = s->space.full;
     j->largest = s->space.largest;
-    status = raft_status(s->raft);
     s->snapshot.dump.look_at = now + LOOK_MS;
     j->cluster = s->self.cluster;
-    j->step = SNAPSHOTTER_NOTHING;
-    if (incoming_is_stale(s, &status)) {
-        s->snapshot.incoming.writing = true; /* no new transfer begins during the removal */
-        j->step = SNAPSHOTTER_DROP;
-    } else if (incoming_is_offered(s)) {
-        s->snapshot.incoming.writing = true;
-        j->step = SNAPSHOTTER_RECALL;
-    } else if (s->snapshot.dump.ready && dump_kept_until(s) <= now) {
+    find_steps(s, due);
+    for (j->step = SNAPSHOTTER_DROP; j->step < SNAPSHOTTER_NOTHING && due[j->step] > now;)
+        j->step++;
+    if (j->step == SNAPSHOTTER_DROP || j->step == SNAPSHOTTER_RECALL) {
+        s->snapshot.incoming.writing = true; /* no new transfer begins meanwhile */
+    } else if (j->step == SNAPSHOTTER_REMOVE || j->step == SNAPSHOTTER_DUMP) {
         s->snapshot.dump.ready = false;
-        j->step = SNAPSHOTTER_REMOVE;
-    } else if (dump_is_due(s) && s->snapshot.dump.retry_at <= now) {
-        s->snapshot.dump.ready = false;
-        j->step = SNAPSHOTTER_DUMP;
-    } else if (compaction_is_wanted(s, &status) && s->log.compact_at <= now) {
-        j->target = compaction_begin(s, now, &status);
-        j->step = SNAPSHOTTER_COMPACT;
+    } else if (j->step == SNAPSHOTTER_COMPACT) {
+        j->target = compaction_target(s, raft_last_index(s->raft));
+        s->log.compact_at = now + (space_is_short(s) ? SHORT_MS : COMPACT_MS);
+        if (space_is_short(s))
+            s->space.compacting_until = now + SPACE_MS;
     }
 }
 
@@ -256,7 +209,7 @@ static void snapshotter_work(void *job)
 
     j->err = 0;
     if (j->looks) {
-        j->full = kv_store_is_full(j->c.kv, j->largest, j->was_full);
+        j->full = kv_store_is_full(j->c.kv, j->largest, j->full);
         j->disk_left = kv_store_disk_left(j->c.kv);
     }
     switch (j->step) {
@@ -285,8 +238,7 @@ static void snapshotter_work(void *job)
 
 static void snapshotter_dumped(struct shared *s, raft_time now, const struct snapshotter_job *j)
 {
-    switch (j->err) {
-    case 0:
+    if (j->err == 0) {
         s->snapshot.dump.ready = true;
         s->snapshot.dump.id = j->id;
         s->snapshot.dump.retry_at = 0;
@@ -295,16 +247,12 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
         s->log.compact_at = s->snapshot.dump.offer_at + PIN_MS;
         log_info("snapshot written for members that fell behind: index=%llu bytes=%llu",
                  (unsigned long long)j->id.pos.index, (unsigned long long)j->id.size);
-        break;
-    case ERR_IO:
-    case ERR_CORRUPT:
+    } else if (j->err == ERR_IO || j->err == ERR_CORRUPT) {
         shared_fail(s, j->err, "the snapshot file cannot be written");
-        break;
-    default:
+    } else {
         if (j->err != ERR_STOPPED)
             log_warn("the snapshot for members that fell behind cannot be written: error=\"%s\"", err_text(j->err));
         s->snapshot.dump.retry_at = now + DUMP_RETRY_MS;
-        break;
     }
 }
 
@@ -313,7 +261,7 @@ static void snapshotter_looked(struct shared *s, raft_time now, const struct sna
     s->space.look_at = now + ROOM_LOOK_MS;
     /* Half of what the log has and could have: that holds while it grows, until the next look. */
     s->space.for_log = j->disk_left / 2 + s->log.bytes / 2;
-    compaction_note_space(s, now);
+    s->space.compacting_until = space_comes(s) ? now + SPACE_MS : 0;
     if (s->space.full == j->full)
         return;
     s->space.full = j->full;
