@@ -52,8 +52,8 @@ struct task {
  * and non_member. */
 struct receiver {
     struct node *node;
-    raft_id peer;               /* the greeted member; 0: none */
-    char address[ADDRESS_MAX];  /* the address in its hello */
+    raft_id peer;               /* the greeted member, until it connects again; 0: none */
+    struct hello hello;         /* constant while there is one */
     _Atomic raft_time heard_at; /* when its last frame came; 0: none yet */
     bool duplicate_logged;      /* a duplicate of this member */
     bool non_member;            /* it serves a non-member */
@@ -167,8 +167,8 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
 /* The only way to a struct shared *. */
 struct shared *node_lock(struct node *n);
 /* Releases the lock and sets *s to NULL. Before that it advances the waiting requests (proposals,
- * reads) and finds the tasks that became due. After that it wakes them and the threads of finished
- * requests, and logs the core's events. No other code wakes a thread. A sleeping task with a
+ * reads), finds the tasks that became due, and logs the core's events. After that it wakes these
+ * tasks and the threads of finished requests. No other code wakes a thread. A sleeping task with a
  * non-blocking part (task.h: work_now) is run by the caller. */
 void node_unlock(struct node *n, struct shared **s);
 /* Waits, without the lock, until r (begun under it) is finished or clock_now_ms is `until`; then r

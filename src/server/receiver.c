@@ -26,39 +26,32 @@
 /* between two log lines: a server without the secret tries again and again */
 #define UNAUTHENTICATED_LOG_MS 10000
 
-/* The next receiver behind `other` (NULL: the first), except r, that serves this peer; or NULL. */
-static struct receiver *next_serving(const struct receiver *r, raft_id peer, struct receiver *other)
+/* The receiver of the peer's newest connection, or NULL. */
+static struct receiver *find_serving(struct node *n, raft_id peer)
 {
-    struct receiver *all = r->node->receivers;
-
-    for (other = other == NULL ? all : other + 1; other < all + r->node->receiver_count; other++)
-        if (other != r && other->peer == peer)
-            return other;
+    for (unsigned i = 0; i < n->receiver_count; i++)
+        if (n->receivers[i].peer == peer)
+            return &n->receivers[i];
     return NULL;
 }
 
 /* Whether the member speaks on another link at this moment, from another address than the hello
  * has. A process that ended closes its link or falls silent. So two processes run as this member,
  * of which one has a copy of the other's DATADIR. */
-static bool is_duplicate(struct receiver *r, const struct shared *s, const struct hello *hello, struct refusal *refusal)
+static bool is_duplicate(struct receiver *old, const struct shared *s, const struct hello *h, struct refusal *refusal)
 {
-    raft_time now = clock_now_ms();
-
-    for (struct receiver *other = NULL; (other = next_serving(r, hello->from, other)) != NULL;) {
-        if (hello->peer[0] == '\0' || hello->cluster != s->self.cluster || strcmp(other->address, hello->peer) == 0 ||
-            atomic_load(&other->heard_at) + r->node->options.election_ms < now)
-            continue;
-        if (!other->duplicate_logged)
-            log_error("two processes run as one member, a copied DATADIR perhaps, and the second is refused: member=%s "
-                      "first=%s second=%s",
-                      hello->name, other->address, hello->peer);
-        other->duplicate_logged = true;
-        *refusal = (struct refusal){.reason = REFUSAL_DUPLICATE};
-        snprintf(refusal->text, sizeof refusal->text, "member %s speaks from %.100s at this moment", hello->name,
-                 other->address);
-        return true;
-    }
-    return false;
+    if (old == NULL || h->peer[0] == '\0' || h->cluster != s->self.cluster || strcmp(old->hello.peer, h->peer) == 0 ||
+        atomic_load(&old->heard_at) + old->node->options.election_ms < clock_now_ms())
+        return false;
+    if (!old->duplicate_logged)
+        log_error("two processes run as one member, a copied DATADIR perhaps, and the second is refused: member=%s "
+                  "first=%s second=%s",
+                  h->name, old->hello.peer, h->peer);
+    old->duplicate_logged = true;
+    *refusal = (struct refusal){.reason = REFUSAL_DUPLICATE};
+    snprintf(refusal->text, sizeof refusal->text, "member %s speaks from %.100s at this moment", h->name,
+             old->hello.peer);
+    return true;
 }
 
 /* Whether r may serve a non-member: whether fewer than NODE_NON_MEMBERS threads do so. */
@@ -75,31 +68,33 @@ static bool admit_non_member(struct receiver *r, const struct shared *s)
 
 /* Answers a hello. 0: *idle_ms is how long the link may be idle. ERR_REFUSED: the refusal was
  * sent. */
-static int greet(struct receiver *r, const struct hello *hello, int timeout_ms, int *idle_ms)
+static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
 {
+    const struct hello *hello = &r->hello;
     struct shared *s = node_lock(r->node);
+    struct receiver *old = find_serving(r->node, hello->from);
     struct welcome welcome;
     struct refusal refusal;
     bool known = membership_find(&s->membership, hello->from) != NULL;
     /* A peer with the secret is trusted. A member that has just joined has no configuration yet and
      * trusts all. */
     bool trusted = known || s->self.secret.count > 0 || s->membership.latest.count == 0;
-    int err = is_duplicate(r, s, hello, &refusal) ? ERR_REFUSED : deliver_hello(s, hello, &welcome, &refusal);
+    int err = is_duplicate(old, s, hello, &refusal) ? ERR_REFUSED : deliver_hello(s, hello, &welcome, &refusal);
 
     if (err == 0 && !trusted && !admit_non_member(r, s)) {
         refusal = (struct refusal){.reason = REFUSAL_NOT_READY, .text = "busy with other servers that are not members"};
         err = ERR_REFUSED;
     }
+    /* A member that connects again has lost its old connection, even if this server has not
+     * noticed. The receiver of that one ends. */
+    if (err == 0 && old != NULL) {
+        link_interrupt(old->link);
+        old->peer = 0;
+    }
     if (err == 0) {
-        /* A member that connects again has lost its old connection, even if this server has not
- * noticed. The receiver of that one ends. */
-        for (struct receiver *other = NULL; (other = next_serving(r, hello->from, other)) != NULL;)
-            if (other->link != NULL)
-                link_interrupt(other->link);
         r->peer = hello->from;
         r->duplicate_logged = false;
         atomic_store(&r->heard_at, 0);
-        memcpy(r->address, hello->peer, sizeof r->address);
         *idle_ms = known ? IDLE_MS : NON_MEMBER_IDLE_MS;
     }
     node_unlock(r->node, &s);
@@ -111,35 +106,54 @@ static int greet(struct receiver *r, const struct hello *hello, int timeout_ms, 
     return err;
 }
 
-static int receive_message(struct receiver *r, const struct hello *hello, struct view payload, struct incoming *in,
-                           int timeout_ms)
+/* A short frame that concerns only what the lock guards. */
+static int deliver_report(struct shared *s, const struct hello *h, enum frame_type type, struct view payload)
 {
+    struct chunk_taken answer;
+    struct hash_report report;
+    struct hash_mismatch mismatch;
+    struct about about;
+
+    if (type == FRAME_CHUNK_TAKEN && chunk_taken_decode(payload, &answer) == 0)
+        return snapshot_answered(s, clock_now_ms(), h, &answer);
+    if (type == FRAME_HASH && hash_report_decode(payload, &report) == 0)
+        return integrity_reported(s, h, &report);
+    if (type == FRAME_HASH_MISMATCH && hash_mismatch_decode(payload, &mismatch) == 0)
+        return integrity_mismatched(s, h, &mismatch);
+    if (type != FRAME_ABOUT || about_decode(payload, &about) != 0)
+        return ERR_MALFORMED; /* so are the frames of the handshake */
+    peer_note_about(s, h->from, &about);
+    return 0;
+}
+
+/* Receives and delivers one frame. Large ones are decoded, and written, without the lock. */
+static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, int idle_ms)
+{
+    enum frame_type type = FRAME_MESSAGE;
+    struct view payload = {NULL, 0};
     struct refusal refusal;
-    struct shared *s = NULL;
-    int err = message_decode(payload, in);
+    struct chunk chunk;
+    struct shared *s;
+    int err = link_receive(r->link, idle_ms, &type, &payload);
 
     if (err != 0)
         return err;
+    atomic_store(&r->heard_at, clock_now_ms());
+    FAILPOINT("message-received");
+    err = type == FRAME_MESSAGE ? message_decode(payload, in) : type == FRAME_CHUNK ? chunk_decode(payload, &chunk) : 0;
+    if (err != 0)
+        return err;
     s = node_lock(r->node);
-    err = deliver_message(s, clock_now_ms(), hello, in, &refusal);
+    if (type == FRAME_MESSAGE)
+        err = deliver_message(s, clock_now_ms(), &r->hello, in, &refusal);
+    else if (type == FRAME_CHUNK)
+        err = snapshot_came(s, clock_now_ms(), &r->hello, &chunk);
+    else
+        err = deliver_report(s, &r->hello, type, payload);
     node_unlock(r->node, &s);
     incoming_clear(in);
     if (err == ERR_REFUSED)
         link_refuse(r->link, &refusal, timeout_ms);
-    return err;
-}
-
-static int receive_chunk(struct receiver *r, const struct hello *hello, struct view payload)
-{
-    struct shared *s = NULL;
-    struct chunk chunk;
-    int err = chunk_decode(payload, &chunk);
-
-    if (err != 0)
-        return err;
-    s = node_lock(r->node);
-    err = snapshot_came(s, clock_now_ms(), hello, &chunk);
-    node_unlock(r->node, &s);
     if (err != SNAPSHOT_WRITE)
         return err;
     err = incoming_write(datadir_path(r->node->options.datadir, DATADIR_INCOMING), &chunk);
@@ -149,146 +163,63 @@ static int receive_chunk(struct receiver *r, const struct hello *hello, struct v
     return 0;
 }
 
-/* A short frame that concerns only what the lock guards. */
-static int receive_report(struct receiver *r, const struct hello *hello, enum frame_type type, struct view payload)
+/* Serves a connection without the lock, and returns why it has ended. */
+static int serve(struct receiver *r, const struct pending_connection *c)
 {
-    struct shared *s = node_lock(r->node);
-    struct chunk_taken answer;
-    struct hash_report report;
-    struct hash_mismatch mismatch;
-    struct about about;
-    int err = 0;
+    const struct node_options *o = &r->node->options;
+    int timeout_ms = (int)o->election_ms, idle_ms = 0, err;
+    struct incoming *in = NULL;
 
-    if (type == FRAME_CHUNK_TAKEN) {
-        err = chunk_taken_decode(payload, &answer);
-        err = err == 0 ? snapshot_answered(s, clock_now_ms(), hello, &answer) : err;
-    } else if (type == FRAME_HASH) {
-        err = hash_report_decode(payload, &report);
-        err = err == 0 ? integrity_reported(s, hello, &report) : err;
-    } else if (type == FRAME_HASH_MISMATCH) {
-        err = hash_mismatch_decode(payload, &mismatch);
-        err = err == 0 ? integrity_mismatched(s, hello, &mismatch) : err;
-    } else {
-        err = about_decode(payload, &about);
-        if (err == 0)
-            peer_note_about(s, hello->from, &about);
+    if (c->speaks_http) {
+        peer_http_serve(r->node, c->fd, link_wait(r->link, timeout_ms));
+        return 0;
     }
-    node_unlock(r->node, &s);
+    err = link_accept(r->link, c->fd, c->challenged ? &c->nonces : NULL, timeout_ms, &r->hello);
+    if (err != 0)
+        return err;
+    if (greet(r, timeout_ms, &idle_ms) != 0)
+        return ERR_REFUSED;
+    in = incoming_new();
+    while (err == 0)
+        err = receive_one(r, in, timeout_ms, idle_ms);
+    if (err != ERR_CLOSED && err != ERR_TIMEOUT && err != ERR_REFUSED)
+        log_warn("peer connection dropped: peer=%llu error=\"%s\"", (unsigned long long)r->hello.from, err_text(err));
+    incoming_free(in);
     return err;
 }
 
-static int receive_one(struct receiver *r, const struct hello *hello, struct incoming *in, int timeout_ms, int idle_ms)
+/* Registers the link while the connection is served, so that other threads can interrupt it. */
+static void take_connection(struct receiver *r, struct link *link, const struct pending_connection *c)
 {
-    enum frame_type type = FRAME_MESSAGE;
-    struct view payload = {NULL, 0};
-    int err = link_receive(r->link, idle_ms, &type, &payload);
-
-    if (err != 0)
-        return err;
-    atomic_store(&r->heard_at, clock_now_ms());
-    FAILPOINT("message-received");
-    switch (type) {
-    case FRAME_MESSAGE:
-        return receive_message(r, hello, payload, in, timeout_ms);
-    case FRAME_CHUNK:
-        return receive_chunk(r, hello, payload);
-    case FRAME_CHUNK_TAKEN:
-    case FRAME_HASH:
-    case FRAME_HASH_MISMATCH:
-    case FRAME_ABOUT:
-        return receive_report(r, hello, type, payload);
-    case FRAME_HELLO:
-    case FRAME_WELCOME:
-    case FRAME_REFUSED:
-    case FRAME_CHALLENGE:
-    case FRAME_UNAUTHENTICATED:
-        break;
-    }
-    return ERR_MALFORMED;
-}
-
-/* The peer closed the connection: most likely its process has ended. */
-static void report_loss(struct receiver *r, raft_id peer)
-{
-    struct shared *s = node_lock(r->node);
-
-    if (!s->lifecycle.stopping && next_serving(r, peer, NULL) == NULL) /* no newer connection */
-        raft_link_lost(s->raft, clock_now_ms(), peer);
-    node_unlock(r->node, &s);
-}
-
-/* Clients that speak HTTP here are joining servers, or clients that have the wrong port. */
-static bool admit_http(struct receiver *r)
-{
-    struct shared *s = node_lock(r->node);
-    bool admitted = admit_non_member(r, s);
-
-    node_unlock(r->node, &s);
-    return admitted;
-}
-
-static void log_unauthenticated(struct node *n, const char *from)
-{
+    struct node *n = r->node;
     struct shared *s = node_lock(n);
-    raft_time now = clock_now_ms();
-    bool tells = now >= n->unauthenticated_logged_at;
-
-    s->counters.peers_refused++;
-    if (tells)
-        n->unauthenticated_logged_at = now + UNAUTHENTICATED_LOG_MS;
-    node_unlock(n, &s);
-    if (tells)
-        log_warn("refused a server that does not have the same secret (-secret): from=%s", from);
-}
-
-static void serve(struct receiver *r, const struct pending_connection *c)
-{
-    const struct node_options *o = &r->node->options;
-    int timeout_ms = (int)o->election_ms;
-    struct hello hello;
-    struct incoming *in = NULL;
+    /* Clients that speak HTTP here are joining servers, or clients that have the wrong port. */
+    bool admitted = !s->lifecycle.stopping && (!c->speaks_http || admit_non_member(r, s));
     char from[ADDRESS_MAX];
-    int idle_ms = 0, err = 0;
+    int err = 0;
 
-    if (c->speaks_http) {
-        if (admit_http(r))
-            peer_http_serve(r->node, c->fd, link_wait(r->link, timeout_ms));
-        else
-            socket_close(c->fd);
-        return;
-    }
+    r->link = link;
+    link_set_secret(link, &s->self.secret);
+    node_unlock(n, &s);
     socket_peer(c->fd, from);
-    err = link_accept(r->link, c->fd, c->challenged ? &c->nonces : NULL, timeout_ms, &hello);
-    if (err == ERR_PERMISSION)
-        log_unauthenticated(r->node, from);
-    if (err == 0)
-        err = greet(r, &hello, timeout_ms, &idle_ms);
-    if (err != 0)
-        return;
-    in = incoming_new();
-    while (err == 0)
-        err = receive_one(r, &hello, in, timeout_ms, idle_ms);
-    if (err == ERR_CLOSED)
-        report_loss(r, hello.from);
-    if (err != ERR_CLOSED && err != ERR_TIMEOUT && err != ERR_REFUSED)
-        log_warn("peer connection dropped: peer=%llu error=\"%s\"", (unsigned long long)hello.from, err_text(err));
-    incoming_free(in);
-}
-
-/* Registers the link (or with NULL removes it), so that other threads can interrupt it. False: the
- * server is stopping. */
-static bool set_link(struct receiver *r, struct link *link)
-{
-    struct shared *s = node_lock(r->node);
-    bool stopping = s->lifecycle.stopping;
-
+    if (admitted)
+        err = serve(r, c);
+    else
+        socket_close(c->fd);
+    s = node_lock(n);
+    /* The peer closed its newest connection: most likely its process has ended. */
+    if (err == ERR_CLOSED && r->peer != 0 && !s->lifecycle.stopping)
+        raft_link_lost(s->raft, clock_now_ms(), r->peer);
+    s->counters.peers_refused += err == ERR_PERMISSION;
+    if (err == ERR_PERMISSION && clock_now_ms() >= n->unauthenticated_logged_at) {
+        log_warn("refused a server that does not have the same secret (-secret): from=%s", from);
+        n->unauthenticated_logged_at = clock_now_ms() + UNAUTHENTICATED_LOG_MS;
+    }
     r->peer = 0;
     r->non_member = false;
-    r->link = link;
-    if (link != NULL)
-        link_set_secret(link, &s->self.secret);
-    node_unlock(r->node, &s);
-    return !stopping;
+    r->link = NULL;
+    node_unlock(n, &s);
+    link_reset(link);
 }
 
 void *receiver_run(void *arg)
@@ -299,28 +230,15 @@ void *receiver_run(void *arg)
     struct link *link = link_new();
     struct pending_connection connection;
 
-    for (;;) {
-        int err;
-
+    /* Without descriptors the listener does not report a stop. */
+    for (int err = 0; err != ERR_CLOSED && !atomic_load(&r->node->stopping);) {
         pthread_mutex_lock(&r->node->accept_mutex);
         err = accept_queue_next(r->node->accept_queue, &connection);
         pthread_mutex_unlock(&r->node->accept_mutex);
-        if (err == ERR_CLOSED)
-            break;
-        /* Without descriptors the listener does not report a stop. */
-        if (err == ERR_NO_RESOURCES) {
+        if (err == 0)
+            take_connection(r, link, &connection);
+        else if (err == ERR_NO_RESOURCES)
             nanosleep(&(struct timespec){.tv_nsec = OUT_OF_DESCRIPTORS_MS * 1000000L}, NULL);
-            if (!set_link(r, NULL))
-                break;
-        }
-        if (err != 0)
-            continue;
-        if (set_link(r, link))
-            serve(r, &connection);
-        else
-            socket_close(connection.fd);
-        set_link(r, NULL);
-        link_reset(link);
     }
     link_free(link);
     return NULL;

@@ -3,7 +3,6 @@
  * Waking a thread costs more than sending a message. So the thread that releases the lock runs the
  * non-blocking part of a due task itself, if that task's thread is asleep. */
 #include <errno.h>
-#include <stdio.h>
 #include <unistd.h>
 #ifdef __SANITIZE_THREAD__
 #include <sanitizer/tsan_interface.h>
@@ -16,125 +15,91 @@
 #include "server/event.h"
 #include "server/node.h"
 
-#define EVENTS_AT_ONCE 16u
-
 /* The work that an unlock defers until the lock is released. */
 struct deferred {
     uint32_t tasks;       /* tasks to wake: a bit for each of node.tasks */
     uint32_t eventcounts; /* eventcounts to advance, and the notifier */
     uint32_t jobs;        /* tasks whose non-blocking part this thread runs */
-    uint32_t done;        /* of these: the ones that had nothing else to do */
-    unsigned event_count;
-    struct {
-        enum log_level level;
-        char line[EVENT_LINE_MAX];
-    } events[EVENTS_AT_ONCE];
 };
 
 _Static_assert(NODE_TASKS_MAX <= 32 && REQUEST_NOTIFIER < 32, "struct deferred has a bit for each");
 
-static uint32_t find_tasks_due(struct node *n)
+/* Counts and logs an event of the core; the votes of an election have lines of their own. */
+static void note_event(struct shared *s, const struct raft_event *e)
 {
-    uint32_t found = 0;
+    struct event_names names = {
+        .members = &s->membership.latest, .self = s->self.peer, .last = raft_last_index(s->raft)};
+    char line[EVENT_LINE_MAX];
+    enum log_level level = event_format(e, &names, line, sizeof line);
 
+    s->counters.elections += e->type == RAFT_EVENT_CANDIDATE;
+    s->counters.leader_changes += e->type == RAFT_EVENT_LEADER || (e->type == RAFT_EVENT_FOLLOWER && e->peer != 0);
+    if (e->type == RAFT_EVENT_LEADER)
+        log_info("election won: tally=%u term=%llu", member_voters(names.members) / 2 + 1, (unsigned long long)e->term);
+    log_at(level, "%s", line);
+    if (e->type == RAFT_EVENT_CANDIDATE)
+        log_debug("votes: needed=%llu term=%llu", (unsigned long long)e->index, (unsigned long long)e->term);
+}
+
+/* Takes the jobs of due tasks that have a non-blocking part and a bit in `may_borrow`: their
+ * threads stay asleep. Other tasks are to be woken if they would sleep too long. */
+static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
+{
+    struct shared *s = &n->shared;
+    struct deferred o = {0};
+    struct raft_event e;
+
+#ifdef RAFTD_INVARIANTS
+    raft_check(s->raft);
+#endif
+    requests_advance(s, clock_now_us());
+    o.eventcounts = s->requests.finished;
+    s->requests.finished = 0;
     for (unsigned i = 0; i < n->task_count; i++) {
         struct task *r = &n->tasks[i];
+        raft_time due;
 
         if (r->state != TASK_ASLEEP) /* another thread has its job */
             continue;
-        if (n->shared.lifecycle.stopping || r->ops->due(&n->shared, r->which) < r->until) {
+        due = r->ops->due(s, r->which);
+        if (due < r->until && r->ops->work_now != NULL && (may_borrow >> i & 1) != 0 && due <= clock_now_ms()) {
+            r->ops->take(s, clock_now_ms(), r->job);
+            r->state = TASK_LENT;
+            o.jobs |= (uint32_t)1 << i;
+        } else if (due < r->until || s->lifecycle.stopping) {
             r->state = TASK_AWAKE;
-            found |= (uint32_t)1 << i;
+            o.tasks |= (uint32_t)1 << i;
         }
     }
-    return found;
-}
-
-static void tell_main(struct node *n)
-{
-    const struct shared *s = &n->shared;
-
-    if (n->main_told || (s->lifecycle.failure == 0 && !s->lifecycle.removed && n->invitation.cluster == 0))
-        return;
-    n->main_told = true;
-    pthread_kill(n->main_thread, NODE_SIGNAL);
-}
-
-/* The log lines of an event; the votes of an election have lines of their own. */
-static void note_event(const struct node *n, struct deferred *o, const struct raft_event *e)
-{
-    const struct shared *s = &n->shared;
-    struct event_names names = {.members = &s->membership.latest, .self = s->self.peer};
-    unsigned at = o->event_count++;
-
-    names.last = raft_status(s->raft).last;
-    if (e->type == RAFT_EVENT_LEADER) {
-        o->events[at].level = LOG_LEVEL_INFO;
-        snprintf(o->events[at].line, EVENT_LINE_MAX, "election won: tally=%u term=%llu",
-                 member_voters(names.members) / 2 + 1, (unsigned long long)e->term);
-        at = o->event_count++;
+    while (raft_next_event(s->raft, &e))
+        note_event(s, &e);
+    if (!n->main_told && (s->lifecycle.failure != 0 || s->lifecycle.removed || n->invitation.cluster != 0)) {
+        n->main_told = true;
+        pthread_kill(n->main_thread, NODE_SIGNAL);
     }
-    o->events[at].level = event_format(e, &names, o->events[at].line, EVENT_LINE_MAX);
-    if (e->type == RAFT_EVENT_CANDIDATE) {
-        at = o->event_count++;
-        o->events[at].level = LOG_LEVEL_DEBUG;
-        snprintf(o->events[at].line, EVENT_LINE_MAX, "votes: needed=%llu term=%llu", (unsigned long long)e->index,
-                 (unsigned long long)e->term);
-    }
+    return o;
 }
 
-static void collect_events(struct node *n, struct deferred *o)
+/* Releases the lock first. Returns the jobs that their own threads have to continue. */
+static uint32_t run_deferred(struct node *n, struct deferred o)
 {
-    struct counters *c = &n->shared.counters;
-    struct raft_event e;
+    uint32_t left = 0;
 
-    o->event_count = 0;
-    while (o->event_count + 1 < EVENTS_AT_ONCE && raft_next_event(n->shared.raft, &e)) {
-        c->elections += e.type == RAFT_EVENT_CANDIDATE;
-        c->leader_changes += e.type == RAFT_EVENT_LEADER || (e.type == RAFT_EVENT_FOLLOWER && e.peer != 0);
-        note_event(n, o, &e);
-    }
-}
-
-static void collect_deferred(struct node *n, struct deferred *o)
-{
-    struct requests *q = &n->shared.requests;
-
-#ifdef RAFTD_INVARIANTS
-    raft_check(n->shared.raft);
-#endif
-    requests_advance(&n->shared, clock_now_us());
-    o->eventcounts = q->finished;
-    q->finished = 0;
-    o->tasks = find_tasks_due(n);
-    o->jobs = 0;
-    collect_events(n, o);
-    tell_main(n);
-}
-
-/* Runs those jobs. */
-static void work_now(const struct node *n, struct deferred *o)
-{
-    o->done = 0;
-    for (unsigned i = 0; i < NODE_TASKS_MAX; i++) /* task_count is guarded by the lock */
-        if ((o->jobs >> i & 1) != 0 && n->tasks[i].ops->work_now(n->tasks[i].job))
-            o->done |= (uint32_t)1 << i;
-}
-
-static void run_deferred(struct node *n, struct deferred *o)
-{
+    pthread_mutex_unlock(&n->mutex);
     /* Senders, which are the last tasks, first: their messages have the longest way. */
-    for (unsigned i = NODE_TASKS_MAX; i-- > 0;)
-        if (o->tasks >> i & 1)
+    for (unsigned i = NODE_TASKS_MAX; i-- > 0;) /* task_count is guarded by the lock */
+        if (o.tasks >> i & 1)
             sem_post(&n->tasks[i].wake);
-    work_now(n, o); /* before the woken clients compete for this processor */
-    for (unsigned i = 0; i < REQUEST_EVENTCOUNTS && o->eventcounts != 0; i++)
-        if (o->eventcounts >> i & 1)
+    /* Before the woken clients compete for this processor. */
+    for (unsigned i = 0; i < NODE_TASKS_MAX; i++)
+        if ((o.jobs >> i & 1) != 0 && !n->tasks[i].ops->work_now(n->tasks[i].job))
+            left |= (uint32_t)1 << i;
+    for (unsigned i = 0; i < REQUEST_EVENTCOUNTS && o.eventcounts != 0; i++)
+        if (o.eventcounts >> i & 1)
             eventcount_advance(&n->eventcounts[i]);
-    if (o->eventcounts >> REQUEST_NOTIFIER & 1)
+    if (o.eventcounts >> REQUEST_NOTIFIER & 1)
         notifier_notify(&n->notifier);
-    for (unsigned i = 0; i < o->event_count; i++)
-        log_at(o->events[i].level, "%s", o->events[i].line);
+    return left;
 }
 
 struct shared *node_lock(struct node *n)
@@ -143,56 +108,26 @@ struct shared *node_lock(struct node *n)
     return &n->shared;
 }
 
-/* Takes the jobs of due tasks that have a non-blocking part: their threads stay asleep. */
-static void borrow_jobs(struct node *n, struct deferred *o)
-{
-    raft_time now = clock_now_ms();
-
-    for (unsigned i = 0; i < n->task_count; i++) {
-        struct task *r = &n->tasks[i];
-
-        if ((o->tasks >> i & 1) == 0 || r->ops->work_now == NULL || r->ops->due(&n->shared, r->which) > now)
-            continue;
-        r->ops->take(&n->shared, now, r->job);
-        r->state = TASK_LENT;
-        o->jobs |= (uint32_t)1 << i;
-    }
-    o->tasks &= ~o->jobs;
-}
-
-/* Returns the tasks whose own threads have to continue. */
-static uint32_t return_jobs(struct node *n, const struct deferred *o)
-{
-    for (unsigned i = 0; i < n->task_count; i++) {
-        struct task *r = &n->tasks[i];
-
-        if ((o->jobs >> i & 1) == 0)
-            continue;
-        if (o->done >> i & 1)
-            r->ops->done(&n->shared, clock_now_ms(), r->job);
-        r->state = o->done >> i & 1 ? TASK_ASLEEP : TASK_LEFT;
-    }
-    return o->jobs & ~o->done;
-}
-
 void node_unlock(struct node *n, struct shared **s)
 {
-    uint32_t left;
-    struct deferred o;
+    struct deferred o = collect_deferred(n, UINT32_MAX);
+    uint32_t left = run_deferred(n, o);
 
     *s = NULL;
-    collect_deferred(n, &o);
-    borrow_jobs(n, &o);
-    pthread_mutex_unlock(&n->mutex);
-    run_deferred(n, &o);
     if (o.jobs == 0)
         return;
     pthread_mutex_lock(&n->mutex);
-    left = return_jobs(n, &o);
-    collect_deferred(n, &o); /* borrows no more jobs: this thread has work of its own */
+    for (unsigned i = 0; i < n->task_count; i++) {
+        if (left >> i & 1) {
+            n->tasks[i].state = TASK_LEFT;
+        } else if (o.jobs >> i & 1) {
+            n->tasks[i].ops->done(&n->shared, clock_now_ms(), n->tasks[i].job);
+            n->tasks[i].state = TASK_ASLEEP;
+        }
+    }
+    o = collect_deferred(n, 0); /* no more jobs: this thread has work of its own */
     o.tasks |= left;
-    pthread_mutex_unlock(&n->mutex);
-    run_deferred(n, &o);
+    run_deferred(n, o);
 }
 
 static struct timespec time_of_us(uint64_t us)
