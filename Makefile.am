@@ -57,7 +57,7 @@ libbase_a_SOURCES = \
 	src/base/eventcount.c src/base/eventcount.h \
 	src/base/logger.c src/base/logger.h \
 	src/base/sd_notify.c src/base/sd_notify.h \
-	src/base/profile.c src/base/profile.h \
+	src/base/profile.c src/base/profile.h src/base/options.h \
 	src/base/text.c src/base/text.h
 if YIELDS
 libbase_a_SOURCES += tests/yield.c tests/yield.h

@@ -58,8 +58,8 @@ START_TEST(the_defaults_are_those_of_the_manual)
     ck_assert(!o.learner);
     ck_assert(!o.help);
     ck_assert(!o.version);
-    ck_assert_int_eq(options_log_level(&o), LOG_LEVEL_INFO);
-    ck_assert_int_eq(options_log_format(&o), LOG_FORMAT_TEXT);
+    ck_assert_int_eq(o.log_level, LOG_LEVEL_INFO);
+    ck_assert_int_eq(o.log_format, LOG_FORMAT_TEXT);
     ck_assert_uint_le(2 * o.heartbeat_ms, o.election_ms);
 }
 END_TEST
@@ -96,10 +96,10 @@ START_TEST(flags_need_no_value_but_may_have_one)
 {
     ck_assert_int_eq(PARSE("-learner", "-v", "-join=:1", "dir"), 0);
     ck_assert(o.learner);
-    ck_assert_int_eq(options_log_level(&o), LOG_LEVEL_DEBUG);
+    ck_assert_int_eq(o.log_level, LOG_LEVEL_DEBUG);
     ck_assert_int_eq(PARSE("-learner=false", "-trace=1", "dir"), 0);
     ck_assert(!o.learner);
-    ck_assert_int_eq(options_log_level(&o), LOG_LEVEL_TRACE);
+    ck_assert_int_eq(o.log_level, LOG_LEVEL_TRACE);
     ck_assert_wrong("-learner is true or false, not \"maybe\"", "-learner=maybe", "dir");
 }
 END_TEST
@@ -200,7 +200,7 @@ START_TEST(texts_are_validated)
     ck_assert_wrong("-name must be", "-name", name, "dir");
     ck_assert_wrong("-log-format is text or json", "-log-format", "xml", "dir");
     ck_assert_int_eq(PARSE("-log-format=json", "dir"), 0);
-    ck_assert_int_eq(options_log_format(&o), LOG_FORMAT_JSON);
+    ck_assert_int_eq(o.log_format, LOG_FORMAT_JSON);
     ck_assert_wrong("-host wants", "-host", "a/b", "dir");
     ck_assert_wrong("-host wants", "-host", "a:b", "dir");
     ck_assert_int_eq(PARSE("-host", "::1", "dir"), 0);

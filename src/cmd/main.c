@@ -121,7 +121,7 @@ int main(int argc, char **argv)
         return 0;
     }
     prepare_process();
-    logger_configure(options_log_level(&options), options_log_format(&options), options.name);
+    logger_configure(options.log_level, options.log_format, options.name);
     if (!options.check && logger_start() != 0)
         return end_with(EXIT_FAILURE, "no thread can be started: see ulimit -u");
     announce(&options);

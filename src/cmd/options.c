@@ -109,7 +109,7 @@ static const struct option options[] = {
     {ALL, KIND_FLAG, "v", AT(verbose), .text = "log more, as -debug"},
     {ALL, KIND_FLAG, "debug", AT(debug), .text = "log the events of the protocol"},
     {ALL, KIND_FLAG, "trace", AT(trace), .text = "log everything"},
-    {ALL, KIND_TEXT, "log-format", AT(log_format), "text|json", .text = "how log lines are written to stderr",
+    {ALL, KIND_TEXT, "log-format", AT(log_format_name), "text|json", .text = "how log lines are written to stderr",
      .default_text = "text"},
     {ALL, KIND_FLAG, "check", AT(check), .text = "check whether a start would succeed, and exit"},
     {ALL, KIND_FLAG, "version", AT(version), .text = "print the version and exit"},
@@ -468,16 +468,4 @@ void options_help(const struct options *o)
     printf("\nExit status: 0 stopped by a signal or removed from the cluster, 1 error, 64 wrong usage.\nMore: "
            "raftd(8), raftd-operations(7) for a cluster on several machines, raftd-http(7) for all "
            "requests, and\nraftd-profiles(7) for the other profiles.\n");
-}
-
-enum log_level options_log_level(const struct options *o)
-{
-    if (o->trace)
-        return LOG_LEVEL_TRACE;
-    return o->debug || o->verbose ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
-}
-
-enum log_format options_log_format(const struct options *o)
-{
-    return strcmp(o->log_format, "json") == 0 ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT;
 }

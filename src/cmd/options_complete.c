@@ -158,8 +158,8 @@ static int check_combinations(const struct options *o, struct why *why)
     if (o->name != NULL && !member_name_valid(o->name))
         return why_set(why, ERR_INVALID, "-name must be 1 to %d letters, digits, \"-\", \"_\" and \".\", not \"%s\"",
                        MEMBER_NAME_MAX - 1, o->name);
-    if (strcmp(o->log_format, "text") != 0 && strcmp(o->log_format, "json") != 0)
-        return why_set(why, ERR_INVALID, "-log-format is text or json, not \"%s\"", o->log_format);
+    if (strcmp(o->log_format_name, "text") != 0 && o->log_format != LOG_FORMAT_JSON)
+        return why_set(why, ERR_INVALID, "-log-format is text or json, not \"%s\"", o->log_format_name);
     if (strlen(o->host) >= sizeof a.host || address_parse(o->client, &a) != 0)
         return why_set(why, ERR_INVALID, "%s wants a name or an address without port and brackets, not \"%s\"",
                        host_option(o), o->host);
@@ -295,6 +295,9 @@ int options_complete(struct options *o, struct why *why)
         o->listen = !address_is_loopback(o->host) ? "" : strchr(o->host, ':') ? "::1" : "127.0.0.1";
     o->client_bind = numeric_address(o->client_bind);
     o->rejoins = o->joins || (o->join != NULL && o->cluster == NULL);
+    o->forming = o->profile == PROFILE_RAFTD ? o->cluster : NULL;
+    o->log_level = o->trace ? LOG_LEVEL_TRACE : o->debug || o->verbose ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
+    o->log_format = strcmp(o->log_format_name, "json") == 0 ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT;
     own_address(o, o->port, o->client);
     own_address(o, o->peer_port, o->peer);
     return check_combinations(o, why);

@@ -3,11 +3,9 @@
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "base/check.h"
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/sd_notify.h"
@@ -25,7 +23,6 @@
 #define ANSWER_FIRST_MS 50   /* an invited server answers the invitation before it stops to join */
 #define LEAD_FIRST_MS   2000 /* for the election in a cluster of one, before it listens */
 #define FILES_LOOK_MS   250  /* interval at which a member checks that its files still exist */
-#define READERS_EXTRA   80   /* LMDB readers beside the HTTP threads */
 #define DAY_S           86400
 #define EXPIRY_WARN_S   (14 * DAY_S)
 
@@ -49,23 +46,16 @@ struct run {
     char state[64]; /* as reported to the service manager */
 };
 
-enum run_end { RUN_STOPPED, RUN_REMOVED, RUN_FAILED, RUN_INVITED };
-
-/* Gives the member a new random id, unless keep_id: a member that was alone in its own cluster and
- * is invited keeps its id, which no other cluster has seen. */
-static int initialise_member(struct run *r, bool keep_id, struct why *why)
+/* Empties DATADIR. Id 0: the member gets a new random one. A member that was alone in its own
+ * cluster and is invited keeps its id, which no other cluster has seen. */
+static int initialise_member(struct run *r, raft_id id, struct why *why)
 {
-    struct identity identity = *datadir_identity(r->datadir);
+    struct identity identity = {.id = id != 0 ? id : (clock_random() >> 11) | 1}; /* JSON: < 2^53 */
+    const char *name = r->options->name != NULL ? r->options->name : datadir_identity(r->datadir)->name;
 
-    if (!keep_id)
-        identity.id = (clock_random() >> 11) | 1; /* below 2^53, as JSON needs */
-    if (r->options->name != NULL)
-        snprintf(identity.name, sizeof identity.name, "%s", r->options->name);
-    else if (identity.name[0] == '\0')
+    snprintf(identity.name, sizeof identity.name, "%s", name);
+    if (name[0] == '\0')
         member_name_make_up(clock_random(), identity.name);
-    identity.cluster = 0;
-    identity.joined = 0;
-    identity.removed = false;
     return datadir_wipe(r->datadir, &identity, why);
 }
 
@@ -76,7 +66,7 @@ static int load_identity(struct run *r, struct why *why)
     if (start_check_identity(r->options, identity, why) != 0)
         return ERR_INVALID;
     if (identity->joined == 0 || identity->removed)
-        return initialise_member(r, identity->joined == 0 && identity->id != 0 && r->join.targets != NULL, why);
+        return initialise_member(r, identity->joined == 0 && r->join.targets != NULL ? identity->id : 0, why);
     if (r->options->name != NULL && strcmp(r->options->name, identity->name) != 0)
         log_warn("-name ignored, a member keeps its name: name=%s", identity->name);
     if (r->join.targets != NULL && (r->options->rejoins || !r->join.waits))
@@ -96,27 +86,10 @@ static bool stop_requested(void *context)
     return sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
 }
 
-/* The other members of --cluster, each with its position in the list as its name. */
-static void list_others(const struct options *o, struct members *out)
-{
-    struct view rest = view_of_text(o->cluster);
-
-    for (unsigned place = 1; place <= o->cluster_size; place++) {
-        struct member *m = &out->list[out->count];
-        struct view address = text_cut(&rest, ',');
-
-        if (place != o->id && text_copy(m->peer, sizeof m->peer, address) == 0) {
-            snprintf(m->name, sizeof m->name, "%u", place);
-            out->count++;
-        }
-    }
-}
-
 /* Writes the first entry of a new cluster, unless this server is to join one. */
 static int bootstrap(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
-    struct members *others = NULL;
     bool taken = false;
     int err = 0;
 
@@ -125,20 +98,12 @@ static int bootstrap(struct run *r, struct why *why)
     if (r->join.bootstraps) {
         sd_notify_send("READY=1\nSTATUS=waiting for the other members of -cluster");
         err = join_ask_others(&r->join, &taken, why);
-        if (err != 0)
-            return err;
-        if (!taken)
-            r->join.targets = NULL;
+        r->join.targets = taken ? r->join.targets : NULL;
     }
-    if (r->join.targets != NULL)
-        return 0;
+    if (err != 0 || r->join.targets != NULL)
+        return err;
     log_info("Initializing new cluster: id=%llu", (unsigned long long)datadir_identity(r->datadir)->id);
-    if (r->join.bootstraps && r->join.waits) {
-        others = xcalloc(1, sizeof *others);
-        list_others(o, others);
-    }
-    err = node_bootstrap(r->datadir, o->client, o->peer, o->profile, others, why);
-    free(others);
+    err = node_bootstrap(o, r->datadir, why);
     r->new_cluster = err == 0;
     return err;
 }
@@ -192,36 +157,10 @@ static int serve_clients(struct run *r, struct why *why)
     return http_start(&http, r->node, &r->http, why);
 }
 
-/* The log lines of raftexample for an existing log. */
-static void announce_log(const struct run *r)
-{
-    struct service_status status;
-
-    service_status(r->node, &status);
-    log_info("replaying WAL of member %llu", (unsigned long long)r->options->id);
-    log_info("loading WAL at term %llu and index %llu", (unsigned long long)status.term,
-             (unsigned long long)status.log_last);
-}
-
 static int open_member(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
-    struct node_options options = {
-        .peer_port = (uint16_t)o->peer_port,
-        .election_ms = o->election_ms,
-        .heartbeat_ms = o->heartbeat_ms,
-        .profile = o->profile,
-        .tls = o->tls_cert != NULL,
-        .forming = r->join.forming,
-        .max_db_size = o->max_db_size,
-        .max_value_size = o->max_value_size,
-        .log_max_entries = o->log_max_entries,
-        .log_max_bytes = o->log_max_size,
-        .seeds = o->join,
-        .record = o->record,
-        .record_size = o->record_size,
-        .readers = (unsigned)o->threads + READERS_EXTRA,
-    };
+    struct service_status status;
     bool first_start = false;
     int err = o->secret != NULL ? secret_load(o->secret, &r->join.secret, why) : 0;
 
@@ -233,29 +172,26 @@ static int open_member(struct run *r, struct why *why)
         err = load_identity(r, why);
     if (err != 0)
         return err;
-    logger_configure(options_log_level(o), options_log_format(o), datadir_identity(r->datadir)->name);
+    logger_configure(o->log_level, o->log_format, datadir_identity(r->datadir)->name);
     first_start = datadir_identity(r->datadir)->joined == 0;
     log_info("%s: %s", first_start ? "Initializing Raft Server" : "Recovered from log", o->datadir);
-    if (first_start) {
+    if (first_start)
         err = bootstrap(r, why);
-        if (err != 0)
-            return err;
-    }
-    options.datadir = r->datadir;
-    memcpy(options.client, o->client, sizeof options.client);
-    memcpy(options.peer, o->peer, sizeof options.peer);
-    options.secret = r->join.secret;
-    snprintf(options.bind, sizeof options.bind, "%s", o->listen);
-    err = node_open(&options, &r->node, why);
+    if (err == 0)
+        err = node_open(o, r->datadir, &r->join.secret, &r->node, why);
+    if (err != 0)
+        return err;
     mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
     mallopt(M_TRIM_THRESHOLD, KEPT_FREE_BYTES);
-    if (err == 0 && !first_start && o->profile == PROFILE_RAFTEXAMPLE)
-        announce_log(r);
-    if (err == 0) {
-        /* A client may write as soon as the port is open. */
-        node_await_own_leadership(r->node, LEAD_FIRST_MS);
-        err = serve_clients(r, why);
+    if (!first_start && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for an existing log */
+        service_status(r->node, &status);
+        log_info("replaying WAL of member %llu", (unsigned long long)o->id);
+        log_info("loading WAL at term %llu and index %llu", (unsigned long long)status.term,
+                 (unsigned long long)status.log_last);
     }
+    /* A client may write as soon as the port is open. */
+    node_await_own_leadership(r->node, LEAD_FIRST_MS);
+    err = serve_clients(r, why);
     if (err != 0)
         return err;
     r->new_cluster = false;
@@ -280,16 +216,6 @@ static int join_cluster(struct run *r, struct why *why)
         log_info("joined: cluster=%llu index=%llu", (unsigned long long)joined.cluster,
                  (unsigned long long)joined.index);
     return err;
-}
-
-static void record_removal(struct run *r)
-{
-    struct identity identity = *datadir_identity(r->datadir);
-    struct why why = {""};
-
-    identity.removed = true;
-    if (datadir_save(r->datadir, &identity, &why) != 0)
-        log_error("removal not recorded: error=\"%s\"", why.text);
 }
 
 /* SIGHUP: reads the file of -secret again. If it is invalid, the old secret stays in use. */
@@ -355,66 +281,37 @@ static void report_state(struct run *r)
     sd_notify_send("STATUS=%s", state);
 }
 
-/* Waits for a signal or an event of the node, and checks the member's files meanwhile. */
-static enum run_end wait_for_end(struct run *r, struct why *why)
+/* Waits for news of the node. NODE_NOTHING: a signal stops the member. */
+static enum node_news wait_for_end(struct run *r, struct why *why)
 {
+    enum node_news news = NODE_NOTHING;
     sigset_t signals;
-    int err = 0;
 
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGTERM);
-    sigaddset(&signals, SIGINT);
-    sigaddset(&signals, SIGHUP);
-    sigaddset(&signals, NODE_SIGNAL);
-    for (;;) {
+    pthread_sigmask(SIG_BLOCK, NULL, &signals); /* main has blocked them for this thread to take */
+    while (news == NODE_NOTHING) {
         int signal = sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = FILES_LOOK_MS * 1000000L});
 
         report_state(r);
         watch_certificate(r);
         if (signal == SIGTERM || signal == SIGINT)
-            return RUN_STOPPED;
-        err = node_check_files(r->node, why);
-        if (err != 0)
-            node_fail(r->node, err, why);
-        else if (signal < 0) /* none came */
-            continue;
+            break;
         if (signal == SIGHUP) {
             reload_secret(r);
             reload_tls(r);
         }
-        switch (node_news(r->node, why, &r->invitation)) {
-        case NODE_FAILED:
-            return RUN_FAILED; /* main prints why */
-        case NODE_REMOVED:
-            log_info("I've been removed from the cluster! Shutting down.");
-            record_removal(r);
-            return RUN_REMOVED;
-        case NODE_INVITED:
-            r->join.targets = r->invitation.leader;
-            r->join.learner = r->join.learner || r->invitation.learner;
-            r->join.replaces = r->invitation.replaces;
-            nanosleep(&(struct timespec){.tv_nsec = ANSWER_FIRST_MS * 1000000L}, NULL);
-            return RUN_INVITED;
-        case NODE_NOTHING:
-            break;
-        }
+        news = node_news(r->node, why, &r->invitation);
     }
+    return news;
 }
 
-/* Hands leadership over before the stop, so that clients see no interruption (node_hand_over). */
-static void leave_clients(struct run *r, enum run_end ending)
-{
-    if (r->http == NULL || (ending != RUN_STOPPED && ending != RUN_REMOVED))
-        return;
-    if (node_hand_over(r->node, HAND_OVER_MS) || ending == RUN_REMOVED)
-        http_retire(r->http, QUIET_MS, RETIRE_MS);
-}
-
-static void close_member(struct run *r, enum run_end ending)
+static void close_member(struct run *r, enum node_news ending)
 {
     uint64_t until = clock_now_ms() + DRAIN_MS, now;
 
-    leave_clients(r, ending);
+    /* Leadership is handed over before the stop, so that clients see no interruption. */
+    if (r->http != NULL && (ending == NODE_NOTHING || ending == NODE_REMOVED) &&
+        (node_hand_over(r->node, HAND_OVER_MS) || ending == NODE_REMOVED))
+        http_retire(r->http, QUIET_MS, RETIRE_MS);
     now = clock_now_ms();
     if (r->node != NULL)
         node_drain(r->node, until > now ? (unsigned)(until - now) : 0);
@@ -428,35 +325,38 @@ static void close_member(struct run *r, enum run_end ending)
     r->tls = NULL;
 }
 
-/* If the only member of a new cluster could not even listen, no client has used the cluster. So it
- * is undone, and the next start of this DATADIR may join another one. */
-static void undo_bootstrap(struct run *r)
+static enum node_news run_member(struct run *r, struct why *why)
 {
-    struct why why = {""};
-
-    r->new_cluster = false;
-    if (initialise_member(r, true, &why) != 0)
-        log_error("the new cluster cannot be removed: error=\"%s\"", why.text);
-}
-
-static enum run_end run_member(struct run *r, struct why *why)
-{
-    enum run_end ending = RUN_FAILED;
+    struct why cause = {""};
+    enum node_news ending;
     int err = open_member(r, why);
 
     if (err == 0 && r->join.targets != NULL)
         err = join_cluster(r, why);
-    if (err == ERR_STOPPED)
-        ending = RUN_STOPPED;
-    else if (err == 0)
-        ending = wait_for_end(r, why);
-    if (ending != RUN_INVITED)
+    ending = err == 0 ? wait_for_end(r, why) : err == ERR_STOPPED ? NODE_NOTHING : NODE_FAILED;
+    if (ending == NODE_REMOVED) {
+        struct identity identity = *datadir_identity(r->datadir);
+
+        log_info("I've been removed from the cluster! Shutting down.");
+        identity.removed = true;
+        if (datadir_save(r->datadir, &identity, &cause) != 0)
+            log_error("removal not recorded: error=\"%s\"", cause.text);
+    }
+    if (ending == NODE_INVITED) {
+        r->join.targets = r->invitation.leader;
+        r->join.learner = r->join.learner || r->invitation.learner;
+        r->join.replaces = r->invitation.replaces;
+        nanosleep(&(struct timespec){.tv_nsec = ANSWER_FIRST_MS * 1000000L}, NULL);
+    } else {
         sd_notify_send("STOPPING=1");
+    }
     close_member(r, ending);
-    if (r->new_cluster)
-        undo_bootstrap(r);
-    if (ending == RUN_INVITED && initialise_member(r, true, why) != 0)
-        ending = RUN_FAILED;
+    /* If the only member of a new cluster could not even listen, no client has used the cluster. So
+     * it is undone, and the next start of this DATADIR may join another one. */
+    if (r->new_cluster && initialise_member(r, datadir_identity(r->datadir)->id, &cause) != 0)
+        log_error("the new cluster cannot be removed: error=\"%s\"", cause.text);
+    if (ending == NODE_INVITED && initialise_member(r, datadir_identity(r->datadir)->id, why) != 0)
+        ending = NODE_FAILED;
     datadir_close(r->datadir);
     r->datadir = NULL;
     return ending;
@@ -472,14 +372,14 @@ bool run_server(const struct options *o, struct why *why)
         .learner = o->learner,
         .waits = o->profile == PROFILE_RAFTEXAMPLE,
         .timeout_ms = o->join_timeout_ms,
-        .forming = o->profile == PROFILE_RAFTD ? o->cluster : NULL,
+        .forming = o->forming,
         .bootstraps = !o->joins && o->id == 1 && o->cluster_size > 1,
         .stop = stop_requested,
     };
     struct run r = {.options = o, .join = join};
-    enum run_end ending = RUN_INVITED;
+    enum node_news ending = NODE_INVITED;
 
-    while (ending == RUN_INVITED) /* it starts anew, to join that cluster */
+    while (ending == NODE_INVITED) /* it starts anew, to join that cluster */
         ending = run_member(&r, why);
-    return ending != RUN_FAILED;
+    return ending != NODE_FAILED;
 }

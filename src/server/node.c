@@ -1,5 +1,4 @@
 #include "server/node.h"
-#include "server/start.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,12 +12,15 @@
 #include "server/event.h"
 #include "server/incoming.h"
 #include "server/join/join.h"
+#include "server/start.h"
 #include "server/tasks/recorder.h"
 #include "store/log_store.h"
 
 #define THREAD_STACK_BYTES (192u << 10)
+#define READERS_EXTRA      80 /* of the store, beside the HTTP threads */
 #define DRAIN_LOOK_MS      5
 #define LEAD_LOOK_MS       1
+#define NO_DESCRIPTORS     "no more files can be opened: see ulimit -n"
 #ifndef LOG_MAX_SIZE                       /* valgrind has less address space */
 #define LOG_MAX_SIZE ((uint64_t)256 << 30) /* address space; the disk is the limit */
 #endif
@@ -53,9 +55,9 @@ static int start_task(struct node *n, const struct task_ops *ops, unsigned which
                                    .election_ms = n->options.election_ms,
                                    .which = which,
                                    .cancel = &n->stopping,
-                                   .dump_path = datadir_path(n->options.datadir, DATADIR_DUMP),
-                                   .dump_fresh_path = datadir_path(n->options.datadir, DATADIR_DUMP_FRESH),
-                                   .incoming_path = datadir_path(n->options.datadir, DATADIR_INCOMING)};
+                                   .dump_path = datadir_path(n->datadir, DATADIR_DUMP),
+                                   .dump_fresh_path = datadir_path(n->datadir, DATADIR_DUMP_FRESH),
+                                   .incoming_path = datadir_path(n->datadir, DATADIR_INCOMING)};
     struct task *r = &n->tasks[n->task_count];
 
     CHECK(n->task_count < NODE_TASKS_MAX);
@@ -74,18 +76,22 @@ static int start_task(struct node *n, const struct task_ops *ops, unsigned which
 
 /* The task table grows while its first tasks run already: under the lock, so that others see whole
  * entries. */
-static int start_threads(struct node *n)
+static int start_threads(struct node *n, struct why *why)
 {
     static const struct task_ops *const always[] = {&timer_ops,       &writer_ops,   &checkpointer_ops, &applier_ops,
                                                     &snapshotter_ops, &scrubber_ops, &decider_ops,      &expirer_ops};
     struct shared *s = node_lock(n);
+    char servers[EVENT_LINE_MAX];
     int err = 0;
 
+    event_servers(&s->membership.latest, servers, sizeof servers);
+    log_info("initial configuration: index=%llu servers=\"%s\"", (unsigned long long)s->membership.latest_index,
+             servers);
     for (unsigned i = 0; i < sizeof always / sizeof always[0] && err == 0; i++)
         err = start_task(n, always[i], 0);
     if (err == 0 && n->options.record != NULL)
         err = start_task(n, &recorder_ops, 0);
-    if (err == 0 && n->options.seeds != NULL)
+    if (err == 0 && n->options.join != NULL)
         err = start_task(n, &seeker_ops, 0);
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX && err == 0; i++)
         err = start_task(n, &sender_ops, i);
@@ -95,53 +101,29 @@ static int start_threads(struct node *n)
         n->receiver_count += err == 0;
     }
     node_unlock(n, &s);
-    return err;
+    return err == 0
+               ? 0
+               : why_set(why, err, "no more threads can be started: see ulimit -u, and -v and -d for their stacks");
 }
 
-/* A store that cannot be opened is set aside: the log rebuilds it, or a leader sends a snapshot. */
-static int open_map(struct node *n, struct why *why)
+static int open_stores(struct node *n, struct why *why)
 {
-    const struct node_options *o = &n->options;
-    const char *path = datadir_path(o->datadir, DATADIR_KV);
+    const char *path = datadir_path(n->datadir, DATADIR_KV);
+    const unsigned readers = (unsigned)n->options.threads + READERS_EXTRA;
     struct why damage = {""};
-    int err = kv_store_open(path, o->max_db_size, o->readers, &n->kv, &damage);
+    int err = datadir_check_log(n->datadir, why);
 
-    if (err != ERR_CORRUPT)
-        return why_set(why, err, "%s", damage.text);
-    log_error("the store is set aside: reason=\"%s\"", damage.text);
-    err = kv_store_set_aside(path, damage.text, why);
-    return err == 0 ? kv_store_open(path, o->max_db_size, o->readers, &n->kv, why) : err;
-}
-
-static int open_shared(struct node *n, struct why *why)
-{
-    const struct node_options *o = &n->options;
-    const struct identity *identity = datadir_identity(o->datadir);
-    struct shared_start start = {
-        .self = identity->id,
-        .name = identity->name,
-        .client = o->client,
-        .peer = o->peer,
-        .profile = o->profile,
-        .tls = o->tls,
-        .cluster = identity->cluster,
-        .joined = identity->joined,
-        .seed = clock_random(),
-        .wall_ns = clock_wall_ns() - clock_now_ms() * 1000000,
-        .election_ms = o->election_ms,
-        .heartbeat_ms = o->heartbeat_ms,
-        .log_max_entries = o->log_max_entries,
-        .largest = o->max_value_size + COMMAND_KEY_MAX,
-        .log_max_bytes = o->log_max_bytes,
-    };
-
-    int err = shared_recover(&n->shared, &start, n->log, n->kv, clock_now_ms(), why);
-
+    if (err == 0)
+        err = log_store_open(datadir_path(n->datadir, DATADIR_LOG), LOG_MAX_SIZE, &n->log, why);
     if (err != 0)
         return err;
-    n->shared.address.seeds = o->seeds;
-    incoming_recover(&n->shared, datadir_path(o->datadir, DATADIR_INCOMING));
-    return o->record == NULL ? 0 : recorder_open(&n->shared, o->record, o->record_size, why);
+    err = kv_store_open(path, n->options.max_db_size, readers, &n->kv, &damage);
+    if (err != ERR_CORRUPT)
+        return why_set(why, err, "%s", damage.text);
+    /* The log rebuilds it, or a leader sends a snapshot. */
+    log_error("the store is set aside: reason=\"%s\"", damage.text);
+    err = kv_store_set_aside(path, damage.text, why);
+    return err == 0 ? kv_store_open(path, n->options.max_db_size, readers, &n->kv, why) : err;
 }
 
 /* A loopback address means the member itself to members on other machines. */
@@ -160,75 +142,61 @@ static int check_reach(const struct shared *s, struct why *why)
     return 0;
 }
 
-static void log_initial(const struct membership *d)
-{
-    char servers[EVENT_LINE_MAX];
-
-    event_servers(&d->latest, servers, sizeof servers);
-    log_info("initial configuration: index=%llu servers=\"%s\"", (unsigned long long)d->latest_index, servers);
-}
-
 /* The option that moves the port for members. */
 static const char *const port_options[] = {[PROFILE_RAFTD] = "-peer-port, by default -port + 10000",
                                            [PROFILE_RAFTEXAMPLE] = "this member's URL in --cluster",
                                            [PROFILE_SHAJ13] = "-raft",
                                            [PROFILE_BALSA] = "-raft-server-port"};
 
-static int listen_to_members(const struct node_options *o, int *listener, struct why *why)
+static int open_descriptors(struct node *n, const struct secret *secret, struct why *why)
 {
     struct why cause = {""};
-    int err = socket_listen(o->bind, o->peer_port, listener, &cause);
+    int err = notifier_open(&n->notifier);
 
+    if (err != 0)
+        return why_set(why, err, NO_DESCRIPTORS);
+    err = socket_listen(n->options.listen, (uint16_t)n->options.peer_port, &n->listener, &cause);
     if (err == ERR_IN_USE || err == ERR_PERMISSION)
-        return why_set(why, err, "%s (the port for members: %s)", cause.text, port_options[o->profile]);
-    return err == 0 ? 0 : why_set(why, err, "%s", cause.text);
+        return why_set(why, err, "%s (the port for members: %s)", cause.text, port_options[n->options.profile]);
+    if (err != 0)
+        return why_set(why, err, "%s", cause.text);
+    n->accept_queue = accept_queue_new(n->listener, secret->count > 0 ? ACCEPT_QUEUE_CHALLENGES : ACCEPT_QUEUE_PLAIN);
+    return n->accept_queue != NULL ? 0 : why_set(why, ERR_NO_RESOURCES, NO_DESCRIPTORS);
 }
 
-int node_open(const struct node_options *options, struct node **out, struct why *why)
+int node_open(const struct options *o, struct datadir *d, const struct secret *secret, struct node **out,
+              struct why *why)
 {
     struct node *n = xcalloc(1, sizeof *n);
+    struct shared *s = &n->shared; /* there is no other thread yet */
     int err = 0;
 
-    n->options = *options;
+    n->options = *o;
+    n->datadir = d;
     n->listener = -1;
     n->main_thread = pthread_self();
     n->started_ms = clock_now_ms();
     pthread_mutex_init(&n->mutex, NULL);
     pthread_mutex_init(&n->accept_mutex, NULL);
-    err = notifier_open(&n->notifier);
-    if (err != 0)
-        why_set(why, err, "no more files can be opened: see ulimit -n");
+    err = open_descriptors(n, secret, why);
+    if (err == 0)
+        err = open_stores(n, why);
+    if (err == 0)
+        err = shared_recover(s, o, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
+    s->self.secret = *secret;
+    s->lifecycle.wall_ns = clock_wall_ns() - clock_now_ms() * 1000000;
+    if (err == 0)
+        incoming_recover(s, datadir_path(d, DATADIR_INCOMING));
+    if (err == 0 && o->record != NULL)
+        err = recorder_open(s, o->record, o->record_size, why);
+    if (err == 0)
+        err = check_reach(s, why);
+    if (err == 0)
+        err = start_threads(n, why);
+    if (err == 0)
+        *out = n;
     else
-        err = listen_to_members(options, &n->listener, why);
-    if (err == 0)
-        err = datadir_check_log(options->datadir, why);
-    if (err == 0)
-        err = log_store_open(datadir_path(options->datadir, DATADIR_LOG), LOG_MAX_SIZE, &n->log, why);
-    if (err == 0)
-        err = open_map(n, why);
-    if (err == 0)
-        err = open_shared(n, why);
-    if (err == 0)
-        err = check_reach(&n->shared, why);
-    if (err != 0)
-        goto out;
-    log_initial(&n->shared.membership);
-    n->shared.self.secret = options->secret;
-    n->accept_queue =
-        accept_queue_new(n->listener, options->secret.count > 0 ? ACCEPT_QUEUE_CHALLENGES : ACCEPT_QUEUE_PLAIN);
-    if (n->accept_queue == NULL) {
-        err = why_set(why, ERR_NO_RESOURCES, "no more files can be opened: see ulimit -n");
-        goto out;
-    }
-    err = start_threads(n);
-    if (err != 0) {
-        why_set(why, err, "no more threads can be started: see ulimit -u, and -v and -d for their stacks");
-        goto out;
-    }
-    *out = n;
-    n = NULL;
-out:
-    node_close(n);
+        node_close(n);
     return err;
 }
 
@@ -266,9 +234,8 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
     raft_time began = clock_now_ms();
-    bool led;
+    bool led = raft_is_leader(s->raft) && !is_lone_voter(s) && hears_members(n, s);
 
-    led = raft_is_leader(s->raft) && !is_lone_voter(s) && hears_members(n, s);
     s->lifecycle.hands_over = led;
     while (led && (s->lifecycle.bulks > 0 || s->store.client_restores) && clock_now_ms() < began + timeout_ms / 2)
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
@@ -301,7 +268,9 @@ void node_drain(struct node *n, unsigned timeout_ms)
     node_unlock(n, &s);
 }
 
-static void begin_stop(struct node *n)
+/* A task ends when it is idle, so all that the writer took is written. Jobs are freed last, since
+ * every thread may run them (node_unlock). */
+static void stop_threads(struct node *n)
 {
     struct shared *s = node_lock(n);
 
@@ -314,18 +283,11 @@ static void begin_stop(struct node *n)
     for (unsigned i = 0; i < n->task_count; i++)
         if (n->tasks[i].ops->interrupt != NULL)
             n->tasks[i].ops->interrupt(n->tasks[i].job);
-    if (n->listener >= 0)
-        socket_shutdown(n->listener);
-}
-
-/* Stops the tasks in the reverse of their start, but the writer after all that may give it work,
- * so that all it took is written. */
-static void join_threads(struct node *n)
-{
+    socket_shutdown(n->listener);
     for (unsigned i = 0; i < n->receiver_count; i++)
         pthread_join(n->receivers[i].thread, NULL);
-    for (unsigned i = n->task_count; i > 0; i--)
-        pthread_join(n->tasks[i - 1].thread, NULL);
+    for (unsigned i = 0; i < n->task_count; i++)
+        pthread_join(n->tasks[i].thread, NULL);
     for (unsigned i = 0; i < n->task_count; i++) {
         n->tasks[i].ops->job_free(n->tasks[i].job);
         sem_destroy(&n->tasks[i].wake);
@@ -339,8 +301,7 @@ void node_close(struct node *n)
     if (n == NULL)
         return;
     if (n->shared.raft != NULL) {
-        begin_stop(n);
-        join_threads(n);
+        stop_threads(n);
         recorder_close(&n->shared);
         shared_close(&n->shared);
     }
@@ -359,40 +320,37 @@ void node_close(struct node *n)
 
 /* ---- bootstrap and joining ---- */
 
-static void expect(struct members *members, const struct members *expected)
+/* The other members of --cluster have their positions in the list as names. */
+static struct entry *first_configuration(const struct options *o, const struct identity *self)
 {
-    for (unsigned i = 0; i < expected->count && members->count < RAFT_MEMBERS_MAX; i++) {
-        struct member *m = &members->list[members->count++];
+    struct members all = {.count = 1};
+    struct member *m = all.list;
+    struct view rest = view_of_text(o->profile == PROFILE_RAFTEXAMPLE ? o->cluster : "");
 
-        *m = expected->list[i];
-        m->id = (clock_random() >> 11) | 1;
-        m->role = RAFT_LEARNER;
-        m->created_ns = clock_wall_ns();
+    *m = (struct member){.id = self->id, .role = RAFT_VOTER, .profile = o->profile, .created_ns = clock_wall_ns()};
+    memcpy(m->name, self->name, sizeof m->name);
+    memcpy(m->client, o->client, sizeof m->client);
+    memcpy(m->peer, o->peer, sizeof m->peer);
+    text_cut(&rest, ','); /* only the first of the list bootstraps */
+    while (rest.size > 0 && all.count < RAFT_MEMBERS_MAX) {
+        m = &all.list[all.count++];
+        *m = (struct member){.id = (clock_random() >> 11) | 1, .role = RAFT_LEARNER, .created_ns = clock_wall_ns()};
+        snprintf(m->name, sizeof m->name, "%u", all.count);
+        CHECK(text_copy(m->peer, sizeof m->peer, text_cut(&rest, ',')) == 0);
     }
+    return members_entry(&all);
 }
 
-int node_bootstrap(struct datadir *d, const char *client, const char *peer, enum profile profile,
-                   const struct members *expected, struct why *why)
+int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
 {
     struct identity identity = *datadir_identity(d);
-    struct members members = {.count = 1};
-    struct member *self = &members.list[0];
     struct log_store *log = NULL;
     struct entry *first[2];
     int err = log_store_open(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
 
     if (err != 0)
         return err;
-    self->id = identity.id;
-    self->role = RAFT_VOTER;
-    memcpy(self->name, identity.name, sizeof self->name);
-    snprintf(self->client, sizeof self->client, "%s", client);
-    snprintf(self->peer, sizeof self->peer, "%s", peer);
-    self->profile = profile;
-    self->created_ns = clock_wall_ns();
-    if (expected != NULL)
-        expect(&members, expected);
-    first[0] = members_entry(&members);
+    first[0] = first_configuration(o, &identity);
     first[1] = command_entry(&(struct command){.op = COMMAND_FORMAT, .expected = KV_STORE_FORMAT});
     entry_stamp(first[0], (struct raft_pos){1, 1});
     entry_stamp(first[1], (struct raft_pos){2, 1});
@@ -410,14 +368,14 @@ int node_bootstrap(struct datadir *d, const char *client, const char *peer, enum
 
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why)
 {
-    struct identity identity = *datadir_identity(n->options.datadir);
+    struct identity identity = *datadir_identity(n->datadir);
     struct shared *s = NULL;
     int err = 0;
 
     identity.cluster = cluster;
     identity.joined = index;
     identity.removed = false;
-    err = datadir_save(n->options.datadir, &identity, why);
+    err = datadir_save(n->datadir, &identity, why);
     if (err != 0)
         return err;
     s = node_lock(n);
@@ -442,31 +400,22 @@ void node_set_secret(struct node *n, const struct secret *secret)
 {
     struct shared *s = node_lock(n);
 
-    CHECK(n->options.secret.count > 0);
+    CHECK(s->self.secret.count > 0);
     s->self.secret = *secret;
-    node_unlock(n, &s);
-}
-
-int node_check_files(struct node *n, struct why *why)
-{
-    return datadir_check_files(n->options.datadir, kv_store_is_replaced(n->kv), why);
-}
-
-void node_fail(struct node *n, int err, const struct why *why)
-{
-    struct shared *s = node_lock(n);
-
-    shared_fail(s, err, why->text);
-    s->lifecycle.failure_why = *why; /* of two simultaneous failures, this one is the cause */
     node_unlock(n, &s);
 }
 
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation)
 {
+    int err = datadir_check_files(n->datadir, kv_store_is_replaced(n->kv), failure);
     struct shared *s = node_lock(n);
     enum node_news news = NODE_NOTHING;
 
     n->main_told = false;
+    if (err != 0) {
+        shared_fail(s, err, failure->text);
+        s->lifecycle.failure_why = *failure; /* of two simultaneous failures, this is the cause */
+    }
     if (s->lifecycle.failure != 0) {
         *failure = s->lifecycle.failure_why;
         news = NODE_FAILED;

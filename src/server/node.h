@@ -14,7 +14,7 @@
 #include "base/err.h"
 #include "base/eventcount.h"
 #include "base/notifier.h"
-#include "base/text.h"
+#include "base/options.h"
 #include "server/service/service.h"
 #include "server/state/shared.h"
 #include "server/task.h"
@@ -62,31 +62,9 @@ struct receiver {
     pthread_t thread;
 };
 
-struct node_options {
-    struct datadir *datadir;                     /* open; identity has an id and a name */
-    char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
-    enum profile profile;                        /* spoken at `client` */
-    bool tls;                                    /* `client` speaks TLS alone */
-    /* HOST:PORT[,...]: where other members may be found; NULL: none. */
-    const char *seeds;
-    /* The list of -cluster, for its other servers; NULL: none. */
-    const char *forming;
-    char bind[256];
-    uint16_t peer_port;
-    raft_time election_ms, heartbeat_ms;
-    uint64_t max_db_size;
-    uint64_t max_value_size; /* with less space than that the member is full, and
-                                              * hands over leadership */
-    /* Beyond that, the older half of the log is compacted. */
-    uint64_t log_max_entries, log_max_bytes;
-    const char *record; /* the recording of the core's inputs; NULL: none */
-    uint64_t record_size;
-    unsigned readers;     /* concurrent views of the store: one for each HTTP thread, and some */
-    struct secret secret; /* count 0: none; node_set_secret changes it */
-};
-
 struct node {
-    struct node_options options; /* constant */
+    struct options options; /* constant */
+    struct datadir *datadir;
     struct log_store *log;
     struct kv_store *kv;
     uint64_t started_ms;
@@ -122,10 +100,11 @@ struct node {
  * of this member, an invitation. */
 #define NODE_SIGNAL SIGUSR1
 
-/* Opens the stores of options->datadir, recovers the member, listens for peers and starts all
- * threads (with all signals blocked). A DATADIR without a cluster gives a member in PHASE_JOINING.
- * Errors have *why. */
-int node_open(const struct node_options *options, struct node **out, struct why *why);
+/* Opens the stores of `d`, whose identity has an id and a name, recovers the member, listens for
+ * peers and starts all threads. A DATADIR without a cluster gives a member in PHASE_JOINING. The
+ * strings of *o must last until node_close. secret->count 0: none. Errors have *why. */
+int node_open(const struct options *o, struct datadir *d, const struct secret *secret, struct node **out,
+              struct why *why);
 /* If this member is the only voter: returns once it leads and serves clients, or after timeout_ms.
  * Else returns at once, since an election takes other members. */
 void node_await_own_leadership(struct node *n, unsigned timeout_ms);
@@ -140,10 +119,9 @@ void node_drain(struct node *n, unsigned timeout_ms);
 void node_close(struct node *n);
 
 /* Writes the first entries of a new cluster into the empty stores of `d`, and then its identity:
- * after a crash in between there is no cluster. Its members are this server and the `expected`
- * ones (NULL: none), given by name and peer address, which are learners until they join. */
-int node_bootstrap(struct datadir *d, const char *client, const char *peer, enum profile profile,
-                   const struct members *expected, struct why *why);
+ * after a crash in between there is no cluster. Its members are this server and, in the profile
+ * raftexample, the others of --cluster, which are learners until they join. */
+int node_bootstrap(const struct options *o, struct datadir *d, struct why *why);
 /* Cluster `cluster` accepted this server with configuration entry `index`: saves that, then
  * connects to its members. */
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why);
@@ -153,14 +131,8 @@ int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *
 void node_set_secret(struct node *n, const struct secret *secret);
 struct secret node_secret(struct node *n);
 
-/* The member cannot go on, for a reason that its threads do not see: it acknowledges nothing more,
- * and node_news returns this reason. */
-void node_fail(struct node *n, int err, const struct why *why);
-
-/* Whether the member's files are still there (datadir_check_files); by the thread that called
- * node_open. */
-int node_check_files(struct node *n, struct why *why);
-
+/* For the thread that called node_open, also several times a second: a member whose files are gone
+ * (datadir_check_files) fails here, and acknowledges nothing more. */
 enum node_news { NODE_NOTHING, NODE_FAILED, NODE_REMOVED, NODE_INVITED };
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation);
 

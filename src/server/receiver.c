@@ -156,7 +156,7 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         link_refuse(r->link, &refusal, timeout_ms);
     if (err != SNAPSHOT_WRITE)
         return err;
-    err = incoming_write(datadir_path(r->node->options.datadir, DATADIR_INCOMING), &chunk);
+    err = incoming_write(datadir_path(r->node->datadir, DATADIR_INCOMING), &chunk);
     s = node_lock(r->node);
     snapshot_wrote(s, &chunk, err);
     node_unlock(r->node, &s);
@@ -166,7 +166,7 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
 /* Serves a connection without the lock, and returns why it has ended. */
 static int serve(struct receiver *r, const struct pending_connection *c)
 {
-    const struct node_options *o = &r->node->options;
+    const struct options *o = &r->node->options;
     int timeout_ms = (int)o->election_ms, idle_ms = 0, err;
     struct incoming *in = NULL;
 

@@ -160,33 +160,34 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     return 0;
 }
 
-int shared_recover(struct shared *s, const struct shared_start *start, struct log_store *log, struct kv_store *kv,
-                   raft_time now, struct why *why)
+int shared_recover(struct shared *s, const struct options *o, const struct identity *self, uint64_t seed,
+                   struct log_store *log, struct kv_store *kv, raft_time now, struct why *why)
 {
     struct kv_position *position = xmalloc(sizeof *position);
     int err = 0;
 
     memset(s, 0, sizeof *s);
-    s->self.id = start->self;
-    snprintf(s->self.name, sizeof s->self.name, "%s", start->name);
-    snprintf(s->self.client, sizeof s->self.client, "%s", start->client);
-    snprintf(s->self.peer, sizeof s->self.peer, "%s", start->peer);
-    s->self.profile = start->profile;
-    s->self.about = (struct about){.version = PACKAGE_VERSION, .store_format = KV_STORE_FORMAT, .tls = start->tls};
-    s->self.cluster = start->cluster;
-    s->self.joined = start->joined;
-    s->lifecycle.wall_ns = start->wall_ns;
+    s->self.id = self->id;
+    snprintf(s->self.name, sizeof s->self.name, "%s", self->name);
+    snprintf(s->self.client, sizeof s->self.client, "%s", o->client);
+    snprintf(s->self.peer, sizeof s->self.peer, "%s", o->peer);
+    s->self.profile = o->profile;
+    s->self.about =
+        (struct about){.version = PACKAGE_VERSION, .store_format = KV_STORE_FORMAT, .tls = o->tls_cert != NULL};
+    s->self.cluster = self->cluster;
+    s->self.joined = self->joined;
+    s->address.seeds = o->join;
     s->leader.heard_at = now;
-    s->log.max_entries = start->log_max_entries;
-    s->log.max_bytes = start->log_max_bytes;
+    s->log.max_entries = o->log_max_entries;
+    s->log.max_bytes = o->log_max_size;
     s->space.for_log = UINT64_MAX; /* until the snapshotter has looked */
-    s->space.largest = start->largest;
-    s->snapshot.answer_ms = 2 * start->election_ms;
+    s->space.largest = o->max_value_size + COMMAND_KEY_MAX;
+    s->snapshot.answer_ms = 2 * o->election_ms;
     s->snapshot.chunk_size = CHUNK_BYTES_MAX;
     s->report_ms = REPORT_MS;
     s->scrub_ms = SCRUB_MS;
-    s->lifecycle.phase = start->cluster == 0 ? PHASE_JOINING : PHASE_SERVING;
-    s->raft = raft_new(start->self, start->seed, start->election_ms, start->heartbeat_ms);
+    s->lifecycle.phase = self->cluster == 0 ? PHASE_JOINING : PHASE_SERVING;
+    s->raft = raft_new(self->id, seed, o->election_ms, o->heartbeat_ms);
     err = restore(s, log, kv, position, now, why);
     free(position);
     if (err != 0)

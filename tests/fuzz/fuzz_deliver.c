@@ -105,20 +105,16 @@ static bool members_can_be(struct members *m)
 static void start(void)
 {
     struct task_context context = {.log = &w.log, .kv = &w.kv, .election_ms = ELECTION_MS, .dump_path = "dump"};
-    const struct shared_start start = {.self = SELF,
-                                       .name = "n1",
-                                       .client = "h:2",
-                                       .peer = "h:2",
-                                       .cluster = CLUSTER,
-                                       .joined = 1,
-                                       .seed = choose_byte(&w.in),
-                                       .election_ms = ELECTION_MS,
-                                       .heartbeat_ms = HEARTBEAT_MS,
-                                       .log_max_entries = 16,
-                                       .log_max_bytes = UINT64_MAX};
+    struct identity self = {.id = SELF, .name = "n1", .cluster = CLUSTER, .joined = 1};
+    struct options options = {.client = "h:2",
+                              .peer = "h:2",
+                              .election_ms = ELECTION_MS,
+                              .heartbeat_ms = HEARTBEAT_MS,
+                              .log_max_entries = 16,
+                              .log_max_size = UINT64_MAX};
     struct why why;
 
-    CHECK(shared_recover(&w.s, &start, &w.log, &w.kv, w.now, &why) == 0);
+    CHECK(shared_recover(&w.s, &options, &self, choose_byte(&w.in), &w.log, &w.kv, w.now, &why) == 0);
     for (unsigned i = 0; i < TASKS; i++) {
         static const struct task_ops *const first[] = {&timer_ops, &writer_ops, &applier_ops, &snapshotter_ops};
 

@@ -50,8 +50,8 @@ static void check_taken(const struct options *o)
     CHECK(o->port <= UINT16_MAX);
     CHECK(o->peer_port <= UINT16_MAX);
     CHECK(o->admin_port <= UINT16_MAX);
-    CHECK(options_log_level(o) <= LOG_LEVEL_TRACE);
-    CHECK(options_log_format(o) <= LOG_FORMAT_JSON);
+    CHECK(o->log_level <= LOG_LEVEL_TRACE);
+    CHECK(o->log_format <= LOG_FORMAT_JSON);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

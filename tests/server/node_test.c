@@ -57,8 +57,7 @@ void open_node(struct server *s)
 {
     struct why why = {""};
 
-    s->options.datadir = s->datadir;
-    ck_assert_msg(node_open(&s->options, &s->node, &why) == 0, "%s", why.text);
+    ck_assert_msg(node_open(&s->options, s->datadir, &s->secret, &s->node, &why) == 0, "%s", why.text);
 }
 
 struct server *new_server(unsigned i)
@@ -71,16 +70,15 @@ struct server *new_server(unsigned i)
     memcpy(identity.name, s->name, sizeof identity.name);
     ck_assert_int_eq(datadir_open(temp_path(s->name), "test", &s->datadir, &why), 0);
     ck_assert_int_eq(datadir_save(s->datadir, &identity, &why), 0);
-    s->options = (struct node_options){.peer_port = free_port(),
-                                       .election_ms = ELECTION_MS,
-                                       .heartbeat_ms = HEARTBEAT_MS,
-                                       /* So the peer port serves members by itself. */
-                                       .profile = PROFILE_BALSA,
-                                       .max_db_size = 64u << 20,
-                                       .log_max_entries = 200000,
-                                       .log_max_bytes = 64u << 20,
-                                       .readers = 16,
-                                       .bind = "127.0.0.1"};
+    s->options = (struct options){.peer_port = free_port(),
+                                  .election_ms = ELECTION_MS,
+                                  .heartbeat_ms = HEARTBEAT_MS,
+                                  /* So the peer port serves members by itself. */
+                                  .profile = PROFILE_BALSA,
+                                  .max_db_size = 64u << 20,
+                                  .log_max_entries = 200000,
+                                  .log_max_size = 64u << 20,
+                                  .listen = "127.0.0.1"};
     snprintf(s->options.peer, ADDRESS_MAX, "127.0.0.1:%u", (unsigned)s->options.peer_port);
     snprintf(s->options.client, ADDRESS_MAX, "127.0.0.1:%u", 1001 + i); /* not used */
     return s;
@@ -90,7 +88,7 @@ void bootstrap(struct server *s)
 {
     struct why why = {""};
 
-    ck_assert_int_eq(node_bootstrap(s->datadir, s->options.client, s->options.peer, s->options.profile, NULL, &why), 0);
+    ck_assert_int_eq(node_bootstrap(&s->options, s->datadir, &why), 0);
     open_node(s);
 }
 

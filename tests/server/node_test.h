@@ -21,7 +21,8 @@ struct server {
     struct datadir *datadir;
     struct node *node;
     char name[MEMBER_NAME_MAX];
-    struct node_options options;
+    struct options options;
+    struct secret secret;
 };
 
 extern struct server servers[3];

@@ -41,19 +41,13 @@ static void open_stores(struct test_member *m)
 
 static void open_shared(struct test_member *m)
 {
-    struct shared_start start = {
-        .self = m->self,
-        .name = "n",
-        .client = "127.0.0.1:1001",
-        .peer = "127.0.0.1:1",
-        .cluster = CLUSTER,
-        .joined = 1,
-        .seed = m->self,
-        .election_ms = ELECTION_MS,
-        .heartbeat_ms = HEARTBEAT_MS,
-        .log_max_entries = UINT64_MAX,
-        .log_max_bytes = UINT64_MAX,
-    };
+    struct identity self = {.id = m->self, .name = "n", .cluster = CLUSTER, .joined = 1};
+    struct options options = {.client = "127.0.0.1:1001",
+                              .peer = "127.0.0.1:1",
+                              .election_ms = ELECTION_MS,
+                              .heartbeat_ms = HEARTBEAT_MS,
+                              .log_max_entries = UINT64_MAX,
+                              .log_max_size = UINT64_MAX};
     static const atomic_bool never;
     struct task_context context = {.log = m->log,
                                    .cancel = &never,
@@ -64,7 +58,7 @@ static void open_shared(struct test_member *m)
                                    .incoming_path = m->incoming};
     struct why why = {""};
 
-    ck_assert_int_eq(shared_recover(&m->s, &start, m->log, m->kv, m->now, &why), 0);
+    ck_assert_int_eq(shared_recover(&m->s, &options, &self, m->self, m->log, m->kv, m->now, &why), 0);
     m->timer = timer_ops.job_new(&context);
     m->writer = writer_ops.job_new(&context);
     m->applier = applier_ops.job_new(&context);

@@ -494,10 +494,9 @@ START_TEST(a_taken_port_is_refused)
 
     begin_test();
     s = new_server(0);
-    ck_assert_int_eq(node_bootstrap(s->datadir, s->options.client, s->options.peer, s->options.profile, NULL, &why), 0);
+    ck_assert_int_eq(node_bootstrap(&s->options, s->datadir, &why), 0);
     ck_assert_int_eq(socket_listen("127.0.0.1", s->options.peer_port, &fd, &why), 0);
-    s->options.datadir = s->datadir;
-    ck_assert_int_eq(node_open(&s->options, &s->node, &why), ERR_IN_USE);
+    ck_assert_int_eq(node_open(&s->options, s->datadir, &s->secret, &s->node, &why), ERR_IN_USE);
     ck_assert_ptr_null(s->node);
     socket_close(fd);
     open_node(s);

@@ -20,7 +20,7 @@ START_TEST(an_interrupted_bootstrap_is_none)
     begin_test();
     s = new_server(0);
     fresh = *datadir_identity(s->datadir);
-    ck_assert_int_eq(node_bootstrap(s->datadir, s->options.client, s->options.peer, s->options.profile, NULL, &why), 0);
+    ck_assert_int_eq(node_bootstrap(&s->options, s->datadir, &why), 0);
     /* as if the identity had not been written */
     ck_assert_int_eq(datadir_save(s->datadir, &fresh, &why), 0);
     ck_assert_uint_eq(datadir_identity(s->datadir)->joined, 0);
@@ -310,7 +310,7 @@ START_TEST(a_server_with_another_secret_is_made_no_member)
     struct service_member_change change = {.id = 102, .name = "s1"};
 
     begin_test();
-    new_server(0)->options.secret.count = 1;
+    new_server(0)->secret.count = 1;
     bootstrap(&servers[0]);
     set_until_accepted(&servers[0], "k", "v");
     open_node(new_server(1));
@@ -331,7 +331,7 @@ START_TEST(members_tell_each_other_about_themselves)
     uint64_t until = clock_now_ms() + TIMEOUT_MS;
 
     begin_test();
-    new_server(0)->options.tls = true;
+    new_server(0)->options.tls_cert = "certificate";
     bootstrap(&servers[0]);
     set_until_accepted(&servers[0], "k", "v");
     new_server(1);

@@ -189,22 +189,19 @@ static enum start_result check_hard_state(const struct raft_status *status, cons
 
 static enum start_result check_member(struct log_store *log, struct kv_store *kv, struct why *why)
 {
-    struct shared_start start = {.self = 1,
-                                 .name = "n",
-                                 .client = "127.0.0.1:1001",
-                                 .peer = "127.0.0.1:1",
-                                 .cluster = CLUSTER,
-                                 .joined = 1,
-                                 .election_ms = ELECTION_MS,
-                                 .heartbeat_ms = HEARTBEAT_MS,
-                                 .log_max_entries = UINT64_MAX,
-                                 .log_max_bytes = UINT64_MAX};
+    struct identity self = {.id = 1, .name = "n", .cluster = CLUSTER, .joined = 1};
+    struct options options = {.client = "127.0.0.1:1001",
+                              .peer = "127.0.0.1:1",
+                              .election_ms = ELECTION_MS,
+                              .heartbeat_ms = HEARTBEAT_MS,
+                              .log_max_entries = UINT64_MAX,
+                              .log_max_size = UINT64_MAX};
     struct shared *s = calloc(1, sizeof *s);
     enum start_result result = REFUSED;
     struct kv_position position;
     struct raft_status status;
     struct log_state state;
-    int err = shared_recover(s, &start, log, kv, 1000, why);
+    int err = shared_recover(s, &options, &self, 0, log, kv, 1000, why);
 
     if (err == 0)
         err = kv_store_position(kv, &position);

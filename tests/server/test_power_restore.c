@@ -25,16 +25,13 @@ static raft_index position;
 
 static void is_whole(struct datadir *d)
 {
-    struct shared_start start = {.self = datadir_identity(d)->id,
-                                 .name = datadir_identity(d)->name,
-                                 .client = "127.0.0.1:1001",
-                                 .peer = "127.0.0.1:1",
-                                 .cluster = datadir_identity(d)->cluster,
-                                 .joined = datadir_identity(d)->joined,
-                                 .election_ms = ELECTION_MS,
-                                 .heartbeat_ms = HEARTBEAT_MS,
-                                 .log_max_entries = UINT64_MAX,
-                                 .log_max_bytes = UINT64_MAX};
+    struct identity self = *datadir_identity(d);
+    struct options options = {.client = "127.0.0.1:1001",
+                              .peer = "127.0.0.1:1",
+                              .election_ms = ELECTION_MS,
+                              .heartbeat_ms = HEARTBEAT_MS,
+                              .log_max_entries = UINT64_MAX,
+                              .log_max_size = UINT64_MAX};
     struct shared *s = calloc(1, sizeof *s);
     struct log_store *log = NULL;
     struct kv_store *kv = NULL;
@@ -44,7 +41,7 @@ static void is_whole(struct datadir *d)
     ck_assert_msg(datadir_check_log(d, &why) == 0, "%s", why.text);
     ck_assert_msg(log_store_open(datadir_path(d, DATADIR_LOG), MAP_MAX, &log, &why) == 0, "%s", why.text);
     ck_assert_msg(kv_store_open(datadir_path(d, DATADIR_KV), MAP_MAX, 8, &kv, &why) == 0, "%s", why.text);
-    ck_assert_msg(shared_recover(s, &start, log, kv, 1000, &why) == 0, "%s", why.text);
+    ck_assert_msg(shared_recover(s, &options, &self, 0, log, kv, 1000, &why) == 0, "%s", why.text);
     ck_assert_uint_eq(s->store.committed, position + 1000000000000);
     ck_assert_int_eq(kv_store_stats(kv, &stats), 0);
     ck_assert_uint_eq(stats.keys, 100);

@@ -749,14 +749,8 @@ END_TEST
 
 START_TEST(stores_of_two_members_are_refused)
 {
-    struct shared_start start = {.self = 1,
-                                 .name = "n",
-                                 .client = "a:1",
-                                 .peer = "a:2",
-                                 .cluster = CLUSTER,
-                                 .joined = 1,
-                                 .election_ms = ELECTION_MS,
-                                 .heartbeat_ms = HEARTBEAT_MS};
+    struct identity self = {.id = 1, .name = "n", .cluster = CLUSTER, .joined = 1};
+    struct options options = {.client = "a:1", .peer = "a:2", .election_ms = ELECTION_MS, .heartbeat_ms = HEARTBEAT_MS};
     struct log_store *log = NULL;
     struct shared s;
     struct why why = {""};
@@ -765,7 +759,7 @@ START_TEST(stores_of_two_members_are_refused)
     make_leader(&m);
     ck_assert_int_eq(log_store_open(temp_path("other"), 1u << 20, &log, &why), 0);
 
-    ck_assert_int_eq(shared_recover(&s, &start, log, m.kv, m.now, &why), ERR_CORRUPT);
+    ck_assert_int_eq(shared_recover(&s, &options, &self, 0, log, m.kv, m.now, &why), ERR_CORRUPT);
 
     ck_assert_ptr_nonnull(strstr(why.text, "log and store are not of one server"));
     ck_assert_ptr_null(s.raft);

@@ -404,25 +404,21 @@ void machine_start(struct machine *m)
 {
     struct world *w = m->world;
     struct why why = {""};
-    struct shared_start start = {
-        .self = m->id,
-        .name = m->name,
-        .client = m->client,
-        .peer = m->peer,
-        .cluster = SIM_CLUSTER,
-        .joined = m->joined,
-        /* independent of the order of events, so that transcripts stay the same */
-        .seed = sim_mix(w->config.seed, m->generation * 64 + m->slot),
-        .election_ms = w->config.election_ms,
-        .heartbeat_ms = w->config.heartbeat_ms,
-        .log_max_entries = w->config.log_max != 0 ? w->config.log_max : UINT64_MAX,
-        .log_max_bytes = w->config.log_bytes,
-    };
+    struct identity self = {.id = m->id, .cluster = SIM_CLUSTER, .joined = m->joined};
+    struct options options = {.election_ms = w->config.election_ms,
+                              .heartbeat_ms = w->config.heartbeat_ms,
+                              .log_max_entries = w->config.log_max != 0 ? w->config.log_max : UINT64_MAX,
+                              .log_max_size = w->config.log_bytes};
+    /* independent of the order of events, so that transcripts stay the same */
+    uint64_t seed = sim_mix(w->config.seed, m->generation * 64 + m->slot);
     int err = 0;
 
     m->killed = false;
     disk_files_start(m);
-    err = shared_recover(&m->shared, &start, &m->log, &m->kv, machine_ms(m), &why);
+    memcpy(self.name, m->name, sizeof self.name);
+    memcpy(options.client, m->client, sizeof options.client);
+    memcpy(options.peer, m->peer, sizeof options.peer);
+    err = shared_recover(&m->shared, &options, &self, seed, &m->log, &m->kv, machine_ms(m), &why);
     if (err == 0)
         incoming_recover(&m->shared, SIM_INCOMING);
     /* the disk failed during the start: the process ends with status 1, and is started again */

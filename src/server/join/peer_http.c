@@ -167,8 +167,8 @@ void peer_http_serve(struct node *n, int fd, struct socket_wait w)
             err = 0; /* the first line is enough for that */
     }
     if (err == 0 && redirects) {
-        snprintf(header, sizeof header, "Location: http%s://%s%.*s", n->options.tls ? "s" : "", n->options.client,
-                 (int)q.target.size, (const char *)q.target.data);
+        snprintf(header, sizeof header, "Location: http%s://%s%.*s", n->options.tls_cert != NULL ? "s" : "",
+                 n->options.client, (int)q.target.size, (const char *)q.target.data);
         a = (struct answer){307, "this port is for members; clients are sent to the one that Location names"};
     } else if (err == 0 && is_trusted(n, &q, body)) {
         value = do_request(n, &q, body, &result);

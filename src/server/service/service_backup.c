@@ -58,7 +58,7 @@ void service_backup_open(struct node *n, enum service_consistency c, unsigned de
     }
     b = xcalloc(1, sizeof *b);
     b->node = n;
-    b->file = dump_file_new(datadir_path(n->options.datadir, DATADIR_SCRATCH));
+    b->file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
     b->reader = dump_reader_new(b->file);
     service_get(n, view_of_text(""), c, deadline_ms, NULL, r);
     if (r->code == SERVICE_OK)

@@ -86,7 +86,7 @@ void service_upload_open(struct node *n, struct service_upload **out, struct ser
             return;
     u = xcalloc(1, sizeof *u);
     u->node = n;
-    u->file = dump_file_new(datadir_path(n->options.datadir, DATADIR_SCRATCH));
+    u->file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
     u->writer = dump_writer_new(u->file, &n->leaving);
     dump_writer_header(u->writer, &header); /* it reaches the file only with pairs or the end */
     err = dump_file_create_nameless(u->file);

@@ -1,0 +1,53 @@
+/* options.h -- the options of a server, as cmd/options.h finds them; raftd(8) explains each. */
+#ifndef BASE_OPTIONS_H
+#define BASE_OPTIONS_H
+
+#include "base/logger.h"
+#include "base/profile.h"
+#include "base/text.h"
+
+#define OPTIONS_JOIN_MAX (16 * (ADDRESS_MAX + 16)) /* for the largest cluster, with the NUL */
+
+struct options {
+    enum profile profile;
+    uint64_t port, peer_port;
+    uint64_t admin_port; /* 0: none */
+    const char *host;
+    const char *bind;        /* NULL: loopback if `host` is a loopback name, else every address */
+    const char *client_bind; /* the client port's address; "": every address; NULL: as `bind` */
+    const char *join;        /* HOST:PORT[,...]; NULL: do not join */
+    uint64_t join_timeout_ms;
+    bool learner;
+    const char *name; /* NULL: the name in DATADIR, or a generated one */
+    uint64_t heartbeat_ms, election_ms;
+    uint64_t max_value_size, max_db_size;
+    uint64_t log_max_entries, log_max_size;
+    const char *record; /* NULL: no recording */
+    uint64_t record_size;
+    const char *secret;                      /* path of the file; NULL: none */
+    const char *tls_cert, *tls_key, *tls_ca; /* paths; NULL: none, in tls_cert, the system's */
+    uint64_t threads, idle_timeout_ms;
+    bool verbose, debug, trace;
+    const char *log_format_name;
+    bool version, help, check;
+    const char *datadir;
+    /* With -cluster `join` has all members but this one. raftexample: in the given order, and `id`
+     * is this member's position. raftd: sorted, and the first one bootstraps the cluster. */
+    uint64_t id, cluster_size;
+    const char *cluster; /* raftd: normalised and sorted */
+    bool joins;
+    /* shaj13 */
+    const char *raft_address, *api_address;
+    char unknown_variables[400]; /* ignored variables that begin with RAFTD_ */
+    /* These follow from the others. */
+    char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
+    const char *listen;                          /* `bind`, or its default */
+    bool rejoins;                                /* a member that was removed joins anew */
+    const char *forming;                         /* `cluster` in the profile raftd, else NULL */
+    enum log_level log_level;
+    enum log_format log_format;
+    /* Buffers for the strings above. */
+    char targets[OPTIONS_JOIN_MAX], list[OPTIONS_JOIN_MAX], own_host[256], own_client_bind[256], own_datadir[48];
+};
+
+#endif
