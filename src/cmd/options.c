@@ -8,7 +8,6 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "base/text.h"
 #include "wire/members.h"
 
 #define DATADIR_VARIABLE "RAFTD_DATADIR"
@@ -211,16 +210,6 @@ static int set(const struct option *o, struct options *out, const char *from, co
     return 0;
 }
 
-static void set_defaults(enum profile profile, struct options *out)
-{
-    *out = (struct options){.profile = profile};
-    for (const struct option *o = NULL; (o = option_next(profile, o)) != NULL;)
-        if (o->kind == KIND_TEXT)
-            *(const char **)(void *)((char *)out + o->offset) = o->default_text;
-        else if (o->kind != KIND_FLAG)
-            *(uint64_t *)(void *)((char *)out + o->offset) = o->default_value;
-}
-
 /* ---- the command line ---- */
 
 /* A cursor, and the option or operand that it has read last. */
@@ -367,12 +356,6 @@ static int read_environment(struct words line, struct options *out, struct why *
 
 /* ---- the profile ---- */
 
-/* Only the profile raftd takes DATADIR as an operand. */
-static bool names_datadir(enum profile p, struct words line)
-{
-    return command_line_has(p, line, NULL) || value_of(DATADIR_VARIABLE) != NULL;
-}
-
 static enum profile choose_profile(const char *program, struct words line)
 {
     const enum profile balsa = PROFILE_BALSA, etcd = PROFILE_RAFTEXAMPLE;
@@ -381,10 +364,13 @@ static enum profile choose_profile(const char *program, struct words line)
         return PROFILE_RAFTEXAMPLE;
     if (strcmp(program, "raft") == 0 || command_line_has(PROFILE_SHAJ13, line, "api"))
         return PROFILE_SHAJ13;
-    if (command_line_has(etcd, line, "cluster") && command_line_has(etcd, line, "port") && !names_datadir(etcd, line))
+    if (value_of(DATADIR_VARIABLE) != NULL)
+        return PROFILE_RAFTD; /* no other takes DATADIR so, or as an operand */
+    if (command_line_has(etcd, line, "cluster") && command_line_has(etcd, line, "port") &&
+        !command_line_has(etcd, line, NULL))
         return PROFILE_RAFTEXAMPLE;
     if ((value_of("HTTP_SERVER_PORT") != NULL || command_line_has(balsa, line, "http-server-port")) &&
-        !names_datadir(balsa, line))
+        !command_line_has(balsa, line, NULL))
         return PROFILE_BALSA;
     return PROFILE_RAFTD;
 }
@@ -395,7 +381,12 @@ int options_parse(int argc, char **argv, struct options *out, struct why *why)
     const struct words line = {.next = argv + 1, .end = argv + argc};
     int err = 0;
 
-    set_defaults(choose_profile(basename(argv[0]), line), out);
+    *out = (struct options){.profile = choose_profile(basename(argv[0]), line)};
+    for (const struct option *o = NULL; (o = option_next(out->profile, o)) != NULL;)
+        if (o->kind == KIND_TEXT)
+            memcpy((char *)out + o->offset, &o->default_text, sizeof o->default_text);
+        else if (o->kind != KIND_FLAG)
+            memcpy((char *)out + o->offset, &o->default_value, sizeof o->default_value);
     for (struct words w = line; err == 0 && next_word(out->profile, &w);) {
         if (!w.is_operand)
             err = read_option(&w, out, why);

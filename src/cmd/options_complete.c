@@ -14,12 +14,7 @@
 #define NO_TIMEOUT_MS         ((uint64_t)1 << 50) /* milliseconds */
 
 /* The option that sets the address at which other members reach this server. */
-static const char *host_option(const struct options *o)
-{
-    if (o->profile == PROFILE_RAFTEXAMPLE)
-        return "the URL of this member in --cluster";
-    return o->profile == PROFILE_SHAJ13 ? "-raft" : "-host";
-}
+static const char *const host_options[PROFILES] = {"-host", "the URL of this member in --cluster", "-raft", "-host"};
 
 /* A member on another machine that is given a loopback address would connect to itself. */
 static int check_host(const struct options *o, const char *option, const struct address *target, struct why *why)
@@ -30,7 +25,7 @@ static int check_host(const struct options *o, const char *option, const struct 
         why, ERR_INVALID,
         "%s is an address that only this machine can reach, but %s names %s: set %s to the name or address by "
         "which the others reach this server",
-        o->host, option, target->host, host_option(o));
+        o->host, option, target->host, host_options[o->profile]);
 }
 
 /* Reads the next address of a list: 1, or 0 at its end. Commas, blanks or both separate the
@@ -92,17 +87,9 @@ static int compare_texts(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-static char *own_address(const struct options *o, uint64_t port, char out[ADDRESS_MAX])
+static void own_address(const struct options *o, uint64_t port, char out[ADDRESS_MAX])
 {
     snprintf(out, ADDRESS_MAX, strchr(o->host, ':') != NULL ? "[%.255s]:%u" : "%.255s:%u", o->host, (unsigned)port);
-    return out;
-}
-
-/* Host names are case-insensitive. */
-static void fold(char *address)
-{
-    for (; *address != '\0'; address++)
-        *address = (char)tolower((unsigned char)*address);
 }
 
 /* Parses and sorts the list of -cluster into o->list. The other members go into o->targets: this
@@ -115,7 +102,7 @@ static int take_list(struct options *o, struct why *why)
     const char *at = o->cluster;
     int more;
 
-    fold(own_address(o, o->port, ours));
+    own_address(o, o->port, ours);
     while ((more = next_address(&at, "-cluster", CLIENT_PORT, &a, why)) > 0) {
         if (o->cluster_size == RAFT_MEMBERS_MAX)
             return why_set(why, ERR_INVALID, "-cluster names more than %d members, the limit", RAFT_MEMBERS_MAX);
@@ -123,7 +110,8 @@ static int take_list(struct options *o, struct why *why)
             return ERR_INVALID;
         scheme = a.tls ? "https://" : scheme;
         address_format(&a, all[o->cluster_size], ADDRESS_MAX);
-        fold(all[o->cluster_size++]);
+        for (char *c = all[o->cluster_size++]; *c != '\0'; c++) /* host names have no case */
+            *c = (char)tolower((unsigned char)*c);
     }
     if (more < 0)
         return more;
@@ -132,7 +120,7 @@ static int take_list(struct options *o, struct why *why)
         if (i > 0 && strcmp(all[i], all[i - 1]) == 0)
             return why_set(why, ERR_INVALID, "-cluster names %s twice", all[i]);
         (void)append(o->list, "", all[i]); /* it has room for the largest cluster */
-        if (strcmp(all[i], ours) == 0)
+        if (strcasecmp(all[i], ours) == 0)
             o->id = i + 1;
         else
             (void)append(o->targets, scheme, all[i]);
@@ -162,11 +150,11 @@ static int check_combinations(const struct options *o, struct why *why)
         return why_set(why, ERR_INVALID, "-log-format is text or json, not \"%s\"", o->log_format_name);
     if (strlen(o->host) >= sizeof a.host || address_parse(o->client, &a) != 0)
         return why_set(why, ERR_INVALID, "%s wants a name or an address without port and brackets, not \"%s\"",
-                       host_option(o), o->host);
+                       host_options[o->profile], o->host);
     if (strcmp(a.host, "0.0.0.0") == 0 || strcmp(a.host, "::") == 0)
         return why_set(why, ERR_INVALID,
                        "%s%s is no address by which others could reach this server: set %s to its name or address%s",
-                       o->profile == PROFILE_RAFTD ? "-host " : "", o->host, host_option(o),
+                       o->profile == PROFILE_RAFTD ? "-host " : "", o->host, host_options[o->profile],
                        o->profile == PROFILE_RAFTD ? "; -bind says where to listen" : "");
     return 0;
 }

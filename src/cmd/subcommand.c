@@ -22,26 +22,20 @@ static void print_help(const struct subcommand *c)
     printf("\nExit status: 0 success, 1 failure, 64 wrong usage. raftd(8) has the rest.\n");
 }
 
-static const struct suboption *find(const struct subcommand *c, const char *name, size_t size)
-{
-    for (const struct suboption *o = c->options; o->name != NULL; o++)
-        if (strlen(o->name) == size && strncmp(o->name, name, size) == 0)
-            return o;
-    return NULL;
-}
-
 /* Parses the option at argv[*i]. If its argument is the next word, *i moves there. */
 static int take_option(const struct subcommand *c, int argc, char **argv, int *i, struct why *why)
 {
     const char *name = argv[*i] + (argv[*i][1] == '-' ? 2 : 1);
     size_t size = strcspn(name, "=");
-    const struct suboption *o = find(c, name, size);
+    const struct suboption *o = c->options;
 
     if (strcmp(name, "help") == 0) {
         print_help(c);
         return EXIT_SUCCESS;
     }
-    if (o == NULL || (o->argument == NULL && name[size] == '='))
+    while (o->name != NULL && !view_equal(view_of_text(o->name), view_of(name, size)))
+        o++;
+    if (o->name == NULL || (o->argument == NULL && name[size] == '='))
         return why_set(why, SUBCOMMAND_USAGE, "unknown option %s; raftd %s -help lists them", argv[*i], c->name);
     if (o->argument == NULL)
         *o->flag = true;
@@ -113,23 +107,15 @@ static const struct {
      "raftd has no such command, and raftd -help lists what it has"},
 };
 
-static const char *find_instead(const char *word)
-{
-    char blanks[32];
-
-    if (snprintf(blanks, sizeof blanks, " %s ", word) >= (int)sizeof blanks || strchr(word, ' ') != NULL)
-        return NULL;
-    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
-        if (strstr(others[i].words, blanks) != NULL)
-            return others[i].instead;
-    return NULL;
-}
-
 int subcommand_check_datadir(const char *word, struct why *why)
 {
-    const char *instead = find_instead(word);
-    char identity[PATH_MAX], usage[48];
+    const char *instead = NULL;
+    char identity[PATH_MAX], usage[48], spaced[48]; /* longer than any word above */
 
+    snprintf(spaced, sizeof spaced, " %.40s ", word);
+    for (size_t i = 0; i < sizeof others / sizeof others[0] && instead == NULL; i++)
+        if (strchr(word, ' ') == NULL && strstr(others[i].words, spaced) != NULL)
+            instead = others[i].instead;
     for (size_t i = 0; i < sizeof own / sizeof own[0] && instead == NULL; i++) {
         if (text_is_almost(view_of_text(word), view_of_text(own[i]))) {
             snprintf(usage, sizeof usage, "raftd %s -help explains that command", own[i]);
