@@ -65,9 +65,9 @@ static int start_task(struct node *n, const struct task_ops *ops, unsigned which
     r->ops = ops;
     r->which = which;
     sem_init(&r->wake, 0, 0);
-    r->job = ops->job_new(&context);
+    r->job = task_job_new(ops, &context);
     if (thread_start(&r->thread, ops->name, task_run, r) != 0) {
-        ops->job_free(r->job);
+        task_job_free(ops, r->job);
         return ERR_NO_RESOURCES;
     }
     n->task_count++;
@@ -289,7 +289,7 @@ static void stop_threads(struct node *n)
     for (unsigned i = 0; i < n->task_count; i++)
         pthread_join(n->tasks[i].thread, NULL);
     for (unsigned i = 0; i < n->task_count; i++) {
-        n->tasks[i].ops->job_free(n->tasks[i].job);
+        task_job_free(n->tasks[i].ops, n->tasks[i].job);
         sem_destroy(&n->tasks[i].wake);
     }
 }

@@ -8,8 +8,9 @@
 #define SERVER_TASK_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
+#include <stdlib.h>
 
+#include "base/check.h"
 #include "raft/raft.h"
 
 struct shared;
@@ -30,9 +31,11 @@ struct task_context {
 
 struct task_ops {
     const char *name;
-    /* Make and free the job, the only memory of a task that lasts from one round to the next. */
-    void *(*job_new)(const struct task_context *c);
-    void (*job_free)(void *job);
+    /* The job is the only memory of a task that lasts from one round to the next. Its first member
+     * is a struct task_context, and the others begin as zero. `init` and `clear` may be NULL. */
+    size_t job_size;
+    void (*init)(void *job);
+    void (*clear)(void *job);
     /* When there is work: 0 now, RAFT_NEVER none. Reads only what the lock guards. */
     raft_time (*due)(const struct shared *s, unsigned which);
     void (*take)(struct shared *s, raft_time now, void *job);
@@ -46,14 +49,26 @@ struct task_ops {
     void (*interrupt)(void *job);
 };
 
-extern const struct task_ops timer_ops;        /* one */
-extern const struct task_ops writer_ops;       /* one */
-extern const struct task_ops checkpointer_ops; /* one */
-extern const struct task_ops applier_ops;      /* one */
-extern const struct task_ops decider_ops;      /* one */
-extern const struct task_ops expirer_ops;      /* one */
-extern const struct task_ops snapshotter_ops;  /* one */
-extern const struct task_ops scrubber_ops;     /* one */
+static inline void *task_job_new(const struct task_ops *ops, const struct task_context *c)
+{
+    struct task_context *job = xcalloc(1, ops->job_size);
+
+    *job = *c;
+    if (ops->init != NULL)
+        ops->init(job);
+    return job;
+}
+
+static inline void task_job_free(const struct task_ops *ops, void *job)
+{
+    if (ops->clear != NULL)
+        ops->clear(job);
+    free(job);
+}
+
+/* One of each. */
+extern const struct task_ops timer_ops, writer_ops, checkpointer_ops, applier_ops, decider_ops, expirer_ops,
+    snapshotter_ops, scrubber_ops;
 /* One, if there is something to record (recorder.h). */
 extern const struct task_ops recorder_ops;
 /* One for each slot of shared.peers; `which` is the slot. */

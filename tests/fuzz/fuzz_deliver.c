@@ -121,7 +121,7 @@ static void start(void)
         w.tasks[i].ops = i < 4 ? first[i] : &sender_ops;
         w.tasks[i].which = i < 4 ? 0 : i - 4;
         context.which = w.tasks[i].which;
-        w.tasks[i].job = w.tasks[i].ops->job_new(&context);
+        w.tasks[i].job = task_job_new(w.tasks[i].ops, &context);
         w.tasks[i].busy = false;
     }
 }
@@ -129,7 +129,7 @@ static void start(void)
 static void stop(void)
 {
     for (unsigned i = 0; i < TASKS; i++)
-        w.tasks[i].ops->job_free(w.tasks[i].job);
+        task_job_free(w.tasks[i].ops, w.tasks[i].job);
     shared_close(&w.s);
     w.kv.now = w.kv.committed;
     memset(w.links, 0, sizeof w.links);

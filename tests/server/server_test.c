@@ -59,14 +59,14 @@ static void open_shared(struct test_member *m)
     struct why why = {""};
 
     ck_assert_int_eq(shared_recover(&m->s, &options, &self, m->self, m->log, m->kv, m->now, &why), 0);
-    m->timer = timer_ops.job_new(&context);
-    m->writer = writer_ops.job_new(&context);
-    m->applier = applier_ops.job_new(&context);
-    m->snapshotter = snapshotter_ops.job_new(&context);
-    m->checkpointer = checkpointer_ops.job_new(&context);
-    m->scrubber = scrubber_ops.job_new(&context);
+    m->timer = task_job_new(&timer_ops, &context);
+    m->writer = task_job_new(&writer_ops, &context);
+    m->applier = task_job_new(&applier_ops, &context);
+    m->snapshotter = task_job_new(&snapshotter_ops, &context);
+    m->checkpointer = task_job_new(&checkpointer_ops, &context);
+    m->scrubber = task_job_new(&scrubber_ops, &context);
     for (context.which = 0; context.which < RAFT_MEMBERS_MAX; context.which++)
-        m->senders[context.which] = sender_ops.job_new(&context);
+        m->senders[context.which] = task_job_new(&sender_ops, &context);
 }
 
 static void init_member(struct test_member *m, raft_id self, unsigned count, uint16_t port)
@@ -107,16 +107,16 @@ void member_open_small(struct test_member *m, uint64_t log_max, uint64_t kv_max)
 
 void member_close(struct test_member *m)
 {
-    timer_ops.job_free(m->timer);
-    writer_ops.job_free(m->writer);
+    task_job_free(&timer_ops, m->timer);
+    task_job_free(&writer_ops, m->writer);
     if (m->s.store.applied != m->s.store.committed)
         ck_assert_int_eq(kv_store_commit(m->kv), 0);
-    applier_ops.job_free(m->applier);
-    snapshotter_ops.job_free(m->snapshotter);
-    checkpointer_ops.job_free(m->checkpointer);
-    scrubber_ops.job_free(m->scrubber);
+    task_job_free(&applier_ops, m->applier);
+    task_job_free(&snapshotter_ops, m->snapshotter);
+    task_job_free(&checkpointer_ops, m->checkpointer);
+    task_job_free(&scrubber_ops, m->scrubber);
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
-        sender_ops.job_free(m->senders[i]);
+        task_job_free(&sender_ops, m->senders[i]);
     shared_close(&m->s);
     kv_store_close(m->kv);
     log_store_close(m->log);

@@ -50,14 +50,14 @@ static bool renew(const struct record *r)
 static void begin(void)
 {
     lead_with_entries(&m, 0);
-    expirer = expirer_ops.job_new(&(struct task_context){.kv = m.kv});
+    expirer = task_job_new(&expirer_ops, &(struct task_context){.kv = m.kv});
     write_command((struct command){.op = COMMAND_FORMAT, .expected = 4});
     ck_assert(!expires_at(m.now));
 }
 
 static void end(void)
 {
-    expirer_ops.job_free(expirer);
+    task_job_free(&expirer_ops, expirer);
     member_destroy(&m);
 }
 

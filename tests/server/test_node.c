@@ -343,17 +343,6 @@ static struct {
     pthread_t helper, worker;
 } helped;
 
-static void *helped_job_new(const struct task_context *c)
-{
-    (void)c;
-    return &helped;
-}
-
-static void helped_job_free(void *job)
-{
-    (void)job;
-}
-
 static raft_time helped_due(const struct shared *s, unsigned which)
 {
     (void)s;
@@ -407,8 +396,6 @@ static void helped_done(struct shared *s, raft_time now, void *job)
 
 static const struct task_ops helped_ops = {
     .name = "helped",
-    .job_new = helped_job_new,
-    .job_free = helped_job_free,
     .due = helped_due,
     .take = helped_take,
     .work = helped_work,
@@ -424,7 +411,7 @@ static struct task *add_helped_task(struct node *n)
     memset(&helped, 0, sizeof helped);
     helped.node = n;
     helped.due = RAFT_NEVER;
-    *r = (struct task){.node = n, .ops = &helped_ops, .job = &helped};
+    *r = (struct task){.node = n, .ops = &helped_ops};
     sem_init(&r->wake, 0, 0);
     ck_assert_int_eq(thread_start(&r->thread, "helped", task_run, r), 0);
     n->task_count++;

@@ -500,7 +500,7 @@ static void seek(struct server *s, void *job, const char *seeds)
 START_TEST(members_that_all_moved_find_each_other)
 {
     const struct task_context context = {.election_ms = ELECTION_MS};
-    void *jobs[2] = {seeker_ops.job_new(&context), seeker_ops.job_new(&context)};
+    void *jobs[2] = {task_job_new(&seeker_ops, &context), task_job_new(&seeker_ops, &context)};
     uint64_t until = clock_now_ms() + TIMEOUT_MS;
     char seeds[2 * ADDRESS_MAX];
     struct identity fresh = {.id = 103, .name = "s2"};
@@ -527,7 +527,7 @@ START_TEST(members_that_all_moved_find_each_other)
     for (unsigned i = 0; i < 3; i++)
         close_server(&servers[i]);
     for (unsigned i = 0; i < 2; i++)
-        seeker_ops.job_free(jobs[i]);
+        task_job_free(&seeker_ops, jobs[i]);
     end_test();
 }
 END_TEST

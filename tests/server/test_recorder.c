@@ -47,7 +47,7 @@ static void record(uint64_t max_bytes)
     struct why why = {""};
 
     ck_assert_msg(recorder_open(&m.s, path, max_bytes, &why) == 0, "%s", why.text);
-    job = recorder_ops.job_new(NULL);
+    job = task_job_new(&recorder_ops, &(struct task_context){0});
 }
 
 static void begin(uint64_t max_bytes)
@@ -59,7 +59,7 @@ static void begin(uint64_t max_bytes)
 
 static void end_recording(void)
 {
-    recorder_ops.job_free(job);
+    task_job_free(&recorder_ops, job);
     recorder_close(&m.s);
 }
 

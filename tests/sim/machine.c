@@ -130,7 +130,7 @@ static void tasks_init(struct machine *m)
                                          : &sender_ops;
         r->which = i >= TASK_SENDER ? i - TASK_SENDER : 0;
         context.which = r->which;
-        r->job = r->ops->job_new(&context);
+        r->job = task_job_new(r->ops, &context);
         r->busy = false;
         r->run_at = SIM_NEVER;
         r->base = 0;
@@ -467,7 +467,7 @@ void machine_stop(struct machine *m, unsigned lost_transactions)
     trace(m->world, TRACE_STOP, m, lost_transactions, (uint64_t)-m->shared.lifecycle.failure,
           m->shared.lifecycle.removed, 0);
     for (unsigned i = 0; i < SIM_TASKS; i++)
-        m->tasks[i].ops->job_free(m->tasks[i].job);
+        task_job_free(m->tasks[i].ops, m->tasks[i].job);
     if (core_watch != NULL)
         core_watch->ends(m);
     shared_close(&m->shared);

@@ -266,20 +266,12 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
 /* ---- the seeker: finds members after all have moved ---- */
 
 struct seeker_job {
+    struct task_context c;
     struct view rest; /* of shared.address.seeds */
-    raft_time timeout_ms;
     struct address target;
     struct join_self found; /* the server there */
     bool told;              /* a seed that belongs to another cluster was logged */
 };
-
-static void *seeker_job_new(const struct task_context *c)
-{
-    struct seeker_job *j = xcalloc(1, sizeof *j);
-
-    j->timeout_ms = c->election_ms;
-    return j;
-}
 
 static raft_time seeker_due(const struct shared *s, unsigned which)
 {
@@ -312,7 +304,7 @@ static void seeker_work(void *job)
 {
     struct seeker_job *j = job;
 
-    join_identify(j->target, clock_now_ms() + j->timeout_ms, NULL, &j->found, NULL);
+    join_identify(j->target, clock_now_ms() + j->c.election_ms, NULL, &j->found, NULL);
 }
 
 static void seeker_done(struct shared *s, raft_time now, void *job)
@@ -343,8 +335,7 @@ static void seeker_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops seeker_ops = {
     .name = "seeker",
-    .job_new = seeker_job_new,
-    .job_free = free,
+    .job_size = sizeof(struct seeker_job),
     .due = seeker_due,
     .take = seeker_take,
     .work = seeker_work,

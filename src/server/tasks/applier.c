@@ -45,8 +45,7 @@ enum applier_step {
 };
 
 struct applier_job {
-    struct log_store *log;
-    struct kv_store *kv;
+    struct task_context c;
     enum applier_step step;
     bool again;             /* answered before: by the decider, or before a rollback */
     raft_index first, last; /* as requested; the entries applied end at first + count - 1 */
@@ -59,34 +58,20 @@ struct applier_job {
     bool commits_early;
     unsigned format; /* of the store, for the decider */
     raft_index store_readable;
-    const char *incoming_path;
     uint64_t cluster;
     struct raft_pos offered;     /* the position at which the snapshot was offered */
     struct kv_position position; /* of the loaded snapshot */
-    const atomic_bool *cancel;
-    const char *failed; /* what `err` is about */
-    bool of_log;        /* and it is about the log, not the store */
+    const char *failed;          /* what `err` is about */
+    bool of_log;                 /* and it is about the log, not the store */
     int err;
 };
 
-static void *applier_job_new(const struct task_context *c)
-{
-    struct applier_job *j = xcalloc(1, sizeof *j);
-
-    j->log = c->log;
-    j->kv = c->kv;
-    j->incoming_path = c->incoming_path;
-    j->cancel = c->cancel;
-    return j;
-}
-
-static void applier_job_free(void *job)
+static void applier_clear(void *job)
 {
     struct applier_job *j = job;
 
     tail_return(j->entries, &j->count);
     changes_unref(j->changes);
-    free(j);
 }
 
 static bool snapshot_has_come(const struct shared *s)
@@ -206,7 +191,7 @@ static int applier_check_file(const struct applier_job *j)
 {
     struct raft_pos pos = {0, 0};
     uint64_t cluster = 0;
-    int err = dump_file_peek(j->incoming_path, &cluster, &pos);
+    int err = dump_file_peek(j->c.incoming_path, &cluster, &pos);
 
     return err == 0 && (pos.index != j->offered.index || pos.term != j->offered.term) ? ERR_CORRUPT : err;
 }
@@ -215,26 +200,26 @@ static void applier_load(struct applier_job *j)
 {
     j->err = applier_check_file(j);
     if (j->err == 0)
-        j->err = kv_store_load(j->kv, j->cluster, j->incoming_path, j->cancel);
+        j->err = kv_store_load(j->c.kv, j->cluster, j->c.incoming_path, j->c.cancel);
     FAILPOINT("map-installed");
     if (j->err == 0)
-        j->err = kv_store_position(j->kv, &j->position);
+        j->err = kv_store_position(j->c.kv, &j->position);
     if (j->err != ERR_NO_SPACE && j->err != ERR_STOPPED)
         /* a file that stays is replaced by the next transfer or start */
-        (void)dump_file_remove(j->incoming_path);
+        (void)dump_file_remove(j->c.incoming_path);
 }
 
 static void applier_apply(struct applier_job *j)
 {
     if (j->count == 0) {
-        j->err = log_store_read(j->log, j->first, j->last, APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, j->entries, &j->count);
+        j->err = log_store_read(j->c.log, j->first, j->last, APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, j->entries, &j->count);
         if (j->err != 0) {
             j->failed = "a committed entry cannot be read from the log";
             j->of_log = true;
         }
     }
     if (j->err == 0)
-        j->err = kv_store_apply(j->kv, j->entries, j->count, j->results, j->hashes, &j->changes);
+        j->err = kv_store_apply(j->c.kv, j->entries, j->count, j->results, j->hashes, &j->changes);
 }
 
 static void applier_work(void *job)
@@ -249,18 +234,18 @@ static void applier_work(void *job)
         applier_apply(j);
         break;
     case APPLIER_COMMIT:
-        j->err = kv_store_commit(j->kv);
+        j->err = kv_store_commit(j->c.kv);
         break;
     case APPLIER_LOAD:
         applier_load(j);
         break;
     case APPLIER_DROP:
-        (void)dump_file_remove(j->incoming_path);
+        (void)dump_file_remove(j->c.incoming_path);
         break;
     }
-    j->store_bytes = kv_store_used(j->kv);
-    j->commits_early = kv_store_commits_early(j->kv);
-    j->store_readable = kv_store_readable(j->kv);
+    j->store_bytes = kv_store_used(j->c.kv);
+    j->commits_early = kv_store_commits_early(j->c.kv);
+    j->store_readable = kv_store_readable(j->c.kv);
 }
 
 /* A member that is missing from an applied configuration was removed [thesis 4.2.2]. */
@@ -425,8 +410,8 @@ static void applier_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops applier_ops = {
     .name = "applier",
-    .job_new = applier_job_new,
-    .job_free = applier_job_free,
+    .job_size = sizeof(struct applier_job),
+    .clear = applier_clear,
     .due = applier_due,
     .take = applier_take,
     .work = applier_work,
@@ -461,11 +446,11 @@ static void decider_work(void *job)
 {
     struct applier_job *j = job;
     unsigned decided =
-        j->count > 0 ? kv_store_decide(j->kv, j->format, j->entries, j->count, j->results, &j->changes) : 0;
+        j->count > 0 ? kv_store_decide(j->c.kv, j->format, j->entries, j->count, j->results, &j->changes) : 0;
 
     while (j->count > decided)
         entry_unref(j->entries[--j->count]);
-    j->store_readable = kv_store_readable(j->kv);
+    j->store_readable = kv_store_readable(j->c.kv);
 }
 
 static void decider_done(struct shared *s, raft_time now, void *job)
@@ -484,8 +469,8 @@ static void decider_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops decider_ops = {
     .name = "decider",
-    .job_new = applier_job_new,
-    .job_free = applier_job_free,
+    .job_size = sizeof(struct applier_job),
+    .clear = applier_clear,
     .due = decider_due,
     .take = decider_take,
     .work = decider_work,

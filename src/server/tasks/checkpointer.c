@@ -1,8 +1,5 @@
 /* checkpointer.c -- the task that moves the entries of the log's journal to LMDB in the background
  * (log_store.h). */
-#include <stdlib.h>
-
-#include "base/check.h"
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "store/log_store.h"
@@ -10,17 +7,9 @@
 #define NO_SPACE_RETRY_MS 1000
 
 struct checkpointer_job {
-    struct log_store *log;
+    struct task_context c;
     int err;
 };
-
-static void *checkpointer_job_new(const struct task_context *c)
-{
-    struct checkpointer_job *j = xcalloc(1, sizeof *j);
-
-    j->log = c->log;
-    return j;
-}
 
 static raft_time checkpointer_due(const struct shared *s, unsigned which)
 {
@@ -41,7 +30,7 @@ static void checkpointer_work(void *job)
 {
     struct checkpointer_job *j = job;
 
-    j->err = log_store_checkpoint(j->log);
+    j->err = log_store_checkpoint(j->c.log);
 }
 
 /* Without space the checkpoint is tried again. As long as the journal has space, clients are not
@@ -63,8 +52,7 @@ static void checkpointer_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops checkpointer_ops = {
     .name = "checkpointer",
-    .job_new = checkpointer_job_new,
-    .job_free = free,
+    .job_size = sizeof(struct checkpointer_job),
     .due = checkpointer_due,
     .take = checkpointer_take,
     .work = checkpointer_work,

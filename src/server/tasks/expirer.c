@@ -2,9 +2,6 @@
  * (state/clocks.h), and proposes the deletion of those whose time is over.
  *
  * It works in pieces, with one entry in flight, so that writes of clients come between them. */
-#include <stdlib.h>
-
-#include "base/check.h"
 #include "server/state/shared.h"
 #include "server/task.h"
 
@@ -12,7 +9,7 @@
 #define RETRY_MS 100
 
 struct expirer_job {
-    struct kv_store *kv;
+    struct task_context c;
     void **old_clocks;
     raft_index search;     /* clocks.search_at of the search under way */
     struct bytes from;     /* the key at which it goes on */
@@ -22,17 +19,15 @@ struct expirer_job {
     struct entry *entry;
 };
 
-static void *expirer_job_new(const struct task_context *c)
+static void expirer_init(void *job)
 {
-    struct expirer_job *j = xcalloc(1, sizeof *j);
+    struct expirer_job *j = job;
 
-    j->kv = c->kv;
     bytes_init(&j->from, RECORD_KEY_MAX + 1);
     bytes_init(&j->steps, COMMAND_PART_MAX);
-    return j;
 }
 
-static void expirer_job_free(void *job)
+static void expirer_clear(void *job)
 {
     struct expirer_job *j = job;
 
@@ -41,7 +36,6 @@ static void expirer_job_free(void *job)
     bytes_clear(&j->steps);
     changes_unref(j->found);
     entry_unref(j->entry);
-    free(j);
 }
 
 static raft_time expirer_due(const struct shared *s, unsigned which)
@@ -82,7 +76,7 @@ static void expirer_take(struct shared *s, raft_time now, void *job)
 static int search(struct expirer_job *j)
 {
     struct kv_view *v = NULL;
-    int err = kv_view_open(j->kv, &v);
+    int err = kv_view_open(j->c.kv, &v);
 
     for (unsigned i = 0; err == 0 && i < KEYS_MAX; i++) {
         struct key_change set = {.kind = KEY_SET};
@@ -139,8 +133,9 @@ static void expirer_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops expirer_ops = {
     .name = "expirer",
-    .job_new = expirer_job_new,
-    .job_free = expirer_job_free,
+    .job_size = sizeof(struct expirer_job),
+    .init = expirer_init,
+    .clear = expirer_clear,
     .due = expirer_due,
     .take = expirer_take,
     .work = expirer_work,

@@ -171,16 +171,11 @@ static void record_input(void *context, const struct raft *r, const struct raft_
 /* ---- the task ---- */
 
 struct recorder_job {
+    struct task_context c;
     struct recorder *recorder;
     struct recording_block *block; /* NULL: nothing to write */
     int err;
 };
-
-static void *recorder_job_new(const struct task_context *c)
-{
-    (void)c;
-    return xcalloc(1, sizeof(struct recorder_job));
-}
 
 static raft_time recorder_due(const struct shared *s, unsigned which)
 {
@@ -253,8 +248,7 @@ static void recorder_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops recorder_ops = {
     .name = "recorder",
-    .job_new = recorder_job_new,
-    .job_free = free,
+    .job_size = sizeof(struct recorder_job),
     .due = recorder_due,
     .take = recorder_take,
     .work = recorder_work,

@@ -3,10 +3,8 @@
  *
  * It verifies SCRUB_RECORDS records every scrub_ms: a store of ten million keys takes some three
  * hours, at no noticeable load. */
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/check.h"
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"
@@ -24,7 +22,7 @@ enum scrubber_step {
 };
 
 struct scrubber_job {
-    struct kv_store *kv;
+    struct task_context c;
     enum scrubber_step step;
     char reason[KV_REASON_MAX];
     struct bytes after; /* the last key that was verified */
@@ -33,21 +31,18 @@ struct scrubber_job {
     int err;
 };
 
-static void *scrubber_job_new(const struct task_context *c)
+static void scrubber_init(void *job)
 {
-    struct scrubber_job *j = xcalloc(1, sizeof *j);
+    struct scrubber_job *j = job;
 
-    j->kv = c->kv;
     bytes_init(&j->after, RECORD_KEY_MAX);
-    return j;
 }
 
-static void scrubber_job_free(void *job)
+static void scrubber_clear(void *job)
 {
     struct scrubber_job *j = job;
 
     bytes_clear(&j->after);
-    free(j);
 }
 
 static raft_time scrubber_due(const struct shared *s, unsigned which)
@@ -85,13 +80,13 @@ static void scrubber_work(void *job)
     case SCRUBBER_NOTHING:
         break;
     case SCRUBBER_NOTE:
-        j->err = kv_store_quarantine(j->kv, j->reason);
+        j->err = kv_store_quarantine(j->c.kv, j->reason);
         break;
     case SCRUBBER_SCRUB:
-        j->err = kv_store_scrub(j->kv, &j->after, SCRUB_RECORDS, SCRUB_BYTES, &j->looked);
+        j->err = kv_store_scrub(j->c.kv, &j->after, SCRUB_RECORDS, SCRUB_BYTES, &j->looked);
         break;
     case SCRUBBER_TRUST:
-        j->err = kv_store_end_quarantine(j->kv);
+        j->err = kv_store_end_quarantine(j->c.kv);
         break;
     }
 }
@@ -147,8 +142,9 @@ static void scrubber_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops scrubber_ops = {
     .name = "scrubber",
-    .job_new = scrubber_job_new,
-    .job_free = scrubber_job_free,
+    .job_size = sizeof(struct scrubber_job),
+    .init = scrubber_init,
+    .clear = scrubber_clear,
     .due = scrubber_due,
     .take = scrubber_take,
     .work = scrubber_work,

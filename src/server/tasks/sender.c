@@ -5,7 +5,6 @@
  * that left memory from the log. These are sent in the next round, after the core has confirmed
  * under the lock that they are still wanted. While this member leads a term its log only grows, so
  * entries read without the lock are right if it still leads that term. */
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -62,24 +61,21 @@ struct sender_job {
     int err;
 };
 
-static void *sender_job_new(const struct task_context *c)
+static void sender_init(void *job)
 {
-    struct sender_job *j = xcalloc(1, sizeof *j);
+    struct sender_job *j = job;
 
-    j->c = *c;
     j->link = link_new();
     bytes_init(&j->frame, HEAD_BYTES_MAX + CHUNK_BYTES_MAX);
-    return j;
 }
 
-static void sender_job_free(void *job)
+static void sender_clear(void *job)
 {
     struct sender_job *j = job;
 
     tail_return(j->entries, &j->count);
     link_free(j->link);
     bytes_clear(&j->frame);
-    free(j);
 }
 
 static void sender_interrupt(void *job)
@@ -394,8 +390,9 @@ static void sender_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops sender_ops = {
     .name = "sender",
-    .job_new = sender_job_new,
-    .job_free = sender_job_free,
+    .job_size = sizeof(struct sender_job),
+    .init = sender_init,
+    .clear = sender_clear,
     .due = sender_due,
     .take = sender_take,
     .work = sender_work,

@@ -5,10 +5,8 @@
  * then the older half of a log that has outgrown its limits is deleted.
  *
  * A file is written only for a peer that is too far behind, and removed when no member needs it. */
-#include <stdlib.h>
 #include <sys/param.h>
 
-#include "base/check.h"
 #include "base/logger.h"
 #include "base/mutants.h"
 #include "server/state/shared.h"
@@ -48,14 +46,6 @@ struct snapshotter_job {
     uint64_t largest, disk_left;
     int err;
 };
-
-static void *snapshotter_job_new(const struct task_context *c)
-{
-    struct snapshotter_job *j = xcalloc(1, sizeof *j);
-
-    j->c = *c;
-    return j;
-}
 
 /* ---- compaction: when, and how far ---- */
 
@@ -306,8 +296,7 @@ static void snapshotter_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops snapshotter_ops = {
     .name = "snapshotter",
-    .job_new = snapshotter_job_new,
-    .job_free = free,
+    .job_size = sizeof(struct snapshotter_job),
     .due = snapshotter_due,
     .take = snapshotter_take,
     .work = snapshotter_work,

@@ -7,10 +7,8 @@
  * An entry of the housekeeping is made in `work`, without the lock, and proposed in `done` if the
  * reason for it still holds. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <sys/param.h>
 
-#include "base/check.h"
 #include "base/logger.h"
 #include "base/mutants.h"
 #include "server/event.h"
@@ -33,6 +31,7 @@ enum housekeeping {
 };
 
 struct timer_job {
+    struct task_context c;
     enum housekeeping housekeeping;
     raft_index config_index; /* the configuration that `members` was made from */
     raft_index restoring;    /* the restore to abandon */
@@ -40,18 +39,11 @@ struct timer_job {
     struct entry *entry;
 };
 
-static void *timer_job_new(const struct task_context *c)
-{
-    (void)c;
-    return xcalloc(1, sizeof(struct timer_job));
-}
-
-static void timer_job_free(void *job)
+static void timer_clear(void *job)
 {
     struct timer_job *j = job;
 
     entry_unref(j->entry);
-    free(j);
 }
 
 static bool may_be_promoted(const struct shared *s, const struct member *m)
@@ -287,8 +279,8 @@ static void timer_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops timer_ops = {
     .name = "timer",
-    .job_new = timer_job_new,
-    .job_free = timer_job_free,
+    .job_size = sizeof(struct timer_job),
+    .clear = timer_clear,
     .due = timer_due,
     .take = timer_take,
     .work = timer_work,

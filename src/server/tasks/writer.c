@@ -4,8 +4,6 @@
  *
  * During a write, proposals and appended entries gather, and the next round takes them all (group
  * commit). One write is in flight at a time (raft.h, D4). */
-#include <stdlib.h>
-
 #include "base/check.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
@@ -19,9 +17,9 @@
 #define WRITE_BYTES_MAX   (4u << 20)
 
 struct writer_job {
-    struct log_store *log;
+    struct task_context c;
     struct raft_write write;
-    struct entry **entries; /* TAIL_ENTRIES_MAX references, of write.first .. write.last */
+    struct entry *entries[TAIL_ENTRIES_MAX]; /* references, of write.first .. write.last */
     unsigned count;
     bool frees_space;
     uint64_t log_bytes, log_entries;
@@ -29,22 +27,11 @@ struct writer_job {
     int err;
 };
 
-static void *writer_job_new(const struct task_context *c)
-{
-    struct writer_job *j = xcalloc(1, sizeof *j);
-
-    j->log = c->log;
-    j->entries = xcalloc(TAIL_ENTRIES_MAX, sizeof(struct entry *));
-    return j;
-}
-
-static void writer_job_free(void *job)
+static void writer_clear(void *job)
 {
     struct writer_job *j = job;
 
     tail_return(j->entries, &j->count);
-    free(j->entries);
-    free(j);
 }
 
 static raft_time writer_due(const struct shared *s, unsigned which)
@@ -92,14 +79,14 @@ static void writer_work(void *job)
     };
 
     FAILPOINT("log-write-begins");
-    j->err = log_store_write(j->log, &write);
+    j->err = log_store_write(j->c.log, &write);
     FAILPOINT("log-write-done");
     /* A write deletes a limited number of compacted entries, and the core asks for more writes
      * until the rest is deleted. */
     if (j->err == 0)
-        j->write.keep_from = log_store_kept_from(j->log, j->write.keep_from);
-    log_store_used(j->log, &j->log_bytes, &j->log_entries);
-    j->wants_checkpoint = log_store_wants_checkpoint(j->log);
+        j->write.keep_from = log_store_kept_from(j->c.log, j->write.keep_from);
+    log_store_used(j->c.log, &j->log_bytes, &j->log_entries);
+    j->wants_checkpoint = log_store_wants_checkpoint(j->c.log);
 }
 
 static void writer_done(struct shared *s, raft_time now, void *job)
@@ -142,8 +129,8 @@ static void writer_done(struct shared *s, raft_time now, void *job)
 
 const struct task_ops writer_ops = {
     .name = "writer",
-    .job_new = writer_job_new,
-    .job_free = writer_job_free,
+    .job_size = sizeof(struct writer_job),
+    .clear = writer_clear,
     .due = writer_due,
     .take = writer_take,
     .work = writer_work,
