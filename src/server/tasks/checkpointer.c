@@ -39,15 +39,11 @@ static void checkpointer_done(struct shared *s, raft_time now, void *job)
 {
     const struct checkpointer_job *j = job;
 
-    s->log.retry_checkpoint_at = 0;
-    if (j->err == 0)
-        return;
-    if (j->err != ERR_NO_SPACE) {
+    s->log.retry_checkpoint_at = j->err == ERR_NO_SPACE ? now + NO_SPACE_RETRY_MS : 0;
+    if (j->err == ERR_NO_SPACE)
+        s->log.checkpoint_wanted = true;
+    else if (j->err != 0)
         shared_fail(s, j->err, "the log cannot be written");
-        return;
-    }
-    s->log.checkpoint_wanted = true;
-    s->log.retry_checkpoint_at = now + NO_SPACE_RETRY_MS;
 }
 
 const struct task_ops checkpointer_ops = {

@@ -14,7 +14,6 @@
 #define PASS_FACTOR   120u       /* the pause after a whole pass, in units of scrub_ms */
 
 enum scrubber_step {
-    SCRUBBER_NOTHING,
     SCRUBBER_NOTE,  /* notes on the disk that the store is quarantined */
     SCRUBBER_SCRUB, /* verifies a few records */
     /* ends the quarantine: no member could send a snapshot, but a whole pass found no damage */
@@ -62,23 +61,19 @@ static void scrubber_take(struct shared *s, raft_time now, void *job)
     struct integrity *g = &s->integrity;
     struct scrubber_job *j = job;
 
-    j->step = SCRUBBER_NOTHING;
-    if (g->quarantined && !g->noted) {
-        memcpy(j->reason, g->reason, sizeof j->reason);
+    (void)now;
+    memcpy(j->reason, g->reason, sizeof j->reason);
+    if (g->quarantined && !g->noted)
         j->step = SCRUBBER_NOTE;
-    } else if (!integrity_is_quarantined(s) && g->scrub_at <= now) {
+    else
         j->step = g->whole && g->quarantined ? SCRUBBER_TRUST : SCRUBBER_SCRUB;
-    }
 }
 
 static void scrubber_work(void *job)
 {
     struct scrubber_job *j = job;
 
-    j->err = 0;
     switch (j->step) {
-    case SCRUBBER_NOTHING:
-        break;
     case SCRUBBER_NOTE:
         j->err = kv_store_quarantine(j->c.kv, j->reason);
         break;
@@ -118,8 +113,6 @@ static void scrubber_done(struct shared *s, raft_time now, void *job)
     struct scrubber_job *j = job;
 
     switch (j->step) {
-    case SCRUBBER_NOTHING:
-        break;
     case SCRUBBER_NOTE:
         g->noted = true;
         g->whole = false;
