@@ -119,10 +119,7 @@ libstore_a_SOURCES = \
 	src/store/dump_reader.c src/store/dump_reader.h \
 	src/store/dump_writer.c src/store/dump_writer.h \
 	src/store/env.c src/store/env.h \
-	src/store/env_open.c \
-	src/store/env_shadow.c \
 	src/store/env_space.c \
-	src/store/env_private.h \
 	src/store/file.c src/store/file.h \
 	src/store/flush.c \
 	src/store/guard.c src/store/guard.h \
@@ -137,9 +134,8 @@ libstore_a_SOURCES = \
 	src/store/kv_space.c \
 	src/store/kv_store.c src/store/kv_store.h \
 	src/store/kv_view.c \
-	src/store/log_private.h \
 	src/store/log_store.c src/store/log_store.h \
-	src/store/log_table.c src/store/log_table.h src/store/log_shape.c src/store/log_shape.h \
+	src/store/log_table.c src/store/log_table.h \
 	src/store/log_journal.c src/store/log_journal.h \
 	src/store/verify.c src/store/verify.h
 libstore_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)

@@ -25,7 +25,7 @@ cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/logger.c src/store/env.c src/store/env_private.h src/store/kv_recent.c src/store/log_store.c src/http/front/http_private.h
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/logger.c src/store/env.c src/store/env.h src/store/kv_recent.c src/store/log_store.c src/http/front/http_private.h
 civetweb.h: src/http/front/workers.c
 jansson.h:  src/http/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h
 lmdb.h:     src/store/*

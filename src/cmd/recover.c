@@ -2,18 +2,16 @@
  * new cluster, after a majority was lost for good. */
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
-#include "base/check.h"
 #include "base/clock.h"
-#include "base/err.h"
-#include "base/text.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
+#include "store/file.h"
 #include "store/kv_store.h"
 #include "store/log_store.h"
 
@@ -31,52 +29,20 @@ struct recovery {
     struct kv_position position;
     struct members members; /* of the latest configuration */
     raft_index config_index;
-    uint64_t keys;
+    struct kv_stats stats;
 };
 
 /* ---- reading ---- */
 
-static int read_members(struct recovery *r, struct why *why)
-{
-    const struct log_state *s = &r->state;
-    raft_index latest = s->config_count > 0 ? s->configs[s->config_count - 1] : 0;
-    struct entry *e = NULL;
-    unsigned count = 0;
-    int err = 0;
-
-    r->members = r->position.members;
-    r->config_index = r->position.config_index;
-    if (latest <= r->config_index)
-        return 0;
-    err = log_store_read(r->log, latest, latest, UINT64_MAX, 1, &e, &count);
-    if (err == 0)
-        err = members_decode(entry_payload(e), &r->members);
-    entry_unref(e);
-    r->config_index = latest;
-    return err == 0
-               ? 0
-               : why_set(why, err, "the configuration entry %" PRIu64 " cannot be read: %s", latest, err_text(err));
-}
-
-/* Unlike a start, this does not create a missing directory. */
-static int check_path(const char *path, struct why *why)
-{
-    char file[4096];
-
-    if (path_join(file, sizeof file, path, "raftd") != 0)
-        return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
-    if (access(file, F_OK) != 0)
-        return why_set(why, ERR_NOT_FOUND, "%s is no data directory of raftd: it has no file \"raftd\"", path);
-    return 0;
-}
-
 static int open_all(const char *path, struct recovery *r, struct why *why)
 {
-    struct kv_stats stats = {0};
-    int err = check_path(path, why);
+    const struct log_state *s = &r->state;
+    int err;
 
-    if (err == 0)
-        err = datadir_open(path, "raftd recover", &r->datadir, why);
+    /* Unlike a start, this does not create a missing directory. */
+    if (access(path_add(path, "/raftd").text, F_OK) != 0)
+        return why_set(why, ERR_NOT_FOUND, "%s is no data directory of raftd: it has no file \"raftd\"", path);
+    err = datadir_open(path, "raftd recover", &r->datadir, why);
     if (err != 0)
         return err;
     if (datadir_identity(r->datadir)->joined == 0)
@@ -92,23 +58,12 @@ static int open_all(const char *path, struct recovery *r, struct why *why)
     if (err == 0)
         err = kv_store_position(r->kv, &r->position);
     if (err == 0)
-        err = kv_store_stats(r->kv, &stats);
+        err = kv_store_stats(r->kv, &r->stats);
     if (err != 0)
         return why_set(why, err, "the stores cannot be read: %s", err_text(err));
-    r->keys = stats.keys;
-    return read_members(r, why);
-}
-
-static void close_all(struct recovery *r)
-{
-    kv_store_close(r->kv);
-    log_store_close(r->log);
-    datadir_close(r->datadir);
-}
-
-static raft_term last_term(const struct log_state *s)
-{
-    return s->run_count > 0 ? s->runs[s->run_count - 1].term : s->base.term;
+    r->members = r->position.members;
+    r->config_index = MAX(r->position.config_index, s->config_count > 0 ? s->configs[s->config_count - 1] : 0);
+    return r->config_index > r->position.config_index ? log_read_members(r->log, r->config_index, &r->members, why) : 0;
 }
 
 static const char *name_of(struct recovery *r, raft_id id)
@@ -128,10 +83,10 @@ static void print_state(struct recovery *r)
     printf("term           %" PRIu64 ", voted for %s\n", s->hard.term, name_of(r, s->hard.vote));
     if (s->last > s->base.index)
         printf("log            entries %" PRIu64 " to %" PRIu64 ", the last of term %" PRIu64 "\n", s->base.index + 1,
-               s->last, last_term(s));
+               s->last, log_term(s, s->last));
     else
         printf("log            no entries after %" PRIu64 "\n", s->base.index);
-    printf("store          %" PRIu64 " keys, as of entry %" PRIu64 " of term %" PRIu64 "\n", r->keys,
+    printf("store          %" PRIu64 " keys, as of entry %" PRIu64 " of term %" PRIu64 "\n", r->stats.keys,
            r->position.applied.index, r->position.applied.term);
     printf("configuration  of entry %" PRIu64 ":\n", r->config_index);
     for (unsigned k = 0; k < r->members.count; k++) {
@@ -140,21 +95,16 @@ static void print_state(struct recovery *r)
         printf("  %-12s id %" PRIu64 ", %s, clients %s, members %s\n", m->name, m->id,
                m->role == RAFT_VOTER ? "voter" : "learner", m->client, m->peer);
     }
-}
-
-/* The commit index is not stored, so the entries after the store's may or may not be committed. */
-static void print_unknown_entries(const struct recovery *r)
-{
-    raft_index last = r->state.last, applied = r->position.applied.index;
-
-    if (last > applied)
+    printf("\n");
+    /* The commit index is not stored. */
+    if (s->last > r->position.applied.index)
         printf("Entries %" PRIu64 " to %" PRIu64
                " are in the log, but this member does not know whether they were committed. "
                "They are kept, and a new cluster applies them.\n",
-               applied + 1, last);
+               r->position.applied.index + 1, s->last);
     printf("Anything that other members have acknowledged after entry %" PRIu64 " of term %" PRIu64
            " is not here and would be lost.\n",
-           last, last_term(&r->state));
+           s->last, log_term(s, s->last));
 }
 
 /* ---- a new cluster ---- */
@@ -186,7 +136,7 @@ static int apply_log(struct recovery *r)
  * snapshot: a start finishes what a crash interrupts between the two. The term is saved before. */
 static int leap(struct recovery *r, const struct members *members, raft_index index, struct why *why)
 {
-    raft_term term = (r->state.hard.term > last_term(&r->state) ? r->state.hard.term : last_term(&r->state)) + 1;
+    raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
     struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
     struct kv_position *p = &r->position;
     /* The log rebuilds a store that was set aside. */
@@ -274,18 +224,17 @@ int recover_main(int argc, char **argv)
         return status;
     r = xcalloc(1, sizeof *r);
     err = open_all(datadir, r, &why);
-    if (err == 0) {
+    if (err == 0)
         print_state(r);
-        printf("\n");
-        print_unknown_entries(r);
-    }
     if (err == 0 && forced)
         err = force_new_cluster(r, &why);
     else if (err == 0)
         printf("Only if a majority of these members is gone for good: raftd recover -force-new-cluster %s\n", datadir);
     if (err != 0)
         fprintf(stderr, "raftd: %s\n", why.text);
-    close_all(r);
+    kv_store_close(r->kv);
+    log_store_close(r->log);
+    datadir_close(r->datadir);
     free(r);
     return err == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -27,13 +27,9 @@ static void on_abort(int number)
 /* The older file, which was full, comes first if it exists. */
 static int run_files(const char *path, struct why *why)
 {
-    char older[PATH_MAX];
-    int err = path_add(older, path, RECORDING_OLDER);
+    const struct path older = path_add(path, RECORDING_OLDER);
+    int err = access(older.text, F_OK) == 0 ? replay_run_file(&replay, older.text, why) : 0;
 
-    if (err != 0)
-        return why_set(why, err, "%s is too long a name", path);
-    if (access(older, F_OK) == 0)
-        err = replay_run_file(&replay, older, why);
     if (err == 0)
         err = replay_run_file(&replay, path, why);
     return err == 0 && replay.runs == 0 ? why_set(why, ERR_CORRUPT, "%s is no recording of raftd -record", path) : err;

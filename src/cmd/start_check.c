@@ -2,21 +2,19 @@
  * The store is not read: a start replaces a damaged one, and reading a large one takes long. */
 #include "cmd/run.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
+#include "store/file.h"
 #include "store/verify.h"
 
 static void print_error(void *context, const char *text)
@@ -32,67 +30,35 @@ static bool is_writable(const char *path)
     return faccessat(AT_FDCWD, path, W_OK, AT_EACCESS) == 0;
 }
 
-/* Removes the last component of a path. */
-static void to_parent(char path[PATH_MAX])
-{
-    char *slash = strrchr(path, '/');
-
-    if (slash == NULL)
-        snprintf(path, PATH_MAX, ".");
-    else
-        slash[slash == path ? 1 : 0] = '\0';
-}
-
 /* Whether the file can be written, or created in an existing directory or in DATADIR, which the
  * start makes. */
 static void check_record(const char *path, const char *datadir, struct verify *v)
 {
-    size_t length = strlen(datadir);
-    char directory[PATH_MAX];
+    const struct path directory = path_parent(path);
 
-    snprintf(directory, sizeof directory, "%s", path);
-    to_parent(directory);
-    while (length > 1 && datadir[length - 1] == '/')
-        length--;
-    if (is_writable(path) || (errno == ENOENT && is_writable(directory)))
+    if (is_writable(path) || (errno == ENOENT && is_writable(directory.text)))
         return;
-    if (errno == ENOENT && strlen(directory) == length && strncmp(directory, datadir, length) == 0)
+    if (errno == ENOENT && strcmp(directory.text, path_parent(path_add(datadir, "/file").text).text) == 0)
         return;
     verify_fault(v, "cannot write the recording %s: %s", path, strerror(errno));
 }
 
-/* A start creates missing parent directories. */
-static void check_parents(const char *path, struct verify *v)
-{
-    char parent[PATH_MAX];
-    struct stat st;
-
-    snprintf(parent, sizeof parent, "%s", path);
-    while (stat(parent, &st) != 0 && errno == ENOENT)
-        to_parent(parent);
-    if (!is_writable(parent))
-        verify_fault(v, "cannot make %s: %s: %s", path, parent, strerror(errno));
-}
-
 static void check_new(const char *path, struct verify *v)
 {
-    DIR *directory = opendir(path);
-    const struct dirent *entry = NULL;
+    struct path parent = path_add(path, "");
+    struct why why = {""};
 
-    if (directory == NULL && errno == ENOENT) {
-        check_parents(path, v);
-        return;
-    }
-    if (directory == NULL || !is_writable(path))
+    if (is_writable(path)) {
+        if (datadir_check_foreign(path, &why) != 0)
+            verify_fault(v, "%s", why.text);
+    } else if (errno != ENOENT) {
         verify_fault(v, "cannot write to %s: %s", path, strerror(errno));
-    else
-        while ((entry = readdir(directory)) != NULL && datadir_may_precede_identity(entry->d_name))
-            ;
-    if (entry != NULL)
-        verify_fault(v, "%s is not a data directory of raftd: it holds \"%.60s\" but no file \"raftd\"", path,
-                     entry->d_name);
-    if (directory != NULL)
-        closedir(directory);
+    } else {
+        while (!is_writable(parent.text) && errno == ENOENT) /* a start makes missing parents */
+            parent = path_parent(parent.text);
+        if (!is_writable(parent.text))
+            verify_fault(v, "cannot make %s: %s: %s", path, parent.text, strerror(errno));
+    }
 }
 
 /* A start as root leaves files that belong to root. */

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -122,15 +121,16 @@ static bool verify_backup(const char *name, FILE *file)
     return s.v.faults == 0;
 }
 
-static int verify_file(const char *path, bool *whole, struct why *why)
+static bool verify_file(const char *path)
 {
     FILE *file = fopen(path, "re");
+    const bool whole = file != NULL && verify_backup(path, file);
 
     if (file == NULL)
-        return why_set(why, err_from_errno(errno), "cannot read %s: %s", path, strerror(errno));
-    *whole = verify_backup(path, file);
-    fclose(file);
-    return 0;
+        fprintf(stderr, "raftd: cannot read %s: %s\n", path, strerror(errno));
+    else
+        fclose(file);
+    return whole;
 }
 
 /* ---- a data directory ---- */
@@ -188,11 +188,9 @@ static bool is_there(const struct datadir *d, enum datadir_path which)
     return access(datadir_path(d, which), F_OK) == 0;
 }
 
-static void verify_parts(const char *path, const struct datadir *d, struct findings *f)
+static bool verify_parts(const char *path, const struct datadir *d, struct findings *f)
 {
     const struct identity *i = datadir_identity(d);
-    struct why why = {""};
-    bool whole = false;
 
     if (i->joined != 0 && (i->cluster == 0 || i->id == 0 || i->name[0] == '\0')) {
         print_fault(&path, "its identity is of a member, but has no cluster, id or name");
@@ -202,34 +200,29 @@ static void verify_parts(const char *path, const struct datadir *d, struct findi
         verify_in_child(d, DATADIR_KV, f);
     if (i->joined != 0 || is_there(d, DATADIR_LOG))
         verify_in_child(d, DATADIR_LOG, f);
-    if (!is_there(d, DATADIR_DUMP))
-        return;
-    if (verify_file(datadir_path(d, DATADIR_DUMP), &whole, &why) != 0)
-        printf("%s\n", why.text);
-    f->faults += !whole;
+    if (is_there(d, DATADIR_DUMP))
+        f->faults += !verify_file(datadir_path(d, DATADIR_DUMP));
+    if (f->faults == 0)
+        summarize(path, i, f);
+    return f->faults == 0;
 }
 
-static int verify_datadir(const char *path, bool *sound, struct why *why)
+static bool verify_datadir(const char *path)
 {
     struct findings *f = mmap(NULL, sizeof *f, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     struct datadir *d = NULL;
-    int err = f == MAP_FAILED ? ERR_NO_RESOURCES : datadir_look(path, &d, why);
+    struct why why = {"out of memory"};
+    const int err = f == MAP_FAILED ? ERR_NO_RESOURCES : datadir_look(path, &d, &why);
+    const bool sound = err == 0 && verify_parts(path, d, f);
 
-    /* The identity is corrupt, so the stores are not checked. */
-    if (err == ERR_CORRUPT || err == ERR_FORMAT) {
-        printf("%s\n", why->text);
-        *sound = false;
-        err = 0;
-    } else if (err == 0) {
-        verify_parts(path, d, f);
-        *sound = f->faults == 0;
-        if (*sound)
-            summarize(path, datadir_identity(d), f);
-    }
+    if (err == ERR_CORRUPT || err == ERR_FORMAT) /* a finding: the identity is corrupt */
+        printf("%s\n", why.text);
+    else if (err != 0)
+        fprintf(stderr, "raftd: %s\n", why.text);
     datadir_close(d);
     if (f != MAP_FAILED)
         munmap(f, sizeof *f);
-    return err;
+    return sound;
 }
 
 /* ---- the command ---- */
@@ -245,20 +238,14 @@ int verify_main(int argc, char **argv)
     };
     const char *path = NULL;
     int status = subcommand_parse(&command, argc, argv, &path);
-    struct why why = {""};
     struct stat st;
-    bool sound = false;
-    int err = 0;
+    bool sound;
 
     if (status != SUBCOMMAND_RUNS)
         return status;
     if (strcmp(path, "-") == 0)
         sound = verify_backup("standard input", stdin);
-    else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
-        err = verify_datadir(path, &sound, &why);
     else
-        err = verify_file(path, &sound, &why);
-    if (err != 0)
-        fprintf(stderr, "raftd: %s\n", why.text);
-    return err == 0 && sound ? EXIT_SUCCESS : EXIT_FAILURE;
+        sound = stat(path, &st) == 0 && S_ISDIR(st.st_mode) ? verify_datadir(path) : verify_file(path);
+    return sound ? EXIT_SUCCESS : EXIT_FAILURE;
 }

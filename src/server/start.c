@@ -13,43 +13,23 @@
 #define REPORT_MS 2000
 #define SCRUB_MS  500
 
-/* Reads one configuration entry from disk, for the core and for the membership. */
-static int restore_config(struct shared *s, struct log_store *log, raft_index index, struct why *why)
-{
-    struct entry *e = NULL;
-    unsigned count = 0;
-    struct members members;
-    struct raft_config config;
-    int err = log_store_read(log, index, index, UINT64_MAX, 1, &e, &count);
-
-    if (err != 0)
-        return why_set(why, err, "the log's configuration entry %llu cannot be read: %s", (unsigned long long)index,
-                       err_text(err));
-    err = members_decode(entry_payload(e), &members);
-    entry_unref(e);
-    if (err != 0)
-        return why_set(why, ERR_CORRUPT, "the log's configuration entry %llu does not decode",
-                       (unsigned long long)index);
-    members_config(&members, &config);
-    raft_recover_config(s->raft, index, &config);
-    membership_append(&s->membership, &members, index);
-    return 0;
-}
-
 /* The store's configuration is the newest one applied. Of those in the log only the last two
  * matter: the latest, and the committed one before it. */
 static int restore_configs(struct shared *s, struct log_store *log, const struct log_state *state, struct why *why)
 {
-    unsigned first = state->config_count > 2 ? state->config_count - 2 : 0;
-
-    for (unsigned i = first; i < state->config_count; i++) {
-        int err = 0;
+    for (unsigned i = state->config_count > 2 ? state->config_count - 2 : 0; i < state->config_count; i++) {
+        struct members members;
+        struct raft_config config;
+        int err;
 
         if (state->configs[i] <= s->membership.latest_index)
             continue; /* applied: the store has it */
-        err = restore_config(s, log, state->configs[i], why);
+        err = log_read_members(log, state->configs[i], &members, why);
         if (err != 0)
             return err;
+        members_config(&members, &config);
+        raft_recover_config(s->raft, state->configs[i], &config);
+        membership_append(&s->membership, &members, state->configs[i]);
     }
     return 0;
 }
@@ -59,12 +39,8 @@ static int restore_configs(struct shared *s, struct log_store *log, const struct
  * beginning first. */
 static int begin_log_anew(struct log_store *log, struct kv_store *kv, struct raft_pos pos, struct log_state *state)
 {
-    struct log_write write = {.hard = state->hard,
-                              .reset = true,
-                              .base = pos,
-                              .first = pos.index + 1,
-                              .last = pos.index,
-                              .keep_from = pos.index + 1};
+    struct log_write write = {
+        .hard = state->hard, .reset = true, .base = pos, .first = pos.index + 1, .last = pos.index};
     raft_index settled = 0;
     int err = kv_store_sync(kv, &settled);
 
@@ -93,12 +69,10 @@ static int recover_quarantined(struct shared *s, struct kv_store *kv, const stru
 }
 
 /* The log must have the entry at which the store is, to go on from there. */
-static int check_same_server(const struct log_state *log, struct raft_pos applied, struct why *why)
+static int refuse_stores(const struct log_state *log, struct raft_pos applied, struct why *why)
 {
     unsigned long long first = log->base.index + 1, last = log->last;
 
-    if (log_holds(log, applied))
-        return 0;
     if (applied.index == 0)
         return why_set(
             why, ERR_CORRUPT,
@@ -117,7 +91,6 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
 {
     struct log_state state;
     struct raft_config config;
-    raft_index last = 0;
     int err = kv_store_position(kv, position);
 
     if (err == 0)
@@ -129,14 +102,12 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
         if (err != 0)
             return why_set(why, err, "the log cannot be reset behind an installed snapshot: %s", err_text(err));
     }
-    last = state.last;
     if (position->quarantined)
         err = recover_quarantined(s, kv, &state, position);
     if (err != 0)
         return why_set(why, err, "the note of the quarantine cannot be removed: %s", err_text(err));
-    err = check_same_server(&state, position->applied, why);
-    if (err != 0)
-        return err;
+    if (!log_holds(&state, position->applied))
+        return refuse_stores(&state, position->applied, why);
     members_config(&position->members, &config);
     membership_init(&s->membership, &position->members, position->config_index);
     raft_recover(s->raft, state.hard, state.base, &config, position->config_index);
@@ -145,7 +116,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     err = restore_configs(s, log, &state, why);
     if (err != 0)
         return err;
-    tail_init(&s->tail, last);
+    tail_init(&s->tail, state.last);
     log_store_used(log, &s->log.bytes, &s->log.entries);
     s->store.applied = position->applied.index;
     s->store.committed = position->applied.index;
@@ -156,7 +127,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     history_reset(s, position->applied.index);
     integrity_begin(s, position);
     peers_assign(s);
-    raft_start(s->raft, now, last, position->applied.index);
+    raft_start(s->raft, now, state.last, position->applied.index);
     return 0;
 }
 

@@ -19,9 +19,6 @@
 #ifndef STORE_DATADIR_H
 #define STORE_DATADIR_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "base/err.h"
 #include "raft/raft.h"
 #include "wire/members.h"
@@ -52,8 +49,8 @@ int datadir_create(const char *path, const char *owner, struct datadir **out, st
  * ERR_FORMAT: the identity cannot be used. ERR_NOT_FOUND: no data directory. ERR_LOCKED as for
  * datadir_open. */
 int datadir_look(const char *path, struct datadir **out, struct why *why);
-/* Whether a start may leave this file before it writes the identity. */
-bool datadir_may_precede_identity(const char *name);
+/* ERR_FORMAT if the directory has no identity, but files that a start does not make before it. */
+int datadir_check_foreign(const char *path, struct why *why);
 /* Removes, as far as possible, what was made since datadir_create, and closes. */
 void datadir_discard(struct datadir *d);
 void datadir_close(struct datadir *d); /* releases the lock; NULL is fine */

@@ -24,13 +24,17 @@
 #define STORE_ENV_H
 
 #include <lmdb.h>
-#include <stdbool.h>
-#include <stdint.h>
+#include <pthread.h>
+#include <stdatomic.h>
 
 #include "base/bytes.h"
-#include "base/err.h"
+#include "store/file.h"
+#include "store/guard.h"
 
 #define ENV_TABLES_MAX 4
+#define ENV_FREE_PAGES ENV_TABLES_MAX /* as a table: LMDB's list of free pages */
+#define ENV_DATA       "/data.mdb"
+#define ENV_SHADOW     ".next" /* the suffix of a shadow's directory, which a crash may leave */
 
 struct env_table {
     const char *name;
@@ -45,12 +49,9 @@ struct env_options {
     uint64_t map_size;       /* bytes of address space, rounded up to pages */
     uint64_t map_least;      /* if so much cannot be reserved, this much; 0: map_size or nothing */
     uint64_t headroom;       /* at least this much beyond the present size of the file */
-    unsigned flags;          /* of mdb_env_open, besides MDB_NOTLS */
+    unsigned flags;          /* of mdb_env_open, besides MDB_NOTLS; MDB_RDONLY makes no file */
     unsigned readers;        /* how many env_readers there may be at once */
-    /* makes and writes nothing, takes no lock: the caller makes sure that nothing writes */
-    bool read_only;
-    const char *note, *note_text; /* guard.h: written when a page is invalid; NULL: no note */
-    const char *advice;           /* what to do then */
+    struct guard guard;      /* its note, text and advice */
     unsigned table_count;
     struct env_table tables[ENV_TABLES_MAX];
 };
@@ -67,9 +68,43 @@ struct env_reader {
     struct env_reader *next;
 };
 
-struct env;
+/* One open file of an environment. env_swap replaces it; readers that began in it keep it open. */
+struct env_file {
+    MDB_env *mdb;
+    int fd;             /* LMDB's own */
+    int sync_fd;        /* for env_sync only: each descriptor gets a write error once; -1: none */
+    struct guard guard; /* finds it by its addresses */
+    atomic_ullong end;  /* the file has at least so many bytes */
+    atomic_uint users;  /* the environment, readers and syncs; the last one closes it */
+};
 
-/* Opens or makes the environment (read_only: ERR_NOT_FOUND). ERR_FORMAT: another kind or a newer
+/* Only env.c and env_space.c change it. */
+struct env {
+    /* changed by the writer, under the lock; so the writer reads it without */
+    struct env_file *file;
+    char *path;
+    struct env_options options; /* their guard finds it by the threads that work on it */
+    uint64_t format;            /* of the file that was opened first */
+    uint64_t page_size;
+    /* bytes of the file that are allocated and written, maybe with zeros; writer only */
+    uint64_t ready;
+    /* where env_trim continues: a record of free pages, and the position in it; 0: at the start;
+     * writer only */
+    size_t trim_next, trim_at;
+    bool no_holes; /* the file system cannot punch holes; writer only */
+    /* the file could not grow at the last attempt: a quota, or a full disk */
+    atomic_bool cannot_grow;
+    atomic_uint moves; /* odd during env_swap */
+    /* the permanent error of a failed write: ERR_IO or ERR_CORRUPT; 0: none */
+    atomic_int failed;
+
+    pthread_mutex_t lock; /* a leaf: guards the pool below */
+    struct env_reader *idle;
+    atomic_uint open; /* readers; may be read without the lock */
+    struct env_reader readers[];
+};
+
+/* Opens or makes the environment (MDB_RDONLY: ERR_NOT_FOUND). ERR_FORMAT: another kind or a newer
  * format. ERR_NO_RESOURCES: address space. ERR_CORRUPT, ERR_NO_SPACE, ERR_PERMISSION, ERR_IO. *why
  * is filled. */
 int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why);
@@ -83,9 +118,7 @@ bool env_holds(struct env_reader *r, const void *data, size_t size);
 /* Removes a closed environment; 0 if there is none. An interrupted removal can be repeated. */
 int env_remove(const char *path);
 
-/* env_format: the format at the time of opening. env_put_format raises it and makes its tables, if
- * the transaction commits. */
-uint64_t env_format(const struct env *e);
+/* Raises the format and makes its tables, if the transaction commits. */
 int env_put_format(struct env *e, MDB_txn *txn, uint64_t format);
 
 MDB_dbi env_table(const struct env *e, unsigned which);
@@ -98,16 +131,19 @@ int env_error(struct env *e, int rc);
 /* Begins a write transaction. After a write that ended in ERR_IO or ERR_CORRUPT every call returns
  * that, because the state on the disk is unknown. */
 int env_write_begin(struct env *e, MDB_txn **out);
-int env_write_commit(struct env *e, MDB_txn *txn);         /* ends it in any case */
-int env_write_abort(struct env *e, MDB_txn *txn, int err); /* ends it, returns err */
-int env_write_end(struct env *e, MDB_txn *txn, int err);   /* commits if err is 0, else aborts */
+int env_write_end(struct env *e, MDB_txn *txn, int err); /* commits if err is 0, else aborts */
 
 /* ERR_NO_RESOURCES: all readers are in use */
 int env_read_begin(struct env *e, struct env_reader **out);
-void env_read_end(struct env *e, struct env_reader *r); /* NULL is fine */
-/* One cursor at a time, on that table; it ends with the reader. */
+void env_read_end(struct env *e, struct env_reader *r);
+/* The reader's cursor. It keeps its place until another table is asked for or the reader ends. */
 int env_reader_cursor(struct env *e, struct env_reader *r, unsigned table, MDB_cursor **out);
-unsigned env_readers_open(struct env *e);
+/* Moves that cursor, as mdb_cursor_get. */
+int env_step(struct env *e, struct env_reader *r, unsigned table, MDB_cursor_op op, MDB_val *key, MDB_val *data);
+/* The number of records in a table; 0 on an error. */
+int env_count(struct env *e, MDB_txn *txn, unsigned table, uint64_t *count);
+struct env_file *env_file_use(struct env *e); /* until env_file_release */
+void env_file_release(struct env_file *f);
 
 /* Records of raftd itself, each with a checksum. *out is valid until the next write or the end of
  * the transaction. ERR_NOT_FOUND, ERR_CORRUPT. */
@@ -120,14 +156,16 @@ int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_
 /* Bytes of pages in use as of `txn`, including a write transaction's own changes, without free
  * pages. */
 uint64_t env_used(struct env *e, MDB_txn *txn);
-uint64_t env_page_size(const struct env *e);
+/* Whether a short write to the environment at `path` was caused by lack of space. */
+bool env_disk_is_full(const char *path);
+/* Extends the file before LMDB needs it. 0 or ERR_IO; for the writer, between transactions. */
+int env_stay_ahead(struct env *e);
 uint64_t env_disk_size(struct env *e); /* bytes that the file takes on the disk */
 /* Free bytes on the disk; 0 also if a quota is used up; UINT64_MAX: unknown. */
 uint64_t env_disk_free(struct env *e);
-uint64_t env_file_limit(void); /* largest size of a file (ulimit -f); UINT64_MAX: no limit */
-/* How much of the file LMDB uses, and how many bytes that may grow under that limit; UINT64_MAX: no
- * limit. */
-void env_file_size(struct env *e, uint64_t *size, uint64_t *growth);
+uint64_t env_file_size(struct env *e); /* how much of the file LMDB uses */
+/* By how many bytes a file of that size may grow (ulimit -f); UINT64_MAX: no limit. */
+uint64_t env_file_growth(uint64_t size);
 /* The longest run of free pages that the next transaction can use, within the first `size` bytes of
  * the file; in bytes. Reads the whole list of free pages. Any thread. */
 uint64_t env_free_run(struct env *e, uint64_t size);
@@ -157,7 +195,5 @@ int env_write_out(struct env *e);
 int env_swap(struct env *e, struct env *shadow);
 /* Closes it and removes what is left; NULL is fine. */
 void env_discard_shadow(struct env *e, struct env *shadow);
-/* Removes what a crash left; before e is opened. */
-int env_remove_shadow(const char *path);
 
 #endif

@@ -9,18 +9,16 @@
  * after a power cut that undid F. All others can become holes. */
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/text.h"
-#include "store/env_private.h"
+#include "store/env.h"
 
 #define AHEAD_MIN  (64u << 10) /* of zeros: the file grows in multiples of this */
 #define AHEAD_MAX  (1u << 20)
@@ -30,25 +28,13 @@
 
 /* ---- the disk ---- */
 
-static uint64_t disk_free(const char *path)
-{
-    struct statvfs fs;
-
-    return statvfs(path, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
-}
-
-uint64_t env_file_limit(void)
+uint64_t env_file_growth(uint64_t size)
 {
     struct rlimit limit;
 
-    return getrlimit(RLIMIT_FSIZE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY ? UINT64_MAX : limit.rlim_cur;
-}
-
-static uint64_t growth_of(uint64_t size)
-{
-    const uint64_t limit = env_file_limit();
-
-    return limit == UINT64_MAX ? limit : limit > size ? limit - size : 0;
+    if (getrlimit(RLIMIT_FSIZE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY)
+        return UINT64_MAX;
+    return limit.rlim_cur > size ? limit.rlim_cur - size : 0;
 }
 
 /* Whether the file can grow by so many bytes; a quota may forbid what the disk has. They stay
@@ -60,16 +46,15 @@ static bool can_allocate(int fd, uint64_t size, uint64_t bytes)
 
 bool env_disk_is_full(const char *path)
 {
-    char file[PATH_MAX];
     struct stat st;
     bool full = false;
-    int fd = path_join(file, sizeof file, path, "data.mdb") == 0 ? open(file, O_WRONLY | O_CLOEXEC) : -1;
+    int fd = open(path_add(path, ENV_DATA).text, O_WRONLY | O_CLOEXEC);
 
     if (fd >= 0 && fstat(fd, &st) == 0)
-        full = growth_of((uint64_t)st.st_size) < AHEAD_MIN || !can_allocate(fd, (uint64_t)st.st_size, AHEAD_MIN);
+        full = env_file_growth((uint64_t)st.st_size) < AHEAD_MIN || !can_allocate(fd, (uint64_t)st.st_size, AHEAD_MIN);
     if (fd >= 0)
         close(fd);
-    return full || disk_free(path) < AHEAD_MIN;
+    return full || dir_free(path) < AHEAD_MIN;
 }
 
 uint64_t env_disk_free(struct env *e)
@@ -79,20 +64,18 @@ uint64_t env_disk_free(struct env *e)
 
     if (atomic_load(&e->cannot_grow) && fstat(f->fd, &st) == 0)
         atomic_store(&e->cannot_grow, !can_allocate(f->fd, (uint64_t)st.st_size, AHEAD_MAX));
-    env_file_release(e, f);
-    return atomic_load(&e->cannot_grow) ? 0 : disk_free(e->path);
+    env_file_release(f);
+    return atomic_load(&e->cannot_grow) ? 0 : dir_free(e->path);
 }
 
-void env_file_size(struct env *e, uint64_t *size, uint64_t *growth)
+uint64_t env_file_size(struct env *e)
 {
     struct env_file *f = env_file_use(e);
     MDB_envinfo info = {0};
 
     mdb_env_info(f->mdb, &info);
-    /* Without the zeros ahead, which LMDB can use. */
-    *size = (info.me_last_pgno + 1) * e->page_size;
-    *growth = growth_of(*size);
-    env_file_release(e, f);
+    env_file_release(f);
+    return (info.me_last_pgno + 1) * e->page_size; /* without the zeros ahead, which LMDB can use */
 }
 
 uint64_t env_disk_size(struct env *e)
@@ -101,7 +84,7 @@ uint64_t env_disk_size(struct env *e)
     struct stat st;
     uint64_t size = fstat(f->fd, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
 
-    env_file_release(e, f);
+    env_file_release(f);
     return size;
 }
 
@@ -115,15 +98,13 @@ int env_stay_ahead(struct env *e)
     MDB_envinfo info;
     uint64_t used, chunk, end;
 
-    if (e->loading || mdb_env_info(e->file->mdb, &info) != 0)
+    if ((e->options.flags & MDB_NOSYNC) != 0 || mdb_env_info(e->file->mdb, &info) != 0)
         return 0;
     used = (info.me_last_pgno + 1) * e->page_size;
-    if (e->ready < used)
-        e->ready = used;
-    chunk = used / 8 < AHEAD_MIN ? AHEAD_MIN : used / 8;
-    chunk = chunk > AHEAD_MAX ? AHEAD_MAX : chunk - chunk % AHEAD_MIN;
+    e->ready = MAX(e->ready, used);
+    chunk = MIN(MAX(used / 8, AHEAD_MIN), AHEAD_MAX) / AHEAD_MIN * AHEAD_MIN;
     end = e->ready + chunk;
-    if (e->ready - used > chunk / 2 || end > e->map_pages * e->page_size)
+    if (e->ready - used > chunk / 2 || end > info.me_mapsize)
         return 0;
     while (e->ready < end) {
         ssize_t size = pwrite(e->file->fd, zeros, sizeof zeros, (off_t)e->ready);
@@ -165,88 +146,54 @@ static size_t number_at(const MDB_val *v, size_t i)
     return number;
 }
 
-struct trimming {
-    struct env *env;
-    uint64_t reclaimable; /* bytes that free pages still take on the disk */
-    uint64_t until;       /* clock_now_ms: when to stop */
-};
-
-static bool should_continue(const struct trimming *t)
+/* Punches a hole for the adjacent pages of a record from position i on. Returns their number. */
+static size_t punch(struct env *e, const MDB_val *pages, size_t i)
 {
-    return !t->env->no_holes && t->reclaimable > TRIM_LEAST && clock_now_ms() < t->until;
+    const size_t count = number_at(pages, 0), last = number_at(pages, i);
+    size_t run = 1;
+
+    while (i + run <= count && number_at(pages, i + run) + run == last)
+        run++;
+    e->no_holes = fallocate(e->file->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
+                            (off_t)((last - run + 1) * e->page_size), (off_t)(run * e->page_size)) != 0;
+    return run;
 }
 
-/* Punches holes for the pages of one record, from position i on. Returns where it stopped; 0: at
- * the end of the record. */
-static size_t punch(struct trimming *t, const MDB_val *pages, size_t i)
+/* Gives back so many bytes. Goes from the newest free pages to the oldest, and continues where the
+ * last call stopped. */
+static void trim(struct env *e, struct env_reader *r, uint64_t bytes)
 {
-    const size_t count = number_at(pages, 0), page_size = t->env->page_size;
-
-    for (size_t run; i <= count; i += run) {
-        size_t last = number_at(pages, i), bytes;
-
-        if (!should_continue(t))
-            return i;
-        for (run = 1; i + run <= count && number_at(pages, i + run) + run == last; run++)
-            ;
-        bytes = run * page_size;
-        if (fallocate(t->env->file->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-                      (off_t)((last - run + 1) * page_size), (off_t)bytes) != 0)
-            t->env->no_holes = true;
-        t->reclaimable -= bytes < t->reclaimable ? bytes : t->reclaimable;
-    }
-    return 0;
-}
-
-/* Goes from the newest free pages to the oldest, and continues where the last call stopped. */
-static void trim(struct trimming *t, struct env_reader *r)
-{
-    struct env *e = t->env;
+    const uint64_t until = clock_now_ms() + TRIM_MS;
     const size_t newest = newest_to_trim(e, r);
     size_t from = e->trim_next != 0 && e->trim_next < newest ? e->trim_next : newest;
     size_t at = from == e->trim_next ? e->trim_at : 1;
     MDB_val key = {.mv_size = sizeof from, .mv_data = &from}, pages;
-    MDB_cursor *c = NULL;
-    int rc;
+    int err = env_step(e, r, ENV_FREE_PAGES, MDB_SET_RANGE, &key, &pages);
 
-    if (mdb_cursor_open(r->txn, FREE_DBI, &c) != 0)
-        return;
-    rc = mdb_cursor_get(c, &key, &pages, MDB_SET_RANGE);
-    if (rc != 0 || number_at(&key, 0) != from) {
-        rc = mdb_cursor_get(c, &key, &pages, rc == 0 ? MDB_PREV : MDB_LAST);
+    if (err != 0 || number_at(&key, 0) != from) {
+        err = env_step(e, r, ENV_FREE_PAGES, err == 0 ? MDB_PREV : MDB_LAST, &key, &pages);
         at = 1;
     }
-    while (rc == 0 && should_continue(t)) {
-        at = punch(t, &pages, at);
-        if (at == 0) {
-            rc = mdb_cursor_get(c, &key, &pages, MDB_PREV);
+    for (uint64_t done = 0; err == 0 && !e->no_holes && done < bytes && clock_now_ms() < until;) {
+        const size_t run = at <= number_at(&pages, 0) ? punch(e, &pages, at) : 0;
+
+        done += run * e->page_size;
+        at += run;
+        if (at > number_at(&pages, 0)) {
+            err = env_step(e, r, ENV_FREE_PAGES, MDB_PREV, &key, &pages);
             at = 1;
         }
     }
-    e->trim_next = rc == 0 ? number_at(&key, 0) : 0;
+    e->trim_next = err == 0 ? number_at(&key, 0) : 0;
     e->trim_at = at;
-    mdb_cursor_close(c);
 }
 
 /* Marks the free pages of all records together: so LMDB merges them when it looks for a run. */
-static void mark_free(struct env_reader *r, size_t newest, uint8_t *marks, size_t end)
-{
-    MDB_val key, pages;
-    MDB_cursor *c = NULL;
-
-    if (mdb_cursor_open(r->txn, FREE_DBI, &c) != 0)
-        return;
-    while (mdb_cursor_get(c, &key, &pages, MDB_NEXT) == 0 && number_at(&key, 0) <= newest)
-        for (size_t i = number_at(&pages, 0); i > 0; i--)
-            if (number_at(&pages, i) < end)
-                marks[number_at(&pages, i)] = 1;
-    mdb_cursor_close(c);
-}
-
 uint64_t env_free_run(struct env *e, uint64_t size)
 {
     const size_t end = size / e->page_size;
-    size_t run = 0, longest = 0;
+    size_t run = 0, longest = 0, newest;
+    MDB_val key, pages;
     struct env_reader *r;
     uint8_t *marks;
 
@@ -254,7 +201,11 @@ uint64_t env_free_run(struct env *e, uint64_t size)
         return 0;
     marks = xcalloc(end + 1, 1);
     env_work(e, true);
-    mark_free(r, newest_to_trim(e, r), marks, end);
+    newest = newest_to_trim(e, r);
+    while (env_step(e, r, ENV_FREE_PAGES, MDB_NEXT, &key, &pages) == 0 && number_at(&key, 0) <= newest)
+        for (size_t i = number_at(&pages, 0); i > 0; i--)
+            if (number_at(&pages, i) < end)
+                marks[number_at(&pages, i)] = 1;
     env_work(e, false);
     env_read_end(e, r);
     for (size_t i = 0; i < end; i++) {
@@ -267,17 +218,15 @@ uint64_t env_free_run(struct env *e, uint64_t size)
 
 void env_trim(struct env *e, uint64_t used, uint64_t most)
 {
-    const uint64_t size = env_disk_size(e);
-    struct trimming t = {.env = e, .reclaimable = size > used ? size - used : 0, .until = clock_now_ms() + TRIM_MS};
+    const uint64_t size = env_disk_size(e), kept = used + TRIM_LEAST;
     struct env_reader *r;
 
-    if (e->no_holes || t.reclaimable <= TRIM_LEAST ||
-        (t.reclaimable - TRIM_LEAST < env_disk_free(e) / 2 && used + t.reclaimable < most + SLACK))
+    if (e->no_holes || size <= kept || (size - kept < env_disk_free(e) / 2 && size < most + SLACK))
         return;
     if (env_read_begin(e, &r) != 0)
         return;
     env_work(e, true);
-    trim(&t, r);
+    trim(e, r, size - kept);
     env_work(e, false);
     env_read_end(e, r);
 }

@@ -4,15 +4,42 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
-
-#include "base/err.h"
 
 _Thread_local struct file_flush file_flush;
 
-int path_add(char out[PATH_MAX], const char *path, const char *suffix)
+struct path path_add(const char *path, const char *suffix)
 {
-    return snprintf(out, PATH_MAX, "%s%s", path, suffix) < PATH_MAX ? 0 : ERR_TOO_LONG;
+    struct path sum;
+
+    snprintf(sum.text, sizeof sum.text, "%s%s", path, suffix);
+    return sum;
+}
+
+struct path path_parent(const char *path)
+{
+    struct path copy = path_add(path, "");
+
+    return strlen(path) < PATH_MAX ? path_add(dirname(copy.text), "") : copy;
+}
+
+int file_result(long result)
+{
+    return result < 0 ? err_from_errno(errno) : 0;
+}
+
+int file_explain(struct why *why, int err, const char *what, const char *path)
+{
+    return err == 0 ? 0 : why_set(why, err, "cannot %s %s: %s", what, path, strerror(errno));
+}
+
+uint64_t dir_free(const char *path)
+{
+    struct statvfs fs;
+
+    return statvfs(path, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
 }
 
 int dir_sync(const char *path)
@@ -29,20 +56,42 @@ int dir_sync(const char *path)
     return err;
 }
 
-int dir_of(const char *path, char parent[PATH_MAX])
-{
-    char copy[PATH_MAX];
-    int err = path_add(copy, path, "");
-
-    return err == 0 ? path_add(parent, dirname(copy), "") : err;
-}
-
 int dir_sync_parent(const char *path)
 {
-    char parent[PATH_MAX];
-    int err = dir_of(path, parent);
+    return dir_sync(path_parent(path).text);
+}
 
-    return err == 0 ? dir_sync(parent) : err;
+int file_remove(const char *path)
+{
+    return unlink(path) == 0 || errno == ENOENT ? 0 : err_from_errno(errno);
+}
+
+int file_load(const char *path, void *out, size_t size)
+{
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* a named pipe must not block */
+    size_t done = 0;
+    ssize_t n = 0;
+
+    if (fd < 0)
+        return err_from_errno(errno);
+    while (done < size && (n = TEMP_FAILURE_RETRY(read(fd, (uint8_t *)out + done, size - done))) > 0)
+        done += (size_t)n;
+    close(fd);
+    return n < 0 ? err_from_errno(errno) : (int)done;
+}
+
+int file_finish(int fd, int err)
+{
+    if (err == 0)
+        err = file_result(fsync(fd));
+    return close(fd) != 0 && err == 0 ? err_from_errno(errno) : err;
+}
+
+int file_save(const char *path, const void *data, size_t size)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+    return fd < 0 ? err_from_errno(errno) : file_finish(fd, file_write(fd, 0, data, size));
 }
 
 int file_read(int fd, uint64_t offset, void *out, size_t size)

@@ -1,6 +1,6 @@
 /* file.h -- operations on files and directories other than LMDB's.
  *
- * Any thread. */
+ * Any thread. The error of a system call is also left in errno, for file_explain. */
 #ifndef STORE_FILE_H
 #define STORE_FILE_H
 
@@ -8,16 +8,35 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* PATH followed by SUFFIX; ERR_TOO_LONG. */
-int path_add(char out[PATH_MAX], const char *path, const char *suffix);
-/* The directory of a path, "." without a slash; ERR_TOO_LONG. */
-int dir_of(const char *path, char parent[PATH_MAX]);
+#include "base/err.h"
+
+/* A path as a value. One that is too long is cut to a length that every system call refuses, so the
+ * error shows where the path is used. */
+struct path {
+    char text[PATH_MAX + 1];
+};
+struct path path_add(const char *path, const char *suffix);
+struct path path_parent(const char *path); /* "." without a slash */
+
+int file_result(long result); /* of a system call: 0, or the error in errno if it is negative */
+/* Returns err. Unless that is 0, *why becomes "cannot WHAT PATH: " and the text of errno. */
+int file_explain(struct why *why, int err, const char *what, const char *path);
+
+uint64_t dir_free(const char *path);   /* bytes on its disk; UINT64_MAX: unknown */
 int dir_sync(const char *path);        /* makes the names in it durable */
 int dir_sync_parent(const char *path); /* for a file or directory */
 
+int file_remove(const char *path); /* 0 if there is none */
+/* Reads at most `size` bytes from the start of a file. Returns their number, or an error. */
+int file_load(const char *path, void *out, size_t size);
+/* Makes or overwrites a file, and syncs it, but not its directory. */
+int file_save(const char *path, const void *data, size_t size);
+/* Syncs a file that was written with the result `err`, and closes it in any case. */
+int file_finish(int fd, int err);
+
 /* Reads `size` bytes. ERR_CORRUPT: the file ends before. */
 int file_read(int fd, uint64_t offset, void *out, size_t size);
-/* Writes `size` bytes. After an error, which is in errno too, a part of them may be written. */
+/* Writes `size` bytes. After an error a part of them may be written. */
 int file_write(int fd, uint64_t offset, const void *data, size_t size);
 /* Starts and awaits writing of the file's data from `offset` on (size 0: up to the end). That alone
  * makes nothing durable: it neither flushes the disk's cache nor commits the file system's journal,

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 static _Atomic(struct guard *) watched[GUARDS_MAX];
-static _Thread_local struct guard *at_work;
+_Thread_local struct guard *guard_at_work;
 
 /* Everything below may run in a signal handler, so it makes only system calls. */
 
@@ -20,22 +20,15 @@ static void put(int fd, const char *text)
     (void)written; /* an error cannot be reported */
 }
 
-static void note(const struct guard *g)
-{
-    int fd = g->note != NULL ? open(g->note, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600) : -1;
-
-    if (fd < 0)
-        return;
-    put(fd, g->text);
-    (void)fsync(fd);
-    close(fd);
-}
-
 void guard_end(const struct guard *g, const char *what)
 {
     const char *const line[] = {"raftd: ", g->path, " cannot be used: ", what, "; ", g->advice, "\n"};
+    int fd = g->note != NULL ? open(g->note, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600) : -1;
 
-    note(g);
+    if (fd >= 0) {
+        put(fd, g->text);
+        (void)fsync(fd);
+    }
     for (unsigned i = 0; i < sizeof line / sizeof line[0]; i++)
         put(STDERR_FILENO, line[i]);
     _exit(EXIT_FAILURE);
@@ -52,12 +45,18 @@ static const struct guard *guard_of(const void *address)
     return NULL;
 }
 
-static void on_bus_error(int signal, siginfo_t *info, void *context)
+static void on_fault(int number, siginfo_t *info, void *context)
 {
-    const struct guard *g = at_work != NULL ? at_work : guard_of(info->si_addr);
+    const struct guard *g = guard_at_work != NULL ? guard_at_work : guard_of(info->si_addr);
 
-    (void)signal;
     (void)context;
+    if (number == SIGSEGV) {
+        if (guard_at_work != NULL)
+            guard_end(guard_at_work, "it has an invalid page");
+        /* Not caused by a damaged file: a bug ends as usual, with a core dump if enabled. */
+        (void)signal(number, SIG_DFL);
+        return;
+    }
     if (g != NULL)
         guard_end(g, "it cannot be read: the disk fails, or the file was truncated or damaged");
     put(STDERR_FILENO, "raftd: a file of DATADIR cannot be read: the disk fails, or the file was truncated; restore "
@@ -65,48 +64,21 @@ static void on_bus_error(int signal, siginfo_t *info, void *context)
     _exit(EXIT_FAILURE);
 }
 
-/* A fault that was not caused by a damaged file is a bug, and ends as usual, with a core dump if
- * enabled. */
-static void on_bad_address(int number, siginfo_t *info, void *context)
-{
-    (void)info;
-    (void)context;
-    if (at_work != NULL)
-        guard_end(at_work, "it has an invalid page");
-    (void)signal(number, SIG_DFL);
-}
-
 void guard_install(void)
 {
-    struct sigaction action = {.sa_flags = SA_SIGINFO};
+    struct sigaction action = {.sa_sigaction = on_fault, .sa_flags = SA_SIGINFO};
 
     sigemptyset(&action.sa_mask);
-    action.sa_sigaction = on_bus_error;
     (void)sigaction(SIGBUS, &action, NULL);
-    action.sa_sigaction = on_bad_address;
     (void)sigaction(SIGSEGV, &action, NULL);
 }
 
-void guard_watch(struct guard *g)
+void guard_replace(struct guard *old, struct guard *fresh)
 {
     for (unsigned i = 0; i < GUARDS_MAX; i++) {
-        struct guard *none = NULL;
+        struct guard *expected = old;
 
-        if (atomic_compare_exchange_strong(&watched[i], &none, g))
+        if (atomic_compare_exchange_strong(&watched[i], &expected, fresh))
             return;
     }
-}
-
-void guard_forget(struct guard *g)
-{
-    for (unsigned i = 0; i < GUARDS_MAX; i++) {
-        struct guard *own = g;
-
-        (void)atomic_compare_exchange_strong(&watched[i], &own, NULL);
-    }
-}
-
-void guard_work(struct guard *g)
-{
-    at_work = g;
 }

@@ -24,11 +24,10 @@ struct guard {
 /* Installs handlers for SIGBUS, and for SIGSEGV caused by work on a guarded file; once a
  * process. */
 void guard_install(void);
-/* Any thread; at most GUARDS_MAX files, further ones are ignored. */
-void guard_watch(struct guard *g);
-void guard_forget(struct guard *g);
-/* This thread begins to work on the pages of g, or ends it (NULL). */
-void guard_work(struct guard *g);
+/* Watches `fresh` in the place of `old`; NULL is no file. Any thread; at most GUARDS_MAX files,
+ * further ones are ignored. */
+void guard_replace(struct guard *old, struct guard *fresh);
+extern _Thread_local struct guard *guard_at_work; /* whose pages this thread works on, or NULL */
 /* Writes the note and the line, and ends the process with status 1. */
 _Noreturn void guard_end(const struct guard *g, const char *what);
 

@@ -165,10 +165,8 @@ static int load_piece(struct loading *l)
     }
     if (err == 0 && l->step == DUMP_END)
         err = put_installed(l->store, txn, &l->as, &l->state);
-    if (err != 0)
-        return env_write_abort(l->fresh, txn, err);
     l->used = env_used(l->fresh, txn);
-    return env_write_commit(l->fresh, txn);
+    return env_write_end(l->fresh, txn, err);
 }
 
 /* Loads all records; only the trailer shows whether the snapshot is valid. */

@@ -2,9 +2,6 @@
 #ifndef STORE_KV_PRIVATE_H
 #define STORE_KV_PRIVATE_H
 
-#include <limits.h>
-#include <stdatomic.h>
-
 #include "store/env.h"
 #include "store/kv_command.h"
 #include "store/kv_recent.h"
@@ -46,7 +43,7 @@ struct kv_view {
 
 struct kv_store {
     struct env *env;
-    char *path, *note_path;
+    struct path note;        /* of the quarantine */
     atomic_bool quarantined; /* there is a note of that on the disk (kv_quarantine.c) */
     uint64_t max_size, reserve;
     struct kv_state state; /* as of the last commit; for the applier only */
@@ -56,7 +53,6 @@ struct kv_store {
         struct kv_state state; /* after the last entry applied */
         struct record found;   /* at the cursor, for a write of that key */
         uint64_t found_hash;
-        struct entry *config; /* the last configuration entry, or NULL */
         bool grows;           /* a set or a restore has added data */
         uint64_t bytes;       /* of the records that were set */
     } open;                   /* the open transaction; for the applier only */

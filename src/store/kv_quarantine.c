@@ -5,13 +5,10 @@
  * With an unreadable store LMDB may fail in any way (guard.h writes the same note), so it is not
  * opened again, but moved to PATH.damaged and replaced by an empty one. Both are removed when a
  * snapshot was loaded. */
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "store/file.h"
 #include "store/kv_private.h"
 
 #define UNREADABLE  "unreadable"
@@ -21,72 +18,45 @@
 /* A crash in between leaves an empty file, which also means quarantined. */
 static int write_note(const char *path, const char *kind, const char *reason)
 {
-    char file[PATH_MAX], text[KV_REASON_MAX + 32];
-    int size = snprintf(text, sizeof text, "%s\n%s\n", kind, reason);
-    int err = path_add(file, path, KV_NOTE);
-    int fd = err == 0 ? open(file, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600) : -1;
+    char text[KV_REASON_MAX + 32];
+    int size = snprintf(text, sizeof text, "%s\n%.*s\n", kind, KV_REASON_MAX, reason);
+    int err = file_save(path_add(path, KV_NOTE).text, text, (size_t)size);
 
-    if (err != 0)
-        return err;
-    if (fd < 0)
-        return err_from_errno(errno);
-    if (size > (int)sizeof text - 1)
-        size = (int)sizeof text - 1;
-    if (write(fd, text, (size_t)size) != size || fsync(fd) != 0)
-        err = err_from_errno(errno);
-    close(fd);
-    return err == 0 ? dir_sync_parent(file) : err;
+    return err == 0 ? dir_sync_parent(path) : err;
 }
 
 int kv_quarantine_read(const char *path, struct kv_quarantine *out)
 {
-    char file[PATH_MAX], text[KV_REASON_MAX + 32];
-    int err = path_add(file, path, KV_NOTE);
-    int fd = err == 0 ? open(file, O_RDONLY | O_CLOEXEC) : -1;
-    ssize_t size = 0;
-    char *line;
+    char text[KV_REASON_MAX + 32] = "", *rest = text;
+    const int size = file_load(path_add(path, KV_NOTE).text, text, sizeof text - 1);
+    const char *kind = strsep(&rest, "\n"), *reason = strsep(&rest, "\n");
 
-    *out = (struct kv_quarantine){.there = false};
-    if (err != 0)
-        return err;
-    if (fd < 0)
-        return errno == ENOENT ? 0 : err_from_errno(errno);
-    size = read(fd, text, sizeof text - 1);
-    close(fd);
-    text[size > 0 ? size : 0] = '\0';
-    line = strchr(text, '\n');
-    out->there = true;
-    out->unreadable = line != NULL && strncmp(text, UNREADABLE "\n", sizeof UNREADABLE) == 0;
-    snprintf(out->reason, sizeof out->reason, "%.*s", line != NULL ? (int)strcspn(line + 1, "\n") : 0,
-             line != NULL ? line + 1 : "");
-    if (out->reason[0] == '\0')
-        snprintf(out->reason, sizeof out->reason, "the note about the reason is incomplete");
-    return 0;
+    /* A note that the disk cannot read counts like an empty one. */
+    out->there = size >= 0 || (size == ERR_IO && access(path_add(path, KV_NOTE).text, F_OK) == 0);
+    out->unreadable = reason != NULL && strcmp(kind, UNREADABLE) == 0;
+    snprintf(out->reason, sizeof out->reason, "%s",
+             reason != NULL && reason[0] != '\0' ? reason : "the note about the reason is incomplete");
+    return out->there || size == ERR_NOT_FOUND ? 0 : size;
 }
 
 int kv_store_quarantine(struct kv_store *s, const char *reason)
 {
     atomic_store(&s->quarantined, true);
-    return write_note(s->path, QUARANTINED, reason);
+    return write_note(s->env->path, QUARANTINED, reason);
 }
 
 static int forget(const char *path)
 {
-    char file[PATH_MAX], aside[PATH_MAX];
-    int err = path_add(file, path, KV_NOTE);
+    int err = env_remove(path_add(path, ASIDE).text);
 
     if (err == 0)
-        err = path_add(aside, path, ASIDE);
-    if (err == 0)
-        err = env_remove(aside);
-    if (err == 0 && unlink(file) != 0 && errno != ENOENT)
-        err = err_from_errno(errno);
-    return err == 0 ? dir_sync_parent(file) : err;
+        err = file_remove(path_add(path, KV_NOTE).text);
+    return err == 0 ? dir_sync_parent(path) : err;
 }
 
 int kv_store_end_quarantine(struct kv_store *s)
 {
-    int err = forget(s->path);
+    int err = forget(s->env->path);
 
     if (err == 0)
         atomic_store(&s->quarantined, false);
@@ -95,15 +65,13 @@ int kv_store_end_quarantine(struct kv_store *s)
 
 int kv_store_set_aside(const char *path, const char *reason, struct why *why)
 {
-    char aside[PATH_MAX];
-    int err = path_add(aside, path, ASIDE);
+    const struct path aside = path_add(path, ASIDE);
+    int err = write_note(path, UNREADABLE, reason);
 
-    if (err == 0)
-        err = write_note(path, UNREADABLE, reason);
     if (err == 0 && access(path, F_OK) == 0) {
-        err = env_remove(aside); /* from an earlier time */
-        if (err == 0 && rename(path, aside) != 0)
-            err = err_from_errno(errno);
+        err = env_remove(aside.text); /* from an earlier time */
+        if (err == 0)
+            err = file_result(rename(path, aside.text));
         if (err == 0)
             err = dir_sync_parent(path);
     }
@@ -129,16 +97,13 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint6
     int err = kv_view_open(s, &v);
 
     *looked = 0;
-    if (err != 0)
-        return err;
-    err = kv_view_seek(v, bytes_view(after), after->size > 0);
+    if (err == 0)
+        err = kv_view_seek(v, bytes_view(after), after->size > 0);
     while (err == 0 && *looked < most && size < bytes) {
         err = kv_view_next(v, &r);
-        if (err == ERR_NOT_FOUND)
-            break;
         if (err == 0)
             size += r.key.size + r.value.size;
-        (*looked)++;
+        *looked += err != ERR_NOT_FOUND;
     }
     if (err != ERR_NOT_FOUND && r.key.data != NULL) {
         bytes_reset(after);

@@ -16,20 +16,16 @@ unsigned kv_staging_table(const struct kv_restoring *r)
     return r->live == TABLE_1 ? TABLE_2 : TABLE_1;
 }
 
-static int empty_table(struct kv_store *s, unsigned table)
-{
-    int rc = mdb_drop(s->open.txn, env_table(s->env, table), 0);
-
-    return rc == 0 && s->open.state.changed != 0 ? mdb_drop(s->open.txn, env_table(s->env, LEASES + table), 0) : rc;
-}
-
 /* Discards the records of a restore in progress, if there is one. */
 static int discard_partial(struct kv_store *s)
 {
     struct kv_restoring *r = &s->open.state.restoring;
+    int rc = mdb_drop(s->open.txn, env_table(s->env, kv_staging_table(r)), 0);
 
+    if (rc == 0 && s->open.state.changed != 0)
+        rc = mdb_drop(s->open.txn, env_table(s->env, LEASES + kv_staging_table(r)), 0);
     *r = (struct kv_restoring){.live = r->live};
-    return env_error(s->env, empty_table(s, kv_staging_table(r)));
+    return env_error(s->env, rc);
 }
 
 static int append_part(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
@@ -40,14 +36,10 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
     MDB_cursor *cursor = NULL;
     int rc = mdb_cursor_open(s->open.txn, env_table(s->env, kv_staging_table(r)), &cursor);
 
-    if (rc != 0)
-        return env_error(s->env, rc);
     s->open.grows = true;
     while (rc == 0 && rest.size > 0) {
-        if (command_part_take(&rest, &record) != 0) {
-            mdb_cursor_close(cursor);
-            return ERR_CORRUPT; /* as for any command that does not decode */
-        }
+        if (command_part_take(&rest, &record) != 0) /* as for any command that does not decode */
+            return ERR_CORRUPT;                     /* the cursor ends with the transaction */
         record.index = index;
         if (s->open.state.changed == 0)
             record.lease = record.ttl_ms = 0;
@@ -65,17 +57,15 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
 static int switch_tables(struct kv_store *s)
 {
     struct kv_restoring *r = &s->open.state.restoring;
-    int rc = 0;
+    int err;
 
     mdb_cursor_close(s->open.cursor);
-    s->open.cursor = NULL;
-    rc = empty_table(s, r->live);
-    if (rc != 0)
-        return env_error(s->env, rc);
     s->open.state.records = r->sum;
     s->open.state.changed = s->open.state.changed != 0 ? s->open.state.applied.index : 0;
-    *r = (struct kv_restoring){.live = kv_staging_table(r)};
-    return env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, r->live), &s->open.cursor));
+    r->live = kv_staging_table(r);
+    err = discard_partial(s); /* the records that were live */
+    return err == 0 ? env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, r->live), &s->open.cursor))
+                    : err;
 }
 
 int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)

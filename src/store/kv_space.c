@@ -7,6 +7,8 @@
  * likewise. Space decides only when an entry is applied, never how: a member whose limit is lower
  * than that of others stops with ERR_NO_SPACE at the entry that does not fit, and applies it after
  * a start with a higher limit. */
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "store/kv_private.h"
 
@@ -28,16 +30,11 @@ static uint64_t minus(uint64_t a, uint64_t b)
 static uint64_t space_in_file(const struct kv_store *s)
 {
     const uint64_t growth = atomic_load(&s->file_growth), pending = atomic_load(&s->pending);
-    uint64_t at_end, in_run, in_all;
+    const uint64_t at_end = minus(growth, pending + DISK_RESERVE / 4);
+    const uint64_t in_run = minus(atomic_load(&s->file_run), pending + SET_PAGES * s->env->page_size);
+    const uint64_t in_all = minus(atomic_load(&s->file_size) + growth, kv_store_used(s) + DISK_RESERVE);
 
-    if (growth == UINT64_MAX)
-        return UINT64_MAX;
-    at_end = minus(growth, pending + DISK_RESERVE / 4);
-    in_run = minus(atomic_load(&s->file_run), pending + SET_PAGES * env_page_size(s->env));
-    in_all = minus(atomic_load(&s->file_size) + growth, kv_store_used(s) + DISK_RESERVE);
-    if (at_end < in_run)
-        at_end = in_run;
-    return at_end < in_all ? at_end : in_all;
+    return growth == UINT64_MAX ? UINT64_MAX : MIN(MAX(at_end, in_run), in_all);
 }
 
 bool kv_file_ends(const struct kv_store *s)
@@ -53,11 +50,10 @@ static void look_at_disk(struct kv_store *s)
 
 void kv_update_free_space(struct kv_store *s)
 {
-    uint64_t size, growth;
+    const uint64_t size = env_file_size(s->env);
 
-    env_file_size(s->env, &size, &growth);
     atomic_store(&s->file_size, size);
-    atomic_store(&s->file_growth, growth);
+    atomic_store(&s->file_growth, env_file_growth(size));
     atomic_store(&s->file_run, kv_file_ends(s) ? env_free_run(s->env, size) : 0);
     look_at_disk(s);
 }
@@ -66,14 +62,10 @@ void kv_update_free_space(struct kv_store *s)
  * neither the disk nor the file shows any of it. */
 void kv_note_pending(struct kv_store *s)
 {
-    uint64_t pages = 0, bytes = 0, grown = 0, used = kv_store_used(s);
+    const uint64_t pages = (s->open.state.applied.index - s->state.applied.index) * s->env->page_size;
+    const uint64_t used = kv_store_used(s), grown = minus(used, s->committed);
 
-    if (s->open.txn != NULL) {
-        pages = (s->open.state.applied.index - s->state.applied.index) * env_page_size(s->env);
-        bytes = s->open.bytes + (pages < used ? pages : used);
-        grown = minus(used, s->committed);
-    }
-    atomic_store(&s->pending, bytes > grown ? bytes : grown);
+    atomic_store(&s->pending, s->open.txn != NULL ? MAX(s->open.bytes + MIN(pages, used), grown) : 0);
 }
 
 bool kv_store_commits_early(const struct kv_store *s)
@@ -96,40 +88,35 @@ static uint64_t disk_left(struct kv_store *s)
  * wait for it for ever, so the disk counts as full while some space is left. */
 uint64_t kv_store_space(struct kv_store *s, uint64_t *used)
 {
-    const uint64_t fixed = SET_PAGES * env_page_size(s->env);
-    const uint64_t limit = s->max_size - s->reserve;
+    const uint64_t fixed = SET_PAGES * s->env->page_size;
     const uint64_t taken = kv_store_used(s);
-    const uint64_t in_map = taken + fixed < limit ? limit - taken - fixed : 0;
+    const uint64_t in_map = minus(s->max_size - s->reserve, taken + fixed);
     const uint64_t free = minus(disk_left(s), atomic_load(&s->pending));
     const uint64_t on_disk = minus(free / 2, DISK_RESERVE / 2 + fixed);
     const uint64_t in_file = space_in_file(s);
-    const uint64_t most = in_map < on_disk ? in_map : on_disk;
 
     if (used != NULL)
         *used = taken;
-    return most < in_file ? most : in_file;
+    return MIN(MIN(in_map, on_disk), in_file);
 }
 
 uint64_t kv_store_disk_left(struct kv_store *s)
 {
     /* the log's file has the same limit as any other, and grows beyond its content */
-    const uint64_t free = disk_left(s), limit = env_file_limit() / 4;
+    const uint64_t free = disk_left(s), limit = env_file_growth(0) / 4;
 
     return free < limit ? free : limit;
 }
 
 uint64_t kv_store_sets_in_space(struct kv_store *s, uint64_t space)
 {
-    return space / (SET_PAGES * env_page_size(s->env));
+    return space / (SET_PAGES * s->env->page_size);
 }
 
 bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full)
 {
-    const uint64_t most = (s->max_size - s->reserve) / 8;
-    uint64_t wanted = largest < most ? largest : most;
+    const uint64_t wanted = MAX(MIN(largest, (s->max_size - s->reserve) / 8), SPACE_LEAST);
 
-    if (wanted < SPACE_LEAST)
-        wanted = SPACE_LEAST;
     kv_update_free_space(s);
     return kv_store_space(s, NULL) < (was_full ? wanted + wanted / 2 : wanted);
 }

@@ -14,11 +14,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/failpoint.h"
-#include "store/file.h"
 #include "store/kv_private.h"
 
 #define SIZE_MIN       (1u << 20)
@@ -73,66 +73,48 @@ static int load(struct kv_store *s)
     return err;
 }
 
-static uint64_t reserve_of(uint64_t max_size)
+static int open_env(struct kv_store *s, const char *path, unsigned readers, struct why *why)
 {
-    uint64_t reserve = max_size / 16;
-
-    if (reserve < RESERVE_MIN)
-        return RESERVE_MIN;
-    return reserve < RESERVE_MAX ? reserve : RESERVE_MAX;
-}
-
-static int check_quarantine_note(struct kv_store *s, const char *path, struct why *why)
-{
-    char file[PATH_MAX];
+    struct env_options options = kv_env_options;
     struct kv_quarantine note;
-    int err = path_add(file, path, KV_NOTE);
+    int err = kv_quarantine_read(path, &note);
 
-    if (err == 0)
-        err = kv_quarantine_read(path, &note);
     if (err != 0)
         return why_set(why, err, "%s" KV_NOTE " cannot be read: %s", path, err_text(err));
     if (note.unreadable)
         return why_set(why, ERR_CORRUPT, "%s is damaged: %s", path, note.reason);
-    s->path = xstrdup(path);
-    s->note_path = xstrdup(file);
+    s->note = path_add(path, KV_NOTE);
     atomic_store(&s->quarantined, note.there);
-    return 0;
-}
-
-int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
-{
-    const uint64_t size = max_size < SIZE_MIN ? SIZE_MIN : max_size;
-    struct env_options options = kv_env_options;
-    struct kv_store *s = xcalloc(1, sizeof *s);
-    int err = check_quarantine_note(s, path, why);
-
-    options.headroom = reserve_of(size);
-    options.map_size = size * ADDRESS_FACTOR + ADDRESS_MORE;
-    options.map_least = size + options.headroom;
+    options.headroom = s->reserve;
+    options.map_size = s->max_size * ADDRESS_FACTOR + ADDRESS_MORE;
+    options.map_least = s->max_size + s->reserve;
     options.readers = readers + 7; /* for raftd itself: positions, statistics, tasks */
-    options.note = s->note_path;
-    options.note_text = "unreadable\nit has an invalid page\n";
-    options.advice = "the next start replaces it by a copy of the leader's";
-    if (err == 0)
-        err = env_open(path, &options, &s->env, why);
+    options.guard.note = s->note.text;
+    options.guard.text = "unreadable\nit has an invalid page\n";
+    options.guard.advice = "the next start replaces it by a copy of the leader's";
+    err = env_open(path, &options, &s->env, why);
     if (err != 0)
-        goto out;
-    s->max_size = size;
-    s->reserve = options.headroom;
+        return err;
     s->views = xcalloc(options.readers, sizeof *s->views);
     env_work(s->env, true);
     err = load(s);
     env_work(s->env, false);
-    if (err != 0) {
-        why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
-        goto out;
-    }
+    return err == 0 ? 0 : why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
+}
+
+int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
+{
+    struct kv_store *s = xcalloc(1, sizeof *s);
+    int err;
+
+    s->max_size = MAX(max_size, SIZE_MIN);
+    s->reserve = MIN(MAX(s->max_size / 16, RESERVE_MIN), RESERVE_MAX);
+    err = open_env(s, path, readers, why);
     s->recent = kv_recent_new(s->state.applied.index);
-    *out = s;
-    s = NULL;
-out:
-    kv_store_close(s);
+    if (err == 0)
+        *out = s;
+    else
+        kv_store_close(s);
     return err;
 }
 
@@ -145,48 +127,31 @@ void kv_store_close(struct kv_store *s)
     env_close(s->env);
     kv_recent_free(s->recent);
     free(s->views);
-    free(s->note_path);
-    free(s->path);
     free(s);
-}
-
-static int read_members(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
-{
-    struct view value;
-    int err = env_meta_get(s->env, txn, "members", &value);
-
-    if (err == ERR_NOT_FOUND) {
-        out->config_index = 0;
-        out->members = (struct members){.count = 0};
-        return 0;
-    }
-    if (err != 0)
-        return err;
-    if (value.size < INDEX_SIZE)
-        return ERR_CORRUPT;
-    out->config_index = codec_get_u64(value.data);
-    err = members_decode(view_of(value.data + INDEX_SIZE, value.size - INDEX_SIZE), &out->members);
-    return err == 0 ? 0 : ERR_CORRUPT;
 }
 
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
 {
     struct kv_state state;
+    struct view value;
     raft_index installed = 0;
     int err = kv_read_state(s, txn, &state);
 
-    if (err == 0)
-        err = read_members(s, txn, out);
+    *out = (struct kv_position){.applied = state.applied, .changed = state.changed, .restoring = state.restoring.begin};
     if (err == 0)
         err = env_numbers_get(s->env, txn, "installed", &installed, 1);
-    if (err != 0)
-        return err;
-    out->applied = state.applied;
-    out->changed = state.changed;
-    out->restoring = state.restoring.begin;
+    if (err == 0)
+        err = env_meta_get(s->env, txn, "members", &value);
+    if (err == 0) {
+        struct codec c = codec_decoder(value);
+
+        codec_u64(&c, &out->config_index);
+        if (c.err != 0 || members_decode(c.in, &out->members) != 0)
+            return ERR_CORRUPT;
+    }
     out->installed = installed != 0 && installed == out->applied.index;
     out->hash = state.records + content_config_hash(out->config_index, &out->members);
-    return 0;
+    return err == ERR_NOT_FOUND ? 0 : err; /* there is no configuration yet */
 }
 
 int kv_store_position(struct kv_store *s, struct kv_position *out)
@@ -202,7 +167,7 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
     env_read_end(s->env, r);
     position.quarantined = atomic_load(&s->quarantined);
     if (err == 0 && position.quarantined)
-        err = kv_quarantine_read(s->path, &note);
+        err = kv_quarantine_read(s->env->path, &note);
     snprintf(position.quarantine_reason, sizeof position.quarantine_reason, "%s", note.reason);
     if (err == 0)
         *out = position;
@@ -238,22 +203,7 @@ static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
     if (members_decode(entry_payload(e), &members) != 0)
         return ERR_CORRUPT;
     s->open.state.config = content_config_hash(index, &members);
-    entry_unref(s->open.config);
-    s->open.config = entry_ref(e);
-    return 0;
-}
-
-static int apply_entry(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
-{
-    switch (entry_type(e)) {
-    case RAFT_NOOP:
-        return 0;
-    case RAFT_COMMAND:
-        return apply_command(s, e, changes, result);
-    case RAFT_CONFIG:
-        return apply_config(s, e, entry_pos(e).index);
-    }
-    return ERR_CORRUPT;
+    return kv_put_members(s, s->open.txn, index, entry_payload(e));
 }
 
 int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
@@ -280,60 +230,40 @@ int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct vi
     return err;
 }
 
+/* Ends the open transaction, and with it its cursor: commits if err is 0, else aborts. */
+static int open_end(struct kv_store *s, int err)
+{
+    err = env_write_end(s->env, s->open.txn, err);
+    if (err == 0)
+        s->state = s->open.state;
+    memset(&s->open, 0, sizeof s->open);
+    return err;
+}
+
 static int open_begin(struct kv_store *s)
 {
     int err = env_write_begin(s->env, &s->open.txn);
 
     if (err != 0)
         return err;
-    err = env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, s->state.restoring.live), &s->open.cursor));
-    if (err != 0) {
-        env_write_abort(s->env, s->open.txn, err);
-        s->open.txn = NULL;
-        return err;
-    }
     s->open.state = s->state;
-    return 0;
-}
-
-/* Resets the fields of the open transaction, which has ended. */
-static void open_end(struct kv_store *s)
-{
-    entry_unref(s->open.config);
-    memset(&s->open, 0, sizeof s->open);
-}
-
-static int open_abort(struct kv_store *s, int err)
-{
-    mdb_cursor_close(s->open.cursor); /* NULL is fine */
-    err = env_write_abort(s->env, s->open.txn, err);
-    open_end(s);
-    return err;
+    err = env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, s->state.restoring.live), &s->open.cursor));
+    return err == 0 ? 0 : open_end(s, err);
 }
 
 static int commit(struct kv_store *s)
 {
-    const struct entry *config = s->open.config;
-    const struct kv_state state = s->open.state;
-    uint64_t used = 0;
-    int err = kv_put_state(s, s->open.txn, &state);
+    int err = kv_put_state(s, s->open.txn, &s->open.state);
+    const uint64_t used = env_used(s->env, s->open.txn);
 
-    if (err == 0 && config != NULL)
-        err = kv_put_members(s, s->open.txn, entry_pos(config).index, entry_payload(config));
-    if (err != 0)
-        return open_abort(s, err);
-    used = env_used(s->env, s->open.txn);
-    mdb_cursor_close(s->open.cursor);
     FAILPOINT("store-ready");
-    err = env_write_commit(s->env, s->open.txn);
+    err = open_end(s, err);
     FAILPOINT("store-committed");
-    open_end(s);
     if (err != 0)
         return err;
-    s->state = state;
     s->committed = used;
     atomic_store(&s->used, used);
-    kv_recent_committed(s->recent, state.applied.index);
+    kv_recent_committed(s->recent, s->state.applied.index);
     return 0;
 }
 
@@ -352,11 +282,9 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
 {
     struct changes *list = NULL;
     uint64_t used = 0;
-    int err = 0;
+    int err = s->open.txn == NULL ? open_begin(s) : 0;
 
     CHECK(count > 0);
-    if (s->open.txn == NULL)
-        err = open_begin(s);
     if (err != 0)
         return err;
     env_work(s->env, true);
@@ -368,7 +296,12 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
         CHECK(pos.index == s->open.state.applied.index + 1);
         CHECK(pos.term >= s->open.state.applied.term);
         s->open.state.applied = pos;
-        err = apply_entry(s, entries[i], list, &results[i]);
+        if (entry_type(entries[i]) == RAFT_COMMAND)
+            err = apply_command(s, entries[i], list, &results[i]);
+        else if (entry_type(entries[i]) == RAFT_CONFIG)
+            err = apply_config(s, entries[i], pos.index);
+        else if (entry_type(entries[i]) != RAFT_NOOP)
+            err = ERR_CORRUPT;
         if (hashes != NULL)
             hashes[i] = s->open.state.records + s->open.state.config;
     }
@@ -384,7 +317,7 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
         if (changes != NULL)
             *changes = changes_ref(changes_finish(list));
     } else {
-        err = open_abort(s, err);
+        err = open_end(s, err);
     }
     changes_unref(list);
     kv_note_pending(s);
@@ -446,32 +379,22 @@ int kv_store_sync(struct kv_store *s, raft_index *synced)
     return err;
 }
 
-static int count_keys(struct kv_store *s, uint64_t *keys)
-{
-    struct kv_view *v = NULL;
-    MDB_stat st;
-    int err = kv_view_open(s, &v);
-
-    if (err == 0)
-        err = env_error(s->env, mdb_stat(v->reader->txn, env_table(s->env, v->table), &st));
-    kv_view_close(v);
-    if (err == 0)
-        *keys = st.ms_entries;
-    return err;
-}
-
 int kv_store_stats(struct kv_store *s, struct kv_stats *out)
 {
     uint64_t keys;
-    int err = count_keys(s, &keys);
+    struct kv_view *v = NULL;
+    int err = kv_view_open(s, &v);
 
+    if (err == 0)
+        err = env_count(s->env, v->reader->txn, v->table, &keys);
+    kv_view_close(v);
     if (err != 0)
         return err;
     *out = (struct kv_stats){.keys = keys,
                              .bytes_used = kv_store_used(s),
                              .bytes_file = env_disk_size(s->env),
                              .bytes_max = s->max_size,
-                             .readers = env_readers_open(s->env)};
+                             .readers = s->env->open};
     return 0;
 }
 
@@ -482,8 +405,8 @@ uint64_t kv_store_used(const struct kv_store *s)
 
 bool kv_store_has_client_data(struct kv_store *s)
 {
-    uint64_t keys;
+    struct kv_stats stats;
 
     /* on an error, assume that there is data to lose */
-    return count_keys(s, &keys) != 0 || keys > 0;
+    return kv_store_stats(s, &stats) != 0 || stats.keys > 0;
 }

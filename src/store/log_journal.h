@@ -32,7 +32,7 @@
  *
  * A write that failed for lack of space may still be in the file, in part or completely. A crash
  * may bring it back as long as it is the last one; the next append or a checkpoint of the
- * generation removes it (log_journal_unsure). Not thread-safe. */
+ * generation removes it (`unsure`). Not thread-safe. */
 #ifndef STORE_LOG_JOURNAL_H
 #define STORE_LOG_JOURNAL_H
 
@@ -44,7 +44,18 @@
 #define JOURNAL_RECORD_MAX (256u << 10)
 #endif
 
-struct log_journal;
+/* Only log_journal.c changes it. */
+struct log_journal {
+    uint64_t salt;
+    uint64_t generation, sequence; /* of the next record */
+    uint32_t end;                  /* end of the present generation's records, in its half */
+    bool failed;                   /* after ERR_IO no other write may become durable either */
+    /* The last append ended in ERR_NO_SPACE, so a crash may bring it back. The generation must be
+     * checkpointed, unless the next write is appended to it. */
+    bool unsure;
+    int fd;
+    uint8_t *block; /* aligned; a whole record is written from here; NULL: not open */
+};
 
 /* Makes the file in the environment's directory, allocated and durable; replaces an existing one.
  * ERR_NO_SPACE, ERR_IO, ERR_PERMISSION. */
@@ -54,33 +65,26 @@ struct log_journal_id {
     uint64_t checkpointed; /* they have everything up to this generation */
     uint64_t salt;         /* not 0 */
 };
-/* read_only: for replay only. ERR_CORRUPT: the file is missing or too short. */
-int log_journal_open(const char *directory, struct log_journal_id id, bool read_only, struct log_journal **out,
-                     struct why *why);
-void log_journal_close(struct log_journal *j); /* NULL is fine */
 
 /* Calls `take` for each record that is not checkpointed, in order: as a write with keep_from 0, its
  * base, and its generation. The entries are valid during the call, unless `take` takes references.
- * To be called once, before the first append. ERR_CORRUPT: damage; or the first error of `take`. */
+ * Initialises *j. ERR_CORRUPT: the file is missing or damaged; or the first error of `take`. */
 typedef int log_journal_take(void *context, uint64_t generation, const struct log_write *w, struct raft_pos base);
-int log_journal_replay(struct log_journal *j, log_journal_take *take, void *context, struct why *why);
+int log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id, log_journal_take *take,
+                       void *context, struct why *why);
+/* Opens a journal that was replayed without an error, for appends. */
+int log_journal_open(struct log_journal *j, const char *directory, struct why *why);
+void log_journal_close(struct log_journal *j); /* if it is open */
 
-/* That the next record will belong to. */
-uint64_t log_journal_generation(const struct log_journal *j);
 /* Whether the present generation has space for a record with that many bytes of entries. */
 bool log_journal_has_space(const struct log_journal *j, uint64_t bytes);
-/* Whether an append ended in ERR_IO. Then no other write may become durable either. */
-bool log_journal_failed(const struct log_journal *j);
 /* Whether its file still has a name. */
 bool log_journal_is_there(const struct log_journal *j);
-/* Whether the last append ended in ERR_NO_SPACE, so that a crash may bring it back. Then the
- * generation must be checkpointed, unless the next write is appended to it. */
-bool log_journal_unsure(const struct log_journal *j);
 /* Begins the next generation; the one before the present must be checkpointed. Writes nothing. */
 void log_journal_next(struct log_journal *j);
 
 /* Appends the write and its new base; durable on return. There must be space, and a write with
- * reset is not allowed. ERR_NO_SPACE: this write or another one can be tried (log_journal_unsure).
+ * reset is not allowed. ERR_NO_SPACE: this write or another one can be tried (`unsure`).
  * ERR_IO is permanent, because the state on the disk is unknown. */
 int log_journal_append(struct log_journal *j, const struct log_write *w, struct raft_pos base);
 

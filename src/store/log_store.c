@@ -1,14 +1,10 @@
 #include "store/log_store.h"
 
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
-#include "base/check.h"
 #include "base/failpoint.h"
-#include "store/file.h"
-#include "store/log_journal.h"
-#include "store/log_private.h"
 #include "store/log_table.h"
 #include "wire/command.h"
 
@@ -37,11 +33,9 @@ struct generation {
 };
 
 struct log_store {
-    struct log_table *table;
-    struct log_journal *journal;
-    /* the log on disk, and the copy that log_store_state returned; the writer changes `shape` under
-     * memory_lock */
-    struct log_shape shape, shown;
+    struct log_table table;
+    struct log_journal journal;
+    struct log_state state; /* of the log on disk; the writer changes it under memory_lock */
     /* As of the last write, so that a write asks only once; for the writer only. */
     uint64_t used;
     /* LMDB still has many entries that the journal deleted, unless it was checkpointed since */
@@ -53,9 +47,7 @@ struct log_store {
     pthread_mutex_t memory_lock; /* a leaf: guards what follows */
     /* by number % 2; a closed one changes only under table_lock */
     struct generation generations[2];
-    /* first and last entry of the tables as of their last commit */
-    raft_index table_first, table_last;
-    uint64_t table_used;
+    struct log_use table_use; /* a copy of table.use */
 };
 
 /* ---- writes that LMDB does not have yet ---- */
@@ -107,11 +99,11 @@ static void generation_clear(struct generation *g)
  * has. */
 static void note_use(struct log_store *s)
 {
-    uint64_t all = s->table_last + 1 - s->table_first, deferred = s->shape.base.index + 1 - s->table_first;
-    uint64_t deleted = deferred < all ? deferred : all, each = all == 0 ? 0 : s->table_used / all;
+    uint64_t all = s->table_use.entries, deferred = s->state.base.index - s->table_use.base;
+    uint64_t deleted = deferred < all ? deferred : all, each = all == 0 ? 0 : s->table_use.bytes / all;
 
     s->used =
-        (deleted > 0 ? each * (all - deleted) : s->table_used) + s->generations[0].bytes + s->generations[1].bytes;
+        (deleted > 0 ? each * (all - deleted) : s->table_use.bytes) + s->generations[0].bytes + s->generations[1].bytes;
     s->deletions_pending = deferred > PREFIX_DEFERRED_MAX || each * deleted > BYTES_DEFERRED_MAX;
 }
 
@@ -121,20 +113,11 @@ static void add_journaled(struct log_store *s, uint64_t number, const struct log
     struct generation *g = generation_of(s, number);
 
     pthread_mutex_lock(&s->memory_lock);
-    log_shape_write(&s->shape, w, base);
+    log_state_write(&s->state, w, base);
     g->number = number;
     generation_add(g, w, base);
     note_use(s);
     pthread_mutex_unlock(&s->memory_lock);
-}
-
-/* Notes what the tables have after a write. With table_lock, and memory_lock once other threads
- * run. */
-static void note_table(struct log_store *s)
-{
-    s->table_first = s->table->shape.base.index + 1;
-    s->table_last = s->table->shape.last;
-    s->table_used = s->table->used;
 }
 
 /* Writes a generation to LMDB. With table_lock. */
@@ -143,7 +126,7 @@ static int checkpoint_generation(struct log_store *s, struct generation *g)
     const raft_index first = g->count > 0 ? g->first : 1;
     const struct log_write w = {.hard = g->hard, .first = first, .last = first + g->count - 1, .entries = g->entries};
     struct generation taken = *g;
-    int err = log_table_write(s->table, &w, g->base, g->number);
+    int err = log_table_write(&s->table, &w, g->base, g->number);
 
     if (err != 0)
         return err;
@@ -151,7 +134,7 @@ static int checkpoint_generation(struct log_store *s, struct generation *g)
     *g = (struct generation){.number = 0};
     if (g == atomic_load(&s->closed))
         atomic_store(&s->closed, NULL);
-    note_table(s);
+    s->table_use = s->table.use;
     pthread_mutex_unlock(&s->memory_lock);
     generation_clear(&taken);
     return 0;
@@ -169,23 +152,21 @@ static int checkpoint_closed(struct log_store *s)
     return g == NULL ? 0 : checkpoint_generation(s, g);
 }
 
-static int with_table_lock(struct log_store *s, int (*checkpoint)(struct log_store *))
+static int with_table_lock(struct log_store *s, int (*change)(struct log_store *))
 {
     int err;
 
     pthread_mutex_lock(&s->table_lock);
-    err = checkpoint(s);
+    err = change(s);
     pthread_mutex_unlock(&s->table_lock);
     return err;
 }
 
 int log_store_checkpoint(struct log_store *s)
 {
-    uint64_t size = 0, growth = 0;
     int err;
 
-    env_file_size(s->table->env, &size, &growth);
-    file_flush = (struct file_flush){size + JOURNAL_HALF_SIZE, FILE_FLUSH_BYTES};
+    file_flush = (struct file_flush){env_file_size(s->table.env) + JOURNAL_HALF_SIZE, FILE_FLUSH_BYTES};
     err = with_table_lock(s, checkpoint_closed);
     file_flush.size = 0;
     return err;
@@ -195,17 +176,17 @@ int log_store_checkpoint(struct log_store *s)
  * void. For the writer, with table_lock. */
 static int checkpoint_all(struct log_store *s)
 {
-    uint64_t number = log_journal_generation(s->journal);
+    uint64_t number = s->journal.generation;
     struct generation *g = generation_of(s, number);
     int err = checkpoint_closed(s);
 
-    if (err == 0 && g->number == 0 && log_journal_unsure(s->journal))
-        add_journaled(s, number, &(struct log_write){.hard = s->shape.hard, .first = 1, .last = 0}, s->shape.base);
+    if (err == 0 && g->number == 0 && s->journal.unsure)
+        add_journaled(s, number, &(struct log_write){.hard = s->state.hard, .first = 1, .last = 0}, s->state.base);
     if (err != 0 || g->number == 0)
         return err;
     err = checkpoint_generation(s, g);
     if (err == 0)
-        log_journal_next(s->journal);
+        log_journal_next(&s->journal);
     return err;
 }
 
@@ -214,87 +195,51 @@ static int checkpoint_all(struct log_store *s)
 static int replay(void *context, uint64_t number, const struct log_write *w, struct raft_pos base)
 {
     struct log_store *s = context;
-    const struct log_shape *shape = &s->shape;
-    raft_term term = 0;
-
-    if (w->hard.term < shape->hard.term || base.index < shape->base.index || base.index > shape->last)
-        return ERR_CORRUPT;
-    if (w->first <= w->last && (w->first <= base.index || w->first > shape->last + 1))
-        return ERR_CORRUPT;
-    if (w->first <= w->last)
-        term = log_shape_term(shape, w->first - 1);
-    for (raft_index i = w->first; i <= w->last; i++) {
-        raft_term next = entry_pos(w->entries[i - w->first]).term;
-
-        if (next < term)
-            return ERR_CORRUPT;
-        term = next;
-    }
-    add_journaled(s, number, w, base);
-    return 0;
-}
-
-/* The store gets its journal only after all of it was read. If a damaged one were set,
- * log_store_close would checkpoint the records before the damage, and the next start would not
- * notice it. */
-static int read_journal(struct log_store *s, const char *path, struct why *why)
-{
-    struct log_journal *journal = NULL;
-    struct generation *before;
-    int err = log_journal_open(path, s->table->journal, false, &journal, why);
+    int err = log_state_check(&s->state, w, base, NULL);
 
     if (err == 0)
-        err = log_journal_replay(journal, replay, s, why);
-    if (err != 0) {
-        log_journal_close(journal);
-        return err;
-    }
-    s->journal = journal;
-    before = generation_of(s, log_journal_generation(journal) - 1);
-    atomic_store(&s->closed, before->number != 0 ? before : NULL);
-    return 0;
+        add_journaled(s, number, w, base);
+    return err;
 }
 
 int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why)
 {
     struct log_store *s = xcalloc(1, sizeof *s);
+    struct why what = {""};
     int err;
 
     pthread_mutex_init(&s->table_lock, NULL);
     pthread_mutex_init(&s->memory_lock, NULL);
-    err = log_table_open(path, max_size, &s->table, why);
-    if (err != 0)
-        goto out;
-    log_shape_copy(&s->shape, &s->table->shape);
-    note_table(s);
-    err = read_journal(s, path, why);
-    if (err != 0)
-        goto out;
+    err = log_table_open(&s->table, path, max_size, &s->state, &what);
+    s->table_use = s->table.use;
+    if (err == 0)
+        err = log_journal_replay(&s->journal, path, s->table.journal, replay, s, &what);
+    /* If a damaged journal were opened, log_store_close would checkpoint the records before the
+     * damage, and the next start would not notice it. */
+    if (err == 0)
+        err = log_journal_open(&s->journal, path, &what);
+    if (err != 0) {
+        log_store_close(s);
+        return why_set(why, err, "%s%s", what.text, err == ERR_CORRUPT ? "; " LOG_ADVICE : "");
+    }
+    if (generation_of(s, s->journal.generation - 1)->number != 0)
+        atomic_store(&s->closed, generation_of(s, s->journal.generation - 1));
     note_use(s);
     *out = s;
-    s = NULL;
-out:
-    if (err == ERR_CORRUPT && why != NULL) {
-        struct why what = *why;
-
-        why_set(why, err, "%s; " LOG_ADVICE, what.text);
-    }
-    log_store_close(s);
-    return err;
+    return 0;
 }
 
 void log_store_close(struct log_store *s)
 {
     if (s == NULL)
         return;
-    if (s->journal != NULL)
+    if (s->journal.block != NULL)
         (void)checkpoint_all(s); /* an error does no harm: the next start replays the journal */
     for (unsigned i = 0; i < 2; i++)
         generation_clear(&s->generations[i]);
-    log_journal_close(s->journal);
-    log_table_close(s->table);
-    log_shape_clear(&s->shape);
-    log_shape_clear(&s->shown);
+    log_journal_close(&s->journal);
+    env_close(s->table.env);
+    log_state_clear(&s->state);
     pthread_mutex_destroy(&s->memory_lock);
     pthread_mutex_destroy(&s->table_lock);
     free(s);
@@ -302,23 +247,7 @@ void log_store_close(struct log_store *s)
 
 int log_store_state(struct log_store *s, struct log_state *out)
 {
-    struct log_shape *shown = &s->shown;
-    const struct log_shape *shape = &s->shape;
-
-    /* The first entry after the base is reported as the beginning of a run, though it may be of the
-     * base's term. */
-    log_shape_clear(shown);
-    if (shape->last > shape->base.index && (shape->run_count == 0 || shape->runs[0].index > shape->base.index + 1))
-        log_shape_add_run(shown, (struct raft_pos){.index = shape->base.index + 1, .term = shape->base.term});
-    for (unsigned i = 0; i < shape->run_count; i++)
-        log_shape_add_run(shown, shape->runs[i]);
-    *out = (struct log_state){.hard = shape->hard,
-                              .base = shape->base,
-                              .last = shape->last,
-                              .run_count = shown->run_count,
-                              .runs = shown->runs,
-                              .config_count = shape->config_count,
-                              .configs = shape->configs};
+    *out = s->state;
     return 0;
 }
 
@@ -328,20 +257,17 @@ int log_store_state(struct log_store *s, struct log_state *out)
  * delete. Only entries that were already on disk are deleted, so the term of the base is known. */
 static struct raft_pos next_base(const struct log_store *log, const struct log_write *w)
 {
-    const struct log_shape *s = &log->shape;
+    const struct log_state *s = &log->state;
     raft_index kept = w->first <= w->last && w->first <= s->last ? w->first - 1 : s->last;
-    raft_index index = w->keep_from > 0 ? w->keep_from - 1 : 0;
+    raft_index index = w->keep_from > 0 ? MIN(w->keep_from - 1, kept) : 0;
     uint64_t most = PREFIX_AT_MOST + (w->first <= w->last ? 2 * (w->last - w->first + 1) : 0);
 
     if (w->reset)
         return w->base;
-    if (index > kept)
-        index = kept;
     if (index < s->base.index + (log->used / LARGE_BYTES > s->last - s->base.index ? 1 : PREFIX_AT_LEAST))
         return s->base;
-    if (index > s->base.index + most)
-        index = s->base.index + most;
-    return (struct raft_pos){.index = index, .term = log_shape_term(s, index)};
+    index = MIN(index, s->base.index + most);
+    return (struct raft_pos){.index = index, .term = log_term(s, index)};
 }
 
 raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from)
@@ -349,22 +275,22 @@ raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from)
     struct log_write none = {.first = 1, .last = 0, .keep_from = keep_from};
     struct raft_pos base = next_base(s, &none);
 
-    return base.index == s->shape.base.index ? keep_from : s->shape.base.index + 1;
+    return base.index == s->state.base.index ? keep_from : s->state.base.index + 1;
 }
 
 /* Writes to LMDB only. The journal is checkpointed, or the write makes it void. With table_lock. */
 static int write_table(struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
-    int err = log_table_write(s->table, w, base, log_journal_generation(s->journal) - (w->reset ? 0 : 1));
+    int err = log_table_write(&s->table, w, base, s->journal.generation - (w->reset ? 0 : 1));
 
     if (err != 0)
         return err;
     pthread_mutex_lock(&s->memory_lock);
-    log_shape_write(&s->shape, w, base);
+    log_state_write(&s->state, w, base);
     for (unsigned i = 0; i < 2; i++)
         generation_clear(&s->generations[i]);
     atomic_store(&s->closed, NULL);
-    note_table(s);
+    s->table_use = s->table.use;
     note_use(s);
     pthread_mutex_unlock(&s->memory_lock);
     return 0;
@@ -375,10 +301,10 @@ static int write_table(struct log_store *s, const struct log_write *w, struct ra
  * transaction the new entries could not use their pages. */
 static int write_through(struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
-    const struct log_write deletion = {.hard = s->shape.hard, .first = 1, .last = 0};
+    const struct log_write deletion = {.hard = s->state.hard, .first = 1, .last = 0};
     int err = 0;
 
-    if (log_journal_failed(s->journal))
+    if (s->journal.failed)
         return ERR_IO;
     pthread_mutex_lock(&s->table_lock);
     if (!w->reset)
@@ -389,7 +315,7 @@ static int write_through(struct log_store *s, const struct log_write *w, struct 
             (void)write_table(s, &deletion, base);
     }
     if (err == 0 && w->reset)
-        log_journal_next(s->journal);
+        log_journal_next(&s->journal);
     pthread_mutex_unlock(&s->table_lock);
     return err;
 }
@@ -398,29 +324,27 @@ static int write_through(struct log_store *s, const struct log_write *w, struct 
  * checkpointer. */
 static void switch_journal_half(struct log_store *s)
 {
-    atomic_store(&s->closed, generation_of(s, log_journal_generation(s->journal)));
-    log_journal_next(s->journal);
+    atomic_store(&s->closed, generation_of(s, s->journal.generation));
+    log_journal_next(&s->journal);
     FAILPOINT("journal-turned");
-}
-
-static bool recheck_deletions(struct log_store *s)
-{
-    pthread_mutex_lock(&s->memory_lock);
-    note_use(s);
-    pthread_mutex_unlock(&s->memory_lock);
-    return s->deletions_pending;
 }
 
 /* Makes sure that the journal has space, by a checkpoint if necessary. */
 static int make_journal_space(struct log_store *s, uint64_t bytes)
 {
-    int err = s->deletions_pending && recheck_deletions(s) ? with_table_lock(s, checkpoint_all) : 0;
+    int err;
 
+    if (s->deletions_pending) { /* the checkpointer may have made them since */
+        pthread_mutex_lock(&s->memory_lock);
+        note_use(s);
+        pthread_mutex_unlock(&s->memory_lock);
+    }
+    err = s->deletions_pending ? with_table_lock(s, checkpoint_all) : 0;
     if (err != 0 && err != ERR_NO_SPACE) /* no problem if the journal has space */
         return err;
-    if (log_journal_has_space(s->journal, bytes))
+    if (log_journal_has_space(&s->journal, bytes))
         return 0;
-    if (log_journal_unsure(s->journal))
+    if (s->journal.unsure)
         return with_table_lock(s, checkpoint_all);
     err = with_table_lock(s, checkpoint_closed);
     if (err == 0)
@@ -444,10 +368,10 @@ static int write_journal(struct log_store *s, const struct log_write *w, struct 
         part.last = count > 0 ? part.first + count - 1 : w->last;
         err = make_journal_space(s, bytes);
         if (err == 0)
-            err = log_journal_append(s->journal, &part, base);
+            err = log_journal_append(&s->journal, &part, base);
         if (err != 0)
             return err;
-        add_journaled(s, log_journal_generation(s->journal), &part, base);
+        add_journaled(s, s->journal.generation, &part, base);
         if (part.last == w->last)
             break;
         part.first += count;
@@ -472,42 +396,36 @@ static bool suits_journal(const struct log_write *w)
     return !w->reset;
 }
 
-/* Older versions refuse the log by its number before it has an entry that they cannot decode. */
-static int raise_format(struct log_store *s, const struct log_write *w)
+static int raise_format(struct log_store *s)
 {
-    int err = 0;
-
-    for (raft_index i = w->first; err == 0 && !s->table->raised && i <= w->last; i++) {
-        if (!command_needs_format(w->entries[i - w->first]))
-            continue;
-        pthread_mutex_lock(&s->table_lock);
-        err = log_table_raise_format(s->table);
-        pthread_mutex_unlock(&s->table_lock);
-    }
-    return err;
+    return log_table_raise_format(&s->table);
 }
 
 int log_store_write(struct log_store *s, const struct log_write *w)
 {
-    const struct log_shape *shape = &s->shape;
+    const struct log_state *state = &s->state;
     bool has_entries = w->first <= w->last;
     struct raft_pos base = next_base(s, w);
-    int err = raise_format(s, w);
+    int err = 0;
 
+    /* Older versions refuse the log by its number before it has an entry that they cannot read. */
+    for (raft_index i = w->first; err == 0 && !s->table.raised && i <= w->last; i++)
+        if (command_needs_format(w->entries[i - w->first]))
+            err = with_table_lock(s, raise_format);
     if (err != 0)
         return err;
     if (has_entries) {
         CHECK(w->first > base.index);
-        CHECK(w->first <= (w->reset ? base.index : shape->last) + 1);
+        CHECK(w->first <= (w->reset ? base.index : state->last) + 1);
     }
-    CHECK(w->hard.term >= shape->hard.term); /* a term never decreases [paper 5.1] */
-    if (!w->reset && !has_entries && w->hard.term == shape->hard.term && w->hard.vote == shape->hard.vote &&
-        base.index == shape->base.index)
+    CHECK(w->hard.term >= state->hard.term); /* a term never decreases [paper 5.1] */
+    if (!w->reset && !has_entries && w->hard.term == state->hard.term && w->hard.vote == state->hard.vote &&
+        base.index == state->base.index)
         return 0;
-    err = suits_journal(w) && !(w->frees_space && base.index != shape->base.index) ? write_journal(s, w, base)
+    err = suits_journal(w) && !(w->frees_space && base.index != state->base.index) ? write_journal(s, w, base)
                                                                                    : write_through(s, w, base);
     /* after a restart the write would be lost */
-    return err == 0 && !log_journal_is_there(s->journal) ? ERR_IO : err;
+    return err == 0 && !log_journal_is_there(&s->journal) ? ERR_IO : err;
 }
 
 /* ---- reading ---- */
@@ -523,58 +441,43 @@ static struct entry *entry_in_memory(const struct log_store *s, raft_index index
     return index >= g->first && index - g->first < g->count ? g->entries[index - g->first] : NULL;
 }
 
-/* Returns how many entries were found in memory. If 0, `first` is in LMDB, and *limit becomes the
- * last entry to read there. */
-static unsigned read_from_memory(struct log_store *s, raft_index first, raft_index *limit, uint64_t max_bytes,
-                                 unsigned max_count, struct entry **out)
-{
-    uint64_t bytes = 0;
-    unsigned n = 0;
-
-    for (raft_index i = first; i <= *limit && n < max_count; i++) {
-        struct entry *e = entry_in_memory(s, i);
-
-        if (e == NULL || (n > 0 && bytes + e->size > max_bytes))
-            break;
-        bytes += e->size;
-        out[n++] = entry_ref(e);
-    }
-    for (unsigned i = 0; i < 2 && n == 0; i++)
-        if (s->generations[i].count > 0 && s->generations[i].first <= *limit)
-            *limit = s->generations[i].first - 1;
-    return n;
-}
-
 int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
                    struct entry **out, unsigned *count)
 {
+    uint64_t bytes = 0;
     unsigned n = 0;
     bool there;
 
     CHECK(first <= last);
     CHECK(max_count > 0);
     pthread_mutex_lock(&s->memory_lock);
-    there = first > s->shape.base.index && first <= s->shape.last;
-    if (last > s->shape.last)
-        last = s->shape.last;
-    if (there)
-        n = read_from_memory(s, first, &last, max_bytes, max_count, out);
+    there = first > s->state.base.index && first <= s->state.last;
+    last = MIN(last, s->state.last);
+    while (there && first + n <= last && n < max_count) {
+        struct entry *e = entry_in_memory(s, first + n);
+
+        if (e == NULL || (n > 0 && bytes + e->size > max_bytes))
+            break;
+        bytes += e->size;
+        out[n++] = entry_ref(e);
+    }
+    for (unsigned i = 0; i < 2; i++) /* entries in memory replace those in LMDB */
+        if (s->generations[i].count > 0)
+            last = MIN(last, s->generations[i].first - 1);
     pthread_mutex_unlock(&s->memory_lock);
-    if (!there)
-        return ERR_NOT_FOUND;
     if (n == 0)
-        return log_table_read(s->table, first, last, max_bytes, max_count, out, count);
+        return there ? log_table_read(&s->table, first, last, max_bytes, max_count, out, count) : ERR_NOT_FOUND;
     *count = n;
     return 0;
 }
 
 uint64_t log_store_disk_size(struct log_store *s)
 {
-    return env_disk_size(s->table->env);
+    return env_disk_size(s->table.env);
 }
 
 void log_store_used(const struct log_store *s, uint64_t *bytes, uint64_t *entries)
 {
     *bytes = s->used;
-    *entries = s->shape.last - s->shape.base.index;
+    *entries = s->state.last - s->state.base.index;
 }

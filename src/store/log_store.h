@@ -14,9 +14,12 @@
 #ifndef STORE_LOG_STORE_H
 #define STORE_LOG_STORE_H
 
+#include <inttypes.h>
+
+#include "base/check.h"
 #include "base/err.h"
-#include "raft/raft.h"
 #include "wire/entry.h"
+#include "wire/members.h"
 
 /* A log has format 3 until it gets a command that the release 0.1.0 cannot decode. */
 #define LOG_STORE_FIRST  3
@@ -30,28 +33,32 @@ struct log_store;
 int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
 void log_store_close(struct log_store *s); /* NULL is fine */
 
-/* The state that a start needs. The store owns it; valid until the next write. */
+/* Everything about a log but its entries. */
 struct log_state {
     struct raft_hard_state hard;
     struct raft_pos base; /* position before the first entry; 0, 0 if none was ever deleted */
     raft_index last;      /* base.index if there are no entries */
     unsigned run_count;
-    const struct raft_pos *runs; /* the first entry of each term after base, ascending */
+    struct raft_pos *runs; /* the first entry of each term after base, ascending */
     unsigned config_count;
-    const raft_index *configs; /* indexes of configuration entries after base, ascending */
+    raft_index *configs; /* indexes of configuration entries after base, ascending */
 };
+/* The store owns the arrays; they are valid until the next write. */
 int log_store_state(struct log_store *s, struct log_state *out);
+
+static inline raft_term log_term(const struct log_state *log, raft_index index)
+{
+    CHECK(index >= log->base.index);
+    for (unsigned i = log->run_count; i-- > 0;)
+        if (log->runs[i].index <= index)
+            return log->runs[i].term;
+    return log->base.term;
+}
 
 /* Whether the log has that entry, or begins behind it. */
 static inline bool log_holds(const struct log_state *log, struct raft_pos pos)
 {
-    raft_term term = log->base.term;
-
-    if (pos.index < log->base.index || pos.index > log->last)
-        return false;
-    for (unsigned i = 0; i < log->run_count && log->runs[i].index <= pos.index; i++)
-        term = log->runs[i].term;
-    return term == pos.term;
+    return pos.index >= log->base.index && pos.index <= log->last && log_term(log, pos.index) == pos.term;
 }
 
 /* One atomic write, durable on return: sets the hard state; with reset deletes all entries, so that
@@ -86,6 +93,20 @@ int log_store_checkpoint(struct log_store *s);
  * checksums: ERR_CORRUPT. ERR_NOT_FOUND: `first` was deleted or is beyond the end. */
 int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
                    struct entry **out, unsigned *count);
+
+/* Reads the configuration entry with that index. */
+static inline int log_read_members(struct log_store *log, raft_index index, struct members *out, struct why *why)
+{
+    struct entry *e = NULL;
+    unsigned count = 0;
+    int err = log_store_read(log, index, index, UINT64_MAX, 1, &e, &count);
+
+    if (err != 0)
+        return why_set(why, err, "the log's configuration entry %" PRIu64 " cannot be read: %s", index, err_text(err));
+    err = members_decode(entry_payload(e), out);
+    entry_unref(e);
+    return err == 0 ? 0 : why_set(why, ERR_CORRUPT, "the log's configuration entry %" PRIu64 " does not decode", index);
+}
 
 uint64_t log_store_disk_size(struct log_store *s); /* bytes that LMDB's file takes on the disk */
 /* Bytes used by entries as of the last write (pages are reused, the file does not shrink), and the

@@ -1,4 +1,4 @@
-/* log_table.h -- the log's tables in LMDB; every commit is synced. Private to log_store.c.
+/* log_table.h -- the log's tables in LMDB, and its state in memory. For log_store.c and verify.c.
  *
  * Most writes go to the journal first (log_journal.h) and reach the tables by a checkpoint. The
  * tables know which generation of the journal was checkpointed last. One thread at a time writes;
@@ -6,22 +6,39 @@
 #ifndef STORE_LOG_TABLE_H
 #define STORE_LOG_TABLE_H
 
+#include "store/env.h"
 #include "store/log_journal.h"
-#include "store/log_shape.h"
+
+#define LOG_ADVICE "remove the member from its cluster, and join again with another DATADIR"
+
+enum { ENTRIES, RUNS, CONFIGS, LOG_TABLES };
+extern const struct env_options log_env_options; /* sizes excepted */
+raft_index log_index_of(const MDB_val *key);     /* 0: it is none */
+raft_term log_term_of(const MDB_val *data);      /* of a record of RUNS; 0: it is none */
+
+void log_state_clear(struct log_state *s); /* frees its arrays */
+/* Notes an entry in the arrays, if it begins a term or is a configuration. */
+void log_state_add(struct log_state *s, struct raft_pos pos, enum raft_entry_type type);
+/* Applies a write that also deletes everything up to `base`. */
+void log_state_write(struct log_state *s, const struct log_write *w, struct raft_pos base);
+/* Whether such a write, from the journal, can be applied: 0 or ERR_CORRUPT. */
+int log_state_check(const struct log_state *s, const struct log_write *w, struct raft_pos base, struct why *why);
 
 /* As of the last commit; for the writing thread. Only log_table.c changes it. */
 struct log_table {
     struct env *env;
-    struct log_shape shape;
-    struct log_journal_id journal;
-    uint64_t used; /* bytes */
-    bool raised;   /* it has the format LOG_STORE_FORMAT */
+    struct log_journal_id journal; /* at the time of opening; salt 0: there is none yet */
+    struct log_use {
+        uint64_t base, entries, bytes;
+    } use;
+    bool raised; /* it has the format LOG_STORE_FORMAT */
 };
 
-/* Makes the journal of a new log, too. Errors as log_store_open. */
-int log_table_open(const char *path, uint64_t max_size, struct log_table **out, struct why *why);
-void log_table_close(struct log_table *t); /* NULL is fine */
-
+/* Reads hard state, base and t->journal. Names the record that is wrong in *why. */
+int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *s, struct why *why);
+/* Fills *t and *s, which are zero, and makes the journal of a new log. The caller closes t->env and
+ * clears *s, also after an error. Errors as log_store_open. */
+int log_table_open(struct log_table *t, const char *path, uint64_t max_size, struct log_state *s, struct why *why);
 int log_table_raise_format(struct log_table *t);
 
 /* One transaction: the write *w (except keep_from), the deletion of everything up to `base`, and

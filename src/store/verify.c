@@ -4,12 +4,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "base/codec.h"
 #include "store/kv_private.h"
-#include "store/log_journal.h"
-#include "store/log_private.h"
-#include "store/log_shape.h"
-#include "wire/command.h"
+#include "store/log_table.h"
 
 #define READERS 2u
 /* reported for each part; a file that is damaged throughout needs no more */
@@ -28,48 +24,61 @@ void verify_fault(struct verify *v, const char *format, ...)
     v->report(v->context, v->faults > FAULTS_MAX ? "there are more faults, which are not listed" : line);
 }
 
-static int open_env(const char *path, const struct env_options *options, struct env **env, struct env_reader **reader,
-                    struct verify *v)
-{
-    struct env_options o = *options;
-    struct why why = {""};
-    int err = 0;
+/* The state of a walk through the store or the log. */
+struct walk {
+    struct verify *v;
+    struct env *env;
+    struct env_reader *r;
+    unsigned table;
+    uint64_t count, listed; /* records of that table: seen so far, and as LMDB counts them */
+    struct kv_store kv;     /* has its environment and its state only */
+    struct view last;       /* the key before; valid as long as the transaction */
+    uint64_t sum;           /* of the hashes */
+    struct log_state log;   /* built from the entries read so far */
+    unsigned runs;          /* terms that began in them */
+};
 
-    o.read_only = true;
+static bool open_env(struct walk *w, const char *path, struct env_options o)
+{
+    struct why why = {""};
+    int err;
+
+    o.flags |= MDB_RDONLY | MDB_NOLOCK; /* the caller makes sure that nothing writes */
     o.readers = READERS;
-    err = env_open(path, &o, env, &why);
+    err = env_open(path, &o, &w->env, &why);
+    if (err == 0 && (err = env_read_begin(w->env, &w->r)) != 0)
+        why_set(&why, err, "it cannot be read: %s", err_text(err));
     if (err != 0) {
-        verify_fault(v, "%s", why.text);
-        return err;
+        verify_fault(w->v, "%s", why.text);
+        env_close(w->env);
     }
-    err = env_read_begin(*env, reader);
-    if (err != 0) {
-        verify_fault(v, "it cannot be read: %s", err_text(err));
-        env_close(*env);
+    return err == 0;
+}
+
+/* Calls `look` for each record; 0 at the end of the table. */
+static int walk(struct walk *w, unsigned table, void (*look)(struct walk *, const MDB_val *, const MDB_val *))
+{
+    MDB_val key, data;
+    int err = env_count(w->env, w->r->txn, table, &w->listed);
+
+    w->table = table;
+    w->count = w->sum = w->last.size = 0;
+    /* The count ends the walk, because a damaged tree may have cycles. */
+    while (err == 0 && w->count <= w->listed && (err = env_step(w->env, w->r, table, MDB_NEXT, &key, &data)) == 0) {
+        w->count++;
+        look(w, &key, &data);
     }
-    return err;
+    return err == ERR_NOT_FOUND ? 0 : err;
 }
 
 /* ---- the key-value store ---- */
 
-struct store_walk {
-    struct verify *v;
-    const struct verify_store *store;
-    struct kv_store *kv;
-    MDB_txn *txn;
-    unsigned table;
-    struct view last; /* the key before; valid as long as the transaction */
-    uint64_t count, sum;
-};
-
-static void look_at_record(void *context, const MDB_val *k, const MDB_val *data)
+static void look_at_record(struct walk *w, const MDB_val *k, const MDB_val *data)
 {
-    struct store_walk *w = context;
     struct view key = view_of(k->mv_data, k->mv_size), indexed;
     struct record r;
     uint64_t hash = 0;
 
-    w->count++;
     if (!record_key_is_valid(key)) {
         verify_fault(w->v, "record %" PRIu64 ": its key has %zu bytes", w->count, key.size);
         return;
@@ -82,172 +91,118 @@ static void look_at_record(void *context, const MDB_val *k, const MDB_val *data)
     if (kv_record_head(key, data, &r, &hash) != 0)
         return;
     w->sum += hash;
-    if (r.index == 0 || r.index > w->store->applied.index)
+    if (r.index == 0 || r.index > w->kv.state.applied.index)
         verify_fault(w->v, "record %" PRIu64 ": it was changed by entry %" PRIu64 ", but the store is at %" PRIu64,
-                     w->count, r.index, w->store->applied.index);
+                     w->count, r.index, w->kv.state.applied.index);
     if ((r.lease != 0 || r.ttl_ms != 0) &&
-        (kv_record_find_leased(w->kv, w->txn, w->table, r.lease, key, &indexed) != 0 || !view_equal(indexed, key)))
+        (kv_record_find_leased(&w->kv, w->r->txn, w->table, r.lease, key, &indexed) != 0 || !view_equal(indexed, key)))
         verify_fault(w->v, "record %" PRIu64 ": the index of leases and times to live does not have it", w->count);
 }
 
-/* Calls `look` for each record; 0 at the end of the table. */
-static int walk_table(struct env *env, MDB_txn *txn, unsigned table,
-                      void (*look)(void *, const MDB_val *, const MDB_val *), void *context, uint64_t *expected)
+/* Checks the live records, whose number it returns, and those of a restore in progress. */
+static uint64_t walk_store(struct walk *w)
 {
-    MDB_cursor *c = NULL;
-    MDB_val key, data;
-    MDB_stat st = {.ms_entries = 0};
-    uint64_t seen = 0;
-    int err = env_error(env, mdb_stat(txn, env_table(env, table), &st));
-
-    if (err == 0)
-        err = env_error(env, mdb_cursor_open(txn, env_table(env, table), &c));
-    *expected = st.ms_entries;
-    /* The count ends the walk, because a damaged tree may have cycles. */
-    while (err == 0 && seen++ <= *expected && (err = env_error(env, mdb_cursor_get(c, &key, &data, MDB_NEXT))) == 0)
-        look(context, &key, &data);
-    mdb_cursor_close(c);
-    return err == ERR_NOT_FOUND ? 0 : err;
-}
-
-static void walk_store(struct kv_store *s, MDB_txn *txn, const struct kv_position *p,
-                       const struct kv_restoring *restoring, struct verify *v, struct verify_store *out)
-{
-    struct store_walk w = {.v = v, .store = out, .kv = s, .txn = txn, .table = restoring->live};
-    uint64_t expected = 0;
-    int err = walk_table(s->env, txn, w.table, look_at_record, &w, &expected);
+    const struct kv_state *s = &w->kv.state;
+    int err = walk(w, s->restoring.live, look_at_record);
+    const uint64_t keys = w->count;
 
     if (err != 0)
-        verify_fault(v, "the records cannot be read beyond number %" PRIu64 ": %s", w.count, err_text(err));
-    else if (w.count != expected)
-        verify_fault(v, "it has %" PRIu64 " records, but counts %" PRIu64, w.count, expected);
-    if (w.sum + content_config_hash(p->config_index, &p->members) != p->hash)
-        verify_fault(v, "the hash of its content is not the one that was stored with entry %" PRIu64, p->applied.index);
-    out->keys = w.count;
-}
-
-/* Checks the records of a restore in progress. */
-static void walk_partial_restore(struct kv_store *s, MDB_txn *txn, const struct kv_restoring *restoring,
-                                 struct verify *v, const struct verify_store *store)
-{
-    struct store_walk w = {.v = v, .store = store, .kv = s, .txn = txn, .table = kv_staging_table(restoring)};
-    uint64_t ignored = 0;
-    int err = walk_table(s->env, txn, w.table, look_at_record, &w, &ignored);
-
+        verify_fault(w->v, "the records cannot be read beyond number %" PRIu64 ": %s", keys, err_text(err));
+    else if (keys != w->listed)
+        verify_fault(w->v, "it has %" PRIu64 " records, but counts %" PRIu64, keys, w->listed);
+    if (w->sum != s->records)
+        verify_fault(w->v, "the hash of its content is not the one that was stored with entry %" PRIu64,
+                     s->applied.index);
+    err = walk(w, kv_staging_table(&s->restoring), look_at_record);
     if (err != 0)
-        verify_fault(v, "the records of a restore in progress cannot be read beyond number %" PRIu64 ": %s", w.count,
-                     err_text(err));
-    else if (w.count != restoring->count || w.sum != restoring->sum)
-        verify_fault(v, "a restore in progress has %" PRIu64 " records, but counts %" PRIu64 ", or their hash is wrong",
-                     w.count, restoring->count);
+        verify_fault(w->v, "the records of a restore in progress cannot be read beyond number %" PRIu64 ": %s",
+                     w->count, err_text(err));
+    else if (w->count != s->restoring.count || w->sum != s->restoring.sum)
+        verify_fault(w->v,
+                     "a restore in progress has %" PRIu64 " records, but counts %" PRIu64 ", or their hash is wrong",
+                     w->count, s->restoring.count);
+    return keys;
 }
 
 void verify_store(const char *path, struct verify *v, struct verify_store *out)
 {
-    struct kv_store s = {.env = NULL};
-    struct kv_quarantine note = {.there = false};
-    struct kv_state state;
+    struct walk w = {.v = v};
+    struct kv_quarantine note;
     struct kv_position p;
-    struct env_reader *r = NULL;
     int err = kv_quarantine_read(path, &note);
 
     if (err != 0 || note.there)
         verify_fault(v, "it is quarantined: %s", err != 0 ? err_text(err) : note.reason);
-    err = open_env(path, &kv_env_options, &s.env, &r, v);
-    if (err != 0)
+    if (!open_env(&w, path, kv_env_options))
         return;
-    err = kv_read_position(&s, r->txn, &p);
+    w.kv.env = w.env;
+    err = kv_read_position(&w.kv, w.r->txn, &p);
     if (err == 0)
-        err = kv_read_state(&s, r->txn, &state);
+        err = kv_read_state(&w.kv, w.r->txn, &w.kv.state);
     if (err != 0) {
         verify_fault(v, "a metadata record (position, members, installed, restoring) is wrong: %s", err_text(err));
     } else {
-        *out = (struct verify_store){
-            .applied = p.applied, .config_index = p.config_index, .hash = p.hash, .installed = p.installed};
         if (p.config_index > p.applied.index)
             verify_fault(v, "its configuration is of entry %" PRIu64 ", but it is at %" PRIu64, p.config_index,
                          p.applied.index);
-        walk_store(&s, r->txn, &p, &state.restoring, v, out);
-        walk_partial_restore(&s, r->txn, &state.restoring, v, out);
-        out->whole = true;
+        *out = (struct verify_store){
+            .whole = true, .applied = p.applied, .keys = walk_store(&w), .hash = p.hash, .installed = p.installed};
     }
-    env_read_end(s.env, r);
-    env_close(s.env);
+    env_read_end(w.env, w.r);
+    env_close(w.env);
 }
 
 /* ---- the log ---- */
 
-struct log_walk {
-    struct verify *v;
-    struct env *env;
-    MDB_txn *txn;
-    struct log_shape shape; /* built from the entries read so far */
-};
-
 /* Whether the table has that index; its value to *data. */
-static bool look_up(struct log_walk *w, unsigned table, raft_index index, MDB_val *data)
+static bool look_up(struct walk *w, unsigned table, raft_index index, MDB_val *data)
 {
-    MDB_val key = env_val(view_of(&index, sizeof index));
-
-    return mdb_get(w->txn, env_table(w->env, table), &key, data) == 0;
+    return mdb_get(w->r->txn, env_table(w->env, table), &(MDB_val){sizeof index, &index}, data) == 0;
 }
 
-static void check_payload(struct log_walk *w, const struct entry *e)
+static void check_payload(struct walk *w, const struct entry *e)
 {
     raft_index index = entry_pos(e).index;
     struct members members;
 
-    switch (entry_type(e)) {
-    case RAFT_NOOP:
-        return;
-    case RAFT_COMMAND:
-        if (command_verify(entry_payload(e)) != 0)
-            verify_fault(w->v, "entry %" PRIu64 ": its command does not decode", index);
-        return;
-    case RAFT_CONFIG:
-        if (members_decode(entry_payload(e), &members) != 0)
-            verify_fault(w->v, "entry %" PRIu64 ": its configuration does not decode", index);
-        return;
-    }
-    verify_fault(w->v, "entry %" PRIu64 ": there is no type %d", index, (int)entry_type(e));
+    /* entry_decode has checked the type */
+    if (entry_type(e) == RAFT_COMMAND && command_verify(entry_payload(e)) != 0)
+        verify_fault(w->v, "entry %" PRIu64 ": its command does not decode", index);
+    if (entry_type(e) == RAFT_CONFIG && members_decode(entry_payload(e), &members) != 0)
+        verify_fault(w->v, "entry %" PRIu64 ": its configuration does not decode", index);
 }
 
 /* Checks the tables that a start reads instead of the entries: where terms begin, and where
  * configurations are. */
-static void check_run_and_config(struct log_walk *w, const struct entry *e, raft_index index)
+static void check_run_and_config(struct walk *w, const struct entry *e, raft_index index)
 {
-    raft_term before = log_shape_term(&w->shape, index - 1), term = entry_pos(e).term;
+    raft_term before = log_term(&w->log, index - 1), term = entry_pos(e).term;
     MDB_val data;
 
     if (term < before)
         verify_fault(w->v, "entry %" PRIu64 ": its term is %" PRIu64 ", after %" PRIu64, index, term, before);
-    if (term > before) {
-        log_shape_add_run(&w->shape, (struct raft_pos){index, term});
-        if (!look_up(w, RUNS, index, &data) || data.mv_size != sizeof term || codec_get_u64(data.mv_data) != term)
-            verify_fault(w->v, "term %" PRIu64 " begins at entry %" PRIu64 ", but is not listed so", term, index);
-    }
-    if (entry_type(e) == RAFT_CONFIG) {
-        log_shape_add_config(&w->shape, index);
-        if (!look_up(w, CONFIGS, index, &data))
-            verify_fault(w->v, "entry %" PRIu64 " is a configuration, but is not listed as one", index);
-    }
+    if (term > before && (!look_up(w, RUNS, index, &data) || log_term_of(&data) != term))
+        verify_fault(w->v, "term %" PRIu64 " begins at entry %" PRIu64 ", but is not listed so", term, index);
+    if (entry_type(e) == RAFT_CONFIG && !look_up(w, CONFIGS, index, &data))
+        verify_fault(w->v, "entry %" PRIu64 " is a configuration, but is not listed as one", index);
+    w->runs += term > before;
+    log_state_add(&w->log, (struct raft_pos){index, term > before ? term : before}, entry_type(e));
 }
 
-static void look_at_entry(void *context, const MDB_val *key, const MDB_val *data)
+static void look_at_entry(struct walk *w, const MDB_val *key, const MDB_val *data)
 {
-    struct log_walk *w = context;
     struct view in = view_of(data->mv_data, data->mv_size);
     struct entry *e = NULL;
     raft_index index = log_index_of(key);
     int err = 0;
 
-    if (index <= w->shape.last) {
-        verify_fault(w->v, "a key of the entries, after %" PRIu64 ", is no index that could follow", w->shape.last);
+    if (index <= w->log.last) {
+        verify_fault(w->v, "a key of the entries, after %" PRIu64 ", is no index that could follow", w->log.last);
         return;
     }
-    if (index != w->shape.last + 1)
-        verify_fault(w->v, "after entry %" PRIu64 " comes entry %" PRIu64, w->shape.last, index);
-    w->shape.last = index;
+    if (index != w->log.last + 1)
+        verify_fault(w->v, "after entry %" PRIu64 " comes entry %" PRIu64, w->log.last, index);
+    w->log.last = index;
     err = entry_decode(&in, &e);
     if (err != 0) {
         verify_fault(w->v, "entry %" PRIu64 ": %s", index,
@@ -263,135 +218,72 @@ static void look_at_entry(void *context, const MDB_val *key, const MDB_val *data
     entry_unref(e);
 }
 
-static bool read_pair(struct log_walk *w, const char *name, uint64_t *a, uint64_t *b)
+static void walk_tables(struct walk *w)
 {
-    int err = log_read_pair(w->env, w->txn, name, a, b);
-
-    if (err != 0)
-        verify_fault(w->v, "its record \"%s\" is wrong: %s", name, err_text(err));
-    return err == 0;
-}
-
-static uint64_t count_of(struct log_walk *w, unsigned table)
-{
-    MDB_stat st = {.ms_entries = 0};
-
-    /* on an error 0, which differs from the expected number and is reported */
-    (void)mdb_stat(w->txn, env_table(w->env, table), &st);
-    return st.ms_entries;
-}
-
-static void walk_tables(struct log_walk *w)
-{
-    const struct log_shape *s = &w->shape;
-    uint64_t expected = 0;
-    int err = walk_table(w->env, w->txn, ENTRIES, look_at_entry, w, &expected);
+    const struct log_state *s = &w->log;
+    int err = walk(w, ENTRIES, look_at_entry);
 
     if (err != 0)
         verify_fault(w->v, "the entries cannot be read beyond %" PRIu64 ": %s", s->last, err_text(err));
-    else if (s->last - s->base.index != expected)
-        verify_fault(w->v, "it counts %" PRIu64 " entries after %" PRIu64 ", but the last is %" PRIu64, expected,
+    else if (s->last - s->base.index != w->listed)
+        verify_fault(w->v, "it counts %" PRIu64 " entries after %" PRIu64 ", but the last is %" PRIu64, w->listed,
                      s->base.index, s->last);
-    if (count_of(w, CONFIGS) != s->config_count)
-        verify_fault(w->v, "%" PRIu64 " configurations are listed, but there are %u", count_of(w, CONFIGS),
-                     s->config_count);
-    if (count_of(w, RUNS) != s->run_count)
-        verify_fault(w->v, "%" PRIu64 " beginnings of terms are listed, but there are %u", count_of(w, RUNS),
-                     s->run_count);
+    if (env_count(w->env, w->r->txn, CONFIGS, &w->listed) != 0 || w->listed != s->config_count)
+        verify_fault(w->v, "%" PRIu64 " configurations are listed, but there are %u", w->listed, s->config_count);
+    if (env_count(w->env, w->r->txn, RUNS, &w->listed) != 0 || w->listed != w->runs)
+        verify_fault(w->v, "%" PRIu64 " beginnings of terms are listed, but there are %u", w->listed, w->runs);
 }
-
-/* ---- its journal ---- */
 
 /* Checks that a record of the journal can be applied to the log. */
 static int look_at_write(void *context, uint64_t generation, const struct log_write *write, struct raft_pos base)
 {
-    struct log_walk *w = context;
-    const struct log_shape *s = &w->shape;
-    bool has_entries = write->first <= write->last;
-    raft_term term = 0;
+    struct walk *w = context;
+    struct why why;
 
     (void)generation;
-    if (write->hard.term < s->hard.term || base.index < s->base.index || base.index > s->last ||
-        (has_entries && (write->first <= base.index || write->first > s->last + 1))) {
-        verify_fault(w->v,
-                     "the journal: a write of entries %" PRIu64 " to %" PRIu64 " does not fit the log of %" PRIu64
-                     " to %" PRIu64,
-                     write->first, write->last, s->base.index + 1, s->last);
+    if (log_state_check(&w->log, write, base, &why) != 0) {
+        verify_fault(w->v, "the journal: %s", why.text);
         return ERR_STOPPED; /* later records make no sense then */
     }
-    if (has_entries)
-        term = log_shape_term(s, write->first - 1);
-    for (raft_index i = write->first; i <= write->last; i++) {
-        const struct entry *e = write->entries[i - write->first];
-
-        if (entry_pos(e).term < term)
-            verify_fault(w->v, "the journal: entry %" PRIu64 ": its term is %" PRIu64 ", after %" PRIu64, i,
-                         entry_pos(e).term, term);
-        term = entry_pos(e).term;
-        check_payload(w, e);
-    }
-    log_shape_write(&w->shape, write, base);
+    for (raft_index i = write->first; i <= write->last; i++)
+        check_payload(w, write->entries[i - write->first]);
+    log_state_write(&w->log, write, base);
     return 0;
-}
-
-static void walk_journal(struct log_walk *w, const char *path)
-{
-    struct log_journal *journal = NULL;
-    struct log_journal_id id = {.checkpointed = 0};
-    struct why why = {""};
-    struct view value;
-    int err = 0;
-
-    if (env_meta_get(w->env, w->txn, "journal", &value) == ERR_NOT_FOUND)
-        return; /* there is no journal yet */
-    if (!read_pair(w, "journal", &id.checkpointed, &id.salt))
-        return;
-    err = log_journal_open(path, id, true, &journal, &why);
-    if (err == 0)
-        err = log_journal_replay(journal, look_at_write, w, &why);
-    if (err != 0 && err != ERR_STOPPED)
-        verify_fault(w->v, "%s", why.text);
-    log_journal_close(journal);
-}
-
-/* ---- log and store together ---- */
-
-static void check_fit(struct log_walk *w, const struct verify_store *store)
-{
-    const struct log_shape *s = &w->shape;
-    raft_index at = store->applied.index;
-
-    if (at >= s->base.index && at <= s->last && log_shape_term(s, at) == store->applied.term)
-        return;
-    if (!store->installed) /* else a start resets the log to begin after the store's position */
-        verify_fault(w->v,
-                     "the store is at entry %" PRIu64 " of term %" PRIu64 ", which is not in the log of %" PRIu64
-                     " to %" PRIu64 ": log and store are not of one member",
-                     at, store->applied.term, s->base.index + 1, s->last);
 }
 
 void verify_log(const char *path, const struct verify_store *store, struct verify *v, struct verify_log *out)
 {
-    struct log_walk w = {.v = v};
-    struct log_shape *s = &w.shape;
-    struct env_reader *r = NULL;
-    int err = open_env(path, &log_env_options, &w.env, &r, v);
+    struct walk w = {.v = v};
+    struct log_state *s = &w.log;
+    struct log_table table;
+    struct log_journal journal;
+    struct why why;
+    int err;
 
-    if (err != 0)
+    if (!open_env(&w, path, log_env_options))
         return;
-    w.txn = r->txn;
-    if (read_pair(&w, "hard", &s->hard.term, &s->hard.vote) && read_pair(&w, "base", &s->base.index, &s->base.term)) {
-        s->last = s->base.index;
-        walk_tables(&w);
-        walk_journal(&w, path);
-        if (s->hard.term < log_shape_term(s, s->last))
-            verify_fault(v, "its hard state has term %" PRIu64 ", but its last entry %" PRIu64, s->hard.term,
-                         log_shape_term(s, s->last));
-        if (store->whole)
-            check_fit(&w, store);
-        *out = (struct verify_log){.whole = true, .hard = s->hard, .base = s->base, .last = s->last};
+    table.env = w.env;
+    if (log_table_read_records(&table, w.r->txn, s, &why) != 0) {
+        verify_fault(v, "%s", why.text);
+        goto out;
     }
-    log_shape_clear(s);
-    env_read_end(w.env, r);
+    s->last = s->base.index;
+    walk_tables(&w);
+    err = table.journal.salt == 0 ? 0 : log_journal_replay(&journal, path, table.journal, look_at_write, &w, &why);
+    if (err != 0 && err != ERR_STOPPED)
+        verify_fault(v, "%s", why.text);
+    if (s->hard.term < log_term(s, s->last))
+        verify_fault(v, "its hard state has term %" PRIu64 ", but its last entry %" PRIu64, s->hard.term,
+                     log_term(s, s->last));
+    /* A start resets the log to begin after a store that was just installed. */
+    if (store->whole && !store->installed && !log_holds(s, store->applied))
+        verify_fault(v,
+                     "the store is at entry %" PRIu64 " of term %" PRIu64 ", which is not in the log of %" PRIu64
+                     " to %" PRIu64 ": log and store are not of one member",
+                     store->applied.index, store->applied.term, s->base.index + 1, s->last);
+    *out = (struct verify_log){.whole = true, .hard = s->hard, .base = s->base, .last = s->last};
+out:
+    log_state_clear(s);
+    env_read_end(w.env, w.r);
     env_close(w.env);
 }

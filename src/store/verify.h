@@ -7,9 +7,6 @@
 #ifndef STORE_VERIFY_H
 #define STORE_VERIFY_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
 #include "raft/raft.h"
 
 /* Receives each fault as one line, without newline or full stop. */
@@ -23,7 +20,6 @@ void verify_fault(struct verify *v, const char *format, ...) __attribute__((form
 struct verify_store {
     bool whole; /* the fields below are valid */
     struct raft_pos applied;
-    raft_index config_index;
     uint64_t keys, hash;
     bool installed;
 };

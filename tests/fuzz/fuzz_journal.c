@@ -27,7 +27,7 @@ struct record {
 static struct world {
     struct choices in;
     int fd;
-    struct log_journal *journal;
+    struct log_journal journal;
     uint64_t checkpointed;
     struct record records[RECORDS_MAX]; /* that are not in the tables yet */
     unsigned count, replayed;
@@ -100,9 +100,9 @@ static void forget_settled(void)
 /* A checkpoint moves the other half into the tables, and that half is written next. */
 static void begin_generation(void)
 {
-    w.checkpointed = log_journal_generation(w.journal) - 1;
+    w.checkpointed = w.journal.generation - 1;
     forget_settled();
-    log_journal_next(w.journal);
+    log_journal_next(&w.journal);
     w.end = 0;
 }
 
@@ -125,13 +125,13 @@ static void append(void)
         entries[i] = choose_entry(write.first + i);
         bytes += entries[i]->size;
     }
-    if (!log_journal_has_space(w.journal, bytes))
+    if (!log_journal_has_space(&w.journal, bytes))
         begin_generation();
     used = (uint32_t)((HEADER_SIZE + bytes + SECTOR_PAYLOAD - 1) / SECTOR_PAYLOAD * SECTOR);
-    CHECK(pread(w.fd, w.before, used, place(log_journal_generation(w.journal), w.end)) == (ssize_t)used);
-    CHECK(log_journal_append(w.journal, &write, (struct raft_pos){0, 0}) == 0);
+    CHECK(pread(w.fd, w.before, used, place(w.journal.generation, w.end)) == (ssize_t)used);
+    CHECK(log_journal_append(&w.journal, &write, (struct raft_pos){0, 0}) == 0);
     r = &w.records[w.count++];
-    *r = (struct record){.generation = log_journal_generation(w.journal),
+    *r = (struct record){.generation = w.journal.generation,
                          .at = w.end,
                          .used = used,
                          .hard = write.hard,
@@ -170,11 +170,10 @@ static int reopen(void)
 {
     int err;
 
-    log_journal_close(w.journal);
-    CHECK(log_journal_open(scratch, (struct log_journal_id){.checkpointed = w.checkpointed, .salt = SALT}, false,
-                           &w.journal, NULL) == 0);
+    log_journal_close(&w.journal);
     w.replayed = 0;
-    err = log_journal_replay(w.journal, take, NULL, NULL);
+    err = log_journal_replay(&w.journal, scratch, (struct log_journal_id){w.checkpointed, SALT}, take, NULL, NULL);
+    CHECK(err != 0 || log_journal_open(&w.journal, scratch, NULL) == 0);
     CHECK(err == 0 || err == ERR_CORRUPT);
     w.end = w.count == 0 ? 0 : end_of(&w.records[w.count - 1]); /* where writes continue */
     return err;
@@ -227,7 +226,7 @@ static void forge(void)
 {
     uint8_t record[SECTOR] = {0};
     uint32_t size = choose_byte(&w.in), at;
-    uint64_t generation = log_journal_generation(w.journal) - 1 + choose(&w.in, 4);
+    uint64_t generation = w.journal.generation - 1 + choose(&w.in, 4);
     struct entry *e = choose_entry(choose_near(&w.in, w.last, ENTRY_POSITION_LIMIT));
 
     memcpy(record + 8, "raftdjnl", 8);
@@ -290,7 +289,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     CHECK(reopen() == 0);
     while (w.in.left > 0 && !w.over)
         step();
-    log_journal_close(w.journal);
+    log_journal_close(&w.journal);
     clean();
     return 0;
 }

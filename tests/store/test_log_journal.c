@@ -21,6 +21,7 @@
 #include "store/env.h"
 #include "store/log_journal.h"
 #include "store/log_table.h"
+#include "store/verify.h"
 #include "store_test.h"
 
 #define LOG_SIZE (1ull << 30)
@@ -673,16 +674,22 @@ START_TEST(the_page_cache_is_used_if_the_alignment_is_insufficient)
 }
 END_TEST
 
+static void fail_with(void *context, const char *fault)
+{
+    (void)context;
+    ck_abort_msg("%s", fault);
+}
+
 START_TEST(verify_does_not_write_to_the_journal)
 {
-    struct log_journal *j = NULL;
-    struct why why = {""};
+    struct verify_log found = {.whole = false};
+    struct log_state st;
 
     write_steps(5);
     disk.read_only = true;
-    ck_assert_msg(log_journal_open(temp_path("log"), (struct log_journal_id){.salt = 1}, true, &j, &why) == 0, "%s",
-                  why.text);
-    log_journal_close(j);
+    verify_log(temp_path("log"), &(struct verify_store){.whole = false}, &(struct verify){.report = fail_with}, &found);
+    ck_assert_int_eq(log_store_state(s, &st), 0);
+    ck_assert(found.whole && found.last == st.last);
 }
 END_TEST
 
@@ -709,7 +716,8 @@ START_TEST(a_checkpoint_never_has_too_much_to_delete)
     w.last = last;
     w.keep_from = 110000;
     do {
-        struct log_table *table = NULL;
+        struct log_table table = {0};
+        struct log_state of_table = {0};
         raft_index taken;
 
         for (unsigned i = 0; i < 7; i++) {
@@ -718,9 +726,10 @@ START_TEST(a_checkpoint_never_has_too_much_to_delete)
         }
         ck_assert_int_eq(log_store_state(s, &st), 0);
         copy_log();
-        ck_assert_int_eq(log_table_open(temp_path("copy"), LOG_SIZE, &table, NULL), 0);
-        taken = table->shape.base.index;
-        log_table_close(table);
+        ck_assert_int_eq(log_table_open(&table, temp_path("copy"), LOG_SIZE, &of_table, NULL), 0);
+        taken = of_table.base.index;
+        env_close(table.env);
+        log_state_clear(&of_table);
         ck_assert_uint_le(st.base.index - taken, 17000);
         ck_assert_uint_lt(w.hard.term, 200);
     } while (st.base.index < w.keep_from - 1);

@@ -105,6 +105,70 @@ static int read_one(raft_index index)
     return err;
 }
 
+static void expect_state_of_entries(void)
+{
+    const struct log_state st = state();
+    unsigned runs = 0, configs = 0, count;
+
+    for (raft_index i = st.base.index + 1; i <= st.last; i++) {
+        struct entry *e;
+
+        ck_assert_int_eq(log_store_read(s, i, i, 1, 1, &e, &count), 0);
+        if (runs == 0 || entry_pos(e).term != st.runs[runs - 1].term) {
+            ck_assert_uint_lt(runs, st.run_count);
+            expect_pos(st.runs[runs++], i, entry_pos(e).term);
+        }
+        if (entry_type(e) == RAFT_CONFIG)
+            ck_assert(configs < st.config_count && st.configs[configs++] == i);
+        entry_unref(e);
+    }
+    ck_assert_uint_eq(runs, st.run_count);
+    ck_assert_uint_eq(configs, st.config_count);
+}
+
+/* Appends, truncations, deletions, resets and starts in any order, with short terms and long. */
+START_TEST(runs_and_configurations_are_always_those_of_the_entries)
+{
+    unsigned seed = (unsigned)_i;
+
+    hard.term = 1000000;
+    for (unsigned step = 0; step < 150; step++) {
+        const struct log_state st = state();
+        const unsigned count = rand_r(&seed) % 40, what = rand_r(&seed) % 16;
+        const raft_index kept = st.last - (what < 4 ? rand_r(&seed) % (st.last - st.base.index + 1) : 0);
+        raft_term term = log_term(&st, kept);
+        struct entry *entries[40];
+
+        for (unsigned i = 0; i < count; i++) {
+            term += term == 0 || rand_r(&seed) % (2 + 30 * _i) == 0;
+            entries[i] = rand_r(&seed) % 8 == 0 ? config_at(kept + 1 + i, term, 3) : noop_at(kept + 1 + i, term);
+        }
+        put(entries, count, what % 3 == 0 && kept > 3 ? kept + 1 - rand_r(&seed) % 3 : 0);
+        if (what == 5) {
+            const struct log_write reset = {.hard = hard, .reset = true, .base = {kept + 20, term + 1}, .first = 1};
+
+            ck_assert_int_eq(log_store_write(s, &reset), 0);
+        }
+        if (rand_r(&seed) % 8 == 0)
+            reopen();
+        expect_state_of_entries();
+    }
+}
+END_TEST
+
+START_TEST(a_path_that_is_too_long_is_refused_and_not_shortened)
+{
+    struct path path = path_add(temp_path(""), "");
+
+    while (strlen(path.text) < PATH_MAX - 2)
+        path = path_add(path.text, "/");
+    ck_assert_int_eq(file_save(path_add(path.text, "ab").text, "", 0), ERR_TOO_LONG);
+    ck_assert_int_eq(file_save(path_add(path.text, "abc").text, "", 0), ERR_TOO_LONG);
+    ck_assert(!path_exists(temp_path("a")));
+    ck_assert_int_eq(file_save(path_add(path.text, "a").text, "", 0), 0);
+}
+END_TEST
+
 START_TEST(a_new_log_is_empty)
 {
     struct log_state st = state();
@@ -662,6 +726,8 @@ static void add(TCase *t)
     tcase_add_test(t, the_prefix_of_an_idle_log_is_deleted);
     tcase_add_test(t, a_log_can_be_reset_to_an_index_that_it_has);
     tcase_add_test(t, a_new_log_is_empty);
+    tcase_add_loop_test(t, runs_and_configurations_are_always_those_of_the_entries, 0, 3);
+    tcase_add_test(t, a_path_that_is_too_long_is_refused_and_not_shortened);
     tcase_add_test(t, hard_state_and_entries_survive_a_start);
     tcase_add_test(t, hard_state_alone_can_be_written);
     tcase_add_test(t, entries_are_read_as_they_were_written);

@@ -25,7 +25,7 @@
 
 struct recording_file {
     int fd; /* -1: not open */
-    char path[PATH_MAX], older[PATH_MAX];
+    struct path path;
     uint64_t size, max;   /* limit for each of the two files */
     uint64_t written_out; /* sent to the disk up to here */
 };
@@ -69,19 +69,21 @@ static bool is_recording(int fd)
     return n == 0 || (n == (ssize_t)sizeof begin && codec_get_u32(begin) == RECORDING_MAGIC);
 }
 
-/* Opens f->path and locks it. */
+/* Opens f->path.text and locks it. */
 static int open_own(struct recording_file *f, struct why *why)
 {
     struct stat st = {0};
-    int fd = open(f->path, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    int fd = open(f->path.text, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     int err = 0;
 
     if (fd < 0 || fstat(fd, &st) != 0)
-        err = why_set(why, err_from_errno(errno), "%s cannot be written: %s", f->path, strerror(errno));
+        err = why_set(why, err_from_errno(errno), "%s cannot be written: %s", f->path.text, strerror(errno));
     else if (flock(fd, LOCK_EX | LOCK_NB) != 0)
-        err = why_set(why, ERR_LOCKED, "%s is written by another process: give each member a file of its own", f->path);
+        err = why_set(why, ERR_LOCKED, "%s is written by another process: give each member a file of its own",
+                      f->path.text);
     else if (!S_ISREG(st.st_mode) || !is_recording(fd))
-        err = why_set(why, ERR_EXISTS, "%s exists and is not a recording: choose another file for -record", f->path);
+        err =
+            why_set(why, ERR_EXISTS, "%s exists and is not a recording: choose another file for -record", f->path.text);
     if (err != 0 && fd >= 0)
         close(fd);
     if (err != 0)
@@ -98,7 +100,7 @@ static int write_block(struct recording_file *f, struct recording_block *b)
     int err = f->fd < 0 ? open_own(f, NULL) : 0;
 
     if (err == 0 && b->has_state && f->size >= f->max) {
-        if (rename(f->path, f->older) != 0)
+        if (rename(f->path.text, path_add(f->path.text, RECORDING_OLDER).text) != 0)
             return err_from_errno(errno);
         close(f->fd);
         f->fd = -1;
@@ -215,7 +217,7 @@ static void recorder_work(void *job)
 static void note_error(struct recorder *c, raft_time now, int err)
 {
     if (c->err == 0)
-        log_warn("recording paused: file=%s error=\"%s\"", c->file.path, err_text(err));
+        log_warn("recording paused: file=%s error=\"%s\"", c->file.path.text, err_text(err));
     c->err = err;
     c->left_out += c->blocks[0].inputs + c->blocks[1].inputs;
     c->finished = 0;
@@ -240,7 +242,7 @@ static void recorder_done(struct shared *s, raft_time now, void *job)
     c->finished--;
     c->wants_state = c->wants_state || c->file.size >= c->file.max;
     if (c->left_out > 0)
-        log_warn("recording resumed: file=%s inputs-left-out=%llu", c->file.path, (unsigned long long)c->left_out);
+        log_warn("recording resumed: file=%s inputs-left-out=%llu", c->file.path.text, (unsigned long long)c->left_out);
     c->left_out = 0;
     if (c->current == NULL)
         begin_block(c);
@@ -281,14 +283,12 @@ static void on_abort(int number)
 int recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct why *why)
 {
     struct recorder *c = xcalloc(1, sizeof *c);
-    int err = ERR_TOO_LONG;
+    int err = 0;
 
     c->file.fd = -1;
     c->file.max = max_bytes / 2;
-    if (path_add(c->file.path, path, "") == 0 && path_add(c->file.older, path, RECORDING_OLDER) == 0)
-        err = open_own(&c->file, why);
-    else
-        why_set(why, err, "the name of the file for -record is too long");
+    c->file.path = path_add(path, "");
+    err = open_own(&c->file, why);
     if (err != 0 && err != ERR_NO_SPACE) { /* there may be space later */
         free(c);
         return err;
