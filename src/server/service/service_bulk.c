@@ -36,9 +36,7 @@ struct service_bulk {
     unsigned deadline_ms;
     struct bytes gathered, sorted; /* the next batch */
     uint64_t count, most;          /* pairs in it, and their limit */
-    struct place *places;          /* of these pairs */
-    uint64_t places_room;
-    bool ordered; /* the pairs came in the order of their keys */
+    struct bytes places;           /* a struct place for each of them */
     struct batch batches[BATCHES];
     unsigned first, under_way; /* in `batches`, a ring */
     uint64_t last_line;        /* of the next batch */
@@ -52,11 +50,9 @@ struct service_bulk {
 /* In a small or nearly full store, a batch must not need more pages at once than there are. */
 static void begin_batch(struct service_bulk *b)
 {
-    uint64_t most = kv_store_sets_in_space(b->node->kv, kv_store_space(b->node->kv, NULL));
-
-    b->most = most > 0 ? most : 1;
+    b->most = kv_store_sets_in_space(b->node->kv, kv_store_space(b->node->kv, NULL));
     b->count = 0;
-    b->ordered = true;
+    bytes_reset(&b->places);
     bytes_reset(&b->gathered);
 }
 
@@ -82,6 +78,7 @@ void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk
     b->stamp = r->stamp;
     bytes_init(&b->gathered, COMMAND_PART_MAX);
     bytes_init(&b->sorted, COMMAND_PART_MAX);
+    bytes_init(&b->places, SIZE_MAX);
     begin_batch(b);
     *out = b;
 }
@@ -149,18 +146,22 @@ static int compare_places(const void *a, const void *b, void *records)
 /* The records of the batch, sorted by key. */
 static struct view put_in_order(struct service_bulk *b)
 {
-    if (b->ordered)
+    struct place *places = (void *)b->places.data;
+    uint64_t ordered = 1;
+
+    while (ordered < b->count && compare_places(&places[ordered - 1], &places[ordered], b->gathered.data) < 0)
+        ordered++;
+    if (ordered == b->count)
         return bytes_view(&b->gathered);
-    qsort_r(b->places, b->count, sizeof *b->places, compare_places, b->gathered.data);
+    qsort_r(places, b->count, sizeof *places, compare_places, b->gathered.data);
     bytes_reset(&b->sorted);
     for (uint64_t i = 0; i < b->count; i++)
-        bytes_append(&b->sorted, b->gathered.data + b->places[i].at, b->places[i].size);
+        bytes_append(&b->sorted, b->gathered.data + places[i].at, places[i].size);
     return bytes_view(&b->sorted);
 }
 
 static void send_batch(struct service_bulk *b)
 {
-    struct command c = {.op = COMMAND_SET_MANY};
     struct batch *batch = NULL;
     struct entry *e = NULL;
     enum service_code code = SERVICE_OK;
@@ -170,11 +171,8 @@ static void send_batch(struct service_bulk *b)
     if (b->code != SERVICE_OK || b->count == 0)
         return;
     batch = &b->batches[(b->first + b->under_way) % BATCHES];
-    batch->request = (struct request){0};
-    batch->until = clock_now_ms() + b->deadline_ms;
-    batch->last_line = b->last_line;
-    c.value = put_in_order(b);
-    e = command_entry(&c);
+    *batch = (struct batch){.until = clock_now_ms() + b->deadline_ms, .last_line = b->last_line};
+    e = command_entry(&(struct command){.op = COMMAND_SET_MANY, .value = put_in_order(b)});
     code = propose(b, batch, e);
     if (code == SERVICE_OK) {
         b->under_way++;
@@ -186,21 +184,10 @@ static void send_batch(struct service_bulk *b)
     begin_batch(b);
 }
 
-static void note_place(struct service_bulk *b, struct place p, struct view key)
-{
-    if (b->count > 0 && b->ordered)
-        b->ordered = view_compare(key_of(&b->places[b->count - 1], b->gathered.data), key) <= 0;
-
-    if (b->count == b->places_room) {
-        b->places_room = b->places_room == 0 ? 1024 : 2 * b->places_room;
-        b->places = xrealloc(b->places, b->places_room * sizeof *b->places);
-    }
-    b->places[b->count++] = p;
-}
-
 bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line)
 {
-    size_t size = COMMAND_PART_OVERHEAD + pair->key.size + pair->value.size, at = 0;
+    size_t size = COMMAND_PART_OVERHEAD + pair->key.size + pair->value.size;
+    struct place place = {.key_size = (uint32_t)pair->key.size};
     bool asks = pair->ttl_ms != 0 && !b->has_format;
 
     if (pair->ttl_ms != 0 && b->most > TTL_KEYS)
@@ -213,9 +200,11 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
     }
     if (b->code != SERVICE_OK)
         return false;
-    at = b->gathered.size;
+    place.at = (uint32_t)b->gathered.size;
     command_part_append(&b->gathered, pair);
-    note_place(b, (struct place){(uint32_t)at, (uint32_t)(b->gathered.size - at), (uint32_t)pair->key.size}, pair->key);
+    place.size = (uint32_t)b->gathered.size - place.at;
+    bytes_append(&b->places, &place, sizeof place);
+    b->count++;
     b->last_line = line;
     return true;
 }
@@ -226,18 +215,16 @@ void service_bulk_close(struct service_bulk *b, uint64_t *written, struct servic
 
     if (b == NULL)
         return;
-    *r = (struct service_result){.code = SERVICE_OK};
     send_batch(b);
     while (b->under_way > 0)
         await_first(b);
     s = node_lock(b->node);
     s->lifecycle.bulks--;
     node_unlock(b->node, &s);
-    r->code = b->code;
-    r->stamp = b->stamp;
+    *r = (struct service_result){.code = b->code, .stamp = b->stamp};
     *written = b->written;
     bytes_clear(&b->gathered);
     bytes_clear(&b->sorted);
-    free(b->places);
+    bytes_clear(&b->places);
     free(b);
 }
