@@ -105,6 +105,7 @@ libwire_a_SOURCES = \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \
 	src/wire/pairs.c src/wire/pairs.h \
+	src/wire/reader.c src/wire/reader.h \
 	src/wire/record.c src/wire/record.h \
 	src/wire/txn.c src/wire/txn.h \
 	src/wire/recording.c src/wire/recording.h \
@@ -116,8 +117,6 @@ noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
 	src/store/datadir.c src/store/datadir.h \
 	src/store/dump_file.c src/store/dump_file.h \
-	src/store/dump_reader.c src/store/dump_reader.h \
-	src/store/dump_writer.c src/store/dump_writer.h \
 	src/store/env.c src/store/env.h \
 	src/store/env_space.c \
 	src/store/file.c src/store/file.h \
@@ -179,7 +178,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_backup.c src/server/service/service_bulk.c \
 	src/server/service/service_calls.c src/server/service/service_members.c \
 	src/server/service/service_private.h src/server/service/service_reads.c \
-	src/server/service/service_status.c src/server/service/service_upload.c \
+	src/server/service/service_status.c \
 	src/server/incoming.c src/server/incoming.h \
 	src/server/start.c src/server/start.h \
 	src/server/state/peers.c src/server/state/peers.h \
@@ -314,8 +313,8 @@ tests_wire_test_command_SOURCES = tests/wire/test_command.c tests/suite.h
 tests_wire_test_command_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 tests_wire_test_message_SOURCES = tests/wire/test_message.c tests/suite.h
 tests_wire_test_message_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
-tests_wire_test_dump_SOURCES = tests/wire/test_dump.c tests/suite.h
-tests_wire_test_dump_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
+tests_wire_test_dump_SOURCES = tests/wire/test_dump.c tests/pieces.h tests/suite.h
+tests_wire_test_dump_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 tests_wire_test_recording_SOURCES = tests/wire/test_recording.c tests/suite.h
 tests_wire_test_recording_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 tests_wire_test_frame_SOURCES = tests/wire/test_frame.c tests/suite.h
@@ -324,7 +323,7 @@ tests_wire_test_frame_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 # ---- tests: store ----
 store_test_support = tests/store/store_test.c tests/store/store_test.h
 store_test_history = tests/store/history.c tests/store/history.h
-store_test_ldadd = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS) $(CHECK_LIBS)
+store_test_ldadd = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 
 check_PROGRAMS += tests/store/test_log_store
 tests_store_test_log_store_SOURCES = tests/store/test_log_store.c $(store_test_support)
@@ -548,7 +547,7 @@ libsim_a_SOURCES = \
 	src/store/kv_decide.c \
 	src/store/kv_recent.c src/store/kv_recent.h
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
-SIM_ADD = $(SIM_BELOW) libraft.a $(XXHASH_LIBS)
+SIM_ADD = $(SIM_BELOW) libraft.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 
 EXTRA_PROGRAMS += tests/sim/raftsim tests/sim/raftsim_mutant
 check_DATA += tests/sim/raftsim$(EXEEXT) tests/sim/raftsim_mutant$(EXEEXT)
@@ -590,7 +589,7 @@ SIM_TASKS = \
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
 	src/store/kv_command.c src/store/kv_decide.c src/wire/feed.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT) $(SERVER_MUTANT)
-tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS)
+tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 
 check_PROGRAMS += tests/sim/test_checkers tests/sim/test_story tests/sim/test_scenario
 check_PROGRAMS += tests/sim/test_membership
@@ -598,7 +597,7 @@ tests_sim_test_membership_SOURCES = tests/sim/test_membership.c tests/sim/health
 tests_sim_test_membership_LDADD = $(SIM_ADD) $(CHECK_LIBS)
 check_PROGRAMS += tests/sim/test_replay
 tests_sim_test_replay_SOURCES = tests/sim/test_replay.c tests/suite.h
-tests_sim_test_replay_LDADD = $(SIM_BELOW) libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
+tests_sim_test_replay_LDADD = $(SIM_BELOW) libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 tests_sim_test_scenario_SOURCES = tests/sim/test_scenario.c tests/sim/healthy.h
 tests_sim_test_scenario_LDADD = $(SIM_ADD) $(CHECK_LIBS)
 tests_sim_test_story_SOURCES = tests/sim/test_story.c
@@ -664,7 +663,7 @@ tests_fuzz_fuzz_head_SOURCES = tests/fuzz/fuzz_head.c tests/fuzz/fuzz.h $(FUZZ_M
 tests_fuzz_fuzz_head_LDADD = libhttp.a libwire.a libbase.a $(XXHASH_LIBS) $(JANSSON_LIBS)
 tests_fuzz_fuzz_head_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_pairs_SOURCES = tests/fuzz/fuzz_pairs.c tests/fuzz/fuzz.h $(FUZZ_MAIN)
-tests_fuzz_fuzz_pairs_LDADD = libhttp.a libwire.a libbase.a $(XXHASH_LIBS) $(JANSSON_LIBS)
+tests_fuzz_fuzz_pairs_LDADD = libhttp.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 tests_fuzz_fuzz_pairs_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_core_SOURCES = tests/fuzz/fuzz_core.c tests/fuzz/others.h tests/fuzz/choices.h tests/fuzz/fuzz.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_core_LDADD = libraft.a libbase.a $(XXHASH_LIBS)
@@ -680,7 +679,7 @@ tests_fuzz_fuzz_journal_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=32 -DJOURNAL_HALF
 tests_fuzz_fuzz_journal_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)
 tests_fuzz_fuzz_journal_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_datadir_SOURCES = tests/fuzz/fuzz_datadir.c tests/fuzz/scratch.h tests/fuzz/fuzz.h $(FUZZ_MAIN)
-tests_fuzz_fuzz_datadir_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)
+tests_fuzz_fuzz_datadir_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 tests_fuzz_fuzz_datadir_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_options_SOURCES = tests/fuzz/fuzz_options.c src/cmd/options.c src/cmd/options_complete.c src/cmd/options.h \
 	tests/fuzz/fuzz.h $(FUZZ_MAIN)
@@ -885,10 +884,10 @@ tests_bench_zookeeper_SOURCES = tests/bench/zookeeper.c tests/bench/report.c tes
 tests_bench_zookeeper_LDADD = libbase.a $(XXHASH_LIBS) -lzookeeper_st
 EXTRA_PROGRAMS += tests/bench/make_dump
 tests_bench_make_dump_SOURCES = tests/bench/make_dump.c
-tests_bench_make_dump_LDADD = libwire.a libbase.a $(XXHASH_LIBS)
+tests_bench_make_dump_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 EXTRA_PROGRAMS += tests/bench/bench_store
 tests_bench_bench_store_SOURCES = tests/bench/bench_store.c
-tests_bench_bench_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)
+tests_bench_bench_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 
 # ---- checks of the tree itself ----
 

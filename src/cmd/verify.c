@@ -14,11 +14,8 @@
 #include "base/err.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
+#include "store/dump_file.h"
 #include "store/verify.h"
-#include "wire/dump.h"
-#include "wire/pairs.h"
-
-#define PIECE_BYTES (64u << 10)
 
 static void print_fault(void *context, const char *fault)
 {
@@ -30,95 +27,23 @@ static void print_fault(void *context, const char *fault)
 
 /* ---- backups ---- */
 
-/* A backup is read once from its beginning, because it may come through a pipe. */
-struct source {
-    const char *name;
-    FILE *file;
-    struct verify v;
-    struct view piece; /* read last; empty at the end, and after an error, which was printed */
-};
-
-static void read_piece(struct source *s)
-{
-    static uint8_t buffer[PIECE_BYTES];
-    size_t size = fread(buffer, 1, sizeof buffer, s->file);
-
-    if (ferror(s->file))
-        verify_fault(&s->v, "it cannot be read: %s", strerror(errno));
-    s->piece = view_of(buffer, s->v.faults == 0 ? size : 0);
-}
-
-static void print_whole(const struct source *s, const char *kind, uint64_t cluster, struct raft_pos pos, uint64_t keys)
-{
-    printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " keys as of entry %" PRIu64 " of term %" PRIu64 "\n",
-           s->name, kind, cluster, keys, pos.index, pos.term);
-}
-
-static void verify_dump(struct source *s)
-{
-    struct dump_decoder *d = dump_decoder_new();
-    uint64_t records = 0;
-    enum dump_step step;
-    struct record record;
-    bool end = false;
-    int err = 0;
-
-    while (err == 0 && s->piece.size > 0) {
-        dump_decoder_feed(d, s->piece);
-        while ((err = dump_decoder_next(d, &step, &record)) == 0 && step != DUMP_WANTS_MORE) {
-            records += step == DUMP_RECORD;
-            end = step == DUMP_END;
-        }
-        if (err == 0)
-            read_piece(s);
-    }
-    if (s->v.faults == 0 && (err != 0 || !end))
-        verify_fault(&s->v, "at byte %" PRIu64 ", after %" PRIu64 " records: %s", dump_decoder_offset(d), records,
-                     err != 0 ? dump_decoder_fault(d) : "it ends before its trailer does");
-    if (s->v.faults == 0)
-        print_whole(s, "dump", dump_decoder_header(d)->cluster, dump_decoder_header(d)->position, records);
-    dump_decoder_free(d);
-}
-
-static void verify_lines(struct source *s)
-{
-    struct pairs_reader *r = pairs_reader_new();
-    enum pairs_step step = PAIRS_HEADER;
-    struct pairs_item item, header = {.cluster = 0};
-    uint64_t pairs = 0;
-
-    pairs_reader_feed(r, s->piece);
-    while (s->v.faults == 0 && !(step == PAIRS_WANTS_MORE && s->piece.size == 0)) {
-        if (step == PAIRS_WANTS_MORE) {
-            read_piece(s);
-            if (s->piece.size > 0)
-                pairs_reader_feed(r, s->piece);
-            else
-                pairs_reader_end(r);
-        }
-        if (s->v.faults == 0 && pairs_reader_next(r, &step, &item) != 0)
-            verify_fault(&s->v, "%s", pairs_reader_fault(r));
-        else if (step == PAIRS_HEADER)
-            header = item;
-        else if (step == PAIRS_PAIR)
-            pairs++;
-    }
-    if (s->v.faults == 0)
-        print_whole(s, "backup", header.cluster, (struct raft_pos){header.index, header.term}, pairs);
-    pairs_reader_free(r);
-}
-
 /* Whether the backup is complete and valid. */
 static bool verify_backup(const char *name, FILE *file)
 {
-    struct source s = {.name = name, .file = file, .v = {.report = print_fault, .context = &name}};
+    struct reader *r = dump_stream_reader(file);
+    struct record record;
+    bool whole = reader_begin_backup(r);
 
-    read_piece(&s);
-    if (pairs_expected(s.piece))
-        verify_lines(&s);
+    while (whole && !r->ended)
+        whole = reader_next(r, &record) || r->err == 0;
+    if (whole)
+        printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " keys as of entry %" PRIu64 " of term %" PRIu64 "\n",
+               name, r->in_lines ? "backup" : "dump", r->header.cluster, r->count, r->header.position.index,
+               r->header.position.term);
     else
-        verify_dump(&s);
-    return s.v.faults == 0;
+        print_fault(&name, r->fault.text);
+    reader_free(r);
+    return whole;
 }
 
 static bool verify_file(const char *path)

@@ -2,9 +2,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -12,10 +11,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/failpoint.h"
-#include "store/dump_reader.h"
 #include "store/file.h"
-
-#define DISK_RESERVE (8u << 20) /* left free for log and store, which are more important */
 
 struct dump_file {
     char *path;
@@ -80,19 +76,57 @@ int dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size)
     return file_read(f->fd, offset, out, size);
 }
 
+static size_t from_file(struct reader *r, void *out, size_t size)
+{
+    size = (size_t)MIN(size, r->size - r->received);
+    r->err = dump_file_read(r->context, r->received, out, size);
+    return r->err == 0 ? size : 0;
+}
+
+struct reader *dump_file_reader(struct dump_file *f)
+{
+    return reader_new(from_file, f, f->size);
+}
+
+static size_t from_stream(struct reader *r, void *out, size_t size)
+{
+    size = fread(out, 1, size, r->context);
+    if (ferror(r->context))
+        r->err = why_set(&r->fault, ERR_IO, "it cannot be read: %s", strerror(errno));
+    return size;
+}
+
+struct reader *dump_stream_reader(FILE *stream)
+{
+    struct stat st;
+    bool has_size = fstat(fileno(stream), &st) == 0 && S_ISREG(st.st_mode) && ftello(stream) == 0;
+
+    return reader_new(from_stream, stream, has_size ? (uint64_t)st.st_size : 0);
+}
+
+static int read_header(struct dump_file *f, uint64_t *cluster, struct raft_pos *pos)
+{
+    struct reader *r = dump_file_reader(f);
+    int err = dump_read_header(r) ? 0 : r->err;
+
+    if (err == 0) {
+        *cluster = r->header.cluster;
+        *pos = r->header.position;
+    }
+    reader_free(r);
+    return err;
+}
+
 static int read_id(struct dump_file *f, struct dump_id *id)
 {
-    struct dump_reader *r = dump_reader_new(f);
-    enum dump_step step;
-    struct record record;
-    uint8_t sum[8];
-    int err = f->size < DUMP_LEAST_BYTES ? ERR_CORRUPT : dump_reader_next(r, &step, &record);
+    uint64_t cluster, sum;
+    struct raft_pos pos;
+    int err = f->size < DUMP_LEAST_BYTES ? ERR_CORRUPT : read_header(f, &cluster, &pos);
 
     if (err == 0)
-        err = dump_file_read(f, f->size - sizeof sum, sum, sizeof sum);
+        err = dump_file_read(f, f->size - sizeof sum, &sum, sizeof sum);
     if (err == 0)
-        *id = (struct dump_id){.pos = dump_reader_header(r)->position, .size = f->size, .checksum = codec_get_u64(sum)};
-    dump_reader_free(r);
+        *id = (struct dump_id){.pos = pos, .size = f->size, .checksum = codec_get_u64(&sum)};
     return err;
 }
 
@@ -129,7 +163,7 @@ static bool leaves_reserve(const struct dump_file *f, size_t size)
 {
     struct statvfs fs;
 
-    return fstatvfs(f->fd, &fs) != 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= size + DISK_RESERVE;
+    return fstatvfs(f->fd, &fs) != 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= size + DUMP_FILE_RESERVE;
 }
 
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
@@ -143,6 +177,14 @@ int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
     if (offset + bytes.size > f->size)
         f->size = offset + bytes.size;
     return file_write_out(f->fd, offset, bytes.size);
+}
+
+int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel)
+{
+    int err = cancel != NULL && atomic_load(cancel) ? ERR_STOPPED : dump_file_write(f, f->size, bytes_view(bytes));
+
+    bytes_reset(bytes);
+    return err;
 }
 
 int dump_file_sync(struct dump_file *f)
@@ -170,18 +212,10 @@ int dump_file_remove(const char *path)
 int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
 {
     struct dump_file *f = dump_file_new(path);
-    struct dump_reader *r = dump_reader_new(f);
-    enum dump_step step;
-    struct record record;
     int err = dump_file_open(f, NULL);
 
     if (err == 0)
-        err = dump_reader_next(r, &step, &record);
-    if (err == 0) {
-        *cluster = dump_reader_header(r)->cluster;
-        *pos = dump_reader_header(r)->position;
-    }
-    dump_reader_free(r);
+        err = read_header(f, cluster, pos);
     dump_file_free(f);
     return err;
 }
@@ -189,22 +223,20 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
 int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole)
 {
     struct dump_file *f = dump_file_new(path);
-    struct dump_reader *r = dump_reader_new(f);
-    enum dump_step step = DUMP_HEADER;
+    int err = dump_file_open(f, NULL);
+    struct reader *r = dump_file_reader(f);
     struct record record;
     uint64_t size = 0;
-    int err = dump_file_open(f, NULL);
 
-    while (err == 0 && step != DUMP_END) {
-        err = atomic_load(cancel) ? ERR_STOPPED : dump_reader_next(r, &step, &record);
-        if (err == 0)
-            size = dump_reader_offset(r);
+    for (bool valid = dump_read_header(r); valid && err == 0; valid = reader_next(r, &record)) {
+        size = r->offset;
+        err = atomic_load(cancel) ? ERR_STOPPED : 0;
     }
-    if (err == ERR_CORRUPT)
-        err = 0;
+    if (err == 0 && r->err != ERR_CORRUPT)
+        err = r->err;
     if (err == 0)
-        *whole = size;
-    dump_reader_free(r);
+        *whole = r->ended ? r->offset : size;
+    reader_free(r);
     dump_file_free(f);
     return err;
 }

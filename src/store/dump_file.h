@@ -7,12 +7,13 @@
 #define STORE_DUMP_FILE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
-#include <stdint.h>
+#include <stdio.h>
 
-#include "base/bytes.h"
-#include "base/err.h"
+#include "wire/reader.h"
 #include "wire/snapshot_transfer.h"
+
+#define DUMP_FILE_PIECE   (1u << 20) /* bytes that are written, or loaded, at once */
+#define DUMP_FILE_RESERVE (8u << 20) /* of the disk, left to log and store, which matter more */
 
 struct dump_file;
 
@@ -27,6 +28,9 @@ int dump_file_open(struct dump_file *f, struct dump_id *id);
 int dump_file_read(struct dump_file *f, uint64_t offset, void *out,
                    size_t size);                    /* all of it, or ERR_CORRUPT, ERR_IO */
 uint64_t dump_file_size(const struct dump_file *f); /* 0 if it is not open */
+/* A new reader of an open file from its beginning, or of a stream. The caller keeps these. */
+struct reader *dump_file_reader(struct dump_file *f);
+struct reader *dump_stream_reader(FILE *stream);
 
 /* Makes the file, or empties it, for writing. */
 int dump_file_create(struct dump_file *f);
@@ -37,6 +41,8 @@ int dump_file_create_nameless(struct dump_file *f);
  * sync is short and delays no other, but it is not durable. ERR_NO_SPACE: some megabytes are
  * reserved for log and store; it can be tried again. ERR_IO. */
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes);
+/* The same at the end of the file; empties *bytes. ERR_STOPPED: *cancel is true. */
+int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel);
 int dump_file_sync(struct dump_file *f);
 /* Syncs, closes and renames to `path`, durably; replaces an older file. */
 int dump_file_publish(struct dump_file *f, const char *path);

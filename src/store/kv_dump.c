@@ -1,77 +1,86 @@
 /* kv_dump.c -- writes the store to a snapshot file, and loads one. */
-#include <stdlib.h>
+#include <sys/param.h>
+#include <time.h>
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "store/dump_reader.h"
-#include "store/dump_writer.h"
+#include "store/dump_file.h"
 #include "store/kv_private.h"
 
-#define PIECE_BYTES  (1u << 20) /* of the file, loaded in one transaction */
-#define DISK_RESERVE (8u << 20) /* left free by a load, as by dump_file.c */
+#define REST_FACTOR 2u
+#define REST_MS     200u /* at most */
+
+/* Sleeps twice as long as the work took that began at `began` (ms), within limits, so that disk and
+ * processor are free for others most of the time. `cancel` NULL: there are no others. */
+static void rest_since(uint64_t began, const atomic_bool *cancel)
+{
+    uint64_t rest = REST_FACTOR * (clock_now_ms() - began);
+
+    if (rest > 0 && cancel != NULL)
+        nanosleep(&(struct timespec){.tv_nsec = (long)MIN(rest, REST_MS) * 1000000L}, NULL);
+}
 
 /* ---- to a file ---- */
 
-static int write_records(struct dump_writer *w, struct kv_view *v, uint64_t *sum)
+static int write_records(struct dump_encoder *e, struct kv_view *v, struct dump_file *file, const atomic_bool *cancel)
 {
+    uint64_t began = clock_now_ms();
     struct record record;
     int err = kv_view_seek(v, view_of(NULL, 0), false);
 
     while (err == 0 && (err = kv_view_next(v, &record)) == 0) {
-        *sum += content_record_hash(&record);
-        err = dump_writer_record(w, &record);
+        dump_encode_record(e, &record);
+        if (e->out->size < DUMP_FILE_PIECE)
+            continue;
+        err = dump_file_append(file, e->out, cancel);
+        if (err != 0)
+            return err;
+        rest_since(began, cancel);
+        began = clock_now_ms();
     }
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int write_all(struct dump_writer *w, struct kv_view *v, uint64_t cluster, raft_index restoring)
-{
-    struct kv_position *position = xcalloc(1, sizeof *position);
-    struct dump_header *header = xcalloc(1, sizeof *header);
-    struct kv_view staged = {.store = v->store, .reader = v->reader, .table = kv_staging_table(&v->state.restoring)};
-    uint64_t sum = 0;
-    int err = kv_read_position(v->store, v->reader->txn, position);
-
-    if (err != 0)
-        goto out;
-    header->cluster = cluster;
-    header->position = position->applied;
-    header->config_index = position->config_index;
-    header->restoring = restoring;
-    header->changed = position->changed;
-    header->members = position->members;
-    dump_writer_header(w, header);
-    err = write_records(w, v, &sum);
-    /* A store whose content does not match its hash is not given to other members. */
-    if (err == 0 && sum + content_config_hash(position->config_index, &position->members) != position->hash)
-        err = ERR_CORRUPT;
-    /* With the records of a restore in progress, a member that gets the snapshot continues it. */
-    if (err == 0 && restoring != 0) {
-        dump_writer_staged(w);
-        err = write_records(w, &staged, &sum);
-    }
-out:
-    free(header);
-    free(position);
-    return err;
-}
-
-/* Closes the view as soon as the last record is written. */
+/* Closes the view as soon as the last record is encoded. */
 static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel, bool all,
                    struct dump_id *out)
 {
-    struct dump_writer *w = NULL;
-    struct kv_view *view = NULL;
-    int err = kv_view_open(s, &view);
+    struct bytes piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
+    struct kv_view *v = NULL;
+    struct kv_position p = {0};
+    struct dump_header h;
+    struct dump_encoder e;
+    uint64_t sum = 0;
+    int err = kv_view_open(s, &v);
 
+    if (err == 0 && (err = kv_read_position(s, v->reader->txn, &p)) != 0)
+        kv_view_close(v);
     if (err != 0)
         return err;
-    w = dump_writer_new(file, cancel);
-    err = write_all(w, view, cluster, all ? view->state.restoring.begin : 0);
-    kv_view_close(view);
+    h = (struct dump_header){
+        .cluster = cluster, .position = p.applied, .config_index = p.config_index, .changed = p.changed};
+    h.members = p.members;
+    h.restoring = all ? v->state.restoring.begin : 0;
+    e = dump_encode_header(&h, &piece);
+    err = write_records(&e, v, file, cancel);
+    /* A store whose content does not match its hash is not given to other members. */
+    if (err == 0 && e.hash != p.hash)
+        err = ERR_CORRUPT;
+    /* With the records of a restore in progress, a member that gets the snapshot continues it. */
+    if (err == 0 && h.restoring != 0) {
+        struct kv_view staged = {
+            .store = v->store, .reader = v->reader, .table = kv_staging_table(&v->state.restoring)};
+
+        dump_encode_staged(&e);
+        err = write_records(&e, &staged, file, cancel);
+    }
+    kv_view_close(v);
+    sum = dump_encode_end(&e);
     if (err == 0)
-        err = dump_writer_end(w, out);
-    dump_writer_free(w);
+        err = dump_file_append(file, &piece, cancel);
+    if (err == 0)
+        *out = (struct dump_id){.pos = p.applied, .size = dump_file_size(file), .checksum = sum};
+    bytes_clear(&piece);
     return err;
 }
 
@@ -124,11 +133,10 @@ static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_posit
 
 struct loading {
     struct kv_store *store;
-    struct dump_reader *r;
-    const atomic_bool *cancel; /* NULL: nothing else needs the disk */
-    struct kv_position as;     /* position and members that the store will have */
-    struct env *fresh;         /* the shadow environment being filled */
-    enum dump_step step;
+    struct reader *r;
+    const atomic_bool *cancel;    /* NULL: nothing else needs the disk */
+    const struct kv_position *as; /* position and members that the store will have */
+    struct env *fresh;            /* the shadow environment being filled */
     struct kv_state state;
     uint64_t used; /* bytes, once all is loaded */
 };
@@ -145,7 +153,7 @@ static int load_record(struct loading *l, MDB_cursor *live, MDB_cursor *partial,
  * writes position and members. TABLE_1 becomes the live table. */
 static int load_piece(struct loading *l)
 {
-    uint64_t end = dump_reader_offset(l->r) + PIECE_BYTES;
+    uint64_t end = l->r->offset + DUMP_FILE_PIECE;
     struct record record;
     MDB_cursor *live = NULL, *partial = NULL; /* they end with the transaction */
     MDB_txn *txn;
@@ -156,15 +164,12 @@ static int load_piece(struct loading *l)
     err = env_error(l->fresh, mdb_cursor_open(txn, env_table(l->fresh, TABLE_1), &live));
     if (err == 0)
         err = env_error(l->fresh, mdb_cursor_open(txn, env_table(l->fresh, TABLE_2), &partial));
-    if (err == 0 && l->step == DUMP_HEADER && l->as.changed != 0)
+    if (err == 0 && l->r->count == 0 && l->as->changed != 0)
         err = env_put_format(l->fresh, txn, KV_STORE_FORMAT);
-    while (err == 0 && l->step != DUMP_END && dump_reader_offset(l->r) < end) {
-        err = dump_reader_next(l->r, &l->step, &record);
-        if (err == 0 && l->step == DUMP_RECORD)
-            err = load_record(l, live, partial, &record);
-    }
-    if (err == 0 && l->step == DUMP_END)
-        err = put_installed(l->store, txn, &l->as, &l->state);
+    while (err == 0 && !l->r->ended && l->r->offset < end)
+        err = reader_next(l->r, &record) ? load_record(l, live, partial, &record) : l->r->err;
+    if (err == 0 && l->r->ended)
+        err = put_installed(l->store, txn, l->as, &l->state);
     l->used = env_used(l->fresh, txn);
     return env_write_end(l->fresh, txn, err);
 }
@@ -174,47 +179,27 @@ static int load_all(struct loading *l)
 {
     int err = 0;
 
-    while (err == 0 && l->step != DUMP_END) {
+    while (err == 0 && !l->r->ended) {
         uint64_t began = clock_now_ms();
 
         if (l->cancel != NULL && atomic_load(l->cancel))
             return ERR_STOPPED;
-        err = env_disk_free(l->fresh) < DISK_RESERVE ? ERR_NO_SPACE : load_piece(l);
+        err = env_disk_free(l->fresh) < DUMP_FILE_RESERVE ? ERR_NO_SPACE : load_piece(l);
         if (err == 0)
             err = env_write_out(l->fresh);
-        if (err == 0 && l->cancel != NULL)
-            dump_rest_since(began);
+        if (err == 0)
+            rest_since(began, l->cancel);
     }
     return err;
 }
 
-/* Reads the header, which must be of `cluster`. The store gets position and members from it, or
- * from *as if that is given. */
-static int read_header(struct loading *l, uint64_t cluster, const struct kv_position *as)
-{
-    const struct dump_header *h = dump_reader_header(l->r);
-    struct record record;
-    int err = dump_reader_next(l->r, &l->step, &record);
-
-    if (err != 0)
-        return err;
-    l->state.restoring = (struct kv_restoring){.live = TABLE_1, .begin = h->restoring};
-    if (as != NULL) {
-        l->as = *as;
-        return h->restoring != 0 ? ERR_FORMAT : 0; /* a snapshot between members, not a backup */
-    }
-    l->as = (struct kv_position){
-        .applied = h->position, .config_index = h->config_index, .members = h->members, .changed = h->changed};
-    return h->cluster != cluster ? ERR_INVALID : 0;
-}
-
-static int replace(struct loading *l, uint64_t cluster, const struct kv_position *as)
+static int replace(struct loading *l)
 {
     struct kv_store *s = l->store;
-    int err = read_header(l, cluster, as);
+    int err = env_open_shadow(s->env, &l->fresh);
 
-    if (err == 0)
-        err = env_open_shadow(s->env, &l->fresh);
+    CHECK(s->open.txn == NULL);
+    l->state.restoring = (struct kv_restoring){.live = TABLE_1, .begin = l->r->header.restoring};
     if (err == 0)
         err = load_all(l);
     if (err == 0)
@@ -233,31 +218,28 @@ static int replace(struct loading *l, uint64_t cluster, const struct kv_position
 int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel)
 {
     struct dump_file *file = dump_file_new(path);
-    struct loading l = {.store = s, .r = dump_reader_new(file), .cancel = cancel};
     int err = dump_file_open(file, NULL);
+    struct reader *r = dump_file_reader(file);
+    const struct dump_header *h = &r->header;
 
-    CHECK(s->open.txn == NULL);
     if (err == 0)
-        err = replace(&l, cluster, NULL);
-    dump_reader_free(l.r);
+        err = !dump_read_header(r) ? r->err : h->cluster != cluster ? ERR_INVALID : 0;
+    if (err == 0) {
+        const struct kv_position as = {
+            .applied = h->position, .config_index = h->config_index, .members = h->members, .changed = h->changed};
+
+        err = replace(&(struct loading){.store = s, .r = r, .cancel = cancel, .as = &as});
+    }
+    reader_free(r);
     dump_file_free(file);
     return err;
 }
 
-int kv_store_restore(struct kv_store *s, struct dump_file *file, const struct kv_position *as, struct why *why)
+int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as)
 {
-    struct loading l = {.store = s, .r = dump_reader_new(file)};
-    int err = 0;
-
-    CHECK(s->open.txn == NULL);
-    err = replace(&l, 0, as);
-    if (err == ERR_FORMAT || err == ERR_CORRUPT)
-        err = why_set(why, ERR_FORMAT, "the backup is damaged at byte %llu: %s",
-                      (unsigned long long)dump_reader_offset(l.r), dump_reader_fault(l.r));
-    else if (err != 0)
-        why_set(why, err, "the store cannot be written: %s", err_text(err));
-    dump_reader_free(l.r);
-    return err;
+    if (backup->header.restoring != 0)
+        reader_fail(backup, ERR_FORMAT, DUMP_NO_BACKUP);
+    return backup->err != 0 ? backup->err : replace(&(struct loading){.store = s, .r = backup, .as = as});
 }
 
 int kv_store_move(struct kv_store *s, const struct kv_position *as)

@@ -29,6 +29,7 @@
 
 struct kv_store;
 struct dump_file;
+struct reader;
 
 /* Errors as for log_store_open; ERR_CORRUPT: the store is unusable, see kv_store_set_aside.
  * max_size is -max-db-size: beyond it writes end in ERR_NO_SPACE. `readers`: how many views may be
@@ -112,10 +113,9 @@ int kv_store_backup(struct kv_store *s, uint64_t cluster, struct dump_file *file
  * For the applier's thread, with nothing uncommitted. ERR_STOPPED: *cancel became true; other
  * errors as for kv_store_apply. */
 int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel);
-/* Fills a new store with the records of the backup in `file`, which must be open, durably. Position
- * and members come from *as, not from the backup. ERR_FORMAT: the backup is invalid, *why says
- * where, and the store stays empty. ERR_NO_SPACE, ERR_IO. */
-int kv_store_restore(struct kv_store *s, struct dump_file *file, const struct kv_position *as, struct why *why);
+/* Fills a new store with the records of a backup whose header was read, durably. Position and
+ * members come from *as. After an error, which may be backup->err, the store stays empty. */
+int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as);
 
 /* Moves the store ahead to the position and members of *as, durably, as if it had been loaded from
  * a snapshot. Nothing may be uncommitted. Errors as for kv_store_apply. */

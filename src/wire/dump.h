@@ -10,24 +10,25 @@
  *              staged records (command.h) in the same form, with an order of their own
  *     trailer  u16 0, u32 0, u64 count of records (of the staged ones, if there is a restore), u64
  *              hash of the store's content (content.h), u64 XXH3 of all before it
+ *     seal     only of a backup, and optional: zero bytes up to a multiple of 512, and the SHA-256
+ *              of all before it, as etcd's clients expect of a snapshot
  *
  * Integers are little-endian. Equal stores give equal bytes on every member, so a new leader can
  * continue the transfer of another. This code does no I/O. */
 #ifndef WIRE_DUMP_H
 #define WIRE_DUMP_H
 
-#include <stdbool.h>
-#include <stdint.h>
-
-#include "base/bytes.h"
-#include "raft/raft.h"
 #include "wire/members.h"
 #include "wire/record.h"
 
+#define DUMP_MAGIC         "RFDDUMP1"
 #define DUMP_FORMAT        3                      /* of a store of format 4 */
 #define DUMP_FORMAT_OLDEST 2                      /* of one of format 3 */
 #define DUMP_LEAST_BYTES   (16 + 40 + 4 + 1 + 30) /* the shortest dump */
 #define DUMP_MOST_BYTES    (UINT64_C(1) << 62)
+#define DUMP_SEAL_BLOCK    512u
+#define DUMP_SEAL_SIZE     32u
+#define DUMP_NO_BACKUP     "it is a snapshot of a member during a restore, not a backup"
 
 struct dump_header {
     uint64_t cluster;
@@ -39,30 +40,23 @@ struct dump_header {
 };
 
 /* ---- encoding: header, records, (dump_encode_staged, its records,) end, appended to `out` ---- */
-struct dump_encoder;
-struct dump_encoder *dump_encoder_new(void);
-void dump_encoder_free(struct dump_encoder *e); /* NULL is fine */
-void dump_encode_header(struct dump_encoder *e, const struct dump_header *h, struct bytes *out);
-void dump_encode_record(struct dump_encoder *e, const struct record *r, struct bytes *out);
-/* If header.restoring is not 0. */
-void dump_encode_staged(struct dump_encoder *e, struct bytes *out);
-/* Returns the checksum. */
-uint64_t dump_encode_end(struct dump_encoder *e, struct bytes *out);
+struct dump_encoder {
+    struct bytes *out; /* the caller may empty it between calls; it must not overflow */
+    struct checksum_stream *sum;
+    uint64_t count;
+    uint64_t hash;  /* of the store's content so far */
+    bool in_staged; /* the records that follow are staged */
+};
+struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes *out);
+void dump_encode_record(struct dump_encoder *e, const struct record *r);
+void dump_encode_staged(struct dump_encoder *e); /* if header.restoring is not 0 */
+/* Returns the checksum. It frees what the encoder holds, so a dump that fails needs it, too. */
+uint64_t dump_encode_end(struct dump_encoder *e);
 
-/* ---- decoding: feed bytes, then take the steps that they contain ---- */
-enum dump_step { DUMP_WANTS_MORE, DUMP_HEADER, DUMP_RECORD, DUMP_END };
-struct dump_decoder;
-struct dump_decoder *dump_decoder_new(void);
-void dump_decoder_free(struct dump_decoder *d); /* NULL is fine */
-void dump_decoder_feed(struct dump_decoder *d, struct view bytes);
-/* The next step. ERR_CORRUPT: a wrong order, limit or checksum, or bytes after the end. ERR_FORMAT:
- * not a dump, or a newer format. Errors are sticky. *record (for DUMP_RECORD) is valid until the
- * next call of any function here. */
-int dump_decoder_next(struct dump_decoder *d, enum dump_step *step, struct record *record);
-const struct dump_header *dump_decoder_header(const struct dump_decoder *d); /* after DUMP_HEADER */
-/* Bytes decoded so far, or the offset of the error; and a description of the error, without full
- * stop. */
-uint64_t dump_decoder_offset(const struct dump_decoder *d);
-const char *dump_decoder_fault(const struct dump_decoder *d);
+/* ---- decoding (reader.h). ERR_CORRUPT: a wrong order, limit or checksum, too few bytes or too
+ * many. ERR_FORMAT: not a dump, or a newer format ---- */
+struct reader;
+bool dump_read_header(struct reader *r);
+bool dump_read_record(struct reader *r, struct record *out); /* for reader_next */
 
 #endif

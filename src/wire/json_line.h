@@ -1,10 +1,8 @@
 /* json_line.h -- parses a line that is a JSON object, and returns the fields that the caller names.
  *
- * Parsing neither allocates nor copies, so that a million lines a second can be read. */
+ * Unlike jansson it does not allocate, so that a million lines a second can be read. */
 #ifndef WIRE_JSON_LINE_H
 #define WIRE_JSON_LINE_H
-
-#include <stdint.h>
 
 #include "base/bytes.h"
 
@@ -18,30 +16,36 @@ enum json_line_kind {
 
 struct json_line_field {
     enum json_line_kind kind;
-    struct view raw; /* as it is in the line; of a string without its quotes */
-    bool escaped;    /* the string has escape sequences */
+    struct view text; /* a decoded string, a number or a literal; a NUL follows it */
 };
 
-/* Sets out[i] to the field names[i], which is ASCII. Other fields are checked and ignored.
- * ERR_MALFORMED: no JSON object, a string that is not UTF-8, or one of these names twice. */
-int json_line_parse(struct view line, const char *const *names, unsigned count, struct json_line_field *out);
-/* Of a line that parses: the name of a field that is not in `names`; data NULL: there is none. */
-struct view json_line_unknown(struct view line, const char *const *names, unsigned count);
-/* The contents of a string: a view of the line, or of `buffer`, which is reset first, if it had
- * escape sequences. */
-struct view json_line_string(const struct json_line_field *text, struct bytes *buffer);
-/* ERR_MALFORMED: not an integer from 0 to 2^63 - 1. */
-int json_line_number(const struct json_line_field *field, uint64_t *out);
+struct json_line {
+    const char *const *names;
+    struct json_line_field *fields; /* for each name; all LINE_ABSENT at first */
+    unsigned count, known;          /* of the names: all, and the first that are not `unknown` */
+    uint8_t *texts;                 /* room of the line's size; texts keep their order in it */
+    struct view unknown;            /* the name of another field; data NULL: there is none */
 
-/* ---- for an invalid line: the cause, and a command that repairs the file, as the end of a
- * sentence ---- */
+    /* Where the parser stopped: */
+    const uint8_t *at, *end;
+    bool in_string, behind_object, repeated;
+};
+
+/* Sets the fields; others are checked and ignored. False: no JSON object, a string that is not
+ * UTF-8, or one of the names twice. */
+bool json_line_parse(struct json_line *c, struct view line);
+/* False: not an integer from 0 to 2^63 - 1. */
+bool json_line_number(const struct json_line_field *field, uint64_t *out);
+
+/* ---- after json_line_parse of an invalid line: the cause, and a command that repairs the file, as
+ * the end of a sentence ---- */
 
 #define JSON_LINE_FOREIGN                                                                                              \
     "it holds base64, as etcdctl and consul write it: raftd-http(7), EXAMPLES, has the jq line that converts it"
 
 /* The error if the whole document has another format; NULL: no known one. `text`: the line and what
  * was read after it. */
-const char *json_line_document(struct view line, struct view text);
-const char *json_line_fault(struct view line);
+const char *json_line_document(const struct json_line *c, struct view text);
+const char *json_line_fault(const struct json_line *c);
 
 #endif

@@ -1,37 +1,41 @@
 #include "wire/pairs.h"
 
 #include <inttypes.h>
+#include <openssl/evp.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
-#include "base/check.h"
 #include "base/checksum.h"
-#include "base/err.h"
 #include "base/text.h"
 #include "wire/json_line.h"
 #include "wire/key.h"
 
-/* ---- writing ---- */
+#define PAIRS_FORMAT 1
 
-static void append_base64(struct bytes *out, struct view in)
+void pairs_base64_encode(struct bytes *out, struct view in)
 {
-    static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    uint8_t *room = bytes_reserve(out, (in.size + 2) / 3 * 4 + 1); /* OpenSSL adds a NUL */
 
-    for (size_t i = 0; i < in.size; i += 3) {
-        unsigned left = in.size - i < 3 ? (unsigned)(in.size - i) : 3;
-        uint32_t v = (uint32_t)in.data[i] << 16;
-        char four[4];
-
-        if (left > 1)
-            v |= (uint32_t)in.data[i + 1] << 8;
-        if (left > 2)
-            v |= in.data[i + 2];
-        for (unsigned k = 0; k < 4; k++)
-            four[k] = k <= left ? digits[v >> (18 - 6 * k) & 63] : '=';
-        bytes_append(out, four, sizeof four);
-    }
+    if (room != NULL)
+        out->size += (size_t)EVP_EncodeBlock(room, in.data, (int)in.size);
 }
+
+/* OpenSSL lets blanks, padding in the middle and unused bits pass, so the result is encoded again,
+ * behind itself, and compared. */
+bool pairs_base64_decode(struct bytes *out, struct view in)
+{
+    uint8_t *room = bytes_reserve(out, 2 * in.size);
+    int size = room != NULL && in.size > 0 ? EVP_DecodeBlock(room, in.data, (int)in.size) : 0;
+
+    if (size < 3)
+        return in.size == 0;
+    size -= (in.data[in.size - 1] == '=') + (in.data[in.size - 2] == '=');
+    out->size += (size_t)size;
+    return view_equal(in, view_of(room + size, (size_t)EVP_EncodeBlock(room + size, room, size)));
+}
+
+/* ---- writing ---- */
 
 void pairs_append_head(struct bytes *out, const struct record *r)
 {
@@ -54,7 +58,7 @@ bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most)
     while (end < v->value.size && (v->is_text ? (v->value.data[end] & 0xc0) == 0x80 : end % 3 != 0))
         end++;
     if (end > 0)
-        (v->is_text ? text_json_escape : append_base64)(out, view_of(v->value.data + v->sent, end - v->sent));
+        (v->is_text ? text_json_escape : pairs_base64_encode)(out, view_of(v->value.data + v->sent, end - v->sent));
     v->sent = end;
     if (end == v->value.size)
         bytes_append_text(out, "\"}\n");
@@ -90,159 +94,46 @@ void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum)
 
 /* ---- reading ---- */
 
-bool pairs_expected(struct view begin)
-{
-    struct view dump = view_of_text("RFDDUMP1");
-
-    if (begin.size < dump.size)
-        dump.size = begin.size;
-    return !view_starts_with(begin, dump);
-}
-
 #define LINE_MAX_BYTES (256u << 20) /* in a backup: the largest value, with each byte escaped */
+#define ESCAPED_MAX    6            /* bytes that a byte of a value takes */
+#define LINE_REST      4096         /* bytes of a line without its value */
 
 #define CUT_OFF "it ends before the last line of a backup, {\"count\":..}: the file is cut off, so fetch it again"
 
-enum stage { STAGE_HEADER, STAGE_PAIRS, STAGE_END };
-
 /* The fields of pairs, then those of backups, then those of the formats of etcd and Consul. */
 enum { KEY, ETAG, VALUE, VALUE_BASE64, TTL, DELETE, PAIR_FIELDS };
-enum {
-    CREATED = PAIR_FIELDS,
-    KEY_VERSION,
-    LEASE,
-    COUNT,
-    XXH3,
-    RAFTD_BACKUP,
-    CLUSTER,
-    INDEX,
-    TERM,
-    KVS,
-    REVISION,
-    FLAGS
-};
-static const char *const field_names[] = {
+enum { CREATED = PAIR_FIELDS, KEY_VERSION, LEASE, COUNT, XXH3, RAFTD_BACKUP, CLUSTER, INDEX, TERM, OWN_FIELDS };
+enum { KVS = OWN_FIELDS, REVISION, FLAGS, FIELDS };
+static const char *const field_names[FIELDS] = {
     "key",   "etag", "value",        "value_base64", "ttl",   "delete", "created", "version",         "lease",
     "count", "xxh3", "raftd_backup", "cluster",      "index", "term",   "kvs",     "create_revision", "flags"};
-#define FIELDS (sizeof field_names / sizeof field_names[0])
 
-struct pairs_reader {
-    bool bulk;  /* a bulk write: pairs only, without header and trailer */
-    bool txn;   /* besides `bulk` */
-    bool ended; /* pairs_reader_end was called */
-    bool cut;   /* the last line of a backup has no newline */
-    size_t line_max;
-    struct bytes in;
-    size_t used;                   /* bytes of `in` that were parsed */
-    size_t searched;               /* bytes of `in` without a newline */
-    struct checksum_stream *sum;   /* checksum of the bytes as received */
-    struct checksum_stream *plain; /* checksum of the trimmed lines */
-    enum stage stage;
-    uint64_t line, count;
-    struct json_line_field fields[FIELDS]; /* of the last line */
-    uint8_t key[RECORD_KEY_MAX], last[RECORD_KEY_MAX];
-    size_t last_size;
-    struct bytes key_text, value_text; /* buffers for strings with escapes */
-    struct bytes decoded;              /* buffer for a value in base64 */
-    int err;                           /* the first error, which `fault` describes */
-    char fault[400];
+struct line {
+    struct reader *r;
+    struct view raw, trimmed; /* with its newline, and as it was parsed */
+    struct view unknown;      /* the name of a field that is not among the PAIR_FIELDS */
+    struct json_line_field fields[FIELDS];
 };
 
-struct pairs_reader *pairs_reader_new(void)
+static bool fail(const struct line *l, const char *fault)
 {
-    struct pairs_reader *r = xcalloc(1, sizeof *r);
-
-    r->line_max = LINE_MAX_BYTES;
-    bytes_init(&r->in, SIZE_MAX);
-    bytes_init(&r->key_text, SIZE_MAX); /* these hold less than a line */
-    bytes_init(&r->value_text, SIZE_MAX);
-    bytes_init(&r->decoded, SIZE_MAX);
-    r->sum = checksum_stream_new(0);
-    r->plain = checksum_stream_new(0);
-    return r;
+    return reader_fail(l->r, ERR_MALFORMED, fault);
 }
 
-struct pairs_reader *pairs_reader_new_bulk(size_t line_max)
+static bool has(const struct line *l, unsigned name)
 {
-    struct pairs_reader *r = pairs_reader_new();
-
-    r->line_max = line_max;
-    r->bulk = true;
-    return r;
+    return l->fields[name].kind != LINE_ABSENT;
 }
 
-struct pairs_reader *pairs_reader_new_txn(void)
+static bool has_literal(const struct line *l, unsigned name, const char *word)
 {
-    struct pairs_reader *r = pairs_reader_new();
-
-    r->bulk = r->txn = true;
-    return r;
-}
-
-void pairs_reader_free(struct pairs_reader *r)
-{
-    if (r == NULL)
-        return;
-    bytes_clear(&r->in);
-    bytes_clear(&r->key_text);
-    bytes_clear(&r->value_text);
-    bytes_clear(&r->decoded);
-    checksum_stream_free(r->sum);
-    checksum_stream_free(r->plain);
-    free(r);
-}
-
-const char *pairs_reader_fault(const struct pairs_reader *r)
-{
-    return r->fault;
-}
-
-static int fail(struct pairs_reader *r, const char *what)
-{
-    snprintf(r->fault, sizeof r->fault, "line %" PRIu64 ": %s", r->line, what);
-    r->err = ERR_MALFORMED;
-    return r->err;
-}
-
-void pairs_reader_feed(struct pairs_reader *r, struct view bytes)
-{
-    bytes_consume(&r->in, r->used);
-    r->searched -= r->used;
-    r->used = 0;
-    if (bytes.size > 0)
-        bytes_append(&r->in, bytes.data, bytes.size);
-}
-
-void pairs_reader_end(struct pairs_reader *r)
-{
-    r->cut = !r->bulk && r->used < r->in.size;
-    if (r->used < r->in.size)
-        bytes_append_char(&r->in, '\n');
-    r->ended = true;
-}
-
-/* The next complete line, without its newline. */
-static bool take_line(struct pairs_reader *r, struct view *line)
-{
-    const uint8_t *end = NULL;
-
-    if (r->searched < r->in.size)
-        end = memchr(r->in.data + r->searched, '\n', r->in.size - r->searched);
-    if (end == NULL) {
-        r->searched = r->in.size;
-        return false;
-    }
-    *line = view_of(r->in.data + r->used, (size_t)(end - (r->in.data + r->used)));
-    r->used += line->size + 1;
-    r->searched = r->used;
-    r->line++;
-    return true;
+    return l->fields[name].kind == LINE_LITERAL && view_equal(l->fields[name].text, view_of_text(word));
 }
 
 /* Removes what editors add to a line: a byte-order mark, a carriage return, blanks. */
 static struct view trim(struct view line)
 {
-    if (view_starts_with(line, view_of("\xef\xbb\xbf", 3)))
+    if (line.size >= 3 && memcmp(line.data, "\xef\xbb\xbf", 3) == 0)
         line = view_of(line.data + 3, line.size - 3);
     while (line.size > 0 &&
            (line.data[line.size - 1] == ' ' || line.data[line.size - 1] == '\t' || line.data[line.size - 1] == '\r'))
@@ -250,297 +141,241 @@ static struct view trim(struct view line)
     return line;
 }
 
-static void add_to_sums(struct pairs_reader *r, struct view line, struct view plain)
-{
-    if (r->bulk)
-        return;
-    checksum_stream_add(r->sum, line.data, line.size + 1);
-    if (plain.size == 0)
-        return;
-    if (plain.size == line.size) {
-        checksum_stream_add(r->plain, line.data, line.size + 1);
-        return;
-    }
-    checksum_stream_add(r->plain, plain.data, plain.size);
-    checksum_stream_add(r->plain, "\n", 1);
-}
-
-/* Sets *out, unless the field is missing. */
-static int take_number(struct pairs_reader *r, unsigned name, uint64_t *out)
-{
-    char fault[80];
-
-    if (r->fields[name].kind == LINE_ABSENT || json_line_number(&r->fields[name], out) == 0)
-        return 0;
-    snprintf(fault, sizeof fault, "\"%s\" is to be a whole number, without quotation marks", field_names[name]);
-    return fail(r, fault);
-}
-
-static int take_header(struct pairs_reader *r, struct pairs_item *item)
-{
-    uint64_t format = 0;
-
-    if (take_number(r, RAFTD_BACKUP, &format) != 0)
-        return ERR_MALFORMED;
-    if (format == 0)
-        return fail(r, r->fields[KEY].kind != LINE_ABSENT
-                           ? "it does not begin with {\"raftd_backup\":1}, as a backup does: POST /db/ writes a listing"
-                           : "it does not begin with {\"raftd_backup\":1}, as a backup does");
-    if (format != PAIRS_FORMAT)
-        return fail(r, "its format is not the one that this version of raftd knows");
-    if (take_number(r, CLUSTER, &item->cluster) != 0 || take_number(r, INDEX, &item->index) != 0 ||
-        take_number(r, TERM, &item->term) != 0)
-        return ERR_MALFORMED;
-    r->stage = STAGE_PAIRS;
-    return 0;
-}
-
-static int digit_of(char c)
-{
-    if (c >= 'A' && c <= 'Z')
-        return c - 'A';
-    if (c >= 'a' && c <= 'z')
-        return c - 'a' + 26;
-    if (c >= '0' && c <= '9')
-        return c - '0' + 52;
-    return c == '+' ? 62 : c == '/' ? 63 : -1;
-}
-
-/* Strict: groups of four digits, and the unused bits are zero. */
-static bool decode_base64(struct view in, struct bytes *out)
-{
-    bytes_reset(out);
-    if (in.size % 4 != 0)
-        return false;
-    for (size_t i = 0; i < in.size; i += 4) {
-        bool last = i + 4 == in.size;
-        unsigned pads = !last ? 0 : in.data[i + 2] == '=' && in.data[i + 3] == '=' ? 2 : in.data[i + 3] == '=' ? 1 : 0;
-        uint32_t v = 0;
-        uint8_t three[3];
-
-        for (unsigned k = 0; k < 4; k++) {
-            int digit = k >= 4 - pads ? 0 : digit_of((char)in.data[i + k]);
-
-            if (digit < 0)
-                return false;
-            v = v << 6 | (uint32_t)digit;
-        }
-        three[0] = (uint8_t)(v >> 16);
-        three[1] = (uint8_t)(v >> 8);
-        three[2] = (uint8_t)v;
-        if ((pads > 0 && three[2] != 0) || (pads > 1 && three[1] != 0))
-            return false;
-        bytes_append(out, three, 3 - pads);
-    }
-    return true;
-}
-
-static int take_value(struct pairs_reader *r, struct view *value)
-{
-    const struct json_line_field *plain = &r->fields[VALUE], *coded = &r->fields[VALUE_BASE64];
-
-    if ((plain->kind == LINE_STRING) == (coded->kind == LINE_STRING))
-        return fail(r, plain->kind == LINE_ABSENT || plain->kind == LINE_STRING
-                           ? "a pair has one of \"value\" and \"value_base64\", a text"
-                           : "\"value\" is to be a text: jq -c '.value|=tostring' FILE makes one of any other");
-    if (plain->kind == LINE_STRING) {
-        *value = json_line_string(plain, &r->value_text);
-        return 0;
-    }
-    if (!decode_base64(json_line_string(coded, &r->value_text), &r->decoded))
-        return fail(r, "\"value_base64\" is no base64");
-    *value = bytes_view(&r->decoded);
-    return 0;
-}
-
-/* A backup is loaded as it is read, so its keys must be sorted and unique. */
-static int check_order(struct pairs_reader *r, struct view key)
-{
-    if (r->last_size > 0 && view_compare(view_of(r->last, r->last_size), key) >= 0)
-        return fail(r, "the key is not greater than the one before it: keys ascend in the order of their bytes");
-    memcpy(r->last, key.data, key.size);
-    r->last_size = key.size;
-    return 0;
-}
-
-static int take_key(struct pairs_reader *r, struct view *out)
-{
-    const struct json_line_field *key = &r->fields[KEY];
-    size_t most = r->bulk ? COMMAND_KEY_MAX : RECORD_KEY_MAX;
-
-    if (key->kind == LINE_ABSENT)
-        return fail(r, "there is no \"key\" (in small letters): a pair is {\"key\":\"K\",\"value\":\"V\"}");
-    out->data = r->key;
-    if (key->kind != LINE_STRING ||
-        text_percent_decode(json_line_string(key, &r->key_text), r->key, most, &out->size) != 0 ||
-        !record_key_is_valid(*out))
-        return fail(r, "\"key\" is no percent-encoded key of 1 to 480 bytes (a % in it is written %25)");
-    return 0;
-}
-
-static int take_ttl(struct pairs_reader *r, uint64_t *ms)
-{
-    uint64_t seconds = 0;
-
-    if (r->fields[TTL].kind == LINE_ABSENT ||
-        (r->fields[TTL].kind == LINE_LITERAL && r->fields[TTL].raw.data[0] == 'n'))
-        return 0;
-    if (json_line_number(&r->fields[TTL], &seconds) != 0 || seconds == 0 || seconds > RECORD_TTL_MAX_MS / 1000)
-        return fail(r, "\"ttl\" is to be a whole number of seconds, 1 to 9000000000, without quotation marks");
-    *ms = 1000 * seconds;
-    return 0;
-}
-
-static int take_pair(struct pairs_reader *r, struct record *pair)
-{
-    if (take_key(r, &pair->key) != 0 || take_ttl(r, &pair->ttl_ms) != 0)
-        return ERR_MALFORMED;
-    if (!r->bulk && (check_order(r, pair->key) != 0 || take_number(r, ETAG, &pair->index) != 0 ||
-                     take_number(r, CREATED, &pair->created) != 0 || take_number(r, KEY_VERSION, &pair->version) != 0 ||
-                     take_number(r, LEASE, &pair->lease) != 0))
-        return ERR_MALFORMED;
-    r->count++;
-    return take_value(r, &pair->value);
-}
-
-/* Nothing is ignored: a misspelt condition would let two clients succeed. */
-static int take_step(struct pairs_reader *r, struct view line, struct pairs_item *item)
-{
-    const struct json_line_field *f = r->fields;
-    struct view unknown = json_line_unknown(line, field_names, PAIR_FIELDS);
-    char fault[160];
-
-    if (unknown.data != NULL) {
-        snprintf(fault, sizeof fault,
-                 "unknown field \"%.*s\": a line takes key, etag, value, value_base64, ttl, delete",
-                 unknown.size < 40 ? (int)unknown.size : 40, (const char *)unknown.data);
-        return fail(r, fault);
-    }
-    if (take_key(r, &item->pair.key) != 0 || take_ttl(r, &item->pair.ttl_ms) != 0 ||
-        take_number(r, ETAG, &item->pair.index) != 0)
-        return ERR_MALFORMED;
-    if (f[DELETE].kind != LINE_ABSENT && f[DELETE].kind != LINE_LITERAL)
-        return fail(r, "\"delete\" is to be true, without quotation marks");
-    item->checks = f[ETAG].kind != LINE_ABSENT;
-    item->sets = f[VALUE].kind != LINE_ABSENT || f[VALUE_BASE64].kind != LINE_ABSENT;
-    item->deletes = view_equal(f[DELETE].raw, view_of_text("true"));
-    if (item->sets && item->deletes)
-        return fail(r, "it has a value and \"delete\": leave one of them out");
-    if (!item->sets && !item->deletes && (!item->checks || item->pair.ttl_ms != 0))
-        return fail(r, "a line has \"value\" (and \"ttl\") to set, \"delete\":true, or \"etag\" alone to check");
-    return item->sets ? take_value(r, &item->pair.value) : 0;
-}
-
-static int take_trailer(struct pairs_reader *r)
-{
-    const struct json_line_field *sum = &r->fields[XXH3];
-    uint64_t count = 0;
-    char sums[2][17];
-
-    if (take_number(r, COUNT, &count) != 0)
-        return ERR_MALFORMED;
-    if (count != r->count)
-        return fail(r, "\"count\" is not the number of pairs before it");
-    snprintf(sums[0], sizeof sums[0], "%016" PRIx64, checksum_stream_value(r->sum));
-    snprintf(sums[1], sizeof sums[1], "%016" PRIx64, checksum_stream_value(r->plain));
-    if (sum->kind != LINE_ABSENT && !view_equal(sum->raw, view_of_text(sums[0])) &&
-        !view_equal(sum->raw, view_of_text(sums[1])))
-        return fail(
-            r, "\"xxh3\" is not the checksum of the lines before it: leave it out if they were changed on purpose");
-    r->stage = STAGE_END;
-    return 0;
-}
-
 /* Recognises the output of etcdctl, {"kvs":[..]} or lines made of it, and of consul,
  * {"key":..,"flags":0,"value":..} in this order. Their values are in base64, which would be stored
  * as it is. */
-static bool is_foreign(const struct pairs_reader *r)
+static bool is_foreign(const struct line *l)
 {
-    const struct json_line_field *f = r->fields;
+    const struct json_line_field *f = l->fields;
 
-    if (f[REVISION].kind != LINE_ABSENT)
+    if (has(l, REVISION))
         return true;
-    if (f[KEY].kind == LINE_ABSENT || f[VALUE].kind == LINE_ABSENT)
+    if (!has(l, KEY) || !has(l, VALUE))
         return f[KVS].kind == LINE_NESTED;
-    return f[FLAGS].kind == LINE_NUMBER && f[ETAG].kind == LINE_ABSENT && f[KEY].raw.data < f[FLAGS].raw.data &&
-           f[FLAGS].raw.data < f[VALUE].raw.data;
+    return f[FLAGS].kind == LINE_NUMBER && !has(l, ETAG) && f[KEY].text.data < f[FLAGS].text.data &&
+           f[FLAGS].text.data < f[VALUE].text.data;
 }
 
-/* Describes a line that is too long or cannot be parsed, by its format if that is recognised. */
-static int refuse(struct pairs_reader *r, struct view line)
+/* The checksum of a backup is that of its bytes, or that of its trimmed lines. */
+static void add_to_sums(const struct line *l)
 {
-    bool whole = line.size <= r->line_max;
-    struct view begin = trim(view_of(line.data, whole ? line.size : r->line_max));
-    size_t before = (size_t)(begin.data - r->in.data);
-    const char *fault = json_line_document(begin, view_of(begin.data, r->in.size - before));
+    bool untouched = l->trimmed.size > 0 && l->trimmed.size + 1 == l->raw.size;
 
-    if (r->cut && r->stage == STAGE_PAIRS && r->used == r->in.size)
-        return fail(r, CUT_OFF);
-    if (fault != NULL || whole)
-        return fail(r, fault != NULL ? fault : json_line_fault(begin));
-    fail(r, "it is too long");
-    r->err = ERR_TOO_LONG;
-    return r->err;
-}
-
-static int take(struct pairs_reader *r, struct view line, enum pairs_step *step, struct pairs_item *item)
-{
-    const struct json_line_field *f = r->fields;
-
-    if (json_line_parse(line, field_names, FIELDS, r->fields) != 0)
-        return refuse(r, line);
-    if (is_foreign(r))
-        return fail(r, JSON_LINE_FOREIGN);
-    if (r->stage == STAGE_END)
-        return fail(r, "there is something behind the last line of a backup");
-    if (r->bulk && f[KEY].kind == LINE_ABSENT && (f[RAFTD_BACKUP].kind != LINE_ABSENT || f[COUNT].kind != LINE_ABSENT))
-        return fail(r, "it is a backup, which PUT /backup restores: sed '1d;$d' FILE has its keys alone");
-    if (r->stage == STAGE_HEADER && !r->bulk) {
-        *step = PAIRS_HEADER;
-        return take_header(r, item);
-    }
-    if (f[COUNT].kind != LINE_ABSENT && !r->bulk) {
-        *step = PAIRS_END;
-        return take_trailer(r);
-    }
-    *step = PAIRS_PAIR;
-    return r->txn ? take_step(r, line, item) : take_pair(r, &item->pair);
-}
-
-/* Without a complete line: an error if the line is too long already, or if no more bytes come. */
-static void check_rest(struct pairs_reader *r)
-{
-    size_t left = r->in.size - r->used;
-    bool cut = r->ended && !r->bulk && r->stage != STAGE_END;
-
-    if (left <= r->line_max && !cut)
+    if (l->r->sum == NULL)
         return;
-    r->line++;
-    if (cut)
-        fail(r, CUT_OFF);
-    else
-        refuse(r, view_of(r->in.data + r->used, left));
+    checksum_stream_add(l->r->sum, l->raw.data, l->raw.size);
+    checksum_stream_add(l->r->trimmed_sum, l->trimmed.data, l->trimmed.size + untouched);
+    if (l->trimmed.size > 0 && !untouched)
+        checksum_stream_add(l->r->trimmed_sum, "\n", 1);
 }
 
-int pairs_reader_next(struct pairs_reader *r, enum pairs_step *step, struct pairs_item *item)
+/* A line of `size` bytes that is too long or invalid is described by its format, if that is
+ * recognised. */
+static bool parse(struct line *l, size_t size, size_t most)
 {
-    struct view line, plain;
+    struct reader *r = l->r;
+    struct json_line json = {.names = field_names, .fields = l->fields, .count = FIELDS, .known = PAIR_FIELDS};
+    const char *fault = NULL;
 
-    *step = PAIRS_WANTS_MORE;
-    memset(item, 0, sizeof *item);
-    while (r->err == 0 && take_line(r, &line)) {
-        item->line = r->line;
-        plain = trim(line);
-        if (line.size > r->line_max)
-            return refuse(r, line);
-        if (plain.size > 0 && take(r, plain, step, item) != 0)
-            return r->err;
-        add_to_sums(r, line, plain);
-        if (plain.size > 0)
-            return 0;
+    json.texts = bytes_reserve(&r->texts, l->trimmed.size);
+    if (json_line_parse(&json, l->trimmed) && size <= most) {
+        l->unknown = json.unknown;
+        return !is_foreign(l) || fail(l, JSON_LINE_FOREIGN);
     }
-    if (r->err == 0)
-        check_rest(r);
-    item->line = r->line;
-    return r->err;
+    if (r->in_lines && !r->ended && size == l->raw.size && size <= most)
+        return fail(l, CUT_OFF);
+    fault =
+        json_line_document(&json, view_of(l->trimmed.data, (size_t)(r->rest.data - l->trimmed.data) + r->rest.size));
+    if (fault == NULL && size > most)
+        return reader_fail(r, ERR_TOO_LONG, "it is too long");
+    return fail(l, fault != NULL ? fault : json_line_fault(&json));
+}
+
+/* Parses the next line that is not empty. It may have `most` bytes before its newline. */
+static bool read_line(struct reader *r, size_t most, struct line *l)
+{
+    *l = (struct line){.r = r};
+    for (r->line++; reader_has(r, 1); r->line++) {
+        const uint8_t *newline = NULL;
+        size_t size = 0;
+
+        while (newline == NULL && size <= most && reader_has(r, size + 1)) {
+            newline = memchr(r->rest.data + size, '\n', r->rest.size - size);
+            size = newline != NULL ? (size_t)(newline - r->rest.data) : r->rest.size;
+        }
+        l->trimmed = trim(view_of(r->rest.data, MIN(size, most)));
+        l->raw = reader_take(r, size + (newline != NULL));
+        if (l->trimmed.size > 0 || size > most)
+            return r->err == 0 && parse(l, size, most);
+        add_to_sums(l);
+    }
+    return false;
+}
+
+/* Sets *out, unless the field is missing. */
+static bool take_number(const struct line *l, unsigned name, uint64_t *out)
+{
+    char fault[80];
+
+    if (!has(l, name) || json_line_number(&l->fields[name], out))
+        return true;
+    snprintf(fault, sizeof fault, "\"%s\" is to be a whole number, without quotation marks", field_names[name]);
+    return fail(l, fault);
+}
+
+static bool take_value(const struct line *l, struct view *value)
+{
+    const struct json_line_field *plain = &l->fields[VALUE], *coded = &l->fields[VALUE_BASE64];
+
+    if ((plain->kind == LINE_STRING) == (coded->kind == LINE_STRING))
+        return fail(l, plain->kind == LINE_ABSENT || plain->kind == LINE_STRING
+                           ? "a pair has one of \"value\" and \"value_base64\", a text"
+                           : "\"value\" is to be a text: jq -c '.value|=tostring' FILE makes one of any other");
+    bytes_reset(&l->r->value);
+    if (coded->kind == LINE_STRING && !pairs_base64_decode(&l->r->value, coded->text))
+        return fail(l, "\"value_base64\" is no base64");
+    *value = coded->kind == LINE_STRING ? bytes_view(&l->r->value) : plain->text;
+    return true;
+}
+
+/* Makes *out a record with only the key and the time to live. Only a backup has keys of leases. */
+static bool take_head(const struct line *l, struct record *out)
+{
+    size_t most = l->r->in_lines ? RECORD_KEY_MAX : COMMAND_KEY_MAX;
+    uint64_t seconds = 0;
+
+    *out = (struct record){.key.data = l->r->key};
+    if (!has(l, KEY))
+        return fail(l, "there is no \"key\" (in small letters): a pair is {\"key\":\"K\",\"value\":\"V\"}");
+    if (l->fields[KEY].kind != LINE_STRING ||
+        text_percent_decode(l->fields[KEY].text, l->r->key, most, &out->key.size) != 0 ||
+        !record_key_is_valid(out->key))
+        return fail(l, "\"key\" is no percent-encoded key of 1 to 480 bytes (a % in it is written %25)");
+    if (has(l, TTL) && !has_literal(l, TTL, "null") &&
+        (!json_line_number(&l->fields[TTL], &seconds) || seconds == 0 || seconds > RECORD_TTL_MAX_MS / 1000))
+        return fail(l, "\"ttl\" is to be a whole number of seconds, 1 to 9000000000, without quotation marks");
+    out->ttl_ms = 1000 * seconds;
+    return true;
+}
+
+bool pairs_read_header(struct reader *r)
+{
+    uint64_t format = 0;
+    struct line l;
+
+    r->sum = checksum_stream_new(0);
+    r->trimmed_sum = checksum_stream_new(0);
+    if (!read_line(r, LINE_MAX_BYTES, &l))
+        return fail(&l, CUT_OFF);
+    if (!take_number(&l, RAFTD_BACKUP, &format))
+        return false;
+    if (format == 0)
+        return fail(&l,
+                    has(&l, KEY)
+                        ? "it does not begin with {\"raftd_backup\":1}, as a backup does: POST /db/ writes a listing"
+                        : "it does not begin with {\"raftd_backup\":1}, as a backup does");
+    if (format != PAIRS_FORMAT)
+        return fail(&l, "its format is not the one that this version of raftd knows");
+    add_to_sums(&l);
+    r->in_lines = true;
+    return take_number(&l, CLUSTER, &r->header.cluster) && take_number(&l, INDEX, &r->header.position.index) &&
+           take_number(&l, TERM, &r->header.position.term);
+}
+
+static bool has_sum(const struct line *l, const struct checksum_stream *sum)
+{
+    char text[17];
+
+    snprintf(text, sizeof text, "%016" PRIx64, checksum_stream_value(sum));
+    return view_equal(l->fields[XXH3].text, view_of_text(text));
+}
+
+/* Returns false, as no record follows. */
+static bool take_trailer(struct reader *r, struct line *l)
+{
+    uint64_t count = 0;
+
+    if (!take_number(l, COUNT, &count) || count != r->count)
+        return fail(l, "\"count\" is not the number of pairs before it");
+    if (has(l, XXH3) && !has_sum(l, r->sum) && !has_sum(l, r->trimmed_sum))
+        return fail(
+            l, "\"xxh3\" is not the checksum of the lines before it: leave it out if they were changed on purpose");
+    r->ended = true;
+    return read_line(r, LINE_MAX_BYTES, l) && fail(l, "there is something behind the last line of a backup");
+}
+
+bool pairs_read_record(struct reader *r, struct record *out)
+{
+    struct line l;
+
+    if (!read_line(r, LINE_MAX_BYTES, &l))
+        return fail(&l, CUT_OFF);
+    if (has(&l, COUNT))
+        return take_trailer(r, &l);
+    if (!take_head(&l, out) || !take_number(&l, ETAG, &out->index) || !take_number(&l, CREATED, &out->created) ||
+        !take_number(&l, KEY_VERSION, &out->version) || !take_number(&l, LEASE, &out->lease) ||
+        !take_value(&l, &out->value))
+        return false;
+    /* A backup is loaded as it is read, so its keys must be sorted and unique. */
+    if (!reader_ascends(r, out->key))
+        return fail(&l, "the key is not greater than the one before it: keys ascend in the order of their bytes");
+    if (out->value.size > ENTRY_PAYLOAD_MAX ||
+        (out->lease != 0 && (out->ttl_ms != 0 || out->key.size > COMMAND_KEY_MAX)))
+        return fail(&l, "the size of the value or the attributes of the record are impossible");
+    if (out->index == 0 || out->index > r->header.position.index)
+        out->index = MAX(r->header.position.index, 1);
+    if (out->created == 0 || out->created > out->index)
+        out->created = out->index;
+    add_to_sums(&l);
+    r->count++;
+    return true;
+}
+
+static bool is_no_backup(const struct line *l)
+{
+    return has(l, KEY) || (!has(l, RAFTD_BACKUP) && !has(l, COUNT)) ||
+           fail(l, "it is a backup, which PUT /backup restores: sed '1d;$d' FILE has its keys alone");
+}
+
+bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out)
+{
+    struct line l;
+
+    if (!read_line(r, ESCAPED_MAX * value_max + LINE_REST, &l) || !is_no_backup(&l) || !take_head(&l, out) ||
+        !take_value(&l, &out->value))
+        return false;
+    r->count++;
+    return out->value.size <= value_max || reader_fail(r, ERR_TOO_LONG, "the value is too long");
+}
+
+/* Nothing is ignored: a misspelt condition would let two clients succeed. */
+bool pairs_read_step(struct reader *r, struct pairs_item *out)
+{
+    struct line l;
+    char fault[160];
+
+    if (!read_line(r, LINE_MAX_BYTES, &l) || !is_no_backup(&l))
+        return false;
+    if (l.unknown.data != NULL) {
+        bytes_reset(&r->value);
+        text_json_escape(&r->value, view_of(l.unknown.data, MIN(l.unknown.size, 40)));
+        bytes_append_char(&r->value, '\0');
+        snprintf(fault, sizeof fault,
+                 "unknown field \"%.60s\": a line takes key, etag, value, value_base64, ttl, delete",
+                 (const char *)r->value.data);
+        return fail(&l, fault);
+    }
+    if (!take_head(&l, &out->pair) || !take_number(&l, ETAG, &out->pair.index))
+        return false;
+    if (has(&l, DELETE) && l.fields[DELETE].kind != LINE_LITERAL)
+        return fail(&l, "\"delete\" is to be true, without quotation marks");
+    out->line = r->line;
+    out->checks = has(&l, ETAG);
+    out->sets = has(&l, VALUE) || has(&l, VALUE_BASE64);
+    out->deletes = has_literal(&l, DELETE, "true");
+    if (out->sets && out->deletes)
+        return fail(&l, "it has a value and \"delete\": leave one of them out");
+    if (!out->sets && !out->deletes && (!out->checks || out->pair.ttl_ms != 0))
+        return fail(&l, "a line has \"value\" (and \"ttl\") to set, \"delete\":true, or \"etag\" alone to check");
+    return !out->sets || take_value(&l, &out->pair.value);
 }

@@ -15,13 +15,12 @@
 #ifndef WIRE_PAIRS_H
 #define WIRE_PAIRS_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "wire/reader.h"
 
-#include "wire/record.h"
-
-#define PAIRS_FORMAT  1
-#define PAIRS_ESCAPED 6 /* the largest number of bytes that a byte of a value takes */
+/* Base64 with padding [RFC 4648 4], of less than 1 GB; both append. False: `in` is not what
+ * encoding gives, or `out` has no room for twice its size. */
+void pairs_base64_encode(struct bytes *out, struct view in);
+bool pairs_base64_decode(struct bytes *out, struct view in);
 
 void pairs_append(struct bytes *out, const struct record *r);
 void pairs_append_backup(struct bytes *out, const struct record *r);
@@ -38,32 +37,20 @@ bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most);
 void pairs_append_header(struct bytes *out, uint64_t cluster, uint64_t index, uint64_t term);
 void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);
 
-/* ---- reading: pass bytes to the reader, then take items until it wants more ---- */
+/* ---- reading (reader.h): ERR_MALFORMED, ERR_TOO_LONG ---- */
 
-/* Whether a backup that begins so is read as lines. False only for a dump: the reader reports any
- * other format by name. */
-bool pairs_expected(struct view begin);
-
-enum pairs_step { PAIRS_WANTS_MORE, PAIRS_HEADER, PAIRS_PAIR, PAIRS_END };
+/* A backup, for reader_begin_backup and reader_next. A missing or impossible "etag" is the index of
+ * the backup, and at least 1. */
+bool pairs_read_header(struct reader *r);
+bool pairs_read_record(struct reader *r, struct record *out);
+/* A bulk write: key, value and time to live, in any order of keys, without header and trailer. */
+bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out);
+/* A transaction: the same, with "etag" and "delete", and no unknown fields. */
 struct pairs_item {
-    uint64_t cluster, index, term; /* of PAIRS_HEADER; 0: missing */
-    /* Of PAIRS_PAIR, valid until the next call of any function of the reader. */
     struct record pair;         /* numbers that are missing are 0 */
-    bool checks, sets, deletes; /* in a transaction: the line has "etag", a value, "delete" */
-    uint64_t line;              /* number of the line, from 1; also of an invalid one */
+    bool checks, sets, deletes; /* the line has "etag", a value, "delete" */
+    uint64_t line;              /* its number, from 1 */
 };
-struct pairs_reader;
-struct pairs_reader *pairs_reader_new(void); /* for a backup */
-/* For a bulk write: pairs in any order, without header and trailer. */
-struct pairs_reader *pairs_reader_new_bulk(size_t line_max);
-/* For a transaction: the same, with "etag" and "delete", and no unknown fields. */
-struct pairs_reader *pairs_reader_new_txn(void);
-void pairs_reader_free(struct pairs_reader *r); /* NULL is allowed */
-void pairs_reader_feed(struct pairs_reader *r, struct view bytes);
-void pairs_reader_end(struct pairs_reader *r); /* the input is complete */
-/* The next item. ERR_MALFORMED and ERR_TOO_LONG are final; pairs_reader_fault describes them, with
- * the number of the line. */
-int pairs_reader_next(struct pairs_reader *r, enum pairs_step *step, struct pairs_item *item);
-const char *pairs_reader_fault(const struct pairs_reader *r);
+bool pairs_read_step(struct reader *r, struct pairs_item *out);
 
 #endif

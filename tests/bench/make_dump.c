@@ -19,7 +19,7 @@ static void flush(struct bytes *b)
 int main(int argc, char **argv)
 {
     struct dump_header *header = xcalloc(1, sizeof *header);
-    struct dump_encoder *e = dump_encoder_new();
+    struct dump_encoder e;
     struct record r = {.index = 1};
     struct bytes out;
     uint8_t *value = NULL;
@@ -40,18 +40,17 @@ int main(int argc, char **argv)
     header->members.count = 1;
     header->members.list[0] =
         (struct member){.id = 1, .role = RAFT_VOTER, .name = "one", .client = "localhost:1", .peer = "localhost:2"};
-    dump_encode_header(e, header, &out);
+    e = dump_encode_header(header, &out);
     for (unsigned long i = 0; i < keys; i++) {
         snprintf(key, sizeof key, "key/%09lu", i);
         r.key = view_of_text(key);
         r.value = view_of(value, size);
-        dump_encode_record(e, &r, &out);
+        dump_encode_record(&e, &r);
         if (out.size >= PIECE)
             flush(&out);
     }
-    dump_encode_end(e, &out);
+    dump_encode_end(&e);
     flush(&out);
-    dump_encoder_free(e);
     bytes_clear(&out);
     free(value);
     free(header);

@@ -103,6 +103,29 @@ put 1 "$dir/state1.dump" -L
 equals "a dump does as well" 200 "$status"
 for n in 1 2 3; do check "at member $n" is_state $n state1; done
 
+# ---- a dump with a seal, as etcd's clients save it ----
+
+cp "$dir/state1.dump" "$dir/sealed"
+truncate -s %512 "$dir/sealed"
+digest=$(sha256sum <"$dir/sealed" | cut -c 1-64 | sed 's/../\\x&/g')
+printf %b "$digest" >>"$dir/sealed"
+{ head -c -32 "$dir/sealed" && printf %032d 0; } >"$dir/wrong-seal"
+{ cat "$dir/sealed" && echo; } >"$dir/long-seal"
+# statuses FILE: of verify, of restore from a pipe, and of PUT with and without a length.
+statuses() {
+    "$raftd" verify "$1" >/dev/null
+    printf '%s ' $?
+    "$raftd" restore - "$1.node" >/dev/null 2>&1 < <(cat "$1")
+    printf '%s ' $?
+    put 1 "$1" -L
+    printf '%s ' "$status"
+    put 1 "$1" -L -H 'Transfer-Encoding: chunked'
+    echo "$status"
+}
+equals "a sealed dump is a backup" "0 0 200 200" "$(statuses "$dir/sealed")"
+equals "but not with another digest" "1 1 400 400" "$(statuses "$dir/wrong-seal")"
+equals "nor with a byte behind it" "1 1 400 400" "$(statuses "$dir/long-seal")"
+
 # ---- what is no good ----
 
 size=$(stat -c %s "$dir/state1.dump")

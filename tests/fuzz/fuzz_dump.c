@@ -2,6 +2,7 @@
  * the size of the pieces. */
 #include <string.h>
 
+#include "../pieces.h"
 #include "base/check.h"
 #include "fuzz.h"
 #include "wire/dump.h"
@@ -29,29 +30,15 @@ static void check_record(const struct dump_header *h, const struct record *r)
 
 static struct outcome read_dump(struct view in, size_t piece)
 {
-    struct dump_decoder *d = dump_decoder_new();
-    struct outcome o = {0, 0, false};
-    enum dump_step step = DUMP_WANTS_MORE;
+    struct reader *d = reader_of_pieces(&(struct pieces){in, piece});
+    struct outcome o;
     struct record r;
 
-    while (o.err == 0 && !o.end) {
-        o.err = dump_decoder_next(d, &step, &r);
-        if (o.err != 0)
-            break;
-        if (step == DUMP_RECORD)
-            check_record(dump_decoder_header(d), &r);
-        o.records += step == DUMP_RECORD;
-        o.end = step == DUMP_END;
-        if (step == DUMP_WANTS_MORE) {
-            size_t size = in.size < piece ? in.size : piece;
-
-            if (size == 0)
-                break;
-            dump_decoder_feed(d, view_of(in.data, size));
-            in = view_of(in.data + size, in.size - size);
-        }
-    }
-    dump_decoder_free(d);
+    dump_read_header(d);
+    while (reader_next(d, &r))
+        check_record(&d->header, &r);
+    o = (struct outcome){d->err, (unsigned)d->count, d->ended};
+    reader_free(d);
     return o;
 }
 
@@ -82,10 +69,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     whole = read_dump(view_of(data + 1, size - 1), size);
     pieces = read_dump(view_of(data + 1, size - 1), data[0] % 64u + 1);
-    /* The result does not depend on the pieces, except that a fault after the end is found only if
-     * those bytes have been fed. */
+    /* The result does not depend on the pieces. */
     CHECK(pieces.records == whole.records);
-    CHECK(whole.err != 0 || pieces.end == whole.end);
+    CHECK(pieces.err == whole.err && pieces.end == whole.end);
     try_frames(view_of(data + 1, size - 1));
     return 0;
 }

@@ -2,6 +2,7 @@
  * same. With a changed, missing or additional byte it must be refused. */
 #include <stdio.h>
 
+#include "../pieces.h"
 #include "base/check.h"
 #include "choices.h"
 #include "fuzz.h"
@@ -45,13 +46,13 @@ static void add_record(struct dump_encoder *e, struct made *m, struct choices *i
     r->version = 1;
     if (m->changed != 0)
         choose_attributes(r, in);
-    dump_encode_record(e, r, &m->bytes);
+    dump_encode_record(e, r);
 }
 
 static void make(struct made *m, struct choices *in)
 {
     struct dump_header h = {.cluster = 7, .position = {1000, 1 + choose_byte(in)}, .config_index = choose(in, 2)};
-    struct dump_encoder *e = dump_encoder_new();
+    struct dump_encoder e;
     unsigned records = choose(in, RECORDS_MAX), staged = choose(in, RECORDS_MAX);
 
     if (h.config_index > 0) {
@@ -59,16 +60,15 @@ static void make(struct made *m, struct choices *in)
         h.restoring = choose(in, 2) * 500;
     }
     h.changed = m->changed = choose(in, 3) * 500;
-    dump_encode_header(e, &h, &m->bytes);
+    e = dump_encode_header(&h, &m->bytes);
     for (; m->count < records; m->count++)
-        add_record(e, m, in);
+        add_record(&e, m, in);
     if (h.restoring != 0) {
-        dump_encode_staged(e, &m->bytes);
+        dump_encode_staged(&e);
         for (; m->staged < staged; m->staged++)
-            add_record(e, m, in);
+            add_record(&e, m, in);
     }
-    dump_encode_end(e, &m->bytes);
-    dump_encoder_free(e);
+    dump_encode_end(&e);
 }
 
 static void check_record(const struct made *m, unsigned i, const struct record *r)
@@ -90,30 +90,20 @@ static void check_record(const struct made *m, unsigned i, const struct record *
 /* Whether it decodes to its end. If `whole`, each record must be the original one. */
 static bool arrives(const struct made *m, struct view in, size_t piece, bool whole)
 {
-    struct dump_decoder *d = dump_decoder_new();
-    enum dump_step step = DUMP_WANTS_MORE;
+    struct reader *d = reader_of_pieces(&(struct pieces){in, piece});
     struct record r;
-    unsigned records = 0;
-    int err = 0;
+    bool ended = false;
 
-    while (err == 0 && (in.size > 0 || step != DUMP_WANTS_MORE)) {
-        if (step == DUMP_WANTS_MORE || step == DUMP_END) {
-            size_t size = in.size < piece ? in.size : piece;
-
-            if (size == 0)
-                break;
-            dump_decoder_feed(d, view_of(in.data, size));
-            in = view_of(in.data + size, in.size - size);
-        }
-        err = dump_decoder_next(d, &step, &r);
-        if (err == 0 && step == DUMP_RECORD && whole)
-            check_record(m, records, &r);
-        records += err == 0 && step == DUMP_RECORD;
-    }
-    CHECK(!whole || records == m->count + m->staged);
-    CHECK(!whole || dump_decoder_header(d)->changed == m->changed);
-    dump_decoder_free(d);
-    return err == 0 && step == DUMP_END;
+    dump_read_header(d);
+    while (reader_next(d, &r))
+        if (whole)
+            check_record(m, (unsigned)d->count - 1, &r);
+    CHECK(!whole || d->count == m->count + m->staged);
+    CHECK(!whole || d->header.changed == m->changed);
+    ended = d->ended;
+    CHECK(ended == (d->err == 0));
+    reader_free(d);
+    return ended;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

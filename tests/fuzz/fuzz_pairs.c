@@ -2,11 +2,14 @@
  * of the pieces. An accepted pair is written again, and must be read as the same pair. */
 #include <string.h>
 
+#include "../pieces.h"
 #include "base/check.h"
 #include "fuzz.h"
 #include "wire/pairs.h"
 
-#define LINE_MAX_BYTES (1u << 20)
+#define VALUE_MAX (1u << 20)
+
+enum form { BACKUP, BULK, TXN };
 
 struct outcome {
     int err;
@@ -16,26 +19,24 @@ struct outcome {
 
 static void check_pair(const struct pairs_item *item)
 {
-    struct pairs_reader *r = pairs_reader_new();
+    struct reader *r = NULL;
     struct pairs_item again;
-    enum pairs_step step;
     struct bytes out;
 
     bytes_init(&out, 1 << 24);
-    pairs_append_header(&out, 1, 2, 3);
+    pairs_append_header(&out, 1, INT64_MAX, 3);
     pairs_append_backup(&out, &item->pair);
-    pairs_reader_feed(r, bytes_view(&out));
-    CHECK(pairs_reader_next(r, &step, &again) == 0 && step == PAIRS_HEADER);
-    CHECK(pairs_reader_next(r, &step, &again) == 0 && step == PAIRS_PAIR);
+    r = reader_of_view(bytes_view(&out));
+    CHECK(reader_begin_backup(r) && reader_next(r, &again.pair));
     CHECK(view_equal(again.pair.key, item->pair.key));
     CHECK(view_equal(again.pair.value, item->pair.value));
-    CHECK(again.pair.index == item->pair.index);
+    CHECK(again.pair.index == (item->pair.index != 0 ? item->pair.index : INT64_MAX));
     CHECK(again.pair.ttl_ms == item->pair.ttl_ms);
     CHECK(again.pair.lease == item->pair.lease);
     CHECK(item->pair.version <= 1 ||
           (again.pair.version == item->pair.version && again.pair.created == item->pair.created));
     bytes_clear(&out);
-    pairs_reader_free(r);
+    reader_free(r);
 }
 
 /* A line of a transaction does something, and nothing that its step could not hold. */
@@ -50,38 +51,22 @@ static void check_step(const struct pairs_item *item)
         check_pair(item);
 }
 
-static struct outcome read_lines(struct pairs_reader *r, struct view in, size_t piece,
-                                 void (*check)(const struct pairs_item *))
+static struct outcome read_lines(enum form form, struct view in, size_t piece)
 {
+    struct reader *r = reader_of_pieces(&(struct pieces){in, piece});
     struct outcome o = {0, 0, false};
     struct pairs_item item;
-    enum pairs_step step;
-    bool ended = false;
 
-    for (;;) {
-        o.err = pairs_reader_next(r, &step, &item);
-        if (o.err != 0)
-            break;
-        o.end = o.end || step == PAIRS_END;
-        if (step == PAIRS_PAIR) {
-            o.pairs++;
-            check(&item);
-        }
-        if (step == PAIRS_WANTS_MORE) {
-            size_t size = in.size < piece ? in.size : piece;
-
-            if (size == 0 && ended)
-                break;
-            if (size == 0) {
-                pairs_reader_end(r);
-                ended = true;
-                continue;
-            }
-            pairs_reader_feed(r, view_of(in.data, size));
-            in = view_of(in.data + size, in.size - size);
-        }
-    }
-    pairs_reader_free(r);
+    if (form == BACKUP && pairs_read_header(r))
+        for (; reader_next(r, &item.pair); o.pairs++)
+            check_pair(&item);
+    for (; form == BULK && pairs_read_bulk(r, VALUE_MAX, &item.pair); o.pairs++)
+        check_pair(&item);
+    for (; form == TXN && pairs_read_step(r, &item); o.pairs++)
+        check_step(&item);
+    o.err = r->err;
+    o.end = r->ended;
+    reader_free(r);
     return o;
 }
 
@@ -101,11 +86,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     in = view_of(data + 1, size - 1);
     piece = data[0] % 64u + 1;
-    compare(read_lines(pairs_reader_new(), in, size, check_pair),
-            read_lines(pairs_reader_new(), in, piece, check_pair));
-    compare(read_lines(pairs_reader_new_bulk(LINE_MAX_BYTES), in, size, check_pair),
-            read_lines(pairs_reader_new_bulk(LINE_MAX_BYTES), in, piece, check_pair));
-    compare(read_lines(pairs_reader_new_txn(), in, size, check_step),
-            read_lines(pairs_reader_new_txn(), in, piece, check_step));
+    for (enum form form = BACKUP; form <= TXN; form++)
+        compare(read_lines(form, in, size), read_lines(form, in, piece));
     return 0;
 }

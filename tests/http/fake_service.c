@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/notifier.h"
+#include "wire/reader.h"
 #include "wire/txn.h"
 
 struct pair {
@@ -595,77 +596,50 @@ void service_bulk_close(struct service_bulk *b, uint64_t *written, struct servic
 /* ---- restores: the bytes of a dump are counted, and "bad" is invalid; pairs replace all data
  * ---- */
 
-struct service_upload {
-    struct node *node;
-    struct node *fresh; /* receives the pairs */
-    uint64_t size;
-};
-
 uint64_t service_upload_limit(struct node *n)
 {
     (void)n;
     return FAKE_UPLOAD_LIMIT;
 }
 
-void service_upload_open(struct node *n, struct service_upload **out, struct service_result *r)
+/* Anything that begins like a dump counts as one without keys. */
+static void receive_upload(struct node *n, struct reader *backup, struct service_result *r)
 {
-    if (begin(n, r)) {
-        struct service_upload *u = xcalloc(1, sizeof *u);
+    struct node *fresh = fake_new();
+    struct record pair;
 
-        n->fake.uploads_open++;
-        u->node = n;
-        u->fresh = fake_new();
-        *out = u;
-    }
-    pthread_mutex_unlock(&n->lock);
-}
-
-bool service_upload_bytes(struct service_upload *u, struct view bytes, struct service_result *r)
-{
-    u->size += bytes.size;
-    if (!view_starts_with(bytes, view_of_text("bad")))
-        return true;
-    r->code = SERVICE_INVALID;
-    snprintf(r->text, sizeof r->text, "the backup is no good");
-    return false;
-}
-
-bool service_upload_pair(struct service_upload *u, const struct record *pair, struct service_result *r)
-{
-    (void)r;
-    fake_set(u->fresh, pair->key, pair->value);
-    return true;
-}
-
-void service_upload_restore(struct service_upload *u, unsigned deadline_ms, uint64_t *keys, struct service_result *r)
-{
-    struct node *n = u->node;
-
-    (void)deadline_ms;
-    if (begin(n, r)) {
-        n->fake.uploaded = u->size;
+    if (reader_has(backup, strlen(DUMP_MAGIC)) && view_starts_with(backup->rest, view_of_text(DUMP_MAGIC)))
+        while (reader_has(backup, 1))
+            reader_take(backup, backup->rest.size);
+    else if (reader_begin_backup(backup))
+        while (reader_next(backup, &pair))
+            fake_set(fresh, pair.key, pair.value);
+    if (begin(n, r) && backup->err != 0)
+        r->code = SERVICE_INVALID;
+    if (r->code == SERVICE_OK) {
+        n->fake.uploaded = backup->in_lines ? 0 : backup->offset;
         while (n->count > 0)
             remove_pair(n, &n->pairs[n->count - 1]);
-        for (size_t i = 0; i < u->fresh->count; i++) {
-            const struct pair *p = &u->fresh->pairs[i];
+        for (size_t i = 0; i < fresh->count; i++) {
+            const struct pair *p = &fresh->pairs[i];
 
             put(n, key_of(p), view_of(p->value, p->value_size), n->index + 1);
         }
-        *keys = n->count;
         r->stamp.index = ++n->index;
     }
+    n->fake.uploads_open--;
     pthread_mutex_unlock(&n->lock);
+    fake_free(fresh);
 }
 
-void service_upload_close(struct service_upload *u)
+void service_upload(struct node *n, struct reader *backup, struct service_result *r)
 {
-    if (u == NULL)
-        return;
-    pthread_mutex_lock(&u->node->lock);
-    u->node->fake.uploads_open--;
-    pthread_mutex_unlock(&u->node->lock);
-    fake_free(u->fresh);
-    free(u);
+    bool begun = begin(n, r);
+
+    n->fake.uploads_open += begun;
+    pthread_mutex_unlock(&n->lock);
+    if (begun)
+        receive_upload(n, backup, r);
 }
 
 void service_cluster(struct node *n, struct service_cluster *out)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../pieces.h"
 #include "../suite.h"
 #include "base/checksum.h"
 #include "base/err.h"
@@ -93,55 +94,39 @@ struct outcome {
     int err;
     bool end;
     unsigned pairs;
-    struct pairs_item header;
+    uint64_t cluster;
+    struct raft_pos position;
     uint8_t key[SERVICE_KEY_MAX], value[4096]; /* of the last pair */
     size_t key_size, value_size;
-    char fault[200];
+    char fault[400];
 };
 
-static void append_item(struct outcome *o, const struct pairs_item *item)
+static void append_item(struct outcome *o, const struct record *pair)
 {
     o->pairs++;
-    o->key_size = item->pair.key.size;
-    o->value_size = item->pair.value.size;
-    ck_assert_uint_le(item->pair.value.size, sizeof o->value);
-    memcpy(o->key, item->pair.key.data, item->pair.key.size);
-    if (item->pair.value.size > 0)
-        memcpy(o->value, item->pair.value.data, item->pair.value.size);
+    o->key_size = pair->key.size;
+    o->value_size = pair->value.size;
+    ck_assert_uint_le(pair->value.size, sizeof o->value);
+    memcpy(o->key, pair->key.data, pair->key.size);
+    if (pair->value.size > 0)
+        memcpy(o->value, pair->value.data, pair->value.size);
 }
 
 static struct outcome read_lines(struct view in, size_t piece)
 {
-    struct pairs_reader *r = pairs_reader_new();
+    struct reader *r = reader_of_pieces(&(struct pieces){in, piece});
     struct outcome o = {0};
-    struct pairs_item item;
-    enum pairs_step step = PAIRS_WANTS_MORE;
-    bool ended = false;
+    struct record pair;
 
-    while (o.err == 0) {
-        o.err = pairs_reader_next(r, &step, &item);
-        if (o.err != 0)
-            break;
-        if (step == PAIRS_HEADER)
-            o.header = item;
-        else if (step == PAIRS_PAIR)
-            append_item(&o, &item);
-        o.end = o.end || step == PAIRS_END;
-        if (step == PAIRS_WANTS_MORE) {
-            size_t size = in.size < piece ? in.size : piece;
-
-            if (ended)
-                break;
-            ended = size == 0;
-            if (ended)
-                pairs_reader_end(r);
-            else
-                pairs_reader_feed(r, view_of(in.data, size));
-            in = view_of(in.data + size, in.size - size);
-        }
-    }
-    snprintf(o.fault, sizeof o.fault, "%s", pairs_reader_fault(r));
-    pairs_reader_free(r);
+    reader_begin_backup(r);
+    while (reader_next(r, &pair))
+        append_item(&o, &pair);
+    o.err = r->err;
+    o.end = r->ended;
+    o.cluster = r->header.cluster;
+    o.position = r->header.position;
+    snprintf(o.fault, sizeof o.fault, "%s", r->fault.text);
+    reader_free(r);
     return o;
 }
 
@@ -161,9 +146,9 @@ START_TEST(a_backup_in_lines_can_be_read_again)
         o = read_lines(view_of(a->body, a->size), piece);
         ck_assert_msg(o.err == 0 && o.end, "%s", o.fault);
         ck_assert_uint_eq(o.pairs, 5000);
-        ck_assert_uint_eq(o.header.cluster, 123456789);
-        ck_assert_uint_eq(o.header.index, 5100);
-        ck_assert_uint_eq(o.header.term, 7);
+        ck_assert_uint_eq(o.cluster, 123456789);
+        ck_assert_uint_eq(o.position.index, 5100);
+        ck_assert_uint_eq(o.position.term, 7);
     }
     end_world(w);
 }
@@ -233,6 +218,10 @@ START_TEST(malformed_backups_are_refused_with_their_line)
     expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"a\"}\n", "no base64");
     expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"ab==\"}\n", "no base64");
     expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"=bcd\"}\n", "no base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"YQ==YQ==\"}\n", "no base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"    YQ==\"}\n", "no base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"value_base64\":\"====\"}\n", "no base64");
+    expect_fault(HEAD "{\"key\":\"a\",\"ttl\":1,\"lease\":1,\"value\":\"\"}\n", "are impossible");
     expect_fault(HEAD "{\"key\":\"b\",\"value\":\"\"}\n{\"key\":\"a\",\"value\":\"\"}\n",
                  "line 3: the key is not greater");
     expect_fault(HEAD "{\"key\":\"a\",\"value\":\"\"}\n{\"key\":\"a\",\"value\":\"\"}\n",

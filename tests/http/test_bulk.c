@@ -445,24 +445,33 @@ static void make_line(struct bytes *out)
             (uint8_t)(1 + random_below(255)); /* jansson ignores a NUL after a number */
 }
 
+/* The texts get no more room than the parser may ask for. They are valid until the next call. */
+static int parse(struct view line, const char *const *names, unsigned count, struct json_line_field *fields)
+{
+    static uint8_t room[10000];
+    struct json_line json = {.names = names, .fields = fields, .count = count, .texts = room + sizeof room - line.size};
+    bool valid = false;
+
+    memset(fields, 0, count * sizeof *fields);
+    valid = json_line_parse(&json, line);
+    CHECK(json.texts <= room + sizeof room);
+    return valid ? 0 : ERR_MALFORMED;
+}
+
 static void compare_field(const json_t *expected, const struct json_line_field *f)
 {
-    struct bytes room;
     uint64_t number = 0;
 
     if (json_is_string(expected)) {
         ck_assert_int_eq(f->kind, LINE_STRING);
-        bytes_init(&room, 1000);
-        ck_assert(
-            view_equal(json_line_string(f, &room), view_of(json_string_value(expected), json_string_length(expected))));
-        bytes_clear(&room);
-    } else if (json_is_integer(expected) && json_integer_value(expected) >= 0 && f->raw.data[0] != '-') {
-        ck_assert_int_eq(json_line_number(f, &number), 0);
+        ck_assert(view_equal(f->text, view_of(json_string_value(expected), json_string_length(expected))));
+    } else if (json_is_integer(expected) && json_integer_value(expected) >= 0 && f->text.data[0] != '-') {
+        ck_assert(json_line_number(f, &number));
         ck_assert_int_eq((json_int_t)number, json_integer_value(expected));
     } else if (json_is_object(expected) || json_is_array(expected)) {
         ck_assert_int_eq(f->kind, LINE_NESTED);
     } else {
-        ck_assert_int_eq(json_line_number(f, &number), ERR_MALFORMED);
+        ck_assert(!json_line_number(f, &number));
     }
 }
 
@@ -484,7 +493,7 @@ START_TEST(json_lines_are_parsed_as_jansson_parses_them)
         object = json_loadb((const char *)line.data, line.size, JSON_ALLOW_NUL | JSON_REJECT_DUPLICATES, &why);
         if (object == NULL && json_error_code(&why) == json_error_numeric_overflow)
             continue; /* numbers are checked only when they are read */
-        err = json_line_parse(bytes_view(&line), names, 6, fields);
+        err = parse(bytes_view(&line), names, 6, fields);
         ck_assert_msg((err == 0) == json_is_object(object), "%.*s", (int)line.size, (const char *)line.data);
         for (unsigned i = 0; err == 0 && i < 6; i++) {
             const json_t *value = json_object_get(object, names[i]);
@@ -500,7 +509,7 @@ START_TEST(json_lines_are_parsed_as_jansson_parses_them)
 }
 END_TEST
 
-/* The parser does not recurse, and limits the nesting. */
+/* The parser limits the nesting, and so its stack. */
 START_TEST(nesting_has_a_limit)
 {
     struct json_line_field field;
@@ -515,7 +524,7 @@ START_TEST(nesting_has_a_limit)
         for (unsigned i = 0; i < depth; i++)
             bytes_append_char(&line, ']');
         bytes_append_char(&line, '}');
-        ck_assert_int_eq(json_line_parse(bytes_view(&line), NULL, 0, &field), depth <= 64 ? 0 : ERR_MALFORMED);
+        ck_assert_int_eq(parse(bytes_view(&line), NULL, 0, &field), depth <= 64 ? 0 : ERR_MALFORMED);
     }
     bytes_clear(&line);
 }

@@ -492,18 +492,16 @@ END_TEST
 /* A snapshot with one record, for the cluster of the member. */
 static uint64_t make_dump(struct bytes *out, struct raft_pos pos)
 {
-    struct dump_encoder *e = dump_encoder_new();
+    struct dump_encoder e;
     struct dump_header *h = calloc(1, sizeof *h);
     uint64_t sum = 0;
 
     h->cluster = m.s.self.cluster;
     h->position = pos;
     bytes_init(out, 1u << 16);
-    dump_encode_header(e, h, out);
-    dump_encode_record(e, &(struct record){.key = view_of_text("key"), .value = view_of_text("value"), .index = 1},
-                       out);
-    sum = dump_encode_end(e, out);
-    dump_encoder_free(e);
+    e = dump_encode_header(h, out);
+    dump_encode_record(&e, &(struct record){.key = view_of_text("key"), .value = view_of_text("value"), .index = 1});
+    sum = dump_encode_end(&e);
     free(h);
     return sum;
 }

@@ -74,53 +74,40 @@ bool dump_file_is_open(const struct dump_file *f)
 
 int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
 {
-    struct dump_decoder *d = dump_decoder_new();
-    struct record record;
-    enum dump_step step = DUMP_WANTS_MORE;
-    int err = file_at(path)->size == 0 ? ERR_NOT_FOUND : 0;
+    struct reader *r = reader_of_view(bytes_view(file_at(path)));
+    int err = r->size == 0 ? ERR_NOT_FOUND : dump_read_header(r) ? 0 : r->err;
 
-    dump_decoder_feed(d, bytes_view(file_at(path)));
-    if (err == 0)
-        err = dump_decoder_next(d, &step, &record);
-    if (err == 0 && step != DUMP_HEADER)
-        err = ERR_CORRUPT;
     if (err == 0) {
-        *cluster = dump_decoder_header(d)->cluster;
-        *pos = dump_decoder_header(d)->position;
+        *cluster = r->header.cluster;
+        *pos = r->header.position;
     }
-    dump_decoder_free(d);
+    reader_free(r);
     return err;
 }
 
 int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole)
 {
-    struct dump_decoder *d = dump_decoder_new();
+    struct reader *r = reader_of_view(bytes_view(file_at(path)));
     struct record record;
-    enum dump_step step = DUMP_HEADER;
 
     (void)cancel;
-    dump_decoder_feed(d, bytes_view(file_at(path)));
-    while (step != DUMP_WANTS_MORE && step != DUMP_END) {
-        CHECK(dump_decoder_next(d, &step, &record) == 0); /* nothing damages it here */
-        if (step != DUMP_WANTS_MORE)
-            *whole = dump_decoder_offset(d);
-    }
-    dump_decoder_free(d);
+    for (bool valid = dump_read_header(r); valid; valid = reader_next(r, &record))
+        *whole = r->offset;
+    if (r->ended)
+        *whole = r->offset;
+    CHECK(r->ended || strstr(r->fault.text, "it ends before") != NULL); /* nothing damages it */
+    reader_free(r);
     return 0;
 }
 
 static int read_id(const struct dump_file *f, struct dump_id *id)
 {
-    struct dump_decoder *d = dump_decoder_new();
-    struct record record;
-    enum dump_step step = DUMP_WANTS_MORE;
+    struct reader *r = reader_of_view(bytes_view(&f->copy));
 
-    dump_decoder_feed(d, bytes_view(&f->copy));
-    CHECK(dump_decoder_next(d, &step, &record) == 0 && step == DUMP_HEADER);
-    *id = (struct dump_id){.pos = dump_decoder_header(d)->position,
-                           .size = f->copy.size,
-                           .checksum = codec_get_u64(f->copy.data + f->copy.size - 8)};
-    dump_decoder_free(d);
+    CHECK(dump_read_header(r));
+    *id = (struct dump_id){
+        .pos = r->header.position, .size = f->copy.size, .checksum = codec_get_u64(f->copy.data + f->copy.size - 8)};
+    reader_free(r);
     return 0;
 }
 
@@ -180,18 +167,18 @@ int dump_file_remove(const char *path)
 
 /* A wrong record is sent with its correct value. If it were sent wrong while the members that would
  * object are silent, two members would have it, and no majority could tell which is right. */
-static void encode_slot(struct dump_encoder *e, unsigned key, struct store_record slot, struct bytes *out)
+static void encode_slot(struct dump_encoder *e, unsigned key, struct store_record slot)
 {
     uint8_t value[8];
     struct record r = store_record_show(key, &slot, value);
 
     if (slot.index != 0)
-        dump_encode_record(e, &r, out);
+        dump_encode_record(e, &r);
 }
 
 static void encode(const struct store_state *state, uint64_t cluster, struct bytes *out)
 {
-    struct dump_encoder *e = dump_encoder_new();
+    struct dump_encoder e;
     struct dump_header *h = xcalloc(1, sizeof *h);
 
     h->cluster = cluster;
@@ -201,16 +188,15 @@ static void encode(const struct store_state *state, uint64_t cluster, struct byt
     h->restoring = state->staged.begin;
     if (state->config != NULL)
         CHECK(members_decode(entry_payload(state->config), &h->members) == 0);
-    dump_encode_header(e, h, out);
+    e = dump_encode_header(h, out);
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++)
-        encode_slot(e, key, store_true_record(state, key), out);
+        encode_slot(&e, key, store_true_record(state, key));
     if (state->staged.begin != 0) {
-        dump_encode_staged(e, out);
+        dump_encode_staged(&e);
         for (unsigned key = 0; key < SIM_KEYS_MAX; key++)
-            encode_slot(e, key, state->staged.records[key], out);
+            encode_slot(&e, key, state->staged.records[key]);
     }
-    dump_encode_end(e, out);
-    dump_encoder_free(e);
+    dump_encode_end(&e);
     free(h);
 }
 
@@ -252,21 +238,16 @@ static void take_record(struct store_state *state, const struct record *r)
 
 static int decode(struct view in, struct store_state *state)
 {
-    struct dump_decoder *d = dump_decoder_new();
+    struct reader *r = reader_of_view(in);
     struct record record;
-    enum dump_step step = DUMP_WANTS_MORE;
     int err = 0;
 
-    dump_decoder_feed(d, in);
-    while (err == 0 && step != DUMP_END) {
-        err = dump_decoder_next(d, &step, &record);
-        if (err == 0 && step == DUMP_WANTS_MORE)
-            err = ERR_CORRUPT;
-        if (err == 0 && step == DUMP_RECORD)
-            take_record(state, &record);
-    }
+    dump_read_header(r);
+    while (reader_next(r, &record))
+        take_record(state, &record);
+    err = r->err;
     if (err == 0) {
-        const struct dump_header *h = dump_decoder_header(d);
+        const struct dump_header *h = &r->header;
 
         state->applied = h->position;
         state->installed = h->position.index;
@@ -275,7 +256,7 @@ static int decode(struct view in, struct store_state *state)
         state->staged.begin = h->restoring;
         state->config = members_entry(&h->members);
     }
-    dump_decoder_free(d);
+    reader_free(r);
     return err;
 }
 

@@ -272,6 +272,18 @@ START_TEST(a_backup_equals_the_snapshot)
 }
 END_TEST
 
+static int restore_file(struct kv_store *into, struct dump_file *f, const struct kv_position *as, struct why *why)
+{
+    struct reader *r = dump_file_reader(f);
+    int err = 0;
+
+    ck_assert(reader_begin_backup(r));
+    err = kv_store_restore(into, r, as);
+    *why = r->fault;
+    reader_free(r);
+    return err;
+}
+
 /* A restored store gets the position it is given. If the backup is invalid, the store stays
  * empty. */
 START_TEST(a_restored_store_gets_the_given_position)
@@ -292,13 +304,13 @@ START_TEST(a_restored_store_gets_the_given_position)
     byte ^= 1;
     ck_assert_int_eq(pwrite(fd, &byte, 1, (off_t)id.size / 2), 1);
     ck_assert_int_eq(dump_file_open(f, NULL), 0);
-    ck_assert_int_eq(kv_store_restore(to, f, &as, &why), ERR_FORMAT);
-    ck_assert_ptr_nonnull(strstr(why.text, "damaged at byte"));
+    ck_assert_int_eq(restore_file(to, f, &as, &why), ERR_CORRUPT);
+    ck_assert_ptr_nonnull(strstr(why.text, "at byte"));
     ck_assert_uint_eq(position_of(to).applied.index, 0);
     ck_assert(!kv_store_has_client_data(to));
     byte ^= 1;
     ck_assert_int_eq(pwrite(fd, &byte, 1, (off_t)id.size / 2), 1);
-    ck_assert_int_eq(kv_store_restore(to, f, &as, &why), 0);
+    ck_assert_int_eq(restore_file(to, f, &as, &why), 0);
     ck_assert_uint_eq(position_of(to).applied.index, 100);
     ck_assert_uint_eq(position_of(to).applied.term, 9);
     ck_assert_uint_eq(position_of(to).config_index, 100);

@@ -287,6 +287,18 @@ START_TEST(a_snapshot_includes_a_restore_in_progress)
 }
 END_TEST
 
+static int restore_file(struct kv_store *into, struct dump_file *f, const struct kv_position *as, struct why *why)
+{
+    struct reader *r = dump_file_reader(f);
+    int err = 0;
+
+    ck_assert(reader_begin_backup(r));
+    err = kv_store_restore(into, r, as);
+    *why = r->fault;
+    reader_free(r);
+    return err;
+}
+
 /* A backup made meanwhile has the old content. */
 START_TEST(a_backup_excludes_a_restore_in_progress)
 {
@@ -299,14 +311,14 @@ START_TEST(a_backup_excludes_a_restore_in_progress)
     ck_assert_int_eq(part(begin(), 0), COMMAND_STAGED);
     ck_assert_int_eq(dump_file_create_nameless(f), 0);
     ck_assert_int_eq(kv_store_backup(s, 5, f, &cancel, &id), 0);
-    ck_assert_msg(kv_store_restore(other, f, &as, &why) == 0, "%s", why.text);
+    ck_assert_msg(restore_file(other, f, &as, &why) == 0, "%s", why.text);
     ck_assert_uint_eq(keys_of(other), 2);
     ck_assert_uint_eq(position_of(other).restoring, 0);
     dump_file_free(f);
     ck_assert_int_eq(kv_store_dump(s, 5, temp_path("fresh"), temp_path("dump"), &cancel, &id), 0);
     f = dump_file_new(temp_path("dump")); /* a snapshot for a member is not a backup */
     ck_assert_int_eq(dump_file_open(f, NULL), 0);
-    ck_assert_int_eq(kv_store_restore(other, f, &as, &why), ERR_FORMAT);
+    ck_assert_int_eq(restore_file(other, f, &as, &why), ERR_FORMAT);
     dump_file_free(f);
     kv_store_close(other);
 }

@@ -1,8 +1,10 @@
 #include "wire/dump.h"
 
+#include <openssl/sha.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "../pieces.h"
 #include "../suite.h"
 #include "base/checksum.h"
 #include "base/codec.h"
@@ -27,54 +29,41 @@ static struct dump_header a_header(void)
 /* A dump of `keys` (each is its own value), whose changes have the indexes 1, 2, ... */
 static struct bytes a_dump(const char *const *keys, unsigned count)
 {
-    struct dump_encoder *e = dump_encoder_new();
+    struct dump_encoder e;
     struct dump_header h = a_header();
     struct bytes out;
 
     bytes_init(&out, 1 << 20);
-    dump_encode_header(e, &h, &out);
+    e = dump_encode_header(&h, &out);
     for (unsigned i = 0; i < count; i++) {
         struct record r = {.key = view_of_text(keys[i]), .value = view_of_text(keys[i]), .index = i + 1};
 
-        dump_encode_record(e, &r, &out);
+        dump_encode_record(&e, &r);
     }
-    dump_encode_end(e, &out);
-    dump_encoder_free(e);
+    dump_encode_end(&e);
     return out;
 }
 
-/* Reads a dump that is fed `piece` bytes at a time: 0 and how many records it has, or the error. */
+/* Reads a dump that is fed `piece` bytes at a time: 0 and how many records it has, or the error;
+ * ERR_CLOSED: it needs more bytes than there are. */
 static int read_in_pieces(struct view in, size_t piece, unsigned *records)
 {
-    struct dump_decoder *d = dump_decoder_new();
-    enum dump_step step = DUMP_WANTS_MORE;
+    struct reader *d = reader_of_pieces(&(struct pieces){in, piece});
     struct record r;
     bool right = true;
     int err = 0;
 
-    *records = 0;
-    while (err == 0 && step != DUMP_END) {
-        err = dump_decoder_next(d, &step, &r);
-        if (err == 0 && step == DUMP_RECORD) {
-            right = right && view_equal(r.key, r.value) && r.index == *records + 1;
-            ++*records;
-        }
-        if (err == 0 && step == DUMP_WANTS_MORE) {
-            size_t size = in.size < piece ? in.size : piece;
-
-            if (size == 0)
-                err = ERR_CLOSED; /* it needs more bytes than there are */
-            dump_decoder_feed(d, view_of(in.data, size));
-            in = view_of(in.data + size, in.size - size);
-        }
-    }
+    dump_read_header(d);
+    for (*records = 0; reader_next(d, &r); ++*records)
+        right = right && view_equal(r.key, r.value) && r.index == *records + 1;
+    err = d->err == ERR_CORRUPT && strstr(d->fault.text, "it ends before") != NULL ? ERR_CLOSED : d->err;
     if (err == 0) {
         ck_assert(right);
-        ck_assert_uint_eq(dump_decoder_header(d)->position.index, POSITION.index);
-        ck_assert_uint_eq(dump_decoder_header(d)->config_index, 3);
-        ck_assert_str_eq(dump_decoder_header(d)->members.list[0].name, "n1");
+        ck_assert_uint_eq(d->header.position.index, POSITION.index);
+        ck_assert_uint_eq(d->header.config_index, 3);
+        ck_assert_str_eq(d->header.members.list[0].name, "n1");
     }
-    dump_decoder_free(d);
+    reader_free(d);
     return err;
 }
 
@@ -146,44 +135,40 @@ END_TEST
 /* A dump of two records and three staged ones. */
 static struct bytes a_dump_amid_a_restore(void)
 {
-    struct dump_encoder *e = dump_encoder_new();
+    struct dump_encoder e;
     struct dump_header h = a_header();
     struct bytes out;
 
     h.restoring = 50;
     bytes_init(&out, 1 << 20);
-    dump_encode_header(e, &h, &out);
+    e = dump_encode_header(&h, &out);
     for (unsigned i = 0; i < 5; i++) {
         struct record r = {.key = view_of_text(keys[i % 3]), .value = view_of_text("x"), .index = i + 1};
 
         if (i == 2)
-            dump_encode_staged(e, &out);
+            dump_encode_staged(&e);
         if (i != 2)
-            dump_encode_record(e, &r, &out);
+            dump_encode_record(&e, &r);
     }
-    dump_encode_end(e, &out);
-    dump_encoder_free(e);
+    dump_encode_end(&e);
     return out;
 }
 
 START_TEST(staged_records_follow_in_their_own_order)
 {
     struct bytes dump = a_dump_amid_a_restore();
-    struct dump_decoder *d = dump_decoder_new();
-    enum dump_step step = DUMP_WANTS_MORE;
+    struct reader *d = reader_of_view(bytes_view(&dump));
     struct record r;
     unsigned records[2] = {0, 0}, unused = 0;
 
-    dump_decoder_feed(d, bytes_view(&dump));
-    while (step != DUMP_END) {
-        ck_assert_int_eq(dump_decoder_next(d, &step, &r), 0);
-        if (step == DUMP_RECORD)
-            records[r.staged]++;
-    }
+    ck_assert(dump_read_header(d));
+    while (reader_next(d, &r))
+        records[r.staged]++;
+    ck_assert_int_eq(d->err, 0);
     ck_assert_uint_eq(records[0], 2);
     ck_assert_uint_eq(records[1], 2);
-    ck_assert_uint_eq(dump_decoder_header(d)->restoring, 50);
-    dump_decoder_free(d);
+    ck_assert_uint_eq(d->header.restoring, 50);
+    reader_free(d);
     for (size_t size = 0; size < dump.size; size++)
         ck_assert_int_ne(read_in_pieces(view_of(dump.data, size), 16, &unused), 0);
     for (size_t bit = 0; bit < 8 * dump.size; bit++) {
@@ -198,17 +183,17 @@ END_TEST
 START_TEST(errors_have_an_offset)
 {
     struct bytes dump = a_dump(keys, 5);
-    struct dump_decoder *d = dump_decoder_new();
-    enum dump_step step = DUMP_WANTS_MORE;
+    struct reader *d = reader_of_view(bytes_view(&dump));
     struct record r;
 
     dump.data[dump.size - 1] ^= 1;
-    dump_decoder_feed(d, bytes_view(&dump));
-    while (dump_decoder_next(d, &step, &r) == 0)
-        ck_assert_int_ne(step, DUMP_END);
-    ck_assert_uint_eq(dump_decoder_offset(d), dump.size);
-    ck_assert_str_eq(dump_decoder_fault(d), "the checksum of the trailer is not that of what is before it");
-    dump_decoder_free(d);
+    ck_assert(dump_read_header(d));
+    while (reader_next(d, &r))
+        ;
+    ck_assert(!d->ended);
+    ck_assert_uint_eq(d->offset, dump.size);
+    ck_assert_ptr_nonnull(strstr(d->fault.text, "after 5 records: the checksum of the trailer is not that of"));
+    reader_free(d);
     bytes_clear(&dump);
 }
 END_TEST
@@ -224,6 +209,78 @@ START_TEST(another_format_is_not_called_damage)
     ck_assert_int_eq(read_in_pieces(bytes_view(&dump), 64, &records), ERR_CORRUPT);
     bytes_clear(&dump);
     ck_assert_int_eq(read_in_pieces(view_of_text("this is not a dump at all"), 64, &records), ERR_FORMAT);
+}
+END_TEST
+
+/* Whether it is taken as a backup, which must not depend on whether its size is known. */
+static bool is_backup(struct view in)
+{
+    struct reader *readers[] = {reader_of_view(in), reader_of_pieces(&(struct pieces){in, 7})};
+    struct record r;
+    bool taken[2];
+
+    for (unsigned i = 0; i < 2; i++) {
+        reader_begin_backup(readers[i]);
+        while (reader_next(readers[i], &r))
+            ;
+        taken[i] = readers[i]->err == 0;
+        reader_free(readers[i]);
+    }
+    ck_assert(taken[0] == taken[1]);
+    return taken[0];
+}
+
+static void seal(struct bytes *dump, char padding, size_t block)
+{
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+
+    while (dump->size % block != 0)
+        bytes_append_char(dump, padding);
+    bytes_append(dump, SHA256(dump->data, dump->size, digest), sizeof digest);
+}
+
+START_TEST(a_backup_of_any_size_may_be_sealed_but_no_snapshot)
+{
+    static const uint8_t value[512];
+    struct dump_header h = a_header();
+    unsigned records = 0;
+
+    for (size_t size = 0; size < sizeof value; size++) {
+        struct bytes dump = {.limit = 1 << 20};
+        struct dump_encoder e = dump_encode_header(&h, &dump);
+
+        dump_encode_record(&e, &(struct record){.key = view_of_text("k"), .value = view_of(value, size), .index = 1});
+        dump_encode_end(&e);
+        ck_assert(is_backup(bytes_view(&dump)));
+        seal(&dump, 0, 512);
+        ck_assert(is_backup(bytes_view(&dump)));
+        ck_assert_int_eq(read_in_pieces(bytes_view(&dump), 64, &records), ERR_CORRUPT);
+        bytes_clear(&dump);
+    }
+}
+END_TEST
+
+START_TEST(nothing_but_a_whole_seal_may_follow_a_backup)
+{
+    struct bytes dump = a_dump(keys, 5);
+    size_t bare = dump.size;
+
+    seal(&dump, 0, 512);
+    for (size_t at = bare; at < dump.size; at++) {
+        ck_assert(is_backup(view_of(dump.data, at)) == (at == bare));
+        dump.data[at] ^= 1;
+        ck_assert(!is_backup(bytes_view(&dump)));
+        dump.data[at] ^= 1;
+    }
+    bytes_append_char(&dump, 0);
+    ck_assert(!is_backup(bytes_view(&dump)));
+    dump.size = bare;
+    seal(&dump, 'x', 512);
+    ck_assert(!is_backup(bytes_view(&dump)));
+    dump.size = bare;
+    seal(&dump, 0, 1024);
+    ck_assert(!is_backup(bytes_view(&dump)));
+    bytes_clear(&dump);
 }
 END_TEST
 
@@ -298,5 +355,7 @@ END_TEST
 
 TEST_MAIN("dump", decoding_gives_back_what_was_encoded_in_pieces_of_any_size, a_truncated_dump_is_never_complete,
           every_flipped_bit_is_found, order_and_limits_are_checked, staged_records_follow_in_their_own_order,
-          errors_have_an_offset, another_format_is_not_called_damage, a_chunk_arrives_as_it_was_sent,
-          a_chunk_does_not_reach_beyond_its_dump, a_response_to_a_chunk_arrives_as_it_was_sent)
+          errors_have_an_offset, another_format_is_not_called_damage,
+          a_backup_of_any_size_may_be_sealed_but_no_snapshot, nothing_but_a_whole_seal_may_follow_a_backup,
+          a_chunk_arrives_as_it_was_sent, a_chunk_does_not_reach_beyond_its_dump,
+          a_response_to_a_chunk_arrives_as_it_was_sent)

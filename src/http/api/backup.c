@@ -24,57 +24,42 @@
 
 #define STREAM_PIECE 65536 /* bytes sent at a time */
 
-static void stream_dump(struct exchange *x, struct service_backup *b)
+/* These two return false if the connection has ended. */
+static bool stream_dump(struct exchange *x, struct service_backup *b, struct bytes *out)
 {
-    struct bytes *out = &x->worker->text;
-
-    bytes_reset(out);
-    while (x->method != METHOD_HEAD && service_backup_read(b, STREAM_PIECE, out))
+    while (service_backup_read(b, STREAM_PIECE, out))
         if (!exchange_stream_write(x, out))
-            return;
-    exchange_stream_end(x, !service_backup_failed(b));
+            return false;
+    return true;
 }
 
-/* Sends the buffer if it has at least `least` bytes, and adds it to the checksum. False: the
- * connection has ended. */
-static bool send_lines(struct exchange *x, struct checksum_stream *sum, struct bytes *out, size_t least)
-{
-    if (out->size < least)
-        return true;
-    checksum_stream_add(sum, out->data, out->size);
-    return exchange_stream_write(x, out);
-}
-
-static void stream_pairs(struct exchange *x, struct service_backup *b)
+static bool stream_pairs(struct exchange *x, struct service_backup *b, struct bytes *out)
 {
     const struct service_backup_info *info = service_backup_info(b);
     struct checksum_stream *sum = checksum_stream_new(0);
-    struct bytes *out = &x->worker->text;
     struct record pair;
     uint64_t count = 0;
-    bool connected = true;
+    bool connected = true, more = true;
 
-    bytes_reset(out);
     pairs_append_header(out, info->cluster, info->index, info->term);
-    while (connected && x->method != METHOD_HEAD && service_backup_next(b, &pair)) {
-        pairs_append_backup(out, &pair);
-        count++;
-        connected = send_lines(x, sum, out, STREAM_PIECE);
-    }
-    connected = connected && send_lines(x, sum, out, 0);
-    if (connected && !service_backup_failed(b)) {
-        pairs_append_trailer(out, count, checksum_stream_value(sum));
+    while (connected && more) {
+        for (; out->size < STREAM_PIECE && (more = service_backup_next(b, &pair)); count++)
+            pairs_append_backup(out, &pair);
+        checksum_stream_add(sum, out->data, out->size);
+        if (!more && !service_backup_failed(b))
+            pairs_append_trailer(out, count, checksum_stream_value(sum));
         connected = exchange_stream_write(x, out);
     }
-    exchange_stream_end(x, connected && !service_backup_failed(b));
     checksum_stream_free(sum);
+    return connected;
 }
 
 static void send_backup(struct exchange *x, struct service_backup *b)
 {
     const struct service_backup_info *info = service_backup_info(b);
     bool pairs = parse_prefers(x->headers[HEADER_ACCEPT], "application/x-ndjson", "application/octet-stream");
-    struct bytes *extra = &x->worker->extra;
+    struct bytes *extra = &x->worker->extra, *out = &x->worker->text;
+    bool connected = true;
     struct stream head = {
         .type = pairs ? "application/x-ndjson" : "application/octet-stream", .has_length = !pairs, .size = info->size};
 
@@ -85,10 +70,9 @@ static void send_backup(struct exchange *x, struct service_backup *b)
                  info->cluster, info->cluster, info->index, pairs ? "ndjson" : "dump");
     head.extra = bytes_view(extra);
     exchange_stream_begin(x, &head, &x->worker->result->stamp);
-    if (pairs)
-        stream_pairs(x, b);
-    else
-        stream_dump(x, b);
+    bytes_reset(out);
+    connected = x->method == METHOD_HEAD || (pairs ? stream_pairs(x, b, out) : stream_dump(x, b, out));
+    exchange_stream_end(x, connected && !service_backup_failed(b));
 }
 
 static void get(struct exchange *x)
@@ -107,13 +91,6 @@ static void get(struct exchange *x)
 }
 
 /* ---- PUT ---- */
-
-struct upload {
-    struct exchange *x;
-    struct service_upload *to;
-    bool begun;                 /* the first bytes have come */
-    struct pairs_reader *lines; /* NULL: the body is a dump */
-};
 
 /* PUT /backup must name the cluster whose data it replaces. False, and answered, if it names none
  * or another one. */
@@ -138,72 +115,28 @@ static bool check_cluster(struct exchange *x)
                           "this is cluster %" PRIu64 ", not %" PRIu64 ": nothing was changed", status.cluster, cluster);
 }
 
-static bool refuse_lines(struct upload *u, const char *fault)
-{
-    struct service_result *result = u->x->worker->result;
-
-    result->code = SERVICE_INVALID;
-    snprintf(result->text, sizeof result->text, "the backup is no good: %s; nothing was changed", fault);
-    return false;
-}
-
-static bool take_lines(struct upload *u)
-{
-    struct pairs_item item;
-    enum pairs_step step;
-
-    do {
-        if (pairs_reader_next(u->lines, &step, &item) != 0)
-            return refuse_lines(u, pairs_reader_fault(u->lines));
-        if (step == PAIRS_PAIR && !service_upload_pair(u->to, &item.pair, u->x->worker->result))
-            return false;
-    } while (step != PAIRS_WANTS_MORE);
-    return true;
-}
-
-static bool take_piece(void *context, struct view piece)
-{
-    struct upload *u = context;
-
-    if (!u->begun && piece.size == 0)
-        return refuse_lines(u, "the body is empty");
-    if (!u->begun && pairs_expected(piece))
-        u->lines = pairs_reader_new();
-    u->begun = true;
-    if (u->lines == NULL)
-        return piece.size == 0 || service_upload_bytes(u->to, piece, u->x->worker->result);
-    if (piece.size > 0)
-        pairs_reader_feed(u->lines, piece);
-    else
-        pairs_reader_end(u->lines);
-    return take_lines(u);
-}
-
 static void put(struct exchange *x)
 {
     struct service_result *result = x->worker->result;
-    struct upload u = {.x = x};
-    uint64_t keys = 0;
+    struct body_stream body = {x, service_upload_limit(x->http->node), "-max-db-size"};
+    struct reader *in = exchange_body_reader(&body);
 
-    if (!check_cluster(x))
-        return;
-    service_upload_open(x->http->node, &u.to, result);
-    if (!exchange_succeeded(x, REQUEST_WRITE))
-        return;
-    if (exchange_body_pieces(x, service_upload_limit(x->http->node), "-max-db-size", take_piece, &u))
-        service_upload_restore(u.to, SERVICE_DEADLINE_MS, &keys, result);
-    if (x->status == 0 && exchange_succeeded(x, REQUEST_WRITE))
-        exchange_send_json(x, 200,
-                           json_pack("{s:I, s:I}", "keys", (json_int_t)keys, "index", (json_int_t)result->stamp.index),
-                           &result->stamp);
-    pairs_reader_free(u.lines);
-    service_upload_close(u.to);
+    service_upload(x->http->node, in, result);
+    if (in->err != 0)
+        snprintf(result->text, sizeof result->text, "the backup is no good: %s; nothing was changed", in->fault.text);
+    if (in->err == ERR_CLOSED)
+        exchange_refuse_body(x);
+    else if (exchange_succeeded(x, REQUEST_WRITE))
+        exchange_send_json(
+            x, 200, json_pack("{s:I, s:I}", "keys", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
+            &result->stamp);
+    reader_free(in);
 }
 
 void backup_handle(struct exchange *x)
 {
-    if (x->method == METHOD_PUT)
-        put(x);
-    else
+    if (x->method != METHOD_PUT)
         get(x);
+    else if (check_cluster(x))
+        put(x);
 }

@@ -63,21 +63,17 @@ static bool take_line(struct exchange *x, struct transaction *t, const struct pa
 /* Puts all steps into t->checks. False, and answered, if a line is invalid. */
 static bool take_lines(struct exchange *x, struct transaction *t)
 {
-    struct pairs_reader *lines = pairs_reader_new_txn();
+    struct reader *lines = reader_of_view(x->body);
     struct pairs_item item;
-    enum pairs_step step;
-    int err = 0;
 
-    pairs_reader_feed(lines, x->body);
-    pairs_reader_end(lines);
-    while ((err = pairs_reader_next(lines, &step, &item)) == 0 && step == PAIRS_PAIR && take_line(x, t, &item))
+    while (pairs_read_step(lines, &item) && take_line(x, t, &item))
         ;
-    if (err != 0)
-        exchange_refuse_unknown(x, pairs_reader_fault(lines));
+    if (lines->err != 0)
+        exchange_refuse_unknown(x, lines->fault.text);
     else if (x->status == 0 && t->count == 0)
         exchange_error(x, 400, "bad_request",
                        "bad request: the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
-    pairs_reader_free(lines);
+    reader_free(lines);
     bytes_append(&t->checks, t->changes.data, t->changes.size);
     return x->status == 0;
 }

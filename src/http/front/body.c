@@ -3,10 +3,13 @@
  * "100 Continue" is sent only when a handler reads the body. So a client does not send a body that
  * is refused for its length or path. After an answer without the whole body the connection is
  * closed, as the rest may still come. */
+#include <string.h>
+
 #include "http/front/loop.h"
 #include "http/front/routes.h"
+#include "wire/reader.h"
 
-#define PIECE 65536 /* bytes passed on at a time, of a body that is not kept */
+#define PIECE 65536 /* bytes read at a time, of a chunked body */
 
 static bool refuse_length(struct exchange *x, uint64_t limit, const char *option)
 {
@@ -15,13 +18,18 @@ static bool refuse_length(struct exchange *x, uint64_t limit, const char *option
                           bulk_hint(x->path));
 }
 
-/* Whether the end of the body was its end. False, and answered, if not. The body of a client that
- * has gone is cut anywhere, although the event loop may have received all of it. */
-static bool check_end(struct exchange *x)
+/* Whether the end of the body was its end. The body of a client that has gone is cut anywhere,
+ * although the event loop may have received all of it. */
+static bool take_end(struct exchange *x)
 {
     x->body_taken = atomic_load(&x->ended) == BODY_COMPLETE && !atomic_load(&x->abandoned);
-    if (x->body_taken)
-        return true;
+    return x->body_taken;
+}
+
+bool exchange_refuse_body(struct exchange *x)
+{
+    if (x->status != 0)
+        return false;
     x->close = true;
     if (atomic_load(&x->ended) == BODY_TIMEOUT)
         return exchange_error(x, 408, "timeout", "timed out waiting for the rest of the body");
@@ -38,7 +46,7 @@ static bool begin_body(struct exchange *x, uint64_t limit, const char *option)
     if (x->body_taken)
         return true;
     if (x->connection == NULL && atomic_load(&x->ended) != BODY_MORE)
-        return check_end(x);
+        return take_end(x) || exchange_refuse_body(x);
     x->to_worker = x->connection == NULL;
     if (x->expects && !x->to_worker)
         (void)worker_write(x, go_on, sizeof go_on - 1);
@@ -65,27 +73,28 @@ bool exchange_body(struct exchange *x, uint64_t limit, const char *option)
             return refuse_length(x, limit, option);
     }
     x->body = bytes_view(body);
-    return check_end(x);
+    return take_end(x) || exchange_refuse_body(x);
 }
 
-bool exchange_body_pieces(struct exchange *x, uint64_t limit, const char *option,
-                          bool (*take)(void *context, struct view piece), void *context)
+static size_t read_piece(struct reader *r, void *out, size_t size)
 {
-    uint64_t size = x->body.size;
-    bool accepted, stopped;
-    uint8_t *buffer;
-    size_t n;
+    const struct body_stream *b = r->context;
+    struct exchange *x = b->x;
+    bool good = r->received > 0 || begin_body(x, b->limit, b->option);
+    size_t n = 0;
 
-    if (!begin_body(x, limit, option))
-        return false;
-    bytes_reset(&x->worker->body);
-    buffer = bytes_reserve(&x->worker->body, PIECE);
-    accepted = size == 0 || take(context, x->body);
-    while (accepted && !x->body_taken && (n = worker_read(x, buffer, PIECE)) > 0 && (size += n) <= limit)
-        accepted = take(context, view_of(buffer, n));
-    stopped = !accepted;
-    accepted = accepted && take(context, view_of(NULL, 0));
-    if (size > limit)
-        return refuse_length(x, limit, option);
-    return !stopped && (x->body_taken || check_end(x)) && accepted;
+    if (good && r->received < x->body.size) {
+        n = x->body.size - r->received < size ? (size_t)(x->body.size - r->received) : size;
+        memcpy(out, x->body.data + r->received, n);
+    } else if (good && !x->body_taken) {
+        n = worker_read(x, out, size);
+        good = n == 0 ? take_end(x) : r->received + n <= b->limit || refuse_length(x, b->limit, b->option);
+    }
+    r->err = good ? 0 : ERR_CLOSED;
+    return n;
+}
+
+struct reader *exchange_body_reader(struct body_stream *b)
+{
+    return reader_new(read_piece, b, b->x->chunked ? 0 : b->x->content_length);
 }

@@ -120,11 +120,15 @@ bool exchange_key(struct exchange *x, const char *name, uint8_t buffer[SERVICE_K
 /* Receives the whole body: x->body. False if it is longer than `limit` bytes, malformed or late.
  * `option` is the option that sets the limit, for the error text, or NULL. */
 bool exchange_body(struct exchange *x, uint64_t limit, const char *option);
-/* Passes the body to `take` piece by piece, for a body too large to keep, and an empty piece at the
- * end, even if the body is incomplete. Only in a worker. False: it was answered with an error, or
- * `take` returned false; x->status is 0 then, and the caller answers. */
-bool exchange_body_pieces(struct exchange *x, uint64_t limit, const char *option,
-                          bool (*take)(void *context, struct view piece), void *context);
+/* A new reader of a body that is too large to keep. Only in a worker. If it ends with ERR_CLOSED,
+ * the body was too long or incomplete, and the handler must call exchange_refuse_body. */
+struct body_stream {
+    struct exchange *x;
+    uint64_t limit;
+    const char *option;
+};
+struct reader *exchange_body_reader(struct body_stream *b);
+bool exchange_refuse_body(struct exchange *x); /* returns false */
 
 /* ---- keys ---- */
 

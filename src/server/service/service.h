@@ -191,21 +191,14 @@ void service_backup_close(struct service_backup *b);        /* NULL is fine */
 
 /* Replaces the whole store by a backup, on all members at one index: until then reads see the old
  * data, from then on the new. If anything fails before, nothing is changed. First the backup is
- * uploaded, by service_upload_bytes or service_upload_pair, and verified completely, which affects
- * only this server's disk. */
-struct service_upload;
+ * read and verified completely, which affects only this server's disk. It may take long; each step
+ * takes at most SERVICE_DEADLINE_MS. Writes that are acknowledged meanwhile are replaced.
+ *
+ * Errors as of service_write. CONFLICT: this member is restoring another backup. INVALID: see
+ * backup->err. UNKNOWN: the last step may still take effect; all others: nothing was changed. */
+struct reader;
+void service_upload(struct node *n, struct reader *backup, struct service_result *r);
 uint64_t service_upload_limit(struct node *n); /* larger backups are refused: -max-db-size */
-/* Errors as of service_write. CONFLICT: this member is restoring another backup. */
-void service_upload_open(struct node *n, struct service_upload **out, struct service_result *r);
-/* Adds the next bytes of a dump. False: it is invalid or there is no space for it; *r says what. */
-bool service_upload_bytes(struct service_upload *u, struct view bytes, struct service_result *r);
-/* Adds the next pair instead of bytes; its key must be greater than the one before. */
-bool service_upload_pair(struct service_upload *u, const struct record *pair, struct service_result *r);
-/* Replaces the store by the complete upload. It may take long; each step takes at most deadline_ms.
- * OK: done, with *keys keys; UNKNOWN: the last step may still take effect; all else: nothing was
- * changed. Writes that are acknowledged meanwhile are replaced. */
-void service_upload_restore(struct service_upload *u, unsigned deadline_ms, uint64_t *keys, struct service_result *r);
-void service_upload_close(struct service_upload *u); /* NULL is fine */
 
 /* ---- members ---- */
 

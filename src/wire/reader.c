@@ -1,0 +1,112 @@
+#include "wire/reader.h"
+
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/checksum.h"
+#include "wire/pairs.h"
+
+#define PIECE_BYTES (64u << 10) /* received at once */
+
+struct reader *reader_new(reader_source *source, void *context, uint64_t size)
+{
+    struct reader *r = xcalloc(1, sizeof *r);
+
+    r->source = source;
+    r->context = context;
+    r->size = size;
+    bytes_init(&r->buffer, SIZE_MAX); /* the formats limit a record and a line */
+    bytes_init(&r->texts, SIZE_MAX);
+    bytes_init(&r->value, SIZE_MAX);
+    return r;
+}
+
+struct reader *reader_of_view(struct view all)
+{
+    struct reader *r = reader_new(NULL, NULL, all.size);
+
+    r->rest = all;
+    return r;
+}
+
+void reader_free(struct reader *r)
+{
+    bytes_clear(&r->buffer);
+    bytes_clear(&r->texts);
+    bytes_clear(&r->value);
+    checksum_stream_free(r->sum);
+    checksum_stream_free(r->trimmed_sum);
+    EVP_MD_CTX_free(r->seal);
+    free(r);
+}
+
+bool reader_begin_backup(struct reader *r)
+{
+    struct view magic = view_of_text(DUMP_MAGIC);
+
+    if (!reader_has(r, magic.size) && r->rest.size == 0)
+        return reader_fail(r, ERR_CORRUPT, "it ends before a backup begins: it is empty");
+    /* All else is read as lines, whose errors name other formats. */
+    if (!view_starts_with(magic, view_of(r->rest.data, MIN(r->rest.size, magic.size))))
+        return pairs_read_header(r);
+    /* SHA-256 takes longer than all other checks, and most sizes rule a seal out. */
+    if (r->size == 0 || r->size % DUMP_SEAL_BLOCK == DUMP_SEAL_SIZE) {
+        r->seal = EVP_MD_CTX_new();
+        CHECK(r->seal != NULL && EVP_DigestInit(r->seal, EVP_sha256()) == 1);
+    }
+    return dump_read_header(r);
+}
+
+bool reader_next(struct reader *r, struct record *out)
+{
+    return !r->ended && (r->in_lines ? pairs_read_record(r, out) : dump_read_record(r, out));
+}
+
+bool reader_has(struct reader *r, size_t size)
+{
+    while (r->rest.size < size && r->source != NULL && r->err == 0) {
+        size_t got = 0;
+
+        bytes_consume(&r->buffer, r->buffer.size - r->rest.size);
+        got = r->source(r, bytes_reserve(&r->buffer, PIECE_BYTES), PIECE_BYTES);
+        r->received += got;
+        r->buffer.size += got;
+        r->rest = bytes_view(&r->buffer);
+        if (got == 0)
+            r->source = NULL;
+    }
+    return r->err == 0 && r->rest.size >= size;
+}
+
+struct view reader_take(struct reader *r, size_t size)
+{
+    struct view taken = view_of(r->rest.data, size);
+
+    CHECK(size <= r->rest.size);
+    r->rest = view_of(r->rest.data + size, r->rest.size - size);
+    r->offset += size;
+    return taken;
+}
+
+bool reader_ascends(struct reader *r, struct view key)
+{
+    bool ascends = view_compare(view_of(r->last, r->last_size), key) < 0;
+
+    memcpy(r->last, key.data, key.size);
+    r->last_size = key.size;
+    return ascends;
+}
+
+bool reader_fail(struct reader *r, int err, const char *fault)
+{
+    if (r->err == 0 && r->line > 0)
+        r->err = why_set(&r->fault, err, "line %" PRIu64 ": %s", r->line, fault);
+    else if (r->err == 0)
+        r->err =
+            why_set(&r->fault, err, "at byte %" PRIu64 ", after %" PRIu64 " records: %s", r->offset, r->count, fault);
+    return false;
+}

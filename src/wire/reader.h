@@ -1,0 +1,59 @@
+/* reader.h -- reads the records of a dump (dump.h) or of lines (pairs.h) from a file, a pipe, a
+ * request or memory. It keeps one record at a time.
+ *
+ * The first error is sticky. A function that reads returns false at the end and after an error;
+ * `err` tells which. Records are valid until the next call. A reader belongs to one thread. */
+#ifndef WIRE_READER_H
+#define WIRE_READER_H
+
+#include "base/err.h"
+#include "wire/dump.h"
+
+/* Gets at most `size` bytes, from r->received on. 0: the end, or an error, which it sets in *r. */
+typedef size_t reader_source(struct reader *r, void *out, size_t size);
+
+struct reader {
+    reader_source *source; /* NULL: `rest` is all that is left */
+    void *context;
+    uint64_t size;             /* of the input; 0: unknown */
+    uint64_t received, offset; /* bytes from the source, and bytes taken */
+    struct view rest;          /* received and not taken */
+    struct bytes buffer;
+
+    int err;                   /* of the source, or as in dump.h and pairs.h */
+    struct why fault;          /* its position and cause, without full stop */
+    struct dump_header header; /* lines have only cluster and position, or 0 */
+    uint64_t count, line;      /* records and lines read */
+    bool in_lines;             /* the header of a backup in lines was read */
+    bool ended;                /* the trailer was read */
+
+    /* For dump.c and pairs.c: */
+    uint8_t key[RECORD_KEY_MAX], last[RECORD_KEY_MAX]; /* of this line, and of the last record */
+    size_t last_size;
+    struct checksum_stream *sum, *trimmed_sum;
+    struct evp_md_ctx_st *seal; /* SHA-256 of the bytes taken; NULL: the dump may not be sealed */
+    uint64_t hash;              /* of the content so far */
+    bool staged;                /* the records that follow are staged ... */
+    uint64_t before_staged;     /* ... and so many were not */
+    struct bytes texts, value;  /* decoded from a line, and from base64 */
+};
+
+struct reader *reader_new(reader_source *source, void *context, uint64_t size);
+struct reader *reader_of_view(struct view all); /* does not copy it */
+void reader_free(struct reader *r);
+
+/* Reads the header of a backup in either form. A dump may be sealed. */
+bool reader_begin_backup(struct reader *r);
+/* The next record, after that or dump_read_header. Only an end without an error shows that the
+ * records were right. */
+bool reader_next(struct reader *r, struct record *out);
+
+/* Receives until `rest` has `size` bytes, which moves it. False: there are fewer. */
+bool reader_has(struct reader *r, size_t size);
+struct view reader_take(struct reader *r, size_t size); /* from `rest` */
+/* Makes `key` the last one. False: it is not greater than the one before. */
+bool reader_ascends(struct reader *r, struct view key);
+/* Sets the error, at the present line or byte. Returns false. */
+bool reader_fail(struct reader *r, int err, const char *fault);
+
+#endif
