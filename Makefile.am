@@ -194,6 +194,7 @@ libserver_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/http ----
 noinst_LIBRARIES += libhttp.a
 libhttp_a_SOURCES = \
+	src/http/users.c src/http/users.h \
 	src/http/api/backup.c src/http/api/bulk.c src/http/api/kv.c \
 	src/http/api/listing.c src/http/api/txn.c src/http/front/watch.c \
 	src/http/api/cluster.c src/http/api/members.c \
