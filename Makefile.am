@@ -207,7 +207,7 @@ libhttp_a_SOURCES = \
 	src/http/front/loop.c src/http/front/loop.h src/http/front/call.c \
 	src/http/front/client.c src/http/front/relay.c src/http/front/workers.c \
 	src/http/front/exchange.h src/http/front/body.c src/http/front/reply.c \
-	src/http/front/error.c src/http/front/site.c \
+	src/http/front/error.c src/http/front/site.c src/http/front/access.c \
 	src/http/front/head.c \
 	src/http/front/http_parse.c src/http/front/http_parse.h \
 	src/http/front/routes.c src/http/front/routes.h

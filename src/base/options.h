@@ -24,7 +24,8 @@ struct options {
     uint64_t log_max_entries, log_max_size;
     const char *record; /* NULL: no recording */
     uint64_t record_size;
-    const char *secret;                      /* path of the file; NULL: none */
+    const char *secret, *users;              /* paths of the files; NULL: none */
+    uint8_t users_hash[32];                  /* of that file, as it was read last */
     const char *tls_cert, *tls_key, *tls_ca; /* paths; NULL: none, in tls_cert, the system's */
     uint64_t threads, idle_timeout_ms;
     bool verbose, debug, trace;

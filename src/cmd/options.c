@@ -102,6 +102,7 @@ static const struct option options[] = {
     {ALL, KIND_SIZE, "record-size", AT(record_size), "BYTES", MIB / 8, 16 * GIB, 128 * MIB,
      .text = "size of the recording, which keeps the latest inputs"},
     {ALL, KIND_TEXT, "secret", AT(secret), "FILE", .text = "reject members that do not share the secret in this file"},
+    {ALL, KIND_TEXT, "users", AT(users), "FILE", .text = "admit only the clients in this file, with their rights"},
     {ALL, KIND_NUMBER, "threads", AT(threads), "N", 2, 4096, 64, .text = "requests that may have to wait, at a time"},
     {ALL, KIND_TIME, "idle-timeout", AT(idle_timeout_ms), "MS", 1000, 86400000, 75000,
      .text = "close client connections without a request for so long"},

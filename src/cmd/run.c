@@ -11,6 +11,7 @@
 #include "base/sd_notify.h"
 #include "base/text.h"
 #include "http/front/http.h"
+#include "http/users.h"
 #include "net/http_call.h"
 #include "server/join/join.h"
 #include "server/node.h"
@@ -33,7 +34,7 @@
 #define KEPT_FREE_BYTES (16 << 20) /* of the heap, before memory is returned to the kernel */
 
 struct run {
-    const struct options *options;
+    struct options *options;
     struct join_request join; /* targets NULL: do not join. Its secret is that of the member */
     struct service_invitation invitation;
     bool new_cluster;          /* this run has created the cluster, and does not listen yet */
@@ -153,6 +154,8 @@ static int serve_clients(struct run *r, struct why *why)
     r->tls = NULL;
     snprintf(http.bind, sizeof http.bind, "%s", o->client_bind != NULL ? o->client_bind : o->listen);
     snprintf(http.admin_bind, sizeof http.admin_bind, "%s", o->listen);
+    if (o->users != NULL && o->tls_cert == NULL && !address_is_loopback(http.bind))
+        log_warn("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\"");
     log_info("Initializing HTTP server");
     return http_start(&http, r->node, &r->http, why);
 }
@@ -233,6 +236,18 @@ static void reload_secret(struct run *r)
     log_info("the secret was read again: file=%s secrets=%u", r->options->secret, r->join.secret.lines);
 }
 
+static void reload_users(struct run *r)
+{
+    struct why why = {""};
+
+    if (users_load(r->options->users, r->options->users_hash, &why) != 0) {
+        log_error("the users stay as they were: %s", why.text);
+        return;
+    }
+    node_set_users(r->node, r->options->users_hash);
+    log_info("the users were read again: file=%s", r->options->users);
+}
+
 /* SIGHUP: open connections keep the certificate that they began with. */
 static void reload_tls(struct run *r)
 {
@@ -298,6 +313,8 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         if (signal == SIGHUP) {
             reload_secret(r);
             reload_tls(r);
+            if (r->options->users != NULL)
+                reload_users(r);
         }
         news = node_news(r->node, why, &r->invitation);
     }
@@ -362,7 +379,7 @@ static enum node_news run_member(struct run *r, struct why *why)
     return ending;
 }
 
-bool run_server(const struct options *o, struct why *why)
+bool run_server(struct options *o, struct why *why)
 {
     const struct join_request join = {
         .targets = o->join,
@@ -379,6 +396,8 @@ bool run_server(const struct options *o, struct why *why)
     struct run r = {.options = o, .join = join};
     enum node_news ending = NODE_INVITED;
 
+    if (o->users != NULL && users_load(o->users, o->users_hash, why) != 0)
+        return false;
     while (ending == NODE_INVITED) /* it starts anew, to join that cluster */
         ending = run_member(&r, why);
     return ending != NODE_FAILED;

@@ -7,7 +7,7 @@
 
 /* From opening DATADIR until the member stops or is removed. False: it failed, and *why has the
  * cause, unless that was logged. */
-bool run_server(const struct options *o, struct why *why);
+bool run_server(struct options *o, struct why *why);
 
 /* raftd -check, which changes nothing. Prints a line on stderr for each error, or a line on stdout
  * that says what a start would do. Returns the exit status. */

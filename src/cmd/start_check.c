@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "http/users.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
@@ -136,6 +137,8 @@ int start_check(const struct options *o)
     int err;
 
     if (o->secret != NULL && secret_load(o->secret, &secret, &why) != 0)
+        verify_fault(&v, "%s", why.text);
+    if (o->users != NULL && users_load(o->users, (uint8_t[USERS_HASH_SIZE]){0}, &why) != 0)
         verify_fault(&v, "%s", why.text);
     if (tls_context_new(&files, &tls, &why) != 0)
         verify_fault(&v, "%s", why.text);

@@ -396,6 +396,14 @@ struct secret node_secret(struct node *n)
     return secret;
 }
 
+void node_set_users(struct node *n, const uint8_t *hash)
+{
+    struct shared *s = node_lock(n);
+
+    memcpy(s->self.about.users, hash, sizeof s->self.about.users);
+    node_unlock(n, &s);
+}
+
 void node_set_secret(struct node *n, const struct secret *secret)
 {
     struct shared *s = node_lock(n);

@@ -129,6 +129,7 @@ int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *
 /* New connections use this secret; existing ones stay. Only for a node that was opened with a
  * secret. */
 void node_set_secret(struct node *n, const struct secret *secret);
+void node_set_users(struct node *n, const uint8_t *hash); /* other members are told */
 struct secret node_secret(struct node *n);
 
 /* For the thread that called node_open, also several times a second: a member whose files are gone

@@ -145,6 +145,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.profile = o->profile;
     s->self.about =
         (struct about){.version = PACKAGE_VERSION, .store_format = KV_STORE_FORMAT, .tls = o->tls_cert != NULL};
+    memcpy(s->self.about.users, o->users_hash, sizeof s->self.about.users);
     s->self.cluster = self->cluster;
     s->self.joined = self->joined;
     s->address.seeds = o->join;

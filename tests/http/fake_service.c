@@ -730,6 +730,15 @@ uint64_t service_invited(struct node *n, const struct service_invitation *i, str
     return 9;
 }
 
+/* The MAC of a request is its method, target and body. */
+bool service_knows_secret(struct node *n, struct view method, struct view target, struct view body, struct view mac,
+                          char challenge[SERVICE_CHALLENGE_MAX])
+{
+    (void)n;
+    snprintf(challenge, SERVICE_CHALLENGE_MAX, "WWW-Authenticate: Raftd 00");
+    return view_equal(text_cut(&mac, ' '), method) && view_equal(text_cut(&mac, ' '), target) && view_equal(mac, body);
+}
+
 void service_status(struct node *n, struct service_status *out)
 {
     *out = (struct service_status){

@@ -81,7 +81,7 @@ static void get(struct exchange *x)
     enum service_consistency consistency = SERVICE_LINEARIZABLE;
     struct service_backup *b = NULL;
 
-    if (!exchange_consistency(x, &consistency))
+    if (!exchange_may(x, RIGHT_READ, NO_KEY) || !exchange_consistency(x, &consistency))
         return;
     service_backup_open(x->http->node, consistency, SERVICE_DEADLINE_MS, &b, result);
     if (!exchange_succeeded(x, REQUEST_READ))

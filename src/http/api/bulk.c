@@ -26,15 +26,19 @@ static void write_lines(struct exchange *x, struct service_bulk *to)
     struct body_stream body = {.x = x, .limit = UINT64_MAX};
     struct reader *in = exchange_body_reader(&body);
     struct record pair;
+    bool allowed = true;
 
     x->bulk = true;
-    while (pairs_read_bulk(in, (size_t)x->http->max_value_size, &pair) && service_bulk_set(to, &pair, in->line))
+    while (pairs_read_bulk(in, (size_t)x->http->max_value_size, &pair) &&
+           (allowed = users_may(&x->user, RIGHT_WRITE, pair.key)) && service_bulk_set(to, &pair, in->line))
         ;
     service_bulk_close(to, &x->written, result);
     if (in->err == ERR_CLOSED) {
         exchange_refuse_body(x);
     } else if (result->code != SERVICE_OK) {
         exchange_refuse(x, REQUEST_WRITE);
+    } else if (!allowed) {
+        exchange_forbid(x, RIGHT_WRITE, pair.key);
     } else if (in->err == ERR_TOO_LONG) {
         exchange_error(x, 413, "too_large",
                        "line %" PRIu64 ": the value is longer than %" PRIu64

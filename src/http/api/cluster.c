@@ -25,6 +25,8 @@ static json_t *member_object(const struct service_member *m)
                   m->role, "voter", m->voter, "client", m->client, "peer", m->peer, "profile", profile_name(m->profile),
                   "version", m->version[0] != '\0' ? m->version : NULL, "tls", m->tls ? json_true() : NULL);
 
+    if (m->users_compared)
+        json_object_set_new(object, "users_agree", json_boolean(m->users_agree));
     if (m->awaited)
         json_object_set_new(object, "delays_format", json_true());
     if (m->replaces != 0)

@@ -19,6 +19,17 @@
 #define WAIT_MAX_MS  600000
 #define TRIES        16 /* of a write with a list of tags, if other clients change the key */
 
+static bool take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct view *key)
+{
+    return exchange_key(x, NULL, buffer, key) &&
+           exchange_may(x, (METHOD_BIT(x->method) & READS) != 0 ? RIGHT_READ : RIGHT_WRITE, *key);
+}
+
+bool kv_may_wait(struct exchange *x)
+{
+    return take_key(x, (uint8_t[SERVICE_KEY_MAX]){0}, &(struct view){0});
+}
+
 /* Whether the condition of a GET or HEAD has ended it, with 304, 412 or 400. */
 static bool answer_condition(struct exchange *x, const struct service_result *result)
 {
@@ -80,7 +91,7 @@ static void answer(struct exchange *x)
 {
     bool reads = x->method == METHOD_GET || x->method == METHOD_HEAD;
 
-    if (!exchange_succeeded(x, reads ? REQUEST_READ : REQUEST_WRITE))
+    if ((x->waits && !kv_may_wait(x)) || !exchange_succeeded(x, reads ? REQUEST_READ : REQUEST_WRITE))
         return;
     if (reads)
         answer_read(x);
@@ -164,7 +175,7 @@ void kv_handle(struct exchange *x)
     uint64_t expected;
     struct view key;
 
-    if (!exchange_key(x, NULL, buffer, &key))
+    if (!take_key(x, buffer, &key))
         return;
     if (x->method == METHOD_GET || x->method == METHOD_HEAD) {
         get(x, key);

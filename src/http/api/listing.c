@@ -151,7 +151,7 @@ static void list(struct exchange *x, struct listing *l, enum service_consistency
 
     x->to_worker = x->connection == NULL;
     if (x->to_worker || !exchange_key(x, "prefix", prefix_buffer, &prefix) ||
-        !exchange_key(x, "after", after_buffer, &after))
+        !exchange_key(x, "after", after_buffer, &after) || !exchange_may(x, RIGHT_READ, prefix))
         return;
     service_scan_open(x->http->node, prefix, after, consistency, SERVICE_DEADLINE_MS, &l->scan, x->worker->result);
     if (!exchange_succeeded(x, REQUEST_READ))
@@ -205,7 +205,7 @@ static void watch(struct exchange *x, enum service_consistency consistency)
     else if (resumes && !view_equal(since, view_of_text("0")) &&
              parse_number(x->query, "since", INT64_MAX, &x->since) != 0)
         exchange_error(x, 400, "bad_request", "bad request: since takes a revision, in digits without quotes");
-    else if (exchange_key(x, "prefix", buffer, &other))
+    else if (exchange_key(x, "prefix", buffer, &other) && exchange_may(x, RIGHT_READ, other))
         exchange_get(x, view_of_text(""), x->confirmed ? SERVICE_STALE : consistency,
                      resumes ? watch_since : watch_all);
 }

@@ -32,6 +32,8 @@ static bool take_line(struct exchange *x, struct transaction *t, const struct pa
 {
     const struct record *r = &item->pair;
 
+    if (!exchange_may(x, item->sets || item->deletes ? RIGHT_WRITE : RIGHT_READ, r->key))
+        return false;
     if (t->count == LINES_MAX)
         return exchange_error(
             x, 400, "bad_request",
@@ -171,7 +173,7 @@ void txn_delete_prefix(struct exchange *x)
     bool all, dry_run;
 
     if (!check_headers(x) || !exchange_key(x, "prefix", prefix, &step.key) || !exchange_flag(x, "all", &all) ||
-        !exchange_flag(x, "dry-run", &dry_run))
+        !exchange_flag(x, "dry-run", &dry_run) || !exchange_may(x, RIGHT_WRITE, step.key))
         return;
     step.end = txn_prefix_end(step.key, end);
     bytes_reset(steps);

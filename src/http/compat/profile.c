@@ -8,7 +8,7 @@ bool profile_take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struc
     int err = key_decode(x->rest, buffer, key);
 
     if (err == 0 && key->size > 0)
-        return true;
+        return exchange_may(x, (METHOD_BIT(x->method) & READS) != 0 ? RIGHT_READ : RIGHT_WRITE, *key);
     if (err == ERR_TOO_LONG)
         return exchange_error(x, 414, "key_too_long", "the key is longer than %d bytes, the limit", SERVICE_KEY_MAX);
     if (err != 0)

@@ -4,8 +4,8 @@
 
 #include "http/front/routes.h"
 
-/* The key in x->rest, percent-decoded once as under /db/. False, and answered with 400 or 414, if
- * it is invalid. */
+/* The key in x->rest, percent-decoded once as under /db/. False, and answered, if it is invalid,
+ * or beyond the rights of the user. */
 bool profile_take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct view *key);
 /* Reads that key; `then` answers. */
 void profile_get(struct exchange *x, void (*then)(struct exchange *x));

@@ -34,12 +34,12 @@ static bool take_value(struct exchange *x, const char *name, uint8_t *out, size_
                           name, size);
 }
 
-static bool take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct view *key)
+static bool take_key(struct exchange *x, enum right right, uint8_t buffer[SERVICE_KEY_MAX], struct view *key)
 {
     if (!take_value(x, "key", buffer, SERVICE_KEY_MAX, key))
         return false;
     if (key->size > 0)
-        return true;
+        return exchange_may(x, right, *key);
     return exchange_error(x, 400, "bad_request", "bad request: key= has 1 to %d bytes", SERVICE_KEY_MAX);
 }
 
@@ -47,7 +47,8 @@ static bool take_node(struct exchange *x, char name[SERVICE_NAME_MAX])
 {
     struct view value = {0};
 
-    if (!take_value(x, "nodeId", (uint8_t *)name, SERVICE_NAME_MAX - 1, &value))
+    if (!exchange_may(x, RIGHT_ADMIN, NO_KEY) ||
+        !take_value(x, "nodeId", (uint8_t *)name, SERVICE_NAME_MAX - 1, &value))
         return false;
     name[value.size] = '\0';
     if (value.size > 0 && strlen(name) == value.size)
@@ -75,7 +76,7 @@ static void set(struct exchange *x)
 
     log_info("Set handler called");
     bytes_reset(value);
-    if (!exchange_check_site(x) || !take_key(x, buffer, &w.key) ||
+    if (!exchange_check_site(x) || !take_key(x, RIGHT_WRITE, buffer, &w.key) ||
         !take_value(x, "value", bytes_reserve(value, x->query.size + 1), x->query.size + 1, &w.value)) {
         return;
     }
@@ -92,7 +93,7 @@ static void get(struct exchange *x)
     uint8_t buffer[SERVICE_KEY_MAX];
     struct view key = {0};
 
-    if (exchange_check_site(x) && take_key(x, buffer, &key) && exchange_consistency(x, &consistency))
+    if (exchange_check_site(x) && take_key(x, RIGHT_READ, buffer, &key) && exchange_consistency(x, &consistency))
         exchange_get(x, key, consistency, profile_answer_read);
 }
 
@@ -104,7 +105,7 @@ static void remove_either(struct exchange *x)
     const bool node = text_query(x->query, "nodeId", &(struct view){NULL, 0});
 
     log_info("Remove handler called");
-    if (!exchange_check_site(x) || !(node ? take_node(x, change.name) : take_key(x, buffer, &w.key)))
+    if (!exchange_check_site(x) || !(node ? take_node(x, change.name) : take_key(x, RIGHT_WRITE, buffer, &w.key)))
         return;
     if (node)
         service_change_member(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
@@ -162,8 +163,8 @@ static void join(struct exchange *x)
 
 static const struct route routes[] = {
     {"/join", false, ALL_METHODS, "", .handle = join, .blocks = ALL_METHODS},
-    {"/set", false, ALL_METHODS, "", .handle = set, .blocks = ALL_METHODS},
-    {"/get", false, ALL_METHODS, "", .handle = get, .blocks = ALL_METHODS},
-    {"/remove", false, ALL_METHODS, "", .handle = remove_either, .blocks = ALL_METHODS},
+    {"/set", false, ALL_METHODS, "", .handle = set, .keys = ALL_METHODS, .blocks = ALL_METHODS},
+    {"/get", false, ALL_METHODS, "", .handle = get, .keys = ALL_METHODS, .blocks = ALL_METHODS},
+    {"/remove", false, ALL_METHODS, "", .handle = remove_either, .keys = ALL_METHODS, .blocks = ALL_METHODS},
 };
 const struct route_table balsa_routes = {routes, sizeof routes / sizeof routes[0], NULL};

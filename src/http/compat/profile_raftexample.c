@@ -83,7 +83,9 @@ static void handle(struct exchange *x)
 }
 
 static const struct route routes[] = {
-    {"/", false, ALL_METHODS, "", .handle = handle, .blocks = METHOD_BIT(METHOD_POST) | DELETES},
-    {"/", true, ALL_METHODS, "", .handle = handle, .blocks = METHOD_BIT(METHOD_POST) | DELETES},
+    {"/", false, ALL_METHODS, "", .handle = handle, .keys = METHOD_BIT(METHOD_PUT),
+     .blocks = METHOD_BIT(METHOD_POST) | DELETES},
+    {"/", true, ALL_METHODS, "", .handle = handle, .keys = METHOD_BIT(METHOD_PUT),
+     .blocks = METHOD_BIT(METHOD_POST) | DELETES},
 };
 const struct route_table raftexample_routes = {routes, sizeof routes / sizeof routes[0], NULL};

@@ -103,7 +103,7 @@ static void save(struct exchange *x)
     struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS};
     json_auto_t *object = take_object(x);
 
-    if (object != NULL && take_pair(x, object, &w))
+    if (object != NULL && take_pair(x, object, &w) && exchange_may(x, RIGHT_WRITE, w.key))
         exchange_write(x, &w, answer_write);
 }
 
@@ -194,7 +194,7 @@ static void one(struct exchange *x)
 }
 
 static const struct route routes[] = {
-    {"/", false, BODIES, "PUT, POST, OPTIONS", .handle = save},
+    {"/", false, BODIES, "PUT, POST, OPTIONS", .handle = save, .keys = BODIES},
     {"/mgmt/nodes", false, READS, "GET, HEAD, OPTIONS", .handle = list},
     {"/mgmt/nodes/", true, DELETES, "DELETE, OPTIONS", .handle = remove_node, .blocks = DELETES},
     {"/", true, READS | DELETES, "GET, HEAD, DELETE, OPTIONS", .handle = one, .blocks = DELETES},

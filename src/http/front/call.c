@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "http/front/loop.h"
+#include "http/front/routes.h"
 
 #define COLD_MS 1000 /* workers do the reads for so long after one of the loop's had to wait */
 
@@ -113,6 +114,17 @@ static void look_at_due(struct loop *l, const struct call_list *list)
 
 void calls_tick(struct loop *l)
 {
+    for (struct client *c = LIST_FIRST(&l->changes), *next; c != NULL && users_in_use(); c = next) {
+        next = LIST_NEXT(c, calling);
+        if (kv_may_wait(c->x))
+            continue;
+        calls_begin(l); /* this one may be among them */
+        service_call_abandon(l->http->node, c->x->call);
+        LIST_REMOVE(c, calling);
+        c->x->then = NULL;
+        client_handled(l, c);
+        client_advance(l, c);
+    }
     look_at_due(l, &l->changes);
 }
 

@@ -15,6 +15,7 @@
 
 #include "base/check.h"
 #include "http/front/loop.h"
+#include "net/socket.h"
 
 #define HEAD_MAX      16384
 #define INPUT_FIRST   1000       /* bytes: most requests fit */
@@ -146,8 +147,10 @@ static void on_event(struct loop *l, struct watched *w, uint32_t events)
 
 void client_accept(struct loop *l, const struct listener *from, int fd)
 {
-    struct client *c = xcalloc(1, sizeof *c);
+    struct client *c = xcalloc(1, sizeof *c + (users_in_use() ? ADDRESS_MAX : 1));
 
+    if (users_in_use())
+        socket_peer(fd, c->address);
     c->watched.ready = on_event;
     c->listener = from;
     c->fd = fd;

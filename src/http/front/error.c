@@ -101,7 +101,10 @@ static void redirect(struct exchange *x)
     const char *address = leader_address(x);
     bool tls = stamp->leader_tls && address == stamp->leader_client;
 
-    exchange_error_with(x, 307, "not_leader", location(x, tls, address), NOT_LEADER_TEXT, stamp);
+    exchange_error_with(x, 307, "not_leader", location(x, tls, address),
+                        users_in_use() ? NOT_LEADER_TEXT " (curl needs --location-trusted to send the token there)"
+                                       : NOT_LEADER_TEXT,
+                        stamp);
 }
 
 void exchange_refuse_plain(struct exchange *x)

@@ -21,6 +21,7 @@
 #include "base/bytes.h"
 #include "http/front/http_parse.h"
 #include "http/front/http_private.h"
+#include "http/users.h"
 #include "server/service/service.h"
 
 #define READS       (METHOD_BIT(METHOD_GET) | METHOD_BIT(METHOD_HEAD))
@@ -42,6 +43,7 @@ enum http_header {
     HEADER_IF_NONE_MATCH,
     HEADER_ACCEPT_LANGUAGE,
     HEADER_ORIGIN,
+    HEADER_AUTHORIZATION,
     HEADER_SEC_FETCH_SITE
 };
 #define HEADERS (HEADER_SEC_FETCH_SITE + 1)
@@ -76,20 +78,22 @@ struct exchange {
     atomic_bool abandoned;       /* the client has gone: the worker may stop */
     atomic_bool served;          /* the worker has finished with the exchange */
     /* Apart from the atomic flags: compilers read neighbouring flags with one wide load. */
-    _Alignas(8) bool plain; /* the client does not speak TLS, as it must */
-    bool http_1_0;          /* HTTP/1.0: no chunked answers */
-    bool has_length;        /* the answer is a stream with a Content-Length, not chunked */
-    bool chunked;           /* the request's body is chunked */
-    bool keeps_alive;       /* "Connection: keep-alive" */
-    bool expects;           /* the client waits for "100 Continue" before it sends the body */
-    bool body_taken;        /* all of the body has been received, or there is none */
-    bool close;             /* close the connection after the answer */
-    bool wants_json;        /* errors are JSON */
-    bool to_worker;         /* the event loop cannot handle it */
-    bool waits;             /* for a change of a key, unless the client has gone */
-    bool bulk;              /* a bulk write: every answer has the header Raftd-Written */
-    bool confirmed;         /* a worker need not repeat the read that the loop has made */
-    bool watches;           /* the answer goes on with the changes behind `since` (watch.c) */
+    _Alignas(8) bool plain;       /* the client does not speak TLS, as it must */
+    bool http_1_0;                /* HTTP/1.0: no chunked answers */
+    bool has_length;              /* the answer is a stream with a Content-Length, not chunked */
+    bool chunked;                 /* the request's body is chunked */
+    bool keeps_alive;             /* "Connection: keep-alive" */
+    bool expects;                 /* the client waits for "100 Continue" before it sends the body */
+    bool body_taken;              /* all of the body has been received, or there is none */
+    bool close;                   /* close the connection after the answer */
+    bool wants_json;              /* errors are JSON */
+    bool to_worker;               /* the event loop cannot handle it */
+    bool waits;                   /* for a change of a key, unless the client has gone */
+    bool bulk;                    /* a bulk write: every answer has the header Raftd-Written */
+    bool confirmed;               /* a worker need not repeat the read that the loop has made */
+    bool watches;                 /* the answer goes on with the changes behind `since` (watch.c) */
+    bool administers, has_secret; /* with -users: admitted by the right admin, or by -secret */
+    struct user user;
     uint64_t written, since;
     uint64_t failed[2]; /* of a transaction, for the worker that answers it */
 };

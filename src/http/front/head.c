@@ -33,6 +33,7 @@ static const char *const header_names[HEADERS] = {
     [HEADER_IF_NONE_MATCH] = "If-None-Match",
     [HEADER_ACCEPT_LANGUAGE] = "Accept-Language",
     [HEADER_ORIGIN] = "Origin",
+    [HEADER_AUTHORIZATION] = "Authorization",
     [HEADER_SEC_FETCH_SITE] = "Sec-Fetch-Site",
 };
 

@@ -52,6 +52,7 @@ struct client {
     uint64_t began_ms;    /* when its first byte came, or when the connection began to linger */
     uint64_t progress_ms; /* last byte in either direction */
     struct chunks chunks;
+    char address[]; /* only with -users; workers may read it */
 };
 
 /* Connections that wait in the kernel's queue of a listener. */

@@ -59,6 +59,7 @@ static const char *status_line(int status)
         [304] = "304 Not Modified",
         [307] = "307 Temporary Redirect",
         [400] = "400 Bad Request",
+        [401] = "401 Unauthorized",
         [403] = "403 Forbidden",
         [404] = "404 Not Found",
         [405] = "405 Method Not Allowed",

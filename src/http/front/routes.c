@@ -17,34 +17,35 @@
 static const struct route admin_list[] = {
     {"/cluster", false, READS, "GET, HEAD, OPTIONS", .handle = cluster_handle},
     {"/cluster/members", false, READS | METHOD_BIT(METHOD_POST), "GET, HEAD, POST, OPTIONS",
-     .handle = cluster_members_handle, .changes = MEMBERS, .blocks = BODIES},
+     .handle = cluster_members_handle, .servers = true, .changes = MEMBERS, .blocks = BODIES},
     {"/cluster/members/", true, METHOD_BIT(METHOD_PUT) | DELETES, "PUT, DELETE, OPTIONS",
-     .handle = cluster_member_handle, .changes = MEMBERS, .blocks = BODIES | DELETES},
+     .handle = cluster_member_handle, .servers = true, .changes = MEMBERS, .blocks = BODIES | DELETES},
     {"/cluster/leader", false, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = cluster_leader_handle, .changes = "",
      .blocks = BODIES},
     {"/backup", false, READS | METHOD_BIT(METHOD_PUT), "GET, HEAD, PUT, OPTIONS", .handle = backup_handle,
      .changes = "", .blocks = READS | BODIES},
     {"/status", false, READS, "GET, HEAD, OPTIONS", .handle = info_status},
-    {"/livez", false, READS, "GET, HEAD, OPTIONS", .handle = info_livez},
-    {"/readyz", false, READS, "GET, HEAD, OPTIONS", .handle = info_readyz},
-    {"/leader", false, READS, "GET, HEAD, OPTIONS", .handle = info_leader},
+    {"/livez", false, READS, "GET, HEAD, OPTIONS", .handle = info_livez, .open = true},
+    {"/readyz", false, READS, "GET, HEAD, OPTIONS", .handle = info_readyz, .open = true},
+    {"/leader", false, READS, "GET, HEAD, OPTIONS", .handle = info_leader, .open = true},
     {"/metrics", false, READS, "GET, HEAD, OPTIONS", .handle = metrics_handle},
 };
 const struct route_table admin_routes = {admin_list, sizeof admin_list / sizeof admin_list[0], NULL};
 
 static const struct route raftd_list[] = {
     {"/db/", true, READS | BODIES | DELETES | METHOD_BIT(METHOD_PATCH), "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS",
-     .handle = kv_handle, .changes = "ttl", .deletes = ""},
-    {"/db/", false, READS | BODIES | DELETES, "GET, HEAD, POST, DELETE, OPTIONS", .handle = kv_list, .reads = LISTING,
-     .changes = "", .deletes = "prefix, all, dry-run", .blocks = BODIES | DELETES},
+     .handle = kv_handle, .keys = ALL_METHODS, .changes = "ttl", .deletes = ""},
+    {"/db/", false, READS | BODIES | DELETES, "GET, HEAD, POST, DELETE, OPTIONS", .handle = kv_list,
+     .keys = ALL_METHODS, .reads = LISTING, .changes = "", .deletes = "prefix, all, dry-run",
+     .blocks = BODIES | DELETES},
     {"/db", false, READS, "GET, HEAD, OPTIONS", .handle = kv_list, .reads = LISTING},
-    {"/txn", false, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = txn_handle, .changes = ""},
-    {"/cluster/identity", false, READS, "GET, HEAD, OPTIONS", .handle = cluster_identity_handle},
+    {"/txn", false, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = txn_handle, .keys = ALL_METHODS, .changes = ""},
+    {"/cluster/identity", false, READS, "GET, HEAD, OPTIONS", .handle = cluster_identity_handle, .open = true},
     {"/cluster/invitation", false, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = cluster_invitation_handle,
-     .blocks = BODIES},
+     .servers = true, .blocks = BODIES},
     {"/join", false, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = cluster_join_handle, .changes = "",
      .blocks = BODIES},
-    {"/", false, READS, "GET, HEAD, OPTIONS", .handle = info_root},
+    {"/", false, READS, "GET, HEAD, OPTIONS", .handle = info_root, .open = true},
 };
 const struct route_table raftd_routes = {raftd_list, sizeof raftd_list / sizeof raftd_list[0], &admin_routes};
 
@@ -111,10 +112,13 @@ static void dispatch(struct exchange *x)
         answer_options(x, r, 204);
     else if ((r->methods & METHOD_BIT(x->method)) == 0)
         answer_options(x, r, 405);
-    else if (((safe & METHOD_BIT(x->method)) != 0 || exchange_check_site(x)) && check_parameters(x, r)) {
+    else if (((safe & METHOD_BIT(x->method)) != 0 || exchange_check_site(x)) && exchange_admit(x, r) &&
+             check_parameters(x, r)) {
         x->to_worker = x->connection == NULL && (r->blocks & METHOD_BIT(x->method)) != 0;
         if (!x->to_worker)
             r->handle(x);
+        if ((x->administers || x->has_secret) && x->status != 0)
+            exchange_log(x, x->has_secret ? "request of a server" : "request of an administrator");
     }
 }
 

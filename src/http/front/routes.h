@@ -19,6 +19,10 @@ struct route {
     const char *reads, *changes;
     const char *deletes; /* those of DELETE and PATCH, if they are not `changes` */
     unsigned blocks;     /* methods with which the handler may wait, so that a worker runs it */
+    /* With -users, GET and HEAD need a user, and other methods the right admin. Exceptions: */
+    unsigned keys; /* methods that need a user, whose rights the handler checks */
+    bool servers;  /* -secret counts as admin */
+    bool open;     /* no token is needed, and x->user is not set */
 };
 struct route_table {
     const struct route *routes;
@@ -30,9 +34,18 @@ extern const struct route_table raftexample_routes, shaj13_routes, balsa_routes;
 
 const struct route_table *routes_of(enum profile profile);
 
+/* ---- access.c: false means that the request is refused, and answered ---- */
+
+#define NO_KEY view_of("", 0)                                   /* also the prefix of all keys */
+bool exchange_admit(struct exchange *x, const struct route *r); /* sets x->user */
+bool exchange_may(struct exchange *x, enum right right, struct view key);
+bool exchange_forbid(struct exchange *x, enum right right, struct view key);
+void exchange_log(const struct exchange *x, const char *event); /* with user, address and status */
+
 /* ---- handlers, one for each family of paths ---- */
 
 void kv_handle(struct exchange *x);
+bool kv_may_wait(struct exchange *x); /* false, and answered: a reload has taken the right away */
 void kv_list(struct exchange *x);
 void bulk_handle(struct exchange *x); /* called by kv_list: POST or PUT without a key */
 void txn_handle(struct exchange *x);

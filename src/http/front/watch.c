@@ -23,6 +23,7 @@
 struct watcher {
     struct watch watch; /* first, so that one of the feed is a watcher */
     struct client *client;
+    struct user user;
     bool chunked, ends, ended;
     uint64_t revision_at;     /* when {"revision":N} is sent without a change */
     struct pairs_value value; /* of a line that goes on in the next piece ... */
@@ -42,6 +43,7 @@ void watch_begin(struct loop *l, struct client *c)
     w->watch.prefix = view_of(memcpy(w->prefix, prefix.data, prefix.size), prefix.size);
     w->watch.index = c->x->since;
     w->client = c;
+    w->user = c->x->user;
     w->chunked = !c->x->http_1_0;
     w->revision_at = l->now + l->http->limits.revision_ms;
     (void)setsockopt(c->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){UNSENT_BYTES}, sizeof(int));
@@ -76,7 +78,7 @@ bool watch_resume(struct loop *l, struct watcher *w)
 void watch_tick(struct loop *l, struct watcher *w)
 {
     w->ends = atomic_load(&l->http->stage) != HTTP_SERVING || l->now >= l->followed_at + l->http->limits.leaderless_ms;
-    if (w->ends || l->now >= w->revision_at)
+    if (w->ends || l->now >= w->revision_at || !users_may(&w->user, RIGHT_READ, w->watch.prefix))
         feed_make_due(&l->feed, &w->watch);
 }
 
@@ -101,6 +103,7 @@ static bool make_piece(struct loop *l, struct watcher *w, uint64_t until, struct
 
     if (w->changes != NULL && pairs_append_value(out, &w->value, PIECE_BYTES))
         release_value(w);
+    w->ended = w->changes == NULL && !users_may(&w->user, RIGHT_READ, w->watch.prefix);
     for (bool late = false; out->size < PIECE_BYTES && !late && step != FEED_IDLE && !w->ended;) {
         step = feed_next(&l->feed, &w->watch, &change);
         late = step != FEED_CHANGE && clock_now_us() >= until;

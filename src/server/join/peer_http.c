@@ -65,7 +65,7 @@ static json_t *do_request(struct node *n, const struct http_head *q, struct view
 
 /* ---- the secret ---- */
 
-static void give_nonce(struct node *n, char header[HEADER_MAX])
+static void give_nonce(struct node *n, char header[SERVICE_CHALLENGE_MAX])
 {
     struct shared *s = node_lock(n);
     uint8_t *nonce = n->nonces[n->nonces_given++ % NODE_NONCES];
@@ -91,15 +91,24 @@ static bool take_nonce(struct node *n, const uint8_t nonce[NONCE_SIZE])
     return found;
 }
 
-/* A request that changes anything must prove that it knows the secret, if members share one. */
-static bool is_trusted(struct node *n, const struct http_head *q, struct view body)
+bool service_knows_secret(struct node *n, struct view method, struct view target, struct view body, struct view mac,
+                          char challenge[SERVICE_CHALLENGE_MAX])
 {
-    const struct authenticated_request request = {q->method, q->target, body};
+    const struct authenticated_request request = {method, target, body};
     struct secret secret = node_secret(n);
     uint8_t nonce[NONCE_SIZE];
 
-    return secret.count == 0 || is(q->method, "GET") ||
-           (request_mac_matches(&secret, q->mac, &request, nonce) && take_nonce(n, nonce));
+    if (request_mac_matches(&secret, mac, &request, nonce) && take_nonce(n, nonce))
+        return true;
+    give_nonce(n, challenge);
+    return false;
+}
+
+/* With -secret or -users, a request that changes anything must prove the secret. */
+static bool is_trusted(struct node *n, const struct http_head *q, struct view body, char *challenge)
+{
+    return (node_secret(n).count == 0 && n->options.users == NULL) || is(q->method, "GET") ||
+           service_knows_secret(n, q->method, q->target, body, q->mac, challenge);
 }
 
 /* ---- the connection ---- */
@@ -170,11 +179,10 @@ void peer_http_serve(struct node *n, int fd, struct socket_wait w)
         snprintf(header, sizeof header, "Location: http%s://%s%.*s", n->options.tls_cert != NULL ? "s" : "",
                  n->options.client, (int)q.target.size, (const char *)q.target.data);
         a = (struct answer){307, "this port is for members; clients are sent to the one that Location names"};
-    } else if (err == 0 && is_trusted(n, &q, body)) {
+    } else if (err == 0 && is_trusted(n, &q, body, header)) {
         value = do_request(n, &q, body, &result);
         a = answer_for(&result, header);
     } else if (err == 0) {
-        give_nonce(n, header);
         a = (struct answer){401, "the members here share a secret (-secret), which this server does not have"};
     }
     if (err == 0)

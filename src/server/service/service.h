@@ -222,9 +222,10 @@ struct service_member {
     uint64_t match, lag;
     int64_t last_contact_ms; /* -1: never */
     bool active;
-    bool awaited;              /* the changeover of formats waits for it */
-    enum service_store store;  /* compared with the leader's; of this member: not quarantined */
-    uint64_t store_hash_index; /* the index of that comparison */
+    bool awaited;                     /* the changeover of formats waits for it */
+    bool users_compared, users_agree; /* its -users, with those of the leader */
+    enum service_store store;         /* compared with the leader's; of this member: not quarantined */
+    uint64_t store_hash_index;        /* the index of that comparison */
 };
 struct service_gone {
     uint64_t id;
@@ -288,6 +289,12 @@ struct service_invitation {
     uint64_t replaces; /* the member that this one replaces; 0: none */
 };
 uint64_t service_invited(struct node *n, const struct service_invitation *i, struct service_result *r);
+
+/* Whether `mac` proves that the sender of a request has -secret. If not, `challenge` gets a header
+ * line, without its end, that asks for a MAC. */
+#define SERVICE_CHALLENGE_MAX 80
+bool service_knows_secret(struct node *n, struct view method, struct view target, struct view body, struct view mac,
+                          char challenge[SERVICE_CHALLENGE_MAX]);
 
 /* ---- this server ---- */
 

@@ -23,6 +23,17 @@
 
 /* ---- the list of members ---- */
 
+/* Only a leader and its follower exchange frames all the time, and so know each other's users. */
+static void fill_users(const struct shared *s, raft_id leader, struct service_member *out)
+{
+    static const uint8_t none[sizeof s->self.about.users] = {0};
+    const struct peer *p = peer_find(s, leader == s->self.id ? out->id : leader); /* NULL: itself */
+
+    out->users_agree = p == NULL || memcmp(p->about.users, s->self.about.users, sizeof none) == 0;
+    out->users_compared = out->tracked && leader != 0 && (p == NULL || p->heard_at != 0) &&
+                          (!out->users_agree || memcmp(s->self.about.users, none, sizeof none) != 0);
+}
+
 _Static_assert(SERVICE_MEMBERS_MAX == MEMBERS_GONE_MAX, "there is room for removed members");
 
 void service_cluster(struct node *n, struct service_cluster *out)
@@ -69,6 +80,7 @@ void service_cluster(struct node *n, struct service_cluster *out)
         to->lag = to->tracked && status.last > to->match ? status.last - to->match : 0;
         to->active = progress.active;
         to->last_contact_ms = progress.heard == 0 ? -1 : now > progress.heard ? (int64_t)(now - progress.heard) : 0;
+        fill_users(s, status.leader, to);
         to->store = integrity_of(s, m->id, &to->store_hash_index);
     }
     out->gone_count = s->membership.latest.gone_count;

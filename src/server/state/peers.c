@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/logger.h"
 #include "server/state/shared.h"
 
 const struct peer *peer_find(const struct shared *s, raft_id id)
@@ -27,6 +28,9 @@ void peer_note_about(struct shared *s, raft_id id, const struct about *about)
 
     if (p != NULL)
         p->about = *about;
+    if (memcmp(about->users, s->self.about.users, sizeof about->users) != 0)
+        log_warn("a member has other users: peer=%llu to-do=\"give all the same -users, and send SIGHUP\"",
+                 (unsigned long long)id);
 }
 
 /* The server's slot; if it has none, it gets a free one or that of a non-member. NULL: sixteen

@@ -46,6 +46,7 @@ struct sender_job {
     char address[ADDRESS_MAX];
     struct hello hello;
     struct about about;
+    bool about_owed; /* it has changed, and precedes the next frame */
     struct refusal refusal;
     enum frame_type type;
     struct bytes frame; /* its payload; in a message `entries` follow it */
@@ -200,6 +201,7 @@ static void sender_take(struct shared *s, raft_time now, void *job)
     /* For the case that the link has to be opened. */
     memcpy(j->address, p->address, sizeof j->address);
     deliver_our_hello(s, p->id, &j->hello);
+    j->about_owed = j->about_owed || memcmp(j->about.users, s->self.about.users, sizeof j->about.users) != 0;
     j->about = s->self.about;
     link_set_secret(j->link, &s->self.secret);
 }
@@ -228,6 +230,7 @@ static int send_rest(struct sender_job *j, int err)
     return err == LINK_UNSENT ? link_send_rest(j->link, timeout_ms, &j->refusal) : err;
 }
 
+/* Opens the link unless it is open, and tells about this member. */
 static int open_link(struct sender_job *j)
 {
     struct bytes about = {.limit = HEAD_BYTES_MAX};
@@ -235,7 +238,8 @@ static int open_link(struct sender_job *j)
     int err, timeout_ms = (int)j->c.election_ms;
 
     CHECK(address_parse(j->address, &address) == 0);
-    err = link_open(j->link, &address, &j->hello, timeout_ms, &j->refusal);
+    j->about_owed = false;
+    err = link_is_open(j->link) ? 0 : link_open(j->link, &address, &j->hello, timeout_ms, &j->refusal);
     if (err != 0 || link_welcomed(j->link)->version < PROTOCOL_VERSION_ABOUT)
         return err;
     about_encode(&j->about, &about);
@@ -248,8 +252,10 @@ static int open_link(struct sender_job *j)
  * at once. The message may arrive twice, which the core expects. */
 static int send_frame(struct sender_job *j)
 {
-    int err = link_is_open(j->link) ? send_rest(j, j->step == SENDER_REST ? LINK_UNSENT : send_now(j)) : ERR_CLOSED;
+    int err = j->about_owed ? open_link(j) : 0;
 
+    if (err == 0)
+        err = link_is_open(j->link) ? send_rest(j, j->step == SENDER_REST ? LINK_UNSENT : send_now(j)) : ERR_CLOSED;
     if (err != ERR_CLOSED)
         return err;
     err = open_link(j);
@@ -278,7 +284,7 @@ static bool sender_work_now(void *job)
 {
     struct sender_job *j = job;
 
-    if (j->step != SENDER_SEND || j->bytes > SEND_NOW_BYTES_MAX || !link_is_open(j->link))
+    if (j->step != SENDER_SEND || j->bytes > SEND_NOW_BYTES_MAX || j->about_owed || !link_is_open(j->link))
         return false;
     j->err = send_now(j);
     if (j->err == LINK_UNSENT)
