@@ -50,7 +50,7 @@ libbase_a_SOURCES = \
 	src/base/checksum.c src/base/checksum.h \
 	src/base/clock.c src/base/clock.h \
 	src/base/codec.c src/base/codec.h \
-	src/base/err.c src/base/err.h \
+	src/base/err.c src/base/err.h src/base/histogram.h \
 	src/base/failpoint.h \
 	src/base/mutants.h \
 	src/base/notifier.c src/base/notifier.h \

@@ -42,7 +42,8 @@ static struct {
     uint8_t queue[QUEUE_SIZE]; /* others only append, so the thread reads it without the lock */
     size_t used;
     uint64_t dropped; /* lines lost since the last report */
-    bool running;     /* the thread writes lines; else they are written at once */
+    _Atomic uint64_t dropped_total;
+    bool running; /* the thread writes lines; else they are written at once */
     bool stopping;
     uint64_t give_up_at; /* while stopping */
 } logger = {
@@ -341,6 +342,11 @@ void logger_stop(void)
         pthread_join(logger.thread, NULL);
 }
 
+unsigned long long logger_dropped(void)
+{
+    return logger.dropped_total;
+}
+
 bool logger_enabled(enum log_level level)
 {
     return (int)level <= atomic_load_explicit(&threshold, memory_order_relaxed);
@@ -370,10 +376,12 @@ void logger_write(enum log_level level, const char *format, ...)
     vsnprintf(message, sizeof message, format, args);
     va_end(args);
     pthread_mutex_lock(&logger.lock);
-    if (!logger.running)
+    if (!logger.running) {
         make_line(&line, level, message);
-    else if (!enqueue(level, message))
+    } else if (!enqueue(level, message)) {
         logger.dropped++;
+        logger.dropped_total++;
+    }
     pthread_cond_signal(&logger.wake);
     pthread_mutex_unlock(&logger.lock);
     CHECK(!line.overflow);

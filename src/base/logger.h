@@ -34,6 +34,7 @@ int logger_start(void);
 /* Writes the remaining lines and ends the thread, in about half a second at most: lines that a
  * blocked output does not take are lost. */
 void logger_stop(void);
+unsigned long long logger_dropped(void); /* lines that the buffer had no room for */
 bool logger_enabled(enum log_level level);
 void logger_write(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -427,6 +427,7 @@ START_TEST(metrics_are_prometheus_text)
     ck_assert_ptr_nonnull(strstr(a->body, "\nraftd_http_requests_total{method=\"PUT\",code=\"2xx\"} 1\n"));
     ck_assert_ptr_nonnull(strstr(a->body, "_bucket{le=\"+Inf\"} 1\n"));
     ck_assert_ptr_nonnull(strstr(a->body, "\nraftd_http_request_duration_seconds_count 1\n"));
+    ck_assert_ptr_nonnull(strstr(a->body, "\nraftd_http_method_duration_seconds_count{method=\"PUT\"} 1\n"));
     ck_assert_ptr_nonnull(strstr(a->body, "\nprocess_resident_memory_bytes "));
     ck_assert_ptr_nonnull(strstr(a->body, "\nprocess_cpu_seconds_total "));
     ck_assert_ptr_nonnull(strstr(a->body, "\nprocess_open_fds "));

@@ -12,42 +12,20 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/logger.h"
 #include "http/front/routes.h"
-
-static const uint64_t bucket_us[LATENCY_BUCKETS] = {
-    50, 100, 250, 500, 1000, 2500, 5000, 10000, 50000, 250000, 1000000, 5000000,
-};
-
-static uint64_t value_of(const _Atomic uint64_t *counter)
-{
-    return atomic_load_explicit(counter, memory_order_relaxed);
-}
-
-/* A counter has one writer, so a load and a store are enough. */
-static void add(_Atomic uint64_t *counter, uint64_t n)
-{
-    atomic_store_explicit(counter, value_of(counter) + n, memory_order_relaxed);
-}
 
 void metrics_count(struct http_counts *c, enum http_method method, int status, uint64_t us)
 {
-    unsigned bucket = 0;
-
-    while (bucket < LATENCY_BUCKETS && us > bucket_us[bucket])
-        bucket++;
-    add(&c->latency[bucket], 1);
-    add(&c->latency_us, us);
-    add(&c->requests[method][status / 100 <= 5 ? status / 100 : 0], 1);
+    histogram_count(&c->durations[method], us);
+    counter_add(&c->requests[method][status / 100 <= 5 ? status / 100 : 0], 1);
 }
 
-void metrics_add(struct http_counts *sum, const struct http_counts *one)
+static void add_histogram(struct histogram *sum, const struct histogram *one)
 {
-    for (unsigned m = 0; m < METHODS; m++)
-        for (unsigned s = 0; s < sizeof one->requests[0] / sizeof one->requests[0][0]; s++)
-            add(&sum->requests[m][s], value_of(&one->requests[m][s]));
-    for (unsigned b = 0; b <= LATENCY_BUCKETS; b++)
-        add(&sum->latency[b], value_of(&one->latency[b]));
-    add(&sum->latency_us, value_of(&one->latency_us));
+    for (unsigned b = 0; b <= HISTOGRAM_BOUNDS; b++)
+        counter_add(&sum->buckets[b], one->buckets[b]);
+    counter_add(&sum->sum_us, one->sum_us);
 }
 
 /* ---- text ---- */
@@ -57,33 +35,37 @@ static void family(struct bytes *out, const char *name, const char *type, const 
     bytes_printf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
-static void single(struct bytes *out, const char *name, const char *type, uint64_t value, const char *help)
-{
-    family(out, name, type, help);
-    bytes_printf(out, "%s %" PRIu64 "\n", name, value);
-}
-
 static void gauge(struct bytes *out, const char *name, uint64_t value, const char *help)
 {
-    single(out, name, "gauge", value, help);
+    family(out, name, "gauge", help);
+    bytes_printf(out, "%s %" PRIu64 "\n", name, value);
 }
 
 static void counter(struct bytes *out, const char *name, uint64_t value, const char *help)
 {
-    single(out, name, "counter", value, help);
+    family(out, name, "counter", help);
+    bytes_printf(out, "%s %" PRIu64 "\n", name, value);
 }
 
-/* Escapes backslash, quote and newline in a label's value. */
-static void append_label(struct bytes *out, const char *text)
+/* `method`: a label, or NULL. */
+static void histogram(struct bytes *out, const char *name, const char *method, const struct histogram *h)
 {
-    for (; *text != '\0'; text++) {
-        if (*text == '\\' || *text == '"')
-            bytes_append_char(out, '\\');
-        if (*text == '\n')
-            bytes_append_text(out, "\\n");
-        else
-            bytes_append_char(out, *text);
+    char first[32] = "", only[32] = "";
+    uint64_t count = 0;
+
+    if (method != NULL) {
+        snprintf(first, sizeof first, "method=\"%s\",", method);
+        snprintf(only, sizeof only, "{method=\"%s\"}", method);
     }
+    for (unsigned b = 0; b < HISTOGRAM_BOUNDS; b++) {
+        count += h->buckets[b];
+        bytes_printf(out, "%s_bucket{%sle=\"%g\"} %" PRIu64 "\n", name, first, (double)histogram_bounds_us[b] / 1e6,
+                     count);
+    }
+    count += h->buckets[HISTOGRAM_BOUNDS];
+    bytes_printf(out, "%s_bucket{%sle=\"+Inf\"} %" PRIu64 "\n", name, first, count);
+    bytes_printf(out, "%s_sum%s %.6f\n%s_count%s %" PRIu64 "\n", name, only, (double)h->sum_us / 1e6, name, only,
+                 count);
 }
 
 static void append_raft(struct bytes *out, const struct service_status *s)
@@ -91,9 +73,7 @@ static void append_raft(struct bytes *out, const struct service_status *s)
     static const char *const roles[] = {"leader", "follower", "precandidate", "candidate", "learner", "joining"};
 
     family(out, "raftd_build_info", "gauge", "The running version; always 1.");
-    bytes_append_text(out, "raftd_build_info{version=\"");
-    append_label(out, s->version);
-    bytes_append_text(out, "\"} 1\n");
+    bytes_printf(out, "raftd_build_info{version=\"%s\"} 1\n", s->version);
     family(out, "raftd_role", "gauge", "The role of this member: 1 for its own, 0 for the others.");
     for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
         bytes_printf(out, "raftd_role{role=\"%s\"} %d\n", roles[i], strcmp(s->role, roles[i]) == 0);
@@ -122,6 +102,12 @@ static void append_raft(struct bytes *out, const struct service_status *s)
     counter(out, "raftd_messages_received_total", s->counters.messages_received,
             "Messages received from other members.");
     counter(out, "raftd_peers_refused_total", s->counters.peers_refused, "Connections refused on the peer port.");
+    counter(out, "raftd_peer_sent_bytes_total", s->counters.bytes_sent, "Payload sent to other members.");
+    counter(out, "raftd_peer_received_bytes_total", s->counters.bytes_received, "Payload received from them.");
+    counter(out, "raftd_snapshots_sent_total", s->counters.snapshots_sent, "Snapshots that a member got completely.");
+    counter(out, "raftd_log_lines_dropped_total", logger_dropped(), "Lines that stderr did not take in time.");
+    family(out, "raftd_log_sync_duration_seconds", "histogram", "Time of a write to the log, with its flush.");
+    histogram(out, "raftd_log_sync_duration_seconds", NULL, &s->counters.log_syncs);
 }
 
 static void append_store(struct bytes *out, const struct service_status *s)
@@ -142,51 +128,57 @@ static void append_store(struct bytes *out, const struct service_status *s)
     counter(out, "raftd_map_records_damaged_total", s->records_damaged, "Damaged records found by the scrubber.");
 }
 
-enum member_field { FIELD_MATCH, FIELD_LAG, FIELD_ACTIVE, FIELD_AGREES };
-
-static void append_member_gauge(struct bytes *out, const struct service_cluster *c, const char *name, const char *help,
-                                enum member_field field)
-{
-    family(out, name, "gauge", help);
-    for (unsigned i = 0; i < c->count; i++) {
-        const struct service_member *m = &c->members[i];
-        const uint64_t values[] = {m->match, m->lag, m->active, m->store == SERVICE_STORE_AGREES};
-
-        if (field == FIELD_AGREES ? m->store == SERVICE_STORE_UNKNOWN : !m->tracked)
-            continue;
-        bytes_printf(out, "%s{id=\"%" PRIu64 "\",member=\"", name, m->id);
-        append_label(out, m->name);
-        bytes_printf(out, "\"} %" PRIu64 "\n", values[field]);
-    }
-}
-
 static void append_members(struct bytes *out, struct http *h)
 {
+    static const char *const gauges[][2] = {
+        {"raftd_member_match_index", "The last log index known to be on that member's disk."},
+        {"raftd_member_lag", "Entries that the member is behind."},
+        {"raftd_member_active", "Whether the member has answered recently."},
+        {"raftd_member_last_contact_seconds", "Time since its last answer."},
+        {"raftd_member_map_agrees", "Whether the member's store equals the leader's."},
+        {"raftd_member_users_agree", "Whether the member has the same -users as the leader."},
+    };
     struct service_cluster *c = xmalloc(sizeof *c);
 
     service_cluster(h->node, c);
     gauge(out, "raftd_members", c->count, "Members of the cluster.");
-    append_member_gauge(out, c, "raftd_member_match_index", "The last log index known to be on that member's disk.",
-                        FIELD_MATCH);
-    append_member_gauge(out, c, "raftd_member_lag", "Entries that the member is behind.", FIELD_LAG);
-    append_member_gauge(out, c, "raftd_member_active", "Whether the member has answered recently.", FIELD_ACTIVE);
-    append_member_gauge(out, c, "raftd_member_map_agrees",
-                        "Whether the member's store equals the leader's; the leader has it for all members.",
-                        FIELD_AGREES);
+    for (size_t g = 0; g < sizeof gauges / sizeof gauges[0]; g++) {
+        family(out, gauges[g][0], "gauge", gauges[g][1]);
+        for (const struct service_member *m = c->members; m < c->members + c->count; m++) {
+            const double values[] = {
+                /* in the same order; below 0: not known here */
+                m->tracked ? (double)m->match : -1,
+                m->tracked ? (double)m->lag : -1,
+                m->tracked ? m->active : -1,
+                m->tracked ? (double)m->last_contact_ms / 1000 : -1,
+                m->store != SERVICE_STORE_UNKNOWN ? m->store == SERVICE_STORE_AGREES : -1,
+                m->users_compared ? m->users_agree : -1,
+            };
+
+            if (values[g] >= 0) /* a name has nothing to escape: member_name_valid */
+                bytes_printf(out, "%s{id=\"%" PRIu64 "\",member=\"%s\"} %.15g\n", gauges[g][0], m->id, m->name,
+                             values[g]);
+        }
+    }
     free(c);
 }
 
 static void append_http(struct bytes *out, struct http *h)
 {
     struct http_counts sum = {0};
-    uint64_t requests = 0;
+    struct histogram all = {0};
     int64_t expiry = 0;
 
     pthread_mutex_lock(&h->lock);
     if (h->tls != NULL)
         expiry = tls_context_expiry(h->tls);
-    for (const struct worker *w = h->workers; w != NULL; w = w->next)
-        metrics_add(&sum, &w->counts);
+    for (const struct worker *w = h->workers; w != NULL; w = w->next) {
+        for (unsigned m = 0; m < METHODS; m++) {
+            add_histogram(&sum.durations[m], &w->counts.durations[m]);
+            for (unsigned s = 1; s <= 5; s++)
+                counter_add(&sum.requests[m][s], w->counts.requests[m][s]);
+        }
+    }
     pthread_mutex_unlock(&h->lock);
     if (expiry != 0)
         gauge(out, "raftd_tls_certificate_expiry_timestamp_seconds", (uint64_t)expiry,
@@ -198,26 +190,19 @@ static void append_http(struct bytes *out, struct http *h)
     counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
             "Connections closed because they were too slow, or idle while descriptors were short.");
     family(out, "raftd_http_requests_total", "counter", "Requests answered.");
-    for (unsigned m = 0; m < METHODS; m++) {
-        for (unsigned s = 1; s <= 5; s++) {
-            uint64_t n = value_of(&sum.requests[m][s]);
-
-            if (n > 0)
+    for (unsigned m = 0; m < METHODS; m++)
+        for (unsigned s = 1; s <= 5; s++)
+            if (sum.requests[m][s] > 0)
                 bytes_printf(out, "raftd_http_requests_total{method=\"%s\",code=\"%uxx\"} %" PRIu64 "\n",
-                             method_names[m], s, n);
-        }
+                             method_names[m], s, sum.requests[m][s]);
+    family(out, "raftd_http_method_duration_seconds", "histogram", "Time of a request, by its method.");
+    for (unsigned m = 0; m < METHODS; m++) {
+        add_histogram(&all, &sum.durations[m]);
+        if (sum.durations[m].sum_us > 0)
+            histogram(out, "raftd_http_method_duration_seconds", method_names[m], &sum.durations[m]);
     }
-    family(out, "raftd_http_request_duration_seconds", "histogram",
-           "Time from a request's head to the end of its answer.");
-    for (unsigned b = 0; b <= LATENCY_BUCKETS; b++) {
-        requests += value_of(&sum.latency[b]);
-        if (b < LATENCY_BUCKETS)
-            bytes_printf(out, "raftd_http_request_duration_seconds_bucket{le=\"%g\"} %" PRIu64 "\n",
-                         (double)bucket_us[b] / 1e6, requests);
-    }
-    bytes_printf(out, "raftd_http_request_duration_seconds_bucket{le=\"+Inf\"} %" PRIu64 "\n", requests);
-    bytes_printf(out, "raftd_http_request_duration_seconds_sum %.6f\n", (double)value_of(&sum.latency_us) / 1e6);
-    bytes_printf(out, "raftd_http_request_duration_seconds_count %" PRIu64 "\n", requests);
+    family(out, "raftd_http_request_duration_seconds", "histogram", "Time from a request's head to its answer's end.");
+    histogram(out, "raftd_http_request_duration_seconds", NULL, &all);
 }
 
 /* ---- the process ---- */

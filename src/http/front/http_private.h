@@ -17,15 +17,13 @@
 struct exchange;
 struct mg_context;
 
-#define SMALL_MAX       16384 /* bytes: a body up to this is sent with the head, in one write */
-#define GATHERED_MAX    65536 /* bytes of a body that are received before its handler runs */
-#define LATENCY_BUCKETS 12    /* upper bounds; one more bucket counts all longer requests */
+#define SMALL_MAX    16384 /* bytes: a body up to this is sent with the head, in one write */
+#define GATHERED_MAX 65536 /* bytes of a body that are received before its handler runs */
 
 /* Written by one thread, read by any thread that answers /metrics. */
 struct http_counts {
     _Atomic uint64_t requests[METHODS][6]; /* by method and first digit of the status */
-    _Atomic uint64_t latency[LATENCY_BUCKETS + 1];
-    _Atomic uint64_t latency_us; /* sum of all requests */
+    struct histogram durations[METHODS];
 };
 
 /* Timeouts. http_start takes http_limits_default; tests take shorter ones. */
@@ -97,9 +95,7 @@ struct worker {
 };
 struct worker *worker_new(struct http *h);
 
-/* Adds the counters of one thread to a sum. */
 void metrics_count(struct http_counts *c, enum http_method method, int status, uint64_t us);
-void metrics_add(struct http_counts *sum, const struct http_counts *one);
 
 /* http_start with other timeouts, for tests. */
 int http_start_limited(const struct http_options *o, const struct http_limits *limits, struct node *n,

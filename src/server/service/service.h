@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/histogram.h"
 #include "base/profile.h"
 #include "base/text.h"
 #include "wire/command.h"
@@ -301,7 +302,8 @@ bool service_knows_secret(struct node *n, struct view method, struct view target
 /* Events since the start. */
 struct counters {
     uint64_t elections, leader_changes, proposals, proposals_lost, reads, writes_to_disk, entries_written,
-        batches_applied, messages_sent, messages_received, peers_refused;
+        batches_applied, messages_sent, messages_received, peers_refused, bytes_sent, bytes_received, snapshots_sent;
+    struct histogram log_syncs;
 };
 
 struct service_status {

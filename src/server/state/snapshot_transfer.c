@@ -170,6 +170,7 @@ int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, co
         go_back(t);
     if (!t->known || a->offset != t->acked)
         t->ask_at = now + s->snapshot.answer_ms;
+    s->counters.snapshots_sent += a->offset == t->id.size && t->acked != a->offset;
     t->known = true;
     t->acked = a->offset;
     if (t->mark != 0 && t->acked >= t->mark) {

@@ -346,8 +346,9 @@ static void note_sent(struct shared *s, raft_time now, struct peer *p, const str
     if (j->err != 0 && j->err != ERR_REFUSED && p->connected)
         log_warn("peer lost: peer=%llu address=%s error=\"%s\"", to, p->address, err_text(j->err));
     note_link(s, now, p, j);
+    s->counters.messages_sent += j->err == 0;
     if (j->err == 0)
-        s->counters.messages_sent++;
+        s->counters.bytes_sent += j->frame.size + j->bytes;
     else
         raft_unreachable(s->raft, now, to);
 }

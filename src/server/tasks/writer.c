@@ -5,6 +5,7 @@
  * During a write, proposals and appended entries gather, and the next round takes them all (group
  * commit). One write is in flight at a time (raft.h, D4). */
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "base/mutants.h"
@@ -22,7 +23,7 @@ struct writer_job {
     struct entry *entries[TAIL_ENTRIES_MAX]; /* references, of write.first .. write.last */
     unsigned count;
     bool frees_space;
-    uint64_t log_bytes, log_entries;
+    uint64_t log_bytes, log_entries, took_us;
     bool wants_checkpoint;
     int err;
 };
@@ -77,9 +78,11 @@ static void writer_work(void *job)
         .frees_space = j->frees_space,
         .entries = j->entries,
     };
+    uint64_t began_us = clock_now_us(); /* for a metric alone */
 
     FAILPOINT("log-write-begins");
     j->err = log_store_write(j->c.log, &write);
+    j->took_us = clock_now_us() - began_us;
     FAILPOINT("log-write-done");
     /* A write deletes a limited number of compacted entries, and the core asks for more writes
      * until the rest is deleted. */
@@ -94,6 +97,7 @@ static void writer_done(struct shared *s, raft_time now, void *job)
     struct writer_job *j = job;
 
     s->counters.writes_to_disk++;
+    histogram_count(&s->counters.log_syncs, j->took_us);
     s->log.checkpoint_wanted = j->wants_checkpoint;
     if (BROKEN(IGNORE_NO_SPACE) && j->err == ERR_NO_SPACE)
         j->err = 0;
