@@ -1,4 +1,4 @@
-/* Small parsers of HTTP requests: keys, conditions, queries, media types, lengths, the depth of
+/* Small parsers of HTTP requests: keys, conditions, queries, media types, the depth of
  * JSON, UTF-8. */
 #include <jansson.h>
 #include <stdlib.h>
@@ -124,12 +124,10 @@ static void check_query(struct view query)
 
 static void check_headers(const char *text)
 {
-    uint64_t length, etag;
+    uint64_t etag;
 
     if (parse_tag(text, &etag) == 0)
         CHECK(parse_tag_list(text, etag) == TAG_MATCHES);
-    if (parse_content_length(text, &length) == 0)
-        CHECK(length <= JSON_NUMBER_MAX);
     if (parse_prefers(text, "application/json", "text/plain"))
         CHECK(strcasestr(text, "application/json") != NULL);
     if (parse_has_token(text, "keep-alive"))

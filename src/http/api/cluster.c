@@ -9,10 +9,9 @@
  *   index at which they were compared.
  * - POST /cluster/leader: the body is a name or id as text, {"name":..} or {"id":..}; empty: the
  *   leader chooses. 200 without a body; members other than the leader answer 307. */
-#include <jansson.h>
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/check.h"
 #include "http/api/json_body.h"
@@ -45,66 +44,36 @@ static json_t *member_object(const struct service_member *m)
     return object;
 }
 
-static json_t *members_array(const struct service_cluster *c)
+static json_t *cluster_object(struct exchange *x)
 {
-    json_t *array = json_array();
-
-    for (unsigned i = 0; i < c->count; i++)
-        json_array_append_new(array, member_object(&c->members[i]));
-    return array;
-}
-
-static const char *name_of(const struct service_cluster *c, uint64_t id)
-{
-    for (unsigned i = 0; i < c->count; i++)
-        if (c->members[i].id == id)
-            return c->members[i].name;
-    return NULL;
-}
-
-/* On the heap: sixteen members with their addresses would take a large part of a worker's stack. */
-static struct service_cluster *read_cluster(struct exchange *x)
-{
+    /* Sixteen members with their addresses would take a large part of a worker's stack. */
     struct service_cluster *c = xmalloc(sizeof *c);
+    json_t *members = json_array(), *object = NULL;
+    const char *leader = NULL;
 
     service_cluster(x->http->node, c);
-    return c;
+    for (const struct service_member *m = c->members; m < c->members + c->count; m++) {
+        json_array_append_new(members, member_object(m));
+        leader = m->id == c->leader ? m->name : leader;
+    }
+    object = json_pack("{s:I, s:I, s:s?, s:o?, s:I, s:I, s:i, s:o}", "cluster", (json_int_t)c->id, "term",
+                       (json_int_t)c->term, "leader", leader, "leader_id",
+                       c->leader != 0 ? json_integer((json_int_t)c->leader) : NULL, "commit", (json_int_t)c->commit,
+                       "config_index", (json_int_t)c->config_index, "format", (int)c->format, "members", members);
+    free(c);
+    return object;
 }
 
 void cluster_handle(struct exchange *x)
 {
-    struct service_cluster *c = read_cluster(x);
-    const char *leader = name_of(c, c->leader);
-    json_t *object = json_object();
-
-    json_body_add(object, "cluster", c->id);
-    json_body_add(object, "term", c->term);
-    json_object_set_new(object, "leader", leader != NULL ? json_string(leader) : json_null());
-    json_object_set_new(object, "leader_id", c->leader != 0 ? json_integer((json_int_t)c->leader) : json_null());
-    json_body_add(object, "commit", c->commit);
-    json_body_add(object, "config_index", c->config_index);
-    json_body_add(object, "format", c->format);
-    json_object_set_new(object, "members", members_array(c));
-    free(c);
-    exchange_send_json(x, 200, object, NULL);
+    exchange_send_json(x, 200, cluster_object(x), NULL);
 }
 
 void cluster_list_members(struct exchange *x)
 {
-    struct service_cluster *c = read_cluster(x);
-    json_t *object = json_pack("{s:o}", "members", members_array(c));
+    json_auto_t *cluster = cluster_object(x);
 
-    free(c);
-    exchange_send_json(x, 200, object, NULL);
-}
-
-static struct view trim(struct view v)
-{
-    while (v.size > 0 && strchr(" \t\r\n", v.data[v.size - 1]) != NULL && v.data[v.size - 1] != '\0')
-        v.size--;
-    while (v.size > 0 && strchr(" \t\r\n", v.data[0]) != NULL && v.data[0] != '\0')
-        v = view_of(v.data + 1, v.size - 1);
-    return v;
+    exchange_send_json(x, 200, json_pack("{s:O}", "members", json_object_get(cluster, "members")), NULL);
 }
 
 /* {"name":..} or {"id":..}. */
@@ -118,23 +87,23 @@ static bool take_target_object(struct exchange *x, char name[SERVICE_NAME_MAX])
 
 static bool take_target(struct exchange *x, char name[SERVICE_NAME_MAX])
 {
-    struct view body;
+    struct view body = x->body;
 
-    if (!exchange_body(x, JSON_BODY_MAX, NULL))
-        return false;
-    body = trim(x->body);
+    while (body.size > 0 && isspace(body.data[body.size - 1]))
+        body.size--;
+    while (body.size > 0 && isspace(body.data[0]))
+        body = view_of(body.data + 1, body.size - 1);
     if (body.size > 0 && body.data[0] == '{')
         return take_target_object(x, name);
     return text_copy(name, SERVICE_NAME_MAX, body) == 0 ||
-           exchange_error(x, 400, "bad_request", "bad request: a member's name has at most %d bytes",
-                          SERVICE_NAME_MAX - 1);
+           exchange_invalid(x, "a member's name has at most %d bytes", SERVICE_NAME_MAX - 1);
 }
 
 void cluster_leader_handle(struct exchange *x)
 {
     char name[SERVICE_NAME_MAX] = "";
 
-    if (!take_target(x, name))
+    if (!exchange_body(x, JSON_BODY_MAX, NULL) || !take_target(x, name))
         return;
     service_transfer(x->http->node, name, SERVICE_DEADLINE_MS, x->worker->result);
     exchange_finish(x, REQUEST_MEMBER, 200);

@@ -8,7 +8,6 @@
  *   ready.
  * - /livez is 200 `alive`. /readyz is 200 `ready`, or 503 with the reason. */
 #include <inttypes.h>
-#include <jansson.h>
 #include <stdio.h>
 
 #include "http/api/json_body.h"

@@ -10,11 +10,9 @@
  * - GET with wait= and If-None-Match: "N" is answered when the key has another tag than N ("0":
  *   there is no key), else with 304 or 404 when the time is over. */
 #include "base/text.h"
-#include "http/front/http_parse.h"
 #include "http/front/routes.h"
 #include "wire/key.h"
 
-#define OPTION_VALUE "-max-value-size"
 #define IGNORED_BODY 65536
 #define WAIT_MAX_MS  600000
 #define TRIES        16 /* of a write with a list of tags, if other clients change the key */
@@ -30,40 +28,22 @@ bool kv_may_wait(struct exchange *x)
     return take_key(x, (uint8_t[SERVICE_KEY_MAX]){0}, &(struct view){0});
 }
 
-/* Whether the condition of a GET or HEAD has ended it, with 304, 412 or 400. */
-static bool answer_condition(struct exchange *x, const struct service_result *result)
-{
-    const char *match = x->headers[HEADER_IF_MATCH], *none_match = x->headers[HEADER_IF_NONE_MATCH];
-    enum tag_match m = match != NULL ? parse_tag_list(match, result->etag) : TAG_MATCHES;
-    enum tag_match n = none_match != NULL ? parse_tag_list(none_match, result->etag) : TAG_OTHER;
-
-    if (m == TAG_MALFORMED || n == TAG_MALFORMED) {
-        exchange_error(x, 400, "bad_request", "bad request: If-Match and If-None-Match take * or tags in quotes");
-        return true;
-    }
-    if (m == TAG_OTHER) {
-        x->worker->result->code = SERVICE_CONDITION_FAILED;
-        exchange_refuse(x, REQUEST_READ);
-        return true;
-    }
-    if (n == TAG_MATCHES) {
-        exchange_send(x, &(struct reply){.status = 304, .etag = result->etag}, &result->stamp);
-        return true;
-    }
-    return false;
-}
-
 static void answer_read(struct exchange *x)
 {
     struct service_result *result = x->worker->result;
-    struct reply r = {.status = 200, .type = "application/octet-stream", .etag = result->etag};
+    const char *match = x->headers[HEADER_IF_MATCH], *none_match = x->headers[HEADER_IF_NONE_MATCH];
+    enum tag_match m = match != NULL ? parse_tag_list(match, result->etag) : TAG_MATCHES;
+    enum tag_match n = none_match != NULL ? parse_tag_list(none_match, result->etag) : TAG_OTHER;
+    struct reply r = {200, "application/octet-stream", result->etag, .body = bytes_view(&x->worker->value)};
 
-    if ((x->headers[HEADER_IF_MATCH] != NULL || x->headers[HEADER_IF_NONE_MATCH] != NULL) &&
-        answer_condition(x, result)) {
+    if (result->code == SERVICE_OK && m == TAG_OTHER && n != TAG_MALFORMED)
+        result->code = SERVICE_CONDITION_FAILED;
+    if ((x->waits && !kv_may_wait(x)) || !exchange_succeeded(x, REQUEST_READ))
         return;
-    }
-    r.body = bytes_view(&x->worker->value);
-    exchange_send(x, &r, &result->stamp);
+    if (m == TAG_MALFORMED || n == TAG_MALFORMED)
+        exchange_invalid(x, "If-Match and If-None-Match take * or tags in quotes");
+    else
+        exchange_send(x, n == TAG_MATCHES ? &(struct reply){.status = 304, .etag = r.etag} : &r, &result->stamp);
 }
 
 static void answer_write(struct exchange *x)
@@ -87,44 +67,23 @@ static void answer_write(struct exchange *x)
     exchange_send(x, &r, &result->stamp);
 }
 
-static void answer(struct exchange *x)
-{
-    bool reads = x->method == METHOD_GET || x->method == METHOD_HEAD;
-
-    if ((x->waits && !kv_may_wait(x)) || !exchange_succeeded(x, reads ? REQUEST_READ : REQUEST_WRITE))
-        return;
-    if (reads)
-        answer_read(x);
-    else
-        answer_write(x);
-}
-
-static void get_changed(struct exchange *x, struct view key, struct view time)
-{
-    const char *tag = x->headers[HEADER_IF_NONE_MATCH];
-    uint64_t etag, ms;
-
-    if (tag == NULL || parse_tag(tag, &etag) != 0 || parse_time(time, WAIT_MAX_MS, &ms) != 0)
-        exchange_error(x, 400, "bad_request",
-                       "bad request: wait takes a time up to 10m, and If-None-Match: \"N\" (\"0\": no such key)");
-    else
-        exchange_wait(x, key, etag, (unsigned)ms, answer);
-}
-
 static void get(struct exchange *x, struct view key)
 {
+    const char *tag = x->headers[HEADER_IF_NONE_MATCH];
     enum service_consistency consistency;
     struct view time;
-    bool watch;
+    uint64_t etag = 0, ms = 0;
+    bool watch, waits = text_query(x->query, "wait", &time);
 
     /* Other systems stream changes then, and one value could pass for that. */
     if (parse_flag(x->query, "watch", &watch) != 0 || watch)
-        exchange_error(x, 400, "bad_request",
-                       "bad request: a read of one key takes no watch: GET /db/?prefix=KEY&watch streams changes");
-    else if (text_query(x->query, "wait", &time))
-        get_changed(x, key, time);
+        exchange_invalid(x, "a read of one key takes no watch: GET /db/?prefix=KEY&watch streams changes");
+    else if (waits && (tag == NULL || parse_tag(tag, &etag) != 0 || parse_time(time, WAIT_MAX_MS, &ms) != 0))
+        exchange_invalid(x, "wait takes a time up to 10m, and If-None-Match: \"N\" (\"0\": no such key)");
+    else if (waits)
+        exchange_wait(x, key, etag, (unsigned)ms, answer_read);
     else if (exchange_consistency(x, &consistency))
-        exchange_get(x, key, consistency, answer);
+        exchange_get(x, key, consistency, answer_read);
 }
 
 static void answer_or_repeat(struct exchange *x);
@@ -139,11 +98,9 @@ static void write_if(struct exchange *x, struct view key, enum command_condition
         w.value = x->body;
     if (text_query(x->query, "ttl", &ttl) &&
         (parse_time(ttl, RECORD_TTL_MAX_MS, &w.ttl_ms) != 0 || w.ttl_ms < RECORD_TTL_MIN_MS))
-        exchange_error(
-            x, 400, "bad_request",
-            "bad request: ttl takes a time of 1 s to 9000000000 s: digits and ms, s, m or h, such as ttl=30s");
+        exchange_invalid(x, "ttl takes a time of 1 s to 9000000000 s: digits and ms, s, m or h, such as ttl=30s");
     else if (w.op == SERVICE_RENEW && x->body.size > 0)
-        exchange_error(x, 400, "bad_request", "bad request: PATCH renews a key and takes no body: PUT writes a value");
+        exchange_invalid(x, "PATCH renews a key and takes no body: PUT writes a value");
     else
         exchange_write(x, &w, answer_or_repeat);
 }
@@ -157,10 +114,11 @@ static void answer_or_repeat(struct exchange *x)
 
     if (result->code != SERVICE_CONDITION_FAILED ||
         !parse_condition_holds(x->headers[HEADER_IF_MATCH], x->headers[HEADER_IF_NONE_MATCH], result->etag)) {
-        answer(x);
+        if (exchange_succeeded(x, REQUEST_WRITE))
+            answer_write(x);
     } else if (++x->tries == TRIES) {
         result->code = SERVICE_BUSY;
-        answer(x);
+        exchange_refuse(x, REQUEST_WRITE);
     } else {
         (void)key_decode(x->rest, buffer, &key);
         write_if(x, key, result->etag != 0 ? COMMAND_IF_INDEX : COMMAND_IF_ABSENT, result->etag);
@@ -172,21 +130,16 @@ void kv_handle(struct exchange *x)
     bool sets = x->method != METHOD_DELETE;
     uint8_t buffer[SERVICE_KEY_MAX];
     enum command_condition condition;
-    uint64_t expected;
+    uint64_t tag;
     struct view key;
 
     if (!take_key(x, buffer, &key))
         return;
-    if (x->method == METHOD_GET || x->method == METHOD_HEAD) {
+    if (x->method == METHOD_GET || x->method == METHOD_HEAD)
         get(x, key);
-        return;
-    }
-    if (parse_write_condition(x->headers[HEADER_IF_MATCH], x->headers[HEADER_IF_NONE_MATCH], &condition, &expected) !=
-        0) {
-        exchange_error(x, 400, "bad_request",
-                       "bad request: a write takes one of If-Match or If-None-Match, with * or tags \"N\"");
-        return;
-    }
-    if (exchange_body(x, sets ? x->http->max_value_size : IGNORED_BODY, sets ? OPTION_VALUE : NULL))
-        write_if(x, key, condition, expected);
+    else if (parse_write_condition(x->headers[HEADER_IF_MATCH], x->headers[HEADER_IF_NONE_MATCH], &condition, &tag) !=
+             0)
+        exchange_invalid(x, "a write takes one of If-Match or If-None-Match, with * or tags \"N\"");
+    else if (exchange_body(x, sets ? x->http->max_value_size : IGNORED_BODY, sets ? "-max-value-size" : NULL))
+        write_if(x, key, condition, tag);
 }

@@ -8,7 +8,6 @@
  * - A listing up to 64 KiB has a Content-Length, a longer one is chunked. If it cannot be completed
  *   (after 30 s, or because the server stops), the connection ends without the last chunk. */
 #include <inttypes.h>
-#include <string.h>
 
 #include "http/front/routes.h"
 #include "wire/key.h"
@@ -17,111 +16,51 @@
 #define STREAM_PIECE 65536 /* bytes sent at a time */
 
 enum form { FORM_TEXT, FORM_JSON, FORM_PAIRS };
+static const char *const form_types[] = {"text/plain; charset=utf-8", "application/json", "application/x-ndjson"};
 
-struct listing {
-    struct exchange *x;
-    enum form form;
-    struct service_scan *scan;
-    struct bytes *out; /* not sent yet */
-    bool streaming;    /* the head has been sent */
-    bool watches;      /* changes follow */
-    bool cut;          /* the limit ended the listing; `last` is the key to continue after */
-    uint64_t limit, count;
-    uint8_t last[SERVICE_KEY_MAX];
-    size_t last_size;
-};
-
-static const char *const form_types[] = {
-    [FORM_TEXT] = "text/plain; charset=utf-8",
-    [FORM_JSON] = "application/json",
-    [FORM_PAIRS] = "application/x-ndjson",
-};
-
-static void append_item(struct listing *l, const struct record *r)
-{
-    struct bytes *out = l->out;
-
-    if (l->form == FORM_TEXT) {
-        key_encode(out, r->key);
-        bytes_append_char(out, '\n');
-        return;
-    }
-    if (l->form == FORM_PAIRS) {
-        pairs_append(out, r);
-        return;
-    }
-    if (l->count > 0)
-        bytes_append_char(out, ',');
-    pairs_append_head(out, r);
-    bytes_append_char(out, '}');
-}
-
-/* Sends the buffer if it is large enough. False: the connection has ended, or the request is
+/* Sends worker->text if it is large enough. False: the connection has ended, or the request is
  * HEAD. */
-static bool flush_if_large(struct listing *l)
+static bool flush_if_large(struct exchange *x, enum form form)
 {
-    if (l->out->size < STREAM_PIECE)
+    if (x->worker->text.size < STREAM_PIECE)
         return true;
-    if (!l->streaming)
-        exchange_stream_begin(l->x, &(struct stream){.type = form_types[l->form]}, &l->x->worker->result->stamp);
-    l->streaming = true;
-    return exchange_stream_write(l->x, l->out) && l->x->method != METHOD_HEAD;
+    if (x->status == 0)
+        exchange_stream_begin(x, &(struct stream){.type = form_types[form]}, &x->worker->result->stamp);
+    return exchange_stream_write(x, &x->worker->text) && x->method != METHOD_HEAD;
 }
 
-static void append_items(struct listing *l)
+/* Closes the scan, and leaves what is not sent yet in worker->text. False: it is incomplete. */
+static bool append_items(struct exchange *x, struct service_scan *scan, enum form form, uint64_t limit)
 {
+    struct bytes *out = &x->worker->text, *last = &x->worker->extra;
+    bool cut = false, complete = false;
+    uint64_t count = 0;
     struct record r;
 
-    if (l->form == FORM_JSON)
-        bytes_append_text(l->out, "{\"items\":[");
-    while (service_scan_next(l->scan, &r)) {
-        if (l->count == l->limit) {
-            l->cut = true;
-            break;
+    bytes_reset(out);
+    bytes_reset(last);
+    bytes_append_text(out, form == FORM_JSON ? "{\"items\":[" : "");
+    while (count < limit && flush_if_large(x, form) && service_scan_next(scan, &r)) {
+        if (form == FORM_PAIRS) {
+            pairs_append(out, &r);
+        } else if (form == FORM_TEXT) {
+            key_encode(out, r.key);
+            bytes_append_char(out, '\n');
+        } else {
+            bytes_append_text(out, count > 0 ? "," : "");
+            pairs_append_head(out, &r);
+            bytes_append_char(out, '}');
         }
-        append_item(l, &r);
-        l->count++;
-        if (l->count == l->limit) {
-            memcpy(l->last, r.key.data, r.key.size);
-            l->last_size = r.key.size;
-        }
-        if (!flush_if_large(l))
-            break;
+        if (++count == limit)
+            key_encode(last, r.key);
     }
-    if (l->form != FORM_JSON)
-        return;
-    bytes_append_char(l->out, ']');
-    if (l->cut) {
-        bytes_append_text(l->out, ",\"next\":\"");
-        key_encode(l->out, view_of(l->last, l->last_size));
-        bytes_append_char(l->out, '"');
-    }
-    bytes_append_text(l->out, "}\n");
-}
-
-static void send_listing(struct listing *l)
-{
-    struct exchange *x = l->x;
-    const struct service_stamp *stamp = &x->worker->result->stamp;
-    bool complete = false;
-
-    append_items(l);
-    service_scan_close(l->scan, &complete);
-    complete = complete || l->cut || x->method == METHOD_HEAD;
-    if (l->watches) {
-        bytes_printf(l->out, "{\"revision\":%" PRIu64 "}\n", stamp->index);
-        x->since = stamp->index;
-        x->watches = complete && exchange_stream_write(x, l->out) && x->method != METHOD_HEAD;
-    } else if (l->streaming) {
-        complete = exchange_stream_write(x, l->out) && complete;
-        exchange_stream_end(x, complete);
-    } else if (complete) {
-        struct reply r = {.status = 200, .type = form_types[l->form], .body = bytes_view(l->out)};
-
-        exchange_send(x, &r, stamp);
-    } else {
-        exchange_error(x, 503, "interrupted", "the listing took too long: read it in parts with limit= and after=");
-    }
+    cut = count == limit && flush_if_large(x, form) && service_scan_next(scan, &r);
+    if (form == FORM_JSON && cut)
+        bytes_printf(out, "],\"next\":\"%.*s\"}\n", (int)last->size, (const char *)last->data);
+    else if (form == FORM_JSON)
+        bytes_append_text(out, "]}\n");
+    service_scan_close(scan, &complete);
+    return complete || cut || x->method == METHOD_HEAD;
 }
 
 static enum form form_of(const struct exchange *x)
@@ -143,34 +82,48 @@ static void begin_watch(struct exchange *x)
     exchange_stream_begin(x, &head, &x->worker->result->stamp);
 }
 
-/* In a worker, which may wait for the client. */
-static void list(struct exchange *x, struct listing *l, enum service_consistency consistency)
+/* In a worker, which may wait for the client. NULL: answered, or left to a worker. */
+static struct service_scan *open_scan(struct exchange *x, enum service_consistency consistency)
 {
     uint8_t prefix_buffer[SERVICE_KEY_MAX], after_buffer[SERVICE_KEY_MAX];
+    struct service_scan *scan = NULL;
     struct view prefix, after;
 
     x->to_worker = x->connection == NULL;
     if (x->to_worker || !exchange_key(x, "prefix", prefix_buffer, &prefix) ||
         !exchange_key(x, "after", after_buffer, &after) || !exchange_may(x, RIGHT_READ, prefix))
-        return;
-    service_scan_open(x->http->node, prefix, after, consistency, SERVICE_DEADLINE_MS, &l->scan, x->worker->result);
-    if (!exchange_succeeded(x, REQUEST_READ))
-        return;
-    if (l->watches)
-        begin_watch(x);
-    l->x = x;
-    l->streaming = l->watches;
-    l->out = &x->worker->text;
-    bytes_reset(l->out);
-    send_listing(l);
+        return NULL;
+    service_scan_open(x->http->node, prefix, after, consistency, SERVICE_DEADLINE_MS, &scan, x->worker->result);
+    return exchange_succeeded(x, REQUEST_READ) ? scan : NULL;
+}
+
+static void list(struct exchange *x, struct service_scan *scan, enum form form, uint64_t limit)
+{
+    bool complete = append_items(x, scan, form, limit);
+    struct reply r = {.status = 200, .type = form_types[form], .body = bytes_view(&x->worker->text)};
+
+    if (x->status != 0)
+        exchange_stream_end(x, exchange_stream_write(x, &x->worker->text) && complete);
+    else if (complete)
+        exchange_send(x, &r, &x->worker->result->stamp);
+    else
+        exchange_error(x, 503, "interrupted", "the listing took too long: read it in parts with limit= and after=");
 }
 
 /* The event loop has made the read, so thousands of watches without a quorum hold no worker. */
 static void watch_all(struct exchange *x)
 {
+    struct service_scan *scan = exchange_succeeded(x, REQUEST_READ) ? open_scan(x, SERVICE_STALE) : NULL;
+
     x->confirmed = true;
-    if (exchange_succeeded(x, REQUEST_READ))
-        list(x, &(struct listing){.form = FORM_PAIRS, .limit = UINT64_MAX, .watches = true}, SERVICE_STALE);
+    if (scan == NULL)
+        return;
+    begin_watch(x);
+    if (!append_items(x, scan, FORM_PAIRS, UINT64_MAX))
+        return;
+    x->since = x->worker->result->stamp.index;
+    bytes_printf(&x->worker->text, "{\"revision\":%" PRIu64 "}\n", x->since);
+    x->watches = exchange_stream_write(x, &x->worker->text) && x->method != METHOD_HEAD;
 }
 
 static void watch_since(struct exchange *x)
@@ -201,10 +154,10 @@ static void watch(struct exchange *x, enum service_consistency consistency)
     bool resumes = text_query(x->query, "since", &since);
 
     if (text_query(x->query, "after", &other) || text_query(x->query, "limit", &other))
-        exchange_error(x, 400, "bad_request", "bad request: a watch takes prefix, since and stale, not after or limit");
+        exchange_invalid(x, "a watch takes prefix, since and stale, not after or limit");
     else if (resumes && !view_equal(since, view_of_text("0")) &&
              parse_number(x->query, "since", INT64_MAX, &x->since) != 0)
-        exchange_error(x, 400, "bad_request", "bad request: since takes a revision, in digits without quotes");
+        exchange_invalid(x, "since takes a revision, in digits without quotes");
     else if (exchange_key(x, "prefix", buffer, &other) && exchange_may(x, RIGHT_READ, other))
         exchange_get(x, view_of_text(""), x->confirmed ? SERVICE_STALE : consistency,
                      resumes ? watch_since : watch_all);
@@ -212,7 +165,8 @@ static void watch(struct exchange *x, enum service_consistency consistency)
 
 void kv_list(struct exchange *x)
 {
-    struct listing l = {.form = form_of(x), .limit = UINT64_MAX};
+    struct service_scan *scan = NULL;
+    uint64_t limit = UINT64_MAX;
     enum service_consistency consistency;
     struct view since;
     bool watches;
@@ -226,9 +180,9 @@ void kv_list(struct exchange *x)
     else if (watches)
         watch(x, consistency);
     else if (text_query(x->query, "since", &since))
-        exchange_error(x, 400, "bad_request", "bad request: since is for a stream of changes: add &watch");
-    else if (parse_number(x->query, "limit", JSON_NUMBER_MAX, &l.limit) != 0)
-        exchange_error(x, 400, "bad_request", "bad request: limit takes a number from 1");
-    else
-        list(x, &l, consistency);
+        exchange_invalid(x, "since is for a stream of changes: add &watch");
+    else if (parse_number(x->query, "limit", JSON_NUMBER_MAX, &limit) != 0)
+        exchange_invalid(x, "limit takes a number from 1");
+    else if ((scan = open_scan(x, consistency)) != NULL)
+        list(x, scan, form_of(x), limit);
 }

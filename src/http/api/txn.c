@@ -1,9 +1,7 @@
 /* POST /txn and DELETE /db/: changes of many keys at one revision, as one entry (wire/txn.h). */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/check.h"
 #include "http/front/routes.h"
 #include "wire/pairs.h"
 #include "wire/txn.h"
@@ -13,19 +11,15 @@
 
 struct transaction {
     struct bytes checks, changes; /* steps */
+    struct bytes keys;            /* of all lines, one behind the other ... */
+    size_t at[LINES_MAX + 1];     /* ... and where each begins */
     unsigned count;
-    struct {
-        size_t size;
-        uint8_t data[SERVICE_KEY_MAX];
-    } keys[LINES_MAX];
 };
 
 static bool check_headers(struct exchange *x)
 {
     return (x->headers[HEADER_IF_MATCH] == NULL && x->headers[HEADER_IF_NONE_MATCH] == NULL) ||
-           exchange_error(
-               x, 400, "bad_request",
-               "bad request: If-Match and If-None-Match are for one key: a line of POST /txn takes \"etag\":N");
+           exchange_invalid(x, "If-Match and If-None-Match are for one key: a line of POST /txn takes \"etag\":N");
 }
 
 static bool take_line(struct exchange *x, struct transaction *t, const struct pairs_item *item)
@@ -35,22 +29,19 @@ static bool take_line(struct exchange *x, struct transaction *t, const struct pa
     if (!exchange_may(x, item->sets || item->deletes ? RIGHT_WRITE : RIGHT_READ, r->key))
         return false;
     if (t->count == LINES_MAX)
-        return exchange_error(
-            x, 400, "bad_request",
-            "bad request: a transaction has at most %d lines: POST /db/ writes more, but not at one revision",
-            LINES_MAX);
+        return exchange_invalid(x, "a transaction has at most %d lines: POST /db/ writes more, but not at one revision",
+                                LINES_MAX);
     if (r->value.size > x->http->max_value_size)
         return exchange_error(x, 413, "too_large",
                               "line %" PRIu64 ": the value is longer than %" PRIu64
                               " bytes, the limit set by -max-value-size",
                               item->line, x->http->max_value_size);
     for (unsigned i = 0; i < t->count; i++)
-        if (view_equal(r->key, view_of(t->keys[i].data, t->keys[i].size)))
-            return exchange_error(
-                x, 400, "bad_request",
-                "bad request: line %" PRIu64 ": its key comes twice: one line takes condition and change", item->line);
-    memcpy(t->keys[t->count].data, r->key.data, r->key.size);
-    t->keys[t->count++].size = r->key.size;
+        if (view_equal(r->key, view_of(t->keys.data + t->at[i], t->at[i + 1] - t->at[i])))
+            return exchange_invalid(x, "line %" PRIu64 ": its key comes twice: one line takes condition and change",
+                                    item->line);
+    bytes_append(&t->keys, r->key.data, r->key.size);
+    t->at[++t->count] = t->keys.size;
     if (item->checks)
         txn_append(&t->checks,
                    &(struct txn_step){.kind = TXN_COMPARE, .key = r->key, .number = r->index, .skip = TXN_STEPS_MAX});
@@ -73,8 +64,7 @@ static bool take_lines(struct exchange *x, struct transaction *t)
     if (lines->err != 0)
         exchange_refuse_unknown(x, lines->fault.text);
     else if (x->status == 0 && t->count == 0)
-        exchange_error(x, 400, "bad_request",
-                       "bad request: the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
+        exchange_invalid(x, "the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
     reader_free(lines);
     bytes_append(&t->checks, t->changes.data, t->changes.size);
     return x->status == 0;
@@ -130,21 +120,17 @@ static void answer(struct exchange *x)
 
 void txn_handle(struct exchange *x)
 {
-    struct transaction *t = NULL;
+    struct transaction t = {.checks.limit = SIZE_MAX / 2, .changes.limit = SIZE_MAX / 2, .keys.limit = SIZE_MAX / 2};
 
     if (!check_headers(x) || !exchange_body(x, BODY_MAX, NULL))
         return;
-    t = xmalloc(sizeof *t);
-    t->count = 0;
-    bytes_init(&t->checks, SIZE_MAX / 2);
-    bytes_init(&t->changes, SIZE_MAX / 2);
-    if (take_lines(x, t) && (x->failed[0] | x->failed[1]) == 0)
-        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .value = bytes_view(&t->checks)}, answer);
+    if (take_lines(x, &t) && (x->failed[0] | x->failed[1]) == 0)
+        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .value = bytes_view(&t.checks)}, answer);
     if (x->connection != NULL && x->status == 0)
-        answer_failed(x, bytes_view(&t->checks));
-    bytes_clear(&t->checks);
-    bytes_clear(&t->changes);
-    free(t);
+        answer_failed(x, bytes_view(&t.checks));
+    bytes_clear(&t.checks);
+    bytes_clear(&t.changes);
+    bytes_clear(&t.keys);
 }
 
 static void count_keys(struct exchange *x, struct view prefix)
@@ -179,10 +165,9 @@ void txn_delete_prefix(struct exchange *x)
     bytes_reset(steps);
     txn_append(steps, &step);
     if (step.key.size == 0 && !all)
-        exchange_error(x, 400, "bad_request",
-                       "bad request: name a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");
+        exchange_invalid(x, "name a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");
     else if (x->content_length > 0 || x->chunked) /* curl -d dry-run */
-        exchange_error(x, 400, "bad_request", "bad request: DELETE /db/ takes no body: parameters follow the ?");
+        exchange_invalid(x, "DELETE /db/ takes no body: parameters follow the ?");
     else if (dry_run)
         count_keys(x, step.key);
     else

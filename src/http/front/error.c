@@ -18,28 +18,23 @@
     "raftd: no leader, and only a majority of the voters can change the members: start those that are down; if a "     \
     "majority is gone for good, see A LOST MAJORITY in raftd-operations(7)"
 #define NOT_LEADER_TEXT "raft.Server: Not current leader" /* of goraft: scripts search for it */
+#define TOKEN_HINT      " (curl needs --location-trusted to send the token there)"
 
 /* `fields`: further fields of the JSON object, each with a comma before it. */
 static void send_error(struct exchange *x, int status, const char *code, const char *extra, const char *text,
                        const char *fields, const struct service_stamp *stamp)
 {
     struct bytes *body = &x->worker->text;
-    struct reply r = {.status = status, .extra = view_of_text(extra)};
+    struct reply r = {.status = status, .type = "text/plain; charset=utf-8", .extra = view_of_text(extra)};
 
     bytes_reset(body);
     if (x->wants_json) {
         r.type = "application/json";
-        bytes_append_text(body, "{\"error\":\"");
-        bytes_append_text(body, code);
-        bytes_append_text(body, "\",\"message\":\"");
+        bytes_printf(body, "{\"error\":\"%s\",\"message\":\"", code);
         text_json_escape(body, view_of_text(text));
-        bytes_append_char(body, '"');
-        bytes_append_text(body, fields);
-        bytes_append_text(body, "}\n");
+        bytes_printf(body, "\"%s}\n", fields);
     } else {
-        r.type = "text/plain; charset=utf-8";
-        bytes_append_text(body, text);
-        bytes_append_char(body, '\n');
+        bytes_printf(body, "%s\n", text);
     }
     r.body = bytes_view(body);
     exchange_send(x, &r, stamp);
@@ -84,27 +79,12 @@ static const char *location(struct exchange *x, bool tls, const char *address)
     struct bytes *extra = &x->worker->extra;
 
     bytes_reset(extra);
-    bytes_append_text(extra, tls ? "Location: https://" : "Location: http://");
-    bytes_append_text(extra, address);
-    bytes_append(extra, x->path.data, x->path.size);
-    if (x->query.data != NULL) {
-        bytes_append_char(extra, '?');
-        bytes_append(extra, x->query.data, x->query.size);
-    }
+    bytes_printf(extra, "Location: http%s://%s%.*s", tls ? "s" : "", address, (int)x->path.size,
+                 (const char *)x->path.data);
+    if (x->query.data != NULL)
+        bytes_printf(extra, "?%s", (const char *)x->query.data);
     bytes_append(extra, "\r\n", 3);
     return (const char *)extra->data;
-}
-
-static void redirect(struct exchange *x)
-{
-    const struct service_stamp *stamp = &x->worker->result->stamp;
-    const char *address = leader_address(x);
-    bool tls = stamp->leader_tls && address == stamp->leader_client;
-
-    exchange_error_with(x, 307, "not_leader", location(x, tls, address),
-                        users_in_use() ? NOT_LEADER_TEXT " (curl needs --location-trusted to send the token there)"
-                                       : NOT_LEADER_TEXT,
-                        stamp);
 }
 
 void exchange_refuse_plain(struct exchange *x)
@@ -148,22 +128,6 @@ static const struct {
     [SERVICE_OLD_FORMAT] = {503, "old_format", RETRY, NULL, NULL},
     [SERVICE_FAILED] = {500, "failed", "", NULL, NULL},
 };
-
-/* The leader has another profile, without the paths for members at its client port. Only its -admin
- * port has them, so a retry here would not help. */
-static void refuse_other_profile(struct exchange *x)
-{
-    const struct service_stamp *stamp = &x->worker->result->stamp;
-    struct address peer;
-    char text[480];
-
-    if (address_parse(stamp->leader_peer, &peer) != 0)
-        snprintf(peer.host, sizeof peer.host, "its machine");
-    snprintf(text, sizeof text,
-             "raftd: member %s leads, and speaks %s to clients: ask for this at its -admin port (on %.255s)",
-             stamp->leader, profile_name(stamp->leader_profile), peer.host);
-    exchange_error_with(x, 503, "not_leader", "", text, stamp);
-}
 
 /* Explains a missing quorum: how many voters are reachable, and for how long the others have not
  * answered. Appends a header line to `extra`, in worker->extra, and puts fields of the JSON object
@@ -223,61 +187,51 @@ static void explain_format(struct exchange *x)
     free(c);
 }
 
-static bool lacks_quorum(enum service_code code)
-{
-    return code == SERVICE_NO_LEADER || code == SERVICE_LOST || code == SERVICE_UNKNOWN || code == SERVICE_NO_QUORUM;
-}
-
-static const char *refusal_text(const struct exchange *x, enum service_code code, enum request_kind what)
-{
-    if (code == SERVICE_NO_LEADER && what == REQUEST_MEMBER && x->listener->profile == PROFILE_RAFTD)
-        return NO_CHANGE_TEXT;
-    return what == REQUEST_READ ? refusals[code].read : refusals[code].write;
-}
-
 void exchange_refuse(struct exchange *x, enum request_kind what)
 {
     const struct service_result *result = x->worker->result;
-    enum service_code code = result->code;
-    const char *text = refusal_text(x, code, what);
-    const char *extra = refusals[code].extra, *fields = "";
+    const struct service_stamp *stamp = &result->stamp;
+    const enum service_code code = result->code;
+    const bool ours = x->listener->profile == PROFILE_RAFTD, of_members = what == REQUEST_MEMBER;
+    const char *text = what == REQUEST_READ ? refusals[code].read : refusals[code].write;
+    const char *name = refusals[code].code, *extra = refusals[code].extra, *fields = "", *leader = leader_address(x);
     char line[sizeof result->text + 48], etag[40];
+    struct address peer;
 
-    if (code == SERVICE_OLD_FORMAT)
+    x->close = x->close || code == SERVICE_STOPPING;
+    if (code == SERVICE_NOT_LEADER && *leader != '\0') {
+        extra = location(x, stamp->leader_tls && leader == stamp->leader_client, leader);
+        send_error(x, 307, name, extra, users_in_use() ? NOT_LEADER_TEXT TOKEN_HINT : text, "", stamp);
+        return;
+    }
+    if (code == SERVICE_OLD_FORMAT) {
         explain_format(x);
-    if (code == SERVICE_STOPPING)
-        x->close = true;
-    if (code == SERVICE_NOT_LEADER && leader_address(x)[0] != '\0') {
-        redirect(x);
+    } else if (code == SERVICE_NOT_LEADER && of_members && ours && stamp->leader_profile != PROFILE_RAFTD) {
+        snprintf(line, sizeof line,
+                 "raftd: member %s leads, and speaks %s to clients: ask for this at its -admin port (on %s)",
+                 stamp->leader, profile_name(stamp->leader_profile),
+                 address_parse(stamp->leader_peer, &peer) == 0 ? peer.host : "its machine");
+        send_error(x, 503, name, "", line, "", stamp); /* a retry here would not help */
         return;
-    }
-    if (code == SERVICE_NOT_LEADER && what == REQUEST_MEMBER && x->listener->profile == PROFILE_RAFTD &&
-        result->stamp.leader_profile != PROFILE_RAFTD) {
-        refuse_other_profile(x);
-        return;
-    }
-    if (code == SERVICE_NOT_FOUND && what == REQUEST_MEMBER) {
-        exchange_error_with(x, 404, "no_such_member", "", "raftd: no such member", &result->stamp);
-        return;
-    }
-    if (code == SERVICE_CONDITION_FAILED && result->etag != 0) {
+    } else if (code == SERVICE_NOT_FOUND && of_members) {
+        name = "no_such_member";
+        text = "raftd: no such member";
+    } else if (code == SERVICE_CONDITION_FAILED && result->etag != 0) {
         snprintf(etag, sizeof etag, "ETag: \"%" PRIu64 "\"\r\n", result->etag);
         extra = etag;
-    }
-    if (x->bulk) {
-        snprintf(line, sizeof line, "raftd: from line %" PRIu64 " on: %s", x->written + 1,
-                 text != NULL ? text + strlen("raftd: ") : result->text);
-        text = line;
-    } else if (text == NULL) {
-        snprintf(line, sizeof line, "raftd: %s", result->text);
-        text = line;
-    }
-    if (x->listener->profile == PROFILE_RAFTD && lacks_quorum(code)) {
+    } else if (ours && (code == SERVICE_NO_LEADER || code == SERVICE_LOST || code == SERVICE_UNKNOWN ||
+                        code == SERVICE_NO_QUORUM)) {
         explain_quorum(x, extra);
         extra = (const char *)x->worker->extra.data;
         fields = (const char *)x->worker->value.data;
+        text = code == SERVICE_NO_LEADER && of_members ? NO_CHANGE_TEXT : text;
     }
-    send_error(x, refusals[code].status, refusals[code].code, extra, text, fields, &result->stamp);
+    if (x->bulk)
+        snprintf(line, sizeof line, "raftd: from line %" PRIu64 " on: %s", x->written + 1,
+                 text != NULL ? text + strlen("raftd: ") : result->text);
+    else if (text == NULL)
+        snprintf(line, sizeof line, "raftd: %s", result->text);
+    send_error(x, refusals[code].status, name, extra, x->bulk || text == NULL ? line : text, fields, stamp);
 }
 
 bool exchange_succeeded(struct exchange *x, enum request_kind what)
@@ -306,7 +260,7 @@ void exchange_refuse_unknown(struct exchange *x, const char *fault)
 
     service_stamp(x->http->node, &result->stamp);
     if ((METHOD_BIT(x->method) & READS) != 0 || stamp_is_leader(&result->stamp)) {
-        exchange_error(x, 400, "bad_request", "bad request: %s", fault);
+        exchange_invalid(x, "%s", fault);
     } else {
         result->code = result->stamp.leader[0] != '\0' ? SERVICE_NOT_LEADER : SERVICE_NO_LEADER;
         exchange_refuse(x, REQUEST_MEMBER);

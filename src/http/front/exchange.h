@@ -161,6 +161,7 @@ void exchange_send_json(struct exchange *x, int status, json_t *value, const str
  * Returns false, for `return exchange_error(...)`. */
 bool exchange_error(struct exchange *x, int status, const char *code, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+#define exchange_invalid(x, ...) exchange_error(x, 400, "bad_request", "bad request: " __VA_ARGS__)
 /* The same with header lines, and with a stamp that the caller has, or NULL. */
 bool exchange_error_with(struct exchange *x, int status, const char *code, const char *extra, const char *text,
                          const struct service_stamp *stamp);

@@ -47,14 +47,6 @@ static bool refuse(struct exchange *x, int status, const char *fault)
 
 /* ---- the request line ---- */
 
-static enum http_method method_of(struct view name)
-{
-    for (unsigned i = 0; i < METHOD_OTHER; i++)
-        if (view_equal(name, view_of_text(method_names[i])))
-            return (enum http_method)i;
-    return METHOD_OTHER;
-}
-
 /* Takes scheme, host and port from the front of an absolute URI. A port must be that of the
  * listener. */
 static bool take_authority(struct exchange *x, struct view *target)
@@ -82,8 +74,6 @@ static bool take_authority(struct exchange *x, struct view *target)
 /* The target is NUL-terminated. */
 static bool parse_target(struct exchange *x, struct view target)
 {
-    const uint8_t *mark;
-
     for (size_t i = 0; i < target.size; i++)
         if (target.data[i] <= ' ' || target.data[i] > '~')
             return refuse(x, 400, "the request line must have a method, a target and a version, with single spaces");
@@ -93,12 +83,11 @@ static bool parse_target(struct exchange *x, struct view target)
     }
     if (target.data[0] != '/' && !take_authority(x, &target))
         return false;
-    mark = memchr(target.data, '?', target.size);
-    x->path = view_of(target.data, mark != NULL ? (size_t)(mark - target.data) : target.size);
+    x->path = text_cut(&target, '?');
+    if (x->path.data[x->path.size] == '?')
+        x->query = target;
     if (x->path.size == 0)
         x->path = view_of_text("/");
-    if (mark != NULL)
-        x->query = view_of(mark + 1, target.size - (size_t)(mark + 1 - target.data));
     return true;
 }
 
@@ -114,8 +103,9 @@ static bool parse_request_line(struct exchange *x, char *line, size_t size)
     for (const char *p = line; p < target; p++)
         if (*p < 'A' || *p > 'Z')
             return refuse(x, 400, "the method is not known");
-    x->method = method_of(view_of(line, (size_t)(target - line)));
     *target++ = *version++ = '\0';
+    for (x->method = METHOD_GET; x->method < METHOD_OTHER && strcmp(line, method_names[x->method]) != 0;)
+        x->method++;
     if (strncmp(version, "HTTP/1.", 7) != 0 || (version[7] != '0' && version[7] != '1'))
         return refuse(x, 505, "this server speaks HTTP/1.1");
     x->http_1_0 = version[7] == '0';
@@ -183,7 +173,7 @@ static bool parse_framing(struct exchange *x)
         return refuse(x, 400, "Content-Length and Transfer-Encoding exclude each other");
     if (coding != NULL && (strcasecmp(coding, "chunked") != 0 || x->http_1_0))
         return refuse(x, 400, "the only transfer coding is chunked, in HTTP/1.1");
-    if (length != NULL && parse_content_length(length, &x->content_length) != 0)
+    if (length != NULL && text_u64(length, JSON_NUMBER_MAX, &x->content_length) != 0)
         return refuse(x, 400, "Content-Length is not a number");
     if (!x->http_1_0 && x->headers[HEADER_HOST] == NULL)
         return refuse(x, 400, "there is no Host header");
@@ -220,19 +210,9 @@ bool head_parse(struct exchange *x, char *text, size_t size)
  * told. */
 size_t head_find_end(const char *text, size_t size, size_t *looked)
 {
-    const char *end = text + size, *feed = text + *looked;
-
-    while ((feed = memchr(feed, '\n', (size_t)(end - feed))) != NULL) {
-        const char *next = feed + 1;
-
-        if (next < end && *next == '\n')
-            return (size_t)(next + 1 - text);
-        if (end - next >= 2 && next[0] == '\r' && next[1] == '\n')
-            return (size_t)(next + 2 - text);
-        if (end - next < 2)
-            break;
-        feed = next;
-    }
-    *looked = feed != NULL ? (size_t)(feed - text) : size;
+    for (const char *p = text + *looked; (p = memchr(p, '\n', (size_t)(text + size - p))) != NULL; p++)
+        if ((p > text && p[-1] == '\n') || (p - text >= 2 && p[-1] == '\r' && p[-2] == '\n'))
+            return (size_t)(p + 1 - text);
+    *looked = size;
     return 0;
 }

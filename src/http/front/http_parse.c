@@ -9,32 +9,18 @@
 
 const char *const method_names[METHODS] = {"GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH", "other"};
 
-static bool view_is_text(struct view v, const char *text)
-{
-    return view_equal(v, view_of_text(text));
-}
-
 int parse_query_value(struct view raw, uint8_t *out, size_t size, struct view *value)
 {
-    size_t used = 0;
+    size_t length = 0;
+    int err = text_percent_decode(raw, out, size, &length);
 
-    for (;;) {
-        const uint8_t *plus = raw.size > 0 ? memchr(raw.data, '+', raw.size) : NULL;
-        struct view piece = view_of(raw.data, plus != NULL ? (size_t)(plus - raw.data) : raw.size);
-        size_t length = 0;
-        int err = text_percent_decode(piece, out + used, size - used, &length);
-
-        if (err != 0)
-            return err;
-        used += length;
-        if (plus == NULL)
-            break;
-        if (used == size)
-            return ERR_TOO_LONG;
-        out[used++] = ' ';
-        raw = view_of(plus + 1, raw.size - piece.size - 1);
+    if (err != 0)
+        return err;
+    for (size_t i = 0, at = 0; i < length; i++) { /* "%2B" stays a plus */
+        out[i] = raw.data[at] == '+' ? ' ' : out[i];
+        at += raw.data[at] == '%' ? 3 : 1;
     }
-    *value = view_of(out, used);
+    *value = view_of(out, length);
     return 0;
 }
 
@@ -94,7 +80,7 @@ int parse_write_condition(const char *if_match, const char *if_none_match, enum 
                           uint64_t *expected)
 {
     const char *list = if_match != NULL ? if_match : if_none_match;
-    uint64_t index, first = 0;
+    uint64_t index, first = UINT64_MAX; /* no key has it */
     unsigned count = 0;
     int more;
 
@@ -109,17 +95,12 @@ int parse_write_condition(const char *if_match, const char *if_none_match, enum 
         /* probably a mistake, such as "*" in quotes, and every write would succeed */
         if (index == 0 && if_match == NULL)
             return ERR_INVALID;
-        first = first != 0 ? first : index;
+        first = first == UINT64_MAX && index != 0 ? index : first;
     }
     if (more < 0 || count == 0)
         return ERR_INVALID;
-    if (if_match != NULL) {
-        *condition = COMMAND_IF_INDEX;
-        *expected = first != 0 ? first : UINT64_MAX; /* no key has it */
-    } else {
-        *condition = count == 1 ? COMMAND_IF_NOT_INDEX : COMMAND_IF_ABSENT;
-        *expected = count == 1 ? first : 0;
-    }
+    *condition = if_match != NULL ? COMMAND_IF_INDEX : count == 1 ? COMMAND_IF_NOT_INDEX : COMMAND_IF_ABSENT;
+    *expected = *condition == COMMAND_IF_ABSENT ? 0 : first;
     return 0;
 }
 
@@ -128,21 +109,6 @@ bool parse_condition_holds(const char *if_match, const char *if_none_match, uint
     if (if_match != NULL)
         return etag != 0 && parse_tag_list(if_match, etag) == TAG_MATCHES;
     return if_none_match == NULL || etag == 0 || parse_tag_list(if_none_match, etag) == TAG_OTHER;
-}
-
-int parse_flag(struct view query, const char *name, bool *out)
-{
-    struct view value;
-
-    if (!text_query(query, name, &value) || view_is_text(value, "0") || view_is_text(value, "false") ||
-        view_is_text(value, "no")) {
-        *out = false;
-        return 0;
-    }
-    if (value.size != 0 && !view_is_text(value, "1") && !view_is_text(value, "true") && !view_is_text(value, "yes"))
-        return ERR_INVALID;
-    *out = true;
-    return 0;
 }
 
 int parse_number(struct view query, const char *name, uint64_t max, uint64_t *out)
@@ -155,10 +121,8 @@ int parse_number(struct view query, const char *name, uint64_t max, uint64_t *ou
     if (!text_query(query, name, &value))
         return 0;
     err = text_copy(digits, sizeof digits, value) == 0 ? text_u64(digits, max, &number) : ERR_INVALID;
-    if (err != 0)
-        return err;
-    if (number == 0)
-        return ERR_INVALID;
+    if (err != 0 || number == 0)
+        return err != 0 ? err : ERR_INVALID;
     *out = number;
     return 0;
 }
@@ -241,79 +205,65 @@ static const struct {
     {"ttl", "PUT /db/KEY?ttl=30s or \"ttl\":30 in a line (PATCH renews without it)"},
 };
 
-static bool is_known(struct view name, const char *known, unsigned *place)
+/* The first item of a list that `matches` the name; empty: there is none. */
+static struct view find_item(const char *list, bool (*matches)(struct view, struct view), struct view name)
 {
     struct view item;
 
-    for (*place = 0; next_item(&known, &item); ++*place)
-        if (view_equal(name, item))
-            return true;
-    return false;
+    while (next_item(&list, &item))
+        if (matches(name, item))
+            return item;
+    return view_of_text("");
 }
 
-/* Writes to `fault` that the name is unknown. True if it is a misspelt name from `known`, which is
- * suggested then. */
-static bool explain_typo(const char *what, struct view name, const char *known, char *fault, size_t size)
+int parse_flag(struct view query, const char *name, bool *out)
 {
-    int used = snprintf(fault, size, "unknown %s \"%.*s\"", what, name.size < 40 ? (int)name.size : 40,
-                        (const char *)name.data);
-    struct view item;
+    struct view value;
+    bool set = text_query(query, name, &value) && find_item("0, false, no", view_equal, value).size == 0;
 
-    while (next_item(&known, &item)) {
-        if (text_is_almost(name, item)) {
-            snprintf(fault + used, size - (size_t)used, ": did you mean %.*s?", (int)item.size,
-                     (const char *)item.data);
-            return true;
-        }
-    }
-    return false;
+    if (set && value.size > 0 && find_item("1, true, yes", view_equal, value).size == 0)
+        return ERR_INVALID;
+    *out = set;
+    return 0;
 }
 
 bool parse_field(const char *name, const char *known, char *fault, size_t size)
 {
-    struct view field = view_of_text(name);
-    unsigned place;
+    struct view meant = find_item(known, text_is_almost, view_of_text(name));
 
-    return is_known(field, known, &place) || !explain_typo("field", field, known, fault, size);
+    snprintf(fault, size, "unknown field \"%.40s\": did you mean %.*s?", name, (int)meant.size,
+             (const char *)meant.data);
+    return meant.size == 0 || find_item(known, view_equal, view_of_text(name)).size > 0;
 }
 
-static void explain(struct view name, const char *known, char *fault, size_t size)
+static bool refuse_parameter(struct view name, const char *known, char *fault, size_t size)
 {
-    size_t used = 0;
+    struct view meant = find_item(known, text_is_almost, name);
+    int used = snprintf(fault, size, "unknown parameter \"%.*s\": ", name.size < 40 ? (int)name.size : 40,
+                        (const char *)name.data);
 
-    if (explain_typo("parameter", name, known, fault, size))
-        return;
-    used = strlen(fault);
-    fault += used;
-    size -= used;
-    for (size_t i = 0; i < sizeof elsewhere / sizeof elsewhere[0]; i++) {
-        if (text_is_almost(name, view_of_text(elsewhere[i].name))) {
-            snprintf(fault, size, ": did you mean %s?", elsewhere[i].ours);
-            return;
-        }
-    }
-    snprintf(fault, size, ": this request takes %s", known[0] != '\0' ? known : "none");
+    for (size_t i = 0; i < sizeof elsewhere / sizeof elsewhere[0] && meant.size == 0; i++)
+        if (text_is_almost(name, view_of_text(elsewhere[i].name)))
+            meant = view_of_text(elsewhere[i].ours);
+    if (meant.size > 0)
+        snprintf(fault + used, size - (size_t)used, "did you mean %.*s?", (int)meant.size, (const char *)meant.data);
+    else
+        snprintf(fault + used, size - (size_t)used, "this request takes %s", known[0] != '\0' ? known : "none");
+    return false;
 }
 
 bool parse_parameters(const char *query, const char *known, char *fault, size_t size)
 {
-    unsigned seen = 0; /* a bit for each known parameter */
+    for (struct view rest = view_of_text(query); rest.size > 0;) {
+        struct view pair = text_cut(&rest, '&'), value = pair, name = text_cut(&value, '=');
+        char text[32];
 
-    for (; *query != '\0'; query += strcspn(query, "&"), query += *query == '&') {
-        struct view name = view_of(query, strcspn(query, "&="));
-        unsigned place = 0;
-
-        if (*query == '&')
-            continue;
-        if (!is_known(name, known, &place)) {
-            explain(name, known, fault, size);
+        if (pair.size > 0 && find_item(known, view_equal, name).size == 0)
+            return refuse_parameter(name, known, fault, size);
+        if (pair.size > 0 && text_copy(text, sizeof text, name) == 0 && text_query(rest, text, &value)) {
+            snprintf(fault, size, "%s comes twice", text);
             return false;
         }
-        if ((seen & 1U << place) != 0) {
-            snprintf(fault, size, "%.*s comes twice", (int)name.size, (const char *)name.data);
-            return false;
-        }
-        seen |= 1U << place;
     }
     return true;
 }
@@ -330,18 +280,6 @@ bool parse_has_token(const char *value, const char *token)
     return weight_of(value, token) > 0;
 }
 
-int parse_content_length(const char *value, uint64_t *out)
-{
-    const char *p = skip_space(value);
-    size_t size = strspn(p, "0123456789");
-    char digits[24];
-
-    if (size == 0 || *skip_space(p + size) != '\0')
-        return ERR_INVALID;
-    return text_copy(digits, sizeof digits, view_of(p, size)) == 0 ? text_u64(digits, JSON_NUMBER_MAX, out)
-                                                                   : ERR_TOO_LONG;
-}
-
 unsigned parse_json_depth(struct view json)
 {
     unsigned depth = 0, deepest = 0;
@@ -350,19 +288,15 @@ unsigned parse_json_depth(struct view json)
     for (size_t i = 0; i < json.size; i++) {
         uint8_t c = json.data[i];
 
-        if (quoted) {
-            if (c == '\\')
-                i++;
-            else if (c == '"')
-                quoted = false;
-        } else if (c == '"') {
-            quoted = true;
-        } else if (c == '[' || c == '{') {
+        if (c == '"')
+            quoted = !quoted;
+        else if (quoted)
+            i += c == '\\';
+        else if (c == '[' || c == '{')
             depth++;
-            deepest = depth > deepest ? depth : deepest;
-        } else if ((c == ']' || c == '}') && depth > 0) {
+        else if ((c == ']' || c == '}') && depth > 0)
             depth--;
-        }
+        deepest = depth > deepest ? depth : deepest;
     }
     return deepest;
 }

@@ -1,5 +1,5 @@
 /* http_parse.h -- parsers for the small grammars of the HTTP API: conditions, query values, media
- * types, lengths.
+ * types.
  *
  * Pure functions: no civetweb, no allocation, no state. tests/fuzz calls them with any input. */
 #ifndef HTTP_FRONT_HTTP_PARSE_H
@@ -72,9 +72,6 @@ int parse_time(struct view value, uint64_t max_ms, uint64_t *ms);
 bool parse_prefers(const char *accept, const char *type, const char *other);
 /* Whether a comma-separated header value has this token; case does not matter. */
 bool parse_has_token(const char *value, const char *token);
-/* Content-Length of RFC 9110: digits with optional space around them. ERR_INVALID; ERR_TOO_LONG
- * above 2^53. */
-int parse_content_length(const char *value, uint64_t *out);
 
 /* The maximum nesting of arrays and objects. jansson recurses, and a worker's stack is small. */
 unsigned parse_json_depth(struct view json);

@@ -124,18 +124,16 @@ static void dispatch(struct exchange *x)
 
 static bool check_head(struct exchange *x)
 {
-    if (x->fault != NULL) {
-        exchange_error(x, x->fault_status, x->fault_status == 431 ? "head_too_large" : "bad_request", "%s%s",
-                       x->fault_status == 400 ? "bad request: " : "", x->fault);
-    } else if (x->repeated != NULL) {
-        exchange_error(x, 400, "bad_request", "bad request: two %s headers", x->repeated);
-    } else if (x->expects && strcasecmp(x->headers[HEADER_EXPECT], "100-continue") != 0) {
-        exchange_error(x, 417, "bad_request", "only \"Expect: 100-continue\" is supported");
-    } else if (x->headers[HEADER_CONTENT_RANGE] != NULL && (METHOD_BIT(x->method) & BODIES) != 0) {
-        exchange_error(x, 400, "bad_request",
-                       "bad request: Content-Range: partial uploads are not supported, send the whole value");
-    }
-    return x->status == 0;
+    if (x->fault != NULL)
+        return exchange_error(x, x->fault_status, x->fault_status == 431 ? "head_too_large" : "bad_request", "%s%s",
+                              x->fault_status == 400 ? "bad request: " : "", x->fault);
+    if (x->repeated != NULL)
+        return exchange_invalid(x, "two %s headers", x->repeated);
+    if (x->expects && strcasecmp(x->headers[HEADER_EXPECT], "100-continue") != 0)
+        return exchange_error(x, 417, "bad_request", "only \"Expect: 100-continue\" is supported");
+    if (x->headers[HEADER_CONTENT_RANGE] != NULL && (METHOD_BIT(x->method) & BODIES) != 0)
+        return exchange_invalid(x, "Content-Range: partial uploads are not supported, send the whole value");
+    return exchange_check_host(x);
 }
 
 void exchange_serve(struct exchange *x)
@@ -144,14 +142,12 @@ void exchange_serve(struct exchange *x)
 
     if (x->started_us == 0)
         x->started_us = clock_now_us();
-    if (!check_head(x) || !exchange_check_host(x))
+    if (!check_head(x))
         return;
-    if (x->plain) {
-        exchange_refuse_plain(x);
-        return;
-    }
     x->close = x->close || stage != HTTP_SERVING;
-    if (stage == HTTP_STOPPING && x->connection == NULL)
+    if (x->plain)
+        exchange_refuse_plain(x);
+    else if (stage == HTTP_STOPPING && x->connection == NULL)
         exchange_error(x, 503, "stopping", "this server is stopping");
     else if (view_equal(x->path, view_of_text("*")))
         answer_options(x, &(struct route){.allow = "GET, HEAD, POST, PUT, DELETE, OPTIONS"}, 204);
@@ -161,8 +157,7 @@ void exchange_serve(struct exchange *x)
 
 bool exchange_flag(struct exchange *x, const char *name, bool *out)
 {
-    return parse_flag(x->query, name, out) == 0 ||
-           exchange_error(x, 400, "bad_request", "bad request: %s takes no value, or 1 or 0", name);
+    return parse_flag(x->query, name, out) == 0 || exchange_invalid(x, "%s takes no value, or 1 or 0", name);
 }
 
 bool exchange_key(struct exchange *x, const char *name, uint8_t buffer[SERVICE_KEY_MAX], struct view *out)
@@ -179,8 +174,7 @@ bool exchange_key(struct exchange *x, const char *name, uint8_t buffer[SERVICE_K
     if (err == ERR_TOO_LONG)
         return exchange_error(x, 414, "key_too_long", "%s is longer than %d bytes, the limit of a key", what,
                               SERVICE_KEY_MAX);
-    return err == 0 ||
-           exchange_error(x, 400, "bad_request", "bad request: %s has a %% without two hexadecimal digits", what);
+    return err == 0 || exchange_invalid(x, "%s has a %% without two hexadecimal digits", what);
 }
 
 bool exchange_consistency(struct exchange *x, enum service_consistency *consistency)

@@ -17,39 +17,27 @@
 
 #include "http/front/exchange.h"
 
-static bool is_same_host(const char *origin, const char *host)
-{
-    const char *authority = strstr(origin, "://");
-
-    return authority != NULL && host != NULL && strcasecmp(authority + 3, host) == 0;
-}
-
 bool exchange_check_site(struct exchange *x)
 {
-    const char *site = x->headers[HEADER_SEC_FETCH_SITE];
-    const char *origin = x->headers[HEADER_ORIGIN];
-    bool same_site = site != NULL ? strcmp(site, "same-origin") == 0 || strcmp(site, "none") == 0
-                                  : origin == NULL || is_same_host(origin, x->headers[HEADER_HOST]);
+    const char *site = x->headers[HEADER_SEC_FETCH_SITE], *host = x->headers[HEADER_HOST];
+    const char *origin = x->headers[HEADER_ORIGIN], *authority = origin != NULL ? strstr(origin, "://") : NULL;
+    bool same = site != NULL
+                    ? strcmp(site, "same-origin") == 0 || strcmp(site, "none") == 0
+                    : origin == NULL || (authority != NULL && host != NULL && strcasecmp(authority + 3, host) == 0);
 
-    if (!same_site)
-        exchange_error(x, 403, "cross_site", "requests from pages of other sites are refused here");
-    return same_site;
+    return same || exchange_error(x, 403, "cross_site", "requests from pages of other sites are refused here");
 }
 
 /* Ignores the port. A host in brackets is an address. */
 static bool is_public_name(const char *host)
 {
     char name[256];
-    size_t length = strcspn(host, ":");
     struct in_addr address;
 
-    if (*host == '[' || length >= sizeof name)
+    if (*host == '[' || text_copy(name, sizeof name, view_of(host, strcspn(host, ":"))) != 0)
         return *host != '[';
-    memcpy(name, host, length);
-    name[length] = '\0';
-    if (strchr(name, '.') == NULL || inet_pton(AF_INET, name, &address) == 1)
-        return false;
-    return length < strlen(".localhost") || strcasecmp(name + length - strlen(".localhost"), ".localhost") != 0;
+    return strchr(name, '.') != NULL && inet_pton(AF_INET, name, &address) != 1 &&
+           strcasecmp(strrchr(name, '.'), ".localhost") != 0;
 }
 
 bool exchange_check_host(struct exchange *x)

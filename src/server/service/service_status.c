@@ -9,21 +9,15 @@
 
 static const char *role_text(const struct shared *s, const struct raft_status *status)
 {
+    static const char *const roles[] = {[RAFT_FOLLOWER] = "follower",
+                                        [RAFT_PRECANDIDATE] = "precandidate",
+                                        [RAFT_CANDIDATE] = "candidate",
+                                        [RAFT_LEADER] = "leader"};
     const struct member *self = membership_find(&s->membership, s->self.id);
 
     if (s->lifecycle.phase == PHASE_JOINING || self == NULL)
         return "joining";
-    switch (status->role) {
-    case RAFT_LEADER:
-        return "leader";
-    case RAFT_PRECANDIDATE:
-        return "precandidate";
-    case RAFT_CANDIDATE:
-        return "candidate";
-    case RAFT_FOLLOWER:
-        break;
-    }
-    return self->role == RAFT_LEARNER ? "learner" : "follower";
+    return status->role == RAFT_FOLLOWER && self->role == RAFT_LEARNER ? "learner" : roles[status->role];
 }
 
 void service_status(struct node *n, struct service_status *out)
@@ -81,11 +75,12 @@ static bool awaits_vote(const struct shared *s)
     return self == NULL || !self->stays_learner;
 }
 
-/* Writes the reason why clients should not be sent here; false: they should. */
-static bool is_unready(const struct shared *s, char *why, unsigned size)
+bool service_ready(struct node *n, char *why, unsigned size)
 {
+    struct shared *s = node_lock(n);
     const struct snapshot_in *snapshot = &s->snapshot.incoming;
     struct raft_status status = raft_status(s->raft);
+    bool ready = false;
 
     if (s->lifecycle.failure != 0)
         snprintf(why, size, "%s", s->lifecycle.failure_why.text);
@@ -108,15 +103,7 @@ static bool is_unready(const struct shared *s, char *why, unsigned size)
     else if (awaits_vote(s))
         snprintf(why, size, "it has caught up and waits for its vote");
     else
-        return false;
-    return true;
-}
-
-bool service_ready(struct node *n, char *why, unsigned size)
-{
-    struct shared *s = node_lock(n);
-    bool ready = !is_unready(s, why, size);
-
+        ready = true;
     node_unlock(n, &s);
     return ready;
 }
