@@ -491,7 +491,7 @@ tests_test_options_LDADD = libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CHECK_
 
 # HTTP is tested against an in-memory service, by raw sockets.
 HTTP_TESTS = tests/http/test_kv tests/http/test_protocol tests/http/test_cluster tests/http/test_slow \
-	tests/http/test_profiles tests/http/test_backup tests/http/test_bulk tests/http/test_connections
+	tests/http/test_profiles tests/http/test_backup tests/http/test_bulk tests/http/test_connections tests/http/test_users
 check_PROGRAMS += $(HTTP_TESTS)
 HTTP_TEST_SOURCES = tests/http/client.c tests/http/client.h tests/http/fake_service.c tests/http/fake_service.h \
 	src/server/service/service_json.c tests/suite.h
@@ -503,6 +503,8 @@ tests_http_test_bulk_SOURCES = tests/http/test_bulk.c $(HTTP_TEST_SOURCES)
 tests_http_test_bulk_LDADD = $(HTTP_TEST_LIBS)
 tests_http_test_connections_SOURCES = tests/http/test_connections.c $(HTTP_TEST_SOURCES)
 tests_http_test_connections_LDADD = $(HTTP_TEST_LIBS)
+tests_http_test_users_SOURCES = tests/http/test_users.c $(HTTP_TEST_SOURCES)
+tests_http_test_users_LDADD = $(HTTP_TEST_LIBS)
 tests_http_test_kv_SOURCES = tests/http/test_kv.c $(HTTP_TEST_SOURCES)
 tests_http_test_kv_LDADD = $(HTTP_TEST_LIBS)
 tests_http_test_protocol_SOURCES = tests/http/test_protocol.c $(HTTP_TEST_SOURCES)
@@ -621,7 +623,7 @@ FUZZ_TARGETS = tests/fuzz/fuzz_message tests/fuzz/fuzz_members tests/fuzz/fuzz_c
 	tests/fuzz/fuzz_dump tests/fuzz/fuzz_frame tests/fuzz/fuzz_http_call tests/fuzz/fuzz_http_parse \
 	tests/fuzz/fuzz_pairs tests/fuzz/fuzz_core tests/fuzz/fuzz_recording tests/fuzz/fuzz_deliver \
 	tests/fuzz/fuzz_journal tests/fuzz/fuzz_datadir tests/fuzz/fuzz_options tests/fuzz/fuzz_linear \
-	tests/fuzz/fuzz_http tests/fuzz/fuzz_head tests/fuzz/fuzz_dump_way
+	tests/fuzz/fuzz_http tests/fuzz/fuzz_head tests/fuzz/fuzz_dump_way tests/fuzz/fuzz_users
 FUZZ_LIBS = libnet.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 EXTRA_DIST += tests/fuzz/corpus scripts/fuzz.sh scripts/cppcheck.cfg
 if FUZZERS
@@ -663,6 +665,9 @@ tests_fuzz_fuzz_http_parse_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_head_SOURCES = tests/fuzz/fuzz_head.c tests/fuzz/fuzz.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_head_LDADD = libhttp.a libwire.a libbase.a $(XXHASH_LIBS) $(JANSSON_LIBS)
 tests_fuzz_fuzz_head_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_users_SOURCES = tests/fuzz/fuzz_users.c tests/fuzz/scratch.h tests/fuzz/fuzz.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_users_LDADD = libhttp.a $(FUZZ_LIBS)
+tests_fuzz_fuzz_users_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_pairs_SOURCES = tests/fuzz/fuzz_pairs.c tests/fuzz/fuzz.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_pairs_LDADD = libhttp.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 tests_fuzz_fuzz_pairs_LDFLAGS = $(FUZZ_LINK)
@@ -727,6 +732,8 @@ e2e_tests = \
 	tests/e2e/stopped-receiver.sh \
 	tests/e2e/secret.sh \
 	tests/e2e/tls.sh \
+	tests/e2e/users.sh \
+	tests/e2e/metrics.sh \
 	tests/e2e/hostile.sh \
 	tests/e2e/install.sh \
 	tests/e2e/package.sh \
@@ -746,6 +753,7 @@ e2e_tests = \
 EXTRA_DIST += $(e2e_tests) tests/e2e/lib.sh tests/e2e/watch.py tests/e2e/profiles.sh
 # What the sanitizer of threads learns from: each kind of transfer, and threads at their busiest.
 e2e_threaded = \
+	tests/e2e/users.sh \
 	tests/e2e/watch.sh \
 	tests/e2e/ttl.sh \
 	tests/e2e/txn.sh \
@@ -893,6 +901,9 @@ tests_bench_bench_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XX
 # ---- checks of the tree itself ----
 
 dist_check_SCRIPTS += scripts/check-layers.sh scripts/check-purity.sh scripts/check-man.sh scripts/check-options.sh scripts/check-catalogue.sh
+dist_check_SCRIPTS += scripts/check-alerts.sh
+dist_pkgdata_DATA = scripts/alerts/raftd.rules.yml
+EXTRA_DIST += scripts/alerts/test.yml
 
 # ---- man pages, scripts, other files ----
 

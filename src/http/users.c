@@ -92,7 +92,7 @@ static int parse_line(char *line, struct bytes *all, struct why *why)
 
 static int parse_file(FILE *file, const char *path, struct bytes *all, struct why *why)
 {
-    struct why fault = {"a zero byte: save the file as UTF-8, not UTF-16"};
+    struct why fault = {"a zero byte or a lone CR: save the file as UTF-8, not UTF-16, with LF or CR LF"};
     char *line = NULL;
     size_t room = 0;
     ssize_t size;
@@ -100,8 +100,9 @@ static int parse_file(FILE *file, const char *path, struct bytes *all, struct wh
 
     for (unsigned number = 1; err == 0 && (size = getline(&line, &room, file)) > 0; number++) {
         size_t mark = strncmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0; /* of the byte order */
+        size_t length = strcspn(line, "\r\n");
 
-        if (strlen(line) != (size_t)size || parse_line(line + mark, all, &fault) != 0)
+        if (length + strspn(line + length, "\r\n") != (size_t)size || parse_line(line + mark, all, &fault) != 0)
             err = why_set(why, ERR_INVALID, "%s:%u: %s", path, number, fault.text);
     }
     free(line);

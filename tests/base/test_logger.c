@@ -383,6 +383,7 @@ START_TEST(a_blocked_output_loses_lines_but_no_time_and_reports_it)
     collect(&out, 0);
     ck_assert_uint_lt(out.size, 200 << 10); /* the queue and the pipe, not all lines */
     ck_assert_ptr_nonnull(memmem(out.data, out.size, "log lines dropped", 17));
+    ck_assert_uint_gt(logger_dropped(), 0);
     ck_assert_uint_eq(count_lines(&out), LINES);
     release();
     bytes_clear(&out);

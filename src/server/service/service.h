@@ -223,10 +223,11 @@ struct service_member {
     uint64_t match, lag;
     int64_t last_contact_ms; /* -1: never */
     bool active;
-    bool awaited;                     /* the changeover of formats waits for it */
-    bool users_compared, users_agree; /* its -users, with those of the leader */
-    enum service_store store;         /* compared with the leader's; of this member: not quarantined */
-    uint64_t store_hash_index;        /* the index of that comparison */
+    bool awaited;        /* the changeover of formats waits for it */
+    bool users_compared; /* its -users, with those of the leader */
+    bool users_agree;
+    enum service_store store;  /* compared with the leader's; of this member: not quarantined */
+    uint64_t store_hash_index; /* the index of that comparison */
 };
 struct service_gone {
     uint64_t id;

@@ -1,0 +1,80 @@
+# Alerts for Prometheus: name this file in rule_files, and scrape the members as the job "raftd".
+groups:
+  - name: raftd
+    rules:
+      - alert: RaftdDown
+        expr: up{job="raftd"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} does not answer"}
+      # Every target of the job counts as a voter: give learners a job of their own.
+      - alert: RaftdMajorityAtRisk
+        expr: sum by (job) (up{job="raftd"}) <= floor(count by (job) (up{job="raftd"}) / 2) + 1
+          and min by (job) (up{job="raftd"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "members are down, and the cluster cannot lose another"}
+      - alert: RaftdNoLeader
+        expr: raftd_has_leader == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} knows no leader"}
+      - alert: RaftdLeaderChangesOften
+        expr: increase(raftd_leader_changes_total[15m]) > 4
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} sees many leaders: a slow disk or network, or -election-timeout is too short"}
+      - alert: RaftdMemberSilent
+        expr: raftd_member_active == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.member }} does not answer its leader"}
+      - alert: RaftdMemberBehind
+        expr: raftd_member_lag > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.member }} is more than 10000 entries behind"}
+      - alert: RaftdStoreQuarantined
+        expr: raftd_map_trusted == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "the store of {{ $labels.instance }} is quarantined: raftd(8), INTEGRITY"}
+      - alert: RaftdStoresDiffer
+        expr: raftd_member_map_agrees == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "the store of {{ $labels.member }} differs: raftd(8), INTEGRITY"}
+      - alert: RaftdStoreNearlyFull
+        expr: raftd_store_used_bytes / raftd_store_max_bytes > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} uses more than 80% of -max-db-size"}
+      - alert: RaftdDiskSlow
+        expr: histogram_quantile(0.99, rate(raftd_log_sync_duration_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} needs more than 100 ms for 1% of the writes to its log"}
+      - alert: RaftdThreadsBusy
+        expr: raftd_http_connections / raftd_http_threads > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "requests take nearly all of -threads at {{ $labels.instance }}"}
+      # Reads are left out: a follower answers the health check GET /leader with 503.
+      - alert: RaftdWritesFail
+        expr: sum by (job, instance) (rate(raftd_http_requests_total{method!~"GET|HEAD",code="5xx"}[5m]))
+          / sum by (job, instance) (rate(raftd_http_requests_total{method!~"GET|HEAD"}[5m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "more than 5% of the writes fail at {{ $labels.instance }}"}
+      - alert: RaftdUsersDiffer
+        expr: raftd_member_users_agree == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.member }} has other users than its leader"}
+      - alert: RaftdCertificateEnds
+        expr: raftd_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
+        labels: {severity: warning}
+        annotations: {summary: "the certificate of {{ $labels.instance }} ends within a week"}
+      - alert: RaftdLogLinesDropped
+        expr: increase(raftd_log_lines_dropped_total[15m]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} drops log lines: its stderr is read too slowly"}

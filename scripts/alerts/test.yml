@@ -1,0 +1,164 @@
+# promtool test rules test.yml: each alert is silent for 20 minutes, and fires at its fault.
+rule_files: [raftd.rules.yml]
+evaluation_interval: 1m
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="raftd",instance="a"}', values: 1x20 0x20}
+    alert_rule_test:
+      - {alertname: RaftdDown, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdDown
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "a does not answer"}
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="raftd",instance="a"}', values: 1x20 0x20}
+      - {series: 'up{job="raftd",instance="b"}', values: 0x20 0x20}
+      - {series: 'up{job="raftd",instance="c"}', values: 1x20 1x20}
+      - {series: 'up{job="raftd",instance="d"}', values: 1x20 1x20}
+      - {series: 'up{job="raftd",instance="e"}', values: 1x20 1x20}
+    alert_rule_test:
+      - {alertname: RaftdMajorityAtRisk, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdMajorityAtRisk
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd}
+            exp_annotations: {summary: "members are down, and the cluster cannot lose another"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_has_leader{job="raftd",instance="a"}', values: 1x20 0x20}
+    alert_rule_test:
+      - {alertname: RaftdNoLeader, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdNoLeader
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd, instance: a}
+            exp_annotations: {summary: "a knows no leader"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_leader_changes_total{job="raftd",instance="a"}', values: 0x20 1+1x20}
+    alert_rule_test:
+      - {alertname: RaftdLeaderChangesOften, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdLeaderChangesOften
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "a sees many leaders: a slow disk or network, or -election-timeout is too short"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_member_active{job="raftd",instance="a",member="b"}', values: 1x20 0x20}
+    alert_rule_test:
+      - {alertname: RaftdMemberSilent, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdMemberSilent
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a, member: b}
+            exp_annotations: {summary: "b does not answer its leader"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_member_lag{job="raftd",instance="a",member="b"}', values: 9000x20 11000x20}
+    alert_rule_test:
+      - {alertname: RaftdMemberBehind, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdMemberBehind
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a, member: b}
+            exp_annotations: {summary: "b is more than 10000 entries behind"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_map_trusted{job="raftd",instance="a"}', values: 1x20 0x20}
+    alert_rule_test:
+      - {alertname: RaftdStoreQuarantined, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdStoreQuarantined
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd, instance: a}
+            exp_annotations: {summary: "the store of a is quarantined: raftd(8), INTEGRITY"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_member_map_agrees{job="raftd",instance="a",member="b"}', values: 1x20 0x20}
+    alert_rule_test:
+      - {alertname: RaftdStoresDiffer, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdStoresDiffer
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd, instance: a, member: b}
+            exp_annotations: {summary: "the store of b differs: raftd(8), INTEGRITY"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_store_used_bytes{job="raftd",instance="a"}', values: 79x20 81x20}
+      - {series: 'raftd_store_max_bytes{job="raftd",instance="a"}', values: 100x20 100x20}
+    alert_rule_test:
+      - {alertname: RaftdStoreNearlyFull, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdStoreNearlyFull
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "a uses more than 80% of -max-db-size"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_log_sync_duration_seconds_bucket{job="raftd",instance="a",le="0.1"}', values: 0+100x20 2090+90x20}
+      - {series: 'raftd_log_sync_duration_seconds_bucket{job="raftd",instance="a",le="0.25"}', values: 0+100x41}
+      - {series: 'raftd_log_sync_duration_seconds_bucket{job="raftd",instance="a",le="+Inf"}', values: 0+100x41}
+    alert_rule_test:
+      - {alertname: RaftdDiskSlow, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdDiskSlow
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "a needs more than 100 ms for 1% of the writes to its log"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_http_connections{job="raftd",instance="a"}', values: 50x20 60x20}
+      - {series: 'raftd_http_threads{job="raftd",instance="a"}', values: 64x20 64x20}
+    alert_rule_test:
+      - {alertname: RaftdThreadsBusy, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdThreadsBusy
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "requests take nearly all of -threads at a"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_http_requests_total{job="raftd",instance="a",method="PUT",code="5xx"}', values: 0x20 10+10x20}
+      - {series: 'raftd_http_requests_total{job="raftd",instance="a",method="PUT",code="2xx"}', values: 0+100x41}
+      - {series: 'raftd_http_requests_total{job="raftd",instance="a",method="GET",code="5xx"}', values: 0+100x41}
+    alert_rule_test:
+      - {alertname: RaftdWritesFail, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdWritesFail
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "more than 5% of the writes fail at a"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_member_users_agree{job="raftd",instance="a",member="b"}', values: 1x20 0x20}
+    alert_rule_test:
+      - {alertname: RaftdUsersDiffer, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdUsersDiffer
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a, member: b}
+            exp_annotations: {summary: "b has other users than its leader"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_tls_certificate_expiry_timestamp_seconds{job="raftd",instance="a"}', values: 606600x41}
+    alert_rule_test:
+      - {alertname: RaftdCertificateEnds, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdCertificateEnds
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "the certificate of a ends within a week"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_log_lines_dropped_total{job="raftd",instance="a"}', values: 0x20 1+1x20}
+    alert_rule_test:
+      - {alertname: RaftdLogLinesDropped, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdLogLinesDropped
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "a drops log lines: its stderr is read too slowly"}

@@ -1,0 +1,67 @@
+/* The file of -users, and credentials (http/users.c). An invalid file changes nothing. With a valid
+ * one, the right to a range is never more than the rights to its keys.
+ *
+ * The input is the file, and also the value of an Authorization header. */
+#include <string.h>
+
+#include "fuzz.h"
+#include "http/users.h"
+#include "scratch.h"
+
+/* Its token is "t". */
+#define FIRST "first write:b sha256:e3b98a4da31a127d4bde6e43033f66ba274cab0eb7eb1c70ec41402bf6273dd8"
+
+static bool load(struct view text)
+{
+    FILE *file = fopen(scratch_path("users"), "we");
+    uint8_t hash[USERS_HASH_SIZE];
+    struct why why = {""};
+    int err;
+
+    CHECK(file != NULL);
+    CHECK(text.size == 0 || fwrite(text.data, text.size, 1, file) == 1);
+    CHECK(fclose(file) == 0);
+    err = users_load(scratch_path("users"), hash, &why);
+    CHECK((err == 0) == (why.text[0] == '\0'));
+    return err == 0;
+}
+
+static void check_ranges(const struct user *u, enum right right)
+{
+    /* They ascend; the last is the end without a bound. */
+    static const char *const keys[] = {"", "a", "a\x01", "aa", "a\xff", "b", "ba", "c", "\xff", "\xff\xff", ""};
+    const size_t count = sizeof keys / sizeof keys[0];
+
+    for (size_t begin = 0; begin < count; begin++) {
+        bool all = true;
+
+        for (size_t end = begin + 1; end < count; end++) {
+            all = all && users_may(u, right, view_of_text(keys[end - 1]));
+            CHECK(all || !users_may_range(u, right, view_of_text(keys[begin]), view_of_text(keys[end])));
+        }
+    }
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct bytes reason = {.limit = 1000};
+    struct user u;
+    bool found;
+
+    CHECK(load(view_of_text(FIRST)));
+    found = users_find(view_of(data, size), &u);
+    CHECK(found == users_may(&u, RIGHT_WRITE, view_of_text("b")));
+    CHECK(users_find(view_of_text("t"), &u));
+    if (!load(view_of(data, size))) {
+        CHECK(users_may(&u, RIGHT_WRITE, view_of_text("b")));
+        CHECK(!users_may(&u, RIGHT_READ, view_of_text("a")));
+        return 0;
+    }
+    CHECK(!users_may(&u, RIGHT_ADMIN, view_of_text("b")) || memmem(data, size, "admin", 5) != NULL);
+    check_ranges(&u, RIGHT_READ);
+    check_ranges(&u, RIGHT_WRITE);
+    users_explain(&u, RIGHT_READ, view_of_text("k"), &reason);
+    CHECK(memchr(reason.data, '\n', reason.size) == NULL);
+    bytes_clear(&reason);
+    return 0;
+}
