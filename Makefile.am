@@ -222,6 +222,17 @@ raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftd_LDADD = libhttp.a libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
 	$(CIVETWEB_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 
+# ---- raftctl ----
+bin_PROGRAMS += raftctl
+raftctl_SOURCES = src/ctl/raftctl.c
+raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(RAFTD_SRC_CFLAGS)
+raftctl_LDADD = libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
+dist_man1_MANS = man/raftctl.1
+bashdir = $(datadir)/bash-completion/completions
+dist_bash_DATA = scripts/completion/raftctl
+zshdir = $(datadir)/zsh/site-functions
+dist_zsh_DATA = scripts/completion/_raftctl
+
 # ---- tests: base ----
 
 BASE_TESTS = tests/base/test_bytes tests/base/test_codec tests/base/test_text \
@@ -734,6 +745,9 @@ e2e_tests = \
 	tests/e2e/tls.sh \
 	tests/e2e/users.sh \
 	tests/e2e/metrics.sh \
+	tests/e2e/raftctl.sh \
+	tests/e2e/raftctl-faults.sh \
+	tests/e2e/raftctl-access.sh \
 	tests/e2e/hostile.sh \
 	tests/e2e/install.sh \
 	tests/e2e/package.sh \
@@ -750,7 +764,7 @@ e2e_tests = \
 	tests/e2e/walkthrough-balsa.sh \
 	tests/e2e/profiles-mixed.sh \
 	tests/nemesis/scenarios.sh
-EXTRA_DIST += $(e2e_tests) tests/e2e/lib.sh tests/e2e/watch.py tests/e2e/profiles.sh
+EXTRA_DIST += $(e2e_tests) tests/e2e/lib.sh tests/e2e/watch.py tests/e2e/raftctl-lib.sh tests/e2e/profiles.sh
 # What the sanitizer of threads learns from: each kind of transfer, and threads at their busiest.
 e2e_threaded = \
 	tests/e2e/users.sh \
@@ -770,6 +784,9 @@ e2e_sanitized = $(e2e_threaded) \
 	tests/e2e/bad-input.sh \
 	tests/e2e/secret.sh \
 	tests/e2e/tls.sh \
+	tests/e2e/raftctl.sh \
+	tests/e2e/raftctl-faults.sh \
+	tests/e2e/raftctl-access.sh \
 	tests/e2e/integrity.sh \
 	tests/e2e/record.sh
 # The programs whose tests have threads, for their sanitizer.

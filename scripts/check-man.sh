@@ -9,9 +9,9 @@ if ! command -v mandoc >/dev/null; then
 fi
 # "referenced manual not found" and an outdated mandoc.db only say which pages this machine has
 # installed.
-complaints=$(mandoc -Tlint -Wstyle man/*.[78] 2>&1 | grep -vE 'referenced manual not found|mandoc\.db' || true)
+complaints=$(mandoc -Tlint -Wstyle man/*.[178] 2>&1 | grep -vE 'referenced manual not found|mandoc\.db' || true)
 if [ -n "$complaints" ]; then
     echo "$complaints"
     exit 1
 fi
-echo "$(find man -name '*.[78]' | wc -l) man pages without a complaint"
+echo "$(find man -name '*.[178]' | wc -l) man pages without a complaint"
