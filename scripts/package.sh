@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Builds the Debian package raftd_VERSION_ARCH.deb in the build tree, from a checkout or from an
+# Builds the Debian packages raftd and raftd-client in the build tree, from a checkout or from an
 # unpacked "make dist" archive.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-usage="usage: package.sh    install what is missing to build it, and build the package
+usage="usage: package.sh    install what is missing to build the packages, and build them
 environment: RAFTD_BUILD (build), RAFTD_NO_INSTALL=1, DEB_BUILD_OPTIONS"
 
 # from_commit FORMAT: prints that of the last commit, as git log does; fails outside a checkout.
@@ -71,13 +71,13 @@ configure_tree "$build"
 work=$build/package
 version=$(sed -n 's/^AC_INIT(\[raftd\], \[\(.*\)\])$/\1/p' "$top/configure.ac")
 [ -n "$version" ] || die "configure.ac names no version"
-say "building the package in $work"
+say "building the packages in $work"
 make_source
 (build_package)
-rm -f "$build"/raftd_*.deb
-mv "$work"/raftd_*.deb "$build"
+rm -f "$build"/raftd{,-client}_*.deb
+mv "$work"/raftd{,-client}_*.deb "$build"
 rm -rf "$work"
-package=$(echo "$build"/raftd_*.deb)
-say "built $package
-To install it:  apt install $package
+packages=$(echo "$build"/raftd{,-client}_*.deb)
+say "built $packages
+To install them:  apt install $packages
 Then set the options of the service in /etc/default/raftd, and start it as that file says."

@@ -18,7 +18,7 @@ service=/lib/systemd/system/raftd.service
 # is_current FILE: whether it is newer than all its sources.
 is_current() {
     [ -e "$1" ] && [ -z "$(cd "$top" && find src man README LICENSE Makefile.am configure.ac scripts/debian \
-        scripts/package.sh -newer "$1" -print -quit)" ]
+        scripts/completion scripts/package.sh -newer "$1" -print -quit)" ]
 }
 
 # package_release FILE: the release had no package. This one has its program, and all else from the
@@ -38,6 +38,7 @@ if ! is_current "$package"; then
     package=$(echo "$build"/raftd_*.deb)
 fi
 [ -e "$package" ] || finish
+client=${package%/*}/raftd-client_${package##*/raftd_}
 first=$package
 if ! has_release; then
     echo "# the history of git has no commit $released here: no upgrade from it"
@@ -49,7 +50,10 @@ fi
 echo "# packages are there after $SECONDS s"
 if command -v lintian >/dev/null; then
     check "lintian finds no error" lintian --allow-root --fail-on error "$package"
+    check "nor a warning in the client" lintian --allow-root --fail-on error,warning "$client"
 fi
+equals "the server does not need libcurl" "" "$(dpkg-deb -f "$package" Depends | grep curl)"
+equals "the client needs nothing of the server" "" "$(dpkg-deb -f "$client" Depends | grep -E 'raftd|lmdb|civetweb')"
 
 # ---- machines ----
 
@@ -192,6 +196,11 @@ launch 3
 eventually "all three form the cluster" 20 has_voters "$(port 1)" 3
 check "a write is taken" write_until new after 20 1 2 3
 for n in 1 2 3; do eventually "member $n has it" 10 test_value $n new after; done
+check "the client is installed" install_on 1 "$client"
+equals "and reads" after "$(on 1 raftctl -servers "localhost:$(port 2)" -timeout $((10 * slow)) get new)"
+for file in man/man1/raftctl.1.gz bash-completion/completions/raftctl zsh/vendor-completions/_raftctl; do
+    matches "it has $file" "/usr/share/$file" "$(dpkg-deb -c "$client")"
+done
 eventually "a leader says so" 10 grep -qx 'STATUS=leader in term [0-9]*' "$dir"/notified.[123]
 matches "raftd -check names the process that runs" "is in use by another process" "$(check_start)"
 for n in 1 2 3; do
@@ -209,4 +218,7 @@ check "its options stay" grep -q ^RAFTD_CLUSTER "$machines/1/etc/default/raftd"
 check "it is purged" on 1 dpkg --no-triggers -P raftd
 check "its options are gone" [ ! -e "$machines/1/etc/default/raftd" ]
 check "the data stay" [ -e "$machines/1/var/lib/raftd/raftd" ]
+matches "the client works without it" sha256: "$(on 1 raftctl token web)"
+check "the client is purged" on 1 dpkg --no-triggers -P raftd-client
+check "and gone" [ ! -e "$machines/1/usr/bin/raftctl" ]
 finish
