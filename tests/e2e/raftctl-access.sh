@@ -27,7 +27,9 @@ for name in ours other; do
         -addext subjectAltName=DNS:localhost -keyout $name.key -out $name.pem 2>/dev/null
 done
 export RAFTCTL_CA=ours.pem RAFTCTL_TOKEN_FILE=admin.token
-options=(-tls-ca ours.pem)
+sed -n 's|^admin -|admin admin|p; s|^web -|web write:web/|p' admin.token web.token >users
+(umask 077 && openssl rand -hex 32 >secret)
+options=(-tls-ca ours.pem -users users -secret secret)
 start_named "${options[@]}" -tls-cert ours.pem -tls-key ours.key
 printf '%s' "$token" >1.token
 printf '%s\r\n' "$token" >2.token
@@ -43,6 +45,22 @@ gives 2 none.pem put web/key x -ca none.pem
 gives 2 'subject name' put web/key x -servers "127.0.0.1:$(port 1)"
 RAFTCTL_CA='' gives 2 certificate put web/key x -servers "https://$(at 1)"
 RAFTCTL_CA='' gives 2 'use https://' put web/key x
+
+# ---- rights ----
+
+ctl token a@b >unknown.token
+gives 2 token get web/key -token-file unknown.token
+RAFTCTL_TOKEN_FILE='' gives 2 token get web/key
+gives 0 'can lose' status -token-file web.token
+for verb in 'get a' 'put a b' 'del a' ls 'watch a' 'lock a -- true' 'backup web.dump' 'members remove kv3 -yes'; do
+    # shellcheck disable=SC2086 # a list of words
+    gives 2 'web may not' -token-file web.token $verb
+done
+behind changes watch web/ -token-file web.token
+eventually "a watch runs" 10 grep -q web/key changes
+sed -i /^web/d users
+kill -HUP "${pids[@]}"
+ends "until its user is removed" 2
 
 # ---- a leader without TLS ----
 
