@@ -217,7 +217,7 @@ libhttp_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 bin_PROGRAMS += raftd
 raftd_SOURCES = src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
 	src/cmd/recover.c src/cmd/replay.c src/cmd/restore.c src/cmd/run.c src/cmd/run.h src/cmd/subcommand.c src/cmd/subcommand.h \
-	src/cmd/start_check.c src/cmd/verify.c
+	src/cmd/start_check.c src/cmd/verify.c src/cmd/dev.c
 raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftd_LDADD = libhttp.a libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
 	$(CIVETWEB_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
@@ -739,6 +739,7 @@ e2e_tests = \
 	tests/e2e/full.sh \
 	tests/e2e/full-cluster.sh \
 	tests/e2e/hung-disk.sh \
+	tests/e2e/dev.sh \
 	tests/e2e/io-faults.sh \
 	tests/e2e/stopped-receiver.sh \
 	tests/e2e/secret.sh \

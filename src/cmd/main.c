@@ -103,6 +103,8 @@ int main(int argc, char **argv)
     occupy_standard_descriptors();
     /* A write beyond the limit then returns an error, which the stores treat as a full disk. */
     signal(SIGXFSZ, SIG_IGN);
+    if (argc > 1 && strcmp(argv[1], "dev") == 0 && access("dev/raftd", F_OK) != 0) /* no DATADIR */
+        return dev_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "recover") == 0)
         return recover_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "replay") == 0)

@@ -416,6 +416,7 @@ static const char *const abouts[PROFILES] = {
     [PROFILE_RAFTD] = ("raftd [options] DATADIR\n\n"
                        "A replicated key-value server: Raft, HTTP or TLS, LMDB. DATADIR is created if it is missing; "
                        "a new one without\n-join starts a cluster of one.\n\n"
+                       "raftd dev -help       try three members in one terminal\n"
                        "raftd restore -help   make a new cluster from a backup\n"
                        "raftd verify -help    check a backup, or the DATADIR of a stopped server\n"
                        "raftd replay -help    repeat and check what a recorded member did\n"

@@ -9,6 +9,7 @@
 
 /* argv begins with the command's name. They return the exit status: 0, 1 with a line on stderr or,
  * for each error that verify or replay finds, on stdout, or SUBCOMMAND_USAGE. */
+int dev_main(int argc, char **argv);
 int recover_main(int argc, char **argv);
 int replay_main(int argc, char **argv);
 int restore_main(int argc, char **argv);
