@@ -213,6 +213,13 @@ libhttp_a_SOURCES = \
 	src/http/front/routes.c src/http/front/routes.h
 libhttp_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
+libhttp_a_SOURCES += src/http/api/page.c
+nodist_libhttp_a_SOURCES = page_reply.c
+CLEANFILES += page_reply.c
+EXTRA_DIST += src/http/api/page.html scripts/embed-page.sh tests/e2e/page.py
+page_reply.c: $(srcdir)/src/http/api/page.html $(srcdir)/scripts/embed-page.sh
+	$(AM_V_GEN)$(srcdir)/scripts/embed-page.sh $(srcdir)/src/http/api/page.html >$@.new && mv $@.new $@
+
 # ---- raftd ----
 bin_PROGRAMS += raftd
 raftd_SOURCES = src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
@@ -736,6 +743,7 @@ e2e_tests = \
 	tests/e2e/kill-change.sh \
 	tests/e2e/rolling-replacement.sh \
 	tests/e2e/bad-input.sh \
+	tests/e2e/page.sh \
 	tests/e2e/full.sh \
 	tests/e2e/full-cluster.sh \
 	tests/e2e/hung-disk.sh \

@@ -62,9 +62,11 @@ static void send_line(struct exchange *x, const char *line)
 
 void info_root(struct exchange *x)
 {
-    send_line(
-        x, "raftd: /db/KEY /db/?prefix= /db/?watch /txn /cluster /backup /status /livez /readyz /leader /metrics, see "
-           "raftd-http(7)\n");
+    if (parse_prefers(x->headers[HEADER_ACCEPT], "text/html", "text/plain"))
+        page_handle(x);
+    else
+        send_line(x, "raftd: /db/KEY /db/?prefix= /db/?watch /txn /cluster /backup /status /livez /readyz /leader "
+                     "/metrics /ui, see raftd-http(7)\n");
 }
 
 void info_livez(struct exchange *x)

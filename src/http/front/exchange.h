@@ -114,6 +114,8 @@ void exchange_close(struct exchange *x);
  * not local. False, and answered, if refused. */
 bool exchange_check_site(struct exchange *x);
 bool exchange_check_host(struct exchange *x);
+/* Whether Origin, which must be there, is a member, and the request one that its page makes. */
+bool page_may_read(const struct exchange *x);
 /* The consistency that the parameter ?stale asks for. False, and answered, if its value is
  * invalid. */
 bool exchange_consistency(struct exchange *x, enum service_consistency *consistency);

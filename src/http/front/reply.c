@@ -13,7 +13,7 @@
 
 #define KEPT         (64U << 10) /* a larger buffer is freed after the request */
 #define BUFFERED_MAX (32U << 20) /* bytes of answers that the event loop keeps for slow readers */
-#define HEAD_MAX     768         /* without the extra lines: fixed text, names, four numbers */
+#define HEAD_MAX     1280        /* without the extra lines: fixed text, names, numbers, Origin */
 
 static char *put(char *p, const char *text, size_t size)
 {
@@ -111,6 +111,9 @@ static char *put_head(char *p, struct exchange *x, int status, const char *type,
         p = put_count(p, "Raftd-Written: ", x->written);
     if (x->method == METHOD_GET || x->method == METHOD_HEAD)
         p = PUT(p, "Cache-Control: no-cache\r\n");
+    if (x->headers[HEADER_ORIGIN] != NULL && page_may_read(x))
+        p = PUT(put_line(p, "Access-Control-Allow-Origin: ", x->headers[HEADER_ORIGIN]),
+                "Access-Control-Allow-Headers: Authorization\r\nVary: Origin\r\n");
     if (x->close)
         p = PUT(p, "Connection: close\r\n");
     else if (x->http_1_0)

@@ -45,6 +45,7 @@ static const struct route raftd_list[] = {
      .servers = true, .blocks = BODIES},
     {"/join", false, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = cluster_join_handle, .changes = "",
      .blocks = BODIES},
+    {"/ui", false, READS, "GET, HEAD, OPTIONS", .handle = page_handle, .open = true},
     {"/", false, READS, "GET, HEAD, OPTIONS", .handle = info_root, .open = true},
 };
 const struct route_table raftd_routes = {raftd_list, sizeof raftd_list / sizeof raftd_list[0], &admin_routes};

@@ -60,6 +60,8 @@ void cluster_leader_handle(struct exchange *x);
 void cluster_identity_handle(struct exchange *x);
 void cluster_invitation_handle(struct exchange *x);
 void cluster_join_handle(struct exchange *x);
+extern const struct reply page_reply; /* made by scripts/embed-page.sh */
+void page_handle(struct exchange *x);
 void info_root(struct exchange *x);
 void info_status(struct exchange *x);
 void info_livez(struct exchange *x);
