@@ -762,6 +762,8 @@ e2e_tests = \
 	tests/e2e/package.sh \
 	tests/e2e/integrity.sh \
 	tests/e2e/slow-link.sh \
+	tests/e2e/recipe-haproxy.sh tests/e2e/recipe-container.sh \
+	tests/e2e/recipe-timer.sh tests/e2e/recipe-tofu.sh \
 	tests/e2e/kill-leader.sh \
 	tests/e2e/kill-all.sh \
 	tests/e2e/record.sh \
@@ -773,6 +775,7 @@ e2e_tests = \
 	tests/e2e/walkthrough-balsa.sh \
 	tests/e2e/profiles-mixed.sh \
 	tests/nemesis/scenarios.sh
+EXTRA_DIST += tests/e2e/recipe-lib.sh
 EXTRA_DIST += $(e2e_tests) tests/e2e/lib.sh tests/e2e/watch.py tests/e2e/raftctl-lib.sh tests/e2e/profiles.sh
 # What the sanitizer of threads learns from: each kind of transfer, and threads at their busiest.
 e2e_threaded = \
