@@ -7,7 +7,7 @@
 #            so that they share objects: server_test.c is compiled once, not once for each program.
 
 AM_CPPFLAGS = -I$(top_srcdir)/src -D_GNU_SOURCE $(RAFTD_CPPFLAGS)
-AM_CFLAGS = $(RAFTD_CFLAGS) $(LMDB_CFLAGS) $(XXHASH_CFLAGS) $(CRYPTO_CFLAGS) $(JANSSON_CFLAGS) $(CHECK_CFLAGS)
+AM_CFLAGS = $(RAFTD_CFLAGS) $(LMDB_CFLAGS) $(XXHASH_CFLAGS) $(CRYPTO_CFLAGS) $(JANSSON_CFLAGS) $(NGHTTP2_CFLAGS) $(CHECK_CFLAGS)
 AM_LDFLAGS = $(RAFTD_LDFLAGS)
 
 noinst_LIBRARIES =
@@ -105,6 +105,7 @@ libwire_a_SOURCES = \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \
 	src/wire/pairs.c src/wire/pairs.h \
+	src/wire/protobuf.c src/wire/protobuf.h \
 	src/wire/reader.c src/wire/reader.h \
 	src/wire/record.c src/wire/record.h \
 	src/wire/txn.c src/wire/txn.h \
@@ -200,6 +201,9 @@ libhttp_a_SOURCES = \
 	src/http/api/cluster.c src/http/api/members.c \
 	src/http/api/info.c src/http/api/metrics.c \
 	src/http/api/json_body.c src/http/api/json_body.h \
+	src/http/etcd/cluster.c src/http/etcd/forward.c src/http/etcd/gateway.c src/http/etcd/grpc.c \
+	src/http/etcd/kv.c src/http/etcd/lease.c src/http/etcd/messages.c src/http/etcd/messages.h \
+	src/http/etcd/methods.c src/http/etcd/offload.c src/http/etcd/rpc.c src/http/etcd/rpc.h src/http/etcd/watch.c \
 	src/http/compat/profile.c src/http/compat/profile.h \
 	src/http/compat/profile_balsa.c src/http/compat/profile_raftexample.c \
 	src/http/compat/profile_shaj13.c \
@@ -227,7 +231,7 @@ raftd_SOURCES = src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/optio
 	src/cmd/start_check.c src/cmd/verify.c src/cmd/dev.c
 raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftd_LDADD = libhttp.a libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
-	$(CIVETWEB_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
+	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 
 # ---- raftctl ----
 bin_PROGRAMS += raftctl
@@ -513,7 +517,7 @@ HTTP_TESTS = tests/http/test_kv tests/http/test_protocol tests/http/test_cluster
 check_PROGRAMS += $(HTTP_TESTS)
 HTTP_TEST_SOURCES = tests/http/client.c tests/http/client.h tests/http/fake_service.c tests/http/fake_service.h \
 	src/server/service/service_json.c tests/suite.h
-HTTP_TEST_LIBS = libhttp.a libnet.a libwire.a libbase.a $(CIVETWEB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) \
+HTTP_TEST_LIBS = libhttp.a libnet.a libwire.a libbase.a $(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) \
 	$(JANSSON_LIBS) $(CHECK_LIBS)
 tests_http_test_backup_SOURCES = tests/http/test_backup.c $(HTTP_TEST_SOURCES)
 tests_http_test_backup_LDADD = $(HTTP_TEST_LIBS)
@@ -717,7 +721,7 @@ tests_fuzz_fuzz_linear_LDFLAGS = $(FUZZ_LINK)
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c tests/http/fake_service.c tests/http/fake_service.h \
 	src/server/service/service_json.c tests/fuzz/fuzz.h $(FUZZ_MAIN)
 tests_fuzz_fuzz_http_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=1
-tests_fuzz_fuzz_http_LDADD = libhttp.a libnet.a libwire.a libbase.a $(CIVETWEB_LIBS) $(XXHASH_LIBS) \
+tests_fuzz_fuzz_http_LDADD = libhttp.a libnet.a libwire.a libbase.a $(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(XXHASH_LIBS) \
 	$(CRYPTO_LIBS) $(JANSSON_LIBS)
 tests_fuzz_fuzz_http_LDFLAGS = $(FUZZ_LINK)
 
@@ -908,7 +912,7 @@ EXTRA_DIST += tests/nemesis/nemesis.py tests/nemesis/members.py tests/nemesis/li
 
 # ---- tests: benchmark ----
 
-EXTRA_DIST += tests/bench/README tests/bench/paced.py
+EXTRA_DIST += tests/bench/README tests/bench/fill.py tests/bench/paced.py
 EXTRA_PROGRAMS += tests/bench/bare
 tests_bench_bare_SOURCES = tests/bench/bare.c
 tests_bench_bare_LDADD = $(CIVETWEB_LIBS)
@@ -936,7 +940,7 @@ EXTRA_DIST += scripts/alerts/test.yml
 
 # ---- man pages, scripts, other files ----
 
-dist_man_MANS = man/raftd.8 man/raftd-http.7 man/raftd-operations.7 man/raftd-profiles.7 \
+dist_man_MANS = man/raftd.8 man/raftd-etcd.7 man/raftd-http.7 man/raftd-operations.7 man/raftd-profiles.7 \
 	man/raftd-protocol.7
 dist_doc_DATA = README LICENSE
 

@@ -5,11 +5,12 @@
 # Debian's packages. Each round measures all in turn; the table has medians. tests/bench/README has
 # the method and the results.
 #
-#   scripts/bench.sh [-etcd] [-zookeeper] [-rounds N] [-seconds N] [-connections "N ..."]
-#                    [-json FILE]
+#   scripts/bench.sh [-etcd | -grpc] [-zookeeper] [-rounds N] [-seconds N] [-connections "N ..."]
+#                    [-stored N] [-json FILE]
 #
 # -rounds (1), -seconds of each measurement (10), -connections ("1 8 64 256"): requests at a time,
-# each on a connection of its own except for etcd, -json: the medians as JSON, too.
+# each on a connection of its own except in gRPC, -json: the medians as JSON, too. With -etcd, raftd
+# is also measured through gRPC; -grpc measures nothing else. -stored: so many more keys in both.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -18,12 +19,13 @@ usage() {
     exit "$1"
 }
 
-seconds=10 rounds=1 connections="1 8 64 256" json='' with_etcd='' with_zookeeper=''
+seconds=10 rounds=1 connections="1 8 64 256" json='' with_etcd='' with_zookeeper='' only_grpc='' stored=''
 while [ $# -gt 0 ]; do
     case $1 in
     -etcd) with_etcd=1 ;;
+    -grpc) with_etcd=1 only_grpc=1 ;;
     -zookeeper) with_zookeeper=1 ;;
-    -seconds | -rounds | -connections | -json)
+    -seconds | -rounds | -connections | -stored | -json)
         [ $# -ge 2 ] || usage 64 >&2
         declare "${1#-}=$2"
         shift
@@ -56,7 +58,7 @@ clean_up() {
 trap clean_up EXIT
 
 # shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run ${with_etcd:+etcd-server nghttp2-client} \
+install_packages $packages_to_build $packages_to_run ${with_etcd:+etcd-server nghttp2-client} ${stored:+python3-grpcio} \
     ${with_zookeeper:+libzookeeper-java default-jre-headless libzookeeper-st-dev}
 build_tree "$build"
 quietly "make in tests/bench" make -C "$build" tests/bench/bare tests/bench/load ${with_zookeeper:+tests/bench/zookeeper}
@@ -85,8 +87,8 @@ load() {
     local program=load what=${2,,}
     what=${what%%-*} # a GET at a follower is a GET
     case $1 in
-    etcd)
-        load_etcd "$what" "$3" "${etcd_connections[$what-$3]}"
+    etcd | raftd-grpc)
+        load_grpc "$what" "$3" "${etcd_connections[$what-$3]}" "$4"
         return
         ;;
     zookeeper) program=zookeeper ;; # it does not speak HTTP
@@ -102,21 +104,29 @@ answered_by_etcd() {
         /^grpc_server_handled_total.*"etcdserverpb.KV"/ && $0 ~ labels { n += $NF } END { printf "%d\n", n }'
 }
 
-# load_etcd WHAT COUNT CONNECTIONS: prints the same as load, for COUNT gRPC calls at a time. h2load
+# refused_by PORT: how many calls have failed, by the metrics of either system.
+refused_by() {
+    curl -s "http://127.0.0.1:$1/metrics" | awk '
+        /^grpc_server_handled_total.*"etcdserverpb.KV"/ && !/grpc_code="OK"/ { n += $NF }
+        /^raftd_http_requests_total.*"POST"/ && !/"2xx"/ { n += $NF }
+        END { printf "%d\n", n }'
+}
+
+# load_grpc WHAT COUNT CONNECTIONS PORT: prints the same as load, for COUNT calls at a time. h2load
 # repeats one body, so all calls have the same key. In a mixture, Range takes the body of Put: its
 # range, from the key to the value, has only that key.
-load_etcd() {
-    local refused='grpc_code="([^O]|O[^K])' url=http://127.0.0.1:$etcd_port/etcdserverpb.KV body=put before after out
+load_grpc() {
+    local url=http://127.0.0.1:$4/etcdserverpb.KV body=put before after out
     local calls=("$url/Put")
     case $1 in
     get) body=get calls=("$url/Range") ;;
     mixed) for _ in {1..9}; do calls+=("$url/Range"); done ;;
     esac
     : >"$latencies"
-    before=$(answered_by_etcd "$refused")
+    before=$(refused_by "$4")
     out=$(chrt -b 0 h2load -D "$seconds" -c "$3" -m $(($2 / $3)) --log-file="$latencies" -d "$home/$body.grpc" \
         -H content-type:application/grpc -H te:trailers "${calls[@]}") || die "h2load: $out"
-    after=$(answered_by_etcd "$refused")
+    after=$(refused_by "$4")
     # The HTTP status is 200 whatever the gRPC status is. The COUNT calls that the end interrupts
     # are no errors.
     cut -f 3 "$latencies" | sort -n | awk -v errors=$((after - before - $2)) -v seconds="$seconds" '
@@ -129,7 +139,7 @@ load_etcd() {
 
 # choose_connections: gRPC clients send many calls on one connection. Whether etcd answers more on
 # one or on eight depends on the machine and the load, so both are tried. A connection for each call
-# is much slower.
+# is much slower. raftd gets the number that is better for etcd.
 choose_connections() {
     local what count n rate best
     for what in put get mixed; do
@@ -137,7 +147,7 @@ choose_connections() {
             best=-1
             for n in 1 8; do
                 [ $((count % n)) = 0 ] || continue
-                rate=$(seconds=2 load_etcd "$what" "$count" "$n")
+                rate=$(seconds=2 load_grpc "$what" "$count" "$n" "$etcd_port")
                 rate=${rate%%[. ]*}
                 [ "$rate" -gt "$best" ] || continue
                 best=$rate
@@ -166,19 +176,29 @@ leadership() {
     done | grep -oE '"role":"leader","leader":"[^"]*"|"term":[0-9]*' | sort -u
 }
 
-# measure_raftd WHAT CONNECTIONS: at the leader, or at a follower. A member that stops to lead
-# redirects, and faster than it would answer: that counts for nothing.
+# measure_raftd WHAT CONNECTIONS [SYSTEM]: at the leader, or at a follower. A member that stops to
+# lead redirects, and faster than it would answer: that counts for nothing.
 measure_raftd() {
     local before port
+    [ -z "$only_grpc" ] || [ $# -gt 2 ] || return 0
     before=$(leadership)
     leader_port=$(leader_among "$(port_of 1)" "$(port_of 2)" "$(port_of 3)") || die "no member leads"
     port=$leader_port
     [[ $1 != *follower ]] || port=$((leader_port == first_port ? first_port + 1 : first_port))
     # shellcheck disable=SC2086 # a list of words
-    measure raftd "$1" "$2" "$port" $pids
+    measure "${3:-raftd}" "$1" "$2" "$port" $pids
     [ "$(leadership)" != "$before" ] || return 0
     say "left out, for the leader has changed: $(tail -n 1 "$results")" >&2
     sed -i '$d' "$results"
+}
+
+# measure_grpc WHAT CONNECTIONS: both systems, with the same calls.
+measure_grpc() {
+    [ -n "$with_etcd" ] || return 0
+    measure_raftd "$1" "$2" raftd-grpc
+    wait_for 20 etcd_leads || die "etcd has no leader: see $home/etcd.1.log"
+    # shellcheck disable=SC2086 # a list of words
+    measure etcd "$1" "$2" "$etcd_port" $etcd_pids
 }
 
 # medians FORMAT-OF-A-LINE: one line for each system, what and connections.
@@ -214,6 +234,7 @@ start_etcd() {
         disown # nobody need tell that it was killed
     done
     etcd_leads() {
+        local port=$((first_port + 20))
         etcd_port=$(for n in 1 2 3; do
             curl -s -m 2 "http://127.0.0.1:$((port + n))/v3/maintenance/status" -X POST -d '{}' |
                 sed -n 's/.*"member_id":"\([0-9]*\)".*"leader":"\1".*/'$((port + n))'/p'
@@ -292,6 +313,12 @@ for ((i = 1; i <= keys; i++)); do
     [ $i -eq 1 ] || echo next
     printf 'url = "http://localhost:%s/db/bench-%s"\nrequest = PUT\ndata = "%0256d"\nsilent\nfail\n' "$leader_port" "$i" 0
 done | curl -K -
+for port in ${stored:+$leader_port ${with_etcd:+$etcd_port}}; do
+    began=$SECONDS
+    "$top/tests/bench/fill.py" "$port" "$stored"
+    say "$stored keys written to port $port in $((SECONDS - began)) s"
+done
+leader_port=$(leader_among "$(port_of 1)" "$(port_of 2)" "$(port_of 3)")
 # Files that grow for the first time take longer to flush than those that are written again.
 seconds=5 load raftd put 64 "$leader_port" >/dev/null
 if [ -n "$with_etcd" ]; then
@@ -303,21 +330,22 @@ fi
 for ((round = 1; round <= rounds; round++)); do
     for count in $connections; do
         measure_raftd PUT "$count"
-        [ -z "$with_etcd" ] || measure etcd PUT "$count" "$etcd_port" $etcd_pids
+        measure_grpc PUT "$count"
+        [ -z "$with_etcd" ] || measure_raftd PUT-at-follower "$count" raftd-grpc
         [ -z "$with_zookeeper" ] || measure zookeeper PUT "$count" "$zookeeper_port" $zookeeper_pids
     done
     for count in $connections; do
         measure_raftd GET "$count"
         measure_raftd GET-at-follower "$count"
-        [ -z "$with_etcd" ] || measure etcd GET "$count" "$etcd_port" $etcd_pids
+        measure_grpc GET "$count"
         [ -z "$with_zookeeper" ] || measure zookeeper GET "$count" "$zookeeper_port" $zookeeper_pids
     done
     for count in $connections; do
         measure_raftd mixed "$count"
-        [ -z "$with_etcd" ] || measure etcd mixed "$count" "$etcd_port" $etcd_pids
+        measure_grpc mixed "$count"
     done
     for count in $connections; do
-        measure civetweb PUT "$count" $((first_port + 10)) "$bare"
+        [ -n "$only_grpc" ] || measure civetweb PUT "$count" $((first_port + 10)) "$bare"
     done
 done
 [ -z "$with_etcd" ] || check_etcd

@@ -132,3 +132,11 @@ struct view bytes_view(const struct bytes *b)
 {
     return view_of(b->data, b->size);
 }
+
+struct bytes bytes_move(struct bytes *b)
+{
+    struct bytes moved = *b;
+
+    bytes_init(b, moved.limit);
+    return moved;
+}

@@ -40,6 +40,7 @@ void bytes_printf(struct bytes *b, const char *format, ...) __attribute__((forma
  * b->size. */
 uint8_t *bytes_reserve(struct bytes *b, size_t size);
 void bytes_consume(struct bytes *b, size_t size); /* removes bytes from the front */
+struct bytes bytes_move(struct bytes *b);         /* returns its memory, and leaves it empty */
 struct view bytes_view(const struct bytes *b);
 
 #endif

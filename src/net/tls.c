@@ -49,11 +49,12 @@ static int load_pair(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
     return 0;
 }
 
-/* A client that offers other protocols alone gets no answer to that, and may try HTTP/1.1. */
+/* HTTP/2 comes second, as it carries only gRPC. A client that offers other protocols alone gets no
+ * answer to that, and may try HTTP/1.1. */
 static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *size, const unsigned char *offered,
                            unsigned offered_size, void *arg)
 {
-    static const unsigned char ours[] = "\x08http/1.1";
+    static const unsigned char ours[] = "\x08http/1.1\x02h2";
     unsigned char *chosen = NULL;
 
     (void)ssl;

@@ -59,6 +59,7 @@ struct receiver {
     bool non_member;            /* it serves a non-member */
     /* NULL: none; another thread may only interrupt it, under the lock. */
     struct link *link;
+    struct bytes forwarded; /* parts that have come on that link; for its thread alone */
     pthread_t thread;
 };
 
@@ -68,9 +69,10 @@ struct node {
     struct log_store *log;
     struct kv_store *kv;
     uint64_t started_ms;
-    atomic_bool leaving;  /* stopping: long work without the lock ends soon */
-    atomic_bool stopping; /* the same for the work of tasks, which go on until node_close */
-    atomic_uint backups;  /* under way */
+    atomic_bool leaving;      /* stopping: long work without the lock ends soon */
+    atomic_bool stopping;     /* the same for the work of tasks, which go on until node_close */
+    atomic_bool inbox_filled; /* spares the event loop the lock */
+    atomic_uint backups;      /* under way */
     int listener;
     /* Used with accept_mutex, which is never taken under the lock. */
     struct accept_queue *accept_queue;

@@ -126,6 +126,18 @@ static int deliver_report(struct shared *s, const struct hello *h, enum frame_ty
     return 0;
 }
 
+/* Only members may forward. Requests that do not fit into the inbox time out. */
+static int deliver_forwarded(struct shared *s, struct receiver *r, enum frame_type type)
+{
+    if (membership_find(&s->membership, r->hello.from) == NULL || r->forwarded.overflow)
+        return ERR_MALFORMED;
+    if (type == FRAME_FORWARD && frame_queue(&s->inbox, &r->forwarded)) {
+        atomic_store(&r->node->inbox_filled, true);
+        s->requests.finished |= 1u << REQUEST_NOTIFIER;
+    }
+    return 0;
+}
+
 /* Receives and delivers one frame. Large ones are decoded, and written, without the lock. */
 static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, int idle_ms)
 {
@@ -143,12 +155,16 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
     err = type == FRAME_MESSAGE ? message_decode(payload, in) : type == FRAME_CHUNK ? chunk_decode(payload, &chunk) : 0;
     if (err != 0)
         return err;
+    if (type >= FRAME_FORWARD_PART)
+        bytes_append(&r->forwarded, payload.data, payload.size);
     s = node_lock(r->node);
     s->counters.bytes_received += payload.size;
     if (type == FRAME_MESSAGE)
         err = deliver_message(s, clock_now_ms(), &r->hello, in, &refusal);
     else if (type == FRAME_CHUNK)
         err = snapshot_came(s, clock_now_ms(), &r->hello, &chunk);
+    else if (type >= FRAME_FORWARD_PART)
+        err = deliver_forwarded(s, r, type);
     else
         err = deliver_report(s, &r->hello, type, payload);
     node_unlock(r->node, &s);
@@ -181,10 +197,12 @@ static int serve(struct receiver *r, const struct pending_connection *c)
     if (greet(r, timeout_ms, &idle_ms) != 0)
         return ERR_REFUSED;
     in = incoming_new();
+    bytes_init(&r->forwarded, FRAME_QUEUE_MAX);
     while (err == 0)
         err = receive_one(r, in, timeout_ms, idle_ms);
     if (err != ERR_CLOSED && err != ERR_TIMEOUT && err != ERR_REFUSED)
         log_warn("peer connection dropped: peer=%llu error=\"%s\"", (unsigned long long)r->hello.from, err_text(err));
+    bytes_clear(&r->forwarded);
     incoming_free(in);
     return err;
 }

@@ -14,6 +14,7 @@ struct applying {
     enum key_event deletion;
     struct changes *changes;
     struct command_result *result;
+    struct bytes *report;
 };
 
 /* ---- single keys ---- */
@@ -28,11 +29,19 @@ static int find(struct applying *a, struct view key, unsigned flags, struct reco
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int write_change(struct applying *a, const struct key_change *change)
+static int write_change(struct applying *a, enum key_event kind, const struct record *old, const struct record *next)
 {
-    a->changed = a->changed != 0 ? a->index : 0;
-    changes_add(a->changes, change, a->entry);
-    return a->tables->write != NULL ? a->tables->write(a->tables->context, change) : 0;
+    struct key_change change = {.kind = kind, .had_ttl = old->ttl_ms != 0, .record = *next};
+    struct bytes previous = {.limit = CHANGES_BYTES_MAX / 4};
+
+    if (a->changed != 0 && record_raises_revision(next->key))
+        a->changed = a->index;
+    if (changes_want_previous > 0 && old->index != 0 && a->changes->list.size < previous.limit)
+        record_append(&previous, old);
+    change.previous = view_of(previous.data, previous.overflow ? 0 : previous.size);
+    changes_add(a->changes, &change, a->entry);
+    bytes_clear(&previous);
+    return a->tables->write != NULL ? a->tables->write(a->tables->context, &change) : 0;
 }
 
 /* `next` has key, value, lease and time to live. In format 3 every set is a creation, and so is
@@ -46,16 +55,16 @@ static int set(struct applying *a, const struct record *old, struct record next)
     next.index = a->index;
     next.created = creates ? a->index : old->created;
     next.version = creates ? 1 : old->version + 1;
-    return write_change(a, &(struct key_change){.kind = KEY_SET, .had_ttl = old->ttl_ms != 0, .record = next});
+    return write_change(a, KEY_SET, old, &next);
 }
 
-static int erase(struct applying *a, struct view key, uint64_t ttl_ms)
+static int erase(struct applying *a, struct view key, const struct record *old)
 {
     uint8_t copy[RECORD_KEY_MAX]; /* the write may move the original */
     struct record gone = {.key = view_of(memcpy(copy, key.data, key.size), key.size), .index = a->index};
 
     a->result->deleted++;
-    return write_change(a, &(struct key_change){.kind = a->deletion, .had_ttl = ttl_ms != 0, .record = gone});
+    return write_change(a, a->deletion, old, &gone);
 }
 
 /* Without a condition a damaged record can be replaced or deleted. */
@@ -67,7 +76,7 @@ static int apply_one(struct applying *a, const struct command *c)
     if (err != 0 || !command_decide(c, a->index, old.index, a->result))
         return err;
     if (c->op == COMMAND_DELETE)
-        return erase(a, c->key, old.ttl_ms);
+        return erase(a, c->key, &old);
     return set(a, &old, (struct record){.key = c->key, .value = c->value, .ttl_ms = c->count});
 }
 
@@ -103,30 +112,44 @@ static int find_in_range(struct applying *a, const struct txn_step *step, struct
     return err;
 }
 
-static int compare(struct applying *a, const struct txn_step *step, bool *holds)
+/* Replaces *r by the record that follows it in the step's range. */
+static int find_next(struct applying *a, const struct txn_step *step, struct record *r)
 {
     uint8_t after[RECORD_KEY_MAX + 1];
+
+    r->index = 0;
+    if (step->end.size == 0)
+        return 0;
+    *(uint8_t *)mempcpy(after, r->key.data, r->key.size) = 0;
+    return find_in_range(a, step, view_of(after, r->key.size + 1), KV_FIND_VERIFIED | KV_FIND_NEXT, r);
+}
+
+static int compare(struct applying *a, const struct txn_step *step, bool *holds)
+{
     struct record r;
     int err = find_in_range(a, step, step->key, KV_FIND_VERIFIED, &r);
 
-    *holds = txn_holds(step, &r);
-    while (*holds && step->end.size > 0 && r.index != 0) {
-        memcpy(after, r.key.data, r.key.size);
-        after[r.key.size] = 0;
-        err = find_in_range(a, step, view_of(after, r.key.size + 1), KV_FIND_VERIFIED, &r);
-        *holds = r.index == 0 || txn_holds(step, &r);
-    }
+    for (*holds = txn_holds(step, &r); *holds && r.index != 0; *holds = r.index == 0 || txn_holds(step, &r))
+        err = find_next(a, step, &r);
     return err;
 }
 
-/* ERR_NOT_FOUND if a PUT lacks its lease, or the key of which it keeps something. */
-static int check_put(struct applying *a, const struct txn_step *step)
+/* ERR_NOT_FOUND if a PUT lacks its lease or the key of which it keeps something, or a READ its
+ * revision. */
+static int check_step(struct applying *a, const struct txn_step *step)
 {
     const struct kv_tables *t = a->tables;
     uint8_t buffer[RECORD_KEY_MAX];
     struct record r;
-    int err = step->keeps_value || step->keeps_lease ? t->find(t->context, step->key, KV_FIND_VERIFIED, &r) : 0;
+    int err = 0;
 
+    if (step->kind == TXN_READ) {
+        a->result->absent = step->number < a->changed ? COMMAND_PAST_REVISION : COMMAND_FUTURE_REVISION;
+        return step->number == 0 || step->number == a->changed ? 0 : ERR_NOT_FOUND;
+    }
+    if (step->keeps_value || step->keeps_lease)
+        err = t->find(t->context, step->key, KV_FIND_VERIFIED, &r);
+    a->result->absent = err != 0 ? COMMAND_NO_KEY : COMMAND_NO_LEASE;
     return err == 0 && step->number != 0 ? t->find(t->context, record_lease_key(step->number, buffer), 0, &r) : err;
 }
 
@@ -152,8 +175,8 @@ static int choose_steps(struct applying *a, struct view steps, uint64_t runs[TXN
             a->result->outcome = COMMAND_FAILED_CONDITION;
         if (!holds || step.kind == TXN_SKIP)
             next = i + 1 + (BROKEN(TXN_PARTLY) ? step.skip / 2u : step.skip);
-        if (step.kind == TXN_PUT)
-            err = check_put(a, &step);
+        if (step.kind == TXN_PUT || step.kind == TXN_READ)
+            err = check_step(a, &step);
     }
     return err;
 }
@@ -187,12 +210,29 @@ static int delete_range(struct applying *a, const struct txn_step *step)
     do {
         err = find_in_range(a, step, step->key, 0, &r);
         if (r.index != 0)
-            err = erase(a, r.key, r.ttl_ms);
+            err = erase(a, r.key, &r);
     } while (err == 0 && r.index != 0 && step->end.size > 0 && !BROKEN(RANGE_PARTLY));
     while (err == 0 && lease != 0 && (err = a->tables->find_leased(a->tables->context, lease, &r.key)) == 0)
         if ((err = find(a, r.key, 0, &r)) == 0)
-            err = r.index != 0 ? erase(a, r.key, 0) : ERR_CORRUPT;
+            err = r.index != 0 ? erase(a, r.key, &r) : ERR_CORRUPT;
     return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+static int add_to_report(struct applying *a, const struct txn_step *step)
+{
+    struct record r = {.index = 0}, end = {.index = a->changed, .version = step->kind == TXN_SKIP ? step->number : 0};
+    int err = step->kind == TXN_READ ? find_in_range(a, step, step->key, KV_FIND_VERIFIED, &r) : 0;
+
+    if (step->kind == TXN_READ && a->entry != NULL && a->tables->write == NULL && a->changed == a->index)
+        return ERR_INVALID; /* these tables do not show the steps before it */
+    for (; r.index != 0 && !a->report->overflow; err = find_next(a, step, &r)) {
+        r.value.size = step->keeps_value ? r.value.size : 0;
+        if (end.version++ < step->limit)
+            record_append(a->report, &r);
+    }
+    if (step->kind == TXN_READ || end.version != 0)
+        record_append(a->report, &end);
+    return err;
 }
 
 static int apply_txn(struct applying *a, struct view steps)
@@ -207,7 +247,13 @@ static int apply_txn(struct applying *a, struct view steps)
     }
     for (unsigned i = 0; err == 0 && txn_take(&steps, &step); i++)
         if ((runs[i / 64] >> i % 64 & 1) != 0)
-            err = step.kind == TXN_PUT ? put(a, &step) : step.kind == TXN_DELETE ? delete_range(a, &step) : 0;
+            err = step.kind == TXN_PUT      ? put(a, &step)
+                  : step.kind == TXN_DELETE ? delete_range(a, &step)
+                                            : add_to_report(a, &step);
+    if (a->report->overflow)
+        a->report->size = a->result->report_at;
+    a->report->overflow = false;
+    a->result->report_size = a->report->size - a->result->report_at;
     return err;
 }
 
@@ -215,10 +261,10 @@ int kv_command_apply(const struct kv_tables *tables, const struct entry *e, cons
                      raft_index *changed, struct changes *changes, struct command_result *result)
 {
     enum key_event deletion = c->op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED;
-    struct applying a = {tables, e, entry_pos(e).index, *changed, deletion, changes, result};
+    struct applying a = {tables, e, entry_pos(e).index, *changed, deletion, changes, result, &changes->reports};
     int err = 0;
 
-    *result = (struct command_result){.outcome = COMMAND_DONE, .index = a.index};
+    *result = (struct command_result){.outcome = COMMAND_DONE, .index = a.index, .report_at = a.report->size};
     if (c->op == COMMAND_FORMAT)
         a.changed = a.changed != 0 ? a.changed : a.index;
     else if (c->op > COMMAND_FORMAT && a.changed == 0)
@@ -227,6 +273,14 @@ int kv_command_apply(const struct kv_tables *tables, const struct entry *e, cons
         err = apply_txn(&a, c->value);
     else
         err = c->op == COMMAND_SET_MANY ? apply_many(&a, c->value) : apply_one(&a, c);
-    *changed = a.changed;
+    *changed = changes->revision = result->revision = a.changed;
     return err;
+}
+
+int kv_command_read(const struct kv_tables *tables, struct view steps, raft_index revision, struct bytes *report,
+                    struct command_result *result)
+{
+    *result = (struct command_result){.outcome = COMMAND_DONE, .revision = revision};
+    return apply_txn(&(struct applying){.tables = tables, .changed = revision, .result = result, .report = report},
+                     steps);
 }

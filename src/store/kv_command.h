@@ -11,6 +11,7 @@
 /* Flags of `find`. */
 #define KV_FIND_FROM     1u /* the first record whose key is not less */
 #define KV_FIND_VERIFIED 2u /* a decision depends on it: ERR_CORRUPT if it is damaged */
+#define KV_FIND_NEXT     4u /* a hint with FROM: it follows the one that was found last */
 
 /* Views that the functions return are valid until the next call. Both that find something may
  * return ERR_NOT_FOUND. */
@@ -29,5 +30,9 @@ struct kv_tables {
  * then. */
 int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
                      raft_index *changed, struct changes *changes, struct command_result *result);
+
+/* Runs a transaction without PUT and DELETE on tables with that revision. */
+int kv_command_read(const struct kv_tables *tables, struct view steps, raft_index revision, struct bytes *report,
+                    struct command_result *result);
 
 #endif

@@ -1,5 +1,7 @@
 /* kv_decide.c -- the results of entries without the store's write transaction: keys are read as a
  * client reads them, and changes go only to the recent ones. */
+#include <sys/param.h>
+
 #include "base/mutants.h"
 #include "store/kv_command.h"
 #include "store/kv_recent.h"
@@ -8,18 +10,18 @@
 struct deciding {
     struct kv_store *store;
     struct bytes value;
+    struct kv_as_of as_of;
 };
 
 /* The recent changes have no order of keys, and no index of leases. */
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct deciding *d = context;
-    raft_index applied = 0;
 
     bytes_reset(&d->value);
     if ((flags & KV_FIND_FROM) != 0 || key.size > COMMAND_KEY_MAX)
         return ERR_INVALID;
-    return kv_store_get(d->store, key, &d->value, out, &applied);
+    return kv_store_get(d->store, key, &d->value, out, &d->as_of);
 }
 
 unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
@@ -28,12 +30,15 @@ unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *cons
     struct deciding d = {.store = s};
     const struct kv_tables tables = {.context = &d, .find = find};
     struct changes *list = changes_new(entry_pos(entries[0]).index);
-    raft_index changed = format > KV_STORE_OLDEST;
+    /* No record has the empty key: the read is for the revision. */
+    bool readable = find(&d, view_of_text(""), 0, &(struct record){.index = 0}) == ERR_NOT_FOUND;
+    raft_index changed = format > KV_STORE_OLDEST ? MAX(d.as_of.changed, 1) : 0;
     size_t listed = 0;
     unsigned done = 0;
 
     bytes_init(&d.value, ENTRY_PAYLOAD_MAX);
-    for (count = kv_store_readable(s) == list->last || BROKEN(DECIDE_STALE) ? count : 0; done < count; done++) {
+    for (count = (readable && kv_store_readable(s) == list->last) || BROKEN(DECIDE_STALE) ? count : 0; done < count;
+         done++) {
         struct command c;
 
         list->last++;

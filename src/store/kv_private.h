@@ -39,6 +39,7 @@ struct kv_view {
     unsigned table; /* the table that it reads */
     bool waiting;   /* the cursor is at the pair that kv_view_next returns next */
     bool at_end;
+    uint64_t lease, until, finds; /* of kv_view_read */
 };
 
 struct kv_store {

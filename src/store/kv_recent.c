@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "store/kv_store.h"
 
 #define BYTES_MAX      (6u << 20) /* as much as the pages of the open transaction may take */
 #define ENTRY_KEYS_MAX 1024u      /* more would keep readers from the lock */
@@ -21,6 +22,7 @@ struct item {
 struct kv_recent {
     pthread_mutex_t lock; /* guards what follows */
     raft_index upto;      /* index of the last entry that is listed or committed */
+    raft_index changed;   /* the last change that was listed */
     uint64_t bytes;
     struct item *buckets[BUCKETS];
 };
@@ -55,6 +57,7 @@ static void put(struct kv_recent *r, const struct key_change *change)
     item->record.key.data = memcpy(item->bytes, from->key.data, from->key.size);
     item->record.value.data = memcpy(item->bytes + from->key.size, from->value.data, from->value.size);
     *at = item;
+    r->changed = record_raises_revision(from->key) ? from->index : r->changed;
     r->bytes += size_of(from) - had;
 }
 
@@ -96,6 +99,8 @@ raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, cons
         put(r, &change);
     }
     r->upto = upto;
+    if (upto == changes->last && changes->revision > r->changed) /* as by COMMAND_FORMAT */
+        r->changed = changes->revision;
     pthread_mutex_unlock(&r->lock);
     return upto;
 }
@@ -143,7 +148,8 @@ raft_index kv_recent_upto(struct kv_recent *r)
     return upto;
 }
 
-bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, struct record *out, raft_index *upto)
+bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, struct record *out,
+                    struct kv_as_of *upto)
 {
     const struct item *item = NULL;
 
@@ -156,7 +162,7 @@ bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, s
         out->key = key;
         out->value = bytes_view(value);
     }
-    *upto = r->upto;
+    *upto = (struct kv_as_of){r->upto, r->changed};
     pthread_mutex_unlock(&r->lock);
     return item != NULL;
 }

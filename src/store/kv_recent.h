@@ -14,6 +14,7 @@
 #include "wire/changes.h"
 #include "wire/command.h"
 
+struct kv_as_of;
 struct kv_recent;
 struct kv_store;
 
@@ -33,6 +34,7 @@ raft_index kv_recent_upto(struct kv_recent *r);
 
 /* Finds the key as of *upto, and appends its value to *value; out->index is 0 if it was deleted.
  * False: a view that is opened after this call shows the current value. */
-bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, struct record *out, raft_index *upto);
+bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, struct record *out,
+                    struct kv_as_of *upto);
 
 #endif

@@ -78,10 +78,15 @@ int kv_store_commit(struct kv_store *s);
 unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes);
 
+struct kv_as_of {
+    raft_index applied; /* the entry as of which a read holds */
+    raft_index changed; /* the last one up to there that changed a key */
+};
+
 /* Reads the newest record of one key without waiting for a commit. Its value is appended to *value,
- * which out->value shows. *applied: the entry as of which this holds. ERR_NOT_FOUND (*applied is
- * set); ERR_NO_RESOURCES and ERR_CORRUPT as for views (below). Any thread. */
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, raft_index *applied);
+ * which out->value shows. ERR_NOT_FOUND (*as_of is set); ERR_NO_RESOURCES and ERR_CORRUPT
+ * as for views (below). Any thread. */
+int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of);
 /* kv_store_get shows at least everything up to this entry. That is the last one applied, unless an
  * entry has changed many keys; then it and later ones are shown after kv_store_commit. */
 raft_index kv_store_readable(const struct kv_store *s);
@@ -180,5 +185,10 @@ int kv_view_seek(struct kv_view *v, struct view from, bool after);
 int kv_view_next(struct kv_view *v, struct record *out);
 /* The first record with a time to live whose key is not less than `from`; errors as above. */
 int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out);
+
+/* Runs a transaction that only reads. With a `lease`, ranges have only its keys. result->index is
+ * the sum of the hashes of all records. ERR_TIMEOUT after 30 s. */
+int kv_view_read(struct kv_view *v, struct view steps, uint64_t lease, struct bytes *report,
+                 struct command_result *result);
 
 #endif

@@ -1,8 +1,12 @@
 /* kv_view.c -- reads of the store: views, and the newest value of one key. */
+#include <sys/param.h>
+
 #include "base/check.h"
+#include "base/clock.h"
 #include "store/kv_private.h"
 
 #define LMDB_KEY_MAX 511u
+#define READ_MS      30000 /* a view keeps old pages from reuse */
 
 static_assert(RECORD_KEY_MAX + 8 <= LMDB_KEY_MAX, "a key must fit into LMDB's");
 
@@ -143,17 +147,49 @@ int kv_view_next(struct kv_view *v, struct record *out)
     return err;
 }
 
-int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out)
+static int find_leased(struct kv_view *v, uint64_t lease, struct view from, struct record *out)
 {
     int err;
 
     env_work(v->store->env, true);
-    err = kv_record_find_leased(v->store, v->reader->txn, v->table, 0, from, &out->key);
+    err = kv_record_find_leased(v->store, v->reader->txn, v->table, lease, from, &out->key);
     env_work(v->store->env, false);
     if (err != 0)
         return err;
     err = kv_view_get(v, out->key, out);
-    return err == ERR_NOT_FOUND || (err == 0 && out->ttl_ms == 0) ? ERR_CORRUPT : err;
+    return err == ERR_NOT_FOUND || (err == 0 && out->ttl_ms == 0 && lease == 0) ? ERR_CORRUPT : err;
+}
+
+int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out)
+{
+    return find_leased(v, 0, from, out);
+}
+
+static int find(void *context, struct view key, unsigned flags, struct record *out)
+{
+    struct kv_view *v = context;
+    int err = 0;
+
+    if (++v->finds % 1024 == 0 && clock_now_ms() > v->until)
+        return ERR_TIMEOUT;
+    if ((flags & KV_FIND_FROM) == 0)
+        return kv_view_get(v, key, out);
+    if (v->lease != 0)
+        return find_leased(v, v->lease, key, out);
+    err = (flags & KV_FIND_NEXT) == 0 ? kv_view_seek(v, key, false) : 0;
+    return err == 0 ? kv_view_next(v, out) : err;
+}
+
+int kv_view_read(struct kv_view *v, struct view steps, uint64_t lease, struct bytes *report,
+                 struct command_result *result)
+{
+    int err = 0;
+
+    v->lease = lease;
+    v->until = clock_now_ms() + READ_MS;
+    err = kv_command_read(&(struct kv_tables){.context = v, .find = find}, steps, v->state.changed, report, result);
+    result->index = v->state.records;
+    return err;
 }
 
 /* ---- the newest value ---- */
@@ -170,22 +206,23 @@ raft_index kv_store_readable(const struct kv_store *s)
 
 /* The order matters: a commit first makes recent changes visible to views, and then removes them
  * from the list. */
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, raft_index *applied)
+int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
 {
+    bool listed = kv_recent_find(s->recent, key, value, out, as_of);
+    int found = listed && out->index != 0 ? 0 : ERR_NOT_FOUND, err = 0;
     struct kv_view *v = NULL;
-    int err = 0;
 
-    if (kv_recent_find(s->recent, key, value, out, applied))
-        return out->index != 0 ? 0 : ERR_NOT_FOUND;
+    if (listed && record_raises_revision(key)) /* else the last change may be a committed one */
+        return found;
     err = kv_view_open(s, &v);
     if (err != 0)
         return err;
-    err = kv_view_get(v, key, out);
-    if (err == 0) {
+    if (!listed && (found = kv_view_get(v, key, out)) == 0) {
         bytes_append(value, out->value.data, out->value.size);
         out->value = bytes_view(value);
     }
-    *applied = v->state.applied.index > *applied ? v->state.applied.index : *applied;
+    as_of->applied = MAX(as_of->applied, v->state.applied.index);
+    as_of->changed = MAX(as_of->changed, v->state.changed);
     kv_view_close(v);
-    return err;
+    return found;
 }

@@ -5,15 +5,17 @@
 
 #include "base/check.h"
 
-/* A change is these numbers, with seven bits in a byte, then the key, then a value that its entry
- * does not have. The list never leaves the process. */
-enum { KIND, INDEX, AGE, KEY_VERSION, LEASE, TTL, KEY_SIZE, VALUE_SIZE, VALUE_AT, NUMBERS };
+/* A change is these numbers, with seven bits in a byte, then the key, the previous record, and a
+ * value that its entry does not have. The list never leaves the process. */
+enum { KIND, INDEX, AGE, KEY_VERSION, LEASE, TTL, KEY_SIZE, VALUE_SIZE, VALUE_AT, PREVIOUS_SIZE, NUMBERS };
+
+atomic_uint changes_want_previous;
 
 struct changes *changes_new(raft_index first)
 {
     struct changes *c = xmalloc(sizeof *c);
 
-    *c = (struct changes){.refs = 1, .first = first, .last = first - 1};
+    *c = (struct changes){.refs = 1, .first = first, .last = first - 1, .reports.limit = CHANGES_REPORTS_MAX};
     bytes_init(&c->list, SIZE_MAX / 2);
     return c;
 }
@@ -31,7 +33,8 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
                            [TTL] = r->ttl_ms,
                            [KEY_SIZE] = r->key.size,
                            [VALUE_SIZE] = r->value.size,
-                           [VALUE_AT] = in_entry ? at : 0};
+                           [VALUE_AT] = in_entry ? at : 0,
+                           [PREVIOUS_SIZE] = change->previous.size};
     uint8_t *p = NULL;
 
     if (c->list.size > CHANGES_BYTES_MAX) {
@@ -47,6 +50,8 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
         *p++ = (uint8_t)number;
     }
     c->list.size = (size_t)((uint8_t *)mempcpy(p, r->key.data, r->key.size) - c->list.data);
+    bytes_append(&c->list, change->previous.data, change->previous.size);
+    c->previous_bytes += change->previous.size;
     if (!in_entry)
         bytes_append(&c->list, r->value.data, r->value.size);
     c->has_ttl = c->has_ttl || change->had_ttl || r->ttl_ms != 0;
@@ -70,6 +75,7 @@ void changes_unref(struct changes *c)
     if (c == NULL || atomic_fetch_sub(&c->refs, 1) > 1)
         return;
     bytes_clear(&c->list);
+    bytes_clear(&c->reports);
     free(c);
 }
 
@@ -91,14 +97,15 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
     out->kind = (enum key_event)(n[KIND] / 2);
     out->had_ttl = n[KIND] % 2 != 0;
     out->value_at = n[VALUE_AT];
+    out->previous = view_of(p + n[KEY_SIZE], n[PREVIOUS_SIZE]);
     out->record = (struct record){.key = {p, n[KEY_SIZE]},
-                                  .value = {p + n[KEY_SIZE], n[VALUE_SIZE]},
+                                  .value = {p + n[KEY_SIZE] + n[PREVIOUS_SIZE], n[VALUE_SIZE]},
                                   .index = c->first + n[INDEX],
                                   .created = c->first + n[INDEX] - n[AGE],
                                   .version = n[KEY_VERSION],
                                   .lease = n[LEASE],
                                   .ttl_ms = n[TTL]};
-    *offset = (size_t)(p - c->list.data) + n[KEY_SIZE] + (n[VALUE_AT] == 0 ? n[VALUE_SIZE] : 0);
+    *offset = (size_t)(out->record.value.data - c->list.data) + (n[VALUE_AT] == 0 ? n[VALUE_SIZE] : 0);
     return true;
 }
 

@@ -9,7 +9,8 @@
 #include "wire/entry.h"
 #include "wire/record.h"
 
-#define CHANGES_BYTES_MAX (32u << 20)
+#define CHANGES_BYTES_MAX   (32u << 20)
+#define CHANGES_REPORTS_MAX (64u << 20) /* they are copied under the lock */
 
 enum key_event { KEY_SET, KEY_DELETED, KEY_EXPIRED };
 
@@ -18,18 +19,25 @@ struct key_change {
     bool had_ttl; /* before the change */
     /* Of a deletion only key and index. From changes_next, `value` has only its size. */
     struct record record;
-    uint64_t value_at; /* in the bytes of the entry; 0: not there, and `value` is whole */
+    uint64_t value_at;    /* in the bytes of the entry; 0: not there, and `value` is whole */
+    struct view previous; /* the record before the change (record_take); empty: none, or not kept */
 };
 
 struct changes {
     atomic_uint refs;
     bool has_ttl;           /* some key had or has a time to live */
     raft_index first, last; /* the entries */
+    raft_index revision;    /* of the store behind them; 0: not known */
     /* The last one whose changes are not all listed: the end of a restore, or one that changed too
      * many keys; 0: none. */
     raft_index unlisted;
     struct bytes list;
+    size_t previous_bytes; /* of the list */
+    struct bytes reports;  /* of transactions (txn.h), until the applier has answered them */
 };
+
+/* Watches of this process that need `previous`. Without one it is not kept. */
+extern atomic_uint changes_want_previous;
 
 struct changes *changes_new(raft_index first); /* with one reference */
 /* The value is copied unless it is a view of `e`, which may be NULL. */

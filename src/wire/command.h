@@ -73,6 +73,10 @@ struct command_result {
     /* Of a transaction: how many keys it deleted, and a bit for each comparison that does not hold,
      * also for those that were skipped. */
     uint64_t deleted, failed[COMMAND_COMPARES_TOLD / 64];
+    raft_index revision; /* of the store after it: the last change of any key */
+    /* Why a transaction is ABSENT. */
+    enum { COMMAND_NO_KEY, COMMAND_NO_LEASE, COMMAND_PAST_REVISION, COMMAND_FUTURE_REVISION } absent;
+    size_t report_at, report_size; /* in changes.reports; size 0: none, or it is too long */
 };
 
 /* A finished entry (entry_finish) of type RAFT_COMMAND: one allocation, key and value copied

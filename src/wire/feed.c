@@ -112,10 +112,13 @@ bool feed_advance(struct feed *f)
     struct changes *c = f->count > 0 ? f->source.changes(f->source.context, f->index, &last) : NULL;
     struct key_change change;
 
-    for (size_t at = 0, next = 0; c != NULL && changes_next(c, &next, &change); at = next)
+    for (size_t at = 0, next = 0; c != NULL && changes_next(c, &next, &change); at = next) {
+        if (change.record.index > f->revision && record_raises_revision(change.record.key))
+            f->revision = change.record.index;
         for (size_t size = 0; size <= change.record.key.size && size <= COMMAND_KEY_MAX; size++)
             if (f->of_size[size] > 0)
                 wake(f, view_of(change.record.key.data, size), c, at);
+    }
     /* The history has a gap: each watch has to see whether it is beyond that. */
     for (unsigned i = 0; c == NULL && last > f->index && !BROKEN(WATCH_OVER_GAP) && i < FEED_BUCKETS; i++) {
         for (struct watch *w = LIST_FIRST(&f->buckets[i]); w != NULL; w = LIST_NEXT(w, same_hash)) {

@@ -21,8 +21,9 @@ struct feed_source {
     struct entry *(*entry)(void *context, raft_index index);
 };
 
-/* The caller sets the first two, and zeroes the rest. */
+/* The caller sets the first three, and zeroes the rest. */
 struct watch {
+    void *owner;
     struct view prefix;
     raft_index index; /* it has had all changes up to this one */
     raft_index until; /* none behind this one, up to feed.index, is for it */
@@ -37,6 +38,7 @@ struct watch {
 struct feed {
     struct feed_source source;
     raft_index index;                             /* the last entry that it has looked at */
+    raft_index revision;                          /* the last change among those */
     unsigned count, of_size[COMMAND_KEY_MAX + 1]; /* watches, by the size of their prefix */
     LIST_HEAD(watch_list, watch) buckets[FEED_BUCKETS];
     TAILQ_HEAD(watch_queue, watch) due;

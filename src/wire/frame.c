@@ -36,7 +36,7 @@ int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, str
     uint16_t type = codec_get_u16(in + AT_TYPE);
     uint32_t size = codec_get_u32(in + AT_SIZE);
 
-    if (!frame_has_magic(in) || type < FRAME_HELLO || type > FRAME_ABOUT)
+    if (!frame_has_magic(in) || type < FRAME_HELLO || type > FRAME_FORWARD)
         return ERR_MALFORMED;
     if (codec_get_u16(in + AT_RESERVED_16) != 0 || codec_get_u32(in + AT_RESERVED_32) != 0)
         return ERR_MALFORMED;
@@ -52,6 +52,18 @@ int frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload)
     uint64_t expected = checksum(header, AT_CHECKSUM, checksum(payload.data, payload.size, 0));
 
     return codec_get_u64(header + AT_CHECKSUM) == expected ? 0 : ERR_CORRUPT;
+}
+
+bool frame_queue(struct bytes *queue, struct bytes *more)
+{
+    bool fits = queue->size + more->size <= FRAME_QUEUE_MAX;
+
+    if (fits && queue->data == NULL) /* spares the lock a copy */
+        *queue = bytes_move(more);
+    else if (fits)
+        bytes_append(queue, more->data, more->size);
+    bytes_clear(more);
+    return fits;
 }
 
 /* Texts from the other side are written to our log: characters that could end or change a line

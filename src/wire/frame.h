@@ -53,7 +53,10 @@ enum frame_type {
     /* In place of WELCOME: a refusal for REFUSAL_SECRET only. Any server may send it, without a
      * MAC. */
     FRAME_UNAUTHENTICATED = 10,
-    FRAME_ABOUT = 11 /* the sender's software and settings; follows the WELCOME since version 3 */
+    FRAME_ABOUT = 11, /* the sender's software and settings; follows the WELCOME since version 3 */
+    /* Forwarded requests and their answers: any number of PARTs, then the last piece. */
+    FRAME_FORWARD_PART = 12,
+    FRAME_FORWARD = 13
 };
 
 struct frame_header {
@@ -71,6 +74,11 @@ bool frame_has_magic(const uint8_t in[4]); /* whether a frame can begin with thi
 int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, struct frame_header *out);
 /* 0 or ERR_CORRUPT. */
 int frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload);
+
+#define FRAME_QUEUE_MAX (256u << 20) /* bytes; buffers for a queue have no lower limit */
+
+/* Moves *more behind the forwarded bytes that wait at an end of a link. False: too many do. */
+bool frame_queue(struct bytes *queue, struct bytes *more);
 
 struct hello {
     uint16_t version_min, version_max;

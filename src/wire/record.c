@@ -50,3 +50,26 @@ bool record_key_is_valid(struct view key)
 {
     return (key.size > 0 && key.size <= COMMAND_KEY_MAX) || record_lease_id(key) != 0;
 }
+
+bool record_raises_revision(struct view key)
+{
+    return key.size <= COMMAND_KEY_MAX || record_lease_id(key) == RECORD_LEASE_REVISION;
+}
+
+void record_append(struct bytes *list, const struct record *r)
+{
+    bytes_append(list, r, sizeof *r);
+    bytes_append(list, r->key.data, r->key.size);
+    bytes_append(list, r->value.data, r->value.size);
+}
+
+bool record_take(struct view *rest, struct record *out)
+{
+    if (rest->size == 0)
+        return false;
+    memcpy(out, rest->data, sizeof *out);
+    out->key.data = rest->data + sizeof *out;
+    out->value.data = out->key.data + out->key.size;
+    *rest = view_of(out->value.data + out->value.size, rest->size - sizeof *out - out->key.size - out->value.size);
+    return true;
+}

@@ -34,8 +34,17 @@ uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSIO
 size_t record_extension_size(uint64_t encoded_index);
 void record_decode(uint64_t encoded_index, const uint8_t *extension, struct record *r);
 
+/* Leases are not changes of keys, so they leave the store's revision as it is, except for the one
+ * with this id: a member grants it to get a new revision. */
+#define RECORD_LEASE_REVISION UINT64_MAX
+
 struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_KEY_MAX]);
 uint64_t record_lease_id(struct view key); /* 0: it is no key of a lease */
 bool record_key_is_valid(struct view key); /* of a client or of a lease */
+bool record_raises_revision(struct view key);
+
+/* A list of records that stays in this process. False: *rest is empty. */
+void record_append(struct bytes *list, const struct record *r);
+bool record_take(struct view *rest, struct record *out);
 
 #endif

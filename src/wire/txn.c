@@ -65,7 +65,8 @@ struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX])
 
 bool txn_range_has(const struct txn_step *step, struct view key)
 {
-    return key.size <= COMMAND_KEY_MAX && (view_equal(step->end, view_of("", 1)) || view_compare(key, step->end) < 0);
+    return (key.size <= COMMAND_KEY_MAX || step->key.size == RECORD_KEY_MAX) &&
+           (view_equal(step->end, view_of("", 1)) || view_compare(key, step->end) < 0);
 }
 
 bool txn_holds(const struct txn_step *step, const struct record *r)

@@ -471,6 +471,34 @@ bool service_follows(struct node *n)
     return !n->fake.no_leader;
 }
 
+/* ---- for etcd's API: no other members, no leases, no views ---- */
+
+void service_read(struct node *n, uint64_t index, struct view steps, uint64_t lease, struct bytes *report,
+                  struct service_result *r)
+{
+    (void)n, (void)index, (void)steps, (void)lease, (void)report;
+    r->code = SERVICE_BUSY;
+}
+
+enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms)
+{
+    (void)n;
+    *ms = found->ttl_ms;
+    return SERVICE_OK;
+}
+
+bool service_send(struct node *n, uint64_t member, struct bytes *message)
+{
+    (void)n, (void)member, (void)message;
+    return false;
+}
+
+struct bytes service_receive(struct node *n)
+{
+    (void)n;
+    return (struct bytes){.size = 0};
+}
+
 /* ---- backups: the pairs; as a dump, a line for each ---- */
 
 struct service_backup {

@@ -30,9 +30,9 @@ START_TEST(a_write_is_done_when_its_entry_is_applied)
     request_begin_write(&m.s, &r, 5, 2);
     ck_assert_uint_eq(m.s.requests.waiting, 1);
 
-    requests_applied(&m.s, 4, 2, &created);
+    requests_applied(&m.s, 4, 2, &created, NULL);
     ck_assert_int_eq(r.state, REQUEST_WAITING);
-    requests_applied(&m.s, 5, 2, &created);
+    requests_applied(&m.s, 5, 2, &created, NULL);
 
     ck_assert_int_eq(r.state, REQUEST_DONE);
     ck_assert_int_eq(r.result.outcome, COMMAND_CREATED);
@@ -49,7 +49,7 @@ START_TEST(a_write_is_lost_when_another_term_has_its_place)
     member_open(&m, 1, 3, CLOSED_PORT);
     request_begin_write(&m.s, &r, 5, 2);
 
-    requests_applied(&m.s, 5, 3, &created);
+    requests_applied(&m.s, 5, 3, &created, NULL);
 
     ck_assert_int_eq(r.state, REQUEST_LOST);
     ck_assert_uint_eq(m.s.counters.proposals_lost, 1);
@@ -68,7 +68,7 @@ START_TEST(writes_of_one_bucket_do_not_disturb_each_other)
     /* A second one that waits for the same entry. */
     request_begin_write(&m.s, &r[3], 7 + REQUEST_BUCKETS, 2);
 
-    requests_applied(&m.s, 7 + REQUEST_BUCKETS, 2, &created);
+    requests_applied(&m.s, 7 + REQUEST_BUCKETS, 2, &created, NULL);
 
     ck_assert_int_eq(r[0].state, REQUEST_WAITING);
     ck_assert_int_eq(r[1].state, REQUEST_DONE);
@@ -92,7 +92,7 @@ START_TEST(an_abandoned_write_is_forgotten)
     request_abandon(&m.s, &r);
     request_abandon(&m.s, &r);
 
-    requests_applied(&m.s, 5, 2, &created);
+    requests_applied(&m.s, 5, 2, &created, NULL);
 
     ck_assert_int_eq(r.state, REQUEST_UNKNOWN);
     ck_assert_uint_eq(m.s.requests.waiting, 0);
@@ -633,7 +633,7 @@ START_TEST(ended_requests_are_taken_once)
     request_begin_write(&m.s, &r[1], 6, 2);
     request_end(&m.s, &r[2], REQUEST_LOST); /* it has not begun */
     ck_assert_uint_eq(m.s.requests.finished, 1u << REQUEST_NOTIFIER);
-    requests_applied(&m.s, 5, 2, &created);
+    requests_applied(&m.s, 5, 2, &created, NULL);
     while ((taken = requests_take(&m.s.requests)) != NULL)
         seen += 1u << (taken - r);
     ck_assert_uint_eq(seen, 1 | 4);

@@ -13,7 +13,8 @@ void check_result(struct world *w, raft_index index, const struct command_result
     const struct command_result *right = index <= w->checker.committed ? &w->checker.facts[index].result : NULL;
 
     if (right == NULL || result->outcome != right->outcome || result->index != right->index ||
-        result->deleted != right->deleted || memcmp(result->failed, right->failed, sizeof right->failed) != 0)
+        result->revision != right->revision || result->deleted != right->deleted ||
+        memcmp(result->failed, right->failed, sizeof right->failed) != 0)
         sim_fail(w, "result", "a client has a wrong result of entry %" PRIu64 ": outcome %d, ETag %" PRIu64, index,
                  (int)result->outcome, result->index);
 }

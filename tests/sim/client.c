@@ -313,11 +313,13 @@ static void write_done(struct world *w, struct client *c, struct pending *p)
 static int read_key(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
 {
     struct bytes value;
+    struct kv_as_of as_of = {0, 0};
     struct record r;
     int err = 0;
 
     bytes_init(&value, SIM_VALUE_MAX);
-    err = kv_store_get(&m->kv, key, &value, &r, applied);
+    err = kv_store_get(&m->kv, key, &value, &r, &as_of);
+    *applied = as_of.applied;
     if (err == 0)
         *found = store_record_of(&r);
     bytes_clear(&value);

@@ -369,13 +369,16 @@ raft_index kv_store_readable(const struct kv_store *s)
     return kv_recent_upto(s->recent);
 }
 
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, raft_index *applied)
+int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
 {
     struct kv_view *v = NULL;
     int err = 0;
 
-    if (kv_recent_find(s->recent, key, value, out, applied))
+    if (kv_recent_find(s->recent, key, value, out, as_of))
         return out->index != 0 ? 0 : ERR_NOT_FOUND;
+    as_of->changed = s->committed.changed > as_of->changed ? s->committed.changed : as_of->changed;
+    if (key.size == 0)
+        return ERR_NOT_FOUND;
     CHECK(kv_view_open(s, &v) == 0);
     err = kv_view_get(v, key, out);
     if (err == 0) {

@@ -250,6 +250,7 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
     if (model->changed != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
         model->changed = t.index;
     f->result = t.result;
+    f->result.revision = command_is_restore(&c) ? 0 : model->changed;
     f->is_txn = c.op == COMMAND_TXN;
     f->store_hash = store_true_hash(model) | 1;
     f->reported = model->hash;

@@ -654,12 +654,13 @@ START_TEST(a_wrong_result)
 {
     struct world *w = a_silent_world(1);
     raft_index index = set_two(w, 0);
-    const struct command_result wrong[] = {{.outcome = COMMAND_FAILED_CONDITION, .index = index},
-                                           {.outcome = COMMAND_DONE, .index = index - 1},
-                                           {.outcome = COMMAND_DONE, .index = index, .deleted = 1},
-                                           {.outcome = COMMAND_DONE, .index = index, .failed = {1}}};
+    const struct command_result wrong[] = {{.outcome = COMMAND_FAILED_CONDITION, .revision = index, .index = index},
+                                           {.outcome = COMMAND_DONE, .revision = index, .index = index - 1},
+                                           {.outcome = COMMAND_DONE, .revision = index, .index = index, .deleted = 1},
+                                           {.outcome = COMMAND_DONE, .revision = index, .index = index, .failed = {1}},
+                                           {.outcome = COMMAND_DONE, .revision = index - 1, .index = index}};
 
-    check_result(w, index, &(struct command_result){.outcome = COMMAND_DONE, .index = index});
+    check_result(w, index, &(struct command_result){.outcome = COMMAND_DONE, .revision = index, .index = index});
     ck_assert(!w->failed);
     check_result(w, index, &wrong[_i]);
     objects(w, "result");
@@ -896,7 +897,7 @@ END_TEST
 static void add_key_tests(TCase *tests)
 {
     tcase_add_test(tests, a_transaction_applied_partly);
-    tcase_add_loop_test(tests, a_wrong_result, 0, 4);
+    tcase_add_loop_test(tests, a_wrong_result, 0, 5);
     tcase_add_test(tests, an_expiry_a_microsecond_early);
     tcase_add_test(tests, an_expiry_soon_after_a_renewal);
     tcase_add_test(tests, an_expiry_soon_after_an_election);

@@ -109,9 +109,10 @@ static void expect(const char *key, struct record expected)
 {
     for (unsigned i = 0; i < 2; i++) {
         struct record r;
-        raft_index applied;
+        struct kv_as_of as_of;
 
-        ck_assert_int_eq(kv_store_get(s, T(key), &value, &r, &applied), 0);
+        ck_assert_int_eq(kv_store_get(s, T(key), &value, &r, &as_of), 0);
+        ck_assert_uint_ge(as_of.changed, r.index);
         ck_assert_uint_eq(r.index, expected.index);
         ck_assert_uint_eq(r.created, expected.created);
         ck_assert_uint_eq(r.version, expected.version);

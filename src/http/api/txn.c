@@ -91,7 +91,8 @@ static void answer_failed(struct exchange *x, struct view steps)
         }
         if (x->status == 0)
             exchange_stream_begin(x, &(struct stream){.status = 412, .type = "application/x-ndjson"}, &result->stamp);
-        pairs_append_head(out, &(struct record){.key = step.key, .index = result->etag, .ttl_ms = result->ttl_ms});
+        pairs_append_head(out,
+                          &(struct record){.key = step.key, .index = result->etag, .ttl_ms = result->found.ttl_ms});
         if (result->code == SERVICE_OK)
             pairs_append_value(out, &(struct pairs_value){.value = bytes_view(value)}, SIZE_MAX);
         else
@@ -107,10 +108,10 @@ static void answer(struct exchange *x)
     const struct service_result *result = x->worker->result;
 
     if (result->code == SERVICE_CONDITION_FAILED) {
-        memcpy(x->failed, result->failed, sizeof x->failed);
+        memcpy(x->failed, result->applied.failed, sizeof x->failed);
         x->to_worker = x->connection == NULL;
     } else if (exchange_succeeded(x, REQUEST_WRITE)) {
-        json_t *deleted = x->method == METHOD_DELETE ? json_integer((json_int_t)result->deleted) : NULL;
+        json_t *deleted = x->method == METHOD_DELETE ? json_integer((json_int_t)result->applied.deleted) : NULL;
 
         exchange_send_json(x, 200,
                            json_pack("{s:o*, s:I}", "deleted", deleted, "revision", (json_int_t)result->stamp.index),
@@ -142,8 +143,8 @@ static void count_keys(struct exchange *x, struct view prefix)
 
     service_scan_open(x->http->node, prefix, view_of(NULL, 0), SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &scan,
                       result);
-    for (result->deleted = 0; scan != NULL && service_scan_next(scan, &r);)
-        result->deleted++;
+    for (result->applied.deleted = 0; scan != NULL && service_scan_next(scan, &r);)
+        result->applied.deleted++;
     service_scan_close(scan, &complete);
     if (complete)
         answer(x);

@@ -39,8 +39,6 @@ bool exchange_refuse_body(struct exchange *x)
 /* Whether there may be a body to receive. False, and answered, or left to a worker, if not. */
 static bool begin_body(struct exchange *x, uint64_t limit, const char *option)
 {
-    static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
-
     if (x->content_length > limit || x->body.size > limit)
         return refuse_length(x, limit, option);
     if (x->body_taken)
@@ -49,7 +47,7 @@ static bool begin_body(struct exchange *x, uint64_t limit, const char *option)
         return take_end(x) || exchange_refuse_body(x);
     x->to_worker = x->connection == NULL;
     if (x->expects && !x->to_worker)
-        (void)worker_write(x, go_on, sizeof go_on - 1);
+        (void)worker_write(x, HTTP_CONTINUE, strlen(HTTP_CONTINUE));
     return !x->to_worker;
 }
 

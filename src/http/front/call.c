@@ -1,22 +1,50 @@
 /* Reads and writes of keys for handlers. A worker waits for the result. The event loop has many
  * under way: those of one turn begin together and share a batch. */
+#include <stdlib.h>
 #include <sys/resource.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "http/front/loop.h"
 #include "http/front/routes.h"
 
 #define COLD_MS 1000 /* workers do the reads for so long after one of the loop's had to wait */
 
+struct call *call_new(void *owner, void (*ended)(struct loop *l, struct call *call), struct bytes *value)
+{
+    struct call *call = xmalloc(sizeof *call);
+
+    *call = (struct call){.service = service_call_new(call), .ended = ended, .value = value, .owner = owner};
+    return call;
+}
+
+void call_free(struct call *call)
+{
+    service_call_free(call->service);
+    free(call);
+}
+
+void call_begin(struct loop *l, struct call *call, struct call_list *list)
+{
+    LIST_INSERT_HEAD(list, call, link);
+    l->calls[l->call_count++] = call->service;
+    if (l->call_count == CALLS_MAX)
+        calls_begin(l);
+}
+
+void call_abandon(struct loop *l, struct call *call)
+{
+    calls_begin(l); /* this one may be among them */
+    service_call_abandon(l->http->node, call->service);
+    LIST_REMOVE(call, link);
+}
+
 static void begin(struct exchange *x, void (*then)(struct exchange *x))
 {
     struct loop *l = x->http->loop;
 
     x->then = then;
-    LIST_INSERT_HEAD(x->waits ? &l->changes : &l->calling, x->client, calling);
-    l->calls[l->call_count++] = x->call;
-    if (l->call_count == CALLS_MAX)
-        calls_begin(l);
+    call_begin(l, x->call, x->waits ? &l->changes : &l->calling);
 }
 
 void exchange_get(struct exchange *x, struct view key, enum service_consistency c, void (*then)(struct exchange *x))
@@ -27,7 +55,7 @@ void exchange_get(struct exchange *x, struct view key, enum service_consistency 
     } else if (x->http->loop->now < x->http->loop->cold_until) {
         x->to_worker = true;
     } else {
-        service_call_get(x->call, key, c);
+        service_call_get(x->call->service, key, c);
         begin(x, then);
     }
 }
@@ -39,7 +67,7 @@ void exchange_wait(struct exchange *x, struct view key, uint64_t etag, unsigned 
         return;
     }
     x->waits = !x->client->half_closed;
-    service_call_wait(x->call, key, etag, x->waits ? ms : 0);
+    service_call_wait(x->call->service, key, etag, x->waits ? ms : 0);
     begin(x, then);
 }
 
@@ -49,7 +77,7 @@ void exchange_write(struct exchange *x, const struct service_write *w, void (*th
         service_write(x->http->node, w, SERVICE_DEADLINE_MS, x->worker->result);
         then(x);
     } else {
-        service_call_write(x->call, w);
+        service_call_write(x->call->service, w);
         begin(x, then);
     }
 }
@@ -83,16 +111,12 @@ static void note_faults(struct loop *l)
     l->cold_until = l->now + COLD_MS;
 }
 
-static void answer(struct loop *l, struct client *c)
+void exchange_call_ended(struct loop *l, struct call *call)
 {
-    struct exchange *x = c->x;
+    struct exchange *x = call->owner;
+    struct client *c = x->client;
     void (*then)(struct exchange * x) = x->then;
 
-    if (!service_call_ended(l->http->node, x->call, &l->self->value, l->self->result)) {
-        note_due(l, x->call);
-        return;
-    }
-    LIST_REMOVE(c, calling);
     x->then = NULL;
     l->has_read = l->has_read || x->method == METHOD_GET;
     then(x);
@@ -105,22 +129,22 @@ static void look_at_due(struct loop *l, const struct call_list *list)
 {
     uint64_t now = clock_now_us();
 
-    for (const struct client *c = LIST_FIRST(list); c != NULL; c = LIST_NEXT(c, calling)) {
-        if (service_call_due(c->x->call) <= now)
-            service_call_look(l->http->node, c->x->call);
-        note_due(l, c->x->call);
+    for (const struct call *c = LIST_FIRST(list); c != NULL; c = LIST_NEXT(c, link)) {
+        if (service_call_due(c->service) <= now)
+            service_call_look(l->http->node, c->service);
+        note_due(l, c->service);
     }
 }
 
 void calls_tick(struct loop *l)
 {
-    for (struct client *c = LIST_FIRST(&l->changes), *next; c != NULL && users_in_use(); c = next) {
-        next = LIST_NEXT(c, calling);
+    for (struct call *call = LIST_FIRST(&l->changes), *next; call != NULL && users_in_use(); call = next) {
+        struct client *c = ((struct exchange *)call->owner)->client;
+
+        next = LIST_NEXT(call, link);
         if (kv_may_wait(c->x))
             continue;
-        calls_begin(l); /* this one may be among them */
-        service_call_abandon(l->http->node, c->x->call);
-        LIST_REMOVE(c, calling);
+        call_abandon(l, call);
         c->x->then = NULL;
         client_handled(l, c);
         client_advance(l, c);
@@ -136,8 +160,16 @@ void calls_answer(struct loop *l)
         l->due = UINT64_MAX;
         look_at_due(l, &l->calling);
     }
-    while ((call = service_calls_take(l->http->node)) != NULL)
-        answer(l, ((const struct exchange *)service_call_owner(call))->client);
+    while ((call = service_calls_take(l->http->node)) != NULL) {
+        struct call *c = service_call_owner(call);
+
+        if (service_call_ended(l->http->node, call, c->value, l->self->result)) {
+            LIST_REMOVE(c, link);
+            c->ended(l, c);
+        } else {
+            note_due(l, call);
+        }
+    }
     if (l->has_read)
         note_faults(l);
     l->has_read = false;
@@ -148,7 +180,7 @@ uint64_t calls_due(struct loop *l, uint64_t soon)
     if (l->due >= soon)
         return l->due;
     l->due = UINT64_MAX; /* it may have been that of a call that has ended */
-    for (const struct client *c = LIST_FIRST(&l->calling); c != NULL; c = LIST_NEXT(c, calling))
-        note_due(l, c->x->call);
+    for (const struct call *c = LIST_FIRST(&l->calling); c != NULL; c = LIST_NEXT(c, link))
+        note_due(l, c->service);
     return l->due;
 }

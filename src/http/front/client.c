@@ -10,20 +10,23 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "http/front/loop.h"
+#include "http/front/routes.h"
 #include "net/socket.h"
 
-#define HEAD_MAX      16384
-#define INPUT_FIRST   1000       /* bytes: most requests fit */
-#define SPARES_MAX    256        /* exchanges kept for the next requests */
-#define TLS_HANDSHAKE 0x16       /* first byte of a client's record [RFC 8446, 5.1] */
-#define STEPS_MAX     100        /* two or three a request; then others have their turn */
-#define GATHERED_ALL  (1U << 28) /* bytes of all clients' bodies together, about */
-#define LINGER_BYTES  (4U << 20) /* read after the last answer, at most */
+#define HEAD_MAX       16384
+#define INPUT_FIRST    1000       /* bytes: most requests fit */
+#define SPARES_MAX     256        /* exchanges kept for the next requests */
+#define TLS_HANDSHAKE  0x16       /* first byte of a client's record [RFC 8446, 5.1] */
+#define STEPS_MAX      100        /* two or three a request; then others have their turn */
+#define GATHERED_ALL   (1U << 28) /* bytes of all clients' bodies together, about */
+#define GATEWAY_SHARES 16         /* few clients send large values at a time */
+#define LINGER_BYTES   (4U << 20) /* read after the last answer, at most */
 
 /* ---- the socket ---- */
 
@@ -152,6 +155,7 @@ void client_accept(struct loop *l, const struct listener *from, int fd)
     if (users_in_use())
         socket_peer(fd, c->address);
     c->watched.ready = on_event;
+    c->loop = l;
     c->listener = from;
     c->fd = fd;
     c->progress_ms = l->now;
@@ -166,7 +170,7 @@ static void free_exchange(struct exchange *x)
 {
     bytes_clear(&x->head);
     bytes_clear(&x->input);
-    service_call_free(x->call);
+    call_free(x->call);
     free(x);
 }
 
@@ -194,7 +198,7 @@ static struct exchange *take_exchange(struct loop *l)
 
     if (x == NULL) {
         x = xcalloc(1, sizeof *x);
-        x->call = service_call_new(x);
+        x->call = call_new(x, exchange_call_ended, &l->self->value);
         bytes_init(&x->head, HEAD_MAX);
         bytes_init(&x->input, SIZE_MAX / 2);
         return x;
@@ -220,13 +224,13 @@ static void free_if_idle(struct loop *l, struct client *c)
 
 static void stop_request(struct loop *l, struct client *c)
 {
-    if (c->state == CLIENT_RUNNING && c->x->then != NULL) {
-        calls_begin(l); /* this one may be among them */
-        service_call_abandon(l->http->node, c->x->call);
-        LIST_REMOVE(c, calling);
-    } else if (c->state == CLIENT_RUNNING && c->relay == NULL) {
+    if (c->state == CLIENT_RUNNING && c->x->then != NULL)
+        call_abandon(l, c->x->call);
+    else if (c->state == CLIENT_RUNNING && c->relay == NULL && LIST_EMPTY(&c->rpcs))
         STAILQ_REMOVE(&l->waiting, c, client, waiting);
-    }
+    grpc_end(c);
+    if (c->is_woken)
+        LIST_REMOVE(c, woken);
     if (c->watcher != NULL)
         watch_end(l, c);
     if (c->relay != NULL)
@@ -345,6 +349,13 @@ static bool take_body(struct loop *l, struct client *c)
 
     if (x->fault != NULL)
         return true;
+    /* No worker takes the rest of a request of etcd's API, whose values are in base64. */
+    if (gateway_has(x)) {
+        enough = MIN(2 * rpc_request_max(l->http), GATEWAY_SHARES * share);
+        if (x->expects && x->content_length <= enough)
+            client_write(l, c, HTTP_CONTINUE, strlen(HTTP_CONTINUE));
+        x->expects = false;
+    }
     if (x->chunked)
         return take_chunks(c, enough) || x->expects || x->ended != BODY_MORE;
     x->body_taken = c->x->input.size >= x->content_length;
@@ -369,6 +380,22 @@ static bool break_off(struct client *c, enum body_end why)
     return true;
 }
 
+static bool is_http2(const struct client *c)
+{
+    return c->begun && c->x->head.size == 0 && !c->x->plain && c->listener->routes == &raftd_routes &&
+           view_starts_with(bytes_view(&c->x->input), view_of_text("PRI * HTTP/2.0\r\n"));
+}
+
+static void begin_http2(struct loop *l, struct client *c)
+{
+    c->state = CLIENT_HTTP2;
+    if (!grpc_begin(c, bytes_view(&c->x->input))) {
+        grpc_end(c);
+        linger(l, c);
+    }
+    release_exchange(l, c);
+}
+
 /* Whether a request is ready for its handler. */
 static bool receive(struct loop *l, struct client *c)
 {
@@ -380,7 +407,7 @@ static bool receive(struct loop *l, struct client *c)
             c->x = take_exchange(l);
         if (c->x->input.size > 1 && !c->begun)
             begin_request(l, c);
-        if (c->begun && (c->x->head.size > 0 || take_head(c)) && take_body(l, c))
+        if (is_http2(c) || (c->begun && (c->x->head.size > 0 || take_head(c)) && take_body(l, c)))
             return true;
         size = wanted(c);
         n = client_receive(l, c, bytes_reserve(&c->x->input, size), size);
@@ -455,11 +482,13 @@ void client_advance(struct loop *l, struct client *c)
         case CLIENT_RECEIVING:
             if (!receive(l, c))
                 return;
-            run(l, c);
+            (is_http2(c) ? begin_http2 : run)(l, c);
             break;
         case CLIENT_RUNNING:
             if (c->relay != NULL)
                 relay_advance(l, c->relay);
+            else if (!LIST_EMPTY(&c->rpcs))
+                gateway_advance(l, c);
             if (c->state == CLIENT_RUNNING)
                 return;
             break;
@@ -474,6 +503,12 @@ void client_advance(struct loop *l, struct client *c)
             watch_end(l, c);
             linger(l, c);
             break;
+        case CLIENT_HTTP2:
+            if (grpc_advance(l, c))
+                return;
+            grpc_end(c);
+            linger(l, c);
+            break;
         case CLIENT_LINGERING:
             discard_input(l, c);
             return;
@@ -485,6 +520,13 @@ void client_advance(struct loop *l, struct client *c)
         }
     }
     (void)loop_watch(l, c->fd, &c->watched); /* goes on in the next turn */
+}
+
+void client_wake(struct loop *l, struct client *c)
+{
+    if (!c->is_woken)
+        LIST_INSERT_HEAD(&l->woken, c, woken);
+    c->is_woken = true;
 }
 
 /* ---- time ---- */
@@ -509,11 +551,16 @@ void client_tick(struct loop *l, struct client *c)
     const struct http_limits *limits = &l->http->limits;
     uint64_t stall_ms = STAILQ_EMPTY(&l->waiting) ? limits->stall_ms : limits->idle_ms;
     uint64_t idle_ms = l->now - c->progress_ms;
+    bool streams = c->watcher != NULL || !LIST_EMPTY(&c->rpcs);
 
     if (c->state == CLIENT_LINGERING && l->now >= c->began_ms + limits->linger_ms) {
         client_close(l, c);
-    } else if (c->output.size > 0 && idle_ms >= (c->watcher != NULL ? limits->watch_stall_ms : stall_ms)) {
+    } else if (!rpcs_tick(l, &c->rpcs) ||
+               (c->output.size > 0 && idle_ms >= (streams ? limits->watch_stall_ms : stall_ms))) {
         cut(l, c);
+    } else if (c->state == CLIENT_HTTP2) {
+        if (atomic_load(&l->http->stage) != HTTP_SERVING || (!streams && idle_ms >= limits->keep_alive_ms))
+            grpc_go_away(l, c);
     } else if (c->watcher != NULL) {
         watch_tick(l, c->watcher);
     } else if (c->relay != NULL && relay_awaits_client(c->relay) && is_late(l, c, stall_ms)) {

@@ -29,6 +29,8 @@
 #define DELETES     METHOD_BIT(METHOD_DELETE)
 #define ALL_METHODS (METHOD_BIT(METHODS) - 1) /* the handler refuses unknown methods itself */
 
+#define HTTP_CONTINUE "HTTP/1.1 100 Continue\r\n\r\n"
+
 /* The header fields that raftd reads. */
 enum http_header {
     HEADER_HOST,
@@ -61,7 +63,7 @@ struct exchange {
     struct bytes head;                /* the views and headers below point into it */
     struct bytes input;               /* the body and what follows; without a head, all */
     void (*then)(struct exchange *x); /* called with the result of exchange_get or exchange_write */
-    struct service_call *call;
+    struct call *call;
     enum http_method method;
     struct view path, query;      /* as received, NUL-terminated; query.data NULL: no "?" */
     struct view rest;             /* of the path, after that of the route: a key, as received */
@@ -153,6 +155,8 @@ struct reply {
     struct view extra; /* complete header lines, each with CR LF */
     struct view body;
 };
+const char *reply_status_line(int status); /* "200 OK" */
+
 /* `stamp`: NULL for that of this moment. */
 void exchange_send(struct exchange *x, const struct reply *r, const struct service_stamp *stamp);
 

@@ -76,6 +76,7 @@ static int listen_for(struct http *h, const struct listener *how, const char *bi
     if (err != 0)
         return err;
     (void)setsockopt(l->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on); /* connections inherit it */
+    (void)setsockopt(l->fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on); /* for silent watches */
     h->listener_count++;
     return 0;
 }

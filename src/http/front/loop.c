@@ -52,7 +52,8 @@ static bool make_room(struct loop *l)
 
     for (; c != NULL && closed < VICTIMS; c = next) {
         next = TAILQ_NEXT(c, link);
-        if (c->state != CLIENT_RECEIVING || l->now < c->progress_ms + l->http->limits.idle_ms)
+        if ((c->state != CLIENT_RECEIVING && c->state != CLIENT_HTTP2) || !LIST_EMPTY(&c->rpcs) ||
+            l->now < c->progress_ms + l->http->limits.idle_ms)
             continue;
         client_close(l, c);
         closed++;
@@ -116,6 +117,7 @@ static void tick(struct loop *l)
     if (l->feed.count == 0 || service_follows(l->http->node))
         l->followed_at = l->now;
     calls_tick(l);
+    (void)rpcs_tick(l, &l->served);
     for (; c != NULL; c = next) {
         next = TAILQ_NEXT(c, link);
         client_tick(l, c);
@@ -148,9 +150,15 @@ static void *run(void *data)
         unsigned seen = notifier_read(l->notifier);
         bool more;
 
+        rpcs_serve(l);
         calls_answer(l);
         more = watches_serve(l, seen, count > 0 ? (unsigned)count : 0);
-        more = accept_clients(l) || more || l->call_count > 0;
+        for (struct client *c; (c = LIST_FIRST(&l->woken)) != NULL;) {
+            LIST_REMOVE(c, woken);
+            c->is_woken = false;
+            client_advance(l, c);
+        }
+        more = accept_clients(l) || more || l->call_count > 0 || !TAILQ_EMPTY(&l->feed.due);
         count = epoll_wait(l->epoll, events, EVENTS, !more && notifier_arm(l->notifier, seen) ? wait_ms(l) : 0);
         if (count == 0 || clock_now_ms() > l->now) /* else more calls may come, and share a batch */
             calls_begin(l);
@@ -166,6 +174,7 @@ static void *run(void *data)
     }
     while (!TAILQ_EMPTY(&l->clients))
         client_close(l, TAILQ_FIRST(&l->clients));
+    rpcs_close(&l->served);
     return NULL;
 }
 
@@ -179,6 +188,8 @@ void loop_start(struct http *h, struct why *why)
     h->loop = l; /* handlers in the new thread use it */
     l->notifier = service_notifier(h->node);
     l->self = worker_new(h);
+    l->rpcs = rpcs_new();
+    service_stamp(h->node, &l->self->result->stamp);
     l->now = clock_now_ms();
     feed_init(&l->feed, service_feed(h->node));
     TAILQ_INIT(&l->clients);
@@ -210,6 +221,7 @@ void loop_free(struct loop *l)
     if (l == NULL)
         return;
     relay_end_all(l);
+    rpcs_free(l->rpcs);
     free_garbage(l);
     client_free_spares(l);
     if (l->epoll >= 0)

@@ -19,11 +19,23 @@ struct watched {
     struct watched *next; /* of those to be freed */
 };
 
+/* A call of the service that the event loop has under way. */
+struct call {
+    LIST_ENTRY(call) link; /* in loop.calling or loop.changes */
+    struct service_call *service;
+    void (*ended)(struct loop *l, struct call *call); /* with the result in l->self */
+    struct bytes *value;
+    void *owner;
+};
+
+LIST_HEAD(rpc_list, rpc);
+
 enum client_state {
     CLIENT_RECEIVING, /* a request, or idle */
     CLIENT_RUNNING,   /* the handler has not answered yet */
     CLIENT_ANSWERED,  /* the answer is being sent */
     CLIENT_WATCHING,  /* the answer goes on with changes; there is no exchange any more */
+    CLIENT_HTTP2,     /* many calls of gRPC; there is no exchange */
     CLIENT_LINGERING, /* the last answer was sent; what still comes is discarded */
     CLIENT_GONE       /* closed; it is freed when its worker has finished */
 };
@@ -32,7 +44,8 @@ struct client {
     struct watched watched;
     TAILQ_ENTRY(client) link;     /* in loop.clients */
     STAILQ_ENTRY(client) waiting; /* in loop.waiting */
-    LIST_ENTRY(client) calling;   /* in loop.calling or loop.changes, while a call is under way */
+    LIST_ENTRY(client) woken;     /* in loop.woken, if `is_woken` */
+    struct loop *loop;
     const struct listener *listener;
     int fd;
     struct tls *tls; /* NULL: the client speaks plain HTTP, or has sent nothing yet */
@@ -44,6 +57,9 @@ struct client {
     struct exchange *x;  /* the request that is being received or answered; NULL: idle */
     struct relay *relay; /* to the worker that answers; NULL: none */
     struct watcher *watcher;
+    struct nghttp2_session *session;
+    struct rpc_list rpcs; /* calls of etcd's API; in HTTP/1.1 at most one */
+    bool is_woken, going_away;
     struct bytes output; /* not accepted by the socket yet: from `sent` on */
     size_t sent;
     size_t looked;        /* of the input: where the search for the head's end goes on */
@@ -80,7 +96,10 @@ struct loop {
     struct watched *garbage;
     struct exchange *spares;
     unsigned spare_count;
-    LIST_HEAD(call_list, client) calling;
+    LIST_HEAD(woken_list, client) woken; /* have output; advanced once a turn */
+    struct rpcs *rpcs;
+    struct rpc_list served; /* calls without a client here */
+    LIST_HEAD(call_list, call) calling;
     struct call_list changes;                  /* may be thousands: the tick looks at them */
     STAILQ_HEAD(waiting_list, client) waiting; /* for a worker */
     LIST_HEAD(relay_list, relay) relays;
@@ -106,6 +125,11 @@ void loop_free_later(struct loop *l, struct watched *w);
 
 /* ---- call.c: exchange_get and exchange_write, which do not wait here ---- */
 
+struct call *call_new(void *owner, void (*ended)(struct loop *l, struct call *call), struct bytes *value);
+void call_free(struct call *call);
+void call_begin(struct loop *l, struct call *call, struct call_list *list);
+void call_abandon(struct loop *l, struct call *call);
+void exchange_call_ended(struct loop *l, struct call *call);
 void calls_begin(struct loop *l);  /* those that were added in this turn, together */
 void calls_answer(struct loop *l); /* those that have ended */
 /* When to look at them, whatever happens (us); exact if it is before `soon`. */
@@ -120,6 +144,7 @@ void client_free_spares(struct loop *l);
 void client_close(struct loop *l, struct client *c);
 /* Goes on as far as input and output allow. */
 void client_advance(struct loop *l, struct client *c);
+void client_wake(struct loop *l, struct client *c); /* the same, before the loop waits again */
 /* After a handler has returned: an answer, a call, or a request for a worker. */
 void client_handled(struct loop *l, struct client *c);
 void client_write(struct loop *l, struct client *c, const void *data, size_t size);
@@ -137,6 +162,27 @@ bool watch_resume(struct loop *l, struct watcher *w);
 void watch_tick(struct loop *l, struct watcher *w);
 /* Sends some changes. `notified`: the count of the notifier. Returns whether there are more. */
 bool watches_serve(struct loop *l, unsigned notified, unsigned events);
+
+/* ---- http/etcd ---- */
+
+struct rpcs *rpcs_new(void);
+void rpcs_free(struct rpcs *all);                            /* after all are closed */
+void rpcs_serve(struct loop *l);                             /* news of workers and members */
+bool rpcs_tick(struct loop *l, const struct rpc_list *list); /* false: their client stalls */
+void rpcs_close(struct rpc_list *list);
+void rpc_watch_serve(struct watch *w);
+void gateway_advance(struct loop *l, struct client *c);
+/* False: the connection has ended. `input`: what has come so far. */
+bool grpc_begin(struct client *c, struct view input);
+bool grpc_advance(struct loop *l, struct client *c);
+void grpc_go_away(struct loop *l, struct client *c);
+void grpc_end(struct client *c); /* closes its calls, also in HTTP/1.1 */
+
+/* Bytes of a request in protobuf: by default 1.5 MiB, as in etcd. */
+static inline size_t rpc_request_max(const struct http *h)
+{
+    return (size_t)h->max_value_size + (512u << 10);
+}
 
 /* ---- relay.c ---- */
 

@@ -50,7 +50,7 @@ static char *put_count(char *p, const char *name, uint64_t value)
     return PUT(put_number(put_text(p, name), value), "\r\n");
 }
 
-static const char *status_line(int status)
+const char *reply_status_line(int status)
 {
     static const char *const lines[] = {
         [200] = "200 OK",
@@ -74,6 +74,7 @@ static const char *status_line(int status)
         [428] = "428 Precondition Required",
         [429] = "429 Too Many Requests",
         [431] = "431 Request Header Fields Too Large",
+        [501] = "501 Not Implemented",
         [503] = "503 Service Unavailable",
         [504] = "504 Gateway Timeout",
         [505] = "505 HTTP Version Not Supported",
@@ -101,7 +102,7 @@ static const char *date(struct worker *w)
 /* The header lines that all answers have. */
 static char *put_head(char *p, struct exchange *x, int status, const char *type, const struct service_stamp *stamp)
 {
-    p = put_line(p, "HTTP/1.1 ", status_line(status));
+    p = put_line(p, "HTTP/1.1 ", reply_status_line(status));
     p = put_line(p, "Date: ", date(x->worker));
     p = put_line(p, "Raftd-Node: ", stamp->node);
     p = put_line(p, "Raftd-Leader: ", stamp->leader);

@@ -46,6 +46,11 @@ static const struct route raftd_list[] = {
     {"/join", false, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = cluster_join_handle, .changes = "",
      .blocks = BODIES},
     {"/ui", false, READS, "GET, HEAD, OPTIONS", .handle = page_handle, .open = true},
+    {"/v3/", true, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = gateway_handle, .open = true},
+    {"/v3beta/", true, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = gateway_handle, .open = true},
+    {"/v3alpha/", true, METHOD_BIT(METHOD_POST), "POST, OPTIONS", .handle = gateway_handle, .open = true},
+    {"/version", false, READS, "GET, HEAD, OPTIONS", .handle = gateway_version, .open = true},
+    {"/health", false, READS, "GET, HEAD, OPTIONS", .handle = gateway_health, .open = true},
     {"/", false, READS, "GET, HEAD, OPTIONS", .handle = info_root, .open = true},
 };
 const struct route_table raftd_routes = {raftd_list, sizeof raftd_list / sizeof raftd_list[0], &admin_routes};
@@ -148,7 +153,7 @@ void exchange_serve(struct exchange *x)
     x->close = x->close || stage != HTTP_SERVING;
     if (x->plain)
         exchange_refuse_plain(x);
-    else if (stage == HTTP_STOPPING && x->connection == NULL)
+    else if (stage == HTTP_STOPPING && x->connection == NULL && !gateway_has(x))
         exchange_error(x, 503, "stopping", "this server is stopping");
     else if (view_equal(x->path, view_of_text("*")))
         answer_options(x, &(struct route){.allow = "GET, HEAD, POST, PUT, DELETE, OPTIONS"}, 204);

@@ -62,6 +62,10 @@ void cluster_invitation_handle(struct exchange *x);
 void cluster_join_handle(struct exchange *x);
 extern const struct reply page_reply; /* made by scripts/embed-page.sh */
 void page_handle(struct exchange *x);
+bool gateway_has(const struct exchange *x); /* whether its path is below /v3, /v3beta ... */
+void gateway_handle(struct exchange *x);
+void gateway_version(struct exchange *x);
+void gateway_health(struct exchange *x);
 void info_root(struct exchange *x);
 void info_status(struct exchange *x);
 void info_livez(struct exchange *x);

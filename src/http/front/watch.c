@@ -146,7 +146,9 @@ bool watches_serve(struct loop *l, unsigned notified, unsigned events)
     for (unsigned i = 0; i < LISTS_MAX && l->fed != notified; i++)
         l->fed = feed_advance(&l->feed) ? l->fed : notified;
     while ((w = (struct watcher *)feed_take_due(&l->feed)) != NULL) {
-        if (w->client->output.size == 0 && !w->ended) /* else the socket's event resumes it */
+        if (w->watch.owner != NULL)
+            rpc_watch_serve(&w->watch);
+        else if (w->client->output.size == 0 && !w->ended) /* else the socket's event resumes it */
             serve(l, w, until);
         if (clock_now_us() >= until)
             return true;

@@ -11,6 +11,7 @@
 #include "server/state/space.h"
 
 _Static_assert(SERVICE_KEY_MAX == COMMAND_KEY_MAX, "one limit");
+_Static_assert(SERVICE_INDEX_LEAP == KV_INDEX_LEAP, "one number");
 _Static_assert(SERVICE_NAME_MAX == MEMBER_NAME_MAX, "one limit");
 _Static_assert(SERVICE_MEMBERS_MAX == RAFT_MEMBERS_MAX, "one limit");
 
@@ -20,6 +21,10 @@ void service_fill_stamp(const struct shared *s, struct service_stamp *out)
     const struct peer *peer = NULL;
 
     memset(out, 0, sizeof *out);
+    out->cluster = s->self.cluster;
+    out->id = s->self.id;
+    out->leader_id = raft_leader(s->raft);
+    out->old_format = !s->changeover.done;
     out->term = raft_current_term(s->raft);
     out->index = raft_applied_index(s->raft);
     memcpy(out->node, s->self.name, sizeof out->node);
@@ -154,4 +159,27 @@ void service_look_for_room(struct node *n, unsigned *tries)
     if (clock_now_ms() >= s->space.compacting_until)
         *tries = waits ? *tries - 1 : 0; /* the next try sees all the space that came */
     node_unlock(n, &s);
+}
+
+bool service_send(struct node *n, uint64_t member, struct bytes *message)
+{
+    struct shared *s = node_lock(n);
+    const struct peer *p = member != 0 && s->changeover.done ? peer_find(s, member) : NULL;
+    bool queued = p != NULL && p->connected && !p->stale_link && frame_queue(&s->outboxes[p - s->peers], message);
+
+    node_unlock(n, &s);
+    return queued;
+}
+
+struct bytes service_receive(struct node *n)
+{
+    struct bytes messages = {.size = 0};
+
+    if (atomic_exchange(&n->inbox_filled, false)) {
+        struct shared *s = node_lock(n);
+
+        messages = bytes_move(&s->inbox);
+        node_unlock(n, &s);
+    }
+    return messages;
 }

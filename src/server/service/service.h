@@ -20,6 +20,7 @@
 #define SERVICE_KEY_MAX     480
 #define SERVICE_NAME_MAX    64
 #define SERVICE_PROTOCOL    3 /* that a server must name to join after the changeover of formats */
+#define SERVICE_INDEX_LEAP  UINT64_C(1000000000000) /* of raftd restore and recover */
 #define SERVICE_MEMBERS_MAX 16
 
 struct node;
@@ -51,8 +52,9 @@ struct service_stamp {
     bool leader_tls;                 /* spoken at leader_client */
     enum profile leader_profile;     /* spoken at leader_client */
     char leader_peer[ADDRESS_MAX];   /* HOST:PORT for members, "" if none is known */
-    uint64_t term;
-    uint64_t index; /* of a write: its log index; else the applied index of this member */
+    uint64_t cluster, id, leader_id, term;
+    bool old_format; /* the changeover to store format 4 is not applied here */
+    uint64_t index;  /* of a write: its log index; else the applied index of this member */
 };
 
 /* The cluster after a change of its members. */
@@ -68,8 +70,8 @@ struct service_result {
     struct service_stamp stamp;
     uint64_t etag;                  /* the key's last change, after a write or a failed condition */
     bool created;                   /* the key is new, or the member was added now */
-    uint64_t ttl_ms;                /* of a key that was read */
-    uint64_t deleted, failed[2];    /* of a transaction, as in struct command_result */
+    struct record found;            /* the key that was read; index 0: none */
+    struct command_result applied;  /* of a write; of a read only `revision` */
     struct service_outlook outlook; /* of a change of members */
     char text[800];                 /* for INVALID, CONFLICT, FAILED, dry run: a sentence */
 };
@@ -135,7 +137,7 @@ struct notifier *service_notifier(struct node *n);
 struct service_call *service_calls_take(struct node *n);
 /* For a call from service_calls_take: whether it has ended, and can be used anew. If so, *r is as
  * from service_write or service_get, but if that took a single try, its stamp has only the index.
- * False: it will try again, or waits for a change. */
+ * False: it will try again, or waits for a change. *value also takes a transaction's report. */
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r);
 /* For an open call: service_call_look must be called when clock_now_us reaches service_call_due,
  * which changes with service_calls_begin, service_call_ended and service_call_look. */
@@ -158,11 +160,27 @@ bool service_scan_next(struct service_scan *s, struct record *out);
 /* Both may be NULL. */
 void service_scan_close(struct service_scan *s, bool *complete);
 
+/* Runs a transaction that only reads (kv_view_read), once views have the applied entry `index`. */
+void service_read(struct node *n, uint64_t index, struct view steps, uint64_t lease, struct bytes *report,
+                  struct service_result *r);
+
+/* Until a key that was read expires, at once. Errors as of a write: only a leader knows it. */
+enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);
+
 /* The changes that this member applies; after a call of its `changes`, service_notifier tells of
  * the next ones. */
 struct feed_source service_feed(struct node *n);
 /* Whether it can apply them: it knows a leader, and its store is neither quarantined nor full. */
 bool service_follows(struct node *n);
+
+/* ---- messages between the event loops of members, after the changeover of formats ---- */
+
+/* A message arrives whole and once, or not at all. False: it was not sent. Clear it after. */
+bool service_send(struct node *n, uint64_t member, struct bytes *message);
+
+/* Those that have come, one behind the other, for the caller to free. service_notifier tells of
+ * them. */
+struct bytes service_receive(struct node *n);
 
 /* ---- backups ---- */
 
@@ -322,6 +340,7 @@ struct service_status {
     uint64_t store_hash, store_hash_index; /* the state hash after that entry; 0: unknown */
     /* the store differs from a majority's, or is damaged */
     bool store_quarantined;
+    bool full; /* there is no space for the largest value */
     /* records verified, whole passes, damaged records found */
     uint64_t records_scrubbed, scrub_passes, records_damaged;
     struct counters counters;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/check.h"
@@ -35,7 +36,7 @@ struct service_call {
     uint64_t etag;          /* of a wait: the key must have another one */
     struct command renewal; /* its condition */
     size_t key_size;        /* of a read */
-    uint8_t key[SERVICE_KEY_MAX];
+    uint8_t key[RECORD_KEY_MAX];
 };
 
 struct service_call *service_call_new(void *owner)
@@ -44,6 +45,7 @@ struct service_call *service_call_new(void *owner)
 
     c->owner = owner;
     c->request.notifies = true;
+    c->request.report.limit = SIZE_MAX / 2;
     return c;
 }
 
@@ -258,13 +260,16 @@ static void explain(struct node *n, struct service_result *r)
     node_unlock(n, &s);
 }
 
-static void take_outcome(const struct request *q, struct service_result *r)
+static void take_outcome(struct request *q, struct bytes *report, struct service_result *r)
 {
     FAILPOINT("answer-known");
     r->stamp.index = q->index;
     r->etag = q->result.index;
-    r->deleted = q->result.deleted;
-    memcpy(r->failed, q->result.failed, sizeof r->failed);
+    r->applied = q->result;
+    if (q->report.size > 0) {
+        bytes_clear(report);
+        *report = bytes_move(&q->report);
+    }
     r->created = q->result.outcome == COMMAND_CREATED;
     if (q->result.outcome == COMMAND_ABSENT)
         r->code = SERVICE_NOT_FOUND;
@@ -295,17 +300,19 @@ static enum service_code renew(struct node *n, const struct service_call *c, con
 static void find(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
 {
     struct view key = view_of(c->key, c->key_size);
-    struct record found = {.index = 0};
+    struct kv_as_of as_of = {r->stamp.index, 0};
     struct bytes none = {.limit = 0};
 
     value = c->request.renews ? &none : value;
     bytes_reset(value);
-    r->code = service_of_store(n, kv_store_get(n->kv, key, value, &found, &r->stamp.index), key, r);
-    r->etag = found.index;
-    r->ttl_ms = found.ttl_ms;
+    r->found = (struct record){.index = 0};
+    r->code = service_of_store(n, kv_store_get(n->kv, key, value, &r->found, &as_of), key, r);
+    r->etag = r->found.index;
+    r->stamp.index = as_of.applied;
+    r->applied = (struct command_result){.revision = MAX(as_of.changed, 1)};
     bytes_clear(&none);
     if (r->code == SERVICE_OK && c->request.renews)
-        r->code = c->code = renew(n, c, &found, r);
+        r->code = c->code = renew(n, c, &r->found, r);
 }
 
 /* Whether the key is as before and there is time left: then the wait sleeps, and ends with another
@@ -346,7 +353,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     if (c->code != SERVICE_OK || c->retried)
         explain(n, r);
     if (c->code == SERVICE_OK && c->entry != NULL)
-        take_outcome(&c->request, r);
+        take_outcome(&c->request, value, r);
     else if (c->code == SERVICE_OK && c->key_size > 0)
         find(n, c, value, r);
     if ((c->code == SERVICE_NO_QUORUM && pauses(n, c)) || (c->request.key_hash != 0 && sleeps(n, c, r)))
@@ -362,6 +369,7 @@ void service_call_abandon(struct node *n, struct service_call *c)
 
     request_forget(s, &c->request, clock_now_ms());
     node_unlock(n, &s);
+    bytes_clear(&c->request.report);
     entry_unref(c->entry);
     c->entry = NULL;
     c->retry_at = 0;

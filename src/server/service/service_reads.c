@@ -2,6 +2,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -136,6 +137,38 @@ void service_scan_close(struct service_scan *s, bool *complete)
     atomic_store(&scans[s->slot], 0);
     bytes_clear(&s->prefix);
     free(s);
+}
+
+/* ---- transactions that only read ---- */
+
+void service_read(struct node *n, uint64_t index, struct view steps, uint64_t lease, struct bytes *report,
+                  struct service_result *r)
+{
+    raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
+    struct shared *s = node_lock(n);
+    struct kv_view *v = NULL;
+    int err = 0;
+
+    s->store.wanted = MAX(s->store.wanted, index);
+    while (s->store.committed < index && clock_now_ms() < until)
+        node_pause(n, s, clock_now_ms() + 1);
+    err = s->store.committed < index ? ERR_TIMEOUT : 0;
+    node_unlock(n, &s);
+    if (err == 0 && (err = kv_view_open(n->kv, &v)) == 0)
+        err = kv_view_read(v, steps, lease, report, &r->applied);
+    kv_view_close(v);
+    r->code = err == ERR_TIMEOUT ? SERVICE_UNKNOWN : service_of_store(n, err, view_of(NULL, 0), r);
+}
+
+enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms)
+{
+    struct shared *s = node_lock(n);
+    enum service_code code = service_leads(s);
+
+    if (code == SERVICE_OK)
+        *ms = clocks_left_ms(s, clock_now_ms(), found);
+    node_unlock(n, &s);
+    return code;
 }
 
 /* ---- changes ---- */

@@ -48,6 +48,7 @@ void service_status(struct node *n, struct service_status *out)
     out->store_hash = s->integrity.last.hash;
     out->store_hash_index = s->integrity.last.index;
     out->store_quarantined = s->integrity.quarantined;
+    out->full = s->space.full || s->space.exhausted;
     out->records_scrubbed = s->integrity.scrubbed;
     out->scrub_passes = s->integrity.passes;
     out->records_damaged = s->integrity.damaged;

@@ -128,6 +128,16 @@ bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct 
     return true;
 }
 
+/* A key without a clock is about to get one, or to be deleted. */
+uint64_t clocks_left_ms(struct shared *s, raft_time now, const struct record *r)
+{
+    const struct key_clock *k = find(&s->clocks, r->key);
+
+    if (s->clocks.term != clocks_term(s) || (k == NULL && s->clocks.search_at != 0))
+        return r->ttl_ms;
+    return k != NULL && k->end > now ? k->end - now : 0;
+}
+
 void clocks_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps)
 {
     struct clocks *c = &s->clocks;

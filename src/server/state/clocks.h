@@ -44,6 +44,8 @@ void clocks_note(struct shared *s, raft_time now, const struct changes *changes)
 /* Gives its full time to a key that was read after a majority confirmed this leader in `term`.
  * False: it has no clock yet or any more; read it again in a moment. */
 bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct record *r);
+uint64_t clocks_left_ms(struct shared *s, raft_time now, const struct record *r);
+
 /* Ends at most `most` clocks whose time is over, and appends the steps (wire/txn.h) that delete
  * their keys. */
 void clocks_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps);

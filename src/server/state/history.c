@@ -2,14 +2,18 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/mutants.h"
 #include "server/state/shared.h"
 
+#define ALLOCATOR_BYTES 32
+
+/* Previous values count a sixteenth: else a few large ones would end the history for all. */
 static uint64_t size_of(const struct changes *c)
 {
-    return sizeof *c + c->list.size + 32; /* with what the allocator adds */
+    return sizeof *c + c->list.size - MIN(c->previous_bytes, c->list.size) / 16 * 15 + ALLOCATOR_BYTES;
 }
 
 static void forget_up_to(struct history *h, raft_index index)

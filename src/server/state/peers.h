@@ -25,8 +25,9 @@ struct peer {
     /* The address changed or the member was removed: the sender closes its link in its next round.
      * Set by peers_assign, cleared by the sender. */
     bool stale_link;
-    bool loaded;    /* the sender's job has entries read from disk; the sender alone */
-    bool connected; /* for logs and status; the sender alone */
+    bool loaded;     /* the sender's job has entries read from disk; the sender alone */
+    bool forwarding; /* its job has the rest of an outbox; the sender alone */
+    bool connected;  /* for logs and status; the sender alone */
     /* Why it last refused this member, logged once for each reason; 0: it did not; the sender
      * alone. */
     enum refusal_reason refused;

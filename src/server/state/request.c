@@ -348,7 +348,8 @@ void request_forget(struct shared *s, struct request *r, raft_time now)
     }
 }
 
-void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result)
+void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,
+                      const struct bytes *reports)
 {
     struct request *next = NULL;
 
@@ -363,6 +364,8 @@ void requests_applied(struct shared *s, raft_index index, raft_term term, const 
         }
         if (result != NULL)
             r->result = *result;
+        if (result != NULL && result->report_size > 0)
+            bytes_append(&r->report, reports->data + result->report_at, result->report_size);
         request_end(s, r, REQUEST_DONE);
     }
 }

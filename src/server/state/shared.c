@@ -84,6 +84,9 @@ void shared_close(struct shared *s)
         tail_clear(&s->tail);
     history_reset(s, 0);
     clocks_free(clocks_reset(s, 0));
+    bytes_clear(&s->inbox);
+    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
+        bytes_clear(&s->outboxes[i]);
     raft_free(s->raft);
     s->raft = NULL;
 }

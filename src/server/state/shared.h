@@ -104,8 +104,9 @@ struct shared {
         raft_index readable;
         /* Shown by views, so by listings and backups. */
         raft_index committed;
-        bool may_decide; /* the applier commits, and the decider may answer in its place */
-        bool deciding;   /* the decider does; the applier waits */
+        raft_index wanted; /* a reader waits for a view with this entry */
+        bool may_decide;   /* the applier commits, and the decider may answer in its place */
+        bool deciding;     /* the decider does; the applier waits */
         /* The oldest and newest apply of the open transaction. */
         raft_time uncommitted_since, uncommitted_last;
         uint64_t uncommitted_bytes; /* its size */
@@ -158,8 +159,10 @@ struct shared {
     struct history history;
     struct tail tail;
     struct requests requests;
+    struct bytes inbox; /* for service_receive; receivers */
     struct membership membership;
     struct peer peers[RAFT_MEMBERS_MAX];
+    struct bytes outboxes[RAFT_MEMBERS_MAX]; /* of service_send, by the slots of `peers` */
     struct counters counters;
 };
 

@@ -109,7 +109,8 @@ static raft_time commit_due(const struct shared *s)
         return 0;
     if (s->requests.read_needs > s->store.committed && s->requests.read_needs <= s->store.applied)
         return 0;
-    if (s->clocks.search_at > s->store.committed)
+    if (s->clocks.search_at > s->store.committed ||
+        (s->store.wanted > s->store.committed && s->store.wanted <= s->store.applied))
         return 0;
     return earlier(idle ? s->store.uncommitted_last + IDLE_MS : RAFT_NEVER, s->store.uncommitted_since + COMMIT_MS);
 }
@@ -282,12 +283,13 @@ static void applier_report(struct shared *s, raft_time now, const struct applier
         enum raft_entry_type type = entry_type(j->entries[i]);
         struct raft_pos pos = entry_pos(j->entries[i]);
 
-        requests_applied(s, pos.index, pos.term, type == RAFT_COMMAND ? &j->results[i] : NULL);
+        requests_applied(s, pos.index, pos.term, type == RAFT_COMMAND ? &j->results[i] : NULL, &j->changes->reports);
         if (type == RAFT_COMMAND)
             note_command(s, &j->results[i]);
         else if (type == RAFT_CONFIG && pos.index > s->self.joined)
             note_config(s, j->entries[i]);
     }
+    bytes_clear(&j->changes->reports);
     requests_changed(s, j->changes);
     clocks_note(s, now, j->changes);
     history_add(s, j->changes);

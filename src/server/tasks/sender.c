@@ -34,7 +34,8 @@ enum sender_step {
     SENDER_CLOSE,
     SENDER_GREET,
     SENDER_LOAD,
-    SENDER_CHUNK, /* reads the bytes of a chunk into the frame, and sends it */
+    SENDER_CHUNK,   /* reads the bytes of a chunk into the frame, and sends it */
+    SENDER_FORWARD, /* a piece of the outbox, by turns with other frames */
     SENDER_SEND,
     SENDER_REST /* of a frame that the socket did not take at once */
 };
@@ -56,6 +57,8 @@ struct sender_job {
     raft_index first;   /* of entries[0] */
     raft_index load_to; /* the last entry that may be read from disk */
     raft_term term;     /* in which the entries were requested */
+    struct bytes outbox;
+    size_t forwarded; /* bytes of that */
     struct chunk chunk;
     raft_time began;
     int dump_err; /* of the snapshot file, for which the peer is not to blame */
@@ -76,6 +79,7 @@ static void sender_clear(void *job)
 
     tail_return(j->entries, &j->count);
     link_free(j->link);
+    bytes_clear(&j->outbox);
     bytes_clear(&j->frame);
 }
 
@@ -110,7 +114,7 @@ static raft_time sender_due(const struct shared *s, unsigned which)
     if (p->id == 0 || s->lifecycle.stopping || s->lifecycle.phase == PHASE_JOINING || s->lifecycle.failure != 0 ||
         is_removed_candidate(s))
         return RAFT_NEVER;
-    if (p->loaded)
+    if (p->loaded || p->forwarding || s->outboxes[which].size > 0)
         return 0;
     due = raft_send_due(s->raft, p->id);
     if (p->look_at != 0 && p->look_at < due)
@@ -158,15 +162,31 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
     return SENDER_SEND;
 }
 
+static enum sender_step take_forwarded(struct shared *s, struct peer *p, struct sender_job *j)
+{
+    if (!p->forwarding) {
+        bytes_clear(&j->outbox);
+        j->outbox = bytes_move(&s->outboxes[j->c.which]);
+        j->forwarded = 0;
+    }
+    return SENDER_FORWARD;
+}
+
 /* Chooses the most urgent step, and encodes its frame. */
 static enum sender_step take_step(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)
 {
-    if (p->stale_link)
+    if (p->stale_link) {
+        p->forwarding = false;
+        bytes_clear(&s->outboxes[j->c.which]);
         return SENDER_CLOSE;
+    }
     if (!p->loaded && p->greet_at <= now && is_greeted(s, p)) {
         p->greet_at = now + GREET_MS;
         return SENDER_GREET;
     }
+    if (!p->loaded && (p->forwarding || s->outboxes[j->c.which].size > 0) &&
+        (j->step != SENDER_FORWARD || (raft_send_due(s->raft, p->id) > now && snapshot_due(s, p) > now)))
+        return take_forwarded(s, p, j);
     p->look_at = 0;
     /* Hash reports are rare and short, so entries may wait for them. */
     if (!p->loaded && integrity_due(s, p) <= now && integrity_next(s, now, p, &j->type, &j->frame))
@@ -239,6 +259,8 @@ static int open_link(struct sender_job *j)
 
     CHECK(address_parse(j->address, &address) == 0);
     j->about_owed = false;
+    if (!link_is_open(j->link) && j->forwarded > 0) /* its first pieces went with the old link */
+        bytes_clear(&j->outbox);
     err = link_is_open(j->link) ? 0 : link_open(j->link, &address, &j->hello, timeout_ms, &j->refusal);
     if (err != 0 || link_welcomed(j->link)->version < PROTOCOL_VERSION_ABOUT)
         return err;
@@ -260,6 +282,23 @@ static int send_frame(struct sender_job *j)
         return err;
     err = open_link(j);
     return err == 0 ? send_rest(j, send_now(j)) : err;
+}
+
+/* A piece is never sent again, since a write must not be made twice. */
+static int send_forwarded(struct sender_job *j)
+{
+    int err = link_is_open(j->link) ? 0 : open_link(j);
+
+    if (err == 0 && j->outbox.size > 0) {
+        struct iovec piece = {j->outbox.data + j->forwarded, MIN(j->outbox.size - j->forwarded, SEND_BYTES_MAX)};
+
+        j->forwarded += j->bytes = piece.iov_len;
+        j->type = j->forwarded < j->outbox.size ? FRAME_FORWARD_PART : FRAME_FORWARD;
+        err = send_rest(j, link_send_now(j->link, j->type, &piece, 1, &j->refusal));
+    }
+    if (err != 0 || j->forwarded == j->outbox.size)
+        bytes_clear(&j->outbox);
+    return err;
 }
 
 /* Appends the chunk's bytes to the frame. ERR_NOT_FOUND: the file is another snapshot's by now. */
@@ -313,6 +352,9 @@ static void sender_work(void *job)
         j->dump_err = read_chunk(j);
         j->err = j->dump_err == 0 ? send_frame(j) : j->dump_err;
         bytes_clear(&j->frame); /* other frames need little memory */
+        break;
+    case SENDER_FORWARD:
+        j->err = send_forwarded(j);
         break;
     case SENDER_SEND:
     case SENDER_REST:
@@ -385,6 +427,10 @@ static void sender_done(struct shared *s, raft_time now, void *job)
             log_warn("the snapshot file cannot be read and will be written again: error=\"%s\"", err_text(j->err));
             s->snapshot.dump.ready = false;
         }
+        break;
+    case SENDER_FORWARD:
+        p->forwarding = j->outbox.size > 0;
+        note_sent(s, now, p, j);
         break;
     case SENDER_SEND:
     case SENDER_REST:
