@@ -57,7 +57,7 @@ struct env_options {
 };
 
 /* A read transaction from the pool. LMDB's part of it is kept and renewed, so that a read allocates
- * nothing. */
+ * nothing but a cursor. */
 struct env_reader {
     MDB_txn *txn;
     MDB_cursor *cursor;    /* env_reader_cursor */

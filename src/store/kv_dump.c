@@ -10,9 +10,7 @@
 #define REST_FACTOR 2u
 #define REST_MS     200u /* at most */
 
-/* Sleeps twice as long as the work took that began at `began` (ms), within limits, so that disk and
- * processor are free for others most of the time. `cancel` NULL: there are no others. */
-static void rest_since(uint64_t began, const atomic_bool *cancel)
+void kv_dump_rest(uint64_t began, const atomic_bool *cancel)
 {
     uint64_t rest = REST_FACTOR * (clock_now_ms() - began);
 
@@ -35,7 +33,7 @@ static int write_records(struct dump_encoder *e, struct kv_view *v, struct dump_
         err = dump_file_append(file, e->out, cancel);
         if (err != 0)
             return err;
-        rest_since(began, cancel);
+        kv_dump_rest(began, cancel);
         began = clock_now_ms();
     }
     return err == ERR_NOT_FOUND ? 0 : err;
@@ -188,7 +186,7 @@ static int load_all(struct loading *l)
         if (err == 0)
             err = env_write_out(l->fresh);
         if (err == 0)
-            rest_since(began, l->cancel);
+            kv_dump_rest(began, l->cancel);
     }
     return err;
 }

@@ -126,6 +126,10 @@ int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_
  * a snapshot. Nothing may be uncommitted. Errors as for kv_store_apply. */
 int kv_store_move(struct kv_store *s, const struct kv_position *as);
 
+/* Sleeps twice as long as the work took that began at `began` (ms), within limits, so that disk and
+ * processor are free for others most of the time. `cancel` NULL: there are no others. */
+void kv_dump_rest(uint64_t began, const atomic_bool *cancel);
+
 /* ---- quarantine (kv_quarantine.c): a store that differs from others, or is damaged ---- */
 
 /* Notes on disk that the store may not be read, until a snapshot is loaded, also after a restart.

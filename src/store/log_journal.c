@@ -218,7 +218,7 @@ int log_journal_replay(struct log_journal *j, const char *directory, struct log_
     r->context = context;
     size = file_load(r->path.text, r->file, sizeof r->file);
     if (size < 0)
-        err = file_explain(why, size == ERR_NOT_FOUND ? ERR_CORRUPT : size, "open", r->path.text);
+        err = file_explain(why, size == ERR_NOT_FOUND ? ERR_CORRUPT : size, "read", r->path.text);
     else if (size != FILE_SIZE)
         err = why_set(why, ERR_CORRUPT, "%s is damaged: it should have %u bytes", r->path.text, FILE_SIZE);
     else

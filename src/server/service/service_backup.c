@@ -174,8 +174,12 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
             u->indexed += record.key.size + INDEX_BYTES;
         record.index = record.version = 1;
         dump_encode_record(&e, &record);
-        if (u->part.size >= DUMP_FILE_PIECE)
+        if (u->part.size >= DUMP_FILE_PIECE) {
+            uint64_t began = clock_now_ms();
+
             err = dump_file_append(u->file, &u->part, &u->node->leaving);
+            kv_dump_rest(began, in->in_lines ? &u->node->leaving : NULL);
+        }
     }
     dump_encode_end(&e);
     if (in->err != 0) {

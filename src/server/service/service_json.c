@@ -127,7 +127,7 @@ json_t *service_json_identity(struct node *n, struct service_stamp *stamp)
 
     service_status(n, &status);
     service_stamp(n, stamp);
-    return json_pack("{s:I, s:I, s:s, s:s*, s:s*, s:i}", "cluster", (json_int_t)status.cluster, "id",
+    return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i}", "cluster", (json_int_t)status.cluster, "id",
                      (json_int_t)status.id, "name", stamp->node, "peer", status.peer, "forming", status.forming,
                      "protocol", SERVICE_PROTOCOL);
 }

@@ -423,7 +423,8 @@ static void sender_done(struct shared *s, raft_time now, void *job)
         snapshot_sent(s, now, now - j->began, p, &j->chunk, j->bytes, j->err);
         if (j->dump_err == 0) {
             note_sent(s, now, p, j);
-        } else if (s->snapshot.dump.ready && dump_id_equal(&s->snapshot.dump.id, &j->chunk.dump)) {
+        } else if (j->dump_err != ERR_NO_RESOURCES && s->snapshot.dump.ready &&
+                   dump_id_equal(&s->snapshot.dump.id, &j->chunk.dump)) {
             log_warn("the snapshot file cannot be read and will be written again: error=\"%s\"", err_text(j->err));
             s->snapshot.dump.ready = false;
         }
