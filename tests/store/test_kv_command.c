@@ -1,5 +1,5 @@
 /* test_kv_command.c -- store format 4: the changeover, attributes of keys, transactions, leases,
- * and the lists of changes. */
+ * reports, and the lists of changes. */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,13 +13,18 @@
 #define SKIP(n)   ((struct txn_step){.kind = TXN_SKIP, .skip = (n)})
 #define IF(k, etag, otherwise)                                                                                         \
     ((struct txn_step){.kind = TXN_COMPARE, .key = T(k), .number = (etag), .skip = (otherwise)})
-#define TXN(...) txn((struct txn_step[]){__VA_ARGS__}, sizeof(struct txn_step[]){__VA_ARGS__} / sizeof(struct txn_step))
+#define READ(k, to, most)                                                                                              \
+    ((struct txn_step){.kind = TXN_READ, .key = T(k), .end = T(to), .limit = (most), .keeps_value = true})
+#define DELETE(k)  ((struct txn_step){.kind = TXN_DELETE, .key = T(k)})
+#define STEPS(...) (struct txn_step[]){__VA_ARGS__}, sizeof(struct txn_step[]){__VA_ARGS__} / sizeof(struct txn_step)
+#define TXN(...)   txn(STEPS(__VA_ARGS__))
 
 static const char *directory;
 static struct kv_store *s;
 static raft_index last;
 static struct command_result result;
 static struct bytes told, value; /* the changes of the last entry, as text */
+static struct bytes report, encoded;
 
 static struct kv_store *open_store(const char *name)
 {
@@ -36,6 +41,8 @@ static void setup(void)
     last = 0;
     bytes_init(&told, 1u << 28);
     bytes_init(&value, 1u << 20);
+    bytes_init(&report, 1u << 20);
+    bytes_init(&encoded, 1u << 20);
 }
 
 static void fail_with(void *context, const char *line)
@@ -53,7 +60,26 @@ static void teardown(void)
     verify_store(temp_path("kv"), &(struct verify){.report = fail_with}, &verified);
     bytes_clear(&told);
     bytes_clear(&value);
+    bytes_clear(&report);
+    bytes_clear(&encoded);
     temp_remove(directory);
+}
+
+/* "KEY=VALUE@INDEX " for a record, "COUNT@REVISION " for the end of a range. */
+static const char *as_text(struct view records)
+{
+    static char text[200];
+    size_t size = 0;
+
+    text[0] = '\0';
+    for (struct record r; size < sizeof text / 2 && record_take(&records, &r); size = strlen(text)) {
+        if (r.key.size == 0)
+            snprintf(text + size, sizeof text - size, "%u@%u ", (unsigned)r.version, (unsigned)r.index);
+        else
+            snprintf(text + size, sizeof text - size, "%.*s=%.*s@%u ", (int)r.key.size, (const char *)r.key.data,
+                     (int)r.value.size, (const char *)r.value.data, (unsigned)r.index);
+    }
+    return text;
 }
 
 /* Returns its changes: "KEY=VALUE " for a set, "-KEY " for a deletion; "?" if they are unlisted. */
@@ -72,7 +98,11 @@ static const char *apply(struct command c)
         changes_find_value(&change, e);
         bytes_printf(&told, change.kind == KEY_SET ? "%.*s=%.*s " : "-%.*s%.*s ", (int)key.size, (const char *)key.data,
                      (int)change.record.value.size, (const char *)change.record.value.data);
+        if (change.previous.size > 0)
+            bytes_printf(&told, "was %s", as_text(change.previous));
     }
+    bytes_reset(&report);
+    bytes_append(&report, changes->reports.data, changes->reports.size);
     bytes_append_text(&told, changes->unlisted != 0 ? "?" : "");
     bytes_append_char(&told, '\0');
     changes_unref(changes);
@@ -80,17 +110,17 @@ static const char *apply(struct command c)
     return (const char *)told.data;
 }
 
-static const char *txn(const struct txn_step *steps, size_t count)
+static struct view encode(const struct txn_step *steps, size_t count)
 {
-    struct bytes encoded;
-    const char *changes;
-
-    bytes_init(&encoded, 1u << 20);
+    bytes_reset(&encoded);
     for (size_t i = 0; i < count; i++)
         txn_append(&encoded, &steps[i]);
-    changes = apply((struct command){.op = COMMAND_TXN, .value = bytes_view(&encoded)});
-    bytes_clear(&encoded);
-    return changes;
+    return bytes_view(&encoded);
+}
+
+static const char *txn(const struct txn_step *steps, size_t count)
+{
+    return apply((struct command){.op = COMMAND_TXN, .value = encode(steps, count)});
 }
 
 static void change_over(void)
@@ -353,6 +383,215 @@ START_TEST(a_lease_takes_its_keys_with_it)
 }
 END_TEST
 
+/* ---- reports, views, previous records, revisions ---- */
+
+static struct txn_step grant(uint64_t id)
+{
+    static uint8_t buffer[RECORD_KEY_MAX];
+
+    return (struct txn_step){.kind = TXN_PUT, .key = record_lease_key(id, buffer), .ttl_ms = 5000};
+}
+
+static const char *revoke_lease(uint64_t id)
+{
+    return TXN({.kind = TXN_DELETE, .key = grant(id).key});
+}
+
+static struct entry *txn_entry(const struct txn_step *steps, size_t count)
+{
+    return command_at(++last, 1, &(struct command){.op = COMMAND_TXN, .value = encode(steps, count)});
+}
+
+static const char *report_of(const struct changes *changes, const struct command_result *r)
+{
+    ck_assert_uint_gt(r->report_size, 0);
+    return as_text(view_of(changes->reports.data + r->report_at, r->report_size));
+}
+
+static const char *read_view(struct kv_view *v, uint64_t lease, const struct txn_step *steps, size_t count)
+{
+    bytes_reset(&report);
+    ck_assert_int_eq(kv_view_read(v, encode(steps, count), lease, &report, &result), 0);
+    return as_text(bytes_view(&report));
+}
+
+static struct kv_view *open_view(void)
+{
+    struct kv_view *v = NULL;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_view_open(s, &v), 0);
+    return v;
+}
+
+START_TEST(a_read_reports_what_the_steps_before_it_have_done)
+{
+    change_over();
+    TXN(PUT("a", "1"), PUT("b", "2"));
+    ck_assert_uint_eq(result.report_size, 0);
+    TXN(READ("a", "", 9), PUT("a", "3"), DELETE("b"), READ("a", "z", 9), READ("b", "", 9));
+    ck_assert_str_eq(as_text(bytes_view(&report)), "a=1@2 1@2 a=3@3 1@3 0@3 ");
+    TXN(IF("a", 0, 2), {.kind = TXN_SKIP, .number = 7}, READ("a", "", 9), {.kind = TXN_SKIP, .number = 8}, SKIP(0));
+    ck_assert_str_eq(as_text(bytes_view(&report)), "8@3 ");
+}
+END_TEST
+
+START_TEST(entries_and_views_report_the_same_ranges)
+{
+    uint8_t first_lease[RECORD_KEY_MAX];
+    const struct {
+        struct txn_step step;
+        const char *report;
+    } cases[] = {
+        {READ("a", "c", 9), "a=1@2 b=2@2 2@2 "},
+        {READ("a", "z", 1), "a=1@2 3@2 "},
+        {READ("a", "z", 0), "3@2 "},
+        {READ("c", "a", 9), "0@2 "},
+        {READ("aa", "", 9), "0@2 "},
+        {{.kind = TXN_READ, .key = T("bb"), .end = view_of("", 1), .limit = 9}, "c=@2 1@2 "},
+        {{.kind = TXN_READ, .key = record_lease_key(0, first_lease), .end = view_of("", 1)}, "1@2 "},
+    };
+    struct kv_view *v;
+
+    change_over();
+    TXN(PUT("a", "1"), PUT("b", "2"), PUT("c", "3"), grant(77));
+    v = open_view();
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        txn(&cases[i].step, 1);
+        ck_assert_str_eq(as_text(bytes_view(&report)), cases[i].report);
+        ck_assert_str_eq(read_view(v, 0, &cases[i].step, 1), cases[i].report);
+    }
+    kv_view_close(v);
+}
+END_TEST
+
+START_TEST(a_transaction_that_lacks_something_says_what_and_does_nothing)
+{
+    const struct txn_step lacks[] = {
+        [COMMAND_NO_KEY] = {.kind = TXN_PUT, .key = T("x"), .keeps_lease = true},
+        [COMMAND_NO_LEASE] = {.kind = TXN_PUT, .key = T("a"), .number = 77},
+        [COMMAND_PAST_REVISION] = {.kind = TXN_READ, .key = T("a"), .number = 1},
+        [COMMAND_FUTURE_REVISION] = {.kind = TXN_READ, .key = T("a"), .number = 3},
+    };
+
+    change_over();
+    set("a", 0);
+    for (size_t i = 0; i < sizeof lacks / sizeof lacks[0]; i++) {
+        ck_assert_str_eq(TXN(PUT("b", ""), lacks[i], READ("a", "", 9)), "");
+        ck_assert_int_eq(result.outcome, COMMAND_ABSENT);
+        ck_assert_uint_eq(result.absent, i);
+        ck_assert_uint_eq(result.report_size, 0);
+    }
+    ck_assert_str_eq(TXN({.kind = TXN_READ, .key = T("a"), .number = 2}, PUT("b", ""), SKIP(1), lacks[0]), "b= ");
+}
+END_TEST
+
+START_TEST(a_view_reads_its_own_revision_and_the_keys_of_a_lease)
+{
+    struct kv_view *v;
+
+    change_over();
+    TXN(grant(77));
+    TXN(grant(78));
+    TXN({.kind = TXN_PUT, .key = T("a"), .number = 77}, {.kind = TXN_PUT, .key = T("b"), .number = 78},
+        {.kind = TXN_PUT, .key = T("c"), .number = 77});
+    v = open_view();
+    revoke_lease(77);
+    ck_assert_uint_eq(position()->changed, 5);
+    ck_assert_str_eq(read_view(v, 77, STEPS(READ("", "z", 9))), "a=@4 c=@4 2@4 ");
+    ck_assert_str_eq(read_view(v, 76, STEPS(READ("", "z", 9))), "0@4 ");
+    ck_assert_str_eq(read_view(v, 0, STEPS(IF("a", 0, 1), READ("a", "", 9), READ("c", "z", 9), READ("a", "c", 0))),
+                     "c=@4 1@4 2@4 ");
+    ck_assert_uint_eq(result.revision, 4);
+    /* Of a report that is too long nothing stays. */
+    bytes_clear(&report);
+    report.limit = 3 * sizeof(struct record);
+    ck_assert_str_eq(read_view(v, 0, STEPS(READ("a", "", 9), READ("a", "z", 9))), "");
+    kv_view_close(v);
+}
+END_TEST
+
+/* It may leave an entry to the applier, but must not answer otherwise. */
+START_TEST(the_decider_reports_as_the_applier_does)
+{
+    const struct txn_step writes[] = {PUT("a", "new"), DELETE("a")};
+    static const char *const reports[][2] = {{"0@1 ", "a=new@3 1@3 "}, {"a=new@3 1@3 ", "0@5 "}};
+
+    change_over();
+    for (size_t i = 0; i < 2; i++) {
+        struct command_result early[2], late[2];
+        struct changes *decided = NULL, *applied = NULL;
+        struct entry *e[2];
+        unsigned count;
+
+        e[0] = txn_entry(STEPS(READ("a", "", 9), PUT("a", "old")));
+        e[1] = txn_entry(STEPS(writes[i], READ("a", "", 9)));
+        ck_assert_int_eq(kv_store_commit(s), 0);
+        count = kv_store_decide(s, 4, e, 2, early, &decided);
+        ck_assert_uint_ge(count, 1);
+        ck_assert_int_eq(kv_store_apply(s, e, 2, late, NULL, &applied), 0);
+        for (unsigned k = 0; k < 2; k++) {
+            ck_assert_str_eq(report_of(applied, &late[k]), reports[i][k]);
+            if (k < count) {
+                ck_assert_str_eq(report_of(decided, &early[k]), reports[i][k]);
+                ck_assert_uint_eq(early[k].revision, late[k].revision);
+            }
+            entry_unref(e[k]);
+        }
+        changes_unref(decided);
+        changes_unref(applied);
+    }
+}
+END_TEST
+
+START_TEST(previous_records_are_listed_while_they_are_wanted)
+{
+    change_over();
+    TXN(PUT("a", "1"), PUT("b", "2"));
+    changes_want_previous++;
+    ck_assert_str_eq(set("a", 0), "a=v was a=1@2 ");
+    ck_assert_str_eq(TXN({.kind = TXN_PUT, .key = T("b"), .keeps_value = true}, PUT("bb", "3")), "b=2 was b=2@2 bb=3 ");
+    ck_assert_str_eq(delete_prefix("b"), "-b was b=2@4 -bb was bb=3@4 ");
+    changes_want_previous--;
+    ck_assert_str_eq(set("a", 0), "a=v ");
+}
+END_TEST
+
+/* By the last result, and by reads of a key and of a lease before and after the commit. */
+static void expect_revision(raft_index revision)
+{
+    ck_assert_uint_eq(result.revision, revision);
+    for (unsigned i = 0; i < 4; i++) {
+        struct kv_as_of as_of = {0, 0};
+        struct record r;
+
+        if (i == 2)
+            ck_assert_uint_eq(position()->changed, revision);
+        (void)kv_store_get(s, i % 2 == 0 ? T("a") : grant(77).key, &value, &r, &as_of);
+        ck_assert_uint_eq(as_of.changed, revision);
+        ck_assert_uint_eq(as_of.applied, last);
+    }
+}
+
+START_TEST(a_lease_raises_the_revision_only_by_its_keys)
+{
+    change_over();
+    set("a", 0);
+    transfer(); /* the recent changes do not know the revision then */
+    TXN(grant(77));
+    expect_revision(2);
+    revoke_lease(77);
+    expect_revision(2);
+    TXN(grant(77));
+    TXN({.kind = TXN_PUT, .key = T("a"), .number = 77});
+    expect_revision(last);
+    ck_assert_str_eq(revoke_lease(77), "-lease -a ");
+    expect_revision(last);
+    TXN(grant(RECORD_LEASE_REVISION));
+    expect_revision(last);
+}
+END_TEST
+
 static void add(TCase *t)
 {
     tcase_add_test(t, attributes_begin_with_the_changeover);
@@ -364,6 +603,13 @@ static void add(TCase *t)
     tcase_add_test(t, too_many_changes_are_made_but_not_listed);
     tcase_add_test(t, a_key_that_a_bulk_write_repeats_changes_once);
     tcase_add_test(t, a_lease_takes_its_keys_with_it);
+    tcase_add_test(t, a_read_reports_what_the_steps_before_it_have_done);
+    tcase_add_test(t, entries_and_views_report_the_same_ranges);
+    tcase_add_test(t, a_transaction_that_lacks_something_says_what_and_does_nothing);
+    tcase_add_test(t, a_view_reads_its_own_revision_and_the_keys_of_a_lease);
+    tcase_add_test(t, the_decider_reports_as_the_applier_does);
+    tcase_add_test(t, previous_records_are_listed_while_they_are_wanted);
+    tcase_add_test(t, a_lease_raises_the_revision_only_by_its_keys);
 }
 
 int main(void)
