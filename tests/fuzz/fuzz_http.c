@@ -104,7 +104,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     CHECK(n == 0 || errno == ECONNRESET); /* instead of no answer */
     close(fd);
     answer[got] = '\0';
-    if (got > 0)
+    if (got > 3 && answer[0] == '\0') /* SETTINGS; fuzz_etcd looks at the frames */
+        CHECK(answer[3] == 4 && profile == PROFILE_RAFTD && memmem(data, size, "PRI * HTTP/2.0\r\n", 16) != NULL);
+    else if (got > 0)
         check_answer(answer);
     return 0;
 }

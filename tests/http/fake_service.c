@@ -158,6 +158,8 @@ static void fill_stamp(const struct node *n, struct service_stamp *out)
         out->leader_profile = n->fake.leader_profile;
         out->leader_tls = n->fake.leader_tls;
     }
+    out->cluster = 123456789;
+    out->id = 1;
     out->term = 7;
     out->index = n->index;
 }
@@ -176,6 +178,7 @@ static bool begin_call(struct node *n, struct service_result *r)
     memset(r, 0, sizeof *r);
     fill_stamp(n, &r->stamp);
     r->code = n->fake.answer;
+    r->applied = (struct command_result){.outcome = COMMAND_DONE, .revision = n->index};
     snprintf(r->text, sizeof r->text, "%s", n->fake.text);
     return r->code == SERVICE_OK;
 }
@@ -225,7 +228,7 @@ static void do_write(struct node *n, const struct service_write *w, struct servi
         } else {
             remove_pair(n, p);
         }
-        r->stamp.index = n->index;
+        r->stamp.index = r->applied.revision = n->index;
     }
     pthread_mutex_unlock(&n->lock);
     notifier_notify(&n->notifier);
@@ -250,6 +253,8 @@ static void do_get(struct node *n, struct view key, enum service_consistency c, 
         if (p != NULL) {
             bytes_append(value, p->value, p->value_size);
             r->etag = p->etag;
+            r->found = (struct record){
+                .key = key, .value = bytes_view(value), .index = p->etag, .created = p->etag, .version = 1};
         }
     }
     pthread_mutex_unlock(&n->lock);
@@ -271,7 +276,7 @@ struct service_call {
     struct service_write write;
     enum service_consistency consistency;
     bool reads;
-    uint8_t key[SERVICE_KEY_MAX];
+    uint8_t key[RECORD_KEY_MAX];
     struct bytes value;
     uint64_t until, wait_until;
     uint64_t etag; /* until wait_until the key must have another one */
@@ -382,7 +387,7 @@ void service_call_abandon(struct node *n, struct service_call *c)
 
     while (*at != NULL && *at != c)
         at = &(*at)->next;
-    if (*at == c)
+    if (*at != NULL)
         *at = c->next;
     if (!c->reads)
         do_write(n, &c->write, &ignored);
