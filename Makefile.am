@@ -326,7 +326,8 @@ dist_check_SCRIPTS += tests/raft/explore.sh
 # ---- tests: wire ----
 
 WIRE_TESTS = tests/wire/test_entry tests/wire/test_members tests/wire/test_command \
-	tests/wire/test_message tests/wire/test_frame tests/wire/test_dump tests/wire/test_recording
+	tests/wire/test_message tests/wire/test_frame tests/wire/test_dump tests/wire/test_recording \
+	tests/wire/test_protobuf
 check_PROGRAMS += $(WIRE_TESTS)
 tests_wire_test_entry_SOURCES = tests/wire/test_entry.c tests/suite.h
 tests_wire_test_entry_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
@@ -340,6 +341,8 @@ tests_wire_test_dump_SOURCES = tests/wire/test_dump.c tests/pieces.h tests/suite
 tests_wire_test_dump_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
 tests_wire_test_recording_SOURCES = tests/wire/test_recording.c tests/suite.h
 tests_wire_test_recording_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
+tests_wire_test_protobuf_SOURCES = tests/wire/test_protobuf.c tests/suite.h
+tests_wire_test_protobuf_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 tests_wire_test_frame_SOURCES = tests/wire/test_frame.c tests/suite.h
 tests_wire_test_frame_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 
@@ -645,7 +648,8 @@ FUZZ_TARGETS = tests/fuzz/fuzz_message tests/fuzz/fuzz_members tests/fuzz/fuzz_c
 	tests/fuzz/fuzz_dump tests/fuzz/fuzz_frame tests/fuzz/fuzz_http_call tests/fuzz/fuzz_http_parse \
 	tests/fuzz/fuzz_pairs tests/fuzz/fuzz_core tests/fuzz/fuzz_recording tests/fuzz/fuzz_deliver \
 	tests/fuzz/fuzz_journal tests/fuzz/fuzz_datadir tests/fuzz/fuzz_options tests/fuzz/fuzz_linear \
-	tests/fuzz/fuzz_http tests/fuzz/fuzz_head tests/fuzz/fuzz_dump_way tests/fuzz/fuzz_users
+	tests/fuzz/fuzz_http tests/fuzz/fuzz_head tests/fuzz/fuzz_dump_way tests/fuzz/fuzz_users \
+	tests/fuzz/fuzz_etcd tests/fuzz/fuzz_etcd_codec
 FUZZ_LIBS = libnet.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 EXTRA_DIST += tests/fuzz/corpus scripts/fuzz.sh scripts/cppcheck.cfg
 if FUZZERS
@@ -724,6 +728,13 @@ tests_fuzz_fuzz_http_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=1
 tests_fuzz_fuzz_http_LDADD = libhttp.a libnet.a libwire.a libbase.a $(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(XXHASH_LIBS) \
 	$(CRYPTO_LIBS) $(JANSSON_LIBS)
 tests_fuzz_fuzz_http_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_etcd_SOURCES = tests/fuzz/fuzz_etcd.c tests/fuzz/choices.h tests/fuzz/scratch.h tests/fuzz/fuzz.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_etcd_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=8
+tests_fuzz_fuzz_etcd_LDADD = $(raftd_LDADD)
+tests_fuzz_fuzz_etcd_LDFLAGS = $(FUZZ_LINK)
+tests_fuzz_fuzz_etcd_codec_SOURCES = tests/fuzz/fuzz_etcd_codec.c tests/fuzz/fuzz.h $(FUZZ_MAIN)
+tests_fuzz_fuzz_etcd_codec_LDADD = libhttp.a $(FUZZ_LIBS) $(JANSSON_LIBS)
+tests_fuzz_fuzz_etcd_codec_LDFLAGS = $(FUZZ_LINK)
 
 # ---- tests: end to end ----
 
