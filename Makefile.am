@@ -235,7 +235,7 @@ raftd_LDADD = libhttp.a libserver.a libstore.a libnet.a libwire.a libraft.a libb
 
 # ---- raftctl ----
 bin_PROGRAMS += raftctl
-raftctl_SOURCES = src/ctl/raftctl.c
+raftctl_SOURCES = src/ctl/ctl.h src/ctl/cluster.c src/ctl/keys.c src/ctl/lock.c src/ctl/raftctl.c src/ctl/request.c
 raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftctl_LDADD = libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 dist_man1_MANS = man/raftctl.1
