@@ -45,6 +45,7 @@ extern int exit_status;
 extern uint64_t timeout_ms, ttl_ms;
 extern struct bytes body, buffer; /* of the last answer; for the verb that runs */
 
+bool takes_option(int option); /* the verb that runs; one behind JSON */
 long ask_at(const struct request *r, bool tls, const char *address, const char *path);
 /* Asks one of -servers after the other, and follows each to the leader. */
 __attribute__((format(printf, 2, 3))) enum outcome ask(const struct request *r, const char *path_format, ...);

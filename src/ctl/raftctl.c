@@ -62,6 +62,12 @@ static const struct verb {
              {"backup", run_backup, 1, 1, " FILE [-stale]"},
              {"token", run_token, 1, 1, " NAME"},
              {0}};
+static const struct verb *verb = verbs;
+
+bool takes_option(int option)
+{
+    return strstr(verb->usage, options[option].name) != NULL;
+}
 
 static _Noreturn void usage(FILE *out)
 {
@@ -71,9 +77,8 @@ static _Noreturn void usage(FILE *out)
     exit(out == stdout ? DONE : USAGE);
 }
 
-static const struct verb *parse_words(int argc, char **argv)
+static void parse_words(int argc, char **argv)
 {
-    const struct verb *v = verbs;
     int count = 0, index = 0, got;
 
     words = xcalloc((size_t)argc + 1, sizeof *words);
@@ -86,15 +91,14 @@ static const struct verb *parse_words(int argc, char **argv)
         usage(given[HELP] ? stdout : stderr);
     for (command = argv + optind; *command && strcmp(*words, "watch") != 0 && strcmp(*words, "lock") != 0;)
         words[count++] = *command++;
-    while (v->name && (strcmp(v->name, *words) != 0 || count - 1 < v->least || count - 1 > v->most))
-        v++;
-    if (!v->name || (given[IF_ETAG] && given[IF_ABSENT]) || (v->run == run_lock && !*command) ||
-        (v->run != run_watch && v->least > 0 && !*words[1]))
+    while (verb->name && (strcmp(verb->name, *words) != 0 || count - 1 < verb->least || count - 1 > verb->most))
+        verb++;
+    if (!verb->name || (given[IF_ETAG] && given[IF_ABSENT]) || (verb->run == run_lock && !*command) ||
+        (verb->run != run_watch && verb->least > 0 && !*words[1]))
         usage(stderr);
     for (int i = JSON + 1; i < OPTIONS; i++)
-        if (given[i] && !strstr(v->usage, options[i].name))
-            errx(USAGE, "%s does not take -%s", v->name, options[i].name);
-    return v;
+        if (given[i] && !takes_option(i))
+            errx(USAGE, "%s does not take -%s", verb->name, options[i].name);
 }
 
 /* Without a unit it is in seconds, as in a request. */
@@ -144,7 +148,7 @@ int main(int argc, char **argv)
         if (value && *value && (i != JSON || strchr("1ty", *value))) /* 1, true, yes */
             given[i] = value;
     }
-    const struct verb *verb = parse_words(argc, argv);
+    parse_words(argc, argv);
     timeout_ms = parse_time("-timeout", given[TIMEOUT]);
     ttl_ms = given[TTL] ? parse_time("-ttl", given[TTL]) : 0;
     parse_servers();

@@ -1,6 +1,8 @@
 /* Requests: which server is asked, when a request is repeated, and what its answer means. */
 #include <curl/curl.h>
+#include <regex.h>
 
+#include "base/check.h"
 #include "ctl/ctl.h"
 
 static CURL *curl;
@@ -25,6 +27,28 @@ static const char *header(const char *name)
     return curl_easy_header(curl, name, 0, CURLH_HEADER, -1, &h) == CURLHE_OK ? h->value : "";
 }
 
+/* A member's advice is for users of curl. */
+static void reword(struct why *why)
+{
+    const char *const phrases[][2] = {
+        {"(:|, or) add \\?stale[^;]*", takes_option(STALE) ? " (-stale reads what one member has)" : ""},
+        {" in \"Authorization: .*--location-trusted\\)", " in -token-file"},
+        {"^raft.Server: Not current leader[^;]*", "no leader is known"},
+        {"force=1 to the query", "-force"},
+        {"curl -L -X DELETE [^ ]*/members/", "raftctl members remove "}};
+
+    for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {
+        const struct why old = *why;
+        regmatch_t at;
+        regex_t pattern;
+
+        CHECK(regcomp(&pattern, phrases[i][0], REG_EXTENDED) == 0);
+        if (regexec(&pattern, old.text, 1, &at, 0) == 0)
+            why_set(why, 0, "%.*s%s%s", (int)at.rm_so, old.text, phrases[i][1], old.text + at.rm_eo);
+        regfree(&pattern);
+    }
+}
+
 static void read_answer(const char *address)
 {
     struct view rest = body.size > 0 ? bytes_view(&body) : view_of_text(""), line = text_cut(&rest, '\n');
@@ -35,6 +59,8 @@ static void read_answer(const char *address)
     sscanf(header("Location"), "%5[htps]://%269[^/]", answer.scheme, answer.leader);
     text_skip(&line, "raftd: ");
     why_set(&answer.why, 0, "%.*s%s%s", (int)line.size, (const char *)line.data, *reason ? "; " : "", reason);
+    if (answer.status >= 307)
+        reword(&answer.why);
     if (!*header("Raftd-Term")) /* the 503 of a proxy does not promise that nothing was written */
         answer.status = why_set(&answer.why, NO_ANSWER, "%s: the answer %ld is not raftd's", address, answer.status);
     if (answer.status == 307 && only_tls && strcmp(answer.scheme, "https") != 0)

@@ -123,7 +123,11 @@ check "the command outlasts the leader" runs "$child"
 gives 0 "kv$first +- .*no answer (since|for).*can lose 0 more members; .*raftctl members replace kv$first " status
 echo "$said"
 second=$(followers)
-gives 2 force members remove "kv$second"
+start 4 -name "kv$first"
+eventually "a server with the same name is ready" 10 ready 4
+gives 2 ": raftctl members remove kv$first," members add "$(at 4)"
+kill9 4
+gives 2 'add -force$' members remove "kv$second"
 gives 3 'after this' members remove "kv$second" -force </dev/null
 
 # ---- no majority ----
@@ -132,7 +136,14 @@ kill9 "$second"
 ends "a lock is lost without a majority" 143
 gives 3 "nothing can be written: no majority.*kv$second for [0-9]+ s.*raftd recover" status
 echo "$said"
-gives 3 '1 of 3 voters' put never x -timeout 4
+behind read get never -timeout 8
+reader=$job
+behind watched watch never -timeout 8
+gives 3 '^raftctl: no (leader|quorum).*1 of 3 voters' put never x -timeout 4
+ends "a read is given up" 3 "$reader"
+matches "with the option that helps" '^[^?]*-stale reads.*1 of 3 voters' "$(<read.log)"
+ends "and a new watch" 3
+matches "which has no such option" '^raftctl: no [a-z ]*; 1 of 3 voters' "$(<watched.log)"
 gives 3 '^raftctl: ' lock never -timeout 1 -- echo ran
 gives 0 '^x$' get w/4 -stale
 gives 0 '^$' backup all.dump -stale
