@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <spawn.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 
 #include "ctl/ctl.h"
@@ -32,12 +33,14 @@ pid_t start_command(const char *key, uint64_t etag, short flags)
     return job;
 }
 
-/* The value is unique, so the write may be repeated: the read tells whose it is. */
+/* The value is unique, so the write may be repeated: the read tells whose it is. Both are
+ * completed even after -timeout, or the lock would stay taken without a command. */
 static void acquire(void)
 {
     uint64_t end = clock_now_ms() + timeout_ms;
-    struct request get = {.deadline_ms = end, .limit_ms = ANSWER_MS};
-    struct request put = {.method = "PUT", .header = "If-None-Match: *", .deadline_ms = end, .limit_ms = ANSWER_MS};
+    struct request get = {.limit_ms = ANSWER_MS};
+    struct request put = {
+        .method = "PUT", .header = "If-None-Match: *", .once = true, .deadline_ms = end, .limit_ms = ANSWER_MS};
     char host[HOST_NAME_MAX + 1] = "", me[128];
     struct why holder = {""};
 
@@ -48,7 +51,9 @@ static void acquire(void)
         enum outcome outcome = lock_etag == 0 ? ask(&put, "/db/%s?ttl=%lums", lock_key, 10 * tenth_ms) : DONE;
 
         snprintf(get.header, sizeof get.header, "If-None-Match: \"%lu\"", lock_etag);
-        if (outcome <= UNMET)
+        get.deadline_ms = lock_etag == 0 ? MAX(end, clock_now_ms() + ANSWER_MS) : end;
+        turn += outcome == UNKNOWN;
+        if (outcome <= UNMET || outcome == UNKNOWN)
             outcome = ask(&get, lock_etag == 0 ? "/db/%s" : "/db/%s?wait=5s", lock_key);
         if (outcome == NOT_APPLIED && lock_etag != 0)
             errx(NOT_APPLIED, "%s is held by %s", lock_key, holder.text);
@@ -67,14 +72,15 @@ static bool ask_as_holder(const char *method, uint64_t deadline_ms)
 }
 
 /* The guard kills the job at the last time that it has read, or at the end of the pipe. It is a
- * process of its own, so that it does so even if raftctl hangs, is stopped or is killed. */
+ * process of its own, so that it does so even if raftctl hangs, is stopped or is killed. It has
+ * another name, so that a signal for every raftctl spares it. */
 static void start_guard(pid_t job, int times[2], uint64_t end)
 {
     pid_t guard = pipe(times) == 0 ? fork() : -1;
 
     if (guard > 0)
         return;
-    if (guard == 0 && setsid() > 0 && close(times[1]) == 0)
+    if (guard == 0 && setsid() > 0 && prctl(PR_SET_NAME, "lock-guard") == 0 && close(times[1]) == 0)
         for (uint64_t now; (now = clock_now_ms()) < end;)
             if (poll(&(struct pollfd){times[0], POLLIN, 0}, 1, (int)MIN(end - now, INT_MAX)) > 0 &&
                 read(times[0], &end, sizeof end) <= 0)
@@ -88,18 +94,18 @@ static void start_guard(pid_t job, int times[2], uint64_t end)
 /* Renews the lock and passes signals on until the job has ended. Returns its status. */
 static int supervise(pid_t job, uint64_t end, const sigset_t *signals)
 {
-    const struct timespec pause = {(time_t)(tenth_ms / 500), (long)(tenth_ms % 500 * 2000000)};
     int times[2] = {-1, -1}, status = 0;
     bool held = true;
 
     start_guard(job, times, end);
     while (waitpid(job, &status, WNOHANG) == 0) {
-        int caught = sigtimedwait(signals, NULL, &pause);
+        uint64_t now = clock_now_ms(), due = end - 7 * tenth_ms, ms = held ? MAX(due, now) - now : tenth_ms;
+        int caught = sigtimedwait(signals, NULL, &(struct timespec){(time_t)(ms / 1000), (long)(ms % 1000 * 1000000)});
         uint64_t sent = clock_now_ms();
 
         if (caught > 0 && caught != SIGCHLD)
             kill(-job, caught);
-        if (!held || (caught == SIGCHLD && sent < end))
+        if (!held || sent < due)
             continue;
         held = ask_as_holder("PATCH", end - tenth_ms);
         end = held ? sent + 9 * tenth_ms : MIN(end, clock_now_ms() + tenth_ms);

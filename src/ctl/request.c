@@ -119,7 +119,7 @@ static long attempt(struct request r, uint64_t deadline_ms, bool tls, const char
     uint64_t now = clock_now_ms(), left = MAX(deadline_ms, now + 1) - now;
 
     if (!r.take)
-        r.limit_ms = r.once ? MAX(left, ANSWER_MS) : MIN(left, r.limit_ms ? r.limit_ms : left);
+        r.limit_ms = MIN(r.once ? MAX(left, ANSWER_MS) : left, r.limit_ms ? r.limit_ms : UINT64_MAX);
     if (ask_at(&(struct request){.limit_ms = MIN(r.limit_ms, PROBE_MS)}, tls, address, "/livez") == 200)
         return ask_at(&r, tls, address, path);
     return answer.status = answer.status == UNFIT || answer.status == 400 || answer.status == 404 ? UNFIT : NOT_SENT;

@@ -12,7 +12,7 @@ start_named
 
 # Passes requests on to a member, lists them in `relayed`, and spoils answers as `fault` says.
 python3 - "$(port 8)" "$(port "$(leader)")" <<'EOF' &
-import http.client, http.server, pathlib, sys
+import http.client, http.server, pathlib, sys, time
 
 class Relay(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
@@ -26,6 +26,8 @@ class Relay(http.server.BaseHTTPRequestHandler):
         fault = "" if self.path == "/livez" else pathlib.Path("fault").read_text().strip()
         with open("relayed", "a") as relayed:
             print(self.command, self.path, file=relayed)
+        if fault == "slow" and self.command == "PUT":
+            time.sleep(4)
         if fault == "drop":
             self.close_connection = True
             return
@@ -33,11 +35,12 @@ class Relay(http.server.BaseHTTPRequestHandler):
         self.send_response_only({"proxy": 503, "late": 504, "full": 507}.get(fault, got.status))
         if fault != "proxy":
             self.send_header("Raftd-Term", got.getheader("Raftd-Term"))
+        self.send_header("ETag", got.getheader("ETag", ""))
         self.send_header("Content-Length", len(body))
         self.end_headers()
         self.wfile.write(body)
 
-    do_PUT = do_DELETE = do_GET
+    do_PUT = do_PATCH = do_DELETE = do_GET
 
 http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Relay).serve_forever()
 EOF
@@ -52,6 +55,8 @@ for fault in drop proxy late; do
     equals "each write was sent once" 2 "$(grep -cE "^(PUT|DELETE) /db/$fault" relayed)"
     gives 0 '^ran$' "${relayed[@]}" lock a -ttl 1h -- echo ran
 done
+echo slow >fault
+gives 0 '^ran$' "${relayed[@]}" lock slow -ttl 1h -timeout 4 -- echo ran
 echo full >fault
 gives 3 '^raftctl: ' "${relayed[@]}" put key value
 echo older >all.dump
@@ -88,7 +93,15 @@ kill -TERM "$job"
 ends "a signal is passed on" 9
 gives 1 'no such key' get lock/signalled
 
+# Each stop and continuation of the command, as by a limiter of its CPU time, is a SIGCHLD.
+gives 0 '^$' lock limited -ttl $((2 * slow)) -- sh -c \
+    'for i in $(seq $0); do kill -STOP $$; kill -CONT $$; sleep 0.1; done & wait' $((25 * slow))
+
 hold killed 600
+has_guard() {
+    grep -qs "^[0-9]* (lock-guard) . $job " /proc/[0-9]*/stat
+}
+eventually "the guard is not called raftctl" 5 has_guard
 kill -KILL "$job"
 eventually "a command ends with raftctl" 5 is_gone "$child"
 
