@@ -5,6 +5,9 @@ static json_t *ask_member(const json_t *m, const char *path, uint64_t limit_ms)
 {
     const struct request r = {.limit_ms = limit_ms};
 
+    answer.status = NOT_SENT;
+    if (json_string_length(json_object_get(m, "client")) == 0) /* it has not joined yet */
+        return NULL;
     return ask_at(&r, number_of(m, "tls"), text_of(m, "client"), path) == 200 ? parse(&body) : NULL;
 }
 
@@ -31,16 +34,18 @@ static json_t *survey(const json_t *cluster)
 static void print_member(const json_t *m, bool led)
 {
     const json_t *s = json_object_get(m, "status");
-    long silent = number_of(m, "last_contact_ms") / 1000, kib = number_of(s, "store_used") >> 10;
+    long unheard = number_of(m, "unheard_ms"), ms = unheard + number_of(m, "last_contact_ms");
+    long silent = ms / 1000, kib = number_of(s, "store_used") >> 10;
 
     printf("%-*s  %-12s  ", name_width, text_of(m, "name"), text_of(s, "role"));
     printf("%-*s  %-7s", address_width, text_of(m, "client"), text_of(s, "version"));
     printf(s ? " %5ld %10ld" : "     -          -", number_of(s, "term"), number_of(s, "applied"));
-    printf(led ? " %7ld" : "       -", number_of(m, "lag"));
+    printf(led && number_of(m, "match") ? " %7ld" : "       -", number_of(m, "lag"));
     printf(s ? " %8ld" : "        -", number_of(s, "keys"));
     printf(s ? " %5ld %s" : "         -", kib > 9999 ? kib >> 10 : kib, kib > 9999 ? "MiB" : "KiB");
-    if (silent > 0 && !number_of(m, "active"))
-        printf("  no answer for %ld %s\n", silent < 120 ? silent : silent / 60, silent < 120 ? "s" : "min");
+    if (ms > 0 && !number_of(m, "active"))
+        printf("  no answer for %s%ld %s\n", unheard ? "at least " : "", silent < 120 ? silent : silent / 60,
+               silent < 120 ? "s" : "min");
     else if (!s && json_is_null(json_object_get(m, "last_contact_ms")))
         puts("  no answer since the election");
     else
@@ -79,6 +84,10 @@ void run_status(void)
 
     if (strcmp(text_of(json_object_get(witness, "status"), "role"), "leader") == 0)
         survey(view = ask_member(witness, "/cluster", PROBE_MS));
+    /* Through a tunnel or proxy the members' own addresses may be out of reach. */
+    for (size_t i = 0; !view && (m = json_array_get(json_object_get(first, "members"), i)); i++)
+        if (number_of(m, "id") == number_of(first, "leader_id") && number_of(m, "active"))
+            view = json_incref(first);
     json_t *members = json_object_get(view ? view : first, "members");
     if (!given[JSON])
         printf("%-*s  ROLE          %-*s  VERSION  TERM    APPLIED  BEHIND     KEYS     STORE  NOTE\n", name_width,
@@ -93,7 +102,13 @@ void run_status(void)
             print_member(m, view != NULL);
     }
     int can_lose = active - voters / 2 - 1;
-    judge(witness, view != NULL, can_lose, missing);
+    if (!view && number_of(first, "leader_id") != 0) {
+        bytes_append_text(&buffer, "nothing can be written from here: there is a leader, but it does not answer at its "
+                                   "address; try again, or from a member's machine");
+        exit_status = NOT_APPLIED;
+    } else {
+        judge(witness, view != NULL, can_lose, missing);
+    }
     json_auto_t *all = json_pack("{s:b, s:i, s:s%, s:O}", "writable", exit_status == DONE, "can_lose", can_lose,
                                  "message", buffer.data, buffer.size, "members", members);
     if (given[JSON])

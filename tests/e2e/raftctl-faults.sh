@@ -11,8 +11,8 @@ start_named
 # ---- answers that are lost or damaged ----
 
 # Passes requests on to a member, lists them in `relayed`, and spoils answers as `fault` says.
-python3 - "$(port 8)" "$(port "$(leader)")" <<'EOF' &
-import http.client, http.server, pathlib, sys, time
+python3 - "$(port 8)" "$(port "$(leader)")" "$(at 9)" <<'EOF' &
+import http.client, http.server, pathlib, re, sys, time
 
 class Relay(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
@@ -31,6 +31,12 @@ class Relay(http.server.BaseHTTPRequestHandler):
         if fault == "drop":
             self.close_connection = True
             return
+        if fault.startswith("tunnel"):
+            body = re.sub(rb"localhost:\d+", sys.argv[3].encode(), body)
+        if fault == "tunnel to a follower":
+            body = body.replace(b'"active"', b'"unknown"')
+        if fault == "unjoined":
+            body = re.sub(rb"localhost:\d+", b"", body)
         body = {"cut": body[:-9], "flip": body.replace(b"value", b"walue")}.get(fault, body)
         self.send_response_only({"proxy": 503, "late": 504, "full": 507}.get(fault, got.status))
         if fault != "proxy":
@@ -55,6 +61,12 @@ for fault in drop proxy late; do
     equals "each write was sent once" 2 "$(grep -cE "^(PUT|DELETE) /db/$fault" relayed)"
     gives 0 '^ran$' "${relayed[@]}" lock a -ttl 1h -- echo ran
 done
+for fault in tunnel unjoined; do
+    echo $fault >fault
+    gives 0 'no answer.*can lose 1 more member$' -servers "$(at 8)" status
+done
+echo tunnel to a follower >fault
+gives 3 'from here: there is a leader' -servers "$(at 8)" status
 echo slow >fault
 gives 0 '^ran$' "${relayed[@]}" lock slow -ttl 1h -timeout 4 -- echo ran
 echo full >fault
@@ -133,7 +145,7 @@ eventually "the watch resumes" 10 grep -q w/4 changes
 equals "with each change once" "w/0 w/1 w/2 w/3 w/4" "$(cut -d ' ' -f 2 changes | xargs)"
 gives 3 "held by .*, process $job," lock kept -timeout $((2 * slow)) -- true
 check "the command outlasts the leader" runs "$child"
-gives 0 "kv$first +- .*no answer (since|for).*can lose 0 more members; .*raftctl members replace kv$first " status
+gives 0 "kv$first +- +$(at "$first")( +-){6} +no answer for [0-9]+ s.*can lose 0 more members; .*raftctl members replace kv$first " status
 echo "$said"
 second=$(followers)
 start 4 -name "kv$first"
@@ -178,4 +190,6 @@ eventually "and begins again after a restore" 20 is_listed_again
 n=$(followers | head -n 1)
 kill9 "$n"
 eventually "status says since when a member is missing" 10 says "kv$n +- .*no answer for [0-9]+ s" status
+gives 0 '^$' members lead "kv$(followers)" -yes
+eventually "also under the next leader" 10 says "kv$n +- .*no answer for at least [0-9]+ s" status
 finish

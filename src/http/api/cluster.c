@@ -40,6 +40,8 @@ static json_t *member_object(const struct service_member *m)
     json_body_add(object, "lag", m->lag);
     json_object_set_new(object, "last_contact_ms",
                         m->last_contact_ms < 0 ? json_null() : json_integer(m->last_contact_ms));
+    if (m->unheard_ms != 0)
+        json_body_add(object, "unheard_ms", m->unheard_ms);
     json_object_set_new(object, "active", json_boolean(m->active));
     return object;
 }

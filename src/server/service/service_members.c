@@ -75,6 +75,10 @@ void service_cluster(struct node *n, struct service_cluster *out)
             /* Without a leader each voter asks for votes every two election timeouts or sooner. */
             progress = (struct raft_progress){.heard = p != NULL ? p->heard_at : 0};
             progress.active = progress.heard != 0 && now < progress.heard + 3 * n->options.election_ms;
+        } else if (progress.heard == 0 && p != NULL) {
+            /* Followers send each other nothing, so an older message does not date a failure. */
+            progress.heard = p->heard_at >= s->leader.heard_at ? p->heard_at : 0;
+            to->unheard_ms = progress.heard == 0 && now > s->leader.heard_at ? now - s->leader.heard_at : 0;
         }
         to->match = progress.match;
         to->lag = to->tracked && status.last > to->match ? status.last - to->match : 0;
