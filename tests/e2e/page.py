@@ -152,6 +152,12 @@ def election(type_line):
     assert len(indexes) == len(set(indexes)) >= 3, "no change is shown twice"
 
     driver("/url", url=urls[other].replace("localhost", "127.0.0.1") + "/ui")
+    shows("logs", "[abc] appended.*[abc] appended")
+    assert not text("elsewhere")
+    assert "d: learner" in script("""const unjoined = {id: 1, name: 'd', role: 'learner', client: ''};
+        adopt({...newest, members: [...newest.members, unjoined]}); draw(); return $('members').innerText""")
+
+    driver("/url", url=urls[other].replace("localhost", "alias.localhost") + "/ui")
     shows("elsewhere", urls[other] + "/ui")
     shows("watching", "Watching all keys")
     fits("elsewhere")
@@ -165,6 +171,7 @@ def tokens(type_line):
     enter("token", WEB)
     shows("logs", "a appended.*b appended.*c appended")
     shows("watching", "web may not.*Enter a prefix")
+    shows("example", "--location-trusted -u :TOKEN")
     fits("token")
     type_line("kill a")
     enter("prefix", "app/")
@@ -178,7 +185,7 @@ def main():
     curl(session + "/status")
     flags = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync", "--hide-scrollbars",
              "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
-             "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1",
+             "--host-resolver-rules=MAP alias.localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1",
              f"--user-data-dir={directory}/browser"] + ["--no-sandbox"] * (os.geteuid() == 0)
     options = {"goog:chromeOptions": {"binary": shutil.which("chromium"), "args": flags}}
     session += "/session/" + driver("/session", capabilities={"alwaysMatch": options})["sessionId"]

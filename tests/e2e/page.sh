@@ -22,6 +22,9 @@ for path in /status /cluster '/db/?prefix=a'; do
     allows "$member" GET "$path" "$member"
     allows "$member" OPTIONS "$path" "$member"
 done
+allows "http://127.0.0.1:$(port 2)" GET /status "http://127.0.0.1:$(port 2)"
+allows "" GET /status "http://127.0.0.1:$(port 3)"
+allows "" GET /status "http://127.0.0.2:$(port 2)"
 for origin in "http://localhost:$(port 3)" "https://localhost:$(port 2)" "http://other.example:$(port 2)" \
     http://localhost null "http://localhost:$(printf %02000d "$(port 2)")"; do
     allows "" GET /status "$origin"

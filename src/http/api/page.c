@@ -10,6 +10,11 @@ void page_handle(struct exchange *x)
     exchange_send(x, &page_reply, NULL);
 }
 
+static const char *host_of(const struct address *a)
+{
+    return strcmp(a->host, "127.0.0.1") == 0 ? "localhost" : a->host;
+}
+
 bool page_may_read(const struct exchange *x)
 {
     const char *origin = x->headers[HEADER_ORIGIN];
@@ -27,8 +32,9 @@ bool page_may_read(const struct exchange *x)
     c = xmalloc(sizeof *c);
     service_cluster(x->http->node, c);
     for (unsigned i = 0; i < c->count && !found; i++)
-        found = address_parse(c->members[i].client, &member) == 0 && strcasecmp(member.host, page.host) == 0 &&
-                member.port == page.port && c->members[i].tls == page.tls;
+        found = address_parse(c->members[i].client, &member) == 0 &&
+                strcasecmp(host_of(&member), host_of(&page)) == 0 && member.port == page.port &&
+                c->members[i].tls == page.tls;
     free(c);
     return found;
 }
