@@ -739,6 +739,14 @@ tests_fuzz_fuzz_etcd_codec_LDFLAGS = $(FUZZ_LINK)
 # ---- tests: end to end ----
 
 e2e_tests = \
+	tests/e2e/etcd-patroni.sh \
+	tests/e2e/etcd-faults.sh \
+	tests/e2e/etcd-protocol.sh \
+	tests/e2e/etcd-rights.sh \
+	tests/e2e/etcd-ctl.sh \
+	tests/e2e/etcd-python.sh \
+	tests/e2e/etcd-manual.sh \
+	tests/e2e/etcd-compare.sh \
 	tests/e2e/upgrade.sh \
 	tests/e2e/watch.sh \
 	tests/e2e/recipes.sh \
@@ -792,8 +800,13 @@ e2e_tests = \
 	tests/nemesis/scenarios.sh
 EXTRA_DIST += tests/e2e/recipe-lib.sh
 EXTRA_DIST += $(e2e_tests) tests/e2e/lib.sh tests/e2e/watch.py tests/e2e/raftctl-lib.sh tests/e2e/profiles.sh
+EXTRA_DIST += tests/etcd/README tests/etcd/lib.sh tests/etcd/unpack.sh tests/etcd/calls.py tests/etcd/cases.py \
+	tests/etcd/client.py tests/etcd/compare.py tests/etcd/faults.py tests/etcd/libraries.py tests/etcd/rights.py \
+	tests/etcd/limits.py tests/etcd/transports.py tests/etcd/watches.py
 # What the sanitizer of threads learns from: each kind of transfer, and threads at their busiest.
 e2e_threaded = \
+	tests/e2e/etcd-protocol.sh \
+	tests/e2e/etcd-faults.sh \
 	tests/e2e/users.sh \
 	tests/e2e/watch.sh \
 	tests/e2e/ttl.sh \
@@ -808,6 +821,7 @@ e2e_threaded = \
 	tests/nemesis/scenarios.sh
 # What the other sanitizers learn from: each kind of request and of change, too.
 e2e_sanitized = $(e2e_threaded) \
+	tests/e2e/etcd-rights.sh \
 	tests/e2e/bad-input.sh \
 	tests/e2e/secret.sh \
 	tests/e2e/tls.sh \
@@ -871,6 +885,7 @@ nemesis_programs = tests/nemesis/clock.so$(EXEEXT) tests/nemesis/check_history$(
 
 # Those that show the product at work, for the quick run.
 e2e_quick = \
+	tests/e2e/etcd-ctl.sh \
 	tests/e2e/watch.sh \
 	tests/e2e/ttl.sh \
 	tests/e2e/txn.sh \

@@ -128,6 +128,15 @@ def comparable(answer, revisions):
     return answer
 
 
+def two_faults(put):
+    """Pairs of etcd's and raftd's error, where a Put has both faults and they name different ones."""
+    pairs = [("key is not provided", name + " is provided") for name in ["value", "lease"]
+             if put.get(name) and put.get("ignore_" + name)]
+    if put.get("ignore_value"):
+        pairs.append(("requested lease not found", "key not found"))
+    return [("etcdserver: " + theirs, "etcdserver: " + ours) for theirs, ours in pairs]
+
+
 def main(seed, count, etcd_port, *ports):
     requests, etcd, members = Requests(seed), connect(etcd_port), [connect(port) for port in ports]
     ours, theirs = {0: 0}, {0: 0}
@@ -150,6 +159,8 @@ def main(seed, count, etcd_port, *ports):
         errors += "code" in expected
         if path == "kv/txn" and "code" in expected and got.get("code") == expected["code"]:
             continue  # of several faults either may be named
+        if path == "kv/put" and (expected.get("message"), got.get("message")) in two_faults(request):
+            continue
         if comparable(expected, int) != comparable(got, theirs.get):
             sys.exit(f"request {i}: {path} {json.dumps(request)}\netcd:  {expected}\nraftd: {got}")
     for of_etcd, of_raftd in watches:

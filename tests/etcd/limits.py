@@ -1,0 +1,36 @@
+"""The limits of raftd-etcd(7) that take long to reach."""
+import time
+
+from cases import case, follower, plain, run, same, until
+from client import MIB, Gateway, Grpc, below, failure, fresh
+
+
+@case()
+def answers_and_old_values_are_bounded():
+    c, p = Grpc(follower()), fresh()
+    for i in range(65):
+        c.set(p + b"%d" % i, bytes(MIB))
+    same(len(c.range(**below(p), keys_only=True).kvs), 65)
+    code, text = failure(c.txn, success=[dict(request_range=below(p))] * 4)
+    assert code == 8 and "256 MiB" in text, text
+    with c.watch(**below(p)) as watch, c.watch(**below(p), prev_kv=True) as with_values:
+        code, text = failure(c.delete, **below(p), prev_kv=True)
+        assert code == 13 and "has applied" in text, text
+        same(len(next(watch).events), 65)
+        answer = next(with_values)
+    assert answer.compact_revision and not answer.events, answer
+
+
+@case()
+def a_client_that_reads_nothing_is_cut_off_after_30_seconds():
+    port, key, began = follower(), fresh(), time.monotonic()
+    c = Grpc(port)
+    with Grpc(port).watch(key=key), Gateway(port).watch(key=key), c.watch(key=key) as reader:
+        for _ in range(24):
+            same(c.set(key, bytes(MIB)), reader.events(1)[0].kv.mod_revision)
+        until(lambda: b"\nraftd_watches 1\n" in plain(port, "GET", "/metrics").body)
+        assert time.monotonic() - began >= 30
+        same(c.set(key), reader.events(1)[0].kv.mod_revision)
+
+
+run()
