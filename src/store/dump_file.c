@@ -45,11 +45,6 @@ void dump_file_free(struct dump_file *f)
     free(f);
 }
 
-bool dump_file_is_open(const struct dump_file *f)
-{
-    return f->fd >= 0;
-}
-
 uint64_t dump_file_size(const struct dump_file *f)
 {
     return f->size;

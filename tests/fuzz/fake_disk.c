@@ -287,11 +287,6 @@ void dump_file_close(struct dump_file *f)
     f->open = false;
 }
 
-bool dump_file_is_open(const struct dump_file *f)
-{
-    return f->open;
-}
-
 int dump_file_open(struct dump_file *f, struct dump_id *id)
 {
     *id = dumped;

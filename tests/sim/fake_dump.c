@@ -67,11 +67,6 @@ void dump_file_free(struct dump_file *f)
     free(f);
 }
 
-bool dump_file_is_open(const struct dump_file *f)
-{
-    return f->reading;
-}
-
 int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
 {
     struct reader *r = reader_of_view(bytes_view(file_at(path)));
