@@ -800,7 +800,7 @@ e2e_tests = \
 	tests/nemesis/scenarios.sh
 EXTRA_DIST += tests/e2e/recipe-lib.sh
 EXTRA_DIST += $(e2e_tests) tests/e2e/lib.sh tests/e2e/watch.py tests/e2e/raftctl-lib.sh tests/e2e/profiles.sh
-EXTRA_DIST += tests/etcd/README tests/etcd/lib.sh tests/etcd/unpack.sh tests/etcd/calls.py tests/etcd/cases.py \
+EXTRA_DIST += tests/etcd/README tests/etcd/lib.sh tests/unpack.sh tests/etcd/calls.py tests/etcd/cases.py \
 	tests/etcd/client.py tests/etcd/compare.py tests/etcd/faults.py tests/etcd/libraries.py tests/etcd/rights.py \
 	tests/etcd/limits.py tests/etcd/transports.py tests/etcd/watches.py
 # What the sanitizer of threads learns from: each kind of transfer, and threads at their busiest.

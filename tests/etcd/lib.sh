@@ -14,7 +14,7 @@ use_programs() {
     done
 }
 
-use_programs "${RAFTD_TEST_PROGRAMS:-$build/etcd-programs}"
+use_programs "${RAFTD_TEST_PROGRAMS:-$build/programs}"
 raftd=$(realpath -m "$raftd")
 python=/usr/bin/python3 # Debian's modules are for this one
 # A developer's settings must not lead these programs to another cluster.
@@ -26,7 +26,7 @@ export RAFTD_ELECTION_TIMEOUT=2000 # the leader stays, also on a busy machine
 need_programs() {
     local name
     for name; do
-        command -v "$name" >/dev/null || skip "$name is missing: see tests/etcd/unpack.sh"
+        command -v "$name" >/dev/null || skip "$name is missing: see tests/unpack.sh"
     done
 }
 
@@ -34,7 +34,7 @@ need_modules() {
     local name
     for name; do
         $python -c "import importlib.util as u; exit(not u.find_spec('$name'))" ||
-            skip "Python's module $name is missing: see tests/etcd/unpack.sh"
+            skip "Python's module $name is missing: see tests/unpack.sh"
     done
 }
 

@@ -1,18 +1,19 @@
 #!/usr/bin/env bash
-# Unpacks Debian's packages for the tests of etcd's API, with the dependencies that this machine
-# lacks. They are not installed, since that would start etcd and PostgreSQL as services.
+# Unpacks Debian's packages for tests, with the dependencies that this machine lacks. They are not
+# installed, since that would start etcd, PostgreSQL and Prometheus as services.
 #
-#   tests/etcd/unpack.sh DIRECTORY [PACKAGE...]     without names: all that the tests use
+#   tests/unpack.sh DIRECTORY [PACKAGE...]     without names: all that the tests use
 #
-# The tests look in RAFTD_TEST_PROGRAMS, or else in etcd-programs below their build directory.
+# The tests look in RAFTD_TEST_PROGRAMS, or else in programs below their build directory.
 set -eu
-. "$(dirname "$0")/../../scripts/lib.sh"
+. "$(dirname "$0")/../scripts/lib.sh"
 
 [ $# -gt 0 ] || die "usage: unpack.sh DIRECTORY [PACKAGE...]"
 mkdir -p "$1/unpacked"
 cd "$1/unpacked"
 shift
-[ $# -gt 0 ] || set -- etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw python3-etcd patroni postgresql
+[ $# -gt 0 ] || set -- etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw python3-etcd patroni postgresql \
+    "$(apt-cache show promtool >/dev/null 2>&1 && echo promtool || echo prometheus)"
 
 # unpack PACKAGE: leaves an empty file with the name of each package that is complete.
 unpack() {
