@@ -314,13 +314,16 @@ bool disk_hangs(const struct raft *r)
     return r->write_in_flight && r->now >= r->write_since + HANG_TIMEOUTS * r->election_ms;
 }
 
+bool raft_is_saved(const struct raft *r)
+{
+    return hard_state_saved(r) && r->durable == r->terms.last && !r->reset;
+}
+
 raft_time raft_write_due(const struct raft *r)
 {
     if (r->write_in_flight)
         return RAFT_NEVER;
-    if (hard_state_saved(r) && r->durable == r->terms.last && r->kept == r->keep.index && !r->reset)
-        return RAFT_NEVER;
-    return 0;
+    return raft_is_saved(r) && r->kept == r->keep.index ? RAFT_NEVER : 0;
 }
 
 bool raft_saves_alone(const struct raft *r)

@@ -209,6 +209,8 @@ raft_time raft_write_due(const struct raft *r); /* RAFT_NEVER while a write is i
 /* Whether the next write has a term or a vote and no entries: the last write found no disk space,
  * and candidates wait for our vote. */
 bool raft_saves_alone(const struct raft *r);
+/* Whether a write would at most delete compacted entries. */
+bool raft_is_saved(const struct raft *r);
 /* RAFT_NEVER until raft_applied reports the last batch. */
 raft_time raft_apply_due(const struct raft *r);
 /* May be in the future: heartbeats, retries. */

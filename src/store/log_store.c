@@ -260,7 +260,8 @@ static struct raft_pos next_base(const struct log_store *log, const struct log_w
     const struct log_state *s = &log->state;
     raft_index kept = w->first <= w->last && w->first <= s->last ? w->first - 1 : s->last;
     raft_index index = w->keep_from > 0 ? MIN(w->keep_from - 1, kept) : 0;
-    uint64_t most = PREFIX_AT_MOST + (w->first <= w->last ? 2 * (w->last - w->first + 1) : 0);
+    uint64_t count = w->first <= w->last ? w->last - w->first + 1 : 0;
+    uint64_t most = w->paced ? PREFIX_AT_LEAST + count : PREFIX_AT_MOST + 2 * count;
 
     if (w->reset)
         return w->base;

@@ -371,6 +371,20 @@ START_TEST(a_truncation_can_reach_the_base)
 }
 END_TEST
 
+START_TEST(a_paced_write_deletes_little_more_than_it_writes)
+{
+    struct entry *e[2] = {noop_at(4001, 1), noop_at(4002, 1)};
+    const struct log_write w = {
+        .hard = hard, .first = 4001, .last = 4002, .keep_from = 3501, .entries = e, .paced = true};
+
+    put_noops(1, 4000, 1);
+    ck_assert_int_eq(log_store_write(s, &w), 0);
+    unref_all(e, 2);
+    expect_pos(state().base, 34, 1);
+    ck_assert_uint_eq(log_store_kept_from(s, 3501), 35); /* the core asks for the rest */
+}
+END_TEST
+
 START_TEST(a_long_prefix_is_deleted_in_steps)
 {
     put_noops(1, 4000, 1);
@@ -738,6 +752,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_deleted_prefix_leaves_its_term_in_the_base);
     tcase_add_test(t, a_truncation_can_reach_the_base);
     tcase_add_test(t, a_long_prefix_is_deleted_in_steps);
+    tcase_add_test(t, a_paced_write_deletes_little_more_than_it_writes);
     tcase_add_test(t, a_prefix_is_deleted_with_a_write_of_entries);
     tcase_add_test(t, pages_of_deleted_entries_are_reused);
     tcase_add_test(t, random_histories_equal_a_model);

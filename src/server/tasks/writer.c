@@ -15,6 +15,7 @@
 #include "store/log_store.h"
 
 #define NO_SPACE_RETRY_MS 250
+#define IDLE_MS           20
 #define WRITE_BYTES_MAX   (4u << 20)
 
 struct writer_job {
@@ -22,7 +23,7 @@ struct writer_job {
     struct raft_write write;
     struct entry *entries[TAIL_ENTRIES_MAX]; /* references, of write.first .. write.last */
     unsigned count;
-    bool frees_space;
+    bool frees_space, paced;
     uint64_t log_bytes, log_entries, took_us;
     bool wants_checkpoint;
     int err;
@@ -35,6 +36,13 @@ static void writer_clear(void *job)
     tail_return(j->entries, &j->count);
 }
 
+/* Deleting half of the log at once stops all writes for tens of milliseconds. So unless space is
+ * needed, each write deletes a little, and the rest goes when the log is idle. */
+static bool paces_deletions(const struct shared *s)
+{
+    return !s->space.full && !s->space.exhausted && !space_is_short(s) && s->log.bytes <= s->log.max_bytes / 8 * 9;
+}
+
 static raft_time writer_due(const struct shared *s, unsigned which)
 {
     raft_time due = raft_write_due(s->raft);
@@ -43,6 +51,8 @@ static raft_time writer_due(const struct shared *s, unsigned which)
     (void)which;
     if (s->lifecycle.failure != 0)
         return RAFT_NEVER;
+    if (due == 0 && raft_is_saved(s->raft) && paces_deletions(s))
+        due = s->log.delete_at;
     return due > retry_at ? due : retry_at;
 }
 
@@ -54,6 +64,7 @@ static void writer_take(struct shared *s, raft_time now, void *job)
 
     raft_next_write(s->raft, now, w);
     j->frees_space = s->space.full;
+    j->paced = w->first <= w->last && paces_deletions(s);
     if (w->first <= w->last) {
         /* All entries that are not on disk are in the tail. */
         j->count =
@@ -76,6 +87,7 @@ static void writer_work(void *job)
         .last = j->write.last,
         .keep_from = j->write.keep_from,
         .frees_space = j->frees_space,
+        .paced = j->paced,
         .entries = j->entries,
     };
     uint64_t began_us = clock_now_us(); /* for a metric alone */
@@ -106,6 +118,7 @@ static void writer_done(struct shared *s, raft_time now, void *job)
     switch (j->err) {
     case 0:
         s->counters.entries_written += j->count;
+        s->log.delete_at = j->paced ? now + IDLE_MS : 0;
         if (s->space.full && j->log_bytes < s->log.bytes)
             s->space.look_at = 0; /* the snapshotter looks whether that is enough */
         s->log.bytes = j->log_bytes;
