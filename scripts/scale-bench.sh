@@ -159,6 +159,9 @@ measure_watches() {
     note cost a-watch bytes $((($(leader_metric process_resident_memory_bytes) - before) / 10000))
     wait $!
     note cost change-to-10000-watches ms "$(tail -n 1 "$home/watch")"
+    paced send 9900 # both ends fit into 20 000 descriptors
+    wait $!
+    note cost 9900-sends-alone ms "$(tail -n 1 "$home/send")"
     paced watch 10000 $((seconds + 60))
     paced renew 100000 $((seconds + 60))
     load PUT one-beside-both PUT/s 1 1 put 1000

@@ -3,6 +3,8 @@
 
 paced.py watch PORT SECONDS COUNT   opens so many watches and changes their key twice a second;
                                     prints the median of the ms from the PUT to the last watch
+paced.py send 0 SECONDS COUNT       the reference for that, without raftd: the ms of one send on
+                                    each of so many connections
 paced.py renew PORT SECONDS COUNT   writes so many keys with a time to live and renews each every
                                     10 s, evenly; prints the renewals a second
 """
@@ -50,10 +52,26 @@ def watch():
         began, left = time.monotonic(), count
         ask(writer, b"PUT /db/watched", b"v" * 256)
         while left > 0:
+            time.sleep(0.002)  # else each send wakes this process, at the server's cost
             events = poll.poll(10) or sys.exit("a change did not come")
             left -= sum(b"watched" in receive(sockets[fd]) for fd, _ in events)
         took.append(time.monotonic() - began)
         time.sleep(max(0, 0.5 - took[-1]))
+    print(1000 * statistics.median(took))
+
+
+def send():
+    listener, took = socket.create_server(("127.0.0.1", 0)), []
+    pairs = [(socket.create_connection(listener.getsockname()), listener.accept()[0]) for _ in range(count)]
+    print("ready", flush=True)
+    for _ in range(2 * seconds):
+        began = time.monotonic()
+        for _, sender in pairs:
+            sender.send(b"v" * 330)
+        took.append(time.monotonic() - began)
+        for receiver, _ in pairs:
+            receive(receiver)
+        time.sleep(0.4)
     print(1000 * statistics.median(took))
 
 
@@ -74,4 +92,4 @@ def renew():
 
 
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-{"watch": watch, "renew": renew}[sys.argv[1]]()
+{"watch": watch, "send": send, "renew": renew}[sys.argv[1]]()
