@@ -373,7 +373,7 @@ int datadir_look(const char *path, struct datadir **out, struct why *why)
  * it should. */
 void datadir_discard(struct datadir *d)
 {
-    static const char *const parts[] = {"/log", "/log.new", "/kv", "/kv.new", "/kv" ENV_SHADOW};
+    static const char *const parts[] = {"/log", "/log.new", "/kv", "/kv.new", ("/kv" ENV_SHADOW)};
 
     if (d == NULL)
         return;
@@ -509,7 +509,7 @@ static int copy_file(const char *from, const char *to, struct why *why)
 
 int datadir_keep_copy(struct datadir *d, bool *has_store, char *out, size_t size, struct why *why)
 {
-    static const char *const parts[] = {"/" IDENTITY_FILE, "/log/data.mdb", "/log/journal", "/kv/data.mdb"};
+    static const char *const parts[] = {("/" IDENTITY_FILE), "/log/data.mdb", "/log/journal", "/kv/data.mdb"};
     const uint64_t space = dir_free(d->path);
     const time_t now = time(NULL);
     struct path log, kv = path_add(d->paths[DATADIR_KV], ENV_DATA);

@@ -1,4 +1,5 @@
 /* kv_dump.c -- writes the store to a snapshot file, and loads one. */
+#include <stdlib.h>
 #include <sys/param.h>
 #include <time.h>
 
@@ -46,7 +47,7 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     struct bytes piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
     struct kv_view *v = NULL;
     struct kv_position p = {0};
-    struct dump_header h;
+    struct dump_header *h = NULL;
     struct dump_encoder e;
     uint64_t sum = 0;
     int err = kv_view_open(s, &v);
@@ -55,17 +56,20 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
         kv_view_close(v);
     if (err != 0)
         return err;
-    h = (struct dump_header){
-        .cluster = cluster, .position = p.applied, .config_index = p.config_index, .changed = p.changed};
-    h.members = p.members;
-    h.restoring = all ? v->state.restoring.begin : 0;
-    e = dump_encode_header(&h, &piece);
+    h = xcalloc(1, sizeof *h);
+    h->cluster = cluster;
+    h->position = p.applied;
+    h->config_index = p.config_index;
+    h->changed = p.changed;
+    h->members = p.members;
+    h->restoring = all ? v->state.restoring.begin : 0;
+    e = dump_encode_header(h, &piece);
     err = write_records(&e, v, file, cancel);
     /* A store whose content does not match its hash is not given to other members. */
     if (err == 0 && e.hash != p.hash)
         err = ERR_CORRUPT;
     /* With the records of a restore in progress, a member that gets the snapshot continues it. */
-    if (err == 0 && h.restoring != 0) {
+    if (err == 0 && h->restoring != 0) {
         struct kv_view staged = {
             .store = v->store, .reader = v->reader, .table = kv_staging_table(&v->state.restoring)};
 
@@ -78,6 +82,7 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
         err = dump_file_append(file, &piece, cancel);
     if (err == 0)
         *out = (struct dump_id){.pos = p.applied, .size = dump_file_size(file), .checksum = sum};
+    free(h);
     bytes_clear(&piece);
     return err;
 }

@@ -266,7 +266,7 @@ static void take_outcome(struct request *q, struct bytes *report, struct service
     r->stamp.index = q->index;
     r->etag = q->result.index;
     r->applied = q->result;
-    if (q->report.size > 0) {
+    if (report != NULL && q->report.size > 0) {
         bytes_clear(report);
         *report = bytes_move(&q->report);
     }
