@@ -150,6 +150,22 @@ static void converse(void)
     fputs(terminal ? "\r\033[K" : "", stdout);
 }
 
+/* A member that ends before it listens has met an error, which its log tells. */
+static void await_port(struct child *c)
+{
+    const struct address at = {.host = "localhost", .port = (uint16_t)strtol(c->port, NULL, 10)};
+    int fd = -1;
+
+    for (int tries = 0; tries < 1000 && socket_connect(&at, socket_wait_for(1000, -1), &fd) != 0; tries++) {
+        if (waitpid(c->pid, NULL, WNOHANG) == c->pid) {
+            show_log(c, WNOHANG);
+            error(EXIT_FAILURE, 0, "member %s has ended", c->name);
+        }
+        poll(NULL, 0, 10);
+    }
+    socket_close(fd);
+}
+
 int dev_main(int argc, char **argv)
 {
     const char *dir = "raftd-dev", *first = "4001";
@@ -176,6 +192,8 @@ int dev_main(int argc, char **argv)
         prepare(&children[i], dir, (uint16_t)(port++));
     for (int i = 0; i < COUNT; i++)
         obey("start", &children[i]);
+    for (int i = 0; i < COUNT && detach; i++)
+        await_port(&children[i]);
     if (!detach)
         converse();
     return EXIT_SUCCESS;

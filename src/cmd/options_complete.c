@@ -143,6 +143,8 @@ static int check_combinations(const struct options *o, struct why *why)
         return why_set(why, ERR_INVALID, "the ports for clients, for members and -admin must differ");
     if (o->users != NULL && o->secret == NULL && !address_is_loopback(o->listen))
         return why_set(why, ERR_INVALID, "-users needs -secret: without it every machine can act as a member");
+    if (o->users != NULL && o->secret == NULL && o->join != NULL)
+        return why_set(why, ERR_INVALID, "-users needs -secret in a cluster: servers prove it to join");
     if (o->heartbeat_ms * 2 > o->election_ms)
         return why_set(why, ERR_INVALID, "-heartbeat must be at most half of -election-timeout");
     if (o->name != NULL && !member_name_valid(o->name))

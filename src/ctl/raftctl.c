@@ -94,8 +94,10 @@ static void parse_words(int argc, char **argv)
     while (verb->name && (strcmp(verb->name, *words) != 0 || count - 1 < verb->least || count - 1 > verb->most))
         verb++;
     if (!verb->name || (given[IF_ETAG] && given[IF_ABSENT]) || (verb->run == run_lock && !*command) ||
-        (verb->run != run_watch && verb->least > 0 && !*words[1]))
+        (verb->run != run_watch && verb->least > 0 && !*words[1])) {
+        warnx("\"%s\" with these arguments is none of the following", *words);
         usage(stderr);
+    }
     for (int i = JSON + 1; i < OPTIONS; i++)
         if (given[i] && !takes_option(i))
             errx(USAGE, "%s does not take -%s", verb->name, options[i].name);
@@ -133,7 +135,7 @@ static void read_token(const char *path)
     FILE *file = fopen(path, "r");
 
     if (!file)
-        err(USAGE, "-token-file %s", path);
+        err(USAGE, "-token-file %s", strspn(path, "0123456789abcdef") == 64 ? "takes a file, not the token" : path);
     if (fscanf(file, "\xef\xbb\xbf") == EOF || fscanf(file, "%65s", token) != 1 ||
         strspn(token, "0123456789abcdefABCDEF") != 64 || token[64] != '\0')
         errx(USAGE, "-token-file %s does not begin with a token of 64 hexadecimal digits", path);

@@ -66,6 +66,7 @@ check "the end of the input ends it" timeout $((20 * slow)) "${dev[@]}" </dev/nu
 echo quit | timeout $((20 * slow)) script -qec "${dev[*]@Q}" terminal >/dev/null
 equals "on a terminal each member has its colour" 3 "$(grep -o $'\033\[3.m' terminal | sort -u | wc -l)"
 
+RAFTD_THREADS=many refuses 'many.*has ended.*status 1$' -detach -dir failing
 detach() {
     check "-detach returns" "${dev[@]}" -detach
     mapfile -t helpers < <(cat node.[123].pid)

@@ -42,6 +42,7 @@ checked() {
 matches "-check takes a valid file" 'status 0' "$(checked -users "$dir/users")"
 matches "-check names the line" 'bad:1: unknown right raed:config/.status 1' "$(checked -users "$dir/bad")"
 matches "an open peer port needs a secret" 'needs -secret.*status [1-9]' "$(checked -users "$dir/users" -bind '*')"
+matches "so does joining" 'needs -secret.*status 64' "$(checked -users "$dir/users" -join "localhost:$(port 9)")"
 start 1 -users "$dir/missing"
 eventually "no start without the file" 10 ended 1
 equals "but status 1" 1 "$exit_status"

@@ -57,16 +57,20 @@ static bool read_number(const struct pb_field *f, json_t *value, int64_t *out)
     return errno == 0 && end != text && *end == '\0';
 }
 
-/* Many encoders break their lines, behind a multiple of four characters. */
+/* Many encoders break their lines. */
 static bool read_base64(struct view text, struct bytes *out)
 {
+    struct bytes joined = {.limit = text.size};
+    bool valid = false;
+
     while (text.size > 0) {
         struct view line = text_cut(&text, '\n');
 
-        if (!pairs_base64_decode(out, text_cut(&line, '\r')) || line.size > 0)
-            return false;
+        bytes_append(&joined, line.data, line.size - (line.size > 0 && line.data[line.size - 1] == '\r'));
     }
-    return true;
+    valid = joined.size == 0 || pairs_base64_decode(out, bytes_view(&joined));
+    bytes_clear(&joined);
+    return valid;
 }
 
 static int read_object(const struct pb_field *fields, json_t *object, struct bytes *out, struct why *why);
