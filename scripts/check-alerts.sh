@@ -2,7 +2,7 @@
 # Tests the alert rules with promtool. Run by make check; tests/e2e/metrics.sh checks that a member
 # has the metrics which they name.
 set -eu
-PATH=$PATH:${RAFTD_TEST_PROGRAMS:-${top_builddir:-$PWD/build}/programs}/usr/bin
+PATH=$PATH:${TEST_PROGRAMS:-${top_builddir:-$PWD/build}/programs}/usr/bin
 cd "${top_srcdir:-$(dirname "$0")/..}/scripts/alerts"
 
 sed -n 's/.*- alert: //p' raftd.rules.yml | while read -r alert; do

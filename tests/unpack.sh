@@ -4,7 +4,7 @@
 #
 #   tests/unpack.sh DIRECTORY [PACKAGE...]     without names: all that the tests use
 #
-# The tests look in RAFTD_TEST_PROGRAMS, or else in programs below their build directory.
+# The tests look in TEST_PROGRAMS, or else in programs below their build directory.
 set -eu
 . "$(dirname "$0")/../scripts/lib.sh"
 

@@ -14,7 +14,7 @@ use_programs() {
     done
 }
 
-use_programs "${RAFTD_TEST_PROGRAMS:-$build/programs}"
+use_programs "${TEST_PROGRAMS:-$build/programs}"
 raftd=$(realpath -m "$raftd")
 python=/usr/bin/python3 # Debian's modules are for this one
 # A developer's settings must not lead these programs to another cluster.
