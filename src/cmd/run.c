@@ -396,6 +396,9 @@ bool run_server(struct options *o, struct why *why)
     struct run r = {.options = o, .join = join};
     enum node_news ending = NODE_INVITED;
 
+    /* First, since the error of some file would not tell how many descriptors are needed. */
+    if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
+        return false;
     if (o->users != NULL && users_load(o->users, o->users_hash, why) != 0)
         return false;
     while (ending == NODE_INVITED) /* it starts anew, to join that cluster */

@@ -162,6 +162,7 @@ code=0
 said=$(ulimit -n 20 && exec timeout -k 5 20 "$raftd" -p "$(port 3)" -peer-port "$(peer_port 3)" "$dir/few" 2>&1) || code=$?
 equals "20 open files are too few" 1 "$code"
 matches "and raftd prints that" 'raftd: .*ulimit -n' "$said"
+check "before it makes a file" test ! -e "$dir/few"
 
 # ---- bytes ----
 

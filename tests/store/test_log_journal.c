@@ -388,7 +388,7 @@ START_TEST(a_log_without_its_journal_is_refused)
     write_steps(3);
     copy_log();
     ck_assert_int_eq(unlink(temp_path("copy/journal")), 0);
-    expect_refused("cannot open");
+    expect_refused("journal: No such file");
     copy_log();
     ck_assert_int_eq(truncate(temp_path("copy/journal"), BLOCK), 0);
     expect_refused("should have");

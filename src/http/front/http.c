@@ -34,18 +34,18 @@ const struct http_limits http_limits_default = {
 };
 
 /* The stores and the peers need some descriptors, and a request at a worker two. */
-static int limit_clients(struct http *h, struct why *why)
+int http_clients_max(unsigned threads, unsigned *out, struct why *why)
 {
-    unsigned others = OTHER_FILES + 2 * h->threads;
+    unsigned others = OTHER_FILES + 2 * threads;
     struct rlimit limit;
 
-    h->clients_max = UINT32_MAX;
+    *out = UINT32_MAX;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= UINT32_MAX)
         return 0;
     if (limit.rlim_cur < others + CLIENTS_MIN)
         return why_set(why, ERR_NO_RESOURCES, "%llu open files are too few: allow %u or more with ulimit -n",
                        (unsigned long long)limit.rlim_cur, others + CLIENTS_MIN);
-    h->clients_max = (unsigned)limit.rlim_cur - others;
+    *out = (unsigned)limit.rlim_cur - others;
     return 0;
 }
 
@@ -85,7 +85,7 @@ static int start(struct http *h, const struct http_options *o, struct why *why)
 {
     struct listener clients = {.port = o->port, .profile = o->profile, .local_only = o->local_only};
     struct listener admin = {.port = o->admin_port, .profile = PROFILE_RAFTD, .local_only = o->local_only};
-    int err = limit_clients(h, why);
+    int err = http_clients_max(h->threads, &h->clients_max, why);
 
     clients.routes = routes_of(o->profile);
     admin.routes = &admin_routes;

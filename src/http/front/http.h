@@ -29,6 +29,9 @@ struct http_options {
     uint16_t admin_port;
 };
 
+/* How many connections the limit of descriptors allows. ERR_NO_RESOURCES: too few. */
+int http_clients_max(unsigned threads, unsigned *out, struct why *why);
+
 /* Starts to listen and to answer. ERR_IN_USE and other errors, with *why. Its threads block all
  * signals but SIGBUS and SIGSEGV. */
 int http_start(const struct http_options *o, struct node *n, struct http **out, struct why *why);
