@@ -73,7 +73,8 @@ struct log_write {
     raft_index first, last, keep_from;
     /* Deletions bypass the journal, so that LMDB frees their pages at once. */
     bool frees_space;
-    bool paced;                   /* deletes little more than it writes, so that checkpoints stay short */
+    /* Deletes little more than it writes, so that checkpoints stay short. */
+    bool paced;
     struct entry *const *entries; /* entries[0] has index `first` */
 };
 int log_store_write(struct log_store *s, const struct log_write *w);
