@@ -107,6 +107,7 @@ for n in 1 2 3; do
     start $n
     eventually "member $n is back" 10 ready $n
 done
+eventually "the watch is resumed" 10 has_watch
 equals "the holder's key is deleted" 1 "$(ctl del "$(head -n 1 first)")"
 eventually "the wait has outlasted a restart of each member" 10 grep -q ^/long/ second
 stop_writers
