@@ -17,6 +17,7 @@ lines() {
 bulk() {
     local n=$1
     shift
+    : >"$dir/answer"
     status=$(curl -s -m $((120 * slow)) -X POST -H 'Content-Type: application/x-ndjson' --expect100-timeout 60 -T - -o "$dir/answer" -D "$dir/answer.headers" \
         -w '%{http_code}' "$@" "http://localhost:$(port "$n")/db/" 2>/dev/null)
     answer=$(cat "$dir/answer")

@@ -1,10 +1,13 @@
 /* Connections with many requests, which the event loop serves beside each other. */
 #include <pthread.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "../suite.h"
 #include "client.h"
@@ -609,6 +612,92 @@ START_TEST(what_came_of_a_body_is_taken_as_it_came)
 }
 END_TEST
 
+/* A reset would discard the answer. Python's clients read it only after their last byte. */
+START_TEST(an_early_answer_reaches_a_client_that_sends_on)
+{
+    static const char piece[1 << 20];
+    struct http_limits limits = http_limits_default;
+    struct world *w = NULL;
+    struct client *c = NULL;
+
+    limits.linger_ms = limits.body_ms;
+    w = start_world(1, &limits);
+    c = connect_client(w);
+    send_format(c, "PUT /db/k HTTP/1.1\r\n" HOST "Content-Length: %zu\r\n\r\n", 64 * sizeof piece);
+    for (unsigned i = 0; i < 64; i++)
+        ck_assert_int_eq(send(c->fd, piece, sizeof piece, MSG_NOSIGNAL), sizeof piece);
+    ck_assert_int_eq(receive(c, false)->status, 413);
+    close_client(c);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(a_refused_body_is_not_read_for_ever)
+{
+    struct http_limits limits = quick;
+    struct world *w = NULL;
+    struct client *c = NULL;
+    unsigned sent = 0;
+
+    limits.linger_ms = 600000;
+    limits.body_ms = 300;
+    w = start_world(1, &limits);
+    c = connect_client(w);
+    send_text(c, "PUT /db/k HTTP/1.1\r\n" HOST "Content-Length: 1000000\r\n\r\n");
+    for (; sent < 1000 && send(c->fd, "v", 1, MSG_NOSIGNAL) == 1; sent++)
+        wait_ms(10);
+    ck_assert_uint_lt(sent, 1000);
+    close_client(c);
+    end_world(w);
+}
+END_TEST
+
+static unsigned epoll_size(const struct world *w)
+{
+    char text[256];
+    unsigned count = 0;
+    FILE *info = NULL;
+
+    snprintf(text, sizeof text, "/proc/self/fdinfo/%d", w->http->loop->epoll);
+    info = fopen(text, "r");
+    ck_assert_ptr_nonnull(info);
+    while (fgets(text, sizeof text, info) != NULL)
+        count += strncmp(text, "tfd:", 4) == 0;
+    fclose(info);
+    return count;
+}
+
+static void await_epoll_size(const struct world *w, unsigned size)
+{
+    for (unsigned i = 0; i < 1000 && epoll_size(w) != size; i++)
+        wait_ms(10);
+    ck_assert_uint_eq(epoll_size(w), size);
+}
+
+/* Else their events would name freed memory. The child holds the sockets of client and worker. */
+START_TEST(closed_sockets_leave_epoll_while_another_process_has_them)
+{
+    struct world *w = start_world(1, &http_limits_default);
+    unsigned before = epoll_size(w);
+    struct client *c = connect_client(w);
+    pid_t child;
+
+    send_text(c, "POST /db/ HTTP/1.1\r\n" HOST "Content-Type: application/x-ndjson\r\nContent-Length: 1000000\r\n\r\n");
+    await_epoll_size(w, before + 2);
+    child = fork();
+    ck_assert_int_ge(child, 0);
+    if (child == 0)
+        _exit((int)sleep(60));
+    shutdown(c->fd, SHUT_WR);
+    ck_assert_int_eq(receive(c, false)->status, 400);
+    await_epoll_size(w, before);
+    kill(child, SIGKILL);
+    waitpid(child, NULL, 0);
+    close_client(c);
+    end_world(w);
+}
+END_TEST
+
 TEST_MAIN("http_connections", the_event_loop_answers_as_a_worker_does, requests_of_all_kinds_share_a_connection,
           a_value_may_look_like_a_request, a_content_length_may_have_trailing_blanks,
           a_request_behind_a_long_one_is_answered, the_body_of_a_delete_is_ignored, too_long_a_value_is_refused,
@@ -619,4 +708,5 @@ TEST_MAIN("http_connections", the_event_loop_answers_as_a_worker_does, requests_
           no_part_of_a_body_passes_for_the_whole, a_client_may_go_before_its_call_begins,
           a_worker_may_send_the_answer_to_a_wait, a_client_that_never_pauses_delays_no_other,
           an_empty_line_begins_no_request, no_client_waits_for_a_worker_without_descriptors,
-          what_came_of_a_body_is_taken_as_it_came)
+          what_came_of_a_body_is_taken_as_it_came, an_early_answer_reaches_a_client_that_sends_on,
+          a_refused_body_is_not_read_for_ever, closed_sockets_leave_epoll_while_another_process_has_them)

@@ -26,7 +26,6 @@
 #define STEPS_MAX      100        /* two or three a request; then others have their turn */
 #define GATHERED_ALL   (1U << 28) /* bytes of all clients' bodies together, about */
 #define GATEWAY_SHARES 16         /* few clients send large values at a time */
-#define LINGER_BYTES   (4U << 20) /* read after the last answer, at most */
 
 /* ---- the socket ---- */
 
@@ -245,7 +244,7 @@ void client_close(struct loop *l, struct client *c)
     c->state = CLIENT_GONE;
     tls_free(c->tls);
     c->tls = NULL;
-    close(c->fd);
+    loop_close(l, c->fd);
     c->fd = -1;
     TAILQ_REMOVE(&l->clients, c, link);
     atomic_fetch_sub(&l->http->clients, 1);
@@ -253,24 +252,24 @@ void client_close(struct loop *l, struct client *c)
     client_advance(l, c);
 }
 
+/* A close with unread input resets the connection, and the client may lose the answer. */
 static void linger(struct loop *l, struct client *c)
 {
     c->state = CLIENT_LINGERING;
-    c->began_ms = l->now;
-    c->received = 0;
+    c->began_ms = c->progress_ms = l->now;
     if (c->tls != NULL)
         tls_finish(c->tls);
     shutdown(c->fd, SHUT_WR);
 }
 
-static void discard_input(struct loop *l, struct client *c)
+/* True: there may be more. */
+static bool discard_input(struct loop *l, struct client *c)
 {
-    int n = 0;
+    int n = client_receive(l, c, l->room, sizeof l->room);
 
-    while (c->received < LINGER_BYTES && (n = client_receive(l, c, l->room, sizeof l->room)) > 0)
-        ;
-    if (n < 0 || c->received >= LINGER_BYTES)
+    if (n < 0)
         client_close(l, c);
+    return n > 0;
 }
 
 /* ---- receiving a request ---- */
@@ -510,8 +509,9 @@ void client_advance(struct loop *l, struct client *c)
             linger(l, c);
             break;
         case CLIENT_LINGERING:
-            discard_input(l, c);
-            return;
+            if (!discard_input(l, c))
+                return;
+            break;
         case CLIENT_GONE:
             if (c->relay != NULL)
                 relay_advance(l, c->relay);
@@ -553,7 +553,7 @@ void client_tick(struct loop *l, struct client *c)
     uint64_t idle_ms = l->now - c->progress_ms;
     bool streams = c->watcher != NULL || !LIST_EMPTY(&c->rpcs);
 
-    if (c->state == CLIENT_LINGERING && l->now >= c->began_ms + limits->linger_ms) {
+    if (c->state == CLIENT_LINGERING && (idle_ms >= limits->linger_ms || l->now >= c->began_ms + limits->body_ms)) {
         client_close(l, c);
     } else if (!rpcs_tick(l, &c->rpcs) ||
                (c->output.size > 0 && idle_ms >= (streams ? limits->watch_stall_ms : stall_ms))) {

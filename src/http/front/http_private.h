@@ -31,7 +31,7 @@ struct http_limits {
     unsigned stall_ms;       /* in the middle of a request or answer, without a byte */
     unsigned keep_alive_ms;  /* idle time between two requests */
     unsigned body_ms;        /* for a whole request, plus 1 ms for each 64 bytes */
-    unsigned linger_ms;      /* after the last answer: how long the input is read on */
+    unsigned linger_ms;      /* without a byte after the last answer; in all, body_ms */
     unsigned idle_ms;        /* instead of stall_ms while requests wait for a worker */
     unsigned tick_ms;        /* how often these are checked */
     unsigned watch_stall_ms; /* instead of stall_ms for a watch */

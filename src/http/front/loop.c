@@ -26,6 +26,12 @@ bool loop_watch(struct loop *l, int fd, struct watched *w)
     return epoll_ctl(l->epoll, EPOLL_CTL_ADD, fd, &e) == 0 || epoll_ctl(l->epoll, EPOLL_CTL_MOD, fd, &e) == 0;
 }
 
+void loop_close(struct loop *l, int fd)
+{
+    (void)epoll_ctl(l->epoll, EPOLL_CTL_DEL, fd, NULL);
+    close(fd);
+}
+
 void loop_free_later(struct loop *l, struct watched *w)
 {
     w->next = l->garbage;

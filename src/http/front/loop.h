@@ -120,6 +120,9 @@ void loop_stop(struct loop *l);                   /* ends all connections; joins
 void loop_free(struct loop *l);                   /* after the workers have ended; NULL is fine */
 /* Another call reports the present state anew. */
 bool loop_watch(struct loop *l, int fd, struct watched *w);
+/* close alone leaves it in the epoll set while it has another reference: of a child process, or of
+ * a reader of /proc. */
+void loop_close(struct loop *l, int fd);
 /* Other events of this turn may still name it. */
 void loop_free_later(struct loop *l, struct watched *w);
 
@@ -199,7 +202,7 @@ void relay_give_up(struct loop *l, struct relay *r); /* that does not come in ti
  * -1: out of descriptors. */
 int workers_connect(struct workers *p, struct exchange *x, struct bytes *request);
 /* After the worker has closed the connection, or never got it. */
-void workers_disconnect(struct workers *p, struct exchange *x, int fd);
+void workers_disconnect(struct workers *p, struct exchange *x);
 struct workers *workers_start(struct http *h, struct why *why);
 void workers_stop(struct workers *p); /* waits for handlers; NULL is fine */
 /* For handlers in a worker: the next bytes of the body, 0 at its end; whether all was sent. */

@@ -126,7 +126,8 @@ static void end(struct loop *l, struct relay *r)
 {
     struct client *c = r->client;
 
-    workers_disconnect(l->http->pool, c->x, r->fd);
+    loop_close(l, r->fd);
+    workers_disconnect(l->http->pool, c->x);
     r->fd = -1;
     c->relay = NULL;
     LIST_REMOVE(r, link);
@@ -196,8 +197,10 @@ static void connect_worker(struct loop *l, struct client *c)
         c->relay = r;
         return;
     }
-    if (r->fd >= 0)
-        workers_disconnect(l->http->pool, x, r->fd);
+    if (r->fd >= 0) {
+        close(r->fd);
+        workers_disconnect(l->http->pool, x);
+    }
     bytes_clear(&r->upload);
     free(r);
     exchange_error(x, 503, "busy", "no descriptor is left for this request (ulimit -n)");

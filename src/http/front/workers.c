@@ -59,9 +59,8 @@ int workers_connect(struct workers *p, struct exchange *x, struct bytes *request
     return fd;
 }
 
-void workers_disconnect(struct workers *p, struct exchange *x, int fd)
+void workers_disconnect(struct workers *p, struct exchange *x)
 {
-    close(fd);
     if (atomic_load(&x->served))
         return;
     x->close = true;
