@@ -934,7 +934,8 @@ nemesis: all tests/e2e/iofault.so$(EXEEXT) $(nemesis_programs) $(POWER_DISK)
 .PHONY: nemesis
 EXTRA_DIST += tests/nemesis/nemesis.py tests/nemesis/members.py tests/nemesis/links.py tests/nemesis/namespaces.py tests/nemesis/clients.py \
 	tests/nemesis/faults.py tests/nemesis/operators.py \
-	tests/nemesis/users.py tests/nemesis/revisions.py tests/nemesis/jepsen.py tests/nemesis/test_checkers.py
+	tests/nemesis/users.py tests/nemesis/revisions.py tests/nemesis/jepsen.py tests/nemesis/gateway.py \
+	tests/nemesis/test_checkers.py
 
 # ---- tests: benchmark ----
 

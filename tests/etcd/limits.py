@@ -1,8 +1,9 @@
 """The limits of raftd-etcd(7) that take long to reach."""
+import contextlib
 import time
 
-from cases import case, follower, plain, run, same, until
-from client import MIB, Gateway, Grpc, below, failure, fresh
+from cases import case, connect, follower, plain, run, same, until
+from client import MIB, Gateway, Grpc, below, failure, fresh, to_json
 
 
 @case()
@@ -19,6 +20,24 @@ def answers_and_old_values_are_bounded():
         same(len(next(watch).events), 65)
         answer = next(with_values)
     assert answer.compact_revision and not answer.events, answer
+
+
+@case()
+def unread_answers_are_bounded_and_small_calls_go_on():
+    port, p = follower(), fresh()
+    c, request = Grpc(port), to_json(below(p))
+    for i in range(48):
+        c.set(p + b"%d" % i, bytes(MIB))
+    with contextlib.ExitStack() as unread:
+        answers = []
+        for _ in range(7):  # 64 MiB each, in base64
+            connection = unread.enter_context(contextlib.closing(connect(port)))
+            connection.request("POST", "/v3/kv/range", request)
+            answers.append(unread.enter_context(connection.getresponse()))
+        same([answer.status for answer in answers[:3] + answers[-1:]], [200, 200, 200, 429])
+        same(c.set(p + b"small"), c.get(p + b"small").mod_revision)
+    until(lambda: plain(port, "POST", "/v3/kv/range", request).status == 200)
+    c.delete(**below(p))
 
 
 @case()

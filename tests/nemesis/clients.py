@@ -212,12 +212,22 @@ class Client(Caller):
         returned = time.monotonic_ns()
         self.history.append(Operation(key, kind, outcome, int(existed), value, expected, invoked, returned, index))
 
+    def send_read(self, member, key, until):
+        return self.ask(member, "GET", f"/db/{key}", "", b"", until)
+
+    def send_change(self, key, kind, index, body):
+        """As `write`. The condition of "set-if" is that index; 0: the key is not there."""
+        headers = ""
+        if kind == "set-if":
+            headers = f'If-Match: "{index}"\r\n' if index else "If-None-Match: *\r\n"
+        return self.write("DELETE" if kind == "delete" else "PUT", f"/db/{key}", headers, body, self.deadline())
+
     def read(self, key, member=None, until=None):
         """True: there was an answer."""
         member = member or self.rng.choice(self.cluster.inside())
         invoked = time.monotonic_ns()
         try:
-            answer = self.ask(member, "GET", f"/db/{key}", "", b"", until or self.deadline())
+            answer = self.send_read(member, key, until or self.deadline())
         except (NotSent, OSError, ValueError):
             return False
         if answer.status == 200:
@@ -235,14 +245,11 @@ class Client(Caller):
         """One write; True: acknowledged."""
         number = 0 if kind == "delete" else self.next_number()
         index, expected, _ = self.known.get(key, (0, 0, ""))
-        headers = ""
-        if kind == "set-if":
-            headers = f'If-Match: "{index}"\r\n' if expected else "If-None-Match: *\r\n"
-        else:
+        if kind != "set-if":
             expected = 0
         invoked = time.monotonic_ns()
         body = b"" if kind == "delete" else self.body_of(number, rest)
-        answer = self.write("DELETE" if kind == "delete" else "PUT", f"/db/{key}", headers, body, self.deadline())
+        answer = self.send_change(key, kind, index, body)
         outcome, existed, index = answer, False, 0
         if isinstance(answer, Answer):
             outcome = self.outcome_of(answer, kind, key)

@@ -7,8 +7,8 @@ A run passes if the history of every key is linearizable, no acknowledged write 
 two leaders, no member ends by itself without a reason, no sanitizer or assertion reports an error,
 and after all faults have ended the cluster works again, with the same store at every member.
 
-Beside the clients of single keys (clients.py, checked by check_history.c) there are those of users.py,
-checked by revisions.py:
+The clients of single keys (clients.py) are checked by check_history.c; a third of them use etcd's API
+(gateway.py). Beside them there are those of users.py, checked by revisions.py:
 
     locks         are taken with ttl, waited for, renewed by PATCH, and given back or abandoned. No key
                   expires before its time has passed since its write or its last renewal with 204 was
@@ -46,6 +46,7 @@ sys.dont_write_bytecode = True  # the source tree stays as it is
 
 import faults
 from clients import Client, IDS
+from gateway import GatewayClient
 import jepsen
 from links import Links
 from members import Cluster, PowerDisk
@@ -350,7 +351,8 @@ class Run:
         if self.until("the cluster does not form", lambda: all(m.ready() for m in self.cluster.inside())) is None:
             return ""
         self.cluster.formed = True
-        self.clients = [Client(self.cluster, i + 1, self.options.seed, self.trouble) for i in range(self.options.clients)]
+        self.clients = [(GatewayClient if i % 3 == 1 else Client)(self.cluster, i + 1, self.options.seed, self.trouble)
+                        for i in range(self.options.clients)]
         workers = list(self.clients)
         for client in workers + self.writers + self.watchers:
             client.start()
