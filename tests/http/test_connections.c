@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -620,12 +621,14 @@ START_TEST(an_early_answer_reaches_a_client_that_sends_on)
     struct world *w = NULL;
     struct client *c = NULL;
 
-    limits.linger_ms = limits.body_ms;
+    limits.linger_ms = limits.tick_ms = 10;
     w = start_world(1, &limits);
     c = connect_client(w);
     send_format(c, "PUT /db/k HTTP/1.1\r\n" HOST "Content-Length: %zu\r\n\r\n", 64 * sizeof piece);
-    for (unsigned i = 0; i < 64; i++)
+    for (unsigned i = 0; i < 64; i++) {
+        wait_ms(i == 32 ? 100 : 0);
         ck_assert_int_eq(send(c->fd, piece, sizeof piece, MSG_NOSIGNAL), sizeof piece);
+    }
     ck_assert_int_eq(receive(c, false)->status, 413);
     close_client(c);
     end_world(w);
@@ -639,7 +642,7 @@ START_TEST(a_refused_body_is_not_read_for_ever)
     struct client *c = NULL;
     unsigned sent = 0;
 
-    limits.linger_ms = 600000;
+    limits.linger_ms = limits.stall_ms = 600000;
     limits.body_ms = 300;
     w = start_world(1, &limits);
     c = connect_client(w);
@@ -674,6 +677,25 @@ static void await_epoll_size(const struct world *w, unsigned size)
     ck_assert_uint_eq(epoll_size(w), size);
 }
 
+START_TEST(a_refused_client_that_stays_silent_is_closed)
+{
+    struct http_limits limits = quick;
+    struct world *w = NULL;
+    struct client *c = NULL;
+    unsigned before;
+
+    limits.body_ms = limits.keep_alive_ms = 600000;
+    w = start_world(1, &limits);
+    before = epoll_size(w);
+    c = connect_client(w);
+    send_text(c, "PUT /db/k HTTP/1.1\r\n" HOST "Content-Length: 1000000\r\n\r\n");
+    ck_assert_int_eq(receive(c, false)->status, 413);
+    await_epoll_size(w, before);
+    close_client(c);
+    end_world(w);
+}
+END_TEST
+
 /* Else their events would name freed memory. The child holds the sockets of client and worker. */
 START_TEST(closed_sockets_leave_epoll_while_another_process_has_them)
 {
@@ -687,7 +709,7 @@ START_TEST(closed_sockets_leave_epoll_while_another_process_has_them)
     child = fork();
     ck_assert_int_ge(child, 0);
     if (child == 0)
-        _exit((int)sleep(60));
+        _exit(prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 ? (int)sleep(60) : 1);
     shutdown(c->fd, SHUT_WR);
     ck_assert_int_eq(receive(c, false)->status, 400);
     await_epoll_size(w, before);
@@ -709,4 +731,5 @@ TEST_MAIN("http_connections", the_event_loop_answers_as_a_worker_does, requests_
           a_worker_may_send_the_answer_to_a_wait, a_client_that_never_pauses_delays_no_other,
           an_empty_line_begins_no_request, no_client_waits_for_a_worker_without_descriptors,
           what_came_of_a_body_is_taken_as_it_came, an_early_answer_reaches_a_client_that_sends_on,
-          a_refused_body_is_not_read_for_ever, closed_sockets_leave_epoll_while_another_process_has_them)
+          a_refused_body_is_not_read_for_ever, a_refused_client_that_stays_silent_is_closed,
+          closed_sockets_leave_epoll_while_another_process_has_them)

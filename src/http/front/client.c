@@ -546,6 +546,15 @@ static bool is_late(const struct loop *l, const struct client *c, uint64_t stall
     return l->now >= c->progress_ms + stall_ms || l->now >= c->began_ms + l->http->limits.body_ms + c->received / 64;
 }
 
+/* A refused body may pause as long as one that is wanted. */
+static bool has_lingered(const struct loop *l, const struct client *c)
+{
+    const struct http_limits *limits = &l->http->limits;
+    unsigned pause_ms = c->x != NULL && !c->x->body_taken ? limits->stall_ms : limits->linger_ms;
+
+    return l->now >= c->progress_ms + pause_ms || l->now >= c->began_ms + limits->body_ms;
+}
+
 void client_tick(struct loop *l, struct client *c)
 {
     const struct http_limits *limits = &l->http->limits;
@@ -553,7 +562,7 @@ void client_tick(struct loop *l, struct client *c)
     uint64_t idle_ms = l->now - c->progress_ms;
     bool streams = c->watcher != NULL || !LIST_EMPTY(&c->rpcs);
 
-    if (c->state == CLIENT_LINGERING && (idle_ms >= limits->linger_ms || l->now >= c->began_ms + limits->body_ms)) {
+    if (c->state == CLIENT_LINGERING && has_lingered(l, c)) {
         client_close(l, c);
     } else if (!rpcs_tick(l, &c->rpcs) ||
                (c->output.size > 0 && idle_ms >= (streams ? limits->watch_stall_ms : stall_ms))) {

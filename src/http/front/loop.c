@@ -58,8 +58,8 @@ static bool make_room(struct loop *l)
 
     for (; c != NULL && closed < VICTIMS; c = next) {
         next = TAILQ_NEXT(c, link);
-        if ((c->state != CLIENT_RECEIVING && c->state != CLIENT_HTTP2) || !LIST_EMPTY(&c->rpcs) ||
-            l->now < c->progress_ms + l->http->limits.idle_ms)
+        if ((c->state != CLIENT_RECEIVING && c->state != CLIENT_HTTP2 && c->state != CLIENT_LINGERING) ||
+            !LIST_EMPTY(&c->rpcs) || l->now < c->progress_ms + l->http->limits.idle_ms)
             continue;
         client_close(l, c);
         closed++;
