@@ -10,7 +10,7 @@
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-parts=(nemesis nemesis_failpoints record sim power_cuts power_journals power_states io_faults flips flipped_members fuzz explore byzantine)
+parts=(nemesis nemesis_busy nemesis_failpoints record sim power_cuts power_journals power_states io_faults flips flipped_members fuzz explore byzantine)
 usage="usage: $0 HOURS [PART...]; parts: ${parts[*]}"
 hours=${1:?$usage}
 shift
@@ -25,11 +25,16 @@ soak_nemesis_failpoints() {
     run_nemesis "$build-failpoints" 3 3
 }
 
+# One fault at a time and many clients: more answers to forwarded writes are lost.
+soak_nemesis_busy() {
+    run_nemesis "$build" 3 1 -clients 48
+}
+
 run_nemesis() {
     local status=0
     for _ in 1 2 3 4 5; do
         [ $SECONDS -lt $end ] || break
-        /usr/bin/python3 "$top/tests/nemesis/nemesis.py" -build "$1" -members "$2" -lanes "$3" -seconds 60 || status=1
+        /usr/bin/python3 "$top/tests/nemesis/nemesis.py" -build "$1" -members "$2" -lanes "$3" -seconds 60 "${@:4}" || status=1
     done
     return $status
 }
