@@ -43,4 +43,12 @@ for round in $(seq $rounds); do
     [ "$found" = "$round" ] || not_ok "the write of round $round is lost: '$found'"
 done
 every_acked_is_found_everywhere
+
+for n in 1 2 3; do kill9 $n; done
+start 1
+gives_a_lower_bound() {
+    http GET 1 /db/round-1 -H 'Accept: application/json'
+    [[ $(header Raftd-Reason) == '1 of 3 voters'*' for at least '[1-9]* && $body == *'null,"unheard_ms":'[1-9]* ]]
+}
+eventually "a member that cannot date a failure gives a lower bound" 10 gives_a_lower_bound
 finish

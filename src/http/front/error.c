@@ -154,9 +154,9 @@ static void explain_quorum(struct exchange *x, const char *extra)
             continue;
         bytes_printf(line, "%s%s ", missing == 0 ? "; no answer from " : ", ", m->name);
         bytes_printf(fields, "%s{\"name\":\"%s\",\"last_contact_ms\":", missing++ == 0 ? "" : ",", m->name);
-        if (m->last_contact_ms < 0) {
-            bytes_append_text(line, "since this member started");
-            bytes_append_text(fields, "null}");
+        if (m->last_contact_ms < 0 || m->unheard_ms != 0) {
+            bytes_printf(line, "for at least %" PRIu64 " s", m->unheard_ms / 1000);
+            bytes_printf(fields, "null,\"unheard_ms\":%" PRIu64 "}", m->unheard_ms);
         } else {
             bytes_printf(line, "for %" PRId64 " s", m->last_contact_ms / 1000);
             bytes_printf(fields, "%" PRId64 "}", m->last_contact_ms);

@@ -240,7 +240,7 @@ struct service_member {
     bool tracked;
     uint64_t match, lag;
     int64_t last_contact_ms; /* -1: never */
-    uint64_t unheard_ms;     /* at a leader without that time: a lower bound; else 0 */
+    uint64_t unheard_ms;     /* if it was silent since the last leader: that long; else 0 */
     bool active;
     bool awaited;        /* the changeover of formats waits for it */
     bool users_compared; /* its -users, with those of the leader */

@@ -76,10 +76,11 @@ void service_cluster(struct node *n, struct service_cluster *out)
             progress = (struct raft_progress){.heard = p != NULL ? p->heard_at : 0};
             progress.active = progress.heard != 0 && now < progress.heard + 3 * n->options.election_ms;
         } else if (progress.heard == 0 && p != NULL) {
-            /* Followers send each other nothing, so an older message does not date a failure. */
             progress.heard = p->heard_at >= s->leader.heard_at ? p->heard_at : 0;
-            to->unheard_ms = progress.heard == 0 && now > s->leader.heard_at ? now - s->leader.heard_at : 0;
         }
+        /* Followers send each other nothing, so an older message does not date a failure. */
+        if (progress.heard < s->leader.heard_at && now > s->leader.heard_at)
+            to->unheard_ms = now - s->leader.heard_at;
         to->match = progress.match;
         to->lag = to->tracked && status.last > to->match ? status.last - to->match : 0;
         to->active = progress.active;
