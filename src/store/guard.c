@@ -50,7 +50,7 @@ static void on_fault(int number, siginfo_t *info, void *context)
     const struct guard *g = guard_at_work != NULL ? guard_at_work : guard_of(info->si_addr);
 
     (void)context;
-    if (number == SIGSEGV) {
+    if (number != SIGBUS) {
         if (guard_at_work != NULL)
             guard_end(guard_at_work, "it has an invalid page");
         /* Not caused by a damaged file: a bug ends as usual, with a core dump if enabled. */
@@ -71,6 +71,7 @@ void guard_install(void)
     sigemptyset(&action.sa_mask);
     (void)sigaction(SIGBUS, &action, NULL);
     (void)sigaction(SIGSEGV, &action, NULL);
+    (void)sigaction(SIGFPE, &action, NULL); /* LMDB divides by the page size in the file */
 }
 
 void guard_replace(struct guard *old, struct guard *fresh)

@@ -21,7 +21,7 @@ struct guard {
 
 #define GUARDS_MAX 8
 
-/* Installs handlers for SIGBUS, and for SIGSEGV caused by work on a guarded file; once a
+/* Installs handlers for SIGBUS, and for SIGSEGV and SIGFPE caused by work on a guarded file; once a
  * process. */
 void guard_install(void);
 /* Watches `fresh` in the place of `old`; NULL is no file. Any thread; at most GUARDS_MAX files,

@@ -457,6 +457,8 @@ static enum start_result check_in_child(const char *path)
         _exit(result == GOOD ? 0 : result == REFUSED ? 1 : 2);
     }
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
+    if (WIFSIGNALED(status))
+        fprintf(stderr, "ended by signal %d\n", WTERMSIG(status));
     if (WIFSIGNALED(status) && (WTERMSIG(status) == SIGSEGV || WTERMSIG(status) == SIGBUS)) {
         silent++;
         return REFUSED;

@@ -1,4 +1,5 @@
 /* The hashes of the store and of its records: damage on the disk is noticed [TESTING A12, D8]. */
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -541,6 +542,31 @@ START_TEST(a_truncated_file_ends_the_process_with_a_message)
     ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, READERS, &s, &why), ERR_CORRUPT);
 }
 END_TEST
+
+/* LMDB divides by it. That does not trap on every processor, so an error is right, too. */
+START_TEST(a_page_size_of_zero_is_reported)
+{
+    const off_t page_size_at = 40; /* in the first meta page */
+    struct why why = {""};
+    int status = 0, fd;
+    pid_t pid;
+
+    kv_store_close(s);
+    s = NULL;
+    fd = open(temp_path("kv/data.mdb"), O_WRONLY);
+    ck_assert_int_eq(pwrite(fd, &(uint32_t){0}, 4, page_size_at), 4);
+    close(fd);
+    pid = fork();
+    ck_assert_int_ge(pid, 0);
+    if (pid == 0) {
+        guard_install();
+        _exit(kv_store_open(temp_path("kv"), MAP_SIZE, READERS, &s, &why) != 0);
+    }
+    ck_assert_int_eq(waitpid(pid, &status, 0), pid);
+    ck_assert(WIFEXITED(status));
+    ck_assert_int_eq(WEXITSTATUS(status), 1);
+}
+END_TEST
 #endif
 
 START_TEST(a_scrub_finds_each_damaged_record)
@@ -594,6 +620,7 @@ static void tests(TCase *c)
     tcase_add_test(c, a_note_written_by_a_signal_handler_is_read);
 #if !defined __SANITIZE_ADDRESS__ && !defined __SANITIZE_THREAD__
     tcase_add_test(c, a_truncated_file_ends_the_process_with_a_message);
+    tcase_add_test(c, a_page_size_of_zero_is_reported);
 #endif
     tcase_add_test(c, a_scrub_finds_each_damaged_record);
 }
