@@ -81,7 +81,8 @@ unmount_images() {
     local n
     [ ${#file_systems[@]} -ne 0 ] || return 0
     for n; do
-        ! mountpoint -q "$dir/node.$n" || wait_for 60 umount "$dir/node.$n"
+        # Not mountpoint: it fails on a file system that has shut down after the cut.
+        ! grep -qF "/${dir##*/}/node.$n " /proc/self/mounts || wait_for 60 umount "$dir/node.$n"
         wait_for 60 is_detached "$n" || not_ok "the file system of member $n releases its disk"
     done
 }
