@@ -494,10 +494,15 @@ static bool is_intact(const struct store_state *state)
     return (state->damaged | state->wrong) == 0;
 }
 
+bool disk_store_is_correct(const struct kv_store *s)
+{
+    return !s->quarantined && is_intact(&s->committed) && is_intact(&s->now);
+}
+
 bool disk_store_is_intact(const struct kv_store *s)
 {
     for (unsigned i = 0; i < s->undo_count; i++) /* a power cut may bring them back */
         if (!is_intact(&s->undo[i]))
             return false;
-    return !s->quarantined && is_intact(&s->committed) && is_intact(&s->now);
+    return disk_store_is_correct(s);
 }

@@ -461,7 +461,7 @@ static const char *member_unconverged(const struct machine *leader, const struct
             continue;
         if (m->seen.leader != leader->id)
             return "a member does not follow the leader";
-        if (!disk_store_is_intact(&m->kv) || m->shared.integrity.quarantined)
+        if (!disk_store_is_correct(&m->kv) || m->shared.integrity.quarantined)
             return "a member's store is corrupt or quarantined";
         if (m->seen.applied < leader->seen.config_index || m->seen.applied + 200 < leader->seen.applied)
             return "a member lags behind";

@@ -222,6 +222,8 @@ void disk_store_lose(struct kv_store *s);
 /* false: there is no such record on disk */
 bool disk_store_corrupt(struct kv_store *s, unsigned key, bool wrong);
 bool disk_store_is_intact(const struct kv_store *s);
+/* The same, but not of the states that a power cut may bring back: an idle member keeps them. */
+bool disk_store_is_correct(const struct kv_store *s);
 void disk_store_synced(struct kv_store *s); /* from now on no power cut undoes what is committed */
 uint64_t store_record_hash(unsigned key, const struct store_record *slot);
 struct store_record store_true_record(const struct store_state *s, unsigned key);

@@ -349,6 +349,21 @@ START_TEST(a_correct_store_replaced_by_a_corrupt_one)
 }
 END_TEST
 
+/* If a power cut brings the older state back, the log overwrites its wrong record again. */
+START_TEST(a_store_that_stays_corrupt)
+{
+    struct world *w = a_world();
+    struct kv_store *s = &a_follower(w)->kv;
+
+    ck_assert_uint_gt(s->undo_count, 0);
+    s->undo[0].wrong = 1;
+    ck_assert_pstr_eq(world_unconverged(w), NULL);
+    s->committed.wrong = 1;
+    ck_assert_pstr_eq(world_unconverged(w), "a member's store is corrupt or quarantined");
+    world_free(w);
+}
+END_TEST
+
 START_TEST(a_log_that_is_reset_ahead_of_the_store)
 {
     struct world *w = a_world();
@@ -939,6 +954,7 @@ int main(void)
     tcase_add_test(tests, a_store_that_differs);
     tcase_add_test(tests, an_installed_snapshot_that_differs);
     tcase_add_test(tests, a_correct_store_replaced_by_a_corrupt_one);
+    tcase_add_test(tests, a_store_that_stays_corrupt);
     tcase_add_test(tests, a_log_that_is_reset_ahead_of_the_store);
     tcase_add_test(tests, a_read_of_an_overwritten_value);
     tcase_add_test(tests, reads_that_go_back);
