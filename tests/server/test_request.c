@@ -623,10 +623,9 @@ END_TEST
 
 /* ---- requests whose thread does not wait ---- */
 
-START_TEST(ended_requests_are_taken_once)
+START_TEST(ended_requests_are_taken_once_and_in_order)
 {
-    struct request r[3] = {{.notifies = true}, {.notifies = true}, {.notifies = true}}, *taken;
-    unsigned seen = 0;
+    struct request r[3] = {{.notifies = true}, {.notifies = true}, {.notifies = true}};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     request_begin_write(&m.s, &r[0], 5, 2);
@@ -634,10 +633,9 @@ START_TEST(ended_requests_are_taken_once)
     request_end(&m.s, &r[2], REQUEST_LOST); /* it has not begun */
     ck_assert_uint_eq(m.s.requests.finished, 1u << REQUEST_NOTIFIER);
     requests_applied(&m.s, 5, 2, &created, NULL);
-    while ((taken = requests_take(&m.s.requests)) != NULL)
-        seen += 1u << (taken - r);
-    ck_assert_uint_eq(seen, 1 | 4);
-    request_abandon(&m.s, &r[1]);
+    ck_assert_ptr_eq(requests_take(&m.s.requests), &r[2]);
+    request_abandon(&m.s, &r[1]); /* it does not pass r[0] */
+    ck_assert_ptr_eq(requests_take(&m.s.requests), &r[0]);
     ck_assert_ptr_eq(requests_take(&m.s.requests), &r[1]);
     ck_assert_ptr_null(requests_take(&m.s.requests));
     member_destroy(&m);
@@ -663,15 +661,21 @@ END_TEST
 
 START_TEST(a_forgotten_request_is_not_taken)
 {
-    struct request r[3] = {{.notifies = true}, {.notifies = true}, {.notifies = true}}, *first, *second;
+    struct request r[6] = {0};
 
     member_open(&m, 1, 3, CLOSED_PORT);
-    for (unsigned i = 0; i < 3; i++)
+    for (unsigned i = 0; i < 6; i++) {
+        r[i].notifies = true;
         request_end(&m.s, &r[i], REQUEST_DONE);
-    request_forget(&m.s, &r[1], m.now);
-    first = requests_take(&m.s.requests);
-    second = requests_take(&m.s.requests);
-    ck_assert((first == &r[0] && second == &r[2]) || (first == &r[2] && second == &r[0]));
+        if (i == 2)
+            ck_assert_ptr_eq(requests_take(&m.s.requests), &r[0]);
+    }
+    request_forget(&m.s, &r[4], m.now); /* it has ended since the last was taken */
+    request_forget(&m.s, &r[1], m.now); /* it had ended before */
+    request_forget(&m.s, &r[0], m.now); /* it was taken */
+    ck_assert_ptr_eq(requests_take(&m.s.requests), &r[2]);
+    ck_assert_ptr_eq(requests_take(&m.s.requests), &r[3]);
+    ck_assert_ptr_eq(requests_take(&m.s.requests), &r[5]);
     ck_assert_ptr_null(requests_take(&m.s.requests));
     member_destroy(&m);
 }
@@ -798,6 +802,7 @@ TEST_MAIN("request", a_write_is_done_when_its_entry_is_applied, a_write_is_lost_
           later_rounds_do_not_delay_a_read, a_read_of_one_key_waits_for_no_commit_of_the_store,
           a_read_of_one_key_waits_for_a_bulk_write, reads_are_lost_with_the_leadership,
           a_confirmed_read_survives_the_leadership, reads_may_be_abandoned_anywhere,
-          a_read_without_a_quorum_is_lost_in_time, giving_up_finishes_all_requests, ended_requests_are_taken_once,
-          a_forgotten_write_goes_on, a_forgotten_request_is_not_taken, a_wait_is_woken_by_changes_of_its_key,
-          a_change_before_the_sleep_is_not_lost, a_wait_that_was_forgotten_sleeps_no_more)
+          a_read_without_a_quorum_is_lost_in_time, giving_up_finishes_all_requests,
+          ended_requests_are_taken_once_and_in_order, a_forgotten_write_goes_on, a_forgotten_request_is_not_taken,
+          a_wait_is_woken_by_changes_of_its_key, a_change_before_the_sleep_is_not_lost,
+          a_wait_that_was_forgotten_sleeps_no_more)

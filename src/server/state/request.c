@@ -152,12 +152,29 @@ static void end_all(struct shared *s, struct request_list *l, enum request_state
         request_end(s, l->first, state);
 }
 
+/* Reverses the stack of ended requests, and puts them behind those that were collected before. */
+static void collect_ended(struct requests *q)
+{
+    struct request **end = &q->collected, *next = NULL;
+
+    while (*end != NULL)
+        end = &(*end)->next;
+    for (struct request *r = atomic_exchange(&q->ended, NULL); r != NULL; r = next) {
+        next = r->next;
+        r->next = *end;
+        *end = r;
+    }
+}
+
 struct request *requests_take(struct requests *q)
 {
-    struct request *r = q->ended;
+    struct request *r = NULL;
 
-    while (r != NULL && !atomic_compare_exchange_weak(&q->ended, &r, r->next))
-        ;
+    if (q->collected == NULL)
+        collect_ended(q);
+    r = q->collected;
+    if (r != NULL)
+        q->collected = r->next;
     return r;
 }
 
@@ -334,18 +351,18 @@ void request_abandon(struct shared *s, struct request *r)
 
 void request_forget(struct shared *s, struct request *r, raft_time now)
 {
-    struct request *next = NULL;
+    struct request **at = &s->requests.collected;
 
     request_end_wait(s, r);
     if (r->queued && r->entry != NULL)
         propose(s, now, r, raft_current_term(s->raft));
     if (r->queued)
         dequeue(s, r);
-    for (struct request *e = atomic_exchange(&s->requests.ended, NULL); e != NULL; e = next) {
-        next = e->next;
-        if (e != r)
-            request_end(s, e, e->state);
-    }
+    collect_ended(&s->requests);
+    while (*at != NULL && *at != r)
+        at = &(*at)->next;
+    if (*at == r)
+        *at = r->next;
 }
 
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,

@@ -94,8 +94,9 @@ struct requests {
          * advances them (task.c). */
         finished;
     /* Ended requests with `notifies`, as a stack. Other threads push under the lock, the event loop
-     * pops without it. */
+     * collects them without it. */
     struct request *_Atomic ended;
+    struct request *collected; /* the oldest first; for the event loop alone */
     LIST_HEAD(wait_list, request) waits[WAIT_BUCKETS]; /* by key_hash */
     unsigned waits_open;
     unsigned eventcounts_taken;
@@ -120,10 +121,12 @@ void request_wait(struct shared *s, struct request *r, struct view key);
 void request_sleep(struct shared *s, struct request *r);
 void request_wake(struct shared *s, struct request *r); /* as a change does */
 void request_end_wait(struct shared *s, struct request *r);
-/* Stops waiting, and takes it from the ended ones, so that it can be freed. Its write goes on. */
+/* Stops waiting, and takes it from the ended ones, so that it can be freed. Its write goes on.
+ * For the thread of requests_take. */
 void request_forget(struct shared *s, struct request *r, raft_time now);
-/* Returns an ended request with `notifies`, each once; NULL: there is none. Without the lock, by
- * one thread alone. */
+/* Returns an ended request with `notifies`, each once and in the order in which they ended, so that
+ * the client that came first is answered first; NULL: there is none. Without the lock, by one
+ * thread alone. */
 struct request *requests_take(struct requests *q);
 
 /* The applier's report: entry `index` of `term` is applied with this result (NULL: no command). */
