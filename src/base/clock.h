@@ -1,10 +1,11 @@
-/* clock.h -- time and random seeds, for the few files that may use them (server/task.c,
- * server/service/service.c, logger.c, store/kv_store.c, env_space.c). */
+/* clock.h -- time and random seeds. The core, server/state and wire never use them: they get the
+ * time as an argument. */
 #ifndef BASE_CLOCK_H
 #define BASE_CLOCK_H
 
 #include <stddef.h>
 #include <stdint.h>
+#include <time.h>
 
 uint64_t clock_now_ms(void);  /* CLOCK_MONOTONIC, never 0 */
 uint64_t clock_now_us(void);  /* the same clock in microseconds */
@@ -13,5 +14,10 @@ uint64_t clock_wall_ns(void); /* nanoseconds since 1970 */
 uint64_t clock_random(void);
 /* "2026-11-21T02:07:00.123Z"; size at least 25. */
 void clock_text(uint64_t wall_ns, char *out, size_t size);
+
+static inline struct timespec clock_timespec(uint64_t us)
+{
+    return (struct timespec){.tv_sec = (time_t)(us / 1000000), .tv_nsec = (long)(us % 1000000) * 1000};
+}
 
 #endif

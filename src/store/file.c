@@ -8,6 +8,11 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+
+#define WORK_US  250 /* between two pauses */
+#define PAUSE_US 1500
+
 _Thread_local struct file_flush file_flush;
 
 struct path path_add(const char *path, const char *suffix)
@@ -128,4 +133,12 @@ int file_write_out(int fd, uint64_t offset, uint64_t size)
         return 0;
     /* If the file system cannot do this, a later sync does all the work. */
     return errno == ENOSYS || errno == EINVAL || errno == ESPIPE ? 0 : err_from_errno(errno);
+}
+
+void file_pace(void)
+{
+    if (file_flush.urgent == NULL || atomic_load(file_flush.urgent) || clock_now_us() < file_flush.resumed_us + WORK_US)
+        return;
+    (void)usleep(PAUSE_US);
+    file_flush.resumed_us = clock_now_us();
 }

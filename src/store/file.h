@@ -5,6 +5,7 @@
 #define STORE_FILE_H
 
 #include <limits.h>
+#include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -48,6 +49,11 @@ int file_write_out(int fd, uint64_t offset, uint64_t size);
 #define FILE_FLUSH_BYTES (128u << 10)
 extern _Thread_local struct file_flush {
     uint64_t size, piece;
+    const atomic_bool *urgent; /* file_pace pauses while this is false; NULL: never */
+    uint64_t resumed_us;
 } file_flush;
+/* Between two steps of background work: pauses if the thread has worked for a while, so that the
+ * threads for which clients wait get processor and disk. */
+void file_pace(void);
 
 #endif

@@ -22,8 +22,10 @@ int fdatasync(int fildes)
     CHECK(found != NULL);
     memcpy(&flush, &found, sizeof flush); /* ISO C has no conversion for it */
     /* The kernel reports a lost write once: the flush would not do so again. */
-    for (uint64_t at = 0; at < file_flush.size; at += piece)
+    for (uint64_t at = 0; at < file_flush.size; at += piece) {
+        file_pace();
         if (file_write_out(fildes, at, piece) != 0)
             return -1;
+    }
     return flush(fildes);
 }

@@ -341,7 +341,8 @@ int kv_store_commit(struct kv_store *s)
     env_work(s->env, true);
     /* In pieces it takes longer, which pays only if kv_store_decide can answer meanwhile. */
     if (changed > 2 * FILE_FLUSH_BYTES && kv_store_readable(s) >= s->open.state.applied.index)
-        file_flush = (struct file_flush){atomic_load(&s->file_size) + changed, used / changed * FILE_FLUSH_BYTES};
+        file_flush = (struct file_flush){.size = atomic_load(&s->file_size) + changed,
+                                         .piece = used / changed * FILE_FLUSH_BYTES};
     err = commit(s);
     file_flush.size = 0;
     if (err == 0 && (s->committed + EMPTY_COMMIT_MIN < before || kv_file_ends(s)))

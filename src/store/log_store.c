@@ -41,6 +41,7 @@ struct log_store {
     /* LMDB still has many entries that the journal deleted, unless it was checkpointed since */
     bool deletions_pending;
     _Atomic(struct generation *) closed; /* complete: the checkpointer may take it; NULL: none */
+    atomic_bool urgent;                  /* the writer waits for that checkpoint, or will soon: it makes no pauses */
 
     pthread_mutex_t table_lock; /* held while LMDB is written */
 
@@ -152,23 +153,33 @@ static int checkpoint_closed(struct log_store *s)
     return g == NULL ? 0 : checkpoint_generation(s, g);
 }
 
+/* For the writer. */
+static void lock_table(struct log_store *s)
+{
+    atomic_store(&s->urgent, true);
+    pthread_mutex_lock(&s->table_lock);
+}
+
 static int with_table_lock(struct log_store *s, int (*change)(struct log_store *))
 {
     int err;
 
-    pthread_mutex_lock(&s->table_lock);
+    lock_table(s);
     err = change(s);
     pthread_mutex_unlock(&s->table_lock);
     return err;
 }
 
+/* In one go a checkpoint would take processor and disk from the journal for several ms. */
 int log_store_checkpoint(struct log_store *s)
 {
     int err;
 
-    file_flush = (struct file_flush){env_file_size(s->table.env) + JOURNAL_HALF_SIZE, FILE_FLUSH_BYTES};
-    err = with_table_lock(s, checkpoint_closed);
-    file_flush.size = 0;
+    pthread_mutex_lock(&s->table_lock);
+    file_flush = (struct file_flush){env_file_size(s->table.env) + JOURNAL_HALF_SIZE, FILE_FLUSH_BYTES, &s->urgent, 0};
+    err = checkpoint_closed(s);
+    file_flush = (struct file_flush){.urgent = NULL};
+    pthread_mutex_unlock(&s->table_lock);
     return err;
 }
 
@@ -307,7 +318,7 @@ static int write_through(struct log_store *s, const struct log_write *w, struct 
 
     if (s->journal.failed)
         return ERR_IO;
-    pthread_mutex_lock(&s->table_lock);
+    lock_table(s);
     if (!w->reset)
         err = checkpoint_all(s);
     if (err == 0) {
@@ -325,6 +336,7 @@ static int write_through(struct log_store *s, const struct log_write *w, struct 
  * checkpointer. */
 static void switch_journal_half(struct log_store *s)
 {
+    atomic_store(&s->urgent, false);
     atomic_store(&s->closed, generation_of(s, s->journal.generation));
     log_journal_next(&s->journal);
     FAILPOINT("journal-turned");
@@ -380,6 +392,8 @@ static int write_journal(struct log_store *s, const struct log_write *w, struct 
     }
     if (s->deletions_pending && !log_store_wants_checkpoint(s))
         switch_journal_half(s);
+    if (s->journal.end > JOURNAL_HALF_SIZE / 2 || s->deletions_pending)
+        atomic_store(&s->urgent, true);
     return 0;
 }
 

@@ -12,7 +12,8 @@
 #include "base/failpoint.h"
 
 /* for senders, the applier and a snapshot transfer; a further reader gets ERR_NO_RESOURCES */
-#define LOG_READERS 32u
+#define LOG_READERS   32u
+#define PACED_ENTRIES 64u /* between two calls of file_pace, which reads the clock */
 
 static_assert(sizeof(size_t) == sizeof(raft_index), "MDB_INTEGERKEY takes a size_t");
 
@@ -236,8 +237,11 @@ static int delete_range(MDB_cursor *c, raft_index from, raft_index to, MDB_curso
     int rc = 0;
 
     while (rc == 0 && (rc = mdb_cursor_get(c, &key, &data, op)) == 0 && log_index_of(&key) >= from &&
-           log_index_of(&key) <= to)
+           log_index_of(&key) <= to) {
+        if (log_index_of(&key) % PACED_ENTRIES == 0)
+            file_pace();
         rc = mdb_cursor_del(c, 0);
+    }
     return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
@@ -266,6 +270,8 @@ static int put_entries(MDB_cursor *const c[LOG_TABLES], const struct log_write *
         if (rc == 0 && entry_type(e) == RAFT_CONFIG)
             rc = mdb_cursor_put(c[CONFIGS], &key, &(MDB_val){0, term}, MDB_APPEND);
         before = pos.term;
+        if (i % PACED_ENTRIES == 0)
+            file_pace();
     }
     return rc;
 }
