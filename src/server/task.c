@@ -130,15 +130,16 @@ void node_unlock(struct node *n, struct shared **s)
     run_deferred(n, o);
 }
 
-static struct timespec time_of_us(uint64_t us)
+void node_unlock_unchanged(struct node *n, struct shared **s)
 {
-    return (struct timespec){.tv_sec = (time_t)(us / 1000000), .tv_nsec = (long)(us % 1000000) * 1000};
+    *s = NULL;
+    pthread_mutex_unlock(&n->mutex);
 }
 
 static struct timespec time_of(raft_time ms)
 {
     /* RAFT_NEVER: far enough, and fits into a time_t. */
-    return time_of_us(ms == RAFT_NEVER ? ms / 1000 : ms * 1000);
+    return clock_timespec(ms == RAFT_NEVER ? ms / 1000 : ms * 1000);
 }
 
 /* The thread sanitizer of gcc 12 knows sem_post but not sem_clockwait, so it is told that one
@@ -172,7 +173,7 @@ void node_await(struct node *n, struct request *r, raft_time until)
 
     for (uint64_t looked_at = 0; r->look_at > looked_at;) {
         looked_at = r->look_at;
-        if (await_end(n, r, time_of_us(looked_at)))
+        if (await_end(n, r, clock_timespec(looked_at)))
             return;
         s = node_lock(n);
         node_unlock(n, &s); /* advances the requests */

@@ -293,7 +293,7 @@ static enum service_code renew(struct node *n, const struct service_call *c, con
     }
     s = node_lock(n);
     renewed = clocks_renew(s, clock_now_ms(), c->request.term, found);
-    node_unlock(n, &s);
+    node_unlock_unchanged(n, &s); /* the clock has only moved to a later slot */
     return renewed ? SERVICE_OK : SERVICE_NO_QUORUM;
 }
 

@@ -179,7 +179,7 @@ static struct changes *read_changes(void *node, raft_index index, raft_index *la
     struct changes *changes = history_after(s, index);
 
     *last = s->history.last;
-    node_unlock(node, &s);
+    node_unlock_unchanged(node, &s);
     return changes;
 }
 
