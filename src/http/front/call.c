@@ -174,13 +174,3 @@ void calls_answer(struct loop *l)
         note_faults(l);
     l->has_read = false;
 }
-
-uint64_t calls_due(struct loop *l, uint64_t soon)
-{
-    if (l->due >= soon)
-        return l->due;
-    l->due = UINT64_MAX; /* it may have been that of a call that has ended */
-    for (const struct call *c = LIST_FIRST(&l->calling); c != NULL; c = LIST_NEXT(c, link))
-        note_due(l, c->service);
-    return l->due;
-}

@@ -5,19 +5,19 @@
 #include "http/front/loop.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 
 #define EVENTS       256
-#define ACCEPTED_MAX 64    /* connections accepted in one turn, before requests are served */
-#define VICTIMS      8     /* idle connections closed together */
-#define SHORT_US     10000 /* for longer waits milliseconds will do */
+#define ACCEPTED_MAX 64 /* connections accepted in one turn, before requests are served */
+#define VICTIMS      8  /* idle connections closed together */
 
 bool loop_watch(struct loop *l, int fd, struct watched *w)
 {
@@ -130,20 +130,30 @@ static void tick(struct loop *l)
     }
 }
 
-/* How long epoll_wait may wait. It knows only milliseconds: a shorter wait is over when this
- * returns. */
-static int wait_ms(struct loop *l)
+static void on_timer(struct loop *l, struct watched *w, uint32_t events)
 {
-    struct pollfd epoll = {.fd = l->epoll, .events = POLLIN};
-    uint64_t now = clock_now_us(), left = calls_due(l, now + SHORT_US);
-    uint64_t until_tick = TAILQ_EMPTY(&l->clients) && !l->full ? 60000 : l->http->limits.tick_ms;
+    (void)w;
+    (void)events;
+    l->timer_at = UINT64_MAX;
+}
 
-    left = left > now ? left - now : 0;
-    if (left > SHORT_US)
-        return (int)(left / 1000 < until_tick ? left / 1000 : until_tick);
-    if (left > 0)
-        (void)ppoll(&epoll, 1, &(struct timespec){.tv_nsec = (long)left * 1000}, NULL);
-    return 0;
+/* Has the timer end the next wait in time. It is only ever set earlier: a timeout for each wait
+ * would cost more than a turn without work, above all in a virtual machine. False: no time is
+ * left. */
+static bool set_timer(struct loop *l)
+{
+    uint64_t at =
+        TAILQ_EMPTY(&l->clients) && LIST_EMPTY(&l->served) && !l->full ? l->due : MIN(l->due, 1000 * l->tick_at);
+    uint64_t now = 0;
+
+    if (at >= l->timer_at)
+        return true;
+    now = clock_now_us();
+    if (at <= now)
+        return false;
+    l->timer_at = at;
+    CHECK(timerfd_settime(l->timer, 0, &(struct itimerspec){.it_value = clock_timespec(at - now)}, NULL) == 0);
+    return true;
 }
 
 static void *run(void *data)
@@ -165,7 +175,7 @@ static void *run(void *data)
             client_advance(l, c);
         }
         more = accept_clients(l) || more || l->call_count > 0 || !TAILQ_EMPTY(&l->feed.due);
-        count = epoll_wait(l->epoll, events, EVENTS, !more && notifier_arm(l->notifier, seen) ? wait_ms(l) : 0);
+        count = epoll_wait(l->epoll, events, EVENTS, !more && set_timer(l) && notifier_arm(l->notifier, seen) ? -1 : 0);
         if (count == 0 || clock_now_ms() > l->now) /* else more calls may come, and share a batch */
             calls_begin(l);
         l->now = clock_now_ms();
@@ -201,7 +211,11 @@ void loop_start(struct http *h, struct why *why)
     TAILQ_INIT(&l->clients);
     STAILQ_INIT(&l->waiting);
     l->epoll = epoll_create1(EPOLL_CLOEXEC);
-    good = l->epoll >= 0 && epoll_ctl(l->epoll, EPOLL_CTL_ADD, l->notifier->descriptor, &e) == 0;
+    l->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+    l->timer_at = UINT64_MAX;
+    l->timer_watched.ready = on_timer;
+    good = epoll_ctl(l->epoll, EPOLL_CTL_ADD, l->notifier->descriptor, &e) == 0 &&
+           loop_watch(l, l->timer, &l->timer_watched);
     for (unsigned i = 0; i < h->listener_count; i++) {
         l->acceptors[i] = (struct acceptor){.watched.ready = on_connection, .from = &h->listeners[i]};
         good = good && loop_watch(l, h->listeners[i].fd, &l->acceptors[i].watched);
@@ -232,5 +246,7 @@ void loop_free(struct loop *l)
     client_free_spares(l);
     if (l->epoll >= 0)
         close(l->epoll);
+    if (l->timer >= 0)
+        close(l->timer);
     free(l);
 }

@@ -82,7 +82,9 @@ struct loop {
     struct http *http;
     struct worker *self; /* buffers and counters of this thread */
     pthread_t thread;
-    int epoll;
+    int epoll, timer;
+    struct watched timer_watched;
+    uint64_t timer_at; /* us: when it expires; UINT64_MAX: it is not set */
     struct notifier *notifier;
     atomic_bool stopping;
     struct acceptor acceptors[LISTENERS];
@@ -135,9 +137,7 @@ void call_abandon(struct loop *l, struct call *call);
 void exchange_call_ended(struct loop *l, struct call *call);
 void calls_begin(struct loop *l);  /* those that were added in this turn, together */
 void calls_answer(struct loop *l); /* those that have ended */
-/* When to look at them, whatever happens (us); exact if it is before `soon`. */
-uint64_t calls_due(struct loop *l, uint64_t soon);
-void calls_tick(struct loop *l); /* looks at those that wait for a change */
+void calls_tick(struct loop *l);   /* looks at those that wait for a change */
 
 /* ---- client.c ---- */
 
