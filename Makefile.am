@@ -209,6 +209,7 @@ libhttp_a_SOURCES = \
 	src/http/compat/profile_shaj13.c \
 	src/http/front/http.c src/http/front/http.h src/http/front/http_private.h \
 	src/http/front/loop.c src/http/front/loop.h src/http/front/call.c \
+	src/http/front/pool.c src/http/front/pool.h \
 	src/http/front/client.c src/http/front/relay.c src/http/front/workers.c \
 	src/http/front/exchange.h src/http/front/body.c src/http/front/reply.c \
 	src/http/front/error.c src/http/front/site.c src/http/front/access.c \

@@ -64,7 +64,7 @@ union rpc_request {
 struct rpc {
     struct watched watched;
     LIST_ENTRY(rpc) link, same_id; /* in client.rpcs or loop.served; in rpcs.forwarded */
-    STAILQ_ENTRY(rpc) queued;
+    struct job job;
     struct loop *loop;
 
     /* Set by the transport. */
@@ -106,12 +106,7 @@ struct rpcs {
     struct rpc_list forwarded[RPC_BUCKETS];
     uint64_t last_id;
     atomic_size_t held; /* bytes */
-    pthread_t threads[RPC_THREADS];
-    unsigned thread_count;
-    pthread_mutex_t lock; /* guards what follows */
-    bool stopping;
-    pthread_cond_t wake;
-    STAILQ_HEAD(rpc_queue, rpc) jobs, done;
+    struct pool pool;
 };
 
 /* ---- for transports ---- */

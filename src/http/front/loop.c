@@ -204,7 +204,7 @@ void loop_start(struct http *h, struct why *why)
     h->loop = l; /* handlers in the new thread use it */
     l->notifier = service_notifier(h->node);
     l->self = worker_new(h);
-    l->rpcs = rpcs_new();
+    l->rpcs = rpcs_new(l->notifier);
     service_stamp(h->node, &l->self->result->stamp);
     l->now = clock_now_ms();
     feed_init(&l->feed, service_feed(h->node));

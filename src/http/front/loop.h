@@ -10,6 +10,7 @@
 #include "base/chunks.h"
 #include "base/notifier.h"
 #include "http/front/exchange.h"
+#include "http/front/pool.h"
 
 #define CALLS_MAX 256 /* begun together */
 
@@ -168,7 +169,7 @@ bool watches_serve(struct loop *l, unsigned notified, unsigned events);
 
 /* ---- http/etcd ---- */
 
-struct rpcs *rpcs_new(void);
+struct rpcs *rpcs_new(struct notifier *notifier);
 void rpcs_free(struct rpcs *all);                            /* after all are closed */
 void rpcs_serve(struct loop *l);                             /* news of workers and members */
 bool rpcs_tick(struct loop *l, const struct rpc_list *list); /* false: their client stalls */
