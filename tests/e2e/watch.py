@@ -5,6 +5,7 @@ import base64
 import http.client
 import json
 import os
+import signal
 import socket
 import ssl
 import struct
@@ -186,6 +187,35 @@ def many(url):
         for _ in range(250):
             watches.pop().answer.close()
         eventually(lambda: open_watches(url) == len(watches))
+
+
+def fan_out(url):
+    """So many watches of one prefix that other threads send to them. Some leave meanwhile, by a
+    reset or by ending their side. Every 20th value takes several pieces."""
+    eventually(lambda: open_watches(url) == 0)
+    watches = [Watch(url, "fan/", version="1.1" if i % 5 else "1.0") for i in range(300)]
+    lines, ended = [], []
+    for i in range(60):
+        lines.append(put(url, f"fan/{i % 7}", b"%d," % i * (1 if i % 20 else 20000)))
+        watches.pop(i).answer.close()
+        for place in i, -1 - i:
+            ended.append(watches.pop(place))
+            with socket.fromfd(ended[-1].answer.fileno(), socket.AF_INET, socket.SOCK_STREAM) as link:
+                link.shutdown(socket.SHUT_WR)
+    for watch in watches:
+        watch.expect(lines)
+    eventually(lambda: open_watches(url) == len(watches))
+
+
+def stop(url, pid):
+    """The member stops while it sends a change to many: each stream ends with a revision that its
+    changes have reached, and with its last chunk."""
+    watches = [Watch(url, "stop/") for _ in range(300)]
+    line = put(url, "stop/a", b"1")
+    os.kill(int(pid), signal.SIGTERM)
+    for watch in watches:
+        rest = [json.loads(text) for text in watch.answer.read().splitlines()]
+        same([line] if rest[-1]["revision"] >= line["etag"] else [], [r for r in rest if "key" in r])
 
 
 def backlog(url, prefix):

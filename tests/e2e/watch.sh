@@ -78,6 +78,12 @@ secure=https://localhost:$(port 5)
 eventually "a member with TLS is ready" 10 curl -s -f -m 5 -o /dev/null --cacert "$CA" "$secure/readyz"
 check "large values come whole with TLS" "${clients[@]}" large "$secure"
 check "a reader may pause with TLS" "${clients[@]}" paused "$secure"
+check "300 watches of one prefix get all changes, while some of them leave" "${clients[@]}" fan_out "$(url 3)"
+check "other threads than the event loop's have sent to them" grep -qs watch-pusher /proc/"${pids[3]}"/task/*/comm
+check "the same with TLS" "${clients[@]}" fan_out "$secure"
+check "their streams end in order when the member stops" "${clients[@]}" stop "$secure" "${pids[5]}"
+eventually "it ends" 10 ended 5
+equals "with status 0" 0 "$exit_status"
 
 # ---- PUT /backup ----
 

@@ -81,7 +81,7 @@ int client_receive(struct loop *l, struct client *c, void *data, size_t size)
 }
 
 /* Sends without waiting; 0 if the socket takes nothing, or is dead and will tell by an event. */
-static size_t send_now(struct loop *l, struct client *c, const uint8_t *data, size_t size)
+static size_t send_now(struct client *c, const uint8_t *data, size_t size, uint64_t now)
 {
     ssize_t n = 0;
 
@@ -91,18 +91,34 @@ static size_t send_now(struct loop *l, struct client *c, const uint8_t *data, si
         n = send(c->fd, data, size, MSG_NOSIGNAL);
     if (n <= 0)
         return 0;
-    c->progress_ms = l->now;
+    c->progress_ms = now;
     return (size_t)n;
+}
+
+void client_queue(struct loop *l, struct client *c, const void *data, size_t size)
+{
+    bytes_append(&c->output, data, size);
+    l->buffered += size;
 }
 
 void client_write(struct loop *l, struct client *c, const void *data, size_t size)
 {
-    size_t sent = c->output.size == 0 ? send_now(l, c, data, size) : 0;
+    size_t sent = c->output.size == 0 ? send_now(c, data, size, l->now) : 0;
 
-    if (sent < size && c->state != CLIENT_GONE) {
-        bytes_append(&c->output, (const uint8_t *)data + sent, size - sent);
-        l->buffered += size - sent;
+    if (sent < size && c->state != CLIENT_GONE)
+        client_queue(l, c, (const uint8_t *)data + sent, size - sent);
+}
+
+bool client_send(struct client *c, uint64_t now)
+{
+    while (c->sent < c->output.size) {
+        size_t n = send_now(c, c->output.data + c->sent, c->output.size - c->sent, now);
+
+        if (n == 0)
+            return false;
+        c->sent += n;
     }
+    return true;
 }
 
 static void drop_output(struct loop *l, struct client *c)
@@ -114,13 +130,8 @@ static void drop_output(struct loop *l, struct client *c)
 
 bool client_flush(struct loop *l, struct client *c)
 {
-    while (c->sent < c->output.size) {
-        size_t n = send_now(l, c, c->output.data + c->sent, c->output.size - c->sent);
-
-        if (n == 0)
-            return false;
-        c->sent += n;
-    }
+    if (!client_send(c, l->now))
+        return false;
     if (c->sent > 0)
         drop_output(l, c);
     return true;
@@ -132,7 +143,11 @@ static void on_event(struct loop *l, struct watched *w, uint32_t events)
 {
     struct client *c = (struct client *)w;
 
-    if (c->state == CLIENT_GONE)
+    if (c->state == CLIENT_PUSHING) { /* noted for the time when it is back */
+        c->half_closed = c->half_closed || (events & (EPOLLERR | EPOLLHUP | EPOLLRDHUP)) != 0;
+        c->readable = true;
+    }
+    if (c->state == CLIENT_GONE || c->state == CLIENT_PUSHING)
         return;
     if ((events & (EPOLLERR | EPOLLHUP)) != 0 ||
         ((events & EPOLLRDHUP) != 0 && (c->watcher != NULL || (c->state == CLIENT_RUNNING && c->x->waits)))) {
@@ -502,6 +517,8 @@ void client_advance(struct loop *l, struct client *c)
             watch_end(l, c);
             linger(l, c);
             break;
+        case CLIENT_PUSHING:
+            return;
         case CLIENT_HTTP2:
             if (grpc_advance(l, c))
                 return;
@@ -559,7 +576,7 @@ void client_tick(struct loop *l, struct client *c)
 {
     const struct http_limits *limits = &l->http->limits;
     uint64_t stall_ms = STAILQ_EMPTY(&l->waiting) ? limits->stall_ms : limits->idle_ms;
-    uint64_t idle_ms = l->now - c->progress_ms;
+    uint64_t idle_ms = c->state != CLIENT_PUSHING ? l->now - c->progress_ms : 0;
     bool streams = c->watcher != NULL || !LIST_EMPTY(&c->rpcs);
 
     if (c->state == CLIENT_LINGERING && has_lingered(l, c)) {

@@ -9,6 +9,7 @@
 #include <sys/epoll.h>
 #include <sys/param.h>
 #include <sys/socket.h>
+#include <sys/sysinfo.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
@@ -168,13 +169,13 @@ static void *run(void *data)
 
         rpcs_serve(l);
         calls_answer(l);
-        more = watches_serve(l, seen, count > 0 ? (unsigned)count : 0);
+        watches_serve(l, seen, count > 0 ? (unsigned)count : 0);
         for (struct client *c; (c = LIST_FIRST(&l->woken)) != NULL;) {
             LIST_REMOVE(c, woken);
             c->is_woken = false;
             client_advance(l, c);
         }
-        more = accept_clients(l) || more || l->call_count > 0 || !TAILQ_EMPTY(&l->feed.due);
+        more = accept_clients(l) || l->call_count > 0 || watches_have_more(l, seen);
         count = epoll_wait(l->epoll, events, EVENTS, !more && set_timer(l) && notifier_arm(l->notifier, seen) ? -1 : 0);
         if (count == 0 || clock_now_ms() > l->now) /* else more calls may come, and share a batch */
             calls_begin(l);
@@ -188,6 +189,7 @@ static void *run(void *data)
         tick(l);
         free_garbage(l);
     }
+    pool_stop(&l->pushers);
     while (!TAILQ_EMPTY(&l->clients))
         client_close(l, TAILQ_FIRST(&l->clients));
     rpcs_close(&l->served);
@@ -208,6 +210,7 @@ void loop_start(struct http *h, struct why *why)
     service_stamp(h->node, &l->self->result->stamp);
     l->now = clock_now_ms();
     feed_init(&l->feed, service_feed(h->node));
+    pool_init(&l->pushers, "watch-pusher", MAX((unsigned)get_nprocs() / 2, 2), l->notifier);
     TAILQ_INIT(&l->clients);
     STAILQ_INIT(&l->waiting);
     l->epoll = epoll_create1(EPOLL_CLOEXEC);

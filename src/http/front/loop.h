@@ -36,6 +36,7 @@ enum client_state {
     CLIENT_RUNNING,   /* the handler has not answered yet */
     CLIENT_ANSWERED,  /* the answer is being sent */
     CLIENT_WATCHING,  /* the answer goes on with changes; there is no exchange any more */
+    CLIENT_PUSHING,   /* the same; a thread of loop.pushers may use socket and output */
     CLIENT_HTTP2,     /* many calls of gRPC; there is no exchange */
     CLIENT_LINGERING, /* the last answer was sent; what still comes is discarded */
     CLIENT_GONE       /* closed; it is freed when its worker has finished */
@@ -111,6 +112,7 @@ struct loop {
     uint64_t buffered; /* bytes of answers in memory */
     uint64_t due;      /* us: when to look at the calls, whatever happens */
     struct feed feed;
+    struct pool pushers;
     unsigned fed;         /* the count of the notifier when the feed was last up to date */
     uint64_t followed_at; /* when this member last had a leader, or no watches */
     uint8_t room[65536];
@@ -152,7 +154,11 @@ void client_wake(struct loop *l, struct client *c); /* the same, before the loop
 /* After a handler has returned: an answer, a call, or a request for a worker. */
 void client_handled(struct loop *l, struct client *c);
 void client_write(struct loop *l, struct client *c, const void *data, size_t size);
-bool client_flush(struct loop *l, struct client *c); /* true: everything is sent */
+void client_queue(struct loop *l, struct client *c, const void *data, size_t size); /* for later */
+/* True: all output is sent. In CLIENT_PUSHING any thread may call the first; the second also frees
+ * the output. */
+bool client_send(struct client *c, uint64_t now);
+bool client_flush(struct loop *l, struct client *c);
 /* Receives more: the number of bytes; 0: none at present; ERR_CLOSED. */
 int client_receive(struct loop *l, struct client *c, void *data, size_t size);
 void client_tick(struct loop *l, struct client *c); /* ends what takes too long */
@@ -164,8 +170,9 @@ void watch_end(struct loop *l, struct client *c);
 /* The socket has taken all output. False: that was the end of the stream. */
 bool watch_resume(struct loop *l, struct watcher *w);
 void watch_tick(struct loop *l, struct watcher *w);
-/* Sends some changes. `notified`: the count of the notifier. Returns whether there are more. */
-bool watches_serve(struct loop *l, unsigned notified, unsigned events);
+/* Sends some changes. `notified`: the count of the notifier. */
+void watches_serve(struct loop *l, unsigned notified, unsigned events);
+bool watches_have_more(const struct loop *l, unsigned notified); /* that could be sent at once */
 
 /* ---- http/etcd ---- */
 

@@ -1,10 +1,14 @@
 /* The stream of a watch, behind its head and its listing (api/listing.c).
  *
  * The event loop makes one piece of a stream at a time, and only when the socket has taken the one
- * before. It serves a few watches in each turn, so that other clients come between them. */
+ * before. It serves a few watches in each turn, so that other clients come between them.
+ *
+ * A send costs several times as much as its piece. So if many watches are due, the event loop lends
+ * their sockets to other threads, the pushers, which send in parallel. */
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sched.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,6 +23,11 @@
 #define EVENT_US    20  /* ... and for each event of the last one, to keep up with writers */
 /* The kernel would take megabytes, and show progress only when a third of them is read. */
 #define UNSENT_BYTES 65536
+
+#define PUSH_CLIENTS 32 /* in one job of the pushers; the event loop sends to fewer itself */
+#define PUSHES_EACH  4  /* jobs for each pusher, so that none waits for the event loop */
+#define YIELD_SENDS  4  /* between two yields of a pusher ... */
+#define YIELD_MS     5  /* ... while its job is younger than this */
 
 struct watcher {
     struct watch watch; /* first, so that one of the feed is a watcher */
@@ -121,37 +130,104 @@ static bool make_piece(struct loop *l, struct watcher *w, uint64_t until, struct
     return step == FEED_IDLE;
 }
 
-static void serve(struct loop *l, struct watcher *w, uint64_t until)
+/* Queues the next piece at the client. False: the watch is up to date, or resumes when its last
+ * piece is sent. */
+static bool queue_piece(struct loop *l, struct watcher *w, uint64_t until)
 {
     struct bytes *out = &l->self->text;
     struct view piece;
-    bool idle;
 
+    if (w->client->state == CLIENT_PUSHING || w->client->output.size > 0 || w->ended)
+        return false;
     bytes_reset(out);
-    idle = make_piece(l, w, until + TURN_US, out);
-    piece = w->chunked ? stream_chunk(l->self, bytes_view(out)) : bytes_view(out);
-    if (out->size > 0)
-        client_write(l, w->client, piece.data, piece.size);
+    if (make_piece(l, w, until, out) && out->size == 0 && !w->ended)
+        return false;
+    piece = w->chunked && out->size > 0 ? stream_chunk(l->self, bytes_view(out)) : bytes_view(out);
+    client_queue(l, w->client, piece.data, piece.size);
     if (w->ended && w->chunked)
-        client_write(l, w->client, "0\r\n\r\n", 5);
-    if (!idle || w->ended || w->client->output.size > 0)
-        client_advance(l, w->client);
+        client_queue(l, w->client, "0\r\n\r\n", 5);
+    return true;
 }
 
-bool watches_serve(struct loop *l, unsigned notified, unsigned events)
+/* ---- sending the pieces ---- */
+
+/* Clients in CLIENT_PUSHING. */
+struct push {
+    struct job job;
+    uint64_t began_ms;
+    unsigned count;
+    struct client *clients[PUSH_CLIENTS];
+};
+
+/* The kernel lets a busy thread run for milliseconds, while those of other requests wait. But on a
+ * machine that other programs keep busy each yield costs as long, so a late push makes none. */
+static void push_work(void *push)
+{
+    const struct push *p = push;
+
+    for (unsigned i = 0; i < p->count; i++) {
+        if (i % YIELD_SENDS == 0 && clock_now_ms() < p->began_ms + YIELD_MS)
+            sched_yield();
+        (void)client_send(p->clients[i], p->began_ms);
+    }
+}
+
+/* Takes the clients back, and sends what no pusher has sent. */
+static void push_done(void *push)
+{
+    struct push *p = push;
+
+    for (unsigned i = 0; i < p->count; i++) {
+        struct client *c = p->clients[i];
+
+        c->state = CLIENT_WATCHING;
+        (c->half_closed ? client_close : client_advance)(c->loop, c);
+    }
+    free(p);
+}
+
+/* `p`: NULL for a new one. */
+static struct push *push_add(struct push *p, struct client *c)
+{
+    if (p == NULL) {
+        p = xmalloc(sizeof *p);
+        *p = (struct push){.job = {.owner = p, .work = push_work, .done = push_done}, .began_ms = c->loop->now};
+    }
+    c->state = CLIENT_PUSHING;
+    p->clients[p->count++] = c;
+    return p;
+}
+
+/* Until then a piece is not made: it would only take memory, and lack later changes. */
+static bool pushers_have_room(const struct loop *l)
+{
+    return l->pushers.pending < PUSHES_EACH * l->pushers.threads_max;
+}
+
+bool watches_have_more(const struct loop *l, unsigned notified)
+{
+    return l->fed != notified || (!TAILQ_EMPTY(&l->feed.due) && pushers_have_room(l));
+}
+
+void watches_serve(struct loop *l, unsigned notified, unsigned events)
 {
     uint64_t until = l->feed.count > 0 ? clock_now_us() + TURN_US + (uint64_t)EVENT_US * events : 0;
     struct watcher *w = NULL;
+    struct push *p = NULL;
 
+    pool_serve(&l->pushers);
     for (unsigned i = 0; i < LISTS_MAX && l->fed != notified; i++)
         l->fed = feed_advance(&l->feed) ? l->fed : notified;
-    while ((w = (struct watcher *)feed_take_due(&l->feed)) != NULL) {
+    for (bool late = false; !late && pushers_have_room(l) && (w = (struct watcher *)feed_take_due(&l->feed)) != NULL;) {
         if (w->watch.owner != NULL)
             rpc_watch_serve(&w->watch);
-        else if (w->client->output.size == 0 && !w->ended) /* else the socket's event resumes it */
-            serve(l, w, until);
-        if (clock_now_us() >= until)
-            return true;
+        else if (queue_piece(l, w, until + TURN_US))
+            p = push_add(p, w->client);
+        late = clock_now_us() >= until;
+        if (p == NULL || (p->count < PUSH_CLIENTS && !late && !TAILQ_EMPTY(&l->feed.due)))
+            continue;
+        if ((p->count < PUSH_CLIENTS && TAILQ_EMPTY(&l->feed.due)) || !pool_add(&l->pushers, &p->job))
+            push_done(p);
+        p = NULL;
     }
-    return l->fed != notified;
 }
