@@ -158,7 +158,10 @@ measure_watches() {
     paced watch 10000
     note cost a-watch bytes $((($(leader_metric process_resident_memory_bytes) - before) / 10000))
     wait $!
-    note cost change-to-10000-watches ms "$(tail -n 1 "$home/watch")"
+    note cost 10000-watches-have-read ms "$(tail -n 1 "$home/watch")"
+    paced reach 10000
+    wait $!
+    note cost change-to-10000-watches ms "$(tail -n 1 "$home/reach")"
     paced send 9900 # both ends fit into 20 000 descriptors
     wait $!
     note cost 9900-sends-alone ms "$(tail -n 1 "$home/send")"

@@ -2,7 +2,11 @@
 """Clients that keep a pace, for scripts/scale-bench.sh. Each prints "ready" when it begins.
 
 paced.py watch PORT SECONDS COUNT   opens so many watches and changes their key twice a second;
-                                    prints the median of the ms from the PUT to the last watch
+                                    prints the median of the ms from the PUT until this process
+                                    has read the change from all of them
+paced.py reach PORT SECONDS COUNT   the same, until the last socket has it, by the kernel's time
+                                    stamps; this process reads later, and leaves the processors to
+                                    the server, as clients on other machines would
 paced.py send 0 SECONDS COUNT       the reference for that, without raftd: the ms of one send on
                                     each of so many connections
 paced.py renew PORT SECONDS COUNT   writes so many keys with a time to live and renews each every
@@ -12,9 +16,11 @@ import resource
 import select
 import socket
 import statistics
+import struct
 import sys
 import time
 
+SO_TIMESTAMPNS = 35
 port, seconds, count = map(int, sys.argv[2:])
 poll, sockets = select.epoll(), {}
 
@@ -40,13 +46,42 @@ def ask(s, line, body=b""):
     assert receive(s).startswith(b"HTTP/1.1 20")
 
 
-def watch():
+def open_watches():
+    watches = []
     for _ in range(count):
-        s = connect()
+        watches.append(s := connect())
         s.sendall(request(b"GET /db/?prefix=watched&watch"))
         while b"revision" not in receive(s):
             pass
     print("ready", flush=True)
+    return watches
+
+
+def arrival(s):
+    """Of the change; the line of a revision may come before."""
+    while True:
+        data, stamps, _, _ = s.recvmsg(4096, 64)
+        assert data, "the server closed a connection"
+        if b"watched" in data:
+            whole, ns = struct.unpack("qq", stamps[0][2])
+            return whole + ns / 1e9
+
+
+def reach():
+    watches, writer, took = open_watches(), connect(), []
+    for s in watches:
+        s.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
+    for _ in range(2 * seconds):
+        time.sleep(0.1)
+        began = time.time()
+        ask(writer, b"PUT /db/watched", b"v" * 256)
+        time.sleep(0.3)
+        took.append(max(map(arrival, watches)) - began)
+    print(1000 * statistics.median(took))
+
+
+def watch():
+    open_watches()
     writer, took = connect(), []
     for _ in range(2 * seconds):
         began, left = time.monotonic(), count
@@ -78,6 +113,7 @@ def send():
 def renew():
     idle, sent = [connect() for _ in range(256)], 0
     ask(idle[0], b"POST /db/", b"".join(b'{"key":"session-%d","value":"","ttl":30}\n' % i for i in range(count)))
+    time.sleep(1)  # the members commit these keys
     print("ready", flush=True)
     began = time.monotonic()
     while (passed := time.monotonic() - began) < seconds:
@@ -92,4 +128,4 @@ def renew():
 
 
 resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-{"watch": watch, "send": send, "renew": renew}[sys.argv[1]]()
+{"watch": watch, "reach": reach, "send": send, "renew": renew}[sys.argv[1]]()
