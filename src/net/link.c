@@ -336,12 +336,6 @@ int link_send(struct link *l, enum frame_type type, struct iovec *parts, int cou
     return err == LINK_UNSENT ? link_send_rest(l, timeout_ms, refusal) : err;
 }
 
-bool link_is_dead(struct link *l, struct refusal *refusal)
-{
-    memset(refusal, 0, sizeof *refusal);
-    return close_on_error(l, look_for_refusal(l, refusal)) != 0;
-}
-
 /* ---- how a link begins: nonces, if there is a secret, then hello, and welcome or refusal ---- */
 
 /* Ends the present connection; 0 if a new one may begin. */

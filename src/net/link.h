@@ -41,9 +41,6 @@ int link_send(struct link *l, enum frame_type type, struct iovec *parts, int cou
 #define LINK_UNSENT 1
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal);
 int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal);
-/* Checks without waiting whether the other end has closed the connection (refusal->reason is 0) or
- * refused it. Closes the link if so. */
-bool link_is_dead(struct link *l, struct refusal *refusal);
 
 /* Takes an accepted descriptor and reads the hello. `nonces`: from the accept queue
  * (accept_queue.h); NULL: none were exchanged. ERR_PERMISSION: the two secrets have no key in

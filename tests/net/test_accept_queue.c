@@ -254,7 +254,7 @@ START_TEST(members_with_the_same_secret_can_connect)
             ck_assert_int_eq(send_text(l, "protected", &refusal), 0);
             expect_text(s.link, "protected");
         }
-        ck_assert(!link_is_dead(l, &refusal));
+        ck_assert(link_is_open(l));
         link_refuse(s.link, &(struct refusal){.reason = REFUSAL_NOT_A_MEMBER, .text = "gone"}, 0);
         ck_assert_int_eq(send_text(l, "too late", &refusal), ERR_REFUSED);
         ck_assert_int_eq(refusal.reason, REFUSAL_NOT_A_MEMBER);

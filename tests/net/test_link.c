@@ -280,24 +280,25 @@ START_TEST(a_refusal_after_the_greeting_is_seen_before_the_next_send)
 }
 END_TEST
 
-START_TEST(a_link_is_dead_when_the_other_side_closed_or_refused)
+START_TEST(a_send_fails_when_the_other_side_closed_or_refused)
 {
     struct host h;
     struct link *l = a_pair(&h);
     struct refusal sent = {.reason = REFUSAL_NOT_READY};
-    struct refusal refusal = {.reason = REFUSAL_CLUSTER};
+    struct refusal refusal = {0};
 
-    ck_assert(!link_is_dead(l, &refusal));
+    ck_assert_int_eq(send_text(l, "alive", &refusal), 0);
+    expect_text(h.link, "alive");
     link_close(h.link);
     usleep(2000);
-    ck_assert(link_is_dead(l, &refusal));
+    ck_assert_int_eq(send_text(l, "closed", &refusal), ERR_CLOSED);
     ck_assert_int_eq(refusal.reason, 0);
     ck_assert(!link_is_open(l));
-    ck_assert(link_is_dead(l, &refusal));
+    ck_assert_int_eq(send_text(l, "still closed", &refusal), ERR_CLOSED);
     end_pair(&h, l);
     l = a_pair(&h);
     link_refuse(h.link, &sent, WAIT);
-    ck_assert(link_is_dead(l, &refusal));
+    ck_assert_int_eq(send_text(l, "refused", &refusal), ERR_REFUSED);
     ck_assert_int_eq(refusal.reason, REFUSAL_NOT_READY);
     end_pair(&h, l);
 }
@@ -377,8 +378,8 @@ START_TEST(an_incomplete_refusal_is_not_reported)
     ck_assert_int_eq(open_to_strange(l, view_of(raw, welcome), &fd), 0);
     loopback_send(fd, raw + welcome, refused - 1);
     usleep(2000);
-    ck_assert(!link_is_dead(l, &refusal));
     ck_assert_int_eq(send_text(l, "still", &refusal), 0);
+    ck_assert(link_is_open(l));
     loopback_send(fd, raw + welcome + refused - 1, 1);
     usleep(2000);
     ck_assert_int_eq(send_text(l, "no more", &refusal), ERR_REFUSED);
@@ -560,7 +561,7 @@ START_TEST(an_interrupt_ends_a_send)
     ck_assert_int_eq(flood(l, WAIT), ERR_CLOSED);
     pthread_join(thread, NULL);
     ck_assert_int_eq(send_text(l, "x", &refusal), ERR_CLOSED);
-    ck_assert(link_is_dead(l, &refusal));
+    ck_assert(!link_is_open(l));
     end_pair(&h, l);
 }
 END_TEST
@@ -641,7 +642,7 @@ int main(void)
                                   the_end_of_the_other_process_is_no_fault,
                                   a_link_can_be_reopened,
                                   a_refusal_after_the_greeting_is_seen_before_the_next_send,
-                                  a_link_is_dead_when_the_other_side_closed_or_refused,
+                                  a_send_fails_when_the_other_side_closed_or_refused,
                                   data_that_the_socket_does_not_accept_at_once_is_sent_later,
                                   an_interrupt_ends_a_wait_and_all_later_ones,
                                   an_interrupt_ends_a_send};

@@ -70,11 +70,6 @@ static int link_state(struct link *l, struct refusal *refusal)
     return 0;
 }
 
-bool link_is_dead(struct link *l, struct refusal *refusal)
-{
-    return l->conn == NULL || link_state(l, refusal) != 0;
-}
-
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal)
 {
     struct world *w = sim_world();
