@@ -78,11 +78,10 @@ static int load_identity(struct run *r, struct why *why)
     return 0;
 }
 
-static bool stop_requested(void *context)
+static bool stop_requested(void)
 {
     sigset_t pending;
 
-    (void)context;
     sigpending(&pending);
     return sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
 }

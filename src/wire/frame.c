@@ -42,8 +42,7 @@ int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, str
         return ERR_MALFORMED;
     if (size > limit)
         return ERR_MALFORMED;
-    *out =
-        (struct frame_header){.type = (enum frame_type)type, .size = size, .checksum = codec_get_u64(in + AT_CHECKSUM)};
+    *out = (struct frame_header){.type = (enum frame_type)type, .size = size};
     return 0;
 }
 

@@ -62,7 +62,6 @@ enum frame_type {
 struct frame_header {
     enum frame_type type;
     uint32_t size;
-    uint64_t checksum;
 };
 
 void frame_fields_encode(enum frame_type type, uint32_t payload_size, uint8_t out[FRAME_FIELDS_SIZE]);

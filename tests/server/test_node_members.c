@@ -178,14 +178,15 @@ START_TEST(a_server_that_joined_is_ready_once_it_has_its_vote)
 }
 END_TEST
 
-static bool stop_at_once(void *context)
+static bool stop_at_once(void)
 {
-    return ++*(unsigned *)context > 3;
+    static unsigned asked;
+
+    return ++asked > 3;
 }
 
 START_TEST(a_join_ends)
 {
-    unsigned asked = 0;
     struct join_request request = {
         .targets = "127.0.0.1:1", .id = 9, .name = "n", .client = "a:1", .peer = "a:2", .timeout_ms = 250};
     struct joined joined = {0, 0};
@@ -196,7 +197,6 @@ START_TEST(a_join_ends)
     ck_assert_ptr_nonnull(strstr(why.text, "127.0.0.1:1"));
     request.timeout_ms = 30000;
     request.stop = stop_at_once;
-    request.stop_context = &asked;
     ck_assert_int_eq(join_run(&request, &joined, &why), ERR_STOPPED);
     request.targets = "nonsense";
     ck_assert_int_eq(join_run(&request, &joined, &why), ERR_INVALID);

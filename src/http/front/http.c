@@ -175,7 +175,6 @@ struct worker *worker_new(struct http *h)
 {
     struct worker *w = xcalloc(1, sizeof *w);
 
-    w->http = h;
     w->result = xcalloc(1, sizeof *w->result);
     bytes_init(&w->out, SIZE_MAX / 2);
     bytes_init(&w->body, SIZE_MAX / 2); /* exchange_body checks the limit */

@@ -15,7 +15,6 @@
 #include "server/service/service.h"
 
 struct exchange;
-struct mg_context;
 
 #define SMALL_MAX    16384 /* bytes: a body up to this is sent with the head, in one write */
 #define GATHERED_MAX 65536 /* bytes of a body that are received before its handler runs */
@@ -81,7 +80,6 @@ struct http {
 
 /* Buffers and counters of a thread that runs handlers. Freed by http_stop. */
 struct worker {
-    struct http *http;
     struct worker *next;
     struct http_counts counts;
     struct bytes out;              /* the answer's head, with its body if that is short */

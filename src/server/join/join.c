@@ -95,7 +95,7 @@ static int next_target(struct view *rest, struct address *out)
 
 static bool pause_or_stop(const struct join_request *j, raft_time until)
 {
-    while (j->stop == NULL || !j->stop(j->stop_context)) {
+    while (j->stop == NULL || !j->stop()) {
         if (clock_now_ms() >= until)
             return false;
         nanosleep(&(struct timespec){.tv_nsec = BACKOFF_STEP_MS * 1000000L}, NULL);

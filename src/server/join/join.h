@@ -18,10 +18,9 @@ struct join_request {
     bool waits;       /* until the cluster expects this name; only a CONFLICT is final then */
     raft_id replaces; /* the member whose place this one takes; 0: none */
     raft_time timeout_ms;
-    const char *forming;         /* targets without a cluster must have this -cluster; NULL: any */
-    bool bootstraps;             /* this server is the first of that list */
-    bool (*stop)(void *context); /* called between attempts; true ends with ERR_STOPPED */
-    void *stop_context;
+    const char *forming; /* targets without a cluster must have this -cluster; NULL: any */
+    bool bootstraps;     /* this server is the first of that list */
+    bool (*stop)(void);  /* called between attempts; true ends with ERR_STOPPED */
 };
 /* For the first start of members that were all given the same list of themselves. Asks the targets
  * until one answers that it is a member of a cluster (*taken), or, if this server bootstraps, all

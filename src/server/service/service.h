@@ -226,7 +226,7 @@ struct service_member {
     uint64_t id;
     char name[SERVICE_NAME_MAX];
     const char *role; /* "leader", "follower" (also a candidate), "learner" */
-    bool voter, stays_learner;
+    bool voter;
     uint64_t replaces; /* the member that it replaces once it has caught up; 0: none */
     /* client "": it was added, but has not joined yet */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX];

@@ -59,7 +59,6 @@ void service_cluster(struct node *n, struct service_cluster *out)
 
         to->id = m->id;
         to->voter = m->role == RAFT_VOTER;
-        to->stays_learner = m->stays_learner;
         to->replaces = m->replaces;
         to->role = m->id == status.leader ? "leader" : to->voter ? "follower" : "learner";
         memcpy(to->name, m->name, sizeof to->name);
