@@ -15,18 +15,7 @@
 #define BUFFERED_MAX (32U << 20) /* bytes of answers that the event loop keeps for slow readers */
 #define HEAD_MAX     1280        /* without the extra lines: fixed text, names, numbers, Origin */
 
-static char *put(char *p, const char *text, size_t size)
-{
-    memcpy(p, text, size);
-    return p + size;
-}
-
-#define PUT(p, literal) put(p, literal, sizeof(literal) - 1)
-
-static char *put_text(char *p, const char *text)
-{
-    return put(p, text, strlen(text));
-}
+#define PUT(p, literal) mempcpy(p, literal, sizeof(literal) - 1)
 
 static char *put_number(char *p, uint64_t number)
 {
@@ -37,17 +26,17 @@ static char *put_number(char *p, uint64_t number)
         digits[--n] = (char)('0' + number % 10);
         number /= 10;
     } while (number > 0);
-    return put(p, digits + n, sizeof digits - n);
+    return mempcpy(p, digits + n, sizeof digits - n);
 }
 
 static char *put_line(char *p, const char *name, const char *value)
 {
-    return PUT(put_text(put_text(p, name), value), "\r\n");
+    return PUT(stpcpy(stpcpy(p, name), value), "\r\n");
 }
 
 static char *put_count(char *p, const char *name, uint64_t value)
 {
-    return PUT(put_number(put_text(p, name), value), "\r\n");
+    return PUT(put_number(stpcpy(p, name), value), "\r\n");
 }
 
 const char *reply_status_line(int status)
@@ -166,12 +155,12 @@ void exchange_send(struct exchange *x, const struct reply *r, const struct servi
         p = PUT(p, "\"\r\n");
     }
     if (r->extra.size > 0)
-        p = put(p, (const char *)r->extra.data, r->extra.size);
+        p = mempcpy(p, r->extra.data, r->extra.size);
     if (r->status != 204 && r->status != 304)
         p = put_count(p, "Content-Length: ", r->body.size);
     p = PUT(p, "\r\n");
     if (together)
-        p = put(p, (const char *)r->body.data, r->body.size);
+        p = mempcpy(p, r->body.data, r->body.size);
     if (write_all(x, begin, (size_t)(p - begin)) && body && !together)
         write_all(x, r->body.data, r->body.size);
 }
@@ -203,7 +192,7 @@ void exchange_stream_begin(struct exchange *x, const struct stream *head, const 
     begin = p = (char *)bytes_reserve(out, HEAD_MAX + head->extra.size);
     p = put_head(p, x, x->status, head->type, stamp);
     if (head->extra.size > 0)
-        p = put(p, (const char *)head->extra.data, head->extra.size);
+        p = mempcpy(p, head->extra.data, head->extra.size);
     if (x->has_length)
         p = put_count(p, "Content-Length: ", head->size);
     else if (!x->http_1_0)
