@@ -86,4 +86,31 @@ static inline void codec_put(void *p, uint64_t v, size_t size)
 #define codec_put_u32(p, v) codec_put(p, (uint32_t){v}, 4)
 #define codec_put_u64(p, v) codec_put(p, v, 8)
 
+/* Varints: seven bits in a byte, the lowest first. */
+#define VARINT_MAX 10 /* bytes */
+
+/* Returns the number of bytes written. */
+static inline size_t codec_put_varint(uint8_t *out, uint64_t value)
+{
+    size_t size = 0;
+
+    for (; value >= 0x80; value >>= 7)
+        out[size++] = (uint8_t)(value | 0x80);
+    out[size] = (uint8_t)value;
+    return size + 1;
+}
+
+/* False: it does not end within *rest, or within VARINT_MAX bytes. */
+static inline bool codec_take_varint(struct view *rest, uint64_t *out)
+{
+    *out = 0;
+    for (unsigned i = 0; i < VARINT_MAX && rest->size > 0; i++) {
+        *out |= (uint64_t)(*rest->data & 0x7f) << 7 * i;
+        rest->size--;
+        if (*rest->data++ < 0x80)
+            return true;
+    }
+    return false;
+}
+
 #endif

@@ -41,14 +41,9 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
         c->unlisted = r->index;
         return;
     }
-    p = bytes_reserve(&c->list, 10 * NUMBERS + r->key.size);
-    for (unsigned i = 0; i < NUMBERS; i++) {
-        uint64_t number = n[i];
-
-        for (; number >= 0x80; number >>= 7)
-            *p++ = (uint8_t)(number | 0x80);
-        *p++ = (uint8_t)number;
-    }
+    p = bytes_reserve(&c->list, VARINT_MAX * NUMBERS + r->key.size);
+    for (unsigned i = 0; i < NUMBERS; i++)
+        p += codec_put_varint(p, n[i]);
     c->list.size = (size_t)((uint8_t *)mempcpy(p, r->key.data, r->key.size) - c->list.data);
     bytes_append(&c->list, change->previous.data, change->previous.size);
     c->previous_bytes += change->previous.size;

@@ -3,10 +3,9 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/codec.h"
 
 enum { WIRE_VARINT = 0, WIRE_64 = 1, WIRE_LENGTH = 2, WIRE_32 = 5 };
-
-#define VARINT_MAX 10 /* bytes */
 
 static size_t member_size(const struct pb_field *f)
 {
@@ -15,29 +14,17 @@ static size_t member_size(const struct pb_field *f)
 
 /* ---- decoding ---- */
 
-static bool take_varint(struct view *rest, uint64_t *out)
-{
-    *out = 0;
-    for (unsigned i = 0; i < VARINT_MAX && rest->size > 0; i++) {
-        *out |= (uint64_t)(*rest->data & 0x7f) << 7 * i;
-        rest->size--;
-        if (*rest->data++ < 0x80)
-            return true;
-    }
-    return false;
-}
-
 bool pb_next(struct view *rest, struct pb_item *out)
 {
     struct view in = *rest;
     uint64_t tag = 0, size = 0;
 
-    if (!take_varint(&in, &tag))
+    if (!codec_take_varint(&in, &tag))
         return false;
     *out = (struct pb_item){.number = tag / 8};
     if (tag % 8 == WIRE_64 || tag % 8 == WIRE_32)
         size = tag % 8 == WIRE_64 ? 8 : 4;
-    else if (tag % 8 > WIRE_LENGTH || !take_varint(&in, tag % 8 == WIRE_LENGTH ? &size : &out->value))
+    else if (tag % 8 > WIRE_LENGTH || !codec_take_varint(&in, tag % 8 == WIRE_LENGTH ? &size : &out->value))
         return false;
     if (size > in.size || out->number == 0)
         return false;
@@ -54,7 +41,8 @@ static bool store(const struct pb_field *f, struct pb_item item, struct view fro
     int64_t *number = member;
 
     if (f->type == PB_ENUMS) {
-        for (bool single = item.bytes.data == NULL; single || take_varint(&item.bytes, &item.value); single = false)
+        for (bool single = item.bytes.data == NULL; single || codec_take_varint(&item.bytes, &item.value);
+             single = false)
             *number |= item.value < 63 ? INT64_C(1) << item.value : 0;
         return true;
     }
@@ -97,22 +85,12 @@ bool pb_take(struct view *list, struct view *item)
 
 /* ---- encoding ---- */
 
-static size_t write_varint(uint8_t *out, uint64_t value)
-{
-    size_t size = 0;
-
-    for (; value >= 0x80; value >>= 7)
-        out[size++] = (uint8_t)(value | 0x80);
-    out[size] = (uint8_t)value;
-    return size + 1;
-}
-
 static void put_tagged(struct bytes *out, unsigned tag, uint64_t value)
 {
     uint8_t both[2 * VARINT_MAX];
-    size_t size = write_varint(both, tag);
+    size_t size = codec_put_varint(both, tag);
 
-    bytes_append(out, both, size + write_varint(both + size, value));
+    bytes_append(out, both, size + codec_put_varint(both + size, value));
 }
 
 void pb_put_number(struct bytes *out, unsigned number, uint64_t value)
@@ -145,7 +123,7 @@ size_t pb_open(struct bytes *out, const struct pb_field *field)
 void pb_close(struct bytes *out, size_t opened)
 {
     uint8_t length[VARINT_MAX];
-    size_t content = out->size - opened, size = write_varint(length, content);
+    size_t content = out->size - opened, size = codec_put_varint(length, content);
 
     bytes_append(out, length, size - 1);
     CHECK(!out->overflow);

@@ -10,13 +10,12 @@
 #include "wire/members.h"
 #include "wire/message.h"
 
-#define NUMBER_MAX  10 /* bytes of a varint */
 #define DIGEST_SIZE 4
 /* The largest input: an append of RAFT_APPEND_MAX entries, each a configuration of the largest
  * size. */
-#define INPUT_MAX ((4 + 2 * RAFT_MEMBERS_MAX) * NUMBER_MAX * RAFT_APPEND_MAX + 32 * NUMBER_MAX)
+#define INPUT_MAX ((4 + 2 * RAFT_MEMBERS_MAX) * VARINT_MAX * RAFT_APPEND_MAX + 32 * VARINT_MAX)
 
-_Static_assert(RECORDING_HEADER_SIZE + 200 + MEMBERS_SIZE_MAX + RAFT_STATE_MAX * NUMBER_MAX + INPUT_MAX <=
+_Static_assert(RECORDING_HEADER_SIZE + 200 + MEMBERS_SIZE_MAX + RAFT_STATE_MAX * VARINT_MAX + INPUT_MAX <=
                    RECORDING_BLOCK_MAX,
                "an input fits into a new block");
 
@@ -43,27 +42,12 @@ struct cursor {
     unsigned place;
 };
 
-static void put_number(struct cursor *c, uint64_t v)
-{
-    while (v >= 0x80) {
-        *c->out++ = (uint8_t)(v | 0x80);
-        v >>= 7;
-    }
-    *c->out++ = (uint8_t)v;
-}
-
 static uint64_t get_number(struct cursor *c)
 {
-    uint64_t v = 0;
+    uint64_t v;
 
-    for (unsigned shift = 0; c->in.size > 0 && shift < 64; shift += 7) {
-        uint8_t byte = *c->in.data++;
-
-        c->in.size--;
-        v |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80)
-            return v;
-    }
+    if (codec_take_varint(&c->in, &v))
+        return v;
     c->wrong = true;
     return 0;
 }
@@ -78,7 +62,7 @@ static uint64_t number(struct cursor *c, uint64_t v)
         difference = get_number(c);
         v = *before + (difference >> 1 ^ -(difference & 1));
     } else
-        put_number(c, difference << 1 ^ -(difference >> 63));
+        c->out += codec_put_varint(c->out, difference << 1 ^ -(difference >> 63));
     *before = v;
     return v;
 }
@@ -210,15 +194,13 @@ void recording_begin(struct recording_block *b, const struct recording_head *hea
     struct bytes out = {.data = b->data, .capacity = RECORDING_BLOCK_MAX, .limit = RECORDING_BLOCK_MAX};
     struct codec codec = codec_encoder(&out);
     struct recording_head h = *head;
-    struct cursor c;
 
     out.size = RECORDING_HEADER_SIZE;
     walk_head(&codec, &h);
     CHECK(codec_finish(&codec) == 0);
-    c = (struct cursor){.out = b->data + out.size};
+    b->size = out.size;
     for (uint32_t i = 0; i < h.numbers; i++)
-        put_number(&c, state[i]);
-    b->size = (size_t)(c.out - b->data);
+        b->size += codec_put_varint(b->data + b->size, state[i]);
     b->inputs = 0;
     b->has_state = h.numbers > 0;
     memset(b->before, 0, sizeof b->before);
