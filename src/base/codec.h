@@ -47,15 +47,16 @@ int codec_finish(const struct codec *c);
 /* The same; if it is 0, copies the decoded structure to *out, which is else unchanged. */
 int codec_finish_to(const struct codec *c, void *out, const void *decoded, size_t size);
 
-/* Defines NAME_encode(const struct NAME *, struct bytes *) and NAME_decode(struct view, struct
+/* These define NAME_encode(const struct TAG *, struct bytes *) and NAME_decode(struct view, struct
  * NAME *) from the walk function of a structure. */
-#define CODEC_DEFINE(name, walk)                                                                                       \
-    void name##_encode(const struct name *in, struct bytes *out)                                                       \
+#define CODEC_DEFINE_ENCODE(name, tag, walk)                                                                           \
+    void name##_encode(const struct tag *in, struct bytes *out)                                                        \
     {                                                                                                                  \
         struct codec c = codec_encoder(out);                                                                           \
-        struct name copy = *in;                                                                                        \
+        struct tag copy = *in;                                                                                         \
         (walk)(&c, &copy);                                                                                             \
-    }                                                                                                                  \
+    }
+#define CODEC_DEFINE_DECODE(name, walk)                                                                                \
     int name##_decode(struct view in, struct name *out)                                                                \
     {                                                                                                                  \
         struct codec c = codec_decoder(in);                                                                            \
@@ -63,6 +64,7 @@ int codec_finish_to(const struct codec *c, void *out, const void *decoded, size_
         (walk)(&c, &decoded);                                                                                          \
         return codec_finish_to(&c, out, &decoded, sizeof decoded);                                                     \
     }
+#define CODEC_DEFINE(name, walk) CODEC_DEFINE_ENCODE(name, name, walk) CODEC_DEFINE_DECODE(name, walk)
 
 /* Single integers of up to 8 bytes, without a cursor. */
 static inline uint64_t codec_get(const void *p, size_t size)

@@ -82,14 +82,7 @@ struct entry *command_entry(const struct command *c)
     return e;
 }
 
-int command_decode(struct view payload, struct command *out)
-{
-    struct codec c = codec_decoder(payload);
-    struct command command = {0};
-
-    walk_command(&c, &command);
-    return codec_finish_to(&c, out, &command, sizeof command);
-}
+CODEC_DEFINE_DECODE(command, walk_command)
 
 static bool condition_holds(const struct command *c, raft_index current)
 {

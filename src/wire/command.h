@@ -83,7 +83,7 @@ struct command_result {
  * once. */
 struct entry *command_entry(const struct command *c);
 /* Fills *out with views into the payload. ERR_MALFORMED. */
-int command_decode(struct view payload, struct command *out);
+int command_decode(struct view in, struct command *out);
 /* Whether the payload and all records in it decode, so that the store can apply it: 0 or
  * ERR_MALFORMED. */
 int command_verify(struct view payload);

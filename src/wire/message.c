@@ -54,13 +54,7 @@ static void walk_message(struct codec *c, struct raft_message *m)
     }
 }
 
-void message_encode(const struct raft_message *m, struct bytes *out)
-{
-    struct codec c = codec_encoder(out);
-    struct raft_message copy = *m;
-
-    walk_message(&c, &copy);
-}
+CODEC_DEFINE_ENCODE(message, raft_message, walk_message)
 
 struct incoming *incoming_new(void)
 {

@@ -11,7 +11,7 @@ const struct raft_field *message_fields(enum raft_message_type type); /* raft/fi
 
 /* Appends the fixed part. The frame then has the bytes of an append's entries unchanged (entry.h),
  * `count` of them. */
-void message_encode(const struct raft_message *m, struct bytes *out);
+void message_encode(const struct raft_message *in, struct bytes *out);
 
 /* A decoded message with its entries. A receiver has one and reuses it for each frame. */
 struct incoming {

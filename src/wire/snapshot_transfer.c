@@ -32,13 +32,7 @@ static void walk_chunk(struct codec *c, struct chunk *k)
     codec_require(c, k->term > 0 && k->offset <= k->dump.size);
 }
 
-void chunk_encode(const struct chunk *c, struct bytes *out)
-{
-    struct codec codec = codec_encoder(out);
-    struct chunk copy = *c;
-
-    walk_chunk(&codec, &copy);
-}
+CODEC_DEFINE_ENCODE(chunk, chunk, walk_chunk)
 
 int chunk_decode(struct view payload, struct chunk *out)
 {

@@ -30,7 +30,7 @@ struct chunk {
     struct view bytes; /* at most CHUNK_BYTES_MAX, within the size of the dump */
 };
 /* Without the bytes, which follow unchanged. */
-void chunk_encode(const struct chunk *c, struct bytes *out);
+void chunk_encode(const struct chunk *in, struct bytes *out);
 /* out->bytes points into the payload. ERR_MALFORMED. */
 int chunk_decode(struct view payload, struct chunk *out);
 
