@@ -116,6 +116,12 @@ int text_hex_value(uint8_t c)
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
+void text_hex(char *out, const uint8_t *bytes, size_t size)
+{
+    for (size_t i = 0; i < size; i++)
+        snprintf(out + 2 * i, 3, "%02x", bytes[i]);
+}
+
 int text_percent_decode(struct view in, uint8_t *out, size_t size, size_t *length)
 {
     size_t used = 0;

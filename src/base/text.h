@@ -25,6 +25,8 @@ int text_size(const char *text, uint64_t max, uint64_t *out);
 int text_ms(const char *text, uint64_t max, uint64_t *out);
 
 int text_hex_value(uint8_t c); /* of a hexadecimal digit; -1: it is none */
+/* Writes two lower-case hexadecimal digits for each byte, and a NUL. */
+void text_hex(char *out, const uint8_t *bytes, size_t size);
 /* Percent-decodes once. ERR_MALFORMED: a "%" without two hex digits; ERR_TOO_LONG: more than `size`
  * bytes. Any byte may result, also NUL. "+" stays "+". On failure *length is unchanged, but `out`
  * is not. */

@@ -14,12 +14,6 @@ int exit_status;
 uint64_t timeout_ms, ttl_ms;
 struct bytes body = {.limit = SSIZE_MAX}, buffer = {.limit = SSIZE_MAX};
 
-static void format_hex(char out[65], const uint8_t bytes[32])
-{
-    for (size_t i = 0; i < 32; i++)
-        snprintf(out + 2 * i, 3, "%02x", bytes[i]);
-}
-
 static void run_token(void)
 {
     uint8_t bytes[32];
@@ -29,8 +23,8 @@ static void run_token(void)
         errx(USAGE, "a name has up to 63 letters, digits and -_.@");
     if (getentropy(bytes, sizeof bytes) != 0)
         err(LOCAL_ERROR, "getentropy");
-    format_hex(token, bytes);
-    format_hex(hash, SHA256((uint8_t *)token, 64, bytes));
+    text_hex(token, bytes, sizeof bytes);
+    text_hex(hash, SHA256((uint8_t *)token, 64, bytes), sizeof bytes);
     printf(given[JSON] ? "{\"token\":\"%s\",\"line\":\"%s - sha256:%s\"}\n" : "%s\n%s - sha256:%s\n", token, name,
            hash);
 }

@@ -185,12 +185,6 @@ static bool nonce_parse(struct view text, uint8_t out[NONCE_SIZE])
            OPENSSL_hexstr2buf_ex(out, NONCE_SIZE, NULL, digits, '\0') == 1;
 }
 
-void nonce_format(const uint8_t nonce[NONCE_SIZE], char out[NONCE_TEXT_MAX])
-{
-    for (size_t i = 0; i < NONCE_SIZE; i++)
-        snprintf(out + 2 * i, 3, "%02x", nonce[i]);
-}
-
 /* Writes "NONCE MAC". */
 static void sign(const uint8_t key[SECRET_KEY_SIZE], const uint8_t nonce[NONCE_SIZE],
                  const struct authenticated_request *r, char out[REQUEST_MAC_MAX])
@@ -210,9 +204,9 @@ static void sign(const uint8_t key[SECRET_KEY_SIZE], const uint8_t nonce[NONCE_S
     mac_make(&m, &(struct iovec){text.data, text.size}, 1, made);
     OPENSSL_cleanse(&m, sizeof m);
     bytes_clear(&text);
-    nonce_format(nonce, out);
+    text_hex(out, nonce, NONCE_SIZE);
     out[2 * NONCE_SIZE] = ' ';
-    nonce_format(made, out + 2 * NONCE_SIZE + 1); /* a MAC is as long */
+    text_hex(out + 2 * NONCE_SIZE + 1, made, sizeof made);
 }
 
 int request_mac_make(const struct secret *secret, struct view nonce, const struct authenticated_request *r,

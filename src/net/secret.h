@@ -61,7 +61,6 @@ bool mac_matches(struct mac *m, const struct iovec *parts, int count, const uint
 struct authenticated_request {
     struct view method, target, body;
 };
-void nonce_format(const uint8_t nonce[NONCE_SIZE], char out[NONCE_TEXT_MAX]);
 /* ERR_MALFORMED: `nonce` is not a nonce. */
 int request_mac_make(const struct secret *secret, struct view nonce, const struct authenticated_request *r,
                      char out[REQUEST_MAC_MAX]);

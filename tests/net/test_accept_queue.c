@@ -592,7 +592,7 @@ START_TEST(the_mac_of_a_request_covers_all_of_it)
     uint8_t nonce[NONCE_SIZE] = {0xab, 1}, found[NONCE_SIZE];
     char text[NONCE_TEXT_MAX], mac[REQUEST_MAC_MAX];
 
-    nonce_format(nonce, text);
+    text_hex(text, nonce, NONCE_SIZE);
     memcpy(second.keys[0], secret.keys[1], SECRET_KEY_SIZE);
     ck_assert_int_eq(request_mac_make(&second, view_of_text(text), &r, mac), 0);
     /* as raftd-protocol(7) defines it */

@@ -210,8 +210,7 @@ struct workers *workers_start(struct http *h, struct why *why)
     pthread_mutex_init(&p->lock, NULL);
     if (getrandom(random, sizeof random, 0) != sizeof random)
         DIE("no random numbers: getrandom fails");
-    for (size_t i = 0; i < sizeof random; i++)
-        snprintf(p->secret + 2 * i, 3, "%02x", random[i]);
+    text_hex(p->secret, random, sizeof random);
     snprintf(threads, sizeof threads, "%u", h->threads);
     snprintf(silent, sizeof silent, "%d", SILENT_MS);
     mg_init_library(0);

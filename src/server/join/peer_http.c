@@ -71,7 +71,7 @@ static void give_nonce(struct node *n, char header[SERVICE_CHALLENGE_MAX])
     uint8_t *nonce = n->nonces[n->nonces_given++ % NODE_NONCES];
 
     nonce_make(nonce);
-    nonce_format(nonce, stpcpy(header, "WWW-Authenticate: Raftd "));
+    text_hex(stpcpy(header, "WWW-Authenticate: Raftd "), nonce, NONCE_SIZE);
     node_unlock(n, &s);
 }
 
