@@ -666,11 +666,6 @@ int env_open_shadow(struct env *e, struct env **out)
     return err == 0 ? env_open(path.text, &o, out, NULL) : err;
 }
 
-int env_write_out(struct env *e)
-{
-    return file_write_out(e->file->fd, 0, 0);
-}
-
 void env_discard_shadow(struct env *e, struct env *shadow)
 {
     if (shadow == NULL)

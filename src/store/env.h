@@ -185,9 +185,6 @@ bool env_is_replaced(struct env *e);
 /* Makes an empty shadow environment with the tables of e. Commits to it are not synced; env_swap
  * does that. This function and the following are for the writer of e. Errors as for env_open. */
 int env_open_shadow(struct env *e, struct env **out);
-/* Starts and awaits writing of what was committed, so that the sync at the end is short
- * (file_write_out). */
-int env_write_out(struct env *e);
 /* Syncs the shadow and puts it in the place of e, on the disk by one rename. Open readers keep
  * their snapshot, new ones read the new environment, and a crash leaves one or the other. `shadow`
  * is then empty, for env_discard_shadow. On an error e is unchanged, except for a permanent ERR_IO

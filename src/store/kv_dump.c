@@ -188,8 +188,8 @@ static int load_all(struct loading *l)
         if (l->cancel != NULL && atomic_load(l->cancel))
             return ERR_STOPPED;
         err = env_disk_free(l->fresh) < DUMP_FILE_RESERVE ? ERR_NO_SPACE : load_piece(l);
-        if (err == 0)
-            err = env_write_out(l->fresh);
+        if (err == 0) /* so that the sync at the end is short */
+            err = file_write_out(l->fresh->file->fd, 0, 0);
         if (err == 0)
             kv_dump_rest(began, l->cancel);
     }

@@ -47,15 +47,6 @@ void service_stamp(struct node *n, struct service_stamp *out)
     node_unlock(n, &s);
 }
 
-uint64_t service_cluster_id(struct node *n)
-{
-    struct shared *s = node_lock(n);
-    uint64_t cluster = s->self.cluster;
-
-    node_unlock(n, &s);
-    return cluster;
-}
-
 enum service_code service_leads(const struct shared *s)
 {
     if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.stopping ||

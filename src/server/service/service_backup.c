@@ -38,12 +38,13 @@ static void write_file(struct service_backup *b, struct service_result *r)
 {
     struct node *n = b->node;
     struct dump_id id = {.size = 0};
-    uint64_t cluster = service_cluster_id(n);
+    struct service_stamp now;
     int err = dump_file_create_nameless(b->file);
 
+    service_stamp(n, &now);
     if (err == 0)
-        err = kv_store_backup(n->kv, cluster, b->file, &n->leaving, &id);
-    b->info = (struct service_backup_info){cluster, id.pos.index, id.pos.term, id.size};
+        err = kv_store_backup(n->kv, now.cluster, b->file, &n->leaving, &id);
+    b->info = (struct service_backup_info){now.cluster, id.pos.index, id.pos.term, id.size};
     r->stamp.index = id.pos.index;
     if (err == ERR_CORRUPT || err == ERR_NO_RESOURCES || err == 0)
         r->code = service_of_store(n, err, view_of(NULL, 0), r);

@@ -9,7 +9,6 @@
 #define LEADERLESS_PAUSE_MS 10 /* between two looks whether there is a leader again */
 
 void service_fill_stamp(const struct shared *s, struct service_stamp *out);
-uint64_t service_cluster_id(struct node *n); /* 0: this server is a member of none yet */
 /* OK if this member leads and takes proposals, else the reason. */
 enum service_code service_leads(const struct shared *s);
 /* The same for new requests: while this member hands over, they wait for the next leader. */
