@@ -37,6 +37,15 @@ bool text_skip(struct view *text, const char *prefix)
     return true;
 }
 
+struct view text_trim(struct view text, const char *blanks)
+{
+    while (text.size > 0 && memchr(blanks, text.data[0], strlen(blanks)) != NULL)
+        text = view_of(text.data + 1, text.size - 1);
+    while (text.size > 0 && memchr(blanks, text.data[text.size - 1], strlen(blanks)) != NULL)
+        text.size--;
+    return text;
+}
+
 int text_copy(char *out, size_t size, struct view text)
 {
     if (text.size >= size)

@@ -12,6 +12,8 @@
 struct view text_cut(struct view *rest, char c);
 /* Removes `prefix`, in any case, from the front of *text. False: it is not there. */
 bool text_skip(struct view *text, const char *prefix);
+/* Returns `text` without the characters of `blanks` at both ends. */
+struct view text_trim(struct view text, const char *blanks);
 /* Copies `text` and a NUL. ERR_TOO_LONG; ERR_INVALID: it has a NUL already. */
 int text_copy(char *out, size_t size, struct view text);
 

@@ -21,15 +21,6 @@ static bool take_line(struct view *in, struct view *line)
     return true;
 }
 
-static struct view trim(struct view v)
-{
-    while (v.size > 0 && (v.data[0] == ' ' || v.data[0] == '\t'))
-        v = view_of(v.data + 1, v.size - 1);
-    while (v.size > 0 && (v.data[v.size - 1] == ' ' || v.data[v.size - 1] == '\t'))
-        v.size--;
-    return v;
-}
-
 static bool equals_ignoring_case(struct view v, const char *text)
 {
     return text_skip(&v, text) && v.size == 0;
@@ -54,7 +45,7 @@ static int parse_field(struct view line, struct http_head *h)
 
     if (name.size == line.size || name.size == 0 || name.data[0] == ' ' || name.data[0] == '\t')
         return ERR_MALFORMED;
-    value = trim(value);
+    value = text_trim(value, " \t");
     if (equals_ignoring_case(name, "content-length"))
         return parse_length(value, h);
     if (equals_ignoring_case(name, "transfer-encoding")) {

@@ -9,7 +9,6 @@
  *   index at which they were compared.
  * - POST /cluster/leader: the body is a name or id as text, {"name":..} or {"id":..}; empty: the
  *   leader chooses. 200 without a body; members other than the leader answer 307. */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -89,12 +88,8 @@ static bool take_target_object(struct exchange *x, char name[SERVICE_NAME_MAX])
 
 static bool take_target(struct exchange *x, char name[SERVICE_NAME_MAX])
 {
-    struct view body = x->body;
+    struct view body = text_trim(x->body, " \t\n\v\f\r");
 
-    while (body.size > 0 && isspace(body.data[body.size - 1]))
-        body.size--;
-    while (body.size > 0 && isspace(body.data[0]))
-        body = view_of(body.data + 1, body.size - 1);
     if (body.size > 0 && body.data[0] == '{')
         return take_target_object(x, name);
     return text_copy(name, SERVICE_NAME_MAX, body) == 0 ||

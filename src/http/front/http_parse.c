@@ -143,15 +143,11 @@ int parse_time(struct view value, uint64_t max_ms, uint64_t *ms)
 static bool next_item(const char **list, struct view *item)
 {
     const char *p = *list + strspn(*list, ", \t");
-    size_t whole = strcspn(p, ",");
-    size_t size = strcspn(p, ",;");
 
     if (*p == '\0')
         return false;
-    while (size > 0 && (p[size - 1] == ' ' || p[size - 1] == '\t'))
-        size--;
-    *item = view_of(p, size);
-    *list = p + whole;
+    *item = text_trim(view_of(p, strcspn(p, ",;")), " \t");
+    *list = p + strcspn(p, ",");
     return true;
 }
 
