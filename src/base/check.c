@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 void check_failed(const char *condition, const char *file, int line)
@@ -34,25 +35,20 @@ static void *or_die(void *memory, size_t size)
     return memory;
 }
 
-/* malloc(0) may return NULL, which would look like an error: allocate at least one byte. */
-static size_t at_least_one(size_t size)
-{
-    return size == 0 ? 1 : size;
-}
-
+/* malloc(0) may return NULL, which would look like an error: these allocate at least one byte. */
 void *xmalloc(size_t size)
 {
-    return or_die(malloc(at_least_one(size)), size);
+    return or_die(malloc(MAX(size, 1)), size);
 }
 
 void *xcalloc(size_t count, size_t size)
 {
-    return or_die(calloc(at_least_one(count), at_least_one(size)), size);
+    return or_die(calloc(MAX(count, 1), MAX(size, 1)), size);
 }
 
 void *xrealloc(void *old, size_t size)
 {
-    return or_die(realloc(old, at_least_one(size)), size);
+    return or_die(realloc(old, MAX(size, 1)), size);
 }
 
 void *xaligned(size_t alignment, size_t size)

@@ -184,10 +184,9 @@ static int choose_steps(struct applying *a, struct view steps, uint64_t runs[TXN
 static int put(struct applying *a, const struct txn_step *step)
 {
     struct record old, next = {.key = step->key, .value = step->value, .lease = step->number, .ttl_ms = step->ttl_ms};
-    struct bytes kept; /* the write may move the original */
+    struct bytes kept = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
     int err = find(a, step->key, 0, &old);
 
-    bytes_init(&kept, ENTRY_PAYLOAD_MAX);
     if (step->keeps_value) {
         bytes_append(&kept, old.value.data, old.value.size);
         next.value = bytes_view(&kept);

@@ -117,14 +117,13 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
 /* Writes position and members, which do not come from the log, and notes them in *state. */
 static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_position *p, struct kv_state *state)
 {
-    struct bytes members;
+    struct bytes members = {.limit = MEMBERS_SIZE_MAX};
     int err = 0;
 
     state->applied = p->applied;
     state->changed = p->changed;
     state->config = content_config_hash(p->config_index, &p->members);
     err = kv_put_state(s, txn, state);
-    bytes_init(&members, MEMBERS_SIZE_MAX);
     members_encode(&p->members, &members);
     if (err == 0)
         err = kv_put_members(s, txn, p->config_index, bytes_view(&members));

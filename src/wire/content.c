@@ -13,12 +13,11 @@ uint64_t content_record_hash(const struct record *r)
 
 uint64_t content_config_hash(raft_index index, const struct members *members)
 {
-    struct bytes encoded;
+    struct bytes encoded = {.limit = MEMBERS_SIZE_MAX};
     uint64_t hash = 0;
 
     if (index == 0)
         return 0; /* none yet */
-    bytes_init(&encoded, MEMBERS_SIZE_MAX);
     members_encode(members, &encoded);
     hash = checksum(encoded.data, encoded.size, index);
     bytes_clear(&encoded);

@@ -131,10 +131,9 @@ int members_decode(struct view in, struct members *out)
 
 struct entry *members_entry(const struct members *m)
 {
-    struct bytes encoded;
+    struct bytes encoded = {.limit = MEMBERS_SIZE_MAX};
     struct entry *e = NULL;
 
-    bytes_init(&encoded, MEMBERS_SIZE_MAX);
     members_encode(m, &encoded);
     CHECK(!encoded.overflow);
     e = entry_new(RAFT_CONFIG, (uint32_t)encoded.size);

@@ -22,8 +22,6 @@
 #include "http/front/routes.h"
 #include "wire/pairs.h"
 
-#define STREAM_PIECE 65536 /* bytes sent at a time */
-
 /* These two return false if the connection has ended. */
 static bool stream_dump(struct exchange *x, struct service_backup *b, struct bytes *out)
 {
@@ -107,7 +105,7 @@ static bool check_cluster(struct exchange *x)
             "PUT /backup replaces all data of a cluster: name the cluster, with If-Match: \"ID\" (GET "
             "/cluster has the id)");
     if (parse_write_condition(match, NULL, &condition, &cluster) != 0 || condition != COMMAND_IF_INDEX)
-        return exchange_error(x, 400, "bad_request", "bad request: If-Match takes the id of the cluster, in quotes");
+        return exchange_invalid(x, "If-Match takes the id of the cluster, in quotes");
     service_status(x->http->node, &status);
     if (status.cluster == cluster)
         return true;

@@ -45,8 +45,7 @@ static void write_lines(struct exchange *x, struct service_bulk *to)
                        " bytes, the limit set by -max-value-size; the lines before it were written",
                        in->line, x->http->max_value_size);
     } else if (in->err != 0) {
-        exchange_error(x, 400, "bad_request", "bad request: %s%s", in->fault.text,
-                       x->written > 0 ? "; the lines before it were written" : "");
+        exchange_invalid(x, "%s%s", in->fault.text, x->written > 0 ? "; the lines before it were written" : "");
     } else {
         exchange_send_json(
             x, 200, json_pack("{s:I, s:I}", "written", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
@@ -85,9 +84,7 @@ void bulk_handle(struct exchange *x)
     struct service_bulk *to = NULL;
 
     if (x->method != METHOD_POST || !is_type(x->headers[HEADER_CONTENT_TYPE])) {
-        exchange_error(
-            x, 400, "bad_request",
-            "bad request: there is no key after /db/. Lines of JSON with a key each are written by " COMMAND);
+        exchange_invalid(x, "there is no key after /db/. Lines of JSON with a key each are written by " COMMAND);
         return;
     }
     service_bulk_open(x->http->node, SERVICE_DEADLINE_MS, &to, x->worker->result);

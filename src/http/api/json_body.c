@@ -4,7 +4,7 @@
 
 bool json_body_check(struct exchange *x, bool valid, const struct why *why)
 {
-    return valid || exchange_error(x, 400, "bad_request", "bad request: %s", why->text);
+    return valid || exchange_invalid(x, "%s", why->text);
 }
 
 json_t *json_body_object(struct exchange *x, const char *known)
@@ -16,7 +16,7 @@ json_t *json_body_object(struct exchange *x, const char *known)
     if (!exchange_body(x, JSON_BODY_MAX, NULL))
         return NULL;
     if (parse_json_depth(x->body) > DEPTH_MAX) {
-        exchange_error(x, 400, "bad_request", "bad request: the JSON nests deeper than %d", DEPTH_MAX);
+        exchange_invalid(x, "the JSON nests deeper than %d", DEPTH_MAX);
         return NULL;
     }
     value =
@@ -29,8 +29,8 @@ json_t *json_body_object(struct exchange *x, const char *known)
     }
     if (json_is_object(value))
         return json_incref(value);
-    exchange_error(x, 400, "bad_request", "bad request: the body is not a JSON object%s%s", value == NULL ? ": " : "",
-                   value == NULL ? error.text : "");
+    exchange_invalid(x, "the body is not a JSON object%s%s", value == NULL ? ": " : "",
+                     value == NULL ? error.text : "");
     return NULL;
 }
 

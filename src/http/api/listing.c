@@ -13,8 +13,6 @@
 #include "wire/key.h"
 #include "wire/pairs.h"
 
-#define STREAM_PIECE 65536 /* bytes sent at a time */
-
 enum form { FORM_TEXT, FORM_JSON, FORM_PAIRS };
 static const char *const form_types[] = {"text/plain; charset=utf-8", "application/json", "application/x-ndjson"};
 

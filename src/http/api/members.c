@@ -29,7 +29,7 @@ static bool take_options(struct exchange *x, struct service_member_change *chang
 {
     if (parse_flag(x->query, "dry-run", &change->dry_run) == 0 && parse_flag(x->query, "force", &change->force) == 0)
         return true;
-    return exchange_error(x, 400, "bad_request", "bad request: dry-run and force are 1 or 0");
+    return exchange_invalid(x, "dry-run and force are 1 or 0");
 }
 
 /* Answers with the result of a function of service_json.h. */
@@ -74,8 +74,7 @@ static bool take_member(struct exchange *x, char name[SERVICE_NAME_MAX])
         name[size] = '\0';
         return true;
     }
-    return exchange_error(x, 400, "bad_request", "bad request: a member's name has 1 to %d bytes",
-                          SERVICE_NAME_MAX - 1);
+    return exchange_invalid(x, "a member's name has 1 to %d bytes", SERVICE_NAME_MAX - 1);
 }
 
 static bool take_update(struct exchange *x, struct service_member_change *c)
@@ -86,7 +85,7 @@ static bool take_update(struct exchange *x, struct service_member_change *c)
     if (object == NULL || !json_body_check(x, service_json_update(object, c, &why), &why))
         return false;
     return c->client[0] != '\0' || c->peer[0] != '\0' || c->role != SERVICE_ROLE_UNCHANGED ||
-           exchange_error(x, 400, "bad_request", "bad request: give one of \"role\", \"client\" and \"peer\"");
+           exchange_invalid(x, "give one of \"role\", \"client\" and \"peer\"");
 }
 
 void cluster_member_handle(struct exchange *x)

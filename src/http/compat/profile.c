@@ -12,8 +12,8 @@ bool profile_take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struc
     if (err == ERR_TOO_LONG)
         return exchange_error(x, 414, "key_too_long", "the key is longer than %d bytes, the limit", SERVICE_KEY_MAX);
     if (err != 0)
-        return exchange_error(x, 400, "bad_request", "bad request: the key has a %% without two hexadecimal digits");
-    return exchange_error(x, 400, "bad_request", "bad request: a key has 1 to %d bytes", SERVICE_KEY_MAX);
+        return exchange_invalid(x, "the key has a %% without two hexadecimal digits");
+    return exchange_invalid(x, "a key has 1 to %d bytes", SERVICE_KEY_MAX);
 }
 
 int profile_parse_id(struct view text, uint64_t *out)

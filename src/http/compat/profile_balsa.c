@@ -25,7 +25,7 @@ static bool take_value(struct exchange *x, const char *name, uint8_t *out, size_
     int err;
 
     if (!text_query(x->query, name, &raw))
-        return exchange_error(x, 400, "bad_request", "bad request: %s= is missing", name);
+        return exchange_invalid(x, "%s= is missing", name);
     err = parse_query_value(raw, out, size, value);
     if (err == 0)
         return true;
@@ -40,7 +40,7 @@ static bool take_key(struct exchange *x, enum right right, uint8_t buffer[SERVIC
         return false;
     if (key->size > 0)
         return exchange_may(x, right, *key);
-    return exchange_error(x, 400, "bad_request", "bad request: key= has 1 to %d bytes", SERVICE_KEY_MAX);
+    return exchange_invalid(x, "key= has 1 to %d bytes", SERVICE_KEY_MAX);
 }
 
 static bool take_node(struct exchange *x, char name[SERVICE_NAME_MAX])
@@ -53,7 +53,7 @@ static bool take_node(struct exchange *x, char name[SERVICE_NAME_MAX])
     name[value.size] = '\0';
     if (value.size > 0 && strlen(name) == value.size)
         return true;
-    return exchange_error(x, 400, "bad_request", "bad request: nodeId= is the name of a node");
+    return exchange_invalid(x, "nodeId= is the name of a node");
 }
 
 /* Logs the original's message for a request at a follower, and answers. */
@@ -123,7 +123,7 @@ static bool take_port(struct exchange *x, char peer[ADDRESS_MAX])
         snprintf(peer, ADDRESS_MAX, HERE ":%u", (unsigned)port);
         return true;
     }
-    return exchange_error(x, 400, "bad_request", "bad request: raftPort= is a number from 1 to 65535");
+    return exchange_invalid(x, "raftPort= is a number from 1 to 65535");
 }
 
 /* A repeated join changes nothing. */

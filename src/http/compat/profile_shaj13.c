@@ -86,7 +86,7 @@ static bool take_pair(struct exchange *x, json_t *object, struct service_write *
     w->key = view_of(json_string_value(key), json_string_length(key));
     w->value = view_of(json_string_value(value), json_string_length(value));
     if (w->key.size == 0 || w->key.size > SERVICE_KEY_MAX)
-        return exchange_error(x, 400, "bad_request", "bad request: Key must have 1 to %d bytes", SERVICE_KEY_MAX);
+        return exchange_invalid(x, "Key must have 1 to %d bytes", SERVICE_KEY_MAX);
     if (w->value.size <= x->http->max_value_size)
         return true;
     return exchange_error(x, 413, "too_large", "the value is longer than %llu bytes, the limit set by -max-value-size",

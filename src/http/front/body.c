@@ -33,7 +33,7 @@ bool exchange_refuse_body(struct exchange *x)
     x->close = true;
     if (atomic_load(&x->ended) == BODY_TIMEOUT)
         return exchange_error(x, 408, "timeout", "timed out waiting for the rest of the body");
-    return exchange_error(x, 400, "bad_request", "bad request: the body is malformed or incomplete");
+    return exchange_invalid(x, "the body is malformed or incomplete");
 }
 
 /* Whether there may be a body to receive. False, and answered, or left to a worker, if not. */

@@ -203,6 +203,7 @@ void exchange_stream_begin(struct exchange *x, const struct stream *head, const 
 struct view stream_chunk(struct worker *w, struct view data); /* in w->out */
 /* Resets `data`; false: the connection has ended. */
 bool exchange_stream_write(struct exchange *x, struct bytes *data);
+#define STREAM_PIECE 65536 /* bytes to write at a time */
 /* Not complete: closes the connection without the last chunk, so that the client notices. */
 void exchange_stream_end(struct exchange *x, bool complete);
 

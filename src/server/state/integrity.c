@@ -105,9 +105,8 @@ void integrity_quarantine(struct shared *s, const char *reason)
 
 void integrity_found_damage(struct shared *s, struct view key, char *text, size_t size)
 {
-    struct bytes shown;
+    struct bytes shown = {.limit = 3 * KEY_SHOWN};
 
-    bytes_init(&shown, 3 * KEY_SHOWN);
     text_percent_encode(&shown, view_of(key.data, key.size < KEY_SHOWN ? key.size : KEY_SHOWN));
     snprintf(text, size, "a record is damaged: key=%.*s", (int)shown.size, (const char *)shown.data);
     bytes_clear(&shown);
