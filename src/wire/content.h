@@ -4,7 +4,6 @@
 #ifndef WIRE_CONTENT_H
 #define WIRE_CONTENT_H
 
-#include "base/bytes.h"
 #include "raft/raft.h"
 #include "wire/members.h"
 #include "wire/record.h"

@@ -9,7 +9,6 @@
  *   index at which they were compared.
  * - POST /cluster/leader: the body is a name or id as text, {"name":..} or {"id":..}; empty: the
  *   leader chooses. 200 without a body; members other than the leader answer 307. */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/check.h"

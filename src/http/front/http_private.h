@@ -6,15 +6,12 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
 #include "http/front/http.h"
 #include "http/front/http_parse.h"
 #include "server/service/service.h"
-
-struct exchange;
 
 #define SMALL_MAX    16384 /* bytes: a body up to this is sent with the head, in one write */
 #define GATHERED_MAX 65536 /* bytes of a body that are received before its handler runs */
