@@ -11,8 +11,6 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/logger.h"
-#include "cmd/options.h"
 #include "cmd/run.h"
 #include "cmd/subcommand.h"
 #include "server/node.h"

@@ -7,15 +7,12 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "base/logger.h"
 #include "base/sd_notify.h"
-#include "base/text.h"
 #include "http/front/http.h"
 #include "http/users.h"
 #include "net/http_call.h"
 #include "server/join/join.h"
 #include "server/node.h"
-#include "wire/members.h"
 
 #define DRAIN_MS        3000 /* a stop may take 5 s; of these: */
 #define HAND_OVER_MS    1200 /* for the leadership transfer */

@@ -10,7 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/text.h"
 #include "http/users.h"
 #include "net/secret.h"
 #include "net/socket.h"

@@ -11,7 +11,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/err.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
 #include "store/dump_file.h"

@@ -10,7 +10,6 @@
 
 #include "base/clock.h"
 #include "base/failpoint.h"
-#include "base/logger.h"
 #include "net/accept_queue.h"
 #include "net/link.h"
 #include "net/socket.h"

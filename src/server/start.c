@@ -5,9 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/logger.h"
 #include "server/state/shared.h"
-#include "store/kv_store.h"
 #include "store/log_store.h"
 
 #define REPORT_MS 2000

@@ -15,7 +15,6 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/failpoint.h"
-#include "base/text.h"
 #include "store/env.h"
 #include "store/file.h"
 #include "store/kv_store.h"

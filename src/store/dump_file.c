@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "base/failpoint.h"
 #include "store/file.h"
 

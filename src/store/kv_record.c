@@ -12,7 +12,6 @@
  * hash nor a dump has it. */
 #include <string.h>
 
-#include "base/codec.h"
 #include "store/kv_private.h"
 
 #define LEASE_SIZE 8u

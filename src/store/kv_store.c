@@ -17,7 +17,6 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "base/failpoint.h"
 #include "store/kv_private.h"
 

@@ -1,7 +1,6 @@
 #include "wire/command.h"
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "base/err.h"
 #include "wire/txn.h"
 

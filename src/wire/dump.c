@@ -4,9 +4,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
-#include "base/codec.h"
 #include "wire/content.h"
-#include "wire/entry.h"
 #include "wire/reader.h"
 
 #define PREFIX_SIZE   16u

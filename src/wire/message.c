@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "base/codec.h"
 #include "base/err.h"
 #include "raft/field.h"
 #include "wire/command.h"

@@ -7,7 +7,6 @@
 #include <sys/param.h>
 
 #include "base/checksum.h"
-#include "base/text.h"
 #include "wire/json_line.h"
 #include "wire/key.h"
 

@@ -18,7 +18,6 @@
 #include <stdio.h>
 
 #include "base/checksum.h"
-#include "http/front/http_parse.h"
 #include "http/front/routes.h"
 #include "wire/pairs.h"
 

@@ -13,7 +13,6 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "http/front/http_parse.h"
 #include "http/front/routes.h"
 #include "wire/pairs.h"
 

@@ -9,7 +9,6 @@
  *   is 400.
  * - GET with wait= and If-None-Match: "N" is answered when the key has another tag than N ("0":
  *   there is no key), else with 304 or 404 when the time is over. */
-#include "base/text.h"
 #include "http/front/routes.h"
 #include "wire/key.h"
 

@@ -1,6 +1,5 @@
 #include "http/compat/profile.h"
 
-#include "base/err.h"
 #include "wire/key.h"
 
 bool profile_take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct view *key)

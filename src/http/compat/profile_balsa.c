@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/err.h"
 #include "base/logger.h"
 #include "http/compat/profile.h"
 

@@ -1,7 +1,6 @@
 /* The methods of etcd's API that raftd serves, and raftd's way for the others. */
 #include <string.h>
 
-#include "base/text.h"
 #include "http/etcd/rpc.h"
 
 #define PB "/etcdserverpb."

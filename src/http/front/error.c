@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "base/text.h"
 #include "http/front/exchange.h"
 
 #define RETRY "Retry-After: 1\r\n"

@@ -14,7 +14,6 @@
 #include "base/clock.h"
 #include "http/front/loop.h"
 #include "http/front/routes.h"
-#include "net/socket.h"
 
 #define DRAIN_STEP_MS 2
 #define OTHER_FILES   112 /* descriptors for the stores, 2 links for each of 15 peers ... */

@@ -5,7 +5,6 @@
 #include <strings.h>
 
 #include "base/err.h"
-#include "base/text.h"
 
 const char *const method_names[METHODS] = {"GET", "HEAD", "POST", "PUT", "DELETE", "OPTIONS", "PATCH", "other"};
 

@@ -6,7 +6,6 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "server/node.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
 

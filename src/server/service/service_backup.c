@@ -5,9 +5,7 @@
 #include <sys/param.h>
 #include <time.h>
 
-#include "base/check.h"
 #include "base/clock.h"
-#include "base/logger.h"
 #include "server/service/service_private.h"
 #include "store/dump_file.h"
 

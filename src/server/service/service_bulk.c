@@ -9,7 +9,6 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "base/check.h"
 #include "base/clock.h"
 #include "server/service/service_private.h"
 

@@ -7,9 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/check.h"
 #include "base/clock.h"
-#include "base/logger.h"
 #include "net/link.h"
 #include "server/event.h"
 #include "server/join/join.h"

@@ -5,7 +5,6 @@
 
 #include "base/logger.h"
 #include "base/mutants.h"
-#include "base/text.h"
 #include "server/state/shared.h"
 
 /* Reports in a row that differ before a decision: by then all voters have reported. */

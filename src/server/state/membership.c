@@ -2,7 +2,6 @@
 
 #include "base/check.h"
 #include "base/mutants.h"
-#include "base/text.h"
 
 void membership_init(struct membership *d, const struct members *m, raft_index index)
 {

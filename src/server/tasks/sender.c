@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/check.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "net/link.h"
