@@ -58,3 +58,8 @@ int why_set(struct why *why, int err, const char *format, ...)
     va_end(args);
     return err;
 }
+
+bool err_lacks_resources(int error)
+{
+    return error != EAGAIN && err_from_errno(error) == ERR_NO_RESOURCES;
+}

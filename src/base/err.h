@@ -5,6 +5,8 @@
 #ifndef BASE_ERR_H
 #define BASE_ERR_H
 
+#include <stdbool.h>
+
 enum err {
     ERR_IO = -100, /* a read, write or sync failed; the state of the file is unknown */
     /* Disk full, quota, or size limit of the store: nothing was written; may be temporary. */
@@ -28,8 +30,9 @@ enum err {
     ERR_INVALID       /* an invalid argument of the user */
 };
 
-const char *err_text(int err); /* a static text without full stop; "ok" for 0 */
-int err_from_errno(int error); /* ERR_IO if no other matches */
+const char *err_text(int err);       /* a static text without full stop; "ok" for 0 */
+int err_from_errno(int error);       /* ERR_IO if no other matches */
+bool err_lacks_resources(int error); /* an errno: no descriptor or no memory is left */
 
 /* The error and its remedy as one sentence for the operator. Filled where the cause is known,
  * printed where the error is handled. */

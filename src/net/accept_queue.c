@@ -72,7 +72,7 @@ static int drop_expired(struct accept_queue *q)
 /* Returns 0 even if the connection has ended meanwhile. */
 static int accept_one(struct accept_queue *q)
 {
-    int fd = -1, err = socket_accept(q->listener, 0, &fd);
+    int fd = -1, err = socket_accept(q->listener, &fd);
     const bool makes_room = err == 0 ? q->count == ACCEPT_QUEUE_MAX : err == ERR_NO_RESOURCES && q->count > 0;
 
     if (makes_room)

@@ -69,11 +69,6 @@ static void set_connection_options(int fd)
     set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES);
 }
 
-static bool out_of_resources(int error)
-{
-    return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
-}
-
 /* ---- name resolution ---- */
 
 /* localhost is resolved to the loopback interface even if /etc/hosts lacks it, and without asking a
@@ -89,7 +84,7 @@ static int resolve(const char *host, uint16_t port, int flags, struct addrinfo *
     err = getaddrinfo(flags == AI_PASSIVE || strcasecmp(host, "localhost") == 0 ? NULL : host, service, &hints, out);
     if (err == 0)
         return 0;
-    if (err == EAI_MEMORY || (err == EAI_SYSTEM && out_of_resources(errno)))
+    if (err == EAI_MEMORY || (err == EAI_SYSTEM && err_lacks_resources(errno)))
         return ERR_NO_RESOURCES;
     return ERR_RESOLVE;
 }
@@ -156,10 +151,8 @@ int socket_listen(const char *host, uint16_t port, int *fd, struct why *why)
     return error == 0 ? 0 : listen_failed(error, all ? "*" : host, port, why);
 }
 
-int socket_accept(int listener, int timeout_ms, int *fd)
+int socket_accept(int listener, int *fd)
 {
-    struct socket_wait w = socket_wait_for(timeout_ms, -1);
-
     for (;;) {
         int accepted = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
@@ -168,18 +161,12 @@ int socket_accept(int listener, int timeout_ms, int *fd)
             *fd = accepted;
             return 0;
         }
-        if (out_of_resources(errno))
+        if (err_lacks_resources(errno))
             return ERR_NO_RESOURCES;
         if (errno == EINVAL || errno == EBADF) /* the listener was shut down */
             return ERR_CLOSED;
-        /* the connection ended before it was accepted [accept(2), "Error handling"] */
-        if (errno != EAGAIN)
-            continue;
-
-        int err = socket_await(listener, POLLIN, w);
-
-        if (err != 0)
-            return err;
+        if (errno == EAGAIN) /* else the connection has ended [accept(2), "Error handling"] */
+            return ERR_TIMEOUT;
     }
 }
 
@@ -189,7 +176,7 @@ static int connect_error(int error)
 {
     if (error == ETIMEDOUT)
         return ERR_TIMEOUT;
-    return out_of_resources(error) ? ERR_NO_RESOURCES : ERR_UNREACHABLE;
+    return err_lacks_resources(error) ? ERR_NO_RESOURCES : ERR_UNREACHABLE;
 }
 
 /* TCP can connect a socket to itself if the port is in the ephemeral range and has no listener. */
@@ -273,7 +260,7 @@ static int io_error(int error)
 {
     bool ours = error == EBADF || error == EFAULT || error == EINVAL || error == ENOTSOCK;
 
-    return ours || out_of_resources(error) ? ERR_IO : ERR_CLOSED;
+    return ours || err_lacks_resources(error) ? ERR_IO : ERR_CLOSED;
 }
 
 int socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got)
@@ -345,11 +332,6 @@ void socket_drain(int fd, int wake)
     (void)shutdown(fd, SHUT_WR);
     while (total < DRAIN_BYTES && socket_read_some(fd, unread, sizeof unread, w, &got) == 0)
         total += got;
-}
-
-void socket_shutdown(int fd)
-{
-    (void)shutdown(fd, SHUT_RDWR);
 }
 
 void socket_close(int fd)

@@ -1,7 +1,7 @@
 /* socket.h -- TCP with deadlines: listen, accept, connect, read, write.
  *
  * Descriptors are non-blocking and close-on-exec; each wait is a poll with the rest of the time.
- * Another thread can end a wait with socket_shutdown. Names are resolved by getaddrinfo, which has
+ * Another thread can end a wait with shutdown(2). Names are resolved by getaddrinfo, which has
  * time limits of its own (resolv.conf).
  *
  * The kernel closes a connection whose other end has acknowledged nothing for SOCKET_UNACKED_MS:
@@ -28,9 +28,9 @@ struct socket_wait socket_wait_for(int timeout_ms, int wake); /* below 0: no lim
  * ERR_IN_USE, ERR_RESOLVE, ERR_PERMISSION, ERR_NO_RESOURCES; *why has the address and what to
  * do. */
 int socket_listen(const char *host, uint16_t port, int *fd, struct why *why);
-/* ERR_TIMEOUT; ERR_NO_RESOURCES: out of descriptors, wait a little; ERR_CLOSED after
- * socket_shutdown. */
-int socket_accept(int listener, int timeout_ms, int *fd);
+/* Does not wait. ERR_TIMEOUT: there is none; ERR_NO_RESOURCES: out of descriptors, wait a little;
+ * ERR_CLOSED after shutdown(2). */
+int socket_accept(int listener, int *fd);
 /* Resolves the name at each call and tries every address; sets TCP_NODELAY. ERR_RESOLVE,
  * ERR_UNREACHABLE, ERR_TIMEOUT, ERR_NO_RESOURCES. */
 int socket_connect(const struct address *to, struct socket_wait w, int *fd);
@@ -50,7 +50,6 @@ void socket_peer(int fd, char out[ADDRESS_MAX]);
 /* Ends the output and reads on for a moment. Closing a socket with unread input sends a reset,
  * which can destroy data that the other end has not read yet. */
 void socket_drain(int fd, int wake);
-void socket_shutdown(int fd); /* any thread: ends all waits on it */
-void socket_close(int fd);    /* -1 is fine */
+void socket_close(int fd); /* -1 is fine */
 
 #endif

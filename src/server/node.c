@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "base/clock.h"
 #include "net/accept_queue.h"
@@ -282,7 +283,7 @@ static void stop_threads(struct node *n)
     for (unsigned i = 0; i < n->task_count; i++)
         if (n->tasks[i].ops->interrupt != NULL)
             n->tasks[i].ops->interrupt(n->tasks[i].job);
-    socket_shutdown(n->listener);
+    shutdown(n->listener, SHUT_RDWR);
     for (unsigned i = 0; i < n->receiver_count; i++)
         pthread_join(n->receivers[i].thread, NULL);
     for (unsigned i = 0; i < n->task_count; i++)

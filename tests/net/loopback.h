@@ -5,6 +5,7 @@
 
 #include <check.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -36,13 +37,21 @@ static inline int loopback_listen(struct address *at)
     return fd;
 }
 
+/* As socket_accept, but waits for a connection. */
+static inline int loopback_accept(int listener, int timeout_ms, int *fd)
+{
+    int err = socket_await(listener, POLLIN, socket_wait_for(timeout_ms, -1));
+
+    return err != 0 ? err : socket_accept(listener, fd);
+}
+
 static inline void loopback_pair(int *client, int *server)
 {
     struct address at;
     int listener = loopback_listen(&at);
 
     ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), client), 0);
-    ck_assert_int_eq(socket_accept(listener, WAIT, server), 0);
+    ck_assert_int_eq(loopback_accept(listener, WAIT, server), 0);
     socket_close(listener);
 }
 

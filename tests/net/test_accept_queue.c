@@ -127,7 +127,7 @@ START_TEST(silent_and_invalid_connections_are_closed)
     ck_assert(is_shown_out(large));
     ck_assert(is_shown_out(silent));
     ck_assert(is_shown_out(half));
-    socket_shutdown(e.listener);
+    shutdown(e.listener, SHUT_RDWR);
     pthread_join(keeper, NULL);
     socket_close(silent);
     socket_close(half);
@@ -343,7 +343,7 @@ static void *pretend(void *arg)
     const struct impostor *i = arg;
     int fd = -1;
 
-    ck_assert_int_eq(socket_accept(i->listener, PATIENT, &fd), 0);
+    ck_assert_int_eq(loopback_accept(i->listener, PATIENT, &fd), 0);
     loopback_send(fd, i->frame, i->size);
     ck_assert(is_shown_out(fd) || true);
     socket_close(fd);
@@ -416,7 +416,7 @@ static void *pass_on(void *arg)
     int member = -1, other = -1;
     uint8_t data[4096 + 64];
 
-    ck_assert_int_eq(socket_accept(r->listener, PATIENT, &member), 0);
+    ck_assert_int_eq(loopback_accept(r->listener, PATIENT, &member), 0);
     ck_assert_int_eq(socket_connect(&r->to, socket_wait_for(PATIENT, -1), &other), 0);
     for (;;) {
         struct pollfd p[2] = {{.fd = member, .events = POLLIN}, {.fd = other, .events = POLLIN}};

@@ -183,7 +183,7 @@ static void serve_one(struct server *s, const char *answer)
     size_t got = 0;
     int fd = -1;
 
-    if (socket_accept(s->listener, WAIT, &fd) != 0)
+    if (loopback_accept(s->listener, WAIT, &fd) != 0)
         return;
     if (s->tls != NULL)
         t = tls_accept(s->tls, fd);
@@ -239,7 +239,7 @@ static void server_run(struct server *s)
 
 static void server_stop(struct server *s)
 {
-    socket_shutdown(s->listener);
+    shutdown(s->listener, SHUT_RDWR);
     pthread_join(s->thread, NULL);
     socket_close(s->listener);
 }

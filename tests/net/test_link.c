@@ -316,7 +316,7 @@ static void *raw_host_main(void *arg)
     struct raw_host *s = arg;
     char byte[1];
 
-    ck_assert_int_eq(socket_accept(s->listener, WAIT, &s->fd), 0);
+    ck_assert_int_eq(loopback_accept(s->listener, WAIT, &s->fd), 0);
     ck_assert_int_eq(loopback_read(s->fd, byte, 1, socket_wait_for(WAIT, -1)), 0);
     loopback_send(s->fd, s->says.data, s->says.size);
     return NULL;

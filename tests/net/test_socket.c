@@ -48,7 +48,7 @@ START_TEST(listening_on_all_addresses_includes_IPv4_and_IPv6)
         ck_assert_int_eq(socket_listen(everywhere[i], 0, &listener, &why), 0);
         at = loopback_address(listener);
         ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), &client), 0);
-        ck_assert_int_eq(socket_accept(listener, WAIT, &server), 0);
+        ck_assert_int_eq(loopback_accept(listener, WAIT, &server), 0);
         socket_close(client);
         socket_close(server);
         probe = socket(AF_INET6, SOCK_STREAM, 0);
@@ -77,7 +77,7 @@ START_TEST(names_can_be_listened_on_and_connected_to)
     at = loopback_address(listener);
     strcpy(at.host, "localhost");
     ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), &client), 0);
-    ck_assert_int_eq(socket_accept(listener, WAIT, &server), 0);
+    ck_assert_int_eq(loopback_accept(listener, WAIT, &server), 0);
     socket_close(client);
     socket_close(server);
     socket_close(listener);
@@ -131,7 +131,7 @@ START_TEST(a_name_is_resolved_at_each_connect)
         moving_to = hosts[i];
         ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), &client), 0);
         ck_assert_uint_eq(lookups, 1);
-        ck_assert_int_eq(socket_accept(listener, WAIT, &server), 0);
+        ck_assert_int_eq(loopback_accept(listener, WAIT, &server), 0);
         socket_close(client);
         socket_close(server);
         socket_close(listener);
@@ -225,8 +225,8 @@ START_TEST(accept_times_out)
     int listener = loopback_listen(&at);
     int fd;
 
-    ck_assert_int_eq(socket_accept(listener, 0, &fd), ERR_TIMEOUT);
-    ck_assert_int_eq(socket_accept(listener, 30, &fd), ERR_TIMEOUT);
+    ck_assert_int_eq(socket_accept(listener, &fd), ERR_TIMEOUT);
+    ck_assert_int_eq(loopback_accept(listener, 30, &fd), ERR_TIMEOUT);
     socket_close(listener);
 }
 END_TEST
@@ -234,7 +234,7 @@ END_TEST
 static void *shut_soon(void *arg)
 {
     sleep_ms(50);
-    socket_shutdown(*(const int *)arg);
+    shutdown(*(const int *)arg, SHUT_RDWR);
     return NULL;
 }
 
@@ -247,9 +247,9 @@ START_TEST(shutdown_from_another_thread_ends_accept_and_read)
     pthread_t thread;
 
     pthread_create(&thread, NULL, shut_soon, &listener);
-    ck_assert_int_eq(socket_accept(listener, WAIT, &fd), ERR_CLOSED);
+    ck_assert_int_eq(loopback_accept(listener, WAIT, &fd), ERR_CLOSED);
     pthread_join(thread, NULL);
-    ck_assert_int_eq(socket_accept(listener, WAIT, &fd), ERR_CLOSED);
+    ck_assert_int_eq(loopback_accept(listener, WAIT, &fd), ERR_CLOSED);
     socket_close(listener);
     loopback_pair(&client, &server);
     pthread_create(&thread, NULL, shut_soon, &server);
@@ -272,11 +272,11 @@ START_TEST(a_lack_of_descriptors_is_reported_and_temporary)
     none = limit;
     none.rlim_cur = (rlim_t)client + 1;
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &none), 0);
-    ck_assert_int_eq(socket_accept(listener, 100, &server), ERR_NO_RESOURCES);
+    ck_assert_int_eq(loopback_accept(listener, 100, &server), ERR_NO_RESOURCES);
     ck_assert_int_eq(socket_connect(&at, socket_wait_for(100, -1), &fd), ERR_NO_RESOURCES);
     ck_assert_int_eq(socket_listen("127.0.0.1", 0, &fd, NULL), ERR_NO_RESOURCES);
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
-    ck_assert_int_eq(socket_accept(listener, WAIT, &server), 0);
+    ck_assert_int_eq(loopback_accept(listener, WAIT, &server), 0);
     socket_close(server);
     socket_close(client);
     socket_close(listener);

@@ -1,6 +1,7 @@
 /* The tasks, one round at a time: when they are due, what they take, and the result. The stores are
  * real, and a sender's peer is a listener on loopback. */
 #include <netinet/in.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -447,7 +448,8 @@ static void *listener_run(void *arg)
     struct hello hello;
     int fd = -1;
 
-    while (socket_accept(e->listener, TIMEOUT_MS, &fd) == 0) {
+    while (socket_await(e->listener, POLLIN, socket_wait_for(TIMEOUT_MS, -1)) == 0 &&
+           socket_accept(e->listener, &fd) == 0) {
         if (link_accept(link, fd, NULL, TIMEOUT_MS, &hello) != 0)
             continue;
         if (link_welcome(link, &(struct welcome){.version = 1, .id = hello.to}, TIMEOUT_MS) == 0)
@@ -473,7 +475,7 @@ static struct listener *listener_open(void)
 
 static void listener_close(struct listener *e)
 {
-    socket_shutdown(e->listener);
+    shutdown(e->listener, SHUT_RDWR);
     pthread_join(e->thread, NULL);
     socket_close(e->listener);
     free(e);

@@ -311,14 +311,6 @@ static void begin_request(struct loop *l, struct client *c)
     c->begun = c->x->input.size > 0;
 }
 
-static bool refuse(struct client *c, int status, const char *fault)
-{
-    c->x->fault = fault;
-    c->x->fault_status = status;
-    c->x->close = true;
-    return true;
-}
-
 /* Whether the head is there, or too long. It moves to c->x->head. */
 static bool take_head(struct client *c)
 {
@@ -326,9 +318,9 @@ static bool take_head(struct client *c)
     size_t size = head_find_end(text, c->x->input.size, &c->looked);
 
     if (c->x->input.size > 0 && (text[0] < 'A' || text[0] > 'Z'))
-        return refuse(c, 400, "a request begins with a method, such as GET");
+        return !head_refuse(c->x, 400, "a request begins with a method, such as GET");
     if (size > HEAD_MAX || (size == 0 && c->x->input.size > HEAD_MAX))
-        return refuse(c, 431, "the request line and headers are longer than 16384 bytes");
+        return !head_refuse(c->x, 431, "the request line and headers are longer than 16384 bytes");
     if (size == 0)
         return false;
     bytes_reset(&c->x->head);
@@ -390,7 +382,7 @@ static bool break_off(struct client *c, enum body_end why)
     atomic_store(&c->x->ended, why);
     c->x->body.data = c->x->input.data; /* there was room made for more */
     if (c->x->head.size == 0)
-        refuse(c, why == BODY_TIMEOUT ? 408 : 400, "the head of the request is incomplete");
+        head_refuse(c->x, why == BODY_TIMEOUT ? 408 : 400, "the head of the request is incomplete");
     return true;
 }
 

@@ -104,6 +104,7 @@ struct exchange {
 
 /* Parses the head, which ends with an empty line, in place. False: x->fault says what is wrong. */
 bool head_parse(struct exchange *x, char *text, size_t size);
+bool head_refuse(struct exchange *x, int status, const char *fault); /* returns false */
 /* The size of the head at `text`; 0: it is incomplete. *looked: where to go on searching. */
 size_t head_find_end(const char *text, size_t size, size_t *looked);
 

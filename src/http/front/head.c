@@ -37,7 +37,7 @@ static const char *const header_names[HEADERS] = {
     [HEADER_SEC_FETCH_SITE] = "Sec-Fetch-Site",
 };
 
-static bool refuse(struct exchange *x, int status, const char *fault)
+bool head_refuse(struct exchange *x, int status, const char *fault)
 {
     x->fault = fault;
     x->fault_status = status;
@@ -56,8 +56,8 @@ static bool take_authority(struct exchange *x, struct view *target)
     uint64_t number = 0;
 
     if (strncasecmp(text, scheme, strlen(scheme)) != 0)
-        return refuse(x, strstr(text, "://") != NULL ? 421 : 400,
-                      "the target is neither a path nor a URI of this server");
+        return head_refuse(x, strstr(text, "://") != NULL ? 421 : 400,
+                           "the target is neither a path nor a URI of this server");
     text += strlen(scheme);
     end = text + strcspn(text, "/?");
     port = memrchr(text, ':', (size_t)(end - text));
@@ -65,7 +65,7 @@ static bool take_authority(struct exchange *x, struct view *target)
         for (const char *p = port + 1; p < end && number <= UINT16_MAX; p++)
             number = *p >= '0' && *p <= '9' ? 10 * number + (uint64_t)(*p - '0') : UINT64_MAX / 16;
         if (number != x->listener->port)
-            return refuse(x, 421, "this server listens on another port than the URI names");
+            return head_refuse(x, 421, "this server listens on another port than the URI names");
     }
     *target = view_of(end, target->size - (size_t)(end - (const char *)target->data));
     return true;
@@ -76,10 +76,11 @@ static bool parse_target(struct exchange *x, struct view target)
 {
     for (size_t i = 0; i < target.size; i++)
         if (target.data[i] <= ' ' || target.data[i] > '~')
-            return refuse(x, 400, "the request line must have a method, a target and a version, with single spaces");
+            return head_refuse(x, 400,
+                               "the request line must have a method, a target and a version, with single spaces");
     if (target.size == 1 && target.data[0] == '*') {
         x->path = target;
-        return x->method == METHOD_OPTIONS || refuse(x, 400, "only OPTIONS can have the target *");
+        return x->method == METHOD_OPTIONS || head_refuse(x, 400, "only OPTIONS can have the target *");
     }
     if (target.data[0] != '/' && !take_authority(x, &target))
         return false;
@@ -99,15 +100,15 @@ static bool parse_request_line(struct exchange *x, char *line, size_t size)
         version = memchr(target + 1, ' ', size - (size_t)(target + 1 - line));
     if (version == NULL || target == line || version == target + 1 || line + size - version != 9 ||
         strncmp(version, " HTTP/", 6) != 0)
-        return refuse(x, 400, "the request line must have a method, a target and a version, with single spaces");
+        return head_refuse(x, 400, "the request line must have a method, a target and a version, with single spaces");
     for (const char *p = line; p < target; p++)
         if (*p < 'A' || *p > 'Z')
-            return refuse(x, 400, "the method is not known");
+            return head_refuse(x, 400, "the method is not known");
     *target++ = *version++ = '\0';
     for (x->method = METHOD_GET; x->method < METHOD_OTHER && strcmp(line, method_names[x->method]) != 0;)
         x->method++;
     if (strncmp(version, "HTTP/1.", 7) != 0 || (version[7] != '0' && version[7] != '1'))
-        return refuse(x, 505, "this server speaks HTTP/1.1");
+        return head_refuse(x, 505, "this server speaks HTTP/1.1");
     x->http_1_0 = version[7] == '0';
     return parse_target(x, view_of(target, (size_t)(version - 1 - target)));
 }
@@ -134,7 +135,7 @@ static bool keep_header(struct exchange *x, struct view name, const char *value)
         } else if (x->headers[k] == NULL) {
             x->headers[k] = value;
         } else if (k <= HEADER_TRANSFER_ENCODING) {
-            return refuse(x, 400, "Host, Content-Length and Transfer-Encoding must not be repeated");
+            return head_refuse(x, 400, "Host, Content-Length and Transfer-Encoding must not be repeated");
         } else if (k == HEADER_IF_MATCH || k == HEADER_IF_NONE_MATCH) {
             x->repeated = header_names[k];
         }
@@ -149,12 +150,12 @@ static bool parse_header_line(struct exchange *x, char *line, size_t size)
     size_t length;
 
     if (colon == NULL || !is_token(line, (size_t)(colon - line)))
-        return refuse(x, 400, "a header line must begin with a name that is followed directly by a colon");
+        return head_refuse(x, 400, "a header line must begin with a name that is followed directly by a colon");
     value = colon + 1 + strspn(colon + 1, " \t");
     length = size - (size_t)(value - line);
     for (size_t i = 0; i < length; i++)
         if (((uint8_t)value[i] < ' ' && value[i] != '\t') || value[i] == 0x7f)
-            return refuse(x, 400, "a header has a control character, or its line does not end with CR LF");
+            return head_refuse(x, 400, "a header has a control character, or its line does not end with CR LF");
     while (length > 0 && (value[length - 1] == ' ' || value[length - 1] == '\t'))
         length--;
     value[length] = '\0';
@@ -170,13 +171,13 @@ static bool parse_framing(struct exchange *x)
 
     x->close = x->close || (x->http_1_0 && !x->keeps_alive);
     if (coding != NULL && length != NULL)
-        return refuse(x, 400, "Content-Length and Transfer-Encoding exclude each other");
+        return head_refuse(x, 400, "Content-Length and Transfer-Encoding exclude each other");
     if (coding != NULL && (strcasecmp(coding, "chunked") != 0 || x->http_1_0))
-        return refuse(x, 400, "the only transfer coding is chunked, in HTTP/1.1");
+        return head_refuse(x, 400, "the only transfer coding is chunked, in HTTP/1.1");
     if (length != NULL && text_u64(length, JSON_NUMBER_MAX, &x->content_length) != 0)
-        return refuse(x, 400, "Content-Length is not a number");
+        return head_refuse(x, 400, "Content-Length is not a number");
     if (!x->http_1_0 && x->headers[HEADER_HOST] == NULL)
-        return refuse(x, 400, "there is no Host header");
+        return head_refuse(x, 400, "there is no Host header");
     x->chunked = coding != NULL;
     x->body_taken = !x->chunked && x->content_length == 0;
     x->expects = !x->body_taken && !x->http_1_0 && x->headers[HEADER_EXPECT] != NULL;
@@ -194,13 +195,13 @@ bool head_parse(struct exchange *x, char *text, size_t size)
 
         next = feed + 1;
         if (length == 0 || feed[-1] != '\r')
-            return refuse(x, 400, "each line of a head must end with CR LF");
+            return head_refuse(x, 400, "each line of a head must end with CR LF");
         if (--length == 0)
             break;
         if (lines++ == 0 ? !parse_request_line(x, line, length) : !parse_header_line(x, line, length))
             return false;
         if (lines > HEADER_LINES_MAX + 1)
-            return refuse(x, 431, "more than 64 header lines");
+            return head_refuse(x, 431, "more than 64 header lines");
     }
     x->wants_json = parse_prefers(x->headers[HEADER_ACCEPT], "application/json", "text/plain");
     return parse_framing(x);

@@ -69,11 +69,6 @@ static bool make_room(struct loop *l)
     return closed > 0;
 }
 
-static bool is_short_of_descriptors(int error)
-{
-    return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
-}
-
 static void accept_some(struct loop *l, struct acceptor *a)
 {
     for (unsigned i = 0; i < ACCEPTED_MAX && a->pending && !l->full; i++) {
@@ -85,7 +80,7 @@ static void accept_some(struct loop *l, struct acceptor *a)
         }
         if (fd >= 0)
             client_accept(l, a->from, fd);
-        else if (is_short_of_descriptors(error))
+        else if (err_lacks_resources(error))
             l->full = !make_room(l);
         else
             a->pending = error != EAGAIN;

@@ -15,6 +15,7 @@
  * Entries that left memory are read from the log in `work`, so a member that was away catches up at
  * disk speed. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/failpoint.h"
@@ -80,11 +81,6 @@ static bool snapshot_has_come(const struct shared *s)
            (!s->integrity.quarantined || s->integrity.noted);
 }
 
-static raft_time earlier(raft_time a, raft_time b)
-{
-    return a < b ? a : b;
-}
-
 /* Upper limit for the bytes of the pages that the open transaction has changed: a page and its own
  * size for each entry, but never more than the whole store. */
 static uint64_t bytes_changed(const struct shared *s)
@@ -112,7 +108,7 @@ static raft_time commit_due(const struct shared *s)
     if (s->clocks.search_at > s->store.committed ||
         (s->store.wanted > s->store.committed && s->store.wanted <= s->store.applied))
         return 0;
-    return earlier(idle ? s->store.uncommitted_last + IDLE_MS : RAFT_NEVER, s->store.uncommitted_since + COMMIT_MS);
+    return MIN(idle ? s->store.uncommitted_last + IDLE_MS : RAFT_NEVER, s->store.uncommitted_since + COMMIT_MS);
 }
 
 /* Whether committed entries are applied at once: clients wait for them, or they are more than one
@@ -146,7 +142,7 @@ static raft_time applier_due(const struct shared *s, unsigned which)
     raft_time commit = commit_due(s), apply = apply_due(s);
 
     (void)which;
-    return s->store.deciding ? RAFT_NEVER : earlier(commit, apply);
+    return s->store.deciding ? RAFT_NEVER : MIN(commit, apply);
 }
 
 static void applier_take(struct shared *s, raft_time now, void *job)
@@ -440,7 +436,7 @@ static void decider_take(struct shared *s, raft_time now, void *job)
     s->store.deciding = true;
     j->format = s->changeover.done ? KV_STORE_FORMAT : KV_STORE_OLDEST;
     raft_next_apply(s->raft, &j->first, &j->last);
-    j->last = earlier(j->last, j->first + APPLY_ENTRIES_MAX - 1);
+    j->last = MIN(j->last, j->first + APPLY_ENTRIES_MAX - 1);
     j->count = tail_borrow(&s->tail, j->first, (unsigned)(j->last - j->first + 1), APPLY_BYTES_MAX, j->entries, &bytes);
 }
 
