@@ -3,8 +3,6 @@
 #ifndef CMD_SUBCOMMAND_H
 #define CMD_SUBCOMMAND_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 /* argv begins with the command's name. They return the exit status: 0, 1 with a line on stderr or,

@@ -1,7 +1,6 @@
 /* kv_dump.c -- writes the store to a snapshot file, and loads one. */
 #include <stdlib.h>
 #include <sys/param.h>
-#include <time.h>
 
 #include "base/check.h"
 #include "base/clock.h"

@@ -4,7 +4,6 @@
  * journal is checkpointed, u64 salt of its records. */
 #include "store/log_table.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 

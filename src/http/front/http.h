@@ -6,7 +6,6 @@
 #ifndef HTTP_FRONT_HTTP_H
 #define HTTP_FRONT_HTTP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"

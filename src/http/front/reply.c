@@ -4,7 +4,6 @@
  * and HEAD have "Cache-Control: no-cache", because a cache would make reads stale. */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/check.h"
 #include "base/clock.h"

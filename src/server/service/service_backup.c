@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "server/service/service_private.h"

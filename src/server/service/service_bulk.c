@@ -7,7 +7,6 @@
  *
  * The keys of a batch are sorted once, so that each member changes the store page by page. */
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "server/service/service_private.h"

@@ -1,5 +1,4 @@
 /* service_reads.c -- scans of many keys, their changes, and errors of the store. */
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>

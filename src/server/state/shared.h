@@ -7,8 +7,6 @@
 #ifndef SERVER_STATE_SHARED_H
 #define SERVER_STATE_SHARED_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 #include "net/secret.h"
 #include "raft/raft.h"
