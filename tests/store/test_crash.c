@@ -83,13 +83,14 @@ static void write_log(int pipe)
 
     if (log_store_open(temp_path("log"), LOG_SIZE, &s, NULL) != 0)
         return;
-    for (;;) {
+    while (history.last + 2 * HISTORY_BATCH_MAX < HISTORY_MAX) {
         log_history_next(&history, &w, entries);
         if (log_store_write(s, &w) != 0)
             return;
         log_history_drop(&w);
         acknowledge(pipe, history.step);
     }
+    pause();
 }
 
 /* The child may have completed one more step than it acknowledged. */
@@ -107,7 +108,7 @@ START_TEST(the_log_survives_kill_9)
     static struct log_history next;
     struct log_store *s;
     struct why why = {""};
-    unsigned ahead = 0;
+    unsigned ahead = 0, steps = 0;
 
     memset(&history, 0, sizeof history);
     for (int round = 0; round < ROUNDS; round++) {
@@ -124,8 +125,13 @@ START_TEST(the_log_survives_kill_9)
         } else
             ck_assert_msg(log_history_holds(&history, s, &why), "step %u: %s", history.step, why.text);
         log_store_close(s);
+        steps = history.step > steps ? history.step : steps;
+        if (history.last > HISTORY_MAX / 2) { /* on a fast disk: the next child needs indexes */
+            temp_remove(temp_path("log"));
+            memset(&history, 0, sizeof history);
+        }
     }
-    ck_assert_uint_gt(history.step, 10);
+    ck_assert_uint_gt(steps, 10);
     ck_assert_uint_le(ahead, ROUNDS);
 }
 END_TEST
