@@ -30,6 +30,7 @@
     X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
     X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \
     X(RENEWAL_IGNORED, "a renewal succeeds and leaves the clock as it is")                                             \
+    X(RECALL_ANY_CLOCK, "a renewal trusts a clock that may have outlived its key")                                     \
     X(RENEW_WITHOUT_CLOCK, "a renewal succeeds while the key's deletion is under way")                                 \
     X(CLOCKS_STAY, "clocks are kept across terms")                                                                     \
     X(EXPIRE_ANY_ETAG, "an expiry deletes a key that was written since")                                               \

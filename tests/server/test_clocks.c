@@ -44,7 +44,15 @@ static bool expires_at(raft_time now)
 
 static bool renew(const struct record *r)
 {
-    return clocks_renew(&m.s, m.now, status_of(&m).term, r);
+    return clocks_renew(&m.s, m.now, status_of(&m).term, r, status_of(&m).applied);
+}
+
+/* The ETag that a renewal takes from the clock; 0: it has to read the store. */
+static raft_index recalled(struct view key)
+{
+    struct record r = {.index = 0};
+
+    return clocks_recall(&m.s, status_of(&m).applied, key, &r) ? r.index : 0;
 }
 
 static void begin(void)
@@ -90,7 +98,85 @@ START_TEST(a_deposed_leader_renews_nothing_while_it_still_has_clocks)
     status = status_of(&m);
     deliver_append(&m, 2, status.term + 1, (struct raft_pos){status.last, status.term}, status.last, NULL, 0);
     ck_assert_uint_eq(m.s.clocks.count, 1);
-    ck_assert(!clocks_renew(&m.s, m.now, status.term, &r));
+    ck_assert(!clocks_renew(&m.s, m.now, status.term, &r, status.applied));
+    ck_assert_uint_eq(recalled(r.key), 0);
+    end();
+}
+END_TEST
+
+START_TEST(a_clock_knows_its_key_as_of_the_applied_index)
+{
+    struct record r, known;
+
+    begin();
+    r = set(5000);
+    ck_assert(clocks_recall(&m.s, r.index, r.key, &known));
+    ck_assert_uint_eq(known.index, r.index);
+    ck_assert_uint_eq(known.ttl_ms, 5000);
+    /* The store may show an entry that the clocks have not been told of. */
+    ck_assert(!clocks_recall(&m.s, r.index + 1, r.key, &known));
+    write_command((struct command){.op = COMMAND_SET, .key = r.key});
+    ck_assert_uint_eq(recalled(r.key), 0);
+    set(5000);
+    write_command((struct command){.op = COMMAND_DELETE, .key = r.key});
+    ck_assert_uint_eq(recalled(r.key), 0);
+    end();
+}
+END_TEST
+
+/* The key may have been deleted between the search's read and its report. */
+START_TEST(the_clock_of_a_search_knows_its_key_after_a_current_read)
+{
+    struct record r;
+
+    begin();
+    r = set(5000);
+    clocks_free(clocks_reset(&m.s, status_of(&m).term));
+    ck_assert(!expires_at(m.now));
+    ck_assert_uint_eq(m.s.clocks.count, 1);
+    ck_assert_uint_eq(recalled(r.key), 0);
+    write_command((struct command){.op = COMMAND_SET, .key = view_of_text("other")});
+    ck_assert(clocks_renew(&m.s, m.now, status_of(&m).term, &r, r.index));
+    ck_assert_uint_eq(recalled(r.key), 0);
+    ck_assert(renew(&r));
+    ck_assert_uint_eq(recalled(r.key), r.index);
+    end();
+}
+END_TEST
+
+START_TEST(a_clock_that_outlives_its_key_knows_nothing)
+{
+    struct changes *sets = changes_new(1), *deletes = changes_new(1);
+    struct record r;
+    uint32_t i = 0;
+    const struct view key = view_of(&i, sizeof i);
+
+    begin();
+    r = set(5000);
+    for (i = 0; i < 20000; i++) {
+        changes_add(sets, &(struct key_change){.record = {.key = key, .index = 1, .ttl_ms = 5000}, .kind = KEY_SET},
+                    NULL);
+        changes_add(deletes,
+                    &(struct key_change){.record = {.key = key, .index = 1}, .kind = KEY_DELETED, .had_ttl = true},
+                    NULL);
+    }
+    sets->last = deletes->last = r.index;
+    clocks_note(&m.s, m.now, sets);
+    i = 19999;
+    ck_assert_uint_eq(recalled(key), 1);
+    clocks_note(&m.s, m.now, deletes);
+    ck_assert_uint_gt(m.s.clocks.count, 1); /* too many to end at once */
+    ck_assert_uint_eq(recalled(key), 0);
+    ck_assert(renew(&r));
+    ck_assert_uint_eq(recalled(r.key), r.index);
+    /* Nor does a restore say which keys it deletes. */
+    m.s.store.client_restores = true;
+    write_command((struct command){.op = COMMAND_RESTORE_END,
+                                   .expected = write_command((struct command){.op = COMMAND_RESTORE_BEGIN})});
+    ck_assert(!kv_store_has_client_data(m.kv));
+    ck_assert_uint_eq(recalled(r.key), 0);
+    changes_unref(sets);
+    changes_unref(deletes);
     end();
 }
 END_TEST
@@ -140,4 +226,6 @@ START_TEST(the_history_forgets_its_oldest_changes)
 END_TEST
 
 TEST_MAIN("clocks", a_key_outlives_turns_of_the_wheel, a_deposed_leader_renews_nothing_while_it_still_has_clocks,
-          a_restored_key_gets_a_clock_although_its_etag_is_lower, the_history_forgets_its_oldest_changes)
+          a_clock_knows_its_key_as_of_the_applied_index, the_clock_of_a_search_knows_its_key_after_a_current_read,
+          a_clock_that_outlives_its_key_knows_nothing, a_restored_key_gets_a_clock_although_its_etag_is_lower,
+          the_history_forgets_its_oldest_changes)

@@ -341,6 +341,19 @@ static int read_view(struct machine *m, struct view key, struct store_record *fo
     return err;
 }
 
+/* A renewal takes the key from its clock if it can: that must say what the store says. */
+static void check_recall(struct world *w, struct machine *m, const struct pending *p, raft_index applied,
+                         struct store_record found)
+{
+    struct record clock;
+
+    if (applied == raft_applied_index(m->shared.raft) &&
+        clocks_recall(&m->shared, p->request.index, key_name(w->ops[p->op].key), &clock) &&
+        (clock.index != found.index || clock.ttl_ms != found.ttl_ms))
+        sim_fail(w, "renewal", "m%u would renew a key by a clock of ETag %llu, but its store has %llu", m->slot + 1,
+                 (unsigned long long)clock.index, (unsigned long long)found.index);
+}
+
 static void read_store(struct world *w, struct client *c, struct machine *m, struct pending *p)
 {
     struct op *op = &w->ops[p->op];
@@ -364,8 +377,11 @@ static void read_store(struct world *w, struct client *c, struct machine *m, str
     c->known[op->key] = found;
     c->successes++;
     check_read(w, op, applied, found);
+    if (p->request.renews)
+        check_recall(w, m, p, applied, found);
     if (p->request.renews && found.ttl_ms != 0) {
         p->renews = found;
+        p->renews_as_of = applied;
         p->active = true;
     }
 }
@@ -376,7 +392,7 @@ static void renew(struct world *w, const struct client *c, struct machine *m, st
     unsigned key = w->ops[p->op].key;
     uint8_t value[8];
     struct record found = store_record_show(key, &p->renews, value);
-    bool renewed = clocks_renew(&m->shared, machine_ms(m), p->request.term, &found);
+    bool renewed = clocks_renew(&m->shared, machine_ms(m), p->request.term, &found, p->renews_as_of);
 
     p->active = false;
     trace(w, TRACE_RENEW, m, c->number, key, found.index, renewed);

@@ -477,6 +477,7 @@ struct pending {
     bool quarantined;           /* the member was already quarantined when the operation began */
     uint64_t sent;              /* by fastest_clock */
     struct store_record renews; /* what a renewal has read; index 0: nothing yet */
+    raft_index renews_as_of;
 };
 /* A restore of a backup, entry by entry (client_many.c). */
 struct restore {

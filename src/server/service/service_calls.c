@@ -276,42 +276,47 @@ static void take_outcome(struct request *q, struct bytes *report, struct service
         r->code = SERVICE_CONDITION_FAILED;
 }
 
-/* NO_QUORUM has the call try again: the key is being deleted, or the leader is new. */
-static enum service_code renew(struct node *n, const struct service_call *c, const struct record *found,
-                               struct service_result *r)
-{
-    struct command_result ignored;
-    struct shared *s = NULL;
-    bool renewed = false;
-
-    if (!command_decide(&c->renewal, 0, found->index, &ignored))
-        return SERVICE_CONDITION_FAILED;
-    if (found->ttl_ms == 0) {
-        snprintf(r->text, sizeof r->text, "this key has no time to renew: write it with ?ttl=30s to give it one");
-        return SERVICE_CONFLICT;
-    }
-    s = node_lock(n);
-    renewed = clocks_renew(s, clock_now_ms(), c->request.term, found);
-    node_unlock_unchanged(n, &s); /* the clock has only moved to a later slot */
-    return renewed ? SERVICE_OK : SERVICE_NO_QUORUM;
-}
-
-static void find(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
+static void read_key(struct node *n, const struct service_call *c, struct bytes *value, struct service_result *r)
 {
     struct view key = view_of(c->key, c->key_size);
     struct kv_as_of as_of = {r->stamp.index, 0};
-    struct bytes none = {.limit = 0};
 
-    value = c->request.renews ? &none : value;
     bytes_reset(value);
     r->found = (struct record){.index = 0};
     r->code = service_of_store(n, kv_store_get(n->kv, key, value, &r->found, &as_of), key, r);
     r->etag = r->found.index;
     r->stamp.index = as_of.applied;
     r->applied = (struct command_result){.revision = MAX(as_of.changed, 1)};
-    bytes_clear(&none);
-    if (r->code == SERVICE_OK && c->request.renews)
-        r->code = c->code = renew(n, c, &r->found, r);
+}
+
+/* A read of the store would be a fifth of the cost, so it asks the clock first; but not for a
+ * lease, whose answer has the revision. NO_QUORUM has the call try again: the key is being deleted,
+ * or the leader is new. */
+static enum service_code renew(struct node *n, const struct service_call *c, struct service_result *r)
+{
+    struct view key = view_of(c->key, c->key_size);
+    struct bytes none = {.limit = 0};
+    struct command_result ignored;
+    struct shared *s = node_lock(n);
+
+    r->stamp.index = raft_applied_index(s->raft);
+    if (record_lease_id(key) != 0 || !clocks_recall(s, c->request.index, key, &r->found)) {
+        node_unlock_unchanged(n, &s);
+        read_key(n, c, &none, r);
+        bytes_clear(&none);
+        s = node_lock(n);
+    }
+    r->etag = r->found.index;
+    if (r->code == SERVICE_OK && !command_decide(&c->renewal, 0, r->found.index, &ignored))
+        r->code = SERVICE_CONDITION_FAILED;
+    if (r->code == SERVICE_OK && r->found.ttl_ms == 0) {
+        snprintf(r->text, sizeof r->text, "this key has no time to renew: write it with ?ttl=30s to give it one");
+        r->code = SERVICE_CONFLICT;
+    }
+    if (r->code == SERVICE_OK && !clocks_renew(s, clock_now_ms(), c->request.term, &r->found, r->stamp.index))
+        r->code = SERVICE_NO_QUORUM;
+    node_unlock_unchanged(n, &s); /* the clock has only moved to a later slot */
+    return r->code;
 }
 
 /* Whether the key is as before and there is time left: then the wait sleeps, and ends with another
@@ -353,8 +358,10 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
         explain(n, r);
     if (c->code == SERVICE_OK && c->entry != NULL)
         take_outcome(&c->request, value, r);
+    else if (c->code == SERVICE_OK && c->request.renews)
+        c->code = renew(n, c, r);
     else if (c->code == SERVICE_OK && c->key_size > 0)
-        find(n, c, value, r);
+        read_key(n, c, value, r);
     if ((c->code == SERVICE_NO_QUORUM && pauses(n, c)) || (c->request.key_hash != 0 && sleeps(n, c, r)))
         return false;
     entry_unref(c->entry);

@@ -20,7 +20,8 @@
 struct key_clock {
     struct view key; /* first, so that the tree compares clocks as views */
     raft_index etag;
-    raft_time end;
+    raft_index known; /* before this entry the store had the key so; 0: a search has found it */
+    raft_time end, ttl_ms;
     LIST_ENTRY(key_clock) link;
     uint8_t bytes[];
 };
@@ -69,7 +70,7 @@ static struct key_clock *find(struct clocks *c, struct view key)
 }
 
 /* `k`: the clock that the key has, or NULL. */
-static void start(struct clocks *c, struct key_clock *k, raft_time now, const struct record *r)
+static void start(struct clocks *c, struct key_clock *k, raft_time now, const struct record *r, raft_index known)
 {
     if (k != NULL) {
         LIST_REMOVE(k, link);
@@ -81,6 +82,8 @@ static void start(struct clocks *c, struct key_clock *k, raft_time now, const st
         c->slot = c->count++ == 0 ? now / CLOCKS_SLOT_MS + 1 : c->slot;
     }
     k->etag = r->index;
+    k->known = known;
+    k->ttl_ms = r->ttl_ms;
     k->end = now + r->ttl_ms;
     LIST_INSERT_HEAD(&c->slots[(k->end / CLOCKS_SLOT_MS + 1) % CLOCKS_SLOTS], k, link);
 }
@@ -110,13 +113,26 @@ void clocks_note(struct shared *s, raft_time now, const struct changes *changes)
 
         /* A search may find a key that was set since. A restore may bring a lower ETag. */
         if (r->ttl_ms != 0 && (k == NULL || k->etag < r->index || (k->etag > r->index && k->etag < c->unlisted)))
-            start(c, k, now, r);
+            start(c, k, now, r, changes->last);
         else if (ends && k != NULL)
             end(c, k);
     }
+    if (changes->unlisted != 0 || ended > ENDED_MAX)
+        c->missed = changes->last;
 }
 
-bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct record *r)
+bool clocks_recall(struct shared *s, raft_index index, struct view key, struct record *out)
+{
+    bool current = s->clocks.term == clocks_term(s) && raft_applied_index(s->raft) >= index;
+    const struct key_clock *k = current ? find(&s->clocks, key) : NULL;
+
+    if (k == NULL || (k->known <= s->clocks.missed && !BROKEN(RECALL_ANY_CLOCK)))
+        return false;
+    *out = (struct record){.key = key, .index = k->etag, .ttl_ms = k->ttl_ms};
+    return true;
+}
+
+bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of)
 {
     /* A member that lost the lead before the read began has had it confirmed as a follower. */
     struct key_clock *k = clocks_term(s) == term && s->clocks.term == term ? find(&s->clocks, r->key) : NULL;
@@ -124,7 +140,7 @@ bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct 
     if (k == NULL || k->etag != r->index)
         return BROKEN(RENEW_WITHOUT_CLOCK);
     if (!BROKEN(RENEWAL_IGNORED))
-        start(&s->clocks, k, now, r);
+        start(&s->clocks, k, now, r, as_of >= raft_applied_index(s->raft) ? as_of + 1 : k->known);
     return true;
 }
 

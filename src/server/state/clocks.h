@@ -29,6 +29,7 @@ struct clocks {
     /* The store has keys without clocks: it is searched when it has committed this; 0: no. */
     raft_index search_at;
     raft_index unlisted; /* the last entry whose changes are not known */
+    raft_index missed;   /* up to here keys may have changed without an end of their clocks */
     raft_index proposed; /* the last deletion */
     raft_time retry_at;  /* after a proposal or a search that failed; 0: none did */
 };
@@ -41,9 +42,12 @@ void clocks_free(void **trees); /* NULL is fine */
 
 /* Starts and ends the clocks of the keys that were changed, or found in the store. */
 void clocks_note(struct shared *s, raft_time now, const struct changes *changes);
-/* Gives its full time to a key that was read after a majority confirmed this leader in `term`.
- * False: it has no clock yet or any more; read it again in a moment. */
-bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct record *r);
+/* The key's ETag and time to live as of the applied index, for a read that needs `index`. False:
+ * read the store, for there is no clock, or one that may have outlived its key. */
+bool clocks_recall(struct shared *s, raft_index index, struct view key, struct record *out);
+/* Gives its full time to a key that was read, as of that entry, after a majority confirmed this
+ * leader in `term`. False: it has no clock yet or any more; read it again in a moment. */
+bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of);
 uint64_t clocks_left_ms(struct shared *s, raft_time now, const struct record *r);
 
 /* Ends at most `most` clocks whose time is over, and appends the steps (wire/txn.h) that delete
