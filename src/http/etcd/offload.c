@@ -34,31 +34,18 @@ void rpc_offload(struct rpc *r, rpc_step *step)
     r->state = RPC_WORKING;
     r->then = step;
     r->job = (struct job){.owner = r, .work = work, .done = done};
-    if (pool_add(&r->loop->rpcs->pool, &r->job))
+    if (pool_add(&r->loop->offloaders, &r->job))
         return;
     r->state = RPC_IDLE;
     r->then = NULL;
     rpc_fail(r, GRPC_INTERNAL, "raftd cannot start a thread for the answer: see ulimit -u");
 }
 
-void rpcs_serve(struct loop *l)
-{
-    pool_serve(&l->rpcs->pool);
-    forward_receive(l);
-}
-
-struct rpcs *rpcs_new(struct notifier *notifier)
+struct rpcs *rpcs_new(void)
 {
     struct rpcs *all = xcalloc(1, sizeof *all);
 
-    pool_init(&all->pool, "etcd-worker", RPC_THREADS, notifier);
     /* Answers to the last process of this member may still come. */
     CHECK(getrandom(&all->last_id, sizeof all->last_id, 0) == sizeof all->last_id);
     return all;
-}
-
-void rpcs_free(struct rpcs *all)
-{
-    pool_stop(&all->pool);
-    free(all);
 }

@@ -17,7 +17,6 @@
 #define ETCD_COMPACTED "mvcc: required revision has been compacted"
 #define ETCD_FUTURE    "mvcc: required revision is a future revision"
 #define RPC_FRAME      5            /* bytes before a message: 0, and its size, big-endian */
-#define RPC_THREADS    3            /* snapshots take at most two */
 #define RPC_HELD_LARGE (256u << 20) /* bytes of all calls, beyond which only small ones go on */
 #define RPC_HELD_MAX   (1024u << 20)
 #define RPC_BUCKETS    256
@@ -106,7 +105,6 @@ struct rpcs {
     struct rpc_list forwarded[RPC_BUCKETS];
     uint64_t last_id;
     atomic_size_t held; /* bytes */
-    struct pool pool;
 };
 
 /* ---- for transports ---- */
@@ -154,7 +152,6 @@ rpc_step handle_kv, handle_compact, handle_watch, handle_grant, handle_revoke, h
     handle_health;
 rpc_step forward_request, forward_answer, forward_tick, rpc_watches_tick, rpc_watches_end, snapshot_end;
 
-void forward_receive(struct loop *l);
 void lease_raise_revision(const struct rpc *cause);
 void key_value_nest(struct bytes *out, const struct pb_field *field, const struct record *record);
 /* Whether the key that rpc_get has found has been as it is since that revision. */

@@ -147,12 +147,11 @@ void http_set_tls(struct http *h, struct tls_context *c)
 /* Returns when no request is in flight and, while retiring, none has arrived for quiet_ms. */
 static void await_quiet(struct http *h, unsigned quiet_ms, unsigned timeout_ms)
 {
-    const struct timespec step = {.tv_nsec = DRAIN_STEP_MS * 1000000L};
     uint64_t until = clock_now_ms() + timeout_ms;
 
     while ((atomic_load(&h->in_flight) > 0 || clock_now_ms() < atomic_load(&h->last_arrival_ms) + quiet_ms) &&
            clock_now_ms() < until)
-        nanosleep(&step, NULL);
+        usleep(1000 * DRAIN_STEP_MS);
 }
 
 void http_retire(struct http *h, unsigned quiet_ms, unsigned timeout_ms)

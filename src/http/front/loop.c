@@ -162,7 +162,8 @@ static void *run(void *data)
         unsigned seen = notifier_read(l->notifier);
         bool more;
 
-        rpcs_serve(l);
+        pool_serve(&l->offloaders);
+        forward_receive(l);
         calls_answer(l);
         watches_serve(l, seen, count > 0 ? (unsigned)count : 0);
         for (struct client *c; (c = LIST_FIRST(&l->woken)) != NULL;) {
@@ -201,11 +202,12 @@ void loop_start(struct http *h, struct why *why)
     h->loop = l; /* handlers in the new thread use it */
     l->notifier = service_notifier(h->node);
     l->self = worker_new(h);
-    l->rpcs = rpcs_new(l->notifier);
+    l->rpcs = rpcs_new();
     service_stamp(h->node, &l->self->result->stamp);
     l->now = clock_now_ms();
     feed_init(&l->feed, service_feed(h->node));
     pool_init(&l->pushers, "watch-pusher", MAX((unsigned)get_nprocs() / 2, 2), l->notifier);
+    pool_init(&l->offloaders, "etcd-worker", 3, l->notifier); /* snapshots take at most two */
     TAILQ_INIT(&l->clients);
     STAILQ_INIT(&l->waiting);
     l->epoll = epoll_create1(EPOLL_CLOEXEC);
@@ -239,7 +241,8 @@ void loop_free(struct loop *l)
     if (l == NULL)
         return;
     relay_end_all(l);
-    rpcs_free(l->rpcs);
+    pool_stop(&l->offloaders);
+    free(l->rpcs);
     free_garbage(l);
     client_free_spares(l);
     if (l->epoll >= 0)

@@ -112,9 +112,9 @@ struct loop {
     uint64_t buffered; /* bytes of answers in memory */
     uint64_t due;      /* us: when to look at the calls, whatever happens */
     struct feed feed;
-    struct pool pushers;
-    unsigned fed;         /* the count of the notifier when the feed was last up to date */
-    uint64_t followed_at; /* when this member last had a leader, or no watches */
+    struct pool pushers, offloaders; /* for watches; for rpc_offload */
+    unsigned fed;                    /* the count of the notifier when the feed was last up to date */
+    uint64_t followed_at;            /* when this member last had a leader, or no watches */
     uint8_t room[65536];
 };
 
@@ -176,9 +176,8 @@ bool watches_have_more(const struct loop *l, unsigned notified); /* that could b
 
 /* ---- http/etcd ---- */
 
-struct rpcs *rpcs_new(struct notifier *notifier);
-void rpcs_free(struct rpcs *all);                            /* after all are closed */
-void rpcs_serve(struct loop *l);                             /* news of workers and members */
+struct rpcs *rpcs_new(void);                                 /* for free, after all are closed */
+void forward_receive(struct loop *l);                        /* requests and answers of other members */
 bool rpcs_tick(struct loop *l, const struct rpc_list *list); /* false: their client stalls */
 void rpcs_close(struct rpc_list *list);
 void rpc_watch_serve(struct watch *w);

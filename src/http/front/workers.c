@@ -14,7 +14,6 @@
 #include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -167,7 +166,6 @@ static unsigned thread_count(void)
  * cases the process ends. */
 static void require_threads(struct workers *p, unsigned before)
 {
-    const struct timespec step = {.tv_nsec = 200000};
     bool all;
 
     pthread_mutex_lock(&p->lock);
@@ -175,7 +173,7 @@ static void require_threads(struct workers *p, unsigned before)
     p->starting = false;
     pthread_mutex_unlock(&p->lock);
     while (!atomic_load(&p->accepting) && thread_count() > before + p->http->threads)
-        nanosleep(&step, NULL); /* it has started, but has not run yet */
+        usleep(200); /* it has started, but has not run yet */
     if (!all || !atomic_load(&p->accepting))
         DIE("cannot start all %u threads of the HTTP server: see ulimit -u, and -v and -d for their stacks; or lower "
             "-threads",
