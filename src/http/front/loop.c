@@ -158,8 +158,8 @@ static void *run(void *data)
     struct epoll_event events[EVENTS];
     int count = 0;
 
-    while (!atomic_load(&l->stopping)) {
-        unsigned seen = notifier_read(l->notifier);
+    /* In this order: loop_stop notifies after it has set the flag. */
+    for (unsigned seen = notifier_read(l->notifier); !atomic_load(&l->stopping); seen = notifier_read(l->notifier)) {
         bool more;
 
         pool_serve(&l->offloaders);
