@@ -26,8 +26,7 @@
 
 #define PUSH_CLIENTS 32 /* in one job of the pushers; the event loop sends to fewer itself */
 #define PUSHES_EACH  4  /* jobs for each pusher, so that none waits for the event loop */
-#define YIELD_SENDS  4  /* between two yields of a pusher ... */
-#define YIELD_MS     5  /* ... while its job is younger than this */
+#define YIELD_US     50 /* at least, between two yields of a pusher */
 
 struct watcher {
     struct watch watch; /* first, so that one of the feed is a watcher */
@@ -160,14 +159,17 @@ struct push {
 };
 
 /* The kernel lets a busy thread run for milliseconds, while those of other requests wait. But on a
- * machine that other programs keep busy each yield costs as long, so a late push makes none. */
+ * busy machine a yield takes as long, so the pusher then sends for the same time without one. */
 static void push_work(void *push)
 {
+    static _Thread_local uint64_t yield_at;
     const struct push *p = push;
 
     for (unsigned i = 0; i < p->count; i++) {
-        if (i % YIELD_SENDS == 0 && clock_now_ms() < p->began_ms + YIELD_MS)
-            sched_yield();
+        uint64_t now = clock_now_us();
+
+        if (now >= yield_at && sched_yield() == 0)
+            yield_at = 2 * clock_now_us() - now + YIELD_US;
         (void)client_send(p->clients[i], p->began_ms);
     }
 }
