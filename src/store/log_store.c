@@ -41,7 +41,7 @@ struct log_store {
     /* LMDB still has many entries that the journal deleted, unless it was checkpointed since */
     bool deletions_pending;
     _Atomic(struct generation *) closed; /* complete: the checkpointer may take it; NULL: none */
-    atomic_bool urgent;                  /* the writer waits for that checkpoint, or will soon: it makes no pauses */
+    atomic_bool urgent;                  /* the writer will soon wait for it: no pauses */
 
     pthread_mutex_t table_lock; /* held while LMDB is written */
 

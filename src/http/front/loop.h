@@ -1,7 +1,7 @@
 /* loop.h -- private to src/http/front: the event loop, which owns the connections of all clients.
  *
- * One thread runs all functions here. A request whose handler may wait is passed to a worker thread
- * (relay.c): the loop sends it the body and passes its answer on. */
+ * One thread runs all functions here but client_send. A request whose handler may wait is passed to
+ * a worker thread (relay.c): the loop sends it the body and passes its answer on. */
 #ifndef HTTP_FRONT_LOOP_H
 #define HTTP_FRONT_LOOP_H
 
@@ -112,8 +112,8 @@ struct loop {
     uint64_t buffered; /* bytes of answers in memory */
     uint64_t due;      /* us: when to look at the calls, whatever happens */
     struct feed feed;
-    struct pool pushers, offloaders; /* for watches; for rpc_offload */
-    unsigned fed;                    /* the count of the notifier when the feed was last up to date */
+    struct pool pushers, offloaders; /* for watch.c; for rpc_offload */
+    unsigned fed;                    /* the notifier's count when the feed was last up to date */
     uint64_t followed_at;            /* when this member last had a leader, or no watches */
     uint8_t room[65536];
 };
@@ -177,7 +177,7 @@ bool watches_have_more(const struct loop *l, unsigned notified); /* that could b
 /* ---- http/etcd ---- */
 
 struct rpcs *rpcs_new(void);                                 /* for free, after all are closed */
-void forward_receive(struct loop *l);                        /* requests and answers of other members */
+void forward_receive(struct loop *l);                        /* from other members */
 bool rpcs_tick(struct loop *l, const struct rpc_list *list); /* false: their client stalls */
 void rpcs_close(struct rpc_list *list);
 void rpc_watch_serve(struct watch *w);

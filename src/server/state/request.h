@@ -96,7 +96,7 @@ struct requests {
     /* Ended requests with `notifies`, as a stack. Other threads push under the lock, the event loop
      * collects them without it. */
     struct request *_Atomic ended;
-    struct request *collected;                         /* the oldest first; for the event loop alone */
+    struct request *collected;                         /* the oldest first */
     LIST_HEAD(wait_list, request) waits[WAIT_BUCKETS]; /* by key_hash */
     unsigned waits_open;
     unsigned eventcounts_taken;
