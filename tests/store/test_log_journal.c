@@ -292,6 +292,7 @@ int usleep(useconds_t useconds)
 /* Fills a half of the journal, and writes so many records of a block or more to the other. */
 static unsigned pauses_of_checkpoint_after(unsigned records)
 {
+    pauses = 0;
     while (!log_store_wants_checkpoint(s))
         write_steps(1);
     write_steps(records);
@@ -299,9 +300,7 @@ static unsigned pauses_of_checkpoint_after(unsigned records)
     ck_assert(log_store_wants_checkpoint(s));
     ck_assert_int_eq(log_store_checkpoint(s), 0);
     expect_history(s);
-    records = pauses;
-    pauses = 0;
-    return records;
+    return pauses;
 }
 
 START_TEST(a_checkpoint_pauses_unless_the_writer_will_need_its_half)
