@@ -15,7 +15,7 @@
 
 #include "base/clock.h"
 
-#define BACKLOG            1024
+#define BACKLOG            INT_MAX /* net.core.somaxconn: thousands reconnect at once */
 #define KEEPALIVE_IDLE_S   10
 #define KEEPALIVE_PERIOD_S 2
 #define KEEPALIVE_PROBES   3

@@ -15,6 +15,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -91,6 +92,18 @@ static bool was_sent_away(int fd)
     return poll(&p, 1, 0) > 0 && (p.revents & (POLLRDHUP | POLLERR | POLLHUP)) != 0;
 }
 
+/* If the server's backlog is full, its kernel may drop the last packet of a handshake. A client
+ * that sends nothing learns of that only from the reset that answers a keepalive probe. */
+static int dial_with_keepalive(void)
+{
+    int fd = dial(2048), on = 1, seconds = 2;
+
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);
+    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    return fd;
+}
+
 static void crowd(unsigned count, char *opening, char *drip)
 {
     static struct one all[CROWD_MAX];
@@ -108,7 +121,7 @@ static void crowd(unsigned count, char *opening, char *drip)
                 o->fd = -1;
             }
             if (o->fd < 0) {
-                *o = (struct one){.fd = dial(2048)};
+                *o = (struct one){.fd = dial_with_keepalive()};
                 connected += o->fd >= 0;
                 continue; /* the next tick finds it established */
             }

@@ -65,10 +65,14 @@ raw() {
 head -c 200000 /dev/zero | tr '\0' v >"$dir/large"
 answers PUT "$lead" /db/large 201 --data-binary "@$dir/large"
 client=$(port "$lead")
-# Thousands of silent connections, which nobody has to wait for.
+# Thousands of silent connections, which nobody has to wait for. They come while the member stands
+# still, as on a busy machine.
+kill -STOP "${pids[$lead]}"
 "$attack" "$client" 600 crowd 4000 '' >"$dir/attack.out" &
 crowd=$!
 helpers+=("$crowd")
+sleep 1.5
+kill -CONT "${pids[$lead]}"
 are_open() {
     contact >>"$dir/contacts"
     [ "$(curl -s -m 10 "localhost:$(admin_port "$lead")/metrics" | sed -n 's/^raftd_http_clients //p')" -gt 4000 ]

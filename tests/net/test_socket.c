@@ -8,9 +8,11 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 
 #include "../suite.h"
@@ -195,6 +197,26 @@ START_TEST(an_unanswered_connect_times_out)
     ck_assert_int_eq(err, ERR_TIMEOUT);
     while (count > 0)
         socket_close(fds[--count]);
+    socket_close(listener);
+}
+END_TEST
+
+/* The kernel drops the handshakes that do not fit, and their clients lose a second or more. */
+START_TEST(connections_wait_for_a_busy_server_up_to_the_limit_of_the_system)
+{
+    FILE *limit = fopen("/proc/sys/net/core/somaxconn", "r");
+    char text[32] = "";
+    struct address at;
+    int listener = loopback_listen(&at), count = 0, fd = -1;
+
+    ck_assert_ptr_nonnull(limit);
+    ck_assert_ptr_nonnull(fgets(text, sizeof text, limit));
+    fclose(limit);
+    count = MIN(atoi(text), 4000);
+    for (int i = 0; i < count; i++) {
+        ck_assert_msg(socket_connect(&at, socket_wait_for(WAIT, -1), &fd) == 0, "only %d of %d fit", i, count);
+        socket_close(fd); /* it stays in the queue */
+    }
     socket_close(listener);
 }
 END_TEST
@@ -466,6 +488,7 @@ END_TEST
 TEST_MAIN("socket", a_name_is_resolved_at_each_connect, listening_on_all_addresses_includes_IPv4_and_IPv6,
           names_can_be_listened_on_and_connected_to, an_address_that_cannot_be_listened_on_is_named,
           a_port_without_a_listener_is_unreachable, an_unanswered_connect_times_out,
+          connections_wait_for_a_busy_server_up_to_the_limit_of_the_system,
           descriptors_are_nonblocking_close_on_exec_and_undelayed, accept_times_out,
           shutdown_from_another_thread_ends_accept_and_read, a_lack_of_descriptors_is_reported_and_temporary,
           partial_writes_are_continued, an_empty_write_succeeds, a_write_to_a_stalled_reader_times_out,
