@@ -1,7 +1,4 @@
 /* The work of calls that would stop the event loop: ranges, large answers, snapshots. */
-#include <sys/random.h>
-
-#include "base/check.h"
 #include "http/etcd/rpc.h"
 
 static void work(void *rpc)
@@ -39,13 +36,4 @@ void rpc_offload(struct rpc *r, rpc_step *step)
     r->state = RPC_IDLE;
     r->then = NULL;
     rpc_fail(r, GRPC_INTERNAL, "raftd cannot start a thread for the answer: see ulimit -u");
-}
-
-struct rpcs *rpcs_new(void)
-{
-    struct rpcs *all = xcalloc(1, sizeof *all);
-
-    /* Answers to the last process of this member may still come. */
-    CHECK(getrandom(&all->last_id, sizeof all->last_id, 0) == sizeof all->last_id);
-    return all;
 }

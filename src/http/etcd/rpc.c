@@ -14,6 +14,14 @@
 
 static void call_ended(struct loop *l, struct call *call);
 
+struct rpcs *rpcs_new(void)
+{
+    struct rpcs *all = xcalloc(1, sizeof *all);
+
+    all->last_id = clock_random(); /* answers to the last process of this member may still come */
+    return all;
+}
+
 struct rpc *rpc_new(struct loop *l, struct client *c)
 {
     struct rpc *r = xcalloc(1, sizeof *r);
