@@ -45,8 +45,7 @@ void log_history_next(struct log_history *h, struct log_write *w, struct entry *
     }
     if (x % 13 == 0 && h->last > 60 && h->last - 20 > h->keep_from) /* `last` may have gone back */
         h->keep_from = h->last - 20;
-    /* Not ck_assert: that writes to check's file, where a kill could leave half a message. */
-    CHECK(first + count < HISTORY_MAX);
+    ck_assert_uint_lt(first + count, HISTORY_MAX);
     for (unsigned i = 0; i < count; i++) {
         h->terms[first + i] = (uint32_t)h->hard.term;
         entries[i] = log_entry(first + i, h->hard.term);

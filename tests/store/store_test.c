@@ -9,6 +9,17 @@
 
 static char root[512];
 
+bool will_be_killed;
+
+pid_t fork_to_kill(void)
+{
+    pid_t pid = fork();
+
+    will_be_killed = pid == 0;
+    ck_assert_int_ge(pid, 0);
+    return pid;
+}
+
 const char *temp_make(void)
 {
     const char *dir = getenv("TMPDIR");

@@ -29,6 +29,12 @@ void unref_all(struct entry **entries, unsigned count);
 /* Calls kv_store_apply, and kv_store_commit if it succeeds. */
 int apply_and_commit(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results);
 
+/* For a child that gets SIGKILL. Each assertion that holds writes its place to a file of check's,
+ * and half a message there would end the test program; so this child writes none. */
+pid_t fork_to_kill(void);
+extern bool will_be_killed;
+#define _mark_point(file, line) (will_be_killed ? (void)0 : _mark_point(file, line))
+
 /* Repeatable random numbers: one sequence for each seed. */
 void random_seed(uint32_t seed);
 uint32_t random_below(uint32_t n);

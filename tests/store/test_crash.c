@@ -36,8 +36,7 @@ static pid_t start(void (*child)(int pipe), int *pipe_out)
     pid_t pid;
 
     ck_assert_int_eq(pipe(ends), 0);
-    pid = fork();
-    ck_assert_int_ge(pid, 0);
+    pid = fork_to_kill();
     if (pid == 0) {
         close(ends[0]);
         child(ends[1]);

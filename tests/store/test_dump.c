@@ -332,7 +332,7 @@ START_TEST(a_kill_during_a_load_leaves_the_old_or_the_new_store)
     fill(to, "old", 1, (struct raft_pos){10, 1});
     kv_store_close(to);
     for (unsigned us = 100; us < 30000; us = us * 3 / 2) {
-        pid_t pid = fork();
+        pid_t pid = fork_to_kill();
         raft_index applied;
 
         if (pid == 0) {

@@ -335,7 +335,7 @@ START_TEST(a_restore_continues_after_a_kill)
 
         ck_assert_uint_eq(position_of(s).restoring, restore);
         kv_store_close(s);
-        pid = fork();
+        pid = fork_to_kill();
         if (pid == 0) {
             s = open_store("map");
             for (applied = position_of(s).applied.index; applied < last - 1;)
