@@ -58,7 +58,8 @@ libbase_a_SOURCES = \
 	src/base/logger.c src/base/logger.h \
 	src/base/sd_notify.c src/base/sd_notify.h \
 	src/base/profile.c src/base/profile.h src/base/options.h \
-	src/base/text.c src/base/text.h
+	src/base/text.c src/base/text.h \
+	src/base/thread.c src/base/thread.h
 if YIELDS
 libbase_a_SOURCES += tests/yield.c tests/yield.h
 else
@@ -249,7 +250,7 @@ dist_zsh_DATA = scripts/completion/_raftctl
 
 BASE_TESTS = tests/base/test_bytes tests/base/test_codec tests/base/test_text \
 	tests/base/test_checksum tests/base/test_logger tests/base/test_err tests/base/test_clock \
-	tests/base/test_notifier tests/base/test_eventcount tests/base/test_sd_notify
+	tests/base/test_notifier tests/base/test_eventcount tests/base/test_sd_notify tests/base/test_thread
 check_PROGRAMS += $(BASE_TESTS)
 tests_base_test_bytes_SOURCES = tests/base/test_bytes.c tests/suite.h
 tests_base_test_bytes_LDADD = libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
@@ -257,6 +258,8 @@ tests_base_test_codec_SOURCES = tests/base/test_codec.c tests/suite.h
 tests_base_test_codec_LDADD = libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 tests_base_test_text_SOURCES = tests/base/test_text.c tests/suite.h
 tests_base_test_text_LDADD = libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
+tests_base_test_thread_SOURCES = tests/base/test_thread.c tests/suite.h
+tests_base_test_thread_LDADD = libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 tests_base_test_checksum_SOURCES = tests/base/test_checksum.c tests/suite.h
 tests_base_test_checksum_LDADD = libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 tests_base_test_logger_SOURCES = tests/base/test_logger.c tests/suite.h

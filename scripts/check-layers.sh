@@ -28,7 +28,7 @@ ctl:    base/* wire/dump.h wire/key.h wire/pairs.h
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/logger.c src/store/env.c src/store/env.h src/store/kv_recent.c src/store/log_store.c src/http/front/http_private.h src/http/front/pool.h src/http/users.c
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/env.c src/store/env.h src/store/kv_recent.c src/store/log_store.c src/http/front/http_private.h src/http/front/pool.h src/http/users.c
 civetweb.h: src/http/front/workers.c
 nghttp2/nghttp2.h: src/http/etcd/grpc.c
 jansson.h:  src/ctl/* src/http/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h

@@ -3,8 +3,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <poll.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -18,6 +16,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "base/thread.h"
 
 #define QUEUE_SIZE   (64 * 1024) /* bytes of lines that wait */
 #define MESSAGE_SIZE 1024        /* bytes of one message before escaping; longer ones are cut */
@@ -277,24 +276,6 @@ static void *write_lines(void *unused)
     return unused;
 }
 
-/* Signals are handled by the main thread: block them all before the new thread inherits the
- * mask. */
-static int make_thread(void)
-{
-    pthread_attr_t attributes;
-    sigset_t all, before;
-    int error;
-
-    CHECK(pthread_attr_init(&attributes) == 0);
-    CHECK(pthread_attr_setstacksize(&attributes, STACK_SIZE) == 0);
-    sigfillset(&all);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    error = pthread_create(&logger.thread, &attributes, write_lines, NULL);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_attr_destroy(&attributes);
-    return error == 0 ? 0 : ERR_NO_RESOURCES;
-}
-
 /* ---- the interface ---- */
 
 void logger_configure(enum log_level level, enum log_format format, const char *name)
@@ -321,7 +302,7 @@ int logger_start(void)
     pthread_mutex_lock(&logger.lock);
     if (!logger.running) {
         logger.stopping = false;
-        err = make_thread();
+        err = thread_start(&logger.thread, "logger", STACK_SIZE, write_lines, NULL);
         logger.running = err == 0;
     }
     pthread_mutex_unlock(&logger.lock);

@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 
 #include "base/clock.h"
+#include "base/thread.h"
 #include "net/accept_queue.h"
 #include "net/link.h"
 #include "net/socket.h"
@@ -24,27 +25,6 @@
 #ifndef LOG_MAX_SIZE                       /* valgrind has less address space */
 #define LOG_MAX_SIZE ((uint64_t)256 << 30) /* address space; the disk is the limit */
 #endif
-
-int thread_start(pthread_t *t, const char *name, void *(*run)(void *), void *arg)
-{
-    pthread_attr_t attributes;
-    sigset_t all, old;
-    int error = 0;
-
-    pthread_attr_init(&attributes);
-    pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
-    sigfillset(&all);
-    sigdelset(&all, SIGBUS); /* a thread's own fault: its handler is not called where it is blocked
-                              * (guard.h) */
-    sigdelset(&all, SIGSEGV);
-    pthread_sigmask(SIG_SETMASK, &all, &old);
-    error = pthread_create(t, &attributes, run, arg);
-    pthread_sigmask(SIG_SETMASK, &old, NULL);
-    pthread_attr_destroy(&attributes);
-    if (error == 0)
-        (void)pthread_setname_np(*t, name);
-    return error == 0 ? 0 : ERR_NO_RESOURCES;
-}
 
 /* ---- start ---- */
 
@@ -66,7 +46,7 @@ static int start_task(struct node *n, const struct task_ops *ops, unsigned which
     r->which = which;
     sem_init(&r->wake, 0, 0);
     r->job = task_job_new(ops, &context);
-    if (thread_start(&r->thread, ops->name, task_run, r) != 0) {
+    if (thread_start(&r->thread, ops->name, THREAD_STACK_BYTES, task_run, r) != 0) {
         task_job_free(ops, r->job);
         return ERR_NO_RESOURCES;
     }
@@ -97,7 +77,7 @@ static int start_threads(struct node *n, struct why *why)
         err = start_task(n, &sender_ops, i);
     for (unsigned i = 0; i < NODE_RECEIVERS && err == 0; i++) {
         n->receivers[i].node = n;
-        err = thread_start(&n->receivers[i].thread, "receiver", receiver_run, &n->receivers[i]);
+        err = thread_start(&n->receivers[i].thread, "receiver", THREAD_STACK_BYTES, receiver_run, &n->receivers[i]);
         n->receiver_count += err == 0;
     }
     node_unlock(n, &s);

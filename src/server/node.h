@@ -153,10 +153,6 @@ void node_await(struct node *n, struct request *r, raft_time until);
 /* Releases the lock until clock_now_ms is `until`, to wait for something that wakes no thread. */
 void node_pause(struct node *n, struct shared *s, raft_time until);
 
-/* With a small stack and all signals blocked; `name` is shown by top -H, perf and gdb.
- * ERR_NO_RESOURCES. */
-int thread_start(pthread_t *t, const char *name, void *(*run)(void *), void *arg);
-
 void *task_run(void *arg);     /* task.c: the thread of a task */
 void *receiver_run(void *arg); /* receiver.c: the thread of a receiver */
 

@@ -6,6 +6,7 @@
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "base/clock.h"
+#include "base/thread.h"
 #include "net/tls.h"
 #include "node_test.h"
 #include "server/state/shared.h"
@@ -413,7 +414,7 @@ static struct task *add_helped_task(struct node *n)
     helped.due = RAFT_NEVER;
     *r = (struct task){.node = n, .ops = &helped_ops};
     sem_init(&r->wake, 0, 0);
-    ck_assert_int_eq(thread_start(&r->thread, "helped", task_run, r), 0);
+    ck_assert_int_eq(thread_start(&r->thread, "helped", 0, task_run, r), 0);
     n->task_count++;
     node_unlock(n, &s);
     return r;

@@ -3,7 +3,6 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -11,6 +10,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/thread.h"
 #include "http/front/loop.h"
 #include "http/front/routes.h"
 
@@ -102,7 +102,7 @@ int http_start_limited(const struct http_options *o, const struct http_limits *l
                        struct http **out, struct why *why)
 {
     struct http *h = xcalloc(1, sizeof *h);
-    sigset_t all, before;
+    sigset_t before;
     int err;
 
     h->node = n;
@@ -113,12 +113,7 @@ int http_start_limited(const struct http_options *o, const struct http_limits *l
     h->speaks_tls = o->tls != NULL;
     h->started_s = time(NULL);
     pthread_mutex_init(&h->lock, NULL);
-    sigfillset(&all);
-    /* A damaged store raises these two in the thread that reads it. Blocked, they would end the
-     * process without their handler. */
-    sigdelset(&all, SIGBUS);
-    sigdelset(&all, SIGSEGV);
-    pthread_sigmask(SIG_SETMASK, &all, &before);
+    thread_block_signals(&before); /* civetweb starts threads */
     err = start(h, o, why);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (err != 0)

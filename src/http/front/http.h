@@ -32,7 +32,7 @@ struct http_options {
 int http_clients_max(unsigned threads, unsigned *out, struct why *why);
 
 /* Starts to listen and to answer. ERR_IN_USE and other errors, with *why. Its threads block all
- * signals but SIGBUS and SIGSEGV. */
+ * signals but those of their own faults. */
 int http_start(const struct http_options *o, struct node *n, struct http **out, struct why *why);
 /* New connections use *c, which the server takes over. Only if it began with TLS; any thread. */
 void http_set_tls(struct http *h, struct tls_context *c);

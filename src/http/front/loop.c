@@ -15,6 +15,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/thread.h"
 
 #define EVENTS       256
 #define ACCEPTED_MAX 64 /* connections accepted in one turn, before requests are served */
@@ -220,10 +221,8 @@ void loop_start(struct http *h, struct why *why)
         l->acceptors[i] = (struct acceptor){.watched.ready = on_connection, .from = &h->listeners[i]};
         good = good && loop_watch(l, h->listeners[i].fd, &l->acceptors[i].watched);
     }
-    if (good && pthread_create(&l->thread, NULL, run, l) == 0) {
-        pthread_setname_np(l->thread, "http-loop");
+    if (good && thread_start(&l->thread, "http-loop", 0, run, l) == 0)
         return;
-    }
     (void)why_set(why, ERR_NO_RESOURCES, "no thread or no descriptor for the event loop: see ulimit -u and -n");
     loop_free(l);
     h->loop = NULL;

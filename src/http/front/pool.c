@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/notifier.h"
+#include "base/thread.h"
 
 void pool_init(struct pool *p, const char *name, unsigned threads, struct notifier *notifier)
 {
@@ -40,8 +41,8 @@ static void *run(void *pool)
 
 bool pool_add(struct pool *p, struct job *job)
 {
-    while (p->thread_count < p->threads_max && pthread_create(&p->threads[p->thread_count], NULL, run, p) == 0)
-        pthread_setname_np(p->threads[p->thread_count++], p->name);
+    while (p->thread_count < p->threads_max && thread_start(&p->threads[p->thread_count], p->name, 0, run, p) == 0)
+        p->thread_count++;
     if (p->thread_count == 0)
         return false;
     p->pending++;
