@@ -150,6 +150,16 @@ measure_ttl() {
     end_cluster
 }
 
+# The reference for one client beside other loads: it shares only the machine with them.
+load_another_cluster() {
+    local home=$home/another first_port=$((first_port + 10)) leader_port
+    (
+        trap end_cluster EXIT
+        start_cluster 3
+        load PUT one-at-another-cluster PUT/s 1 1 put 1000
+    )
+}
+
 measure_watches() {
     local before
     start_cluster 3
@@ -168,6 +178,7 @@ measure_watches() {
     paced watch 10000 $((seconds + 60))
     paced renew 100000 $((seconds + 60))
     load PUT one-beside-both PUT/s 1 1 put 1000
+    load_another_cluster
     end_helpers
     end_cluster
 }
