@@ -571,6 +571,10 @@ void client_tick(struct loop *l, struct client *c)
     uint64_t idle_ms = c->state != CLIENT_PUSHING ? l->now - c->progress_ms : 0;
     bool streams = c->watcher != NULL || !LIST_EMPTY(&c->rpcs);
 
+    /* The kernel reports room only when a third of its buffer is free, which can take a slow reader
+     * longer than stall_ms. That of a watch is small. */
+    if (c->output.size > 0 && c->watcher == NULL)
+        client_wake(l, c);
     if (c->state == CLIENT_LINGERING && has_lingered(l, c)) {
         client_close(l, c);
     } else if (!rpcs_tick(l, &c->rpcs) ||
