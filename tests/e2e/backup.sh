@@ -64,11 +64,21 @@ expected=$(listing 1)
 
 # ---- slow clients ----
 
+# Not curl --limit-rate: that reads megabytes at once, and the rest may fit into the sockets.
+read_slowly() {
+    local member round
+    exec {member}<>"/dev/tcp/127.0.0.1/$(port 1)"
+    printf 'GET /backup HTTP/1.1\r\nHost: localhost\r\n\r\n' >&"$member"
+    for ((round = 0; round < 3000; round++)); do
+        head -c 25000 <&"$member" || return
+        pause 0.2
+    done
+}
 slow_backup() {
     rm -f "$dir/slow"
-    curl -s -N -o "$dir/slow" --limit-rate 500k "localhost:$(port 1)/backup" &
+    read_slowly >"$dir/slow" &
     helpers+=($!)
-    eventually "a slow client gets its first bytes" 20 test -s "$dir/slow"
+    eventually "a slow client gets its first bytes" 20 grep -qsa '^HTTP/1.1 200 ' "$dir/slow"
 }
 used() {
     look 1 /status
@@ -87,6 +97,7 @@ for round in $rounds; do
 done
 after=$(used)
 echo "# the store's file: $before bytes before, $after after overwriting everything while two clients were slow"
+check "they are still being served" too_many
 check "they prevent no reuse of pages" [ "$after" -lt $((before * 2 + 20000000)) ]
 check "the temporary file has no name" test -z "$(find "$dir/node.1" -name "scratch*")"
 stop_writers # kills the two
