@@ -5,6 +5,7 @@
 
 #include <check.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -45,7 +46,8 @@ static inline int loopback_accept(int listener, int timeout_ms, int *fd)
     return err != 0 ? err : socket_accept(listener, fd);
 }
 
-static inline void loopback_pair(int *client, int *server)
+/* With the options of a connection between members. */
+static inline void loopback_member_pair(int *client, int *server)
 {
     struct address at;
     int listener = loopback_listen(&at);
@@ -53,6 +55,17 @@ static inline void loopback_pair(int *client, int *server)
     ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), client), 0);
     ck_assert_int_eq(loopback_accept(listener, WAIT, server), 0);
     socket_close(listener);
+}
+
+/* The same, but the kernel does not end it after SOCKET_UNACKED_MS: on a busy machine a test may
+ * take that long between its writes and its reads. */
+static inline void loopback_pair(int *client, int *server)
+{
+    const int never = 0;
+
+    loopback_member_pair(client, server);
+    ck_assert_int_eq(setsockopt(*client, IPPROTO_TCP, TCP_USER_TIMEOUT, &never, sizeof never), 0);
+    ck_assert_int_eq(setsockopt(*server, IPPROTO_TCP, TCP_USER_TIMEOUT, &never, sizeof never), 0);
 }
 
 static inline void loopback_send(int fd, const void *data, size_t size)

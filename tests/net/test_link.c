@@ -509,7 +509,7 @@ START_TEST(a_send_ends_if_the_other_end_does_not_read)
     int client, server, set = 0;
     socklen_t size = sizeof set;
 
-    loopback_pair(&client, &server);
+    loopback_member_pair(&client, &server);
     loopback_send(client, raw, raw_hello(raw));
     ck_assert_int_eq(link_accept(l, server, NULL, WAIT, &hello), 0);
     ck_assert_int_eq(getsockopt(server, IPPROTO_TCP, TCP_USER_TIMEOUT, &set, &size), 0);

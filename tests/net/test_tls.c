@@ -87,7 +87,7 @@ static int read_one(struct tls *t, int fd, void *data, size_t size)
 }
 
 #define MANY  (3 << 20)
-#define PIECE 100000 /* copying all each time takes so long that the kernel gives the reader up */
+#define PIECE 100000 /* bytes that are copied for one write */
 
 /* Sends from a buffer that moves, and reads all that has come before it sends more. */
 static void carry(struct tls *from, struct tls *to)
