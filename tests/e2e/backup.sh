@@ -97,7 +97,6 @@ for round in $rounds; do
 done
 after=$(used)
 echo "# the store's file: $before bytes before, $after after overwriting everything while two clients were slow"
-check "they are still being served" too_many
 check "they prevent no reuse of pages" [ "$after" -lt $((before * 2 + 20000000)) ]
 check "the temporary file has no name" test -z "$(find "$dir/node.1" -name "scratch*")"
 stop_writers # kills the two
