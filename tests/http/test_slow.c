@@ -117,33 +117,38 @@ START_TEST(a_client_that_does_not_read_is_cut_after_a_time)
 }
 END_TEST
 
-/* The kernel holds megabytes for it, and reports room only when a third of them is read: at this
- * pace that takes longer than stall_ms. */
-START_TEST(a_client_that_reads_slowly_is_not_cut)
+/* The kernel holds megabytes for a client, and reports room only when a third of them is read: at
+ * this pace that takes longer than stall_ms. */
+static void read_slowly(unsigned keys, const char *request)
 {
-    static const char *const targets[] = {"/db/0", "/db/"};
     struct http_limits limits = http_limits_default;
-    struct client *clients[2];
+    struct client *c;
     struct world *w;
     char piece[16384];
 
-    limits.stall_ms = 3000;
-    w = start_world(2, &limits);
-    set_much(w, 1, 20000000);
-    for (size_t i = 0; i < 2; i++) {
-        clients[i] = connect_narrow_client(w);
-        send_format(clients[i], "GET %s HTTP/1.1\r\nHost: x\r\n%s\r\n", targets[i],
-                    i == 0 ? "" : "Accept: application/x-ndjson\r\n");
-    }
-    for (unsigned round = 0; round < 50; round++) {
-        for (size_t i = 0; i < 2; i++)
-            ck_assert_msg(recv(clients[i]->fd, piece, sizeof piece, MSG_WAITALL) == sizeof piece, "%s", targets[i]);
+    limits.stall_ms = 4000;
+    w = start_world(1, &limits);
+    set_much(w, keys, 8000000 / keys);
+    c = connect_narrow_client(w);
+    send_text(c, request);
+    for (unsigned round = 0; round < 60; round++) {
+        ck_assert_int_eq(recv(c->fd, piece, sizeof piece, MSG_WAITALL), sizeof piece);
         wait_ms(100);
     }
     ck_assert_uint_eq(atomic_load(&w->http->cut), 0);
-    close_client(clients[0]);
-    close_client(clients[1]);
+    close_client(c);
     end_world(w);
+}
+
+START_TEST(a_slow_reader_of_a_value_is_not_cut)
+{
+    read_slowly(1, "GET /db/0 HTTP/1.1\r\nHost: x\r\n\r\n");
+}
+END_TEST
+
+START_TEST(a_slow_reader_of_a_listing_is_not_cut)
+{
+    read_slowly(400, "GET /db/ HTTP/1.1\r\nHost: x\r\nAccept: application/x-ndjson\r\n\r\n");
 }
 END_TEST
 
@@ -508,10 +513,11 @@ START_TEST(a_server_may_stop_before_a_worker_begins)
 END_TEST
 
 TEST_MAIN("http_slow", a_trickled_body_is_ended, a_client_that_does_not_read_is_cut_when_workers_are_short,
-          a_client_that_does_not_read_is_cut_after_a_time, a_client_that_reads_slowly_is_not_cut,
-          stalled_bodies_are_ended_when_workers_are_short, silent_connections_are_closed_after_a_time,
-          many_idle_clients_delay_nobody_and_stay, a_busy_connection_stays_while_others_wait,
-          nobody_else_can_hold_a_worker, idle_connections_are_closed_when_descriptors_run_out,
-          too_few_descriptors_fail_the_start_with_a_hint, without_memory_for_its_threads_a_server_does_not_start,
-          a_waiting_request_is_not_idle, thousands_of_slow_bodies_take_little_memory,
-          an_answer_of_a_worker_leaves_no_port_in_use, a_server_may_stop_before_a_worker_begins)
+          a_client_that_does_not_read_is_cut_after_a_time, a_slow_reader_of_a_value_is_not_cut,
+          a_slow_reader_of_a_listing_is_not_cut, stalled_bodies_are_ended_when_workers_are_short,
+          silent_connections_are_closed_after_a_time, many_idle_clients_delay_nobody_and_stay,
+          a_busy_connection_stays_while_others_wait, nobody_else_can_hold_a_worker,
+          idle_connections_are_closed_when_descriptors_run_out, too_few_descriptors_fail_the_start_with_a_hint,
+          without_memory_for_its_threads_a_server_does_not_start, a_waiting_request_is_not_idle,
+          thousands_of_slow_bodies_take_little_memory, an_answer_of_a_worker_leaves_no_port_in_use,
+          a_server_may_stop_before_a_worker_begins)
