@@ -77,12 +77,15 @@ large() {
 }
 txn "more than 8 MiB" 413 < <(large no/ 1048577)
 equals "nothing that was refused is written" "" "$(keys no/)"
-post_lines 2 /txn < <(large xl/ 1048576)
-# With a sanitizer the members can need more than the 5 s after which the outcome is unknown.
-matches "8 MiB are accepted" "^(200${sanitized:+|504})\$" "$status"
+# With a sanitizer a busy member can need more than the 5 s after which the outcome is unknown.
+for _ in 1 2 3 4 5; do
+    post_lines 2 /txn < <(large xl/ 1048576)
+    [[ $sanitized && $status == 504 ]] || break
+    wait_for $((10 * slow)) curl -sfL -m 10 -o /dev/null -X DELETE "localhost:$(port 2)/db/?prefix=xl/"
+done
+equals "8 MiB: 200" 200 "$status"
 equals "exactly" 8388608 "$(wc -c <"$dir/lines")"
-has_large() { [ "$(keys xl/ | xargs)" = "$(echo xl/{1..8})" ]; }
-eventually "and written" 10 has_large
+equals "all of its keys are written" "$(echo xl/{1..8})" "$(keys xl/ | xargs)"
 txn "a long body whose conditions fail" 412 < <(large xl/ 20000)
 mv "$dir/body" "$dir/failed"
 check "gets the whole values" cmp "$dir/failed" <(listing 3 xl/)
