@@ -572,7 +572,7 @@ void client_tick(struct loop *l, struct client *c)
     bool streams = c->watcher != NULL || !LIST_EMPTY(&c->rpcs);
 
     /* The kernel reports room only when a third of its buffer is free, which can take a slow reader
-     * longer than stall_ms. That of a watch is small. */
+     * longer than stall_ms. The buffer of a watch is small (UNSENT_BYTES). */
     if (c->output.size > 0 && c->watcher == NULL)
         client_wake(l, c);
     if (c->state == CLIENT_LINGERING && has_lingered(l, c)) {
