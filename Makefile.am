@@ -196,35 +196,35 @@ libserver_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/http ----
 noinst_LIBRARIES += libhttp.a
 libhttp_a_SOURCES = \
-	src/http/users.c src/http/users.h \
-	src/http/api/backup.c src/http/api/bulk.c src/http/api/kv.c \
-	src/http/api/listing.c src/http/api/txn.c src/http/front/watch.c \
-	src/http/api/cluster.c src/http/api/members.c \
-	src/http/api/info.c src/http/api/metrics.c \
-	src/http/api/json_body.c src/http/api/json_body.h \
-	src/http/etcd/cluster.c src/http/etcd/forward.c src/http/etcd/gateway.c src/http/etcd/grpc.c \
-	src/http/etcd/kv.c src/http/etcd/lease.c src/http/etcd/messages.c src/http/etcd/messages.h \
-	src/http/etcd/methods.c src/http/etcd/offload.c src/http/etcd/rpc.c src/http/etcd/rpc.h src/http/etcd/watch.c \
-	src/http/compat/profile.c src/http/compat/profile.h \
-	src/http/compat/profile_balsa.c src/http/compat/profile_raftexample.c \
-	src/http/compat/profile_shaj13.c \
-	src/http/front/http.c src/http/front/http.h src/http/front/http_private.h \
-	src/http/front/loop.c src/http/front/loop.h src/http/front/call.c \
-	src/http/front/pool.c src/http/front/pool.h \
-	src/http/front/client.c src/http/front/relay.c src/http/front/workers.c \
-	src/http/front/exchange.h src/http/front/body.c src/http/front/reply.c \
-	src/http/front/error.c src/http/front/site.c src/http/front/access.c \
-	src/http/front/head.c \
-	src/http/front/http_parse.c src/http/front/http_parse.h \
-	src/http/front/routes.c src/http/front/routes.h
+	src/api_common/users.c src/api_common/users.h \
+	src/api/backup.c src/api/bulk.c src/api/kv.c \
+	src/api/listing.c src/api/txn.c src/front/watch.c \
+	src/api/cluster.c src/api/members.c \
+	src/api/info.c src/api/metrics.c \
+	src/api/json_body.c src/api/json_body.h \
+	src/etcd/cluster.c src/etcd/forward.c src/etcd/gateway.c src/etcd/grpc.c \
+	src/etcd/kv.c src/etcd/lease.c src/etcd/messages.c src/etcd/messages.h \
+	src/etcd/methods.c src/etcd/offload.c src/etcd/rpc.c src/etcd/rpc.h src/etcd/watch.c \
+	src/api/profile.c src/api/profile.h \
+	src/api/profile_balsa.c src/api/profile_raftexample.c \
+	src/api/profile_shaj13.c \
+	src/front/http.c src/front/http.h src/front/http_private.h \
+	src/front/loop.c src/front/loop.h src/front/call.c \
+	src/front/pool.c src/front/pool.h \
+	src/front/client.c src/front/relay.c src/front/workers.c \
+	src/front/exchange.h src/front/body.c src/front/reply.c \
+	src/front/error.c src/front/site.c src/front/access.c \
+	src/front/head.c \
+	src/front/http_parse.c src/front/http_parse.h \
+	src/front/routes.c src/front/routes.h
 libhttp_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
-libhttp_a_SOURCES += src/http/api/page.c
+libhttp_a_SOURCES += src/api/page.c
 nodist_libhttp_a_SOURCES = page_reply.c
 CLEANFILES += page_reply.c
-EXTRA_DIST += src/http/api/page.html scripts/embed-page.sh tests/e2e/page.py
-page_reply.c: $(srcdir)/src/http/api/page.html $(srcdir)/scripts/embed-page.sh
-	$(AM_V_GEN)$(srcdir)/scripts/embed-page.sh $(srcdir)/src/http/api/page.html >$@.new && mv $@.new $@
+EXTRA_DIST += src/api/page.html scripts/embed-page.sh tests/e2e/page.py
+page_reply.c: $(srcdir)/src/api/page.html $(srcdir)/scripts/embed-page.sh
+	$(AM_V_GEN)$(srcdir)/scripts/embed-page.sh $(srcdir)/src/api/page.html >$@.new && mv $@.new $@
 
 # ---- raftd ----
 bin_PROGRAMS += raftd

@@ -17,25 +17,24 @@ server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h s
 server/service: base/* raft/raft.h wire/* net/* store/log_store.h store/kv_store.h store/dump_file.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
-http:        base/* wire/key.h wire/txn.h
-http/front:  base/* http/users.h wire/key.h wire/pairs.h wire/reader.h net/socket.h net/tls.h server/service/service.h http/compat/profile.h
-http/api:    base/* wire/key.h wire/pairs.h wire/txn.h server/service/service.h server/service/service_json.h http/front/*
-http/etcd:   base/* wire/dump.h wire/pairs.h wire/protobuf.h wire/txn.h http/front/*
-http/compat: base/* wire/key.h server/service/service.h http/front/*
-cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h http/users.h http/front/http.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
+api_common: base/* wire/key.h wire/txn.h
+front:  base/* api_common/users.h wire/key.h wire/pairs.h wire/reader.h net/socket.h net/tls.h server/service/service.h api/profile.h
+api:    base/* wire/key.h wire/pairs.h wire/txn.h server/service/service.h server/service/service_json.h front/*
+etcd:   base/* wire/dump.h wire/pairs.h wire/protobuf.h wire/txn.h front/*
+cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h api_common/users.h front/http.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
 ctl:    base/* wire/dump.h wire/key.h wire/pairs.h
 '
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/env.c src/store/env.h src/store/kv_recent.c src/store/log_store.c src/http/front/http_private.h src/http/front/pool.h src/http/users.c
-civetweb.h: src/http/front/workers.c
-nghttp2/nghttp2.h: src/http/etcd/grpc.c
-jansson.h:  src/ctl/* src/http/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/env.c src/store/env.h src/store/kv_recent.c src/store/log_store.c src/front/http_private.h src/front/pool.h src/api_common/users.c
+civetweb.h: src/front/workers.c
+nghttp2/nghttp2.h: src/etcd/grpc.c
+jansson.h:  src/ctl/* src/front/* src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h
 curl/curl.h: src/ctl/*
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/http/etcd/cluster.c src/net/secret.c src/wire/dump.c src/wire/pairs.c src/wire/reader.c src/http/users.c
+openssl/evp.h: src/etcd/cluster.c src/net/secret.c src/wire/dump.c src/wire/pairs.c src/wire/reader.c src/api_common/users.c
 openssl/crypto.h: src/net/secret.c
 openssl/ssl.h: src/net/tls.c
 openssl/err.h: src/net/tls.c

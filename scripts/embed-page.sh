@@ -14,7 +14,7 @@ hash_of() {
 script=$(hash_of script)
 style=$(hash_of style)
 cat <<END
-#include "http/front/routes.h"
+#include "front/routes.h"
 
 static const uint8_t head[] =
     "Content-Security-Policy: default-src 'none'; script-src 'sha256-$script'; "

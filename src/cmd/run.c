@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api_common/users.h"
 #include "base/clock.h"
 #include "base/sd_notify.h"
-#include "http/front/http.h"
-#include "http/users.h"
+#include "front/http.h"
 #include "net/http_call.h"
 #include "server/join/join.h"
 #include "server/node.h"

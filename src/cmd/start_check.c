@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "http/users.h"
+#include "api_common/users.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"

@@ -5,7 +5,7 @@ begin 9
 
 start_cluster 2
 answers GET 1 /ui 200
-check "it is the file" cmp "$dir/body" "$top/src/http/api/page.html"
+check "it is the file" cmp "$dir/body" "$top/src/api/page.html"
 check "which is below 40 KB" [ "$(wc -c <"$dir/body")" -lt 40000 ]
 matches "its policy has hashes" "^default-src 'none'; script-src 'sha256-[^ ]+'; style-src 'sha256-[^ ]+';" \
     "$(header Content-Security-Policy)"

@@ -14,8 +14,8 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "choices.h"
+#include "etcd/rpc.h"
 #include "fuzz.h"
-#include "http/etcd/rpc.h"
 #include "scratch.h"
 #include "server/node.h"
 

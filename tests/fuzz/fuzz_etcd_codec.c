@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "etcd/messages.h"
 #include "fuzz.h"
-#include "http/etcd/messages.h"
 
 #define DEPTH_MAX 100 /* of messages; the JSON of deeper ones may be refused */
 

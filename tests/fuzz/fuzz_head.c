@@ -1,4 +1,4 @@
-/* The head of a request (http/front/head.c) and bodies in chunks (base/chunks.c). This file
+/* The head of a request (front/head.c) and bodies in chunks (base/chunks.c). This file
  * has a slow, simple model of a head: where raftd accepts one, the model must find the same method
  * and the same length of the body, or a proxy could, too, be of another opinion. Chunks must decode
  * to the same body, however they arrive.
@@ -10,8 +10,8 @@
 
 #include "base/check.h"
 #include "base/chunks.h"
+#include "front/exchange.h"
 #include "fuzz.h"
-#include "http/front/exchange.h"
 
 /* ---- heads ---- */
 

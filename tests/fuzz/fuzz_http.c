@@ -10,8 +10,8 @@
 
 #include "../http/fake_service.h"
 #include "base/check.h"
+#include "front/http_private.h"
 #include "fuzz.h"
-#include "http/front/http_private.h"
 
 #define FIRST_PORT 22000
 #define PORTS      490

@@ -6,8 +6,8 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "front/http_parse.h"
 #include "fuzz.h"
-#include "http/front/http_parse.h"
 #include "wire/key.h"
 
 /* Whether a client removes segments of dots from the path before it sends it [RFC 3986 5.2.4]. */

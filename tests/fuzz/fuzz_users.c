@@ -1,11 +1,11 @@
-/* The file of -users, and credentials (http/users.c). An invalid file changes nothing. With a valid
+/* The file of -users, and credentials (api_common/users.c). An invalid file changes nothing. With a valid
  * one, the right to a range is never more than the rights to its keys.
  *
  * The input is the file, and also the value of an Authorization header. */
 #include <string.h>
 
+#include "api_common/users.h"
 #include "fuzz.h"
-#include "http/users.h"
 #include "scratch.h"
 
 /* Its token is "t". */

@@ -7,7 +7,7 @@
 #include <stddef.h>
 
 #include "fake_service.h"
-#include "http/front/http_private.h"
+#include "front/http_private.h"
 
 #define MAX_VALUE 4096 /* -max-value-size of a world */
 

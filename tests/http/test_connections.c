@@ -13,7 +13,7 @@
 #include "../suite.h"
 #include "client.h"
 #define client loop_client /* client.h has another one */
-#include "http/front/loop.h"
+#include "front/loop.h"
 #undef client
 
 #define HOST "Host: localhost\r\n"

@@ -6,7 +6,7 @@
 
 #include "../suite.h"
 #include "client.h"
-#include "http/front/routes.h"
+#include "front/routes.h"
 
 /* The hashes of the tokens "a", "m", "r", "w" and "". */
 #define A     " sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"

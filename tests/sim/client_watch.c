@@ -1,5 +1,5 @@
 /* client_watch.c -- clients that watch a prefix, and the turns of a member's event loop that serve
- * them from wire/feed.c, as http/front/watch.c does. They ask with `stale`, which allows the most:
+ * them from wire/feed.c, as front/watch.c does. They ask with `stale`, which allows the most:
  * a member may be far behind the revision at which a watch resumes. */
 #include <stdlib.h>
 
@@ -138,7 +138,7 @@ bool watchers_lag(const struct machine *m)
 
 /* ---- the client ---- */
 
-/* As watch_since in http/api/listing.c. */
+/* As watch_since in api/listing.c. */
 static bool knows_since(struct machine *m, raft_index since)
 {
     raft_index last = 0;

@@ -1,0 +1,97 @@
+/* /, /status, /livez, /readyz and /leader: the state of this server.
+ *
+ * - GET /status is one JSON object: {"version","name","cluster","id","role","leader" (a name or
+ *   null),"leader_id","term","commit","applied","durable", "log_first","log_last","keys",
+ *   "store_used","store_file","store_max","log_file"
+ *   (bytes),"uptime_ms","requests_waiting","map_hash" (16 hexadecimal digits, because JSON parsers
+ *   would round a number),"map_index","map_trusted","ready","reason"}; "reason" only if it is not
+ *   ready.
+ * - /livez is 200 `alive`. /readyz is 200 `ready`, or 503 with the reason. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "api/json_body.h"
+#include "front/routes.h"
+
+void info_status(struct exchange *x)
+{
+    struct service_status s;
+    struct service_stamp stamp;
+    char why[300] = "", hash[17];
+    bool ready = service_ready(x->http->node, why, sizeof why);
+    json_t *object = json_object();
+
+    service_status(x->http->node, &s);
+    service_stamp(x->http->node, &stamp);
+    json_object_set_new(object, "version", json_string(s.version));
+    json_object_set_new(object, "name", json_string(stamp.node));
+    json_body_add(object, "cluster", s.cluster);
+    json_body_add(object, "id", s.id);
+    json_object_set_new(object, "role", json_string(s.role));
+    json_object_set_new(object, "leader", stamp.leader[0] != '\0' ? json_string(stamp.leader) : json_null());
+    json_object_set_new(object, "leader_id", s.leader != 0 ? json_integer((json_int_t)s.leader) : json_null());
+    json_body_add(object, "term", s.term);
+    json_body_add(object, "commit", s.commit);
+    json_body_add(object, "applied", s.applied);
+    json_body_add(object, "durable", s.durable);
+    json_body_add(object, "log_first", s.log_first);
+    json_body_add(object, "log_last", s.log_last);
+    json_body_add(object, "keys", s.keys);
+    json_body_add(object, "store_used", s.store_used);
+    json_body_add(object, "store_file", s.store_file);
+    json_body_add(object, "store_max", s.store_max);
+    json_body_add(object, "log_file", s.log_file);
+    json_body_add(object, "uptime_ms", s.uptime_ms);
+    json_body_add(object, "requests_waiting", s.requests_waiting);
+    snprintf(hash, sizeof hash, "%016" PRIx64, s.store_hash);
+    json_object_set_new(object, "map_hash", s.store_hash_index != 0 ? json_string(hash) : json_null());
+    json_body_add(object, "map_index", s.store_hash_index);
+    json_object_set_new(object, "map_trusted", json_boolean(!s.store_quarantined));
+    json_object_set_new(object, "ready", json_boolean(ready));
+    if (!ready)
+        json_object_set_new(object, "reason", json_string(why));
+    exchange_send_json(x, 200, object, &stamp);
+}
+
+static void send_line(struct exchange *x, const char *line)
+{
+    struct reply r = {.status = 200, .type = "text/plain; charset=utf-8", .body = view_of_text(line)};
+
+    exchange_send(x, &r, NULL);
+}
+
+void info_root(struct exchange *x)
+{
+    if (parse_prefers(x->headers[HEADER_ACCEPT], "text/html", "text/plain"))
+        page_handle(x);
+    else
+        send_line(x, "raftd: /db/KEY /db/?prefix= /db/?watch /txn /cluster /backup /status /livez /readyz /leader "
+                     "/metrics /ui, see raftd-http(7)\n");
+}
+
+void info_livez(struct exchange *x)
+{
+    send_line(x, "alive\n");
+}
+
+void info_readyz(struct exchange *x)
+{
+    char why[300] = "";
+
+    if (service_ready(x->http->node, why, sizeof why))
+        send_line(x, "ready\n");
+    else
+        exchange_error(x, 503, "not_ready", "not ready: %s", why);
+}
+
+/* Load balancers use it to send writes to the leader only. */
+void info_leader(struct exchange *x)
+{
+    struct service_stamp stamp;
+
+    service_stamp(x->http->node, &stamp);
+    if (stamp_is_leader(&stamp))
+        send_line(x, "this member leads\n");
+    else
+        exchange_error(x, 503, "not_leader", "this member does not lead");
+}

@@ -1,0 +1,268 @@
+/* /metrics: Prometheus text exposition format 0.0.4.
+ *
+ * Every worker counts its own requests, so counting needs no lock and no atomic addition. A request
+ * for /metrics adds the counters up. The label `code` is the first digit of the status with
+ * "xx". */
+#include <dirent.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/logger.h"
+#include "front/routes.h"
+
+void metrics_count(struct http_counts *c, enum http_method method, int status, uint64_t us)
+{
+    histogram_count(&c->durations[method], us);
+    counter_add(&c->requests[method][status / 100 <= 5 ? status / 100 : 0], 1);
+}
+
+static void add_histogram(struct histogram *sum, const struct histogram *one)
+{
+    for (unsigned b = 0; b <= HISTOGRAM_BOUNDS; b++)
+        counter_add(&sum->buckets[b], one->buckets[b]);
+    counter_add(&sum->sum_us, one->sum_us);
+}
+
+/* ---- text ---- */
+
+static void family(struct bytes *out, const char *name, const char *type, const char *help)
+{
+    bytes_printf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+}
+
+static void gauge(struct bytes *out, const char *name, uint64_t value, const char *help)
+{
+    family(out, name, "gauge", help);
+    bytes_printf(out, "%s %" PRIu64 "\n", name, value);
+}
+
+static void counter(struct bytes *out, const char *name, uint64_t value, const char *help)
+{
+    family(out, name, "counter", help);
+    bytes_printf(out, "%s %" PRIu64 "\n", name, value);
+}
+
+/* `method`: a label, or NULL. */
+static void histogram(struct bytes *out, const char *name, const char *method, const struct histogram *h)
+{
+    char first[32] = "", only[32] = "";
+    uint64_t count = 0;
+
+    if (method != NULL) {
+        snprintf(first, sizeof first, "method=\"%s\",", method);
+        snprintf(only, sizeof only, "{method=\"%s\"}", method);
+    }
+    for (unsigned b = 0; b < HISTOGRAM_BOUNDS; b++) {
+        count += h->buckets[b];
+        bytes_printf(out, "%s_bucket{%sle=\"%g\"} %" PRIu64 "\n", name, first, (double)histogram_bounds_us[b] / 1e6,
+                     count);
+    }
+    count += h->buckets[HISTOGRAM_BOUNDS];
+    bytes_printf(out, "%s_bucket{%sle=\"+Inf\"} %" PRIu64 "\n", name, first, count);
+    bytes_printf(out, "%s_sum%s %.6f\n%s_count%s %" PRIu64 "\n", name, only, (double)h->sum_us / 1e6, name, only,
+                 count);
+}
+
+static void append_raft(struct bytes *out, const struct service_status *s)
+{
+    static const char *const roles[] = {"leader", "follower", "precandidate", "candidate", "learner", "joining"};
+
+    family(out, "raftd_build_info", "gauge", "The running version; always 1.");
+    bytes_printf(out, "raftd_build_info{version=\"%s\"} 1\n", s->version);
+    family(out, "raftd_role", "gauge", "The role of this member: 1 for its own, 0 for the others.");
+    for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
+        bytes_printf(out, "raftd_role{role=\"%s\"} %d\n", roles[i], strcmp(s->role, roles[i]) == 0);
+    gauge(out, "raftd_has_leader", s->leader != 0, "Whether a leader is known.");
+    gauge(out, "raftd_term", s->term, "The current term.");
+    gauge(out, "raftd_commit_index", s->commit, "The last log index known to be committed.");
+    gauge(out, "raftd_applied_index", s->applied, "The last log index applied to the store.");
+    gauge(out, "raftd_durable_index", s->durable, "The last log index on this member's disk.");
+    gauge(out, "raftd_log_first_index", s->log_first, "The first log index kept.");
+    gauge(out, "raftd_log_last_index", s->log_last, "The last log index.");
+    gauge(out, "raftd_requests_waiting", s->requests_waiting, "Requests that wait for an answer of the cluster.");
+    gauge(out, "raftd_expiring_keys", s->clocks, "Keys with a time to live; counted only by the leader.");
+    gauge(out, "raftd_scans", s->scans, "Open listings; each prevents the reuse of old pages of the store.");
+    family(out, "raftd_oldest_scan_seconds", "gauge", "Age of the oldest open listing.");
+    bytes_printf(out, "raftd_oldest_scan_seconds %.3f\n", (double)s->oldest_scan_ms / 1000);
+    counter(out, "raftd_elections_total", s->counters.elections, "Elections that this member started.");
+    counter(out, "raftd_leader_changes_total", s->counters.leader_changes, "Changes of the leader.");
+    counter(out, "raftd_proposals_total", s->counters.proposals, "Entries that clients proposed here.");
+    counter(out, "raftd_proposals_lost_total", s->counters.proposals_lost,
+            "Proposals replaced by an entry of another leader.");
+    counter(out, "raftd_reads_total", s->counters.reads, "Linearizable reads.");
+    counter(out, "raftd_log_writes_total", s->counters.writes_to_disk, "Transactions written to the log.");
+    counter(out, "raftd_log_entries_written_total", s->counters.entries_written, "Entries written to the log.");
+    counter(out, "raftd_apply_batches_total", s->counters.batches_applied, "Batches applied to the store.");
+    counter(out, "raftd_messages_sent_total", s->counters.messages_sent, "Messages sent to other members.");
+    counter(out, "raftd_messages_received_total", s->counters.messages_received,
+            "Messages received from other members.");
+    counter(out, "raftd_peers_refused_total", s->counters.peers_refused, "Connections refused on the peer port.");
+    counter(out, "raftd_peer_sent_bytes_total", s->counters.bytes_sent, "Payload sent to other members.");
+    counter(out, "raftd_peer_received_bytes_total", s->counters.bytes_received, "Payload received from them.");
+    counter(out, "raftd_snapshots_sent_total", s->counters.snapshots_sent, "Snapshots that a member got completely.");
+    counter(out, "raftd_log_lines_dropped_total", logger_dropped(), "Lines that stderr did not take in time.");
+    family(out, "raftd_log_sync_duration_seconds", "histogram", "Time of a write to the log, with its flush.");
+    histogram(out, "raftd_log_sync_duration_seconds", NULL, &s->counters.log_syncs);
+}
+
+static void append_store(struct bytes *out, const struct service_status *s)
+{
+    gauge(out, "raftd_store_keys", s->keys, "Keys in the store.");
+    gauge(out, "raftd_store_used_bytes", s->store_used, "Bytes of the store in use.");
+    gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store's file.");
+    gauge(out, "raftd_store_max_bytes", s->store_max, "Maximum size of the store: -max-db-size.");
+    gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
+    /* Prometheus stores floating-point numbers, which hold so many bits of the hash exactly. */
+    gauge(out, "raftd_map_hash", s->store_hash & ((UINT64_C(1) << 52) - 1),
+          "The lower 52 bits of the store's hash: equal on members that have applied the same entries.");
+    gauge(out, "raftd_map_hash_index", s->store_hash_index, "The log index that the hash belongs to.");
+    gauge(out, "raftd_map_trusted", !s->store_quarantined,
+          "Whether the store is in use: 0 if it is quarantined, because it is damaged or differs.");
+    counter(out, "raftd_map_records_scrubbed_total", s->records_scrubbed, "Records checked by the scrubber.");
+    counter(out, "raftd_map_scrubs_total", s->scrub_passes, "Passes of the scrubber over all records.");
+    counter(out, "raftd_map_records_damaged_total", s->records_damaged, "Damaged records found by the scrubber.");
+}
+
+static void append_members(struct bytes *out, struct http *h)
+{
+    static const char *const gauges[][2] = {
+        {"raftd_member_match_index", "The last log index known to be on that member's disk."},
+        {"raftd_member_lag", "Entries that the member is behind."},
+        {"raftd_member_active", "Whether the member has answered recently."},
+        {"raftd_member_last_contact_seconds", "Time since its last answer."},
+        {"raftd_member_map_agrees", "Whether the member's store equals the leader's."},
+        {"raftd_member_users_agree", "Whether the member has the same -users as the leader."},
+    };
+    struct service_cluster *c = xmalloc(sizeof *c);
+
+    service_cluster(h->node, c);
+    gauge(out, "raftd_members", c->count, "Members of the cluster.");
+    for (size_t g = 0; g < sizeof gauges / sizeof gauges[0]; g++) {
+        family(out, gauges[g][0], "gauge", gauges[g][1]);
+        for (const struct service_member *m = c->members; m < c->members + c->count; m++) {
+            const double values[] = {
+                /* in the same order; below 0: not known here */
+                m->tracked ? (double)m->match : -1,
+                m->tracked ? (double)m->lag : -1,
+                m->tracked ? m->active : -1,
+                m->tracked ? (double)m->last_contact_ms / 1000 : -1,
+                m->store != SERVICE_STORE_UNKNOWN ? m->store == SERVICE_STORE_AGREES : -1,
+                m->users_compared ? m->users_agree : -1,
+            };
+
+            if (values[g] >= 0) /* a name has nothing to escape: member_name_valid */
+                bytes_printf(out, "%s{id=\"%" PRIu64 "\",member=\"%s\"} %.15g\n", gauges[g][0], m->id, m->name,
+                             values[g]);
+        }
+    }
+    free(c);
+}
+
+static void append_http(struct bytes *out, struct http *h)
+{
+    struct http_counts sum = {0};
+    struct histogram all = {0};
+    int64_t expiry = 0;
+
+    pthread_mutex_lock(&h->lock);
+    if (h->tls != NULL)
+        expiry = tls_context_expiry(h->tls);
+    for (const struct worker *w = h->workers; w != NULL; w = w->next) {
+        for (unsigned m = 0; m < METHODS; m++) {
+            add_histogram(&sum.durations[m], &w->counts.durations[m]);
+            for (unsigned s = 1; s <= 5; s++)
+                counter_add(&sum.requests[m][s], w->counts.requests[m][s]);
+        }
+    }
+    pthread_mutex_unlock(&h->lock);
+    if (expiry != 0)
+        gauge(out, "raftd_tls_certificate_expiry_timestamp_seconds", (uint64_t)expiry,
+              "When the certificate for clients ends, as Unix time.");
+    gauge(out, "raftd_http_threads", h->threads, "Threads for requests that may have to wait: -threads.");
+    gauge(out, "raftd_http_connections", atomic_load(&h->working), "Client connections that occupy a thread.");
+    gauge(out, "raftd_http_clients", atomic_load(&h->clients), "Client connections.");
+    gauge(out, "raftd_watches", atomic_load(&h->watches), "Open streams of changes.");
+    counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
+            "Connections closed because they were too slow, or idle while descriptors were short.");
+    family(out, "raftd_http_requests_total", "counter", "Requests answered.");
+    for (unsigned m = 0; m < METHODS; m++)
+        for (unsigned s = 1; s <= 5; s++)
+            if (sum.requests[m][s] > 0)
+                bytes_printf(out, "raftd_http_requests_total{method=\"%s\",code=\"%uxx\"} %" PRIu64 "\n",
+                             method_names[m], s, sum.requests[m][s]);
+    family(out, "raftd_http_method_duration_seconds", "histogram", "Time of a request, by its method.");
+    for (unsigned m = 0; m < METHODS; m++) {
+        add_histogram(&all, &sum.durations[m]);
+        if (sum.durations[m].sum_us > 0)
+            histogram(out, "raftd_http_method_duration_seconds", method_names[m], &sum.durations[m]);
+    }
+    family(out, "raftd_http_request_duration_seconds", "histogram", "Time from a request's head to its answer's end.");
+    histogram(out, "raftd_http_request_duration_seconds", NULL, &all);
+}
+
+/* ---- the process ---- */
+
+static uint64_t resident_bytes(void)
+{
+    FILE *file = fopen("/proc/self/statm", "re");
+    unsigned long long pages = 0;
+
+    if (file == NULL)
+        return 0;
+    if (fscanf(file, "%*u %llu", &pages) != 1)
+        pages = 0;
+    fclose(file);
+    return pages * (uint64_t)sysconf(_SC_PAGESIZE);
+}
+
+static uint64_t open_descriptors(void)
+{
+    DIR *dir = opendir("/proc/self/fd");
+    uint64_t count = 0;
+
+    if (dir == NULL)
+        return 0;
+    while (readdir(dir) != NULL)
+        count++;
+    closedir(dir);
+    return count > 3 ? count - 3 : 0; /* "." and "..", and the descriptor of this directory */
+}
+
+static void append_process(struct bytes *out, struct http *h)
+{
+    struct rlimit limit = {0};
+    struct rusage used = {0};
+
+    getrusage(RUSAGE_SELF, &used);
+    getrlimit(RLIMIT_NOFILE, &limit);
+    family(out, "process_cpu_seconds_total", "counter", "User and system CPU time spent, in seconds.");
+    bytes_printf(out, "process_cpu_seconds_total %.6f\n",
+                 (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+                     (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6);
+    gauge(out, "process_resident_memory_bytes", resident_bytes(), "Resident memory.");
+    gauge(out, "process_open_fds", open_descriptors(), "Open file descriptors.");
+    gauge(out, "process_max_fds", (uint64_t)limit.rlim_cur, "Maximum number of open file descriptors.");
+    gauge(out, "process_start_time_seconds", (uint64_t)h->started_s, "When the HTTP server started, as Unix time.");
+}
+
+void metrics_handle(struct exchange *x)
+{
+    struct bytes *out = &x->worker->text;
+    struct service_status status;
+    struct reply r = {.status = 200, .type = "text/plain; version=0.0.4; charset=utf-8"};
+
+    service_status(x->http->node, &status);
+    bytes_reset(out);
+    append_raft(out, &status);
+    append_store(out, &status);
+    append_members(out, x->http);
+    append_http(out, x->http);
+    append_process(out, x->http);
+    r.body = bytes_view(out);
+    exchange_send(x, &r, NULL);
+}
