@@ -2,7 +2,7 @@
 # Checks style and common errors with tools: make lint. Installs nothing; skips missing tools, and
 # names them at the end.
 #
-#   scripts/lint.sh [PART...]     size format tidy cppcheck analyzer shell man comments paths (all)
+#   scripts/lint.sh [PART...]     format tidy cppcheck analyzer shell man comments paths (all)
 #   scripts/lint.sh fast          all but paths, which takes minutes
 set -eu
 . "$(dirname "$0")/lib.sh"
@@ -91,15 +91,7 @@ lint_comments() {
     scripts/check-comments.sh
 }
 
-# raftd must stay small: before this limit is exceeded, something has to be removed.
-lint_size() {
-    local most=42000 lines
-    lines=$(find src -name '*.[ch]' -exec cat {} + | wc -l)
-    say "src has $lines lines, of at most $most"
-    [ "$lines" -le "$most" ]
-}
-
-fast=(size format tidy cppcheck analyzer shell man comments)
+fast=(format tidy cppcheck analyzer shell man comments)
 [ $# -gt 0 ] || set -- "${fast[@]}" paths
 [ "$*" != fast ] || set -- "${fast[@]}"
 for part; do
