@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Tests the alert rules with promtool. Run by make check; tests/e2e/metrics.sh checks that a member
-# has the metrics which they name.
+# Tests the alert rules with promtool. Run by make check; tests/e2e/api/metrics.sh checks that a
+# member has the metrics which they name.
 set -eu
 PATH=$PATH:${TEST_PROGRAMS:-${top_builddir:-$PWD/build}/programs}/usr/bin
 cd "${top_srcdir:-$(dirname "$0")/..}/scripts/alerts"

@@ -5,15 +5,14 @@ set -eu
 cd "${top_srcdir:-$(dirname "$0")/..}"
 
 lines="A1-13 B1-12 C1-11 D1-10 E1-8 F1-7 G1-14 H1-12"
-layers='raft|sim|wire|store|net|server|http|e2e|nemesis|fuzz'
+layers='raft|sim|wire|store|net|server|http|front|api|etcd|e2e|nemesis|fuzz'
 
-# All names that a line may contain: programs and scripts that make runs, and with a colon the tests
+# All names that a line may contain: programs and scripts of tests/RUNS, and with a colon the tests
 # in them, or the mutants of the simulator.
 declare -A known=()
 while IFS= read -r test; do
-    [[ $test == *.sh ]] && source=$test || source=$test.c
-    [ ! -f "$source" ] || known[${test#tests/}]=yes
-done < <(grep -oE 'tests/[a-z0-9_/-]+(\.sh)?' Makefile.am | sort -u)
+    known[${test#tests/}]=yes
+done < <(grep -o '^tests/[^ ]*' tests/RUNS)
 while IFS=: read -r file test; do
     file=${file#tests/}
     [ -z "${known[${file%.c}]:-}" ] || known[${file%.c}:$test]=yes
@@ -27,7 +26,7 @@ done < <(sed -nE 's/^ *X\(([A-Z0-9_]+),.*/\1/p' tests/raft_mutants.h tests/serve
 declare -A catalogue=()
 while read -r id tests; do
     catalogue[$id]=$tests
-done < <(awk -v test="(^|[ (])($layers)/[a-z_-]+([.]sh)?(:[A-Za-z0-9_]+)?" '
+done < <(awk -v test="(^|[ (])($layers)/[a-z_/-]+([.]sh)?(:[A-Za-z0-9_]+)?" '
     function end_row(    names) {
         if (id == "") return
         names = row ~ /Cannot be:/ ? " Cannot be:" : ""

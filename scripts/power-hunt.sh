@@ -42,12 +42,12 @@ hunt_states() {
 hunt_faults() {
     local part
     if [ "$1" != all ]; then
-        IOFAULT_RUNS=$1 "$top/tests/e2e/io-faults.sh"
+        IOFAULT_RUNS=$1 "$top/tests/e2e/store/io-faults.sh"
         return
     fi
     pids=()
     for part in 1 2 3 4; do
-        IOFAULT_RUNS=all IOFAULT_PART=$part/4 "$top/tests/e2e/io-faults.sh" >"$work/faults.$part.log" 2>&1 &
+        IOFAULT_RUNS=all IOFAULT_PART=$part/4 "$top/tests/e2e/store/io-faults.sh" >"$work/faults.$part.log" 2>&1 &
         pids+=($!)
     done
     all_succeed || die "a fault was not survived"
@@ -58,10 +58,10 @@ hunt_faults() {
 work=$(mktemp -d -p /dev/shm raftd-hunt.XXXXXX 2>/dev/null || mktemp -d)
 trap 'rm -rf "$work"' EXIT
 case $what in
-cuts) POWER_ROUNDS=${2:-500} "$top/tests/e2e/power-cut.sh" ;;
+cuts) POWER_ROUNDS=${2:-500} "$top/tests/e2e/store/power-cut.sh" ;;
 journals)
     install_packages e2fsprogs xfsprogs btrfs-progs
-    POWER_FS="ext4 xfs btrfs" POWER_ROUNDS=${2:-50} "$top/tests/e2e/power-cut.sh"
+    POWER_FS="ext4 xfs btrfs" POWER_ROUNDS=${2:-50} "$top/tests/e2e/store/power-cut.sh"
     ;;
 states) hunt_states "${2:-100000}" ;;
 faults) hunt_faults "${2:-all}" ;;

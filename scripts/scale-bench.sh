@@ -63,7 +63,7 @@ trap clean_up EXIT
 # shellcheck disable=SC2086 # lists of words
 install_packages $packages_to_build $packages_to_run
 build_tree "$build"
-quietly "make slow_link and load" make -C "$build" tests/e2e/slow_link tests/bench/load
+quietly "make slow_link and load" make -C "$build" tests/e2e/tools/slow_link tests/bench/load
 
 # start_cluster COUNT [OPTION...]: sets leader_port.
 start_cluster() {
@@ -257,7 +257,7 @@ measure_far() {
     end_cluster
 }
 link_to() {
-    "$build/tests/e2e/slow_link" 127.0.0.1 "$1" 127.0.0.3 "$1" 1e9 "$2" &
+    "$build/tests/e2e/tools/slow_link" 127.0.0.1 "$1" 127.0.0.3 "$1" 1e9 "$2" &
     helpers+=" $!"
     disown
 }

@@ -40,11 +40,11 @@ run_nemesis() {
 }
 
 # Recordings of real members, and of new seeds in the simulator, must repeat themselves
-# (tests/e2e/record.sh, tests/sim/test_replay).
+# (tests/e2e/cmd/record.sh, tests/sim/test_replay).
 soak_record() {
     local first=$((RANDOM * 32768 + RANDOM))
     RAFTSIM_SEEDS=$first-$((first + 10000)) CK_DEFAULT_TIMEOUT=3600 "$build/tests/sim/test_replay" &&
-        top_builddir=$build "$top/tests/e2e/record.sh"
+        top_builddir=$build "$top/tests/e2e/cmd/record.sh"
 }
 
 # Random false messages from a byzantine peer (tests/server/test_byzantine_peer).
@@ -78,9 +78,9 @@ soak_flips() {
     "$top/scripts/power-hunt.sh" flips 10000
 }
 
-# The same in files of a real member (tests/e2e/integrity.sh).
+# The same in files of a real member (tests/e2e/store/integrity.sh).
 soak_flipped_members() {
-    FLIP_ROUNDS=20 FLIP_SEED=$RANDOM top_builddir=$build "$top/tests/e2e/integrity.sh"
+    FLIP_ROUNDS=20 FLIP_SEED=$RANDOM top_builddir=$build "$top/tests/e2e/store/integrity.sh"
 }
 
 # Each target for half a minute; the next time continues from the inputs found.
@@ -125,7 +125,7 @@ done
 [ $# -eq 0 ] || parts=("$@")
 build_tree "$build"
 quietly "make nemesis" make -C "$build" nemesis check TESTS=
-quietly "make check-e2e" make -C "$build" check-e2e e2e_tests= # its programs alone
+quietly "make e2e-tools" make -C "$build" e2e-tools
 build_tree "$build-failpoints" --enable-failpoints
 quietly "make nemesis" make -C "$build-failpoints" nemesis
 

@@ -20,7 +20,8 @@ in_random_order() {
 say "seed $seed, $rounds rounds"
 ran=0
 for ((round = 1; round <= rounds; round++)); do
-    order=$(cd "$top/tests/e2e" && printf '%s\n' walkthrough*.sh | in_random_order $((seed + round)))
+    order=$(cd "$top/tests/e2e" && printf '%s\n' cmd/walkthrough.sh profiles/*.sh | grep -vE '/(lib|mixed)\.sh' |
+        in_random_order $((seed + round)))
     for test in $order; do
         began=$SECONDS status=0
         top_srcdir=$top top_builddir=$build RAFTD_TEST_KEEP=1 bash "$top/tests/e2e/$test" >"$log" 2>&1 || status=$?

@@ -252,7 +252,7 @@ def reset_all(cluster, _):
     return lambda world, t: wish(world, t) if t % 0.8 < 0.1 else None
 
 
-# ---- disks (tests/e2e/iofault.c) ----
+# ---- disks (tests/e2e/tools/iofault.c) ----
 
 def disk(members, *lines):
     def wish(world, _):
@@ -316,7 +316,7 @@ def short_writes(cluster, rng):
     return disk([one(cluster, rng)], "write:*:short")
 
 
-# ---- power (tests/e2e/power_disk.c): kills processes and drops unflushed writes ----
+# ---- power (tests/e2e/tools/power_disk.c): kills processes and drops unflushed writes ----
 
 def power_cut(members):
     return lambda world, t: world.dark.update(members)

@@ -33,7 +33,7 @@ def take_network():
 
 
 class PowerDisk:
-    """A file system that loses unflushed writes when its power is cut (tests/e2e/power_disk.c)."""
+    """A file system that loses unflushed writes when its power is cut (tests/e2e/tools/power_disk.c)."""
 
     def __init__(self, program, directory):
         self.directory = directory

@@ -56,8 +56,8 @@ import revisions
 import users
 
 STEP_S = 0.05
-SHIMS = ("tests/e2e/iofault.so", "tests/nemesis/clock.so")
-POWER_DISK = "tests/e2e/power_disk"
+SHIMS = ("tests/e2e/tools/iofault.so", "tests/nemesis/clock.so")
+POWER_DISK = "tests/e2e/tools/power_disk"
 REVIVE_S = 0.3  # a member that ended is started again after this, as by an init system
 
 

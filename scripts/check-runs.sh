@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# Compares tests/RUNS with the tree: each test has one line there, each line names a test, and every
+# test runs in "plain" or in "soak". Run by make check.
+set -eu
+cd "${top_srcdir:-$(dirname "$0")/..}"
+
+runs="quick plain asan tsan memcheck helgrind soak"
+
+# tests_in_tree: programs without their ".c", and scripts. check-comments.sh is a part of lint.
+tests_in_tree() {
+    find tests -name 'test_*.c' -o -name 'fuzz_*.c' | sed 's/\.c$//'
+    find tests -mindepth 2 -name '*.sh' -not -name lib.sh
+    find scripts -name 'check-*.sh' -not -name check-comments.sh
+}
+
+bad=0
+wrong() {
+    echo "tests/RUNS: $1"
+    bad=1
+}
+
+declare -A exists=() listed=()
+for test in $(tests_in_tree); do
+    exists[$test]=yes
+done
+
+while read -r test its_runs; do
+    [ -n "${exists[$test]:-}" ] || wrong "there is no test $test"
+    [ -z "${listed[$test]:-}" ] || wrong "$test has two lines"
+    listed[$test]=yes
+    for run in $its_runs; do
+        [[ " $runs " == *" $run "* ]] || wrong "$test: there is no run $run (only: $runs)"
+    done
+    [[ $its_runs =~ plain|soak ]] || wrong "$test is neither in plain nor in soak"
+    [[ $test != *.sh || ! -e $test || -x $test ]] || wrong "$test is not executable"
+done < <(grep -vE '^(#|$)' tests/RUNS)
+
+for test in "${!exists[@]}"; do
+    [ -n "${listed[$test]:-}" ] || wrong "$test has no line"
+done
+exit $bad

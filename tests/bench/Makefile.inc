@@ -1,0 +1,21 @@
+# Programs for scripts/bench.sh and its like (tests/bench/README).
+
+EXTRA_DIST += tests/bench/README tests/bench/fill.py tests/bench/paced.py
+EXTRA_PROGRAMS += tests/bench/bare
+tests_bench_bare_SOURCES = tests/bench/bare.c
+tests_bench_bare_LDADD = $(CIVETWEB_LIBS)
+EXTRA_PROGRAMS += tests/bench/load
+check_DATA += tests/bench/load$(EXEEXT)
+tests_bench_load_SOURCES = tests/bench/load.c tests/bench/report.c tests/bench/report.h
+tests_bench_load_LDADD = libnet.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
+# Its library is there once scripts/bench.sh -zookeeper has installed it; configure does not ask
+# for it.
+EXTRA_PROGRAMS += tests/bench/zookeeper
+tests_bench_zookeeper_SOURCES = tests/bench/zookeeper.c tests/bench/report.c tests/bench/report.h
+tests_bench_zookeeper_LDADD = libbase.a $(XXHASH_LIBS) -lzookeeper_st
+EXTRA_PROGRAMS += tests/bench/make_dump
+tests_bench_make_dump_SOURCES = tests/bench/make_dump.c
+tests_bench_make_dump_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
+EXTRA_PROGRAMS += tests/bench/bench_store
+tests_bench_bench_store_SOURCES = tests/bench/bench_store.c
+tests_bench_bench_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)

@@ -1,0 +1,46 @@
+# Tests with real members. A script needs no rule here, only its line in tests/RUNS.
+
+EXTRA_DIST += tests/e2e/lib.sh tests/e2e/etcd/README $(srcdir)/tests/e2e/*/*.sh $(srcdir)/tests/e2e/*/*.py
+
+# make check-e2e [E2E_TESTS='TEST...'] [E2E_JOBS=N]
+E2E_JOBS = 1
+E2E_TESTS = $$($(srcdir)/scripts/tests-of.sh plain | grep -E '^tests/(e2e|nemesis)/')
+check-e2e: e2e-tools
+	$(MAKE) $(AM_MAKEFLAGS) -j$(E2E_JOBS) check-some SOME="$$(echo $(E2E_TESTS))"
+e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \
+	tests/e2e/tools/spoil_map$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
+.PHONY: check-e2e e2e-tools
+
+# A client that means no good.
+EXTRA_PROGRAMS += tests/e2e/tools/attack
+tests_e2e_tools_attack_LDADD = libnet.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
+tests/e2e/front/hostile.log: tests/e2e/tools/attack$(EXEEXT)
+
+# Faults of disks, to be preloaded. (Not with sanitizers: their runtime must come first.)
+EXTRA_PROGRAMS += tests/e2e/tools/iofault.so
+tests_e2e_tools_iofault_so_SOURCES = tests/e2e/tools/iofault.c
+tests_e2e_tools_iofault_so_CFLAGS = $(AM_CFLAGS) -fPIC
+tests_e2e_tools_iofault_so_LDFLAGS = -shared
+tests_e2e_tools_iofault_so_LDADD = -ldl
+tests/e2e/store/hung-disk.log tests/e2e/store/hung-store.log tests/e2e/store/io-faults.log: \
+	tests/e2e/tools/iofault.so$(EXEEXT)
+
+# Disks of which the power can be cut.
+if FUSE
+POWER_DISK = tests/e2e/tools/power_disk$(EXEEXT)
+EXTRA_PROGRAMS += tests/e2e/tools/power_disk
+tests_e2e_tools_power_disk_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
+tests_e2e_tools_power_disk_LDADD = $(FUSE_LIBS) libbase.a $(XXHASH_LIBS)
+endif
+tests/e2e/store/power-cut.log: $(POWER_DISK)
+
+# A link of little bandwidth.
+EXTRA_PROGRAMS += tests/e2e/tools/slow_link
+tests/e2e/server/secret.log tests/e2e/server/slow-link.log tests/e2e/server/stopped-receiver.log: \
+	tests/e2e/tools/slow_link$(EXEEXT)
+
+# Damage to the store of a stopped member.
+EXTRA_PROGRAMS += tests/e2e/tools/spoil_map
+tests_e2e_tools_spoil_map_SOURCES = tests/e2e/tools/spoil_map.c tests/store/spoil.c tests/store/spoil.h
+tests_e2e_tools_spoil_map_LDADD = libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)
+tests/e2e/store/integrity.log: tests/e2e/tools/spoil_map$(EXEEXT)

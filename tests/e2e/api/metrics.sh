@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# The metrics of a cluster count what happens, and a leader has each one that an alert rule names.
+. "$(dirname "$0")/../lib.sh"
+begin 22
+use_memory
+command -v openssl >/dev/null || skip "openssl is not installed"
+
+has() { # N SERIES AWK-CONDITION, of the value v
+    http GET "$1" /metrics
+    awk -v series="$2" "\$1 ~ series { v = \$2; found = found || ($3) } END { exit !found }" <<<"$body"
+}
+head -c 1000 /dev/zero >"$dir/value"
+start 1 -log-max-entries 100 -election-timeout $((500 * slow))
+eventually "member 1 is ready" 10 ready 1
+equals "it takes writes" 300 "$(put_many 1 key 1 300 "$dir/value")"
+eventually "they are counted by method" 5 has 1 'method_duration_seconds_count.method="PUT"' 'v >= 300'
+check "writes to the log are timed" has 1 raftd_log_sync_duration_seconds_sum 'v > 0'
+check "nothing was sent yet" has 1 raftd_peer_sent_bytes_total 'v == 0'
+eventually "the log is compacted" 10 has 1 raftd_log_first_index 'v > 100'
+start 2 -name two -learner -join "localhost:$(port 1)"
+eventually "member 2 is ready" 20 ready 2
+eventually "its snapshot is counted" 10 has 1 raftd_snapshots_sent_total 'v == 1'
+check "and its bytes, as sent" has 1 raftd_peer_sent_bytes_total 'v > 300000'
+check "and as received" has 2 raftd_peer_received_bytes_total 'v > 300000'
+kill9 2
+eventually "its last contact ages" 10 has 1 'last_contact_seconds.*"two"' 'v > 0.5'
+
+# Some metrics exist only with -tls-cert and -users.
+(umask 077 && openssl req -x509 -newkey ed25519 -nodes -subj /CN=localhost -keyout "$dir/key" -out "$dir/cert" 2>/dev/null)
+echo "prometheus - sha256:$(printf token | sha256sum | cut -c -64)" >"$dir/users"
+start 3 -tls-cert "$dir/cert" -tls-key "$dir/key" -users "$dir/users"
+exports() {
+    curl -s -m $((2 * slow)) --cacert "$dir/cert" -u :token "https://localhost:$(port 3)/metrics" >"$dir/metrics"
+    grep -q "^$1[ {]" "$dir/metrics"
+}
+mapfile -t names < <(grep -oE 'raftd_[a-z_]+' "$top/scripts/alerts/raftd.rules.yml" | sort -u)
+check "the rules name metrics" test "${#names[@]}" -gt 10
+for name in "${names[@]}"; do
+    eventually "$name exists" 10 exports "$name"
+done
+check "the text is well formed" metrics_are_well_formed "$dir/metrics"
+finish

@@ -1,0 +1,90 @@
+#!/usr/bin/env bash
+# raftd dev: its prompt, its ends, and -detach, with which scripts/quickstart starts its members.
+# shellcheck disable=SC2317 # functions that `eventually` calls
+. "$(dirname "$0")/../lib.sh"
+begin 14
+raftd=$(realpath "$raftd")
+cd "$dir" || exit 1
+export RAFTD_ELECTION_TIMEOUT=300
+dev=("$raftd" dev -dir "$dir" -port "$(port 1)")
+mkfifo keyboard
+
+open_prompt() {
+    "${dev[@]}" <keyboard >dev.log 2>&1 &
+    pids[dev]=$!
+    exec {keyboard}>keyboard
+    eventually "three members are ready" 20 all_ready
+}
+type_line() { echo "$1" >&"$keyboard"; }
+says() { eventually "it says '$1'" 10 grep -q "$1" dev.log; }
+all_ready() { ready 1 && ready 2 && ready 3; }
+all_gone() { is_gone "$(<node.1.pid)" && is_gone "$(<node.2.pid)" && is_gone "$(<node.3.pid)"; }
+ends() {
+    eventually "$1 ends it" 20 ended dev
+    equals "with status $2" "$2" "$exit_status"
+    eventually "and no member is left" 5 all_gone
+    exec {keyboard}>&-
+}
+refuses() { # PATTERN OPTION...
+    matches "raftd dev ${*:2} is refused" "$1" "$("${dev[@]}" "${@:2}" 2>&1 </dev/null || echo "status $?")"
+}
+
+open_prompt
+says "http://localhost:$(port 1)/ui"
+check "a write is taken" write_until k 1 $((10 * slow)) 1 2 3
+refuses 'is taken.*status 1$'
+refuses 'is taken.*status 1$' -detach -dir other
+refuses 'takes a number.*status 64$' -port 65535
+refuses 'cannot create.*status 1$' -dir no/such
+type_line $'stop d\nstop\nstop ab\nstop a b\nhalt a\nstart c'
+says '^c | runs already'
+equals "each wrong line gets the commands" 6 "$(grep -c '^commands: ' dev.log)"
+type_line "stop b"
+says '^b | the process has ended'
+type_line "pause b"
+says '^b | does not run'
+check "two members take a write" write_until k 2 $((10 * slow)) 1 3
+type_line $'start b\npause a'
+eventually "a is paused" 5 grep -q ') T ' "/proc/$(<node.1.pid)/stat"
+check "b and c take a write" write_until k 3 $((10 * slow)) 2 3
+type_line $'resume a\nkill c'
+says '^c | the process has ended'
+eventually "a has caught up" 10 test_value 1 k 3
+type_line $'pause b\nquit'
+ends "quit, with a paused member," 0
+equals "the whole log of b was shown" "" "$(grep -vxFf <(sed -n 's/^b | //p' dev.log) node.2.log)"
+equals "without colours, in a file" 0 "$(grep -c $'\033' dev.log)"
+
+open_prompt
+eventually "the data have stayed" 10 test_value 3 k 3
+kill -INT "${pids[dev]}"
+ends SIGINT 0
+open_prompt
+kill -KILL "${pids[dev]}"
+ends SIGKILL 137
+check "the end of the input ends it" timeout $((20 * slow)) "${dev[@]}" </dev/null
+echo quit | timeout $((20 * slow)) script -qec "${dev[*]@Q}" terminal >/dev/null
+equals "on a terminal each member has its colour" 3 "$(grep -o $'\033\[3.m' terminal | sort -u | wc -l)"
+
+RAFTD_THREADS=many refuses 'many.*has ended.*status 1$' -detach -dir failing
+detach() {
+    check "-detach returns" "${dev[@]}" -detach
+    mapfile -t helpers < <(cat node.[123].pid)
+    eventually "and leaves three members" 20 all_ready
+}
+detach
+before=("${helpers[@]}")
+kill -KILL "${before[0]}"
+eventually "a is killed" 5 is_gone "${before[0]}"
+detach
+equals "the others were left alone" "${before[*]:1}" "${helpers[*]:1}"
+check "quickstart stops them" env RAFTD_QUICKSTART_DIR="$dir" "$top/scripts/quickstart" stop
+for pid in "${helpers[@]}"; do
+    check "process $pid has ended" is_gone "$pid"
+done
+
+mv node.1 dev
+RAFTD_PORT=$(port 1) "$raftd" dev >>node.1.log 2>&1 </dev/null &
+pids[1]=$!
+eventually "a DATADIR that is called dev is started as such" 10 look 1 /livez
+finish

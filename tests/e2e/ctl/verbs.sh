@@ -1,0 +1,161 @@
+#!/usr/bin/env bash
+# Each verb of raftctl in a sound cluster; wrong usage; completion.
+# shellcheck disable=SC2016 # the commands expand their own variables
+# shellcheck disable=SC2119 # start_named needs no options
+. "$(dirname "$0")/../lib.sh"
+begin 30
+. "$top/tests/e2e/ctl/lib.sh"
+exec </dev/null
+start_named
+
+# ---- usage ----
+
+gives 0 '^usage: raftctl status' -help
+# shellcheck disable=SC2013 # a list of words
+for word in $(grep -oE '[ []-[a-z][a-z-]*|raftctl [a-z]+' <<<"$said" | sed -E 's/^(.-|raftctl )//' | sort -u); do
+    equals "manual and completions have $word" "" "$(grep -Lw "$word" "$top"/{man/raftctl.1,scripts/completion/*})"
+done
+for wrong in '' stauts get 'get a b' 'lock a' 'lock a true' 'put a b -if-etag 1 -if-absent' 'put a b -ttl' \
+    'put a b -if-absent=0' 'put a b -if' 'members remove'; do
+    # shellcheck disable=SC2086 # a list of words
+    gives 64 usage: $wrong
+done
+gives 64 usage: del ''
+gives 64 'unrecognized.*-if-absnet' put a b -if-absnet
+gives 64 'del does not take -ttl' del a -ttl 5
+gives 64 'takes a number' put a b -if-etag ''
+for time in 0 1.5s 5d -1 ''; do gives 64 'takes a time' put a b -ttl "$time"; done
+for list in '' 4001 localhost:x; do gives 64 '-servers takes' ls -servers "$list"; done
+gives 64 %25 put 100% b
+gives 64 '480 bytes' get "$(printf %0481d 0)"
+gives 64 'unknown change' members remvoe kv1
+gives 64 'wrong operands' members replace kv1
+gives 0 '^$' ls
+
+# ---- keys ----
+
+for n in 1 2 3; do
+    gives 0 '^$' -servers "$(at $n)" put color "blue $n"
+    gives 0 "^blue $n$" get color --servers="$(at 9), $(at $n)"
+done
+gives 1 'does not hold' put color red -if-absent
+gives 0 '^\{"etag":[0-9]+\}$' put new 1 -if-absent -json
+tag=${said//[!0-9]/}
+RAFTCTL_JSON=1 gives 0 '^\{"key":"new","etag":'"$tag"',"value":"1"\}$' get new
+RAFTCTL_JSON=0 http_proxy=http://$(at 9) gives 0 '^1$' get new
+gives 0 '^$' put new -if-etag "$tag" -- -2
+gives 1 'does not hold' put new 3 -if-etag "$tag"
+gives 1 'does not hold' del new -if-etag "$tag"
+gives 0 '^-2$' get new
+gives 0 '^$' del new
+gives 1 'no such key' del new
+gives 1 'no such key' get new
+gives 0 '^$' put empty '' -ttl 3600
+gives 0 '^$' get empty
+gives 0 '"key":"empty".*"ttl":3600' ls e -json
+
+head -c 1048576 /dev/urandom >large
+follower=$(at "$(followers | head -n 1)")
+for key in . .. b/../c 'b/ +?#&' $'b/\xff\n%00%25'; do
+    check "a binary value is written through a follower" ctl -servers "$follower" put "$key" - <large
+done
+gives 0 $'^b/%20%2B%3F%23%26\nb%2F..%2Fc\nb/%FF%0A%00%25$' ls b/
+for key in . .. $said; do check "and read as $key" cmp large <(ctl get "$key"); done
+gives 2 1048576 put endless </dev/zero
+gives 74 'standard input' put folder <.
+ctl get color >/dev/full
+equals "output that is lost is an error" 74 $?
+
+# ---- watch ----
+
+ctl put w/old 0
+behind text watch w/
+behind json watch w/ -json
+behind runs watch w/ -- sh -c 'echo "$RAFTD_EVENT $RAFTD_KEY $RAFTD_ETAG"; false'
+for file in text json runs; do eventually "a watch begins with what exists" 10 grep -q w/old $file; done
+printf 'a\n\0' | ctl put 'w/a b'
+ctl put w/large <large
+ctl put w/brief x -ttl 1
+for file in text json runs; do eventually "and sees a key expire" 10 grep -qE '^del|"expired"' $file; done
+equals "a line for each change" 'put w/old "0",put w/a%20b "a\n\u0000",put w/large,put w/brief "x",del w/brief' \
+    "$(cut -d ' ' -f 1,2,4 text | paste -sd ,)"
+equals "or a command" "$(cut -d ' ' -f 1-3 text)" "$(cat runs)"
+check "JSON has binary values" cmp large <(grep w/large json | cut -d '"' -f 10 | base64 -d)
+stop_writers
+gives 127 'No such file' watch w/ -- ./none
+
+# ---- lock ----
+
+gives 7 '^lock/a [0-9]+ in$' lock a -- sh -c 'echo $RAFTD_KEY $RAFTD_ETAG $(cat); exit 7' <<<in
+gives 127 'No such file' lock a -- ./none
+gives 2 ttl lock a -ttl 10ms -- true
+gives 1 'no such key' get lock/a
+for n in 1 2 3 4; do
+    behind turn.$n lock a -- sh -c 'mkdir inside && echo $RAFTD_ETAG >>tokens && sleep 0.2 && rmdir inside'
+done
+for job in "${helpers[@]}"; do ends "each holder is alone" 0; done
+helpers=()
+check "fencing tokens grow" sort -cnu tokens
+
+# ---- backup ----
+
+gives 0 '^$' backup all.dump
+check "the backup is whole" "$raftd" verify all.dump
+equals "private and alone" "600 all.dump" "$(stat -c '%a %n' all.dump*)"
+gives 74 'No such file' backup none/all.dump
+mkfifo fifo
+gives 64 'not a regular file' backup fifo
+
+# ---- status, members ----
+
+# on_terminal INPUT COMMAND
+on_terminal() {
+    timeout $((30 * slow)) script -qec "$2" /dev/null <<<"$1"
+}
+
+gives 0 '^MEMBER +ROLE +ADDRESS +VERSION +TERM +APPLIED +BEHIND +KEYS +STORE +NOTE.*can lose 1 more member$' status
+matches "a row" "kv2 +(leader|follower) +$(at 2) +[0-9.]+( +[0-9]+){5} [KM]iB" "$said"
+gives 0 '^\{"members":' members -json
+gives 0 '^$' members lead kv2 -yes
+check "kv2 leads" leads "$(port 2)"
+gives 3 'after this: 2 voters.*-yes' members demote kv3 <<<y
+matches "a terminal is asked" 'after this.*demote kv3\?.*nothing was changed' "$(on_terminal n "'$raftctl' members demote kv3")"
+gives 0 "kv3.follower.$(at 3)" members
+check "and may agree" on_terminal y "'$raftctl' members demote kv3"
+eventually "kv3 is a learner" 10 says kv3.learner members
+gives 0 '"voters":3' members promote kv3 -yes -json
+eventually "and a voter again" 10 has_voters "$(port 2)" 3
+gives 2 'no such member' members remove kv9 -yes
+for n in 4 5; do
+    start $n -name kv$n
+    eventually "server $n is ready" 10 ready $n
+done
+gives 0 'after this' members add "$(at 4)" -yes
+eventually "four vote" 10 has_voters "$(port 2)" 4
+gives 0 'after this' members replace kv4 "$(at 5)" -yes
+eventually "the replaced member ends" 20 ended 4
+gives 0 'after this: 3 voters' members remove kv5 -yes
+eventually "so does the removed one" 20 ended 5
+
+# ---- completion ----
+
+# completed SHELL SETUP TEXT: the arguments that raftctl gets after TEXT and a tab.
+completed() {
+    rm -f completed prompt
+    {
+        echo "$2; raftctl() { echo \"\$*\" >completed; exit; }; : >prompt"
+        wait_for $((10 * slow)) [ -e prompt ]
+        printf 'raftctl %s\t\n' "$3"
+        wait_for $((10 * slow)) [ -s completed ]
+    } | HOME=$dir TERM=xterm timeout $((30 * slow)) script -qc "$1" /dev/null >/dev/null
+    cat completed
+}
+
+for line in 'sta|tus' '-servers localhost:1 members pro|mote' 'put a -if-a|bsent' 'backup all.d|ump' \
+    'ls -ca all.d|ump' 'lock a -- sha256s|um'; do
+    equals "bash completes $line" "${line/|/}" "$(completed 'bash --norc' ". '$top/scripts/completion/raftctl'" "${line%|*}")"
+    command -v zsh >/dev/null || { echo "# zsh is not installed" && continue; }
+    equals "so does zsh" "${line/|/}" \
+        "$(completed 'zsh -f' "fpath=('$top/scripts/completion' \$fpath); autoload compinit; compinit -u" "${line%|*}")"
+done
+finish

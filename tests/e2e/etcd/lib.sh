@@ -1,0 +1,110 @@
+# lib.sh -- tests/e2e/lib.sh, and what the tests of etcd's API share. Their programs are installed,
+# or unpacked by unpack.sh.
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # variables are for the tests
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
+
+# use_programs DIRECTORY
+use_programs() {
+    programs=$(realpath -m "$1")
+    export PATH=$programs/usr/bin:$PATH PYTHONPATH=$programs/usr/lib/python3/dist-packages
+    local libraries
+    for libraries in "$programs"/usr/lib/*-linux-*; do
+        export LD_LIBRARY_PATH=$libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
+    done
+}
+
+use_programs "${TEST_PROGRAMS:-$build/programs}"
+raftd=$(realpath -m "$raftd")
+python=/usr/bin/python3 # Debian's modules are for this one
+# A developer's settings must not lead these programs to another cluster.
+unset "${!ETCD@}" "${!PATRONI@}" "${!PG@}" {http,https,all,grpc}_proxy {HTTP,HTTPS,ALL}_PROXY
+export PYTHONDONTWRITEBYTECODE=1 SLOW=$slow
+export ETCDCTL_DIAL_TIMEOUT=$((5 * slow))s ETCDCTL_COMMAND_TIMEOUT=$((5 * slow))s
+export RAFTD_ELECTION_TIMEOUT=2000 # the leader stays, also on a busy machine
+
+need_programs() {
+    local name
+    for name; do
+        command -v "$name" >/dev/null || skip "$name is missing: see tests/unpack.sh"
+    done
+}
+
+need_modules() {
+    local name
+    for name; do
+        $python -c "import importlib.util as u; exit(not u.find_spec('$name'))" ||
+            skip "Python's module $name is missing: see tests/unpack.sh"
+    done
+}
+
+# endpoints [SCHEME://]: those of members 1 to 3.
+endpoints() {
+    echo "${1:-}localhost:$(port 1),${1:-}localhost:$(port 2),${1:-}localhost:$(port 3)"
+}
+
+# start_etcd: a real one, alone, on the ports of member 9.
+start_etcd() {
+    local clients peers
+    clients=http://127.0.0.1:$(port 9) peers=http://127.0.0.1:$(peer_port 9)
+    etcd --data-dir "$dir/etcd" --listen-client-urls "$clients" --advertise-client-urls "$clients" \
+        --listen-peer-urls "$peers" --initial-advertise-peer-urls "$peers" --initial-cluster "default=$peers" \
+        >"$dir/etcd.out" 2>&1 </dev/null &
+    helpers+=($!)
+    eventually "etcd is healthy" 10 curl -sf -m 5 -o /dev/null "$clients/health"
+}
+
+# token NAME: that user's.
+token() {
+    printf %s "$1" | sha256sum | cut -c -64
+}
+
+# add_user NAME RIGHTS: a line in $dir/users.
+add_user() {
+    echo "$1 $2 sha256:$(token "$(token "$1")")" >>"$dir/users"
+}
+
+# form_cluster SCHEME [OPTION...]: members 1 to 3, also with users or with TLS by $dir/cert.pem.
+form_cluster() {
+    local scheme=$1 n
+    shift
+    (umask 077 && token members >"$dir/secret")
+    for n in 1 2 3; do
+        start $n -secret "$dir/secret" -cluster "$(endpoints "$scheme://")" -join-timeout $((30000 * slow)) "$@"
+    done
+    for n in 1 2 3; do
+        eventually "member $n is healthy" 20 \
+            curl -sf -m 5 -o /dev/null --cacert "$dir/cert.pem" "$scheme://localhost:$(port $n)/health"
+    done
+}
+
+# start_cases FILE [CASE...]: those of a file of this directory, or all, with the running members.
+start_cases() {
+    local n members=
+    for n in "${!pids[@]}"; do
+        members+=" $(port "$n"):${pids[$n]}"
+    done
+    MEMBERS=$members DIR=$dir $python "$top/tests/e2e/etcd/$1" "${@:2}" >"$dir/cases" &
+    helpers+=($!)
+}
+
+await_cases() {
+    local line status=0
+    wait "${helpers[-1]}" || status=$?
+    unset 'helpers[-1]'
+    while read -r line; do
+        if [[ $line == 'passed '* ]]; then ok "${line#passed }"; else not_ok "$line"; fi
+    done <"$dir/cases"
+    [[ $status == 0 && -s $dir/cases ]] || not_ok "the cases run to their end: status $status"
+}
+
+run_cases() {
+    start_cases "$@"
+    await_cases
+}
+
+# example HEADING: the code below that heading of raftd-etcd(7), with the ports of this test.
+example() {
+    sed -n "/^\.S[hs] $1\$/,/^\.Ed/p" "$top/man/raftd-etcd.7" | sed -e '1,/^\.Bd/d' -e '$d' -e 's/\\e/\\/g' \
+        -e "s/\b4001\b/$(port 1)/g; s/\b4002\b/$(port 2)/g; s/\b4003\b/$(port 3)/g; s/\b2379\b/$(port 9)/g"
+}

@@ -1,0 +1,95 @@
+"""The rights of the users of tests/e2e/etcd/rights.sh, through a follower."""
+import hashlib
+import os
+import pathlib
+import signal
+
+from cases import PIDS, case, follower, plain, run, same
+from client import Gateway, Grpc, below, fails, puts
+
+
+def token(name):
+    return hashlib.sha256(name.encode()).hexdigest()
+
+
+def login(client, *names):
+    return [client(follower(), token=client(follower()).authenticate(name=name, password=token(name)).token)
+            for name in names]
+
+
+def denied(function, *arguments, **fields):
+    fails(7, "permission denied", function, *arguments, **fields)
+
+
+@case(Grpc, Gateway)
+def calls_need_a_token(client):
+    nobody, stranger = client(follower()), client(follower(), token=token("stranger"))
+    for name, password in [("web", token("admin")), ("web", ""), ("", ""), ("", token("web")), ("x", token("x"))]:
+        fails(3, "authentication failed, invalid user ID or password",
+              nobody.authenticate, name=name, password=password)
+    for c, code, text in [(nobody, 3, "user name is empty"), (stranger, 16, "invalid auth token")]:
+        for call in [c.range, c.put, c.delete, c.watch]:
+            fails(code, text, call, key=b"own/a")
+        for call in [c.txn, c.compact, c.grant, c.revoke, c.keepalive, c.timetolive, c.leases, c.status, c.alarm,
+                     c.hashkv, c.snapshot]:
+            fails(code, text, call)
+        same(len(c.members().members), 3)
+    same([plain(follower(), "GET", path).status for path in ["/version", "/health"]], [200, 200])
+    assert client(follower(), token="Bearer " + token("monitor")).status().leader
+
+
+@case(Grpc, Gateway)
+def rights_cover_each_key_and_range(client):
+    admin, web, reader, monitor = login(client, "admin", "web", "reader", "monitor")
+    admin.txn(success=puts(b"config/a", b"secret"))
+    web.txn(compare=[below(b"config/")], failure=puts(b"own/a"))
+    same((web.range(**below(b"config/")).count, web.delete(**below(b"own/"), prev_kv=True).deleted), (1, 1))
+    before = admin.hashkv().body
+    for keys in [dict(key=b"secret"), below(b"own"), dict(key=b"own/", range_end=b"\0"),
+                 dict(key=b"own/", range_end=b"own0\0"), dict(key=b"config/", range_end=b"own0")]:
+        denied(web.range, **keys, count_only=True)
+        denied(web.delete, **keys)
+        denied(web.txn, compare=[keys])
+        denied(web.txn, success=puts(b"own/a"), failure=[dict(request_txn=dict(failure=[dict(request_range=keys)]))])
+        with web.stream("watch", dict(create_request=keys)) as watch:
+            same(next(watch).body,
+                 dict(created=True, canceled=True, watch_id=-1, cancel_reason="etcdserver: permission denied"))
+    for c in [web, reader, monitor]:
+        denied(c.set, b"config/a")
+        denied(c.delete, key=b"config/a")
+        denied(c.txn, failure=puts(b"config/a"))
+    denied(monitor.get, b"config/a")
+    denied(web.snapshot)
+    assert list(reader.stream("snapshot", {}))
+    same(admin.hashkv().body, before)
+
+
+@case(Grpc, Gateway)
+def a_lease_is_revoked_by_its_user_or_by_a_writer_of_all_keys(client):
+    admin, web, monitor = login(client, "admin", "web", "monitor")
+    for revoker in [web, admin]:
+        lease = web.grant(TTL=1000).ID
+        web.set(b"own/leased", lease=lease)
+        denied(monitor.revoke, ID=lease)
+        denied(monitor.timetolive, ID=lease, keys=True)
+        same(monitor.keepalive(ID=lease).TTL, 1000)
+        same(web.timetolive(ID=lease, keys=True)["keys"], [b"own/leased"])
+        revoker.revoke(ID=lease)
+        same(web.get(b"own/leased"), None)
+
+
+@case()
+def a_user_who_is_removed_loses_open_streams():
+    clients, users = login(Grpc, "web") + login(Gateway, "web"), pathlib.Path(os.environ["DIR"], "users")
+    watches = [c.watch(**below(b"own/")) for c in clients]
+    renewals = clients[0].stream("keepalive", dict(ID=404))
+    next(renewals)
+    users.write_text(users.read_text().replace("web ", "# "))
+    os.kill(PIDS[follower()], signal.SIGHUP)
+    for c, watch in zip(clients, watches):
+        same(next(watch).body, dict(canceled=True, cancel_reason="etcdserver: permission denied"))
+        fails(16, "invalid auth token", c.set, b"own/a")
+    fails(16, "invalid auth token", renewals.ask, ID=404)
+
+
+run()

@@ -1,0 +1,16 @@
+#!/usr/bin/env bash
+# etcd's API with -users.
+. "$(dirname "$0")/lib.sh"
+need_modules grpc
+begin 12
+use_memory
+
+add_user admin admin
+add_user web read:config/,write:own/
+add_user reader read
+add_user monitor -
+form_cluster http -users "$dir/users"
+run_cases rights.py
+check "refusals are logged with the user" grep -q 'request refused: user=web .*KV/Txn' "$dir"/node.*.log
+equals "no token is logged" "" "$(grep -l "$(token web)" "$dir"/node.*.log)"
+finish

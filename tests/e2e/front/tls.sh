@@ -1,0 +1,134 @@
+#!/usr/bin/env bash
+# TLS for clients, with the certificates that raftd-operations(7) makes: turned on in a running
+# cluster, member after member; a join over https; new files at SIGHUP.
+. "$(dirname "$0")/../lib.sh"
+command -v openssl >/dev/null || skip "openssl is not installed"
+begin 26
+page=$top/man/raftd-operations.7
+
+# The commands of the manual, as they are but for the names of the machines.
+cd "$dir" || exit 1
+sed -n "/^new='openssl/,/^\.Ed/p" "$page" | sed -e '$d' -e 's/\\e$/\\/' -e 's/alpha beta gamma/localhost other/' >make.sh
+check "the manual's commands make certificates" bash -e make.sh 2>make.log
+check "for the names of the host" openssl verify -CAfile ca.pem -verify_hostname localhost localhost.pem
+
+url() { # N PATH
+    echo "https://localhost:$(port "$1")$2"
+}
+secure() { # CURL-OPTION...: its answer; nothing for an error
+    curl -s -f -g -m 12 --cacert ca.pem "$@"
+}
+secure_ready() {
+    secure "$(url "$1" /readyz)" >/dev/null
+}
+logged() { # N TEXT
+    grep -qF -e "$2" "node.$1.log"
+}
+with_tls=(-tls-cert localhost.pem -tls-ca ca.pem)
+
+start_cluster 3
+check "a plain cluster takes writes" write_until key plain 20 1 2 3
+
+# ---- turned on, one after the other ----
+
+# Each member has its turn as a follower, between plain and encrypted ones, and a write through it
+# arrives wherever the leader is.
+for n in 1 2 3; do
+    stop $n
+    start $n "${with_tls[@]}"
+    eventually "member $n speaks TLS" 10 secure_ready $n
+    check "a write through member $n arrives" secure -L -X PUT -d "from $n" "$(url $n /db/key)"
+    equals "and is read there" "from $n" "$(secure "$(url $n /db/key)")"
+    for ((m = n + 1; m <= 3; m++)); do
+        check "so does one through the plain member $m" secure -L -X PUT -d "from $m" "http://localhost:$(port $m)/db/key"
+    done
+done
+leader_is_known() {
+    [ "$(secure "$(url 1 /cluster)" | grep -oE '"tls": ?true' | wc -l)" = 3 ]
+}
+eventually "/cluster says that all speak TLS" 10 leader_is_known
+for n in 1 2 3; do
+    [ "$(curl -s --cacert ca.pem -o /dev/null -w '%{http_code}' -X PUT -d x "$(url $n /db/key)")" = 307 ] || continue
+    matches "a redirection leads to https" "^https://localhost:" \
+        "$(curl -s --cacert ca.pem -o /dev/null -w '%{redirect_url}' -X PUT -d x "$(url $n /db/key)")"
+done
+check "the log has the https address" logged 1 "Listening at: https://localhost:$(port 1)"
+
+# Many records in both directions, in the event loop and through a worker.
+head -c 1000000 /dev/urandom >large
+check "a large value is written" secure -L -X PUT --data-binary @large "$(url 1 /db/large)"
+secure "$(url 1 /db/large)" >large.back
+check "and read" cmp large large.back
+secure "$(url 1 /backup)" >backup
+check "a backup is whole" "$raftd" verify backup
+
+# ---- who is refused ----
+
+answers GET 1 /db/key 400
+matches "a plain request is told the https address" "https://localhost:$(port 1)" "$body"
+curl -s -m 12 "$(url 1 /livez)"
+equals "a client that does not know the authority refuses" 60 $?
+curl -s -m 12 --cacert ca.pem --tls-max 1.1 --ciphers DEFAULT@SECLEVEL=0 "$(url 1 /livez)"
+equals "TLS 1.1 is refused" 35 $?
+
+# ---- joining ----
+
+start 4 -tls-ca ca.pem -join "https://localhost:$(port 1)"
+eventually "a server joins over https" 10 ready 4
+start 5 "${with_tls[@]}" -join "localhost:$(port 2)" -admin "$(port 8)"
+eventually "and one whose list has no https" 10 secure_ready 5
+check "its -admin port speaks TLS, too" secure -o /dev/null "https://localhost:$(port 8)/metrics"
+start 6 -join "https://localhost:$(port 1)" -join-timeout $((400 * slow))
+eventually "one that does not trust the authority ends" 10 ended 6
+check "and logs what to do" logged 6 "-tls-ca"
+
+# ---- new files ----
+
+serial() { # N: of the certificate that it shows
+    openssl s_client -connect "localhost:$(port "$1")" </dev/null 2>/dev/null | openssl x509 -noout -serial
+}
+reloaded() { # TIMES
+    [ "$(grep -cE 'certificates (were read again|stay in use)' node.1.log)" = "$1" ]
+}
+coproc session { openssl s_client -quiet -connect "localhost:$(port 1)" 2>/dev/null; }
+helpers+=("$session_PID")
+say_to_session() {
+    printf 'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n' >&"${session[1]}"
+    while IFS= read -r -t $((10 * slow)) line <&"${session[0]}"; do
+        [[ $line != 'HTTP/1.1 200 '* ]] || return 0
+    done
+    return 1
+}
+check "a client opens a connection" say_to_session
+before=$(serial 1)
+cp localhost.pem old.pem
+bash make.sh 2>make.log # with a new authority
+kill -HUP "${pids[1]}"
+eventually "the files are read again" 10 reloaded 1
+check "another certificate is shown" [ "$before" != "$(serial 1)" ]
+check "which the new authority vouches for" secure_ready 1
+check "the connection stays" say_to_session
+ends=$(date -d "$(openssl x509 -in localhost.pem -noout -enddate | cut -d= -f2)" +%s)
+equals "a metric has its end" "$ends" \
+    "$(secure "$(url 1 /metrics)" | sed -n 's/^raftd_tls_certificate_expiry_timestamp_seconds //p')"
+
+now=$(serial 1)
+openssl req -newkey rsa:2048 -noenc -subj /CN=localhost -keyout key.pem -out request.pem 2>/dev/null
+openssl x509 -req -in request.pem -CA ca.pem -CAkey ca.key -days -1 -out expired.pem 2>/dev/null
+(umask 077 && cat expired.pem key.pem >localhost.pem)
+kill -HUP "${pids[1]}"
+eventually "an expired certificate is noticed" 10 reloaded 2
+check "and named" logged 1 "localhost.pem has expired"
+echo nonsense >localhost.pem
+kill -HUP "${pids[1]}"
+eventually "so is a file without one" 10 reloaded 3
+equals "the last good one stays in use" "$now" "$(serial 1)"
+
+# The certificate of a member that restarts may have expired meanwhile: the others need the member.
+cp old.pem localhost.pem
+openssl x509 -req -in request.pem -CA ca.pem -CAkey ca.key -days 13 -out soon.pem 2>/dev/null
+(umask 077 && cat soon.pem key.pem >localhost.pem)
+stop 1
+start 1 "${with_tls[@]}"
+eventually "a certificate that ends in 13 days is reported" 10 logged 1 "clients refuse the certificate from its end on"
+finish

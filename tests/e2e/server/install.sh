@@ -1,0 +1,139 @@
+#!/usr/bin/env bash
+# Log compaction, and snapshots for members whose entries are compacted: a member that was stopped,
+# a new one, a sender and a receiver that are killed during the transfer, one that is paused. All
+# members have all acknowledged writes, and snapshot files are deleted after use.
+. "$(dirname "$0")/../lib.sh"
+begin 9
+limits=(-log-max-entries 1000 -log-max-size 4M)
+many=20000 large=100
+[ -z "$short" ] || many=4000 large=30
+
+# content_of N NAME: a checksum of all keys NAME-.. with their values and ETags, as member N has
+# them itself.
+content_of() {
+    curl -s -H 'Accept: application/x-ndjson' "localhost:$(port "$1")/db/?prefix=$2-&stale" | md5sum
+}
+# has_all N NAME COUNT: whether it has so many keys, and the same as the leader.
+has_all() {
+    [ "$(curl -s "localhost:$(port "$1")/db/?prefix=$2-&stale" | wc -l)" = "$3" ] &&
+        [ "$(content_of "$1" "$2")" = "$(content_of "$(leader)" "$2")" ]
+}
+large_are_whole() {
+    for _ in $(seq "$large"); do cat "$dir/large"; done | cmp -s - <(curl -s "localhost:$(port "$1")/db/large-[1-$large]?stale")
+}
+
+caught_up() {
+    [ "$(applied_of "$1")" -ge "$2" ] 2>/dev/null
+}
+no_dumps() {
+    [ ! -e "$dir/node.1/dump" ] && [ ! -e "$dir/node.2/dump" ] && [ ! -e "$dir/node.3/dump" ] &&
+        [ ! -e "$dir/node.$1/incoming" ]
+}
+size_of() {
+    du -sk "$dir/node.$1" | cut -f1
+}
+# receives N: whether a snapshot is being sent to it.
+receives() {
+    [ -s "$dir/node.$1/incoming" ]
+}
+start 1 "${limits[@]}"
+eventually "member 1 is ready" 10 ready 1
+for n in 2 3; do
+    start $n "${limits[@]}" -join "localhost:$(port 1)"
+    eventually "member $n is ready" 10 ready $n
+done
+eventually "all have a vote" 10 has_voters "$(port 1)" 3
+
+# A member is stopped during many writes.
+kill9 3
+equals "all writes succeed" $many "$(put_many 1 away 1 $many)"
+last=$(applied_of "$(leader)")
+start 3 "${limits[@]}"
+eventually "the member that was away has caught up" 30 caught_up 3 "$last"
+matches "by a snapshot" "snapshot transfer begins" "$(cat "$dir/node.3.log")"
+eventually "it has all that the leader has" 10 has_all 3 away $many
+eventually "no file is left" 10 no_dumps 3
+
+# Disk use is limited under overwrites: 40 MB of them, with little free space in the files before.
+head -c 4000 /dev/urandom >"$dir/value"
+before=$(size_of 1)
+for round in 1 2 3 4 5 6 7 8 9 10; do
+    equals "overwrites of round $round" 1000 "$(put_many 1 over 1 1000 "$dir/value")"
+done
+after=$(size_of 1)
+echo "# DATADIR of member 1: $before KiB before, $after KiB after 10000 overwrites"
+check "the DATADIR is bounded" [ "$after" -lt $((before + 32768)) ]
+
+# A new member joins a compacted cluster.
+start 4 "${limits[@]}" -join "localhost:$(port 1)"
+eventually "a new member is ready" 30 ready 4
+eventually "and has its vote" 30 has_voters "$(port 1)" 4
+eventually "it has all that the leader has" 10 has_all 4 away $many
+
+# Large values: the receiver is killed during the transfer, then the sender, then the receiver is
+# paused.
+kill9 4
+head -c 1040000 /dev/urandom >"$dir/large"
+equals "values of up to 1 MiB" $large "$(put_many 1 large 1 $large "$dir/large")"
+equals "and many small ones behind them" 3000 "$(put_many 1 behind 1 3000)"
+start 4 "${limits[@]}"
+wait_for 10 receives 4 || echo "# the transfer was too fast to be seen"
+kill9 4
+start 4 "${limits[@]}"
+wait_for 10 receives 4 || echo "# the transfer was too fast to be seen"
+sender=$(leader)
+kill9 "$sender"
+eventually "another leads" 10 has_leader
+all_are_taken() {
+    [ "$(put_many "$(leader)" after 1 100)" = 100 ]
+}
+eventually "writes go on" 20 all_are_taken
+last=$(applied_of "$(leader)")
+eventually "the receiver gets a snapshot from another leader" 60 caught_up 4 "$last"
+check "large values are whole" large_are_whole 4
+start "$sender" "${limits[@]}"
+eventually "the killed sender is back" 30 ready "$sender"
+eventually "and has caught up" 30 caught_up "$sender" "$last"
+
+# A receiver that is paused during the transfer (TESTING D9).
+kill9 4
+equals "more writes" 3000 "$(put_many 1 stopped 1 3000)"
+start 4 "${limits[@]}"
+wait_for 10 receives 4 || echo "# the transfer was too fast to be seen"
+kill -STOP "${pids[4]}"
+term=$(term_of "$(leader)")
+begun=$(now_ms)
+equals "clients go on" 2000 "$(put_many 1 unaffected 1 2000)"
+took=$(($(now_ms) - begun))
+equals "nor does the leader" "$term" "$(term_of "$(leader)")"
+check "2000 writes in $took ms" [ $took -lt $((15000 * slow)) ]
+kill -CONT "${pids[4]}"
+last=$(applied_of "$(leader)")
+eventually "it continues and catches up" 60 caught_up 4 "$last"
+eventually "the files go when it is done" 20 no_dumps 4
+
+
+# A member also compacts a long log if it gets no writes, in memory and on disk. It is a follower,
+# so its peers do not need the deleted entries.
+first_of() {
+    look "$1" /status
+    number log_first
+}
+begins_behind() {
+    [ "$(first_of "$1")" -gt "$2" ] 2>/dev/null
+}
+idle=$(followers | head -n 1)
+last=$(applied_of "$idle")
+stop "$idle"
+start "$idle" -log-max-entries 100
+eventually "an idle log is compacted" 20 begins_behind "$idle" $((last - 150))
+sleep 0.3
+kill9 "$idle"
+start "$idle"
+eventually "it is back" 20 ready "$idle"
+check "and it was compacted on the disk" begins_behind "$idle" $((last - 150))
+
+for n in 1 2 3 4; do
+    eventually "member $n has it all" 10 has_all $n behind 3000
+done
+finish

@@ -1,0 +1,134 @@
+#!/usr/bin/env bash
+# A rolling upgrade from the released version under load, in which one member goes back, and the
+# changeover of formats a minute later. It runs twice at the same time: with and without -secret.
+. "$(dirname "$0")/../lib.sh"
+has_release || skip "the history of git has no commit $released here"
+if [ $# -eq 0 ]; then
+    "$0" secret &
+    "$0" plain
+    status=$?
+    wait $! || exit
+    exit $status
+fi
+begin 21
+build_release
+new=$raftd old=$build/released/raftd options=(-log-max-entries 200)
+if [ "$1" = secret ]; then
+    (umask 077 && openssl rand -hex 32 >"$dir/secret")
+    options+=(-secret "$dir/secret")
+fi
+
+# run PROGRAM N [OPTION...]: starts or restarts member N.
+run() {
+    [ -z "${pids[$2]:-}" ] || stop "$2"
+    raftd=$1 start "$2" -name "n$2" "${options[@]}" "${@:3}"
+    eventually "member $2 is ready" 10 ready "$2"
+}
+
+# lead N: makes it the leader.
+lead() {
+    leads "$(port "$1")" && return 0
+    http POST "$1" /cluster/leader -L -d "n$1"
+    return 1
+}
+
+# shows N PATTERN: whether /cluster there matches.
+shows() {
+    look "$1" /cluster && [[ $body =~ $2 ]]
+}
+
+dump_format() {
+    http GET "$1" /backup
+    od -An -tu4 -j8 -N4 "$dir/body" | tr -d ' '
+}
+
+# new_requests WHAT PATTERN: each request that needs format 4 gets such a status and body.
+new_requests() {
+    http PUT 1 '/db/new/put?ttl=1h' -L -d 1
+    matches "a write with ttl $1" "$2" "$status $body"
+    post_lines 1 /txn '{"key":"new/txn","value":"1"}'
+    matches "a transaction $1" "$2" "$status $body"
+    post_lines 1 /db/ '{"key":"new/bulk","value":"1","ttl":3600}'
+    matches "a bulk write with ttl $1" "$2" "$status $body"
+    http DELETE 1 '/db/?prefix=none/' -L
+    matches "a delete by prefix $1" "$2" "$status $body"
+}
+
+# new_backups WHAT PATTERN: the same for both forms of a backup.
+new_backups() {
+    local form
+    for form in dump lines; do
+        put_backup 1 "$dir/new.$form"
+        matches "a new backup ($form) $1" "$2" "$status $body"
+    done
+}
+
+run "$new" 5
+answers PUT 5 '/db/restored?ttl=1h' 201 -d 1
+equals "a new cluster has the new format at once" 3 "$(dump_format 5)"
+cp "$dir/body" "$dir/new.dump"
+answers GET 5 /backup 200 -H 'Accept: application/x-ndjson'
+cp "$dir/body" "$dir/new.lines"
+stop 5
+
+awaits_n3='^503 .*store format 4.* remove n3$'
+all_agree='("map_agrees":true.*){3}'
+run "$old" 1
+run "$old" 2 -join "localhost:$(port 1)"
+run "$old" 3 -join "localhost:$(port 1)"
+start_writer a 1 2 3
+run "$new" 1
+run "$new" 2
+eventually "an upgraded member leads" 10 lead 1
+for value in 1 2 3; do
+    check "a key is written" write_until again $value 30 1
+done
+eventually "/cluster names the old member" 5 shows 1 '"format":3.*"name":"n3"[^}]*"delays_format":true'
+equals "backups have the format of the release" 2 "$(dump_format 1)"
+cp "$dir/body" "$dir/old.dump"
+# The old member cannot take over, as it might on a busy machine.
+run "$old" 3 -election-timeout 10000
+new_requests "waits for the old member" "$awaits_n3"
+new_backups "waits for the old member" "$awaits_n3"
+equals "none of them has written a key" "" "$(listing 1 new/)$(listing 1 restored)"
+post_lines 1 /db/ '{"key":"bulk","value":"1"}'
+equals "a bulk write without ttl need not wait" 200 "$status"
+answers PATCH 1 /db/bulk 409 -L
+printf '{"raftd_backup":1}\n{"key":"%s12345678","value":""}\n{"count":1}\n' "$(printf '%%FF%.0s' {1..480})" >"$dir/lease"
+put_backup 1 "$dir/lease"
+matches "the record of a lease is refused, too" "$awaits_n3|^400 " "$status $body"
+run "$new" 3
+check "the key is written again" write_until again 4 30 1
+run "$old" 3
+eventually "the member that went back has the same store" 10 shows "$(leader)" "$all_agree"
+
+began=$SECONDS
+run "$new" 3
+for n in 1 2 3; do
+    eventually "member $n goes over to format 4" 70 shows $n '"format":4'
+done
+check "not within a minute" test $((SECONDS - began)) -ge 60
+check "the key gets a second version" write_until again 5 30 1
+equals "backups have the new format" 3 "$(dump_format 2)"
+new_requests "succeeds" '^20[01] '
+equals "their keys are there" 3 "$(listing 3 new/ | grep -c '"value":"1"')"
+
+stop 3
+matches "the release refuses the directory" 'format 4.*format 3' \
+    "$(timeout 20 "$old" -p "$(port 3)" -peer-port "$(peer_port 3)" "${options[@]}" "$dir/node.3" 2>&1)"
+run "$new" 3
+matches "the release cannot join" '409.*upgrade the server' \
+    "$(timeout 20 "$old" -p "$(port 4)" -peer-port "$(peer_port 4)" -name n4 -join "localhost:$(port 1)" "${options[@]}" "$dir/old" 2>&1)"
+look 1 /cluster
+check "and is not listed" test "${body/\"n4\"/}" = "$body"
+eventually "all stores are equal" 10 shows "$(leader)" "$all_agree"
+run "$new" 4 -join "localhost:$(port 1)"
+check "a new member gets the format with its snapshot" shows 4 '"format":4'
+stop_writers
+every_acked_is_found_everywhere
+new_backups "is restored" '^200 '
+matches "with the time of its key" '"ttl":3600' "$(listing 4 restored)"
+put_backup 1 "$dir/old.dump"
+equals "a backup of the old format is restored, too" 200 "$status"
+check "with its value" test_value 4 again 3
+finish

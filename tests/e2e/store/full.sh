@@ -1,0 +1,110 @@
+#!/usr/bin/env bash
+# No disk space: writes are refused with 507, nothing else fails, and writes resume by themselves
+# when there is space. First the store at -max-db-size, then at a limit on the size of files, then
+# (if a file system may be mounted) on full disks.
+. "$(dirname "$0")/../lib.sh"
+begin 7
+use_memory # there clients are fastest, and must not outrun the checks for space
+
+# each METHOD N: sends that request to member N for each key on stdin until one is refused; prints
+# each status. A single curl does it, as fast as it can.
+each() {
+    awk -v method="$1" -v url="http://localhost:$(port "$2")/db/" -v file="$dir/value" '{
+        if (NR > 1) print "next"
+        printf "url = \"%s%s\"\nsilent\nfail\nmax-time = 12\noutput = /dev/null\nwrite-out = \"%%{http_code}\\n\"\n", url, $0
+        if (method == "PUT") printf "upload-file = \"%s\"\n", file
+        else printf "request = %s\n", method
+    }' | curl --fail-early -K -
+}
+
+# write_until_full N NAME: writes 256 KiB values until one is refused; prints how many were written.
+write_until_full() {
+    seq -f "$2-%g" 500 | each PUT "$1" >"$dir/codes"
+    grep -vE '^(20.|507)$' "$dir/codes" >&2
+    grep -c '^20' "$dir/codes"
+}
+
+# writes_again N KEY
+writes_again() {
+    [ "$(curl -s -m 12 -o /dev/null -w '%{http_code}' -X PUT --data-binary "@$dir/value" "localhost:$(port "$1")/db/$2")" -lt 300 ]
+}
+
+# overwrite N COUNT: sets one key COUNT times; prints how often each status came, except for the
+# first one.
+overwrite() {
+    yes same | head -n $(($2 + 1)) | each PUT "$1" | tail -n +2 | sort | uniq -c | awk '{ print $1, $2 }'
+}
+
+# fill_and_check N NAME: fills the space of a member; reads and deletes must still succeed.
+fill_and_check() {
+    local n=$1 name=$2 taken i
+    taken=$(write_until_full "$n" "$name")
+    check "$name: some writes were taken ($taken)" [ "$taken" -gt 4 ]
+    answers PUT "$n" "/db/$name-more" 507 --data-binary "@$dir/value"
+    answers GET "$n" "/db/$name-1" 200
+    check "$name: the value is whole" cmp -s "$dir/value" "$dir/body"
+    answers GET "$n" "/db/$name-more" 404
+    answers GET "$n" /livez 200
+    for ((i = 1; i <= 4; i++)); do
+        answers DELETE "$n" "/db/$name-$i" 204
+    done
+    answers GET "$n" "/db/$name-1" 404
+    seq -f "$name-%g" 5 "$taken" | each DELETE "$n" >/dev/null
+}
+
+head -c 262144 /dev/urandom >"$dir/value"
+
+start 1 -max-db-size 16M
+eventually "a member with a small store is ready" 5 ready 1
+fill_and_check 1 store
+eventually "writes resume by themselves" 10 writes_again 1 store-again
+kill9 1
+start 1 -max-db-size 16M
+eventually "it starts again" 10 ready 1
+answers GET 1 /db/store-again 200
+
+start 3
+eventually "a member whose files may not grow at will is ready" 5 ready 3
+prlimit --pid "${pids[3]}" --fsize=25165824
+fill_and_check 3 file
+eventually "writes take the place of deleted values" 10 writes_again 3 file-again
+for size in 50000 300000 200000; do # free pages lie between others, and the end of the file is used up
+    head -c "$size" /dev/urandom >"$dir/value"
+    taken=$(write_until_full 3 size)
+    check "values of $size bytes, too ($taken)" [ $((taken * size)) -gt 8000000 ]
+    equals "all can be deleted" "$taken" "$(seq -f "size-%g" "$taken" | each DELETE 3 | grep -c 204)"
+done
+head -c 262144 /dev/urandom >"$dir/value"
+stop 3
+
+if mkdir "$dir/node.2" && mount -t tmpfs -o size=40m tmpfs "$dir/node.2" 2>/dev/null; then
+    trap 'kill -KILL "${pids[2]:-}" 2>/dev/null; sleep 0.1; umount "$dir/node.2"; cleanup' EXIT
+    start 2
+    eventually "a member on a small disk is ready" 5 ready 2
+    head -c 16000000 /dev/zero >"$dir/node.2/lost+found" # a name that raftd tolerates beside its own
+    fill_and_check 2 disk
+    rm "$dir/node.2/lost+found"
+    eventually "writes resume by themselves when there is disk space" 10 writes_again 2 disk-again
+    kill9 2
+    start 2
+    eventually "it starts again" 10 ready 2
+    answers GET 2 /db/disk-again 200
+    check "the value is whole" cmp -s "$dir/value" "$dir/body"
+    stop 2
+    equals "and stops in an orderly way" 0 "$exit_status"
+    rm -r "$dir"/node.2/*
+
+    # raftd can reuse the space that it has filled itself: old log entries, and pages of deleted
+    # keys.
+    start 2
+    eventually "a new member on that disk is ready" 5 ready 2
+    equals "a log that fills the disk is compacted for new values" "400 204" "$(overwrite 2 400)"
+    taken=$(write_until_full 2 own)
+    seq -f "own-%g" "$taken" | each DELETE 2 >/dev/null
+    eventually "a disk filled by the store has space again when keys are deleted" 10 writes_again 2 own-again
+    check "and not just a few" [ "$(write_until_full 2 own)" -ge $((taken / 2)) ]
+    stop 2
+else
+    echo "SKIPPED: a full disk, as no tmpfs can be mounted here (it takes root)"
+fi
+finish

@@ -1,0 +1,62 @@
+#!/usr/bin/env bash
+# While the flush of the leader's store hangs, writes are decided, answered and read back from
+# memory. The store comes to the same results afterwards: when the flush ends, after kill -9, and
+# through raftd recover.
+. "$(dirname "$0")/../lib.sh"
+begin 18
+[ -z "$sanitized" ] || skip "a sanitizer's runtime and a preloaded library do not go together"
+shim=$build/tests/e2e/tools/iofault.so
+[ -e "$shim" ] || skip "$shim is not built"
+
+start_shimmed() {
+    : >"$dir/rules"
+    LD_PRELOAD=$shim IOF_PATH=$dir/node.1/kv IOF_RULES=$dir/rules start 1
+    eventually "the member is ready" 10 ready 1
+}
+
+start_shimmed
+for end in flush restart recover; do
+    answers PUT 1 /db/$end/stored 201 -d 1
+    stored=$(etag)
+    answers PUT 1 /db/$end/deleted 201 -d 1
+    answers GET 1 "/db/?prefix=$end/" 200
+    committed=$body
+
+    # A listing makes the store commit, and waits for that.
+    echo 'sync:*:delay600000' >"$dir/rules"
+    answers PUT 1 /db/$end-hangs 201 -d 1
+    answers GET 1 /db/ 000 -m 1
+
+    answers PUT 1 /db/$end/new 201 -d 1 -H 'If-None-Match: *'
+    new=$(etag)
+    check "the write is read back" test_value 1 $end/new 1
+    answers PUT 1 /db/$end/new 412 -d 2 -H 'If-None-Match: *'
+    answers DELETE 1 /db/$end/deleted 204
+    answers GET 1 /db/$end/deleted 404
+    answers DELETE 1 /db/$end/deleted 404
+    lines=("{\"key\":\"$end/new\",\"etag\":$new,\"value\":\"3\",\"ttl\":3600}"
+        "{\"key\":\"$end/stored\",\"etag\":$stored,\"value\":\"3\"}")
+    post_lines 1 /txn "${lines[@]}"
+    equals "a transaction sees the keys of memory and of the store" 200 "$status"
+    revision=$(number revision)
+    expected="{\"key\":\"$end/new\",\"etag\":$revision,\"ttl\":3600,\"value\":\"3\"}
+{\"key\":\"$end/stored\",\"etag\":$revision,\"value\":\"3\"}"
+    post_lines 1 /txn "${lines[@]}"
+    equals "its repetition fails" "412 $expected" "$status $body"
+    answers PATCH 1 /db/$end/new 204
+    http GET 1 "/db/?prefix=$end/&stale"
+    equals "the store has committed none of this" "$committed" "$body"
+
+    if [ $end = flush ]; then
+        : >"$dir/rules"
+    else
+        kill9 1
+        [ $end = restart ] || matches "recover finds entries that the store lacks" 'Entries [0-9]+ to.*only member' \
+            "$("$raftd" recover -force-new-cluster "$dir/node.1")"
+        start_shimmed
+    fi
+    equals "after the $end the store has what was answered" "$expected" "$(listing 1 $end/)"
+done
+stop 1
+check "the directory is sound" "$raftd" verify "$dir/node.1"
+finish

@@ -1,0 +1,315 @@
+#!/usr/bin/env bash
+# Power cuts of one member, several, or all under load, on simulated disks that lose what was not
+# flushed: every acknowledged write is found afterwards (TESTING 4c3, A3, A5). A member whose
+# flushes do nothing must be detected.
+#
+# POWER_ROUNDS=N cuts N times (20): more than half of them in a cluster of three, the others in one
+# of five. POWER_FS="ext4 xfs btrfs" uses these file systems on the disks, in turn: after a cut each
+# is mounted again, and replays its journal. That needs root and their mkfs.
+. "$(dirname "$0")/../lib.sh"
+read -ra file_systems <<<"${POWER_FS:-}"
+# In a mount namespace, so that no other process keeps them mounted.
+[ ${#file_systems[@]} -eq 0 ] || [ -n "${POWER_MOUNTS:-}" ] || POWER_MOUNTS=own exec unshare -m "$0"
+[ -z "$sanitized" ] || skip "power cuts: done with the plain build"
+disk=$build/tests/e2e/tools/power_disk
+[ -x "$disk" ] || skip "power cuts: power_disk is not built (apt-get install libfuse3-dev, then configure again)"
+[ -w /dev/fuse ] || skip "power cuts: this machine has no /dev/fuse that we may use"
+begin 23
+rounds=${POWER_ROUNDS:-20}
+
+declare -A disks=()
+cuts=0
+disk_of=$dir/node # .N: where the disk of member N is mounted
+[ ${#file_systems[@]} -eq 0 ] || disk_of=$dir/disk
+
+# ---- disks ----
+
+is_mounted() {
+    [ -e "$disk_of.$1/.power" ]
+}
+
+is_mounted_or_ended() {
+    is_mounted "$1" || ! runs "${disks[$1]}"
+}
+
+is_unmounted() {
+    ! mountpoint -q "$disk_of.$1"
+}
+
+plug_in() {
+    mkdir -p "$disk_of.$1"
+    "$disk" "$disk_of.$1" >>"$dir/disk.$1.log" 2>&1 &
+    disks[$1]=$!
+    wait_for 60 is_mounted_or_ended "$1" && is_mounted "$1" || return
+    [ ${#file_systems[@]} -eq 0 ] || make_file_system "$1"
+}
+
+# ---- file systems on them ----
+
+# attach N: prints its loop device, whose sectors have the size that the disk writes atomically.
+attach() {
+    losetup -f --show -b 4096 "$disk_of.$1/image"
+}
+
+make_file_system() {
+    local device image=$disk_of.$1/image fs=${file_systems[$1 % ${#file_systems[@]}]} status=0
+    echo blocks >"$disk_of.$1/.power"
+    truncate -s 400M "$image"
+    sync "$image" "$disk_of.$1"
+    mkdir -p "$dir/node.$1"
+    device=$(attach "$1") || return
+    "mkfs.$fs" -q "$device" >>"$dir/disk.$1.log" 2>&1 || status=$?
+    losetup -d "$device"
+    [ $status -eq 0 ] && mount_image "$1"
+}
+
+# mount_image N: the loop device is detached when the file system is unmounted.
+mount_image() {
+    local device status=0
+    device=$(attach "$1") || return
+    mount "$device" "$dir/node.$1" || status=$?
+    losetup -d "$device"
+    return $status
+}
+
+is_detached() {
+    [ -z "$(losetup -j "$disk_of.$1/image")" ]
+}
+
+# unmount_images N...: does nothing if the disks are used without a file system.
+unmount_images() {
+    local n
+    [ ${#file_systems[@]} -ne 0 ] || return 0
+    for n; do
+        # Not mountpoint: it fails on a file system that has shut down after the cut.
+        ! grep -qF "/${dir##*/}/node.$n " /proc/self/mounts || wait_for 60 umount "$dir/node.$n"
+        wait_for 60 is_detached "$n" || not_ok "the file system of member $n releases its disk"
+    done
+}
+
+# unplug_all: kills the members that still run, then stops the disks.
+unplug_all() {
+    local n
+    for n in "${!pids[@]}"; do kill9 "$n"; done
+    unmount_images "${!disks[@]}"
+    for n in "${!disks[@]}"; do
+        kill -TERM "${disks[$n]}" 2>/dev/null
+        wait "${disks[$n]}" 2>/dev/null
+        is_unmounted "$n" || umount -l "$disk_of.$n" 2>/dev/null
+    done
+    disks=()
+}
+
+cleanup_disks() {
+    local status=$? n
+    touch "$dir/enough"
+    for n in "${!disks[@]}"; do
+        [ -z "${RAFTD_TEST_KEEP:-}" ] || cp -r "$dir/node.$n" "$dir/kept.$n"
+    done
+    unplug_all
+    return "$status"
+}
+trap 'cleanup_disks; cleanup' EXIT
+
+# switch WORD N...
+switch() {
+    local word=$1 n
+    shift
+    for n; do echo "$word" >"$disk_of.$n/.power"; done
+}
+
+# cut_power N...: at all of them at the same time.
+cut_power() {
+    local n
+    switch cut "$@"
+    for n; do kill -KILL "${pids[$n]}" 2>/dev/null; done
+    for n; do
+        wait "${pids[$n]}" 2>/dev/null
+        unset "pids[$n]"
+    done
+    unmount_images "$@"
+    cuts=$((cuts + $#))
+}
+
+# power_on N...
+power_on() {
+    local n
+    switch on "$@"
+    [ ${#file_systems[@]} -ne 0 ] || return 0
+    for n; do mount_image "$n" || not_ok "the file system of member $n can be mounted again"; done
+}
+
+# ---- load ----
+
+# The value of key R-I: the key, and usually some more bytes.
+value_of='function value_of(key, i) { return key substr(filling, 1, i % 50 == 0 ? 9000 : i % 7 * 30) }
+    BEGIN { for (filling = "x"; length(filling) < 9000;) filling = filling filling }'
+
+# write_batch NAME MEMBERS: writes 200 keys through all members in turn; each acknowledged one is a
+# line of $dir/acked.
+write_batch() {
+    awk -v name="$1" -v members="$2" -v base="$base" "$value_of"'
+        BEGIN {
+            for (i = 1; i <= 200; i++) {
+                if (i > 1) print "next"
+                key = name "-" i
+                printf "url = \"http://localhost:%d/db/%s\"\nrequest = PUT\nlocation\nsilent\noutput = /dev/null\n", base + 1 + i % members, key
+                printf "max-time = 10\nwrite-out = \"%%{http_code} %s\\n\"\ndata-binary = \"%s\"\n", key, value_of(key, i)
+            }
+        }' | curl -Z --parallel-max 16 -K - 2>/dev/null | sed -n 's/^20[0-9] //p' >>"$dir/acked"
+}
+
+write_until_enough() {
+    local batch=0
+    while [ ! -e "$dir/enough" ]; do
+        batch=$((batch + 1))
+        write_batch "$(printf '%06d' $batch)" "$1"
+        sleep 0.02
+    done
+}
+
+acked_count() {
+    wc -l <"$dir/acked"
+}
+
+more_acked_than() {
+    [ "$(acked_count)" -gt "$1" ]
+}
+
+# list N PREFIX: writes the listing to $dir/part. It fails without a leader, or if the leader is
+# lost meanwhile.
+list() {
+    curl -fs -m 40 -H 'Accept: application/x-ndjson' "localhost:$(port "$1")/db/?prefix=$2" >"$dir/part"
+}
+
+# has_all N FILE: whether member N has each key of FILE, and no other value than was written for any
+# key near them. Lists the keys of a hundred batches at a time, so that no listing takes long.
+has_all() {
+    local prefix
+    : >"$dir/found"
+    while read -r prefix; do
+        if ! wait_for 60 list "$1" "$prefix"; then
+            echo "# member $1 cannot be asked"
+            return 1
+        fi
+        cat "$dir/part" >>"$dir/found"
+    done < <(cut -c1-4 "$2" | sort -u)
+    awk -F'"' "$value_of"'
+        NR == FNR { expected[$0] = 1; next }
+        {
+            i = $4; sub(/.*-/, "", i)
+            if ($10 != value_of($4, i)) { print "# wrong: " substr($0, 1, 80); bad = 1 }
+            delete expected[$4]
+        }
+        END {
+            for (key in expected) { lost++; one = key }
+            if (lost > 0) print "# lost: " lost " keys, one is " one
+            exit bad || lost > 0
+        }' "$2" "$dir/found"
+}
+
+# ---- a cluster and its rounds ----
+
+start_on_disks() {
+    local members=$1 n
+    for ((n = 1; n <= members; n++)); do plug_in $n || not_ok "the disk of member $n is there"; done
+    start 1 -log-max-entries 1500
+    wait_for 60 ready 1 || not_ok "member 1 is ready"
+    for ((n = 2; n <= members; n++)); do start $n -log-max-entries 1500 -join "localhost:$(port 1)"; done
+    wait_for 60 has_voters "$(port 1)" "$members" || not_ok "all $members have a vote"
+}
+
+# choose_victims MEMBERS ROUND: one, two, and all in turn.
+choose_victims() {
+    case $(($2 % 3)) in
+    0) seq "$1" ;;
+    1) leader || shuf -i "1-$1" -n 1 ;;
+    2) shuf -i "1-$1" -n 2 ;;
+    esac
+}
+
+# Not all members have recovered when the next round begins: it is enough that writes succeed and
+# started members run.
+one_round() {
+    local members=$1 round=$2 before n victims
+    before=$(acked_count)
+    wait_for 60 more_acked_than $((before + 100)) || {
+        not_ok "round $round: no writes are acknowledged"
+        return
+    }
+    sleep "0.0$((RANDOM % 90 + 10))"
+    for ((n = 1; n <= members; n++)); do
+        runs "${pids[$n]}" || not_ok "round $round: member $n still runs"
+    done
+    mapfile -t victims < <(choose_victims "$members" "$round")
+    cut_power "${victims[@]}"
+    [ $((round % 10)) -ne 4 ] || sleep 0.5 # the others go on, and its log may be too old then
+    power_on "${victims[@]}"
+    for n in "${victims[@]}"; do start "$n" -log-max-entries 1500; done
+    tail -n +$((before + 1)) "$dir/acked" | sed '$d' >"$dir/expected" # the last line may be half a line
+    n=$((RANDOM % members + 1))
+    has_all $n "$dir/expected" || not_ok "round $round, power cut of ${victims[*]}: member $n has all that was acknowledged"
+    echo "# $members members, round $round: power cut of ${victims[*]}, $(acked_count) writes acknowledged so far"
+}
+
+# cluster_with MEMBERS ROUNDS
+cluster_with() {
+    local members=$1 count=$2 round writer n cuts_before=$cuts
+    : >"$dir/acked"
+    rm -f "$dir/enough"
+    start_on_disks "$members"
+    write_until_enough "$members" &
+    writer=$!
+    for ((round = 1; round <= count && not_oks == 0; round++)); do
+        one_round "$members" $round
+    done
+    touch "$dir/enough"
+    wait $writer
+    for ((n = 1; n <= members; n++)); do
+        wait_for 60 ready $n || not_ok "$members members, $count rounds: member $n is ready again"
+    done
+    for ((n = 1; n <= members && not_oks == 0; n++)); do
+        check "$members members, $count rounds, $((cuts - cuts_before)) power cuts: member $n has all $(acked_count) acknowledged writes" \
+            has_all $n "$dir/acked"
+    done
+}
+
+acknowledges_unflushed() {
+    write_batch lies 3
+    more_acked_than 100
+}
+
+serves_or_ended() {
+    ready "$1" || ! runs "${pids[$1]}"
+}
+
+# Without any flush: nothing stays that was not flushed, so writes must be lost.
+flushes_that_do_nothing() {
+    local n
+    switch lie 1 2 3
+    switch lose 1 2 3
+    : >"$dir/acked"
+    check "members without flushes acknowledge writes" wait_for 60 acknowledges_unflushed
+    cut_power 1 2 3
+    power_on 1 2 3
+    for n in 1 2 3; do start $n; done
+    for n in 1 2 3; do wait_for 60 serves_or_ended $n; done
+    if has_all 1 "$dir/acked" >"$dir/lost"; then
+        not_ok "a cluster whose flushes do nothing is detected"
+    else
+        ok "a cluster whose flushes do nothing is detected: $(cat "$dir/lost")"
+    fi
+}
+
+plug_in 1 || skip "power cuts: this machine mounts no file system of ours: $(tail -n 1 "$dir/disk.1.log")"
+unplug_all
+three=$(((rounds * 6 + 9) / 10))
+cluster_with 3 $three
+[ $not_oks -ne 0 ] || [ ${#file_systems[@]} -ne 0 ] || flushes_that_do_nothing
+if [ $not_oks -eq 0 ] && [ $((rounds - three)) -gt 0 ]; then
+    unplug_all
+    rm -rf "$dir"/node.*
+    cluster_with 5 $((rounds - three))
+fi
+[ $not_oks -eq 0 ] || RAFTD_TEST_KEEP=1
+finish

@@ -1,0 +1,40 @@
+/* spoil_map -- corrupts the files of a stopped member, as a failing disk or a fault of raftd would.
+ *
+ *     spoil_map bit STORE KEY BIT       inverts one bit of the record of KEY
+ *     spoil_map value STORE KEY VALUE   writes another value with a correct hash, as a fault of
+ *                                       raftd could
+ *     spoil_map sum STORE               changes the hash of the whole store
+ *     spoil_map flip FILE ONE_IN SEED   inverts random bits of the file, and prints how many */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../../store/spoil.h"
+
+static int said(int rc)
+{
+    if (rc != 0)
+        fprintf(stderr, "spoil_map: error %d\n", rc);
+    return rc == 0 ? 0 : 1;
+}
+
+int main(int argc, char **argv)
+{
+    long flipped = 0;
+
+    if (argc == 5 && strcmp(argv[1], "bit") == 0)
+        return said(spoil_record(argv[2], argv[3], strtoul(argv[4], NULL, 10)));
+    if (argc == 5 && strcmp(argv[1], "value") == 0)
+        return said(spoil_value(argv[2], argv[3], argv[4], strlen(argv[4])));
+    if (argc == 3 && strcmp(argv[1], "sum") == 0)
+        return said(spoil_sum(argv[2], 1));
+    if (argc != 5 || strcmp(argv[1], "flip") != 0) {
+        fprintf(stderr,
+                "usage: spoil_map bit STORE KEY BIT | value STORE KEY VALUE | sum STORE | flip FILE ONE_IN SEED\n");
+        return 64;
+    }
+    flipped = spoil_file(argv[2], strtoull(argv[3], NULL, 10), strtoull(argv[4], NULL, 10));
+    if (flipped >= 0)
+        printf("%ld\n", flipped);
+    return flipped >= 0 ? 0 : 1;
+}

@@ -1,0 +1,48 @@
+# Unit tests of src/server.
+
+check_LIBRARIES += tests/server/libsupport.a
+tests_server_libsupport_a_SOURCES = \
+	tests/server/node_test.c tests/server/node_test.h \
+	tests/server/server_test.c tests/server/server_test.h
+server_test_libs = tests/server/libsupport.a tests/store/libsupport.a \
+	libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
+	$(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
+
+check_PROGRAMS += tests/server/test_byzantine_peer
+tests_server_test_byzantine_peer_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_calls
+tests_server_test_calls_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_change
+tests_server_test_change_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_clocks
+tests_server_test_clocks_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_deliver
+tests_server_test_deliver_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_integrity
+tests_server_test_integrity_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_member_directory
+tests_server_test_member_directory_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_node
+tests_server_test_node_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_node_members
+tests_server_test_node_members_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_power_member
+tests_server_test_power_member_SOURCES = tests/server/test_power_member.c \
+	tests/store/crash_disk.c tests/store/crash_disk.h
+tests_server_test_power_member_LDADD = $(server_test_libs) -ldl
+check_PROGRAMS += tests/server/test_power_restore
+tests_server_test_power_restore_SOURCES = tests/server/test_power_restore.c \
+	src/cmd/restore.c src/cmd/subcommand.c src/cmd/subcommand.h tests/store/crash_disk.c tests/store/crash_disk.h
+tests_server_test_power_restore_LDADD = libhttp.a $(server_test_libs) -ldl
+check_PROGRAMS += tests/server/test_recorder
+tests_server_test_recorder_LDADD = $(server_test_libs) -ldl
+check_PROGRAMS += tests/server/test_request
+tests_server_test_request_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_snapshot_transfer
+tests_server_test_snapshot_transfer_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_snapshotter
+tests_server_test_snapshotter_LDADD = $(server_test_libs) -ldl
+check_PROGRAMS += tests/server/test_tail
+tests_server_test_tail_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_tasks
+tests_server_test_tasks_LDADD = $(server_test_libs)

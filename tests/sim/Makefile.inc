@@ -1,0 +1,94 @@
+# The simulator and its tests (tests/sim/README).
+
+# The roles as they are; the fakes take the place of store, net and logger by being found first.
+check_LIBRARIES += libsim.a
+libsim_a_SOURCES = \
+	tests/sim/check_bounds.c \
+	tests/sim/check_keys.c \
+	tests/sim/check_linear.c \
+	tests/sim/check_safety.c \
+	tests/sim/client.c tests/sim/client_many.c tests/sim/client_txn.c tests/sim/client_watch.c \
+	tests/sim/fake_dump.c \
+	tests/sim/fake_kv_store.c \
+	tests/sim/fake_link.c \
+	tests/sim/fake_log_store.c \
+	tests/sim/fake_logger.c \
+	tests/sim/fault.c \
+	tests/sim/machine.c \
+	tests/sim/model.c \
+	tests/sim/net.c \
+	tests/sim/operator.c \
+	tests/sim/run.c tests/sim/run.h \
+	tests/sim/script.c \
+	tests/sim/shrink.c \
+	tests/sim/sim.c tests/sim/sim.h \
+	tests/sim/trace.c \
+	tests/linear.c tests/linear.h \
+	src/store/kv_command.c src/store/kv_command.h \
+	src/store/kv_decide.c \
+	src/store/kv_recent.c src/store/kv_recent.h
+SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
+SIM_ADD = $(SIM_BELOW) libraft.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
+
+EXTRA_PROGRAMS += tests/sim/raftsim tests/sim/raftsim_mutant
+check_DATA += tests/sim/raftsim$(EXEEXT) tests/sim/raftsim_mutant$(EXEEXT)
+tests/sim/chaos.log tests/sim/compilers.log tests/sim/scripts.log: tests/sim/raftsim$(EXEEXT)
+tests/sim/mutants.log tests/sim/scripts.log: tests/sim/raftsim_mutant$(EXEEXT)
+tests_sim_raftsim_SOURCES = tests/sim/raftsim.c tests/mutants.h
+tests_sim_raftsim_LDADD = $(SIM_ADD)
+
+RAFT_MUTANT = -DRAFT_MUTANT -include $(top_srcdir)/tests/raft_mutants.h
+SERVER_MUTANT = -DSERVER_MUTANT -include $(top_srcdir)/tests/server_mutants.h
+EXTRA_DIST += tests/raft_mutants.h tests/server_mutants.h
+# The core with rules that can be broken, for raftsim_mutant alone.
+check_LIBRARIES += libraft_mutant.a
+libraft_mutant_a_SOURCES = $(libraft_a_SOURCES)
+libraft_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT)
+# And its roles: those that the simulator uses.
+check_LIBRARIES += libtasks_mutant.a
+libtasks_mutant_a_SOURCES = $(SIM_TASKS)
+libtasks_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(SERVER_MUTANT)
+SIM_TASKS = \
+	src/server/tasks/applier.c src/server/tasks/scrubber.c src/server/state/integrity.c \
+	src/server/state/change.c \
+	src/server/state/deliver.c \
+	src/server/state/membership.c \
+	src/server/event.c \
+	src/server/state/request.c src/server/state/changeover.c \
+	src/server/state/clocks.c src/server/state/history.c src/server/tasks/expirer.c \
+	src/server/tasks/sender.c \
+	src/server/incoming.c \
+	src/server/start.c \
+	src/server/state/peers.c \
+	src/server/state/shared.c \
+	src/server/state/space.c \
+	src/server/tasks/snapshotter.c \
+	src/server/state/tail.c \
+	src/server/tasks/timer.c \
+	src/server/state/snapshot_transfer.c \
+	src/server/tasks/writer.c
+tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
+	src/store/kv_command.c src/store/kv_decide.c src/wire/feed.c
+tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT) $(SERVER_MUTANT)
+tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
+
+sim_test_libs = $(SIM_ADD) $(CHECK_LIBS)
+check_PROGRAMS += tests/sim/test_checkers
+tests_sim_test_checkers_LDADD = $(sim_test_libs)
+check_PROGRAMS += tests/sim/test_membership
+tests_sim_test_membership_LDADD = $(sim_test_libs)
+check_PROGRAMS += tests/sim/test_replay
+tests_sim_test_replay_LDADD = $(SIM_BELOW) libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
+check_PROGRAMS += tests/sim/test_scenario
+tests_sim_test_scenario_LDADD = $(sim_test_libs)
+check_PROGRAMS += tests/sim/test_story
+tests_sim_test_story_LDADD = $(sim_test_libs)
+
+dist_check_SCRIPTS += tests/sim/chaos.sh tests/sim/compilers.sh tests/sim/mutants.sh tests/sim/scripts.sh
+EXTRA_DIST += tests/sim/healthy.h tests/sim/README tests/sim/scripts scripts/sim-hunt.sh
+
+# Every file that is compiled into raftsim, for tests/sim/compilers.sh.
+.PHONY: sim-sources
+sim-sources:
+	@echo $(tests_sim_raftsim_SOURCES) $(libsim_a_SOURCES) $(SIM_TASKS) $(libwire_a_SOURCES) $(libbase_a_SOURCES) \
+		$(libraft_a_SOURCES)

@@ -1,0 +1,42 @@
+# Unit tests of src/store.
+
+# crash_disk.c takes the place of functions of libc, so only the tests that name it get it.
+check_LIBRARIES += tests/store/libsupport.a
+tests_store_libsupport_a_SOURCES = \
+	tests/store/history.c tests/store/history.h \
+	tests/store/spoil.c tests/store/spoil.h \
+	tests/store/store_test.c tests/store/store_test.h
+store_test_libs = tests/store/libsupport.a libstore.a libwire.a libbase.a \
+	$(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
+
+check_PROGRAMS += tests/store/test_crash
+tests_store_test_crash_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_datadir
+tests_store_test_datadir_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_dump
+tests_store_test_dump_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_faults
+tests_store_test_faults_LDADD = $(store_test_libs) -ldl
+check_PROGRAMS += tests/store/test_full_disk
+tests_store_test_full_disk_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_integrity
+tests_store_test_integrity_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_kv_command
+tests_store_test_kv_command_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_kv_recent
+tests_store_test_kv_recent_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_kv_store
+tests_store_test_kv_store_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_log_journal
+tests_store_test_log_journal_LDADD = $(store_test_libs) -ldl
+check_PROGRAMS += tests/store/test_log_store
+tests_store_test_log_store_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_power
+tests_store_test_power_SOURCES = tests/store/test_power.c tests/store/crash_disk.c tests/store/crash_disk.h
+tests_store_test_power_LDADD = $(store_test_libs) -ldl
+check_PROGRAMS += tests/store/test_restore
+tests_store_test_restore_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_space
+tests_store_test_space_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_verify
+tests_store_test_verify_LDADD = $(store_test_libs)
