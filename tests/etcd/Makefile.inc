@@ -1,3 +1,19 @@
 # Unit tests of src/etcd. Those with real members and clients are in tests/e2e/etcd.
 
-etcd_test_libs = $(raftd_LDADD) $(CHECK_LIBS)
+check_LIBRARIES += tests/etcd/libsupport.a
+tests_etcd_libsupport_a_SOURCES = tests/etcd/etcd_test.c tests/etcd/etcd_test.h
+etcd_test_libs = tests/etcd/libsupport.a tests/server/libsupport.a tests/store/libsupport.a \
+	$(raftd_LDADD) $(CHECK_LIBS)
+
+check_PROGRAMS += tests/etcd/test_kv
+tests_etcd_test_kv_LDADD = $(etcd_test_libs)
+check_PROGRAMS += tests/etcd/test_lease
+tests_etcd_test_lease_LDADD = $(etcd_test_libs)
+check_PROGRAMS += tests/etcd/test_maintenance
+tests_etcd_test_maintenance_LDADD = $(etcd_test_libs)
+check_PROGRAMS += tests/etcd/test_rights
+tests_etcd_test_rights_LDADD = $(etcd_test_libs)
+check_PROGRAMS += tests/etcd/test_txn
+tests_etcd_test_txn_LDADD = $(etcd_test_libs)
+check_PROGRAMS += tests/etcd/test_watch
+tests_etcd_test_watch_LDADD = $(etcd_test_libs)

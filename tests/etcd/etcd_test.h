@@ -1,0 +1,104 @@
+/* etcd_test.h -- a real member that is alone in its cluster, in the process of the test, and a
+ * client of etcd's API that talks to it through a socket.
+ *
+ * Requests and expected answers are formats of printf, in the JSON of etcd's gateway with two
+ * abbreviations: 'text' stands for "text", and <text> for the base64 of that text, in quotes.
+ *
+ *     post("kv/put", "{'key':<colour>, 'value':<blue>}");
+ *     post("kv/range", "{'key':<colour>}");
+ *     expect("{'kvs':[{'key':<colour>, 'value':<blue>}], 'count':1}");
+ *
+ * An answer must have exactly the expected fields, but a test may leave out the header, the fields
+ * of the header, and the revisions and version of a key. An expected number also matches the string
+ * that the gateway makes of it. As in etcd, fields that are 0, false or empty are not sent. */
+#ifndef TESTS_ETCD_ETCD_TEST_H
+#define TESTS_ETCD_ETCD_TEST_H
+
+#include <check.h>
+#include <jansson.h>
+
+#include "../server/node_test.h"
+
+#define FORMAT(position) __attribute__((format(printf, position, (position) + 1)))
+
+#define VALUE_MAX (1u << 20) /* -max-value-size of the member */
+#define ZERO_BYTE "'AA=='"   /* as a key: the first of all; as a range_end: no bound */
+
+/* The statuses of gRPC that the handlers give. */
+enum {
+    INVALID_ARGUMENT = 3,
+    NOT_FOUND = 5,
+    PERMISSION_DENIED = 7,
+    RESOURCE_EXHAUSTED = 8,
+    FAILED_PRECONDITION = 9,
+    OUT_OF_RANGE = 11,
+    UNIMPLEMENTED = 12,
+    INTERNAL = 13,
+    UNAVAILABLE = 14,
+    UNAUTHENTICATED = 16
+};
+
+#define COMPACTED "mvcc: required revision has been compacted"
+#define FUTURE    "mvcc: required revision is a future revision"
+
+/* ---- the member ---- */
+
+extern struct server *const member;
+
+void start_member(void);
+/* Starts it again with its data and member->options. It then has no history of changes. */
+void restart_member(void);
+void stop_member(void);
+/* Marks the store as damaged. The only voter of a cluster goes on reading it. */
+void quarantine_store(void);
+
+/* ---- requests ---- */
+
+/* The token that later requests carry; NULL: none. */
+void use_token(const char *token);
+/* So many letters, valid until the next call. */
+const char *letters(size_t count);
+
+/* Posts to /v3/PATH. The first message of the answer becomes the answer to look at. */
+void post(const char *path, const char *format, ...) FORMAT(2);
+/* Both succeed, and return the store's revision. */
+long put(const char *key, const char *value);
+long erase(const char *key);
+/* Sets the key as the plain API does, with a time to live of its own. Returns its revision. */
+long put_with_ttl(const char *key, const char *value, unsigned ttl_ms);
+
+/* The gateway takes one request for each call, so a stream with several needs gRPC. The client has
+ * one such stream at a time. */
+void open_stream(const char *grpc_path);
+void send_message(const char *format, ...) FORMAT(1);
+void send_protobuf(struct view message);
+void close_stream(void);
+
+/* ---- answers ---- */
+
+/* These wait for the next message or error, which becomes the answer to look at. */
+void receive_message(void); /* of the gRPC stream */
+bool receive_line(void);    /* of the last post; false: its answer has ended */
+
+/* A field of the answer, by a path such as "kvs.0.lease". Valid until the next answer. */
+json_t *field_at(const char *path); /* NULL: the answer has none */
+long number_at(const char *path);   /* 0: the answer has none */
+
+/* NULL if the answer is as expected; else both, as a text. */
+const char *difference(const char *format, ...) FORMAT(1);
+
+/* A macro, so that a failure names the line of the test. */
+#define expect(...)                                                                                                    \
+    do {                                                                                                               \
+        const char *differs = difference(__VA_ARGS__);                                                                 \
+                                                                                                                       \
+        ck_assert_msg(differs == NULL, "%s", differs);                                                                 \
+    } while (0)
+#define expect_error(status, text) expect("{'code':%d, 'message':'etcdserver: %s'}", status, text)
+#define expect_message(...)                                                                                            \
+    do {                                                                                                               \
+        receive_message();                                                                                             \
+        expect(__VA_ARGS__);                                                                                           \
+    } while (0)
+
+#endif

@@ -1,0 +1,244 @@
+/* The services that tell about the member: Cluster, Maintenance and Health. Also the methods that
+ * raftd does not serve, and what all methods answer if the member cannot serve them. */
+#include <openssl/evp.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "../suite.h"
+#include "etcd_test.h"
+#include "wire/dump.h"
+#include "wire/pairs.h"
+
+START_TEST(the_list_of_members_has_their_urls)
+{
+    static const char list[] = "{'members':[{'ID':101, 'name':'s0', 'peerURLs':['http://%s'],"
+                               " 'clientURLs':['http://%s']}]}";
+
+    start_member();
+    post("cluster/member/list", "{}");
+    expect(list, member->options.peer, member->options.client);
+    ck_assert_ptr_null(field_at("header.revision")); /* as in etcd */
+    post("cluster/member/list", "{'linearizable':true}");
+    expect(list, member->options.peer, member->options.client);
+    stop_member();
+}
+END_TEST
+
+/* The second member has the profile balsa, whose port for clients does not speak etcd's API. */
+START_TEST(a_member_of_another_profile_has_no_url_for_clients)
+{
+    start_member();
+    join(member, new_server(1));
+    post("cluster/member/list", "{}");
+    ck_assert_int_eq(number_at("members.1.ID"), 102);
+    ck_assert_ptr_nonnull(field_at("members.1.peerURLs"));
+    ck_assert_ptr_null(field_at("members.1.clientURLs"));
+    close_server(&servers[1]);
+    stop_member();
+}
+END_TEST
+
+START_TEST(the_status_tells_the_leader_and_the_log)
+{
+    long revision = 0;
+
+    start_member();
+    revision = put("a", "");
+    post("maintenance/status", "{}");
+    ck_assert_int_gt(number_at("dbSize"), 0);
+    ck_assert_int_gt(number_at("dbSizeInUse"), 0);
+    expect("{'header':{'revision':%ld}, 'version':'3.5.13', 'leader':101, 'raftIndex':%ld, 'raftAppliedIndex':%ld,"
+           " 'raftTerm':%ld, 'dbSize':%ld, 'dbSizeInUse':%ld}",
+           revision, revision, revision, number_at("header.raft_term"), number_at("dbSize"), number_at("dbSizeInUse"));
+    post("health", "{}");
+    expect("{'status':'SERVING'}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_client_cannot_set_alarms)
+{
+    start_member();
+    post("maintenance/alarm", "{}");
+    expect("{}");
+    post("maintenance/alarm", "{'action':'ACTIVATE', 'alarm':'NOSPACE'}");
+    expect_error(UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
+    post("maintenance/alarm", "{'action':'DEACTIVATE', 'alarm':'NOSPACE'}");
+    expect_error(UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_quarantined_store_is_an_alarm)
+{
+    start_member();
+    quarantine_store();
+    post("maintenance/alarm", "{}");
+    expect("{'alarms':[{'memberID':101, 'alarm':'CORRUPT'}]}");
+    post("maintenance/alarm", "{'alarm':'CORRUPT'}");
+    expect("{'alarms':[{'memberID':101, 'alarm':'CORRUPT'}]}");
+    post("maintenance/alarm", "{'alarm':'NOSPACE'}");
+    expect("{}");
+
+    post("maintenance/status", "{}");
+    ck_assert_str_eq(json_string_value(field_at("errors.0")), "the store is quarantined: a test says so");
+    post("health", "{}");
+    expect("{'status':'NOT_SERVING'}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_full_store_is_an_alarm)
+{
+    start_member();
+    member->options.max_db_size = VALUE_MAX;
+    restart_member();
+    for (int i = 0; i < 100 && field_at("code") == NULL; i++)
+        post("kv/put", "{'key':<%d>, 'value':<%s>}", i, letters(30000));
+    expect_error(RESOURCE_EXHAUSTED, "mvcc: database space exceeded");
+    /* The snapshotter looks at the space after a refusal, and no event tells when it has. */
+    for (int tries = 0; field_at("alarms") == NULL && tries < TIMEOUT_MS / 5; tries++) {
+        sleep_ms(5);
+        post("maintenance/alarm", "{}");
+    }
+    expect("{'alarms':[{'memberID':101, 'alarm':'NOSPACE'}]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(the_hash_is_that_of_the_present_content)
+{
+    long old = 0, present = 0, hash = 0;
+
+    start_member();
+    old = put("a", "1");
+    post("maintenance/hash", "{}");
+    hash = number_at("hash");
+    put("b", "1");
+    post("maintenance/hash", "{}");
+    ck_assert_int_ne(number_at("hash"), hash);
+
+    present = erase("b");
+    post("maintenance/hashkv", "{'revision':%ld}", present);
+    expect("{'header':{'revision':%ld}, 'hash':%ld}", present, hash);
+    post("maintenance/hashkv", "{'revision':%ld}", old);
+    expect_error(OUT_OF_RANGE, COMPACTED);
+    post("maintenance/hashkv", "{'revision':%ld}", present + 1);
+    expect_error(OUT_OF_RANGE, FUTURE);
+    stop_member();
+}
+END_TEST
+
+/* Returns the blobs of a Snapshot, joined. Each response must say how many bytes follow before
+ * the SHA-256. */
+static struct bytes receive_backup(void)
+{
+    struct bytes backup = {.limit = 10 * VALUE_MAX};
+    long padded_size = 0;
+
+    post("maintenance/snapshot", "{}");
+    do {
+        ck_assert(pairs_base64_decode(&backup, view_of_text(json_string_value(field_at("blob")))));
+        if (padded_size == 0)
+            padded_size = (long)backup.size + number_at("remaining_bytes");
+        ck_assert_int_eq(number_at("remaining_bytes"), MAX(padded_size - (long)backup.size, 0));
+    } while (receive_line());
+    ck_assert_uint_eq(backup.size, (size_t)padded_size + DUMP_SEAL_SIZE);
+    return backup;
+}
+
+START_TEST(snapshot_sends_a_backup_with_the_seal_that_etcdctl_checks)
+{
+    uint8_t hash[EVP_MAX_MD_SIZE];
+    struct bytes backup;
+    size_t sealed = 0;
+
+    start_member();
+    put("large", letters(600000));
+    put("the last key", "and its value");
+    backup = receive_backup();
+    sealed = backup.size - DUMP_SEAL_SIZE;
+    ck_assert_uint_eq(sealed % DUMP_SEAL_BLOCK, 0);
+    ck_assert_int_eq(EVP_Digest(backup.data, sealed, hash, NULL, EVP_sha256(), NULL), 1);
+    ck_assert_mem_eq(backup.data + sealed, hash, DUMP_SEAL_SIZE);
+    ck_assert_ptr_nonnull(memmem(backup.data, sealed, "and its value", strlen("and its value")));
+    bytes_clear(&backup);
+    stop_member();
+}
+END_TEST
+
+START_TEST(authenticate_fails_without_users)
+{
+    start_member();
+    post("auth/authenticate", "{'name':'root', 'password':'secret'}");
+    expect_error(FAILED_PRECONDITION, "authentication is not enabled");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_method_that_is_not_served_names_the_way_of_raftd)
+{
+    static const char *const ways[][2] = {
+        {"cluster/member/add", "change members with raftctl members"},
+        {"auth/user/add", "users and their rights are in the file of -users"},
+        {"lock/lock", "lock with a transaction and a lease, as etcdctl lock does, or with raftctl lock"},
+        {"election/leader", "elect with a transaction and a lease, as etcdctl elect does"},
+        {"maintenance/transfer-leadership", "move the leadership with raftctl members lead"},
+        {"maintenance/Defragment", "its store returns free space by itself"},
+        {"maintenance/downgrade", "raftd-etcd(7) lists what it serves"},
+    };
+
+    start_member();
+    for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+        post(ways[i][0], "{}");
+        expect("{'code':%d, 'message':'etcdserver: raftd does not implement %s: %s'}", UNIMPLEMENTED, ways[i][0],
+               ways[i][1]);
+    }
+    stop_member();
+}
+END_TEST
+
+/* The HTTP server goes on here, so each handler meets the node's refusal itself. */
+START_TEST(each_handler_passes_on_a_refusal_of_the_node)
+{
+    static const char *const calls[][2] = {
+        {"kv/range", "{'key':<a>}"},
+        {"kv/range", "{'key':<a>, 'range_end':<z>}"},
+        {"kv/put", "{'key':<a>}"},
+        {"kv/deleterange", "{'key':<a>}"},
+        {"kv/txn", "{}"},
+        {"kv/compaction", "{}"},
+        {"watch", "{'create_request':{'key':<a>}}"},
+        {"lease/grant", "{'TTL':600}"},
+        {"lease/revoke", "{'ID':7}"},
+        {"lease/keepalive", "{'ID':7}"},
+        {"lease/timetolive", "{'ID':7}"},
+        {"lease/leases", "{}"},
+        {"cluster/member/list", "{'linearizable':true}"},
+        {"maintenance/hash", "{}"},
+        {"maintenance/snapshot", "{}"},
+    };
+
+    start_member();
+    node_drain(member->node, TIMEOUT_MS);
+    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+        post(calls[i][0], "%s", calls[i][1]);
+        expect_error(UNAVAILABLE, "server stopped");
+    }
+
+    /* An operator needs these three most when the member serves nothing else. */
+    post("cluster/member/list", "{}");
+    ck_assert_int_eq(number_at("members.0.ID"), 101);
+    post("maintenance/status", "{}");
+    ck_assert_str_eq(json_string_value(field_at("errors.0")), "stopping");
+    post("maintenance/alarm", "{}");
+    expect("{}");
+    stop_member();
+}
+END_TEST
+
+TEST_MAIN("etcd maintenance", the_list_of_members_has_their_urls, a_member_of_another_profile_has_no_url_for_clients,
+          the_status_tells_the_leader_and_the_log, a_client_cannot_set_alarms, a_quarantined_store_is_an_alarm,
+          a_full_store_is_an_alarm, the_hash_is_that_of_the_present_content,
+          snapshot_sends_a_backup_with_the_seal_that_etcdctl_checks, authenticate_fails_without_users,
+          a_method_that_is_not_served_names_the_way_of_raftd, each_handler_passes_on_a_refusal_of_the_node)

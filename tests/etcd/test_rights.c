@@ -1,0 +1,198 @@
+/* The service Auth, and the rights that each method needs with -users (raftd-etcd(7), TLS AND
+ * USERS). A process cannot forget its users, so these tests have a program of their own. */
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "../store/store_test.h"
+#include "../suite.h"
+#include "api_common/users.h"
+#include "base/text.h"
+#include "etcd_test.h"
+
+#define DENIED "permission denied"
+
+/* The token of each user is its name. */
+static void write_user(FILE *file, const char *name, const char *rights)
+{
+    uint8_t hash[EVP_MAX_MD_SIZE];
+    char hex[2 * USERS_HASH_SIZE + 1];
+
+    ck_assert_int_eq(EVP_Digest(name, strlen(name), hash, NULL, EVP_sha256(), NULL), 1);
+    text_hex(hex, hash, USERS_HASH_SIZE);
+    fprintf(file, "%s %s sha256:%s\n", name, rights, hex);
+}
+
+static void load_users(const char *rights_of_web)
+{
+    FILE *file = fopen(temp_path("users"), "we");
+    uint8_t hash[USERS_HASH_SIZE];
+    struct why why = {""};
+
+    ck_assert_ptr_nonnull(file);
+    write_user(file, "writer", "write");
+    write_user(file, "reader", "read");
+    write_user(file, "monitor", "-");
+    write_user(file, "web", rights_of_web);
+    ck_assert_int_eq(fclose(file), 0);
+    ck_assert_msg(users_load(temp_path("users"), hash, &why) == 0, "%s", why.text);
+}
+
+static void start_as(const char *user)
+{
+    start_member();
+    load_users("read:r/,write:w/");
+    use_token(user);
+}
+
+START_TEST(the_password_of_a_user_is_its_token)
+{
+    static const char failed[] = "authentication failed, invalid user ID or password";
+
+    start_as(NULL);
+    post("auth/authenticate", "{'name':'web', 'password':'web'}");
+    expect("{'token':'web'}");
+    post("auth/authenticate", "{'name':'writer', 'password':'web'}");
+    expect_error(INVALID_ARGUMENT, failed);
+    post("auth/authenticate", "{'name':'web', 'password':'wrong'}");
+    expect_error(INVALID_ARGUMENT, failed);
+    post("auth/authenticate", "{}");
+    expect_error(INVALID_ARGUMENT, failed);
+    stop_member();
+}
+END_TEST
+
+START_TEST(only_the_list_of_members_and_the_health_need_no_token)
+{
+    start_as(NULL);
+    post("cluster/member/list", "{}");
+    ck_assert_ptr_nonnull(field_at("members"));
+    post("health", "{}");
+    expect("{'status':'SERVING'}");
+    post("maintenance/status", "{}");
+    expect_error(INVALID_ARGUMENT, "user name is empty");
+
+    use_token("unknown");
+    post("lease/grant", "{'TTL':600}");
+    expect_error(UNAUTHENTICATED, "invalid auth token");
+    use_token("monitor");
+    post("maintenance/status", "{}");
+    ck_assert_int_eq(number_at("leader"), 101);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_request_needs_the_right_to_all_of_its_range)
+{
+    start_as("web");
+    put("w/a", "");
+    post("kv/put", "{'key':<r/a>}");
+    expect_error(PERMISSION_DENIED, DENIED);
+
+    post("kv/range", "{'key':<r/>, 'range_end':<r0>}");
+    expect("{}");
+    post("kv/range", "{'key':<r/>, 'range_end':<r1>}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("kv/range", "{'key':<other>}");
+    expect_error(PERMISSION_DENIED, DENIED);
+
+    post("kv/deleterange", "{'key':<w/>, 'range_end':" ZERO_BYTE "}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("kv/deleterange", "{'key':<r/a>}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    erase("w/a");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_txn_needs_the_rights_of_its_comparisons_and_of_both_branches)
+{
+    start_as("web");
+    post("kv/txn", "{'compare':[{'key':<r/a>}], 'failure':[{'request_put':{'key':<w/a>}}]}");
+    expect("{'succeeded':true}");
+    post("kv/txn", "{'compare':[{'key':<other>}]}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("kv/txn", "{'failure':[{'request_txn':{'failure':[{'request_put':{'key':<r/a>}}]}}]}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_lease_is_revoked_by_its_owner_or_by_a_writer_of_all_keys)
+{
+    start_as("web");
+    post("lease/grant", "{'ID':7, 'TTL':600}");
+    post("lease/grant", "{'ID':8, 'TTL':600}");
+
+    use_token("reader");
+    post("lease/revoke", "{'ID':7}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("lease/revoke", "{'ID':9}");
+    expect_error(NOT_FOUND, "requested lease not found");
+    post("lease/keepalive", "{'ID':7}");
+    expect("{'ID':7, 'TTL':600}");
+
+    use_token("web");
+    post("lease/revoke", "{'ID':7}");
+    expect("{}");
+    use_token("writer");
+    post("lease/revoke", "{'ID':8}");
+    expect("{}");
+    post("lease/leases", "{}");
+    expect("{}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all)
+{
+    start_as("writer");
+    post("lease/grant", "{'ID':7, 'TTL':600}");
+    post("kv/put", "{'key':<r/a>, 'lease':7}");
+    use_token("web");
+    post("lease/timetolive", "{'ID':7, 'keys':true}");
+    expect("{'ID':7, 'TTL':%ld, 'grantedTTL':600, 'keys':[<r/a>]}", number_at("TTL"));
+
+    use_token("writer");
+    post("kv/put", "{'key':<secret>, 'lease':7}");
+    use_token("web");
+    post("lease/timetolive", "{'ID':7, 'keys':true}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("lease/timetolive", "{'ID':7}");
+    ck_assert_int_eq(number_at("grantedTTL"), 600);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_watch_needs_the_right_to_read_as_long_as_it_lasts)
+{
+    start_as("web");
+    open_stream("/etcdserverpb.Watch/Watch");
+    send_message("{'create_request':{'key':<r/>, 'range_end':<r1>}}");
+    expect_message("{'watch_id':-1, 'created':true, 'canceled':true, 'cancel_reason':'etcdserver: " DENIED "'}");
+    send_message("{'create_request':{'key':<r/>, 'range_end':<r0>}}");
+    expect_message("{'created':true}");
+
+    load_users("write:w/");
+    expect_message("{'canceled':true, 'cancel_reason':'etcdserver: " DENIED "'}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_backup_needs_the_right_to_read_all_keys)
+{
+    start_as("web");
+    post("maintenance/snapshot", "{}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    use_token("reader");
+    post("maintenance/snapshot", "{}");
+    ck_assert_ptr_nonnull(field_at("blob"));
+    stop_member();
+}
+END_TEST
+
+TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_members_and_the_health_need_no_token,
+          a_request_needs_the_right_to_all_of_its_range, a_txn_needs_the_rights_of_its_comparisons_and_of_both_branches,
+          a_lease_is_revoked_by_its_owner_or_by_a_writer_of_all_keys,
+          the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all,
+          a_watch_needs_the_right_to_read_as_long_as_it_lasts, a_backup_needs_the_right_to_read_all_keys)

@@ -1,0 +1,426 @@
+/* The service Watch.
+ *
+ * A test shows that an event is not sent by the next message, which must be a later one. */
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "../suite.h"
+#include "etcd_test.h"
+
+#define WATCH       "/etcdserverpb.Watch/Watch"
+#define A_TO_Z      "'key':<a>, 'range_end':<z>"
+#define EVENT(key)  "{'kv':{'key':<" key ">}}" /* of a put with an empty value */
+#define NO_WATCH_ID (-1)
+
+/* Opens a stream with one watch, whose id is 0. */
+#define watch(...)                                                                                                     \
+    do {                                                                                                               \
+        open_stream(WATCH);                                                                                            \
+        create(__VA_ARGS__);                                                                                           \
+        expect("{'created':true}");                                                                                    \
+    } while (0)
+
+/* Sends a create_request with these fields, and receives the next message. */
+static void FORMAT(1) create(const char *format, ...)
+{
+    char fields[1000];
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(fields, sizeof fields, format, arguments);
+    va_end(arguments);
+    send_message("{'create_request':{%s}}", fields);
+    receive_message();
+}
+
+#define expect_refusal(reason)                                                                                         \
+    expect("{'watch_id':%d, 'created':true, 'canceled':true, 'cancel_reason':'%s'}", NO_WATCH_ID, reason)
+
+/* ---- events ---- */
+
+START_TEST(a_watch_gets_the_later_changes_of_its_key)
+{
+    long created = 0, revision = 0;
+
+    start_member();
+    created = put("a", "before");
+    watch("'key':<a>");
+    expect("{'header':{'revision':%ld}, 'created':true}", created);
+    put("ab", "");
+    revision = put("a", "1");
+    expect_message("{'header':{'revision':%ld}, 'events':[{'kv':"
+                   " {'key':<a>, 'value':<1>, 'create_revision':%ld, 'mod_revision':%ld, 'version':2}}]}",
+                   revision, created, revision);
+    revision = erase("a");
+    expect_message("{'events':[{'type':'DELETE', 'kv':{'key':<a>, 'mod_revision':%ld}}]}", revision);
+    ck_assert_ptr_null(field_at("events.0.kv.create_revision"));
+    ck_assert_ptr_null(field_at("events.0.kv.version"));
+    stop_member();
+}
+END_TEST
+
+/* The feed knows only prefixes, so the handler has to find one for each kind of range. */
+START_TEST(a_watch_gets_its_range_and_nothing_else)
+{
+    static const struct {
+        const char *range, *outside, *inside;
+    } cases[] = {
+        {"'key':<b/>, 'range_end':<b0>", "b0", "b/x"},   {"'key':<bb>, 'range_end':<bd>", "ba", "bc"},
+        {"'key':<bb>, 'range_end':<d>", "d", "c"},       {"'key':<b>, 'range_end':<bb>", "bb", "ba"},
+        {"'key':<b>, 'range_end':" ZERO_BYTE, "a", "z"},
+    };
+
+    start_member();
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        watch("%s", cases[i].range);
+        put(cases[i].outside, "");
+        put(cases[i].inside, "");
+        expect_message("{'events':[{'kv':{'key':<%s>}}]}", cases[i].inside);
+    }
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_watch_of_all_keys_does_not_show_leases)
+{
+    start_member();
+    watch("'range_end':" ZERO_BYTE);
+    post("lease/grant", "{'ID':7, 'TTL':600}");
+    post("kv/put", "{'key':<a>, 'lease':7}");
+    expect_message("{'events':[{'kv':{'key':<a>, 'lease':7}}]}");
+    post("lease/revoke", "{'ID':7}");
+    expect_message("{'events':[{'type':'DELETE', 'kv':{'key':<a>}}]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(an_expiry_is_a_deletion)
+{
+    start_member();
+    watch("'key':<a>, 'filters':['NOPUT']");
+    put_with_ttl("a", "", 1);
+    expect_message("{'events':[{'type':'DELETE', 'kv':{'key':<a>}}]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_filter_leaves_out_deletions)
+{
+    start_member();
+    put("a", "");
+    watch(A_TO_Z ", 'filters':['NODELETE']");
+    erase("a");
+    put("b", "");
+    expect_message("{'events':[" EVENT("b") "]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(an_event_has_the_previous_record_if_asked)
+{
+    start_member();
+    watch("'key':<a>, 'prev_kv':true");
+    put("a", "1");
+    expect_message("{'events':[{'kv':{'key':<a>, 'value':<1>}}]}");
+    put("a", "2");
+    expect_message("{'events':[{'kv':{'key':<a>, 'value':<2>}, 'prev_kv':{'key':<a>, 'value':<1>}}]}");
+    erase("a");
+    expect_message("{'events':[{'type':'DELETE', 'kv':{'key':<a>}, 'prev_kv':{'key':<a>, 'value':<2>}}]}");
+    stop_member();
+}
+END_TEST
+
+/* Deletes two keys with 1 MiB each in one revision. */
+static void delete_large_keys(const char *options)
+{
+    put("a", letters(VALUE_MAX));
+    put("b", letters(VALUE_MAX));
+    watch(A_TO_Z ", 'prev_kv':true, %s", options);
+    post("kv/deleterange", "{" A_TO_Z "}");
+    receive_message();
+}
+
+START_TEST(a_revision_is_split_only_if_the_client_takes_fragments)
+{
+    start_member();
+    delete_large_keys("'fragment':false");
+    ck_assert_uint_eq(json_array_size(field_at("events")), 2);
+    ck_assert_ptr_null(field_at("fragment"));
+
+    delete_large_keys("'fragment':true");
+    ck_assert_uint_eq(json_array_size(field_at("events")), 1);
+    ck_assert(json_is_true(field_at("fragment")));
+    receive_message();
+    ck_assert_uint_eq(json_array_size(field_at("events")), 1);
+    ck_assert_ptr_null(field_at("fragment"));
+    stop_member();
+}
+END_TEST
+
+/* ---- the start revision ---- */
+
+START_TEST(a_watch_can_begin_in_the_history)
+{
+    long start = 0, last = 0;
+
+    start_member();
+    put("a", "");
+    start = put("b", "");
+    last = put("c", "");
+    watch(A_TO_Z ", 'start_revision':%ld", start);
+    expect_message("{'header':{'revision':%ld}, 'events':[" EVENT("b") "," EVENT("c") "]}", last);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_long_history_comes_in_several_responses_without_a_gap)
+{
+    enum { CHANGES = 150 };
+    long start = 0, version = 0;
+    int responses = 0;
+
+    start_member();
+    start = put("a", "");
+    for (int i = 1; i < CHANGES; i++)
+        put("a", "");
+    watch(A_TO_Z ", 'start_revision':%ld", start);
+    for (; version < CHANGES && responses < CHANGES; responses++) {
+        receive_message();
+        for (size_t i = 0; i < json_array_size(field_at("events")); i++) {
+            char path[40];
+
+            snprintf(path, sizeof path, "events.%zu.kv.version", i);
+            version++;
+            ck_assert_int_eq(number_at(path), version);
+        }
+    }
+    ck_assert_int_eq(version, CHANGES);
+    ck_assert_int_gt(responses, 1);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_watch_can_begin_in_the_future)
+{
+    long present = 0;
+
+    start_member();
+    present = put("a", "");
+    watch(A_TO_Z ", 'start_revision':%ld", present + 2);
+    ck_assert_int_eq(put("b", ""), present + 1);
+    put("c", "");
+    expect_message("{'events':[" EVENT("c") "]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_watch_from_before_the_history_is_cancelled_as_compacted)
+{
+    long old = 0, present = 0;
+
+    start_member();
+    old = put("a", "");
+    put("b", "");
+    present = put("c", "");
+    restart_member();
+    watch(A_TO_Z ", 'start_revision':%ld", old);
+    expect_message("{'canceled':true, 'compact_revision':%ld}", present);
+
+    watch(A_TO_Z ", 'start_revision':%ld", present + 1);
+    put("d", "");
+    expect_message("{'events':[" EVENT("d") "]}");
+    stop_member();
+}
+END_TEST
+
+/* raftd-etcd(7), "Revisions". Patroni watches from the revision of its last read. */
+START_TEST(a_member_that_does_not_know_the_latest_change_raises_the_revision)
+{
+    long latest = 0, raised = 0;
+
+    start_member();
+    latest = put("a", "");
+    restart_member();
+    watch(A_TO_Z ", 'start_revision':%ld", latest);
+    expect_message("{'canceled':true, 'compact_revision':%ld}", latest + 1);
+
+    post("lease/grant", "{'ID':7, 'TTL':600}"); /* follows the member's own write in the log */
+    raised = number_at("header.revision");
+    ck_assert_int_gt(raised, latest);
+    watch(A_TO_Z ", 'start_revision':%ld", raised);
+    put("b", "");
+    expect_message("{'events':[" EVENT("b") "]}");
+    stop_member();
+}
+END_TEST
+
+/* raftd-etcd(7), "A long history". */
+START_TEST(a_key_that_has_not_changed_since_the_start_needs_no_history)
+{
+    long set = 0;
+
+    start_member();
+    set = put("a", "1");
+    put("b", "");
+    put("b", "");
+    restart_member();
+    watch("'key':<a>, 'start_revision':%ld", set);
+    expect_message("{'header':{'revision':%ld}, 'events':[{'kv':{'key':<a>, 'value':<1>}}]}", set);
+
+    watch("'key':<a>, 'start_revision':%ld", set + 1);
+    erase("a");
+    expect_message("{'events':[{'type':'DELETE', 'kv':{'key':<a>}}]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_watch_is_cancelled_if_a_previous_record_was_not_kept)
+{
+    long start = 0;
+
+    start_member();
+    start = put("a", "1");
+    put("a", "2");
+    watch(A_TO_Z ", 'prev_kv':true, 'start_revision':%ld", start);
+    receive_message();
+    ck_assert_int_gt(number_at("compact_revision"), start);
+    expect("{'canceled':true, 'compact_revision':%ld}", number_at("compact_revision"));
+    stop_member();
+}
+END_TEST
+
+/* ---- the stream ---- */
+
+START_TEST(a_watch_has_the_given_id_or_the_next_free_one)
+{
+    start_member();
+    watch("'key':<a>");
+    create("'key':<b>, 'watch_id':1");
+    expect("{'watch_id':1, 'created':true}");
+    create("'key':<c>");
+    expect("{'watch_id':2, 'created':true}");
+    put("b", "");
+    expect_message("{'watch_id':1, 'events':[" EVENT("b") "]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_wrong_watch_is_refused_and_its_stream_goes_on)
+{
+    start_member();
+    watch("'key':<a>");
+    create("'key':<b>, 'watch_id':5");
+    create("'key':<c>, 'watch_id':5");
+    expect_refusal("mvcc: duplicate watch ID provided on the WatchStream");
+    create("'key':<b>, 'range_end':<b>");
+    expect_refusal("mvcc: watcher range is empty");
+    create("'key':<b>, 'start_revision':-1");
+    expect_refusal("etcdserver: " COMPACTED);
+    put("a", "");
+    expect_message("{'events':[" EVENT("a") "]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_cancelled_watch_gets_no_more_events)
+{
+    start_member();
+    watch("'key':<a>");
+    create("'key':<b>");
+    send_message("{'cancel_request':{'watch_id':9}}"); /* an unknown id gets no answer */
+    send_message("{}");
+    send_message("{'cancel_request':{'watch_id':1}}");
+    expect_message("{'watch_id':1, 'canceled':true}");
+    put("b", "");
+    put("a", "");
+    expect_message("{'events':[" EVENT("a") "]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_progress_request_is_answered_after_the_events)
+{
+    long revision = 0;
+
+    start_member();
+    watch("'key':<a>");
+    put("a", "");
+    revision = put("other", "");
+    send_message("{'progress_request':{}}");
+    expect_message("{'events':[" EVENT("a") "]}");
+    expect_message("{'header':{'revision':%ld}, 'watch_id':%d}", revision, NO_WATCH_ID);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_watch_in_the_future_holds_back_the_answer_to_a_progress_request)
+{
+    start_member();
+    watch("'key':<a>, 'start_revision':1000");
+    send_message("{'progress_request':{}}");
+    send_message("{'cancel_request':{}}");
+    expect_message("{'canceled':true}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_quiet_watch_is_notified_of_the_revision_if_it_asks)
+{
+    long revision = 0;
+
+    start_member();
+    revision = put("other", "");
+    watch("'key':<a>");
+    create("'key':<a>, 'progress_notify':true");
+    expect_message("{'header':{'revision':%ld}, 'watch_id':1}", revision);
+    expect_message("{'header':{'revision':%ld}, 'watch_id':1}", revision);
+    stop_member();
+}
+END_TEST
+
+/* The inner message of each is a tag without its number. */
+START_TEST(a_malformed_request_ends_the_stream)
+{
+    static const uint8_t requests[][3] = {{0x0a, 1, 0x18}, {0x12, 1, 0x08}};
+
+    start_member();
+    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+        watch("'key':<a>");
+        send_protobuf(view_of(requests[i], sizeof requests[i]));
+        receive_message();
+        expect_error(INTERNAL, "the request is not valid protobuf");
+    }
+    stop_member();
+}
+END_TEST
+
+/* Patroni does not look at `canceled`, and would wait for ever. */
+START_TEST(the_gateway_ends_its_answer_with_the_watch)
+{
+    start_member();
+    post("watch", "{'create_request':{'key':<a>}}");
+    expect("{'created':true}");
+    ck_assert_int_eq(set(member, "a", ""), SERVICE_OK);
+    ck_assert(receive_line());
+    expect("{'events':[" EVENT("a") "]}");
+
+    post("watch", "{'create_request':{'key':<b>, 'range_end':<a>}}");
+    expect_refusal("mvcc: watcher range is empty");
+    ck_assert(!receive_line());
+    stop_member();
+}
+END_TEST
+
+TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_its_range_and_nothing_else,
+          a_watch_of_all_keys_does_not_show_leases, an_expiry_is_a_deletion, a_filter_leaves_out_deletions,
+          an_event_has_the_previous_record_if_asked, a_revision_is_split_only_if_the_client_takes_fragments,
+          a_watch_can_begin_in_the_history, a_long_history_comes_in_several_responses_without_a_gap,
+          a_watch_can_begin_in_the_future, a_watch_from_before_the_history_is_cancelled_as_compacted,
+          a_member_that_does_not_know_the_latest_change_raises_the_revision,
+          a_key_that_has_not_changed_since_the_start_needs_no_history,
+          a_watch_is_cancelled_if_a_previous_record_was_not_kept, a_watch_has_the_given_id_or_the_next_free_one,
+          a_wrong_watch_is_refused_and_its_stream_goes_on, a_cancelled_watch_gets_no_more_events,
+          a_progress_request_is_answered_after_the_events,
+          a_watch_in_the_future_holds_back_the_answer_to_a_progress_request,
+          a_quiet_watch_is_notified_of_the_revision_if_it_asks, a_malformed_request_ends_the_stream,
+          the_gateway_ends_its_answer_with_the_watch)
