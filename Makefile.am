@@ -50,6 +50,7 @@ libraft_a_SOURCES = \
 	src/raft/check.c \
 	src/raft/config.c \
 	src/raft/core.c src/raft/core.h \
+	src/raft/disk.c \
 	src/raft/election.c \
 	src/raft/field.h \
 	src/raft/follower.c \
@@ -61,6 +62,8 @@ libraft_a_SOURCES = \
 	src/raft/thrifty.c \
 	src/raft/send.c \
 	src/raft/state.c \
+	src/raft/status.c \
+	src/raft/store.c \
 	src/raft/terms.c
 libraft_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 

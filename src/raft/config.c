@@ -28,15 +28,23 @@ unsigned config_voters(const struct raft_config *c)
     unsigned voters = 0;
 
     for (unsigned i = 0; i < c->count; i++)
-        voters += c->members[i].role == RAFT_VOTER;
+        if (c->members[i].role == RAFT_VOTER)
+            voters++;
     return voters;
+}
+
+unsigned config_quorum(const struct raft_config *c)
+{
+    return config_voters(c) / 2 + 1;
 }
 
 bool config_valid(const struct raft_config *c)
 {
     if (c == NULL || c->count == 0 || c->count > RAFT_MEMBERS_MAX)
         return false;
-    for (const struct raft_member *m = c->members; m < c->members + c->count; m++) {
+    for (unsigned i = 0; i < c->count; i++) {
+        const struct raft_member *m = &c->members[i];
+
         if (m->id == 0 || config_find(c, m->id) != m)
             return false;
         if (m->role != RAFT_VOTER && m->role != RAFT_LEARNER)
@@ -55,12 +63,24 @@ bool is_voter(const struct raft *r)
     return config_has_voter(config_in_force(r), r->self);
 }
 
+bool peer_is_voter(const struct raft *r, const struct progress *p)
+{
+    return config_has_voter(config_in_force(r), p->id);
+}
+
+bool config_is_committed(const struct raft *r)
+{
+    return r->latest.index <= r->commit;
+}
+
 /* A removed member may still have to lead until its removal is committed: it may be the only one
  * with that entry, and the others cannot win against its longer log. It does not count its own vote
  * [thesis 4.2.2]. */
 bool may_lead(const struct raft *r)
 {
-    return is_voter(r) || (r->latest.index > r->commit && config_has_voter(&r->committed.config, r->self));
+    if (is_voter(r))
+        return true;
+    return !config_is_committed(r) && config_has_voter(&r->committed.config, r->self);
 }
 
 bool has_other_voters(const struct raft *r)
@@ -79,8 +99,10 @@ uint64_t quorum_value(unsigned count, uint64_t *values)
         uint64_t v = values[i];
         unsigned at = i;
 
-        for (; at > 0 && values[at - 1] < v; at--)
+        while (at > 0 && values[at - 1] < v) {
             values[at] = values[at - 1];
+            at--;
+        }
         values[at] = v;
     }
     /* Of n voters, n / 2 + 1 have at least the value at [n / 2]. */
@@ -119,6 +141,7 @@ const struct progress *progress_look(const struct raft *r, raft_id id)
 
 struct progress *progress_find(struct raft *r, raft_id id)
 {
+    /* The slot is a part of r, which the caller may write, so the cast may drop the const. */
     return (struct progress *)(uintptr_t)progress_look(r, id);
 }
 
@@ -128,7 +151,9 @@ static struct progress *peer_to_forget(struct raft *r)
 {
     struct progress *oldest = NULL;
 
-    for (struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
+    for (unsigned i = 0; i < r->peer_count; i++) {
+        struct progress *p = &r->peers[i];
+
         if (!p->member && (oldest == NULL || p->used < oldest->used))
             oldest = p;
     }
@@ -143,7 +168,10 @@ struct progress *progress_slot(struct raft *r, raft_id id)
     assert(id != 0);
     assert(id != r->self);
     if (p == NULL) {
-        p = r->peer_count < PEERS_MAX ? &r->peers[r->peer_count++] : peer_to_forget(r);
+        if (r->peer_count < PEERS_MAX)
+            p = &r->peers[r->peer_count++];
+        else
+            p = peer_to_forget(r);
         memset(p, 0, sizeof *p);
         p->id = id;
     }
@@ -188,7 +216,7 @@ void peers_sync(struct raft *r)
 
 /* ---- which configuration is in force ---- */
 
-static void in_force(struct raft *r)
+static void put_in_force(struct raft *r)
 {
     peers_sync(r);
     raft_note(r, RAFT_EVENT_CONFIG, 0, r->latest.index);
@@ -198,17 +226,17 @@ void config_adopt(struct raft *r, raft_index index, const struct raft_config *c)
 {
     assert(index > r->latest.index);
     r->committed = r->latest; /* it is committed, else the leader would not have proposed another */
-    r->latest = (struct placed_config){*c, index};
-    in_force(r);
+    r->latest = (struct placed_config){.config = *c, .index = index};
+    put_in_force(r);
 }
 
 void config_committed(struct raft *r)
 {
-    if (r->latest.index > r->commit || r->committed.index == r->latest.index)
+    if (!config_is_committed(r) || r->committed.index == r->latest.index)
         return;
     r->committed = r->latest;
     if (MUTANT(CONFIG_LATE))
-        in_force(r);
+        put_in_force(r);
 }
 
 void config_truncated(struct raft *r, raft_index first)
@@ -217,7 +245,7 @@ void config_truncated(struct raft *r, raft_index first)
         return;
     assert(r->committed.index < first);
     r->latest = r->committed;
-    in_force(r);
+    put_in_force(r);
 }
 
 void config_installed(struct raft *r, const struct raft_config *c, raft_index index)
@@ -227,37 +255,41 @@ void config_installed(struct raft *r, const struct raft_config *c, raft_index in
     /* If the log was reset, the snapshot's configuration is the only valid one: those before it
      * came from a leader that conflicts with it. */
     if (log_is_gone || index >= r->committed.index)
-        r->committed = (struct placed_config){*c, index};
+        r->committed = (struct placed_config){.config = *c, .index = index};
     if (log_is_gone || r->latest.index < r->committed.index)
         r->latest = r->committed;
-    in_force(r);
+    put_in_force(r);
 }
 
-/* ---- which change is allowed ---- */
+/* ---- which reconfiguration is allowed ---- */
 
 static unsigned voters_missing(const struct raft_config *of, const struct raft_config *in)
 {
     unsigned missing = 0;
 
     for (unsigned i = 0; i < of->count; i++)
-        missing += of->members[i].role == RAFT_VOTER && !config_has_voter(in, of->members[i].id);
+        if (of->members[i].role == RAFT_VOTER && !config_has_voter(in, of->members[i].id))
+            missing++;
     return missing;
+}
+
+/* Majorities of two configurations overlap if these differ by one voter at most [thesis 4.1]. */
+static bool majorities_overlap(const struct raft_config *a, const struct raft_config *b)
+{
+    return voters_missing(a, b) + voters_missing(b, a) <= 1;
 }
 
 enum raft_change raft_may_change(const struct raft *r, const struct raft_config *next)
 {
-    const struct raft_config *now = &r->latest.config;
-
-    if (r->role != RAFT_LEADER || r->transfer_to != 0)
+    if (!leader_takes_entries(r))
         return RAFT_CHANGE_NOT_LEADER;
     /* Otherwise a leader could use a majority of a configuration that its predecessor has replaced:
      * the bug that Ongaro reported on raft-dev in July 2015, and his rule against it. */
-    if (terms_at(&r->terms, r->commit) != r->term && !MUTANT(CHANGE_TOO_EARLY))
+    if (!committed_in_this_term(r) && !MUTANT(CHANGE_TOO_EARLY))
         return RAFT_CHANGE_TOO_EARLY;
-    if (r->latest.index > r->commit && !MUTANT(TWO_CHANGES))
+    if (!config_is_committed(r) && !MUTANT(TWO_CHANGES))
         return RAFT_CHANGE_IN_FLIGHT;
-    /* Majorities of two configurations that differ by one voter overlap [thesis 4.1]. */
-    if (!config_valid(next) || voters_missing(now, next) + voters_missing(next, now) > 1)
+    if (!config_valid(next) || !majorities_overlap(&r->latest.config, next))
         return RAFT_CHANGE_TOO_FAR;
     return RAFT_CHANGE_OK;
 }

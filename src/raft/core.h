@@ -1,8 +1,6 @@
 /* core.h -- the definition of struct raft, private to this folder and its tests.
  *
- * Each field has a comment; these files change them: core.c (start, terms, writes), election.c,
- * leader.c, follower.c, progress.c (a leader's view of a peer), reads.c, config.c, terms.c,
- * send.c. */
+ * The table in src/raft/README says which file has which part of it. */
 #ifndef RAFT_CORE_H
 #define RAFT_CORE_H
 
@@ -37,11 +35,11 @@
 /* A commit index without entries is delayed so long, for entries to join it. */
 #define COMMIT_DELAY_MS 2
 #define HANG_TIMEOUTS   3 /* election timeouts after which a disk write counts as hung */
-/* Of an election timeout: each voter's turn after the leader's process ended. */
+/* After the leader's process has ended, each voter's turn lasts election_ms / TURN_PART. */
 #define TURN_PART        20
 #define REMOVED_TIMEOUTS 4 /* election timeouts during which a removed member gets appends */
 
-/* Entries that log compaction keeps although the store has them (core.c, log_begin). */
+/* Entries that log compaction keeps although the store has them (store.c, log_begin). */
 #define KEEP_TAIL       32    /* entries; a peer that is slightly behind needs no snapshot */
 #define KEEP_BEHIND_MAX 65536 /* entries kept for a slow peer that answers */
 /* Election timeouts that entries are kept for a silent receiver of a snapshot. */
@@ -63,8 +61,9 @@ void terms_reset(struct terms *t, struct raft_pos base);
 raft_term terms_at(const struct terms *t, raft_index index); /* 0 where not known */
 struct raft_pos terms_last(const struct terms *t);
 bool terms_match(const struct terms *t, struct raft_pos pos);
-bool terms_full(const struct terms *t, raft_term term); /* no run is left for an entry of `term` */
-void terms_forget_run(struct terms *t);                 /* deletes the entries of the oldest run */
+bool terms_full(const struct terms *t, raft_term term);  /* no run is left for an entry of `term` */
+raft_index terms_oldest_run_last(const struct terms *t); /* its last entry; needs two runs */
+void terms_forget_run(struct terms *t);                  /* deletes the entries of the oldest run */
 /* An entry at last + 1; not if terms_full. */
 void terms_append(struct terms *t, raft_term term);
 void terms_truncate(struct terms *t, raft_index first); /* deletes the entries from `first` on */
@@ -109,12 +108,12 @@ struct progress {
     } ack;
     bool timeout_now; /* TimeoutNow is due although we do not lead any more */
 
-    /* A candidate's view. */
+    /* For a candidate (election.c). */
     bool granted, refused;
     unsigned grants;   /* how often it granted; only for a mutant */
     raft_time vote_at; /* when to ask (again) */
 
-    /* A leader's view (progress.c). match < next; entries match + 1 .. next - 1 are in flight. */
+    /* For a leader (progress.c). match < next; entries match + 1 .. next - 1 are in flight. */
     enum raft_progress_state state;
     raft_index match, next;
     raft_time since;      /* when replication to it began */
@@ -131,10 +130,10 @@ struct progress {
     uint64_t round, round_sent; /* newest read round that it confirmed, and that was sent to it */
     uint64_t read_ticket;       /* of its ReadIndex request; 0: none */
     raft_index read_index;      /* the response; 0: own_ticket has it later */
-    uint64_t own_ticket;
-    struct raft_pos snapshot; /* position of the snapshot that is sent to it */
-    bool recovering;          /* it got a snapshot, and has not caught up since */
-    raft_index removed_at;    /* index of the entry that removed it, until it knows; else 0 */
+    uint64_t own_ticket;        /* of the read that the leader makes for that request */
+    struct raft_pos snapshot;   /* position of the snapshot that is sent to it */
+    bool recovering;            /* it got a snapshot, and has not caught up since */
+    raft_index removed_at;      /* index of the entry that removed it, until it knows; else 0 */
     raft_time removed_until;
     raft_index goal; /* a round of catching up ends when match reaches this index */
     raft_time goal_since;
@@ -200,21 +199,24 @@ struct raft {
 
     /* The store. */
     bool apply_in_flight;
-    raft_index applying;
+    raft_index applying; /* the last entry of the batch in flight */
 
     /* Configurations [thesis 4.1]. At most one is uncommitted, so a truncation restores
      * `committed`. */
     struct placed_config committed, latest;
 
     /* Leadership transfer [thesis 3.10]. */
-    raft_id transfer_to;
-    raft_time transfer_by;
+    raft_id transfer_to;   /* 0: none is under way */
+    raft_time transfer_by; /* when it is given up */
 
     /* Reads [thesis 6.4], see reads.c. */
-    uint64_t ticket, round, confirmed, lost;
+    uint64_t ticket;    /* the newest one that was issued */
+    uint64_t round;     /* leader: the ticket of the last round that it began */
+    uint64_t confirmed; /* leader: the newest ticket that a quorum has returned */
+    uint64_t lost;      /* tickets up to here are lost, unless they are ready */
     unsigned ready_count;
     struct ready ready[READY_MAX]; /* oldest first */
-    uint64_t expire_ticket;
+    uint64_t expire_ticket;        /* tickets up to here are lost if they still wait at expire_at */
     raft_time expire_at;
     uint64_t asked; /* follower: the ticket of the ReadIndex request in flight */
     raft_time ask_at;
@@ -257,12 +259,13 @@ static inline void input_begin(struct raft *r, const struct raft_input *in)
 
 /* core.c */
 void raft_note(struct raft *r, enum raft_event_type type, raft_id peer, raft_index index);
+void raft_note_votes(struct raft *r, enum raft_event_type type, raft_id peer, unsigned votes);
+bool term_jumps_too_far(const struct raft *r, raft_term term); /* see RAFT_TERM_JUMP_MAX */
 void term_raise(struct raft *r, raft_term term);
 /* Also takes over a higher term, or steps down. */
 void become_follower(struct raft *r, raft_term term, raft_id leader);
-bool hard_state_saved(const struct raft *r);
-bool disk_hangs(const struct raft *r);
-void commit_to(struct raft *r, raft_index index); /* raises the commit index */
+bool committed_in_this_term(const struct raft *r); /* whether any entry of the current term is */
+void commit_to(struct raft *r, raft_index index);  /* raises the commit index */
 void log_truncate(struct raft *r, raft_index first, raft_id leader);
 bool log_room_for_term(struct raft *r, raft_term term); /* deletes an applied run if it must */
 /* The leader's process has ended: the voters start elections one after another, the first at
@@ -270,12 +273,20 @@ bool log_room_for_term(struct raft *r, raft_term term); /* deletes an applied ru
 void timer_in_turn(struct raft *r, raft_time first, raft_id loser);
 void timer_reset(struct raft *r); /* a new election timeout from now on */
 
+/* disk.c */
+bool hard_state_saved(const struct raft *r); /* whether term and vote are on disk */
+bool disk_hangs(const struct raft *r);
+/* An installed snapshot is the new beginning of the log on disk. */
+void disk_reset_log(struct raft *r, struct raft_pos pos);
+
 /* config.c */
 const struct raft_member *config_find(const struct raft_config *c, raft_id id);
 bool config_has_voter(const struct raft_config *c, raft_id id);
 bool config_valid(const struct raft_config *c);
 unsigned config_voters(const struct raft_config *c);
+unsigned config_quorum(const struct raft_config *c); /* how many voters are a majority */
 const struct raft_config *config_in_force(const struct raft *r);
+bool config_is_committed(const struct raft *r); /* the latest one */
 void config_adopt(struct raft *r, raft_index index, const struct raft_config *c);
 /* Call it when the commit index has changed. */
 void config_committed(struct raft *r);
@@ -284,15 +295,18 @@ void config_truncated(struct raft *r, raft_index first);
 void config_installed(struct raft *r, const struct raft_config *c, raft_index index);
 /* The highest value that a majority has; sorts `values`. */
 uint64_t quorum_value(unsigned count, uint64_t *values);
+/* The same for the voters in force: this member has the value `own`, each other one value(p). */
 uint64_t quorum_of(const struct raft *r, uint64_t own, uint64_t (*value)(const struct progress *p));
 bool is_voter(const struct raft *r); /* in the configuration in force */
+bool peer_is_voter(const struct raft *r, const struct progress *p);
 bool may_lead(const struct raft *r);
 bool has_other_voters(const struct raft *r);
+/* NULL: the peer has no slot. */
 struct progress *progress_find(struct raft *r, raft_id id);
 const struct progress *progress_look(const struct raft *r, raft_id id);
 /* Never NULL: a non-member gets a slot, too. */
 struct progress *progress_slot(struct raft *r, raft_id id);
-void peers_sync(struct raft *r);
+void peers_sync(struct raft *r); /* makes the slots agree with the configuration in force */
 
 /* election.c */
 void election_timeout(struct raft *r);
@@ -301,6 +315,7 @@ void election_asked(struct raft *r, const struct raft_message *m);
 void election_answered(struct raft *r, const struct raft_message *m);
 void election_count(struct raft *r); /* handles a quorum of votes */
 raft_time election_due(const struct raft *r, const struct progress *p);
+void election_request(const struct raft *r, struct raft_message *m);
 
 /* leader.c */
 void leader_begin(struct raft *r);
@@ -310,6 +325,8 @@ raft_time leader_due(const struct raft *r);
 void leader_answered(struct raft *r, const struct raft_message *m);
 /* Raises the commit index; resigns if the leader was removed. */
 void leader_advance(struct raft *r);
+bool leader_takes_entries(const struct raft *r); /* this member leads, and is not handing over */
+/* Whether this member leads and sends appends to p: a member, or one that was just removed. */
 bool leader_serves(const struct raft *r, const struct progress *p);
 bool leader_heard(const struct raft *r, const struct progress *p); /* within an election timeout */
 raft_time leader_timeout_now_due(const struct raft *r, const struct progress *p);
@@ -320,7 +337,7 @@ void follower_timeout_now(struct raft *r, const struct raft_message *m);
 /* Tells a leader of an old term the current one. */
 void follower_refuse_term(struct raft *r, raft_id from);
 void follower_wrote(struct raft *r);
-/* Raft_offered. */
+/* Does the work of raft_offered. */
 bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_pos pos);
 void follower_answer(const struct raft *r, const struct progress *p, struct raft_message *m);
 
@@ -336,7 +353,7 @@ raft_time progress_due(const struct raft *r, const struct progress *p);
 /* thrifty.c */
 /* An append with `count` entries is sent. */
 void thrifty_sending(struct raft *r, struct progress *p, unsigned count);
-/* P responded: chooses the thrifty peers. */
+/* Chooses the thrifty peers after a response of p. */
 void thrifty_answered(struct raft *r, struct progress *p);
 /* The leader's own write is durable. */
 void thrifty_wrote(struct raft *r);

@@ -6,6 +6,15 @@
  * leader. */
 #include "raft/core.h"
 
+/* ---- the candidate begins ---- */
+
+static bool may_start_election(const struct raft *r)
+{
+    /* While the term is not durable, no peer knows of this candidacy; another election would not be
+     * heard either. */
+    return may_lead(r) && hard_state_saved(r) && !disk_hangs(r);
+}
+
 static uint64_t has_granted(const struct progress *p)
 {
     return p->granted;
@@ -18,15 +27,18 @@ static bool quorum_grants(const struct raft *r)
         unsigned votes = 1;
 
         for (unsigned i = 0; i < r->peer_count; i++)
-            votes += config_has_voter(config_in_force(r), r->peers[i].id) ? r->peers[i].grants : 0;
-        return votes > config_voters(config_in_force(r)) / 2;
+            if (peer_is_voter(r, &r->peers[i]))
+                votes += r->peers[i].grants;
+        return votes >= config_quorum(config_in_force(r));
     }
     return quorum_of(r, 1, has_granted) != 0;
 }
 
 static void reset_votes(struct raft *r)
 {
-    for (struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
+    for (unsigned i = 0; i < r->peer_count; i++) {
+        struct progress *p = &r->peers[i];
+
         p->granted = false;
         p->refused = false;
         p->grants = 0;
@@ -43,7 +55,24 @@ void election_start(struct raft *r)
     r->transfer = false;
     timer_reset(r);
     reset_votes(r);
-    raft_note(r, RAFT_EVENT_CANDIDATE, 0, config_voters(config_in_force(r)) / 2 + 1);
+    raft_note_votes(r, RAFT_EVENT_CANDIDATE, 0, config_quorum(config_in_force(r)));
+}
+
+static bool is_power_of_two(unsigned n)
+{
+    return (n & (n - 1)) == 0;
+}
+
+/* `lost` is the leader that fell silent, or 0. */
+static void request_prevotes(struct raft *r, raft_id lost)
+{
+    r->role = RAFT_PRECANDIDATE;
+    reset_votes(r);
+    r->tries++;
+    /* A partitioned member tries for hours, so ever fewer of its tries are noted. */
+    if (is_power_of_two(r->tries))
+        raft_note(r, RAFT_EVENT_PRECANDIDATE, lost, r->terms.last);
+    election_count(r);
 }
 
 void election_timeout(struct raft *r)
@@ -53,16 +82,8 @@ void election_timeout(struct raft *r)
     if (lost != 0)
         become_follower(r, r->term, 0);
     timer_reset(r);
-    /* While the term is not durable, no peer knows of this candidacy; another election would not be
-     * heard either. */
-    if (!may_lead(r) || !hard_state_saved(r) || disk_hangs(r))
-        return;
-    r->role = RAFT_PRECANDIDATE;
-    reset_votes(r);
-    r->tries++;
-    if ((r->tries & (r->tries - 1)) == 0) /* a partitioned member tries for hours */
-        raft_note(r, RAFT_EVENT_PRECANDIDATE, lost, r->terms.last);
-    election_count(r);
+    if (may_start_election(r))
+        request_prevotes(r, lost);
 }
 
 void election_count(struct raft *r)
@@ -109,22 +130,44 @@ static bool leader_is_alive(const struct raft *r, raft_id candidate)
     return r->leader != 0 && r->leader != candidate && r->now < r->heard + r->election_ms;
 }
 
+/* A member has one vote in a term, which it may repeat to the same candidate [paper 5.2]. */
 static bool free_to_vote(const struct raft *r, raft_id candidate)
 {
-    return r->vote == 0 || (r->vote == candidate && !MUTANT(REFUSE_AGAIN)) ||
-           (MUTANT(VOTE_TWICE) && r->role == RAFT_FOLLOWER);
+    if (MUTANT(VOTE_TWICE) && r->role == RAFT_FOLLOWER)
+        return true;
+    if (r->vote == 0)
+        return true;
+    return r->vote == candidate && !MUTANT(REFUSE_AGAIN);
+}
+
+/* Whether this member would have a vote to give in the term that a pre-vote asks for. */
+static bool could_vote_in_term(const struct raft *r, const struct raft_message *m)
+{
+    if (m->term > r->term)
+        return true;
+    return m->term == r->term && r->leader == 0 && free_to_vote(r, m->from);
 }
 
 static void asked_for_prevote(struct raft *r, const struct raft_message *m)
 {
-    bool could_vote = m->term > r->term || (m->term == r->term && r->leader == 0 && free_to_vote(r, m->from));
-    bool now = could_vote && !leader_is_alive(r, m->from);
+    if (!could_vote_in_term(r, m) || leader_is_alive(r, m->from)) {
+        answer(r, m, false);
+        return;
+    }
+    if (!up_to_date(r, m->vote.last)) {
+        answer(r, m, false);
+        /* There is no leader, and this candidate cannot win because its log lacks entries of ours,
+         * so it is the next voter's turn. */
+        if (r->role == RAFT_FOLLOWER)
+            timer_in_turn(r, r->now, m->from);
+        return;
+    }
+    answer(r, m, true);
+}
 
-    answer(r, m, now && up_to_date(r, m->vote.last));
-    /* There is no leader, and this candidate cannot win because its log lacks entries of ours: the
-     * next voter's turn. */
-    if (now && r->role == RAFT_FOLLOWER && !up_to_date(r, m->vote.last))
-        timer_in_turn(r, r->now, m->from);
+static bool may_grant_vote(const struct raft *r, const struct raft_message *m)
+{
+    return m->term == r->term && free_to_vote(r, m->from) && up_to_date(r, m->vote.last);
 }
 
 /* The candidate need not be in our configuration, nor must we be a voter in it: the candidate may
@@ -140,7 +183,7 @@ void election_asked(struct raft *r, const struct raft_message *m)
             return; /* its term is ignored, too: it would depose a working leader */
         become_follower(r, m->term, 0);
     }
-    if (m->term < r->term || !free_to_vote(r, m->from) || !up_to_date(r, m->vote.last)) {
+    if (!may_grant_vote(r, m)) {
         answer(r, m, false);
         return;
     }
@@ -152,25 +195,42 @@ void election_asked(struct raft *r, const struct raft_message *m)
     raft_note(r, RAFT_EVENT_GRANTED, m->from, 0);
 }
 
-static raft_index votes_counted(const struct raft *r)
+/* ---- the candidate asks and counts ---- */
+
+/* The term that a candidate asks for: a pre-vote is about the next one [thesis 9.6]. */
+static raft_term term_asked_for(const struct raft *r)
 {
-    raft_index votes = 0;
+    return r->role == RAFT_PRECANDIDATE ? r->term + 1 : r->term;
+}
+
+/* The candidate's own vote, and those that other voters have granted. */
+static unsigned votes_counted(const struct raft *r)
+{
+    unsigned votes = 1;
 
     for (unsigned i = 0; i < r->peer_count; i++)
-        votes += r->peers[i].granted && config_has_voter(config_in_force(r), r->peers[i].id);
+        if (r->peers[i].granted && peer_is_voter(r, &r->peers[i]))
+            votes++;
     return votes;
 }
 
-/* Whether a quorum can still grant: voters that have not answered may be unreachable. */
+/* A voter that has not answered may still grant, unless the last send to it failed. */
+static bool may_grant(const struct raft *r, const struct progress *p)
+{
+    if (p->granted)
+        return true;
+    return !p->refused && p->not_before <= r->now;
+}
+
+/* Whether a quorum can still grant. */
 static bool may_win(const struct raft *r)
 {
     unsigned votes = 1;
 
-    for (const struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
-        if (config_has_voter(config_in_force(r), p->id))
-            votes += p->granted || (!p->refused && p->not_before <= r->now);
-    }
-    return votes > config_voters(config_in_force(r)) / 2;
+    for (unsigned i = 0; i < r->peer_count; i++)
+        if (peer_is_voter(r, &r->peers[i]) && may_grant(r, &r->peers[i]))
+            votes++;
+    return votes >= config_quorum(config_in_force(r));
 }
 
 void election_answered(struct raft *r, const struct raft_message *m)
@@ -187,24 +247,29 @@ void election_answered(struct raft *r, const struct raft_message *m)
             timer_in_turn(r, r->now + r->election_ms / TURN_PART, 0);
         return;
     }
-    if (m->term != (m->voted.pre ? r->term + 1 : r->term))
+    if (m->term != term_asked_for(r))
         return;
     if (!p->granted && !m->voted.pre)
-        /* With our own and this one. */
-        raft_note(r, RAFT_EVENT_VOTED, m->from, votes_counted(r) + 2);
+        raft_note_votes(r, RAFT_EVENT_VOTED, m->from, votes_counted(r) + 1);
     /* A repeated response is still one vote. */
     p->granted = true;
     p->grants++;
     election_count(r);
 }
 
-/* ---- the candidate ---- */
-
 raft_time election_due(const struct raft *r, const struct progress *p)
 {
     if (r->role != RAFT_PRECANDIDATE && r->role != RAFT_CANDIDATE)
         return RAFT_NEVER;
-    if (p->granted || p->refused || !config_has_voter(config_in_force(r), p->id))
+    if (p->granted || p->refused || !peer_is_voter(r, p))
         return RAFT_NEVER;
     return p->vote_at;
+}
+
+void election_request(const struct raft *r, struct raft_message *m)
+{
+    m->vote.pre = r->role == RAFT_PRECANDIDATE;
+    m->term = term_asked_for(r);
+    m->vote.transfer = r->transfer && !m->vote.pre;
+    m->vote.last = terms_last(&r->terms);
 }

@@ -31,7 +31,9 @@ static inline uint64_t field_get(const struct raft_field *f, const void *object)
 
     if (f->size == sizeof(uint64_t))
         return *(const uint64_t *)at;
-    return f->size == sizeof(bool) ? *(const bool *)at : *(const uint32_t *)at;
+    if (f->size == sizeof(bool))
+        return *(const bool *)at;
+    return *(const uint32_t *)at;
 }
 
 static inline void field_set(const struct raft_field *f, void *object, uint64_t value)

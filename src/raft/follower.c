@@ -1,6 +1,9 @@
 /* follower.c -- the follower: takes the leader's entries, and acknowledges what is durable. */
 #include "raft/core.h"
 
+/* No log gets so long, and no sum of a lower index and a count overflows. */
+#define INDEX_MAX (UINT64_MAX / 2)
+
 /* `from` leads the current term: follow it. False: another leader of this term is known, which is
  * impossible. */
 static bool follow(struct raft *r, raft_id from)
@@ -60,12 +63,17 @@ void follower_answer(const struct raft *r, const struct progress *p, struct raft
 
 void follower_wrote(struct raft *r)
 {
-    struct progress *p = r->role == RAFT_FOLLOWER && r->leader != 0 ? progress_find(r, r->leader) : NULL;
+    struct progress *leader;
 
-    if (p == NULL || (p->ack.pending && !p->ack.ok)) /* a refusal goes first */
+    if (r->role != RAFT_FOLLOWER || r->leader == 0)
         return;
-    if (acknowledged(r) > p->ack.acked)
-        respond_ok(p);
+    leader = progress_find(r, r->leader);
+    if (leader == NULL)
+        return;
+    if (leader->ack.pending && !leader->ack.ok)
+        return; /* a refusal goes first */
+    if (acknowledged(r) > leader->ack.acked)
+        respond_ok(leader);
 }
 
 /* ---- entries ---- */
@@ -75,7 +83,7 @@ static bool is_valid(const struct raft_message *m)
 {
     raft_term term = m->append.prev.term;
 
-    if (m->append.count > RAFT_APPEND_MAX || m->append.prev.index > UINT64_MAX / 2 || term > m->term)
+    if (m->append.count > RAFT_APPEND_MAX || m->append.prev.index > INDEX_MAX || term > m->term)
         return false;
     for (unsigned i = 0; i < m->append.count; i++) {
         const struct raft_head *h = &m->append.heads[i];
@@ -89,22 +97,27 @@ static bool is_valid(const struct raft_message *m)
     return true;
 }
 
-/* How many entries the log has already. Only an entry with another term at the same index is a
- * conflict; an old append truncates nothing [paper 5.3, figure 2]. */
+/* Only an entry with another term at the same index is a conflict; an old append truncates nothing
+ * [paper 5.3, figure 2]. */
+static bool holds_entry(const struct raft *r, raft_index index, raft_term term)
+{
+    if (index > r->terms.last)
+        return false;
+    if (index <= r->terms.base.index)
+        return true; /* compacted entries were committed, so the leader has the same */
+    if (MUTANT(TRUNCATE_MATCHING) && index > r->commit)
+        return false;
+    return terms_at(&r->terms, index) == term;
+}
+
+/* How many entries at the beginning of an append the log has already. */
 static unsigned entries_known(const struct raft *r, const struct raft_message *m)
 {
+    const raft_index first = m->append.prev.index + 1;
     unsigned known = 0;
 
-    while (known < m->append.count) {
-        raft_index index = m->append.prev.index + 1 + known;
-
-        if (index > r->terms.last)
-            break;
-        if (index > r->terms.base.index && (terms_at(&r->terms, index) != m->append.heads[known].term ||
-                                            (MUTANT(TRUNCATE_MATCHING) && index > r->commit)))
-            break;
+    while (known < m->append.count && holds_entry(r, first + known, m->append.heads[known].term))
         known++;
-    }
     return known;
 }
 
@@ -141,6 +154,19 @@ static void follow_commit(struct raft *r, raft_index commit)
     commit_to(r, least(commit, MUTANT(COMMIT_BEYOND) ? r->terms.last : r->matched));
 }
 
+/* An immediate response shows that this member is alive and confirms the read round. Otherwise one
+ * response after the disk write is enough. */
+static bool answer_at_once(const struct raft *r, const struct raft_message *m, const struct progress *p, unsigned took)
+{
+    if (p->ack.pending)
+        return true; /* a response is about to leave anyway */
+    if (took == 0)
+        return true; /* no disk write follows */
+    if (m->append.round > p->ack.round)
+        return true; /* reads wait for this round */
+    return r->now >= p->ack.at + r->heartbeat_ms;
+}
+
 /* No valid leader conflicts with a committed entry, nor with one that matched its own log
  * before. */
 static bool conflicts_with_committed(const struct raft *r, raft_index first)
@@ -163,12 +189,11 @@ static void refuse(struct raft *r, const struct raft_message *m)
     respond_refused(r, p, m->append.prev.index - 1, m->append.prev.term);
 }
 
-static void acknowledge(struct raft *r, const struct raft_message *m, bool took)
+/* `took`: how many entries of the append were new. */
+static void acknowledge(struct raft *r, const struct raft_message *m, unsigned took)
 {
     struct progress *p = progress_slot(r, m->from);
-    /* An immediate response shows that this member is alive and confirms the read round. Otherwise
-     * one response after the disk write is enough. */
-    bool at_once = p->ack.pending || !took || m->append.round > p->ack.round || r->now >= p->ack.at + r->heartbeat_ms;
+    bool at_once = answer_at_once(r, m, p, took);
 
     r->refused = 0;
     p->ack.round = most(p->ack.round, m->append.round);
@@ -182,7 +207,9 @@ static void acknowledge(struct raft *r, const struct raft_message *m, bool took)
  * have an invalid term if the sender is faulty. */
 static bool terms_grow(const struct raft *r, const struct raft_message *m, unsigned known)
 {
-    return known == m->append.count || m->append.heads[known].term >= terms_at(&r->terms, m->append.prev.index + known);
+    if (known == m->append.count)
+        return true;
+    return m->append.heads[known].term >= terms_at(&r->terms, m->append.prev.index + known);
 }
 
 void follower_append(struct raft *r, const struct raft_message *m, struct raft_taken *taken)
@@ -190,7 +217,9 @@ void follower_append(struct raft *r, const struct raft_message *m, struct raft_t
     raft_index first;
     unsigned known, took;
 
-    if (!is_valid(m) || !follow(r, m->from))
+    if (!is_valid(m))
+        return;
+    if (!follow(r, m->from))
         return;
     if (!holds_previous(r, m->append.prev)) {
         refuse(r, m);
@@ -209,19 +238,23 @@ void follower_append(struct raft *r, const struct raft_message *m, struct raft_t
     *taken = (struct raft_taken){.first = first, .skip = known, .count = took};
     r->matched = most(r->matched, most(first - 1 + took, r->terms.base.index));
     follow_commit(r, m->append.commit);
-    acknowledge(r, m, took > 0);
+    acknowledge(r, m, took);
 }
 
 /* ---- snapshots [paper 7] ---- */
 
 bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_pos pos)
 {
-    if (from == 0 || from == r->self || term < r->term || term - r->term > RAFT_TERM_JUMP_MAX)
+    if (from == 0 || from == r->self)
+        return false;
+    if (term < r->term || term_jumps_too_far(r, term))
         return false;
     if (term > r->term)
         become_follower(r, term, 0);
-    if (!follow(r, from) || pos.index <= r->commit)
+    if (!follow(r, from))
         return false;
+    if (pos.index <= r->commit)
+        return false;                  /* the snapshot has nothing new */
     if (terms_match(&r->terms, pos)) { /* the log has its entries: commit them instead */
         r->matched = most(r->matched, pos.index);
         commit_to(r, pos.index);
@@ -233,7 +266,7 @@ bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_
 
 bool raft_offered(struct raft *r, raft_time now, raft_id from, raft_term term, struct raft_pos pos)
 {
-    INPUT(r, .verb = RAFT_DO_OFFERED, .now = now, .peer = from, .pos = pos, .amount = term);
+    INPUT(r, .verb = RAFT_DO_OFFERED, .now = now, .peer = from, .pos = pos, .term = term);
     return follower_offered(r, from, term, pos);
 }
 
@@ -252,7 +285,9 @@ void raft_link_lost(struct raft *r, raft_time now, raft_id peer)
 
 void follower_timeout_now(struct raft *r, const struct raft_message *m)
 {
-    if (r->role != RAFT_FOLLOWER || m->from != r->leader || !is_voter(r) || disk_hangs(r))
+    if (r->role != RAFT_FOLLOWER || m->from != r->leader)
+        return;
+    if (!is_voter(r) || disk_hangs(r))
         return;
     raft_note(r, RAFT_EVENT_TIMEOUT_NOW, m->from, 0);
     election_start(r);

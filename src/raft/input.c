@@ -23,7 +23,7 @@ void raft_repeat(struct raft *r, const struct raft_input *in)
         raft_receive(r, in->now, in->message, &taken);
         break;
     case RAFT_DO_PROPOSE:
-        (void)raft_propose(r, in->now, (enum raft_entry_type)in->amount, in->config);
+        (void)raft_propose(r, in->now, (enum raft_entry_type)in->entry_type, in->config);
         break;
     case RAFT_DO_READ:
         (void)raft_read(r, in->now);
@@ -32,13 +32,13 @@ void raft_repeat(struct raft *r, const struct raft_input *in)
         raft_transfer(r, in->now, in->peer);
         break;
     case RAFT_DO_SET_FULL:
-        raft_set_full(r, in->amount != 0);
+        raft_set_full(r, in->full != 0);
         break;
     case RAFT_DO_LINK_LOST:
         raft_link_lost(r, in->now, in->peer);
         break;
     case RAFT_DO_OFFERED:
-        (void)raft_offered(r, in->now, in->peer, in->amount, in->pos);
+        (void)raft_offered(r, in->now, in->peer, in->term, in->pos);
         break;
     case RAFT_DO_NEXT_WRITE:
         raft_next_write(r, in->now, &write);
@@ -47,7 +47,7 @@ void raft_repeat(struct raft *r, const struct raft_input *in)
         raft_next_apply(r, &first, &last);
         break;
     case RAFT_DO_SENDING:
-        (void)raft_sending(r, in->now, in->message, (uint32_t)in->amount);
+        (void)raft_sending(r, in->now, in->message, (uint32_t)in->bytes);
         break;
     case RAFT_DO_UNREACHABLE:
         raft_unreachable(r, in->now, in->peer);
@@ -65,7 +65,7 @@ void raft_repeat(struct raft *r, const struct raft_input *in)
         raft_installed(r, in->now, in->pos, in->config, in->index);
         break;
     case RAFT_DO_COMPACT:
-        raft_compact(r, in->index, in->amount);
+        raft_compact(r, in->index, in->keep_max);
         break;
     case RAFT_DO_NOTHING:
     case RAFT_VERB_END:

@@ -54,9 +54,15 @@ struct raft_input {
     raft_id peer;
     struct raft_pos pos;
     raft_index index;
-    /* PROPOSE: the type; SET_FULL: 0 or 1; OFFERED: the leader's term; SENDING: bytes; COMPACT:
-     * keep_max. */
-    uint64_t amount;
+    /* A verb has at most one further number, which a recording stores as `amount` (HAS_AMOUNT). */
+    union {
+        uint64_t amount;
+        uint64_t entry_type; /* PROPOSE */
+        uint64_t full;       /* SET_FULL: 0 or 1 */
+        raft_term term;      /* OFFERED: the leader's */
+        uint64_t bytes;      /* SENDING */
+        uint64_t keep_max;   /* COMPACT */
+    };
     const struct raft_config *config; /* NULL: none; all pointers are valid during the call only */
     const struct raft_message *message;
     const struct raft_write *write;

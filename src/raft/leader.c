@@ -24,15 +24,21 @@ void leader_end(struct raft *r)
     timer_reset(r);
 }
 
+bool leader_takes_entries(const struct raft *r)
+{
+    /* The target of a transfer must be able to catch up [thesis 3.10]. */
+    return r->role == RAFT_LEADER && r->transfer_to == 0;
+}
+
 bool raft_wants_noop(const struct raft *r)
 {
-    return r->role == RAFT_LEADER && r->transfer_to == 0 && terms_last(&r->terms).term != r->term;
+    return leader_takes_entries(r) && terms_last(&r->terms).term != r->term;
 }
 
 raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type, const struct raft_config *c)
 {
-    INPUT(r, .verb = RAFT_DO_PROPOSE, .now = now, .amount = type, .config = c);
-    if (r->role != RAFT_LEADER || r->transfer_to != 0)
+    INPUT(r, .verb = RAFT_DO_PROPOSE, .now = now, .entry_type = type, .config = c);
+    if (!leader_takes_entries(r))
         return 0;
     /* A leader cannot commit anything without an entry of its term [paper 5.4.2], so the no-op is
      * accepted even then. */
@@ -49,11 +55,11 @@ raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type
     return r->terms.last;
 }
 
-/* ---- commit ---- */
+/* ---- the successor ---- */
 
-static uint64_t match_of(const struct progress *p)
+static bool may_take_over(const struct raft *r, const struct progress *p)
 {
-    return p->match;
+    return p->member && peer_is_voter(r, p);
 }
 
 /* Whether `p` is a better transfer target than `q`: an active voter, then one with disk space, then
@@ -72,8 +78,10 @@ static const struct progress *best_target(const struct raft *r)
 {
     const struct progress *best = NULL;
 
-    for (const struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
-        if (!p->member || !config_has_voter(config_in_force(r), p->id))
+    for (unsigned i = 0; i < r->peer_count; i++) {
+        const struct progress *p = &r->peers[i];
+
+        if (!may_take_over(r, p))
             continue;
         if (best == NULL || better_target(r, p, best))
             best = p;
@@ -94,19 +102,31 @@ static void resign(struct raft *r)
     }
 }
 
+/* ---- commit ---- */
+
+static uint64_t match_of(const struct progress *p)
+{
+    return p->match;
+}
+
+/* Entries of earlier terms are committed only through a later one of this term [paper 5.4.2, figure
+ * 8]. */
+static bool may_count_replicas(const struct raft *r, raft_index index)
+{
+    return terms_at(&r->terms, index) == r->term || MUTANT(COMMIT_OLD_TERM);
+}
+
 void leader_advance(struct raft *r)
 {
     raft_index own = MUTANT(MATCH_LAST) ? r->terms.last : r->durable; /* D2 */
     raft_index index = MUTANT(COMMIT_ALONE) ? own : quorum_of(r, own, match_of);
 
-    /* Entries of earlier terms are committed only through a later one of this term [paper 5.4.2,
-     * figure 8]. */
-    if (index > r->commit && (terms_at(&r->terms, index) == r->term || MUTANT(COMMIT_OLD_TERM)))
+    if (index > r->commit && may_count_replicas(r, index))
         commit_to(r, index);
     reads_confirm(r);
     /* A leader that removes itself leads until that is committed, not counting itself [thesis
      * 4.2.2]. */
-    if (r->latest.index <= r->commit && !is_voter(r))
+    if (config_is_committed(r) && !is_voter(r))
         resign(r);
 }
 
@@ -122,12 +142,20 @@ bool leader_heard(const struct raft *r, const struct progress *p)
     return r->now < most(p->heard, p->since) + r->election_ms;
 }
 
+/* Whether a removed peer has the entry that removed it, and was told that it is committed. */
+static bool knows_of_removal(const struct progress *p)
+{
+    return p->match >= p->removed_at && p->commit_sent >= p->removed_at;
+}
+
 void leader_answered(struct raft *r, const struct raft_message *m)
 {
     struct progress *p = progress_find(r, m->from);
 
-    if (p == NULL || !leader_serves(r, p) || m->appended.index > r->terms.last)
+    if (p == NULL || !leader_serves(r, p))
         return;
+    if (m->appended.index > r->terms.last)
+        return; /* this leader has sent no such entry */
     p->used = r->now;
     p->heard = r->now;
     p->full = m->appended.full;
@@ -137,8 +165,8 @@ void leader_answered(struct raft *r, const struct raft_message *m)
     else
         progress_refused(r, p, m->appended.index, m->appended.hint);
     thrifty_answered(r, p);
-    if (p->removed_at != 0 && p->match >= p->removed_at && p->commit_sent >= p->removed_at)
-        p->removed_at = 0; /* it knows that it was removed */
+    if (p->removed_at != 0 && knows_of_removal(p))
+        p->removed_at = 0;
     leader_advance(r);
 }
 
@@ -186,17 +214,25 @@ void leader_tick(struct raft *r)
 
 /* ---- leadership transfer [thesis 3.10] ---- */
 
+/* The peer `to`, or with 0 the best one; NULL: there is none that may take over. */
+static struct progress *transfer_target(struct raft *r, raft_id to)
+{
+    const struct progress *p = to != 0 ? progress_look(r, to) : best_target(r);
+
+    if (p == NULL || !may_take_over(r, p))
+        return NULL;
+    return progress_find(r, p->id);
+}
+
 void raft_transfer(struct raft *r, raft_time now, raft_id to)
 {
-    const struct progress *best = NULL;
-    struct progress *p = NULL;
+    struct progress *p;
 
     INPUT(r, .verb = RAFT_DO_TRANSFER, .now = now, .peer = to);
-    if (r->role != RAFT_LEADER || r->transfer_to != 0)
+    if (!leader_takes_entries(r))
         return;
-    best = best_target(r);
-    p = to != 0 ? progress_find(r, to) : best != NULL ? progress_find(r, best->id) : NULL;
-    if (p == NULL || !p->member || !config_has_voter(config_in_force(r), p->id))
+    p = transfer_target(r, to);
+    if (p == NULL)
         return;
     r->transfer_to = p->id;
     r->transfer_by = r->now + r->election_ms;
@@ -209,10 +245,14 @@ raft_id raft_target_with_room(const struct raft *r)
 {
     const struct progress *best = NULL;
 
-    if (r->role != RAFT_LEADER || !r->full || r->transfer_to != 0)
+    if (!leader_takes_entries(r) || !r->full)
         return 0;
     best = best_target(r);
-    return best != NULL && !best->full && best->heard != 0 && leader_heard(r, best) ? best->id : 0;
+    if (best == NULL || best->full)
+        return 0;
+    if (best->heard == 0 || !leader_heard(r, best))
+        return 0; /* only a recent response shows that it has space */
+    return best->id;
 }
 
 static uint64_t has_room(const struct progress *p)
@@ -229,8 +269,10 @@ raft_time leader_timeout_now_due(const struct raft *r, const struct progress *p)
 {
     if (p->timeout_now)
         return 0;
-    if (r->role != RAFT_LEADER || r->transfer_to != p->id || p->match != r->terms.last)
+    if (r->role != RAFT_LEADER || r->transfer_to != p->id)
         return RAFT_NEVER;
+    if (p->match != r->terms.last)
+        return RAFT_NEVER; /* the target could not win without the whole log */
     return p->timeout_now_at;
 }
 
@@ -258,6 +300,10 @@ bool raft_caught_up(const struct raft *r, raft_id learner)
 {
     const struct progress *p = progress_look(r, learner);
 
-    return r->role == RAFT_LEADER && p != NULL && p->member && p->caught_up && leader_heard(r, p) &&
-           r->now < p->goal_since + r->election_ms;
+    if (r->role != RAFT_LEADER || p == NULL || !p->member)
+        return false;
+    if (!p->caught_up || !leader_heard(r, p))
+        return false;
+    /* The last round was short, and the present one must not be long already. */
+    return r->now < p->goal_since + r->election_ms;
 }

@@ -1,4 +1,4 @@
-/* progress.c -- a leader's view of one peer's log, and what it sends there next (diagram in
+/* progress.c -- what a leader knows of one peer's log, and what it sends there next (diagram in
  * README).
  *
  *   PROBE           finds where the logs match: one append at a time, again after a heartbeat
@@ -77,6 +77,16 @@ static void progress_probe(struct raft *r, struct progress *p, raft_index next)
     thrifty_suspend(r);
 }
 
+/* The logs match up to p->match, so appends need not wait for each other. */
+static void replicate(struct raft *r, struct progress *p)
+{
+    if (p->snapshot.index != 0)
+        p->recovering = true;
+    p->state = RAFT_REPLICATE;
+    p->snapshot = (struct raft_pos){.index = 0};
+    raft_note(r, RAFT_EVENT_REPLICATE, p->id, p->match);
+}
+
 void progress_begin(struct raft *r, struct progress *p)
 {
     p->match = 0;
@@ -125,19 +135,21 @@ void progress_acked(struct raft *r, struct progress *p, raft_index index)
     p->match = index;
     p->next = most(p->next, index + 1);
     catch_up_round(r, p);
-    /* The probe was accepted with its entries, durable or not: go on after them. */
-    if (p->state == RAFT_PROBE && p->window.count > 0)
-        p->next = most(p->next, p->window.ring[p->window.head].last + 1);
-    if (p->state == RAFT_NEEDS_SNAPSHOT) {
+    switch (p->state) {
+    case RAFT_PROBE:
+        /* The probe was accepted with its entries, durable or not: go on after them. */
+        if (p->window.count > 0)
+            p->next = most(p->next, p->window.ring[p->window.head].last + 1);
+        replicate(r, p);
+        break;
+    case RAFT_REPLICATE:
+        break;
+    case RAFT_NEEDS_SNAPSHOT:
         if (index < r->terms.base.index)
             return;
         p->next = index + 1;
-    }
-    if (p->state != RAFT_REPLICATE) {
-        p->recovering = p->recovering || p->snapshot.index != 0;
-        p->state = RAFT_REPLICATE;
-        p->snapshot = (struct raft_pos){.index = 0};
-        raft_note(r, RAFT_EVENT_REPLICATE, p->id, p->match);
+        replicate(r, p);
+        break;
     }
     window_pop(&p->window, p->match);
 }
@@ -162,24 +174,43 @@ void progress_refused(struct raft *r, struct progress *p, raft_index index, raft
 
 /* ---- what to send ---- */
 
+static bool may_send_entries(const struct progress *p)
+{
+    switch (p->state) {
+    case RAFT_PROBE:
+        return !p->probed;
+    case RAFT_REPLICATE:
+        return window_open(&p->window);
+    case RAFT_NEEDS_SNAPSHOT:
+        break;
+    }
+    return false;
+}
+
+static unsigned entries_to_send(const struct raft *r, const struct progress *p)
+{
+    if (!may_send_entries(p))
+        return 0;
+    return (unsigned)least(r->terms.last + 1 - p->next, RAFT_APPEND_MAX);
+}
+
 void progress_message(const struct raft *r, const struct progress *p, struct raft_message *m)
 {
-    bool may_send = (p->state == RAFT_PROBE && !p->probed) || (p->state == RAFT_REPLICATE && window_open(&p->window));
-
     m->append.prev.index = p->next - 1;
     m->append.prev.term = terms_at(&r->terms, p->next - 1);
     m->append.commit = r->commit;
     m->append.round = r->ticket; /* the newest, so that one response confirms all waiting reads */
-    m->append.count = may_send ? (unsigned)least(r->terms.last + 1 - p->next, RAFT_APPEND_MAX) : 0;
+    m->append.count = entries_to_send(r, p);
 }
 
 bool progress_sending(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes)
 {
     raft_index last = m->append.prev.index + m->append.count;
 
+    if (m->append.prev.index + 1 != p->next)
+        return false; /* a response has moved `next` since the append was made */
     /* A leader only appends to its log: an entry that was read there has not changed. */
-    if (m->append.prev.index + 1 != p->next || last > r->terms.last ||
-        m->append.prev.term != terms_at(&r->terms, m->append.prev.index))
+    if (last > r->terms.last || m->append.prev.term != terms_at(&r->terms, m->append.prev.index))
         return false;
     if (p->state == RAFT_NEEDS_SNAPSHOT && m->append.count > 0)
         return false;
@@ -199,17 +230,33 @@ bool progress_sending(struct raft *r, struct progress *p, const struct raft_mess
     return true;
 }
 
+static bool lacks_read_round(const struct raft *r, const struct progress *p)
+{
+    return p->round_sent < r->round && peer_is_voter(r, p);
+}
+
+static bool lacks_entries(const struct raft *r, const struct progress *p)
+{
+    return p->next <= r->terms.last;
+}
+
+static bool lacks_commit(const struct raft *r, const struct progress *p)
+{
+    return p->commit_sent < least(r->commit, p->next - 1);
+}
+
+/* An append is due with the heartbeat (append_at), and earlier if it has something new to tell. */
 raft_time progress_due(const struct raft *r, const struct progress *p)
 {
     if (!leader_serves(r, p))
         return RAFT_NEVER;
-    if (p->round_sent < r->round && config_has_voter(config_in_force(r), p->id))
+    if (lacks_read_round(r, p))
         return least(p->append_at, thrifty_due(p));
     if (p->state != RAFT_REPLICATE)
         return p->append_at;
-    if (p->next <= r->terms.last && window_open(&p->window))
+    if (lacks_entries(r, p) && window_open(&p->window))
         return least(p->append_at, thrifty_due(p));
-    if (p->commit_sent < least(r->commit, p->next - 1))
+    if (lacks_commit(r, p))
         return least(p->append_at, most(p->commit_at, thrifty_due(p)));
     return p->append_at;
 }

@@ -322,8 +322,8 @@ struct raft_progress {
     /* RAFT_NEEDS_SNAPSHOT: it needs a snapshot at this position or later. */
     struct raft_pos snapshot;
 };
-/* A leader's view of a peer; false if this member does not lead, or the peer is not in the latest
- * configuration. */
+/* Gives what a leader knows of a peer; false if this member does not lead, or the peer is not in
+ * the latest configuration. */
 bool raft_progress(const struct raft *r, raft_time now, raft_id peer, struct raft_progress *out);
 
 /* Events for log lines and tests. They are in a small ring buffer: the oldest are lost if nobody
@@ -332,8 +332,8 @@ enum raft_event_type {
     RAFT_EVENT_FOLLOWER = 1, /* follows leader `peer` (0: not known yet) in `term` */
     /* No heartbeat of leader `peer`: asks for pre-votes; then the 2nd, 4th, 8th ... try. */
     RAFT_EVENT_PRECANDIDATE,
-    RAFT_EVENT_CANDIDATE,  /* starts an election in `term`, needs `index` votes */
-    RAFT_EVENT_VOTED,      /* candidate: `peer` granted its vote, the `index`th with our own */
+    RAFT_EVENT_CANDIDATE,  /* starts an election in `term`, and needs `votes` */
+    RAFT_EVENT_VOTED,      /* candidate: `peer` granted its vote; `votes` with our own */
     RAFT_EVENT_LEADER,     /* won the election; `index` is its last entry */
     RAFT_EVENT_NO_QUORUM,  /* leader: no quorum answered for an election timeout; steps down */
     RAFT_EVENT_DISK_HANGS, /* leader: its own disk write hangs; steps down */
@@ -356,7 +356,10 @@ struct raft_event {
     enum raft_event_type type;
     raft_term term;
     raft_id peer;
-    raft_index index;
+    union {
+        raft_index index;
+        uint64_t votes; /* RAFT_EVENT_CANDIDATE, RAFT_EVENT_VOTED */
+    };
 };
 bool raft_next_event(struct raft *r, struct raft_event *e); /* false: no more */
 

@@ -16,9 +16,15 @@
  * round is in flight. */
 #include "raft/core.h"
 
+static uint64_t ready_until(const struct raft *r)
+{
+    return r->ready_count == 0 ? 0 : r->ready[r->ready_count - 1].until;
+}
+
+/* The newest ticket that is ready or lost. */
 static uint64_t resolved_until(const struct raft *r)
 {
-    return r->ready_count == 0 ? r->lost : most(r->ready[r->ready_count - 1].until, r->lost);
+    return most(ready_until(r), r->lost);
 }
 
 static bool waiting(const struct raft *r)
@@ -52,6 +58,12 @@ static void merge_applied(struct raft *r)
         r->ready[i] = r->ready[i + joined];
 }
 
+static bool continues(const struct ready *batch, const struct ready *previous)
+{
+    return batch->index == previous->index && batch->after == previous->until;
+}
+
+/* The waiting tickets up to `until` may be served once `index` is applied. */
 static void ready(struct raft *r, uint64_t until, raft_index index)
 {
     struct ready batch = {.after = resolved_until(r), .until = until, .index = index};
@@ -63,7 +75,7 @@ static void ready(struct raft *r, uint64_t until, raft_index index)
         struct ready *newest = &r->ready[r->ready_count - 1];
 
         batch.index = most(index, newest->index);
-        if (r->ready_count == READY_MAX || (batch.index == newest->index && batch.after == newest->until)) {
+        if (r->ready_count == READY_MAX || continues(&batch, newest)) {
             newest->until = until;
             newest->index = batch.index;
             return;
@@ -99,7 +111,9 @@ enum raft_read_state raft_read_poll(const struct raft *r, uint64_t ticket, raft_
             *index = r->ready[i].index;
             return RAFT_READ_READY;
         }
-    return ticket > resolved_until(r) && ticket <= r->ticket ? RAFT_READ_WAIT : RAFT_READ_LOST;
+    if (ticket > resolved_until(r) && ticket <= r->ticket)
+        return RAFT_READ_WAIT;
+    return RAFT_READ_LOST;
 }
 
 /* ---- a leader ---- */
@@ -116,14 +130,14 @@ static bool is_quorum_with(const struct raft *r, const struct progress *p)
 {
     const struct raft_config *c = config_in_force(r);
 
-    return config_has_voter(c, r->self) && config_has_voter(c, p->id) && config_voters(c) <= 3;
+    return config_has_voter(c, r->self) && config_has_voter(c, p->id) && config_quorum(c) <= 2;
 }
 
 /* A leader does not know the commit index of its predecessors until an entry of its own term is
  * committed. */
 static bool knows_commit(const struct raft *r)
 {
-    return terms_at(&r->terms, r->commit) == r->term || MUTANT(READ_BEFORE_COMMIT);
+    return committed_in_this_term(r) || MUTANT(READ_BEFORE_COMMIT);
 }
 
 void reads_confirm(struct raft *r)
@@ -155,8 +169,12 @@ void reads_asked(struct raft *r, struct progress *p, uint64_t ticket)
     if (p->read_ticket != 0 && reads_answer(r, p, &index) != RAFT_READ_LOST)
         return;
     p->read_ticket = ticket;
-    p->read_index = is_quorum_with(r, p) && knows_commit(r) ? r->commit : 0;
-    p->own_ticket = p->read_index == 0 ? new_ticket(r) : 0;
+    p->read_index = 0;
+    p->own_ticket = 0;
+    if (is_quorum_with(r, p) && knows_commit(r))
+        p->read_index = r->commit;
+    if (p->read_index == 0)
+        p->own_ticket = new_ticket(r); /* the leader reads on behalf of the peer */
 }
 
 raft_time reads_answer_due(const struct raft *r, const struct progress *p)
@@ -187,8 +205,8 @@ void reads_answered(struct raft *r, const struct raft_message *m)
 
 /* ---- time ---- */
 
-/* A ticket waits for one to two election timeouts: expire_ticket, the newest at the last check, for
- * exactly one. */
+/* A ticket waits for one to two election timeouts. Once in each timeout, the tickets that were
+ * already waiting at the last check (up to expire_ticket) are lost. */
 void reads_tick(struct raft *r)
 {
     if (!waiting(r) || r->now < r->expire_at)

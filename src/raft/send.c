@@ -9,6 +9,13 @@ static const enum raft_message_type by_priority[] = {
 
 #define TYPES (sizeof by_priority / sizeof by_priority[0])
 
+static raft_time snapshot_due(const struct raft *r, const struct progress *p)
+{
+    if (!leader_serves(r, p) || p->state != RAFT_NEEDS_SNAPSHOT)
+        return RAFT_NEVER;
+    return 0;
+}
+
 static raft_time type_due(const struct raft *r, const struct progress *p, enum raft_message_type type)
 {
     switch (type) {
@@ -27,9 +34,15 @@ static raft_time type_due(const struct raft *r, const struct progress *p, enum r
     case RAFT_APPEND:
         return progress_due(r, p);
     case RAFT_SNAPSHOT: /* the caller makes it, so by_priority does not have it */
-        return leader_serves(r, p) && p->state == RAFT_NEEDS_SNAPSHOT ? 0 : RAFT_NEVER;
+        return snapshot_due(r, p);
     }
     return RAFT_NEVER;
+}
+
+/* No message leaves in a term, or with a vote, that a crash could forget (D1 in raft.h). */
+static bool may_speak(const struct raft *r)
+{
+    return hard_state_saved(r) || MUTANT(SPEAK_BEFORE_SAVED);
 }
 
 raft_time raft_send_due(const struct raft *r, raft_id peer)
@@ -37,9 +50,7 @@ raft_time raft_send_due(const struct raft *r, raft_id peer)
     const struct progress *p = progress_look(r, peer);
     raft_time due = RAFT_NEVER;
 
-    if (p == NULL)
-        return RAFT_NEVER;
-    if (!hard_state_saved(r) && !MUTANT(SPEAK_BEFORE_SAVED)) /* D1 */
+    if (p == NULL || !may_speak(r))
         return RAFT_NEVER;
     for (unsigned i = 0; i < TYPES && due > 0; i++)
         due = least(due, type_due(r, p, by_priority[i]));
@@ -63,10 +74,7 @@ static void make(const struct raft *r, const struct progress *p, enum raft_messa
         (void)reads_answer(r, p, &m->read.index);
         break;
     case RAFT_VOTE:
-        m->vote.pre = r->role == RAFT_PRECANDIDATE;
-        m->term = m->vote.pre ? r->term + 1 : r->term;
-        m->vote.transfer = r->transfer && !m->vote.pre;
-        m->vote.last = terms_last(&r->terms);
+        election_request(r, m);
         break;
     case RAFT_READ_INDEX:
         m->read.ticket = r->ticket;
@@ -87,9 +95,12 @@ void raft_next_message(const struct raft *r, raft_time now, raft_id peer, struct
     *m = (struct raft_message){.from = r->self, .to = peer};
     if (raft_send_due(r, peer) > now)
         return;
-    for (unsigned i = 0; i < TYPES && m->type == 0; i++)
-        if (type_due(r, p, by_priority[i]) <= now)
+    for (unsigned i = 0; i < TYPES; i++) {
+        if (type_due(r, p, by_priority[i]) <= now) {
             make(r, p, by_priority[i], m);
+            return;
+        }
+    }
 }
 
 /* Whether we would still send this message, by the current state. */
@@ -125,6 +136,7 @@ static bool is_current(const struct raft *r, const struct progress *p, const str
     return false;
 }
 
+/* False: an append is out of date after all (progress_sending). */
 static bool mark_sent(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes)
 {
     switch (m->type) {
@@ -166,10 +178,12 @@ bool raft_sending(struct raft *r, raft_time now, const struct raft_message *m, u
 {
     struct progress *p = progress_find(r, m->to);
 
-    INPUT(r, .verb = RAFT_DO_SENDING, .now = now, .message = m, .amount = bytes);
-    if (p == NULL || m->from != r->self || (!hard_state_saved(r) && !MUTANT(SPEAK_BEFORE_SAVED)))
+    INPUT(r, .verb = RAFT_DO_SENDING, .now = now, .message = m, .bytes = bytes);
+    if (p == NULL || m->from != r->self || !may_speak(r))
         return false;
     if (p->removed_at != 0 && r->now >= p->removed_until)
         p->removed_at = 0; /* it had enough time to learn of its removal */
-    return is_current(r, p, m) && mark_sent(r, p, m, bytes);
+    if (!is_current(r, p, m))
+        return false;
+    return mark_sent(r, p, m, bytes);
 }

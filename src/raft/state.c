@@ -44,8 +44,14 @@ static const struct raft_field window_fields[] =
     FIELDS(FIELD_UP_TO(window, count, WINDOW_MESSAGES_MAX), FIELD(window, bytes));
 static const struct raft_field flight_fields[] = FIELDS(FIELD(in_flight, last), FIELD(in_flight, bytes));
 
-_Static_assert(COUNT(constant_fields) + COUNT(changing_fields) + 2 + 2 * (1 + 2 * RAFT_MEMBERS_MAX) + 1 +
-                       2 * TERMS_MAX + 3 * READY_MAX + PEERS_MAX * (COUNT(peer_fields) + 2 + 2 * WINDOW_MESSAGES_MAX) <=
+/* How many numbers each part of the state has at most. */
+#define OWN_NUMBERS    (COUNT(constant_fields) + COUNT(changing_fields) + COUNT(count_fields))
+#define CONFIG_NUMBERS (COUNT(config_fields) + RAFT_MEMBERS_MAX * COUNT(member_fields))
+#define TERMS_NUMBERS  (COUNT(terms_fields) + TERMS_MAX * COUNT(run_fields))
+#define READS_NUMBERS  (READY_MAX * COUNT(ready_fields))
+#define PEER_NUMBERS   (COUNT(peer_fields) + COUNT(window_fields) + WINDOW_MESSAGES_MAX * COUNT(flight_fields))
+
+_Static_assert(OWN_NUMBERS + 2 * CONFIG_NUMBERS + TERMS_NUMBERS + READS_NUMBERS + PEERS_MAX * PEER_NUMBERS <=
                    RAFT_STATE_MAX,
                "RAFT_STATE_MAX holds the state of any member");
 
@@ -56,17 +62,31 @@ struct row {
     bool wrong; /* loading: too short, or a count over its limit */
 };
 
-static void walk_fields(struct row *w, void *object, const struct raft_field *f)
+static void save_field(struct row *w, const void *object, const struct raft_field *f)
 {
-    for (; f->name != NULL; f++) {
-        if (w->names != NULL)
-            *w->names++ = f->name;
-        if (w->out != NULL) {
-            *w->out++ = field_get(f, object);
-        } else {
-            w->wrong = w->wrong || w->in == w->end || *w->in > f->max;
-            field_set(f, object, w->wrong ? 0 : *w->in++);
-        }
+    if (w->names != NULL)
+        *w->names++ = f->name;
+    *w->out++ = field_get(f, object);
+}
+
+/* After the first wrong number all fields become 0, so no count leads beyond its array. */
+static void load_field(struct row *w, void *object, const struct raft_field *f)
+{
+    if (w->in == w->end || *w->in > f->max)
+        w->wrong = true;
+    if (w->wrong)
+        field_set(f, object, 0);
+    else
+        field_set(f, object, *w->in++);
+}
+
+static void walk_fields(struct row *w, void *object, const struct raft_field *table)
+{
+    for (const struct raft_field *f = table; f->name != NULL; f++) {
+        if (w->out != NULL)
+            save_field(w, object, f);
+        else
+            load_field(w, object, f);
     }
 }
 
@@ -89,7 +109,9 @@ static void walk(struct row *w, struct raft *r)
         walk_fields(w, &r->terms.runs[(r->terms.head + i) % TERMS_MAX], run_fields);
     for (unsigned i = 0; i < r->ready_count; i++)
         walk_fields(w, &r->ready[i], ready_fields);
-    for (struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
+    for (unsigned n = 0; n < r->peer_count; n++) {
+        struct progress *p = &r->peers[n];
+
         walk_fields(w, p, peer_fields);
         walk_fields(w, &p->window, window_fields);
         for (unsigned i = 0; i < p->window.count; i++)
@@ -133,7 +155,9 @@ uint32_t raft_digest(const struct raft *r)
         sum = mix(sum, field_get(&changing_fields[i], r), &k);
     sum = mix(sum, r->ready_count, &k);
     sum = mix(sum, r->peer_count, &k);
-    for (const struct progress *p = r->peers; p < r->peers + r->peer_count; p++) {
+    for (unsigned i = 0; i < r->peer_count; i++) {
+        const struct progress *p = &r->peers[i];
+
         sum = mix(sum, p->match, &k);
         sum = mix(sum, p->next, &k);
         sum = mix(sum, p->append_at, &k);

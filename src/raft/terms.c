@@ -58,10 +58,15 @@ bool terms_full(const struct terms *t, raft_term term)
     return t->count == TERMS_MAX && run_at(t, t->count - 1)->term != term;
 }
 
-void terms_forget_run(struct terms *t)
+raft_index terms_oldest_run_last(const struct terms *t)
 {
     assert(t->count > 1);
-    terms_forget(t, run_at(t, 1)->index - 1);
+    return run_at(t, 1)->index - 1;
+}
+
+void terms_forget_run(struct terms *t)
+{
+    terms_forget(t, terms_oldest_run_last(t));
 }
 
 void terms_append(struct terms *t, raft_term term)
@@ -80,8 +85,10 @@ void terms_truncate(struct terms *t, raft_index first)
     assert(first > t->base.index);
     assert(first <= t->last);
     t->last = first - 1;
-    while (t->count > 0 && (run_at(t, t->count - 1)->index >= first || t->last == t->base.index))
-        t->count--; /* an empty log has no runs, as in terms_forget */
+    if (t->last == t->base.index)
+        t->count = 0; /* an empty log has no runs, as in terms_forget */
+    while (t->count > 0 && run_at(t, t->count - 1)->index >= first)
+        t->count--;
 }
 
 void terms_forget(struct terms *t, raft_index index)
@@ -101,10 +108,19 @@ void terms_forget(struct terms *t, raft_index index)
 
 raft_index terms_find(const struct terms *t, raft_index limit, raft_term term)
 {
-    limit = least(limit, t->last);
-    if (limit >= t->base.index && t->base.term > term)
+    raft_index index = least(limit, t->last);
+
+    if (index < t->base.index)
+        return index; /* its term is not known */
+    if (t->base.term > term)
         return t->base.index - 1;
-    for (unsigned n = runs_until(t, limit); limit > t->base.index && run_at(t, n - 1)->term > term; n--)
-        limit = most(run_at(t, n - 1)->index - 1, t->base.index);
-    return limit;
+    /* Steps back run by run: only a refused append leads here, and few runs differ. */
+    for (unsigned runs = runs_until(t, index); index > t->base.index; runs--) {
+        const struct raft_pos *run = run_at(t, runs - 1);
+
+        if (run->term <= term)
+            break;
+        index = most(run->index - 1, t->base.index);
+    }
+    return index;
 }

@@ -18,7 +18,7 @@
 /* A learner is always thrifty: no quorum needs it. */
 static bool is_needed(const struct raft *r, const struct progress *p)
 {
-    return !p->thrifty && p->state == RAFT_REPLICATE && config_has_voter(config_in_force(r), p->id);
+    return !p->thrifty && p->state == RAFT_REPLICATE && peer_is_voter(r, p);
 }
 
 /* The leader's own disk write, in flight or the last one, is slow. */
@@ -30,9 +30,12 @@ static bool takes_long(const struct raft *r)
 /* How many other voters the quorum needs: one more if the leader's own disk is slow. */
 static unsigned needed(const struct raft *r)
 {
-    bool late = r->late || (r->write_in_flight && takes_long(r));
+    const unsigned quorum = config_quorum(config_in_force(r));
+    const bool late = r->late || (r->write_in_flight && takes_long(r));
 
-    return config_voters(config_in_force(r)) / 2 + (is_voter(r) && !late ? 0 : 1);
+    if (is_voter(r) && !late)
+        return quorum - 1;
+    return quorum;
 }
 
 void thrifty_wrote(struct raft *r)
@@ -52,7 +55,9 @@ void thrifty_sending(struct raft *r, struct progress *p, unsigned count)
 /* Whether q has acknowledged more than p: entries, or else read rounds. */
 static bool is_behind(const struct progress *p, const struct progress *q)
 {
-    return p->match != q->match ? p->match < q->match : p->round < q->round;
+    if (p->match != q->match)
+        return p->match < q->match;
+    return p->round < q->round;
 }
 
 void thrifty_answered(struct raft *r, struct progress *p)
@@ -63,14 +68,16 @@ void thrifty_answered(struct raft *r, struct progress *p)
     if (p->state != RAFT_REPLICATE)
         return;
     p->thrifty = true;
-    for (struct progress *q = r->peers; q < r->peers + r->peer_count; q++) {
+    for (unsigned i = 0; i < r->peer_count; i++) {
+        struct progress *q = &r->peers[i];
+
         if (!is_needed(r, q))
             continue;
         count++;
         if (last == NULL || is_behind(q, last))
             last = q;
     }
-    if (!config_has_voter(config_in_force(r), p->id))
+    if (!peer_is_voter(r, p))
         return;
     if (last == NULL || count < needed(r)) {
         p->thrifty = false;
@@ -89,5 +96,7 @@ void thrifty_suspend(struct raft *r)
 /* Appends to a removed member are not delayed. */
 raft_time thrifty_due(const struct progress *p)
 {
-    return p->thrifty && p->member ? p->thrifty_at : 0;
+    if (!p->thrifty || !p->member)
+        return 0;
+    return p->thrifty_at;
 }

@@ -21,7 +21,7 @@ static void task_text(uint64_t task, char *out, size_t size)
 
 static void record_core(const struct trace_record *r, struct bytes *out)
 {
-    struct raft_event e = {(enum raft_event_type)r->a, r->b, r->c, r->d};
+    struct raft_event e = {.type = (enum raft_event_type)r->a, .term = r->b, .peer = r->c, .index = r->d};
     char line[200];
 
     event_format(&e, NULL, line, sizeof line);

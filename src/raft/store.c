@@ -1,0 +1,151 @@
+/* store.c -- the store as the core knows it: which entries it applies, a snapshot that replaces it,
+ * and the compaction of the log that it allows. */
+#include "raft/core.h"
+
+/* ---- applying entries ---- */
+
+static raft_index apply_limit(const struct raft *r)
+{
+    if (MUTANT(APPLY_UNCOMMITTED))
+        return r->durable;
+    if (MUTANT(APPLY_BEYOND_DURABLE))
+        return r->commit;
+    return least(r->commit, r->durable); /* D3 */
+}
+
+raft_time raft_apply_due(const struct raft *r)
+{
+    if (r->apply_in_flight || apply_limit(r) <= r->applied)
+        return RAFT_NEVER;
+    return 0;
+}
+
+void raft_next_apply(struct raft *r, raft_index *first, raft_index *last)
+{
+    INPUT(r, .verb = RAFT_DO_NEXT_APPLY);
+    assert(!r->apply_in_flight);
+    *first = r->applied + 1;
+    *last = most(apply_limit(r), r->applied);
+    r->apply_in_flight = *first <= *last;
+    r->applying = *last;
+}
+
+void raft_applied(struct raft *r, raft_time now, raft_index index)
+{
+    INPUT(r, .verb = RAFT_DO_APPLIED, .now = now, .index = index);
+    assert(index <= r->applying);
+    r->apply_in_flight = false;
+    r->applied = most(r->applied, index);
+}
+
+/* ---- an installed snapshot [paper 7] ---- */
+
+/* A log that has the snapshot's last entry keeps the entries after it. */
+static bool log_continues_snapshot(const struct raft *r, struct raft_pos pos)
+{
+    if (MUTANT(INSTALL_KEEPS_LOG) && pos.index <= r->terms.last)
+        return true;
+    return terms_match(&r->terms, pos) && !MUTANT(INSTALL_DROPS_NEWER);
+}
+
+static void keep_log_after(struct raft *r, struct raft_pos pos)
+{
+    terms_forget(&r->terms, pos.index);
+    /* A member with a quarantined store may have become leader meanwhile. */
+    progress_compacted(r);
+    if (r->durable < pos.index)
+        disk_reset_log(r, pos);
+}
+
+static void discard_log(struct raft *r, struct raft_pos pos)
+{
+    assert(r->role != RAFT_LEADER); /* a leader's log has all committed entries */
+    assert(r->commit <= pos.index);
+    terms_reset(&r->terms, pos);
+    /* Acknowledgements are void if they went to a leader whose log conflicts with a committed
+     * snapshot. */
+    r->matched = 0;
+    for (unsigned i = 0; i < r->peer_count; i++)
+        r->peers[i].ack.acked = least(r->peers[i].ack.acked, pos.index);
+    disk_reset_log(r, pos);
+}
+
+void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const struct raft_config *c,
+                    raft_index config_index)
+{
+    INPUT(r, .verb = RAFT_DO_INSTALLED, .now = now, .pos = pos, .config = c, .index = config_index);
+    r->apply_in_flight = false;
+    if (pos.index == r->applied && config_index > r->committed.index)
+        config_installed(r, c, config_index); /* only a lost store knew it */
+    if (pos.index <= r->applied)
+        return;
+    if (log_continues_snapshot(r, pos))
+        keep_log_after(r, pos);
+    else
+        discard_log(r, pos);
+    r->keep = pos;
+    r->applied = pos.index;
+    r->applying = pos.index;
+    r->store_durable = pos.index;
+    /* A snapshot is committed, so every later leader has it. */
+    r->matched = most(r->matched, pos.index);
+    r->commit = most(r->commit, pos.index);
+    if (!MUTANT(INSTALL_OLD_CONFIG))
+        config_installed(r, c, config_index);
+    raft_note(r, RAFT_EVENT_INSTALLED, r->leader, pos.index);
+    follower_wrote(r);
+}
+
+/* ---- log compaction ---- */
+
+/* How many entries are kept for a peer. A snapshot can take half an hour to arrive, and the peer
+ * needs all entries after it; if they were deleted first, it would need a second snapshot, and a
+ * third. A receiver that restarts continues its transfer, so it may be silent for a while. */
+static uint64_t entries_kept_for(const struct raft *r, const struct progress *p, uint64_t keep_max)
+{
+    if (p->snapshot.index != 0 || p->recovering) {
+        const raft_time silent_ms = r->now - most(p->heard, p->since);
+
+        return silent_ms < SNAPSHOT_TIMEOUTS * r->election_ms ? keep_max : 0;
+    }
+    if (p->state == RAFT_NEEDS_SNAPSHOT || !leader_heard(r, p))
+        return 0;
+    return least(keep_max, KEEP_BEHIND_MAX);
+}
+
+/* The first entry to keep: after what the store has on disk, but early enough that a peer which is
+ * slightly behind or receives a snapshot needs no other one. */
+static raft_index log_begin(const struct raft *r, uint64_t keep_max)
+{
+    const uint64_t tail = least(KEEP_TAIL, keep_max);
+    raft_index from = r->store_durable + 1 > tail ? r->store_durable + 1 - tail : 1;
+
+    if (r->role != RAFT_LEADER)
+        return from;
+    for (unsigned i = 0; i < r->peer_count; i++) {
+        const struct progress *p = &r->peers[i];
+        const raft_index needs = most(p->match, p->snapshot.index) + 1;
+        const uint64_t lag = r->store_durable - least(r->store_durable, needs);
+
+        if (p->member && lag < entries_kept_for(r, p, keep_max))
+            from = least(from, needs);
+    }
+    return from;
+}
+
+void raft_compact(struct raft *r, raft_index index, uint64_t keep_max)
+{
+    raft_index before;
+
+    INPUT(r, .verb = RAFT_DO_COMPACT, .index = index, .keep_max = keep_max);
+    assert(index <= r->applied);
+    r->store_durable = most(r->store_durable, index);
+    before = log_begin(r, keep_max) - 1;
+    if (before <= r->keep.index)
+        return;
+    if (before < r->terms.base.index)
+        return; /* its term is not known, and the log on disk needs the term of its base */
+    r->keep = (struct raft_pos){.index = before, .term = terms_at(&r->terms, before)};
+    terms_forget(&r->terms, before);
+    progress_compacted(r);
+}
