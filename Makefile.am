@@ -86,7 +86,7 @@ libwire_a_SOURCES = \
 	src/wire/protobuf.c src/wire/protobuf.h \
 	src/wire/reader.c src/wire/reader.h \
 	src/wire/record.c src/wire/record.h \
-	src/wire/txn.c src/wire/txn.h \
+	src/wire/txn.c src/wire/txn.h src/wire/txn_output.c src/wire/txn_output.h \
 	src/wire/recording.c src/wire/recording.h \
 	src/wire/snapshot_transfer.c src/wire/snapshot_transfer.h
 libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
@@ -105,13 +105,14 @@ libstore_a_SOURCES = \
 	src/store/kv_dump.c \
 	src/store/kv_private.h \
 	src/store/kv_command.c src/store/kv_command.h \
+	src/store/kv_applying.c src/store/kv_applying.h src/store/kv_tables.h src/store/kv_txn.c src/store/kv_txn.h \
 	src/store/kv_decide.c \
 	src/store/kv_recent.c src/store/kv_recent.h \
 	src/store/kv_record.c \
 	src/store/kv_restore.c \
 	src/store/kv_space.c \
 	src/store/kv_store.c src/store/kv_store.h \
-	src/store/kv_view.c \
+	src/store/kv_read_txn.c \
 	src/store/log_store.c src/store/log_store.h \
 	src/store/log_table.c src/store/log_table.h \
 	src/store/log_journal.c src/store/log_journal.h \
@@ -135,9 +136,9 @@ noinst_LIBRARIES += libserver.a
 libserver_a_SOURCES = \
 	src/server/tasks/applier.c \
 	src/server/tasks/scrubber.c \
-	src/server/state/change.c src/server/state/change.h \
+	src/server/state/reconfig.c src/server/state/reconfig.h \
 	src/server/state/changeover.c src/server/state/changeover.h \
-	src/server/state/clocks.c src/server/state/clocks.h src/server/tasks/expirer.c \
+	src/server/state/countdowns.c src/server/state/countdowns.h src/server/tasks/expirer.c \
 	src/server/state/history.c src/server/state/history.h \
 	src/server/state/deliver.c src/server/state/deliver.h \
 	src/server/state/membership.c src/server/state/membership.h \

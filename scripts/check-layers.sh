@@ -20,7 +20,7 @@ server: base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_
 api_common: base/* wire/key.h wire/txn.h
 front:  base/* api_common/users.h wire/key.h wire/pairs.h wire/reader.h net/socket.h net/tls.h server/service/service.h api/profile.h
 api:    base/* wire/key.h wire/pairs.h wire/txn.h server/service/service.h server/service/service_json.h front/*
-etcd:   base/* wire/dump.h wire/pairs.h wire/protobuf.h wire/txn.h front/*
+etcd:   base/* wire/dump.h wire/pairs.h wire/protobuf.h wire/txn.h wire/txn_output.h front/*
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h api_common/users.h front/http.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
 ctl:    base/* wire/dump.h wire/key.h wire/pairs.h
 '

@@ -4,36 +4,36 @@
 
 #include "store/kv_store.h"
 
-static inline int view_get(struct kv_view *v, struct view key, struct view *value, raft_index *index)
+static inline int view_get(struct kv_read_txn *v, struct view key, struct view *value, raft_index *index)
 {
-    struct record r = {.index = 0};
-    int err = kv_view_get(v, key, &r);
+    struct record r = {.revision = 0};
+    int err = kv_read_txn_get(v, key, &r);
 
     *value = r.value;
-    *index = r.index;
+    *index = r.revision;
     return err;
 }
 
-static inline int view_next(struct kv_view *v, struct view *key, struct view *value, raft_index *index)
+static inline int view_next(struct kv_read_txn *v, struct view *key, struct view *value, raft_index *index)
 {
-    struct record r = {.index = 0};
-    int err = kv_view_next(v, &r);
+    struct record r = {.revision = 0};
+    int err = kv_read_txn_next(v, &r);
 
     *key = r.key;
     *value = r.value;
-    *index = r.index;
+    *index = r.revision;
     return err;
 }
 
 static inline int store_get(struct kv_store *s, struct view key, struct bytes *value, raft_index *index,
                             raft_index *applied)
 {
-    struct record r = {.index = 0};
+    struct record r = {.revision = 0};
     struct kv_as_of as_of = {0, 0};
     int err = kv_store_get(s, key, value, &r, &as_of);
 
     *applied = as_of.applied;
-    *index = r.index;
+    *index = r.revision;
     return err;
 }
 
@@ -44,7 +44,7 @@ static inline void part_append(struct bytes *out, struct view key, struct view v
 
 static inline int part_take(struct view *rest, struct view *key, struct view *value)
 {
-    struct record r = {.index = 0};
+    struct record r = {.revision = 0};
     int err = command_part_take(rest, &r);
 
     *key = r.key;

@@ -103,7 +103,7 @@ static bool check_cluster(struct exchange *x)
             x, 428, "precondition_required",
             "PUT /backup replaces all data of a cluster: name the cluster, with If-Match: \"ID\" (GET "
             "/cluster has the id)");
-    if (parse_write_condition(match, NULL, &condition, &cluster) != 0 || condition != COMMAND_IF_INDEX)
+    if (parse_write_condition(match, NULL, &condition, &cluster) != 0 || condition != COMMAND_IF_REVISION)
         return exchange_invalid(x, "If-Match takes the id of the cluster, in quotes");
     service_status(x->http->node, &status);
     if (status.cluster == cluster)

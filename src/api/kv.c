@@ -31,9 +31,9 @@ static void answer_read(struct exchange *x)
 {
     struct service_result *result = x->worker->result;
     const char *match = x->headers[HEADER_IF_MATCH], *none_match = x->headers[HEADER_IF_NONE_MATCH];
-    enum tag_match m = match != NULL ? parse_tag_list(match, result->etag) : TAG_MATCHES;
-    enum tag_match n = none_match != NULL ? parse_tag_list(none_match, result->etag) : TAG_OTHER;
-    struct reply r = {200, "application/octet-stream", result->etag, .body = bytes_view(&x->worker->value)};
+    enum tag_match m = match != NULL ? parse_tag_list(match, result->revision) : TAG_MATCHES;
+    enum tag_match n = none_match != NULL ? parse_tag_list(none_match, result->revision) : TAG_OTHER;
+    struct reply r = {200, "application/octet-stream", result->revision, .body = bytes_view(&x->worker->value)};
 
     if (result->code == SERVICE_OK && m == TAG_OTHER && n != TAG_MALFORMED)
         result->code = SERVICE_CONDITION_FAILED;
@@ -48,7 +48,7 @@ static void answer_read(struct exchange *x)
 static void answer_write(struct exchange *x)
 {
     struct service_result *result = x->worker->result;
-    struct reply r = {.status = 204, .etag = x->method != METHOD_DELETE ? result->etag : 0};
+    struct reply r = {.status = 204, .etag = x->method != METHOD_DELETE ? result->revision : 0};
     const char *hint = "";
 
     if (x->method == METHOD_POST)
@@ -112,7 +112,7 @@ static void answer_or_repeat(struct exchange *x)
     struct view key;
 
     if (result->code != SERVICE_CONDITION_FAILED ||
-        !parse_condition_holds(x->headers[HEADER_IF_MATCH], x->headers[HEADER_IF_NONE_MATCH], result->etag)) {
+        !parse_condition_holds(x->headers[HEADER_IF_MATCH], x->headers[HEADER_IF_NONE_MATCH], result->revision)) {
         if (exchange_succeeded(x, REQUEST_WRITE))
             answer_write(x);
     } else if (++x->tries == TRIES) {
@@ -120,7 +120,7 @@ static void answer_or_repeat(struct exchange *x)
         exchange_refuse(x, REQUEST_WRITE);
     } else {
         (void)key_decode(x->rest, buffer, &key);
-        write_if(x, key, result->etag != 0 ? COMMAND_IF_INDEX : COMMAND_IF_ABSENT, result->etag);
+        write_if(x, key, result->revision != 0 ? COMMAND_IF_REVISION : COMMAND_IF_ABSENT, result->revision);
     }
 }
 

@@ -25,7 +25,7 @@
 #include "front/routes.h"
 
 /* ?dry-run=1 and ?force=1. */
-static bool take_options(struct exchange *x, struct service_member_change *change)
+static bool take_options(struct exchange *x, struct service_reconfig *change)
 {
     if (parse_flag(x->query, "dry-run", &change->dry_run) == 0 && parse_flag(x->query, "force", &change->force) == 0)
         return true;
@@ -43,7 +43,7 @@ static void answer(struct exchange *x, int status, json_t *value)
 
 static void add_member(struct exchange *x)
 {
-    struct service_member_change c = {.kind = CHANGE_ADD};
+    struct service_reconfig c = {.kind = RECONFIG_ADD};
     json_auto_t *object = json_body_object(x, "id, name, client, peer, role, replaces, profile, waits, protocol");
     json_t *added = NULL;
     struct why why;
@@ -52,7 +52,7 @@ static void add_member(struct exchange *x)
         return;
     /* A server that joins sends its id and its profile; an operator need not. */
     c.outdated = c.outdated && json_object_get(object, "profile") != NULL;
-    added = service_json_change(x->http->node, &c, x->worker->result);
+    added = service_json_reconfig(x->http->node, &c, x->worker->result);
     answer(x, x->worker->result->created && !c.dry_run ? 201 : 200, added);
 }
 
@@ -77,7 +77,7 @@ static bool take_member(struct exchange *x, char name[SERVICE_NAME_MAX])
     return exchange_invalid(x, "a member's name has 1 to %d bytes", SERVICE_NAME_MAX - 1);
 }
 
-static bool take_update(struct exchange *x, struct service_member_change *c)
+static bool take_update(struct exchange *x, struct service_reconfig *c)
 {
     json_auto_t *object = json_body_object(x, "role, client, peer");
     struct why why;
@@ -90,22 +90,22 @@ static bool take_update(struct exchange *x, struct service_member_change *c)
 
 void cluster_member_handle(struct exchange *x)
 {
-    struct service_member_change c = {.kind = x->method == METHOD_PUT ? CHANGE_UPDATE : CHANGE_REMOVE};
+    struct service_reconfig c = {.kind = x->method == METHOD_PUT ? RECONFIG_UPDATE : RECONFIG_REMOVE};
 
     if (take_member(x, c.name) &&
-        (c.kind == CHANGE_UPDATE ? take_update(x, &c) : exchange_body(x, JSON_BODY_MAX, NULL)) && take_options(x, &c))
-        answer(x, 200, service_json_change(x->http->node, &c, x->worker->result));
+        (c.kind == RECONFIG_UPDATE ? take_update(x, &c) : exchange_body(x, JSON_BODY_MAX, NULL)) && take_options(x, &c))
+        answer(x, 200, service_json_reconfig(x->http->node, &c, x->worker->result));
 }
 
 void cluster_join_handle(struct exchange *x)
 {
-    struct service_member_change c = {.kind = CHANGE_ADD};
+    struct service_reconfig c = {.kind = RECONFIG_ADD};
     json_auto_t *object = json_body_object(x, NULL);
     struct why why;
 
     if (object == NULL || !json_body_check(x, service_json_join(object, &c, &why), &why))
         return;
-    service_change_member(x->http->node, &c, SERVICE_DEADLINE_MS, x->worker->result);
+    service_reconfigure(x->http->node, &c, SERVICE_DEADLINE_MS, x->worker->result);
     exchange_finish(x, REQUEST_MEMBER, 200);
 }
 

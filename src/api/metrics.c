@@ -85,7 +85,7 @@ static void append_raft(struct bytes *out, const struct service_status *s)
     gauge(out, "raftd_log_first_index", s->log_first, "The first log index kept.");
     gauge(out, "raftd_log_last_index", s->log_last, "The last log index.");
     gauge(out, "raftd_requests_waiting", s->requests_waiting, "Requests that wait for an answer of the cluster.");
-    gauge(out, "raftd_expiring_keys", s->clocks, "Keys with a time to live; counted only by the leader.");
+    gauge(out, "raftd_expiring_keys", s->countdowns, "Keys with a time to live; counted only by the leader.");
     gauge(out, "raftd_scans", s->scans, "Open listings; each prevents the reuse of old pages of the store.");
     family(out, "raftd_oldest_scan_seconds", "gauge", "Age of the oldest open listing.");
     bytes_printf(out, "raftd_oldest_scan_seconds %.3f\n", (double)s->oldest_scan_ms / 1000);

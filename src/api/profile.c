@@ -53,7 +53,7 @@ void profile_get(struct exchange *x, void (*then)(struct exchange *x))
 
 void profile_answer_read(struct exchange *x)
 {
-    struct reply r = {.status = 200, .type = "application/octet-stream", .etag = x->worker->result->etag};
+    struct reply r = {.status = 200, .type = "application/octet-stream", .etag = x->worker->result->revision};
 
     r.body = bytes_view(&x->worker->value);
     if (exchange_succeeded(x, REQUEST_READ))

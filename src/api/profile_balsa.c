@@ -99,7 +99,7 @@ static void get(struct exchange *x)
 static void remove_either(struct exchange *x)
 {
     struct service_write w = {.op = SERVICE_DELETE, .condition = COMMAND_ALWAYS};
-    struct service_member_change change = {.kind = CHANGE_REMOVE};
+    struct service_reconfig change = {.kind = RECONFIG_REMOVE};
     uint8_t buffer[SERVICE_KEY_MAX];
     const bool node = text_query(x->query, "nodeId", &(struct view){NULL, 0});
 
@@ -107,7 +107,7 @@ static void remove_either(struct exchange *x)
     if (!exchange_check_site(x) || !(node ? take_node(x, change.name) : take_key(x, RIGHT_WRITE, buffer, &w.key)))
         return;
     if (node)
-        service_change_member(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
+        service_reconfigure(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
     else
         service_write(x->http->node, &w, SERVICE_DEADLINE_MS, x->worker->result);
     finish(x, node ? REQUEST_MEMBER : REQUEST_WRITE);
@@ -141,7 +141,7 @@ static bool is_member(struct exchange *x, const char *name, const char *peer)
 static void join(struct exchange *x)
 {
     struct service_result *result = x->worker->result;
-    struct service_member_change change = {.kind = CHANGE_ADD, .profile = PROFILE_BALSA};
+    struct service_reconfig change = {.kind = RECONFIG_ADD, .profile = PROFILE_BALSA};
 
     log_info("Join handler called");
     if (!exchange_check_site(x) || !take_node(x, change.name) || !take_port(x, change.peer))
@@ -152,7 +152,7 @@ static void join(struct exchange *x)
         exchange_send(x, &(struct reply){.status = 200}, NULL);
         return;
     }
-    service_change_member(x->http->node, &change, SERVICE_DEADLINE_MS, result);
+    service_reconfigure(x->http->node, &change, SERVICE_DEADLINE_MS, result);
     if (result->code == SERVICE_NOT_LEADER || result->code == SERVICE_NO_LEADER)
         log_info("not a leader");
     if (result->code != SERVICE_OK)

@@ -57,14 +57,14 @@ static bool take_url(struct exchange *x, char peer[ADDRESS_MAX])
 static void change_member(struct exchange *x)
 {
     const bool adds = x->method == METHOD_POST;
-    struct service_member_change change = {.kind = adds ? CHANGE_EXPECT : CHANGE_REMOVE};
+    struct service_reconfig change = {.kind = adds ? RECONFIG_EXPECT : RECONFIG_REMOVE};
     uint64_t id = 0;
 
     if (profile_parse_id(x->rest, &id) != 0 || id == 0) {
         exchange_error_with(x, 400, "bad_request", "", adds ? "Failed on POST" : "Failed on DELETE", NULL);
     } else if (!adds || take_url(x, change.peer)) {
         snprintf(change.name, sizeof change.name, "%llu", (unsigned long long)id);
-        service_change_member(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
+        service_reconfigure(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
         exchange_finish(x, REQUEST_MEMBER, 204);
     }
 }

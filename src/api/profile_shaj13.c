@@ -118,7 +118,7 @@ static void answer_read(struct exchange *x)
         return;
     }
     bytes_append_char(value, '\n'); /* the original answers a missing key with an empty line */
-    r.etag = result->etag;
+    r.etag = result->revision;
     r.body = bytes_view(value);
     exchange_send(x, &r, &result->stamp);
 }
@@ -157,7 +157,7 @@ static void list(struct exchange *x)
 
 static void remove_node(struct exchange *x)
 {
-    struct service_member_change change = {.kind = CHANGE_REMOVE};
+    struct service_reconfig change = {.kind = RECONFIG_REMOVE};
     char text[120];
     struct service_status status;
     uint64_t id = 0;
@@ -176,7 +176,7 @@ static void remove_node(struct exchange *x)
         return;
     }
     snprintf(change.name, sizeof change.name, "%llu", (unsigned long long)id);
-    service_change_member(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
+    service_reconfigure(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
     if (x->worker->result->code == SERVICE_NOT_FOUND) {
         snprintf(text, sizeof text, "raft: unknown member %llx", (unsigned long long)id);
         exchange_error_with(x, 404, "no_such_member", "", text, NULL);

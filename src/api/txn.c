@@ -43,8 +43,8 @@ static bool take_line(struct exchange *x, struct transaction *t, const struct pa
     bytes_append(&t->keys, r->key.data, r->key.size);
     t->at[++t->count] = t->keys.size;
     if (item->checks)
-        txn_append(&t->checks,
-                   &(struct txn_step){.kind = TXN_COMPARE, .key = r->key, .number = r->index, .skip = TXN_STEPS_MAX});
+        txn_append(&t->checks, &(struct txn_step){
+                                   .kind = TXN_COMPARE, .key = r->key, .operand = r->revision, .skip = TXN_SKIP_REST});
     if (item->sets)
         txn_append(&t->changes,
                    &(struct txn_step){.kind = TXN_PUT, .key = r->key, .value = r->value, .ttl_ms = r->ttl_ms});
@@ -80,7 +80,7 @@ static void answer_failed(struct exchange *x, struct view steps)
 
     bytes_reset(out);
     for (unsigned i = 0; good && txn_take(&steps, &step) && step.kind == TXN_COMPARE; i++) {
-        if ((x->failed[i / 64] >> i % 64 & 1) == 0)
+        if (!command_failures_has(&x->failed, i))
             continue;
         service_get(x->http->node, step.key, x->status == 0 ? SERVICE_LINEARIZABLE : SERVICE_STALE, SERVICE_DEADLINE_MS,
                     value, result);
@@ -91,8 +91,8 @@ static void answer_failed(struct exchange *x, struct view steps)
         }
         if (x->status == 0)
             exchange_stream_begin(x, &(struct stream){.status = 412, .type = "application/x-ndjson"}, &result->stamp);
-        pairs_append_head(out,
-                          &(struct record){.key = step.key, .index = result->etag, .ttl_ms = result->found.ttl_ms});
+        pairs_append_head(
+            out, &(struct record){.key = step.key, .revision = result->revision, .ttl_ms = result->found.ttl_ms});
         if (result->code == SERVICE_OK)
             pairs_append_value(out, &(struct pairs_value){.value = bytes_view(value)}, SIZE_MAX);
         else
@@ -108,7 +108,7 @@ static void answer(struct exchange *x)
     const struct service_result *result = x->worker->result;
 
     if (result->code == SERVICE_CONDITION_FAILED) {
-        memcpy(x->failed, result->applied.failed, sizeof x->failed);
+        x->failed = result->applied.failed;
         x->to_worker = x->connection == NULL;
     } else if (exchange_succeeded(x, REQUEST_WRITE)) {
         json_t *deleted = x->method == METHOD_DELETE ? json_integer((json_int_t)result->applied.deleted) : NULL;
@@ -125,8 +125,8 @@ void txn_handle(struct exchange *x)
 
     if (!check_headers(x) || !exchange_body(x, BODY_MAX, NULL))
         return;
-    if (take_lines(x, &t) && (x->failed[0] | x->failed[1]) == 0)
-        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .value = bytes_view(&t.checks)}, answer);
+    if (take_lines(x, &t) && !command_failures_any(&x->failed))
+        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&t.checks)}, answer);
     if (x->connection != NULL && x->status == 0)
         answer_failed(x, bytes_view(&t.checks));
     bytes_clear(&t.checks);
@@ -172,5 +172,5 @@ void txn_delete_prefix(struct exchange *x)
     else if (dry_run)
         count_keys(x, step.key);
     else
-        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .value = bytes_view(steps)}, answer);
+        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(steps)}, answer);
 }

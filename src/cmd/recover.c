@@ -146,7 +146,7 @@ static int leap(struct recovery *r, const struct members *members, raft_index in
         err = apply_log(r);
     p->applied = w.base;
     p->config_index = index;
-    p->changed = p->changed != 0 ? index : 0;
+    p->store_revision = p->store_revision != 0 ? index : 0;
     p->members = *members;
     if (err == 0)
         err = log_store_write(r->log, &w);

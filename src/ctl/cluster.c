@@ -129,7 +129,7 @@ void list_members(void)
 }
 
 /* The name or address is the value of `field`; without one it ends the path. */
-static const struct change {
+static const struct reconfig {
     const char *name, *method, *path, *field, *role;
 } changes[] = {{"add", "POST", "members", "client", NULL},
                {"replace", "POST", "members", "replaces", NULL},
@@ -141,7 +141,7 @@ static const struct change {
 
 void change_members(void)
 {
-    const struct change *c = changes;
+    const struct reconfig *c = changes;
     char text[1000], reply[8];
 
     while (c->name && strcmp(c->name, words[1]) != 0)

@@ -32,7 +32,7 @@ void run_get(void)
 {
     require(ask(&(struct request){0}, "/db/%s?stale=%d", in_url(words[1]), !!given[STALE]));
     if (given[JSON])
-        pairs_append(&buffer, &(struct record){.key = decoded, .value = bytes_view(&body), .index = answer.etag});
+        pairs_append(&buffer, &(struct record){.key = decoded, .value = bytes_view(&body), .revision = answer.etag});
     bytes_append_text(&body, isatty(STDOUT_FILENO) ? "\n" : "");
     print(given[JSON] ? &buffer : &body);
 }

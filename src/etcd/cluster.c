@@ -115,10 +115,14 @@ void handle_authenticate(struct rpc *r)
 static void read_hash(struct rpc *r)
 {
     int64_t at = r->q.at.revision;
+    uint64_t hash = 0;
 
-    if (rpc_read(r, 0) && (at <= 0 || at == r->header.revision ||
-                           rpc_fail(r, GRPC_OUT_OF_RANGE, at < r->header.revision ? ETCD_COMPACTED : ETCD_FUTURE)))
-        rpc_answer(r, &(struct etcd_hash_response){.hash = (uint32_t)r->result->applied.index});
+    service_read_hash(r->loop->http->node, r->index, &hash, r->result);
+    r->header.revision = (int64_t)r->result->store_revision;
+    if (rpc_succeeded(r) && rpc_has_room(r, 0) &&
+        (at <= 0 || at == r->header.revision ||
+         rpc_fail(r, GRPC_OUT_OF_RANGE, at < r->header.revision ? ETCD_COMPACTED : ETCD_FUTURE)))
+        rpc_answer(r, &(struct etcd_hash_response){.hash = (uint32_t)hash});
 }
 
 /* A backup with the seal that etcdctl wants (wire/dump.h). */

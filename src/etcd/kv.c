@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "etcd/rpc.h"
+#include "wire/txn_output.h"
 
 #define OPS_MAX   128  /* of each list of a Txn, shared with those nested in it */
 #define STEPS_MAX 2048 /* of all together; each write is compared with each other */
@@ -93,7 +94,7 @@ static bool add_write(struct plan *p, struct txn_step write, int64_t prev_kv)
 {
     struct txn_step read = range_step(TXN_READ, write.key, write.end);
 
-    read.keeps_value = true;
+    read.with_values = true;
     read.limit = prev_kv != 0 ? TXN_NO_LIMIT : 0;
     return ((write.kind == TXN_PUT && prev_kv == 0) || add(p, read)) && add(p, write);
 }
@@ -113,15 +114,16 @@ static bool plan_range(struct plan *p, const struct etcd_range_request *q)
     if (!q->count_only) /* one beyond the limit shows that there are more */
         step.limit =
             q->limit <= 0 || filters || is_sorted(q) ? TXN_NO_LIMIT : MIN((uint64_t)q->limit + 1, TXN_NO_LIMIT);
-    step.keeps_value = !q->keys_only || q->sort_target == BY_VALUE;
-    step.number = p->count > 0 && q->revision > 0 ? (uint64_t)q->revision : 0; /* alone: holds_at */
+    step.with_values = !q->keys_only || q->sort_target == BY_VALUE;
+    /* alone: holds_at. */
+    step.store_revision = p->count > 0 && q->revision > 0 ? (uint64_t)q->revision : 0;
     p->linearizable = p->linearizable || !q->serializable;
     return add(p, step);
 }
 
 static bool plan_put(struct plan *p, const struct etcd_put_request *q)
 {
-    struct txn_step step = {.kind = TXN_PUT, .key = q->key, .value = q->value, .number = (uint64_t)q->lease};
+    struct txn_step step = {.kind = TXN_PUT, .key = q->key, .value = q->value, .lease = (uint64_t)q->lease};
 
     step.keeps_value = q->ignore_value;
     step.keeps_lease = q->ignore_lease;
@@ -134,7 +136,7 @@ static bool plan_put(struct plan *p, const struct etcd_put_request *q)
 
 static bool plan_compare(struct plan *p, const struct etcd_compare *q)
 {
-    static const uint8_t targets[] = {TXN_VERSION, TXN_CREATED, TXN_INDEX, TXN_VALUE, TXN_LEASE};
+    static const uint8_t targets[] = {TXN_VERSION, TXN_CREATED, TXN_REVISION, TXN_VALUE, TXN_LEASE};
     const int64_t numbers[] = {q->version, q->create_revision, q->mod_revision, 0, q->lease};
     struct txn_step step = range_step(TXN_COMPARE, q->key, q->range_end);
 
@@ -142,7 +144,7 @@ static bool plan_compare(struct plan *p, const struct etcd_compare *q)
         return rpc_fail(p->rpc, GRPC_INVALID, "unknown target or result of a comparison");
     step.target = targets[q->target];
     step.relation = (uint8_t)q->result;
-    step.number = (uint64_t)numbers[q->target];
+    step.operand = (uint64_t)numbers[q->target];
     step.value = q->value;
     return add(p, step);
 }
@@ -151,7 +153,7 @@ static bool plan_op(struct plan *p, enum op op, struct view message, int most);
 
 static bool plan_branch(struct plan *p, unsigned branch, struct view list, int most)
 {
-    bool ok = add(p, (struct txn_step){.kind = TXN_SKIP, .number = branch});
+    bool ok = add(p, (struct txn_step){.kind = TXN_SKIP, .branch = branch});
     enum op op;
 
     for (struct view one; ok && pb_take(&list, &one);)
@@ -212,12 +214,9 @@ static bool plan_op(struct plan *p, enum op op, struct view message, int most)
 /* A key's own time to live shows as a lease whose id is the key's revision. */
 void key_value_nest(struct bytes *out, const struct pb_field *field, const struct record *record)
 {
-    const struct etcd_key_value kv = {record->key,
-                                      (int64_t)record->created,
-                                      (int64_t)record->index,
-                                      (int64_t)record->version,
-                                      record->value,
-                                      (int64_t)(record->ttl_ms != 0 ? record->index : record->lease)};
+    const struct etcd_key_value kv = {
+        record->key,   (int64_t)record->created,           (int64_t)record->revision, (int64_t)record->version,
+        record->value, (int64_t)record_shown_lease(record)};
 
     pb_nest(out, field, &kv);
 }
@@ -226,7 +225,8 @@ static int compare_records(const void *first, const void *second, void *request)
 {
     const struct etcd_range_request *q = request;
     const struct record *a = first, *b = second;
-    const uint64_t of_a[] = {0, a->version, a->created, a->index, 0}, of_b[] = {0, b->version, b->created, b->index, 0};
+    const uint64_t of_a[] = {0, a->version, a->created, a->revision, 0},
+                   of_b[] = {0, b->version, b->created, b->revision, 0};
     int order = (of_a[q->sort_target] > of_b[q->sort_target]) - (of_a[q->sort_target] < of_b[q->sort_target]);
 
     order = q->sort_target == BY_VALUE ? view_compare(a->value, b->value) : order;
@@ -240,26 +240,27 @@ static bool is_within(uint64_t revision, int64_t least, int64_t most)
 }
 
 /* Returns the end of the range in the report. */
-static struct record respond_range(struct bytes *out, struct etcd_range_request *q, struct view *report)
+static struct txn_item respond_range(struct bytes *out, struct etcd_range_request *q, struct view *report)
 {
     struct bytes kept = {.limit = SIZE_MAX / 2};
-    struct record next = {.index = 0}, *records = NULL;
+    struct txn_item next = {.count = 0};
+    struct record *records = NULL;
     size_t count = 0, most = q->limit > 0 ? (size_t)q->limit : SIZE_MAX;
 
-    while (record_take(report, &next) && next.key.size > 0)
-        if (is_within(next.index, q->min_mod_revision, q->max_mod_revision) &&
-            is_within(next.created, q->min_create_revision, q->max_create_revision))
-            bytes_append(&kept, &next, sizeof next);
+    while (txn_output_take(report, &next) && next.kind == TXN_ITEM_RECORD)
+        if (is_within(next.record.revision, q->min_mod_revision, q->max_mod_revision) &&
+            is_within(next.record.created, q->min_create_revision, q->max_create_revision))
+            bytes_append(&kept, &next.record, sizeof next.record);
     records = (void *)kept.data;
-    count = kept.size / sizeof next;
+    count = kept.size / sizeof *records;
     if (count > 1 && is_sorted(q))
-        qsort_r(records, count, sizeof next, compare_records, q);
+        qsort_r(records, count, sizeof *records, compare_records, q);
     for (size_t i = 0; i < MIN(count, most); i++) {
         records[i].value.size = q->keys_only ? 0 : records[i].value.size;
         key_value_nest(out, pb_field(etcd_range_response, "kvs"), &records[i]);
     }
     pb_encode(out, etcd_range_response,
-              &(struct etcd_range_response){.more = count > most, .count = (int64_t)next.version});
+              &(struct etcd_range_response){.more = count > most, .count = (int64_t)next.count});
     bytes_clear(&kept);
     return next;
 }
@@ -268,22 +269,22 @@ static void respond(struct rpc *r, enum op op, struct view message, struct view 
 {
     const struct pb_field *fields = etcd_response_op[op].fields;
     struct etcd_header header = r->header;
-    struct record next = {.index = 0};
+    struct txn_item next = {.count = 0};
     union rpc_request q;
 
     (void)pb_decode(etcd_request_op[op].fields, message, &q);
     if (op == OP_RANGE)
-        header.revision = (int64_t)respond_range(&r->answer, &q.range, report).index;
+        header.revision = (int64_t)respond_range(&r->answer, &q.range, report).store_revision;
     else if (op != OP_PUT || q.put.prev_kv)
-        while (record_take(report, &next) && next.key.size > 0)
-            key_value_nest(&r->answer, pb_field(fields, op == OP_PUT ? "prev_kv" : "prev_kvs"), &next);
+        while (txn_output_take(report, &next) && next.kind == TXN_ITEM_RECORD)
+            key_value_nest(&r->answer, pb_field(fields, op == OP_PUT ? "prev_kv" : "prev_kvs"), &next.record);
     pb_nest(&r->answer, fields, &header);
     if (op == OP_DELETE)
-        pb_encode(&r->answer, fields, &(struct etcd_delete_response){.deleted = (int64_t)next.version});
+        pb_encode(&r->answer, fields, &(struct etcd_delete_response){.deleted = (int64_t)next.count});
     if (op != OP_TXN)
         return;
-    pb_encode(&r->answer, fields, &(struct etcd_txn_response){.succeeded = next.version == BRANCH_SUCCESS});
-    while (pb_take(next.version == BRANCH_SUCCESS ? &q.txn.success : &q.txn.failure, &message) &&
+    pb_encode(&r->answer, fields, &(struct etcd_txn_response){.succeeded = next.branch == BRANCH_SUCCESS});
+    while (pb_take(next.branch == BRANCH_SUCCESS ? &q.txn.success : &q.txn.failure, &message) &&
            open_op(&message, &op)) {
         size_t outer = pb_open(&r->answer, pb_field(fields, "responses")),
                inner = pb_open(&r->answer, &etcd_response_op[op]);
@@ -341,7 +342,7 @@ static bool holds_at(struct rpc *r, const struct etcd_range_request *q)
 
         same = list != NULL;
         for (size_t at = 0; same && changes_next(list, &at, &c);)
-            same = c.record.index <= index || c.record.index > present || !range_has(&range, c.record.key);
+            same = c.record.revision <= index || c.record.revision > present || !range_has(&range, c.record.key);
         index = same ? list->last : index;
         changes_unref(list);
     }
@@ -364,7 +365,7 @@ static void after_barrier(struct rpc *r)
 /* `raftd restore` brings old values back with their old revisions, and goes on far above them. */
 bool key_holds_since(const struct rpc *r, uint64_t revision)
 {
-    return r->result->found.index != 0 && r->result->found.index <= revision &&
+    return r->result->found.revision != 0 && r->result->found.revision <= revision &&
            r->index < revision + SERVICE_INDEX_LEAP / 2;
 }
 
@@ -379,9 +380,11 @@ static void after_key(struct rpc *r)
     if (at > 0 && (!key_holds_since(r, (uint64_t)at) || at > r->header.revision)) {
         after_barrier(r);
     } else if (rpc_succeeded(r) && rpc_has_room(r, value.size)) {
-        if (found->index != 0 && !r->q.range.count_only)
-            record_append(&r->report, found);
-        record_append(&r->report, &(struct record){.index = r->result->applied.revision, .version = found->index != 0});
+        if (found->revision != 0 && !r->q.range.count_only)
+            txn_output_add_record(&r->report, found);
+        txn_output_add(&r->report, &(struct txn_item){.kind = TXN_ITEM_RANGE_END,
+                                                      .count = record_exists(found),
+                                                      .store_revision = r->result->store_revision});
         answer(r);
     }
     bytes_clear(&value);
@@ -402,7 +405,7 @@ static void run(struct rpc *r, const struct plan *p)
     if (r->steps.size > COMMAND_PART_MAX)
         rpc_fail(r, GRPC_INVALID, "request is too large");
     else if (p->writes)
-        rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .value = bytes_view(&r->steps)}, after_write);
+        rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->steps)}, after_write);
     else
         rpc_get(r, of_key ? r->q.range.key : NO_KEY, p->linearizable ? SERVICE_LINEARIZABLE : SERVICE_STALE,
                 of_key ? after_key : after_barrier);

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "etcd/rpc.h"
+#include "wire/txn_output.h"
 
 #define TTL_MIN_S 2 /* as in etcd */
 
@@ -29,7 +30,7 @@ void handle_grant(struct rpc *r)
     put.ttl_ms = 1000 * (uint64_t)q->TTL;
     txn_append(&r->steps, &(struct txn_step){.kind = TXN_COMPARE, .key = put.key, .skip = 1});
     txn_append(&r->steps, &put);
-    rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .value = bytes_view(&r->steps)}, after_grant);
+    rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->steps)}, after_grant);
 }
 
 void lease_raise_revision(const struct rpc *cause)
@@ -47,10 +48,11 @@ void lease_raise_revision(const struct rpc *cause)
 
 static void after_revoke(struct rpc *r)
 {
-    uint64_t failed = r->result->applied.failed[0];
+    const struct command_failures *failed = &r->result->applied.failed;
 
-    if (rpc_succeeded(r) && ((failed & 1) == 0 || rpc_fail(r, GRPC_NOT_FOUND, "requested lease not found")) &&
-        (failed == 0 || rpc_fail(r, GRPC_DENIED, "permission denied")))
+    if (rpc_succeeded(r) &&
+        (!command_failures_has(failed, 0) || rpc_fail(r, GRPC_NOT_FOUND, "requested lease not found")) &&
+        (!command_failures_any(failed) || rpc_fail(r, GRPC_DENIED, "permission denied")))
         rpc_answer(r, NULL);
 }
 
@@ -68,7 +70,7 @@ void handle_revoke(struct rpc *r)
         txn_append(&r->steps,
                    &(struct txn_step){.kind = TXN_COMPARE, .target = TXN_VALUE, .key = key, .value = user, .skip = 1});
     txn_append(&r->steps, &(struct txn_step){.kind = TXN_DELETE, .key = key});
-    rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .value = bytes_view(&r->steps)}, after_revoke);
+    rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->steps)}, after_revoke);
 }
 
 static int64_t granted_s(const struct rpc *r)
@@ -100,11 +102,12 @@ static struct view read_from(struct rpc *r, struct view key, uint64_t lease)
 
 static void list_keys(struct rpc *r)
 {
-    struct record next;
+    struct txn_item next;
 
-    for (struct view rest = read_from(r, NO_KEY, (uint64_t)r->q.lease.ID); record_take(&rest, &next) && rest.size > 0;)
-        if (users_may(&r->user, RIGHT_READ, next.key) || rpc_fail(r, GRPC_DENIED, "permission denied"))
-            pb_encode(&r->answer, etcd_lease_response, &(struct etcd_lease_response){.keys = next.key});
+    for (struct view rest = read_from(r, NO_KEY, (uint64_t)r->q.lease.ID);
+         txn_output_take(&rest, &next) && rest.size > 0;)
+        if (users_may(&r->user, RIGHT_READ, next.record.key) || rpc_fail(r, GRPC_DENIED, "permission denied"))
+            pb_encode(&r->answer, etcd_lease_response, &(struct etcd_lease_response){.keys = next.record.key});
 }
 
 static void after_time_to_live(struct rpc *r)
@@ -132,12 +135,12 @@ void handle_time_to_live(struct rpc *r)
 static void list_leases(struct rpc *r)
 {
     uint8_t buffer[RECORD_KEY_MAX];
-    struct record next;
+    struct txn_item next;
 
-    for (struct view rest = read_from(r, record_lease_key(0, buffer), 0); record_take(&rest, &next);)
-        if (!record_raises_revision(next.key))
+    for (struct view rest = read_from(r, record_lease_key(0, buffer), 0); txn_output_take(&rest, &next);)
+        if (!record_raises_revision(next.record.key))
             pb_nest(&r->answer, pb_field(etcd_leases_response, "leases"),
-                    &(struct etcd_lease_request){.ID = (int64_t)record_lease_id(next.key)});
+                    &(struct etcd_lease_request){.ID = (int64_t)record_lease_id(next.record.key)});
     rpc_answer(r, NULL);
 }
 

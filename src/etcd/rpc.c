@@ -1,5 +1,6 @@
 /* The course of a call: its messages, waits, errors and output. */
 #include "etcd/rpc.h"
+#include "wire/txn_output.h"
 
 #include <endian.h>
 #include <string.h>
@@ -35,7 +36,7 @@ struct rpc *rpc_new(struct loop *l, struct client *c)
     TAILQ_INIT(&r->watches);
     r->input.limit = 2 * rpc_request_max(l->http);
     r->request.limit = r->steps.limit = r->answer.limit = r->framed.limit = SIZE_MAX / 2;
-    r->report.limit = TXN_REPORT_MAX;
+    r->report.limit = TXN_OUTPUT_MAX;
     LIST_INSERT_HEAD(c != NULL ? &c->rpcs : &l->served, r, link);
     atomic_fetch_add(&l->http->in_flight, 1);
     return r;
@@ -175,7 +176,7 @@ static void call_ended(struct loop *l, struct call *call)
     if (stamp->old_format && !r->writes)
         r->result->code = SERVICE_OLD_FORMAT;
     r->header = (struct etcd_header){(int64_t)stamp->cluster, r->from != 0 ? r->from : (int64_t)stamp->id,
-                                     (int64_t)r->result->applied.revision, (int64_t)stamp->term};
+                                     (int64_t)r->result->store_revision, (int64_t)stamp->term};
     r->state = RPC_IDLE;
     r->then = NULL;
     then(r);
@@ -206,10 +207,12 @@ void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *then)
 bool rpc_read(struct rpc *r, uint64_t lease)
 {
     bytes_reset(&r->report);
-    service_read(r->loop->http->node, r->index, bytes_view(&r->steps), lease, &r->report, r->result);
-    r->header.revision = (int64_t)r->result->applied.revision;
-    if (r->result->code == SERVICE_OK && r->steps.size > 0 && r->report.size == 0 &&
-        r->result->applied.outcome != COMMAND_ABSENT)
+    if (lease != 0)
+        service_read_leased(r->loop->http->node, r->index, lease, &r->report, r->result);
+    else
+        service_read_steps(r->loop->http->node, r->index, bytes_view(&r->steps), &r->report, r->result);
+    r->header.revision = (int64_t)r->result->store_revision;
+    if (r->result->code == SERVICE_OK && r->result->applied.output_too_long)
         return rpc_fail(r, GRPC_EXHAUSTED,
                         "raftd reads at most 256 MiB at once: read the range in parts, with a limit");
     return rpc_succeeded(r) && rpc_has_room(r, r->report.size);

@@ -77,7 +77,7 @@ void rpc_watches_tick(struct rpc *r)
 static bool add_event(struct rpc *r, const struct rpc_watch *w, struct key_change *c)
 {
     const struct etcd_event event = {.type = c->kind != KEY_SET};
-    struct record previous = {.index = 0};
+    struct record previous = {.revision = 0};
     size_t opened = 0;
 
     if (!range_has(&w->range, c->record.key) || (w->q.filters >> event.type & 1) != 0)
@@ -86,12 +86,12 @@ static bool add_event(struct rpc *r, const struct rpc_watch *w, struct key_chang
         return false;
     if (w->q.fragment && r->answer.size > 0 &&
         r->answer.size + c->record.value.size + previous.value.size > FRAGMENT_BYTES)
-        respond(r, c->record.index, (struct etcd_watch_response){.watch_id = w->q.watch_id, .fragment = true});
+        respond(r, c->record.revision, (struct etcd_watch_response){.watch_id = w->q.watch_id, .fragment = true});
     c->record.created = c->kind == KEY_SET ? c->record.created : 0;
     opened = pb_open(&r->answer, pb_field(etcd_watch_response, "events"));
     pb_encode(&r->answer, etcd_event, &event);
     key_value_nest(&r->answer, pb_field(etcd_event, "kv"), &c->record);
-    if (previous.index != 0)
+    if (previous.revision != 0)
         key_value_nest(&r->answer, pb_field(etcd_event, "prev_kv"), &previous);
     pb_close(&r->answer, opened);
     return true;
@@ -134,7 +134,7 @@ static bool serve(struct rpc *r, struct rpc_watch *w)
          !r->blocked && step != FEED_IDLE && (w->watch.open != 0 || (n++ < STEPS_MAX && r->answer.size < SMALL_MAX));) {
         step = feed_next(&l->feed, &w->watch, &change);
         if (step == FEED_CHANGE) /* it may have come before the feed had watches */
-            l->feed.revision = MAX(l->feed.revision, change.record.index);
+            l->feed.revision = MAX(l->feed.revision, change.record.revision);
         if (step == FEED_GONE || (step == FEED_CHANGE && !add_event(r, w, &change))) {
             cancel_compacted(r, w);
             return false;
@@ -212,10 +212,10 @@ static void skip_history(struct rpc *r, struct rpc_watch *w)
 
     if (w->range.end.size > 0 || !key_holds_since(r, w->watch.index + 1) || !view_equal(last.record.key, w->range.key))
         return;
-    if (last.record.index <= w->watch.index || add_event(r, w, &last))
+    if (last.record.revision <= w->watch.index || add_event(r, w, &last))
         w->watch.index = MAX(w->watch.index, r->index);
     if (r->answer.size > 0)
-        respond(r, last.record.index, (struct etcd_watch_response){.watch_id = w->q.watch_id});
+        respond(r, last.record.revision, (struct etcd_watch_response){.watch_id = w->q.watch_id});
 }
 
 static void create(struct rpc *r, struct etcd_watch_create *q)
@@ -269,7 +269,7 @@ static void after_barrier(struct rpc *r)
     if (r->result->code == SERVICE_NO_QUORUM && r->tries++ == 0) {
         handle_watch(r);
     } else if (rpc_succeeded(r) && pb_decode(etcd_watch_create, r->q.watch.create_request, &q)) {
-        r->loop->feed.revision = MAX(r->loop->feed.revision, r->result->applied.revision);
+        r->loop->feed.revision = MAX(r->loop->feed.revision, r->result->store_revision);
         if (r->q.watch.create_request.data != NULL)
             create(r, &q);
         else

@@ -50,12 +50,18 @@ static void begin(struct exchange *x, void (*then)(struct exchange *x))
 void exchange_get(struct exchange *x, struct view key, enum service_consistency c, void (*then)(struct exchange *x))
 {
     if (x->connection != NULL) {
-        service_get(x->http->node, key, c, SERVICE_DEADLINE_MS, &x->worker->value, x->worker->result);
+        if (key.size == 0)
+            service_commit_barrier(x->http->node, c, SERVICE_DEADLINE_MS, x->worker->result);
+        else
+            service_get(x->http->node, key, c, SERVICE_DEADLINE_MS, &x->worker->value, x->worker->result);
         then(x);
     } else if (x->http->loop->now < x->http->loop->cold_until) {
         x->to_worker = true;
     } else {
-        service_call_get(x->call->service, key, c);
+        if (key.size == 0)
+            service_call_commit_barrier(x->call->service, c);
+        else
+            service_call_get(x->call->service, key, c);
         begin(x, then);
     }
 }

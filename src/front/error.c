@@ -215,8 +215,8 @@ void exchange_refuse(struct exchange *x, enum request_kind what)
     } else if (code == SERVICE_NOT_FOUND && of_members) {
         name = "no_such_member";
         text = "raftd: no such member";
-    } else if (code == SERVICE_CONDITION_FAILED && result->etag != 0) {
-        snprintf(etag, sizeof etag, "ETag: \"%" PRIu64 "\"\r\n", result->etag);
+    } else if (code == SERVICE_CONDITION_FAILED && result->revision != 0) {
+        snprintf(etag, sizeof etag, "ETag: \"%" PRIu64 "\"\r\n", result->revision);
         extra = etag;
     } else if (ours && (code == SERVICE_NO_LEADER || code == SERVICE_LOST || code == SERVICE_UNKNOWN ||
                         code == SERVICE_NO_QUORUM)) {

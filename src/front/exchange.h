@@ -97,7 +97,7 @@ struct exchange {
     bool administers, has_secret; /* with -users: admitted by the right admin, or by -secret */
     struct user user;
     uint64_t written, since;
-    uint64_t failed[2]; /* of a transaction, for the worker that answers it */
+    struct command_failures failed; /* of a transaction, for the worker that answers it */
 };
 
 /* ---- the request ---- */

@@ -98,7 +98,7 @@ int parse_write_condition(const char *if_match, const char *if_none_match, enum 
     }
     if (more < 0 || count == 0)
         return ERR_INVALID;
-    *condition = if_match != NULL ? COMMAND_IF_INDEX : count == 1 ? COMMAND_IF_NOT_INDEX : COMMAND_IF_ABSENT;
+    *condition = if_match != NULL ? COMMAND_IF_REVISION : count == 1 ? COMMAND_IF_NOT_REVISION : COMMAND_IF_ABSENT;
     *expected = *condition == COMMAND_IF_ABSENT ? 0 : first;
     return 0;
 }

@@ -331,7 +331,7 @@ int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
     if (err != 0)
         return err;
     first[0] = first_configuration(o, &identity);
-    first[1] = command_entry(&(struct command){.op = COMMAND_FORMAT, .expected = KV_STORE_FORMAT});
+    first[1] = command_entry(&(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT});
     entry_stamp(first[0], (struct raft_pos){1, 1});
     entry_stamp(first[1], (struct raft_pos){2, 1});
     err = log_store_write(log, &(struct log_write){.hard = {.term = 1}, .first = 1, .last = 2, .entries = first});

@@ -120,7 +120,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     s->store.committed = position->applied.index;
     s->store.readable = position->applied.index;
     s->store.restoring = position->restoring;
-    s->changeover = (struct changeover){.done = position->changed != 0, .wait_ms = CHANGEOVER_WAIT_MS};
+    s->changeover = (struct changeover){.done = position->store_revision != 0, .wait_ms = CHANGEOVER_WAIT_MS};
     s->log.last_snapshot = state.base.index;
     history_reset(s, position->applied.index);
     integrity_begin(s, position);

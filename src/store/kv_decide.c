@@ -31,8 +31,8 @@ unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *cons
     const struct kv_tables tables = {.context = &d, .find = find};
     struct changes *list = changes_new(entry_pos(entries[0]).index);
     /* No record has the empty key: the read is for the revision. */
-    bool readable = find(&d, view_of_text(""), 0, &(struct record){.index = 0}) == ERR_NOT_FOUND;
-    raft_index changed = format > KV_STORE_OLDEST ? MAX(d.as_of.changed, 1) : 0;
+    bool readable = find(&d, view_of_text(""), 0, &(struct record){.revision = 0}) == ERR_NOT_FOUND;
+    raft_index changed = format > KV_STORE_OLDEST ? MAX(d.as_of.store_revision, 1) : 0;
     size_t listed = 0;
     unsigned done = 0;
 

@@ -20,13 +20,14 @@ void kv_dump_rest(uint64_t began, const atomic_bool *cancel)
 
 /* ---- to a file ---- */
 
-static int write_records(struct dump_encoder *e, struct kv_view *v, struct dump_file *file, const atomic_bool *cancel)
+static int write_records(struct dump_encoder *e, struct kv_read_txn *v, struct dump_file *file,
+                         const atomic_bool *cancel)
 {
     uint64_t began = clock_now_ms();
     struct record record;
-    int err = kv_view_seek(v, view_of(NULL, 0), false);
+    int err = kv_read_txn_seek(v, view_of(NULL, 0), false);
 
-    while (err == 0 && (err = kv_view_next(v, &record)) == 0) {
+    while (err == 0 && (err = kv_read_txn_next(v, &record)) == 0) {
         dump_encode_record(e, &record);
         if (e->out->size < DUMP_FILE_PIECE)
             continue;
@@ -44,22 +45,22 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
                    struct dump_id *out)
 {
     struct bytes piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
-    struct kv_view *v = NULL;
+    struct kv_read_txn *v = NULL;
     struct kv_position p = {0};
     struct dump_header *h = NULL;
     struct dump_encoder e;
     uint64_t sum = 0;
-    int err = kv_view_open(s, &v);
+    int err = kv_read_txn_open(s, &v);
 
     if (err == 0 && (err = kv_read_position(s, v->reader->txn, &p)) != 0)
-        kv_view_close(v);
+        kv_read_txn_close(v);
     if (err != 0)
         return err;
     h = xcalloc(1, sizeof *h);
     h->cluster = cluster;
     h->position = p.applied;
     h->config_index = p.config_index;
-    h->changed = p.changed;
+    h->changed = p.store_revision;
     h->members = p.members;
     h->restoring = all ? v->state.restoring.begin : 0;
     e = dump_encode_header(h, &piece);
@@ -69,13 +70,13 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
         err = ERR_CORRUPT;
     /* With the records of a restore in progress, a member that gets the snapshot continues it. */
     if (err == 0 && h->restoring != 0) {
-        struct kv_view staged = {
+        struct kv_read_txn staged = {
             .store = v->store, .reader = v->reader, .table = kv_staging_table(&v->state.restoring)};
 
         dump_encode_staged(&e);
         err = write_records(&e, &staged, file, cancel);
     }
-    kv_view_close(v);
+    kv_read_txn_close(v);
     sum = dump_encode_end(&e);
     if (err == 0)
         err = dump_file_append(file, &piece, cancel);
@@ -120,7 +121,7 @@ static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_posit
     int err = 0;
 
     state->applied = p->applied;
-    state->changed = p->changed;
+    state->store_revision = p->store_revision;
     state->config = content_config_hash(p->config_index, &p->members);
     err = kv_put_state(s, txn, state);
     members_encode(&p->members, &members);
@@ -165,7 +166,7 @@ static int load_piece(struct loading *l)
     err = env_error(l->fresh, mdb_cursor_open(txn, env_table(l->fresh, TABLE_1), &live));
     if (err == 0)
         err = env_error(l->fresh, mdb_cursor_open(txn, env_table(l->fresh, TABLE_2), &partial));
-    if (err == 0 && l->r->count == 0 && l->as->changed != 0)
+    if (err == 0 && l->r->count == 0 && l->as->store_revision != 0)
         err = env_put_format(l->fresh, txn, KV_STORE_FORMAT);
     while (err == 0 && !l->r->ended && l->r->offset < end)
         err = reader_next(l->r, &record) ? load_record(l, live, partial, &record) : l->r->err;
@@ -226,8 +227,10 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
     if (err == 0)
         err = !dump_read_header(r) ? r->err : h->cluster != cluster ? ERR_INVALID : 0;
     if (err == 0) {
-        const struct kv_position as = {
-            .applied = h->position, .config_index = h->config_index, .members = h->members, .changed = h->changed};
+        const struct kv_position as = {.applied = h->position,
+                                       .config_index = h->config_index,
+                                       .members = h->members,
+                                       .store_revision = h->changed};
 
         err = replace(&(struct loading){.store = s, .r = r, .cancel = cancel, .as = &as});
     }

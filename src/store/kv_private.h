@@ -3,9 +3,9 @@
 #define STORE_KV_PRIVATE_H
 
 #include "store/env.h"
-#include "store/kv_command.h"
 #include "store/kv_recent.h"
 #include "store/kv_store.h"
+#include "store/kv_tables.h"
 #include "wire/content.h"
 
 /* Which table is live is in struct kv_restoring. Table T has the index LEASES + T (kv_record.c). */
@@ -26,20 +26,19 @@ struct kv_restoring {
 /* The store as of one entry, besides its records and members. */
 struct kv_state {
     struct raft_pos applied;
-    uint64_t records, config; /* the two parts of its hash (kv_record.c) */
-    raft_index changed;       /* as in struct kv_position */
+    uint64_t records, config;  /* the two parts of its hash (kv_record.c) */
+    raft_index store_revision; /* as in struct kv_position */
     struct kv_restoring restoring;
 };
 
-struct kv_view {
+struct kv_read_txn {
     struct kv_store *store;
     struct env_reader *reader;
-    MDB_cursor *cursor; /* NULL: before kv_view_seek */
+    MDB_cursor *cursor; /* NULL: before kv_read_txn_seek */
     struct kv_state state;
     unsigned table; /* the table that it reads */
-    bool waiting;   /* the cursor is at the pair that kv_view_next returns next */
+    bool waiting;   /* the cursor is at the pair that kv_read_txn_next returns next */
     bool at_end;
-    uint64_t lease, until, finds; /* of kv_view_read */
 };
 
 struct kv_store {
@@ -66,8 +65,8 @@ struct kv_store {
      * the limit on the size of files (UINT64_MAX: no limit), and, where these are few, its longest
      * run of free pages. */
     atomic_ullong file_size, file_growth, file_run;
-    atomic_ullong pending; /* bytes that the open transaction may add to the file */
-    struct kv_view *views; /* one for each reader of the environment */
+    atomic_ullong pending;     /* bytes that the open transaction may add to the file */
+    struct kv_read_txn *views; /* one for each reader of the environment */
 };
 
 /* ---- kv_record.c ---- */

@@ -91,16 +91,16 @@ int kv_store_remove(const char *path)
 
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
 {
-    struct kv_view *v = NULL;
-    struct record r = {.index = 0};
+    struct kv_read_txn *v = NULL;
+    struct record r = {.revision = 0};
     uint64_t size = 0;
-    int err = kv_view_open(s, &v);
+    int err = kv_read_txn_open(s, &v);
 
     *looked = 0;
     if (err == 0)
-        err = kv_view_seek(v, bytes_view(after), after->size > 0);
+        err = kv_read_txn_seek(v, bytes_view(after), after->size > 0);
     while (err == 0 && *looked < most && size < bytes) {
-        err = kv_view_next(v, &r);
+        err = kv_read_txn_next(v, &r);
         if (err == 0)
             size += r.key.size + r.value.size;
         *looked += err != ERR_NOT_FOUND;
@@ -109,6 +109,6 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint6
         bytes_reset(after);
         bytes_append(after, r.key.data, r.key.size);
     }
-    kv_view_close(v);
+    kv_read_txn_close(v);
     return err;
 }

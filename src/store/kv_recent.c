@@ -57,7 +57,7 @@ static void put(struct kv_recent *r, const struct key_change *change)
     item->record.key.data = memcpy(item->bytes, from->key.data, from->key.size);
     item->record.value.data = memcpy(item->bytes + from->key.size, from->value.data, from->value.size);
     *at = item;
-    r->changed = record_raises_revision(from->key) ? from->index : r->changed;
+    r->changed = record_raises_revision(from->key) ? from->revision : r->changed;
     r->bytes += size_of(from) - had;
 }
 
@@ -70,7 +70,7 @@ static bool fits(const struct kv_recent *r, const struct entry *e, const struct 
 
     if (op < COMMAND_TXN)
         return op != COMMAND_SET_MANY && bytes + e->size <= BYTES_MAX;
-    while (changes_next(changes, &offset, &change) && change.record.index == entry_pos(e).index)
+    while (changes_next(changes, &offset, &change) && change.record.revision == entry_pos(e).index)
         if ((bytes += size_of(&change.record)) > BYTES_MAX || ++count > ENTRY_KEYS_MAX)
             return false;
     return true;
@@ -85,22 +85,22 @@ raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, cons
     pthread_mutex_lock(&r->lock);
     if (r->upto + 1 < changes->first || r->upto < changes->unlisted || r->upto > upto)
         upto = r->upto;
-    for (size_t next = offset; changes_next(changes, &next, &change) && change.record.index <= upto; offset = next) {
-        const struct entry *e = entries[change.record.index - changes->first];
+    for (size_t next = offset; changes_next(changes, &next, &change) && change.record.revision <= upto; offset = next) {
+        const struct entry *e = entries[change.record.revision - changes->first];
 
-        if (change.record.index <= r->upto)
+        if (change.record.revision <= r->upto)
             continue;
-        if (change.record.index != fitted && !fits(r, e, changes, offset)) {
-            upto = change.record.index - 1;
+        if (change.record.revision != fitted && !fits(r, e, changes, offset)) {
+            upto = change.record.revision - 1;
             break;
         }
-        fitted = change.record.index;
+        fitted = change.record.revision;
         changes_find_value(&change, e);
         put(r, &change);
     }
     r->upto = upto;
-    if (upto == changes->last && changes->revision > r->changed) /* as by COMMAND_FORMAT */
-        r->changed = changes->revision;
+    if (upto == changes->last && changes->store_revision > r->changed) /* as by COMMAND_FORMAT */
+        r->changed = changes->store_revision;
     pthread_mutex_unlock(&r->lock);
     return upto;
 }
@@ -111,7 +111,7 @@ static void drop_up_to(struct kv_recent *r, raft_index index)
         for (struct item **at = &r->buckets[i]; *at != NULL;) {
             struct item *item = *at;
 
-            if (item->record.index > index) {
+            if (item->record.revision > index) {
                 at = &item->next;
                 continue;
             }
@@ -157,7 +157,7 @@ bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, s
     item = *place_of(r, key);
     if (item != NULL) {
         *out = item->record;
-        out->index = item->deleted ? 0 : out->index;
+        out->revision = item->deleted ? 0 : out->revision;
         bytes_append(value, out->value.data, out->value.size);
         out->key = key;
         out->value = bytes_view(value);

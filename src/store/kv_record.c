@@ -91,7 +91,7 @@ int kv_record_append(MDB_cursor *c, const struct record *r, uint64_t *sum)
 {
     int rc = put(c, r, MDB_APPEND, sum);
 
-    return rc == 0 ? update_index(c, &(struct record){.index = 0}, r) : rc;
+    return rc == 0 ? update_index(c, &(struct record){.revision = 0}, r) : rc;
 }
 
 int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash)
@@ -120,7 +120,7 @@ int kv_record_split(struct view key, const MDB_val *data, struct record *out)
     int err = kv_record_head(key, data, out, &hash);
 
     /* The hash of a first version has its index in the place of these two. */
-    if (err == 0 && out->version <= 1 && (out->version != 1 || out->created != out->index))
+    if (err == 0 && out->version <= 1 && (out->version != 1 || out->created != out->revision))
         return ERR_CORRUPT;
     return err == 0 && content_record_hash(out) != hash ? ERR_CORRUPT : err;
 }
@@ -162,8 +162,8 @@ static int write_change(void *context, const struct key_change *change)
     } else {
         rc = mdb_cursor_del(s->open.cursor, 0);
     }
-    return env_error(s->env,
-                     rc == 0 && s->open.state.changed != 0 ? update_index(s->open.cursor, &s->open.found, r) : rc);
+    return env_error(
+        s->env, rc == 0 && s->open.state.store_revision != 0 ? update_index(s->open.cursor, &s->open.found, r) : rc);
 }
 
 struct kv_tables kv_record_tables(struct kv_store *s)

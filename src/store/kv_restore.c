@@ -22,7 +22,7 @@ static int discard_partial(struct kv_store *s)
     struct kv_restoring *r = &s->open.state.restoring;
     int rc = mdb_drop(s->open.txn, env_table(s->env, kv_staging_table(r)), 0);
 
-    if (rc == 0 && s->open.state.changed != 0)
+    if (rc == 0 && s->open.state.store_revision != 0)
         rc = mdb_drop(s->open.txn, env_table(s->env, LEASES + kv_staging_table(r)), 0);
     *r = (struct kv_restoring){.live = r->live};
     return env_error(s->env, rc);
@@ -40,8 +40,8 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
     while (rc == 0 && rest.size > 0) {
         if (command_part_take(&rest, &record) != 0) /* as for any command that does not decode */
             return ERR_CORRUPT;                     /* the cursor ends with the transaction */
-        record.index = index;
-        if (s->open.state.changed == 0)
+        record.revision = index;
+        if (s->open.state.store_revision == 0)
             record.lease = record.ttl_ms = 0;
         rc = kv_record_append(cursor, &record, &r->sum);
         r->count += rc == 0;
@@ -61,7 +61,7 @@ static int switch_tables(struct kv_store *s)
 
     mdb_cursor_close(s->open.cursor);
     s->open.state.records = r->sum;
-    s->open.state.changed = s->open.state.changed != 0 ? s->open.state.applied.index : 0;
+    s->open.state.store_revision = s->open.state.store_revision != 0 ? s->open.state.applied.index : 0;
     r->live = kv_staging_table(r);
     err = discard_partial(s); /* the records that were live */
     return err == 0 ? env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, r->live), &s->open.cursor))

@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "base/failpoint.h"
+#include "store/kv_command.h"
 #include "store/kv_private.h"
 
 #define SIZE_MIN       (1u << 20)
@@ -48,7 +49,7 @@ int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
         err = env_numbers_get(s->env, txn, "position", p, 3);
     if (err == 0)
         err = env_numbers_get(s->env, txn, "restoring", r, 4);
-    *out = (struct kv_state){.applied = {p[0], p[1]}, .records = p[2], .changed = p[3]};
+    *out = (struct kv_state){.applied = {p[0], p[1]}, .records = p[2], .store_revision = p[3]};
     out->restoring = (struct kv_restoring){.live = (unsigned)r[0], .begin = r[1], .count = r[2], .sum = r[3]};
     return r[0] > TABLE_2 ? ERR_CORRUPT : err;
 }
@@ -56,8 +57,8 @@ int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 static int load(struct kv_store *s)
 {
     struct kv_position position;
-    struct kv_view *v = NULL;
-    int err = kv_view_open(s, &v);
+    struct kv_read_txn *v = NULL;
+    int err = kv_read_txn_open(s, &v);
 
     if (err == 0)
         err = kv_read_position(s, v->reader->txn, &position);
@@ -67,7 +68,7 @@ static int load(struct kv_store *s)
         s->committed = env_used(s->env, v->reader->txn);
         atomic_store(&s->used, s->committed);
     }
-    kv_view_close(v);
+    kv_read_txn_close(v);
     kv_update_free_space(s);
     return err;
 }
@@ -136,7 +137,8 @@ int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
     raft_index installed = 0;
     int err = kv_read_state(s, txn, &state);
 
-    *out = (struct kv_position){.applied = state.applied, .changed = state.changed, .restoring = state.restoring.begin};
+    *out = (struct kv_position){
+        .applied = state.applied, .store_revision = state.store_revision, .restoring = state.restoring.begin};
     if (err == 0)
         err = env_numbers_get(s->env, txn, "installed", &installed, 1);
     if (err == 0)
@@ -187,12 +189,12 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
         return ERR_CORRUPT;
     if (command_is_restore(&c)) {
         err = kv_apply_restore(s, &c, entry_pos(e).index, result);
-        changes->unlisted = result->outcome == COMMAND_RESTORED ? result->index : changes->unlisted;
+        changes->unlisted = result->outcome == COMMAND_RESTORED ? entry_pos(e).index : changes->unlisted;
         return err;
     }
     if (c.op == COMMAND_FORMAT)
-        err = env_put_format(s->env, s->open.txn, c.expected);
-    return err == 0 ? kv_command_apply(&tables, e, &c, &s->open.state.changed, changes, result) : err;
+        err = env_put_format(s->env, s->open.txn, c.format);
+    return err == 0 ? kv_command_apply(&tables, e, &c, &s->open.state.store_revision, changes, result) : err;
 }
 
 static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
@@ -208,8 +210,8 @@ static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
 int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
     const struct kv_restoring *r = &state->restoring, *was = &s->state.restoring;
-    const uint64_t position[] = {state->applied.index, state->applied.term, state->records, state->changed};
-    int err = env_numbers_put(s->env, txn, "position", position, state->changed != 0 ? 4 : 3);
+    const uint64_t position[] = {state->applied.index, state->applied.term, state->records, state->store_revision};
+    int err = env_numbers_put(s->env, txn, "position", position, state->store_revision != 0 ? 4 : 3);
 
     if (err == 0 && (r->begin != 0 || was->begin != 0 || r->live != was->live))
         err = env_numbers_put(s->env, txn, "restoring", (uint64_t[]){r->live, r->begin, r->count, r->sum}, 4);
@@ -365,12 +367,12 @@ bool kv_store_is_replaced(struct kv_store *s)
 
 int kv_store_sync(struct kv_store *s, raft_index *synced)
 {
-    struct kv_view *v = NULL;
-    int err = kv_view_open(s, &v);
+    struct kv_read_txn *v = NULL;
+    int err = kv_read_txn_open(s, &v);
     /* before the flush, which covers everything that is committed by now */
-    raft_index applied = err == 0 ? kv_view_applied(v) : 0;
+    raft_index applied = err == 0 ? kv_read_txn_applied(v) : 0;
 
-    kv_view_close(v);
+    kv_read_txn_close(v);
     if (err == 0)
         err = env_sync(s->env);
     FAILPOINT("store-synced");
@@ -382,12 +384,12 @@ int kv_store_sync(struct kv_store *s, raft_index *synced)
 int kv_store_stats(struct kv_store *s, struct kv_stats *out)
 {
     uint64_t keys;
-    struct kv_view *v = NULL;
-    int err = kv_view_open(s, &v);
+    struct kv_read_txn *v = NULL;
+    int err = kv_read_txn_open(s, &v);
 
     if (err == 0)
         err = env_count(s->env, v->reader->txn, v->table, &keys);
-    kv_view_close(v);
+    kv_read_txn_close(v);
     if (err != 0)
         return err;
     *out = (struct kv_stats){.keys = keys,

@@ -1,10 +1,10 @@
 /* kv_store.h -- the replicated key-value store on disk, with the log position that it has reached.
  *
- * One thread (the applier) calls the functions that change it; any thread may read. Close a kv_view
- * before waiting for anything: an open one keeps old pages from being reused. Position and
- * configuration are written in the transaction of the data, so each entry is applied exactly once.
- * With MDB_NOMETASYNC a power cut may undo the last transactions, each as a whole; the log is then
- * applied again. So a prefix of the log may be deleted only after kv_store_sync. */
+ * One thread (the applier) calls the functions that change it; any thread may read. Close a
+ * kv_read_txn before waiting for anything: an open one keeps old pages from being reused. Position
+ * and configuration are written in the transaction of the data, so each entry is applied exactly
+ * once. With MDB_NOMETASYNC a power cut may undo the last transactions, each as a whole; the log is
+ * then applied again. So a prefix of the log may be deleted only after kv_store_sync. */
 #ifndef STORE_KV_STORE_H
 #define STORE_KV_STORE_H
 
@@ -43,8 +43,8 @@ struct kv_position {
     struct raft_pos applied;
     raft_index config_index; /* 0: no configuration yet */
     struct members members;
-    raft_index changed;   /* index of the last change of a key; 0: the store has format 3 */
-    raft_index restoring; /* index at which a restore in progress began; 0: none */
+    raft_index store_revision; /* of the last change of any key; 0: the store has format 3 */
+    raft_index restoring;      /* index at which a restore in progress began; 0: none */
     /* loaded from a snapshot, and nothing applied since: the log may not include that position
      * yet */
     bool installed;
@@ -79,8 +79,8 @@ unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *cons
                          struct command_result *results, struct changes **changes);
 
 struct kv_as_of {
-    raft_index applied; /* the entry as of which a read holds */
-    raft_index changed; /* the last one up to there that changed a key */
+    raft_index applied;        /* the entry as of which a read holds */
+    raft_index store_revision; /* after that entry */
 };
 
 /* Reads the newest record of one key without waiting for a commit. Its value is appended to *value,
@@ -175,24 +175,28 @@ uint64_t kv_store_disk_left(struct kv_store *s);
 bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full);
 
 /* ---- views: a consistent state of the store, for reading ---- */
-struct kv_view;
-int kv_view_open(struct kv_store *s, struct kv_view **out); /* ERR_NO_RESOURCES: too many open */
-void kv_view_close(struct kv_view *v);                      /* NULL is fine */
-raft_index kv_view_applied(const struct kv_view *v);
-/* Reads one key; its value is valid until kv_view_close. ERR_NOT_FOUND; ERR_CORRUPT: the record
+struct kv_read_txn;
+/* ERR_NO_RESOURCES: too many open. */
+int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out);
+void kv_read_txn_close(struct kv_read_txn *v); /* NULL is fine */
+raft_index kv_read_txn_applied(const struct kv_read_txn *v);
+raft_index kv_read_txn_store_revision(const struct kv_read_txn *v);
+/* The sum of the hashes of all records. */
+uint64_t kv_read_txn_records_hash(const struct kv_read_txn *v);
+/* Reads one key; its value is valid until kv_read_txn_close. ERR_NOT_FOUND; ERR_CORRUPT: the record
  * is damaged. */
-int kv_view_get(struct kv_view *v, struct view key, struct record *out);
-/* kv_view_seek goes to the first key >= from, or > from if `after`. kv_view_next then returns key
- * after key in the order of memcmp; ERR_NOT_FOUND at the end. ERR_CORRUPT as above: the key is
- * set, and the next call continues after it. */
-int kv_view_seek(struct kv_view *v, struct view from, bool after);
-int kv_view_next(struct kv_view *v, struct record *out);
+int kv_read_txn_get(struct kv_read_txn *v, struct view key, struct record *out);
+/* kv_read_txn_seek goes to the first key >= from, or > from if `after`. kv_read_txn_next then
+ * returns key after key in the order of memcmp; ERR_NOT_FOUND at the end. ERR_CORRUPT as above: the
+ * key is set, and the next call continues after it. */
+int kv_read_txn_seek(struct kv_read_txn *v, struct view from, bool after);
+int kv_read_txn_next(struct kv_read_txn *v, struct record *out);
 /* The first record with a time to live whose key is not less than `from`; errors as above. */
-int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out);
+int kv_read_txn_find_ttl(struct kv_read_txn *v, struct view from, struct record *out);
 
-/* Runs a transaction that only reads. With a `lease`, ranges have only its keys. result->index is
- * the sum of the hashes of all records. ERR_TIMEOUT after 30 s. */
-int kv_view_read(struct kv_view *v, struct view steps, uint64_t lease, struct bytes *report,
-                 struct command_result *result);
+/* Runs a client's transaction that only reads (kv_txn_read). ERR_TIMEOUT after 30 s. */
+int kv_read_txn_run(struct kv_read_txn *v, struct view steps, struct bytes *output, struct command_result *result);
+/* The same for one READ, without values, of all keys that have this lease (not 0). */
+int kv_read_txn_leased(struct kv_read_txn *v, uint64_t lease, struct bytes *output, struct command_result *result);
 
 #endif

@@ -91,9 +91,9 @@ static void look_at_record(struct walk *w, const MDB_val *k, const MDB_val *data
     if (kv_record_head(key, data, &r, &hash) != 0)
         return;
     w->sum += hash;
-    if (r.index == 0 || r.index > w->kv.state.applied.index)
+    if (r.revision == 0 || r.revision > w->kv.state.applied.index)
         verify_fault(w->v, "record %" PRIu64 ": it was changed by entry %" PRIu64 ", but the store is at %" PRIu64,
-                     w->count, r.index, w->kv.state.applied.index);
+                     w->count, r.revision, w->kv.state.applied.index);
     if ((r.lease != 0 || r.ttl_ms != 0) &&
         (kv_record_find_leased(&w->kv, w->r->txn, w->table, r.lease, key, &indexed) != 0 || !view_equal(indexed, key)))
         verify_fault(w->v, "record %" PRIu64 ": the index of leases and times to live does not have it", w->count);

@@ -15,7 +15,7 @@ struct changes *changes_new(raft_index first)
 {
     struct changes *c = xmalloc(sizeof *c);
 
-    *c = (struct changes){.refs = 1, .first = first, .last = first - 1, .reports.limit = CHANGES_REPORTS_MAX};
+    *c = (struct changes){.refs = 1, .first = first, .last = first - 1, .outputs.limit = CHANGES_OUTPUTS_MAX};
     bytes_init(&c->list, SIZE_MAX / 2);
     return c;
 }
@@ -26,8 +26,8 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
     uintptr_t at = e != NULL ? (uintptr_t)r->value.data - (uintptr_t)e->bytes : 0;
     bool in_entry = e != NULL && at < e->size;
     uint64_t n[NUMBERS] = {[KIND] = 2u * change->kind + change->had_ttl,
-                           [INDEX] = r->index - c->first,
-                           [AGE] = change->kind == KEY_SET ? r->index - r->created : 0,
+                           [INDEX] = r->revision - c->first,
+                           [AGE] = change->kind == KEY_SET ? r->revision - r->created : 0,
                            [KEY_VERSION] = r->version,
                            [LEASE] = r->lease,
                            [TTL] = r->ttl_ms,
@@ -38,7 +38,7 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
     uint8_t *p = NULL;
 
     if (c->list.size > CHANGES_BYTES_MAX) {
-        c->unlisted = r->index;
+        c->unlisted = r->revision;
         return;
     }
     p = bytes_reserve(&c->list, VARINT_MAX * NUMBERS + r->key.size);
@@ -70,7 +70,7 @@ void changes_unref(struct changes *c)
     if (c == NULL || atomic_fetch_sub(&c->refs, 1) > 1)
         return;
     bytes_clear(&c->list);
-    bytes_clear(&c->reports);
+    bytes_clear(&c->outputs);
     free(c);
 }
 
@@ -95,7 +95,7 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
     out->previous = view_of(p + n[KEY_SIZE], n[PREVIOUS_SIZE]);
     out->record = (struct record){.key = {p, n[KEY_SIZE]},
                                   .value = {p + n[KEY_SIZE] + n[PREVIOUS_SIZE], n[VALUE_SIZE]},
-                                  .index = c->first + n[INDEX],
+                                  .revision = c->first + n[INDEX],
                                   .created = c->first + n[INDEX] - n[AGE],
                                   .version = n[KEY_VERSION],
                                   .lease = n[LEASE],

@@ -1,23 +1,28 @@
 /* changes.h -- the effect of consecutive entries on the store: each key that they set or deleted,
- * in order. Reads of uncommitted keys, waits, watches and the clocks of keys all learn from it.
+ * in order. Reads of uncommitted keys, waits, watches and countdowns all learn from it.
  *
  * A change takes its key and about 10 bytes: the value stays in the entry. One thread fills a list;
  * then only its reference count changes, atomically. */
 #ifndef WIRE_CHANGES_H
 #define WIRE_CHANGES_H
 
+#include <stdatomic.h>
+#include <stdbool.h>
+
+#include "base/bytes.h"
+#include "raft/raft.h"
 #include "wire/entry.h"
 #include "wire/record.h"
 
 #define CHANGES_BYTES_MAX   (32u << 20)
-#define CHANGES_REPORTS_MAX (64u << 20) /* they are copied under the lock */
+#define CHANGES_OUTPUTS_MAX (64u << 20) /* they are copied under the lock */
 
 enum key_event { KEY_SET, KEY_DELETED, KEY_EXPIRED };
 
 struct key_change {
     enum key_event kind;
     bool had_ttl; /* before the change */
-    /* Of a deletion only key and index. From changes_next, `value` has only its size. */
+    /* Of a deletion only key and revision. From changes_next, `value` has only its size. */
     struct record record;
     uint64_t value_at;    /* in the bytes of the entry; 0: not there, and `value` is whole */
     struct view previous; /* the record before the change (record_take); empty: none, or not kept */
@@ -25,15 +30,15 @@ struct key_change {
 
 struct changes {
     atomic_uint refs;
-    bool has_ttl;           /* some key had or has a time to live */
-    raft_index first, last; /* the entries */
-    raft_index revision;    /* of the store behind them; 0: not known */
+    bool has_ttl;              /* some key had or has a time to live */
+    raft_index first, last;    /* the entries */
+    raft_index store_revision; /* after them; 0: not known */
     /* The last one whose changes are not all listed: the end of a restore, or one that changed too
      * many keys; 0: none. */
     raft_index unlisted;
     struct bytes list;
     size_t previous_bytes; /* of the list */
-    struct bytes reports;  /* of transactions (txn.h), until the applier has answered them */
+    struct bytes outputs;  /* of transactions (txn_output.h), until the applier has answered them */
 };
 
 /* Watches of this process that need `previous`. Without one it is not kept. */

@@ -1,13 +1,14 @@
 #include "wire/command.h"
 
 #include "base/check.h"
+#include "base/codec.h"
 #include "base/err.h"
 #include "wire/txn.h"
 
-/* Of an encoded command without the bytes of key and value: op, condition, expected, two
- * lengths. */
-#define FIXED_SIZE (1 + 1 + 8 + 4 + 4)
-#define VALUE_MAX  (ENTRY_PAYLOAD_MAX - FIXED_SIZE - COMMAND_KEY_MAX)
+/* An encoded command without the bytes of key and value: op, condition, reference, two lengths. */
+#define FIXED_SIZE  (1 + 1 + 8 + 4 + 4)
+#define AMOUNT_SIZE 8u /* which only some commands have */
+#define VALUE_MAX   (ENTRY_PAYLOAD_MAX - FIXED_SIZE - COMMAND_KEY_MAX)
 
 _Static_assert(COMMAND_PART_MAX <= VALUE_MAX, "a part must fit into an entry");
 
@@ -20,46 +21,83 @@ bool command_needs_format(const struct entry *e)
 {
     struct view payload = entry_payload(e);
 
-    return entry_type(e) == RAFT_COMMAND && payload.size > 0 && payload.data[0] >= COMMAND_FORMAT;
+    if (entry_type(e) != RAFT_COMMAND || payload.size == 0)
+        return false;
+    return payload.data[0] >= COMMAND_FORMAT; /* the first byte is the op */
 }
 
-static bool has_count(uint8_t op)
-{
-    return op == COMMAND_RESTORE_PART || op == COMMAND_RESTORE_END || op == COMMAND_SET_TTL;
-}
+/* ---- the bytes of a command ---- */
 
-static bool has_key(uint8_t op)
+static bool has_key(enum command_op op)
 {
     return op == COMMAND_SET || op == COMMAND_DELETE || op == COMMAND_SET_TTL;
 }
 
-static bool may_have_value(uint8_t op)
+static bool has_records(enum command_op op)
 {
-    return op == COMMAND_SET || op == COMMAND_RESTORE_PART || op == COMMAND_SET_MANY || op >= COMMAND_SET_TTL;
+    return op == COMMAND_RESTORE_PART || op == COMMAND_SET_MANY;
+}
+
+static bool has_steps(enum command_op op)
+{
+    return op == COMMAND_TXN || op == COMMAND_EXPIRE;
+}
+
+static bool may_have_value(enum command_op op)
+{
+    return op == COMMAND_SET || op == COMMAND_SET_TTL || has_records(op) || has_steps(op);
+}
+
+/* Each encoded command has one number after its condition. This is the field that it stands for. */
+static uint64_t *reference_of(struct command *c)
+{
+    if (command_is_restore(c))
+        return &c->restore_begin;
+    if (c->op == COMMAND_FORMAT)
+        return &c->format;
+    return &c->expected;
+}
+
+/* The same for a second number, which only some commands have; NULL: this one has none. */
+static uint64_t *amount_of(struct command *c)
+{
+    if (c->op == COMMAND_RESTORE_PART || c->op == COMMAND_RESTORE_END)
+        return &c->records;
+    if (c->op == COMMAND_SET_TTL)
+        return &c->ttl_ms;
+    return NULL;
 }
 
 static void walk_command(struct codec *c, struct command *command)
 {
     uint8_t op = (uint8_t)command->op;
     uint8_t condition = (uint8_t)command->condition;
+    uint64_t *amount = NULL;
 
     codec_u8(c, &op);
     codec_u8(c, &condition);
-    codec_u64(c, &command->expected);
-    if (has_count(op))
-        codec_u64(c, &command->count);
-    codec_view(c, &command->key, COMMAND_KEY_MAX);
-    codec_view(c, &command->value, VALUE_MAX);
     command->op = (enum command_op)op;
     command->condition = (enum command_condition)condition;
+    codec_u64(c, reference_of(command));
+    amount = amount_of(command);
+    if (amount != NULL)
+        codec_u64(c, amount);
+    codec_view(c, &command->key, COMMAND_KEY_MAX);
+    codec_view(c, &command->value, VALUE_MAX);
 
     codec_require(c, op >= COMMAND_SET && op <= COMMAND_EXPIRE);
-    codec_require(c, condition <= COMMAND_IF_NOT_INDEX);
-    codec_require(c, (command->key.size > 0) == has_key(op));
-    codec_require(c, may_have_value(op) || command->value.size == 0);
-    codec_require(c, op < COMMAND_SET_MANY || has_key(op) || condition == COMMAND_ALWAYS);
-    codec_require(c, op != COMMAND_FORMAT || command->expected == COMMAND_FORMAT_NEWEST);
-    codec_require(c, op != COMMAND_SET_TTL || command->count <= RECORD_TTL_MAX_MS);
+    codec_require(c, condition <= COMMAND_IF_NOT_REVISION);
+    codec_require(c, (command->key.size > 0) == has_key(command->op));
+    if (!may_have_value(command->op))
+        codec_require(c, command->value.size == 0);
+    /* A restore ignores its condition. It is not refused, since all members must accept the
+     * same. */
+    if (!has_key(command->op) && !command_is_restore(command))
+        codec_require(c, condition == COMMAND_ALWAYS);
+    if (op == COMMAND_FORMAT)
+        codec_require(c, command->format == COMMAND_FORMAT_NEWEST);
+    if (op == COMMAND_SET_TTL)
+        codec_require(c, command->ttl_ms <= RECORD_TTL_MAX_MS);
 }
 
 struct entry *command_entry(const struct command *c)
@@ -67,12 +105,12 @@ struct entry *command_entry(const struct command *c)
     CHECK(c->key.size <= COMMAND_KEY_MAX);
     CHECK(c->value.size <= VALUE_MAX);
 
-    uint32_t size =
-        FIXED_SIZE + (has_count((uint8_t)c->op) ? 8u : 0u) + (uint32_t)c->key.size + (uint32_t)c->value.size;
+    struct command copy = *c;
+    uint32_t amount_size = amount_of(&copy) != NULL ? AMOUNT_SIZE : 0;
+    uint32_t size = FIXED_SIZE + amount_size + (uint32_t)c->key.size + (uint32_t)c->value.size;
     struct entry *e = entry_new(RAFT_COMMAND, size);
     struct bytes room = {.data = entry_room(e), .capacity = size, .limit = size};
     struct codec encoder = codec_encoder(&room);
-    struct command copy = *c;
 
     walk_command(&encoder, &copy);
     CHECK(room.data == entry_room(e));
@@ -83,6 +121,28 @@ struct entry *command_entry(const struct command *c)
 
 CODEC_DEFINE_DECODE(command, walk_command)
 
+/* ---- results ---- */
+
+void command_failures_add(struct command_failures *f, unsigned comparison)
+{
+    if (comparison < COMMAND_COMPARES_TOLD)
+        f->bits[comparison / 64] |= UINT64_C(1) << comparison % 64;
+}
+
+bool command_failures_has(const struct command_failures *f, unsigned comparison)
+{
+    return comparison < COMMAND_COMPARES_TOLD && (f->bits[comparison / 64] >> comparison % 64 & 1) != 0;
+}
+
+bool command_failures_any(const struct command_failures *f)
+{
+    for (unsigned i = 0; i < COMMAND_COMPARES_TOLD / 64; i++) {
+        if (f->bits[i] != 0)
+            return true;
+    }
+    return false;
+}
+
 static bool condition_holds(const struct command *c, raft_index current)
 {
     bool exists = current != 0;
@@ -92,11 +152,11 @@ static bool condition_holds(const struct command *c, raft_index current)
         return true;
     case COMMAND_IF_EXISTS:
         return exists;
-    case COMMAND_IF_INDEX:
+    case COMMAND_IF_REVISION:
         return exists && current == c->expected;
     case COMMAND_IF_ABSENT:
         return !exists;
-    case COMMAND_IF_NOT_INDEX:
+    case COMMAND_IF_NOT_REVISION:
         return !exists || current != c->expected;
     }
     return false; /* command_decode lets no other value pass */
@@ -108,14 +168,14 @@ bool command_decide(const struct command *c, raft_index index, raft_index curren
 
     /* Conditions are checked first, even for a DELETE of an absent key [RFC 9110 13.2.1]. */
     if (!condition_holds(c, current)) {
-        *out = (struct command_result){.outcome = COMMAND_FAILED_CONDITION, .index = current};
+        *out = (struct command_result){.outcome = COMMAND_FAILED_CONDITION, .key_revision = current};
         return false;
     }
     if (c->op != COMMAND_DELETE) {
-        *out = (struct command_result){.outcome = exists ? COMMAND_REPLACED : COMMAND_CREATED, .index = index};
+        *out = (struct command_result){.outcome = exists ? COMMAND_REPLACED : COMMAND_CREATED, .key_revision = index};
         return true;
     }
-    *out = (struct command_result){.outcome = exists ? COMMAND_DELETED : COMMAND_ABSENT, .index = 0};
+    *out = (struct command_result){.outcome = exists ? COMMAND_DELETED : COMMAND_ABSENT, .key_revision = 0};
     return exists;
 }
 
@@ -123,15 +183,15 @@ void command_decide_restore(const struct command *c, raft_index index, raft_inde
                             struct command_result *out)
 {
     if (c->op == COMMAND_RESTORE_BEGIN)
-        *out = (struct command_result){.outcome = COMMAND_STAGED, .index = index};
-    else if (begin == 0 || c->expected != begin) /* of an abandoned restore */
+        *out = (struct command_result){.outcome = COMMAND_STAGED, .restore_begin = index};
+    else if (begin == 0 || c->restore_begin != begin) /* of an abandoned restore */
         *out = (struct command_result){.outcome = COMMAND_FAILED_CONDITION};
-    else if (c->op == COMMAND_RESTORE_ABANDON || c->count != staged)
+    else if (c->op == COMMAND_RESTORE_ABANDON || c->records != staged)
         *out = (struct command_result){.outcome = COMMAND_ABANDONED};
     else if (c->op == COMMAND_RESTORE_PART)
-        *out = (struct command_result){.outcome = COMMAND_STAGED, .index = begin};
+        *out = (struct command_result){.outcome = COMMAND_STAGED, .restore_begin = begin};
     else
-        *out = (struct command_result){.outcome = COMMAND_RESTORED, .index = index};
+        *out = (struct command_result){.outcome = COMMAND_RESTORED, .key_revision = index};
 }
 
 /* ---- the records of a RESTORE_PART or a SET_MANY ---- */
@@ -140,7 +200,8 @@ void command_decide_restore(const struct command *c, raft_index index, raft_inde
 
 static void walk_record(struct codec *c, struct record *r)
 {
-    uint16_t key_size = (uint16_t)(r->key.size | (r->lease != 0 || r->ttl_ms != 0 ? LEASED : 0));
+    bool expires = r->lease != 0 || r->ttl_ms != 0;
+    uint16_t key_size = (uint16_t)(r->key.size | (expires ? LEASED : 0));
     uint32_t value_size = (uint32_t)r->value.size;
 
     codec_u16(c, &key_size);
@@ -150,7 +211,8 @@ static void walk_record(struct codec *c, struct record *r)
     if ((key_size & LEASED) != 0) {
         codec_u64(c, &r->lease);
         codec_u64(c, &r->ttl_ms);
-        codec_require(c, (r->lease == 0) != (r->ttl_ms == 0) && r->ttl_ms <= RECORD_TTL_MAX_MS);
+        codec_require(c, (r->lease == 0) != (r->ttl_ms == 0)); /* it has one of the two */
+        codec_require(c, r->ttl_ms <= RECORD_TTL_MAX_MS);
     }
     codec_require(c, record_key_is_valid(r->key));
 }
@@ -167,7 +229,7 @@ void command_part_append(struct bytes *out, const struct record *r)
 int command_part_take(struct view *rest, struct record *out)
 {
     struct codec c = codec_decoder(*rest);
-    struct record r = {.index = 0};
+    struct record r = {.revision = 0};
 
     walk_record(&c, &r);
     if (c.err != 0)
@@ -183,9 +245,13 @@ int command_verify(struct view payload)
     struct record r;
     int err = command_decode(payload, &c);
 
-    if (err == 0 && c.op >= COMMAND_TXN)
+    if (err != 0)
+        return err;
+    if (has_steps(c.op))
         return txn_is_valid(c.value) ? 0 : ERR_MALFORMED;
-    while (err == 0 && !has_key((uint8_t)c.op) && c.value.size > 0)
+    if (!has_records(c.op))
+        return 0;
+    while (err == 0 && c.value.size > 0)
         err = command_part_take(&c.value, &r);
     return err;
 }

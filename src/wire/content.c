@@ -6,7 +6,7 @@ uint64_t content_record_hash(const struct record *r)
 {
     uint8_t extension[RECORD_EXTENSION_SIZE];
     uint64_t seed =
-        record_encode(r, extension) != r->index ? checksum(extension, sizeof extension, r->index) : r->index;
+        record_encode(r, extension) != r->revision ? checksum(extension, sizeof extension, r->revision) : r->revision;
 
     return checksum(r->value.data, r->value.size, checksum(r->key.data, r->key.size, seed));
 }

@@ -220,8 +220,8 @@ static bool is_extension(const struct record *r)
     if (r->ttl_ms > RECORD_TTL_MAX_MS || (r->lease != 0 && (r->ttl_ms != 0 || r->key.size > COMMAND_KEY_MAX)))
         return false;
     if (r->version == 1)
-        return r->created == r->index && (r->lease != 0 || r->ttl_ms != 0);
-    return r->version > 1 && r->created > 0 && r->created <= r->index;
+        return r->created == r->revision && (r->lease != 0 || r->ttl_ms != 0);
+    return r->version > 1 && r->created > 0 && r->created <= r->revision;
 }
 
 static bool take_record(struct reader *r, const struct head *head, struct record *out)
@@ -236,7 +236,7 @@ static bool take_record(struct reader *r, const struct head *head, struct record
     out->value = view_of(bytes + value_at, head->value_size);
     out->staged = r->staged;
     record_decode(head->number, bytes + HEAD_SIZE, out);
-    if (out->index == 0 || out->index > r->header.position.index)
+    if (out->revision == 0 || out->revision > r->header.position.index)
         return corrupt(r, "the index of a record is 0 or above that of the dump");
     if (!record_key_is_valid(out->key) || (key_at > HEAD_SIZE && (r->header.changed == 0 || !is_extension(out))))
         return corrupt(r, "the key or the attributes of a record are impossible");

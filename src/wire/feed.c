@@ -113,8 +113,8 @@ bool feed_advance(struct feed *f)
     struct key_change change;
 
     for (size_t at = 0, next = 0; c != NULL && changes_next(c, &next, &change); at = next) {
-        if (change.record.index > f->revision && record_raises_revision(change.record.key))
-            f->revision = change.record.index;
+        if (change.record.revision > f->revision && record_raises_revision(change.record.key))
+            f->revision = change.record.revision;
         for (size_t size = 0; size <= change.record.key.size && size <= COMMAND_KEY_MAX; size++)
             if (f->of_size[size] > 0)
                 wake(f, view_of(change.record.key.data, size), c, at);
@@ -149,14 +149,14 @@ static bool load_value(struct feed *f, struct key_change *change)
     unsigned at = 0;
     struct entry *e = NULL;
 
-    while (at < FEED_ENTRIES && (f->entries[at] == NULL || entry_pos(f->entries[at]).index != change->record.index))
+    while (at < FEED_ENTRIES && (f->entries[at] == NULL || entry_pos(f->entries[at]).index != change->record.revision))
         at++;
     if (at == FEED_ENTRIES) {
         trim_entries(f, CACHED_BYTES);
         for (at = 0; at < FEED_ENTRIES - 1 && f->entries[at] != NULL;)
             at++;
         entry_unref(f->entries[at]);
-        f->entries[at] = f->source.entry(f->source.context, change->record.index);
+        f->entries[at] = f->source.entry(f->source.context, change->record.revision);
     }
     e = f->entries[at];
     memmove(f->entries + 1, f->entries, at * sizeof(struct entry *));
@@ -177,11 +177,11 @@ enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out
         return FEED_GONE;
     w->offset = w->list == f->changes->first ? w->offset : 0;
     w->list = f->changes->first;
-    for (size_t next = w->offset; changes_next(f->changes, &next, out) && (w->open == 0 || r->index == w->open);) {
+    for (size_t next = w->offset; changes_next(f->changes, &next, out) && (w->open == 0 || r->revision == w->open);) {
         w->offset = next;
-        if ((r->index > w->index || BROKEN(WATCH_REPEATS)) && r->key.size <= COMMAND_KEY_MAX &&
+        if ((r->revision > w->index || BROKEN(WATCH_REPEATS)) && r->key.size <= COMMAND_KEY_MAX &&
             view_starts_with(r->key, w->prefix)) {
-            w->open = r->index;
+            w->open = r->revision;
             return out->value_at == 0 || load_value(f, out) ? FEED_CHANGE : FEED_GONE;
         }
         if (++skipped == SKIPPED_MAX)

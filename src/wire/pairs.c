@@ -40,7 +40,7 @@ void pairs_append_head(struct bytes *out, const struct record *r)
 {
     bytes_append_text(out, "{\"key\":\"");
     key_encode(out, r->key);
-    bytes_printf(out, "\",\"etag\":%" PRIu64, r->index);
+    bytes_printf(out, "\",\"etag\":%" PRIu64, r->revision);
     if (r->ttl_ms != 0)
         bytes_printf(out, ",\"ttl\":%" PRIu64, (r->ttl_ms + 999) / 1000);
 }
@@ -311,7 +311,7 @@ bool pairs_read_record(struct reader *r, struct record *out)
         return fail(&l, CUT_OFF);
     if (has(&l, COUNT))
         return take_trailer(r, &l);
-    if (!take_head(&l, out) || !take_number(&l, ETAG, &out->index) || !take_number(&l, CREATED, &out->created) ||
+    if (!take_head(&l, out) || !take_number(&l, ETAG, &out->revision) || !take_number(&l, CREATED, &out->created) ||
         !take_number(&l, KEY_VERSION, &out->version) || !take_number(&l, LEASE, &out->lease) ||
         !take_value(&l, &out->value))
         return false;
@@ -321,10 +321,10 @@ bool pairs_read_record(struct reader *r, struct record *out)
     if (out->value.size > ENTRY_PAYLOAD_MAX ||
         (out->lease != 0 && (out->ttl_ms != 0 || out->key.size > COMMAND_KEY_MAX)))
         return fail(&l, "the size of the value or the attributes of the record are impossible");
-    if (out->index == 0 || out->index > r->header.position.index)
-        out->index = MAX(r->header.position.index, 1);
-    if (out->created == 0 || out->created > out->index)
-        out->created = out->index;
+    if (out->revision == 0 || out->revision > r->header.position.index)
+        out->revision = MAX(r->header.position.index, 1);
+    if (out->created == 0 || out->created > out->revision)
+        out->created = out->revision;
     add_to_sums(&l);
     r->count++;
     return true;
@@ -364,7 +364,7 @@ bool pairs_read_step(struct reader *r, struct pairs_item *out)
                  (const char *)r->value.data);
         return fail(&l, fault);
     }
-    if (!take_head(&l, &out->pair) || !take_number(&l, ETAG, &out->pair.index))
+    if (!take_head(&l, &out->pair) || !take_number(&l, ETAG, &out->pair.revision))
         return false;
     if (has(&l, DELETE) && l.fields[DELETE].kind != LINE_LITERAL)
         return fail(&l, "\"delete\" is to be true, without quotation marks");

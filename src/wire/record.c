@@ -4,31 +4,43 @@
 
 #include "base/codec.h"
 
+uint64_t record_shown_lease(const struct record *r)
+{
+    return r->ttl_ms != 0 ? r->revision : r->lease;
+}
+
 uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSION_SIZE])
 {
-    if (r->version <= 1 && r->lease == 0 && r->ttl_ms == 0)
-        return r->index;
-    codec_put_u64(extension, r->version > 1 ? r->created : r->index);
-    codec_put_u64(extension + 8, r->version > 1 ? r->version : 1);
+    bool is_first_version = r->version <= 1;
+
+    if (is_first_version && r->lease == 0 && r->ttl_ms == 0)
+        return r->revision;
+    codec_put_u64(extension, is_first_version ? r->revision : r->created);
+    codec_put_u64(extension + 8, is_first_version ? 1 : r->version);
     codec_put_u64(extension + 16, r->lease);
     codec_put_u64(extension + 24, r->ttl_ms);
-    return r->index | RECORD_EXTENDED;
+    return r->revision | RECORD_EXTENDED;
 }
 
-size_t record_extension_size(uint64_t encoded_index)
+size_t record_extension_size(uint64_t encoded_revision)
 {
-    return (encoded_index & RECORD_EXTENDED) != 0 ? RECORD_EXTENSION_SIZE : 0;
+    return (encoded_revision & RECORD_EXTENDED) != 0 ? RECORD_EXTENSION_SIZE : 0;
 }
 
-void record_decode(uint64_t encoded_index, const uint8_t *extension, struct record *r)
+void record_decode(uint64_t encoded_revision, const uint8_t *extension, struct record *r)
 {
-    bool extended = (encoded_index & RECORD_EXTENDED) != 0;
-
-    r->index = encoded_index & ~RECORD_EXTENDED;
-    r->created = extended ? codec_get_u64(extension) : r->index;
-    r->version = extended ? codec_get_u64(extension + 8) : 1;
-    r->lease = extended ? codec_get_u64(extension + 16) : 0;
-    r->ttl_ms = extended ? codec_get_u64(extension + 24) : 0;
+    r->revision = encoded_revision & ~RECORD_EXTENDED;
+    if ((encoded_revision & RECORD_EXTENDED) == 0) {
+        r->created = r->revision;
+        r->version = 1;
+        r->lease = 0;
+        r->ttl_ms = 0;
+        return;
+    }
+    r->created = codec_get_u64(extension);
+    r->version = codec_get_u64(extension + 8);
+    r->lease = codec_get_u64(extension + 16);
+    r->ttl_ms = codec_get_u64(extension + 24);
 }
 
 struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_KEY_MAX])
@@ -40,10 +52,13 @@ struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_KEY_MAX])
 
 uint64_t record_lease_id(struct view key)
 {
-    uint64_t id = key.size == RECORD_KEY_MAX ? codec_get_u64(key.data + COMMAND_KEY_MAX) : 0;
     uint8_t buffer[RECORD_KEY_MAX];
+    uint64_t id = 0;
 
-    return id != 0 && view_equal(key, record_lease_key(id, buffer)) ? id : 0;
+    if (key.size != RECORD_KEY_MAX)
+        return 0;
+    id = codec_get_u64(key.data + COMMAND_KEY_MAX);
+    return view_equal(key, record_lease_key(id, buffer)) ? id : 0;
 }
 
 bool record_key_is_valid(struct view key)

@@ -2,26 +2,71 @@
 
 #include <string.h>
 
+#include "base/check.h"
+#include "base/codec.h"
 #include "wire/entry.h"
+
+/* All kinds of steps have one layout in an entry, with a flag and two numbers whose meaning depends
+ * on the kind. These are the fields of a step that are encoded in those places. */
+struct slots {
+    bool *flag;
+    uint64_t *number, *amount;
+};
+
+/* A place that a kind does not use is kept in a field of another kind, so that a step is encoded
+ * again as it came. */
+static struct slots slots_of(struct txn_step *s)
+{
+    switch ((enum txn_kind)s->kind) {
+    case TXN_SKIP:
+        return (struct slots){&s->keeps_value, &s->branch, &s->ttl_ms};
+    case TXN_PUT:
+        return (struct slots){&s->keeps_value, &s->lease, &s->ttl_ms};
+    case TXN_READ:
+        return (struct slots){&s->with_values, &s->store_revision, &s->limit};
+    case TXN_COMPARE:
+    case TXN_DELETE:
+        break;
+    }
+    return (struct slots){&s->keeps_value, &s->operand, &s->ttl_ms};
+}
+
+static bool has_valid_keys(const struct txn_step *s)
+{
+    if (s->kind == TXN_SKIP)
+        return true;
+    if (s->end.size > 0)
+        return s->kind != TXN_PUT;
+    return record_key_is_valid(s->key);
+}
 
 static void walk_step(struct codec *c, struct txn_step *s)
 {
+    struct slots slots;
+
     codec_u8(c, &s->kind);
+    slots = slots_of(s);
     codec_u8(c, &s->target);
     codec_u8(c, &s->relation);
-    codec_bool(c, &s->keeps_value);
+    codec_bool(c, slots.flag);
     codec_bool(c, &s->keeps_lease);
     codec_u16(c, &s->skip);
-    codec_u64(c, &s->number);
-    codec_u64(c, &s->ttl_ms);
+    codec_u64(c, slots.number);
+    codec_u64(c, slots.amount);
     codec_view(c, &s->key, RECORD_KEY_MAX);
     codec_view(c, &s->end, RECORD_KEY_MAX);
     codec_view(c, &s->value, ENTRY_PAYLOAD_MAX);
 
-    codec_require(c, s->kind <= TXN_READ && s->target <= TXN_VALUE && s->relation <= TXN_NOT_EQUAL);
-    codec_require(c, s->kind == TXN_SKIP || (s->end.size > 0 ? s->kind != TXN_PUT : record_key_is_valid(s->key)));
+    codec_require(c, s->kind <= TXN_READ);
+    codec_require(c, s->target <= TXN_VALUE);
+    codec_require(c, s->relation <= TXN_NOT_EQUAL);
+    codec_require(c, has_valid_keys(s));
     codec_require(c, s->ttl_ms <= RECORD_TTL_MAX_MS);
-    codec_require(c, s->kind != TXN_PUT || s->number == 0 || (s->ttl_ms == 0 && s->key.size <= COMMAND_KEY_MAX));
+    codec_require(c, s->limit <= TXN_NO_LIMIT);
+    if (s->kind == TXN_PUT && s->lease != 0) {
+        codec_require(c, s->ttl_ms == 0);
+        codec_require(c, s->key.size <= COMMAND_KEY_MAX); /* a lease cannot have a lease */
+    }
 }
 
 void txn_append(struct bytes *out, const struct txn_step *step)
@@ -29,6 +74,7 @@ void txn_append(struct bytes *out, const struct txn_step *step)
     struct codec c = codec_encoder(out);
     struct txn_step copy = *step;
 
+    CHECK(step->kind != TXN_READ || !step->keeps_value); /* a READ has `with_values` */
     walk_step(&c, &copy);
 }
 
@@ -38,26 +84,30 @@ bool txn_take(struct view *rest, struct txn_step *step)
 
     *step = (struct txn_step){0};
     walk_step(&c, step);
-    if (c.err == 0)
-        *rest = c.in;
-    return c.err == 0;
+    if (c.err != 0)
+        return false;
+    *rest = c.in;
+    return true;
 }
 
 bool txn_is_valid(struct view steps)
 {
     struct txn_step step;
 
-    for (unsigned count = 0; count < TXN_STEPS_MAX && txn_take(&steps, &step); count++)
-        ;
-    return steps.size == 0;
+    for (unsigned count = 0; steps.size > 0; count++) {
+        if (count == TXN_STEPS_MAX || !txn_take(&steps, &step))
+            return false;
+    }
+    return true;
 }
 
 struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX])
 {
+    /* The end is the prefix with its last byte raised by one, and a byte 0xff cannot be raised. */
     while (prefix.size > 0 && prefix.data[prefix.size - 1] == 0xff)
         prefix.size--;
     if (prefix.size == 0)
-        return view_of("", 1);
+        return TXN_END_OF_KEYS;
     memcpy(buffer, prefix.data, prefix.size);
     buffer[prefix.size - 1]++;
     return view_of(buffer, prefix.size);
@@ -65,18 +115,53 @@ struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX])
 
 bool txn_range_has(const struct txn_step *step, struct view key)
 {
-    return (key.size <= COMMAND_KEY_MAX || step->key.size == RECORD_KEY_MAX) &&
-           (view_equal(step->end, view_of("", 1)) || view_compare(key, step->end) < 0);
+    bool is_lease = key.size > COMMAND_KEY_MAX;
+    bool range_has_leases = step->key.size == RECORD_KEY_MAX;
+
+    if (is_lease && !range_has_leases)
+        return false;
+    return view_equal(step->end, TXN_END_OF_KEYS) || view_compare(key, step->end) < 0;
+}
+
+static int compare_signed(uint64_t a, uint64_t b)
+{
+    return ((int64_t)a > (int64_t)b) - ((int64_t)a < (int64_t)b);
+}
+
+/* Negative, 0 or positive, as the record's target is less than, equal to or greater than what the
+ * step has. */
+static int compare_target(const struct txn_step *step, const struct record *r)
+{
+    switch ((enum txn_target)step->target) {
+    case TXN_REVISION:
+        return compare_signed(r->revision, step->operand);
+    case TXN_CREATED:
+        return compare_signed(r->created, step->operand);
+    case TXN_VERSION:
+        return compare_signed(r->version, step->operand);
+    case TXN_LEASE:
+        return compare_signed(record_shown_lease(r), step->operand);
+    case TXN_VALUE:
+        break;
+    }
+    return view_compare(r->value, step->value);
 }
 
 bool txn_holds(const struct txn_step *step, const struct record *r)
 {
-    /* A key's own time to live is a lease whose id is the key's index. */
-    const uint64_t numbers[TXN_VALUE + 1] = {r->index, r->created, r->version, r->ttl_ms != 0 ? r->index : r->lease};
-    int64_t is = (int64_t)numbers[step->target], given = (int64_t)step->number;
-    int order = step->target == TXN_VALUE ? view_compare(r->value, step->value) : (is > given) - (is < given);
-    const bool holds[] = {
-        [TXN_EQUAL] = order == 0, [TXN_GREATER] = order > 0, [TXN_LESS] = order < 0, [TXN_NOT_EQUAL] = order != 0};
+    int order = compare_target(step, r);
 
-    return holds[step->relation] && (step->target != TXN_VALUE || r->index != 0);
+    if (step->target == TXN_VALUE && !record_exists(r))
+        return false;
+    switch ((enum txn_relation)step->relation) {
+    case TXN_EQUAL:
+        return order == 0;
+    case TXN_GREATER:
+        return order > 0;
+    case TXN_LESS:
+        return order < 0;
+    case TXN_NOT_EQUAL:
+        break;
+    }
+    return order != 0;
 }

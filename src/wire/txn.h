@@ -4,42 +4,56 @@
  * at any depth without recursion. All comparisons see the store as it was before the entry. The
  * steps that run must not name a key twice, or put one that a range deletes.
  *
- * Each READ that runs adds its records to the transaction's report (record_append), and then one
- * without a key: its `version` is the number of keys in the range, its `index` the revision. A SKIP
- * with a `number` adds such an end, too, with that number, to show which branch was taken. */
+ * A READ, and a SKIP with a `branch`, add to the transaction's output (txn_output.h). */
 #ifndef WIRE_TXN_H
 #define WIRE_TXN_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
 #include "wire/record.h"
 
-#define TXN_STEPS_MAX  16384u /* as `skip`: all that follow */
-#define TXN_NO_LIMIT   RECORD_TTL_MAX_MS
-#define TXN_REPORT_MAX (256u << 20) /* bytes */
+#define TXN_STEPS_MAX 16384u
+#define TXN_SKIP_REST TXN_STEPS_MAX /* as `skip`: all steps that follow */
+/* As `limit`: all records. It is the greatest limit that members accept in an entry. */
+#define TXN_NO_LIMIT    UINT64_C(9000000000000)
+#define TXN_END_OF_KEYS view_of("", 1) /* as `end`: all keys from `key` on */
 
 enum txn_kind {
     TXN_COMPARE, /* must hold for each key of the range; an empty range is one absent key */
     TXN_SKIP,
-    TXN_PUT,    /* with the key of a lease (record.h), it grants that */
-    TXN_DELETE, /* with the key of a lease, also the keys that have it */
-    TXN_READ    /* sees the steps before it; reports values only with `keeps_value` */
+    TXN_PUT,    /* with the key of a lease (record.h), it grants that lease */
+    TXN_DELETE, /* with the key of a lease, it also deletes the keys that have that lease */
+    TXN_READ    /* sees what the steps before it have done */
 };
 /* The numbers of an absent key are 0; no comparison of its value holds. */
-enum txn_target { TXN_INDEX, TXN_CREATED, TXN_VERSION, TXN_LEASE, TXN_VALUE };
+enum txn_target { TXN_REVISION, TXN_CREATED, TXN_VERSION, TXN_LEASE, TXN_VALUE };
 enum txn_relation { TXN_EQUAL, TXN_GREATER, TXN_LESS, TXN_NOT_EQUAL };
 
+/* The fields of the other kinds are 0. */
 struct txn_step {
-    uint8_t kind, target, relation; /* of the enums above */
-    bool keeps_value, keeps_lease;  /* PUT: the key must exist then */
-    uint16_t skip;                  /* steps behind a SKIP, or behind a COMPARE that fails */
-    /* COMPARE: signed. PUT: a lease, which must exist, or 0. READ: the store's revision, or 0. */
-    uint64_t number;
-    union {
-        uint64_t ttl_ms; /* PUT */
-        uint64_t limit;  /* READ: of records in the report */
-    };
-    /* The range key..end. Without `end`: the key alone. One byte 0: all keys from it on. */
-    struct view key, end;
-    struct view value; /* PUT, COMPARE */
+    uint8_t kind;         /* enum txn_kind */
+    struct view key, end; /* the range key..end; without `end`, the key alone. A SKIP has neither */
+    struct view value;    /* that a PUT sets, or that a COMPARE of TXN_VALUE compares with */
+    uint16_t skip;        /* how many steps are left out after a SKIP, or a COMPARE that fails */
+
+    /* COMPARE holds if the key's `target` stands in `relation` to `operand`, or to `value`. */
+    uint8_t target, relation; /* enum txn_target, enum txn_relation */
+    uint64_t operand;         /* compared as a signed number, as in etcd */
+
+    /* SKIP */
+    uint64_t branch; /* goes to the output if the step runs, to show the way taken; 0: none */
+
+    /* PUT */
+    uint64_t lease;                /* which must exist; 0: none */
+    uint64_t ttl_ms;               /* the key's own time to live, without a lease; 0: none */
+    bool keeps_value, keeps_lease; /* of the key, which must exist then */
+
+    /* READ */
+    uint64_t store_revision; /* which the store must have before the transaction; 0: any */
+    uint64_t limit;          /* of the records in the output; the others are only counted */
+    bool with_values;        /* false: the records in the output have empty values */
 };
 
 void txn_append(struct bytes *out, const struct txn_step *step);
@@ -50,8 +64,8 @@ bool txn_is_valid(struct view steps);
 
 /* The `end` of the range of all keys with that prefix. */
 struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX]);
-/* Whether a key that is not less than step->key is in its range. Only a range that begins with
- * the key of a lease has leases. */
+/* For a step with an `end`: whether a key that is not less than step->key is in its range. Only a
+ * range that begins with the key of a lease has leases. */
 bool txn_range_has(const struct txn_step *step, struct view key);
 /* Whether a COMPARE holds for the record; all zero: an absent key. */
 bool txn_holds(const struct txn_step *step, const struct record *r);

@@ -148,16 +148,16 @@ static void bench_get(const char *what, unsigned rounds, unsigned keys)
 
     for (unsigned i = 0; i < rounds; i++) {
         char name[32];
-        struct kv_view *v;
+        struct kv_read_txn *v;
         struct view value;
         raft_index index;
         uint64_t start;
 
         snprintf(name, sizeof name, "key/%09u", random_below(keys));
         start = now_ns(CLOCK_MONOTONIC);
-        CHECK(kv_view_open(kv, &v) == 0);
+        CHECK(kv_read_txn_open(kv, &v) == 0);
         CHECK(view_get(v, view_of_text(name), &value, &index) == 0);
-        kv_view_close(v);
+        kv_read_txn_close(v);
         samples[i] = now_ns(CLOCK_MONOTONIC) - start;
     }
     report(what, rounds, now_ns(CLOCK_PROCESS_CPUTIME_ID) - cpu);

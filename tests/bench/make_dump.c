@@ -20,7 +20,7 @@ int main(int argc, char **argv)
 {
     struct dump_header *header = xcalloc(1, sizeof *header);
     struct dump_encoder e;
-    struct record r = {.index = 1};
+    struct record r = {.revision = 1};
     struct bytes out;
     uint8_t *value = NULL;
     unsigned long keys = argc == 3 ? strtoul(argv[1], NULL, 10) : 0;

@@ -152,7 +152,7 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
         /* an entry that cannot be applied must not get into a log */
         CHECK(command_verify(entry_payload(entries[i])) == 0);
         CHECK(command_decode(entry_payload(entries[i]), &c) == 0);
-        results[i] = (struct command_result){.outcome = COMMAND_CREATED, .index = pos.index};
+        results[i] = (struct command_result){.outcome = COMMAND_CREATED, .key_revision = pos.index};
         if (c.op == COMMAND_SET || c.op == COMMAND_DELETE)
             command_decide(&c, pos.index, 0, &results[i]);
     }

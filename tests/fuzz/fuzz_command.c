@@ -12,7 +12,7 @@ static void check_decision(const struct command *c, raft_index current)
     CHECK(r.outcome >= COMMAND_CREATED);
     CHECK(r.outcome <= COMMAND_FAILED_CONDITION);
     CHECK(changes == (r.outcome <= COMMAND_DELETED));
-    CHECK(r.index == (changes ? (c->op != COMMAND_DELETE ? 1000 : 0) : current));
+    CHECK(r.key_revision == (changes ? (c->op != COMMAND_DELETE ? 1000 : 0) : current));
 }
 
 /* The records of a part, encoded again, are the same bytes as far as they decode. */
@@ -38,7 +38,7 @@ static void check_comparison(struct txn_step step, const struct record *r)
     for (step.relation = TXN_EQUAL; step.relation <= TXN_NOT_EQUAL; step.relation++)
         holds[step.relation] = txn_holds(&step, r);
     CHECK(holds[TXN_NOT_EQUAL] == holds[TXN_GREATER] + holds[TXN_LESS]);
-    CHECK(holds[TXN_EQUAL] + holds[TXN_NOT_EQUAL] == (step.target != TXN_VALUE || r->index != 0));
+    CHECK(holds[TXN_EQUAL] + holds[TXN_NOT_EQUAL] == (step.target != TXN_VALUE || r->revision != 0));
 }
 
 /* The range of a prefix has the keys that begin with it, and no others. */
@@ -65,8 +65,9 @@ static bool check_steps(struct view value)
     for (; txn_take(&rest, &step); count++) {
         CHECK(step.kind != TXN_PUT || (record_key_is_valid(step.key) && step.end.size == 0));
         CHECK(step.ttl_ms <= RECORD_TTL_MAX_MS);
-        check_comparison(step, &(struct record){.index = 0});
-        check_comparison(step, &(struct record){.value = step.key, .index = 7, .created = 3, .version = 2});
+        CHECK(step.limit <= TXN_NO_LIMIT);
+        check_comparison(step, &(struct record){.revision = 0});
+        check_comparison(step, &(struct record){.value = step.key, .revision = 7, .created = 3, .version = 2});
         check_prefix(step.key, step.key);
         check_prefix(step.key, step.end);
         txn_append(&again, &step);
@@ -90,7 +91,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     } else if (c.op == COMMAND_TXN || c.op == COMMAND_EXPIRE) {
         CHECK(check_steps(c.value) == (command_verify(view_of(data, size)) == 0));
     } else if (c.op == COMMAND_FORMAT) {
-        CHECK(c.expected == COMMAND_FORMAT_NEWEST);
+        CHECK(c.format == COMMAND_FORMAT_NEWEST);
     } else {
         CHECK(c.key.size >= 1);
         check_decision(&c, 0);

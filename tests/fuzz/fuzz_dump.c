@@ -20,8 +20,8 @@ struct outcome {
 static void check_record(const struct dump_header *h, const struct record *r)
 {
     CHECK(record_key_is_valid(r->key));
-    CHECK(r->version >= 1 && r->created <= r->index);
-    CHECK(r->version > 1 || r->created == r->index);
+    CHECK(r->version >= 1 && r->created <= r->revision);
+    CHECK(r->version > 1 || r->created == r->revision);
     CHECK(r->ttl_ms <= RECORD_TTL_MAX_MS);
     CHECK(r->lease == 0 || r->ttl_ms == 0);
     CHECK(h->changed != 0 || (r->version == 1 && r->lease == 0 && r->ttl_ms == 0));

@@ -28,7 +28,7 @@ static void choose_attributes(struct record *r, struct choices *in)
 
     r->version = 1 + choose(in, 3);
     if (r->version > 1)
-        r->created = 1 + choose(in, (unsigned)r->index);
+        r->created = 1 + choose(in, (unsigned)r->revision);
     r->lease = life == 1 ? choose_u64(in) : 0;
     r->ttl_ms = life == 2 ? choose_near(in, RECORD_TTL_MIN_MS, RECORD_TTL_MAX_MS + 1) : 0;
 }
@@ -42,7 +42,7 @@ static void add_record(struct dump_encoder *e, struct made *m, struct choices *i
     snprintf(m->records[i].key, sizeof m->records[i].key, "k%u%c", 10 + i, 'a' + (int)choose(in, 20));
     r->key = view_of_text(m->records[i].key);
     r->value = view_of(value, sizes[choose(in, 4)]);
-    r->index = r->created = 1 + choose_byte(in);
+    r->revision = r->created = 1 + choose_byte(in);
     r->version = 1;
     if (m->changed != 0)
         choose_attributes(r, in);
@@ -79,7 +79,7 @@ static void check_record(const struct made *m, unsigned i, const struct record *
     made = &m->records[i].record;
     CHECK(view_equal(r->key, made->key));
     CHECK(view_equal(r->value, made->value));
-    CHECK(r->index == made->index);
+    CHECK(r->revision == made->revision);
     CHECK(r->created == made->created);
     CHECK(r->version == made->version);
     CHECK(r->lease == made->lease);

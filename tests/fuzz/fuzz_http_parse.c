@@ -52,11 +52,11 @@ static bool lets_through(enum command_condition condition, uint64_t expected, ui
         return true;
     case COMMAND_IF_EXISTS:
         return etag != 0;
-    case COMMAND_IF_INDEX:
+    case COMMAND_IF_REVISION:
         return etag == expected && etag != 0;
     case COMMAND_IF_ABSENT:
         return etag == 0;
-    case COMMAND_IF_NOT_INDEX:
+    case COMMAND_IF_NOT_REVISION:
         return etag != expected;
     }
     return false;
@@ -76,7 +76,7 @@ static void check_conditions(const char *text)
         return;
     }
     CHECK(parse_tag_list(text, 17) != TAG_MALFORMED);
-    CHECK(match != COMMAND_IF_INDEX || expected == UINT64_MAX || parse_tag_list(text, expected) == TAG_MATCHES);
+    CHECK(match != COMMAND_IF_REVISION || expected == UINT64_MAX || parse_tag_list(text, expected) == TAG_MATCHES);
     tags[5] = expected != UINT64_MAX ? expected : 0;
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
         CHECK(!lets_through(match, expected, tags[i]) || parse_condition_holds(text, NULL, tags[i]));

@@ -30,7 +30,7 @@ static void check_pair(const struct pairs_item *item)
     CHECK(reader_begin_backup(r) && reader_next(r, &again.pair));
     CHECK(view_equal(again.pair.key, item->pair.key));
     CHECK(view_equal(again.pair.value, item->pair.value));
-    CHECK(again.pair.index == (item->pair.index != 0 ? item->pair.index : INT64_MAX));
+    CHECK(again.pair.revision == (item->pair.revision != 0 ? item->pair.revision : INT64_MAX));
     CHECK(again.pair.ttl_ms == item->pair.ttl_ms);
     CHECK(again.pair.lease == item->pair.lease);
     CHECK(item->pair.version <= 1 ||
@@ -44,7 +44,7 @@ static void check_step(const struct pairs_item *item)
 {
     CHECK(item->checks || item->sets || item->deletes);
     CHECK(!item->sets || !item->deletes);
-    CHECK(item->checks || item->pair.index == 0);
+    CHECK(item->checks || item->pair.revision == 0);
     CHECK(item->pair.key.size >= 1 && item->pair.key.size <= COMMAND_KEY_MAX);
     CHECK(item->pair.ttl_ms == 0 || (item->pair.ttl_ms >= RECORD_TTL_MIN_MS && item->pair.ttl_ms <= RECORD_TTL_MAX_MS));
     if (item->sets)

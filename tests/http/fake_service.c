@@ -178,7 +178,7 @@ static bool begin_call(struct node *n, struct service_result *r)
     memset(r, 0, sizeof *r);
     fill_stamp(n, &r->stamp);
     r->code = n->fake.answer;
-    r->applied = (struct command_result){.outcome = COMMAND_DONE, .revision = n->index};
+    r->applied = (struct command_result){.outcome = COMMAND_DONE, .store_revision = n->index};
     snprintf(r->text, sizeof r->text, "%s", n->fake.text);
     return r->code == SERVICE_OK;
 }
@@ -196,11 +196,11 @@ static bool condition_holds(const struct service_write *w, const struct pair *p)
         return true;
     case COMMAND_IF_EXISTS:
         return p != NULL;
-    case COMMAND_IF_INDEX:
+    case COMMAND_IF_REVISION:
         return p != NULL && p->etag == w->expected;
     case COMMAND_IF_ABSENT:
         return p == NULL;
-    case COMMAND_IF_NOT_INDEX:
+    case COMMAND_IF_NOT_REVISION:
         return p == NULL || p->etag != w->expected;
     }
     return false;
@@ -211,10 +211,10 @@ static void do_write(struct node *n, const struct service_write *w, struct servi
     struct pair *p;
 
     CHECK((w->key.size > 0) == (w->op != SERVICE_TXN));
-    CHECK(w->op == SERVICE_TXN ? txn_is_valid(w->value) : w->op == SERVICE_SET || w->value.size == 0);
+    CHECK(w->op == SERVICE_TXN ? txn_is_valid(w->steps) : w->op == SERVICE_SET || w->value.size == 0);
     if (begin_call(n, r) && (w->op == SERVICE_SET || w->op == SERVICE_DELETE)) {
         p = find(n, w->key);
-        r->etag = p != NULL ? p->etag : 0;
+        r->revision = p != NULL ? p->etag : 0;
         r->created = p == NULL;
         n->fake.writes++;
         n->index++;
@@ -222,13 +222,13 @@ static void do_write(struct node *n, const struct service_write *w, struct servi
             r->code = SERVICE_CONDITION_FAILED;
         } else if (w->op == SERVICE_SET) {
             put(n, w->key, w->value, n->index);
-            r->etag = n->index;
+            r->revision = n->index;
         } else if (p == NULL) {
             r->code = SERVICE_NOT_FOUND;
         } else {
             remove_pair(n, p);
         }
-        r->stamp.index = r->applied.revision = n->index;
+        r->stamp.index = r->store_revision = n->index;
     }
     pthread_mutex_unlock(&n->lock);
     notifier_notify(&n->notifier);
@@ -249,12 +249,13 @@ static void do_get(struct node *n, struct view key, enum service_consistency c, 
         struct pair *p = find(n, key);
 
         n->fake.consistency = c;
-        r->code = p != NULL ? SERVICE_OK : SERVICE_NOT_FOUND;
+        /* A barrier has no key. */
+        r->code = p != NULL || key.size == 0 ? SERVICE_OK : SERVICE_NOT_FOUND;
         if (p != NULL) {
             bytes_append(value, p->value, p->value_size);
-            r->etag = p->etag;
+            r->revision = p->etag;
             r->found = (struct record){
-                .key = key, .value = bytes_view(value), .index = p->etag, .created = p->etag, .version = 1};
+                .key = key, .value = bytes_view(value), .revision = p->etag, .created = p->etag, .version = 1};
         }
     }
     pthread_mutex_unlock(&n->lock);
@@ -266,6 +267,13 @@ void service_get(struct node *n, struct view key, enum service_consistency c, un
     (void)deadline_ms;
     pause_ms(n->fake.delay_ms);
     do_get(n, key, c, value, r);
+}
+
+void service_commit_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r)
+{
+    struct bytes none = {.limit = 0};
+
+    service_get(n, view_of_text(""), c, deadline_ms, &none, r);
 }
 
 /* ---- calls: they end when they are taken after delay_ms ---- */
@@ -312,7 +320,11 @@ void service_call_write(struct service_call *c, const struct service_write *w)
         c->write.key = view_of(memcpy(c->key, w->key.data, w->key.size), w->key.size);
     bytes_reset(&c->value);
     bytes_append(&c->value, w->value.data, w->value.size);
-    c->write.value = bytes_view(&c->value);
+    bytes_append(&c->value, w->steps.data, w->steps.size);
+    if (w->op == SERVICE_TXN)
+        c->write.steps = bytes_view(&c->value);
+    else
+        c->write.value = bytes_view(&c->value);
 }
 
 void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency)
@@ -321,6 +333,16 @@ void service_call_get(struct service_call *c, struct view key, enum service_cons
     c->consistency = consistency;
     c->write.key = view_of(memcpy(c->key, key.data, key.size), key.size);
     c->wait_until = 0;
+}
+
+void service_call_barrier(struct service_call *c, enum service_consistency consistency)
+{
+    service_call_get(c, view_of_text(""), consistency);
+}
+
+void service_call_commit_barrier(struct service_call *c, enum service_consistency consistency)
+{
+    service_call_barrier(c, consistency);
 }
 
 void service_call_wait(struct service_call *c, struct view key, uint64_t etag, unsigned ms)
@@ -442,7 +464,7 @@ bool service_scan_next(struct service_scan *s, struct record *out)
         s->complete = true;
         return false;
     }
-    *out = (struct record){.key = key_of(p), .value = view_of(p->value, p->value_size), .index = p->etag};
+    *out = (struct record){.key = key_of(p), .value = view_of(p->value, p->value_size), .revision = p->etag};
     s->at++;
     s->given++;
     return true;
@@ -476,12 +498,25 @@ bool service_follows(struct node *n)
     return !n->fake.no_leader;
 }
 
-/* ---- for etcd's API: no other members, no leases, no views ---- */
+/* ---- for etcd's API: no other members, no leases, no read transactions ---- */
 
-void service_read(struct node *n, uint64_t index, struct view steps, uint64_t lease, struct bytes *report,
-                  struct service_result *r)
+void service_read_steps(struct node *n, uint64_t index, struct view steps, struct bytes *output,
+                        struct service_result *r)
 {
-    (void)n, (void)index, (void)steps, (void)lease, (void)report;
+    (void)n, (void)index, (void)steps, (void)output;
+    r->code = SERVICE_BUSY;
+}
+
+void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct bytes *output, struct service_result *r)
+{
+    (void)n, (void)index, (void)lease, (void)output;
+    r->code = SERVICE_BUSY;
+}
+
+void service_read_hash(struct node *n, uint64_t index, uint64_t *hash, struct service_result *r)
+{
+    (void)n, (void)index;
+    *hash = 0;
     r->code = SERVICE_BUSY;
 }
 
@@ -560,7 +595,7 @@ bool service_backup_next(struct service_backup *b, struct record *out)
 
     if (p == NULL || is_interrupted(b))
         return false;
-    *out = (struct record){.key = key_of(p), .value = view_of(p->value, p->value_size), .index = p->etag};
+    *out = (struct record){.key = key_of(p), .value = view_of(p->value, p->value_size), .revision = p->etag};
     b->at++;
     return true;
 }
@@ -707,7 +742,7 @@ void service_cluster(struct node *n, struct service_cluster *out)
     out->gone[0] = (struct service_gone){.id = 9, .peer = "localhost:14009", .removed_ns = 1700000000000000042};
 }
 
-static void record_call(struct fake_call *call, const struct service_member_change *c, const char *name)
+static void record_call(struct fake_call *call, const struct service_reconfig *c, const char *name)
 {
     call->count++;
     if (c != NULL)
@@ -716,23 +751,23 @@ static void record_call(struct fake_call *call, const struct service_member_chan
         snprintf(call->name, sizeof call->name, "%s", name);
 }
 
-static void predict_outcome(const struct service_member_change *c, struct service_result *r)
+static void predict_outcome(const struct service_reconfig *c, struct service_result *r)
 {
     if (!c->dry_run || r->code != SERVICE_OK)
         return;
-    r->outlook = (struct service_outlook){.changes = true, .voters = 2, .learners = 1, .reachable = 2, .quorum = 2};
+    r->outlook =
+        (struct service_outlook){.reconfigures = true, .voters = 2, .learners = 1, .reachable = 2, .quorum = 2};
     snprintf(r->text, sizeof r->text, "after this: 2 voters and 1 learner, can lose 0");
 }
 
-void service_change_member(struct node *n, struct service_member_change *c, unsigned deadline_ms,
-                           struct service_result *r)
+void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r)
 {
     struct fake_call *const calls[] = {&n->fake.added, &n->fake.expected, &n->fake.updated, &n->fake.removed};
 
     (void)deadline_ms;
     if (begin(n, r))
         record_call(calls[c->kind], c, c->name);
-    if (r->code == SERVICE_OK && c->kind == CHANGE_ADD) {
+    if (r->code == SERVICE_OK && c->kind == RECONFIG_ADD) {
         c->cluster = 123456789;
         c->id = c->id != 0 ? c->id : 4;
         if (c->name[0] == '\0')

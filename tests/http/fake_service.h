@@ -7,7 +7,7 @@
 
 struct fake_call {
     unsigned count;
-    struct service_member_change change;
+    struct service_reconfig change;
     char name[SERVICE_NAME_MAX];
 };
 

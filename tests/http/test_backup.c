@@ -173,7 +173,7 @@ START_TEST(lines_carry_any_bytes)
 
         bytes_reset(&out);
         pairs_append_header(&out, 1, 2, 3);
-        pairs_append(&out, &(struct record){.key = k, .value = v, .index = 9});
+        pairs_append(&out, &(struct record){.key = k, .value = v, .revision = 9});
         bytes_append_text(&out, "{\"count\":1}\n");
         o = read_lines(bytes_view(&out), 1000);
         ck_assert_msg(o.err == 0 && o.end && o.pairs == 1, "size %u: %s", size, o.fault);

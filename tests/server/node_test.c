@@ -176,7 +176,7 @@ unsigned voters_of(struct server *s)
 
 void join(struct server *leader, struct server *s)
 {
-    struct service_member_change change = {.id = datadir_identity(s->datadir)->id};
+    struct service_reconfig change = {.id = datadir_identity(s->datadir)->id};
     struct why why = {""};
 
     open_node(s);
@@ -184,7 +184,7 @@ void join(struct server *leader, struct server *s)
     memcpy(change.client, s->options.client, sizeof change.client);
     memcpy(change.peer, s->options.peer, sizeof change.peer);
     change.profile = s->options.profile;
-    service_change_member(leader->node, &change, TIMEOUT_MS, &result);
+    service_reconfigure(leader->node, &change, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     ck_assert_uint_eq(change.id, datadir_identity(s->datadir)->id);
     ck_assert_int_eq(node_joined(s->node, change.cluster, result.stamp.index, &why), 0);
@@ -206,10 +206,10 @@ void start_three(void)
 
 enum service_code remove_member(struct server *leader, const char *name_or_id)
 {
-    struct service_member_change how = {.kind = CHANGE_REMOVE};
+    struct service_reconfig how = {.kind = RECONFIG_REMOVE};
 
     snprintf(how.name, sizeof how.name, "%s", name_or_id);
-    service_change_member(leader->node, &how, TIMEOUT_MS, &result);
+    service_reconfigure(leader->node, &how, TIMEOUT_MS, &result);
     return result.code;
 }
 

@@ -69,10 +69,11 @@ static struct entry *a_payload(void)
 
 static struct entry *an_entry(void)
 {
-    struct command c = {.op = (enum command_op)(1 + below(7)), .expected = below(20), .count = below(3)};
+    struct command c = {.op = (enum command_op)(1 + below(7)), .expected = below(20), .records = below(3)};
     struct members members;
     struct entry *e = NULL;
 
+    c.restore_begin = c.expected;
     switch (below(6)) {
     case 0:
         change_members(&members);

@@ -278,13 +278,13 @@ START_TEST(a_wait_ends_when_its_key_changes)
 
     start_one();
     n = servers[0].node;
-    sleep_until_changed(n, "k", result.etag);
+    sleep_until_changed(n, "k", result.revision);
     set_until_accepted(&servers[0], "k", "w");
-    etag = result.etag;
+    etag = result.revision;
     await_open(n, 1);
     ck_assert_int_eq(codes[0], SERVICE_OK);
     ck_assert_str_eq(values[0], "w");
-    ck_assert_uint_eq(result.etag, etag);
+    ck_assert_uint_eq(result.revision, etag);
 
     sleep_until_changed(n, "k", etag);
     service_write(n, &w, TIMEOUT_MS, &result);
@@ -307,7 +307,7 @@ START_TEST(a_wait_ends_like_a_read)
     uint64_t etag = 0, began = clock_now_ms();
 
     start_one();
-    etag = result.etag;
+    etag = result.revision;
     wait_for(0, "k", etag - 1, WAIT_MS);
     wait_for(1, "none", 1, WAIT_MS);
     wait_for(2, "k", etag, 50);
@@ -316,7 +316,7 @@ START_TEST(a_wait_ends_like_a_read)
     ck_assert_int_eq(codes[1], SERVICE_NOT_FOUND);
     ck_assert_int_eq(codes[2], SERVICE_OK);
     ck_assert_str_eq(values[2], "v");
-    ck_assert_uint_eq(result.etag, etag); /* the last one to end */
+    ck_assert_uint_eq(result.revision, etag); /* the last one to end */
     ck_assert_uint_ge(clock_now_ms() - began, 50);
     close_server(&servers[0]);
     end_test();

@@ -23,18 +23,18 @@ START_TEST(one_server_serves_and_recovers)
     bootstrap(new_server(0));
     set_until_accepted(s, "k", "v");
     ck_assert(result.created);
-    etag = result.etag;
+    etag = result.revision;
     ck_assert_uint_eq(result.stamp.index, etag);
     ck_assert_str_eq(result.stamp.node, "s0");
     ck_assert_str_eq(result.stamp.leader, "s0");
     service_write(s->node, &w, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_CONDITION_FAILED);
-    ck_assert_uint_eq(result.etag, etag);
+    ck_assert_uint_eq(result.revision, etag);
     w = (struct service_write){.op = SERVICE_DELETE, .key = view_of_text("other")};
     service_write(s->node, &w, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_NOT_FOUND);
     ck_assert_value(s, "k", "v");
-    ck_assert_uint_eq(result.etag, etag);
+    ck_assert_uint_eq(result.revision, etag);
     ck_assert_int_eq(get(s, "other", SERVICE_STALE, value, sizeof value), SERVICE_NOT_FOUND);
     ck_assert(service_ready(s->node, why, sizeof why));
     close_server(s);
@@ -43,7 +43,7 @@ START_TEST(one_server_serves_and_recovers)
     ck_assert_uint_ne(datadir_identity(s->datadir)->cluster, 0);
     open_node(s);
     ck_assert_value(s, "k", "v");
-    ck_assert_uint_eq(result.etag, etag);
+    ck_assert_uint_eq(result.revision, etag);
     close_server(s);
     end_test();
 }

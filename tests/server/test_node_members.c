@@ -39,7 +39,7 @@ END_TEST
  * a second member. */
 START_TEST(an_interrupted_join_is_resumed)
 {
-    struct service_member_change change = {.id = 102, .name = "s1"};
+    struct service_reconfig change = {.id = 102, .name = "s1"};
     struct server *s = NULL;
     struct why why = {""};
     uint64_t until = 0;
@@ -52,14 +52,14 @@ START_TEST(an_interrupted_join_is_resumed)
     ck_assert_int_eq(set(s, "k", "w"), SERVICE_NO_LEADER); /* not a member, so it was not applied */
     memcpy(change.client, s->options.client, sizeof change.client);
     memcpy(change.peer, s->options.peer, sizeof change.peer);
-    service_change_member(servers[0].node, &change, TIMEOUT_MS, &result);
+    service_reconfigure(servers[0].node, &change, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     close_server(s);
 
     ck_assert_int_eq(datadir_open(temp_path("s1"), "test", &s->datadir, &why), 0);
     ck_assert_uint_eq(datadir_identity(s->datadir)->joined, 0);
     open_node(s);
-    service_change_member(servers[0].node, &change, TIMEOUT_MS, &result);
+    service_reconfigure(servers[0].node, &change, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     ck_assert(!result.created);
     ck_assert_uint_eq(change.id, 102);
@@ -283,7 +283,7 @@ END_TEST
  * lost member. */
 START_TEST(adding_a_member_twice_is_no_conflict)
 {
-    struct service_member_change by_id = {.id = 102, .name = "s1"}, by_address = {.id = 0};
+    struct service_reconfig by_id = {.id = 102, .name = "s1"}, by_address = {.id = 0};
 
     begin_test();
     bootstrap(new_server(0));
@@ -292,9 +292,9 @@ START_TEST(adding_a_member_twice_is_no_conflict)
     memcpy(by_id.client, servers[1].options.client, sizeof by_id.client);
     memcpy(by_id.peer, servers[1].options.peer, sizeof by_id.peer);
     memcpy(by_address.peer, servers[1].options.peer, sizeof by_address.peer);
-    service_change_member(servers[0].node, &by_id, TIMEOUT_MS, &result);
+    service_reconfigure(servers[0].node, &by_id, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
-    service_change_member(servers[0].node, &by_address, TIMEOUT_MS, &result);
+    service_reconfigure(servers[0].node, &by_address, TIMEOUT_MS, &result);
     ck_assert_msg(result.code == SERVICE_OK, "%s", result.text);
     ck_assert(!result.created);
     ck_assert_uint_eq(by_address.id, 102);
@@ -307,7 +307,7 @@ END_TEST
 /* Members would refuse its connections, and it would count as unreachable. */
 START_TEST(a_server_with_another_secret_is_made_no_member)
 {
-    struct service_member_change change = {.id = 102, .name = "s1"};
+    struct service_reconfig change = {.id = 102, .name = "s1"};
 
     begin_test();
     new_server(0)->secret.count = 1;
@@ -316,7 +316,7 @@ START_TEST(a_server_with_another_secret_is_made_no_member)
     open_node(new_server(1));
     memcpy(change.client, servers[1].options.client, sizeof change.client);
     memcpy(change.peer, servers[1].options.peer, sizeof change.peer);
-    service_change_member(servers[0].node, &change, TIMEOUT_MS, &result);
+    service_reconfigure(servers[0].node, &change, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_CONFLICT);
     ck_assert_ptr_nonnull(strstr(result.text, "secret"));
     ck_assert_ptr_null(membership_find(&servers[0].node->shared.membership, 102));

@@ -104,7 +104,7 @@ static enum start_result refused(struct why *why, const char *what, int err)
     return REFUSED;
 }
 
-static enum start_result check_key(struct kv_view *v, unsigned k, raft_index at, struct why *why)
+static enum start_result check_key(struct kv_read_txn *v, unsigned k, raft_index at, struct why *why)
 {
     raft_index about = last_about(k, at), etag = 0;
     bool there = about != 0 && !is_delete(about);
@@ -124,19 +124,19 @@ static enum start_result check_key(struct kv_view *v, unsigned k, raft_index at,
 
 static enum start_result check_store(struct kv_store *kv, raft_index at, struct why *why)
 {
-    struct kv_view *v = NULL;
+    struct kv_read_txn *v = NULL;
     enum start_result result = GOOD;
-    int err = kv_view_open(kv, &v);
+    int err = kv_read_txn_open(kv, &v);
 
     if (err != 0)
         return refused(why, "the store", err);
-    if (kv_view_applied(v) != at) {
+    if (kv_read_txn_applied(v) != at) {
         why_set(why, 0, "the store has another index than it reported");
         result = WRONG;
     }
     for (unsigned k = 0; k < KEYS && result == GOOD; k++)
         result = check_key(v, k, at, why);
-    kv_view_close(v);
+    kv_read_txn_close(v);
     return result;
 }
 

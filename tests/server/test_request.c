@@ -18,7 +18,7 @@ static void settle(void)
     requests_advance(&m.s, 1000 * m.now);
 }
 
-static const struct command_result created = {.outcome = COMMAND_CREATED, .index = 5};
+static const struct command_result created = {.outcome = COMMAND_CREATED, .key_revision = 5};
 
 /* ---- writes ---- */
 
@@ -687,7 +687,7 @@ static int find_any(void *context, struct view key, unsigned flags, struct recor
 {
     (void)context;
     (void)flags;
-    *out = (struct record){.key = key, .index = 1};
+    *out = (struct record){.key = key, .revision = 1};
     return 0;
 }
 

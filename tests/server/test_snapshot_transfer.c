@@ -500,7 +500,7 @@ static uint64_t make_dump(struct bytes *out, struct raft_pos pos)
     h->position = pos;
     bytes_init(out, 1u << 16);
     e = dump_encode_header(h, out);
-    dump_encode_record(&e, &(struct record){.key = view_of_text("key"), .value = view_of_text("value"), .index = 1});
+    dump_encode_record(&e, &(struct record){.key = view_of_text("key"), .value = view_of_text("value"), .revision = 1});
     sum = dump_encode_end(&e);
     free(h);
     return sum;

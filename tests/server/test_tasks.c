@@ -243,7 +243,7 @@ END_TEST
 START_TEST(the_applier_answers_with_results)
 {
     struct request r[2] = {{0}};
-    struct kv_view *view = NULL;
+    struct kv_read_txn *view = NULL;
     struct view value;
     raft_index index = 0, etag = 0;
 
@@ -261,13 +261,13 @@ START_TEST(the_applier_answers_with_results)
     ck_assert_int_eq(r[0].state, REQUEST_DONE);
     ck_assert_int_eq(r[0].result.outcome, COMMAND_CREATED);
     ck_assert_int_eq(r[1].result.outcome, COMMAND_REPLACED);
-    ck_assert_uint_eq(r[1].result.index, index + 1);
+    ck_assert_uint_eq(r[1].result.key_revision, index + 1);
     ck_assert_uint_eq(m.s.counters.batches_applied, 2);
-    ck_assert_int_eq(kv_view_open(m.kv, &view), 0);
+    ck_assert_int_eq(kv_read_txn_open(m.kv, &view), 0);
     ck_assert_int_eq(view_get(view, view_of_text("k"), &value, &etag), 0);
     ck_assert(view_equal(value, view_of_text("2")));
     ck_assert_uint_eq(etag, index + 1);
-    kv_view_close(view);
+    kv_read_txn_close(view);
     member_destroy(&m);
 }
 END_TEST

@@ -25,6 +25,7 @@ libsim_a_SOURCES = \
 	tests/sim/trace.c \
 	tests/linear.c tests/linear.h \
 	src/store/kv_command.c src/store/kv_command.h \
+	src/store/kv_applying.c src/store/kv_applying.h src/store/kv_tables.h src/store/kv_txn.c src/store/kv_txn.h \
 	src/store/kv_decide.c \
 	src/store/kv_recent.c src/store/kv_recent.h
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
@@ -50,12 +51,12 @@ libtasks_mutant_a_SOURCES = $(SIM_TASKS)
 libtasks_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(SERVER_MUTANT)
 SIM_TASKS = \
 	src/server/tasks/applier.c src/server/tasks/scrubber.c src/server/state/integrity.c \
-	src/server/state/change.c \
+	src/server/state/reconfig.c \
 	src/server/state/deliver.c \
 	src/server/state/membership.c \
 	src/server/event.c \
 	src/server/state/request.c src/server/state/changeover.c \
-	src/server/state/clocks.c src/server/state/history.c src/server/tasks/expirer.c \
+	src/server/state/countdowns.c src/server/state/history.c src/server/tasks/expirer.c \
 	src/server/tasks/sender.c \
 	src/server/incoming.c \
 	src/server/start.c \
@@ -68,7 +69,7 @@ SIM_TASKS = \
 	src/server/state/snapshot_transfer.c \
 	src/server/tasks/writer.c
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
-	src/store/kv_command.c src/store/kv_decide.c src/wire/feed.c
+	src/store/kv_applying.c src/store/kv_command.c src/store/kv_decide.c src/store/kv_txn.c src/wire/feed.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT) $(SERVER_MUTANT)
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 

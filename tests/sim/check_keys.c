@@ -12,11 +12,11 @@ void check_result(struct world *w, raft_index index, const struct command_result
 {
     const struct command_result *right = index <= w->checker.committed ? &w->checker.facts[index].result : NULL;
 
-    if (right == NULL || result->outcome != right->outcome || result->index != right->index ||
-        result->revision != right->revision || result->deleted != right->deleted ||
-        memcmp(result->failed, right->failed, sizeof right->failed) != 0)
+    if (right == NULL || result->outcome != right->outcome || result->key_revision != right->key_revision ||
+        result->store_revision != right->store_revision || result->deleted != right->deleted ||
+        memcmp(&result->failed, &right->failed, sizeof right->failed) != 0)
         sim_fail(w, "result", "a client has a wrong result of entry %" PRIu64 ": outcome %d, ETag %" PRIu64, index,
-                 (int)result->outcome, result->index);
+                 (int)result->outcome, result->key_revision);
 }
 
 /* ---- never early: no clock has run faster than fastest_clock ---- */
@@ -103,7 +103,7 @@ static uint32_t lacks(const struct world *w, const struct stream *s, raft_index 
 
 void check_change(struct world *w, struct stream *s, const struct key_change *change)
 {
-    raft_index next = stream_next(w, s), index = change->record.index;
+    raft_index next = stream_next(w, s), index = change->record.revision;
     unsigned key = key_number(change->record.key);
 
     if (index != next || restores(w, next))
@@ -143,15 +143,15 @@ void check_decided(const struct machine *m, const struct changes *list)
     struct key_change change;
     raft_index open = 0;
 
-    for (size_t at = 0; changes_next(list, &at, &change); open = change.record.index) {
-        const struct entry *e = disk_entry_at(&m->log, change.record.index);
+    for (size_t at = 0; changes_next(list, &at, &change); open = change.record.revision) {
+        const struct entry *e = disk_entry_at(&m->log, change.record.revision);
 
-        if (e == NULL || entry_pos(e).term != m->world->checker.facts[change.record.index].term) {
+        if (e == NULL || entry_pos(e).term != m->world->checker.facts[change.record.revision].term) {
             sim_fail(m->world, "durability", "m%u decides %" PRIu64 " before its log has it on disk", m->slot + 1,
-                     change.record.index);
+                     change.record.revision);
             return;
         }
-        if (open != 0 && open != change.record.index)
+        if (open != 0 && open != change.record.revision)
             check_revision(m->world, &s, open);
         changes_find_value(&change, e);
         check_change(m->world, &s, &change);

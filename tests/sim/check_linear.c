@@ -64,7 +64,7 @@ void check_write(struct world *w, struct op *op, const struct command_result *re
         sim_fail(w, "linearizability",
                  "client %u has the answer that its value %" PRIu64 " is at %" PRIu64 ", where %" PRIu64 " is",
                  op->client, op->value, op->index, made.record.value);
-    else if (op->outcome == OP_OK && op->kind != OP_DELETE && result->index != op->index)
+    else if (op->outcome == OP_OK && op->kind != OP_DELETE && result->key_revision != op->index)
         sim_fail(w, "linearizability", "client %u has an answer with a wrong index", op->client);
     raise_floor(k, op->index);
 }

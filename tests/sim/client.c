@@ -80,7 +80,7 @@ static void op_returns(struct world *w, struct client *c, struct op *op, enum op
 
 static struct entry *write_entry(struct world *w, struct client *c, struct op *op, uint64_t ttl_ms)
 {
-    struct command command = {.key = key_name(op->key), .count = ttl_ms};
+    struct command command = {.key = key_name(op->key), .ttl_ms = ttl_ms};
 
     command.op = op->kind == OP_DELETE ? COMMAND_DELETE : ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
     if (op->kind != OP_DELETE)
@@ -88,7 +88,7 @@ static struct entry *write_entry(struct world *w, struct client *c, struct op *o
     if (op->kind == OP_SET_IF) {
         op->expected = c->known[op->key].index;
         op->expected_value = c->known[op->key].value;
-        command.condition = op->expected == 0 ? COMMAND_IF_ABSENT : COMMAND_IF_INDEX;
+        command.condition = op->expected == 0 ? COMMAND_IF_ABSENT : COMMAND_IF_REVISION;
         command.expected = op->expected;
     }
     return command_entry(&command);
@@ -328,16 +328,16 @@ static int read_key(struct machine *m, struct view key, struct store_record *fou
 
 static int read_view(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
 {
-    struct kv_view *v = NULL;
+    struct kv_read_txn *v = NULL;
     struct record r;
     int err = 0;
 
-    CHECK(kv_view_open(&m->kv, &v) == 0);
-    err = kv_view_get(v, key, &r);
+    CHECK(kv_read_txn_open(&m->kv, &v) == 0);
+    err = kv_read_txn_get(v, key, &r);
     if (err == 0)
         *found = store_record_of(&r);
-    *applied = kv_view_applied(v);
-    kv_view_close(v);
+    *applied = kv_read_txn_applied(v);
+    kv_read_txn_close(v);
     return err;
 }
 
@@ -348,10 +348,10 @@ static void check_recall(struct world *w, struct machine *m, const struct pendin
     struct record clock;
 
     if (applied == raft_applied_index(m->shared.raft) &&
-        clocks_recall(&m->shared, p->request.index, key_name(w->ops[p->op].key), &clock) &&
-        (clock.index != found.index || clock.ttl_ms != found.ttl_ms))
+        countdowns_recall(&m->shared, p->request.index, key_name(w->ops[p->op].key), &clock) &&
+        (clock.revision != found.index || clock.ttl_ms != found.ttl_ms))
         sim_fail(w, "renewal", "m%u would renew a key by a clock of ETag %llu, but its store has %llu", m->slot + 1,
-                 (unsigned long long)clock.index, (unsigned long long)found.index);
+                 (unsigned long long)clock.revision, (unsigned long long)found.index);
 }
 
 static void read_store(struct world *w, struct client *c, struct machine *m, struct pending *p)
@@ -392,16 +392,16 @@ static void renew(struct world *w, const struct client *c, struct machine *m, st
     unsigned key = w->ops[p->op].key;
     uint8_t value[8];
     struct record found = store_record_show(key, &p->renews, value);
-    bool renewed = clocks_renew(&m->shared, machine_ms(m), p->request.term, &found, p->renews_as_of);
+    bool renewed = countdowns_renew(&m->shared, machine_ms(m), p->request.term, &found, p->renews_as_of);
 
     p->active = false;
-    trace(w, TRACE_RENEW, m, c->number, key, found.index, renewed);
+    trace(w, TRACE_RENEW, m, c->number, key, found.revision, renewed);
     w->tally.renewals += renewed;
     w->tally.renewals_refused += !renewed;
     if (!renewed)
         return;
     check_renewer(w, p->request.term, p->sent);
-    check_renewal(w, key, found.index, p->sent);
+    check_renewal(w, key, found.revision, p->sent);
 }
 
 static void client_reads(struct world *w, struct client *c, struct machine *m)

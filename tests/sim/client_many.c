@@ -108,7 +108,7 @@ static void next_part(struct client *c, struct machine *m, struct pending *p, st
 static bool next_entry(struct client *c, struct machine *m, struct pending *p)
 {
     struct restore *r = &c->restore;
-    struct command command = {.op = COMMAND_RESTORE_PART, .expected = r->begin, .count = r->count};
+    struct command command = {.op = COMMAND_RESTORE_PART, .restore_begin = r->begin, .records = r->count};
     struct bytes records;
     uint64_t count = 0;
     bool begun = false;

@@ -67,20 +67,20 @@ static void append_comparison(struct world *w, unsigned skip, struct bytes *out)
 {
     unsigned key = (unsigned)sim_below(w, w->config.keys);
     const struct store_record *r = &w->checker.model.records[key];
-    const uint64_t numbers[] = {[TXN_INDEX] = r->index, [TXN_CREATED] = r->created, [TXN_VERSION] = r->version};
+    const uint64_t numbers[] = {[TXN_REVISION] = r->index, [TXN_CREATED] = r->created, [TXN_VERSION] = r->version};
     struct txn_step step = {.kind = TXN_COMPARE, .key = key_name(key), .skip = (uint16_t)skip};
     uint8_t end[COMMAND_KEY_MAX];
     uint32_t keys = 0;
 
     if (sim_chance(w, 200)) {
-        step.target = (uint8_t)sim_between(w, TXN_INDEX, TXN_VERSION);
+        step.target = (uint8_t)sim_between(w, TXN_REVISION, TXN_VERSION);
         step.relation = (uint8_t)sim_between(w, TXN_EQUAL, TXN_NOT_EQUAL);
     }
     if (sim_chance(w, 100)) {
         step.key = prefix_draw(w, &keys);
         step.end = txn_prefix_end(step.key, end);
     }
-    step.number = numbers[step.target];
+    step.operand = numbers[step.target];
     txn_append(out, &step);
 }
 

@@ -10,7 +10,7 @@
 #include "sim.h"
 #include "store/kv_command.h"
 
-struct kv_view {
+struct kv_read_txn {
     struct store_record records[SIM_KEYS_MAX];
     uint32_t damaged;
     raft_index applied;
@@ -80,7 +80,7 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
     out->quarantined = s->quarantined;
     memcpy(out->quarantine_reason, s->quarantine_reason, sizeof out->quarantine_reason);
     out->config_index = s->committed.config_index;
-    out->changed = s->committed.changed;
+    out->store_revision = s->committed.changed;
     out->restoring = s->committed.staged.begin;
     out->installed = s->committed.installed != 0 && s->committed.installed == s->committed.applied.index;
     if (s->committed.config != NULL)
@@ -98,7 +98,8 @@ uint64_t store_record_hash(unsigned key, const struct store_record *slot)
 struct store_record store_record_of(const struct record *r)
 {
     CHECK(r->value.size >= 8);
-    return (struct store_record){r->index, codec_get_u64(r->value.data), r->created, r->version, r->lease, r->ttl_ms};
+    return (struct store_record){r->revision, codec_get_u64(r->value.data), r->created, r->version, r->lease,
+                                 r->ttl_ms};
 }
 
 struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[8])
@@ -106,7 +107,7 @@ struct record store_record_show(unsigned key, const struct store_record *slot, u
     codec_put_u64(value, slot->value);
     return (struct record){.key = key_name(key),
                            .value = view_of(value, 8),
-                           .index = slot->index,
+                           .revision = slot->index,
                            .created = slot->created,
                            .version = slot->version,
                            .lease = slot->lease,
@@ -136,7 +137,7 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
     if ((flags & KV_FIND_VERIFIED) != 0 && (s->now.damaged & 1u << number) != 0)
         return ERR_CORRUPT;
     *out = store_record_show(number, &s->now.records[number], value);
-    return out->index != 0 ? 0 : ERR_NOT_FOUND;
+    return out->revision != 0 ? 0 : ERR_NOT_FOUND;
 }
 
 static int write_change(void *context, const struct key_change *change)
@@ -171,7 +172,7 @@ static void stage(struct staged_restore *g, struct view records, raft_index inde
 
     while (records.size > 0) {
         CHECK(command_part_take(&records, &r) == 0);
-        r.index = r.created = index;
+        r.revision = r.created = index;
         r.version = 1;
         if (stage_one(g, key_number(r.key), store_record_of(&r)))
             continue;
@@ -322,7 +323,7 @@ uint64_t kv_store_disk_left(struct kv_store *s)
     return s->machine->disk_full ? 0 : UINT64_MAX;
 }
 
-int kv_view_open(struct kv_store *s, struct kv_view **out)
+int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
     *out = xmalloc(sizeof **out);
     memcpy((*out)->records, s->committed.records, sizeof(*out)->records);
@@ -331,17 +332,17 @@ int kv_view_open(struct kv_store *s, struct kv_view **out)
     return 0;
 }
 
-void kv_view_close(struct kv_view *v)
+void kv_read_txn_close(struct kv_read_txn *v)
 {
     free(v);
 }
 
-raft_index kv_view_applied(const struct kv_view *v)
+raft_index kv_read_txn_applied(const struct kv_read_txn *v)
 {
     return v->applied;
 }
 
-int kv_view_get(struct kv_view *v, struct view key, struct record *out)
+int kv_read_txn_get(struct kv_read_txn *v, struct view key, struct record *out)
 {
     unsigned number = key_number(key);
 
@@ -351,11 +352,11 @@ int kv_view_get(struct kv_view *v, struct view key, struct record *out)
     return (v->damaged & 1u << number) != 0 ? ERR_CORRUPT : 0;
 }
 
-int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out)
+int kv_read_txn_find_ttl(struct kv_read_txn *v, struct view from, struct record *out)
 {
     for (unsigned key = first_from(v->records, from); key < SIM_KEYS_MAX; key++)
         if (v->records[key].ttl_ms != 0)
-            return kv_view_get(v, key_name(key), out);
+            return kv_read_txn_get(v, key_name(key), out);
     return ERR_NOT_FOUND;
 }
 
@@ -371,21 +372,21 @@ raft_index kv_store_readable(const struct kv_store *s)
 
 int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
 {
-    struct kv_view *v = NULL;
+    struct kv_read_txn *v = NULL;
     int err = 0;
 
     if (kv_recent_find(s->recent, key, value, out, as_of))
-        return out->index != 0 ? 0 : ERR_NOT_FOUND;
-    as_of->changed = s->committed.changed > as_of->changed ? s->committed.changed : as_of->changed;
+        return out->revision != 0 ? 0 : ERR_NOT_FOUND;
+    as_of->store_revision = s->committed.changed > as_of->store_revision ? s->committed.changed : as_of->store_revision;
     if (key.size == 0)
         return ERR_NOT_FOUND;
-    CHECK(kv_view_open(s, &v) == 0);
-    err = kv_view_get(v, key, out);
+    CHECK(kv_read_txn_open(s, &v) == 0);
+    err = kv_read_txn_get(v, key, out);
     if (err == 0) {
         bytes_append(value, out->value.data, out->value.size);
         out->value = bytes_view(value);
     }
-    kv_view_close(v);
+    kv_read_txn_close(v);
     return err;
 }
 

@@ -71,9 +71,9 @@ static void apply_single(struct turn *t, const struct command *c)
         drop(t, key);
     } else {
         t->result.outcome = etag != 0 ? COMMAND_REPLACED : COMMAND_CREATED;
-        set(t, &(struct record){.key = c->key, .value = c->value, .ttl_ms = c->count});
+        set(t, &(struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms});
     }
-    t->result.index = t->next[key].index;
+    t->result.key_revision = t->next[key].index;
 }
 
 /* ---- transactions ---- */
@@ -92,9 +92,9 @@ static bool holds_for(const struct txn_step *s, const struct store_record *r)
 {
     uint64_t is = s->target == TXN_CREATED ? r->created : s->target == TXN_VERSION ? r->version : r->index;
 
-    if (is == s->number)
+    if (is == s->operand)
         return s->relation == TXN_EQUAL;
-    return s->relation == TXN_NOT_EQUAL || s->relation == (is > s->number ? TXN_GREATER : TXN_LESS);
+    return s->relation == TXN_NOT_EQUAL || s->relation == (is > s->operand ? TXN_GREATER : TXN_LESS);
 }
 
 static bool holds(const struct turn *t, const struct txn_step *s)
@@ -130,7 +130,7 @@ static void apply_txn(struct turn *t, struct view steps)
         bool fails = s.kind == TXN_COMPARE && !holds(t, &s);
 
         if (s.kind == TXN_COMPARE)
-            t->result.failed[0] |= (uint64_t)fails << compares++;
+            t->result.failed.bits[0] |= (uint64_t)fails << compares++;
         if (skip > 0) {
             skip--;
         } else if (fails) {
@@ -154,14 +154,14 @@ static void apply_restore(struct turn *t, const struct command *c)
     struct staged_restore *g = &t->model->staged;
     struct record r;
 
-    if (c->op != COMMAND_RESTORE_BEGIN && c->expected != g->begin)
+    if (c->op != COMMAND_RESTORE_BEGIN && c->restore_begin != g->begin)
         return;
-    if (c->op == COMMAND_RESTORE_PART && c->count == g->count) {
+    if (c->op == COMMAND_RESTORE_PART && c->records == g->count) {
         for (struct view rest = c->value; command_part_take(&rest, &r) == 0; g->count++)
             g->records[key_number(r.key)] = first_version(t, &r);
         return;
     }
-    if (c->op == COMMAND_RESTORE_END && c->count == g->count) {
+    if (c->op == COMMAND_RESTORE_END && c->records == g->count) {
         memcpy(t->next, g->records, sizeof t->next);
         t->result.outcome = COMMAND_RESTORED;
     }
@@ -173,7 +173,7 @@ static void apply_command(struct turn *t, const struct command *c)
     struct tally *tally = &t->world->tally;
     struct record r;
 
-    t->result = (struct command_result){.outcome = COMMAND_DONE, .index = t->index};
+    t->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = t->index};
     if (c->op > COMMAND_FORMAT && t->model->changed == 0)
         sim_fail(t->world, "changeover", "entry %llu needs a format that comes later", (unsigned long long)t->index);
     switch (c->op) {
@@ -230,7 +230,7 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
 {
     struct store_state *model = &w->checker.model;
     struct turn t = {.world = w, .model = model, .index = entry_pos(e).index};
-    struct command c = {.count = 0};
+    struct command c = {.expected = 0};
 
     memcpy(t.next, model->records, sizeof t.next);
     if (entry_type(e) == RAFT_COMMAND) {
@@ -250,7 +250,7 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
     if (model->changed != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
         model->changed = t.index;
     f->result = t.result;
-    f->result.revision = command_is_restore(&c) ? 0 : model->changed;
+    f->result.store_revision = command_is_restore(&c) ? 0 : model->changed;
     f->is_txn = c.op == COMMAND_TXN;
     f->store_hash = store_true_hash(model) | 1;
     f->reported = model->hash;

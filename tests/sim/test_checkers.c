@@ -669,13 +669,15 @@ START_TEST(a_wrong_result)
 {
     struct world *w = a_silent_world(1);
     raft_index index = set_two(w, 0);
-    const struct command_result wrong[] = {{.outcome = COMMAND_FAILED_CONDITION, .revision = index, .index = index},
-                                           {.outcome = COMMAND_DONE, .revision = index, .index = index - 1},
-                                           {.outcome = COMMAND_DONE, .revision = index, .index = index, .deleted = 1},
-                                           {.outcome = COMMAND_DONE, .revision = index, .index = index, .failed = {1}},
-                                           {.outcome = COMMAND_DONE, .revision = index - 1, .index = index}};
+    const struct command_result wrong[] = {
+        {.outcome = COMMAND_FAILED_CONDITION, .store_revision = index, .key_revision = index},
+        {.outcome = COMMAND_DONE, .store_revision = index, .key_revision = index - 1},
+        {.outcome = COMMAND_DONE, .store_revision = index, .key_revision = index, .deleted = 1},
+        {.outcome = COMMAND_DONE, .store_revision = index, .key_revision = index, .failed = {{1}}},
+        {.outcome = COMMAND_DONE, .store_revision = index - 1, .key_revision = index}};
 
-    check_result(w, index, &(struct command_result){.outcome = COMMAND_DONE, .revision = index, .index = index});
+    check_result(w, index,
+                 &(struct command_result){.outcome = COMMAND_DONE, .store_revision = index, .key_revision = index});
     ck_assert(!w->failed);
     check_result(w, index, &wrong[_i]);
     objects(w, "result");

@@ -136,7 +136,7 @@ unsigned kv_history_next(raft_index applied, struct entry *entries[HISTORY_BATCH
     return count;
 }
 
-static bool key_holds(struct kv_view *v, raft_index applied, unsigned k, struct why *why)
+static bool key_holds(struct kv_read_txn *v, raft_index applied, unsigned k, struct why *why)
 {
     raft_index changed = applied - (applied + KEYS - k) % KEYS, index;
     char key[16];
@@ -163,13 +163,13 @@ static bool key_holds(struct kv_view *v, raft_index applied, unsigned k, struct 
 
 bool kv_history_holds(struct kv_store *s, raft_index *applied, struct why *why)
 {
-    struct kv_view *v;
+    struct kv_read_txn *v;
     raft_index at = 0;
     bool same = true;
 
-    if (kv_view_open(s, &v) != 0)
+    if (kv_read_txn_open(s, &v) != 0)
         return false;
-    *applied = kv_view_applied(v);
+    *applied = kv_read_txn_applied(v);
     while (at < *applied)
         at += batch_size(at);
     if (at != *applied) {
@@ -178,7 +178,7 @@ bool kv_history_holds(struct kv_store *s, raft_index *applied, struct why *why)
     }
     for (unsigned k = 0; same && k < KEYS; k++)
         same = key_holds(v, *applied, k, why);
-    kv_view_close(v);
+    kv_read_txn_close(v);
     return same;
 }
 

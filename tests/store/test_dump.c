@@ -79,16 +79,16 @@ static int load(void)
 
 static void expect_same(struct kv_store *a, struct kv_store *b)
 {
-    struct kv_view *x, *y;
+    struct kv_read_txn *x, *y;
     struct view key[2], value[2];
     raft_index index[2];
     int err = 0;
 
-    ck_assert_int_eq(kv_view_open(a, &x), 0);
-    ck_assert_int_eq(kv_view_open(b, &y), 0);
-    ck_assert_uint_eq(kv_view_applied(x), kv_view_applied(y));
-    ck_assert_int_eq(kv_view_seek(x, view_of(NULL, 0), false), 0);
-    ck_assert_int_eq(kv_view_seek(y, view_of(NULL, 0), false), 0);
+    ck_assert_int_eq(kv_read_txn_open(a, &x), 0);
+    ck_assert_int_eq(kv_read_txn_open(b, &y), 0);
+    ck_assert_uint_eq(kv_read_txn_applied(x), kv_read_txn_applied(y));
+    ck_assert_int_eq(kv_read_txn_seek(x, view_of(NULL, 0), false), 0);
+    ck_assert_int_eq(kv_read_txn_seek(y, view_of(NULL, 0), false), 0);
     while (err == 0) {
         err = view_next(x, &key[0], &value[0], &index[0]);
         ck_assert_int_eq(view_next(y, &key[1], &value[1], &index[1]), err);
@@ -98,8 +98,8 @@ static void expect_same(struct kv_store *a, struct kv_store *b)
         ck_assert(view_equal(value[0], value[1]));
         ck_assert_uint_eq(index[0], index[1]);
     }
-    kv_view_close(x);
-    kv_view_close(y);
+    kv_read_txn_close(x);
+    kv_read_txn_close(y);
 }
 
 static struct kv_position position_of(struct kv_store *s)
@@ -188,20 +188,20 @@ END_TEST
 
 START_TEST(readers_keep_their_state_during_a_load)
 {
-    struct kv_view *v;
+    struct kv_read_txn *v;
     struct view value;
     raft_index index;
 
     dump();
     fill(to, "old", 1, (struct raft_pos){10, 1});
-    ck_assert_int_eq(kv_view_open(to, &v), 0);
+    ck_assert_int_eq(kv_read_txn_open(to, &v), 0);
     ck_assert_int_eq(load(), 0);
     ck_assert_int_eq(view_get(v, view_of_text("old3"), &value, &index), 0);
     ck_assert_int_eq(view_get(v, view_of_text("key3"), &value, &index), ERR_NOT_FOUND);
-    kv_view_close(v);
-    ck_assert_int_eq(kv_view_open(to, &v), 0);
+    kv_read_txn_close(v);
+    ck_assert_int_eq(kv_read_txn_open(to, &v), 0);
     ck_assert_int_eq(view_get(v, view_of_text("old3"), &value, &index), ERR_NOT_FOUND);
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 END_TEST
 
@@ -292,7 +292,7 @@ START_TEST(a_restored_store_gets_the_given_position)
     struct dump_id id = dump();
     struct dump_file *f = dump_file_new(temp_path("dump"));
     struct why why = {""};
-    struct kv_view *v;
+    struct kv_read_txn *v;
     struct view value;
     raft_index index;
     int fd = open(temp_path("dump"), O_RDWR);
@@ -315,11 +315,11 @@ START_TEST(a_restored_store_gets_the_given_position)
     ck_assert_uint_eq(position_of(to).applied.term, 9);
     ck_assert_uint_eq(position_of(to).config_index, 100);
     ck_assert_str_eq(position_of(to).members.list[0].name, "nine");
-    ck_assert_int_eq(kv_view_open(to, &v), 0);
+    ck_assert_int_eq(kv_read_txn_open(to, &v), 0);
     ck_assert_int_eq(view_get(v, view_of_text("key7"), &value, &index), 0);
     ck_assert_uint_eq(value.size, 4900);
     ck_assert_uint_eq(index, 8); /* the indexes in ETags survive */
-    kv_view_close(v);
+    kv_read_txn_close(v);
     close(fd);
     dump_file_free(f);
 }
@@ -392,27 +392,27 @@ END_TEST
  * loads keeps its state, and an old file is freed with its last reader. */
 START_TEST(several_snapshots_can_be_loaded_one_after_the_other)
 {
-    struct kv_view *old, *views[4];
+    struct kv_read_txn *old, *views[4];
     struct kv_stats stats;
     struct view value;
     raft_index index;
 
     dump();
     fill(to, "old", 1, (struct raft_pos){10, 1});
-    ck_assert_int_eq(kv_view_open(to, &old), 0);
+    ck_assert_int_eq(kv_read_txn_open(to, &old), 0);
     for (unsigned round = 0; round < 3; round++) {
         ck_assert_int_eq(load(), 0);
         for (unsigned i = 0; i < 4 && round > 0; i++)
-            ck_assert_int_eq(kv_view_open(to, &views[i]), 0);
+            ck_assert_int_eq(kv_read_txn_open(to, &views[i]), 0);
         for (unsigned i = 0; i < 4 && round > 0; i++) {
             ck_assert_int_eq(view_get(views[i], view_of_text("key3"), &value, &index), 0);
-            kv_view_close(views[i]);
+            kv_read_txn_close(views[i]);
         }
         ck_assert_int_eq(view_get(old, view_of_text("old3"), &value, &index), 0);
         expect_same(from, to);
         ck_assert(!path_exists(temp_path("to.next")));
     }
-    kv_view_close(old);
+    kv_read_txn_close(old);
     ck_assert_int_eq(kv_store_stats(from, &stats), 0);
     index = stats.bytes_used;
     ck_assert_int_eq(kv_store_stats(to, &stats), 0);

@@ -125,7 +125,7 @@ int statvfs(const char *file, struct statvfs *buf)
  * readers. */
 static struct {
     struct kv_store *store; /* not NULL: called at the next such moment */
-    struct kv_view *view;
+    struct kv_read_txn *view;
 } early;
 
 static void begin_early(off_t offset)
@@ -135,7 +135,7 @@ static void begin_early(off_t offset)
     if (s == NULL || offset >= 2 * (off_t)4096)
         return;
     early.store = NULL;
-    ck_assert_int_eq(kv_view_open(s, &early.view), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &early.view), 0);
 }
 
 int fallocate(int fd, int mode, off_t offset, off_t len)
@@ -481,13 +481,13 @@ START_TEST(a_reader_keeps_its_pages_when_the_disk_is_short)
         ck_assert_int_eq(set_next(s, &applied), 0);
         ck_assert_int_eq(kv_store_commit(s), 0);
     }
-    ck_assert_uint_eq(kv_view_applied(early.view), LARGE);
+    ck_assert_uint_eq(kv_read_txn_applied(early.view), LARGE);
     for (unsigned i = 0; i < LARGE; i++) {
         snprintf(key, sizeof key, "%u", i);
         ck_assert_int_eq(view_get(early.view, view_of_text(key), &value, &index), 0);
         ck_assert_uint_eq(value.data[0], 1);
     }
-    kv_view_close(early.view);
+    kv_read_txn_close(early.view);
     kv_store_close(s);
 }
 END_TEST

@@ -97,7 +97,7 @@ START_TEST(the_store_continues_when_there_is_space_again)
     struct command_result result;
     static uint8_t value[2000];
     struct entry *e;
-    struct kv_view *v;
+    struct kv_read_txn *v;
     struct view got;
     struct why why;
     raft_index applied = 0, index;
@@ -115,10 +115,10 @@ START_TEST(the_store_continues_when_there_is_space_again)
         ck_assert_uint_lt(applied, 2000);
     }
     ck_assert_int_eq(err, ERR_NO_SPACE);
-    ck_assert_int_eq(kv_view_open(s, &v), 0);
-    ck_assert_uint_eq(kv_view_applied(v), applied);
+    ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
+    ck_assert_uint_eq(kv_read_txn_applied(v), applied);
     ck_assert_int_eq(view_get(v, view_of_text("0"), &got, &index), 0);
-    kv_view_close(v);
+    kv_read_txn_close(v);
 
     empty_disk();
     e = set_at(applied + 1, 1, key, value, sizeof value);

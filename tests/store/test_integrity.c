@@ -68,14 +68,14 @@ static void delete_key(const char *key)
 
 static int get(const char *key)
 {
-    struct kv_view *v = NULL;
+    struct kv_read_txn *v = NULL;
     struct view value;
     raft_index index;
     int err;
 
-    ck_assert_int_eq(kv_view_open(s, &v), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
     err = view_get(v, view_of_text(key), &value, &index);
-    kv_view_close(v);
+    kv_read_txn_close(v);
     return err;
 }
 
@@ -241,22 +241,22 @@ END_TEST
 START_TEST(a_scan_reports_a_damaged_key_and_continues)
 {
     struct view key, value;
-    struct kv_view *v = NULL;
+    struct kv_read_txn *v = NULL;
     raft_index index;
 
     set("a", "1");
     set("b", "2");
     set("c", "3");
     spoil("b", 130);
-    ck_assert_int_eq(kv_view_open(s, &v), 0);
-    ck_assert_int_eq(kv_view_seek(v, view_of(NULL, 0), false), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of(NULL, 0), false), 0);
     ck_assert_int_eq(view_next(v, &key, &value, &index), 0);
     ck_assert_int_eq(view_next(v, &key, &value, &index), ERR_CORRUPT);
     ck_assert(view_equal(key, view_of_text("b")));
     ck_assert_int_eq(view_next(v, &key, &value, &index), 0);
     ck_assert(view_equal(key, view_of_text("c")));
     ck_assert_int_eq(view_next(v, &key, &value, &index), ERR_NOT_FOUND);
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 END_TEST
 
@@ -265,7 +265,7 @@ END_TEST
 START_TEST(a_condition_on_a_damaged_record_is_an_error)
 {
     struct command c = {.op = COMMAND_SET,
-                        .condition = COMMAND_IF_INDEX,
+                        .condition = COMMAND_IF_REVISION,
                         .expected = 1,
                         .key = view_of_text("key"),
                         .value = view_of_text("x")};

@@ -7,14 +7,15 @@
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/txn.h"
+#include "wire/txn_output.h"
 
 #define T(text)   view_of_text(text)
 #define PUT(k, v) ((struct txn_step){.kind = TXN_PUT, .key = T(k), .value = T(v)})
 #define SKIP(n)   ((struct txn_step){.kind = TXN_SKIP, .skip = (n)})
 #define IF(k, etag, otherwise)                                                                                         \
-    ((struct txn_step){.kind = TXN_COMPARE, .key = T(k), .number = (etag), .skip = (otherwise)})
+    ((struct txn_step){.kind = TXN_COMPARE, .key = T(k), .operand = (etag), .skip = (otherwise)})
 #define READ(k, to, most)                                                                                              \
-    ((struct txn_step){.kind = TXN_READ, .key = T(k), .end = T(to), .limit = (most), .keeps_value = true})
+    ((struct txn_step){.kind = TXN_READ, .key = T(k), .end = T(to), .limit = (most), .with_values = true})
 #define DELETE(k)  ((struct txn_step){.kind = TXN_DELETE, .key = T(k)})
 #define STEPS(...) (struct txn_step[]){__VA_ARGS__}, sizeof(struct txn_step[]){__VA_ARGS__} / sizeof(struct txn_step)
 #define TXN(...)   txn(STEPS(__VA_ARGS__))
@@ -65,19 +66,23 @@ static void teardown(void)
     temp_remove(directory);
 }
 
-/* "KEY=VALUE@INDEX " for a record, "COUNT@REVISION " for the end of a range. */
-static const char *as_text(struct view records)
+/* "KEY=VALUE@REVISION " for a record, "COUNT@REVISION " for the end of a range, "branch N ". */
+static const char *as_text(struct view items)
 {
     static char text[200];
     size_t size = 0;
 
     text[0] = '\0';
-    for (struct record r; size < sizeof text / 2 && record_take(&records, &r); size = strlen(text)) {
-        if (r.key.size == 0)
-            snprintf(text + size, sizeof text - size, "%u@%u ", (unsigned)r.version, (unsigned)r.index);
+    for (struct txn_item item; size < sizeof text / 2 && txn_output_take(&items, &item); size = strlen(text)) {
+        const struct record *r = &item.record;
+
+        if (item.kind == TXN_ITEM_RANGE_END)
+            snprintf(text + size, sizeof text - size, "%u@%u ", (unsigned)item.count, (unsigned)item.store_revision);
+        else if (item.kind == TXN_ITEM_BRANCH)
+            snprintf(text + size, sizeof text - size, "branch %u ", (unsigned)item.branch);
         else
-            snprintf(text + size, sizeof text - size, "%.*s=%.*s@%u ", (int)r.key.size, (const char *)r.key.data,
-                     (int)r.value.size, (const char *)r.value.data, (unsigned)r.index);
+            snprintf(text + size, sizeof text - size, "%.*s=%.*s@%u ", (int)r->key.size, (const char *)r->key.data,
+                     (int)r->value.size, (const char *)r->value.data, (unsigned)r->revision);
     }
     return text;
 }
@@ -102,7 +107,7 @@ static const char *apply(struct command c)
             bytes_printf(&told, "was %s", as_text(change.previous));
     }
     bytes_reset(&report);
-    bytes_append(&report, changes->reports.data, changes->reports.size);
+    bytes_append(&report, changes->outputs.data, changes->outputs.size);
     bytes_append_text(&told, changes->unlisted != 0 ? "?" : "");
     bytes_append_char(&told, '\0');
     changes_unref(changes);
@@ -125,13 +130,13 @@ static const char *txn(const struct txn_step *steps, size_t count)
 
 static void change_over(void)
 {
-    apply((struct command){.op = COMMAND_FORMAT, .expected = 4});
+    apply((struct command){.op = COMMAND_FORMAT, .format = 4});
 }
 
 static const char *set(const char *key, uint64_t ttl_ms)
 {
     return apply((struct command){
-        .op = ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET, .key = T(key), .value = T("v"), .count = ttl_ms});
+        .op = ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET, .key = T(key), .value = T("v"), .ttl_ms = ttl_ms});
 }
 
 /* The same before and after the commit. */
@@ -142,8 +147,8 @@ static void expect(const char *key, struct record expected)
         struct kv_as_of as_of;
 
         ck_assert_int_eq(kv_store_get(s, T(key), &value, &r, &as_of), 0);
-        ck_assert_uint_ge(as_of.changed, r.index);
-        ck_assert_uint_eq(r.index, expected.index);
+        ck_assert_uint_ge(as_of.store_revision, r.revision);
+        ck_assert_uint_eq(r.revision, expected.revision);
         ck_assert_uint_eq(r.created, expected.created);
         ck_assert_uint_eq(r.version, expected.version);
         ck_assert_uint_eq(r.lease, expected.lease);
@@ -166,24 +171,24 @@ static const char *keys_with_ttl(void)
 {
     static char keys[20];
     char from[2] = "a";
-    struct kv_view *v;
+    struct kv_read_txn *v;
     struct record r;
 
     memset(keys, 0, sizeof keys);
     ck_assert_int_eq(kv_store_commit(s), 0);
-    ck_assert_int_eq(kv_view_open(s, &v), 0);
-    for (unsigned i = 0; kv_view_find_ttl(v, T(from), &r) != ERR_NOT_FOUND && r.key.size == 1; i++) {
+    ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
+    for (unsigned i = 0; kv_read_txn_find_ttl(v, T(from), &r) != ERR_NOT_FOUND && r.key.size == 1; i++) {
         keys[i] = (char)r.key.data[0];
         from[0] = (char)(keys[i] + 1);
     }
-    kv_view_close(v);
+    kv_read_txn_close(v);
     return keys;
 }
 
 /* Replaces s by a new store that has loaded its snapshot. Returns the format of that. */
 static unsigned transfer(void)
 {
-    uint64_t hash = position()->hash, changed = position()->changed;
+    uint64_t hash = position()->hash, changed = position()->store_revision;
     struct dump_id id;
     uint8_t head[12];
     FILE *f;
@@ -194,7 +199,7 @@ static unsigned transfer(void)
     s = open_store("kv");
     ck_assert_int_eq(kv_store_load(s, 7, temp_path("dump"), NULL), 0);
     ck_assert_uint_eq(position()->hash, hash);
-    ck_assert_uint_eq(position()->changed, changed);
+    ck_assert_uint_eq(position()->store_revision, changed);
     f = fopen(temp_path("dump"), "re");
     ck_assert_uint_eq(fread(head, sizeof head, 1, f), 1);
     fclose(f);
@@ -213,16 +218,16 @@ START_TEST(attributes_begin_with_the_changeover)
     hash = position()->hash;
     change_over();
     ck_assert_uint_eq(position()->hash, hash);
-    expect("a", (struct record){.index = 2, .created = 2, .version = 1});
+    expect("a", (struct record){.revision = 2, .created = 2, .version = 1});
     set("a", 1500);
-    expect("a", (struct record){.index = 6, .created = 2, .version = 2, .ttl_ms = 1500});
+    expect("a", (struct record){.revision = 6, .created = 2, .version = 2, .ttl_ms = 1500});
     change_over();
-    ck_assert_uint_eq(position()->changed, 6);
+    ck_assert_uint_eq(position()->store_revision, 6);
     ck_assert_uint_eq(transfer(), 3);
-    expect("a", (struct record){.index = 6, .created = 2, .version = 2, .ttl_ms = 1500});
+    expect("a", (struct record){.revision = 6, .created = 2, .version = 2, .ttl_ms = 1500});
     apply((struct command){.op = COMMAND_DELETE, .key = T("a")});
     set("a", 0);
-    expect("a", (struct record){.index = 9, .created = 9, .version = 1});
+    expect("a", (struct record){.revision = 9, .created = 9, .version = 1});
 }
 END_TEST
 
@@ -236,7 +241,7 @@ START_TEST(a_changeover_that_is_rolled_back_can_be_repeated)
     change_over();
     ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, NULL), ERR_NO_SPACE);
     entry_unref(e);
-    ck_assert_uint_eq(position()->changed, 0);
+    ck_assert_uint_eq(position()->store_revision, 0);
     last = 0;
     change_over();
     set("a", 1000);
@@ -259,12 +264,12 @@ START_TEST(the_index_has_the_keys_with_a_time_to_live)
     begin = last;
     command_part_append(&value, &(struct record){.key = T("a")});
     command_part_append(&value, &(struct record){.key = T("e"), .ttl_ms = 3000});
-    apply((struct command){.op = COMMAND_RESTORE_PART, .expected = begin, .value = bytes_view(&value)});
+    apply((struct command){.op = COMMAND_RESTORE_PART, .restore_begin = begin, .value = bytes_view(&value)});
     transfer();
     ck_assert_str_eq(keys_with_ttl(), "ad");
-    ck_assert_str_eq(apply((struct command){.op = COMMAND_RESTORE_END, .expected = begin, .count = 2}), "?");
+    ck_assert_str_eq(apply((struct command){.op = COMMAND_RESTORE_END, .restore_begin = begin, .records = 2}), "?");
     ck_assert_str_eq(keys_with_ttl(), "e");
-    ck_assert_uint_eq(position()->changed, last);
+    ck_assert_uint_eq(position()->store_revision, last);
 }
 END_TEST
 
@@ -277,8 +282,8 @@ START_TEST(comparisons_choose_the_steps_before_any_runs)
     ck_assert_int_eq(result.outcome, COMMAND_FAILED_CONDITION);
     ck_assert_str_eq(TXN(PUT("b", "1"), IF("b", 0, 1), PUT("c", "2")), "b=1 c=2 ");
     ck_assert_str_eq(TXN(IF("a", 1, 9), IF("b", 4, 9), IF("c", 0, 9), PUT("d", "")), "");
-    ck_assert_uint_eq(result.failed[0], 5);
-    ck_assert_uint_eq(position()->changed, 4);
+    ck_assert_uint_eq(result.failed.bits[0], 5);
+    ck_assert_uint_eq(position()->store_revision, 4);
 }
 END_TEST
 
@@ -291,7 +296,7 @@ START_TEST(each_attribute_can_be_compared)
         bool holds;
     } cases[] = {
         {"a", "", "", 2, TXN_CREATED, TXN_EQUAL, true},    {"a", "", "", 1, TXN_VERSION, TXN_GREATER, true},
-        {"a", "", "", 3, TXN_INDEX, TXN_LESS, false},      {"b", "", "", 4, TXN_LEASE, TXN_EQUAL, true},
+        {"a", "", "", 3, TXN_REVISION, TXN_LESS, false},   {"b", "", "", 4, TXN_LEASE, TXN_EQUAL, true},
         {"a", "", "w", 0, TXN_VALUE, TXN_LESS, true},      {"x", "", "w", 0, TXN_VALUE, TXN_NOT_EQUAL, false},
         {"x", "", "", -1, TXN_VERSION, TXN_GREATER, true}, {"a", "b", "", 2, TXN_VERSION, TXN_EQUAL, true},
         {"a", "c", "", 2, TXN_VERSION, TXN_EQUAL, false},  {"", "c", "v", 0, TXN_VALUE, TXN_EQUAL, true},
@@ -305,7 +310,7 @@ START_TEST(each_attribute_can_be_compared)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         TXN({.target = cases[i].target,
              .relation = cases[i].relation,
-             .number = (uint64_t)cases[i].number,
+             .operand = (uint64_t)cases[i].number,
              .key = T(cases[i].key),
              .end = T(cases[i].end),
              .value = T(cases[i].value)});
@@ -366,7 +371,7 @@ START_TEST(a_lease_takes_its_keys_with_it)
 {
     uint8_t buffer[RECORD_KEY_MAX];
     struct view lease = record_lease_key(77, buffer);
-    struct txn_step attach = {.kind = TXN_PUT, .key = T("b"), .number = 77, .keeps_value = true};
+    struct txn_step attach = {.kind = TXN_PUT, .key = T("b"), .lease = 77, .keeps_value = true};
 
     change_over();
     TXN(PUT("b", "kept"));
@@ -374,9 +379,9 @@ START_TEST(a_lease_takes_its_keys_with_it)
     ck_assert_int_eq(result.outcome, COMMAND_ABSENT);
     TXN({.kind = TXN_PUT, .key = lease, .value = T("user"), .ttl_ms = 5000});
     ck_assert_str_eq(TXN(attach), "b=kept ");
-    TXN({.kind = TXN_PUT, .key = T("a"), .number = 77}, {.kind = TXN_PUT, .key = T("c"), .number = 77});
+    TXN({.kind = TXN_PUT, .key = T("a"), .lease = 77}, {.kind = TXN_PUT, .key = T("c"), .lease = 77});
     TXN({.kind = TXN_PUT, .key = T("b"), .keeps_lease = true}, PUT("c", "free"));
-    expect("b", (struct record){.index = 7, .created = 2, .version = 3, .lease = 77});
+    expect("b", (struct record){.revision = 7, .created = 2, .version = 3, .lease = 77});
     ck_assert_str_eq(delete_prefix("\xff"), "");
     transfer();
     ck_assert_str_eq(TXN({.kind = TXN_DELETE, .key = lease}), "-lease -a -b ");
@@ -404,23 +409,30 @@ static struct entry *txn_entry(const struct txn_step *steps, size_t count)
 
 static const char *report_of(const struct changes *changes, const struct command_result *r)
 {
-    ck_assert_uint_gt(r->report_size, 0);
-    return as_text(view_of(changes->reports.data + r->report_at, r->report_size));
+    ck_assert_uint_gt(r->output_size, 0);
+    return as_text(view_of(changes->outputs.data + r->output_at, r->output_size));
 }
 
-static const char *read_view(struct kv_view *v, uint64_t lease, const struct txn_step *steps, size_t count)
+static const char *read_leased(struct kv_read_txn *v, uint64_t lease)
 {
     bytes_reset(&report);
-    ck_assert_int_eq(kv_view_read(v, encode(steps, count), lease, &report, &result), 0);
+    ck_assert_int_eq(kv_read_txn_leased(v, lease, &report, &result), 0);
     return as_text(bytes_view(&report));
 }
 
-static struct kv_view *open_view(void)
+static const char *read_steps(struct kv_read_txn *v, const struct txn_step *steps, size_t count)
 {
-    struct kv_view *v = NULL;
+    bytes_reset(&report);
+    ck_assert_int_eq(kv_read_txn_run(v, encode(steps, count), &report, &result), 0);
+    return as_text(bytes_view(&report));
+}
+
+static struct kv_read_txn *open_view(void)
+{
+    struct kv_read_txn *v = NULL;
 
     ck_assert_int_eq(kv_store_commit(s), 0);
-    ck_assert_int_eq(kv_view_open(s, &v), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
     return v;
 }
 
@@ -428,11 +440,11 @@ START_TEST(a_read_reports_what_the_steps_before_it_have_done)
 {
     change_over();
     TXN(PUT("a", "1"), PUT("b", "2"));
-    ck_assert_uint_eq(result.report_size, 0);
+    ck_assert_uint_eq(result.output_size, 0);
     TXN(READ("a", "", 9), PUT("a", "3"), DELETE("b"), READ("a", "z", 9), READ("b", "", 9));
     ck_assert_str_eq(as_text(bytes_view(&report)), "a=1@2 1@2 a=3@3 1@3 0@3 ");
-    TXN(IF("a", 0, 2), {.kind = TXN_SKIP, .number = 7}, READ("a", "", 9), {.kind = TXN_SKIP, .number = 8}, SKIP(0));
-    ck_assert_str_eq(as_text(bytes_view(&report)), "8@3 ");
+    TXN(IF("a", 0, 2), {.kind = TXN_SKIP, .branch = 7}, READ("a", "", 9), {.kind = TXN_SKIP, .branch = 8}, SKIP(0));
+    ck_assert_str_eq(as_text(bytes_view(&report)), "branch 8 ");
 }
 END_TEST
 
@@ -451,7 +463,7 @@ START_TEST(entries_and_views_report_the_same_ranges)
         {{.kind = TXN_READ, .key = T("bb"), .end = view_of("", 1), .limit = 9}, "c=@2 1@2 "},
         {{.kind = TXN_READ, .key = record_lease_key(0, first_lease), .end = view_of("", 1)}, "1@2 "},
     };
-    struct kv_view *v;
+    struct kv_read_txn *v;
 
     change_over();
     TXN(PUT("a", "1"), PUT("b", "2"), PUT("c", "3"), grant(77));
@@ -459,9 +471,9 @@ START_TEST(entries_and_views_report_the_same_ranges)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         txn(&cases[i].step, 1);
         ck_assert_str_eq(as_text(bytes_view(&report)), cases[i].report);
-        ck_assert_str_eq(read_view(v, 0, &cases[i].step, 1), cases[i].report);
+        ck_assert_str_eq(read_steps(v, &cases[i].step, 1), cases[i].report);
     }
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 END_TEST
 
@@ -469,9 +481,9 @@ START_TEST(a_transaction_that_lacks_something_says_what_and_does_nothing)
 {
     const struct txn_step lacks[] = {
         [COMMAND_NO_KEY] = {.kind = TXN_PUT, .key = T("x"), .keeps_lease = true},
-        [COMMAND_NO_LEASE] = {.kind = TXN_PUT, .key = T("a"), .number = 77},
-        [COMMAND_PAST_REVISION] = {.kind = TXN_READ, .key = T("a"), .number = 1},
-        [COMMAND_FUTURE_REVISION] = {.kind = TXN_READ, .key = T("a"), .number = 3},
+        [COMMAND_NO_LEASE] = {.kind = TXN_PUT, .key = T("a"), .lease = 77},
+        [COMMAND_PAST_REVISION] = {.kind = TXN_READ, .key = T("a"), .store_revision = 1},
+        [COMMAND_FUTURE_REVISION] = {.kind = TXN_READ, .key = T("a"), .store_revision = 3},
     };
 
     change_over();
@@ -480,34 +492,36 @@ START_TEST(a_transaction_that_lacks_something_says_what_and_does_nothing)
         ck_assert_str_eq(TXN(PUT("b", ""), lacks[i], READ("a", "", 9)), "");
         ck_assert_int_eq(result.outcome, COMMAND_ABSENT);
         ck_assert_uint_eq(result.absent, i);
-        ck_assert_uint_eq(result.report_size, 0);
+        ck_assert_uint_eq(result.output_size, 0);
     }
-    ck_assert_str_eq(TXN({.kind = TXN_READ, .key = T("a"), .number = 2}, PUT("b", ""), SKIP(1), lacks[0]), "b= ");
+    ck_assert_str_eq(TXN({.kind = TXN_READ, .key = T("a"), .store_revision = 2}, PUT("b", ""), SKIP(1), lacks[0]),
+                     "b= ");
 }
 END_TEST
 
 START_TEST(a_view_reads_its_own_revision_and_the_keys_of_a_lease)
 {
-    struct kv_view *v;
+    struct kv_read_txn *v;
 
     change_over();
     TXN(grant(77));
     TXN(grant(78));
-    TXN({.kind = TXN_PUT, .key = T("a"), .number = 77}, {.kind = TXN_PUT, .key = T("b"), .number = 78},
-        {.kind = TXN_PUT, .key = T("c"), .number = 77});
+    TXN({.kind = TXN_PUT, .key = T("a"), .lease = 77}, {.kind = TXN_PUT, .key = T("b"), .lease = 78},
+        {.kind = TXN_PUT, .key = T("c"), .lease = 77});
     v = open_view();
     revoke_lease(77);
-    ck_assert_uint_eq(position()->changed, 5);
-    ck_assert_str_eq(read_view(v, 77, STEPS(READ("", "z", 9))), "a=@4 c=@4 2@4 ");
-    ck_assert_str_eq(read_view(v, 76, STEPS(READ("", "z", 9))), "0@4 ");
-    ck_assert_str_eq(read_view(v, 0, STEPS(IF("a", 0, 1), READ("a", "", 9), READ("c", "z", 9), READ("a", "c", 0))),
+    ck_assert_uint_eq(position()->store_revision, 5);
+    ck_assert_str_eq(read_leased(v, 77), "a=@4 c=@4 2@4 ");
+    ck_assert_str_eq(read_leased(v, 76), "0@4 ");
+    ck_assert_str_eq(read_steps(v, STEPS(IF("a", 0, 1), READ("a", "", 9), READ("c", "z", 9), READ("a", "c", 0))),
                      "c=@4 1@4 2@4 ");
-    ck_assert_uint_eq(result.revision, 4);
+    ck_assert_uint_eq(result.store_revision, 4);
     /* Of a report that is too long nothing stays. */
     bytes_clear(&report);
     report.limit = 3 * sizeof(struct record);
-    ck_assert_str_eq(read_view(v, 0, STEPS(READ("a", "", 9), READ("a", "z", 9))), "");
-    kv_view_close(v);
+    ck_assert_str_eq(read_steps(v, STEPS(READ("a", "", 9), READ("a", "z", 9))), "");
+    ck_assert(result.output_too_long);
+    kv_read_txn_close(v);
 }
 END_TEST
 
@@ -534,7 +548,7 @@ START_TEST(the_decider_reports_as_the_applier_does)
             ck_assert_str_eq(report_of(applied, &late[k]), reports[i][k]);
             if (k < count) {
                 ck_assert_str_eq(report_of(decided, &early[k]), reports[i][k]);
-                ck_assert_uint_eq(early[k].revision, late[k].revision);
+                ck_assert_uint_eq(early[k].store_revision, late[k].store_revision);
             }
             entry_unref(e[k]);
         }
@@ -560,15 +574,15 @@ END_TEST
 /* By the last result, and by reads of a key and of a lease before and after the commit. */
 static void expect_revision(raft_index revision)
 {
-    ck_assert_uint_eq(result.revision, revision);
+    ck_assert_uint_eq(result.store_revision, revision);
     for (unsigned i = 0; i < 4; i++) {
         struct kv_as_of as_of = {0, 0};
         struct record r;
 
         if (i == 2)
-            ck_assert_uint_eq(position()->changed, revision);
+            ck_assert_uint_eq(position()->store_revision, revision);
         (void)kv_store_get(s, i % 2 == 0 ? T("a") : grant(77).key, &value, &r, &as_of);
-        ck_assert_uint_eq(as_of.changed, revision);
+        ck_assert_uint_eq(as_of.store_revision, revision);
         ck_assert_uint_eq(as_of.applied, last);
     }
 }
@@ -583,7 +597,7 @@ START_TEST(a_lease_raises_the_revision_only_by_its_keys)
     revoke_lease(77);
     expect_revision(2);
     TXN(grant(77));
-    TXN({.kind = TXN_PUT, .key = T("a"), .number = 77});
+    TXN({.kind = TXN_PUT, .key = T("a"), .lease = 77});
     expect_revision(last);
     ck_assert_str_eq(revoke_lease(77), "-lease -a ");
     expect_revision(last);

@@ -80,13 +80,13 @@ static void expect(const char *key, const char *value, raft_index index)
 
 static void expect_in_view(const char *key, int expected)
 {
-    struct kv_view *v = NULL;
+    struct kv_read_txn *v = NULL;
     struct view value;
     raft_index index = 0;
 
-    ck_assert_int_eq(kv_view_open(s, &v), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
     ck_assert_int_eq(view_get(v, view_of_text(key), &value, &index), expected);
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 
 START_TEST(an_applied_key_is_read_before_the_commit)

@@ -69,15 +69,15 @@ static struct command_result del(const char *key)
     return do_command((struct command){.op = COMMAND_DELETE, .key = view_of_text(key)});
 }
 
-static struct kv_view *view(void)
+static struct kv_read_txn *view(void)
 {
-    struct kv_view *v;
+    struct kv_read_txn *v;
 
-    ck_assert_int_eq(kv_view_open(s, &v), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
     return v;
 }
 
-static void expect(struct kv_view *v, const char *key, const char *value, raft_index index)
+static void expect(struct kv_read_txn *v, const char *key, const char *value, raft_index index)
 {
     struct view got;
     raft_index at;
@@ -94,10 +94,10 @@ static void expect(struct kv_view *v, const char *key, const char *value, raft_i
 
 static void expect_now(const char *key, const char *value, raft_index index)
 {
-    struct kv_view *v = view();
+    struct kv_read_txn *v = view();
 
     expect(v, key, value, index);
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 
 static struct kv_position position(void)
@@ -139,7 +139,7 @@ START_TEST(many_keys_are_set_by_one_entry)
     kept = position().hash;
     r = set_many(1000, "new");
     ck_assert_int_eq(r.outcome, COMMAND_ALL_SET);
-    ck_assert_uint_eq(r.index, 3);
+    ck_assert_uint_eq(r.key_revision, 3);
     expect_now("k000000", "last", 3);
     expect_now("k000005", "new", 3);
     expect_now("k000999", "new", 3);
@@ -179,7 +179,7 @@ END_TEST
 
 START_TEST(a_new_store_is_empty)
 {
-    struct kv_view *v = view();
+    struct kv_read_txn *v = view();
     struct kv_stats stats;
     struct view key, value;
     raft_index index;
@@ -190,16 +190,16 @@ START_TEST(a_new_store_is_empty)
     ck_assert_uint_eq(position().members.count, 0);
     ck_assert_uint_eq(position().members.gone_count, 0);
     ck_assert(!kv_store_has_client_data(s));
-    ck_assert_uint_eq(kv_view_applied(v), 0);
+    ck_assert_uint_eq(kv_read_txn_applied(v), 0);
     expect(v, "a", NULL, 0);
-    ck_assert_int_eq(kv_view_seek(v, view_of_text(""), false), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of_text(""), false), 0);
     ck_assert_int_eq(view_next(v, &key, &value, &index), ERR_NOT_FOUND);
     ck_assert_int_eq(kv_store_stats(s, &stats), 0);
     ck_assert_uint_eq(stats.keys, 0);
     ck_assert_uint_eq(stats.bytes_max, MAP_SIZE);
     ck_assert_uint_ge(stats.bytes_file, stats.bytes_used);
     ck_assert_uint_eq(stats.readers, 1);
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 END_TEST
 
@@ -208,10 +208,10 @@ START_TEST(set_replace_delete)
     struct command_result r = set("a", "1");
 
     ck_assert_int_eq(r.outcome, COMMAND_CREATED);
-    ck_assert_uint_eq(r.index, 1);
+    ck_assert_uint_eq(r.key_revision, 1);
     r = set("a", "22");
     ck_assert_int_eq(r.outcome, COMMAND_REPLACED);
-    ck_assert_uint_eq(r.index, 2);
+    ck_assert_uint_eq(r.key_revision, 2);
     expect_now("a", "22", 2);
     set("a", "33"); /* a value of the same size is replaced in place */
     expect_now("a", "33", 3);
@@ -219,14 +219,14 @@ START_TEST(set_replace_delete)
     expect_now("a", "", 4);
     r = del("a");
     ck_assert_int_eq(r.outcome, COMMAND_DELETED);
-    ck_assert_uint_eq(r.index, 0);
+    ck_assert_uint_eq(r.key_revision, 0);
     expect_now("a", NULL, 0);
     r = del("a");
     ck_assert_int_eq(r.outcome, COMMAND_ABSENT);
-    ck_assert_uint_eq(r.index, 0);
+    ck_assert_uint_eq(r.key_revision, 0);
     r = set("a", "again");
     ck_assert_int_eq(r.outcome, COMMAND_CREATED);
-    ck_assert_uint_eq(r.index, 7); /* an index is never used again */
+    ck_assert_uint_eq(r.key_revision, 7); /* an index is never used again */
 }
 END_TEST
 
@@ -239,14 +239,14 @@ START_TEST(conditions_refer_to_the_last_change)
     c.condition = COMMAND_IF_EXISTS;
     r = do_command(c);
     ck_assert_int_eq(r.outcome, COMMAND_FAILED_CONDITION);
-    ck_assert_uint_eq(r.index, 0);
+    ck_assert_uint_eq(r.key_revision, 0);
     expect_now("k", NULL, 0);
     c.condition = COMMAND_IF_ABSENT;
     ck_assert_int_eq(do_command(c).outcome, COMMAND_CREATED);
     r = do_command(c);
     ck_assert_int_eq(r.outcome, COMMAND_FAILED_CONDITION);
-    ck_assert_uint_eq(r.index, 2);
-    c.condition = COMMAND_IF_INDEX;
+    ck_assert_uint_eq(r.key_revision, 2);
+    c.condition = COMMAND_IF_REVISION;
     c.expected = 2;
     ck_assert_int_eq(do_command(c).outcome, COMMAND_REPLACED);
     ck_assert_int_eq(do_command(c).outcome, COMMAND_FAILED_CONDITION);
@@ -302,7 +302,7 @@ END_TEST
 
 START_TEST(a_view_shows_a_consistent_state)
 {
-    struct kv_view *before, *after;
+    struct kv_read_txn *before, *after;
 
     set("a", "old");
     before = view();
@@ -311,38 +311,38 @@ START_TEST(a_view_shows_a_consistent_state)
     after = view();
     expect(before, "a", "old", 1);
     expect(before, "b", NULL, 0);
-    ck_assert_uint_eq(kv_view_applied(before), 1);
+    ck_assert_uint_eq(kv_read_txn_applied(before), 1);
     expect(after, "a", "new", 2);
-    ck_assert_uint_eq(kv_view_applied(after), 3);
-    kv_view_close(before);
-    kv_view_close(after);
+    ck_assert_uint_eq(kv_read_txn_applied(after), 3);
+    kv_read_txn_close(before);
+    kv_read_txn_close(after);
 }
 END_TEST
 
 START_TEST(views_are_limited_and_reused)
 {
-    struct kv_view *views[64], *v;
+    struct kv_read_txn *views[64], *v;
     struct kv_stats stats;
     unsigned n = 0;
     int err = 0;
 
-    while (n < 64 && (err = kv_view_open(s, &views[n])) == 0)
+    while (n < 64 && (err = kv_read_txn_open(s, &views[n])) == 0)
         n++;
     ck_assert_int_eq(err, ERR_NO_RESOURCES);
     ck_assert_uint_ge(n, READERS);
     while (n > 0)
-        kv_view_close(views[--n]);
+        kv_read_txn_close(views[--n]);
     for (unsigned i = 0; i < 1000; i++) {
         v = view();
-        kv_view_close(v);
+        kv_read_txn_close(v);
     }
     ck_assert_int_eq(kv_store_stats(s, &stats), 0);
     ck_assert_uint_eq(stats.readers, 0);
-    kv_view_close(NULL);
+    kv_read_txn_close(NULL);
 }
 END_TEST
 
-static void expect_next(struct kv_view *v, const char *key)
+static void expect_next(struct kv_read_txn *v, const char *key)
 {
     struct view k, value;
     raft_index index;
@@ -358,7 +358,7 @@ static void expect_next(struct kv_view *v, const char *key)
 
 START_TEST(keys_come_in_order)
 {
-    struct kv_view *v;
+    struct kv_read_txn *v;
 
     set("b", "");
     set("a", "");
@@ -366,7 +366,7 @@ START_TEST(keys_come_in_order)
     set("\xff", "");
     set("B", "");
     v = view();
-    ck_assert_int_eq(kv_view_seek(v, view_of_text(""), false), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of_text(""), false), 0);
     expect_next(v, "B");
     expect_next(v, "a");
     expect_next(v, "ab");
@@ -374,25 +374,25 @@ START_TEST(keys_come_in_order)
     expect_next(v, "\xff");
     expect_next(v, NULL);
     expect_next(v, NULL);
-    ck_assert_int_eq(kv_view_seek(v, view_of_text("ab"), false), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of_text("ab"), false), 0);
     expect_next(v, "ab");
-    ck_assert_int_eq(kv_view_seek(v, view_of_text("ab"), true), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of_text("ab"), true), 0);
     expect_next(v, "b");
-    ck_assert_int_eq(kv_view_seek(v, view_of_text("aa"), true), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of_text("aa"), true), 0);
     expect_next(v, "ab");
-    ck_assert_int_eq(kv_view_seek(v, view_of_text("\xff"), true), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of_text("\xff"), true), 0);
     expect_next(v, NULL);
-    ck_assert_int_eq(kv_view_seek(v, view_of_text("a"), false), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of_text("a"), false), 0);
     expect_next(v, "a");
     expect(v, "b", "", 1); /* a lookup does not move the scan */
     expect_next(v, "ab");
-    kv_view_close(v);
+    kv_read_txn_close(v);
 
     set("c", ""); /* a slot that is used again shows a later state */
     v = view();
-    ck_assert_int_eq(kv_view_seek(v, view_of_text("b"), true), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of_text("b"), true), 0);
     expect_next(v, "c");
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 END_TEST
 
@@ -400,7 +400,7 @@ START_TEST(keys_of_every_size_and_byte)
 {
     uint8_t key[COMMAND_KEY_MAX];
     struct command c = {.op = COMMAND_SET, .value = view_of_text("v")};
-    struct kv_view *v;
+    struct kv_read_txn *v;
     struct view value;
     raft_index index;
 
@@ -416,14 +416,14 @@ START_TEST(keys_of_every_size_and_byte)
         ck_assert_uint_eq(index, size);
     }
     ck_assert_int_eq(view_get(v, view_of(key, 0), &value, &index), ERR_NOT_FOUND);
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 END_TEST
 
 START_TEST(values_of_many_sizes)
 {
     static uint8_t value[3 << 20];
-    struct kv_view *v;
+    struct kv_read_txn *v;
     struct view got;
     raft_index index;
 
@@ -433,7 +433,7 @@ START_TEST(values_of_many_sizes)
         v = view();
         ck_assert_int_eq(view_get(v, view_of_text("key"), &got, &index), 0);
         ck_assert(view_equal(got, view_of(value, size)));
-        kv_view_close(v);
+        kv_read_txn_close(v);
     }
 }
 END_TEST
@@ -608,18 +608,18 @@ static void *read_pairs(void *arg)
     unsigned *reads = arg;
 
     for (;;) {
-        struct kv_view *v = view();
+        struct kv_read_txn *v = view();
         struct view a, b;
         raft_index ia = 0, ib = 0;
-        bool done = kv_view_applied(v) >= 400;
+        bool done = kv_read_txn_applied(v) >= 400;
 
         if (view_get(v, view_of_text("a"), &a, &ia) == 0) {
             ck_assert_int_eq(view_get(v, view_of_text("b"), &b, &ib), 0);
             ck_assert(view_equal(a, b));
             ck_assert_uint_eq(ia + 1, ib);
-            ck_assert_uint_eq(ib, kv_view_applied(v));
+            ck_assert_uint_eq(ib, kv_read_txn_applied(v));
         }
-        kv_view_close(v);
+        kv_read_txn_close(v);
         ++*reads;
         if (done)
             return NULL;
@@ -674,11 +674,11 @@ START_TEST(random_histories_equal_a_model)
             model[k].size = size;
         }
     }
-    struct kv_view *v = view();
+    struct kv_read_txn *v = view();
     struct view key, got;
     raft_index index;
 
-    ck_assert_int_eq(kv_view_seek(v, view_of_text(""), false), 0);
+    ck_assert_int_eq(kv_read_txn_seek(v, view_of_text(""), false), 0);
     for (unsigned k = 0; k < 97; k++) {
         if (model[k].index == 0)
             continue;
@@ -692,7 +692,7 @@ START_TEST(random_histories_equal_a_model)
     }
     ck_assert_int_eq(view_next(v, &key, &got, &index), ERR_NOT_FOUND);
     ck_assert_uint_gt(there, 20);
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 END_TEST
 

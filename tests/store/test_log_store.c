@@ -552,7 +552,7 @@ static int open_as_the_release(struct why *why)
 START_TEST(the_entry_of_the_changeover_raises_the_format)
 {
     struct entry *entries[] = {set_at(1, 1, "k", "v", 1),
-                               command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .expected = 4})};
+                               command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = 4})};
     struct log_store *log;
     struct why why;
 

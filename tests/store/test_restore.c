@@ -34,7 +34,7 @@ static struct kv_store *open_store(const char *name)
 static struct command_result apply_to(struct kv_store *to, raft_index index, const struct command *c)
 {
     struct entry *e = command_at(index, 1, c);
-    struct command_result result = {.index = 0};
+    struct command_result result = {.key_revision = 0};
 
     ck_assert_int_eq(apply_and_commit(to, &e, 1, &result), 0);
     entry_unref(e);
@@ -56,14 +56,14 @@ static raft_index begin(void)
     struct command_result result = apply(&(struct command){.op = COMMAND_RESTORE_BEGIN});
 
     ck_assert_int_eq(result.outcome, COMMAND_STAGED);
-    ck_assert_uint_eq(result.index, applied);
+    ck_assert_uint_eq(result.restore_begin, applied);
     return applied;
 }
 
 /* A command with PART records "r0000".. from number `count` on; each value equals its key. */
 static enum command_outcome part_to(struct kv_store *to, raft_index index, raft_index restore, uint64_t count)
 {
-    struct command c = {.op = COMMAND_RESTORE_PART, .expected = restore, .count = count};
+    struct command c = {.op = COMMAND_RESTORE_PART, .restore_begin = restore, .records = count};
     struct bytes records;
     enum command_outcome outcome;
     char key[16];
@@ -86,7 +86,7 @@ static enum command_outcome part(raft_index restore, uint64_t count)
 
 static enum command_outcome end(raft_index restore, uint64_t count)
 {
-    return apply(&(struct command){.op = COMMAND_RESTORE_END, .expected = restore, .count = count}).outcome;
+    return apply(&(struct command){.op = COMMAND_RESTORE_END, .restore_begin = restore, .records = count}).outcome;
 }
 
 /* ---- the content ---- */
@@ -101,14 +101,14 @@ static uint64_t keys_of(struct kv_store *of)
 
 static raft_index index_of(struct kv_store *of, const char *key)
 {
-    struct kv_view *v;
+    struct kv_read_txn *v;
     struct view value;
     raft_index index = 0;
 
-    ck_assert_int_eq(kv_view_open(of, &v), 0);
+    ck_assert_int_eq(kv_read_txn_open(of, &v), 0);
     if (view_get(v, view_of_text(key), &value, &index) != 0)
         index = 0;
-    kv_view_close(v);
+    kv_read_txn_close(v);
     return index;
 }
 
@@ -168,7 +168,7 @@ static void teardown(void)
 START_TEST(a_restore_becomes_visible_at_its_end)
 {
     raft_index restore = begin(), first = 0;
-    struct kv_view *before = NULL;
+    struct kv_read_txn *before = NULL;
     struct view value;
 
     ck_assert_int_eq(part(restore, 0), COMMAND_STAGED);
@@ -177,7 +177,7 @@ START_TEST(a_restore_becomes_visible_at_its_end)
     ck_assert_int_eq(part(restore, PART), COMMAND_STAGED);
     ck_assert_uint_eq(keys_of(s), 3);
     ck_assert_uint_eq(position_of(s).restoring, restore);
-    ck_assert_int_eq(kv_view_open(s, &before), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &before), 0);
     ck_assert_int_eq(end(restore, 2 * PART), COMMAND_RESTORED);
     ck_assert_uint_eq(keys_of(s), 2 * PART);
     ck_assert_uint_eq(index_of(s, "old"), 0);
@@ -185,7 +185,7 @@ START_TEST(a_restore_becomes_visible_at_its_end)
     ck_assert_uint_eq(index_of(s, "r0001"), first); /* an ETag that was never used before */
     ck_assert_uint_eq(position_of(s).restoring, 0);
     ck_assert_int_eq(view_get(before, view_of_text("meanwhile"), &value, &first), 0);
-    kv_view_close(before);
+    kv_read_txn_close(before);
     set("r0001", "changed");
     ck_assert_uint_eq(index_of(s, "r0001"), applied);
     expect_sound();
@@ -232,9 +232,9 @@ START_TEST(an_incomplete_restore_changes_nothing)
     ck_assert_int_eq(part(restore, PART), COMMAND_FAILED_CONDITION);
     ck_assert_uint_eq(position_of(s).restoring, other);
     ck_assert_int_eq(part(other, 0), COMMAND_STAGED);
-    ck_assert_int_eq(apply(&(struct command){.op = COMMAND_RESTORE_ABANDON, .expected = restore}).outcome,
+    ck_assert_int_eq(apply(&(struct command){.op = COMMAND_RESTORE_ABANDON, .restore_begin = restore}).outcome,
                      COMMAND_FAILED_CONDITION);
-    ck_assert_int_eq(apply(&(struct command){.op = COMMAND_RESTORE_ABANDON, .expected = other}).outcome,
+    ck_assert_int_eq(apply(&(struct command){.op = COMMAND_RESTORE_ABANDON, .restore_begin = other}).outcome,
                      COMMAND_ABANDONED);
     ck_assert_int_eq(end(other, PART), COMMAND_FAILED_CONDITION);
     expect_old();
@@ -245,7 +245,7 @@ START_TEST(a_restore_with_unordered_keys_changes_nothing)
 {
     raft_index restore = begin();
     struct bytes records;
-    struct command c = {.op = COMMAND_RESTORE_PART, .expected = restore};
+    struct command c = {.op = COMMAND_RESTORE_PART, .restore_begin = restore};
 
     bytes_init(&records, 1000);
     part_append(&records, view_of_text("b"), view_of_text("1"));
@@ -278,7 +278,8 @@ START_TEST(a_snapshot_includes_a_restore_in_progress)
     ck_assert_int_eq(part_to(other, applied, restore, PART), COMMAND_STAGED);
     ck_assert_int_eq(end(restore, 2 * PART), COMMAND_RESTORED);
     ck_assert_int_eq(
-        apply_to(other, applied, &(struct command){.op = COMMAND_RESTORE_END, .expected = restore, .count = 2 * PART})
+        apply_to(other, applied,
+                 &(struct command){.op = COMMAND_RESTORE_END, .restore_begin = restore, .records = 2 * PART})
             .outcome,
         COMMAND_RESTORED);
     ck_assert_uint_eq(position_of(s).hash, position_of(other).hash);

@@ -126,13 +126,13 @@ static void delete_some(unsigned of, unsigned from)
 
 static void expect_all(void)
 {
-    struct kv_view *v;
+    struct kv_read_txn *v;
     struct view value;
     raft_index index;
     char name[16];
 
     ck_assert_int_eq(kv_store_commit(s), 0);
-    ck_assert_int_eq(kv_view_open(s, &v), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
     for (unsigned key = 0; key < KEYS; key++) {
         int err;
 
@@ -141,7 +141,7 @@ static void expect_all(void)
         ck_assert_int_eq(err, sizes[key] == 0 ? ERR_NOT_FOUND : 0);
         ck_assert(err != 0 || (value.size == sizes[key] && value.data[0] == (uint8_t)key));
     }
-    kv_view_close(v);
+    kv_read_txn_close(v);
 }
 
 START_TEST(promised_space_is_available)

@@ -23,13 +23,13 @@ START_TEST(decoding_gives_back_what_was_encoded)
     struct command out;
     struct entry *e;
 
-    c.condition = COMMAND_IF_INDEX;
+    c.condition = COMMAND_IF_REVISION;
     c.expected = UINT64_MAX;
     e = command_entry(&c);
     ck_assert_int_eq(entry_type(e), RAFT_COMMAND);
     ck_assert_int_eq(decode_entry(e, &out), 0);
     ck_assert_int_eq(out.op, COMMAND_SET);
-    ck_assert_int_eq(out.condition, COMMAND_IF_INDEX);
+    ck_assert_int_eq(out.condition, COMMAND_IF_REVISION);
     ck_assert_uint_eq(out.expected, UINT64_MAX);
     ck_assert(view_equal(out.key, c.key));
     ck_assert(view_equal(out.value, c.value));
@@ -114,7 +114,7 @@ START_TEST(unknown_operations_and_conditions_and_a_delete_with_value_are_malform
     payload[0] = COMMAND_SET;
     for (unsigned condition = 0; condition < 256; condition++) {
         payload[1] = (uint8_t)condition;
-        ck_assert_int_eq(decode_entry(e, &out), condition <= COMMAND_IF_NOT_INDEX ? 0 : ERR_MALFORMED);
+        ck_assert_int_eq(decode_entry(e, &out), condition <= COMMAND_IF_NOT_REVISION ? 0 : ERR_MALFORMED);
     }
     entry_unref(e);
 }
@@ -139,19 +139,19 @@ START_TEST(a_command_is_decided_by_the_index_of_the_last_change)
         {COMMAND_DELETE, COMMAND_ALWAYS, 0, 0, false, COMMAND_ABSENT, 0},
         {COMMAND_SET, COMMAND_IF_EXISTS, 0, 0, false, COMMAND_FAILED_CONDITION, 0},
         {COMMAND_SET, COMMAND_IF_EXISTS, 0, 5, true, COMMAND_REPLACED, 9},
-        {COMMAND_SET, COMMAND_IF_INDEX, 5, 5, true, COMMAND_REPLACED, 9},
-        {COMMAND_SET, COMMAND_IF_INDEX, 4, 5, false, COMMAND_FAILED_CONDITION, 5},
-        {COMMAND_SET, COMMAND_IF_INDEX, 0, 0, false, COMMAND_FAILED_CONDITION, 0},
+        {COMMAND_SET, COMMAND_IF_REVISION, 5, 5, true, COMMAND_REPLACED, 9},
+        {COMMAND_SET, COMMAND_IF_REVISION, 4, 5, false, COMMAND_FAILED_CONDITION, 5},
+        {COMMAND_SET, COMMAND_IF_REVISION, 0, 0, false, COMMAND_FAILED_CONDITION, 0},
         {COMMAND_SET, COMMAND_IF_ABSENT, 0, 0, true, COMMAND_CREATED, 9},
         {COMMAND_SET, COMMAND_IF_ABSENT, 0, 5, false, COMMAND_FAILED_CONDITION, 5},
-        {COMMAND_SET, COMMAND_IF_NOT_INDEX, 5, 5, false, COMMAND_FAILED_CONDITION, 5},
-        {COMMAND_SET, COMMAND_IF_NOT_INDEX, 4, 5, true, COMMAND_REPLACED, 9},
-        {COMMAND_SET, COMMAND_IF_NOT_INDEX, 4, 0, true, COMMAND_CREATED, 9},
+        {COMMAND_SET, COMMAND_IF_NOT_REVISION, 5, 5, false, COMMAND_FAILED_CONDITION, 5},
+        {COMMAND_SET, COMMAND_IF_NOT_REVISION, 4, 5, true, COMMAND_REPLACED, 9},
+        {COMMAND_SET, COMMAND_IF_NOT_REVISION, 4, 0, true, COMMAND_CREATED, 9},
         {COMMAND_DELETE, COMMAND_IF_EXISTS, 0, 0, false, COMMAND_FAILED_CONDITION, 0},
-        {COMMAND_DELETE, COMMAND_IF_INDEX, 5, 5, true, COMMAND_DELETED, 0},
-        {COMMAND_DELETE, COMMAND_IF_INDEX, 4, 5, false, COMMAND_FAILED_CONDITION, 5},
+        {COMMAND_DELETE, COMMAND_IF_REVISION, 5, 5, true, COMMAND_DELETED, 0},
+        {COMMAND_DELETE, COMMAND_IF_REVISION, 4, 5, false, COMMAND_FAILED_CONDITION, 5},
         {COMMAND_DELETE, COMMAND_IF_ABSENT, 0, 0, false, COMMAND_ABSENT, 0},
-        {COMMAND_DELETE, COMMAND_IF_NOT_INDEX, 4, 5, true, COMMAND_DELETED, 0},
+        {COMMAND_DELETE, COMMAND_IF_NOT_REVISION, 4, 5, true, COMMAND_DELETED, 0},
     };
 
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
@@ -161,7 +161,7 @@ START_TEST(a_command_is_decided_by_the_index_of_the_last_change)
 
         ck_assert_msg(command_decide(&c, 9, d->current, &result) == d->changes, "row %zu", i);
         ck_assert_msg(result.outcome == d->outcome, "row %zu: outcome %d", i, (int)result.outcome);
-        ck_assert_msg(result.index == d->index, "row %zu: index %d", i, (int)result.index);
+        ck_assert_msg(result.key_revision == d->index, "row %zu: index %d", i, (int)result.key_revision);
     }
 }
 END_TEST
@@ -170,9 +170,9 @@ START_TEST(a_restore_has_four_commands)
 {
     static const struct command commands[] = {
         {.op = COMMAND_RESTORE_BEGIN},
-        {.op = COMMAND_RESTORE_PART, .expected = 7, .count = 12},
-        {.op = COMMAND_RESTORE_END, .expected = 7, .count = UINT64_MAX},
-        {.op = COMMAND_RESTORE_ABANDON, .expected = 7},
+        {.op = COMMAND_RESTORE_PART, .restore_begin = 7, .records = 12},
+        {.op = COMMAND_RESTORE_END, .restore_begin = 7, .records = UINT64_MAX},
+        {.op = COMMAND_RESTORE_ABANDON, .restore_begin = 7},
     };
     struct bytes part;
 
@@ -189,8 +189,8 @@ START_TEST(a_restore_has_four_commands)
         ck_assert_int_eq(decode_entry(e, &out), 0);
         ck_assert(command_is_restore(&out));
         ck_assert_int_eq(out.op, c.op);
-        ck_assert_uint_eq(out.expected, c.expected);
-        ck_assert_uint_eq(out.count, c.count);
+        ck_assert_uint_eq(out.restore_begin, c.restore_begin);
+        ck_assert_uint_eq(out.records, c.records);
         ck_assert(view_equal(out.value, c.value));
         entry_unref(e);
     }

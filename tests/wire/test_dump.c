@@ -36,7 +36,7 @@ static struct bytes a_dump(const char *const *keys, unsigned count)
     bytes_init(&out, 1 << 20);
     e = dump_encode_header(&h, &out);
     for (unsigned i = 0; i < count; i++) {
-        struct record r = {.key = view_of_text(keys[i]), .value = view_of_text(keys[i]), .index = i + 1};
+        struct record r = {.key = view_of_text(keys[i]), .value = view_of_text(keys[i]), .revision = i + 1};
 
         dump_encode_record(&e, &r);
     }
@@ -55,7 +55,7 @@ static int read_in_pieces(struct view in, size_t piece, unsigned *records)
 
     dump_read_header(d);
     for (*records = 0; reader_next(d, &r); ++*records)
-        right = right && view_equal(r.key, r.value) && r.index == *records + 1;
+        right = right && view_equal(r.key, r.value) && r.revision == *records + 1;
     err = d->err == ERR_CORRUPT && strstr(d->fault.text, "it ends before") != NULL ? ERR_CLOSED : d->err;
     if (err == 0) {
         ck_assert(right);
@@ -143,7 +143,7 @@ static struct bytes a_dump_amid_a_restore(void)
     bytes_init(&out, 1 << 20);
     e = dump_encode_header(&h, &out);
     for (unsigned i = 0; i < 5; i++) {
-        struct record r = {.key = view_of_text(keys[i % 3]), .value = view_of_text("x"), .index = i + 1};
+        struct record r = {.key = view_of_text(keys[i % 3]), .value = view_of_text("x"), .revision = i + 1};
 
         if (i == 2)
             dump_encode_staged(&e);
@@ -249,7 +249,8 @@ START_TEST(a_backup_of_any_size_may_be_sealed_but_no_snapshot)
         struct bytes dump = {.limit = 1 << 20};
         struct dump_encoder e = dump_encode_header(&h, &dump);
 
-        dump_encode_record(&e, &(struct record){.key = view_of_text("k"), .value = view_of(value, size), .index = 1});
+        dump_encode_record(&e,
+                           &(struct record){.key = view_of_text("k"), .value = view_of(value, size), .revision = 1});
         dump_encode_end(&e);
         ck_assert(is_backup(bytes_view(&dump)));
         seal(&dump, 0, 512);

@@ -195,11 +195,11 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
     return json_number(answer, "id");
 }
 
-void join_change(const struct secret *secret, const struct service_member_change *c, raft_time until,
+void join_change(const struct secret *secret, const struct service_reconfig *c, raft_time until,
                  struct service_result *r)
 {
     const char *leader = r->stamp.leader_peer; /* this port does not depend on the profile */
-    struct http_call h = {c->kind == CHANGE_REMOVE ? "DELETE" : "PUT", .secret = secret, .until_ms = until};
+    struct http_call h = {c->kind == RECONFIG_REMOVE ? "DELETE" : "PUT", .secret = secret, .until_ms = until};
     json_auto_t *update = json_pack("{s:s, s:s, s:s}", "role", "learner", "client", c->client, "peer", c->peer);
     struct why why = {""};
     int status = 0;
@@ -207,7 +207,7 @@ void join_change(const struct secret *secret, const struct service_member_change
     snprintf(h.target, sizeof h.target, "/cluster/members/%llu%s", (unsigned long long)c->id,
              c->force ? "?force=1" : "");
     if (address_parse(leader, &h.to) == 0)
-        json_decref(call(&h, c->kind == CHANGE_REMOVE ? NULL : json_incref(update), &status, &why));
+        json_decref(call(&h, c->kind == RECONFIG_REMOVE ? NULL : json_incref(update), &status, &why));
     if (status / 100 == 2)
         return;
     r->code = status == 409 ? SERVICE_CONFLICT : status == 503 ? SERVICE_NO_LEADER : SERVICE_UNKNOWN;

@@ -62,7 +62,7 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
                     const struct service_invitation *i, raft_time until, struct why *why);
 /* For a leader that handed over, c->id: asks its successor, which r->stamp names, to remove it or
  * to make it a learner. Sets r->code and r->text if that fails. */
-void join_change(const struct secret *secret, const struct service_member_change *c, raft_time until,
+void join_change(const struct secret *secret, const struct service_reconfig *c, raft_time until,
                  struct service_result *r);
 
 #endif

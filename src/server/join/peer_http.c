@@ -35,7 +35,7 @@ static bool is(struct view v, const char *text)
 static json_t *do_request(struct node *n, const struct http_head *q, struct view body, struct service_result *r)
 {
     json_auto_t *object = object_of(body);
-    struct service_member_change c = {.kind = CHANGE_ADD};
+    struct service_reconfig c = {.kind = RECONFIG_ADD};
     struct service_invitation i = {.cluster = 0};
     struct why why = {"the request must have the id of a member"};
     struct view rest = q->target;
@@ -47,17 +47,17 @@ static json_t *do_request(struct node *n, const struct http_head *q, struct view
         if (text_copy(c.name, sizeof c.name, text_cut(&rest, '?')) != 0 || c.name[0] == '\0' ||
             !service_json_update(object, &c, &why))
             return refuse(r, SERVICE_INVALID, why.text);
-        c.kind = is(q->method, "PUT") ? CHANGE_UPDATE : CHANGE_REMOVE;
+        c.kind = is(q->method, "PUT") ? RECONFIG_UPDATE : RECONFIG_REMOVE;
         c.role = SERVICE_ROLE_LEARNER;
         c.force = is(rest, "force=1");
-        return service_json_change(n, &c, r);
+        return service_json_reconfig(n, &c, r);
     }
     if (!is(q->method, "POST") || (!is(q->target, "/cluster/members") && !is(q->target, "/cluster/invitation")))
         return refuse(r, SERVICE_NOT_FOUND, "this port is for members");
     if (!json_is_object(object))
         return refuse(r, SERVICE_INVALID, "the body is no JSON object");
     if (is(rest, "/cluster/members") && service_json_addition(object, &c, &why) && c.id != 0)
-        return service_json_change(n, &c, r);
+        return service_json_reconfig(n, &c, r);
     if (is(rest, "/cluster/invitation") && service_json_invitation(object, &i, &why))
         return service_json_invited(n, &i, r);
     return refuse(r, SERVICE_INVALID, why.text);

@@ -28,7 +28,7 @@ struct node;
 enum service_code {
     SERVICE_OK = 0,
     SERVICE_NOT_FOUND,        /* no such key or member */
-    SERVICE_CONDITION_FAILED, /* If-(None-)Match; etag is the current one, 0: no such key */
+    SERVICE_CONDITION_FAILED, /* If-(None-)Match; `revision` is the key's, 0: no such key */
     SERVICE_NOT_LEADER,       /* stamp.leader_client is the leader's address */
     SERVICE_NO_LEADER,        /* no leader, or it cannot take the request yet; not applied */
     SERVICE_LOST,             /* another leader's entry took its place; not applied */
@@ -38,7 +38,7 @@ enum service_code {
     SERVICE_NO_SPACE,         /* the disk or the store is full; not applied */
     SERVICE_STOPPING,         /* this server is stopping; not applied */
     SERVICE_INVALID,          /* an argument is invalid: text says which */
-    SERVICE_CONFLICT,         /* the state forbids it, e.g. a change in flight: text says what */
+    SERVICE_CONFLICT,         /* the state forbids it, e.g. a reconfiguration: text says what */
     SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
     SERVICE_OLD_FORMAT,       /* it needs the changeover to store format 4; not applied */
     SERVICE_FAILED            /* this server failed: text says what */
@@ -57,9 +57,9 @@ struct service_stamp {
     uint64_t index;  /* of a write: its log index; else the applied index of this member */
 };
 
-/* The cluster after a change of its members. */
+/* The cluster after a reconfiguration. */
 struct service_outlook {
-    bool changes; /* false: the configuration has it already */
+    bool reconfigures; /* false: the configuration is already as asked */
     unsigned voters, learners;
     unsigned reachable;        /* voters that answer now */
     unsigned quorum, can_lose; /* how many of the reachable may fail before there is no quorum */
@@ -68,11 +68,13 @@ struct service_outlook {
 struct service_result {
     enum service_code code;
     struct service_stamp stamp;
-    uint64_t etag;                  /* the key's last change, after a write or a failed condition */
-    bool created;                   /* the key is new, or the member was added now */
-    struct record found;            /* the key that was read; index 0: none */
-    struct command_result applied;  /* of a write; of a read only `revision` */
-    struct service_outlook outlook; /* of a change of members */
+    /* Of the key that was read or written, or whose condition failed; 0: there is no such key. */
+    uint64_t revision;
+    uint64_t store_revision;        /* that the read saw, or after the write */
+    bool created;                   /* the key is new, or the member was added by this call */
+    struct record found;            /* the key that was read; revision 0: none */
+    struct command_result applied;  /* of a write, or of service_read_steps */
+    struct service_outlook outlook; /* of a reconfiguration */
     char text[800];                 /* for INVALID, CONFLICT, FAILED, dry run: a sentence */
 };
 
@@ -84,38 +86,42 @@ enum service_op {
     SERVICE_SET,
     SERVICE_DELETE,
     SERVICE_RENEW, /* gives the key its full time again, without an entry; CONFLICT: it has none */
-    SERVICE_TXN    /* `value` has the steps (wire/txn.h); without key and condition */
+    SERVICE_TXN    /* has only `steps` */
 };
 struct service_write {
     enum service_op op;
     enum command_condition condition;
-    uint64_t expected;
-    struct view key; /* 1 .. SERVICE_KEY_MAX bytes */
+    uint64_t expected; /* the revision that the condition names */
+    struct view key;   /* 1 .. SERVICE_KEY_MAX bytes; to renew a lease, its key (wire/record.h) */
     struct view value;
-    uint64_t ttl_ms; /* of a set; 0: the key stays */
+    uint64_t ttl_ms;   /* of a set; 0: the key stays */
+    struct view steps; /* of a transaction (wire/txn.h) */
 };
 /* OK once committed and applied on this member. A delete of a missing key is NOT_FOUND. */
 void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r);
 
 /* Many sets, in batches that are atomic each, several of them in flight at a time. They take effect
- * in their order; those behind a failed one have no effect. */
+ * in their order; those after a failed one have no effect. */
 struct service_bulk;
 /* Errors as of service_write. The deadline is that of each batch. */
 void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk **out, struct service_result *r);
-/* Adds a pair from `line` of the request, which is behind all earlier ones. False: an earlier batch
- * failed, and no more is taken. */
+/* Adds a pair from `line` of the request, which comes after all earlier ones. False: an earlier
+ * batch failed, and no more is taken. */
 bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line);
 /* Writes the rest, waits for all of it, and frees b (NULL is fine). All up to line *written took
- * effect. OK: all; LOST also if this member does not lead any more; UNKNOWN: some of those behind
+ * effect. OK: all; LOST also if this member does not lead any more; UNKNOWN: some of those after
  * *written may have taken effect. */
 void service_bulk_close(struct service_bulk *b, uint64_t *written, struct service_result *r);
 
 enum service_consistency { SERVICE_LINEARIZABLE, SERVICE_STALE };
 
-/* Copies the value to *value, which is reset first. Linearizable on every member (ReadIndex). With
- * an empty key it reads nothing, and is OK once views of the store are as new as `c` demands. */
+/* Copies the value to *value, which is reset first. Linearizable on every member (ReadIndex). The
+ * key is not empty. */
 void service_get(struct node *n, struct view key, enum service_consistency c, unsigned deadline_ms, struct bytes *value,
                  struct service_result *r);
+/* Reads nothing. OK once the store has committed all that `c` demands, so that a scan or a backup
+ * which begins afterwards shows it. A single key can be read earlier than that. */
+void service_commit_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r);
 
 /* The same for a thread that does not wait, because it has many calls open and other events to wait
  * for. Only one thread of a node may do so. */
@@ -126,8 +132,12 @@ void service_call_free(struct service_call *c); /* NULL is fine; not while it is
 /* Set what the call does; key and value are copied. */
 void service_call_write(struct service_call *c, const struct service_write *w);
 void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency);
-/* A read that ends when the key has another etag (0: there is no key), or else after `ms`. */
-void service_call_wait(struct service_call *c, struct view key, uint64_t etag, unsigned ms);
+/* A read without a key, which waits as that of a key does. Its result is OK, with the store's
+ * revision, and with the index for service_read_steps in its stamp. */
+void service_call_barrier(struct service_call *c, enum service_consistency consistency);
+void service_call_commit_barrier(struct service_call *c, enum service_consistency consistency);
+/* A read that ends when the key has another revision (0: there is no key), or else after `ms`. */
+void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms);
 /* Opens all of them; *stamp is the stamp of each, except for the index. */
 void service_calls_begin(struct node *n, struct service_call *const *calls, unsigned count,
                          struct service_stamp *stamp);
@@ -137,7 +147,7 @@ struct notifier *service_notifier(struct node *n);
 struct service_call *service_calls_take(struct node *n);
 /* For a call from service_calls_take: whether it has ended, and can be used anew. If so, *r is as
  * from service_write or service_get, but if that took a single try, its stamp has only the index.
- * False: it will try again, or waits for a change. *value also takes a transaction's report. */
+ * False: it will try again, or waits for a change. *value also takes a transaction's output. */
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r);
 /* For an open call: service_call_look must be called when clock_now_us reaches service_call_due,
  * which changes with service_calls_begin, service_call_ended and service_call_look. */
@@ -148,7 +158,7 @@ void service_call_look(struct node *n, struct service_call *c);
 void service_call_abandon(struct node *n, struct service_call *c);
 
 /* Iterates over the keys that begin with `prefix`, in byte order, after `after` (empty: from the
- * first), in one consistent view. An open scan pins pages of the store, so close it soon. After
+ * first), all as of one entry. An open scan pins pages of the store, so close it soon. After
  * SERVICE_SCAN_MS it ends by itself: service_scan_next returns false, and
  * *complete is false. BUSY: too many are open. */
 #define SERVICE_SCAN_MS 30000
@@ -160,9 +170,17 @@ bool service_scan_next(struct service_scan *s, struct record *out);
 /* Both may be NULL. */
 void service_scan_close(struct service_scan *s, bool *complete);
 
-/* Runs a transaction that only reads (kv_view_read), once views have the applied entry `index`. */
-void service_read(struct node *n, uint64_t index, struct view steps, uint64_t lease, struct bytes *report,
-                  struct service_result *r);
+/* These three wait until the store has committed the applied entry `index`, and then read it in one
+ * read transaction. They set code, text and store_revision of *r; UNKNOWN: it took too long. The
+ * first two also set r->applied, and append to *output (wire/txn_output.h). */
+/* Runs steps (wire/txn.h) that have no PUT and no DELETE. */
+void service_read_steps(struct node *n, uint64_t index, struct view steps, struct bytes *output,
+                        struct service_result *r);
+/* Reads the keys that have this lease (not 0), as one range without values. */
+void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct bytes *output,
+                         struct service_result *r);
+/* Reads the sum of the hashes of all records. */
+void service_read_hash(struct node *n, uint64_t index, uint64_t *hash, struct service_result *r);
 
 /* Until a key that was read expires, at once. Errors as of a write: only a leader knows it. */
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);
@@ -178,7 +196,7 @@ bool service_follows(struct node *n);
 /* A message arrives whole and once, or not at all. False: it was not sent. Clear it after. */
 bool service_send(struct node *n, uint64_t member, struct bytes *message);
 
-/* Those that have come, one behind the other, for the caller to free. service_notifier tells of
+/* Those that have come, one after the other, for the caller to free. service_notifier tells of
  * them. */
 struct bytes service_receive(struct node *n);
 
@@ -264,17 +282,17 @@ struct service_cluster {
 };
 void service_cluster(struct node *n, struct service_cluster *out); /* at once */
 
-enum change_kind {
+enum reconfig_kind {
     /* Adds a learner, which becomes a voter when it has caught up, unless role is LEARNER, and then
      * takes the place of the member that it replaces; the configuration says so, so a later leader
-     * does it too. For an id that exists it changes what differs. Sets id, name and cluster. */
-    CHANGE_ADD,
-    CHANGE_EXPECT, /* adds a learner at `peer` without a server, until one of that name joins */
-    CHANGE_UPDATE, /* role or addresses; for this and the next `name` may be an id */
-    CHANGE_REMOVE
+     * does it too. For an id that exists it updates what differs. Sets id, name and cluster. */
+    RECONFIG_ADD,
+    RECONFIG_EXPECT, /* adds a learner at `peer` without a server, until one of that name joins */
+    RECONFIG_UPDATE, /* role or addresses; for this and the next `name` may be an id */
+    RECONFIG_REMOVE
 };
-struct service_member_change {
-    enum change_kind kind;
+struct service_reconfig {
+    enum reconfig_kind kind;
     uint64_t cluster;
     /* 0: the server at `client`, or if that is "" the one at `peer`, is invited to join and tells
      * its identity; a name then must be its own. */
@@ -289,15 +307,14 @@ struct service_member_change {
     /* of a new member: name or id of the member that it replaces; "": none */
     char replaces[SERVICE_NAME_MAX];
     bool outdated; /* a server that joins, and does not name protocol 3 or later */
-    bool dry_run;  /* change nothing; outlook and text say what would change */
+    bool dry_run;  /* do nothing; outlook and text say what would happen */
     bool force;    /* even if the reachable voters are no quorum afterwards */
 };
-/* All changes are idempotent: a change that is in force already is OK, and so is the removal of a
- * member that was removed recently. CONFLICT: among others a change after which the active voters
- * would be no quorum, unless it is forced. A leader that is to lose its own vote hands over and has
- * its successor make the change. OK once committed; the stamp has the configuration's index. */
-void service_change_member(struct node *n, struct service_member_change *c, unsigned deadline_ms,
-                           struct service_result *r);
+/* All reconfigurations are idempotent: one that is in force already is OK, and so is the removal of
+ * a member that was removed recently. CONFLICT: among others, the active voters would be no quorum
+ * afterwards, and it is not forced. A leader that is to lose its own vote hands over and leaves the
+ * reconfiguration to its successor. OK once committed; the stamp has the configuration's index. */
+void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r);
 /* Hands leadership to that voter ("": to the most suitable); OK when another member leads. */
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r);
 /* The leader of cluster `cluster` at address `leader` asks this server to join. OK (and then it
@@ -335,7 +352,7 @@ struct service_status {
     uint64_t keys, store_used, store_file, store_max, log_file;
     uint64_t uptime_ms;
     uint64_t requests_waiting;
-    uint64_t clocks; /* of keys with a time to live; only a leader has them */
+    uint64_t countdowns; /* of keys with a time to live; only a leader has them */
     /* open scans, each of which keeps old pages of the store from reuse */
     uint64_t scans, oldest_scan_ms;
     uint64_t store_hash, store_hash_index; /* the state hash after that entry; 0: unknown */

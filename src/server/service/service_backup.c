@@ -64,7 +64,7 @@ void service_backup_open(struct node *n, enum service_consistency c, unsigned de
     b = xcalloc(1, sizeof *b);
     b->node = n;
     b->file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
-    service_get(n, view_of_text(""), c, deadline_ms, NULL, r);
+    service_commit_barrier(n, c, deadline_ms, r);
     if (r->code == SERVICE_OK)
         write_file(b, r);
     b->reader = dump_file_reader(b->file);
@@ -170,7 +170,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     while (err == 0 && next_record(in, &record)) {
         if (record.lease != 0 || record.ttl_ms != 0 || record.key.size > COMMAND_KEY_MAX)
             u->indexed += record.key.size + INDEX_BYTES;
-        record.index = record.version = 1;
+        record.revision = record.version = 1;
         dump_encode_record(&e, &record);
         if (u->part.size >= DUMP_FILE_PIECE) {
             uint64_t began = clock_now_ms();
@@ -205,7 +205,7 @@ static bool store_takes(struct upload *u, const struct dump_header *h, struct se
  * end fails, or its outcome is unknown, the store is unchanged. */
 static bool put_entry(struct upload *u, enum command_op op, struct service_result *r)
 {
-    const struct command c = {.op = op, .expected = u->begin, .count = u->count, .value = bytes_view(&u->part)};
+    const struct command c = {.op = op, .restore_begin = u->begin, .records = u->count, .value = bytes_view(&u->part)};
     const bool ends = op == COMMAND_RESTORE_END;
     raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
     struct entry *e = command_entry(&c);

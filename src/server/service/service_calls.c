@@ -44,7 +44,7 @@ struct service_call *service_call_new(void *owner)
 
     c->owner = owner;
     c->request.notifies = true;
-    c->request.report.limit = SIZE_MAX / 2;
+    c->request.output.limit = SIZE_MAX / 2;
     return c;
 }
 
@@ -64,7 +64,7 @@ static uint64_t space_needed(const struct service_write *w)
     uint64_t size = w->op == SERVICE_SET ? (w->ttl_ms != 0 ? 2 : 1) * w->key.size + w->value.size : 0;
     struct txn_step step;
 
-    for (struct view rest = w->value; w->op == SERVICE_TXN && txn_take(&rest, &step);)
+    for (struct view rest = w->steps; w->op == SERVICE_TXN && txn_take(&rest, &step);)
         size += step.kind == TXN_PUT ? step.key.size + step.value.size + TXN_KEY_BYTES : 0;
     return size;
 }
@@ -79,10 +79,11 @@ void service_call_write(struct service_call *c, const struct service_write *w)
         .condition = w->condition,
         .expected = w->expected,
         .key = w->key,
-        .value = w->value,
-        .count = w->ttl_ms,
+        .value = w->op == SERVICE_TXN ? w->steps : w->value,
+        .ttl_ms = w->ttl_ms,
     };
 
+    CHECK(w->op != SERVICE_TXN || w->value.size == 0);
     if (w->op == SERVICE_RENEW) {
         service_call_get(c, w->key, SERVICE_LINEARIZABLE);
         c->renewal = command;
@@ -95,15 +96,34 @@ void service_call_write(struct service_call *c, const struct service_write *w)
     c->deadline_ms = SERVICE_DEADLINE_MS;
 }
 
-void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency)
+static void prepare_read(struct service_call *c, enum service_consistency consistency)
 {
-    memcpy(c->key, key.data, key.size);
-    c->key_size = key.size;
-    c->request.of_key = key.size > 0;
+    c->key_size = 0;
+    c->request.of_key = true;
     c->consistency = consistency;
     c->deadline_ms = SERVICE_DEADLINE_MS;
     c->wait_until = 0;
     c->request.renews = false;
+}
+
+void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency)
+{
+    CHECK(key.size > 0);
+    CHECK(key.size <= sizeof c->key);
+    prepare_read(c, consistency);
+    memcpy(c->key, key.data, key.size);
+    c->key_size = key.size;
+}
+
+void service_call_barrier(struct service_call *c, enum service_consistency consistency)
+{
+    prepare_read(c, consistency);
+}
+
+void service_call_commit_barrier(struct service_call *c, enum service_consistency consistency)
+{
+    prepare_read(c, consistency);
+    c->request.of_key = false;
 }
 
 void service_call_wait(struct service_call *c, struct view key, uint64_t etag, unsigned ms)
@@ -263,11 +283,12 @@ static void take_outcome(struct request *q, struct bytes *report, struct service
 {
     FAILPOINT("answer-known");
     r->stamp.index = q->index;
-    r->etag = q->result.index;
+    r->revision = q->result.key_revision;
+    r->store_revision = q->result.store_revision;
     r->applied = q->result;
-    if (report != NULL && q->report.size > 0) {
+    if (report != NULL && q->output.size > 0) {
         bytes_clear(report);
-        *report = bytes_move(&q->report);
+        *report = bytes_move(&q->output);
     }
     r->created = q->result.outcome == COMMAND_CREATED;
     if (q->result.outcome == COMMAND_ABSENT)
@@ -282,11 +303,14 @@ static void read_key(struct node *n, const struct service_call *c, struct bytes 
     struct kv_as_of as_of = {r->stamp.index, 0};
 
     bytes_reset(value);
-    r->found = (struct record){.index = 0};
+    r->found = (struct record){.revision = 0};
     r->code = service_of_store(n, kv_store_get(n->kv, key, value, &r->found, &as_of), key, r);
-    r->etag = r->found.index;
+    r->revision = r->found.revision;
     r->stamp.index = as_of.applied;
-    r->applied = (struct command_result){.revision = MAX(as_of.changed, 1)};
+    r->store_revision = MAX(as_of.store_revision, 1);
+    r->applied = (struct command_result){.deleted = 0};
+    if (key.size == 0 && r->code == SERVICE_NOT_FOUND)
+        r->code = SERVICE_OK;
 }
 
 /* A read of the store would be a fifth of the cost, so it asks the clock first; but not for a
@@ -300,20 +324,20 @@ static enum service_code renew(struct node *n, const struct service_call *c, str
     struct shared *s = node_lock(n);
 
     r->stamp.index = raft_applied_index(s->raft);
-    if (record_lease_id(key) != 0 || !clocks_recall(s, c->request.index, key, &r->found)) {
+    if (record_lease_id(key) != 0 || !countdowns_recall(s, c->request.index, key, &r->found)) {
         node_unlock_unchanged(n, &s);
         read_key(n, c, &none, r);
         bytes_clear(&none);
         s = node_lock(n);
     }
-    r->etag = r->found.index;
-    if (r->code == SERVICE_OK && !command_decide(&c->renewal, 0, r->found.index, &ignored))
+    r->revision = r->found.revision;
+    if (r->code == SERVICE_OK && !command_decide(&c->renewal, 0, r->found.revision, &ignored))
         r->code = SERVICE_CONDITION_FAILED;
     if (r->code == SERVICE_OK && r->found.ttl_ms == 0) {
         snprintf(r->text, sizeof r->text, "this key has no time to renew: write it with ?ttl=30s to give it one");
         r->code = SERVICE_CONFLICT;
     }
-    if (r->code == SERVICE_OK && !clocks_renew(s, clock_now_ms(), c->request.term, &r->found, r->stamp.index))
+    if (r->code == SERVICE_OK && !countdowns_renew(s, clock_now_ms(), c->request.term, &r->found, r->stamp.index))
         r->code = SERVICE_NO_QUORUM;
     node_unlock_unchanged(n, &s); /* the clock has only moved to a later slot */
     return r->code;
@@ -324,7 +348,7 @@ static enum service_code renew(struct node *n, const struct service_call *c, str
 static bool sleeps(struct node *n, struct service_call *c, const struct service_result *r)
 {
     bool is_read = r->code == SERVICE_OK || r->code == SERVICE_NOT_FOUND;
-    bool goes_on = is_read && r->etag == c->etag && clock_now_ms() < c->wait_until;
+    bool goes_on = is_read && r->revision == c->etag && clock_now_ms() < c->wait_until;
     struct shared *s = node_lock(n);
 
     if (goes_on) {
@@ -351,7 +375,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     if (c->code != SERVICE_OK && pauses(n, c))
         return false;
     r->code = c->code;
-    r->etag = 0;
+    r->revision = 0;
     r->created = false;
     r->text[0] = '\0';
     if (c->code != SERVICE_OK || c->retried)
@@ -360,7 +384,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
         take_outcome(&c->request, value, r);
     else if (c->code == SERVICE_OK && c->request.renews)
         c->code = renew(n, c, r);
-    else if (c->code == SERVICE_OK && c->key_size > 0)
+    else if (c->code == SERVICE_OK && c->request.of_key)
         read_key(n, c, value, r);
     if ((c->code == SERVICE_NO_QUORUM && pauses(n, c)) || (c->request.key_hash != 0 && sleeps(n, c, r)))
         return false;
@@ -375,7 +399,7 @@ void service_call_abandon(struct node *n, struct service_call *c)
 
     request_forget(s, &c->request, clock_now_ms());
     node_unlock(n, &s);
-    bytes_clear(&c->request.report);
+    bytes_clear(&c->request.output);
     entry_unref(c->entry);
     c->entry = NULL;
     c->retry_at = 0;
@@ -413,4 +437,13 @@ void service_get(struct node *n, struct view key, enum service_consistency consi
 
     service_call_get(&c, key, consistency);
     run(n, &c, deadline_ms, value, r);
+}
+
+void service_commit_barrier(struct node *n, enum service_consistency consistency, unsigned deadline_ms,
+                            struct service_result *r)
+{
+    struct service_call c = {.owner = NULL};
+
+    service_call_commit_barrier(&c, consistency);
+    run(n, &c, deadline_ms, NULL, r);
 }

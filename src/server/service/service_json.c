@@ -41,7 +41,7 @@ static bool take_id(const json_t *object, const char *name, uint64_t *out, struc
                    "a number from 0 to 2^53 - 1", why);
 }
 
-bool service_json_update(const json_t *object, struct service_member_change *out, struct why *why)
+bool service_json_update(const json_t *object, struct service_reconfig *out, struct why *why)
 {
     char role[16] = "";
 
@@ -55,7 +55,7 @@ bool service_json_update(const json_t *object, struct service_member_change *out
     return require(role[0] == '\0' || out->role != SERVICE_ROLE_UNCHANGED, "role", "\"voter\" or \"learner\"", why);
 }
 
-bool service_json_addition(const json_t *object, struct service_member_change *out, struct why *why)
+bool service_json_addition(const json_t *object, struct service_reconfig *out, struct why *why)
 {
     char profile[16] = "";
 
@@ -70,7 +70,7 @@ bool service_json_addition(const json_t *object, struct service_member_change *o
            require(out->client[0] != '\0', "client", "the HOST:PORT at which clients reach the new member", why);
 }
 
-bool service_json_join(const json_t *object, struct service_member_change *out, struct why *why)
+bool service_json_join(const json_t *object, struct service_reconfig *out, struct why *why)
 {
     return take_text(object, "name", out->name, sizeof out->name, why) &&
            take_address(object, "connectionString", 0, out->client, why) &&
@@ -97,16 +97,16 @@ bool service_json_leader(const json_t *object, char out[SERVICE_NAME_MAX], struc
     return require(out[0] != '\0', "name", "the name of the new leader", why);
 }
 
-json_t *service_json_change(struct node *n, struct service_member_change *c, struct service_result *r)
+json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct service_result *r)
 {
     const struct service_outlook *o = &r->outlook;
 
-    service_change_member(n, c, SERVICE_DEADLINE_MS, r);
+    service_reconfigure(n, c, SERVICE_DEADLINE_MS, r);
     if (r->code == SERVICE_OK && c->dry_run)
-        return json_pack("{s:o*, s:b, s:i, s:i, s:i, s:i, s:i}", "message", json_string(r->text), "changes", o->changes,
-                         "voters", o->voters, "learners", o->learners, "reachable", o->reachable, "quorum", o->quorum,
-                         "can_lose", o->can_lose);
-    if (r->code != SERVICE_OK || c->kind != CHANGE_ADD)
+        return json_pack("{s:o*, s:b, s:i, s:i, s:i, s:i, s:i}", "message", json_string(r->text), "changes",
+                         o->reconfigures, "voters", o->voters, "learners", o->learners, "reachable", o->reachable,
+                         "quorum", o->quorum, "can_lose", o->can_lose);
+    if (r->code != SERVICE_OK || c->kind != RECONFIG_ADD)
         return NULL;
     return json_pack("{s:I, s:I, s:s, s:I}", "cluster", (json_int_t)c->cluster, "id", (json_int_t)c->id, "name",
                      c->name, "index", (json_int_t)r->stamp.index);

@@ -12,8 +12,8 @@
 #include "server/event.h"
 #include "server/join/join.h"
 #include "server/service/service_private.h"
-#include "server/state/change.h"
 #include "server/state/deliver.h"
+#include "server/state/reconfig.h"
 
 #define RETRY_MS    5    /* between two attempts of a change that has to wait */
 #define SETTLE_MS   500  /* how long an invitation waits for requests in progress */
@@ -114,20 +114,20 @@ static enum service_code transfer(struct node *n, struct shared *s, const char *
     const struct member *m = members_by_name_or_id(&s->membership.latest, name_or_id);
 
     if (m == NULL && name_or_id[0] != '\0')
-        return change_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
+        return reconfig_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
     if (m != NULL && m->role != RAFT_VOTER)
-        return change_refuse(r, SERVICE_CONFLICT, "it is a learner: only a voter can lead");
+        return reconfig_refuse(r, SERVICE_CONFLICT, "it is a learner: only a voter can lead");
     if (m != NULL && m->id == s->self.id)
         return SERVICE_OK;
     if (!shared_has_other_voter(s))
-        return change_refuse(r, SERVICE_CONFLICT, "there is no other voter");
+        return reconfig_refuse(r, SERVICE_CONFLICT, "there is no other voter");
     raft_transfer(s->raft, clock_now_ms(), m != NULL ? m->id : 0);
     while (wait_a_little(n, s, until)) {
         if (!raft_is_leader(s->raft) && raft_leader(s->raft) != 0)
             return SERVICE_OK;
         if (raft_is_leader(s->raft) && !raft_is_transferring(s->raft))
-            return change_refuse(r, SERVICE_CONFLICT,
-                                 "the other member did not take over in time; this one still leads");
+            return reconfig_refuse(r, SERVICE_CONFLICT,
+                                   "the other member did not take over in time; this one still leads");
     }
     return SERVICE_UNKNOWN;
 }
@@ -149,7 +149,7 @@ void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_
 struct attempt {
     struct node *n;
     struct shared *s;
-    struct change change;
+    struct reconfig change;
     struct secret secret;
     raft_time until;
     raft_index index; /* of the entry that made the change, or of the configuration in force */
@@ -172,18 +172,18 @@ static enum service_code await_configuration(struct attempt *a)
     return code;
 }
 
-static enum service_code plan(const struct shared *s, struct change *c)
+static enum service_code plan(const struct shared *s, struct reconfig *c)
 {
     enum service_code code = service_leads(s);
 
     if (code == SERVICE_OK && c->asked->outdated && changeover_state(s) != SERVICE_OLD_FORMAT)
-        return change_refuse(
+        return reconfig_refuse(
             c->r, s->changeover.done ? SERVICE_CONFLICT : SERVICE_BUSY,
             "this cluster has store format 4, which needs \"protocol\":3: upgrade the server that joins");
-    return code == SERVICE_OK ? change_plan(s, clock_now_ms(), c) : code;
+    return code == SERVICE_OK ? reconfig_plan(s, clock_now_ms(), c) : code;
 }
 
-static enum service_code propose(struct shared *s, struct change *c)
+static enum service_code propose(struct shared *s, struct reconfig *c)
 {
     struct raft_config config;
     struct entry *e = NULL;
@@ -195,7 +195,7 @@ static enum service_code propose(struct shared *s, struct change *c)
     case RAFT_CHANGE_NOT_LEADER:
         return SERVICE_NO_LEADER;
     case RAFT_CHANGE_TOO_FAR:
-        return change_refuse(c->r, SERVICE_CONFLICT, "the cluster would be left without a voter");
+        return reconfig_refuse(c->r, SERVICE_CONFLICT, "the cluster would be left without a voter");
     case RAFT_CHANGE_IN_FLIGHT:
     case RAFT_CHANGE_TOO_EARLY:
         return SERVICE_BUSY;
@@ -213,18 +213,18 @@ static enum service_code propose(struct shared *s, struct change *c)
  * leader that is to lose its vote, a forced change is made here. */
 static enum service_code try_change(struct attempt *a)
 {
-    struct change *c = &a->change;
+    struct reconfig *c = &a->change;
     enum service_code code = plan(a->s, c);
 
     if (code != SERVICE_OK || c->asked->dry_run)
         return code;
-    if (change_deposes_us(a->s, &c->next)) {
+    if (reconfig_deposes_us(a->s, &c->next)) {
         code = transfer(a->n, a->s, "", a->until, c->r);
         a->elsewhere = code == SERVICE_OK;
         if (code != SERVICE_CONFLICT || !c->asked->force || service_leads(a->s) != SERVICE_OK)
             return code;
     }
-    code = c->r->outlook.changes ? propose(a->s, c) : SERVICE_OK;
+    code = c->r->outlook.reconfigures ? propose(a->s, c) : SERVICE_OK;
     return code == SERVICE_OK ? await_configuration(a) : code;
 }
 
@@ -242,13 +242,13 @@ static enum service_code make_change(struct attempt *a)
 
 /* Completes *c if the server is a member already, which needs no invitation. `id`: the server's, if
  * known; else 0, and it is the active member with the address in *c. */
-static bool complete_known(const struct shared *s, struct service_member_change *c, raft_id id)
+static bool complete_known(const struct shared *s, struct service_reconfig *c, raft_id id)
 {
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const struct member *m = &s->membership.latest.list[i];
         const bool there = c->client[0] != '\0' ? strcmp(m->client, c->client) == 0 : strcmp(m->peer, c->peer) == 0;
 
-        if (id != 0 ? m->id != id : !there || !change_is_active(s, clock_now_ms(), m->id))
+        if (id != 0 ? m->id != id : !there || !reconfig_is_active(s, clock_now_ms(), m->id))
             continue;
         c->id = m->id;
         memcpy(c->name, m->name, sizeof c->name);
@@ -262,7 +262,7 @@ static bool complete_known(const struct shared *s, struct service_member_change 
 
 /* Refuses a server that has another secret, because the members would reject its connections. A
  * server that is not reachable yet is accepted. */
-static enum service_code check_secret(struct attempt *a, const struct service_member_change *c)
+static enum service_code check_secret(struct attempt *a, const struct service_reconfig *c)
 {
     struct refusal refusal = {.reason = REFUSAL_SECRET};
     struct link *link = NULL;
@@ -283,7 +283,7 @@ static enum service_code check_secret(struct attempt *a, const struct service_me
     a->s = node_lock(a->n);
     if (refusal.reason != REFUSAL_SECRET)
         return SERVICE_OK;
-    return change_refuse(
+    return reconfig_refuse(
         a->change.r, SERVICE_CONFLICT,
         "the server at %s does not have the same secret as the members of this cluster, or only one side has any: "
         "start it with -secret and their file, or without it if they have none",
@@ -291,7 +291,7 @@ static enum service_code check_secret(struct attempt *a, const struct service_me
 }
 
 /* Invites a server and waits until it is a member: it joins by itself, through any member. */
-static enum service_code invite(struct attempt *a, struct service_member_change *c, struct address to)
+static enum service_code invite(struct attempt *a, struct service_reconfig *c, struct address to)
 {
     const struct member *old = members_by_name_or_id(&a->s->membership.latest, c->replaces);
     struct service_invitation i = {a->s->self.cluster, .learner = c->role == SERVICE_ROLE_LEARNER};
@@ -308,7 +308,7 @@ static enum service_code invite(struct attempt *a, struct service_member_change 
     c->id = join_invite(&a->secret, to, c->client[0] == '\0' ? c->name : "", &i, a->until, &why);
     a->s = node_lock(a->n);
     if (c->id == 0) /* it refuses or is unreachable, which this server cannot change */
-        return change_refuse(a->change.r, SERVICE_CONFLICT, "%s", why.text);
+        return reconfig_refuse(a->change.r, SERVICE_CONFLICT, "%s", why.text);
     while (!complete_known(a->s, c, c->id))
         if (!wait_a_little(a->n, a->s, a->until))
             return SERVICE_UNKNOWN;
@@ -317,7 +317,7 @@ static enum service_code invite(struct attempt *a, struct service_member_change 
 
 /* Adds a server of which only an address is known. If no active member has that, the server itself
  * is asked: it may have been added just now, or the address may be spelt in another way. */
-static enum service_code add_by_address(struct attempt *a, struct service_member_change *c)
+static enum service_code add_by_address(struct attempt *a, struct service_reconfig *c)
 {
     struct join_self self;
     struct address to;
@@ -342,28 +342,27 @@ static enum service_code add_by_address(struct attempt *a, struct service_member
 
 /* ---- all changes ---- */
 
-static enum service_code check_request(const struct service_member_change *c, struct service_result *r)
+static enum service_code check_request(const struct service_reconfig *c, struct service_result *r)
 {
     const bool described = c->id != 0; /* else the server itself tells the rest */
-    const bool needs_client = c->kind == CHANGE_ADD && (described || c->peer[0] == '\0');
+    const bool needs_client = c->kind == RECONFIG_ADD && (described || c->peer[0] == '\0');
 
     if (c->id >= MEMBER_ID_LIMIT)
-        return change_refuse(r, SERVICE_INVALID, "\"id\" must be below 2^53");
+        return reconfig_refuse(r, SERVICE_INVALID, "\"id\" must be below 2^53");
     if (!member_address_valid(c->client) || (needs_client && c->client[0] == '\0'))
-        return change_refuse(r, SERVICE_INVALID, "\"client\" must be HOST:PORT");
+        return reconfig_refuse(r, SERVICE_INVALID, "\"client\" must be HOST:PORT");
     if (described && !member_name_valid(c->name))
-        return change_refuse(r, SERVICE_INVALID, "\"name\" must be 1 to 63 letters, digits, \"-\", \"_\" and \".\"");
+        return reconfig_refuse(r, SERVICE_INVALID, "\"name\" must be 1 to 63 letters, digits, \"-\", \"_\" and \".\"");
     if (!member_address_valid(c->peer) || (described && c->peer[0] == '\0'))
-        return change_refuse(r, SERVICE_INVALID, "\"peer\" must be HOST:PORT");
+        return reconfig_refuse(r, SERVICE_INVALID, "\"peer\" must be HOST:PORT");
     return SERVICE_OK;
 }
 
-void service_change_member(struct node *n, struct service_member_change *c, unsigned deadline_ms,
-                           struct service_result *r)
+void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r)
 {
     struct attempt *a = xcalloc(1, sizeof *a);
 
-    if (c->kind == CHANGE_EXPECT) /* each member needs an id: this is one that no server has */
+    if (c->kind == RECONFIG_EXPECT) /* each member needs an id: this is one that no server has */
         c->id = (clock_random() >> 11) | 1;
     a->change.asked = c;
     a->change.r = r;
@@ -374,10 +373,10 @@ void service_change_member(struct node *n, struct service_member_change *c, unsi
     *r = (struct service_result){.code = service_leads(a->s)};
     if (check_request(c, r) != SERVICE_OK)
         r->code = SERVICE_INVALID;
-    if (r->code == SERVICE_OK && c->kind == CHANGE_ADD && c->id != 0)
+    if (r->code == SERVICE_OK && c->kind == RECONFIG_ADD && c->id != 0)
         r->code = check_secret(a, c);
     if (r->code == SERVICE_OK)
-        r->code = c->kind == CHANGE_ADD && c->id == 0 ? add_by_address(a, c) : make_change(a);
+        r->code = c->kind == RECONFIG_ADD && c->id == 0 ? add_by_address(a, c) : make_change(a);
     service_fill_stamp(a->s, &r->stamp);
     if (r->code == SERVICE_OK && a->index != 0)
         r->stamp.index = a->index;
@@ -434,7 +433,7 @@ uint64_t service_invited(struct node *n, const struct service_invitation *i, str
         n->invitation = *i;
         log_info("invited to join: cluster=%llu leader=%s", (unsigned long long)i->cluster, i->leader);
     } else {
-        r->code = change_refuse(
+        r->code = reconfig_refuse(
             r, SERVICE_CONFLICT,
             "this server holds data or has other members, so it joins no other cluster: start one with a new "
             "DATADIR and -join");

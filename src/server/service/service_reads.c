@@ -34,7 +34,7 @@ enum service_code service_of_store(struct node *n, int err, struct view key, str
 
 struct service_scan {
     struct node *node;
-    struct kv_view *view;
+    struct kv_read_txn *view;
     struct bytes prefix;
     uint64_t until;
     bool ended;    /* no more records follow */
@@ -85,7 +85,7 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
         r->code = SERVICE_BUSY;
         return;
     }
-    service_get(n, view_of_text(""), c, deadline_ms, NULL, r);
+    service_commit_barrier(n, c, deadline_ms, r);
     scan = xcalloc(1, sizeof *scan);
     scan->node = n;
     scan->slot = slot;
@@ -93,10 +93,10 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
     bytes_append(&scan->prefix, prefix.data, prefix.size);
     scan->until = clock_now_ms() + SERVICE_SCAN_MS;
     if (r->code == SERVICE_OK)
-        r->code = service_of_store(n, kv_view_open(n->kv, &scan->view), view_of(NULL, 0), r);
+        r->code = service_of_store(n, kv_read_txn_open(n->kv, &scan->view), view_of(NULL, 0), r);
     if (r->code == SERVICE_OK) {
-        r->stamp.index = kv_view_applied(scan->view);
-        r->code = service_of_store(n, kv_view_seek(scan->view, from_after ? after : prefix, from_after), prefix, r);
+        r->stamp.index = kv_read_txn_applied(scan->view);
+        r->code = service_of_store(n, kv_read_txn_seek(scan->view, from_after ? after : prefix, from_after), prefix, r);
     }
     if (r->code == SERVICE_OK)
         *out = scan;
@@ -116,7 +116,7 @@ bool service_scan_next(struct service_scan *s, struct record *out)
         return false;
     }
     out->key = view_of(NULL, 0);
-    err = kv_view_next(s->view, out);
+    err = kv_read_txn_next(s->view, out);
     if (err == 0 && out->key.size <= SERVICE_KEY_MAX && view_starts_with(out->key, bytes_view(&s->prefix)))
         return true;
     s->ended = true;
@@ -132,7 +132,7 @@ void service_scan_close(struct service_scan *s, bool *complete)
         return;
     if (complete != NULL)
         *complete = s->complete;
-    kv_view_close(s->view);
+    kv_read_txn_close(s->view);
     atomic_store(&scans[s->slot], 0);
     bytes_clear(&s->prefix);
     free(s);
@@ -140,23 +140,65 @@ void service_scan_close(struct service_scan *s, bool *complete)
 
 /* ---- transactions that only read ---- */
 
-void service_read(struct node *n, uint64_t index, struct view steps, uint64_t lease, struct bytes *report,
-                  struct service_result *r)
+/* Opens a read transaction that shows the applied entry `index`. ERR_TIMEOUT: the applier has not
+ * committed it in time. */
+static int open_at(struct node *n, raft_index index, struct kv_read_txn **out)
 {
     raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
     struct shared *s = node_lock(n);
-    struct kv_view *v = NULL;
-    int err = 0;
+    bool is_committed = false;
 
-    s->store.wanted = MAX(s->store.wanted, index);
+    s->store.wanted = MAX(s->store.wanted, index); /* has the applier commit soon */
     while (s->store.committed < index && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + 1);
-    err = s->store.committed < index ? ERR_TIMEOUT : 0;
+    is_committed = s->store.committed >= index;
     node_unlock(n, &s);
-    if (err == 0 && (err = kv_view_open(n->kv, &v)) == 0)
-        err = kv_view_read(v, steps, lease, report, &r->applied);
-    kv_view_close(v);
-    r->code = err == ERR_TIMEOUT ? SERVICE_UNKNOWN : service_of_store(n, err, view_of(NULL, 0), r);
+    if (!is_committed)
+        return ERR_TIMEOUT;
+    return kv_read_txn_open(n->kv, out);
+}
+
+/* Closes `t`, which may be NULL, and sets the result of a read that has ended with `err`. */
+static void end_read(struct node *n, struct kv_read_txn *t, int err, struct service_result *r)
+{
+    if (t != NULL)
+        r->store_revision = kv_read_txn_store_revision(t);
+    kv_read_txn_close(t);
+    if (err == ERR_TIMEOUT)
+        r->code = SERVICE_UNKNOWN;
+    else
+        r->code = service_of_store(n, err, view_of(NULL, 0), r);
+}
+
+void service_read_steps(struct node *n, uint64_t index, struct view steps, struct bytes *output,
+                        struct service_result *r)
+{
+    struct kv_read_txn *t = NULL;
+    int err = open_at(n, index, &t);
+
+    if (err == 0)
+        err = kv_read_txn_run(t, steps, output, &r->applied);
+    end_read(n, t, err, r);
+}
+
+void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct bytes *output, struct service_result *r)
+{
+    struct kv_read_txn *t = NULL;
+    int err = open_at(n, index, &t);
+
+    if (err == 0)
+        err = kv_read_txn_leased(t, lease, output, &r->applied);
+    end_read(n, t, err, r);
+}
+
+void service_read_hash(struct node *n, uint64_t index, uint64_t *hash, struct service_result *r)
+{
+    struct kv_read_txn *t = NULL;
+    int err = open_at(n, index, &t);
+
+    if (err == 0)
+        *hash = kv_read_txn_records_hash(t);
+    end_read(n, t, err, r);
 }
 
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms)
@@ -165,7 +207,7 @@ enum service_code service_time_left(struct node *n, const struct record *found, 
     enum service_code code = service_leads(s);
 
     if (code == SERVICE_OK)
-        *ms = clocks_left_ms(s, clock_now_ms(), found);
+        *ms = countdowns_left_ms(s, clock_now_ms(), found);
     node_unlock(n, &s);
     return code;
 }

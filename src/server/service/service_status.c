@@ -43,7 +43,7 @@ void service_status(struct node *n, struct service_status *out)
     out->log_first = status.first;
     out->log_last = status.last;
     out->requests_waiting = s->requests.waiting;
-    out->clocks = s->clocks.count;
+    out->countdowns = s->countdowns.count;
     service_count_scans(out);
     out->store_hash = s->integrity.last.hash;
     out->store_hash_index = s->integrity.last.index;

@@ -366,7 +366,7 @@ void request_forget(struct shared *s, struct request *r, raft_time now)
 }
 
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,
-                      const struct bytes *reports)
+                      const struct bytes *outputs)
 {
     struct request *next = NULL;
 
@@ -381,8 +381,8 @@ void requests_applied(struct shared *s, raft_index index, raft_term term, const 
         }
         if (result != NULL)
             r->result = *result;
-        if (result != NULL && result->report_size > 0)
-            bytes_append(&r->report, reports->data + result->report_at, result->report_size);
+        if (result != NULL && result->output_size > 0)
+            bytes_append(&r->output, outputs->data + result->output_at, result->output_size);
         request_end(s, r, REQUEST_DONE);
     }
 }

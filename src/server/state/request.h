@@ -47,7 +47,7 @@ struct request {
     /* Us: its thread then locks and unlocks, so that the batch is sent; 0: another thread does. */
     _Atomic uint64_t look_at;
     struct command_result result;
-    struct bytes report; /* of a transaction, if its limit allows; for the owner to free */
+    struct bytes output; /* of a transaction, if its limit allows; for the owner to free */
     struct request *next, *previous;
     bool queued;
     /* Of a read that waits for a change of its key. */
@@ -131,7 +131,7 @@ struct request *requests_take(struct requests *q);
 
 /* The applier's report: entry `index` of `term` is applied with this result (NULL: no command). */
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,
-                      const struct bytes *reports);
+                      const struct bytes *outputs);
 /* The same for the waits. */
 void requests_changed(struct shared *s, const struct changes *changes);
 /* A snapshot as of `index` replaced the store, which does not tell the results of the entries up

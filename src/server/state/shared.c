@@ -70,7 +70,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     s->store.readable = p->applied.index;
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
-    s->changeover.done = p->changed != 0;
+    s->changeover.done = p->store_revision != 0;
     history_reset(s, p->applied.index);
     requests_superseded(s, p->applied.index);
     if (p->config_index > s->self.joined && membership_find(&s->membership, s->self.id) == NULL)
@@ -83,7 +83,7 @@ void shared_close(struct shared *s)
     if (s->tail.ring != NULL)
         tail_clear(&s->tail);
     history_reset(s, 0);
-    clocks_free(clocks_reset(s, 0));
+    countdowns_free(countdowns_reset(s, 0));
     bytes_clear(&s->inbox);
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
         bytes_clear(&s->outboxes[i]);

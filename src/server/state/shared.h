@@ -12,7 +12,7 @@
 #include "raft/raft.h"
 #include "server/service/service.h"
 #include "server/state/changeover.h"
-#include "server/state/clocks.h"
+#include "server/state/countdowns.h"
 #include "server/state/history.h"
 #include "server/state/integrity.h"
 #include "server/state/membership.h"
@@ -154,7 +154,7 @@ struct shared {
     raft_time report_ms, scrub_ms;
     struct integrity integrity; /* the applier, the scrubber, receivers */
     struct changeover changeover;
-    struct clocks clocks;
+    struct countdowns countdowns;
     struct history history;
     struct tail tail;
     struct requests requests;

@@ -105,7 +105,7 @@ static raft_time commit_due(const struct shared *s)
         return 0;
     if (s->requests.read_needs > s->store.committed && s->requests.read_needs <= s->store.applied)
         return 0;
-    if (s->clocks.search_at > s->store.committed ||
+    if (s->countdowns.search_at > s->store.committed ||
         (s->store.wanted > s->store.committed && s->store.wanted <= s->store.applied))
         return 0;
     return MIN(idle ? s->store.uncommitted_last + IDLE_MS : RAFT_NEVER, s->store.uncommitted_since + COMMIT_MS);
@@ -258,15 +258,15 @@ static void note_config(struct shared *s, const struct entry *e)
 
 /* Notes the changeover, and whether a restore is under way: if its leader is gone, the next
  * leader's timer abandons it. */
-static void note_command(struct shared *s, const struct command_result *result)
+static void note_command(struct shared *s, raft_index index, const struct command_result *result)
 {
     if (result->outcome == COMMAND_STAGED)
-        s->store.restoring = result->index;
+        s->store.restoring = result->restore_begin;
     if (result->outcome == COMMAND_RESTORED || result->outcome == COMMAND_ABANDONED)
         s->store.restoring = 0;
     if (result->outcome == COMMAND_DONE && !s->changeover.done) {
         s->changeover.done = true;
-        log_info("store format raised: format=%u index=%llu", KV_STORE_FORMAT, (unsigned long long)result->index);
+        log_info("store format raised: format=%u index=%llu", KV_STORE_FORMAT, (unsigned long long)index);
     }
 }
 
@@ -279,15 +279,15 @@ static void applier_report(struct shared *s, raft_time now, const struct applier
         enum raft_entry_type type = entry_type(j->entries[i]);
         struct raft_pos pos = entry_pos(j->entries[i]);
 
-        requests_applied(s, pos.index, pos.term, type == RAFT_COMMAND ? &j->results[i] : NULL, &j->changes->reports);
+        requests_applied(s, pos.index, pos.term, type == RAFT_COMMAND ? &j->results[i] : NULL, &j->changes->outputs);
         if (type == RAFT_COMMAND)
-            note_command(s, &j->results[i]);
+            note_command(s, pos.index, &j->results[i]);
         else if (type == RAFT_CONFIG && pos.index > s->self.joined)
             note_config(s, j->entries[i]);
     }
-    bytes_clear(&j->changes->reports);
+    bytes_clear(&j->changes->outputs);
     requests_changed(s, j->changes);
-    clocks_note(s, now, j->changes);
+    countdowns_note(s, now, j->changes);
     history_add(s, j->changes);
 }
 

@@ -1,5 +1,5 @@
 /* expirer.c -- the task of a leader that gives a clock to each key with a time to live
- * (state/clocks.h), and proposes the deletion of those whose time is over.
+ * (state/countdowns.h), and proposes the deletion of those whose time is over.
  *
  * It works in pieces, with one entry in flight, so that writes of clients come between them. */
 #include "server/state/shared.h"
@@ -31,7 +31,7 @@ static void expirer_clear(void *job)
 {
     struct expirer_job *j = job;
 
-    clocks_free(j->old_clocks);
+    countdowns_free(j->old_clocks);
     bytes_clear(&j->from);
     bytes_clear(&j->steps);
     changes_unref(j->found);
@@ -40,48 +40,48 @@ static void expirer_clear(void *job)
 
 static raft_time expirer_due(const struct shared *s, unsigned which)
 {
-    const struct clocks *c = &s->clocks;
+    const struct countdowns *c = &s->countdowns;
 
     (void)which;
     if (s->lifecycle.stopping || s->lifecycle.failure != 0)
         return RAFT_NEVER;
-    if (c->term != clocks_term(s))
+    if (c->term != countdowns_term(s))
         return 0;
     if (c->proposed > raft_applied_index(s->raft) || integrity_is_quarantined(s))
         return RAFT_NEVER;
     if (c->search_at != 0)
         return s->store.committed >= c->search_at && s->store.committed >= c->proposed ? c->retry_at : RAFT_NEVER;
-    return c->retry_at != 0 ? c->retry_at : c->count > 0 ? c->slot * CLOCKS_SLOT_MS : RAFT_NEVER;
+    return c->retry_at != 0 ? c->retry_at : c->count > 0 ? c->slot * COUNTDOWNS_SLOT_MS : RAFT_NEVER;
 }
 
 static void expirer_take(struct shared *s, raft_time now, void *job)
 {
     struct expirer_job *j = job;
 
-    if (s->clocks.term != clocks_term(s)) {
-        j->old_clocks = clocks_reset(s, clocks_term(s));
+    if (s->countdowns.term != countdowns_term(s)) {
+        j->old_clocks = countdowns_reset(s, countdowns_term(s));
         j->search = 0;
         bytes_clear(&j->steps);
-    } else if (j->steps.size == 0 && s->clocks.search_at != 0) {
-        if (j->search != s->clocks.search_at)
+    } else if (j->steps.size == 0 && s->countdowns.search_at != 0) {
+        if (j->search != s->countdowns.search_at)
             bytes_reset(&j->from);
-        j->search = s->clocks.search_at;
+        j->search = s->countdowns.search_at;
         j->found = changes_new(1);
     } else if (j->steps.size == 0) {
-        clocks_expire(s, now, KEYS_MAX, &j->steps);
+        countdowns_expire(s, now, KEYS_MAX, &j->steps);
     }
 }
 
 /* ERR_NOT_FOUND at the end. Goes on behind a damaged record. */
 static int search(struct expirer_job *j)
 {
-    struct kv_view *v = NULL;
-    int err = kv_view_open(j->c.kv, &v);
+    struct kv_read_txn *v = NULL;
+    int err = kv_read_txn_open(j->c.kv, &v);
 
     for (unsigned i = 0; err == 0 && i < KEYS_MAX; i++) {
         struct key_change set = {.kind = KEY_SET};
 
-        err = kv_view_find_ttl(v, bytes_view(&j->from), &set.record);
+        err = kv_read_txn_find_ttl(v, bytes_view(&j->from), &set.record);
         set.record.value.size = 0;
         if (err == 0)
             changes_add(j->found, &set, NULL);
@@ -91,7 +91,7 @@ static int search(struct expirer_job *j)
             bytes_append_char(&j->from, '\0');
         }
     }
-    kv_view_close(v);
+    kv_read_txn_close(v);
     return err;
 }
 
@@ -99,7 +99,7 @@ static void expirer_work(void *job)
 {
     struct expirer_job *j = job;
 
-    clocks_free(j->old_clocks);
+    countdowns_free(j->old_clocks);
     j->old_clocks = NULL;
     j->err = j->found != NULL ? search(j) : 0;
     if (j->steps.size > 0)
@@ -109,16 +109,16 @@ static void expirer_work(void *job)
 static void expirer_done(struct shared *s, raft_time now, void *job)
 {
     struct expirer_job *j = job;
-    struct clocks *c = &s->clocks;
+    struct countdowns *c = &s->countdowns;
 
     if (j->found != NULL)
-        clocks_note(s, now, j->found);
+        countdowns_note(s, now, j->found);
     if (j->err == ERR_NOT_FOUND && c->search_at == j->search)
         c->search_at = 0;
     if (j->err == ERR_CORRUPT)
         integrity_quarantine(s, "a record with a time to live is damaged");
     /* In another term the keys may have been renewed by another leader. */
-    if (j->entry != NULL && c->term == clocks_term(s) && !s->space.exhausted &&
+    if (j->entry != NULL && c->term == countdowns_term(s) && !s->space.exhausted &&
         shared_propose(s, now, j->entry, NULL) != 0) {
         c->proposed = entry_pos(j->entry).index;
         j->entry = NULL;

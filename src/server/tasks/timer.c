@@ -12,8 +12,8 @@
 #include "base/logger.h"
 #include "base/mutants.h"
 #include "server/event.h"
-#include "server/state/change.h"
 #include "server/state/deliver.h"
+#include "server/state/reconfig.h"
 #include "server/task.h"
 
 #define RETRY_MS           50
@@ -66,7 +66,7 @@ static enum housekeeping housekeeping_due(const struct shared *s)
     if ((integrity_is_quarantined(s) && raft_is_leader(s->raft)) || raft_target_with_room(s->raft) != 0)
         return HOUSEKEEPING_HAND_OVER;
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
-        const struct member *m = &s->membership.latest.list[i], *old = change_replaced(s, m);
+        const struct member *m = &s->membership.latest.list[i], *old = reconfig_replaced(s, m);
         bool changes = may_be_promoted(s, m) || has_moved(s, m);
 
         if ((changes || old != NULL) && raft_may_change(s->raft, raft_config_latest(s->raft)) == RAFT_CHANGE_OK)
@@ -104,7 +104,7 @@ static void plan_vote(const struct shared *s, raft_time now, struct members *out
     const struct members moved = *out;
 
     for (unsigned i = 0; i < moved.count; i++) {
-        const struct member *m = &moved.list[i], *old = change_replaced(s, m);
+        const struct member *m = &moved.list[i], *old = reconfig_replaced(s, m);
 
         if (may_be_promoted(s, m))
             out->list[i].role = RAFT_VOTER;
@@ -112,7 +112,7 @@ static void plan_vote(const struct shared *s, raft_time now, struct members *out
             members_remove(out, old->id, s->lifecycle.wall_ns + now * 1000000);
         else
             continue;
-        if (change_keeps_quorum(s, now, out))
+        if (reconfig_keeps_quorum(s, now, out))
             return;
         *out = moved;
     }
@@ -205,7 +205,7 @@ static void timer_take(struct shared *s, raft_time now, void *job)
         j->members = s->membership.latest;
         plan_moves(s, &j->members);
         plan_vote(s, now, &j->members);
-        if (change_is_none(s, &j->members)) {
+        if (reconfig_is_none(s, &j->members)) {
             s->leader.housekeeping_at = now + RETRY_MS;
             j->housekeeping = HOUSEKEEPING_NONE;
         }
@@ -236,10 +236,10 @@ static void timer_work(void *job)
         j->entry = members_entry(&j->members);
         break;
     case HOUSEKEEPING_FORMAT:
-        j->entry = command_entry(&(struct command){.op = COMMAND_FORMAT, .expected = KV_STORE_FORMAT});
+        j->entry = command_entry(&(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT});
         break;
     case HOUSEKEEPING_ABANDON:
-        j->entry = command_entry(&(struct command){.op = COMMAND_RESTORE_ABANDON, .expected = j->restoring});
+        j->entry = command_entry(&(struct command){.op = COMMAND_RESTORE_ABANDON, .restore_begin = j->restoring});
         break;
     }
 }

@@ -76,7 +76,7 @@ struct names {
 };
 
 /* `path` is then `file`, or removed (NULL); with `from`, that name is removed by it. */
-struct change {
+struct reconfig {
     char path[PATH_SIZE], from[PATH_SIZE];
     struct file *file;
 };
@@ -87,7 +87,7 @@ static struct {
     unsigned cuts, numbers;
     struct names now, safe;
     unsigned change_count;
-    struct change changes[CHANGES_MAX];
+    struct reconfig changes[CHANGES_MAX];
 } disk;
 static uint64_t chance = 88172645463325252u;
 
@@ -270,7 +270,7 @@ static void move_inner(struct names *n, const char *from, const char *to)
     }
 }
 
-static void apply_change(struct names *n, const struct change *c)
+static void apply_change(struct names *n, const struct reconfig *c)
 {
     if (c->from[0] != '\0') {
         remove_name(n, c->from);
@@ -282,14 +282,14 @@ static void apply_change(struct names *n, const struct change *c)
         put_name(n, c->path, c->file);
 }
 
-static void drop_change(struct change *c)
+static void drop_change(struct reconfig *c)
 {
     file_leave(c->file);
 }
 
 static void change_names(const char *path, struct file *f, const char *from)
 {
-    struct change *c = &disk.changes[disk.change_count++];
+    struct reconfig *c = &disk.changes[disk.change_count++];
 
     if (disk.change_count == CHANGES_MAX)
         abort();
@@ -300,7 +300,7 @@ static void change_names(const char *path, struct file *f, const char *from)
 }
 
 /* Whether the change belongs to that directory ("" is the root). */
-static bool is_change_of(const struct change *c, const char *directory)
+static bool is_change_of(const struct reconfig *c, const char *directory)
 {
     size_t size = (size_t)(strrchr(c->path, '/') - c->path);
 
@@ -312,7 +312,7 @@ static void flush_directory(const char *directory)
     unsigned kept = 0;
 
     for (unsigned i = 0; i < disk.change_count; i++) {
-        struct change *c = &disk.changes[i];
+        struct reconfig *c = &disk.changes[i];
 
         if (!is_change_of(c, directory)) {
             disk.changes[kept++] = *c;
@@ -366,7 +366,7 @@ static void decide_names(void)
         snprintf(directory, sizeof directory, "%.*s", (int)(strrchr(disk.changes[0].path, '/') - disk.changes[0].path),
                  disk.changes[0].path);
         for (unsigned i = 0; i < disk.change_count; i++) {
-            struct change *c = &disk.changes[i];
+            struct reconfig *c = &disk.changes[i];
 
             if (!is_change_of(c, directory)) {
                 disk.changes[kept++] = *c;

@@ -1,4 +1,4 @@
-#include "server/state/clocks.h"
+#include "server/state/countdowns.h"
 
 #define entry hsearch_entry /* libc has a struct of that name, too */
 #include <search.h>
@@ -26,23 +26,23 @@ struct key_clock {
     uint8_t bytes[];
 };
 
-raft_term clocks_term(const struct shared *s)
+raft_term countdowns_term(const struct shared *s)
 {
-    if (BROKEN(CLOCKS_STAY) && s->clocks.term != 0)
-        return s->clocks.term;
+    if (BROKEN(CLOCKS_STAY) && s->countdowns.term != 0)
+        return s->countdowns.term;
     return s->changeover.done && raft_is_leader(s->raft) ? raft_current_term(s->raft) : 0;
 }
 
-void **clocks_reset(struct shared *s, raft_term term)
+void **countdowns_reset(struct shared *s, raft_term term)
 {
-    void **old = s->clocks.trees;
+    void **old = s->countdowns.trees;
 
-    s->clocks =
-        (struct clocks){.term = term, .search_at = term != 0 && !BROKEN(NO_SEARCH) ? raft_applied_index(s->raft) : 0};
+    s->countdowns = (struct countdowns){.term = term,
+                                        .search_at = term != 0 && !BROKEN(NO_SEARCH) ? raft_applied_index(s->raft) : 0};
     return old;
 }
 
-void clocks_free(void **trees)
+void countdowns_free(void **trees)
 {
     for (unsigned i = 0; trees != NULL && i < TREES; i++)
         if (trees[i] != NULL)
@@ -50,7 +50,7 @@ void clocks_free(void **trees)
     free(trees);
 }
 
-static void **tree_of(struct clocks *c, struct view key)
+static void **tree_of(struct countdowns *c, struct view key)
 {
     if (c->trees == NULL)
         c->trees = xcalloc(TREES, sizeof(void *));
@@ -62,7 +62,7 @@ static int compare_keys(const void *a, const void *b)
     return view_compare(*(const struct view *)a, *(const struct view *)b);
 }
 
-static struct key_clock *find(struct clocks *c, struct view key)
+static struct key_clock *find(struct countdowns *c, struct view key)
 {
     struct key_clock **found = tfind(&key, tree_of(c, key), compare_keys);
 
@@ -70,7 +70,7 @@ static struct key_clock *find(struct clocks *c, struct view key)
 }
 
 /* `k`: the clock that the key has, or NULL. */
-static void start(struct clocks *c, struct key_clock *k, raft_time now, const struct record *r, raft_index known)
+static void start(struct countdowns *c, struct key_clock *k, raft_time now, const struct record *r, raft_index known)
 {
     if (k != NULL) {
         LIST_REMOVE(k, link);
@@ -79,16 +79,16 @@ static void start(struct clocks *c, struct key_clock *k, raft_time now, const st
         k->key = view_of(memcpy(k->bytes, r->key.data, r->key.size), r->key.size);
         if (tsearch(k, tree_of(c, k->key), compare_keys) == NULL)
             DIE("out of memory");
-        c->slot = c->count++ == 0 ? now / CLOCKS_SLOT_MS + 1 : c->slot;
+        c->slot = c->count++ == 0 ? now / COUNTDOWNS_SLOT_MS + 1 : c->slot;
     }
-    k->etag = r->index;
+    k->etag = r->revision;
     k->known = known;
     k->ttl_ms = r->ttl_ms;
     k->end = now + r->ttl_ms;
-    LIST_INSERT_HEAD(&c->slots[(k->end / CLOCKS_SLOT_MS + 1) % CLOCKS_SLOTS], k, link);
+    LIST_INSERT_HEAD(&c->slots[(k->end / COUNTDOWNS_SLOT_MS + 1) % COUNTDOWNS_SLOTS], k, link);
 }
 
-static void end(struct clocks *c, struct key_clock *k)
+static void end(struct countdowns *c, struct key_clock *k)
 {
     LIST_REMOVE(k, link);
     tdelete(k, tree_of(c, k->key), compare_keys);
@@ -96,9 +96,9 @@ static void end(struct clocks *c, struct key_clock *k)
     free(k);
 }
 
-void clocks_note(struct shared *s, raft_time now, const struct changes *changes)
+void countdowns_note(struct shared *s, raft_time now, const struct changes *changes)
 {
-    struct clocks *c = &s->clocks;
+    struct countdowns *c = &s->countdowns;
     struct key_change change;
     unsigned ended = 0;
 
@@ -112,7 +112,7 @@ void clocks_note(struct shared *s, raft_time now, const struct changes *changes)
         struct key_clock *k = ends || r->ttl_ms != 0 ? find(c, r->key) : NULL;
 
         /* A search may find a key that was set since. A restore may bring a lower ETag. */
-        if (r->ttl_ms != 0 && (k == NULL || k->etag < r->index || (k->etag > r->index && k->etag < c->unlisted)))
+        if (r->ttl_ms != 0 && (k == NULL || k->etag < r->revision || (k->etag > r->revision && k->etag < c->unlisted)))
             start(c, k, now, r, changes->last);
         else if (ends && k != NULL)
             end(c, k);
@@ -121,46 +121,47 @@ void clocks_note(struct shared *s, raft_time now, const struct changes *changes)
         c->missed = changes->last;
 }
 
-bool clocks_recall(struct shared *s, raft_index index, struct view key, struct record *out)
+bool countdowns_recall(struct shared *s, raft_index index, struct view key, struct record *out)
 {
-    bool current = s->clocks.term == clocks_term(s) && raft_applied_index(s->raft) >= index;
-    const struct key_clock *k = current ? find(&s->clocks, key) : NULL;
+    bool current = s->countdowns.term == countdowns_term(s) && raft_applied_index(s->raft) >= index;
+    const struct key_clock *k = current ? find(&s->countdowns, key) : NULL;
 
-    if (k == NULL || (k->known <= s->clocks.missed && !BROKEN(RECALL_ANY_CLOCK)))
+    if (k == NULL || (k->known <= s->countdowns.missed && !BROKEN(RECALL_ANY_CLOCK)))
         return false;
-    *out = (struct record){.key = key, .index = k->etag, .ttl_ms = k->ttl_ms};
+    *out = (struct record){.key = key, .revision = k->etag, .ttl_ms = k->ttl_ms};
     return true;
 }
 
-bool clocks_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of)
+bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of)
 {
     /* A member that lost the lead before the read began has had it confirmed as a follower. */
-    struct key_clock *k = clocks_term(s) == term && s->clocks.term == term ? find(&s->clocks, r->key) : NULL;
+    struct key_clock *k =
+        countdowns_term(s) == term && s->countdowns.term == term ? find(&s->countdowns, r->key) : NULL;
 
-    if (k == NULL || k->etag != r->index)
+    if (k == NULL || k->etag != r->revision)
         return BROKEN(RENEW_WITHOUT_CLOCK);
     if (!BROKEN(RENEWAL_IGNORED))
-        start(&s->clocks, k, now, r, as_of >= raft_applied_index(s->raft) ? as_of + 1 : k->known);
+        start(&s->countdowns, k, now, r, as_of >= raft_applied_index(s->raft) ? as_of + 1 : k->known);
     return true;
 }
 
 /* A key without a clock is about to get one, or to be deleted. */
-uint64_t clocks_left_ms(struct shared *s, raft_time now, const struct record *r)
+uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r)
 {
-    const struct key_clock *k = find(&s->clocks, r->key);
+    const struct key_clock *k = find(&s->countdowns, r->key);
 
-    if (s->clocks.term != clocks_term(s) || (k == NULL && s->clocks.search_at != 0))
+    if (s->countdowns.term != countdowns_term(s) || (k == NULL && s->countdowns.search_at != 0))
         return r->ttl_ms;
     return k != NULL && k->end > now ? k->end - now : 0;
 }
 
-void clocks_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps)
+void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps)
 {
-    struct clocks *c = &s->clocks;
+    struct countdowns *c = &s->countdowns;
     struct key_clock *next = NULL;
 
-    for (; c->count > 0 && c->slot * CLOCKS_SLOT_MS <= now; c->slot++) {
-        for (struct key_clock *k = LIST_FIRST(&c->slots[c->slot % CLOCKS_SLOTS]); k != NULL; k = next) {
+    for (; c->count > 0 && c->slot * COUNTDOWNS_SLOT_MS <= now; c->slot++) {
+        for (struct key_clock *k = LIST_FIRST(&c->slots[c->slot % COUNTDOWNS_SLOTS]); k != NULL; k = next) {
             next = LIST_NEXT(k, link);
             if (k->end >= now) /* in a later turn of the wheel */
                 continue;
@@ -168,7 +169,7 @@ void clocks_expire(struct shared *s, raft_time now, unsigned most, struct bytes 
                 return;
             txn_append(steps,
                        &(struct txn_step){
-                           .kind = TXN_COMPARE, .key = k->key, .number = k->etag, .skip = !BROKEN(EXPIRE_ANY_ETAG)});
+                           .kind = TXN_COMPARE, .key = k->key, .operand = k->etag, .skip = !BROKEN(EXPIRE_ANY_ETAG)});
             txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->key});
             end(c, k);
         }

@@ -1,4 +1,4 @@
-#include "server/state/change.h"
+#include "server/state/reconfig.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 
-enum service_code change_refuse(struct service_result *r, enum service_code code, const char *format, ...)
+enum service_code reconfig_refuse(struct service_result *r, enum service_code code, const char *format, ...)
 {
     va_list args;
 
@@ -26,7 +26,7 @@ static bool is_gone(const struct members *m, const char *name_or_id)
     return members_gone(m, name_or_id, id) != NULL;
 }
 
-bool change_is_active(const struct shared *s, raft_time now, raft_id id)
+bool reconfig_is_active(const struct shared *s, raft_time now, raft_id id)
 {
     struct raft_progress progress;
 
@@ -58,20 +58,20 @@ static enum service_code check_addresses(const struct shared *s, const struct me
         if (other == wants || other->id == wants->replaces)
             continue;
         if (strcmp(other->peer, wants->peer) == 0 || (!is_expected(wants) && strcmp(other->client, wants->client) == 0))
-            return change_refuse(
+            return reconfig_refuse(
                 r, SERVICE_CONFLICT,
                 "the address %s belongs to member %s (id %llu); if that one is gone for good, or has lost its "
                 "DATADIR: curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again",
                 strcmp(other->client, wants->client) == 0 ? wants->client : wants->peer, other->name,
                 (unsigned long long)other->id, s->self.about.tls ? "s" : "", s->self.client, other->name);
         if ((member_is_local(wants->client) || member_is_local(wants->peer)) && !member_is_local(other->peer))
-            return change_refuse(
+            return reconfig_refuse(
                 r, SERVICE_CONFLICT,
                 "%s is an address that only its own machine can reach, and member %s is elsewhere (%s): "
                 "start the server with -host and the name or address by which others reach it",
                 member_is_local(wants->client) ? wants->client : wants->peer, other->name, other->peer);
         if (!member_is_local(wants->peer) && member_is_local(other->peer))
-            return change_refuse(
+            return reconfig_refuse(
                 r, SERVICE_CONFLICT,
                 "member %s has the address %s, which a server elsewhere (%s) cannot reach: restart that "
                 "member with -host and the name or address by which others reach it",
@@ -83,32 +83,32 @@ static enum service_code check_addresses(const struct shared *s, const struct me
 /* ---- add ---- */
 
 /* Whether a server that is no member yet may become one. */
-static enum service_code check_newcomer(const struct shared *s, struct members *next,
-                                        const struct service_member_change *c, struct service_result *r)
+static enum service_code check_newcomer(const struct shared *s, struct members *next, const struct service_reconfig *c,
+                                        struct service_result *r)
 {
     const struct member *m = members_by_name(next, c->name);
 
     if (m != NULL && is_expected(m))
         return SERVICE_OK;
     if (m != NULL)
-        return change_refuse(
+        return reconfig_refuse(
             r, SERVICE_CONFLICT,
             "the name %s belongs to member %llu; if that one is gone for good, or has lost its DATADIR: "
             "curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again; else choose "
             "another name with -name",
             c->name, (unsigned long long)m->id, s->self.about.tls ? "s" : "", s->self.client, c->name);
     if (c->id != 0 && members_gone(next, "", c->id) != NULL)
-        return change_refuse(r, SERVICE_CONFLICT, "member %llu was removed, and an id is never used again",
-                             (unsigned long long)c->id);
+        return reconfig_refuse(r, SERVICE_CONFLICT, "member %llu was removed, and an id is never used again",
+                               (unsigned long long)c->id);
     if (c->waits)
-        return change_refuse(r, SERVICE_NOT_FOUND, "member %s has not been added to this cluster yet", c->name);
+        return reconfig_refuse(r, SERVICE_NOT_FOUND, "member %s has not been added to this cluster yet", c->name);
     if (next->count == RAFT_MEMBERS_MAX)
-        return change_refuse(r, SERVICE_CONFLICT, "the cluster has %d members, which is the limit: remove one first",
-                             RAFT_MEMBERS_MAX);
+        return reconfig_refuse(r, SERVICE_CONFLICT, "the cluster has %d members, which is the limit: remove one first",
+                               RAFT_MEMBERS_MAX);
     return SERVICE_OK;
 }
 
-static enum service_code plan_add(const struct shared *s, const struct service_member_change *c, struct members *next,
+static enum service_code plan_add(const struct shared *s, const struct service_reconfig *c, struct members *next,
                                   struct service_result *r)
 {
     struct member *m = members_by_id(next, c->id), *namesake = members_by_name(next, c->name);
@@ -116,12 +116,13 @@ static enum service_code plan_add(const struct shared *s, const struct service_m
 
     r->created = m == NULL;
     if (old != NULL && old == m)
-        return change_refuse(r, SERVICE_INVALID, "a member cannot replace itself");
+        return reconfig_refuse(r, SERVICE_INVALID, "a member cannot replace itself");
     if (old != NULL && old->role == RAFT_VOTER && c->role == SERVICE_ROLE_LEARNER)
-        return change_refuse(r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote", old->name);
+        return reconfig_refuse(r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote",
+                               old->name);
     /* If the request is repeated, the old member may be removed already. */
     if (old == NULL && c->replaces[0] != '\0' && (m == NULL || !is_gone(next, c->replaces)))
-        return change_refuse(r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
+        return reconfig_refuse(r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
     if (m == NULL || (namesake != NULL && namesake != m)) {
         enum service_code code = check_newcomer(s, next, c, r);
 
@@ -147,15 +148,15 @@ static enum service_code plan_add(const struct shared *s, const struct service_m
 }
 
 /* An entry for a server that is not started yet; asked for by name, perhaps repeatedly. */
-static enum service_code plan_expect(const struct shared *s, const struct service_member_change *c,
-                                     struct members *next, struct service_result *r)
+static enum service_code plan_expect(const struct shared *s, const struct service_reconfig *c, struct members *next,
+                                     struct service_result *r)
 {
     struct member *m = members_by_name(next, c->name);
 
     if (m == NULL)
         return plan_add(s, c, next, r);
     if (!is_expected(m) && strcmp(m->peer, c->peer) != 0)
-        return change_refuse(r, SERVICE_CONFLICT, "member %s is there, at %s; remove it first", c->name, m->peer);
+        return reconfig_refuse(r, SERVICE_CONFLICT, "member %s is there, at %s; remove it first", c->name, m->peer);
     memcpy(m->peer, c->peer, sizeof m->peer);
     return check_addresses(s, next, m, r);
 }
@@ -163,7 +164,7 @@ static enum service_code plan_expect(const struct shared *s, const struct servic
 /* ---- update, remove ---- */
 
 /* A member tells its own addresses in each hello: while it runs, another address would not last. */
-static enum service_code check_move(const struct shared *s, raft_time now, struct change *c, const struct member *m)
+static enum service_code check_move(const struct shared *s, raft_time now, struct reconfig *c, const struct member *m)
 {
     const struct member *known = membership_find(&s->membership, m->id);
 
@@ -171,27 +172,28 @@ static enum service_code check_move(const struct shared *s, raft_time now, struc
         return SERVICE_OK;
     if (now < c->patience && is_unheard(s, now, m->id))
         return SERVICE_BUSY;
-    if (!change_is_active(s, now, m->id))
+    if (!reconfig_is_active(s, now, m->id))
         return SERVICE_OK;
-    return change_refuse(c->r, SERVICE_CONFLICT,
-                         "member %s is up and says itself where it is reached (clients %s, members %s): to move it, "
-                         "restart it with -host, -port or -peer-port; this request is for a member that is down",
-                         m->name, known->client, known->peer);
+    return reconfig_refuse(c->r, SERVICE_CONFLICT,
+                           "member %s is up and says itself where it is reached (clients %s, members %s): to move it, "
+                           "restart it with -host, -port or -peer-port; this request is for a member that is down",
+                           m->name, known->client, known->peer);
 }
 
-static enum service_code plan_update(const struct shared *s, raft_time now, struct change *u)
+static enum service_code plan_update(const struct shared *s, raft_time now, struct reconfig *u)
 {
-    const struct service_member_change *c = u->asked;
+    const struct service_reconfig *c = u->asked;
     struct service_result *r = u->r;
     struct member *m = members_by_name_or_id(&u->next, c->name);
     enum service_code code;
 
     if (m == NULL)
-        return change_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
+        return reconfig_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
     if (c->role == SERVICE_ROLE_VOTER && m->role == RAFT_LEARNER && !raft_caught_up(s->raft, m->id))
-        return change_refuse(r, SERVICE_CONFLICT, "the learner has not caught up yet; try again when its lag is small");
+        return reconfig_refuse(r, SERVICE_CONFLICT,
+                               "the learner has not caught up yet; try again when its lag is small");
     if (c->role == SERVICE_ROLE_LEARNER && m->role == RAFT_VOTER && member_voters(&u->next) == 1)
-        return change_refuse(r, SERVICE_CONFLICT, "it is the only voter");
+        return reconfig_refuse(r, SERVICE_CONFLICT, "it is the only voter");
     if (c->role != SERVICE_ROLE_UNCHANGED) {
         m->role = c->role == SERVICE_ROLE_VOTER ? RAFT_VOTER : RAFT_LEARNER;
         m->stays_learner = c->role == SERVICE_ROLE_LEARNER;
@@ -213,24 +215,24 @@ static enum service_code plan_remove(const char *name_or_id, struct members *nex
     if (m == NULL && is_gone(next, name_or_id))
         return SERVICE_OK; /* asked twice */
     if (m == NULL)
-        return change_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
+        return reconfig_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
     if (m->role == RAFT_VOTER && member_voters(next) == 1)
-        return change_refuse(r, SERVICE_CONFLICT,
-                             "it is the only voter: the cluster would end with it; stop the server instead");
+        return reconfig_refuse(r, SERVICE_CONFLICT,
+                               "it is the only voter: the cluster would end with it; stop the server instead");
     members_remove(next, m->id, clock_wall_ns());
     return SERVICE_OK;
 }
 
-static enum service_code apply(const struct shared *s, raft_time now, struct change *c)
+static enum service_code apply(const struct shared *s, raft_time now, struct reconfig *c)
 {
     switch (c->asked->kind) {
-    case CHANGE_ADD:
+    case RECONFIG_ADD:
         return plan_add(s, c->asked, &c->next, c->r);
-    case CHANGE_EXPECT:
+    case RECONFIG_EXPECT:
         return plan_expect(s, c->asked, &c->next, c->r);
-    case CHANGE_UPDATE:
+    case RECONFIG_UPDATE:
         return plan_update(s, now, c);
-    case CHANGE_REMOVE:
+    case RECONFIG_REMOVE:
         return plan_remove(c->asked->name, &c->next, c->r);
     }
     return SERVICE_INVALID;
@@ -255,14 +257,14 @@ static struct votes count_votes(const struct shared *s, raft_time now, const str
         if (m->role != RAFT_VOTER)
             continue;
         /* A voter that moves counts as unreachable until it has answered from its new address. */
-        v.reachable += m->id == s->self.id || (stays && change_is_active(s, now, m->id));
+        v.reachable += m->id == s->self.id || (stays && reconfig_is_active(s, now, m->id));
         v.unheard += is_unheard(s, now, m->id);
         v.unchanged += stays && known->role == RAFT_VOTER;
     }
     return v;
 }
 
-static void say_outlook(const struct change *c, struct service_result *r)
+static void say_outlook(const struct reconfig *c, struct service_result *r)
 {
     const struct service_outlook *o = &r->outlook;
     size_t used =
@@ -274,7 +276,7 @@ static void say_outlook(const struct change *c, struct service_result *r)
     if (o->reachable < o->voters)
         used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u of them reachable now", o->reachable);
     used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", can lose %u", o->can_lose);
-    if (c->asked->kind != CHANGE_ADD || !r->created || c->asked->role == SERVICE_ROLE_LEARNER)
+    if (c->asked->kind != RECONFIG_ADD || !r->created || c->asked->role == SERVICE_ROLE_LEARNER)
         return;
     if (c->asked->replaces[0] != '\0')
         snprintf(r->text + used, sizeof r->text - used, "; when the new member has caught up it takes the place of %s",
@@ -285,7 +287,7 @@ static void say_outlook(const struct change *c, struct service_result *r)
                  o->reachable + 1 > (o->voters + 1) / 2 + 1 ? o->reachable + 1 - ((o->voters + 1) / 2 + 1) : 0);
 }
 
-enum service_code change_plan(const struct shared *s, raft_time now, struct change *c)
+enum service_code reconfig_plan(const struct shared *s, raft_time now, struct reconfig *c)
 {
     struct service_result *r = c->r;
     struct service_outlook *o = &r->outlook;
@@ -301,26 +303,26 @@ enum service_code change_plan(const struct shared *s, raft_time now, struct chan
     *o = (struct service_outlook){.voters = v.all, .learners = c->next.count - v.all, .reachable = v.reachable};
     o->quorum = v.all / 2 + 1;
     o->can_lose = o->reachable > o->quorum ? o->reachable - o->quorum : 0;
-    o->changes = r->created || !change_is_none(s, &c->next);
+    o->reconfigures = r->created || !reconfig_is_none(s, &c->next);
     say_outlook(c, r);
     if (o->reachable >= o->quorum || c->asked->force ||
         (v.unchanged == v.all && v.all == member_voters(&s->membership.latest)))
         return SERVICE_OK;
     if (now < c->patience && v.unheard > 0)
         return SERVICE_BUSY;
-    return change_refuse(
+    return reconfig_refuse(
         r, SERVICE_CONFLICT,
         "after this: %u voters, only %u of them reachable now, which is no majority: the cluster would stop; "
         "wait for the others, or add force=1 to the query",
         o->voters, o->reachable);
 }
 
-bool change_keeps_quorum(const struct shared *s, raft_time now, const struct members *next)
+bool reconfig_keeps_quorum(const struct shared *s, raft_time now, const struct members *next)
 {
     return count_votes(s, now, next).reachable > member_voters(next) / 2;
 }
 
-bool change_is_none(const struct shared *s, const struct members *next)
+bool reconfig_is_none(const struct shared *s, const struct members *next)
 {
     struct entry *now = members_entry(&s->membership.latest), *then = members_entry(next);
     bool same = view_equal(entry_payload(now), entry_payload(then));
@@ -330,14 +332,14 @@ bool change_is_none(const struct shared *s, const struct members *next)
     return same;
 }
 
-bool change_deposes_us(const struct shared *s, const struct members *next)
+bool reconfig_deposes_us(const struct shared *s, const struct members *next)
 {
     const struct member *now = membership_find(&s->membership, s->self.id), *then = member_find(next, s->self.id);
 
     return now != NULL && now->role == RAFT_VOTER && (then == NULL || then->role != RAFT_VOTER);
 }
 
-const struct member *change_replaced(const struct shared *s, const struct member *m)
+const struct member *reconfig_replaced(const struct shared *s, const struct member *m)
 {
     const struct member *old = membership_find(&s->membership, m->replaces);
 

@@ -1,5 +1,5 @@
 /* Planned changes of the members, and when they are refused. */
-#include "server/state/change.h"
+#include "server/state/reconfig.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -23,23 +23,23 @@ static void a_leader_of(unsigned count, unsigned active)
     run_all(&m);
 }
 
-static enum service_code judged(enum change_kind kind, const char *whom, const struct service_member_change *asked)
+static enum service_code judged(enum reconfig_kind kind, const char *whom, const struct service_reconfig *asked)
 {
-    struct service_member_change request = *asked;
-    struct change c = {.asked = &request, .r = &r, .patience = patience};
+    struct service_reconfig request = *asked;
+    struct reconfig c = {.asked = &request, .r = &r, .patience = patience};
 
     request.kind = kind;
     if (whom != NULL)
         snprintf(request.name, sizeof request.name, "%s", whom);
     memset(&r, 0, sizeof r);
-    r.code = change_plan(&m.s, m.now, &c);
+    r.code = reconfig_plan(&m.s, m.now, &c);
     next = c.next;
     return r.code;
 }
 
-static struct service_member_change a_server(uint64_t id, const char *name, unsigned port)
+static struct service_reconfig a_server(uint64_t id, const char *name, unsigned port)
 {
-    struct service_member_change c = {.id = id};
+    struct service_reconfig c = {.id = id};
 
     snprintf(c.name, sizeof c.name, "%s", name);
     snprintf(c.client, sizeof c.client, "127.0.0.1:%u", port);
@@ -47,61 +47,61 @@ static struct service_member_change a_server(uint64_t id, const char *name, unsi
     return c;
 }
 
-static const struct service_member_change plain = {.id = 0}, forced = {.force = true};
+static const struct service_reconfig plain = {.id = 0}, forced = {.force = true};
 
 START_TEST(a_change_reports_the_failures_tolerated_after_it)
 {
     a_leader_of(3, 3);
 
-    ck_assert_int_eq(judged(CHANGE_REMOVE, "n3", &plain), SERVICE_OK);
+    ck_assert_int_eq(judged(RECONFIG_REMOVE, "n3", &plain), SERVICE_OK);
     ck_assert_str_eq(r.text, "after this: 2 voters, can lose 0");
     ck_assert_uint_eq(r.outlook.voters, 2);
     ck_assert_uint_eq(r.outlook.reachable, 2);
-    ck_assert(r.outlook.changes);
-    ck_assert(!change_deposes_us(&m.s, &next));
-    ck_assert_int_eq(judged(CHANGE_REMOVE, "1", &plain), SERVICE_OK);
-    ck_assert(change_deposes_us(&m.s, &next));
+    ck_assert(r.outlook.reconfigures);
+    ck_assert(!reconfig_deposes_us(&m.s, &next));
+    ck_assert_int_eq(judged(RECONFIG_REMOVE, "1", &plain), SERVICE_OK);
+    ck_assert(reconfig_deposes_us(&m.s, &next));
     member_destroy(&m);
 }
 END_TEST
 
 START_TEST(a_change_must_leave_a_reachable_quorum)
 {
-    const struct service_member_change demote = {.role = SERVICE_ROLE_LEARNER};
-    struct service_member_change move = a_server(0, "", 77);
+    const struct service_reconfig demote = {.role = SERVICE_ROLE_LEARNER};
+    struct service_reconfig move = a_server(0, "", 77);
 
     a_leader_of(3, 2);
 
-    ck_assert_int_eq(judged(CHANGE_REMOVE, "n2", &plain), SERVICE_CONFLICT);
+    ck_assert_int_eq(judged(RECONFIG_REMOVE, "n2", &plain), SERVICE_CONFLICT);
     ck_assert_ptr_nonnull(strstr(r.text, "2 voters, only 1 of them reachable now"));
-    ck_assert_int_eq(judged(CHANGE_REMOVE, "n2", &forced), SERVICE_OK);
-    ck_assert_int_eq(judged(CHANGE_UPDATE, "n2", &demote), SERVICE_CONFLICT);
+    ck_assert_int_eq(judged(RECONFIG_REMOVE, "n2", &forced), SERVICE_OK);
+    ck_assert_int_eq(judged(RECONFIG_UPDATE, "n2", &demote), SERVICE_CONFLICT);
     /* no member has received a message from there */
-    ck_assert_int_eq(judged(CHANGE_UPDATE, "n2", &move), SERVICE_CONFLICT);
+    ck_assert_int_eq(judged(RECONFIG_UPDATE, "n2", &move), SERVICE_CONFLICT);
     /* the unreachable one may be removed */
-    ck_assert_int_eq(judged(CHANGE_REMOVE, "n3", &plain), SERVICE_OK);
+    ck_assert_int_eq(judged(RECONFIG_REMOVE, "n3", &plain), SERVICE_OK);
     ck_assert_str_eq(r.text, "after this: 2 voters, can lose 0");
     move = a_server(9, "n9", 79);
     /* a learner has no vote to lose */
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &move), SERVICE_OK);
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &move), SERVICE_OK);
     member_destroy(&m);
 }
 END_TEST
 
 START_TEST(a_change_to_the_current_state_is_none)
 {
-    struct service_member_change back = a_server(3, "n3", 80);
+    struct service_reconfig back = a_server(3, "n3", 80);
 
     a_leader_of(3, 3);
     members_remove(&m.s.membership.latest, 3, 0);
 
-    ck_assert_int_eq(judged(CHANGE_REMOVE, "n3", &plain), SERVICE_OK);
-    ck_assert(!r.outlook.changes);
-    ck_assert_int_eq(judged(CHANGE_REMOVE, "3", &plain), SERVICE_OK);
-    ck_assert_int_eq(judged(CHANGE_REMOVE, "n4", &plain), SERVICE_NOT_FOUND);
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &back), SERVICE_CONFLICT); /* its id was used */
+    ck_assert_int_eq(judged(RECONFIG_REMOVE, "n3", &plain), SERVICE_OK);
+    ck_assert(!r.outlook.reconfigures);
+    ck_assert_int_eq(judged(RECONFIG_REMOVE, "3", &plain), SERVICE_OK);
+    ck_assert_int_eq(judged(RECONFIG_REMOVE, "n4", &plain), SERVICE_NOT_FOUND);
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &back), SERVICE_CONFLICT); /* its id was used */
     back = a_server(33, "n3", 80);
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &back), SERVICE_OK); /* the name is free */
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &back), SERVICE_OK); /* the name is free */
     ck_assert(r.created);
     member_destroy(&m);
 }
@@ -109,21 +109,21 @@ END_TEST
 
 START_TEST(names_and_addresses_are_unique)
 {
-    struct service_member_change c = a_server(9, "n2", 80);
+    struct service_reconfig c = a_server(9, "n2", 80);
 
     a_leader_of(3, 3);
 
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &c), SERVICE_CONFLICT);
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_CONFLICT);
     ck_assert_ptr_nonnull(strstr(r.text, "/cluster/members/n2"));
     c = a_server(9, "n9", 1002);
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &c), SERVICE_CONFLICT);
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_CONFLICT);
     ck_assert_ptr_nonnull(strstr(r.text, "127.0.0.1:1002 belongs to member n2"));
     snprintf(c.replaces, sizeof c.replaces, "n2");
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &c), SERVICE_OK); /* replaces it */
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK); /* replaces it */
     c = a_server(9, "n9", 80);
     snprintf(c.client, sizeof c.client, "elsewhere:1");
     snprintf(c.peer, sizeof c.peer, "elsewhere:2");
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &c), SERVICE_CONFLICT);
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_CONFLICT);
     ck_assert_ptr_nonnull(strstr(r.text, "-host"));
     member_destroy(&m);
 }
@@ -132,30 +132,30 @@ END_TEST
 /* When the new member has its vote, the old one is removed, by whichever member leads. */
 START_TEST(a_replaced_member_goes_once_its_successor_votes)
 {
-    struct service_member_change c = a_server(9, "n9", 80);
+    struct service_reconfig c = a_server(9, "n9", 80);
     struct member *added = NULL;
 
     a_leader_of(3, 3);
     snprintf(c.replaces, sizeof c.replaces, "nobody");
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &c), SERVICE_NOT_FOUND);
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_NOT_FOUND);
     snprintf(c.replaces, sizeof c.replaces, "n2");
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &c), SERVICE_OK);
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK);
     ck_assert_ptr_nonnull(strstr(r.text, "takes the place of n2"));
     m.s.membership.latest = next;
     added = members_by_id(&m.s.membership.latest, 9);
     ck_assert_uint_eq(added->replaces, 2);
-    ck_assert_ptr_null(change_replaced(&m.s, added));
+    ck_assert_ptr_null(reconfig_replaced(&m.s, added));
     added->role = RAFT_VOTER;
-    ck_assert_uint_eq(change_replaced(&m.s, added)->id, 2);
+    ck_assert_uint_eq(reconfig_replaced(&m.s, added)->id, 2);
     members_remove(&m.s.membership.latest, 2, 0);
     added = members_by_id(&m.s.membership.latest, 9);
-    ck_assert_ptr_null(change_replaced(&m.s, added)); /* done */
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &c), SERVICE_OK);
-    ck_assert(!r.outlook.changes); /* the same request again */
+    ck_assert_ptr_null(reconfig_replaced(&m.s, added)); /* done */
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_OK);
+    ck_assert(!r.outlook.reconfigures); /* the same request again */
     c.role = SERVICE_ROLE_LEARNER;
     snprintf(c.replaces, sizeof c.replaces, "n3");
     /* a learner that replaces a voter */
-    ck_assert_int_eq(judged(CHANGE_ADD, NULL, &c), SERVICE_INVALID);
+    ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_INVALID);
     member_destroy(&m);
 }
 END_TEST
@@ -163,20 +163,20 @@ END_TEST
 /* The member's next hello would revert it. */
 START_TEST(a_reachable_member_can_only_move_itself)
 {
-    const struct service_member_change move = a_server(0, "", 77);
+    const struct service_reconfig move = a_server(0, "", 77);
 
     a_leader_of(5, 3);
-    ck_assert_int_eq(judged(CHANGE_UPDATE, "n2", &move), SERVICE_CONFLICT);
+    ck_assert_int_eq(judged(RECONFIG_UPDATE, "n2", &move), SERVICE_CONFLICT);
     ck_assert_ptr_nonnull(strstr(r.text, "n2 is up"));
     ck_assert_ptr_nonnull(strstr(r.text, "-host"));
-    ck_assert_int_eq(judged(CHANGE_UPDATE, "1", &move), SERVICE_CONFLICT);
-    ck_assert_int_eq(judged(CHANGE_UPDATE, "n4", &move), SERVICE_OK); /* it is stopped */
+    ck_assert_int_eq(judged(RECONFIG_UPDATE, "1", &move), SERVICE_CONFLICT);
+    ck_assert_int_eq(judged(RECONFIG_UPDATE, "n4", &move), SERVICE_OK); /* it is stopped */
     patience = m.now + 1;
     /* or has not sent anything to a new leader yet */
-    ck_assert_int_eq(judged(CHANGE_UPDATE, "n4", &move), SERVICE_BUSY);
+    ck_assert_int_eq(judged(RECONFIG_UPDATE, "n4", &move), SERVICE_BUSY);
     patience = 0;
-    ck_assert_int_eq(judged(CHANGE_UPDATE, "n4", &move), SERVICE_OK);
-    ck_assert(r.outlook.changes);
+    ck_assert_int_eq(judged(RECONFIG_UPDATE, "n4", &move), SERVICE_OK);
+    ck_assert(r.outlook.reconfigures);
     member_destroy(&m);
 }
 END_TEST

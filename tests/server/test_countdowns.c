@@ -1,5 +1,5 @@
-/* test_clocks.c -- the clocks of a leader and its expirer, on the real store; and the limit of the
- * history. */
+/* test_countdowns.c -- the clocks of a leader and its expirer, on the real store; and the limit of
+ * the history. */
 #include "../suite.h"
 #include "server_test.h"
 
@@ -26,7 +26,7 @@ static struct record set(uint64_t ttl_ms)
 {
     struct record r = {.key = view_of_text("k"), .ttl_ms = ttl_ms};
 
-    r.index = write_command((struct command){.op = COMMAND_SET_TTL, .key = r.key, .count = ttl_ms});
+    r.revision = write_command((struct command){.op = COMMAND_SET_TTL, .key = r.key, .ttl_ms = ttl_ms});
     return r;
 }
 
@@ -44,22 +44,22 @@ static bool expires_at(raft_time now)
 
 static bool renew(const struct record *r)
 {
-    return clocks_renew(&m.s, m.now, status_of(&m).term, r, status_of(&m).applied);
+    return countdowns_renew(&m.s, m.now, status_of(&m).term, r, status_of(&m).applied);
 }
 
 /* The ETag that a renewal takes from the clock; 0: it has to read the store. */
 static raft_index recalled(struct view key)
 {
-    struct record r = {.index = 0};
+    struct record r = {.revision = 0};
 
-    return clocks_recall(&m.s, status_of(&m).applied, key, &r) ? r.index : 0;
+    return countdowns_recall(&m.s, status_of(&m).applied, key, &r) ? r.revision : 0;
 }
 
 static void begin(void)
 {
     lead_with_entries(&m, 0);
     expirer = task_job_new(&expirer_ops, &(struct task_context){.kv = m.kv});
-    write_command((struct command){.op = COMMAND_FORMAT, .expected = 4});
+    write_command((struct command){.op = COMMAND_FORMAT, .format = 4});
     ck_assert(!expires_at(m.now));
 }
 
@@ -78,7 +78,7 @@ START_TEST(a_key_outlives_turns_of_the_wheel)
     ck_assert(!expires_at(m.now + 3000000));
     ck_assert(renew(&r));
     ck_assert(!expires_at(m.now + 3600000));
-    ck_assert(expires_at(m.now + CLOCKS_SLOT_MS));
+    ck_assert(expires_at(m.now + COUNTDOWNS_SLOT_MS));
     ck_assert(!renew(&r)); /* its deletion is under way */
     ck_assert(kv_store_has_client_data(m.kv));
     commit();
@@ -87,7 +87,7 @@ START_TEST(a_key_outlives_turns_of_the_wheel)
 }
 END_TEST
 
-START_TEST(a_deposed_leader_renews_nothing_while_it_still_has_clocks)
+START_TEST(a_deposed_leader_renews_nothing_while_it_still_has_countdowns)
 {
     struct raft_status status;
     struct record r;
@@ -97,8 +97,8 @@ START_TEST(a_deposed_leader_renews_nothing_while_it_still_has_clocks)
     ck_assert(renew(&r));
     status = status_of(&m);
     deliver_append(&m, 2, status.term + 1, (struct raft_pos){status.last, status.term}, status.last, NULL, 0);
-    ck_assert_uint_eq(m.s.clocks.count, 1);
-    ck_assert(!clocks_renew(&m.s, m.now, status.term, &r, status.applied));
+    ck_assert_uint_eq(m.s.countdowns.count, 1);
+    ck_assert(!countdowns_renew(&m.s, m.now, status.term, &r, status.applied));
     ck_assert_uint_eq(recalled(r.key), 0);
     end();
 }
@@ -110,11 +110,11 @@ START_TEST(a_clock_knows_its_key_as_of_the_applied_index)
 
     begin();
     r = set(5000);
-    ck_assert(clocks_recall(&m.s, r.index, r.key, &known));
-    ck_assert_uint_eq(known.index, r.index);
+    ck_assert(countdowns_recall(&m.s, r.revision, r.key, &known));
+    ck_assert_uint_eq(known.revision, r.revision);
     ck_assert_uint_eq(known.ttl_ms, 5000);
     /* The store may show an entry that the clocks have not been told of. */
-    ck_assert(!clocks_recall(&m.s, r.index + 1, r.key, &known));
+    ck_assert(!countdowns_recall(&m.s, r.revision + 1, r.key, &known));
     write_command((struct command){.op = COMMAND_SET, .key = r.key});
     ck_assert_uint_eq(recalled(r.key), 0);
     set(5000);
@@ -131,15 +131,15 @@ START_TEST(the_clock_of_a_search_knows_its_key_after_a_current_read)
 
     begin();
     r = set(5000);
-    clocks_free(clocks_reset(&m.s, status_of(&m).term));
+    countdowns_free(countdowns_reset(&m.s, status_of(&m).term));
     ck_assert(!expires_at(m.now));
-    ck_assert_uint_eq(m.s.clocks.count, 1);
+    ck_assert_uint_eq(m.s.countdowns.count, 1);
     ck_assert_uint_eq(recalled(r.key), 0);
     write_command((struct command){.op = COMMAND_SET, .key = view_of_text("other")});
-    ck_assert(clocks_renew(&m.s, m.now, status_of(&m).term, &r, r.index));
+    ck_assert(countdowns_renew(&m.s, m.now, status_of(&m).term, &r, r.revision));
     ck_assert_uint_eq(recalled(r.key), 0);
     ck_assert(renew(&r));
-    ck_assert_uint_eq(recalled(r.key), r.index);
+    ck_assert_uint_eq(recalled(r.key), r.revision);
     end();
 }
 END_TEST
@@ -154,25 +154,25 @@ START_TEST(a_clock_that_outlives_its_key_knows_nothing)
     begin();
     r = set(5000);
     for (i = 0; i < 20000; i++) {
-        changes_add(sets, &(struct key_change){.record = {.key = key, .index = 1, .ttl_ms = 5000}, .kind = KEY_SET},
+        changes_add(sets, &(struct key_change){.record = {.key = key, .revision = 1, .ttl_ms = 5000}, .kind = KEY_SET},
                     NULL);
         changes_add(deletes,
-                    &(struct key_change){.record = {.key = key, .index = 1}, .kind = KEY_DELETED, .had_ttl = true},
+                    &(struct key_change){.record = {.key = key, .revision = 1}, .kind = KEY_DELETED, .had_ttl = true},
                     NULL);
     }
-    sets->last = deletes->last = r.index;
-    clocks_note(&m.s, m.now, sets);
+    sets->last = deletes->last = r.revision;
+    countdowns_note(&m.s, m.now, sets);
     i = 19999;
     ck_assert_uint_eq(recalled(key), 1);
-    clocks_note(&m.s, m.now, deletes);
-    ck_assert_uint_gt(m.s.clocks.count, 1); /* too many to end at once */
+    countdowns_note(&m.s, m.now, deletes);
+    ck_assert_uint_gt(m.s.countdowns.count, 1); /* too many to end at once */
     ck_assert_uint_eq(recalled(key), 0);
     ck_assert(renew(&r));
-    ck_assert_uint_eq(recalled(r.key), r.index);
+    ck_assert_uint_eq(recalled(r.key), r.revision);
     /* Nor does a restore say which keys it deletes. */
     m.s.store.client_restores = true;
     write_command((struct command){.op = COMMAND_RESTORE_END,
-                                   .expected = write_command((struct command){.op = COMMAND_RESTORE_BEGIN})});
+                                   .restore_begin = write_command((struct command){.op = COMMAND_RESTORE_BEGIN})});
     ck_assert(!kv_store_has_client_data(m.kv));
     ck_assert_uint_eq(recalled(r.key), 0);
     changes_unref(sets);
@@ -190,11 +190,11 @@ START_TEST(a_restored_key_gets_a_clock_although_its_etag_is_lower)
     command_part_append(&part, &(struct record){.key = view_of_text("k"), .ttl_ms = 1000});
     m.s.store.client_restores = true; /* else the timer abandons it */
     restore = write_command((struct command){.op = COMMAND_RESTORE_BEGIN});
-    write_command((struct command){.op = COMMAND_RESTORE_PART, .expected = restore, .value = bytes_view(&part)});
+    write_command((struct command){.op = COMMAND_RESTORE_PART, .restore_begin = restore, .value = bytes_view(&part)});
     set(3600000);
-    write_command((struct command){.op = COMMAND_RESTORE_END, .expected = restore, .count = 1});
+    write_command((struct command){.op = COMMAND_RESTORE_END, .restore_begin = restore, .records = 1});
     ck_assert(!expires_at(m.now));
-    ck_assert(expires_at(m.now + 1000 + CLOCKS_SLOT_MS));
+    ck_assert(expires_at(m.now + 1000 + COUNTDOWNS_SLOT_MS));
     commit();
     ck_assert(!kv_store_has_client_data(m.kv));
     bytes_clear(&part);
@@ -211,7 +211,7 @@ START_TEST(the_history_forgets_its_oldest_changes)
     for (raft_index i = 1; i <= 30000; i++) {
         c = changes_new(i);
         c->last = i;
-        changes_add(c, &(struct key_change){.kind = KEY_DELETED, .record = {.key = {key, sizeof key}, .index = i}},
+        changes_add(c, &(struct key_change){.kind = KEY_DELETED, .record = {.key = {key, sizeof key}, .revision = i}},
                     NULL);
         history_add(&m.s, changes_finish(c));
         changes_unref(c);
@@ -225,7 +225,7 @@ START_TEST(the_history_forgets_its_oldest_changes)
 }
 END_TEST
 
-TEST_MAIN("clocks", a_key_outlives_turns_of_the_wheel, a_deposed_leader_renews_nothing_while_it_still_has_clocks,
+TEST_MAIN("clocks", a_key_outlives_turns_of_the_wheel, a_deposed_leader_renews_nothing_while_it_still_has_countdowns,
           a_clock_knows_its_key_as_of_the_applied_index, the_clock_of_a_search_knows_its_key_after_a_current_read,
           a_clock_that_outlives_its_key_knows_nothing, a_restored_key_gets_a_clock_although_its_etag_is_lower,
           the_history_forgets_its_oldest_changes)

@@ -1,20 +1,22 @@
-/* kv_view.c -- reads of the store: views, and the newest value of one key. */
+/* kv_read_txn.c -- reads of the store: views, and the newest value of one key. */
 #include <sys/param.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "store/kv_private.h"
+#include "store/kv_txn.h"
+#include "wire/txn.h"
 
 #define LMDB_KEY_MAX 511u
 #define READ_MS      30000 /* a view keeps old pages from reuse */
 
 static_assert(RECORD_KEY_MAX + 8 <= LMDB_KEY_MAX, "a key must fit into LMDB's");
 
-int kv_view_open(struct kv_store *s, struct kv_view **out)
+int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
     struct env_reader *r;
     struct kv_state state;
-    struct kv_view *v;
+    struct kv_read_txn *v;
     int err = env_read_begin(s->env, &r);
 
     if (err != 0)
@@ -25,29 +27,39 @@ int kv_view_open(struct kv_store *s, struct kv_view **out)
         return err;
     }
     v = &s->views[r->id];
-    *v = (struct kv_view){.store = s, .reader = r, .state = state, .table = state.restoring.live};
+    *v = (struct kv_read_txn){.store = s, .reader = r, .state = state, .table = state.restoring.live};
     *out = v;
     return 0;
 }
 
-void kv_view_close(struct kv_view *v)
+void kv_read_txn_close(struct kv_read_txn *v)
 {
     if (v != NULL)
         env_read_end(v->store->env, v->reader);
 }
 
-raft_index kv_view_applied(const struct kv_view *v)
+raft_index kv_read_txn_applied(const struct kv_read_txn *v)
 {
     return v->state.applied.index;
 }
 
-static int split(struct kv_view *v, struct view key, const MDB_val *data, struct record *out)
+raft_index kv_read_txn_store_revision(const struct kv_read_txn *v)
+{
+    return v->state.store_revision;
+}
+
+uint64_t kv_read_txn_records_hash(const struct kv_read_txn *v)
+{
+    return v->state.records;
+}
+
+static int split(struct kv_read_txn *v, struct view key, const MDB_val *data, struct record *out)
 {
     return env_holds(v->reader, data->mv_data, data->mv_size) ? kv_record_split(key, data, out) : ERR_CORRUPT;
 }
 
 /* Checks that the record next to the place of `key` is valid, and on the right side of it. */
-static int check_neighbour(struct kv_view *v, MDB_cursor *c, struct view key, MDB_cursor_op op)
+static int check_neighbour(struct kv_read_txn *v, MDB_cursor *c, struct view key, MDB_cursor_op op)
 {
     MDB_val k = env_val(key), data;
     struct record record;
@@ -65,7 +77,7 @@ static int check_neighbour(struct kv_view *v, MDB_cursor *c, struct view key, MD
 /* Confirms ERR_NOT_FOUND. LMDB has no checksums, so with a flipped bit in a key on the search path
  * it looks in the wrong place. Then one of the two neighbours of that place is damaged or out of
  * order. */
-static int confirm_absent(struct kv_view *v, struct view key)
+static int confirm_absent(struct kv_read_txn *v, struct view key)
 {
     struct env *env = v->store->env;
     MDB_cursor *c = NULL;
@@ -80,7 +92,7 @@ static int confirm_absent(struct kv_view *v, struct view key)
     return err == 0 ? ERR_NOT_FOUND : err;
 }
 
-int kv_view_get(struct kv_view *v, struct view key, struct record *out)
+int kv_read_txn_get(struct kv_read_txn *v, struct view key, struct record *out)
 {
     struct env *env = v->store->env;
     MDB_val k = env_val(key);
@@ -99,7 +111,7 @@ int kv_view_get(struct kv_view *v, struct view key, struct record *out)
     return err;
 }
 
-int kv_view_seek(struct kv_view *v, struct view from, bool after)
+int kv_read_txn_seek(struct kv_read_txn *v, struct view from, bool after)
 {
     struct env *env = v->store->env;
     MDB_val key = env_val(from);
@@ -126,13 +138,13 @@ int kv_view_seek(struct kv_view *v, struct view from, bool after)
     return v->at_end ? 0 : err;
 }
 
-int kv_view_next(struct kv_view *v, struct record *out)
+int kv_read_txn_next(struct kv_read_txn *v, struct record *out)
 {
     struct env *env = v->store->env;
     MDB_val k, data;
     int err;
 
-    CHECK(v->cursor != NULL); /* kv_view_seek must come first */
+    CHECK(v->cursor != NULL); /* kv_read_txn_seek must come first */
     if (v->at_end)
         return ERR_NOT_FOUND;
     env_work(env, true);
@@ -147,7 +159,7 @@ int kv_view_next(struct kv_view *v, struct record *out)
     return err;
 }
 
-static int find_leased(struct kv_view *v, uint64_t lease, struct view from, struct record *out)
+static int find_leased(struct kv_read_txn *v, uint64_t lease, struct view from, struct record *out)
 {
     int err;
 
@@ -156,39 +168,68 @@ static int find_leased(struct kv_view *v, uint64_t lease, struct view from, stru
     env_work(v->store->env, false);
     if (err != 0)
         return err;
-    err = kv_view_get(v, out->key, out);
+    err = kv_read_txn_get(v, out->key, out);
     return err == ERR_NOT_FOUND || (err == 0 && out->ttl_ms == 0 && lease == 0) ? ERR_CORRUPT : err;
 }
 
-int kv_view_find_ttl(struct kv_view *v, struct view from, struct record *out)
+int kv_read_txn_find_ttl(struct kv_read_txn *v, struct view from, struct record *out)
 {
     return find_leased(v, 0, from, out);
 }
 
+/* ---- struct kv_tables, for transactions that only read ---- */
+
+#define FINDS_PER_LOOK 1024u /* between two looks at the clock */
+
+struct reading {
+    struct kv_read_txn *txn;
+    uint64_t lease; /* ranges have only the keys of this lease; 0: they have all keys */
+    uint64_t until_ms, finds;
+};
+
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
-    struct kv_view *v = context;
-    int err = 0;
+    struct reading *r = context;
 
-    if (++v->finds % 1024 == 0 && clock_now_ms() > v->until)
+    r->finds++;
+    if (r->finds % FINDS_PER_LOOK == 0 && clock_now_ms() > r->until_ms)
         return ERR_TIMEOUT;
     if ((flags & KV_FIND_FROM) == 0)
-        return kv_view_get(v, key, out);
-    if (v->lease != 0)
-        return find_leased(v, v->lease, key, out);
-    err = (flags & KV_FIND_NEXT) == 0 ? kv_view_seek(v, key, false) : 0;
-    return err == 0 ? kv_view_next(v, out) : err;
+        return kv_read_txn_get(r->txn, key, out);
+    if (r->lease != 0)
+        return find_leased(r->txn, r->lease, key, out);
+    if ((flags & KV_FIND_NEXT) == 0) {
+        int err = kv_read_txn_seek(r->txn, key, false);
+
+        if (err != 0)
+            return err;
+    }
+    return kv_read_txn_next(r->txn, out);
 }
 
-int kv_view_read(struct kv_view *v, struct view steps, uint64_t lease, struct bytes *report,
-                 struct command_result *result)
+static int run_steps(struct kv_read_txn *v, struct view steps, uint64_t lease, struct bytes *output,
+                     struct command_result *result)
 {
+    struct reading reading = {.txn = v, .lease = lease, .until_ms = clock_now_ms() + READ_MS};
+    const struct kv_tables tables = {.context = &reading, .find = find};
+
+    return kv_txn_read(&tables, steps, v->state.store_revision, output, result);
+}
+
+int kv_read_txn_run(struct kv_read_txn *v, struct view steps, struct bytes *output, struct command_result *result)
+{
+    return run_steps(v, steps, 0, output, result);
+}
+
+int kv_read_txn_leased(struct kv_read_txn *v, uint64_t lease, struct bytes *output, struct command_result *result)
+{
+    struct bytes steps = {.limit = ENTRY_PAYLOAD_MAX};
     int err = 0;
 
-    v->lease = lease;
-    v->until = clock_now_ms() + READ_MS;
-    err = kv_command_read(&(struct kv_tables){.context = v, .find = find}, steps, v->state.changed, report, result);
-    result->index = v->state.records;
+    CHECK(lease != 0);
+    txn_append(&steps, &(struct txn_step){.kind = TXN_READ, .end = TXN_END_OF_KEYS, .limit = TXN_NO_LIMIT});
+    err = run_steps(v, bytes_view(&steps), lease, output, result);
+    bytes_clear(&steps);
     return err;
 }
 
@@ -209,20 +250,20 @@ raft_index kv_store_readable(const struct kv_store *s)
 int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
 {
     bool listed = kv_recent_find(s->recent, key, value, out, as_of);
-    int found = listed && out->index != 0 ? 0 : ERR_NOT_FOUND, err = 0;
-    struct kv_view *v = NULL;
+    int found = listed && out->revision != 0 ? 0 : ERR_NOT_FOUND, err = 0;
+    struct kv_read_txn *v = NULL;
 
     if (listed && record_raises_revision(key)) /* else the last change may be a committed one */
         return found;
-    err = kv_view_open(s, &v);
+    err = kv_read_txn_open(s, &v);
     if (err != 0)
         return err;
-    if (!listed && (found = kv_view_get(v, key, out)) == 0) {
+    if (!listed && (found = kv_read_txn_get(v, key, out)) == 0) {
         bytes_append(value, out->value.data, out->value.size);
         out->value = bytes_view(value);
     }
     as_of->applied = MAX(as_of->applied, v->state.applied.index);
-    as_of->changed = MAX(as_of->changed, v->state.changed);
-    kv_view_close(v);
+    as_of->store_revision = MAX(as_of->store_revision, v->state.store_revision);
+    kv_read_txn_close(v);
     return found;
 }

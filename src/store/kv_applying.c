@@ -1,0 +1,90 @@
+#include "store/kv_applying.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "base/err.h"
+
+/* Previous records take the first part of a list of changes at most, so that the rest is left for
+ * the changes themselves. */
+#define PREVIOUS_BYTES_MAX (CHANGES_BYTES_MAX / 4)
+
+bool kv_applying_is_changed_over(const struct kv_applying *a)
+{
+    return a->store_revision != 0;
+}
+
+int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out)
+{
+    int err = a->tables->find(a->tables->context, key, flags, out);
+
+    if (err != 0)
+        *out = (struct record){.revision = 0};
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+static bool keeps_previous(const struct kv_applying *a, const struct record *old)
+{
+    return changes_want_previous > 0 && record_exists(old) && a->changes->list.size < PREVIOUS_BYTES_MAX;
+}
+
+static int write_change(struct kv_applying *a, enum key_event kind, const struct record *old, const struct record *next)
+{
+    struct key_change change = {.kind = kind, .had_ttl = old->ttl_ms != 0, .record = *next};
+    struct bytes previous = {.limit = PREVIOUS_BYTES_MAX};
+
+    CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
+    if (kv_applying_is_changed_over(a) && record_raises_revision(next->key))
+        a->store_revision = a->index;
+
+    /* The change is listed first, because the write may overwrite the value of `old`. */
+    if (keeps_previous(a, old))
+        record_append(&previous, old);
+    if (!previous.overflow)
+        change.previous = view_of(previous.data, previous.size);
+    changes_add(a->changes, &change, a->entry);
+    bytes_clear(&previous);
+
+    if (a->tables->write == NULL)
+        return 0;
+    return a->tables->write(a->tables->context, &change);
+}
+
+/* Whether a set makes the next version of `old`, not the first version of a new key. */
+static bool continues(const struct kv_applying *a, const struct record *old)
+{
+    if (!kv_applying_is_changed_over(a))
+        return false; /* format 3 has no versions */
+    if (old->created == 0)
+        return false; /* there is no such key */
+    /* A record that is older than the entry has smaller numbers, unless it is damaged. */
+    return old->created <= a->index && old->version <= a->index;
+}
+
+int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next)
+{
+    if (!kv_applying_is_changed_over(a)) {
+        next.lease = 0;
+        next.ttl_ms = 0;
+    }
+    next.revision = a->index;
+    if (continues(a, old)) {
+        next.created = old->created;
+        next.version = old->version + 1;
+    } else {
+        next.created = a->index;
+        next.version = 1;
+    }
+    return write_change(a, KEY_SET, old, &next);
+}
+
+int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old)
+{
+    uint8_t copy[RECORD_KEY_MAX]; /* the write may move the original */
+    const struct record gone = {.key = view_of(copy, key.size), .revision = a->index};
+
+    CHECK(key.size <= sizeof copy);
+    memcpy(copy, key.data, key.size);
+    a->result->deleted++;
+    return write_change(a, a->deletion, old, &gone);
+}

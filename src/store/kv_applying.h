@@ -1,0 +1,40 @@
+/* kv_applying.h -- one command that is being applied, and the three things that it can do to a key:
+ * find, set and erase. For kv_command.c and kv_txn.c. */
+#ifndef STORE_KV_APPLYING_H
+#define STORE_KV_APPLYING_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+#include "raft/raft.h"
+#include "store/kv_tables.h"
+#include "wire/changes.h"
+#include "wire/command.h"
+#include "wire/entry.h"
+#include "wire/record.h"
+
+struct kv_applying {
+    const struct kv_tables *tables;
+    raft_index store_revision; /* with the changes so far; 0: the store has format 3 */
+    struct command_result *result;
+    struct bytes *output; /* of a transaction (wire/txn_output.h) */
+
+    /* A transaction that only reads has no entry, and none of these. */
+    const struct entry *entry;
+    raft_index index;        /* of the entry: the revision of the keys that it changes */
+    enum key_event deletion; /* KEY_DELETED, or KEY_EXPIRED */
+    struct changes *changes;
+};
+
+/* Whether the store has format 4, in which records have attributes and the store a revision. */
+bool kv_applying_is_changed_over(const struct kv_applying *a);
+
+/* As `find` of the tables, but an absent key is no error. *out is all zero then, and after an
+ * error. */
+int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out);
+/* Both change the key of the last kv_applying_find, whose result is `old`, and list that change.
+ * `next` needs only key, value, lease and time to live. Errors are those of the tables. */
+int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next);
+int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old);
+
+#endif
