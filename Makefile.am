@@ -126,6 +126,7 @@ libnet_a_SOURCES = \
 	src/net/http_answer.c src/net/http_answer.h \
 	src/net/http_call.c src/net/http_call.h \
 	src/net/link.c src/net/link.h \
+	src/net/link_handshake.c src/net/link_private.h \
 	src/net/secret.c src/net/secret.h \
 	src/net/socket.c src/net/socket.h \
 	src/net/tls.c src/net/tls.h

@@ -12,7 +12,8 @@
 #include "net/socket.h"
 #include "wire/frame.h"
 
-#define PEEK_MAX (FRAME_MAC_HEADER_SIZE + FRAME_GREETING_MAX)
+#define PREFIX_SIZE 4 /* so many bytes tell a frame's magic from a method of HTTP */
+#define PEEK_MAX    (FRAME_MAC_HEADER_SIZE + FRAME_GREETING_MAX)
 
 struct accept_queue {
     int listener, epoll;
@@ -33,10 +34,11 @@ struct accept_queue *accept_queue_new(int listener, enum accept_queue_mode mode)
     q->listener = listener;
     q->mode = mode;
     q->epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (q->epoll >= 0 && watch(q, listener, EPOLLIN))
-        return q;
-    accept_queue_free(q);
-    return NULL;
+    if (q->epoll < 0 || !watch(q, listener, EPOLLIN)) {
+        accept_queue_free(q);
+        return NULL;
+    }
+    return q;
 }
 
 static struct pending_connection take(struct accept_queue *q, unsigned i)
@@ -44,8 +46,14 @@ static struct pending_connection take(struct accept_queue *q, unsigned i)
     const struct pending_connection c = q->pending[i];
 
     (void)epoll_ctl(q->epoll, EPOLL_CTL_DEL, c.fd, NULL);
-    memmove(q->pending + i, q->pending + i + 1, (--q->count - i) * sizeof c);
+    q->count--;
+    memmove(q->pending + i, q->pending + i + 1, (q->count - i) * sizeof c);
     return c;
+}
+
+static void drop_oldest(struct accept_queue *q)
+{
+    socket_close(take(q, 0).fd);
 }
 
 void accept_queue_free(struct accept_queue *q)
@@ -53,7 +61,7 @@ void accept_queue_free(struct accept_queue *q)
     if (q == NULL)
         return;
     while (q->count > 0)
-        socket_close(take(q, 0).fd);
+        drop_oldest(q);
     socket_close(q->epoll);
     free(q);
 }
@@ -65,24 +73,35 @@ static int drop_expired(struct accept_queue *q)
     uint64_t now = clock_now_ms();
 
     while (q->count > 0 && q->pending[0].since_ms + ACCEPT_QUEUE_TIMEOUT_MS <= now)
-        socket_close(take(q, 0).fd);
-    return q->count == 0 ? -1 : (int)(q->pending[0].since_ms + ACCEPT_QUEUE_TIMEOUT_MS - now);
+        drop_oldest(q);
+    if (q->count == 0)
+        return -1;
+    return (int)(q->pending[0].since_ms + ACCEPT_QUEUE_TIMEOUT_MS - now);
 }
 
 /* Returns 0 even if the connection has ended meanwhile. */
 static int accept_one(struct accept_queue *q)
 {
-    int fd = -1, err = socket_accept(q->listener, &fd);
-    const bool makes_room = err == 0 ? q->count == ACCEPT_QUEUE_MAX : err == ERR_NO_RESOURCES && q->count > 0;
+    int fd = -1;
+    int err = socket_accept(q->listener, &fd);
 
-    if (makes_room)
-        socket_close(take(q, 0).fd);
+    if (err == ERR_TIMEOUT)
+        return 0;
+    if (err == ERR_NO_RESOURCES && q->count > 0) {
+        drop_oldest(q); /* its descriptor serves the next attempt */
+        return 0;
+    }
+    if (err != 0)
+        return err;
+    if (q->count == ACCEPT_QUEUE_MAX)
+        drop_oldest(q);
     /* Edge-triggered: an incomplete greeting that was already looked at must not wake us again. */
-    if (err == 0 && watch(q, fd, EPOLLIN | EPOLLRDHUP | EPOLLET))
-        q->pending[q->count++] = (struct pending_connection){.fd = fd, .since_ms = clock_now_ms()};
-    else
+    if (!watch(q, fd, EPOLLIN | EPOLLRDHUP | EPOLLET)) {
         socket_close(fd);
-    return makes_room || err == ERR_TIMEOUT ? 0 : err;
+        return 0;
+    }
+    q->pending[q->count++] = (struct pending_connection){.fd = fd, .since_ms = clock_now_ms()};
+    return 0;
 }
 
 /* ---- greetings ---- */
@@ -94,7 +113,9 @@ static int exchange_nonces(struct pending_connection *c)
     uint8_t frame[FRAME_HEADER_SIZE + NONCE_SIZE] = {0};
     struct view nonce = view_of(frame + FRAME_HEADER_SIZE, NONCE_SIZE);
 
-    if (recv(c->fd, frame, sizeof frame, 0) != (ssize_t)sizeof frame || frame_verify(frame, nonce) != 0)
+    if (recv(c->fd, frame, sizeof frame, 0) != (ssize_t)sizeof frame)
+        return ERR_MALFORMED;
+    if (frame_verify(frame, nonce) != 0)
         return ERR_MALFORMED;
     memcpy(c->nonces.caller, nonce.data, NONCE_SIZE);
     nonce_make(c->nonces.called);
@@ -106,52 +127,93 @@ static int exchange_nonces(struct pending_connection *c)
 
 enum input { INPUT_INCOMPLETE, INPUT_COMPLETE, INPUT_INVALID };
 
+static bool begins_like_http(const uint8_t data[PREFIX_SIZE])
+{
+    static const char *const methods[] = {"GET ", "HEAD", "POST", "PUT ", "DELE", "OPTI", "PATC"};
+
+    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++)
+        if (memcmp(data, methods[i], PREFIX_SIZE) == 0)
+            return true;
+    return false;
+}
+
+/* A receiver takes an HTTP request once its first line is there, or as much as can be seen here. */
+static enum input check_http_input(const uint8_t *data, size_t size)
+{
+    if (size == PEEK_MAX || memchr(data, '\n', size) != NULL)
+        return INPUT_COMPLETE;
+    return INPUT_INCOMPLETE;
+}
+
 /* Looks whether the greeting is complete, so that a receiver can take the connection. */
 static enum input check_input(const struct accept_queue *q, struct pending_connection *c)
 {
-    static const char *const methods[] = {"GET ", "HEAD", "POST", "PUT ", "DELE", "OPTI", "PATC"};
+    const size_t header_size = c->challenged ? FRAME_MAC_HEADER_SIZE : FRAME_HEADER_SIZE;
     uint8_t data[PEEK_MAX];
     struct frame_header h;
     ssize_t size = recv(c->fd, data, sizeof data, MSG_PEEK | MSG_DONTWAIT);
 
-    if (size < 4)
-        return size > 0 || (size < 0 && errno == EAGAIN) ? INPUT_INCOMPLETE : INPUT_INVALID;
-    for (size_t i = 0; i < sizeof methods / sizeof methods[0] && !c->speaks_http; i++)
-        c->speaks_http = memcmp(data, methods[i], 4) == 0;
+    if (size < 0 && errno == EAGAIN)
+        return INPUT_INCOMPLETE;
+    if (size <= 0)
+        return INPUT_INVALID; /* the connection has ended */
+    if (size < PREFIX_SIZE)
+        return INPUT_INCOMPLETE;
+    if (begins_like_http(data))
+        c->speaks_http = true;
     if (c->speaks_http)
-        return size == PEEK_MAX || memchr(data, '\n', (size_t)size) != NULL ? INPUT_COMPLETE : INPUT_INCOMPLETE;
+        return check_http_input(data, (size_t)size);
     if (size < FRAME_HEADER_SIZE)
         return frame_has_magic(data) ? INPUT_INCOMPLETE : INPUT_INVALID;
     if (frame_header_decode(data, FRAME_GREETING_MAX, &h) != 0)
         return INPUT_INVALID;
-    if ((size_t)size < (c->challenged ? FRAME_MAC_HEADER_SIZE : FRAME_HEADER_SIZE) + h.size)
+    if ((size_t)size < header_size + h.size)
         return INPUT_INCOMPLETE;
     if (h.type != FRAME_CHALLENGE || q->mode != ACCEPT_QUEUE_CHALLENGES)
         return INPUT_COMPLETE;
-    if (c->challenged || h.size != NONCE_SIZE || exchange_nonces(c) != 0)
+    if (c->challenged || h.size != NONCE_SIZE)
+        return INPUT_INVALID;
+    if (exchange_nonces(c) != 0)
         return INPUT_INVALID;
     return check_input(q, c); /* a hello that came with the challenge causes no further edge */
 }
 
+/* Looks at the new input of the connection `fd`. True: its greeting is complete, and it has moved
+ * from the queue to *out. */
+static bool take_if_complete(struct accept_queue *q, int fd, struct pending_connection *out)
+{
+    for (unsigned i = 0; i < q->count; i++) {
+        if (q->pending[i].fd != fd)
+            continue;
+        switch (check_input(q, &q->pending[i])) {
+        case INPUT_COMPLETE:
+            *out = take(q, i);
+            return true;
+        case INPUT_INVALID:
+            socket_close(take(q, i).fd);
+            return false;
+        case INPUT_INCOMPLETE:
+            return false;
+        }
+    }
+    return false;
+}
+
 int accept_queue_next(struct accept_queue *q, struct pending_connection *out)
 {
-    int err = 0;
-
-    while (err == 0) {
+    for (;;) {
+        const int timeout_ms = drop_expired(q);
         struct epoll_event e;
-        int ready = epoll_wait(q->epoll, &e, 1, drop_expired(q)) == 1 ? e.data.fd : -1;
 
-        for (unsigned i = 0; i < q->count; i++) {
-            enum input input = q->pending[i].fd == ready ? check_input(q, &q->pending[i]) : INPUT_INCOMPLETE;
+        if (epoll_wait(q->epoll, &e, 1, timeout_ms) != 1)
+            continue;
+        if (e.data.fd == q->listener) {
+            const int err = accept_one(q);
 
-            if (input == INPUT_COMPLETE) {
-                *out = take(q, i);
-                return 0;
-            }
-            if (input == INPUT_INVALID)
-                socket_close(take(q, i).fd);
+            if (err != 0)
+                return err;
+        } else if (take_if_complete(q, e.data.fd, out)) {
+            return 0;
         }
-        err = ready == q->listener ? accept_one(q) : 0;
     }
-    return err;
 }

@@ -2,6 +2,8 @@
 
 #include <pthread.h>
 
+#define HTTP_PORT     80
+#define HTTPS_PORT    443
 #define REDIRECTS_MAX 5
 /* including interim responses and chunk sizes */
 #define RAW_MAX (4 * HTTP_ANSWER_HEAD_MAX + 4 * HTTP_ANSWER_BODY_MAX)
@@ -109,9 +111,12 @@ static int exchange_authenticated(struct call *c)
     char mac[REQUEST_MAC_MAX];
     int err = exchange(c, "");
 
-    if (err != 0 || c->answer.status != 401 || c->asked->secret == NULL ||
-        request_mac_make(c->asked->secret, c->answer.nonce, &signed_part, mac) != 0)
+    if (err != 0)
         return err;
+    if (c->answer.status != 401 || c->asked->secret == NULL)
+        return 0;
+    if (request_mac_make(c->asked->secret, c->answer.nonce, &signed_part, mac) != 0)
+        return 0; /* the 401 names no nonce, so it is the answer */
     return exchange(c, mac);
 }
 
@@ -124,13 +129,16 @@ static int follow(struct view location, struct http_call *p)
     struct http_call next = *p;
 
     if (tls || text_skip(&location, "http://")) {
-        struct view rest = location, host = text_cut(&rest, '/');
+        struct view rest = location;
+        struct view host = text_cut(&rest, '/');
         char authority[ADDRESS_MAX];
 
-        if (text_copy(authority, sizeof authority, host) != 0 ||
-            address_parse_typed(authority, tls ? 443 : 80, &next.to) != 0)
+        if (text_copy(authority, sizeof authority, host) != 0)
+            return ERR_MALFORMED;
+        if (address_parse_typed(authority, tls ? HTTPS_PORT : HTTP_PORT, &next.to) != 0)
             return ERR_MALFORMED;
         next.to.tls = tls;
+        /* The path includes the slash that text_cut has taken. */
         location = rest.size == 0 ? view_of_text("/") : view_of(rest.data - 1, rest.size + 1);
     }
     if (!http_is_target(location) || text_copy(next.target, sizeof next.target, location) != 0)
@@ -139,15 +147,24 @@ static int follow(struct view location, struct http_call *p)
     return 0;
 }
 
+static bool redirects(const struct call *c)
+{
+    if (c->answer.location.size == 0)
+        return false;
+    /* A port that speaks TLS alone answers 400, and names its https URL. */
+    return c->answer.status == 307 || c->answer.status == 308 || c->answer.status == 400;
+}
+
 /* Returns the last status, or an error. */
 static int exchange_redirected(struct call *c)
 {
     for (unsigned hops = 0; hops <= REDIRECTS_MAX; hops++) {
-        int err = exchange_authenticated(c), status = err != 0 ? err : c->answer.status;
+        const int err = exchange_authenticated(c);
 
-        /* 400: a port that speaks TLS alone, and names its https URL */
-        if ((status != 307 && status != 308 && status != 400) || c->answer.location.size == 0)
-            return status;
+        if (err != 0)
+            return err;
+        if (!redirects(c))
+            return c->answer.status;
         if (follow(c->answer.location, c->asked) != 0) {
             c->fault = "redirected to something else than an http URL";
             return ERR_MALFORMED;
@@ -157,17 +174,34 @@ static int exchange_redirected(struct call *c)
     return ERR_UNREACHABLE;
 }
 
-int http_call(struct http_call *asked, struct view request, struct bytes *body, struct why *why)
+static void explain(const struct call *c, int err, struct why *why)
 {
-    struct call c = {asked, request, .wait = {asked->until_ms, -1}, .raw.limit = RAW_MAX, .body = body};
-    int status = http_is_target(view_of_text(asked->target)) ? exchange_redirected(&c) : ERR_INVALID;
+    const struct http_call *asked = c->asked;
+    const char *reason = c->fault != NULL ? c->fault : err_text(err);
+    const char *advice = "";
     char address[ADDRESS_MAX];
 
+    if (err == ERR_REFUSED)
+        advice = "; its certificate must be valid for this host, and trusted by -tls-ca";
+    why_set(why, 0, "%s %s://%s%.100s: %s%s", asked->method, asked->to.tls ? "https" : "http",
+            address_format(&asked->to, address, sizeof address), asked->target, reason, advice);
+}
+
+int http_call(struct http_call *asked, struct view request, struct bytes *body, struct why *why)
+{
+    struct call c = {
+        .asked = asked,
+        .request = request,
+        .wait = {.until_ms = asked->until_ms, .wake = -1},
+        .raw.limit = RAW_MAX,
+        .body = body,
+    };
+    int status = ERR_INVALID;
+
+    if (http_is_target(view_of_text(asked->target)))
+        status = exchange_redirected(&c);
     bytes_clear(&c.raw);
     if (status < 0)
-        why_set(why, 0, "%s http%s://%s%.100s: %s%s", asked->method, asked->to.tls ? "s" : "",
-                address_format(&asked->to, address, sizeof address), asked->target,
-                c.fault != NULL ? c.fault : err_text(status),
-                status == ERR_REFUSED ? "; its certificate must be valid for this host, and trusted by -tls-ca" : "");
+        explain(&c, status, why);
     return status == ERR_REFUSED ? ERR_UNREACHABLE : status;
 }

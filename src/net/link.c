@@ -1,49 +1,20 @@
+/* link.c -- the frames of a link, in both directions. link_handshake.c opens its connection. */
 #include "net/link.h"
 
 #include <poll.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "net/link_private.h"
 #include "net/tls.h"
 
 #define BUFFER_GREETING (FRAME_MAC_HEADER_SIZE + FRAME_GREETING_MAX)
 #define BUFFER_MESSAGES 65536
-
-/* Only the owner's thread uses the fields, except `wake` and `interrupted`. link_interrupt, called
- * by another thread, must not use the descriptor, which the owner may be closing or opening at that
- * moment. It sets a flag for later calls and makes `wake` readable for good, which every wait polls
- * together with the socket. So no lock is needed. */
-struct link {
-    int fd;   /* -1: closed */
-    int wake; /* -1: no descriptor was available */
-    atomic_bool interrupted;
-
-    uint8_t *data; /* received, not yet used: data[begin] .. data[end - 1] */
-    size_t capacity, begin, end;
-    size_t min_capacity; /* least capacity to keep: small until the greeting was accepted */
-    bool drained;        /* the last read left nothing in the socket: wait before the next one */
-
-    struct welcome welcomed;
-    struct checksum_stream *checksum;
-    struct secret secret; /* for the next connection */
-    unsigned key;         /* changes after each refusal, so that all keys are tried */
-    struct mac in_mac, out_mac;
-    bool authenticated;          /* this connection uses them */
-    struct tls_psk psk;          /* of this connection, if it is authenticated */
-    struct tls_context *context; /* of `psk`; NULL: not needed yet */
-    struct tls *tls;             /* NULL: not encrypted */
-
-    uint8_t header[FRAME_MAC_HEADER_SIZE]; /* of the frame being sent */
-    struct iovec parts[LINK_PARTS_MAX + 1];
-    size_t size;        /* of its payload */
-    struct iovec *rest; /* what the socket has not accepted yet: rest_count elements of parts */
-    int rest_count;
-};
 
 struct link *link_new(void)
 {
@@ -64,8 +35,10 @@ void link_close(struct link *l)
     l->fd = -1;
     free(l->data);
     l->data = NULL;
-    l->capacity = l->begin = l->end = 0;
-    l->min_capacity = BUFFER_GREETING;
+    l->capacity = 0;
+    l->begin = 0;
+    l->end = 0;
+    l->accepted = false;
     l->drained = false;
     l->authenticated = false;
 }
@@ -111,7 +84,7 @@ void link_reset(struct link *l)
     atomic_store(&l->interrupted, false);
 }
 
-static bool is_usable(struct link *l)
+bool link_is_usable(struct link *l)
 {
     return link_is_open(l) && !atomic_load(&l->interrupted);
 }
@@ -124,27 +97,37 @@ struct socket_wait link_wait(const struct link *l, int timeout_ms)
 /* Adds the time that a payload takes on a slow connection, so that a large entry can be sent. */
 static struct socket_wait allow_for(struct socket_wait w, size_t size)
 {
-    if (w.until_ms != UINT64_MAX)
+    if (w.until_ms != SOCKET_FOREVER)
         w.until_ms += size / LINK_RATE_MIN;
     return w;
 }
 
-static int close_on_error(struct link *l, int err)
+int link_close_on_error(struct link *l, int err)
 {
     if (err != 0)
         link_close(l);
     return err;
 }
 
-/* An error of TLS as that of a socket. */
-static int io_error(const struct link *l, int err)
+int link_io_error(const struct link *l, int err)
 {
-    return l->tls == NULL ? err : err == ERR_IO ? ERR_CLOSED : err == ERR_REFUSED ? ERR_CORRUPT : err;
+    if (l->tls == NULL)
+        return err;
+    if (err == ERR_IO)
+        return ERR_CLOSED; /* the connection ended without close_notify */
+    if (err == ERR_REFUSED)
+        return ERR_CORRUPT; /* an alert, or a record that does not decrypt */
+    return err;
+}
+
+static bool has_mac(const struct link *l, enum frame_type type)
+{
+    return l->authenticated && type != FRAME_UNAUTHENTICATED;
 }
 
 static size_t header_size(const struct link *l, enum frame_type type)
 {
-    return l->authenticated && type != FRAME_UNAUTHENTICATED ? FRAME_MAC_HEADER_SIZE : FRAME_HEADER_SIZE;
+    return has_mac(l, type) ? FRAME_MAC_HEADER_SIZE : FRAME_HEADER_SIZE;
 }
 
 /* ---- receiving frames ---- */
@@ -154,17 +137,20 @@ static size_t header_size(const struct link *l, enum frame_type type)
  * row share it. */
 static void reserve(struct link *l, size_t size)
 {
-    size_t have = l->end - l->begin;
-    size_t wanted = size > l->min_capacity ? size : l->min_capacity;
+    const size_t have = l->end - l->begin;
+    /* A connection that has not been accepted yet may be anyone's, so it gets little memory. */
+    const size_t least = l->accepted ? BUFFER_MESSAGES : BUFFER_GREETING;
+    const size_t wanted = MAX(size, least);
+    const bool idle = have == 0 && l->drained;
 
     if (l->begin > 0 && have > 0)
         memmove(l->data, l->data + l->begin, have);
     l->begin = 0;
     l->end = have;
-    if (l->capacity >= wanted && (l->capacity == wanted || have > 0 || !l->drained))
-        return;
-    l->data = xrealloc(l->data, wanted);
-    l->capacity = wanted;
+    if (l->capacity < wanted || (l->capacity > wanted && idle)) {
+        l->data = xrealloc(l->data, wanted);
+        l->capacity = wanted;
+    }
 }
 
 /* Reads what has arrived, at least one byte. `size`: that of the frame at l->begin. */
@@ -179,29 +165,36 @@ static int fill(struct link *l, size_t size, struct socket_wait w)
     if (err == 0)
         err = tls_read_some(l->tls, l->fd, l->data + l->end, l->capacity - l->end, w, &got);
     if (err != 0)
-        return io_error(l, err);
+        return link_io_error(l, err);
     l->end += got;
     l->drained = l->end < l->capacity && (l->tls == NULL || tls_pending(l->tls) == 0);
     return 0;
 }
 
-/* Verifies the complete frame at l->begin and moves on. *payload is valid until the next fill. */
-static int take_frame(struct link *l, const struct frame_header *h, struct view *payload)
+/* Whether the MAC or else the checksum of the complete frame at l->begin is right. */
+static bool is_intact(struct link *l, const struct frame_header *h)
+{
+    uint8_t *header = l->data + l->begin;
+    uint8_t *payload = header + header_size(l, h->type);
+    const struct iovec covered[] = {{header, FRAME_FIELDS_SIZE}, {payload, h->size}};
+
+    if (has_mac(l, h->type))
+        return mac_matches(&l->in_mac, covered, 2, header + FRAME_FIELDS_SIZE);
+    return frame_verify(header, view_of(payload, h->size)) == 0;
+}
+
+int link_take_frame(struct link *l, const struct frame_header *h, struct view *payload)
 {
     const size_t size = header_size(l, h->type);
-    uint8_t *header = l->data + l->begin;
-    const struct iovec covered[] = {{header, FRAME_FIELDS_SIZE}, {header + size, h->size}};
 
-    if (size == FRAME_HEADER_SIZE ? frame_verify(header, view_of(header + size, h->size)) != 0
-                                  : !mac_matches(&l->in_mac, covered, 2, header + FRAME_FIELDS_SIZE))
+    if (!is_intact(l, h))
         return ERR_CORRUPT;
+    *payload = view_of(l->data + l->begin + size, h->size);
     l->begin += size + h->size;
-    *payload = view_of(header + size, h->size);
     return 0;
 }
 
-/* Reads until the frame at l->begin is complete. */
-static int await_frame(struct link *l, uint32_t limit, struct socket_wait w, struct frame_header *h)
+int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struct frame_header *h)
 {
     int err = 0;
 
@@ -217,38 +210,46 @@ static int await_frame(struct link *l, uint32_t limit, struct socket_wait w, str
 int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload)
 {
     struct frame_header h = {0};
-    int err = is_usable(l) ? 0 : ERR_CLOSED;
+    int err = link_is_usable(l) ? 0 : ERR_CLOSED;
 
     if (err == 0 && l->begin == l->end)
         err = fill(l, FRAME_HEADER_SIZE, link_wait(l, timeout_ms));
     if (err == 0)
-        err = await_frame(l, FRAME_PAYLOAD_MAX, link_wait(l, LINK_FRAME_TIMEOUT_MS), &h);
+        err = link_await_frame(l, FRAME_PAYLOAD_MAX, link_wait(l, LINK_FRAME_TIMEOUT_MS), &h);
     if (err == 0)
-        err = take_frame(l, &h, payload);
+        err = link_take_frame(l, &h, payload);
     if (err == 0)
         *type = h.type;
-    return close_on_error(l, err);
+    return link_close_on_error(l, err);
 }
 
-/* Reads a frame from the accepting end: one of the type `expected`, or a refusal (ERR_REFUSED). */
-static int read_reply(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
-                      struct refusal *refusal)
+/* Whether a frame of this type may carry this refusal while the connecting end waits for a frame
+ * of the type `expected`. */
+static bool may_refuse(enum frame_type type, const struct refusal *r, enum frame_type expected)
+{
+    const bool greeting_is_over = expected == FRAME_REFUSED;
+
+    /* A frame without MAC may come from anyone, so it has one meaning, and only in the greeting. */
+    if (type == FRAME_UNAUTHENTICATED)
+        return r->reason == REFUSAL_SECRET && !greeting_is_over;
+    /* No frame has a MAC before the nonces are exchanged. */
+    return expected != FRAME_CHALLENGE;
+}
+
+int link_read_reply(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
+                    struct refusal *refusal)
 {
     struct frame_header h = {0};
     struct refusal found;
-    int err = await_frame(l, FRAME_GREETING_MAX, w, &h);
+    int err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
 
     if (err == 0)
-        err = take_frame(l, &h, payload);
-    if (err != 0 || (h.type == expected && h.type != FRAME_REFUSED))
+        err = link_take_frame(l, &h, payload);
+    if (err != 0)
         return err;
-    if ((h.type != FRAME_REFUSED && h.type != FRAME_UNAUTHENTICATED) || refusal_decode(*payload, &found) != 0)
-        return ERR_MALFORMED;
-    /* A frame without MAC may come from anyone, so it has one meaning, and only in the greeting.
-     * No frame has a MAC before the nonces are exchanged. */
-    if (h.type == FRAME_UNAUTHENTICATED && (found.reason != REFUSAL_SECRET || expected == FRAME_REFUSED))
-        return ERR_MALFORMED;
-    if (h.type == FRAME_REFUSED && expected == FRAME_CHALLENGE)
+    if (h.type != FRAME_REFUSED && h.type != FRAME_UNAUTHENTICATED)
+        return h.type == expected ? 0 : ERR_MALFORMED;
+    if (refusal_decode(*payload, &found) != 0 || !may_refuse(h.type, &found, expected))
         return ERR_MALFORMED;
     *refusal = found;
     return ERR_REFUSED;
@@ -269,7 +270,7 @@ static void begin_frame(struct link *l, enum frame_type type, const struct iovec
         l->size += parts[i].iov_len;
         l->parts[i + 1] = parts[i];
     }
-    if (header_size(l, type) == FRAME_HEADER_SIZE) {
+    if (!has_mac(l, type)) {
         checksum_stream_reset(l->checksum, 0);
         for (int i = 0; i < count; i++)
             checksum_stream_add(l->checksum, parts[i].iov_base, parts[i].iov_len);
@@ -285,7 +286,13 @@ static void begin_frame(struct link *l, enum frame_type type, const struct iovec
 
 static int send_rest(struct link *l, struct socket_wait w)
 {
-    return io_error(l, tls_write_all(l->tls, l->fd, l->rest, l->rest_count, allow_for(w, l->size)));
+    return link_io_error(l, tls_write_all(l->tls, l->fd, l->rest, l->rest_count, allow_for(w, l->size)));
+}
+
+int link_send_frame(struct link *l, enum frame_type type, struct iovec payload, struct socket_wait w)
+{
+    begin_frame(l, type, &payload, 1);
+    return send_rest(l, w);
 }
 
 /* Checks, without waiting, whether the other end has sent a refusal. After its welcome it may send
@@ -294,14 +301,13 @@ static int look_for_refusal(struct link *l, struct refusal *refusal)
 {
     const struct socket_wait long_past = {.until_ms = 0, .wake = l->wake};
     struct view payload;
-    int err = is_usable(l) ? read_reply(l, FRAME_REFUSED, long_past, &payload, refusal) : ERR_CLOSED;
+    int err;
+
+    if (!link_is_usable(l))
+        return ERR_CLOSED;
+    err = link_read_reply(l, FRAME_REFUSED, long_past, &payload, refusal);
 
     return err == ERR_TIMEOUT ? 0 : err;
-}
-
-const struct welcome *link_welcomed(const struct link *l)
-{
-    return &l->welcomed;
 }
 
 /* Turns ERR_CLOSED into ERR_REFUSED if the other end sent a refusal before it closed. */
@@ -309,7 +315,7 @@ static int finish_send(struct link *l, int err, struct refusal *refusal)
 {
     if (err == ERR_CLOSED && look_for_refusal(l, refusal) == ERR_REFUSED)
         err = ERR_REFUSED;
-    return close_on_error(l, err);
+    return link_close_on_error(l, err);
 }
 
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal)
@@ -317,10 +323,12 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
     int err = look_for_refusal(l, refusal);
 
     if (err != 0)
-        return close_on_error(l, err);
+        return link_close_on_error(l, err);
     begin_frame(l, type, parts, count);
-    err = io_error(l, tls_write_now(l->tls, l->fd, &l->rest, &l->rest_count));
-    return err == ERR_TIMEOUT ? LINK_UNSENT : finish_send(l, err, refusal);
+    err = link_io_error(l, tls_write_now(l->tls, l->fd, &l->rest, &l->rest_count));
+    if (err == ERR_TIMEOUT)
+        return LINK_UNSENT;
+    return finish_send(l, err, refusal);
 }
 
 int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal)
@@ -333,193 +341,7 @@ int link_send(struct link *l, enum frame_type type, struct iovec *parts, int cou
 {
     int err = link_send_now(l, type, parts, count, refusal);
 
-    return err == LINK_UNSENT ? link_send_rest(l, timeout_ms, refusal) : err;
-}
-
-/* ---- how a link begins: nonces, if there is a secret, then hello, and welcome or refusal ---- */
-
-/* Ends the present connection; 0 if a new one may begin. */
-static int make_free(struct link *l)
-{
-    link_close(l);
-    if (atomic_load(&l->interrupted))
-        return ERR_CLOSED;
-    return l->wake < 0 ? ERR_NO_RESOURCES : 0;
-}
-
-/* `ours`: this end of the connection. */
-static void begin_macs(struct link *l, const uint8_t key[SECRET_KEY_SIZE], const struct nonces *n, enum mac_side ours)
-{
-    mac_begin(&l->in_mac, key, n, ours == MAC_CALLER ? MAC_CALLED : MAC_CALLER);
-    mac_begin(&l->out_mac, key, n, ours);
-    l->authenticated = true;
-    memcpy(l->psk.key, key, sizeof l->psk.key);
-    memcpy(l->psk.identity, n, sizeof l->psk.identity);
-}
-
-/* Encrypts an authenticated link if both ends can. The MACs of hello and welcome cover the
- * version, so nobody in between can lower it. */
-static int begin_tls(struct link *l, enum mac_side ours, uint16_t version, struct socket_wait w)
-{
-    int err;
-
-    if (!l->authenticated || version < PROTOCOL_VERSION_TLS)
-        return 0;
-    if (l->begin != l->end) /* these would pass for bytes that were encrypted */
-        return ERR_MALFORMED;
-    if (l->context == NULL)
-        l->context = tls_context_psk(&l->psk);
-    l->tls = ours == MAC_CALLER ? tls_connect(l->context, l->fd, NULL) : tls_accept(l->context, l->fd);
-    l->authenticated = false;
-    while ((err = tls_handshake(l->tls)) == ERR_TIMEOUT && (err = socket_await(l->fd, tls_awaits(l->tls), w)) == 0)
-        ;
-    l->drained = tls_pending(l->tls) == 0; /* the handshake may have read more */
-    return io_error(l, err);
-}
-
-/* Sends an encoded greeting, and frees it. */
-static int send_greeting(struct link *l, enum frame_type type, struct bytes *greeting, struct socket_wait w)
-{
-    int err;
-
-    CHECK(!greeting->overflow);
-    begin_frame(l, type, &(struct iovec){greeting->data, greeting->size}, 1);
-    err = is_usable(l) ? send_rest(l, w) : ERR_CLOSED;
-    bytes_clear(greeting);
-    return err;
-}
-
-/* ---- connecting side ---- */
-
-/* Exchanges nonces; all later frames have a MAC. */
-static int challenge(struct link *l, struct socket_wait w, struct refusal *refusal)
-{
-    struct nonces nonces;
-    struct view payload = {NULL, 0};
-    int err;
-
-    nonce_make(nonces.caller);
-    begin_frame(l, FRAME_CHALLENGE, &(struct iovec){nonces.caller, sizeof nonces.caller}, 1);
-    err = send_rest(l, w);
-    if (err == 0)
-        err = read_reply(l, FRAME_CHALLENGE, w, &payload, refusal);
-    if (err != 0 || payload.size != sizeof nonces.called)
-        return err != 0 ? err : ERR_MALFORMED;
-    memcpy(nonces.called, payload.data, sizeof nonces.called);
-    begin_macs(l, l->secret.keys[l->key % l->secret.count], &nonces, MAC_CALLER);
-    return 0;
-}
-
-/* Sends the hello and reads the reply. */
-static int greet(struct link *l, const struct hello *hello, struct socket_wait w, struct refusal *refusal)
-{
-    struct bytes out = {.limit = FRAME_GREETING_MAX};
-    struct view payload = {NULL, 0};
-    struct welcome welcome;
-    int err;
-
-    hello_encode(hello, &out);
-    err = send_greeting(l, FRAME_HELLO, &out, w);
-    if (err == 0)
-        err = read_reply(l, FRAME_WELCOME, w, &payload, refusal);
-    if (err == 0)
-        err = welcome_decode(payload, &welcome);
-    if (err != 0)
+    if (err != LINK_UNSENT)
         return err;
-    if (welcome.version < hello->version_min || welcome.version > hello->version_max)
-        return ERR_MALFORMED;
-    if (hello->to != 0 && welcome.id != hello->to)
-        return ERR_MALFORMED;
-    l->welcomed = welcome;
-    return begin_tls(l, MAC_CALLER, welcome.version, w);
-}
-
-int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
-              struct refusal *refusal)
-{
-    struct socket_wait w = link_wait(l, timeout_ms);
-    int err = make_free(l);
-
-    if (err == 0)
-        err = socket_connect(to, w, &l->fd);
-    if (err == 0 && l->secret.count > 0)
-        err = challenge(l, w, refusal);
-    if (err == 0)
-        err = greet(l, hello, w, refusal);
-    l->key += err == ERR_REFUSED && refusal->reason == REFUSAL_SECRET;
-    return close_on_error(l, err);
-}
-
-/* ---- accepting side ---- */
-
-/* Sends the reason in a frame without MAC, which the other end could not verify. */
-static int refuse_unverified(struct link *l, const char *text, struct socket_wait w)
-{
-    struct refusal refusal = {.reason = REFUSAL_SECRET};
-    struct bytes out = {.limit = FRAME_GREETING_MAX};
-
-    snprintf(refusal.text, sizeof refusal.text, "%s", text);
-    refusal_encode(&refusal, &out);
-    (void)send_greeting(l, FRAME_UNAUTHENTICATED, &out, w);
-    return ERR_PERMISSION;
-}
-
-static int read_hello(struct link *l, const struct nonces *nonces, struct socket_wait w, struct hello *hello)
-{
-    struct frame_header h = {0};
-    struct view payload = {NULL, 0};
-    int err;
-
-    l->authenticated = nonces != NULL;
-    err = await_frame(l, FRAME_GREETING_MAX, w, &h);
-    if (err != 0)
-        return err;
-    if (h.type == FRAME_CHALLENGE && l->secret.count == 0)
-        return refuse_unverified(l, "this member was started without -secret", w);
-    if (h.type != FRAME_HELLO)
-        return ERR_MALFORMED;
-    if (nonces == NULL && l->secret.count > 0)
-        return refuse_unverified(l, "the members here share a secret: start this one with -secret, too", w);
-    if (nonces == NULL)
-        return take_frame(l, &h, &payload) == 0 ? hello_decode(payload, hello) : ERR_CORRUPT;
-    for (unsigned i = 0; i < l->secret.count; i++) {
-        begin_macs(l, l->secret.keys[i], nonces, MAC_CALLED);
-        if (take_frame(l, &h, &payload) == 0)
-            return hello_decode(payload, hello);
-    }
-    return refuse_unverified(l, "the members here share another secret: compare the files of -secret", w);
-}
-
-int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello)
-{
-    int err = make_free(l);
-
-    l->fd = fd;
-    return close_on_error(l, err == 0 ? read_hello(l, nonces, link_wait(l, timeout_ms), hello) : err);
-}
-
-int link_welcome(struct link *l, const struct welcome *w, int timeout_ms)
-{
-    struct socket_wait wait = link_wait(l, timeout_ms);
-    struct bytes out = {.limit = FRAME_GREETING_MAX};
-    int err;
-
-    welcome_encode(w, &out);
-    err = send_greeting(l, FRAME_WELCOME, &out, wait);
-    if (err == 0)
-        err = begin_tls(l, MAC_CALLED, w->version, wait);
-    l->min_capacity = BUFFER_MESSAGES;
-    return close_on_error(l, err);
-}
-
-void link_refuse(struct link *l, const struct refusal *r, int timeout_ms)
-{
-    struct bytes out = {.limit = FRAME_GREETING_MAX};
-
-    refusal_encode(r, &out);
-    /* A member sends nothing between hello and reply: there is no unread input, and no need to
-     * wait. */
-    if (send_greeting(l, FRAME_REFUSED, &out, link_wait(l, timeout_ms)) == 0 && l->min_capacity == BUFFER_MESSAGES)
-        socket_drain(l->fd, l->wake);
-    link_close(l);
+    return link_send_rest(l, timeout_ms, refusal);
 }

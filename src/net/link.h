@@ -1,7 +1,8 @@
 /* link.h -- a connection between two members that carries frames (wire/frame.h).
  *
  * A link belongs to one thread; only link_interrupt may be called by others. The simulator replaces
- * link.c by an implementation of its own (tests/sim), so that it runs the same tasks. */
+ * link.c and link_handshake.c by an implementation of its own (tests/sim), so that it runs the same
+ * tasks. */
 #ifndef NET_LINK_H
 #define NET_LINK_H
 

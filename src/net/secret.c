@@ -21,7 +21,12 @@
 
 static const char mark[] = "\xef\xbb\xbf"; /* UTF-8's byte-order mark */
 
-/* HMAC-SHA256 of `first` and the parts behind it. */
+static _Noreturn void hmac_failed(void)
+{
+    DIE("libcrypto computes no HMAC-SHA256: no memory, or a configuration without it");
+}
+
+/* HMAC-SHA256 of `first` and the parts after it. */
 static void hmac(struct view key, struct view first, const struct iovec *parts, int count, uint8_t out[SECRET_KEY_SIZE])
 {
     OSSL_PARAM params[] = {OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, (char[]){"SHA256"}, 0),
@@ -29,19 +34,30 @@ static void hmac(struct view key, struct view first, const struct iovec *parts, 
     EVP_MAC *method = EVP_MAC_fetch(NULL, "HMAC", NULL);
     EVP_MAC_CTX *ctx = method == NULL ? NULL : EVP_MAC_CTX_new(method);
     size_t made = 0;
-    bool ok = ctx != NULL && EVP_MAC_init(ctx, key.data, key.size, params) == 1 &&
-              EVP_MAC_update(ctx, first.data, first.size) == 1;
 
-    for (int i = 0; i < count && ok; i++)
-        ok = parts[i].iov_len == 0 || EVP_MAC_update(ctx, parts[i].iov_base, parts[i].iov_len) == 1;
-    if (!ok || EVP_MAC_final(ctx, out, &made, SECRET_KEY_SIZE) != 1)
-        DIE("libcrypto computes no HMAC-SHA256: no memory, or a configuration without it");
+    if (ctx == NULL || EVP_MAC_init(ctx, key.data, key.size, params) != 1)
+        hmac_failed();
+    if (EVP_MAC_update(ctx, first.data, first.size) != 1)
+        hmac_failed();
+    for (int i = 0; i < count; i++)
+        if (parts[i].iov_len > 0 && EVP_MAC_update(ctx, parts[i].iov_base, parts[i].iov_len) != 1)
+            hmac_failed();
+    if (EVP_MAC_final(ctx, out, &made, SECRET_KEY_SIZE) != 1)
+        hmac_failed();
     CHECK(made == SECRET_KEY_SIZE);
     EVP_MAC_CTX_free(ctx);
     EVP_MAC_free(method);
 }
 
 /* ---- the file ---- */
+
+/* UTF-16 has a byte-order mark, or a zero byte in its first character. */
+static bool is_utf16(const char *text, size_t size)
+{
+    if (size < 2)
+        return false;
+    return memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0 || strlen(text) < 2;
+}
 
 /* Reads the open file as a text. */
 static int read_text(int fd, const char *path, char text[FILE_MAX], struct why *why)
@@ -61,8 +77,7 @@ static int read_text(int fd, const char *path, char text[FILE_MAX], struct why *
         return why_set(why, size < 0 ? ERR_IO : ERR_INVALID,
                        "the secret %s cannot be read, or is not a text of a few lines", path);
     text[size] = '\0';
-    /* UTF-16 has a byte-order mark, or a zero byte in its first character. */
-    if (size >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0 || strlen(text) < 2))
+    if (is_utf16(text, (size_t)size))
         return why_set(why, ERR_INVALID, "the secret %s is UTF-16: save it as UTF-8, or see iconv -f UTF-16", path);
     return 0;
 }
@@ -105,7 +120,8 @@ static int take_line(const char *path, char *line, struct secret *out, struct wh
 static int take_lines(const char *path, char *text, struct secret *out, struct why *why)
 {
     const bool marked = strncmp(text, mark, sizeof mark - 1) == 0;
-    char *first = text + (marked ? sizeof mark - 1 : 0), *rest = first;
+    char *first = marked ? text + strlen(mark) : text;
+    char *rest = first;
     char with_mark[sizeof mark + SECRET_TEXT_MAX];
     int err = take_line(path, strsep(&rest, "\r\n"), out, why);
     const bool first_counts = out->count == 1;
@@ -181,8 +197,11 @@ static bool nonce_parse(struct view text, uint8_t out[NONCE_SIZE])
 {
     char digits[NONCE_TEXT_MAX];
 
-    return text_copy(digits, sizeof digits, text) == 0 && strspn(digits, "0123456789abcdef") == 2 * NONCE_SIZE &&
-           OPENSSL_hexstr2buf_ex(out, NONCE_SIZE, NULL, digits, '\0') == 1;
+    if (text_copy(digits, sizeof digits, text) != 0)
+        return false;
+    if (strspn(digits, "0123456789abcdef") != 2 * NONCE_SIZE)
+        return false;
+    return OPENSSL_hexstr2buf_ex(out, NONCE_SIZE, NULL, digits, '\0') == 1;
 }
 
 /* Writes "NONCE MAC". */

@@ -3,7 +3,7 @@
  *
  * At the beginning of a connection each end sends a nonce. From the nonces and the secret each
  * direction gets a key of its own, and a MAC covers the number of its frame. So a recorded frame is
- * invalid on another connection, at another position, and in the other direction. Behind the
+ * invalid on another connection, at another position, and in the other direction. After the
  * handshake TLS takes over with the same key, since version 3 of the protocol. */
 #ifndef NET_SECRET_H
 #define NET_SECRET_H
@@ -42,7 +42,7 @@ struct nonces {
 };
 void nonce_make(uint8_t out[NONCE_SIZE]);
 
-enum mac_side { MAC_CALLER = 1, MAC_CALLED = 2, MAC_REQUEST = 3 }; /* who made it */
+enum mac_side { MAC_CALLER = 1, MAC_CALLED = 2, MAC_REQUEST = 3 }; /* the maker of a MAC */
 
 /* Makes or checks the MACs of one direction of a connection. */
 struct mac {
@@ -54,8 +54,9 @@ void mac_begin(struct mac *m, const uint8_t key[SECRET_KEY_SIZE], const struct n
 void mac_make(struct mac *m, const struct iovec *parts, int count, uint8_t out[MAC_SIZE]);
 bool mac_matches(struct mac *m, const struct iovec *parts, int count, const uint8_t mac[MAC_SIZE]);
 
-/* An HTTP request has a connection of its own. A server that is asked for a change responds with a
- * nonce, and the request is sent again with "NONCE MAC", both in hexadecimal digits. */
+/* An HTTP request has a connection of its own. A server that is asked for a reconfiguration
+ * responds with a nonce, and the request is sent again with "NONCE MAC", both in hexadecimal
+ * digits. */
 #define NONCE_TEXT_MAX  (2 * NONCE_SIZE + 1)
 #define REQUEST_MAC_MAX (2 * (NONCE_SIZE + MAC_SIZE) + 2)
 struct authenticated_request {

@@ -26,7 +26,7 @@
 
 struct socket_wait socket_wait_for(int timeout_ms, int wake)
 {
-    uint64_t until_ms = timeout_ms < 0 ? UINT64_MAX : clock_now_ms() + (uint64_t)timeout_ms;
+    uint64_t until_ms = timeout_ms < 0 ? SOCKET_FOREVER : clock_now_ms() + (uint64_t)timeout_ms;
 
     return (struct socket_wait){.until_ms = until_ms, .wake = wake};
 }
@@ -36,7 +36,8 @@ int socket_await(int fd, short events, struct socket_wait w)
     struct pollfd polled[2] = {{.fd = fd, .events = events}, {.fd = w.wake, .events = POLLIN}};
 
     for (;;) {
-        uint64_t now = clock_now_ms(), left = w.until_ms > now ? w.until_ms - now : 0;
+        uint64_t now = clock_now_ms();
+        uint64_t left = w.until_ms > now ? w.until_ms - now : 0;
         int timeout = left > INT_MAX ? INT_MAX : (int)left; /* a longer wait is repeated */
         int ready = poll(polled, 2, timeout);
 
@@ -77,11 +78,12 @@ static void set_connection_options(int fd)
 static int resolve(const char *host, uint16_t port, int flags, struct addrinfo **out)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV | flags};
+    const bool needs_no_name = flags == AI_PASSIVE || strcasecmp(host, "localhost") == 0;
     char service[8];
     int err;
 
     snprintf(service, sizeof service, "%u", (unsigned)port);
-    err = getaddrinfo(flags == AI_PASSIVE || strcasecmp(host, "localhost") == 0 ? NULL : host, service, &hints, out);
+    err = getaddrinfo(needs_no_name ? NULL : host, service, &hints, out);
     if (err == 0)
         return 0;
     if (err == EAI_MEMORY || (err == EAI_SYSTEM && err_lacks_resources(errno)))
@@ -102,8 +104,10 @@ static int listen_family(const struct addrinfo *list, int family, int *out)
 
         int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
+        if (fd < 0 && (errno == EAFNOSUPPORT || errno == EPROTONOSUPPORT))
+            return EADDRNOTAVAIL; /* the caller tries the other family */
         if (fd < 0)
-            return errno == EAFNOSUPPORT || errno == EPROTONOSUPPORT ? EADDRNOTAVAIL : errno;
+            return errno;
         set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
         if (family == AF_INET6)
             set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
@@ -148,7 +152,9 @@ int socket_listen(const char *host, uint16_t port, int *fd, struct why *why)
     if (error == EADDRNOTAVAIL)
         error = listen_family(list, all ? AF_INET : AF_INET6, fd);
     freeaddrinfo(list);
-    return error == 0 ? 0 : listen_failed(error, all ? "*" : host, port, why);
+    if (error != 0)
+        return listen_failed(error, all ? "*" : host, port, why);
+    return 0;
 }
 
 int socket_accept(int listener, int *fd)
@@ -165,8 +171,9 @@ int socket_accept(int listener, int *fd)
             return ERR_NO_RESOURCES;
         if (errno == EINVAL || errno == EBADF) /* the listener was shut down */
             return ERR_CLOSED;
-        if (errno == EAGAIN) /* else the connection has ended [accept(2), "Error handling"] */
+        if (errno == EAGAIN)
             return ERR_TIMEOUT;
+        /* Any other error is of a connection that has ended [accept(2), "Error handling"]. */
     }
 }
 
@@ -187,9 +194,11 @@ static bool is_connected_to_itself(int fd)
     socklen_t our_size = sizeof ours;
     socklen_t their_size = sizeof theirs;
 
-    return getsockname(fd, (struct sockaddr *)&ours, &our_size) == 0 &&
-           getpeername(fd, (struct sockaddr *)&theirs, &their_size) == 0 && our_size == their_size &&
-           memcmp(&ours, &theirs, our_size) == 0;
+    if (getsockname(fd, (struct sockaddr *)&ours, &our_size) != 0)
+        return false;
+    if (getpeername(fd, (struct sockaddr *)&theirs, &their_size) != 0)
+        return false;
+    return our_size == their_size && memcmp(&ours, &theirs, our_size) == 0;
 }
 
 static int await_connection(int fd, struct socket_wait w)
@@ -212,8 +221,12 @@ static int connect_one(const struct addrinfo *a, struct socket_wait w, int *out)
 
     if (fd < 0)
         return connect_error(errno);
-    if (connect(fd, a->ai_addr, a->ai_addrlen) != 0)
-        err = errno == EINPROGRESS || errno == EINTR ? await_connection(fd, w) : connect_error(errno);
+    if (connect(fd, a->ai_addr, a->ai_addrlen) != 0) {
+        if (errno == EINPROGRESS || errno == EINTR)
+            err = await_connection(fd, w);
+        else
+            err = connect_error(errno);
+    }
     if (err == 0 && is_connected_to_itself(fd))
         err = ERR_UNREACHABLE;
     if (err != 0) {
@@ -231,7 +244,7 @@ static struct socket_wait share_of(struct socket_wait w, unsigned addresses_left
 {
     uint64_t now = clock_now_ms();
 
-    if (w.until_ms != UINT64_MAX && w.until_ms > now)
+    if (w.until_ms != SOCKET_FOREVER && w.until_ms > now)
         w.until_ms = now + (w.until_ms - now) / addresses_left;
     return w;
 }
@@ -247,8 +260,12 @@ int socket_connect(const struct address *to, struct socket_wait w, int *fd)
     for (const struct addrinfo *a = list; a != NULL; a = a->ai_next)
         left++;
     err = ERR_RESOLVE;
-    for (const struct addrinfo *a = list; a != NULL && err != 0 && err != ERR_CLOSED; a = a->ai_next)
-        err = connect_one(a, share_of(w, left--), fd);
+    for (const struct addrinfo *a = list; a != NULL; a = a->ai_next) {
+        err = connect_one(a, share_of(w, left), fd);
+        if (err == 0 || err == ERR_CLOSED) /* another thread has ended the wait */
+            break;
+        left--;
+    }
     freeaddrinfo(list);
     return err;
 }
@@ -265,16 +282,20 @@ static int io_error(int error)
 
 int socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got)
 {
-    ssize_t n;
+    for (;;) {
+        const ssize_t n = recv(fd, data, size, 0);
+        int err;
 
-    while ((n = recv(fd, data, size, 0)) < 0) {
-        int err = errno == EAGAIN || errno == EINTR ? socket_await(fd, POLLIN, w) : io_error(errno);
-
+        if (n >= 0) {
+            *got = (size_t)n;
+            return n > 0 ? 0 : ERR_CLOSED;
+        }
+        if (errno != EAGAIN && errno != EINTR)
+            return io_error(errno);
+        err = socket_await(fd, POLLIN, w);
         if (err != 0)
             return err;
     }
-    *got = (size_t)n;
-    return n > 0 ? 0 : ERR_CLOSED;
 }
 
 void socket_skip(struct iovec **parts, int *count, size_t size)
@@ -315,8 +336,9 @@ void socket_peer(int fd, char out[ADDRESS_MAX])
     struct address a = {.host = ""};
 
     snprintf(out, ADDRESS_MAX, "?");
-    if (getpeername(fd, (struct sockaddr *)&peer, &size) != 0 ||
-        getnameinfo((struct sockaddr *)&peer, size, a.host, sizeof a.host, service, sizeof service,
+    if (getpeername(fd, (struct sockaddr *)&peer, &size) != 0)
+        return;
+    if (getnameinfo((struct sockaddr *)&peer, size, a.host, sizeof a.host, service, sizeof service,
                     NI_NUMERICHOST | NI_NUMERICSERV) != 0)
         return;
     a.port = (uint16_t)strtoul(service, NULL, 10);

@@ -21,6 +21,7 @@ struct socket_wait {
     uint64_t until_ms;
     int wake;
 };
+#define SOCKET_FOREVER UINT64_MAX                             /* as until_ms */
 struct socket_wait socket_wait_for(int timeout_ms, int wake); /* below 0: no limit */
 
 /* Listens on `host` and `port` (0: any free port), with SO_REUSEADDR. `host` "" or "*": all

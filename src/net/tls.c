@@ -6,11 +6,13 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "base/check.h"
 
 #define RECORD_SIZE     16384      /* the largest */
+#define READ_AHEAD_SIZE 65536      /* between members, whose large frames have several records */
 #define RECORDS_PER_KEY (1u << 24) /* AES-GCM protects no more [RFC 8446, 5.5] */
 
 struct tls {
@@ -23,7 +25,7 @@ struct tls {
 /* ---- certificates and keys: a struct tls_context is OpenSSL's SSL_CTX ---- */
 
 /* The first error in OpenSSL's queue is the cause. Those of its decoders say little. */
-static int file_failed(const char *what, const char *path, struct why *why)
+static int load_failed(const char *what, const char *path, struct why *why)
 {
     const unsigned long error = ERR_peek_error();
     const char *reason = ERR_reason_error_string(error);
@@ -41,9 +43,9 @@ static int load_pair(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
     struct stat st;
 
     if (SSL_CTX_use_certificate_chain_file(ssl, f->certificate) != 1)
-        return file_failed("certificate", f->certificate, why);
+        return load_failed("certificate", f->certificate, why);
     if (SSL_CTX_use_PrivateKey_file(ssl, key, SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(ssl) != 1)
-        return file_failed("key (-tls-key)", key, why);
+        return load_failed("key (-tls-key)", key, why);
     if (stat(key, &st) == 0 && (st.st_mode & (S_IWGRP | S_IRWXO)) != 0)
         return why_set(why, ERR_PERMISSION, "other users can read or change the key %s: chmod 600 %s", key, key);
     return 0;
@@ -94,7 +96,7 @@ int tls_context_new(const struct tls_files *f, struct tls_context **out, struct 
     if (err == 0 && f->ca == NULL)
         SSL_CTX_set_default_verify_paths(ssl);
     else if (err == 0 && SSL_CTX_load_verify_file(ssl, f->ca) != 1)
-        err = file_failed("list of authorities", f->ca, why);
+        err = load_failed("list of authorities", f->ca, why);
     if (err != 0) {
         SSL_CTX_free(ssl);
         return err;
@@ -113,7 +115,9 @@ int64_t tls_context_expiry(const struct tls_context *c)
     const X509 *certificate = SSL_CTX_get0_certificate((const SSL_CTX *)c);
     struct tm end;
 
-    return certificate != NULL && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) == 1 ? timegm(&end) : 0;
+    if (certificate == NULL || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1)
+        return 0;
+    return timegm(&end);
 }
 
 /* ---- a shared key in place of certificates ---- */
@@ -158,7 +162,7 @@ struct tls_context *tls_context_psk(struct tls_psk *psk)
     if (SSL_CTX_set_ciphersuites(ssl, "TLS_AES_128_GCM_SHA256") != 1 || SSL_CTX_set1_groups_list(ssl, x25519) != 1)
         DIE("libssl has no AES-GCM or no X25519: a faulty configuration");
     SSL_CTX_set_num_tickets(ssl, 0);
-    SSL_CTX_set_default_read_buffer_len(ssl, 65536); /* large frames have several records */
+    SSL_CTX_set_default_read_buffer_len(ssl, READ_AHEAD_SIZE);
     SSL_CTX_set_app_data(ssl, psk);
     SSL_CTX_set_psk_use_session_callback(ssl, use_psk);
     SSL_CTX_set_psk_find_session_callback(ssl, find_psk);
@@ -255,7 +259,7 @@ static int outcome(struct tls *t, int result)
     }
 }
 
-/* OpenSSL reports by these two of the thread, and does not reset them. */
+/* OpenSSL leaves its errors in the thread's error queue and in errno, and resets neither. */
 static void forget_errors(void)
 {
     ERR_clear_error();
@@ -274,7 +278,10 @@ int tls_write(struct tls *t, const void *data, size_t size)
 
     forget_errors();
     result = outcome(t, SSL_write(t->ssl, data, (int)size));
-    if (result > 0 && ++t->written % RECORDS_PER_KEY == 0)
+    if (result <= 0)
+        return result;
+    t->written++;
+    if (t->written % RECORDS_PER_KEY == 0)
         SSL_key_update(t->ssl, SSL_KEY_UPDATE_NOT_REQUESTED);
     return result;
 }
@@ -286,6 +293,19 @@ int tls_handshake(struct tls *t)
     forget_errors();
     result = outcome(t, SSL_do_handshake(t->ssl));
     return result > 0 ? 0 : result;
+}
+
+int tls_handshake_all(struct tls *t, int fd, struct socket_wait w)
+{
+    for (;;) {
+        int err = tls_handshake(t);
+
+        if (err != ERR_TIMEOUT)
+            return err;
+        err = socket_await(fd, t->awaits, w);
+        if (err != 0)
+            return err;
+    }
 }
 
 short tls_awaits(const struct tls *t)
@@ -314,14 +334,23 @@ const char *tls_fault(const struct tls *t)
 
 int tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_wait w, size_t *got)
 {
-    int n;
-
     if (t == NULL)
         return socket_read_some(fd, data, size, w, got);
-    while ((n = tls_read(t, data, size)) == ERR_TIMEOUT && (n = socket_await(fd, t->awaits, w)) == 0)
-        ;
-    *got = n > 0 ? (size_t)n : 0;
-    return n > 0 ? 0 : n;
+    *got = 0;
+    for (;;) {
+        const int result = tls_read(t, data, size);
+        int err;
+
+        if (result > 0) {
+            *got = (size_t)result;
+            return 0;
+        }
+        if (result != ERR_TIMEOUT)
+            return result;
+        err = socket_await(fd, t->awaits, w);
+        if (err != 0)
+            return err;
+    }
 }
 
 /* Each write makes a record, so small parts are put together. */
@@ -335,10 +364,10 @@ int tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count)
         int n;
 
         for (int i = 0; i < *count && size < sizeof record; i++) {
-            size_t left = sizeof record - size, part = (*parts)[i].iov_len;
+            const size_t fitting = MIN((*parts)[i].iov_len, sizeof record - size);
 
-            memcpy(record + size, (*parts)[i].iov_base, part < left ? part : left);
-            size += part < left ? part : left;
+            memcpy(record + size, (*parts)[i].iov_base, fitting);
+            size += fitting;
         }
         n = tls_write(t, record, size);
         if (n < 0)
@@ -350,10 +379,13 @@ int tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count)
 
 int tls_write_all(struct tls *t, int fd, struct iovec *parts, int count, struct socket_wait w)
 {
-    int err;
+    for (;;) {
+        int err = tls_write_now(t, fd, &parts, &count);
 
-    while ((err = tls_write_now(t, fd, &parts, &count)) == ERR_TIMEOUT &&
-           (err = socket_await(fd, t != NULL ? t->awaits : POLLOUT, w)) == 0)
-        ;
-    return err;
+        if (err != ERR_TIMEOUT)
+            return err;
+        err = socket_await(fd, t != NULL ? t->awaits : POLLOUT, w);
+        if (err != 0)
+            return err;
+    }
 }

@@ -41,7 +41,7 @@ void tls_free(struct tls *t); /* NULL is fine */
 /* Return at once: the number of bytes (at least 1), or
  *
  * ERR_TIMEOUT   the socket has to become ready first, for tls_awaits: POLLIN or POLLOUT. Repeat a
- *               write with the same bytes, which may have moved, and maybe more behind them
+ *               write with the same bytes, which may have moved, and maybe more after them
  * ERR_CLOSED    the other end has said that nothing follows (close_notify)
  * ERR_IO        the connection ended without that
  * ERR_MALFORMED the other end does not speak TLS
@@ -53,6 +53,8 @@ void tls_free(struct tls *t); /* NULL is fine */
 int tls_read(struct tls *t, void *data, size_t size);
 int tls_write(struct tls *t, const void *data, size_t size);
 int tls_handshake(struct tls *t); /* without data: 0 when it is done */
+/* Makes the whole handshake, and waits for the socket `fd` as long as `w` allows. */
+int tls_handshake_all(struct tls *t, int fd, struct socket_wait w);
 short tls_awaits(const struct tls *t);
 /* After a read: 0 if the socket was emptied, too, so that it announces what comes next. */
 size_t tls_pending(const struct tls *t);

@@ -1,0 +1,211 @@
+/* link_handshake.c -- how a link begins: nonces if there is a secret, then hello, then welcome or
+ * refusal, then TLS. The accept queue (accept_queue.h) answers the nonce at the accepting end. */
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "net/link_private.h"
+#include "net/tls.h"
+
+/* Ends the present connection; 0 if a new one may begin. */
+static int make_free(struct link *l)
+{
+    link_close(l);
+    if (atomic_load(&l->interrupted))
+        return ERR_CLOSED;
+    return l->wake < 0 ? ERR_NO_RESOURCES : 0;
+}
+
+/* `ours`: this end of the connection. */
+static void begin_macs(struct link *l, const uint8_t key[SECRET_KEY_SIZE], const struct nonces *n, enum mac_side ours)
+{
+    mac_begin(&l->in_mac, key, n, ours == MAC_CALLER ? MAC_CALLED : MAC_CALLER);
+    mac_begin(&l->out_mac, key, n, ours);
+    l->authenticated = true;
+    memcpy(l->psk.key, key, sizeof l->psk.key);
+    memcpy(l->psk.identity, n, sizeof l->psk.identity);
+}
+
+/* Encrypts an authenticated link if both ends can. The MACs of hello and welcome cover the
+ * version, so nobody in between can lower it. */
+static int begin_tls(struct link *l, enum mac_side ours, uint16_t version, struct socket_wait w)
+{
+    int err;
+
+    if (!l->authenticated || version < PROTOCOL_VERSION_TLS)
+        return 0;
+    if (l->begin != l->end) /* these would pass for bytes that were encrypted */
+        return ERR_MALFORMED;
+    if (l->context == NULL)
+        l->context = tls_context_psk(&l->psk);
+    if (ours == MAC_CALLER)
+        l->tls = tls_connect(l->context, l->fd, NULL);
+    else
+        l->tls = tls_accept(l->context, l->fd);
+    l->authenticated = false; /* TLS protects the frames from here on, so they have no MAC */
+    err = tls_handshake_all(l->tls, l->fd, w);
+    l->drained = tls_pending(l->tls) == 0; /* the handshake may have read more */
+    return link_io_error(l, err);
+}
+
+/* Sends an encoded greeting, and frees it. */
+static int send_greeting(struct link *l, enum frame_type type, struct bytes *greeting, struct socket_wait w)
+{
+    int err = ERR_CLOSED;
+
+    CHECK(!greeting->overflow);
+    if (link_is_usable(l))
+        err = link_send_frame(l, type, (struct iovec){greeting->data, greeting->size}, w);
+    bytes_clear(greeting);
+    return err;
+}
+
+/* ---- connecting side ---- */
+
+/* Exchanges nonces; all later frames have a MAC. */
+static int challenge(struct link *l, struct socket_wait w, struct refusal *refusal)
+{
+    struct nonces nonces;
+    struct view payload = {NULL, 0};
+    int err;
+
+    nonce_make(nonces.caller);
+    err = link_send_frame(l, FRAME_CHALLENGE, (struct iovec){nonces.caller, sizeof nonces.caller}, w);
+    if (err == 0)
+        err = link_read_reply(l, FRAME_CHALLENGE, w, &payload, refusal);
+    if (err != 0)
+        return err;
+    if (payload.size != sizeof nonces.called)
+        return ERR_MALFORMED;
+    memcpy(nonces.called, payload.data, sizeof nonces.called);
+    begin_macs(l, l->secret.keys[l->keys_refused % l->secret.count], &nonces, MAC_CALLER);
+    return 0;
+}
+
+/* Sends the hello and reads the reply. */
+static int greet(struct link *l, const struct hello *hello, struct socket_wait w, struct refusal *refusal)
+{
+    struct bytes out = {.limit = FRAME_GREETING_MAX};
+    struct view payload = {NULL, 0};
+    struct welcome welcome;
+    int err;
+
+    hello_encode(hello, &out);
+    err = send_greeting(l, FRAME_HELLO, &out, w);
+    if (err == 0)
+        err = link_read_reply(l, FRAME_WELCOME, w, &payload, refusal);
+    if (err == 0)
+        err = welcome_decode(payload, &welcome);
+    if (err != 0)
+        return err;
+    if (welcome.version < hello->version_min || welcome.version > hello->version_max)
+        return ERR_MALFORMED;
+    if (hello->to != 0 && welcome.id != hello->to)
+        return ERR_MALFORMED;
+    l->welcomed = welcome;
+    return begin_tls(l, MAC_CALLER, welcome.version, w);
+}
+
+int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
+              struct refusal *refusal)
+{
+    struct socket_wait w = link_wait(l, timeout_ms);
+    int err = make_free(l);
+
+    if (err == 0)
+        err = socket_connect(to, w, &l->fd);
+    if (err == 0 && l->secret.count > 0)
+        err = challenge(l, w, refusal);
+    if (err == 0)
+        err = greet(l, hello, w, refusal);
+    if (err == ERR_REFUSED && refusal->reason == REFUSAL_SECRET)
+        l->keys_refused++;
+    return link_close_on_error(l, err);
+}
+
+const struct welcome *link_welcomed(const struct link *l)
+{
+    return &l->welcomed;
+}
+
+/* ---- accepting side ---- */
+
+/* Sends the reason in a frame without MAC, which the other end could not verify. */
+static int refuse_unverified(struct link *l, const char *text, struct socket_wait w)
+{
+    struct refusal refusal = {.reason = REFUSAL_SECRET};
+    struct bytes out = {.limit = FRAME_GREETING_MAX};
+
+    snprintf(refusal.text, sizeof refusal.text, "%s", text);
+    refusal_encode(&refusal, &out);
+    (void)send_greeting(l, FRAME_UNAUTHENTICATED, &out, w);
+    return ERR_PERMISSION;
+}
+
+static int read_hello(struct link *l, const struct nonces *nonces, struct socket_wait w, struct hello *hello)
+{
+    struct frame_header h = {0};
+    struct view payload = {NULL, 0};
+    int err;
+
+    l->authenticated = nonces != NULL;
+    err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
+    if (err != 0)
+        return err;
+    if (h.type == FRAME_CHALLENGE && l->secret.count == 0)
+        return refuse_unverified(l, "this member was started without -secret", w);
+    if (h.type != FRAME_HELLO)
+        return ERR_MALFORMED;
+    if (nonces == NULL && l->secret.count > 0)
+        return refuse_unverified(l, "the members here share a secret: start this one with -secret, too", w);
+    if (nonces == NULL) {
+        err = link_take_frame(l, &h, &payload);
+        return err != 0 ? err : hello_decode(payload, hello);
+    }
+    /* The hello does not say which key made its MAC, so each one is tried. */
+    for (unsigned i = 0; i < l->secret.count; i++) {
+        begin_macs(l, l->secret.keys[i], nonces, MAC_CALLED);
+        if (link_take_frame(l, &h, &payload) == 0)
+            return hello_decode(payload, hello);
+    }
+    return refuse_unverified(l, "the members here share another secret: compare the files of -secret", w);
+}
+
+int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello)
+{
+    int err = make_free(l);
+
+    l->fd = fd; /* also after an error, so that it is closed */
+    if (err == 0)
+        err = read_hello(l, nonces, link_wait(l, timeout_ms), hello);
+    return link_close_on_error(l, err);
+}
+
+int link_welcome(struct link *l, const struct welcome *w, int timeout_ms)
+{
+    struct socket_wait wait = link_wait(l, timeout_ms);
+    struct bytes out = {.limit = FRAME_GREETING_MAX};
+    int err;
+
+    welcome_encode(w, &out);
+    err = send_greeting(l, FRAME_WELCOME, &out, wait);
+    if (err == 0)
+        err = begin_tls(l, MAC_CALLED, w->version, wait);
+    l->accepted = true;
+    return link_close_on_error(l, err);
+}
+
+void link_refuse(struct link *l, const struct refusal *r, int timeout_ms)
+{
+    struct bytes out = {.limit = FRAME_GREETING_MAX};
+    int err;
+
+    refusal_encode(r, &out);
+    err = send_greeting(l, FRAME_REFUSED, &out, link_wait(l, timeout_ms));
+    /* A close with unread input could destroy the refusal. Before the welcome there is none, for a
+     * member sends nothing between its hello and the reply. */
+    if (err == 0 && l->accepted)
+        socket_drain(l->fd, l->wake);
+    link_close(l);
+}
