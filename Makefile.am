@@ -95,8 +95,11 @@ libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
 	src/store/datadir.c src/store/datadir.h \
+	src/store/datadir_copy.c src/store/datadir_identity.c src/store/datadir_private.h \
 	src/store/dump_file.c src/store/dump_file.h \
 	src/store/env.c src/store/env.h \
+	src/store/env_open.c src/store/env_private.h \
+	src/store/env_shadow.c \
 	src/store/env_space.c \
 	src/store/file.c src/store/file.h \
 	src/store/flush.c \
@@ -113,6 +116,7 @@ libstore_a_SOURCES = \
 	src/store/kv_space.c \
 	src/store/kv_store.c src/store/kv_store.h \
 	src/store/kv_read_txn.c \
+	src/store/log_state.c src/store/log_state.h \
 	src/store/log_store.c src/store/log_store.h \
 	src/store/log_table.c src/store/log_table.h \
 	src/store/log_journal.c src/store/log_journal.h \

@@ -27,7 +27,7 @@ ctl:    base/* wire/dump.h wire/key.h wire/pairs.h
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/env.c src/store/env.h src/store/kv_recent.c src/store/log_store.c src/front/http_private.h src/front/pool.h src/api_common/users.c
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/env* src/store/kv_recent.c src/store/log_store.c src/front/http_private.h src/front/pool.h src/api_common/users.c
 civetweb.h: src/front/workers.c
 nghttp2/nghttp2.h: src/etcd/grpc.c
 jansson.h:  src/ctl/* src/front/* src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h

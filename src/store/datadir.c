@@ -3,40 +3,23 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/checksum.h"
-#include "base/failpoint.h"
+#include "base/text.h"
+#include "store/datadir_private.h"
 #include "store/env.h"
 #include "store/file.h"
 #include "store/kv_store.h"
 
-#define IDENTITY_FILE  "raftd"
 #define IDENTITY_FRESH "raftd.new"
 #define LOCK_FILE      "lock"
 #define SCRATCH_FILE   "scratch"
-#define IDENTITY_MAX   4096u
-#define CHECKSUM_LINE  26 /* bytes */
-#define OWNER_SIZE     200
-#define COPY_BLOCK     (64u << 10)
-
-struct datadir {
-    char path[PATH_MAX], paths[DATADIR_PATHS][PATH_MAX];
-    char owner[OWNER_SIZE];   /* the line in the lock file */
-    int directory, lock;      /* both locked; -1: not open */
-    struct stat log_files[2]; /* what datadir_check_files saw first; st_ino 0: nothing yet */
-    struct identity identity;
-    bool wipe; /* log and store are to be removed */
-    bool made; /* datadir_create made the directory itself */
-};
 
 static const char *const file_names[DATADIR_PATHS] = {
     [DATADIR_LOG] = "log",
@@ -50,12 +33,6 @@ static const char *const file_names[DATADIR_PATHS] = {
     [DATADIR_LOCK] = LOCK_FILE,
 };
 
-/* For a system call that has failed. */
-static int fail(struct why *why, const char *what, const char *path)
-{
-    return file_explain(why, err_from_errno(errno), what, path);
-}
-
 /* ---- the directory ---- */
 
 static int make_with_parents(const char *path, struct why *why)
@@ -64,15 +41,18 @@ static int make_with_parents(const char *path, struct why *why)
     struct stat st;
     int err = 0;
 
-    if (stat(path, &st) == 0)
-        return S_ISDIR(st.st_mode) ? 0 : why_set(why, ERR_EXISTS, "%s is a file, not a directory", path);
+    if (stat(path, &st) == 0) {
+        if (!S_ISDIR(st.st_mode))
+            return why_set(why, ERR_EXISTS, "%s is a file, not a directory", path);
+        return 0;
+    }
     for (const char *end = path; *end != '\0' && err == 0;) {
         end = strchrnul(end + 1, '/');
         snprintf(part, sizeof part, "%.*s", (int)(end - path), path);
         if (mkdir(part, 0700) == 0)
             err = file_explain(why, dir_sync_parent(part), "sync the directory of", part);
         else if (errno != EEXIST)
-            err = fail(why, "make", part);
+            err = file_failed(why, "make", part);
     }
     return err;
 }
@@ -81,14 +61,18 @@ static int make_with_parents(const char *path, struct why *why)
 static int each_name(const char *path, int (*visit)(const char *path, const char *name, struct why *why),
                      struct why *why)
 {
-    const struct dirent *entry;
     DIR *dir = opendir(path);
     int err = 0;
 
     if (dir == NULL)
-        return fail(why, "read", path);
-    while (err == 0 && (entry = readdir(dir)) != NULL)
+        return file_failed(why, "read", path);
+    while (err == 0) {
+        const struct dirent *entry = readdir(dir);
+
+        if (entry == NULL)
+            break;
         err = visit(path, entry->d_name, why);
+    }
     closedir(dir);
     return err;
 }
@@ -131,7 +115,9 @@ int datadir_check_foreign(const char *path, struct why *why)
 
     if (stat(identity.text, &st) == 0)
         return 0;
-    return errno == ENOENT ? each_name(path, refuse_foreign, why) : fail(why, "look at", identity.text);
+    if (errno != ENOENT)
+        return file_failed(why, "look at", identity.text);
+    return each_name(path, refuse_foreign, why);
 }
 
 /* ---- the lock ---- */
@@ -151,9 +137,13 @@ static int why_locked(const struct datadir *d, struct why *why)
 static int lock_directory(struct datadir *d, int how, struct why *why)
 {
     d->directory = open(d->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (d->directory < 0 || flock(d->directory, how | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+    if (d->directory < 0)
         return 0;
-    /* it names the owner */
+    if (flock(d->directory, how | LOCK_NB) == 0)
+        return 0;
+    if (errno != EWOULDBLOCK)
+        return 0; /* the file system cannot lock directories */
+    /* The lock file names the owner. */
     d->lock = open(d->paths[DATADIR_LOCK], O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     return why_locked(d, why);
 }
@@ -165,105 +155,18 @@ static int lock_file(struct datadir *d, int how, struct why *why)
     const int flags = O_NOFOLLOW | O_CLOEXEC | (how == LOCK_EX ? O_RDWR | O_CREAT : O_RDONLY);
 
     d->lock = open(d->paths[DATADIR_LOCK], flags, 0600);
-    if (d->lock < 0) /* a read-only directory may have no lock file */
-        return how == LOCK_SH ? 0 : fail(why, "open", d->paths[DATADIR_LOCK]);
-    if (flock(d->lock, how | LOCK_NB) != 0)
-        return errno == EWOULDBLOCK ? why_locked(d, why) : fail(why, "lock", d->paths[DATADIR_LOCK]);
+    if (d->lock < 0 && how == LOCK_SH)
+        return 0; /* a read-only directory may have no lock file */
+    if (d->lock < 0)
+        return file_failed(why, "open", d->paths[DATADIR_LOCK]);
+    if (flock(d->lock, how | LOCK_NB) != 0) {
+        if (errno == EWOULDBLOCK)
+            return why_locked(d, why);
+        return file_failed(why, "lock", d->paths[DATADIR_LOCK]);
+    }
     /* Information for people only, so a disk too full for this line is no error. */
     if (how == LOCK_EX && ftruncate(d->lock, 0) == 0)
         (void)file_write(d->lock, 0, d->owner, strlen(d->owner));
-    return 0;
-}
-
-/* ---- the identity ---- */
-
-/* The file "raftd" has lines of key=value. The first is "format=N", the last "checksum=" and 16
- * hexadecimal digits over all bytes before it. "wipe=1" means that log and store are to be removed;
- * the next open finishes that. */
-static size_t print_fields(char text[IDENTITY_MAX], const struct identity *i, bool wipe)
-{
-    return (size_t)snprintf(text, IDENTITY_MAX,
-                            "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64
-                            "\nremoved=%d\nwipe=%d\n",
-                            DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe);
-}
-
-static char *print_checksum(char line[CHECKSUM_LINE + 1], const char *text, size_t size)
-{
-    snprintf(line, CHECKSUM_LINE + 1, "checksum=%016" PRIx64 "\n", checksum(text, size, 0));
-    return line;
-}
-
-static const char *after(const char *text, const char *key)
-{
-    const char *at = strstr(text, key);
-
-    return at != NULL ? at + strlen(key) : "";
-}
-
-/* The fields are valid if printing them gives the same lines. `size`: without the checksum. */
-static bool parse_fields(struct datadir *d, const char *text, size_t size)
-{
-    struct identity *i = &d->identity;
-    const char *name = after(text, "\nname=");
-    char expected[IDENTITY_MAX] = "";
-
-    i->cluster = strtoull(after(text, "\ncluster="), NULL, 10);
-    i->id = strtoull(after(text, "\nid="), NULL, 10);
-    snprintf(i->name, sizeof i->name, "%.*s", (int)strcspn(name, "\n"), name);
-    i->joined = strtoull(after(text, "\njoined="), NULL, 10);
-    i->removed = *after(text, "\nremoved=") == '1';
-    d->wipe = *after(text, "\nwipe=") == '1';
-    return strncmp(text, expected, print_fields(expected, i, d->wipe)) == 0 &&
-           strcmp(text + size, print_checksum(expected, text, size)) == 0 &&
-           (i->name[0] == '\0' || member_name_valid(i->name));
-}
-
-/* ERR_NOT_FOUND: there is none. */
-static int read_identity(struct datadir *d, struct why *why)
-{
-    const char *file = d->paths[DATADIR_IDENTITY];
-    char text[IDENTITY_MAX] = "", end;
-    const int size = file_load(file, text, sizeof text - 1);
-    uint64_t format;
-
-    if (size < 0)
-        return size == ERR_NOT_FOUND ? size : file_explain(why, size, "read", file);
-    /* The format number comes first, because a newer format may differ in everything after it. */
-    if (sscanf(text, "format=%19" SCNu64 "%c", &format, &end) != 2 || end != '\n')
-        return why_set(why, ERR_CORRUPT, "%s is damaged: the format number is missing", file);
-    if (format != DATADIR_FORMAT)
-        return why_set(why, ERR_FORMAT, "%s has format %" PRIu64 ", but this version of raftd knows only format %d",
-                       d->path, format, DATADIR_FORMAT);
-    if (size < CHECKSUM_LINE || !parse_fields(d, text, (size_t)size - CHECKSUM_LINE))
-        return why_set(why, ERR_CORRUPT, "%s is damaged: its checksum or a line is wrong", file);
-    return 0;
-}
-
-/* Replaces the identity atomically and durably. */
-static int write_identity(struct datadir *d, const struct identity *identity, bool wipe, struct why *why)
-{
-    const char *fresh = d->paths[DATADIR_IDENTITY_FRESH];
-    char text[IDENTITY_MAX];
-    const size_t size = print_fields(text, identity, wipe);
-    int err;
-
-    CHECK(identity->name[0] == '\0' || member_name_valid(identity->name)); /* so it is one line */
-    print_checksum(text + size, text, size);
-    err = file_explain(why, file_save(fresh, text, size + CHECKSUM_LINE), "write", fresh);
-    FAILPOINT("identity-written");
-    if (err == 0 && rename(fresh, d->paths[DATADIR_IDENTITY]) != 0)
-        err = fail(why, "rename", fresh);
-    if (err != 0) {
-        unlink(fresh);
-        return err;
-    }
-    FAILPOINT("identity-renamed");
-    err = dir_sync(d->path);
-    if (err != 0)
-        return file_explain(why, err, "sync", d->path);
-    d->identity = *identity;
-    d->wipe = wipe;
     return 0;
 }
 
@@ -274,21 +177,32 @@ static int remove_scratch(const char *path, const char *name, struct why *why)
 {
     if (strncmp(name, SCRATCH_FILE ".", strlen(SCRATCH_FILE ".")) != 0)
         return 0;
-    return unlink(path_add(path_add(path, "/").text, name).text) == 0 ? 0 : fail(why, "remove a scratch file in", path);
+    if (unlink(path_add(path_add(path, "/").text, name).text) != 0)
+        return file_failed(why, "remove a scratch file in", path);
+    return 0;
+}
+
+static int remove_file(const struct datadir *d, enum datadir_path which, struct why *why)
+{
+    return file_explain(why, file_remove(d->paths[which]), "remove", d->paths[which]);
 }
 
 /* Removes outgoing snapshots, which are of no use after a restart. An incoming one is kept, because
  * its transfer can be continued (server/incoming.h), unless the directory is being wiped. */
 static int remove_dumps(const struct datadir *d, struct why *why)
 {
-    const char *const paths[] = {d->paths[DATADIR_DUMP], d->paths[DATADIR_DUMP_FRESH],
-                                 d->wipe ? d->paths[DATADIR_INCOMING] : NULL, NULL};
     const char *kv = d->paths[DATADIR_KV];
     int err = file_explain(why, env_remove(path_add(kv, ENV_SHADOW).text), "remove an incomplete copy of", kv);
 
-    for (unsigned i = 0; paths[i] != NULL && err == 0; i++)
-        err = file_explain(why, file_remove(paths[i]), "remove", paths[i]);
-    return err == 0 ? each_name(d->path, remove_scratch, why) : err;
+    if (err == 0)
+        err = remove_file(d, DATADIR_DUMP, why);
+    if (err == 0)
+        err = remove_file(d, DATADIR_DUMP_FRESH, why);
+    if (err == 0 && d->wipe)
+        err = remove_file(d, DATADIR_INCOMING, why);
+    if (err == 0)
+        err = each_name(d->path, remove_scratch, why);
+    return err;
 }
 
 /* Removes log and store as "wipe=1" demands, then clears that line. */
@@ -300,52 +214,88 @@ static int finish_wipe(struct datadir *d, struct why *why)
         err = file_explain(why, kv_store_remove(d->paths[DATADIR_KV]), "remove", d->paths[DATADIR_KV]);
     if (err == 0)
         err = remove_dumps(d, why);
-    return err == 0 ? write_identity(d, &d->identity, false, why) : err;
+    if (err == 0)
+        err = datadir_write_identity(d, &d->identity, DATA_STAYS, why);
+    return err;
 }
 
-/* ---- public ---- */
+/* ---- opening and closing ---- */
 
-enum purpose { OPEN, CREATE, LOOK };
+/* Each of the next three functions locks the directory for one purpose. */
+typedef int enter_function(struct datadir *d, struct why *why);
 
-static int enter(struct datadir *d, const char *path, enum purpose purpose, struct why *why)
+static int enter_to_serve(struct datadir *d, struct why *why)
 {
-    const int how = purpose == LOOK ? LOCK_SH : LOCK_EX;
+    int err = make_with_parents(d->path, why);
+
+    if (err == 0)
+        err = lock_directory(d, LOCK_EX, why);
+    /* The check comes before the lock file, so that none is left in a foreign directory. */
+    if (err == 0)
+        err = datadir_check_foreign(d->path, why);
+    if (err == 0)
+        err = lock_file(d, LOCK_EX, why);
+    if (err != 0)
+        return err;
+    err = datadir_read_identity(d, why);
+    if (err == ERR_NOT_FOUND)
+        return datadir_write_identity(d, &(struct identity){.id = 0}, DATA_STAYS, why);
+    if (err != 0)
+        return err;
+    if (d->wipe)
+        return finish_wipe(d, why);
+    return remove_dumps(d, why);
+}
+
+static int enter_to_fill(struct datadir *d, struct why *why)
+{
     struct stat st;
     int err;
 
+    d->made = stat(d->path, &st) != 0;
+    err = make_with_parents(d->path, why);
+    if (err == 0)
+        err = lock_directory(d, LOCK_EX, why);
+    if (err == 0)
+        err = each_name(d->path, refuse_any, why);
+    if (err == 0)
+        err = lock_file(d, LOCK_EX, why);
+    return err;
+}
+
+static int enter_to_look(struct datadir *d, struct why *why)
+{
+    int err = lock_directory(d, LOCK_SH, why);
+
+    if (err == 0)
+        err = lock_file(d, LOCK_SH, why);
+    if (err != 0)
+        return err;
+    err = datadir_read_identity(d, why);
+    if (err == ERR_NOT_FOUND)
+        return why_set(why, err, "%s is not a data directory of raftd: it has no file \"" IDENTITY_FILE "\"", d->path);
+    return err;
+}
+
+static int make_paths(struct datadir *d, const char *path, struct why *why)
+{
+    snprintf(d->path, sizeof d->path, "%s", path);
     for (unsigned i = 0; i < DATADIR_PATHS; i++)
         if (path_join(d->paths[i], sizeof d->paths[i], path, file_names[i]) != 0)
             return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
-    d->made = purpose == CREATE && stat(path, &st) != 0;
-    err = purpose == LOOK ? 0 : make_with_parents(path, why);
-    if (err == 0)
-        err = lock_directory(d, how, why);
-    /* before a file is made, so that none is left in a directory of something else */
-    if (err == 0 && purpose != LOOK)
-        err = purpose == CREATE ? each_name(path, refuse_any, why) : datadir_check_foreign(path, why);
-    if (err == 0)
-        err = lock_file(d, how, why);
-    if (err != 0 || purpose == CREATE)
-        return err;
-    err = read_identity(d, why);
-    if (err == ERR_NOT_FOUND && purpose == LOOK)
-        return why_set(why, err, "%s is not a data directory of raftd: it has no file \"" IDENTITY_FILE "\"", path);
-    if (err == ERR_NOT_FOUND)
-        return write_identity(d, &(struct identity){.id = 0}, false, why);
-    if (err != 0 || purpose == LOOK)
-        return err;
-    return d->wipe ? finish_wipe(d, why) : remove_dumps(d, why);
+    return 0;
 }
 
-static int open_for(enum purpose purpose, const char *path, const char *owner, struct datadir **out, struct why *why)
+static int open_with(enter_function *enter, const char *path, const char *owner, struct datadir **out, struct why *why)
 {
     struct datadir *d = xcalloc(1, sizeof *d);
-    int err;
+    int err = make_paths(d, path, why);
 
-    snprintf(d->path, sizeof d->path, "%s", path);
     snprintf(d->owner, sizeof d->owner, "raftd with process id %ld, serving %.99s\n", (long)getpid(), owner);
-    d->directory = d->lock = -1;
-    err = enter(d, path, purpose, why);
+    d->directory = -1;
+    d->lock = -1;
+    if (err == 0)
+        err = enter(d, why);
     if (err == 0)
         *out = d;
     else
@@ -355,17 +305,17 @@ static int open_for(enum purpose purpose, const char *path, const char *owner, s
 
 int datadir_open(const char *path, const char *owner, struct datadir **out, struct why *why)
 {
-    return open_for(OPEN, path, owner, out, why);
+    return open_with(enter_to_serve, path, owner, out, why);
 }
 
 int datadir_create(const char *path, const char *owner, struct datadir **out, struct why *why)
 {
-    return open_for(CREATE, path, owner, out, why);
+    return open_with(enter_to_fill, path, owner, out, why);
 }
 
 int datadir_look(const char *path, struct datadir **out, struct why *why)
 {
-    return open_for(LOOK, path, "", out, why);
+    return open_with(enter_to_look, path, "", out, why);
 }
 
 /* Removes in reverse order. A file that cannot be removed keeps the directory from being used, as
@@ -406,6 +356,8 @@ const char *datadir_path(const struct datadir *d, enum datadir_path which)
     return d->paths[which];
 }
 
+/* ---- files that must stay ---- */
+
 int datadir_check_log(const struct datadir *d, struct why *why)
 {
     const struct path file = path_add(d->paths[DATADIR_LOG], ENV_DATA);
@@ -414,7 +366,7 @@ int datadir_check_log(const struct datadir *d, struct why *why)
     if (d->identity.joined == 0 || stat(file.text, &st) == 0)
         return 0;
     if (errno != ENOENT)
-        return fail(why, "look at", file.text);
+        return file_failed(why, "look at", file.text);
     return why_set(why, ERR_CORRUPT,
                    "%s is missing, and with it the votes and entries of member %s: restore it, or remove the member "
                    "from its cluster and join with another DATADIR",
@@ -450,33 +402,54 @@ static int retake_lock_file(struct datadir *d, struct why *why)
     return err;
 }
 
-int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why)
+/* For a file that raftd itself replaces by renames. */
+static bool is_missing(int directory, const char *path)
 {
-    static const char *const names[] = {"log/data.mdb", "log/journal", "kv/data.mdb", IDENTITY_FILE};
-    struct stat own = {.st_ino = 0}, lock = {.st_ino = 0};
-    const char *gone = NULL;
+    struct stat any = {.st_ino = 0};
+
+    return is_gone(directory, path, &any);
+}
+
+/* The name of a file that is no longer the member's; "" is the directory itself; NULL: none. */
+static const char *find_gone(struct datadir *d, bool store_is_replaced)
+{
+    struct stat own = {.st_ino = 0};
 
     (void)fstat(d->directory, &own);
-    (void)fstat(d->lock, &lock);
-    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
-        struct stat any = {.st_ino = 0}; /* raftd itself replaces store and identity by renames */
-
-        if (is_gone(d->directory, names[i], i < 2 ? &d->log_files[i] : &any) || (i == 2 && store_is_replaced))
-            gone = names[i];
-    }
     if (is_gone(AT_FDCWD, d->path, &own))
-        gone = "";
+        return "";
+    if (is_missing(d->directory, IDENTITY_FILE))
+        return IDENTITY_FILE;
+    if (store_is_replaced || is_missing(d->directory, "kv/data.mdb"))
+        return "kv/data.mdb";
+    if (is_gone(d->directory, "log/journal", &d->log_journal))
+        return "log/journal";
+    if (is_gone(d->directory, "log/data.mdb", &d->log_data))
+        return "log/data.mdb";
+    return NULL;
+}
+
+int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why)
+{
+    const char *gone = find_gone(d, store_is_replaced);
+    struct stat lock = {.st_ino = 0};
+
     if (gone != NULL)
         return why_set(why, ERR_IO,
                        "%s%s%s was removed, moved or replaced while member %s was running, so it stops: restore it "
                        "unchanged, or remove the member from its cluster and join with an empty DATADIR",
                        d->path, gone[0] != '\0' ? "/" : "", gone, d->identity.name);
-    return is_gone(d->directory, LOCK_FILE, &lock) ? retake_lock_file(d, why) : 0;
+    (void)fstat(d->lock, &lock);
+    if (is_gone(d->directory, LOCK_FILE, &lock))
+        return retake_lock_file(d, why);
+    return 0;
 }
+
+/* ---- a new identity ---- */
 
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why)
 {
-    return write_identity(d, identity, false, why);
+    return datadir_write_identity(d, identity, DATA_STAYS, why);
 }
 
 int datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *why)
@@ -484,50 +457,6 @@ int datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *wh
     int err;
 
     CHECK(fresh->cluster == 0); /* without log and store a member is in no cluster */
-    err = write_identity(d, fresh, true, why);
+    err = datadir_write_identity(d, fresh, DATA_IS_WIPED, why);
     return err == 0 ? finish_wipe(d, why) : err;
-}
-
-/* ---- a copy of identity and data, made before raftd recover changes them ---- */
-
-static int copy_file(const char *from, const char *to, struct why *why)
-{
-    static char block[COPY_BLOCK];
-    int in = open(from, O_RDONLY | O_CLOEXEC), out, err;
-    ssize_t got = 0;
-
-    if (in < 0)
-        return fail(why, "open", from);
-    out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    err = file_result(out);
-    for (uint64_t at = 0; err == 0 && (got = read(in, block, sizeof block)) != 0; at += (uint64_t)got)
-        err = got < 0 ? err_from_errno(errno) : file_write(out, at, block, (size_t)got);
-    close(in);
-    return file_explain(why, out < 0 ? err : file_finish(out, err), got < 0 ? "read the original of" : "write", to);
-}
-
-int datadir_keep_copy(struct datadir *d, bool *has_store, char *out, size_t size, struct why *why)
-{
-    static const char *const parts[] = {("/" IDENTITY_FILE), "/log/data.mdb", "/log/journal", "/kv/data.mdb"};
-    const uint64_t space = dir_free(d->path);
-    const time_t now = time(NULL);
-    struct path log, kv = path_add(d->paths[DATADIR_KV], ENV_DATA);
-    char name[48];
-    struct tm utc;
-    struct stat st;
-    int err = 0;
-
-    *has_store = stat(kv.text, &st) == 0 && space != UINT64_MAX && (uint64_t)st.st_size < space / 2;
-    strftime(name, sizeof name, "recover-%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
-    if (path_join(out, size, d->path, name) != 0)
-        return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
-    log = path_add(out, "/log");
-    kv = path_add(out, "/kv");
-    if (mkdir(out, 0700) != 0 || mkdir(log.text, 0700) != 0 || mkdir(kv.text, 0700) != 0)
-        return fail(why, "make", out);
-    for (unsigned i = 0; i < sizeof parts / sizeof parts[0] - !*has_store && err == 0; i++)
-        err = copy_file(path_add(d->path, parts[i]).text, path_add(out, parts[i]).text, why);
-    if (err == 0 && (dir_sync(log.text) != 0 || dir_sync(kv.text) != 0 || dir_sync(out) != 0 || dir_sync(d->path) != 0))
-        return why_set(why, ERR_IO, "cannot sync %s", out);
-    return err;
 }

@@ -115,7 +115,11 @@ static int read_id(struct dump_file *f, struct dump_id *id)
 {
     uint64_t cluster, sum;
     struct raft_pos pos;
-    int err = f->size < DUMP_LEAST_BYTES ? ERR_CORRUPT : read_header(f, &cluster, &pos);
+    int err;
+
+    if (f->size < DUMP_LEAST_BYTES)
+        return ERR_CORRUPT;
+    err = read_header(f, &cluster, &pos);
 
     if (err == 0)
         err = dump_file_read(f, f->size - sizeof sum, &sum, sizeof sum);
@@ -157,15 +161,20 @@ static bool leaves_reserve(const struct dump_file *f, size_t size)
 {
     struct statvfs fs;
 
-    return fstatvfs(f->fd, &fs) != 0 || (uint64_t)fs.f_bavail * fs.f_frsize >= size + DUMP_FILE_RESERVE;
+    if (fstatvfs(f->fd, &fs) != 0)
+        return true; /* the write will tell */
+    return (uint64_t)fs.f_bavail * fs.f_frsize >= size + DUMP_FILE_RESERVE;
 }
 
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
 {
     int err = f->fd >= 0 ? 0 : open_with(f, O_RDWR);
 
-    if (err == 0)
-        err = leaves_reserve(f, bytes.size) ? file_write(f->fd, offset, bytes.data, bytes.size) : ERR_NO_SPACE;
+    if (err != 0)
+        return err;
+    if (!leaves_reserve(f, bytes.size))
+        return ERR_NO_SPACE;
+    err = file_write(f->fd, offset, bytes.data, bytes.size);
     if (err != 0 || bytes.size == 0)
         return err;
     if (offset + bytes.size > f->size)
@@ -175,7 +184,8 @@ int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
 
 int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel)
 {
-    int err = cancel != NULL && atomic_load(cancel) ? ERR_STOPPED : dump_file_write(f, f->size, bytes_view(bytes));
+    const bool cancelled = cancel != NULL && atomic_load(cancel);
+    const int err = cancelled ? ERR_STOPPED : dump_file_write(f, f->size, bytes_view(bytes));
 
     bytes_reset(bytes);
     return err;
@@ -200,7 +210,7 @@ int dump_file_publish(struct dump_file *f, const char *path)
 
 int dump_file_remove(const char *path)
 {
-    return unlink(path) == 0 || errno == ENOENT ? 0 : err_from_errno(errno);
+    return file_remove(path);
 }
 
 int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
@@ -220,12 +230,17 @@ int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole
     int err = dump_file_open(f, NULL);
     struct reader *r = dump_file_reader(f);
     struct record record;
-    uint64_t size = 0;
+    uint64_t size = 0; /* up to the end of the last valid record */
+    bool valid = dump_read_header(r);
 
-    for (bool valid = dump_read_header(r); valid && err == 0; valid = reader_next(r, &record)) {
+    while (valid && err == 0) {
         size = r->offset;
-        err = atomic_load(cancel) ? ERR_STOPPED : 0;
+        if (atomic_load(cancel))
+            err = ERR_STOPPED;
+        else
+            valid = reader_next(r, &record);
     }
+    /* A file that ends early or in damage is no error: its transfer continues from there. */
     if (err == 0 && r->err != ERR_CORRUPT)
         err = r->err;
     if (err == 0)

@@ -1,5 +1,6 @@
 /* env.h -- one LMDB environment: making, opening, reading and writing it, and what its errors mean.
- * Private to store/.
+ * Private to store/. env_open.c makes and opens it, env.c has its transactions, env_space.c its
+ * disk space, and env_shadow.c replaces it as a whole.
  *
  * Properties of LMDB 0.9.24 (measured) that this module deals with:
  *  - The size of the memory map is fixed at open: mdb_env_set_mapsize under a reader or after a
@@ -18,7 +19,7 @@
  * commit rewrites that page anyway. All integers in them are little-endian; only keys of
  * MDB_INTEGERKEY tables are in the machine's byte order, like LMDB's own pages.
  *
- * Threads: one thread writes; any may read. The pool of readers has a leaf lock: nothing is locked
+ * Threads: one thread writes; any may read. The list of readers has a leaf lock: nothing is locked
  * or waited for while it is held (log_store.c has the other locks of store/). */
 #ifndef STORE_ENV_H
 #define STORE_ENV_H
@@ -31,10 +32,11 @@
 #include "store/file.h"
 #include "store/guard.h"
 
-#define ENV_TABLES_MAX 4
-#define ENV_FREE_PAGES ENV_TABLES_MAX /* as a table: LMDB's list of free pages */
-#define ENV_DATA       "/data.mdb"
-#define ENV_SHADOW     ".next" /* the suffix of a shadow's directory, which a crash may leave */
+#define ENV_TABLES_MAX  4
+#define ENV_NUMBERS_MAX 4              /* in a record of env_numbers_put */
+#define ENV_FREE_PAGES  ENV_TABLES_MAX /* as a table: LMDB's list of free pages */
+#define ENV_DATA        "/data.mdb"
+#define ENV_SHADOW      ".next" /* the suffix of a shadow's directory, which a crash may leave */
 
 struct env_table {
     const char *name;
@@ -56,14 +58,14 @@ struct env_options {
     struct env_table tables[ENV_TABLES_MAX];
 };
 
-/* A read transaction from the pool. LMDB's part of it is kept and renewed, so that a read allocates
- * nothing but a cursor. */
+/* A read transaction. LMDB's part of it is kept and renewed, so that a read allocates nothing but a
+ * cursor. */
 struct env_reader {
     MDB_txn *txn;
     MDB_cursor *cursor;    /* env_reader_cursor */
-    unsigned id;           /* 0 .. readers - 1: its slot in the pool */
+    unsigned id;           /* 0 .. readers - 1: its place in env.readers */
     struct env_file *file; /* NULL: it is not open */
-    /* the snapshot it reads is this transaction or a later one; under the pool's lock */
+    /* It reads the state of this transaction or of a later one. The lock of `idle` guards it. */
     uint64_t since;
     struct env_reader *next;
 };
@@ -78,7 +80,7 @@ struct env_file {
     atomic_uint users;  /* the environment, readers and syncs; the last one closes it */
 };
 
-/* Only env.c and env_space.c change it. */
+/* Only the files env*.c change it. */
 struct env {
     /* changed by the writer, under the lock; so the writer reads it without */
     struct env_file *file;
@@ -98,7 +100,7 @@ struct env {
     /* the permanent error of a failed write: ERR_IO or ERR_CORRUPT; 0: none */
     atomic_int failed;
 
-    pthread_mutex_t lock; /* a leaf: guards the pool below */
+    pthread_mutex_t lock; /* a leaf: guards the readers below */
     struct env_reader *idle;
     atomic_uint open; /* readers; may be read without the lock */
     struct env_reader readers[];
@@ -142,24 +144,18 @@ int env_reader_cursor(struct env *e, struct env_reader *r, unsigned table, MDB_c
 int env_step(struct env *e, struct env_reader *r, unsigned table, MDB_cursor_op op, MDB_val *key, MDB_val *data);
 /* The number of records in a table; 0 on an error. */
 int env_count(struct env *e, MDB_txn *txn, unsigned table, uint64_t *count);
-struct env_file *env_file_use(struct env *e); /* until env_file_release */
-void env_file_release(struct env_file *f);
 
 /* Records of raftd itself, each with a checksum. *out is valid until the next write or the end of
  * the transaction. ERR_NOT_FOUND, ERR_CORRUPT. */
 int env_meta_get(struct env *e, MDB_txn *txn, const char *name, struct view *out);
 int env_meta_put(struct env *e, MDB_txn *txn, const char *name, struct view value);
-/* The same for a record of `count` u64, at most 4; a missing one reads as zeros. */
+/* The same for a record of `count` u64; a missing one reads as zeros. */
 int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out, size_t count);
 int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_t *numbers, size_t count);
 
 /* Bytes of pages in use as of `txn`, including a write transaction's own changes, without free
  * pages. */
 uint64_t env_used(struct env *e, MDB_txn *txn);
-/* Whether a short write to the environment at `path` was caused by lack of space. */
-bool env_disk_is_full(const char *path);
-/* Extends the file before LMDB needs it. 0 or ERR_IO; for the writer, between transactions. */
-int env_stay_ahead(struct env *e);
 uint64_t env_disk_size(struct env *e); /* bytes that the file takes on the disk */
 /* Free bytes on the disk; 0 also if a quota is used up; UINT64_MAX: unknown. */
 uint64_t env_disk_free(struct env *e);
@@ -186,7 +182,7 @@ bool env_is_replaced(struct env *e);
  * does that. This function and the following are for the writer of e. Errors as for env_open. */
 int env_open_shadow(struct env *e, struct env **out);
 /* Syncs the shadow and puts it in the place of e, on the disk by one rename. Open readers keep
- * their snapshot, new ones read the new environment, and a crash leaves one or the other. `shadow`
+ * what they see, new ones read the new environment, and a crash leaves one or the other. `shadow`
  * is then empty, for env_discard_shadow. On an error e is unchanged, except for a permanent ERR_IO
  * (env_write_begin) if it is unknown which one the disk has. */
 int env_swap(struct env *e, struct env *shadow);

@@ -18,13 +18,16 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "store/env.h"
+#include "store/env_private.h"
 
-#define AHEAD_MIN  (64u << 10) /* of zeros: the file grows in multiples of this */
-#define AHEAD_MAX  (1u << 20)
-#define TRIM_LEAST (1u << 20)  /* bytes; less is not worth the work */
-#define TRIM_MS    20u         /* longest time at once, because the writer has other work */
-#define SLACK      (32u << 20) /* allowance beyond `most`: pages move, and are free for a while */
+#define AHEAD_MIN     (64u << 10) /* of zeros: the file grows in multiples of this */
+#define AHEAD_MAX     (1u << 20)
+#define AHEAD_PART    8           /* between these, the file grows by an eighth */
+#define STAT_BLOCK    512         /* the unit of st_blocks */
+#define FIRST_PAGE_AT 1           /* in a record of free pages, after their count */
+#define TRIM_LEAST    (1u << 20)  /* bytes; less is not worth the work */
+#define TRIM_MS       20u         /* longest time at once, because the writer has other work */
+#define SLACK         (32u << 20) /* beyond `most`: pages move, and are free for a while */
 
 /* ---- the disk ---- */
 
@@ -38,10 +41,12 @@ uint64_t env_file_growth(uint64_t size)
 }
 
 /* Whether the file can grow by so many bytes; a quota may forbid what the disk has. They stay
- * allocated behind its end. True if the file system cannot tell. */
+ * allocated after its end. True if the file system cannot tell. */
 static bool can_allocate(int fd, uint64_t size, uint64_t bytes)
 {
-    return fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)size, (off_t)bytes) == 0 || err_from_errno(errno) != ERR_NO_SPACE;
+    if (fallocate(fd, FALLOC_FL_KEEP_SIZE, (off_t)size, (off_t)bytes) == 0)
+        return true;
+    return err_from_errno(errno) != ERR_NO_SPACE;
 }
 
 bool env_disk_is_full(const char *path)
@@ -82,7 +87,7 @@ uint64_t env_disk_size(struct env *e)
 {
     struct env_file *f = env_file_use(e);
     struct stat st;
-    uint64_t size = fstat(f->fd, &st) == 0 ? (uint64_t)st.st_blocks * 512 : 0;
+    uint64_t size = fstat(f->fd, &st) == 0 ? (uint64_t)st.st_blocks * STAT_BLOCK : 0;
 
     env_file_release(f);
     return size;
@@ -102,9 +107,11 @@ int env_stay_ahead(struct env *e)
         return 0;
     used = (info.me_last_pgno + 1) * e->page_size;
     e->ready = MAX(e->ready, used);
-    chunk = MIN(MAX(used / 8, AHEAD_MIN), AHEAD_MAX) / AHEAD_MIN * AHEAD_MIN;
+    chunk = MIN(MAX(used / AHEAD_PART, AHEAD_MIN), AHEAD_MAX) / AHEAD_MIN * AHEAD_MIN;
     end = e->ready + chunk;
-    if (e->ready - used > chunk / 2 || end > info.me_mapsize)
+    if (e->ready - used > chunk / 2)
+        return 0; /* enough zeros are left */
+    if (end > info.me_mapsize)
         return 0;
     while (e->ready < end) {
         ssize_t size = pwrite(e->file->fd, zeros, sizeof zeros, (off_t)e->ready);
@@ -130,9 +137,12 @@ static size_t newest_to_trim(struct env *e, const struct env_reader *own)
     size_t newest = (e->options.flags & MDB_NOMETASYNC) != 0 ? last - 1 : last;
 
     pthread_mutex_lock(&e->lock);
-    for (unsigned i = 0; i < e->options.readers; i++)
-        if (&e->readers[i] != own && e->readers[i].file == e->file && e->readers[i].since < newest)
-            newest = e->readers[i].since;
+    for (unsigned i = 0; i < e->options.readers; i++) {
+        const struct env_reader *r = &e->readers[i];
+
+        if (r != own && r->file == e->file)
+            newest = MIN(newest, r->since);
+    }
     pthread_mutex_unlock(&e->lock);
     return newest;
 }
@@ -166,22 +176,24 @@ static void trim(struct env *e, struct env_reader *r, uint64_t bytes)
     const uint64_t until = clock_now_ms() + TRIM_MS;
     const size_t newest = newest_to_trim(e, r);
     size_t from = e->trim_next != 0 && e->trim_next < newest ? e->trim_next : newest;
-    size_t at = from == e->trim_next ? e->trim_at : 1;
+    size_t at = from == e->trim_next ? e->trim_at : FIRST_PAGE_AT;
+    uint64_t done = 0;
     MDB_val key = {.mv_size = sizeof from, .mv_data = &from}, pages;
     int err = env_step(e, r, ENV_FREE_PAGES, MDB_SET_RANGE, &key, &pages);
 
     if (err != 0 || number_at(&key, 0) != from) {
+        /* Transaction `from` has no record, so the next older one is the first. */
         err = env_step(e, r, ENV_FREE_PAGES, err == 0 ? MDB_PREV : MDB_LAST, &key, &pages);
-        at = 1;
+        at = FIRST_PAGE_AT;
     }
-    for (uint64_t done = 0; err == 0 && !e->no_holes && done < bytes && clock_now_ms() < until;) {
+    while (err == 0 && !e->no_holes && done < bytes && clock_now_ms() < until) {
         const size_t run = at <= number_at(&pages, 0) ? punch(e, &pages, at) : 0;
 
         done += run * e->page_size;
         at += run;
         if (at > number_at(&pages, 0)) {
             err = env_step(e, r, ENV_FREE_PAGES, MDB_PREV, &key, &pages);
-            at = 1;
+            at = FIRST_PAGE_AT;
         }
     }
     e->trim_next = err == 0 ? number_at(&key, 0) : 0;
@@ -210,7 +222,7 @@ uint64_t env_free_run(struct env *e, uint64_t size)
     env_read_end(e, r);
     for (size_t i = 0; i < end; i++) {
         run = marks[i] != 0 ? run + 1 : 0;
-        longest = run > longest ? run : longest;
+        longest = MAX(longest, run);
     }
     free(marks);
     return longest * e->page_size;
@@ -221,8 +233,10 @@ void env_trim(struct env *e, uint64_t used, uint64_t most)
     const uint64_t size = env_disk_size(e), kept = used + TRIM_LEAST;
     struct env_reader *r;
 
-    if (e->no_holes || size <= kept || (size - kept < env_disk_free(e) / 2 && size < most + SLACK))
+    if (e->no_holes || size <= kept)
         return;
+    if (size - kept < env_disk_free(e) / 2 && size < most + SLACK)
+        return; /* neither the disk nor the limit needs the space */
     if (env_read_begin(e, &r) != 0)
         return;
     env_work(e, true);

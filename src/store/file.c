@@ -37,7 +37,14 @@ int file_result(long result)
 
 int file_explain(struct why *why, int err, const char *what, const char *path)
 {
-    return err == 0 ? 0 : why_set(why, err, "cannot %s %s: %s", what, path, strerror(errno));
+    if (err == 0)
+        return 0;
+    return why_set(why, err, "cannot %s %s: %s", what, path, strerror(errno));
+}
+
+int file_failed(struct why *why, const char *what, const char *path)
+{
+    return file_explain(why, err_from_errno(errno), what, path);
 }
 
 uint64_t dir_free(const char *path)
@@ -68,7 +75,9 @@ int dir_sync_parent(const char *path)
 
 int file_remove(const char *path)
 {
-    return unlink(path) == 0 || errno == ENOENT ? 0 : err_from_errno(errno);
+    if (unlink(path) != 0 && errno != ENOENT)
+        return err_from_errno(errno);
+    return 0;
 }
 
 int file_load(const char *path, void *out, size_t size)
@@ -79,8 +88,12 @@ int file_load(const char *path, void *out, size_t size)
 
     if (fd < 0)
         return err_from_errno(errno);
-    while (done < size && (n = TEMP_FAILURE_RETRY(read(fd, (uint8_t *)out + done, size - done))) > 0)
+    while (done < size) {
+        n = TEMP_FAILURE_RETRY(read(fd, (uint8_t *)out + done, size - done));
+        if (n <= 0)
+            break;
         done += (size_t)n;
+    }
     close(fd);
     return n < 0 ? err_from_errno(errno) : (int)done;
 }
@@ -89,14 +102,18 @@ int file_finish(int fd, int err)
 {
     if (err == 0)
         err = file_result(fsync(fd));
-    return close(fd) != 0 && err == 0 ? err_from_errno(errno) : err;
+    if (close(fd) != 0 && err == 0)
+        err = err_from_errno(errno);
+    return err;
 }
 
 int file_save(const char *path, const void *data, size_t size)
 {
     int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
 
-    return fd < 0 ? err_from_errno(errno) : file_finish(fd, file_write(fd, 0, data, size));
+    if (fd < 0)
+        return err_from_errno(errno);
+    return file_finish(fd, file_write(fd, 0, data, size));
 }
 
 int file_read(int fd, uint64_t offset, void *out, size_t size)
@@ -131,13 +148,16 @@ int file_write_out(int fd, uint64_t offset, uint64_t size)
 
     if (sync_file_range(fd, (off_t)offset, (off_t)size, all) == 0)
         return 0;
-    /* If the file system cannot do this, a later sync does all the work. */
-    return errno == ENOSYS || errno == EINVAL || errno == ESPIPE ? 0 : err_from_errno(errno);
+    if (errno == ENOSYS || errno == EINVAL || errno == ESPIPE)
+        return 0; /* the file system cannot do this, and a later sync does all the work */
+    return err_from_errno(errno);
 }
 
 void file_pace(void)
 {
-    if (file_flush.urgent == NULL || atomic_load(file_flush.urgent) || clock_now_us() < file_flush.resumed_us + WORK_US)
+    if (file_flush.urgent == NULL || atomic_load(file_flush.urgent))
+        return;
+    if (clock_now_us() < file_flush.resumed_us + WORK_US)
         return;
     (void)usleep(PAUSE_US);
     file_flush.resumed_us = clock_now_us();

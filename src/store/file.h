@@ -22,6 +22,8 @@ struct path path_parent(const char *path); /* "." without a slash */
 int file_result(long result); /* of a system call: 0, or the error in errno if it is negative */
 /* Returns err. Unless that is 0, *why becomes "cannot WHAT PATH: " and the text of errno. */
 int file_explain(struct why *why, int err, const char *what, const char *path);
+/* The same for a system call that has just failed: its error is in errno. */
+int file_failed(struct why *why, const char *what, const char *path);
 
 uint64_t dir_free(const char *path);   /* bytes on its disk; UINT64_MAX: unknown */
 int dir_sync(const char *path);        /* makes the names in it durable */
@@ -44,13 +46,16 @@ int file_write(int fd, uint64_t offset, const void *data, size_t size);
  * and so delays no other sync; but the sync that follows is short. 0, ERR_NO_SPACE, ERR_IO. */
 int file_write_out(int fd, uint64_t offset, uint64_t size);
 
-/* This thread's calls of fdatasync first write the file out up to `size`, `piece` bytes at a time
- * (flush.c). A piece should have about FILE_FLUSH_BYTES of changed pages. */
+/* raftd has an fdatasync of its own (flush.c), which LMDB calls too. A thread sets its file_flush
+ * before a commit, and clears it afterwards: its calls of fdatasync then first write the file out
+ * up to `size`, `piece` bytes at a time. A piece should have about FILE_FLUSH_BYTES of changed
+ * pages. */
 #define FILE_FLUSH_BYTES (128u << 10)
 extern _Thread_local struct file_flush {
-    uint64_t size, piece;
+    uint64_t size; /* 0: fdatasync only calls that of libc */
+    uint64_t piece;
     const atomic_bool *urgent; /* file_pace pauses while this is false; NULL: never */
-    uint64_t resumed_us;
+    uint64_t resumed_us;       /* when its last pause ended */
 } file_flush;
 /* Between two steps of background work: pauses if the thread has worked for a while, so that the
  * threads for which clients wait get processor and disk. */

@@ -67,7 +67,9 @@ static bool leave_direct(int fd)
 {
     int flags = fcntl(fd, F_GETFL);
 
-    return flags >= 0 && (flags & O_DIRECT) != 0 && fcntl(fd, F_SETFL, flags & ~O_DIRECT) == 0;
+    if (flags < 0 || (flags & O_DIRECT) == 0)
+        return false;
+    return fcntl(fd, F_SETFL, flags & ~O_DIRECT) == 0;
 }
 
 int log_journal_make(const char *directory, struct why *why)
@@ -76,7 +78,9 @@ int log_journal_make(const char *directory, struct why *why)
     const struct path path = path_add(directory, FILE_NAME);
     int err = file_save(path.text, zeros, sizeof zeros);
 
-    return file_explain(why, err == 0 ? dir_sync(directory) : err, "make", path.text);
+    if (err == 0)
+        err = dir_sync(directory);
+    return file_explain(why, err, "make", path.text);
 }
 
 /* Uses O_DIRECT if the file system can: a write is then one request to the disk and one flush. */
@@ -127,6 +131,20 @@ static bool sector_is_sound(const struct log_journal *j, const uint8_t *sector)
            memcmp(sector, zeros, SECTOR) == 0;
 }
 
+/* Whether `h` can be the header of a record of that generation at `at`, rather than older data. */
+static bool header_belongs(const struct log_journal *j, const struct header *h, uint64_t generation, uint32_t at)
+{
+    if (h->magic != MAGIC || h->generation != generation || h->salt != j->salt)
+        return false;
+    return h->size <= JOURNAL_RECORD_MAX && record_size(h->size) <= JOURNAL_HALF_SIZE - at;
+}
+
+/* The checksum of a record whose entries have `size` bytes. */
+static uint64_t record_checksum(const uint8_t *record, uint32_t size)
+{
+    return checksum(record + CHECKSUM_SIZE, HEADER_SIZE - CHECKSUM_SIZE + size, 0);
+}
+
 static enum found find_record(struct replay *r, uint64_t generation, uint32_t at)
 {
     const uint8_t *sector = r->file + half_offset(generation) + at;
@@ -134,16 +152,14 @@ static enum found find_record(struct replay *r, uint64_t generation, uint32_t at
     struct header *h = &r->h;
 
     walk_header(&c, h);
-    if (h->magic != MAGIC || h->generation != generation || h->salt != r->j->salt || h->size > JOURNAL_RECORD_MAX ||
-        record_size(h->size) > JOURNAL_HALF_SIZE - at)
+    if (!header_belongs(r->j, h, generation, at))
         return sector_is_sound(r->j, sector) ? FOUND_NONE : FOUND_DAMAGE;
     for (uint32_t i = 0; i < sectors_of(h->size); i++, sector += SECTOR) {
         if (!sector_is_sound(r->j, sector))
             return FOUND_DAMAGE;
         memcpy(r->record + i * SECTOR_PAYLOAD, sector, SECTOR_PAYLOAD);
     }
-    return checksum(r->record + CHECKSUM_SIZE, HEADER_SIZE - CHECKSUM_SIZE + h->size, 0) == h->checksum ? FOUND_RECORD
-                                                                                                        : FOUND_NONE;
+    return record_checksum(r->record, h->size) == h->checksum ? FOUND_RECORD : FOUND_NONE;
 }
 
 /* The record's checksum is right: if it does not decode, raftd wrote nonsense. */
@@ -161,8 +177,10 @@ static int hand_over_record(const struct replay *r, const struct header *h)
     for (unsigned i = 0; err == 0 && i < h->count; i++)
         if (entry_decode(&in, &entries[i]) != 0 || entry_pos(entries[i]).index != h->first + i)
             err = ERR_CORRUPT;
+    if (in.size != 0)
+        err = ERR_CORRUPT;
     if (err == 0)
-        err = in.size == 0 ? r->take(r->context, h->generation, &w, h->base) : ERR_CORRUPT;
+        err = r->take(r->context, h->generation, &w, h->base);
     for (unsigned i = 0; i < h->count && entries[i] != NULL; i++)
         entry_unref(entries[i]);
     free(entries);
@@ -179,8 +197,13 @@ static bool newer_record_follows(struct replay *r, uint64_t generation, uint32_t
     return false;
 }
 
-/* Replays a generation, and moves the journal behind each record. The oldest record of all may have
- * any sequence number. */
+/* The oldest record of all may have any sequence number. */
+static bool is_next_record(const struct log_journal *j, const struct header *h)
+{
+    return j->end == 0 || h->sequence == j->sequence;
+}
+
+/* Replays a generation, and moves the journal's end past each record. */
 static int replay_half(struct replay *r, uint64_t generation, struct why *why)
 {
     struct log_journal *j = r->j;
@@ -191,7 +214,7 @@ static int replay_half(struct replay *r, uint64_t generation, struct why *why)
 
     for (; err == 0 && at < JOURNAL_HALF_SIZE; number++) {
         found = find_record(r, generation, at);
-        if (found != FOUND_RECORD || (r->h.sequence != j->sequence && j->end != 0))
+        if (found != FOUND_RECORD || !is_next_record(j, &r->h))
             break;
         err = hand_over_record(r, &r->h);
         at += record_size(r->h.size);
@@ -245,7 +268,9 @@ bool log_journal_is_there(const struct log_journal *j)
      * has to be flushed with it: some 50 us more for each write. */
     struct statx st;
 
-    return statx(j->fd, "", AT_EMPTY_PATH, STATX_NLINK, &st) != 0 || st.stx_nlink > 0;
+    if (statx(j->fd, "", AT_EMPTY_PATH, STATX_NLINK, &st) != 0)
+        return true; /* an error proves nothing */
+    return st.stx_nlink > 0;
 }
 
 void log_journal_next(struct log_journal *j)
@@ -294,13 +319,14 @@ static uint32_t build_record(struct log_journal *j, const struct log_write *w, s
     memset(j->block + HEADER_SIZE + h.size, 0, size - HEADER_SIZE - h.size);
     walk_header(&c, &h);
     CHECK(codec_finish(&c) == 0);
-    codec_put_u64(j->block, checksum(j->block + CHECKSUM_SIZE, HEADER_SIZE - CHECKSUM_SIZE + h.size, 0));
+    codec_put_u64(j->block, record_checksum(j->block, h.size));
     add_sector_checksums(j, size);
     return size;
 }
 
 int log_journal_append(struct log_journal *j, const struct log_write *w, struct raft_pos base)
 {
+    const uint64_t offset = half_offset(j->generation) + j->end;
     uint32_t size = 0;
     int err;
 
@@ -309,9 +335,9 @@ int log_journal_append(struct log_journal *j, const struct log_write *w, struct 
         return ERR_IO;
     size = build_record(j, w, base);
     CHECK(size <= JOURNAL_HALF_SIZE - j->end);
-    do
-        err = file_write(j->fd, half_offset(j->generation) + j->end, j->block, size);
-    while (err != 0 && errno == EINVAL && leave_direct(j->fd));
+    err = file_write(j->fd, offset, j->block, size);
+    if (err != 0 && errno == EINVAL && leave_direct(j->fd))
+        err = file_write(j->fd, offset, j->block, size);
     j->unsure = err == ERR_NO_SPACE;
     j->failed = err != 0 && !j->unsure;
     if (err != 0)

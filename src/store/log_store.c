@@ -5,19 +5,20 @@
 #include <sys/param.h>
 
 #include "base/failpoint.h"
+#include "store/log_state.h"
 #include "store/log_table.h"
 #include "wire/command.h"
 
-/* entries that one write deletes, plus twice the number it writes: few enough to be fast, and
- * enough to keep up */
+/* One write deletes so many compacted entries, plus twice the number that it writes: few enough to
+ * be fast, and enough to keep up. */
 #define PREFIX_AT_MOST 1000u
-/* entries deleted in the journal but not in LMDB; beyond that a checkpoint is made at once, while
- * it is still fast */
+/* So many entries may be deleted in the journal but not yet in LMDB. Beyond that a checkpoint is
+ * made at once, while it is still fast. */
 #define PREFIX_DEFERRED_MAX 16000u
-/* fewer are not deleted: each single deletion would change another path of pages */
-#define PREFIX_AT_LEAST    32u
-#define BYTES_DEFERRED_MAX (8u << 20)  /* the same in bytes */
-#define LARGE_BYTES        (64u << 10) /* for larger entries the path of pages does not matter */
+#define BYTES_DEFERRED_MAX  (8u << 20) /* the same in bytes */
+/* Fewer entries are not deleted: each single deletion would change another path of pages. */
+#define PREFIX_AT_LEAST 32u
+#define LARGE_BYTES     (64u << 10) /* for larger entries the path of pages does not matter */
 /* Larger writes go to LMDB at once: writing them twice costs more than flushes. */
 #define JOURNALED_MAX (JOURNAL_HALF_SIZE / 2)
 
@@ -72,7 +73,7 @@ static void generation_add(struct generation *g, const struct log_write *w, stru
 {
     g->hard = w->hard;
     g->base = base;
-    if (w->first > w->last)
+    if (!log_write_has_entries(w))
         return;
     drop_from(g, w->first);
     if (g->count == 0)
@@ -96,16 +97,18 @@ static void generation_clear(struct generation *g)
     *g = (struct generation){.number = 0};
 }
 
-/* After a write, with memory_lock. `deferred`: entries deleted in the journal that LMDB still
- * has. */
+/* Estimates the bytes in use after a write. Needs memory_lock. */
 static void note_use(struct log_store *s)
 {
-    uint64_t all = s->table_use.entries, deferred = s->state.base.index - s->table_use.base;
-    uint64_t deleted = deferred < all ? deferred : all, each = all == 0 ? 0 : s->table_use.bytes / all;
+    const struct log_use *table = &s->table_use;
+    /* The journal has deleted these entries, and LMDB has not yet. */
+    const uint64_t deferred = s->state.base.index - table->base;
+    const uint64_t deleted = MIN(deferred, table->entries);
+    const uint64_t entry_bytes = table->entries == 0 ? 0 : table->bytes / table->entries;
+    const uint64_t in_table = deleted > 0 ? entry_bytes * (table->entries - deleted) : table->bytes;
 
-    s->used =
-        (deleted > 0 ? each * (all - deleted) : s->table_use.bytes) + s->generations[0].bytes + s->generations[1].bytes;
-    s->deletions_pending = deferred > PREFIX_DEFERRED_MAX || each * deleted > BYTES_DEFERRED_MAX;
+    s->used = in_table + s->generations[0].bytes + s->generations[1].bytes;
+    s->deletions_pending = deferred > PREFIX_DEFERRED_MAX || entry_bytes * deleted > BYTES_DEFERRED_MAX;
 }
 
 /* Adds a write that is durable in this generation of the journal. */
@@ -153,19 +156,19 @@ static int checkpoint_closed(struct log_store *s)
     return g == NULL ? 0 : checkpoint_generation(s, g);
 }
 
-/* For the writer. */
+/* For the writer. A checkpointer that has the lock stops pausing, so that the wait is short. */
 static void lock_table(struct log_store *s)
 {
     atomic_store(&s->urgent, true);
     pthread_mutex_lock(&s->table_lock);
 }
 
-static int with_table_lock(struct log_store *s, int (*change)(struct log_store *))
+static int with_table_lock(struct log_store *s, int (*step)(struct log_store *))
 {
     int err;
 
     lock_table(s);
-    err = change(s);
+    err = step(s);
     pthread_mutex_unlock(&s->table_lock);
     return err;
 }
@@ -176,7 +179,11 @@ int log_store_checkpoint(struct log_store *s)
     int err;
 
     pthread_mutex_lock(&s->table_lock);
-    file_flush = (struct file_flush){env_file_size(s->table.env) + JOURNAL_HALF_SIZE, FILE_FLUSH_BYTES, &s->urgent, 0};
+    file_flush = (struct file_flush){
+        .size = env_file_size(s->table.env) + JOURNAL_HALF_SIZE,
+        .piece = FILE_FLUSH_BYTES,
+        .urgent = &s->urgent,
+    };
     err = checkpoint_closed(s);
     file_flush = (struct file_flush){.urgent = NULL};
     pthread_mutex_unlock(&s->table_lock);
@@ -264,22 +271,46 @@ int log_store_state(struct log_store *s, struct log_state *out)
 
 /* ---- writing ---- */
 
-/* The new base for this write: as far as keep_from permits, and not more than one write should
- * delete. Only entries that were already on disk are deleted, so the term of the base is known. */
-static struct raft_pos next_base(const struct log_store *log, const struct log_write *w)
+/* The last entry that a write may delete. Only entries that were already on disk and that it does
+ * not replace are deleted, so the term of the new base is known. */
+static raft_index deletable_until(const struct log_state *s, const struct log_write *w)
 {
-    const struct log_state *s = &log->state;
-    raft_index kept = w->first <= w->last && w->first <= s->last ? w->first - 1 : s->last;
-    raft_index index = w->keep_from > 0 ? MIN(w->keep_from - 1, kept) : 0;
-    uint64_t count = w->first <= w->last ? w->last - w->first + 1 : 0;
-    uint64_t most = w->paced ? PREFIX_AT_LEAST + count : PREFIX_AT_MOST + 2 * count;
+    raft_index kept = s->last;
+
+    if (w->keep_from == 0)
+        return 0;
+    if (log_write_has_entries(w) && w->first <= s->last)
+        kept = w->first - 1;
+    return MIN(w->keep_from - 1, kept);
+}
+
+static uint64_t deletions_at_least(const struct log_store *s)
+{
+    const bool entries_are_large = s->used / LARGE_BYTES > s->state.last - s->state.base.index;
+
+    return entries_are_large ? 1 : PREFIX_AT_LEAST;
+}
+
+static uint64_t deletions_at_most(const struct log_write *w)
+{
+    const uint64_t written = log_write_has_entries(w) ? w->last - w->first + 1 : 0;
+
+    return w->paced ? PREFIX_AT_LEAST + written : PREFIX_AT_MOST + 2 * written;
+}
+
+/* The new base for this write: as far as keep_from permits, and not more than one write should
+ * delete. */
+static struct raft_pos next_base(const struct log_store *s, const struct log_write *w)
+{
+    const struct raft_pos base = s->state.base;
+    raft_index index = deletable_until(&s->state, w);
 
     if (w->reset)
         return w->base;
-    if (index < s->base.index + (log->used / LARGE_BYTES > s->last - s->base.index ? 1 : PREFIX_AT_LEAST))
-        return s->base;
-    index = MIN(index, s->base.index + most);
-    return (struct raft_pos){.index = index, .term = log_term(s, index)};
+    if (index < base.index + deletions_at_least(s))
+        return base;
+    index = MIN(index, base.index + deletions_at_most(w));
+    return (struct raft_pos){.index = index, .term = log_term(&s->state, index)};
 }
 
 raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from)
@@ -293,7 +324,8 @@ raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from)
 /* Writes to LMDB only. The journal is checkpointed, or the write makes it void. With table_lock. */
 static int write_table(struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
-    int err = log_table_write(&s->table, w, base, s->journal.generation - (w->reset ? 0 : 1));
+    const uint64_t checkpointed = w->reset ? s->journal.generation : s->journal.generation - 1;
+    int err = log_table_write(&s->table, w, base, checkpointed);
 
     if (err != 0)
         return err;
@@ -352,9 +384,12 @@ static int make_journal_space(struct log_store *s, uint64_t bytes)
         note_use(s);
         pthread_mutex_unlock(&s->memory_lock);
     }
-    err = s->deletions_pending ? with_table_lock(s, checkpoint_all) : 0;
-    if (err != 0 && err != ERR_NO_SPACE) /* no problem if the journal has space */
-        return err;
+    if (s->deletions_pending) {
+        err = with_table_lock(s, checkpoint_all);
+        /* A full disk is no problem as long as the journal has space. */
+        if (err != 0 && err != ERR_NO_SPACE)
+            return err;
+    }
     if (log_journal_has_space(&s->journal, bytes))
         return 0;
     if (s->journal.unsure)
@@ -397,10 +432,14 @@ static int write_journal(struct log_store *s, const struct log_write *w, struct 
     return 0;
 }
 
-static bool suits_journal(const struct log_write *w)
+static bool suits_journal(const struct log_store *s, const struct log_write *w, struct raft_pos base)
 {
     uint64_t bytes = 0;
 
+    if (w->reset)
+        return false;
+    if (w->frees_space && base.index != s->state.base.index)
+        return false;
     for (raft_index i = w->first; i <= w->last; i++) {
         uint32_t size = w->entries[i - w->first]->size;
 
@@ -408,7 +447,7 @@ static bool suits_journal(const struct log_write *w)
         if (size > JOURNAL_RECORD_MAX || bytes > JOURNALED_MAX)
             return false;
     }
-    return !w->reset;
+    return true;
 }
 
 static int raise_format(struct log_store *s)
@@ -416,31 +455,48 @@ static int raise_format(struct log_store *s)
     return log_table_raise_format(&s->table);
 }
 
+/* Older versions must refuse the log by its format before it has an entry that they cannot read. */
+static int raise_format_for(struct log_store *s, const struct log_write *w)
+{
+    if (s->table.raised)
+        return 0;
+    for (raft_index i = w->first; i <= w->last; i++)
+        if (command_needs_format(w->entries[i - w->first]))
+            return with_table_lock(s, raise_format);
+    return 0;
+}
+
+static bool has_no_effect(const struct log_state *s, const struct log_write *w, struct raft_pos base)
+{
+    if (w->reset || log_write_has_entries(w))
+        return false;
+    return w->hard.term == s->hard.term && w->hard.vote == s->hard.vote && base.index == s->base.index;
+}
+
 int log_store_write(struct log_store *s, const struct log_write *w)
 {
     const struct log_state *state = &s->state;
-    bool has_entries = w->first <= w->last;
-    struct raft_pos base = next_base(s, w);
-    int err = 0;
+    const struct raft_pos base = next_base(s, w);
+    int err = raise_format_for(s, w);
 
-    /* Older versions refuse the log by its number before it has an entry that they cannot read. */
-    for (raft_index i = w->first; err == 0 && !s->table.raised && i <= w->last; i++)
-        if (command_needs_format(w->entries[i - w->first]))
-            err = with_table_lock(s, raise_format);
     if (err != 0)
         return err;
-    if (has_entries) {
+    if (log_write_has_entries(w)) {
         CHECK(w->first > base.index);
         CHECK(w->first <= (w->reset ? base.index : state->last) + 1);
     }
     CHECK(w->hard.term >= state->hard.term); /* a term never decreases [paper 5.1] */
-    if (!w->reset && !has_entries && w->hard.term == state->hard.term && w->hard.vote == state->hard.vote &&
-        base.index == state->base.index)
+    if (has_no_effect(state, w, base))
         return 0;
-    err = suits_journal(w) && !(w->frees_space && base.index != state->base.index) ? write_journal(s, w, base)
-                                                                                   : write_through(s, w, base);
-    /* after a restart the write would be lost */
-    return err == 0 && !log_journal_is_there(&s->journal) ? ERR_IO : err;
+    if (suits_journal(s, w, base))
+        err = write_journal(s, w, base);
+    else
+        err = write_through(s, w, base);
+    if (err != 0)
+        return err;
+    if (!log_journal_is_there(&s->journal))
+        return ERR_IO; /* the file was removed, so a restart would not find the write */
+    return 0;
 }
 
 /* ---- reading ---- */
@@ -453,7 +509,9 @@ static struct entry *entry_in_memory(const struct log_store *s, raft_index index
 
     if (g->count == 0 || index < g->first)
         g = &s->generations[1 - newer];
-    return index >= g->first && index - g->first < g->count ? g->entries[index - g->first] : NULL;
+    if (index < g->first || index - g->first >= g->count)
+        return NULL;
+    return g->entries[index - g->first];
 }
 
 int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
@@ -480,8 +538,10 @@ int log_store_read(struct log_store *s, raft_index first, raft_index last, uint6
         if (s->generations[i].count > 0)
             last = MIN(last, s->generations[i].first - 1);
     pthread_mutex_unlock(&s->memory_lock);
+    if (!there)
+        return ERR_NOT_FOUND;
     if (n == 0)
-        return there ? log_table_read(&s->table, first, last, max_bytes, max_count, out, count) : ERR_NOT_FOUND;
+        return log_table_read(&s->table, first, last, max_bytes, max_count, out, count);
     *count = n;
     return 0;
 }

@@ -55,7 +55,7 @@ static inline raft_term log_term(const struct log_state *log, raft_index index)
     return log->base.term;
 }
 
-/* Whether the log has that entry, or begins behind it. */
+/* Whether the log has that entry, or begins just after it. */
 static inline bool log_holds(const struct log_state *log, struct raft_pos pos)
 {
     return pos.index >= log->base.index && pos.index <= log->last && log_term(log, pos.index) == pos.term;
@@ -77,6 +77,10 @@ struct log_write {
     bool paced;
     struct entry *const *entries; /* entries[0] has index `first` */
 };
+static inline bool log_write_has_entries(const struct log_write *w)
+{
+    return w->first <= w->last;
+}
 int log_store_write(struct log_store *s, const struct log_write *w);
 
 /* After a write with this keep_from: returns keep_from if another such write would delete nothing,
@@ -107,7 +111,9 @@ static inline int log_read_members(struct log_store *log, raft_index index, stru
         return why_set(why, err, "the log's configuration entry %" PRIu64 " cannot be read: %s", index, err_text(err));
     err = members_decode(entry_payload(e), out);
     entry_unref(e);
-    return err == 0 ? 0 : why_set(why, ERR_CORRUPT, "the log's configuration entry %" PRIu64 " does not decode", index);
+    if (err != 0)
+        return why_set(why, ERR_CORRUPT, "the log's configuration entry %" PRIu64 " does not decode", index);
+    return 0;
 }
 
 uint64_t log_store_disk_size(struct log_store *s); /* bytes that LMDB's file takes on the disk */

@@ -4,91 +4,19 @@
  * journal is checkpointed, u64 salt of its records. */
 #include "store/log_table.h"
 
-#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/failpoint.h"
+#include "store/log_state.h"
 
 /* for senders, the applier and a snapshot transfer; a further reader gets ERR_NO_RESOURCES */
 #define LOG_READERS   32u
-#define PACED_ENTRIES 64u /* between two calls of file_pace, which reads the clock */
+#define NO_SIZE_LIMIT (UINT64_MAX / 2) /* for env_trim, which adds to it */
+#define PACED_ENTRIES 64u              /* between two calls of file_pace, which reads the clock */
 
 static_assert(sizeof(size_t) == sizeof(raft_index), "MDB_INTEGERKEY takes a size_t");
-
-/* ---- the state in memory ---- */
-
-void log_state_clear(struct log_state *s)
-{
-    free(s->runs);
-    free(s->configs);
-}
-
-void log_state_add(struct log_state *s, struct raft_pos pos, enum raft_entry_type type)
-{
-    if (s->run_count == 0 || s->runs[s->run_count - 1].term < pos.term) {
-        s->runs = xrealloc(s->runs, (s->run_count + 1) * sizeof *s->runs);
-        s->runs[s->run_count++] = pos;
-    }
-    if (type == RAFT_CONFIG) {
-        s->configs = xrealloc(s->configs, (s->config_count + 1) * sizeof *s->configs);
-        s->configs[s->config_count++] = pos.index;
-    }
-}
-
-/* Forgets all entries but those after the base up to `last`. */
-static void keep(struct log_state *s, struct raft_pos base, raft_index last)
-{
-    unsigned runs = 0, configs = 0;
-
-    for (unsigned i = 0; i < s->run_count; i++) {
-        const raft_index first = s->runs[i].index > base.index ? s->runs[i].index : base.index + 1;
-
-        if (first <= last && (i + 1 == s->run_count || first < s->runs[i + 1].index))
-            s->runs[runs++] = (struct raft_pos){.index = first, .term = s->runs[i].term};
-    }
-    for (unsigned i = 0; i < s->config_count; i++)
-        if (s->configs[i] > base.index && s->configs[i] <= last)
-            s->configs[configs++] = s->configs[i];
-    s->run_count = runs;
-    s->config_count = configs;
-    s->base = base;
-    s->last = last;
-}
-
-void log_state_write(struct log_state *s, const struct log_write *w, struct raft_pos base)
-{
-    const raft_index kept = w->reset ? base.index : w->first <= w->last ? w->first - 1 : s->last;
-
-    s->hard = w->hard;
-    if (w->reset || base.index != s->base.index || kept != s->last)
-        keep(s, base, kept);
-    for (raft_index i = w->first; i <= w->last; i++) {
-        const struct entry *e = w->entries[i - w->first];
-
-        CHECK(entry_pos(e).term >= log_term(s, s->last));
-        log_state_add(s, entry_pos(e), entry_type(e));
-        s->last = i;
-    }
-}
-
-int log_state_check(const struct log_state *s, const struct log_write *w, struct raft_pos base, struct why *why)
-{
-    if (w->hard.term < s->hard.term || base.index < s->base.index || base.index > s->last ||
-        (w->first <= w->last && (w->first <= base.index || w->first > s->last + 1)))
-        return why_set(why, ERR_CORRUPT,
-                       "a write of entries %" PRIu64 " to %" PRIu64 " does not fit the log of %" PRIu64 " to %" PRIu64,
-                       w->first, w->last, s->base.index + 1, s->last);
-    for (raft_index i = w->first; i <= w->last; i++) {
-        const raft_term before = i == w->first ? log_term(s, i - 1) : entry_pos(w->entries[i - w->first - 1]).term;
-        const raft_term term = entry_pos(w->entries[i - w->first]).term;
-
-        if (term < before)
-            return why_set(why, ERR_CORRUPT, "entry %" PRIu64 ": its term is %" PRIu64 ", after %" PRIu64, i, term,
-                           before);
-    }
-    return 0;
-}
 
 /* ---- opening ---- */
 
@@ -106,21 +34,31 @@ raft_term log_term_of(const MDB_val *data)
     return data->mv_size == sizeof(raft_term) ? codec_get_u64(data->mv_data) : 0;
 }
 
+/* A new log has no such record, which reads as zeros. */
+static int get_pair(struct log_table *t, MDB_txn *txn, const char *name, uint64_t pair[2], struct why *why)
+{
+    const int err = env_numbers_get(t->env, txn, name, pair, 2);
+
+    if (err != 0)
+        return why_set(why, err, "its record \"%s\" is wrong: %s", name, err_text(err));
+    return 0;
+}
+
 int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *s, struct why *why)
 {
-    static const char *const names[] = {"hard", "base", "journal"};
-    uint64_t pairs[3][2]; /* a new log has none, which reads as zeros */
+    uint64_t hard[2], base[2], journal[2];
     struct view value;
+    int err = get_pair(t, txn, "hard", hard, why);
 
-    for (unsigned i = 0; i < 3; i++) {
-        int err = env_numbers_get(t->env, txn, names[i], pairs[i], 2);
-
-        if (err != 0)
-            return why_set(why, err, "its record \"%s\" is wrong: %s", names[i], err_text(err));
-    }
-    s->hard = (struct raft_hard_state){.term = pairs[0][0], .vote = pairs[0][1]};
-    s->base = (struct raft_pos){.index = pairs[1][0], .term = pairs[1][1]};
-    t->journal = (struct log_journal_id){.checkpointed = pairs[2][0], .salt = pairs[2][1]};
+    if (err == 0)
+        err = get_pair(t, txn, "base", base, why);
+    if (err == 0)
+        err = get_pair(t, txn, "journal", journal, why);
+    if (err != 0)
+        return err;
+    s->hard = (struct raft_hard_state){.term = hard[0], .vote = hard[1]};
+    s->base = (struct raft_pos){.index = base[0], .term = base[1]};
+    t->journal = (struct log_journal_id){.checkpointed = journal[0], .salt = journal[1]};
     if (t->journal.salt == 0 && env_meta_get(t->env, txn, "journal", &value) != ERR_NOT_FOUND)
         return why_set(why, ERR_CORRUPT, "its record \"journal\" has no salt");
     return 0;
@@ -129,17 +67,25 @@ int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *
 /* Adds the records of RUNS, or after them those of CONFIGS, to the state. */
 static int load_table(struct env *e, struct env_reader *r, unsigned table, struct log_state *s)
 {
-    MDB_val key, data;
-    int err;
+    for (;;) {
+        MDB_val key, data;
+        struct raft_pos pos = {.term = 0};
+        const int err = env_step(e, r, table, MDB_NEXT, &key, &data);
 
-    while ((err = env_step(e, r, table, MDB_NEXT, &key, &data)) == 0) {
-        const struct raft_pos pos = {.index = log_index_of(&key), .term = table == RUNS ? log_term_of(&data) : 0};
-
-        if (pos.index <= s->base.index || pos.index > s->last || (table == RUNS && pos.term <= log_term(s, s->last)))
+        if (err != 0)
+            return err == ERR_NOT_FOUND ? 0 : err;
+        pos.index = log_index_of(&key);
+        if (pos.index <= s->base.index || pos.index > s->last)
             return ERR_CORRUPT;
-        log_state_add(s, pos, table == RUNS ? RAFT_NOOP : RAFT_CONFIG);
+        if (table == CONFIGS) {
+            log_state_add(s, pos, RAFT_CONFIG); /* with term 0 it begins no run */
+            continue;
+        }
+        pos.term = log_term_of(&data);
+        if (pos.term <= log_term(s, s->last))
+            return ERR_CORRUPT;
+        log_state_add(s, pos, RAFT_NOOP);
     }
-    return err == ERR_NOT_FOUND ? 0 : err;
 }
 
 static int check_end(struct env *e, struct env_reader *r, MDB_cursor_op end, raft_index index)
@@ -147,7 +93,9 @@ static int check_end(struct env *e, struct env_reader *r, MDB_cursor_op end, raf
     MDB_val key, data;
     int err = env_step(e, r, ENTRIES, end, &key, &data);
 
-    return err == 0 && log_index_of(&key) != index ? ERR_CORRUPT : err;
+    if (err != 0)
+        return err;
+    return log_index_of(&key) == index ? 0 : ERR_CORRUPT;
 }
 
 static int load(struct log_table *t, struct log_state *s)
@@ -168,9 +116,11 @@ static int load(struct log_table *t, struct log_state *s)
     if (err == 0 && t->use.entries > 0)
         err = check_end(t->env, r, MDB_LAST, s->last);
     log_state_add(s, s->base, RAFT_NOOP); /* its term lasts until the first run of the table */
-    for (unsigned table = RUNS; err == 0 && table <= CONFIGS; table++)
-        err = load_table(t->env, r, table, s);
-    keep(s, s->base, s->last);
+    if (err == 0)
+        err = load_table(t->env, r, RUNS, s);
+    if (err == 0)
+        err = load_table(t->env, r, CONFIGS, s);
+    log_state_keep(s, s->base, s->last);
     env_read_end(t->env, r);
     return err;
 }
@@ -192,7 +142,9 @@ static int make_journal(struct log_table *t, const char *path, struct why *why)
     err = env_write_begin(t->env, &txn);
     if (err == 0)
         err = env_write_end(t->env, txn, put_pair(t, txn, "journal", 0, t->journal.salt));
-    return err == 0 ? 0 : why_set(why, err, "%s cannot be written: %s", path, err_text(err));
+    if (err != 0)
+        return why_set(why, err, "%s cannot be written: %s", path, err_text(err));
+    return 0;
 }
 
 const struct env_options log_env_options = {
@@ -232,12 +184,19 @@ int log_table_open(struct log_table *t, const char *path, uint64_t max_size, str
  * function and the next two return LMDB's code. */
 static int delete_range(MDB_cursor *c, raft_index from, raft_index to, MDB_cursor_op op)
 {
-    MDB_val key, data;
     int rc = 0;
 
-    while (rc == 0 && (rc = mdb_cursor_get(c, &key, &data, op)) == 0 && log_index_of(&key) >= from &&
-           log_index_of(&key) <= to) {
-        if (log_index_of(&key) % PACED_ENTRIES == 0)
+    while (rc == 0) {
+        MDB_val key, data;
+        raft_index index;
+
+        rc = mdb_cursor_get(c, &key, &data, op);
+        if (rc != 0)
+            break;
+        index = log_index_of(&key);
+        if (index < from || index > to)
+            break;
+        if (index % PACED_ENTRIES == 0)
             file_pace();
         rc = mdb_cursor_del(c, 0);
     }
@@ -251,8 +210,9 @@ static int put_entries(MDB_cursor *const c[LOG_TABLES], const struct log_write *
     int rc = mdb_cursor_get(c[RUNS], &key, &run, MDB_LAST);
     raft_term before = rc == 0 ? log_term_of(&run) : base.term;
 
-    rc = rc == MDB_NOTFOUND ? 0 : rc;
-    for (raft_index i = w->first > base.index ? w->first : base.index + 1; rc == 0 && i <= w->last; i++) {
+    if (rc == MDB_NOTFOUND)
+        rc = 0;
+    for (raft_index i = MAX(w->first, base.index + 1); rc == 0 && i <= w->last; i++) {
         struct entry *e = w->entries[i - w->first];
         struct raft_pos pos = entry_pos(e);
         MDB_val data = {.mv_size = e->size, .mv_data = e->bytes};
@@ -282,10 +242,11 @@ static int change_tables(struct log_table *t, MDB_txn *txn, const struct log_wri
     int rc = 0;
 
     for (unsigned table = 0; rc == 0 && table < LOG_TABLES; table++) {
-        rc = w->reset ? mdb_drop(txn, env_table(t->env, table), 0) : 0;
+        if (w->reset)
+            rc = mdb_drop(txn, env_table(t->env, table), 0);
         if (rc == 0)
             rc = mdb_cursor_open(txn, env_table(t->env, table), &c[table]);
-        if (rc == 0 && w->first <= w->last)
+        if (rc == 0 && log_write_has_entries(w))
             rc = delete_range(c[table], w->first, t->use.base + t->use.entries, MDB_LAST);
         if (rc == 0)
             rc = delete_range(c[table], t->use.base + 1, base.index, MDB_FIRST);
@@ -318,7 +279,7 @@ int log_table_write(struct log_table *t, const struct log_write *w, struct raft_
     if (err == 0)
         t->use = use;
     if (err == 0 || err == ERR_NO_SPACE)
-        env_trim(t->env, t->use.bytes, UINT64_MAX / 2); /* the log has no limit of its own here */
+        env_trim(t->env, t->use.bytes, NO_SIZE_LIMIT);
     FAILPOINT("log-table-committed");
     return err;
 }
@@ -336,11 +297,31 @@ int log_table_raise_format(struct log_table *t)
 
 /* ---- reading ---- */
 
+/* Decodes the record that must be the entry `index`. */
+static int decode_entry(struct env_reader *r, const MDB_val *key, const MDB_val *data, raft_index index,
+                        struct entry **out)
+{
+    struct view in = view_of(data->mv_data, data->mv_size);
+    struct entry *e = NULL;
+
+    if (!env_holds(r, in.data, in.size) || log_index_of(key) != index)
+        return ERR_CORRUPT;
+    if (entry_decode(&in, &e) != 0)
+        return ERR_CORRUPT;
+    if (entry_pos(e).index != index || in.size != 0) {
+        entry_unref(e);
+        return ERR_CORRUPT;
+    }
+    *out = e;
+    return 0;
+}
+
 int log_table_read(struct log_table *t, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
                    struct entry **out, unsigned *count)
 {
     MDB_val key = {sizeof first, &first}, data;
     struct env_reader *r;
+    uint64_t bytes = 0;
     unsigned n = 0;
     int err = env_read_begin(t->env, &r);
 
@@ -349,18 +330,17 @@ int log_table_read(struct log_table *t, raft_index first, raft_index last, uint6
     if (err != 0)
         return err;
     env_work(t->env, true);
-    for (uint64_t bytes = 0; err == 0 && n < max_count && first + n <= last; bytes += data.mv_size) {
-        const raft_index index = first + n;
-        struct view in;
-
+    while (n < max_count && first + n <= last) {
         err = env_step(t->env, r, ENTRIES, n == 0 ? MDB_SET_KEY : MDB_NEXT, &key, &data);
-        if (err != 0 || (n > 0 && bytes + data.mv_size > max_bytes))
+        if (err != 0)
             break;
-        in = view_of(data.mv_data, data.mv_size);
-        if (!env_holds(r, in.data, in.size) || log_index_of(&key) != index || entry_decode(&in, &out[n]) != 0)
-            err = ERR_CORRUPT;
-        else
-            err = entry_pos(out[n++]).index == index && in.size == 0 ? 0 : ERR_CORRUPT;
+        if (n > 0 && bytes + data.mv_size > max_bytes)
+            break;
+        err = decode_entry(r, &key, &data, first + n, &out[n]);
+        if (err != 0)
+            break;
+        bytes += data.mv_size;
+        n++;
     }
     env_work(t->env, false);
     env_read_end(t->env, r);

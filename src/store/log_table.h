@@ -1,4 +1,4 @@
-/* log_table.h -- the log's tables in LMDB, and its state in memory. For log_store.c and verify.c.
+/* log_table.h -- the log's tables in LMDB. For log_store.c and verify.c.
  *
  * Most writes go to the journal first (log_journal.h) and reach the tables by a checkpoint. The
  * tables know which generation of the journal was checkpointed last. One thread at a time writes;
@@ -15,14 +15,6 @@ enum { ENTRIES, RUNS, CONFIGS, LOG_TABLES };
 extern const struct env_options log_env_options; /* sizes excepted */
 raft_index log_index_of(const MDB_val *key);     /* 0: it is none */
 raft_term log_term_of(const MDB_val *data);      /* of a record of RUNS; 0: it is none */
-
-void log_state_clear(struct log_state *s); /* frees its arrays */
-/* Notes an entry in the arrays, if it begins a term or is a configuration. */
-void log_state_add(struct log_state *s, struct raft_pos pos, enum raft_entry_type type);
-/* Applies a write that also deletes everything up to `base`. */
-void log_state_write(struct log_state *s, const struct log_write *w, struct raft_pos base);
-/* Whether such a write, from the journal, can be applied: 0 or ERR_CORRUPT. */
-int log_state_check(const struct log_state *s, const struct log_write *w, struct raft_pos base, struct why *why);
 
 /* As of the last commit; for the writing thread. Only log_table.c changes it. */
 struct log_table {

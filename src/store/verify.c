@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "store/kv_private.h"
+#include "store/log_state.h"
 #include "store/log_table.h"
 
 #define READERS 2u
@@ -46,8 +47,11 @@ static bool open_env(struct walk *w, const char *path, struct env_options o)
     o.flags |= MDB_RDONLY | MDB_NOLOCK; /* the caller makes sure that nothing writes */
     o.readers = READERS;
     err = env_open(path, &o, &w->env, &why);
-    if (err == 0 && (err = env_read_begin(w->env, &w->r)) != 0)
-        why_set(&why, err, "it cannot be read: %s", err_text(err));
+    if (err == 0) {
+        err = env_read_begin(w->env, &w->r);
+        if (err != 0)
+            why_set(&why, err, "it cannot be read: %s", err_text(err));
+    }
     if (err != 0) {
         verify_fault(w->v, "%s", why.text);
         env_close(w->env);
@@ -62,9 +66,14 @@ static int walk(struct walk *w, unsigned table, void (*look)(struct walk *, cons
     int err = env_count(w->env, w->r->txn, table, &w->listed);
 
     w->table = table;
-    w->count = w->sum = w->last.size = 0;
+    w->count = 0;
+    w->sum = 0;
+    w->last.size = 0;
     /* The count ends the walk, because a damaged tree may have cycles. */
-    while (err == 0 && w->count <= w->listed && (err = env_step(w->env, w->r, table, MDB_NEXT, &key, &data)) == 0) {
+    while (err == 0 && w->count <= w->listed) {
+        err = env_step(w->env, w->r, table, MDB_NEXT, &key, &data);
+        if (err != 0)
+            break;
         w->count++;
         look(w, &key, &data);
     }
@@ -185,7 +194,8 @@ static void check_run_and_config(struct walk *w, const struct entry *e, raft_ind
         verify_fault(w->v, "term %" PRIu64 " begins at entry %" PRIu64 ", but is not listed so", term, index);
     if (entry_type(e) == RAFT_CONFIG && !look_up(w, CONFIGS, index, &data))
         verify_fault(w->v, "entry %" PRIu64 " is a configuration, but is not listed as one", index);
-    w->runs += term > before;
+    if (term > before)
+        w->runs++;
     log_state_add(&w->log, (struct raft_pos){index, term > before ? term : before}, entry_type(e));
 }
 
@@ -258,7 +268,6 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
     struct log_table table;
     struct log_journal journal;
     struct why why;
-    int err;
 
     if (!open_env(&w, path, log_env_options))
         return;
@@ -269,9 +278,12 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
     }
     s->last = s->base.index;
     walk_tables(&w);
-    err = table.journal.salt == 0 ? 0 : log_journal_replay(&journal, path, table.journal, look_at_write, &w, &why);
-    if (err != 0 && err != ERR_STOPPED)
-        verify_fault(v, "%s", why.text);
+    if (table.journal.salt != 0) { /* else the log has no journal yet */
+        const int err = log_journal_replay(&journal, path, table.journal, look_at_write, &w, &why);
+
+        if (err != 0 && err != ERR_STOPPED) /* look_at_write has named that fault */
+            verify_fault(v, "%s", why.text);
+    }
     if (s->hard.term < log_term(s, s->last))
         verify_fault(v, "its hard state has term %" PRIu64 ", but its last entry %" PRIu64, s->hard.term,
                      log_term(s, s->last));

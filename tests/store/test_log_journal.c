@@ -20,6 +20,7 @@
 #include "history.h"
 #include "store/env.h"
 #include "store/log_journal.h"
+#include "store/log_state.h"
 #include "store/log_table.h"
 #include "store/verify.h"
 #include "store_test.h"

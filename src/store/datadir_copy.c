@@ -1,0 +1,89 @@
+/* datadir_copy.c -- a copy of identity, log and store, made before raftd recover alters them. */
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "store/datadir_private.h"
+#include "store/env.h"
+#include "store/file.h"
+
+#define COPY_BLOCK (64u << 10)
+
+static int copy_file(const char *from, const char *to, struct why *why)
+{
+    static char block[COPY_BLOCK];
+    const int in = open(from, O_RDONLY | O_CLOEXEC);
+    const char *failed = "write";
+    uint64_t at = 0;
+    int out, err;
+
+    if (in < 0)
+        return file_failed(why, "open", from);
+    out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    err = file_result(out);
+    while (err == 0) {
+        const ssize_t got = read(in, block, sizeof block);
+
+        if (got < 0) {
+            err = err_from_errno(errno);
+            failed = "read the original of";
+        }
+        if (got <= 0)
+            break;
+        err = file_write(out, at, block, (size_t)got);
+        at += (uint64_t)got;
+    }
+    close(in);
+    if (out >= 0)
+        err = file_finish(out, err);
+    return file_explain(why, err, failed, to);
+}
+
+static int copy_part(const struct datadir *d, const char *copy, const char *part, struct why *why)
+{
+    return copy_file(path_add(d->path, part).text, path_add(copy, part).text, why);
+}
+
+/* The store is copied only if it takes less than half of the free space. */
+static bool store_fits(const struct datadir *d)
+{
+    const uint64_t space = dir_free(d->path);
+    struct stat st;
+
+    if (space == UINT64_MAX || stat(path_add(d->paths[DATADIR_KV], ENV_DATA).text, &st) != 0)
+        return false;
+    return (uint64_t)st.st_size < space / 2;
+}
+
+int datadir_keep_copy(struct datadir *d, bool *has_store, char *out, size_t size, struct why *why)
+{
+    const time_t now = time(NULL);
+    struct path log, kv;
+    char name[48];
+    struct tm utc;
+    int err;
+
+    *has_store = store_fits(d);
+    strftime(name, sizeof name, "recover-%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
+    if (path_join(out, size, d->path, name) != 0)
+        return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
+    log = path_add(out, "/log");
+    kv = path_add(out, "/kv");
+    if (mkdir(out, 0700) != 0 || mkdir(log.text, 0700) != 0 || mkdir(kv.text, 0700) != 0)
+        return file_failed(why, "make", out);
+    err = copy_part(d, out, "/" IDENTITY_FILE, why);
+    if (err == 0)
+        err = copy_part(d, out, "/log/data.mdb", why);
+    if (err == 0)
+        err = copy_part(d, out, "/log/journal", why);
+    if (err == 0 && *has_store)
+        err = copy_part(d, out, "/kv/data.mdb", why);
+    if (err != 0)
+        return err;
+    if (dir_sync(log.text) != 0 || dir_sync(kv.text) != 0 || dir_sync(out) != 0 || dir_sync(d->path) != 0)
+        return why_set(why, ERR_IO, "cannot sync %s", out);
+    return 0;
+}

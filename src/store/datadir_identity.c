@@ -1,0 +1,110 @@
+/* datadir_identity.c -- the file in a data directory that says which member it belongs to. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/checksum.h"
+#include "base/failpoint.h"
+#include "store/datadir_private.h"
+#include "store/file.h"
+
+#define IDENTITY_MAX  4096u
+#define CHECKSUM_LINE 26 /* bytes */
+
+/* The file "raftd" has lines of key=value. The first is "format=N", the last "checksum=" and 16
+ * hexadecimal digits over all bytes before it. "wipe=1" means that log and store are to be removed;
+ * the next open finishes that. */
+static size_t print_fields(char text[IDENTITY_MAX], const struct identity *i, bool wipe)
+{
+    return (size_t)snprintf(text, IDENTITY_MAX,
+                            "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64
+                            "\nremoved=%d\nwipe=%d\n",
+                            DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe);
+}
+
+static char *print_checksum(char line[CHECKSUM_LINE + 1], const char *text, size_t size)
+{
+    snprintf(line, CHECKSUM_LINE + 1, "checksum=%016" PRIx64 "\n", checksum(text, size, 0));
+    return line;
+}
+
+static const char *after(const char *text, const char *key)
+{
+    const char *at = strstr(text, key);
+
+    return at != NULL ? at + strlen(key) : "";
+}
+
+/* The fields are valid if printing them gives the same lines. `size`: without the checksum. */
+static bool parse_fields(struct datadir *d, const char *text, size_t size)
+{
+    struct identity *i = &d->identity;
+    const char *name = after(text, "\nname=");
+    char expected[IDENTITY_MAX] = "";
+    size_t printed;
+
+    i->cluster = strtoull(after(text, "\ncluster="), NULL, 10);
+    i->id = strtoull(after(text, "\nid="), NULL, 10);
+    snprintf(i->name, sizeof i->name, "%.*s", (int)strcspn(name, "\n"), name);
+    i->joined = strtoull(after(text, "\njoined="), NULL, 10);
+    i->removed = *after(text, "\nremoved=") == '1';
+    d->wipe = *after(text, "\nwipe=") == '1';
+    printed = print_fields(expected, i, d->wipe);
+    if (strncmp(text, expected, printed) != 0)
+        return false;
+    if (strcmp(text + size, print_checksum(expected, text, size)) != 0)
+        return false;
+    return i->name[0] == '\0' || member_name_valid(i->name);
+}
+
+int datadir_read_identity(struct datadir *d, struct why *why)
+{
+    const char *file = d->paths[DATADIR_IDENTITY];
+    char text[IDENTITY_MAX] = "", end;
+    const int size = file_load(file, text, sizeof text - 1);
+    uint64_t format;
+
+    if (size == ERR_NOT_FOUND)
+        return ERR_NOT_FOUND;
+    if (size < 0)
+        return file_explain(why, size, "read", file);
+    /* The format number comes first, because a newer format may differ in everything after it. */
+    if (sscanf(text, "format=%19" SCNu64 "%c", &format, &end) != 2 || end != '\n')
+        return why_set(why, ERR_CORRUPT, "%s is damaged: the format number is missing", file);
+    if (format != DATADIR_FORMAT)
+        return why_set(why, ERR_FORMAT, "%s has format %" PRIu64 ", but this version of raftd knows only format %d",
+                       d->path, format, DATADIR_FORMAT);
+    if (size < CHECKSUM_LINE || !parse_fields(d, text, (size_t)size - CHECKSUM_LINE))
+        return why_set(why, ERR_CORRUPT, "%s is damaged: its checksum or a line is wrong", file);
+    return 0;
+}
+
+int datadir_write_identity(struct datadir *d, const struct identity *identity, enum data_fate fate, struct why *why)
+{
+    const bool wipe = fate == DATA_IS_WIPED;
+    const char *fresh = d->paths[DATADIR_IDENTITY_FRESH];
+    char text[IDENTITY_MAX];
+    const size_t size = print_fields(text, identity, wipe);
+    int err;
+
+    CHECK(identity->name[0] == '\0' || member_name_valid(identity->name)); /* so it is one line */
+    print_checksum(text + size, text, size);
+    err = file_explain(why, file_save(fresh, text, size + CHECKSUM_LINE), "write", fresh);
+    FAILPOINT("identity-written");
+    if (err == 0 && rename(fresh, d->paths[DATADIR_IDENTITY]) != 0)
+        err = file_failed(why, "rename", fresh);
+    if (err != 0) {
+        unlink(fresh);
+        return err;
+    }
+    FAILPOINT("identity-renamed");
+    err = dir_sync(d->path);
+    if (err != 0)
+        return file_explain(why, err, "sync", d->path);
+    d->identity = *identity;
+    d->wipe = wipe;
+    return 0;
+}

@@ -1,0 +1,31 @@
+/* env_private.h -- what the files env*.c share. */
+#ifndef STORE_ENV_PRIVATE_H
+#define STORE_ENV_PRIVATE_H
+
+#include "store/env.h"
+
+#define FREE_DBI  0u /* LMDB's list of free pages, readable through mdb_stat */
+#define META_DBI  1u /* the unnamed database: what mdb_dbi_open gives for no name */
+#define FIRST_DBI 2u /* LMDB numbers the tables in the order in which they are opened */
+#define ENV_LOCK  "/lock.mdb"
+
+/* env.c */
+int env_error_at(const char *path, int rc);   /* env_error for the environment at `path` */
+int env_write_failed(struct env *e, int err); /* returns err, and keeps it if it is permanent */
+struct env_file *env_file_use(struct env *e); /* keeps the file open until env_file_release */
+void env_file_release(struct env_file *f);
+void env_reader_clear(struct env_reader *r); /* ends its transaction for good */
+/* As env_meta_put, but it needs no open environment, and returns LMDB's code. */
+int env_put_meta(MDB_txn *txn, const char *name, struct view value);
+
+/* env_open.c */
+/* Makes f known to the guard as the file of e, and reads its size. */
+void env_adopt(struct env *e, struct env_file *f);
+
+/* env_space.c */
+/* Whether a short write to the environment at `path` was caused by lack of space. */
+bool env_disk_is_full(const char *path);
+/* Extends the file before LMDB needs it. 0 or ERR_IO; for the writer, between transactions. */
+int env_stay_ahead(struct env *e);
+
+#endif
