@@ -20,6 +20,7 @@ CLEANFILES = $(EXTRA_PROGRAMS)
 # ---- src/base ----
 noinst_LIBRARIES += libbase.a
 libbase_a_SOURCES = \
+	src/base/address.c src/base/address.h \
 	src/base/bytes.c src/base/bytes.h \
 	src/base/check.c src/base/check.h \
 	src/base/chunks.c src/base/chunks.h \
@@ -32,6 +33,7 @@ libbase_a_SOURCES = \
 	src/base/notifier.c src/base/notifier.h \
 	src/base/eventcount.c src/base/eventcount.h \
 	src/base/logger.c src/base/logger.h \
+	src/base/logger_message.c src/base/logger_message.h \
 	src/base/sd_notify.c src/base/sd_notify.h \
 	src/base/profile.c src/base/profile.h src/base/options.h \
 	src/base/text.c src/base/text.h \
@@ -212,6 +214,7 @@ page_reply.c: $(srcdir)/src/api/page.html $(srcdir)/scripts/embed-page.sh
 # ---- raftd ----
 bin_PROGRAMS += raftd
 raftd_SOURCES = src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
+	src/cmd/options_help.c src/cmd/options_table.c src/cmd/options_table.h src/cmd/subcommand_guess.c \
 	src/cmd/recover.c src/cmd/replay.c src/cmd/restore.c src/cmd/run.c src/cmd/run.h src/cmd/subcommand.c src/cmd/subcommand.h \
 	src/cmd/start_check.c src/cmd/verify.c src/cmd/dev.c
 raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)

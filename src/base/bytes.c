@@ -56,20 +56,27 @@ void bytes_reset(struct bytes *b)
     b->overflow = false;
 }
 
+/* Doubling keeps many small appends linear; `need` is within the limit. */
+static void grow(struct bytes *b, size_t need)
+{
+    size_t capacity = b->capacity < CAPACITY_MIN ? CAPACITY_MIN : b->capacity;
+
+    while (capacity < need)
+        capacity = capacity > SIZE_MAX / 2 ? need : capacity * 2;
+    if (capacity > b->limit)
+        capacity = b->limit;
+    b->data = xrealloc(b->data, capacity);
+    b->capacity = capacity;
+}
+
 uint8_t *bytes_reserve(struct bytes *b, size_t size)
 {
     if (b->overflow || size > b->limit - b->size) {
         b->overflow = true;
         return NULL;
     }
-    if (size > b->capacity - b->size || b->data == NULL) {
-        size_t capacity = b->capacity < CAPACITY_MIN ? CAPACITY_MIN : b->capacity;
-
-        while (capacity < b->size + size) /* doubling keeps many small appends linear */
-            capacity = capacity > SIZE_MAX / 2 ? b->size + size : capacity * 2;
-        b->capacity = capacity < b->limit ? capacity : b->limit;
-        b->data = xrealloc(b->data, b->capacity);
-    }
+    if (size > b->capacity - b->size || b->data == NULL)
+        grow(b, b->size + size);
     return b->data + b->size;
 }
 

@@ -7,46 +7,70 @@
 #define DIGITS_MAX 13    /* of a size: below 2^52 */
 #define EXTRA_MAX  16384 /* bytes of all extensions and trailers */
 
+/* Counts a byte that is ignored, and returns `next` unless there are too many of them. */
+static enum chunks_state skip(struct chunks *c, uint8_t byte, enum chunks_state next)
+{
+    if (byte < ' ' && byte != '\t')
+        return CHUNKS_MALFORMED;
+    c->extra++;
+    return c->extra <= EXTRA_MAX ? next : CHUNKS_MALFORMED;
+}
+
+static enum chunks_state after_size(struct chunks *c, uint8_t byte)
+{
+    if (byte == ' ' || byte == '\t')
+        return skip(c, byte, CHUNKS_SIZE_BLANKS);
+    if (byte == '\r')
+        return CHUNKS_SIZE_END;
+    if (byte == ';')
+        return CHUNKS_EXTENSION;
+    return CHUNKS_MALFORMED;
+}
+
+static enum chunks_state in_size(struct chunks *c, uint8_t byte)
+{
+    const int digit = text_hex_value(byte);
+
+    if (digit >= 0 && c->digits < DIGITS_MAX) {
+        c->left = 16 * c->left + (uint64_t)digit;
+        c->digits++;
+        return CHUNKS_SIZE;
+    }
+    if (c->digits == 0)
+        return CHUNKS_MALFORMED;
+    c->digits = 0;
+    return after_size(c, byte);
+}
+
+static enum chunks_state expect(uint8_t byte, uint8_t expected, enum chunks_state next)
+{
+    return byte == expected ? next : CHUNKS_MALFORMED;
+}
+
 /* The state after one byte that is not of the body. */
 static enum chunks_state next_state(struct chunks *c, uint8_t byte)
 {
     switch (c->state) {
     case CHUNKS_SIZE:
-        if (text_hex_value(byte) >= 0 && c->digits < DIGITS_MAX) {
-            c->left = 16 * c->left + (uint64_t)text_hex_value(byte);
-            c->digits++;
-            return CHUNKS_SIZE;
-        }
-        if (c->digits == 0)
-            return CHUNKS_MALFORMED;
-        if (byte == ' ' || byte == '\t') {
-            c->digits = DIGITS_MAX; /* no more of them */
-            return ++c->extra <= EXTRA_MAX ? CHUNKS_SIZE : CHUNKS_MALFORMED;
-        }
-        return byte == '\r' ? CHUNKS_SIZE_END : (byte == ';' ? CHUNKS_EXTENSION : CHUNKS_MALFORMED);
+        return in_size(c, byte);
+    case CHUNKS_SIZE_BLANKS:
+        return after_size(c, byte);
     case CHUNKS_EXTENSION:
-        if (byte == '\r')
-            return CHUNKS_SIZE_END;
-        return (byte >= ' ' || byte == '\t') && ++c->extra <= EXTRA_MAX ? CHUNKS_EXTENSION : CHUNKS_MALFORMED;
+        return byte == '\r' ? CHUNKS_SIZE_END : skip(c, byte, CHUNKS_EXTENSION);
     case CHUNKS_SIZE_END:
-        c->digits = 0;
-        return byte != '\n' ? CHUNKS_MALFORMED : (c->left > 0 ? CHUNKS_DATA : CHUNKS_TRAILER);
+        return expect(byte, '\n', c->left > 0 ? CHUNKS_DATA : CHUNKS_TRAILER_START);
     case CHUNKS_DATA_CR:
-        return byte == '\r' ? CHUNKS_DATA_LF : CHUNKS_MALFORMED;
+        return expect(byte, '\r', CHUNKS_DATA_LF);
     case CHUNKS_DATA_LF:
-        return byte == '\n' ? CHUNKS_SIZE : CHUNKS_MALFORMED;
+        return expect(byte, '\n', CHUNKS_SIZE);
+    case CHUNKS_TRAILER_START:
+        return byte == '\r' ? CHUNKS_LAST_LF : skip(c, byte, CHUNKS_TRAILER);
     case CHUNKS_TRAILER:
-        if (byte == '\r')
-            return CHUNKS_TRAILER_END;
-        c->digits++;
-        return (byte >= ' ' || byte == '\t') && ++c->extra <= EXTRA_MAX ? CHUNKS_TRAILER : CHUNKS_MALFORMED;
+        return byte == '\r' ? CHUNKS_TRAILER_END : skip(c, byte, CHUNKS_TRAILER);
     case CHUNKS_TRAILER_END:
-        if (byte != '\n')
-            return CHUNKS_MALFORMED;
-        if (c->digits == 0)
-            return CHUNKS_DONE;
-        c->digits = 0;
-        return CHUNKS_TRAILER;
+        return expect(byte, '\n', CHUNKS_TRAILER_START);
+    case CHUNKS_LAST_LF:
+        return expect(byte, '\n', CHUNKS_DONE);
     case CHUNKS_DATA:
     case CHUNKS_DONE:
     case CHUNKS_MALFORMED:

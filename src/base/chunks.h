@@ -9,17 +9,20 @@
 struct chunks {
     enum chunks_state {
         CHUNKS_SIZE, /* the initial state */
+        CHUNKS_SIZE_BLANKS,
         CHUNKS_EXTENSION,
         CHUNKS_SIZE_END,
         CHUNKS_DATA,
         CHUNKS_DATA_CR,
         CHUNKS_DATA_LF,
+        CHUNKS_TRAILER_START, /* of a line after the last chunk */
         CHUNKS_TRAILER,
         CHUNKS_TRAILER_END,
+        CHUNKS_LAST_LF, /* of the empty line that ends the body */
         CHUNKS_DONE,
         CHUNKS_MALFORMED
     } state;
-    unsigned digits; /* of the size; in a trailer: bytes of its line */
+    unsigned digits; /* of the size */
     unsigned extra;  /* bytes of extensions and trailers */
     uint64_t left;   /* of this chunk */
 };

@@ -4,8 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
+#include <time.h>
 
 #include "base/check.h"
+
+#define ID_BITS 53
 
 static uint64_t now_ns(clockid_t id)
 {
@@ -38,6 +41,11 @@ uint64_t clock_random(void)
     if (getentropy(&value, sizeof value) != 0)
         DIE("cannot get random numbers from the system: %s", strerror(errno));
     return value;
+}
+
+uint64_t clock_random_id(void)
+{
+    return (clock_random() >> (64 - ID_BITS)) | 1;
 }
 
 uint64_t clock_wall_ns(void)

@@ -1,5 +1,8 @@
 #include "base/codec.h"
 
+#include <endian.h>
+#include <string.h>
+
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
@@ -46,10 +49,12 @@ static void put(struct codec *c, const void *data, size_t size)
 static inline uint64_t integer(struct codec *c, uint64_t v, size_t size)
 {
     uint64_t little = htole64(v);
-    const uint8_t *p = c->decoding ? take(c, size) : NULL;
 
-    if (c->decoding)
+    if (c->decoding) {
+        const uint8_t *p = take(c, size);
+
         return p != NULL ? codec_get(p, size) : 0;
+    }
     put(c, &little, size);
     return v;
 }
@@ -85,12 +90,13 @@ void codec_bool(struct codec *c, bool *v)
 
 void codec_bytes(struct codec *c, struct view *v, size_t size)
 {
-    const uint8_t *p = c->decoding ? take(c, size) : NULL;
+    if (c->decoding) {
+        const uint8_t *p = take(c, size);
 
-    if (c->decoding)
         *v = view_of(p, c->err == 0 ? size : 0);
-    else
+    } else {
         put(c, v->data, size);
+    }
 }
 
 void codec_view(struct codec *c, struct view *v, size_t max)

@@ -1,6 +1,5 @@
 #include "base/logger.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdarg.h>
@@ -15,6 +14,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "base/logger_message.h"
 #include "base/text.h"
 #include "base/thread.h"
 
@@ -76,114 +76,6 @@ static bool is_journal(int fd)
 
 /* ---- one line ---- */
 
-/* Escapes unprintable characters as \n, \t or \xNN, so that one event is one line and no value can
- * control the terminal. */
-static void append_printable(struct bytes *out, struct view in)
-{
-    while (in.size > 0) {
-        size_t length = text_utf8_length(in);
-        uint8_t first = in.data[0];
-
-        if (first == '\n') {
-            bytes_append_text(out, "\\n");
-        } else if (first == '\t') {
-            bytes_append_text(out, "\\t");
-        } else if (length == 0 || first < 0x20 || first == 0x7f) {
-            bytes_printf(out, "\\x%02x", (unsigned)first);
-            length = 1;
-        } else if (first == 0xc2 && in.data[1] < 0xa0) { /* the C1 controls */
-            bytes_printf(out, "\\x%02x", (unsigned)in.data[1]);
-        } else {
-            bytes_append(out, in.data, length);
-        }
-        in = view_of(in.data + length, in.size - length);
-    }
-}
-
-/* The length of the key if "key=" is at `p`, else 0. Names of the standard fields are no keys: a
- * value cannot forge them. */
-static size_t key_length(const char *p)
-{
-    static const char *const own[] = {"time", "level", "node", "event", "message"};
-    size_t length = 0;
-
-    while (isalnum((unsigned char)p[length]) || p[length] == '_' || p[length] == '-')
-        length++;
-    if (p[length] != '=')
-        return 0;
-    for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
-        if (strlen(own[i]) == length && memcmp(own[i], p, length) == 0)
-            return 0;
-    }
-    return length;
-}
-
-/* The end of the words at `p`: before the next " key=", or the end of the text. */
-static const char *end_of_words(const char *p)
-{
-    while (*p != '\0' && (*p != ' ' || key_length(p + 1) == 0))
-        p++;
-    return p;
-}
-
-/* The end of the value at `p`: like words, or after its closing quote, so that a quoted value may
- * contain " key=". */
-static const char *end_of_value(const char *p)
-{
-    const char *quote = *p == '"' ? strchr(p + 1, '"') : NULL;
-
-    while (quote != NULL && quote[1] != '\0' && (quote[1] != ' ' || key_length(quote + 2) == 0))
-        quote = strchr(quote + 1, '"');
-    return quote != NULL ? quote + 1 : end_of_words(p);
-}
-
-/* An integer as JSON writes it. */
-static bool is_number(const char *value, size_t size)
-{
-    size_t sign = *value == '-', digits = strspn(value + sign, "0123456789");
-
-    return digits > 0 && sign + digits == size && size <= 20 && (value[sign] != '0' || digits == 1);
-}
-
-/* Appends the value that ends at `end`; returns the start of the next pair. */
-static const char *append_value(struct bytes *out, const char *value, const char *end)
-{
-    size_t size = (size_t)(end - value);
-    bool quoted = size >= 2 && *value == '"' && end[-1] == '"';
-    const char *quote = is_number(value, size) ? "" : "\"";
-
-    bytes_append_text(out, quote);
-    text_json_escape(out, quoted ? view_of(value + 1, size - 2) : view_of(value, size));
-    bytes_append_text(out, quote);
-    return end + (*end == ' ');
-}
-
-/* "event: words key=value key=value"; each part is optional. A value ends before the next key, so
- * it may contain spaces. */
-static void append_json_fields(struct bytes *out, const char *message)
-{
-    const char *end = end_of_words(message);
-    const char *colon = strstr(message, ": ");
-    const char *p = colon != NULL && colon < end ? colon : end;
-
-    bytes_append_text(out, ",\"event\":\"");
-    text_json_escape(out, view_of(message, (size_t)(p - message)));
-    bytes_append_char(out, '"');
-    if (p == colon)
-        p++;
-    p += strspn(p, " ");
-    if (*p != '\0' && key_length(p) == 0) {
-        bytes_append_text(out, ",\"message\":");
-        p = append_value(out, p, end_of_words(p));
-    }
-    while (*p != '\0') {
-        const char *value = p + key_length(p) + 1;
-
-        bytes_printf(out, ",\"%.*s\":", (int)key_length(p), p);
-        p = append_value(out, value, end_of_value(value));
-    }
-}
-
 /* Needs the lock. */
 static void make_line(struct bytes *out, enum log_level level, const char *message)
 {
@@ -195,15 +87,15 @@ static void make_line(struct bytes *out, enum log_level level, const char *messa
     switch (logger.format) {
     case LOG_FORMAT_TEXT:
         bytes_printf(out, "%s %s ", time, levels[level].label);
-        append_printable(out, view_of_text(logger.name));
+        logger_message_as_text(out, view_of_text(logger.name));
         bytes_append_text(out, ": ");
-        append_printable(out, view_of_text(message));
+        logger_message_as_text(out, view_of_text(message));
         break;
     case LOG_FORMAT_JSON:
         bytes_printf(out, "{\"time\":\"%s\",\"level\":\"%s\",\"node\":\"", time, levels[level].name);
         text_json_escape(out, view_of_text(logger.name));
         bytes_append_char(out, '"');
-        append_json_fields(out, message);
+        logger_message_as_json(out, message);
         bytes_append_char(out, '}');
         break;
     }
@@ -246,7 +138,9 @@ static size_t write_some(struct view lines)
     written = write(STDERR_FILENO, lines.data, newline == NULL ? size : (size_t)(newline - lines.data) + 1);
     if (written >= 0)
         return (size_t)written;
-    return errno == EINTR || errno == EAGAIN ? 0 : lines.size;
+    if (errno == EINTR || errno == EAGAIN)
+        return 0;
+    return lines.size;
 }
 
 static void *write_lines(void *unused)

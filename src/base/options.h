@@ -2,6 +2,7 @@
 #ifndef BASE_OPTIONS_H
 #define BASE_OPTIONS_H
 
+#include "base/address.h"
 #include "base/logger.h"
 #include "base/profile.h"
 #include "base/text.h"

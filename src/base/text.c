@@ -1,6 +1,5 @@
 #include "base/text.h"
 
-#include <arpa/inet.h>
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -10,8 +9,7 @@
 
 #include "base/err.h"
 
-#define DIGITS     "0123456789"
-#define NAME_CHARS DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-._"
+#define DIGITS "0123456789"
 
 struct view text_cut(struct view *rest, char c)
 {
@@ -54,8 +52,7 @@ int text_copy(char *out, size_t size, struct view text)
     return strlen(out) == text.size ? 0 : ERR_INVALID;
 }
 
-/* Whether the text is not empty and has only these characters. */
-static bool consists_of(const char *text, const char *characters)
+bool text_consists_of(const char *text, const char *characters)
 {
     return *text != '\0' && text[strspn(text, characters)] == '\0';
 }
@@ -75,7 +72,7 @@ static int scale(const char *digits, uint64_t factor, uint64_t max, uint64_t *ou
 
 int text_u64(const char *text, uint64_t max, uint64_t *out)
 {
-    return consists_of(text, DIGITS) ? scale(text, 1, max, out) : ERR_INVALID;
+    return text_consists_of(text, DIGITS) ? scale(text, 1, max, out) : ERR_INVALID;
 }
 
 struct unit {
@@ -186,17 +183,31 @@ bool text_query(struct view query, const char *name, struct view *value)
 bool text_is_almost(struct view a, struct view b)
 {
     const char *p = (const char *)a.data, *q = (const char *)b.data;
-    size_t begin = 0, end = 0, left, others;
+    const size_t shorter = a.size < b.size ? a.size : b.size;
+    size_t begin = 0, end = 0; /* how many letters agree at the beginning, and at the end */
+    size_t rest_of_a, rest_of_b;
 
-    while (begin < a.size && begin < b.size && strncasecmp(p + begin, q + begin, 1) == 0)
+    while (begin < shorter && strncasecmp(p + begin, q + begin, 1) == 0)
         begin++;
-    while (end < a.size - begin && end < b.size - begin &&
-           strncasecmp(p + a.size - end - 1, q + b.size - end - 1, 1) == 0)
+    while (begin + end < shorter && strncasecmp(p + a.size - end - 1, q + b.size - end - 1, 1) == 0)
         end++;
-    left = a.size - begin - end;
-    others = b.size - begin - end;
-    return (left <= 1 && others <= 1) ||
-           (left == 2 && others == 2 && p[begin] == q[begin + 1] && p[begin + 1] == q[begin]);
+    rest_of_a = a.size - begin - end;
+    rest_of_b = b.size - begin - end;
+    if (rest_of_a <= 1 && rest_of_b <= 1)
+        return true; /* a letter is missing, added or replaced */
+    if (rest_of_a != 2 || rest_of_b != 2)
+        return false;
+    return p[begin] == q[begin + 1] && p[begin + 1] == q[begin]; /* two letters are swapped */
+}
+
+/* The length that the first byte of a sequence announces, if it is not ASCII. */
+static size_t announced_length(uint8_t first)
+{
+    if (first < 0xe0)
+        return 2;
+    if (first < 0xf0)
+        return 3;
+    return 4;
 }
 
 size_t text_utf8_length(struct view in)
@@ -210,7 +221,7 @@ size_t text_utf8_length(struct view in)
         return 1;
     if (p[0] < 0xc2 || p[0] > 0xf4) /* a continuation, an overlong form, or beyond U+10FFFF */
         return 0;
-    length = p[0] < 0xe0 ? 2 : p[0] < 0xf0 ? 3 : 4;
+    length = announced_length(p[0]);
     if (in.size < length)
         return 0;
     for (size_t i = 1; i < length; i++) {
@@ -225,6 +236,7 @@ size_t text_utf8_length(struct view in)
     return length;
 }
 
+/* With & in the place of && it has no branch, which would keep its loop from being vectorised. */
 static bool is_plain(uint8_t c)
 {
     return (c >= 0x20) & (c < 0x7f) & (c != '"') & (c != '\\');
@@ -248,13 +260,24 @@ size_t text_plain_length(struct view in)
     return at;
 }
 
+/* The length of a run of plain characters, or else of one character; 0: invalid UTF-8. */
+static size_t piece_length(struct view text)
+{
+    const size_t plain = text_plain_length(text);
+
+    return plain > 0 ? plain : text_utf8_length(text);
+}
+
 bool text_is_utf8(struct view text)
 {
-    size_t length;
+    while (text.size > 0) {
+        const size_t length = piece_length(text);
 
-    while ((length = text_plain_length(text)) > 0 || (length = text_utf8_length(text)) > 0)
+        if (length == 0)
+            return false;
         text = view_of(text.data + length, text.size - length);
-    return text.size == 0;
+    }
+    return true;
 }
 
 void text_json_escape(struct bytes *out, struct view in)
@@ -264,7 +287,7 @@ void text_json_escape(struct bytes *out, struct view in)
         ['"'] = '"', ['\\'] = '\\', ['\b'] = 'b', ['\f'] = 'f', ['\n'] = 'n', ['\r'] = 'r', ['\t'] = 't'};
 
     while (in.size > 0) {
-        size_t plain = text_plain_length(in), length = plain > 0 ? plain : text_utf8_length(in);
+        size_t length = piece_length(in);
         uint8_t first = in.data[0];
 
         if (length == 0) {
@@ -281,109 +304,6 @@ void text_json_escape(struct bytes *out, struct view in)
         }
         in = view_of(in.data + length, in.size - length);
     }
-}
-
-/* The text between brackets: an IPv6 address, optionally with a zone ("fe80::1%eth0"). */
-static bool is_ipv6(const char *host)
-{
-    struct in6_addr ignored;
-    char bare[INET6_ADDRSTRLEN];
-    size_t length = strcspn(host, "%");
-
-    return text_copy(bare, sizeof bare, view_of(host, length)) == 0 && inet_pton(AF_INET6, bare, &ignored) == 1 &&
-           (host[length] == '\0' || consists_of(host + length + 1, NAME_CHARS));
-}
-
-static int parse_host(const char *start, size_t length, struct address *out)
-{
-    const bool v6 = length > 0 && *start == '[';
-    const struct view host = length > 0 ? view_of(start, length) : view_of_text("localhost");
-
-    if (v6 && (length < 3 || start[length - 1] != ']'))
-        return ERR_INVALID;
-    if (text_copy(out->host, sizeof out->host, v6 ? view_of(start + 1, length - 2) : host) != 0)
-        return ERR_TOO_LONG;
-    return (v6 ? is_ipv6(out->host) : consists_of(out->host, NAME_CHARS)) ? 0 : ERR_INVALID;
-}
-
-int address_parse_typed(const char *text, uint16_t otherwise, struct address *out)
-{
-    static const char scheme[] = "http://";
-    struct address found = {.tls = false};
-    const char *colon;
-    char port[32];
-    size_t length, port_length = 0;
-    uint64_t number = otherwise;
-    int err;
-
-    if (strncmp(text, scheme, strlen(scheme)) == 0)
-        text += strlen(scheme);
-    length = strlen(text);
-    if (length > 0 && text[length - 1] == '/')
-        length--;
-    colon = memrchr(text, ':', length);
-    if (colon != NULL && text[length - 1] != ']') { /* else the colon is part of an IPv6 address */
-        port_length = length - (size_t)(colon + 1 - text);
-        length = (size_t)(colon - text);
-    }
-    if (port_length == 0 && strspn(text, DIGITS) >= length) /* empty, or only a port */
-        return ERR_INVALID;
-    if (port_length > 0 && (text_copy(port, sizeof port, view_of(colon + 1, port_length)) != 0 ||
-                            text_u64(port, UINT16_MAX, &number) != 0))
-        return ERR_INVALID;
-    if (number == 0)
-        return ERR_INVALID;
-    err = parse_host(text, length, &found);
-    if (err != 0)
-        return err;
-    found.port = (uint16_t)number;
-    *out = found;
-    return 0;
-}
-
-int address_parse(const char *text, struct address *out)
-{
-    return address_parse_typed(text, 0, out);
-}
-
-const char *address_format(const struct address *a, char *out, size_t size)
-{
-    bool v6 = strchr(a->host, ':') != NULL;
-
-    snprintf(out, size, "%s%s%s:%u", v6 ? "[" : "", a->host, v6 ? "]" : "", (unsigned)a->port);
-    return out;
-}
-
-int address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX])
-{
-    struct address address;
-    int err = address_parse_typed(text, otherwise, &address);
-
-    if (err == 0)
-        address_format(&address, out, ADDRESS_MAX);
-    return err;
-}
-
-int address_parse_url(const char *text, uint16_t otherwise, struct address *out)
-{
-    const bool tls = strncmp(text, "https://", 8) == 0;
-    int err = address_parse_typed(text + (tls ? 8 : 0), otherwise, out);
-
-    if (err == 0)
-        out->tls = tls;
-    return err;
-}
-
-bool address_is_loopback(const char *host)
-{
-    struct in_addr v4;
-    struct in6_addr v6;
-
-    if (strcasecmp(host, "localhost") == 0)
-        return true;
-    if (inet_pton(AF_INET, host, &v4) == 1)
-        return ntohl(v4.s_addr) >> 24 == 127;
-    return inet_pton(AF_INET6, host, &v6) == 1 && memcmp(&v6, &in6addr_loopback, sizeof v6) == 0;
 }
 
 int path_join(char *out, size_t size, const char *dir, const char *name)

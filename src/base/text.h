@@ -1,4 +1,4 @@
-/* text.h -- strict parsers for numbers, percent-encoding, HOST:PORT and paths. */
+/* text.h -- strict parsers for numbers, percent-encoding, UTF-8 and paths. */
 #ifndef BASE_TEXT_H
 #define BASE_TEXT_H
 
@@ -14,6 +14,8 @@ struct view text_cut(struct view *rest, char c);
 bool text_skip(struct view *text, const char *prefix);
 /* Returns `text` without the characters of `blanks` at both ends. */
 struct view text_trim(struct view text, const char *blanks);
+/* Whether the text is not empty and has only these characters. */
+bool text_consists_of(const char *text, const char *characters);
 /* Copies `text` and a NUL. ERR_TOO_LONG; ERR_INVALID: it has a NUL already. */
 int text_copy(char *out, size_t size, struct view text);
 
@@ -52,29 +54,6 @@ bool text_is_utf8(struct view text); /* all of it */
 size_t text_plain_length(struct view in);
 /* Appends an escaped JSON string without its quotes; each byte that is not UTF-8 becomes U+FFFD. */
 void text_json_escape(struct bytes *out, struct view in);
-
-/* The address of a member: a host (DNS name, IPv4, or IPv6 in brackets) and a port. */
-#define ADDRESS_MAX 270 /* with the NUL: "https://", a DNS name of 255, colon, port */
-struct address {
-    char host[256]; /* without brackets */
-    uint16_t port;
-    bool tls; /* address_parse_url alone sets it */
-};
-/* "HOST:PORT", "[v6]:PORT", or ":PORT" (host localhost); a leading "http://" and a trailing "/" are
- * ignored. A host has only letters, digits, "-", "." and "_", so that it can be copied into a
- * header or a log line. ERR_INVALID; ERR_TOO_LONG for a host over 255 bytes. */
-int address_parse(const char *text, struct address *out);
-/* The same, but a missing or empty port is `otherwise`. ERR_INVALID for a number alone, which could
- * be either. */
-int address_parse_typed(const char *text, uint16_t otherwise, struct address *out);
-/* The same; behind "https://" is a port that speaks TLS. */
-int address_parse_url(const char *text, uint16_t otherwise, struct address *out);
-/* Size at least ADDRESS_MAX. Returns `out`. */
-const char *address_format(const struct address *a, char *out, size_t size);
-/* address_parse_typed, then address_format; `out` may be `text`. */
-int address_normalise(const char *text, uint16_t otherwise, char out[ADDRESS_MAX]);
-/* "localhost", 127.x.y.z, ::1. */
-bool address_is_loopback(const char *host);
 
 int path_join(char *out, size_t size, const char *dir, const char *name); /* ERR_TOO_LONG */
 

@@ -13,113 +13,242 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/address.h"
+#include "base/text.h"
+#include "cmd/options.h"
 #include "cmd/subcommand.h"
 #include "net/socket.h"
 
 #define COUNT    3
 #define COMMANDS "stop b (orderly), kill b (a crash), start b, pause b, resume b; also for a and c; quit"
+/* The peer port of the last member must be a port, too. */
+#define FIRST_PORT_MAX (UINT16_MAX - PEER_PORT_OFFSET - (COUNT - 1))
 
-static struct child {
-    char name[2], port[8], datadir[PATH_MAX];
+#define CONNECT_MS       1000
+#define LISTEN_LOOK_MS   10 /* between two looks whether a member listens */
+#define LISTEN_LOOKS_MAX 1000
+#define TURN_MS          50 /* between two looks at the logs */
+#define HELP_TURN        30 /* the help comes after the log lines of the start */
+
+/* Escape sequences of the terminal. */
+#define CLEAR_LINE "\r\033[K"
+#define COLOUR     "\033[%dm"
+#define NO_COLOUR  "\033[m"
+enum colour { YELLOW = 33, MAGENTA = 35, CYAN = 36 };
+
+struct child {
+    char name[2];
+    uint16_t port;
+    char datadir[PATH_MAX];
+    enum colour colour;
     long shown; /* bytes of its log */
     pid_t pid;  /* 0: it does not run */
-} children[COUNT];
-static bool detach, terminal;
+};
+
+struct dev {
+    struct child children[COUNT];
+    bool detach;   /* the members outlive this process, and there is no prompt */
+    bool terminal; /* the output has colours and a prompt */
+};
+
 static volatile sig_atomic_t quits;
+
+/* ---- the members ---- */
 
 static FILE *open_file(const struct child *c, const char *suffix, const char *mode)
 {
     char path[PATH_MAX + 8];
-    FILE *file = NULL;
+    FILE *file;
 
     snprintf(path, sizeof path, "%s.%s", c->datadir, suffix);
-    if ((file = fopen(path, mode)) == NULL)
+    file = fopen(path, mode);
+    if (file == NULL)
         error(EXIT_FAILURE, errno, "cannot open %s", path);
     return file;
 }
 
-/* A server at one of the ports must be this member, or the others would join a foreign cluster. */
-static void prepare(struct child *c, const char *dir, uint16_t port)
+static bool port_is_open(uint16_t port)
 {
-    char pid[16] = "";
-    FILE *file = NULL;
+    const struct address at = {.host = "localhost", .port = port};
     int fd = -1;
 
-    c->name[0] = (char)('a' + (c - children));
-    snprintf(c->port, sizeof c->port, "%u", port);
-    snprintf(c->datadir, sizeof c->datadir, "%s/node.%td", dir, c - children + 1);
-    if (socket_connect(&(struct address){.host = "localhost", .port = port}, socket_wait_for(1000, -1), &fd) != 0)
-        return;
+    if (socket_connect(&at, socket_wait_for(CONNECT_MS, -1), &fd) != 0)
+        return false;
     socket_close(fd);
-    file = open_file(c, "pid", "a+");
-    c->pid = fgets(pid, sizeof pid, file) != NULL ? (pid_t)strtol(pid, NULL, 10) : 0;
+    return true;
+}
+
+/* The process that an earlier raftd dev started for this member; 0: none is known. */
+static pid_t read_pid(const struct child *c)
+{
+    FILE *file = open_file(c, "pid", "a+");
+    char text[16] = "";
+    pid_t pid = 0;
+
+    if (fgets(text, sizeof text, file) != NULL)
+        pid = (pid_t)strtol(text, NULL, 10);
     fclose(file);
-    if (!detach || c->pid <= 0 || kill(c->pid, 0) != 0)
+    return pid;
+}
+
+/* A server at one of the ports must be this member, or the others would join a foreign cluster. */
+static void prepare(struct dev *d, unsigned number, const char *dir, uint16_t port)
+{
+    static const enum colour colours[COUNT] = {CYAN, YELLOW, MAGENTA};
+    struct child *c = &d->children[number];
+
+    c->name[0] = (char)('a' + number);
+    c->port = port;
+    c->colour = colours[number];
+    snprintf(c->datadir, sizeof c->datadir, "%s/node.%u", dir, number + 1);
+    if (!port_is_open(port))
+        return;
+    c->pid = read_pid(c);
+    if (!d->detach || c->pid <= 0 || kill(c->pid, 0) != 0)
         error(EXIT_FAILURE, 0, "port %u is taken: stop that server, or choose other ports with -port", port);
 }
 
-static void start(struct child *c)
+static bool redirect_streams(FILE *log)
 {
-    char program[PATH_MAX], cluster[32];
-    FILE *file = open_file(c, "pid", "we"), *log = open_file(c, "log", "ae");
+    if (freopen("/dev/null", "r", stdin) == NULL)
+        return false;
+    if (dup2(fileno(log), STDOUT_FILENO) < 0)
+        return false;
+    return dup2(STDOUT_FILENO, STDERR_FILENO) >= 0;
+}
 
-    snprintf(cluster, sizeof cluster, ":%s,:%s,:%s", children[0].port, children[1].port, children[2].port);
-    c->shown = ftell(log);
-    if (realpath("/proc/self/exe", program) == NULL || (c->pid = fork()) < 0)
-        error(EXIT_FAILURE, errno, "cannot start this program again");
-    if (c->pid == 0) {
-        setsid();
-        prctl(PR_SET_PDEATHSIG, detach ? 0 : SIGKILL);
-        if (access(c->datadir, F_OK) != 0) /* a member with data keeps its name */
-            setenv("RAFTD_NAME", c->name, 1);
-        if (freopen("/dev/null", "r", stdin) != NULL && dup2(fileno(log), STDOUT_FILENO) >= 0 &&
-            dup2(STDOUT_FILENO, STDERR_FILENO) >= 0)
-            execl(program, "raftd", "-p", c->port, "-cluster", cluster, c->datadir, (char *)NULL);
-        error(EXIT_FAILURE, errno, "cannot run %s", program);
+/* Runs in the child process, and does not return. */
+static void become_member(const struct dev *d, const struct child *c, const char *program, FILE *log)
+{
+    char port[8], cluster[32];
+
+    snprintf(port, sizeof port, "%u", c->port);
+    snprintf(cluster, sizeof cluster, ":%u,:%u,:%u", d->children[0].port, d->children[1].port, d->children[2].port);
+    setsid();
+    prctl(PR_SET_PDEATHSIG, d->detach ? 0 : SIGKILL);
+    if (access(c->datadir, F_OK) != 0) /* a member with data keeps its name */
+        setenv("RAFTD_NAME", c->name, 1);
+    if (redirect_streams(log))
+        execl(program, "raftd", "-p", port, "-cluster", cluster, c->datadir, (char *)NULL);
+    error(EXIT_FAILURE, errno, "cannot run %s", program);
+}
+
+static void say(const struct dev *d, const struct child *c, const char *line)
+{
+    if (d->terminal)
+        printf(CLEAR_LINE COLOUR, (int)c->colour);
+    printf("%s | %.*s%s", c->name, (int)strcspn(line, "\n"), line, d->terminal ? NO_COLOUR "\n> " : "\n");
+}
+
+static void start(const struct dev *d, struct child *c)
+{
+    char program[PATH_MAX];
+    FILE *pid_file, *log;
+
+    if (c->pid != 0) {
+        say(d, c, "runs already");
+        return;
     }
-    fprintf(file, "%d\n", c->pid);
-    fclose(file);
+    pid_file = open_file(c, "pid", "we");
+    log = open_file(c, "log", "ae");
+    c->shown = ftell(log);
+    c->pid = realpath("/proc/self/exe", program) != NULL ? fork() : -1;
+    if (c->pid < 0)
+        error(EXIT_FAILURE, errno, "cannot start this program again");
+    if (c->pid == 0)
+        become_member(d, c, program, log);
+    fprintf(pid_file, "%d\n", c->pid);
+    fclose(pid_file);
     fclose(log);
 }
 
-static void say(const struct child *c, const char *line)
+/* Prints the new lines of the member's log, and whether its process has ended. `wait_options` are
+ * those of waitpid. */
+static void show_log(const struct dev *d, struct child *c, int wait_options)
 {
-    if (terminal)
-        printf("\r\033[K\033[%dm", (const int[]){36, 33, 35}[c - children]);
-    printf("%s | %.*s%s", c->name, (int)strcspn(line, "\n"), line, terminal ? "\033[m\n> " : "\n");
-}
-
-static void show_log(struct child *c, int wait_options)
-{
-    char line[2048];
-    bool ended = c->pid != 0 && waitpid(c->pid, NULL, wait_options) == c->pid;
+    const bool ended = c->pid != 0 && waitpid(c->pid, NULL, wait_options) == c->pid;
     FILE *log = open_file(c, "log", "a+");
+    char line[2048];
 
-    for ((void)fseek(log, c->shown, SEEK_SET); fgets(line, sizeof line, log) != NULL; c->shown = ftell(log))
-        say(c, line);
+    (void)fseek(log, c->shown, SEEK_SET);
+    while (fgets(line, sizeof line, log) != NULL) {
+        say(d, c, line);
+        c->shown = ftell(log);
+    }
     fclose(log);
     if (ended) {
         c->pid = 0;
-        say(c, "the process has ended");
+        say(d, c, "the process has ended");
     }
 }
 
-static void obey(const char *verb, struct child *c)
+static void send_signal(const struct dev *d, struct child *c, int number)
 {
-    static const char *const verbs[NSIG] = {
-        "start", [SIGTERM] = "stop", [SIGKILL] = "kill", [SIGSTOP] = "pause", [SIGCONT] = "resume"};
-    int number = 0;
+    if (c->pid == 0) {
+        say(d, c, "does not run");
+        return;
+    }
+    if (kill(c->pid, number) != 0)
+        return;
+    if (number != SIGKILL && number != SIGTERM)
+        return;
+    /* A member that is paused has to run in order to stop. */
+    if (kill(c->pid, SIGCONT) == 0)
+        show_log(d, c, 0);
+}
 
-    while (number < NSIG && (verbs[number] == NULL || strcmp(verbs[number], verb) != 0))
-        number++;
-    if (number == NSIG || c == NULL)
-        printf("\npage: http://localhost:%s/ui\ncommands: " COMMANDS "\n%s", children[0].port, terminal ? "> " : "");
-    else if ((number == 0) != (c->pid == 0))
-        say(c, number == 0 ? "runs already" : "does not run");
-    else if (number == 0)
-        start(c);
-    else if (kill(c->pid, number) == 0 && (number == SIGKILL || number == SIGTERM) && kill(c->pid, SIGCONT) == 0)
-        show_log(c, 0);
+/* A member that ends before it listens has met an error, which its log tells. */
+static void await_port(const struct dev *d, struct child *c)
+{
+    for (int looks = 0; looks < LISTEN_LOOKS_MAX; looks++) {
+        if (port_is_open(c->port))
+            return;
+        if (waitpid(c->pid, NULL, WNOHANG) == c->pid) {
+            show_log(d, c, WNOHANG);
+            error(EXIT_FAILURE, 0, "member %s has ended", c->name);
+        }
+        poll(NULL, 0, LISTEN_LOOK_MS);
+    }
+}
+
+/* ---- the prompt ---- */
+
+static void print_help(const struct dev *d)
+{
+    printf("\npage: http://localhost:%u/ui\ncommands: " COMMANDS "\n%s", d->children[0].port, d->terminal ? "> " : "");
+}
+
+/* 0: the verb sends no signal. */
+static int signal_of(const char *verb)
+{
+    if (strcmp(verb, "stop") == 0)
+        return SIGTERM;
+    if (strcmp(verb, "kill") == 0)
+        return SIGKILL;
+    if (strcmp(verb, "pause") == 0)
+        return SIGSTOP;
+    if (strcmp(verb, "resume") == 0)
+        return SIGCONT;
+    return 0;
+}
+
+/* A command is a verb and the name of a member; any other line gets the help. */
+static void obey(struct dev *d, const char *line)
+{
+    char verb[16], name[2], more;
+    struct child *c;
+
+    if (sscanf(line, "%15s %1[abc] %c", verb, name, &more) != 2) {
+        print_help(d);
+        return;
+    }
+    c = &d->children[name[0] - 'a'];
+    if (strcmp(verb, "start") == 0)
+        start(d, c);
+    else if (signal_of(verb) != 0)
+        send_signal(d, c, signal_of(verb));
+    else
+        print_help(d);
 }
 
 static void quit(int number)
@@ -127,74 +256,70 @@ static void quit(int number)
     quits = number;
 }
 
-static void converse(void)
+static void converse(struct dev *d)
 {
-    for (const int *number = (const int[]){SIGINT, SIGTERM, SIGHUP, 0}; *number != 0; number++)
-        sigaction(*number, &(struct sigaction){.sa_handler = quit}, NULL);
-    for (uint64_t turn = 0; !quits; turn++) {
-        char line[200], verb[16] = "", name[2], more;
+    const struct sigaction action = {.sa_handler = quit};
 
-        for (int i = 0; i < COUNT; i++)
-            show_log(&children[i], WNOHANG);
-        if (turn == 30) /* the help, behind the log lines of the start */
-            obey("help", NULL);
-        if (poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, 50) <= 0)
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+    sigaction(SIGHUP, &action, NULL);
+    for (uint64_t turn = 0; !quits; turn++) {
+        char line[200];
+
+        for (unsigned i = 0; i < COUNT; i++)
+            show_log(d, &d->children[i], WNOHANG);
+        if (turn == HELP_TURN)
+            print_help(d);
+        if (poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, TURN_MS) <= 0)
             continue;
         if (fgets(line, sizeof line, stdin) == NULL || strcmp(line, "quit\n") == 0)
             break;
-        obey(verb, sscanf(line, "%15s %1[abc] %c", verb, name, &more) == 2 ? &children[name[0] - 'a'] : NULL);
-        fputs(terminal ? "\r> " : "", stdout);
+        obey(d, line);
+        if (d->terminal)
+            fputs("\r> ", stdout);
     }
-    for (int i = 0; i < COUNT; i++) /* in an orderly stop the last would wait for a successor */
-        obey("kill", &children[i]);
-    fputs(terminal ? "\r\033[K" : "", stdout);
-}
-
-/* A member that ends before it listens has met an error, which its log tells. */
-static void await_port(struct child *c)
-{
-    const struct address at = {.host = "localhost", .port = (uint16_t)strtol(c->port, NULL, 10)};
-    int fd = -1;
-
-    for (int tries = 0; tries < 1000 && socket_connect(&at, socket_wait_for(1000, -1), &fd) != 0; tries++) {
-        if (waitpid(c->pid, NULL, WNOHANG) == c->pid) {
-            show_log(c, WNOHANG);
-            error(EXIT_FAILURE, 0, "member %s has ended", c->name);
-        }
-        poll(NULL, 0, 10);
-    }
-    socket_close(fd);
+    /* In an orderly stop the last member would wait for a successor. */
+    for (unsigned i = 0; i < COUNT; i++)
+        send_signal(d, &d->children[i], SIGKILL);
+    if (d->terminal)
+        fputs(CLEAR_LINE, stdout);
 }
 
 int dev_main(int argc, char **argv)
 {
+    struct dev d = {.detach = false};
     const char *dir = "raftd-dev", *first = "4001";
     const struct subcommand command = {
-        "dev", "[options]", "Runs the members a, b and c on this machine. Commands:\n" COMMANDS ".",
+        .name = "dev",
+        .usage = "[options]",
+        .about = "Runs the members a, b and c on this machine. Commands:\n" COMMANDS ".",
         .options = {{"dir", "DIRECTORY", "for data and logs, which stay (raftd-dev)", .text_out = &dir},
                     {"port", "PORT", "the first of three client ports (4001)", .text_out = &first},
-                    {"detach", NULL, "start the members that do not run, and exit", .flag = &detach}}};
+                    {"detach", NULL, "start the members that do not run, and exit", .flag = &d.detach}},
+    };
     int status = subcommand_parse(&command, argc, argv, NULL);
     uint64_t port = 0;
 
     if (status != SUBCOMMAND_RUNS)
         return status;
-    if (text_u64(first, 55533, &port) != 0 || port == 0)
-        error(SUBCOMMAND_USAGE, 0, "-port takes a number from 1 to 55533");
+    if (text_u64(first, FIRST_PORT_MAX, &port) != 0 || port == 0)
+        error(SUBCOMMAND_USAGE, 0, "-port takes a number from 1 to %d", FIRST_PORT_MAX);
     if (mkdir(dir, 0700) != 0 && errno != EEXIST)
         error(EXIT_FAILURE, errno, "cannot create %s", dir);
-    if (!detach) /* slow enough to be watched */
+    if (!d.detach) /* slow enough to be watched */
         setenv("RAFTD_ELECTION_TIMEOUT", "2000", 0);
-    terminal = !detach && isatty(STDOUT_FILENO);
+    d.terminal = !d.detach && isatty(STDOUT_FILENO);
     setvbuf(stdin, NULL, _IONBF, 0); /* poll does not see a buffer */
     setvbuf(stdout, NULL, _IONBF, 0);
-    for (int i = 0; i < COUNT; i++)
-        prepare(&children[i], dir, (uint16_t)(port++));
-    for (int i = 0; i < COUNT; i++)
-        obey("start", &children[i]);
-    for (int i = 0; i < COUNT && detach; i++)
-        await_port(&children[i]);
-    if (!detach)
-        converse();
+    for (unsigned i = 0; i < COUNT; i++)
+        prepare(&d, i, dir, (uint16_t)(port + i));
+    for (unsigned i = 0; i < COUNT; i++)
+        start(&d, &d.children[i]);
+    if (d.detach) {
+        for (unsigned i = 0; i < COUNT; i++)
+            await_port(&d, &d.children[i]);
+    } else {
+        converse(&d);
+    }
     return EXIT_SUCCESS;
 }

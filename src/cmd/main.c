@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/logger.h"
+#include "cmd/options.h"
 #include "cmd/run.h"
 #include "cmd/subcommand.h"
 #include "server/node.h"
@@ -79,11 +81,13 @@ static int parse(int argc, char **argv, struct options *options, struct why *why
     int err = options_parse(argc, argv, options, why);
     const char *word = argc > 1 && argv[1][0] != '-' ? argv[1] : options->datadir;
 
+    if (options->profile != PROFILE_RAFTD || word == NULL)
+        return err;
     /* Also checked after an error: in "raftd verfy FILE DATADIR" the misspelt command is the
      * cause. */
-    if (options->profile != PROFILE_RAFTD || word == NULL || subcommand_check_datadir(word, why) == 0)
-        return err;
-    return ERR_INVALID;
+    if (subcommand_check_datadir(word, why) != 0)
+        return ERR_INVALID;
+    return err;
 }
 
 static int end_with(int status, const char *why)
@@ -101,7 +105,8 @@ int main(int argc, char **argv)
     occupy_standard_descriptors();
     /* A write beyond the limit then returns an error, which the stores treat as a full disk. */
     signal(SIGXFSZ, SIG_IGN);
-    if (argc > 1 && strcmp(argv[1], "dev") == 0 && access("dev/raftd", F_OK) != 0) /* no DATADIR */
+    /* "dev" is a likely name of a directory: it is the command unless it is a DATADIR. */
+    if (argc > 1 && strcmp(argv[1], "dev") == 0 && access("dev/raftd", F_OK) != 0)
         return dev_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "recover") == 0)
         return recover_main(argc - 1, argv + 1);
@@ -113,12 +118,13 @@ int main(int argc, char **argv)
         return verify_main(argc - 1, argv + 1);
     if (parse(argc, argv, &options, &why) != 0)
         return end_with(SUBCOMMAND_USAGE, why.text);
-    if (options.help || options.version) {
-        if (options.help)
-            options_help(&options);
-        else
-            printf("raftd %s\nMIT licence\n", PACKAGE_VERSION);
-        return 0;
+    if (options.help) {
+        options_help(&options);
+        return EXIT_SUCCESS;
+    }
+    if (options.version) {
+        printf("raftd %s\nMIT licence\n", PACKAGE_VERSION);
+        return EXIT_SUCCESS;
     }
     prepare_process();
     logger_configure(options.log_level, options.log_format, options.name);

@@ -1,12 +1,14 @@
-/* options.h -- the command line, the environment and -help of a server, based on one table. */
+/* options.h -- the command line, the environment and -help of a server, all from the table in
+ * options_table.c. */
 #ifndef CMD_OPTIONS_H
 #define CMD_OPTIONS_H
 
 #include "base/err.h"
 #include "base/options.h"
 
-#define JOIN_TIMEOUT_MS 30000
-#define CLIENT_PORT     4001
+#define JOIN_TIMEOUT_MS  30000
+#define CLIENT_PORT      4001
+#define PEER_PORT_OFFSET 10000 /* the default peer port is so far above the client port */
 
 /* Chooses the profile and parses with its options. The command line (`-x v`, `-x=v`, `--x v`,
  * `--x=v`) has priority over the environment (RAFTD_PEER_PORT=... for -peer-port), and that over

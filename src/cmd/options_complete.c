@@ -1,20 +1,27 @@
-/* Checks the options that were given, and derives the others from them. */
+/* options_complete.c -- checks the options that were given, and derives the others from them. */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/address.h"
 #include "cmd/options.h"
 #include "wire/members.h"
 
+#define BLANKS                " \t\r\n"
 #define HEARTBEAT_MS          100 /* the default's maximum */
 #define RAFTEXAMPLE_PEER_PORT 9021
 #define SHAJ13_PEER_PORT      8080
 #define NO_TIMEOUT_MS         ((uint64_t)1 << 50) /* milliseconds */
 
 /* The option that sets the address at which other members reach this server. */
-static const char *const host_options[PROFILES] = {"-host", "the URL of this member in --cluster", "-raft", "-host"};
+static const char *const host_options[PROFILES] = {
+    [PROFILE_RAFTD] = "-host",
+    [PROFILE_RAFTEXAMPLE] = "the URL of this member in --cluster",
+    [PROFILE_SHAJ13] = "-raft",
+    [PROFILE_BALSA] = "-host",
+};
 
 /* A member on another machine that is given a loopback address would connect to itself. */
 static int check_host(const struct options *o, const char *option, const struct address *target, struct why *why)
@@ -28,28 +35,37 @@ static int check_host(const struct options *o, const char *option, const struct 
         o->host, option, target->host, host_options[o->profile]);
 }
 
-/* Reads the next address of a list: 1, or 0 at its end. Commas, blanks or both separate the
- * addresses, and a comma may end the list. A host without a port gets default_port. */
-static int next_address(const char **list, const char *option, uint16_t default_port, struct address *out,
+/* Commas, blanks or both separate the addresses of a list, and a comma may end it. */
+static bool has_address(const char *list)
+{
+    return list[strspn(list, BLANKS)] != '\0';
+}
+
+static bool parse_listed(const char *text, uint16_t default_port, struct address *out)
+{
+    if (address_parse_url(text, default_port, out) != 0)
+        return false;
+    return !out->tls || default_port == CLIENT_PORT; /* the other profiles have no TLS */
+}
+
+/* Takes the next address off a list. A host without a port gets default_port. */
+static int take_address(const char **list, const char *option, uint16_t default_port, struct address *out,
                         struct why *why)
 {
-    static const char blanks[] = " \t\r\n";
-    const char *at = *list + strspn(*list, blanks);
-    size_t length = strcspn(at, ", \t\r\n");
+    const char *at = *list + strspn(*list, BLANKS);
+    const size_t length = strcspn(at, "," BLANKS);
     char one[ADDRESS_MAX + 16];
 
-    if (*at == '\0')
-        return 0;
-    if (snprintf(one, sizeof one, "%.*s", (int)length, at) >= (int)sizeof one ||
-        address_parse_url(one, default_port, out) != 0 || (out->tls && default_port != CLIENT_PORT))
+    snprintf(one, sizeof one, "%.*s", (int)length, at);
+    if (length >= sizeof one || !parse_listed(one, default_port, out))
         return why_set(
             why, ERR_INVALID,
             "%s wants HOST:PORT[,HOST:PORT...], not \"%.99s\"; without :PORT it is %u, and an IPv6 address is "
             "written [::1]:%u",
             option, one, (unsigned)default_port, (unsigned)default_port);
-    at += length + strspn(at + length, blanks);
-    *list = at + (*at == ',');
-    return 1;
+    at += length + strspn(at + length, BLANKS);
+    *list = *at == ',' ? at + 1 : at;
+    return 0;
 }
 
 /* Appends an address to a comma-separated list; false: there is no room. */
@@ -70,16 +86,17 @@ static int take_targets(struct options *o, const char *option, const char *targe
 {
     struct address a = {.port = 0}, elsewhere = {.host = "localhost"};
     char one[ADDRESS_MAX];
-    int more;
 
-    while ((more = next_address(&targets, option, default_port, &a, why)) > 0) {
+    o->join = o->targets;
+    while (has_address(targets)) {
+        if (take_address(&targets, option, default_port, &a, why) != 0)
+            return ERR_INVALID;
         if (!address_is_loopback(a.host))
             elsewhere = a;
         if (!append(o->targets, a.tls ? "https://" : "", address_format(&a, one, sizeof one)))
             return why_set(why, ERR_INVALID, "%s names too many: at most %d bytes", option, OPTIONS_JOIN_MAX - 1);
     }
-    o->join = o->targets;
-    return more < 0 ? more : check_host(o, option, &elsewhere, why);
+    return check_host(o, option, &elsewhere, why);
 }
 
 static int compare_texts(const void *a, const void *b)
@@ -92,6 +109,13 @@ static void own_address(const struct options *o, uint64_t port, char out[ADDRESS
     snprintf(out, ADDRESS_MAX, strchr(o->host, ':') != NULL ? "[%.255s]:%u" : "%.255s:%u", o->host, (unsigned)port);
 }
 
+/* Host names have no case. */
+static void fold_case(char *address)
+{
+    for (char *c = address; *c != '\0'; c++)
+        *c = (char)tolower((unsigned char)*c);
+}
+
 /* Parses and sorts the list of -cluster into o->list. The other members go into o->targets: this
  * server joins them or waits for them. "https://" at one member is for all. */
 static int take_list(struct options *o, struct why *why)
@@ -100,21 +124,21 @@ static int take_list(struct options *o, struct why *why)
     const char *scheme = "";
     struct address a = {.port = 0};
     const char *at = o->cluster;
-    int more;
 
     own_address(o, o->port, ours);
-    while ((more = next_address(&at, "-cluster", CLIENT_PORT, &a, why)) > 0) {
+    while (has_address(at)) {
+        if (take_address(&at, "-cluster", CLIENT_PORT, &a, why) != 0)
+            return ERR_INVALID;
         if (o->cluster_size == RAFT_MEMBERS_MAX)
             return why_set(why, ERR_INVALID, "-cluster names more than %d members, the limit", RAFT_MEMBERS_MAX);
         if (check_host(o, "-cluster", &a, why) != 0)
             return ERR_INVALID;
-        scheme = a.tls ? "https://" : scheme;
+        if (a.tls)
+            scheme = "https://";
         address_format(&a, all[o->cluster_size], ADDRESS_MAX);
-        for (char *c = all[o->cluster_size++]; *c != '\0'; c++) /* host names have no case */
-            *c = (char)tolower((unsigned char)*c);
+        fold_case(all[o->cluster_size]);
+        o->cluster_size++;
     }
-    if (more < 0)
-        return more;
     qsort(all, o->cluster_size, sizeof all[0], compare_texts);
     for (unsigned i = 0; i < o->cluster_size; i++) {
         if (i > 0 && strcmp(all[i], all[i - 1]) == 0)
@@ -171,8 +195,8 @@ static int complete_raftd(struct options *o, struct why *why)
     if (o->bind != NULL && strcmp(o->bind, "*") == 0)
         o->bind = ""; /* every address */
     if (o->peer_port == 0)
-        o->peer_port = o->port + 10000;
-    if (o->peer_port > 65535)
+        o->peer_port = o->port + PEER_PORT_OFFSET;
+    if (o->peer_port > UINT16_MAX)
         return why_set(why, ERR_INVALID, "-port %llu leaves no peer port (client port + 10000): set -peer-port",
                        (unsigned long long)o->port);
     if (o->join != NULL && o->cluster != NULL)
@@ -187,7 +211,9 @@ static int complete_raftd(struct options *o, struct why *why)
             "invited becomes a learner by the \"role\" in the request that invites it");
     if (o->cluster != NULL)
         return take_list(o, why);
-    return o->join != NULL ? take_targets(o, "-join", o->join, CLIENT_PORT, why) : 0;
+    if (o->join != NULL)
+        return take_targets(o, "-join", o->join, CLIENT_PORT, why);
+    return 0;
 }
 
 /* Parses the URLs of --cluster into o->list. This member's URL sets its host and peer port; the
@@ -195,24 +221,24 @@ static int complete_raftd(struct options *o, struct why *why)
 static int complete_raftexample(struct options *o, struct why *why)
 {
     char others[OPTIONS_JOIN_MAX] = "", one[ADDRESS_MAX];
-    struct address a;
+    struct address a = {.port = 0};
     const char *at = o->cluster;
-    int more;
 
-    while ((more = next_address(&at, "--cluster", RAFTEXAMPLE_PEER_PORT, &a, why)) > 0) {
+    while (has_address(at)) {
+        if (take_address(&at, "--cluster", RAFTEXAMPLE_PEER_PORT, &a, why) != 0)
+            return ERR_INVALID;
         if (o->cluster_size == RAFT_MEMBERS_MAX)
             return why_set(why, ERR_INVALID, "--cluster names more than %d members, the limit", RAFT_MEMBERS_MAX);
         address_format(&a, one, sizeof one);
         (void)append(o->list, "", one); /* it has room for the largest cluster */
-        if (++o->cluster_size != o->id) {
+        o->cluster_size++;
+        if (o->cluster_size != o->id) {
             (void)append(others, "", one);
             continue;
         }
         snprintf(o->own_host, sizeof o->own_host, "%s", a.host);
         o->peer_port = a.port;
     }
-    if (more < 0)
-        return more;
     o->cluster = o->list;
     if (o->id > o->cluster_size)
         return why_set(why, ERR_INVALID, "--id %llu is none of the %llu URLs in --cluster", (unsigned long long)o->id,
@@ -223,7 +249,9 @@ static int complete_raftexample(struct options *o, struct why *why)
     o->datadir = o->own_datadir;
     o->name = o->datadir + strlen("raftexample-");
     o->join_timeout_ms = NO_TIMEOUT_MS; /* it waits until the cluster has added it */
-    return others[0] != '\0' ? take_targets(o, "--cluster", others, 0, why) : 0;
+    if (others[0] != '\0')
+        return take_targets(o, "--cluster", others, 0, why);
+    return 0;
 }
 
 /* Without a host, or with 0.0.0.0, an address to listen on is none that other members could use. */
@@ -246,7 +274,9 @@ static int complete_shaj13(struct options *o, struct why *why)
     o->client_bind = o->own_client_bind;
     o->port = api.port;
     o->peer_port = raft.port;
-    return o->join != NULL ? take_targets(o, "-join", o->join, SHAJ13_PEER_PORT, why) : 0;
+    if (o->join != NULL)
+        return take_targets(o, "-join", o->join, SHAJ13_PEER_PORT, why);
+    return 0;
 }
 
 static int complete_balsa(struct options *o, struct why *why)
@@ -260,10 +290,31 @@ static int complete_balsa(struct options *o, struct why *why)
     return 0;
 }
 
-/* civetweb passes the name to the system's resolver, which may not know it. */
+/* The system's resolver may not know the name "localhost". */
 static const char *numeric_address(const char *bind)
 {
-    return bind != NULL && strcasecmp(bind, "localhost") == 0 ? "127.0.0.1" : bind;
+    if (bind != NULL && strcasecmp(bind, "localhost") == 0)
+        return "127.0.0.1";
+    return bind;
+}
+
+/* Without -bind, a server with a loopback name listens on loopback alone. "": every address. */
+static const char *address_to_listen(const struct options *o)
+{
+    if (o->bind != NULL)
+        return o->bind;
+    if (!address_is_loopback(o->host))
+        return "";
+    return strchr(o->host, ':') != NULL ? "::1" : "127.0.0.1";
+}
+
+static enum log_level level_of(const struct options *o)
+{
+    if (o->trace)
+        return LOG_LEVEL_TRACE;
+    if (o->debug || o->verbose)
+        return LOG_LEVEL_DEBUG;
+    return LOG_LEVEL_INFO;
 }
 
 int options_complete(struct options *o, struct why *why)
@@ -282,13 +333,12 @@ int options_complete(struct options *o, struct why *why)
     err = complete[o->profile](o, why);
     if (err != 0)
         return err;
-    o->listen = o->bind = numeric_address(o->bind);
-    if (o->listen == NULL)
-        o->listen = !address_is_loopback(o->host) ? "" : strchr(o->host, ':') ? "::1" : "127.0.0.1";
+    o->bind = numeric_address(o->bind);
+    o->listen = address_to_listen(o);
     o->client_bind = numeric_address(o->client_bind);
     o->rejoins = o->joins || (o->join != NULL && o->cluster == NULL);
     o->forming = o->profile == PROFILE_RAFTD ? o->cluster : NULL;
-    o->log_level = o->trace ? LOG_LEVEL_TRACE : o->debug || o->verbose ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO;
+    o->log_level = level_of(o);
     o->log_format = strcmp(o->log_format_name, "json") == 0 ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT;
     own_address(o, o->port, o->client);
     own_address(o, o->peer_port, o->peer);

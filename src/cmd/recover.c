@@ -63,14 +63,18 @@ static int open_all(const char *path, struct recovery *r, struct why *why)
         return why_set(why, err, "the stores cannot be read: %s", err_text(err));
     r->members = r->position.members;
     r->config_index = MAX(r->position.config_index, s->config_count > 0 ? s->configs[s->config_count - 1] : 0);
-    return r->config_index > r->position.config_index ? log_read_members(r->log, r->config_index, &r->members, why) : 0;
+    if (r->config_index > r->position.config_index)
+        return log_read_members(r->log, r->config_index, &r->members, why);
+    return 0;
 }
 
 static const char *name_of(struct recovery *r, raft_id id)
 {
     const struct member *m = members_by_id(&r->members, id);
 
-    return id == 0 ? "nobody" : m != NULL ? m->name : "no member";
+    if (id == 0)
+        return "nobody";
+    return m != NULL ? m->name : "no member";
 }
 
 static void print_state(struct recovery *r)
@@ -139,8 +143,11 @@ static int leap(struct recovery *r, const struct members *members, raft_index in
     raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
     struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
     struct kv_position *p = &r->position;
+    int err = 0;
+
     /* The log rebuilds a store that was set aside. */
-    int err = p->quarantined && p->applied.index == 0 ? kv_store_end_quarantine(r->kv) : 0;
+    if (p->quarantined && p->applied.index == 0)
+        err = kv_store_end_quarantine(r->kv);
 
     if (err == 0)
         err = apply_log(r);
@@ -155,7 +162,9 @@ static int leap(struct recovery *r, const struct members *members, raft_index in
     w.reset = true;
     if (err == 0)
         err = log_store_write(r->log, &w);
-    return err == 0 ? 0 : why_set(why, err, "the log cannot be applied to the store: %s", err_text(err));
+    if (err != 0)
+        return why_set(why, err, "the log cannot be applied to the store: %s", err_text(err));
+    return 0;
 }
 
 /* The identity is written first. A crash after it leaves a member of a new cluster with the old
@@ -188,7 +197,7 @@ static int force_new_cluster(struct recovery *r, struct why *why)
     err = datadir_keep_copy(r->datadir, &has_store, copy, sizeof copy, why);
     if (err != 0)
         return err;
-    identity.cluster = (clock_random() >> 11) | 1;
+    identity.cluster = clock_random_id();
     identity.joined = r->state.last + KV_INDEX_LEAP;
     identity.removed = false;
     err = datadir_save(r->datadir, &identity, why);

@@ -32,7 +32,9 @@ static int run_files(const char *path, struct why *why)
 
     if (err == 0)
         err = replay_run_file(&replay, path, why);
-    return err == 0 && replay.runs == 0 ? why_set(why, ERR_CORRUPT, "%s is no recording of raftd -record", path) : err;
+    if (err == 0 && replay.runs == 0)
+        return why_set(why, ERR_CORRUPT, "%s is no recording of raftd -record", path);
+    return err;
 }
 
 static void summarize(const struct replay *p, const char *path)

@@ -41,8 +41,8 @@ static void make_identity(struct restoration *r, struct raft_pos last, const cha
     struct members *members = &r->position.members;
     struct member *self = &members->list[0];
 
-    r->identity.cluster = (clock_random() >> 11) | 1; /* below 2^53, as JSON needs */
-    r->identity.id = (clock_random() >> 11) | 1;
+    r->identity.cluster = clock_random_id();
+    r->identity.id = clock_random_id();
     if (name != NULL)
         snprintf(r->identity.name, sizeof r->identity.name, "%s", name);
     else
@@ -58,15 +58,18 @@ static void make_identity(struct restoration *r, struct raft_pos last, const cha
     self->created_ns = clock_wall_ns();
 }
 
-static int write_map(struct restoration *r, struct why *why)
+static int write_store(struct restoration *r, struct why *why)
 {
     struct kv_store *kv = NULL;
     int err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), ENV_MAX_SIZE, READERS, &kv, why);
 
-    if (err == 0 && (err = kv_store_restore(kv, r->backup, &r->position)) != 0)
-        why_set(why, err, "the store cannot be written: %s", err_text(err));
+    if (err != 0)
+        return err;
+    err = kv_store_restore(kv, r->backup, &r->position);
     kv_store_close(kv);
-    return err;
+    if (err != 0)
+        return why_set(why, err, "the store cannot be written: %s", err_text(err));
+    return 0;
 }
 
 static int write_log(struct restoration *r, struct why *why)
@@ -80,7 +83,9 @@ static int write_log(struct restoration *r, struct why *why)
         return err;
     err = log_store_write(log, &w);
     log_store_close(log);
-    return err == 0 ? 0 : why_set(why, err, "the log cannot be written: %s", err_text(err));
+    if (err != 0)
+        return why_set(why, err, "the log cannot be written: %s", err_text(err));
+    return 0;
 }
 
 /* *why describes all errors but those of the backup. */
@@ -98,10 +103,12 @@ static int restore(struct restoration *r, const char *path, const char *name, st
     make_identity(r, *last, name);
     err = datadir_create(path, "raftd restore", &r->datadir, why);
     if (err == 0)
-        err = write_map(r, why);
+        err = write_store(r, why);
     if (err == 0)
         err = write_log(r, why);
-    return err == 0 ? datadir_save(r->datadir, &r->identity, why) : err;
+    if (err == 0)
+        err = datadir_save(r->datadir, &r->identity, why);
+    return err;
 }
 
 static int restore_from(FILE *file, const char *from, const char *path, const char *name)
@@ -119,7 +126,10 @@ static int restore_from(FILE *file, const char *from, const char *path, const ch
         fprintf(stderr, "raftd: %s: %s\n", from, r.backup->fault.text);
     else
         fprintf(stderr, "raftd: %s\n", why.text);
-    (err == 0 ? datadir_close : datadir_discard)(r.datadir);
+    if (err == 0)
+        datadir_close(r.datadir);
+    else
+        datadir_discard(r.datadir);
     reader_free(r.backup);
     return err == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -4,19 +4,28 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "api_common/users.h"
+#include "base/address.h"
 #include "base/clock.h"
+#include "base/logger.h"
 #include "base/sd_notify.h"
+#include "base/text.h"
 #include "front/http.h"
 #include "net/http_call.h"
 #include "server/join/join.h"
 #include "server/node.h"
+#include "wire/members.h"
 
-#define DRAIN_MS        3000 /* a stop may take 5 s; of these: */
-#define HAND_OVER_MS    1200 /* for the leadership transfer */
-#define RETIRE_MS       1000 /* for clients that still connect: until none has ... */
-#define QUIET_MS        300  /* ... for so long */
+/* A stop may take 5 s. Its first three steps share DRAIN_MS: the leadership transfer, the wait
+ * until no client has connected for QUIET_MS, and the wait for the requests that the node has. */
+#define DRAIN_MS        3000
+#define HAND_OVER_MS    1200 /* at most, for the first step */
+#define RETIRE_MS       1000 /* at most, for the second */
+#define QUIET_MS        300
+#define LAST_ANSWERS_MS 1000 /* after these steps, for the answers to reach their clients */
+
 #define ANSWER_FIRST_MS 50   /* an invited server answers the invitation before it stops to join */
 #define LEAD_FIRST_MS   2000 /* for the election in a cluster of one, before it listens */
 #define FILES_LOOK_MS   250  /* interval at which a member checks that its files still exist */
@@ -47,7 +56,7 @@ struct run {
  * cluster and is invited keeps its id, which no other cluster has seen. */
 static int initialise_member(struct run *r, raft_id id, struct why *why)
 {
-    struct identity identity = {.id = id != 0 ? id : (clock_random() >> 11) | 1}; /* JSON: < 2^53 */
+    struct identity identity = {.id = id != 0 ? id : clock_random_id()};
     const char *name = r->options->name != NULL ? r->options->name : datadir_identity(r->datadir)->name;
 
     snprintf(identity.name, sizeof identity.name, "%s", name);
@@ -62,8 +71,11 @@ static int load_identity(struct run *r, struct why *why)
 
     if (start_check_identity(r->options, identity, why) != 0)
         return ERR_INVALID;
+    /* A join that was interrupted goes on with the id that the cluster may know already. */
+    if (identity->joined == 0 && r->join.targets != NULL)
+        return initialise_member(r, identity->id, why);
     if (identity->joined == 0 || identity->removed)
-        return initialise_member(r, identity->joined == 0 && r->join.targets != NULL ? identity->id : 0, why);
+        return initialise_member(r, 0, why);
     if (r->options->name != NULL && strcmp(r->options->name, identity->name) != 0)
         log_warn("-name ignored, a member keeps its name: name=%s", identity->name);
     if (r->join.targets != NULL && (r->options->rejoins || !r->join.waits))
@@ -94,7 +106,8 @@ static int bootstrap(struct run *r, struct why *why)
     if (r->join.bootstraps) {
         sd_notify_send("READY=1\nSTATUS=waiting for the other members of -cluster");
         err = join_ask_others(&r->join, &taken, why);
-        r->join.targets = taken ? r->join.targets : NULL;
+        if (!taken)
+            r->join.targets = NULL; /* no cluster of these members exists, so this one makes it */
     }
     if (err != 0 || r->join.targets != NULL)
         return err;
@@ -202,7 +215,10 @@ static int join_cluster(struct run *r, struct why *why)
 {
     struct joined joined = {0, 0};
     bool taken = false;
-    int err = r->join.forming != NULL && !r->join.bootstraps ? join_ask_others(&r->join, &taken, why) : 0;
+    int err = 0;
+
+    if (r->join.forming != NULL && !r->join.bootstraps)
+        err = join_ask_others(&r->join, &taken, why);
 
     r->join.id = datadir_identity(r->datadir)->id;
     r->join.name = datadir_identity(r->datadir)->name;
@@ -235,6 +251,8 @@ static void reload_users(struct run *r)
 {
     struct why why = {""};
 
+    if (r->options->users == NULL)
+        return;
     if (users_load(r->options->users, r->options->users_hash, &why) != 0) {
         log_error("the users stay as they were: %s", why.text);
         return;
@@ -265,8 +283,9 @@ static void watch_certificate(struct run *r)
 {
     char end[32];
 
-    if (r->certificate_end_s == 0 || r->certificate_end_s > time(NULL) + EXPIRY_WARN_S ||
-        clock_now_ms() < r->warn_at_ms)
+    if (r->certificate_end_s == 0 || r->certificate_end_s > time(NULL) + EXPIRY_WARN_S)
+        return;
+    if (clock_now_ms() < r->warn_at_ms)
         return;
     r->warn_at_ms = clock_now_ms() + DAY_S * 1000;
     clock_text((uint64_t)r->certificate_end_s * 1000000000, end, sizeof end);
@@ -308,27 +327,38 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         if (signal == SIGHUP) {
             reload_secret(r);
             reload_tls(r);
-            if (r->options->users != NULL)
-                reload_users(r);
+            reload_users(r);
         }
         news = node_news(r->node, why, &r->invitation);
     }
     return news;
 }
 
+/* Hands leadership over before an orderly stop, so that clients see no interruption. A leader that
+ * has done so, or a member that was removed, goes on for a moment to send its clients elsewhere. */
+static void retire(struct run *r, enum node_news ending)
+{
+    bool handed_over;
+
+    if (ending != NODE_NOTHING && ending != NODE_REMOVED)
+        return;
+    handed_over = node_hand_over(r->node, HAND_OVER_MS);
+    if (handed_over || ending == NODE_REMOVED)
+        http_retire(r->http, QUIET_MS, RETIRE_MS);
+}
+
 static void close_member(struct run *r, enum node_news ending)
 {
-    uint64_t until = clock_now_ms() + DRAIN_MS, now;
+    const uint64_t until = clock_now_ms() + DRAIN_MS;
+    uint64_t now;
 
-    /* Leadership is handed over before the stop, so that clients see no interruption. */
-    if (r->http != NULL && (ending == NODE_NOTHING || ending == NODE_REMOVED) &&
-        (node_hand_over(r->node, HAND_OVER_MS) || ending == NODE_REMOVED))
-        http_retire(r->http, QUIET_MS, RETIRE_MS);
+    if (r->http != NULL)
+        retire(r, ending);
     now = clock_now_ms();
     if (r->node != NULL)
         node_drain(r->node, until > now ? (unsigned)(until - now) : 0);
     if (r->http != NULL)
-        http_drain(r->http, 1000);
+        http_drain(r->http, LAST_ANSWERS_MS);
     http_stop(r->http);
     node_close(r->node);
     tls_context_free(r->tls);
@@ -337,23 +367,38 @@ static void close_member(struct run *r, enum node_news ending)
     r->tls = NULL;
 }
 
-static enum node_news run_member(struct run *r, struct why *why)
+/* Starts the member, and returns why it has to stop. NODE_NOTHING: a signal asks for that. */
+static enum node_news serve(struct run *r, struct why *why)
 {
-    struct why cause = {""};
-    enum node_news ending;
     int err = open_member(r, why);
 
     if (err == 0 && r->join.targets != NULL)
         err = join_cluster(r, why);
-    ending = err == 0 ? wait_for_end(r, why) : err == ERR_STOPPED ? NODE_NOTHING : NODE_FAILED;
-    if (ending == NODE_REMOVED) {
-        struct identity identity = *datadir_identity(r->datadir);
+    if (err == ERR_STOPPED)
+        return NODE_NOTHING;
+    if (err != 0)
+        return NODE_FAILED;
+    return wait_for_end(r, why);
+}
 
-        log_info("I've been removed from the cluster! Shutting down.");
-        identity.removed = true;
-        if (datadir_save(r->datadir, &identity, &cause) != 0)
-            log_error("removal not recorded: error=\"%s\"", cause.text);
-    }
+static void record_removal(struct run *r)
+{
+    struct identity identity = *datadir_identity(r->datadir);
+    struct why why = {""};
+
+    log_info("I've been removed from the cluster! Shutting down.");
+    identity.removed = true;
+    if (datadir_save(r->datadir, &identity, &why) != 0)
+        log_error("removal not recorded: error=\"%s\"", why.text);
+}
+
+static enum node_news run_member(struct run *r, struct why *why)
+{
+    struct why cause = {""};
+    enum node_news ending = serve(r, why);
+
+    if (ending == NODE_REMOVED)
+        record_removal(r);
     if (ending == NODE_INVITED) {
         r->join.targets = r->invitation.leader;
         r->join.learner = r->join.learner || r->invitation.learner;

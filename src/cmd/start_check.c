@@ -1,4 +1,6 @@
-/* The ports are opened for a moment, because there is no other way to know whether they are free.
+/* start_check.c -- raftd -check: whether a start would succeed.
+ *
+ * The ports are opened for a moment, because there is no other way to know whether they are free.
  * The store is not read: a start replaces a damaged one, and reading a large one takes long. */
 #include "cmd/run.h"
 
@@ -11,6 +13,7 @@
 #include <unistd.h>
 
 #include "api_common/users.h"
+#include "base/text.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
@@ -36,8 +39,11 @@ static void check_record(const char *path, const char *datadir, struct verify *v
 {
     const struct path directory = path_parent(path);
 
-    if (is_writable(path) || (errno == ENOENT && is_writable(directory.text)))
+    if (is_writable(path))
         return;
+    if (errno == ENOENT && is_writable(directory.text))
+        return;
+    /* The name "file" only serves to spell DATADIR in the way of path_parent. */
     if (errno == ENOENT && strcmp(directory.text, path_parent(path_add(datadir, "/file").text).text) == 0)
         return;
     verify_fault(v, "cannot write the recording %s: %s", path, strerror(errno));

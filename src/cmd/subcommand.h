@@ -1,7 +1,9 @@
-/* subcommand.h -- the commands raftd recover, replay, restore and verify, and their command lines:
- * flags, options with an argument, and operands. */
+/* subcommand.h -- the commands raftd dev, recover, replay, restore and verify, and their command
+ * lines: flags, options with an argument, and operands. */
 #ifndef CMD_SUBCOMMAND_H
 #define CMD_SUBCOMMAND_H
+
+#include <stdbool.h>
 
 #include "base/err.h"
 

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/err.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
 #include "store/dump_file.h"
@@ -33,8 +34,10 @@ static bool verify_backup(const char *name, FILE *file)
     struct record record;
     bool whole = reader_begin_backup(r);
 
-    while (whole && !r->ended)
-        whole = reader_next(r, &record) || r->err == 0;
+    while (whole && !r->ended) {
+        if (!reader_next(r, &record) && r->err != 0)
+            whole = false;
+    }
     if (whole)
         printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " keys as of entry %" PRIu64 " of term %" PRIu64 "\n",
                name, r->in_lines ? "backup" : "dump", r->header.cluster, r->count, r->header.position.index,
@@ -48,12 +51,14 @@ static bool verify_backup(const char *name, FILE *file)
 static bool verify_file(const char *path)
 {
     FILE *file = fopen(path, "re");
-    const bool whole = file != NULL && verify_backup(path, file);
+    bool whole;
 
-    if (file == NULL)
+    if (file == NULL) {
         fprintf(stderr, "raftd: cannot read %s: %s\n", path, strerror(errno));
-    else
-        fclose(file);
+        return false;
+    }
+    whole = verify_backup(path, file);
+    fclose(file);
     return whole;
 }
 
@@ -124,8 +129,8 @@ static bool verify_parts(const char *path, const struct datadir *d, struct findi
         verify_in_child(d, DATADIR_KV, f);
     if (i->joined != 0 || is_there(d, DATADIR_LOG))
         verify_in_child(d, DATADIR_LOG, f);
-    if (is_there(d, DATADIR_DUMP))
-        f->faults += !verify_file(datadir_path(d, DATADIR_DUMP));
+    if (is_there(d, DATADIR_DUMP) && !verify_file(datadir_path(d, DATADIR_DUMP)))
+        f->faults++;
     if (f->faults == 0)
         summarize(path, i, f);
     return f->faults == 0;
@@ -135,17 +140,23 @@ static bool verify_datadir(const char *path)
 {
     struct findings *f = mmap(NULL, sizeof *f, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     struct datadir *d = NULL;
-    struct why why = {"out of memory"};
-    const int err = f == MAP_FAILED ? ERR_NO_RESOURCES : datadir_look(path, &d, &why);
-    const bool sound = err == 0 && verify_parts(path, d, f);
+    struct why why = {""};
+    bool sound = false;
+    int err;
 
-    if (err == ERR_CORRUPT || err == ERR_FORMAT) /* a finding: the identity is corrupt */
+    if (f == MAP_FAILED) {
+        fprintf(stderr, "raftd: out of memory\n");
+        return false;
+    }
+    err = datadir_look(path, &d, &why);
+    if (err == 0)
+        sound = verify_parts(path, d, f);
+    else if (err == ERR_CORRUPT || err == ERR_FORMAT) /* a finding: the identity is corrupt */
         printf("%s\n", why.text);
-    else if (err != 0)
+    else
         fprintf(stderr, "raftd: %s\n", why.text);
     datadir_close(d);
-    if (f != MAP_FAILED)
-        munmap(f, sizeof *f);
+    munmap(f, sizeof *f);
     return sound;
 }
 
@@ -169,7 +180,9 @@ int verify_main(int argc, char **argv)
         return status;
     if (strcmp(path, "-") == 0)
         sound = verify_backup("standard input", stdin);
+    else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
+        sound = verify_datadir(path);
     else
-        sound = stat(path, &st) == 0 && S_ISDIR(st.st_mode) ? verify_datadir(path) : verify_file(path);
+        sound = verify_file(path);
     return sound ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -2,6 +2,8 @@
 
 #include <pthread.h>
 
+#include "base/address.h"
+
 #define HTTP_PORT     80
 #define HTTPS_PORT    443
 #define REDIRECTS_MAX 5

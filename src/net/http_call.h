@@ -7,6 +7,7 @@
 #ifndef NET_HTTP_CALL_H
 #define NET_HTTP_CALL_H
 
+#include "base/address.h"
 #include "net/http_answer.h"
 #include "net/secret.h"
 #include "net/tls.h"

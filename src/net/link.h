@@ -6,6 +6,7 @@
 #ifndef NET_LINK_H
 #define NET_LINK_H
 
+#include "base/address.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "wire/frame.h"

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/address.h"
 #include "base/check.h"
 #include "net/link_private.h"
 #include "net/tls.h"

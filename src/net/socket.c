@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/address.h"
 #include "base/clock.h"
 
 #define BACKLOG            INT_MAX /* net.core.somaxconn: thousands reconnect at once */

@@ -12,6 +12,7 @@
 
 #include <sys/uio.h>
 
+#include "base/address.h"
 #include "base/err.h"
 #include "base/text.h"
 

@@ -21,6 +21,7 @@
 #ifndef WIRE_FRAME_H
 #define WIRE_FRAME_H
 
+#include "base/address.h"
 #include "base/bytes.h"
 #include "base/text.h"
 #include "raft/raft.h"

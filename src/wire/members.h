@@ -5,6 +5,7 @@
 #ifndef WIRE_MEMBERS_H
 #define WIRE_MEMBERS_H
 
+#include "base/address.h"
 #include "base/codec.h"
 #include "base/profile.h"
 #include "base/text.h"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "base/address.h"
 #include "base/err.h"
 
 #define V(literal) view_of(literal, sizeof(literal) - 1)

@@ -3,6 +3,7 @@
 #ifndef SERVER_JOIN_JOIN_H
 #define SERVER_JOIN_JOIN_H
 
+#include "base/address.h"
 #include "net/secret.h"
 #include "server/service/service.h"
 #include "wire/members.h"

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 
+#include "base/address.h"
 #include "raft/raft.h"
 #include "server/state/integrity.h"
 #include "server/state/snapshot_transfer.h"

@@ -7,6 +7,7 @@
 #ifndef SERVER_STATE_SHARED_H
 #define SERVER_STATE_SHARED_H
 
+#include "base/address.h"
 #include "base/err.h"
 #include "net/secret.h"
 #include "raft/raft.h"

@@ -1,0 +1,15 @@
+/* logger_message.h -- the message of a log line in the two formats. Private to logger.c. */
+#ifndef BASE_LOGGER_MESSAGE_H
+#define BASE_LOGGER_MESSAGE_H
+
+#include "base/bytes.h"
+
+/* Appends `in` with unprintable characters as \n, \t or \xNN, so that one event is one line and no
+ * value can control the terminal. */
+void logger_message_as_text(struct bytes *out, struct view in);
+
+/* Appends "event: words key=value key=value" as fields of a JSON object, each after a comma. Each
+ * part is optional. A value ends before the next key, so it may contain spaces. */
+void logger_message_as_json(struct bytes *out, const char *message);
+
+#endif

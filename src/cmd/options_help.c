@@ -1,0 +1,56 @@
+/* options_help.c -- raftd -help. */
+#include <stdio.h>
+
+#include "cmd/options.h"
+#include "cmd/options_table.h"
+
+static const char *const abouts[PROFILES] = {
+    [PROFILE_RAFTD] = ("raftd [options] DATADIR\n\n"
+                       "A replicated key-value server: Raft, HTTP or TLS, LMDB. DATADIR is created if it is missing; "
+                       "a new one without\n-join starts a cluster of one.\n\n"
+                       "raftd dev -help       try three members in one terminal\n"
+                       "raftd restore -help   make a new cluster from a backup\n"
+                       "raftd verify -help    check a backup, or the DATADIR of a stopped server\n"
+                       "raftd replay -help    repeat and check what a recorded member did\n"
+                       "raftd recover -help   start again after a majority was lost for good\n"),
+    [PROFILE_RAFTEXAMPLE] = ("raftexample --id N --cluster URL[,URL...] --port PORT [--join]\n\n"
+                             "raftd with the interface of etcd's raftexample: PUT and GET /KEY, POST and DELETE "
+                             "/MEMBER-ID; data in raftexample-N.\n"),
+    [PROFILE_SHAJ13] = ("raft -raft ADDR -api ADDR -state_dir DIR [-join ADDR]\n\n"
+                        "raftd with the interface of shaj13/raft's example: PUT /, GET /KEY, GET /mgmt/nodes, DELETE "
+                        "/mgmt/nodes/ID.\n"),
+    [PROFILE_BALSA] =
+        ("HTTP_SERVER_PORT=PORT RAFT_SERVER_PORT=PORT RAFT_NODE_ID=NAME RAFT_VOLUME_DIR=DIR raftd\n\n"
+         "raftd with the interface of balchua/balsa: /join, /set, /get, /remove by query, on 127.0.0.1.\n"),
+};
+
+static void print_option(const struct option *o)
+{
+    char left[60];
+
+    snprintf(left, sizeof left, "  -%s%s%s%s%s", o->alias != NULL ? o->alias : "", o->alias != NULL ? ", -" : "",
+             o->name, o->argument != NULL ? " " : "", o->argument != NULL ? o->argument : "");
+    printf("%-28s %s", left, o->text);
+    if (o->kind == KIND_SIZE && o->default_value % GIB == 0)
+        printf(" (%llu GiB)", (unsigned long long)(o->default_value / GIB));
+    else if (o->kind == KIND_SIZE)
+        printf(" (%llu MiB)", (unsigned long long)(o->default_value / MIB));
+    else if (o->default_value != 0)
+        printf(" (%llu)", (unsigned long long)o->default_value);
+    else if (o->default_text != NULL)
+        printf(" (%s)", o->default_text);
+    printf("\n");
+}
+
+void options_help(const struct options *o)
+{
+    printf("%s\nOptions, with one or two dashes, -x VALUE or -x=VALUE; each also as environment variable %s:\n\n",
+           abouts[o->profile],
+           o->profile == PROFILE_BALSA ? "(http-server-port as\nHTTP_SERVER_PORT, those from -admin on as RAFTD_ADMIN)"
+                                       : "RAFTD_NAME\n(RAFTD_MAX_DB_SIZE for -max-db-size)");
+    for (const struct option *each = option_first(o->profile); each != NULL; each = option_next(o->profile, each))
+        print_option(each);
+    printf("\nExit status: 0 stopped by a signal or removed from the cluster, 1 error, 64 wrong usage.\nMore: "
+           "raftd(8), raftd-operations(7) for a cluster on several machines, raftd-http(7) for all "
+           "requests, and\nraftd-profiles(7) for the other profiles.\n");
+}
