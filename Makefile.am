@@ -173,6 +173,7 @@ libserver_a_SOURCES = \
 	src/server/state/space.c src/server/state/space.h \
 	src/server/tasks/snapshotter.c \
 	src/server/state/tail.c src/server/state/tail.h \
+	src/server/tasks/housekeeping.c src/server/tasks/housekeeping.h \
 	src/server/tasks/timer.c \
 	src/server/state/snapshot_transfer.c src/server/state/snapshot_transfer.h \
 	src/server/tasks/writer.c src/server/tasks/checkpointer.c

@@ -65,6 +65,7 @@ SIM_TASKS = \
 	src/server/state/space.c \
 	src/server/tasks/snapshotter.c \
 	src/server/state/tail.c \
+	src/server/tasks/housekeeping.c \
 	src/server/tasks/timer.c \
 	src/server/state/snapshot_transfer.c \
 	src/server/tasks/writer.c

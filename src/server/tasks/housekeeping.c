@@ -1,0 +1,318 @@
+#include "server/tasks/housekeeping.h"
+
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/mutants.h"
+#include "server/event.h"
+#include "server/state/changeover.h"
+#include "server/state/integrity.h"
+#include "server/state/peers.h"
+#include "server/state/reconfig.h"
+#include "store/kv_store.h"
+#include "wire/command.h"
+
+#define RETRY_MS           50
+#define HAND_OVER_RETRY_MS 1000 /* a failed attempt stops clients for an election timeout */
+#define ABANDON_RETRY_MS   1000 /* a repeated COMMAND_RESTORE_ABANDON has no effect */
+#define NS_PER_MS          1000000
+
+/* ---- what is to be done ---- */
+
+/* The duties that share leader.housekeeping_at. A restore and the changeover have their own
+ * times. */
+enum duty { DUTY_NONE, DUTY_NOOP, DUTY_RECONFIGURE, DUTY_HAND_OVER };
+
+static bool may_be_promoted(const struct shared *s, const struct member *m)
+{
+    return m->role == RAFT_LEARNER && !m->stays_learner && raft_caught_up(s->raft, m->id);
+}
+
+static bool has_moved(const struct shared *s, const struct member *m)
+{
+    const struct peer *p = peer_find(s, m->id);
+
+    if (m->id == s->self.id)
+        return s->address.moved;
+    return p != NULL && p->moved;
+}
+
+static enum duty duty_for_member(const struct shared *s, const struct member *m)
+{
+    const struct member *replaced = reconfig_replaced(s, m);
+
+    if (may_be_promoted(s, m) || has_moved(s, m))
+        return DUTY_RECONFIGURE;
+    if (replaced == NULL)
+        return DUTY_NONE;
+    /* A leader that is replaced leaves its removal to its successor. */
+    return replaced->id == s->self.id ? DUTY_HAND_OVER : DUTY_RECONFIGURE;
+}
+
+static enum duty most_urgent_duty(const struct shared *s)
+{
+    if (raft_wants_noop(s->raft))
+        return DUTY_NOOP;
+    if (integrity_is_quarantined(s) && raft_is_leader(s->raft))
+        return DUTY_HAND_OVER;
+    if (raft_target_with_room(s->raft) != 0)
+        return DUTY_HAND_OVER;
+    for (unsigned i = 0; i < s->membership.latest.count; i++) {
+        const enum duty duty = duty_for_member(s, &s->membership.latest.list[i]);
+
+        if (duty != DUTY_NONE && raft_may_change(s->raft, raft_config_latest(s->raft)) == RAFT_CHANGE_OK)
+            return duty;
+    }
+    return DUTY_NONE;
+}
+
+/* The member that receives a client's backup leads the restore. If that is not this leader, it was
+ * an earlier one, which is gone. */
+static bool must_abandon(const struct shared *s)
+{
+    if (s->store.restoring == 0 || s->store.client_restores || BROKEN(NEVER_ABANDONS))
+        return false;
+    return raft_is_leader(s->raft) && !raft_is_transferring(s->raft);
+}
+
+raft_time housekeeping_due(const struct shared *s, raft_time latest)
+{
+    const raft_time due = MIN(changeover_due(s), latest);
+
+    /* Each unlock asks this, so the times are compared before the members are looked at. */
+    if (s->leader.housekeeping_at < due && most_urgent_duty(s) != DUTY_NONE)
+        return s->leader.housekeeping_at;
+    if (s->store.abandon_at < due && must_abandon(s))
+        return s->store.abandon_at;
+    return due;
+}
+
+/* ---- the next configuration ---- */
+
+static void set_addresses(struct member *m, const char *client, const char *peer)
+{
+    snprintf(m->client, sizeof m->client, "%s", client);
+    snprintf(m->peer, sizeof m->peer, "%s", peer);
+}
+
+static void plan_moves(const struct shared *s, struct members *out)
+{
+    for (unsigned i = 0; i < out->count; i++) {
+        struct member *m = &out->list[i];
+
+        if (!has_moved(s, m))
+            continue;
+        if (m->id == s->self.id) {
+            set_addresses(m, s->self.client, s->self.peer);
+            m->profile = s->self.profile;
+        } else {
+            const struct peer *p = peer_find(s, m->id);
+
+            set_addresses(m, p->told.client, p->told.peer);
+            m->profile = p->told.profile;
+        }
+    }
+}
+
+/* Adds or removes one voter at most [thesis 4.1]: promotes a learner, or removes a member that was
+ * replaced. */
+static void plan_vote(const struct shared *s, raft_time now, struct members *out)
+{
+    const struct members before = *out;
+
+    for (unsigned i = 0; i < before.count; i++) {
+        const struct member *m = &before.list[i];
+        const struct member *replaced = reconfig_replaced(s, m);
+
+        if (may_be_promoted(s, m))
+            out->list[i].role = RAFT_VOTER;
+        else if (replaced != NULL && replaced->id != s->self.id)
+            members_remove(out, replaced->id, s->lifecycle.wall_ns + now * NS_PER_MS);
+        else
+            continue;
+        if (reconfig_keeps_quorum(s, now, out))
+            return;
+        *out = before;
+    }
+}
+
+static void plan_config(struct shared *s, raft_time now, struct housekeeping *out)
+{
+    out->members = s->membership.latest;
+    out->config_index = s->membership.latest_index;
+    plan_moves(s, &out->members);
+    plan_vote(s, now, &out->members);
+    if (reconfig_is_none(s, &out->members))
+        s->leader.housekeeping_at = now + RETRY_MS;
+    else
+        out->kind = HOUSEKEEPING_CONFIG;
+}
+
+/* ---- handing leadership over ---- */
+
+static bool is_being_replaced(const struct shared *s, raft_id id)
+{
+    for (unsigned i = 0; i < s->membership.latest.count; i++)
+        if (s->membership.latest.list[i].replaces == id)
+            return true; /* at once, or when the other one has caught up */
+    return false;
+}
+
+/* A leader whose store is quarantined needs a successor whose store is not. Any other leader passes
+ * over members that are about to be replaced, which would only hand over again. */
+static bool may_succeed(const struct shared *s, const struct member *m)
+{
+    if (m->id == s->self.id || m->role != RAFT_VOTER)
+        return false;
+    if (integrity_is_quarantined(s))
+        return !integrity_needs_snapshot(s, peer_find(s, m->id));
+    return !is_being_replaced(s, m->id);
+}
+
+/* The active voter with the longest log among those that may succeed; 0: there is none. */
+static raft_id best_successor(const struct shared *s, raft_time now)
+{
+    raft_index longest = 0;
+    raft_id best = 0;
+
+    for (unsigned i = 0; i < s->membership.latest.count; i++) {
+        const struct member *m = &s->membership.latest.list[i];
+        struct raft_progress progress;
+
+        if (!raft_progress(s->raft, now, m->id, &progress) || !progress.active)
+            continue;
+        if (best != 0 && progress.match <= longest)
+            continue;
+        if (!may_succeed(s, m))
+            continue;
+        best = m->id;
+        longest = progress.match;
+    }
+    return best;
+}
+
+/* With the target 0 the core chooses the successor. */
+static void hand_over(struct shared *s, raft_time now)
+{
+    const raft_id best = best_successor(s, now);
+
+    s->leader.housekeeping_at = now + HAND_OVER_RETRY_MS;
+    if (integrity_is_quarantined(s)) {
+        if (best != 0) /* else it waits for one */
+            raft_transfer(s->raft, now, best);
+    } else if (raft_target_with_room(s->raft) != 0) {
+        raft_transfer(s->raft, now, 0); /* the core knows which voters have disk space */
+    } else {
+        raft_transfer(s->raft, now, best);
+    }
+}
+
+/* ---- plan, entry, proposal ---- */
+
+static void plan_duty(struct shared *s, raft_time now, struct housekeeping *out)
+{
+    switch (most_urgent_duty(s)) {
+    case DUTY_NONE:
+        break;
+    case DUTY_NOOP:
+        out->kind = HOUSEKEEPING_NOOP;
+        break;
+    case DUTY_RECONFIGURE:
+        plan_config(s, now, out);
+        break;
+    case DUTY_HAND_OVER:
+        hand_over(s, now);
+        break;
+    }
+}
+
+void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out)
+{
+    out->kind = HOUSEKEEPING_NONE;
+    if (s->leader.housekeeping_at <= now)
+        plan_duty(s, now, out);
+    if (out->kind == HOUSEKEEPING_NONE && s->store.abandon_at <= now && must_abandon(s)) {
+        out->kind = HOUSEKEEPING_ABANDON;
+        out->restoring = s->store.restoring;
+        s->store.abandon_at = now + ABANDON_RETRY_MS;
+    }
+    if (changeover_due(s) <= now) {
+        /* The look also sets the time of the next one, so it is not left out for another entry. */
+        const bool ready = changeover_look(s, now);
+
+        if (ready && out->kind == HOUSEKEEPING_NONE)
+            out->kind = HOUSEKEEPING_FORMAT;
+    }
+}
+
+struct entry *housekeeping_entry(const struct housekeeping *plan)
+{
+    struct entry *entry = NULL;
+
+    switch (plan->kind) {
+    case HOUSEKEEPING_NONE:
+        break;
+    case HOUSEKEEPING_NOOP:
+        entry = entry_new(RAFT_NOOP, 0);
+        entry_finish(entry);
+        break;
+    case HOUSEKEEPING_CONFIG:
+        entry = members_entry(&plan->members);
+        break;
+    case HOUSEKEEPING_ABANDON:
+        entry = command_entry(&(struct command){.op = COMMAND_RESTORE_ABANDON, .restore_begin = plan->restoring});
+        break;
+    case HOUSEKEEPING_FORMAT:
+        entry = command_entry(&(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT});
+        break;
+    }
+    return entry;
+}
+
+static bool config_still_fits(const struct shared *s, const struct housekeeping *plan)
+{
+    struct raft_config next;
+
+    if (plan->config_index != s->membership.latest_index)
+        return false;
+    members_config(&plan->members, &next);
+    return raft_may_change(s->raft, &next) == RAFT_CHANGE_OK;
+}
+
+static bool still_wanted(struct shared *s, raft_time now, const struct housekeeping *plan)
+{
+    switch (plan->kind) {
+    case HOUSEKEEPING_NONE:
+        break;
+    case HOUSEKEEPING_NOOP:
+        return raft_wants_noop(s->raft);
+    case HOUSEKEEPING_CONFIG:
+        return config_still_fits(s, plan);
+    case HOUSEKEEPING_ABANDON:
+        return must_abandon(s) && s->store.restoring == plan->restoring;
+    case HOUSEKEEPING_FORMAT:
+        return changeover_look(s, now);
+    }
+    return false;
+}
+
+void housekeeping_propose(struct shared *s, raft_time now, const struct housekeeping *plan, struct entry *entry)
+{
+    const struct members *members = plan->kind == HOUSEKEEPING_CONFIG ? &plan->members : NULL;
+    raft_index index = 0;
+
+    CHECK(plan->kind != HOUSEKEEPING_NONE);
+    if (still_wanted(s, now, plan) || BROKEN(HOUSEKEEPING_UNASKED))
+        index = shared_propose(s, now, entry, members);
+    if (index == 0) {
+        entry_unref(entry);
+        s->leader.housekeeping_at = now + RETRY_MS;
+        return;
+    }
+    s->leader.housekeeping_at = 0;
+    if (plan->kind == HOUSEKEEPING_CONFIG)
+        event_log_change(&s->membership.previous, members, index);
+    if (plan->kind == HOUSEKEEPING_FORMAT)
+        s->changeover.proposed = raft_current_term(s->raft);
+}
