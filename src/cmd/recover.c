@@ -153,7 +153,8 @@ static int leap(struct recovery *r, const struct members *members, raft_index in
         err = apply_log(r);
     p->applied = w.base;
     p->config_index = index;
-    p->store_revision = p->store_revision != 0 ? index : 0;
+    if (p->store_revision != 0)
+        p->store_revision = index;
     p->members = *members;
     if (err == 0)
         err = log_store_write(r->log, &w);

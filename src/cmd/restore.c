@@ -48,7 +48,8 @@ static void make_identity(struct restoration *r, struct raft_pos last, const cha
     else
         member_name_make_up(clock_random(), r->identity.name);
     r->position.applied = (struct raft_pos){.index = last.index + KV_INDEX_LEAP, .term = last.term + 1};
-    r->position.config_index = r->position.store_revision = r->position.applied.index;
+    r->position.config_index = r->position.applied.index;
+    r->position.store_revision = r->position.applied.index;
     r->identity.joined = r->position.applied.index;
     members->count = 1;
     /* The first start sets its addresses. */

@@ -279,19 +279,19 @@ static bool majorities_overlap(const struct raft_config *a, const struct raft_co
     return voters_missing(a, b) + voters_missing(b, a) <= 1;
 }
 
-enum raft_change raft_may_change(const struct raft *r, const struct raft_config *next)
+enum raft_reconfig raft_may_reconfigure(const struct raft *r, const struct raft_config *next)
 {
     if (!leader_takes_entries(r))
-        return RAFT_CHANGE_NOT_LEADER;
+        return RAFT_RECONFIG_NOT_LEADER;
     /* Otherwise a leader could use a majority of a configuration that its predecessor has replaced:
      * the bug that Ongaro reported on raft-dev in July 2015, and his rule against it. */
     if (!committed_in_this_term(r) && !MUTANT(CHANGE_TOO_EARLY))
-        return RAFT_CHANGE_TOO_EARLY;
+        return RAFT_RECONFIG_TOO_EARLY;
     if (!config_is_committed(r) && !MUTANT(TWO_CHANGES))
-        return RAFT_CHANGE_IN_FLIGHT;
+        return RAFT_RECONFIG_IN_FLIGHT;
     if (!config_valid(next) || !majorities_overlap(&r->latest.config, next))
-        return RAFT_CHANGE_TOO_FAR;
-    return RAFT_CHANGE_OK;
+        return RAFT_RECONFIG_TOO_FAR;
+    return RAFT_RECONFIG_OK;
 }
 
 const struct raft_config *raft_config_latest(const struct raft *r)

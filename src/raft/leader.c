@@ -48,7 +48,7 @@ raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type
         return 0;
     assert((type == RAFT_CONFIG) == (c != NULL));
     if (type == RAFT_CONFIG)
-        assert(raft_may_change(r, c) == RAFT_CHANGE_OK);
+        assert(raft_may_reconfigure(r, c) == RAFT_RECONFIG_OK);
     terms_append(&r->terms, r->term);
     if (type == RAFT_CONFIG)
         config_adopt(r, r->terms.last, c);

@@ -168,7 +168,7 @@ void raft_receive(struct raft *r, raft_time now, const struct raft_message *m, s
 
 /* Appends an entry to the leader's log and returns its index; 0 if this member does not lead, is
  * transferring leadership, or has RAFT_UNFINISHED_MAX uncommitted entries (a RAFT_NOOP is taken
- * even then). A RAFT_CONFIG is in force at once [thesis 4.1]; call raft_may_change first
+ * even then). A RAFT_CONFIG is in force at once [thesis 4.1]; call raft_may_reconfigure first
  * (asserted). */
 raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type, const struct raft_config *c);
 
@@ -266,17 +266,17 @@ enum raft_read_state { RAFT_READ_WAIT, RAFT_READ_READY, RAFT_READ_LOST };
  * changed, or no quorum answered within an election timeout. */
 enum raft_read_state raft_read_poll(const struct raft *r, uint64_t ticket, raft_index *index);
 
-/* ---- membership changes, one server at a time [thesis 4.1] ---- */
+/* ---- reconfiguration, one server at a time [thesis 4.1] ---- */
 
-enum raft_change {
-    RAFT_CHANGE_OK,
-    RAFT_CHANGE_NOT_LEADER,
-    RAFT_CHANGE_IN_FLIGHT, /* the previous change is not committed yet */
+enum raft_reconfig {
+    RAFT_RECONFIG_OK,
+    RAFT_RECONFIG_NOT_LEADER,
+    RAFT_RECONFIG_IN_FLIGHT, /* the previous one is not committed yet */
     /* No entry of this term is committed yet [Ongaro, raft-dev, July 2015]. */
-    RAFT_CHANGE_TOO_EARLY,
-    RAFT_CHANGE_TOO_FAR /* more than one voter is added or removed, or none would be left */
+    RAFT_RECONFIG_TOO_EARLY,
+    RAFT_RECONFIG_TOO_FAR /* more than one voter is added or removed, or none would be left */
 };
-enum raft_change raft_may_change(const struct raft *r, const struct raft_config *next);
+enum raft_reconfig raft_may_reconfigure(const struct raft *r, const struct raft_config *next);
 /* Whether the learner's last round of replication took less than an election timeout [thesis
  * 4.2.1]. */
 bool raft_caught_up(const struct raft *r, raft_id learner);

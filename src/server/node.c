@@ -314,7 +314,7 @@ static struct entry *first_configuration(const struct options *o, const struct i
     text_cut(&rest, ','); /* only the first of the list bootstraps */
     while (rest.size > 0 && all.count < RAFT_MEMBERS_MAX) {
         m = &all.list[all.count++];
-        *m = (struct member){.id = (clock_random() >> 11) | 1, .role = RAFT_LEARNER, .created_ns = clock_wall_ns()};
+        *m = (struct member){.id = clock_random_id(), .role = RAFT_LEARNER, .created_ns = clock_wall_ns()};
         snprintf(m->name, sizeof m->name, "%u", all.count);
         CHECK(text_copy(m->peer, sizeof m->peer, text_cut(&rest, ',')) == 0);
     }
@@ -341,7 +341,7 @@ int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
     if (err != 0)
         return why_set(why, err, "the first entry of the log cannot be written: %s", err_text(err));
     /* Below 2^53, so that every JSON reader can hold it. */
-    identity.cluster = (clock_random() >> 11) | 1;
+    identity.cluster = clock_random_id();
     identity.joined = 1;
     return datadir_save(d, &identity, why);
 }

@@ -74,9 +74,15 @@ bool env_is_replaced(struct env *e)
     return other;
 }
 
-void env_work(struct env *e, bool begins)
+void env_work_begin(struct env *e)
 {
-    guard_at_work = begins ? &e->options.guard : NULL;
+    guard_at_work = &e->options.guard;
+}
+
+void env_work_end(struct env *e)
+{
+    (void)e;
+    guard_at_work = NULL;
 }
 
 bool env_holds(struct env_reader *r, const void *data, size_t size)
@@ -177,9 +183,9 @@ int env_write_end(struct env *e, MDB_txn *txn, int err)
         mdb_txn_abort(txn);
         return env_write_failed(e, err);
     }
-    env_work(e, true); /* a commit reads the list of free pages and may change others */
+    env_work_begin(e); /* a commit reads the list of free pages and may change others */
     err = env_error(e, mdb_txn_commit(txn));
-    env_work(e, false);
+    env_work_end(e);
     if (err == ERR_NO_SPACE && is_unusable(e))
         err = ERR_IO;
     return env_write_failed(e, err);

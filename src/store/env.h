@@ -111,9 +111,10 @@ struct env {
  * is filled. */
 int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why);
 void env_close(struct env *e); /* NULL is fine; no reader may be open */
-/* This thread begins (true) or ends to read pages: signals in between are caused by the file
- * (guard.h). */
-void env_work(struct env *e, bool begins);
+/* This thread reads pages of e between the two calls, so a signal there is caused by the file
+ * (guard.h). They do not nest: the first env_work_end ends the work. */
+void env_work_begin(struct env *e);
+void env_work_end(struct env *e);
 /* Whether `size` bytes from `data` on are within the file that r reads. In a damaged page LMDB may
  * find lengths that lead beyond it. */
 bool env_holds(struct env_reader *r, const void *data, size_t size);

@@ -316,9 +316,9 @@ int env_open(const char *path, const struct env_options *options, struct env **o
         e->readers[i] = (struct env_reader){.id = i, .next = e->idle};
         e->idle = &e->readers[i];
     }
-    env_work(e, true);
+    env_work_begin(e);
     err = open_file(e, why);
-    env_work(e, false);
+    env_work_end(e);
     if (err == 0)
         *out = e;
     else

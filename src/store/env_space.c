@@ -212,13 +212,13 @@ uint64_t env_free_run(struct env *e, uint64_t size)
     if (env_read_begin(e, &r) != 0)
         return 0;
     marks = xcalloc(end + 1, 1);
-    env_work(e, true);
+    env_work_begin(e);
     newest = newest_to_trim(e, r);
     while (env_step(e, r, ENV_FREE_PAGES, MDB_NEXT, &key, &pages) == 0 && number_at(&key, 0) <= newest)
         for (size_t i = number_at(&pages, 0); i > 0; i--)
             if (number_at(&pages, i) < end)
                 marks[number_at(&pages, i)] = 1;
-    env_work(e, false);
+    env_work_end(e);
     env_read_end(e, r);
     for (size_t i = 0; i < end; i++) {
         run = marks[i] != 0 ? run + 1 : 0;
@@ -239,8 +239,8 @@ void env_trim(struct env *e, uint64_t used, uint64_t most)
         return; /* neither the disk nor the limit needs the space */
     if (env_read_begin(e, &r) != 0)
         return;
-    env_work(e, true);
+    env_work_begin(e);
     trim(e, r, size - kept);
-    env_work(e, false);
+    env_work_end(e);
     env_read_end(e, r);
 }

@@ -101,13 +101,13 @@ int kv_read_txn_get(struct kv_read_txn *v, struct view key, struct record *out)
 
     if (key.size == 0 || key.size > LMDB_KEY_MAX)
         return ERR_NOT_FOUND;
-    env_work(env, true);
+    env_work_begin(env);
     err = env_error(env, mdb_get(v->reader->txn, env_table(env, v->table), &k, &data));
     if (err == 0)
         err = split(v, key, &data, out);
     else if (err == ERR_NOT_FOUND)
         err = confirm_absent(v, key);
-    env_work(env, false);
+    env_work_end(env);
     return err;
 }
 
@@ -119,7 +119,7 @@ int kv_read_txn_seek(struct kv_read_txn *v, struct view from, bool after)
     bool is_there;
     int err = 0;
 
-    env_work(env, true);
+    env_work_begin(env);
     if (v->cursor == NULL)
         err = env_reader_cursor(env, v->reader, v->table, &v->cursor);
     if (err == 0) /* LMDB has no empty key: a seek to it goes to the first */
@@ -132,7 +132,7 @@ int kv_read_txn_seek(struct kv_read_txn *v, struct view from, bool after)
 
         err = absent == ERR_NOT_FOUND ? err : absent;
     }
-    env_work(env, false);
+    env_work_end(env);
     v->at_end = err == ERR_NOT_FOUND;
     v->waiting = err == 0;
     return v->at_end ? 0 : err;
@@ -147,7 +147,7 @@ int kv_read_txn_next(struct kv_read_txn *v, struct record *out)
     CHECK(v->cursor != NULL); /* kv_read_txn_seek must come first */
     if (v->at_end)
         return ERR_NOT_FOUND;
-    env_work(env, true);
+    env_work_begin(env);
     err = env_error(env, mdb_cursor_get(v->cursor, &k, &data, v->waiting ? MDB_GET_CURRENT : MDB_NEXT));
     v->waiting = false;
     v->at_end = err == ERR_NOT_FOUND;
@@ -155,7 +155,7 @@ int kv_read_txn_next(struct kv_read_txn *v, struct record *out)
         out->key = view_of(k.mv_data, k.mv_size);
         err = k.mv_size <= LMDB_KEY_MAX ? split(v, out->key, &data, out) : ERR_CORRUPT;
     }
-    env_work(env, false);
+    env_work_end(env);
     return err;
 }
 
@@ -163,9 +163,9 @@ static int find_leased(struct kv_read_txn *v, uint64_t lease, struct view from, 
 {
     int err;
 
-    env_work(v->store->env, true);
+    env_work_begin(v->store->env);
     err = kv_record_find_leased(v->store, v->reader->txn, v->table, lease, from, &out->key);
-    env_work(v->store->env, false);
+    env_work_end(v->store->env);
     if (err != 0)
         return err;
     err = kv_read_txn_get(v, out->key, out);

@@ -96,9 +96,9 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     if (err != 0)
         return err;
     s->views = xcalloc(options.readers, sizeof *s->views);
-    env_work(s->env, true);
+    env_work_begin(s->env);
     err = load(s);
-    env_work(s->env, false);
+    env_work_end(s->env);
     return err == 0 ? 0 : why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
 }
 
@@ -288,7 +288,7 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     CHECK(count > 0);
     if (err != 0)
         return err;
-    env_work(s->env, true);
+    env_work_begin(s->env);
     list = changes_new(s->open.state.applied.index + 1);
     for (unsigned i = 0; err == 0 && i < count; i++) {
         struct raft_pos pos = entry_pos(entries[i]);
@@ -327,7 +327,7 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
 
         err = committed == 0 ? err : committed;
     }
-    env_work(s->env, false);
+    env_work_end(s->env);
     return err;
 }
 
@@ -339,7 +339,7 @@ int kv_store_commit(struct kv_store *s)
 
     if (s->open.txn == NULL)
         return 0;
-    env_work(s->env, true);
+    env_work_begin(s->env);
     /* In pieces it takes longer, which pays only if kv_store_decide can answer meanwhile. */
     if (changed > 2 * FILE_FLUSH_BYTES && kv_store_readable(s) >= s->open.state.applied.index)
         file_flush = (struct file_flush){.size = atomic_load(&s->file_size) + changed,
@@ -352,7 +352,7 @@ int kv_store_commit(struct kv_store *s)
      * blocks */
     if (err == 0 || err == ERR_NO_SPACE)
         env_trim(s->env, s->committed, s->max_size);
-    env_work(s->env, false);
+    env_work_end(s->env);
     kv_update_free_space(s);
     kv_note_pending(s); /* none: now the file shows it */
     return err;

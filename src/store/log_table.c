@@ -170,9 +170,9 @@ int log_table_open(struct log_table *t, const char *path, uint64_t max_size, str
     if (err != 0)
         return err;
     t->raised = t->env->format == LOG_STORE_FORMAT;
-    env_work(t->env, true);
+    env_work_begin(t->env);
     err = load(t, s);
-    env_work(t->env, false);
+    env_work_end(t->env);
     if (err != 0)
         return why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
     return t->journal.salt == 0 ? make_journal(t, path, why) : 0;
@@ -262,7 +262,7 @@ int log_table_write(struct log_table *t, const struct log_write *w, struct raft_
 
     if (err != 0)
         return err;
-    env_work(t->env, true);
+    env_work_begin(t->env);
     err = env_error(t->env, change_tables(t, txn, w, base));
     if (err == 0)
         err = put_pair(t, txn, "hard", w->hard.term, w->hard.vote);
@@ -273,7 +273,7 @@ int log_table_write(struct log_table *t, const struct log_write *w, struct raft_
     if (err == 0)
         err = env_count(t->env, txn, ENTRIES, &use.entries);
     use.bytes = env_used(t->env, txn);
-    env_work(t->env, false);
+    env_work_end(t->env);
     FAILPOINT("log-table-ready");
     err = env_write_end(t->env, txn, err);
     if (err == 0)
@@ -329,7 +329,7 @@ int log_table_read(struct log_table *t, raft_index first, raft_index last, uint6
     CHECK(max_count > 0);
     if (err != 0)
         return err;
-    env_work(t->env, true);
+    env_work_begin(t->env);
     while (n < max_count && first + n <= last) {
         err = env_step(t->env, r, ENTRIES, n == 0 ? MDB_SET_KEY : MDB_NEXT, &key, &data);
         if (err != 0)
@@ -342,7 +342,7 @@ int log_table_read(struct log_table *t, raft_index first, raft_index last, uint6
         bytes += data.mv_size;
         n++;
     }
-    env_work(t->env, false);
+    env_work_end(t->env);
     env_read_end(t->env, r);
     if (err == ERR_NOT_FOUND && n > 0)
         err = 0; /* the end of the log */

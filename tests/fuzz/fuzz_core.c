@@ -380,7 +380,7 @@ static void propose(void)
     if (h.type == RAFT_CONFIG) {
         h.config = choose_config();
         c = config_of(h.config);
-        if (raft_may_change(w.raft, &c) != RAFT_CHANGE_OK)
+        if (raft_may_reconfigure(w.raft, &c) != RAFT_RECONFIG_OK)
             return;
     }
     index = raft_propose(w.raft, w.now, h.type, h.type == RAFT_CONFIG ? &c : NULL);

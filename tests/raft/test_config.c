@@ -12,7 +12,7 @@ START_TEST(configuration_is_in_force_when_appended)
     struct raft *r = an_established_leader(.voters = 3, .term = 1);
     struct raft_config c = with(config_of(3, 0), 4, RAFT_VOTER);
 
-    ck_assert_int_eq(raft_may_change(r, &c), RAFT_CHANGE_OK);
+    ck_assert_int_eq(raft_may_reconfigure(r, &c), RAFT_RECONFIG_OK);
     ck_assert_uint_eq(change(r, c), 2);
     ck_assert_uint_eq(raft_config_latest(r)->count, 4);
     ck_assert_uint_eq(raft_config_committed(r)->count, 3);
@@ -36,11 +36,11 @@ START_TEST(one_change_at_a_time)
     struct raft_config d = with(c, 5, RAFT_LEARNER);
 
     change(r, c);
-    ck_assert_int_eq(raft_may_change(r, &d), RAFT_CHANGE_IN_FLIGHT);
+    ck_assert_int_eq(raft_may_reconfigure(r, &d), RAFT_RECONFIG_IN_FLIGHT);
     write_all(r);
     acked(r, 2, 2);
 
-    ck_assert_int_eq(raft_may_change(r, &d), RAFT_CHANGE_OK);
+    ck_assert_int_eq(raft_may_reconfigure(r, &d), RAFT_RECONFIG_OK);
     raft_free(r);
 }
 END_TEST
@@ -54,29 +54,29 @@ START_TEST(changes_are_single)
     struct raft_config twice = now_is, none = config_of(0, 3), empty = {.count = 0}, zero = now_is;
     struct {
         struct raft_config next;
-        enum raft_change answer;
+        enum raft_reconfig answer;
     } cases[] = {
-        {now_is, RAFT_CHANGE_OK},
-        {with(now_is, 4, RAFT_VOTER), RAFT_CHANGE_OK},
-        {without(now_is, 3), RAFT_CHANGE_OK},
-        {without(now_is, 1), RAFT_CHANGE_OK}, /* ourselves */
-        {with(now_is, 3, RAFT_LEARNER), RAFT_CHANGE_OK},
-        {with(with(now_is, 5, RAFT_LEARNER), 6, RAFT_LEARNER), RAFT_CHANGE_OK},
-        {without(with(now_is, 5, RAFT_VOTER), 4), RAFT_CHANGE_OK},
-        {with(with(now_is, 5, RAFT_VOTER), 6, RAFT_VOTER), RAFT_CHANGE_TOO_FAR},
-        {without(without(now_is, 2), 3), RAFT_CHANGE_TOO_FAR},
-        {with(without(now_is, 2), 5, RAFT_VOTER), RAFT_CHANGE_TOO_FAR},
-        {with(with(now_is, 4, RAFT_VOTER), 3, RAFT_LEARNER), RAFT_CHANGE_TOO_FAR},
-        {none, RAFT_CHANGE_TOO_FAR},
-        {empty, RAFT_CHANGE_TOO_FAR},
-        {twice, RAFT_CHANGE_TOO_FAR},
-        {zero, RAFT_CHANGE_TOO_FAR},
+        {now_is, RAFT_RECONFIG_OK},
+        {with(now_is, 4, RAFT_VOTER), RAFT_RECONFIG_OK},
+        {without(now_is, 3), RAFT_RECONFIG_OK},
+        {without(now_is, 1), RAFT_RECONFIG_OK}, /* ourselves */
+        {with(now_is, 3, RAFT_LEARNER), RAFT_RECONFIG_OK},
+        {with(with(now_is, 5, RAFT_LEARNER), 6, RAFT_LEARNER), RAFT_RECONFIG_OK},
+        {without(with(now_is, 5, RAFT_VOTER), 4), RAFT_RECONFIG_OK},
+        {with(with(now_is, 5, RAFT_VOTER), 6, RAFT_VOTER), RAFT_RECONFIG_TOO_FAR},
+        {without(without(now_is, 2), 3), RAFT_RECONFIG_TOO_FAR},
+        {with(without(now_is, 2), 5, RAFT_VOTER), RAFT_RECONFIG_TOO_FAR},
+        {with(with(now_is, 4, RAFT_VOTER), 3, RAFT_LEARNER), RAFT_RECONFIG_TOO_FAR},
+        {none, RAFT_RECONFIG_TOO_FAR},
+        {empty, RAFT_RECONFIG_TOO_FAR},
+        {twice, RAFT_RECONFIG_TOO_FAR},
+        {zero, RAFT_RECONFIG_TOO_FAR},
     };
 
     cases[13].next.members[cases[13].next.count++] = (struct raft_member){.id = 3, .role = RAFT_VOTER};
     cases[14].next.members[0].id = 0;
     for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++)
-        ck_assert_int_eq(raft_may_change(r, &cases[i].next), cases[i].answer);
+        ck_assert_int_eq(raft_may_reconfigure(r, &cases[i].next), cases[i].answer);
     raft_free(r);
 }
 END_TEST
@@ -92,14 +92,14 @@ START_TEST(no_configuration_change_before_a_commit_of_the_term)
     for (unsigned i = 0; i < 3; i++) {
         struct raft *r = a_leader(.voters = 4, .term = 2, .log = "1");
 
-        ck_assert_int_eq(raft_may_change(r, &nexts[i]), RAFT_CHANGE_TOO_EARLY);
+        ck_assert_int_eq(raft_may_reconfigure(r, &nexts[i]), RAFT_RECONFIG_TOO_EARLY);
         raft_propose(r, now, RAFT_NOOP, NULL);
         write_all(r);
-        ck_assert_int_eq(raft_may_change(r, &nexts[i]), RAFT_CHANGE_TOO_EARLY);
+        ck_assert_int_eq(raft_may_reconfigure(r, &nexts[i]), RAFT_RECONFIG_TOO_EARLY);
         acked(r, 2, 2);
         acked(r, 3, 2);
 
-        ck_assert_int_eq(raft_may_change(r, &nexts[i]), RAFT_CHANGE_OK);
+        ck_assert_int_eq(raft_may_reconfigure(r, &nexts[i]), RAFT_RECONFIG_OK);
         raft_free(r);
     }
 }
@@ -112,9 +112,9 @@ START_TEST(only_a_leader_changes)
     struct raft *follower = a_follower(.voters = 3, .term = 1);
     struct raft_config c = config_of(3, 1);
 
-    ck_assert_int_eq(raft_may_change(follower, &c), RAFT_CHANGE_NOT_LEADER);
+    ck_assert_int_eq(raft_may_reconfigure(follower, &c), RAFT_RECONFIG_NOT_LEADER);
     raft_transfer(r, now, 2);
-    ck_assert_int_eq(raft_may_change(r, &c), RAFT_CHANGE_NOT_LEADER);
+    ck_assert_int_eq(raft_may_reconfigure(r, &c), RAFT_RECONFIG_NOT_LEADER);
     ck_assert_uint_eq(change(r, c), 0);
     raft_free(r);
     raft_free(follower);

@@ -417,7 +417,7 @@ static void node_changes_members(struct node *n)
     } else if (c.count > 2) {
         c.members[at] = c.members[--c.count];
     }
-    if (raft_may_change(n->raft, &c) != RAFT_CHANGE_OK)
+    if (raft_may_reconfigure(n->raft, &c) != RAFT_RECONFIG_OK)
         return;
     remember_entry(n, raft_propose(n->raft, w.now, RAFT_CONFIG, &c), RAFT_CONFIG, &c);
     w.changes++;

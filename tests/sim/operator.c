@@ -13,7 +13,7 @@ bool operator_propose(struct machine *m, const struct members *next, unsigned jo
     raft_index index = 0;
 
     members_config(next, &config);
-    if (raft_may_change(m->shared.raft, &config) != RAFT_CHANGE_OK)
+    if (raft_may_reconfigure(m->shared.raft, &config) != RAFT_RECONFIG_OK)
         return false;
     e = members_entry(next);
     status = raft_status(m->shared.raft);

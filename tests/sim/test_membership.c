@@ -20,7 +20,7 @@ static bool propose(struct machine *m, const struct members *next)
     raft_index index = 0;
 
     members_config(next, &config);
-    if (raft_may_change(m->shared.raft, &config) != RAFT_CHANGE_OK)
+    if (raft_may_reconfigure(m->shared.raft, &config) != RAFT_RECONFIG_OK)
         return false;
     e = members_entry(next);
     index = shared_propose(&m->shared, machine_ms(m), e, next);

@@ -189,15 +189,15 @@ static enum service_code propose(struct shared *s, struct reconfig *c)
     struct entry *e = NULL;
 
     members_config(&c->next, &config);
-    switch (raft_may_change(s->raft, &config)) {
-    case RAFT_CHANGE_OK:
+    switch (raft_may_reconfigure(s->raft, &config)) {
+    case RAFT_RECONFIG_OK:
         break;
-    case RAFT_CHANGE_NOT_LEADER:
+    case RAFT_RECONFIG_NOT_LEADER:
         return SERVICE_NO_LEADER;
-    case RAFT_CHANGE_TOO_FAR:
+    case RAFT_RECONFIG_TOO_FAR:
         return reconfig_refuse(c->r, SERVICE_CONFLICT, "the cluster would be left without a voter");
-    case RAFT_CHANGE_IN_FLIGHT:
-    case RAFT_CHANGE_TOO_EARLY:
+    case RAFT_RECONFIG_IN_FLIGHT:
+    case RAFT_RECONFIG_TOO_EARLY:
         return SERVICE_BUSY;
     }
     e = members_entry(&c->next);
@@ -363,7 +363,7 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
     struct attempt *a = xcalloc(1, sizeof *a);
 
     if (c->kind == RECONFIG_EXPECT) /* each member needs an id: this is one that no server has */
-        c->id = (clock_random() >> 11) | 1;
+        c->id = clock_random_id();
     a->change.asked = c;
     a->change.r = r;
     a->until = clock_now_ms() + deadline_ms;

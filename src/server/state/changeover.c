@@ -54,5 +54,5 @@ bool changeover_look(struct shared *s, raft_time now)
     c->term = raft_current_term(s->raft);
     c->look_at = now + LOOK_MS;
     return !older && (!awaits || BROKEN(FORMAT_UNHEARD)) && (now >= c->ready_at || BROKEN(FORMAT_TOO_SOON)) &&
-           raft_may_change(s->raft, raft_config_latest(s->raft)) == RAFT_CHANGE_OK;
+           raft_may_reconfigure(s->raft, raft_config_latest(s->raft)) == RAFT_RECONFIG_OK;
 }

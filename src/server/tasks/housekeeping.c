@@ -61,7 +61,7 @@ static enum duty most_urgent_duty(const struct shared *s)
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const enum duty duty = duty_for_member(s, &s->membership.latest.list[i]);
 
-        if (duty != DUTY_NONE && raft_may_change(s->raft, raft_config_latest(s->raft)) == RAFT_CHANGE_OK)
+        if (duty != DUTY_NONE && raft_may_reconfigure(s->raft, raft_config_latest(s->raft)) == RAFT_RECONFIG_OK)
             return duty;
     }
     return DUTY_NONE;
@@ -277,7 +277,7 @@ static bool config_still_fits(const struct shared *s, const struct housekeeping 
     if (plan->config_index != s->membership.latest_index)
         return false;
     members_config(&plan->members, &next);
-    return raft_may_change(s->raft, &next) == RAFT_CHANGE_OK;
+    return raft_may_reconfigure(s->raft, &next) == RAFT_RECONFIG_OK;
 }
 
 static bool still_wanted(struct shared *s, raft_time now, const struct housekeeping *plan)
