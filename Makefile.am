@@ -224,7 +224,27 @@ raftd_LDADD = libhttp.a libserver.a libstore.a libnet.a libwire.a libraft.a libb
 
 # ---- raftctl ----
 bin_PROGRAMS += raftctl
-raftctl_SOURCES = src/ctl/ctl.h src/ctl/cluster.c src/ctl/keys.c src/ctl/lock.c src/ctl/raftctl.c src/ctl/request.c
+raftctl_SOURCES = \
+	src/ctl/advice.c src/ctl/advice.h \
+	src/ctl/backup.c \
+	src/ctl/client.c src/ctl/client.h \
+	src/ctl/command_line.c src/ctl/command_line.h \
+	src/ctl/ctl.h \
+	src/ctl/exit_status.h \
+	src/ctl/fields.c src/ctl/fields.h \
+	src/ctl/http.c src/ctl/http.h \
+	src/ctl/job.c src/ctl/job.h \
+	src/ctl/keys.c \
+	src/ctl/lock.c \
+	src/ctl/lock_guard.c src/ctl/lock_guard.h \
+	src/ctl/members.c \
+	src/ctl/operand.c src/ctl/operand.h \
+	src/ctl/output.c src/ctl/output.h \
+	src/ctl/raftctl.c \
+	src/ctl/status.c \
+	src/ctl/status_table.c src/ctl/status_table.h \
+	src/ctl/token.c src/ctl/token.h \
+	src/ctl/watch.c
 raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftctl_LDADD = libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 dist_man1_MANS = man/raftctl.1

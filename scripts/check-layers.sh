@@ -22,7 +22,7 @@ front:  base/* api_common/users.h wire/key.h wire/pairs.h wire/reader.h net/sock
 api:    base/* wire/key.h wire/pairs.h wire/txn.h server/service/service.h server/service/service_json.h front/*
 etcd:   base/* wire/dump.h wire/pairs.h wire/protobuf.h wire/txn.h wire/txn_output.h front/*
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h api_common/users.h front/http.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
-ctl:    base/* wire/dump.h wire/key.h wire/pairs.h
+ctl:    base/* wire/dump.h wire/key.h wire/pairs.h wire/record.h
 '
 
 # header outside libc: the only files that may include it.

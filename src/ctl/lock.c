@@ -1,138 +1,278 @@
-/* The verb lock, and the start of commands.
- * In tenths of the time to live since the last successful renewal was sent: the next one begins at
- * 2 and is given up at 8, with SIGTERM. SIGKILL follows at 9, before the key can expire. */
-#include <errno.h>
-#include <poll.h>
-#include <spawn.h>
-#include <sys/prctl.h>
+/* The subcommand lock. A lock is a key with a time to live. raftctl creates it, renews it while the
+ * job runs, and deletes it. The job must be dead before the key can expire. */
+#include <err.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/param.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
+#include "base/clock.h"
+#include "base/text.h"
 #include "ctl/ctl.h"
+#include "ctl/exit_status.h"
+#include "ctl/job.h"
+#include "ctl/lock_guard.h"
+#include "ctl/operand.h"
 
-static char lock_key[1500];
-static uint64_t lock_etag, tenth_ms;
+#define DEFAULT_TTL_MS 30000
+#define KEY_PREFIX     "lock/"
+#define VALUE_MAX      128
 
-pid_t start_command(const char *key, uint64_t etag, short flags)
+/* Moments, in tenths of the time to live after a renewal was sent. The leader starts its countdown
+ * when the renewal arrives, which is later, so the key cannot expire before EXPIRES_AT. */
+enum moment {
+    RENEW_AT = 2,         /* the next renewal begins */
+    FIRST_GIVE_UP_AT = 5, /* the renewal before the job's start is not tried again */
+    LATEST_START_AT = 6,  /* after this, too little time is left to start the job */
+    GIVE_UP_AT = 8,       /* the lock counts as lost, and the job gets SIGTERM */
+    KILL_AT = 9,          /* the job gets SIGKILL */
+    EXPIRES_AT = 10
+};
+#define ATTEMPT_TENTHS 2                      /* for one server, so that others can be asked too */
+#define GRACE_TENTHS   (KILL_AT - GIVE_UP_AT) /* between SIGTERM and SIGKILL */
+
+struct lock {
+    struct client *client;
+    /* The key is percent-encoded. The value names this process, and is unique. */
+    char key[sizeof KEY_PREFIX + OPERAND_ENCODED_MAX];
+    char value[VALUE_MAX];
+    uint64_t tenth_ms;   /* of the time to live */
+    uint64_t etag;       /* of the key when it was last read; 0: there was no key */
+    uint64_t renewed_ms; /* when the last renewal that succeeded was sent */
+};
+
+static uint64_t tenths_ms(const struct lock *lock, unsigned tenths)
 {
-    posix_spawnattr_t how;
-    char number[24];
-    pid_t job;
-
-    snprintf(number, sizeof number, "%lu", etag);
-    setenv("RAFTD_KEY", key, 1);
-    setenv("RAFTD_ETAG", number, 1);
-    signal(SIGCHLD, SIG_DFL);
-    sighandler_t before = signal(SIGPIPE, SIG_DFL); /* libcurl ignores it */
-    posix_spawnattr_init(&how);
-    posix_spawnattr_setflags(&how, flags | POSIX_SPAWN_SETSIGMASK);
-    if ((errno = posix_spawnp(&job, *command, NULL, &how, command, environ)) != 0) {
-        warn("%s", *command);
-        job = 0;
-    }
-    signal(SIGPIPE, before);
-    return job;
+    return tenths * lock->tenth_ms;
 }
 
-/* The value is unique, so the write may be repeated: the read tells whose it is. Both are
- * completed even after -timeout, or the lock would stay taken without a command. */
-static void acquire(void)
+static uint64_t time_of(const struct lock *lock, enum moment moment)
 {
-    uint64_t end = clock_now_ms() + timeout_ms;
-    struct request get = {.limit_ms = ANSWER_MS};
+    return lock->renewed_ms + tenths_ms(lock, moment);
+}
+
+static void lock_init(struct lock *lock, struct ctl *ctl)
+{
+    const struct operand name = operand_parse(ctl->args.operands[0]);
+    uint64_t ttl_ms = ctl->args.ttl_ms != 0 ? ctl->args.ttl_ms : DEFAULT_TTL_MS;
+    char host[HOST_NAME_MAX + 1] = "";
+
+    *lock = (struct lock){.client = &ctl->client, .tenth_ms = ttl_ms / EXPIRES_AT};
+    snprintf(lock->key, sizeof lock->key, KEY_PREFIX "%s", name.encoded);
+    gethostname(host, sizeof host);
+    snprintf(lock->value, sizeof lock->value, "%s, process %d, %016" PRIx64, host, getpid(), clock_random());
+}
+
+/* ---- taking the lock ---- */
+
+/* Creates the key unless it exists. Even an unknown outcome is no failure here: the value is
+ * unique, so the read that follows tells who has the lock. */
+static void try_to_create(struct lock *lock, uint64_t deadline_ms)
+{
     struct request put = {
-        .method = "PUT", .header = "If-None-Match: *", .once = true, .deadline_ms = end, .limit_ms = ANSWER_MS};
-    char host[HOST_NAME_MAX + 1] = "", me[128];
+        .http = {.method = "PUT", .body = view_of_text(lock->value), .limit_ms = CLIENT_ANSWER_MS},
+        .at_most_once = true,
+        .deadline_ms = deadline_ms,
+    };
+
+    http_set_path(&put.http, "/db/%s?ttl=%" PRIu64 "ms", lock->key, tenths_ms(lock, EXPIRES_AT));
+    http_set_if_absent(&put.http);
+    enum outcome outcome = client_ask(lock->client, &put);
+    if (outcome == OUTCOME_REFUSED || outcome == OUTCOME_NOT_APPLIED)
+        client_exit(lock->client, outcome);
+    if (outcome == OUTCOME_UNKNOWN)
+        client_next_server(lock->client);
+}
+
+/* This read goes on after the deadline. Otherwise raftctl might end without knowing that it has the
+ * lock, which would stay taken until it expires. */
+static enum outcome read_after_create(struct lock *lock, uint64_t deadline_ms)
+{
+    uint64_t least_deadline_ms = clock_now_ms() + CLIENT_ANSWER_MS;
+    struct request get = {.http.limit_ms = CLIENT_ANSWER_MS, .deadline_ms = MAX(deadline_ms, least_deadline_ms)};
+
+    http_set_path(&get.http, "/db/%s", lock->key);
+    return client_ask(lock->client, &get);
+}
+
+/* The member answers when the key has changed, or with 304 after a time that is shorter than
+ * CLIENT_ANSWER_MS. */
+static enum outcome read_after_change(struct lock *lock, uint64_t deadline_ms)
+{
+    struct request get = {.http.limit_ms = CLIENT_ANSWER_MS, .deadline_ms = deadline_ms};
+
+    http_set_path(&get.http, "/db/%s?wait=5s", lock->key);
+    http_set_if_none_match(&get.http, lock->etag);
+    return client_ask(lock->client, &get);
+}
+
+static void note_holder(struct why *holder, const struct bytes *value)
+{
+    struct view rest = value->size > 0 ? bytes_view(value) : view_of_text("");
+    struct view line = text_cut(&rest, '\n');
+
+    why_set(holder, 0, "%.*s", (int)line.size, (const char *)line.data);
+}
+
+/* Returns when the key has our value, and ends the process if that is not so within -timeout. */
+static void acquire(struct lock *lock)
+{
+    struct client *client = lock->client;
+    uint64_t deadline_ms = clock_now_ms() + client->options.timeout_ms;
     struct why holder = {""};
 
-    gethostname(host, sizeof host);
-    snprintf(me, sizeof me, "%s, process %d, %016lx", host, getpid(), clock_random());
-    put.body = view_of_text(me);
-    do {
-        enum outcome outcome = lock_etag == 0 ? ask(&put, "/db/%s?ttl=%lums", lock_key, 10 * tenth_ms) : DONE;
+    for (;;) {
+        bool is_taken = lock->etag != 0;
+        enum outcome outcome;
 
-        snprintf(get.header, sizeof get.header, "If-None-Match: \"%lu\"", lock_etag);
-        get.deadline_ms = lock_etag == 0 ? MAX(end, clock_now_ms() + ANSWER_MS) : end;
-        turn += outcome == UNKNOWN;
-        if (outcome <= UNMET || outcome == UNKNOWN)
-            outcome = ask(&get, lock_etag == 0 ? "/db/%s" : "/db/%s?wait=5s", lock_key);
-        if (outcome == NOT_APPLIED && lock_etag != 0)
-            errx(NOT_APPLIED, "%s is held by %s", lock_key, holder.text);
-        require(outcome == UNMET ? DONE : outcome);
-        holder = answer.status == 200 ? answer.why : holder;
-        lock_etag = answer.etag;
-    } while (!view_equal(bytes_view(&body), put.body));
-}
-
-static bool ask_as_holder(const char *method, uint64_t deadline_ms)
-{
-    struct request r = {.method = method, .deadline_ms = deadline_ms, .limit_ms = MIN(2 * tenth_ms, ANSWER_MS)};
-
-    snprintf(r.header, sizeof r.header, "If-Match: \"%lu\"", lock_etag);
-    return ask(&r, "/db/%s", lock_key) == DONE;
-}
-
-/* The guard kills the job at the last time that it has read, or at the end of the pipe. It is a
- * process of its own, so that it does so even if raftctl hangs, is stopped or is killed. It has
- * another name, so that a signal for every raftctl spares it. */
-static void start_guard(pid_t job, int times[2], uint64_t end)
-{
-    pid_t guard = pipe(times) == 0 ? fork() : -1;
-
-    if (guard > 0)
-        return;
-    if (guard == 0 && setsid() > 0 && prctl(PR_SET_NAME, "lock-guard") == 0 && close(times[1]) == 0)
-        for (uint64_t now; (now = clock_now_ms()) < end;)
-            if (poll(&(struct pollfd){times[0], POLLIN, 0}, 1, (int)MIN(end - now, INT_MAX)) > 0 &&
-                read(times[0], &end, sizeof end) <= 0)
-                break;
-    kill(-job, SIGKILL);
-    if (guard < 0)
-        err(LOCAL_ERROR, "cannot guard the command");
-    _exit(0);
-}
-
-/* Renews the lock and passes signals on until the job has ended. Returns its status. */
-static int supervise(pid_t job, uint64_t end, const sigset_t *signals)
-{
-    int times[2] = {-1, -1}, status = 0;
-    bool held = true;
-
-    start_guard(job, times, end);
-    while (waitpid(job, &status, WNOHANG) == 0) {
-        uint64_t now = clock_now_ms(), due = end - 7 * tenth_ms, ms = held ? MAX(due, now) - now : tenth_ms;
-        int caught = sigtimedwait(signals, NULL, &(struct timespec){(time_t)(ms / 1000), (long)(ms % 1000 * 1000000)});
-        uint64_t sent = clock_now_ms();
-
-        if (caught > 0 && caught != SIGCHLD)
-            kill(-job, caught);
-        if (!held || sent < due)
-            continue;
-        held = ask_as_holder("PATCH", end - tenth_ms);
-        end = held ? sent + 9 * tenth_ms : MIN(end, clock_now_ms() + tenth_ms);
-        if (write(times[1], &end, sizeof end) < 0 || !held) {
-            kill(-job, SIGTERM);
-            warnx("%s is lost: %s", lock_key, answer.why.text);
+        if (is_taken) {
+            outcome = read_after_change(lock, deadline_ms);
+        } else {
+            try_to_create(lock, deadline_ms);
+            outcome = read_after_create(lock, deadline_ms);
         }
+        if (outcome == OUTCOME_NOT_APPLIED && is_taken)
+            errx(EXIT_NOT_APPLIED, "%s is held by %s", lock->key, holder.text);
+        if (outcome != OUTCOME_DONE && outcome != OUTCOME_UNMET)
+            client_exit(client, outcome);
+        lock->etag = client->answer.etag;
+        if (client->answer.status != HTTP_OK) /* the key is gone, or has not changed */
+            continue;
+        if (view_equal(bytes_view(&client->body), view_of_text(lock->value)))
+            return;
+        note_holder(&holder, &client->body);
+    }
+}
+
+/* ---- holding it ---- */
+
+/* The condition keeps the request from touching the key of a later holder. */
+static bool ask_as_holder(struct lock *lock, const char *method, uint64_t deadline_ms)
+{
+    uint64_t attempt_ms = tenths_ms(lock, ATTEMPT_TENTHS);
+    struct request r = {
+        .http = {.method = method, .limit_ms = MIN(attempt_ms, CLIENT_ANSWER_MS)},
+        .deadline_ms = deadline_ms,
+    };
+
+    http_set_path(&r.http, "/db/%s", lock->key);
+    http_set_if_match(&r.http, lock->etag);
+    return client_ask(lock->client, &r) == OUTCOME_DONE;
+}
+
+static bool renew(struct lock *lock, uint64_t deadline_ms)
+{
+    uint64_t sent_ms = clock_now_ms();
+
+    if (!ask_as_holder(lock, "PATCH", deadline_ms))
+        return false;
+    lock->renewed_ms = sent_ms;
+    return true;
+}
+
+/* Taking the lock may have used up any part of its time, so the job begins with a renewal. */
+static bool renew_before_start(struct lock *lock)
+{
+    if (!renew(lock, clock_now_ms() + tenths_ms(lock, FIRST_GIVE_UP_AT)))
+        return false;
+    return clock_now_ms() <= time_of(lock, LATEST_START_AT);
+}
+
+static void tell_job_of_loss(const struct lock *lock, pid_t job)
+{
+    kill(-job, SIGTERM);
+    warnx("%s is lost: %s", lock->key, lock->client->answer.why.text);
+}
+
+/* Renews the lock, and tells the guard when to kill the job. False: the lock is lost. */
+static bool keep(struct lock *lock, pid_t job, const struct lock_guard *guard)
+{
+    if (renew(lock, time_of(lock, GIVE_UP_AT))) {
+        if (!lock_guard_set(guard, time_of(lock, KILL_AT)))
+            tell_job_of_loss(lock, job);
+        return true;
+    }
+    uint64_t end_of_grace_ms = clock_now_ms() + tenths_ms(lock, GRACE_TENTHS);
+    lock_guard_set(guard, MIN(end_of_grace_ms, time_of(lock, KILL_AT)));
+    tell_job_of_loss(lock, job);
+    return false;
+}
+
+/* Waits until `until_ms` or for one signal. SIGCHLD ends the wait; any other is for the job. */
+static void pass_on_signal(pid_t job, uint64_t until_ms)
+{
+    uint64_t now_ms = clock_now_ms();
+    uint64_t wait_ms = until_ms > now_ms ? until_ms - now_ms : 0;
+    const struct timespec limit = clock_timespec(wait_ms * 1000);
+    sigset_t all;
+
+    sigfillset(&all);
+    int caught = sigtimedwait(&all, NULL, &limit);
+    if (caught > 0 && caught != SIGCHLD)
+        kill(-job, caught);
+}
+
+/* Keeps the lock and passes signals on until the job has ended. Returns the job's exit status. */
+static int supervise(struct lock *lock, pid_t job)
+{
+    struct lock_guard guard;
+    bool is_held = true;
+    int status = 0;
+
+    lock_guard_open(&guard, job, time_of(lock, KILL_AT));
+    while (waitpid(job, &status, WNOHANG) == 0) {
+        if (!is_held) {
+            pass_on_signal(job, clock_now_ms() + tenths_ms(lock, GRACE_TENTHS));
+            continue;
+        }
+        pass_on_signal(job, time_of(lock, RENEW_AT));
+        if (clock_now_ms() >= time_of(lock, RENEW_AT))
+            is_held = keep(lock, job, &guard);
     }
     kill(-job, SIGKILL); /* its children must not outlast the lock */
-    close(times[1]);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+    lock_guard_close(&guard);
+    if (WIFEXITED(status))
+        return WEXITSTATUS(status);
+    return EXIT_SIGNAL_BASE + WTERMSIG(status);
 }
 
-void run_lock(void)
+static void release(struct lock *lock)
 {
-    sigset_t signals;
+    const struct client *client = lock->client;
+    uint64_t patience_ms = MIN(client->options.timeout_ms, tenths_ms(lock, EXPIRES_AT));
 
-    snprintf(lock_key, sizeof lock_key, "lock/%s", in_url(words[1]));
-    tenth_ms = (ttl_ms ? ttl_ms : 30000) / 10;
-    acquire();
-    sigfillset(&signals);
-    sigprocmask(SIG_BLOCK, &signals, NULL);
-    uint64_t sent = clock_now_ms();
-    if (!ask_as_holder("PATCH", sent + 5 * tenth_ms) || clock_now_ms() > sent + 6 * tenth_ms)
-        errx(NOT_APPLIED, "%s was lost before the command began: %s", lock_key, answer.why.text);
-    pid_t job = start_command(lock_key, lock_etag, POSIX_SPAWN_SETSID);
-    exit_status = job != 0 ? supervise(job, sent + 9 * tenth_ms, &signals) : NO_COMMAND;
-    if (!ask_as_holder("DELETE", clock_now_ms() + MIN(timeout_ms, 10 * tenth_ms)) && answer.status / 100 != 4)
-        warnx("%s stays until it expires: %s", lock_key, answer.why.text);
+    if (ask_as_holder(lock, "DELETE", clock_now_ms() + patience_ms))
+        return;
+    if (http_is_client_error(&client->answer)) /* the key is gone, or belongs to another holder */
+        return;
+    warnx("%s stays until it expires: %s", lock->key, client->answer.why.text);
+}
+
+/* A signal must not end raftctl while it has the lock: pass_on_signal takes it for the job. */
+static void block_signals(void)
+{
+    sigset_t all;
+
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, NULL);
+}
+
+int run_lock(struct ctl *ctl)
+{
+    struct lock lock;
+    int status = EXIT_NO_COMMAND;
+
+    lock_init(&lock, ctl);
+    acquire(&lock);
+    block_signals();
+    if (!renew_before_start(&lock))
+        errx(EXIT_NOT_APPLIED, "%s was lost before the command began: %s", lock.key, ctl->client.answer.why.text);
+    pid_t job = job_start(ctl->args.command, lock.key, lock.etag, JOB_IN_OWN_SESSION);
+    if (job != JOB_NOT_STARTED)
+        status = supervise(&lock, job);
+    release(&lock);
+    return status;
 }

@@ -150,7 +150,7 @@ echo "$said"
 second=$(followers)
 start 4 -name "kv$first"
 eventually "a server with the same name is ready" 10 ready 4
-gives 2 ": raftctl members remove kv$first," members add "$(at 4)"
+gives 2 "/members/kv$first,.*: raftctl members remove NAME$" members add "$(at 4)"
 kill9 4
 gives 2 'add -force$' members remove "kv$second"
 gives 3 'after this' members remove "kv$second" -force </dev/null

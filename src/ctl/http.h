@@ -1,0 +1,95 @@
+/* http.h -- one request to one server, on libcurl. It repeats nothing and follows no redirection:
+ * client.h does that. */
+#ifndef CTL_HTTP_H
+#define CTL_HTTP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "base/text.h"
+
+#define HTTP_PATH_MAX   2000 /* with a query and a key of which every byte is percent-encoded */
+#define HTTP_HEADER_MAX 64
+#define HTTP_CODE_MAX   32
+
+enum http_status {
+    HTTP_OK = 200,
+    HTTP_NOT_MODIFIED = 304,
+    HTTP_TEMPORARY_REDIRECT = 307,
+    HTTP_BAD_REQUEST = 400,
+    HTTP_UNAUTHORIZED = 401,
+    HTTP_NOT_FOUND = 404,
+    HTTP_GONE = 410,
+    HTTP_PRECONDITION_FAILED = 412,
+    HTTP_TOO_MANY_REQUESTS = 429,
+    HTTP_INTERNAL_ERROR = 500,
+    HTTP_UNAVAILABLE = 503,
+    HTTP_GATEWAY_TIMEOUT = 504,
+    HTTP_INSUFFICIENT_STORAGE = 507
+};
+
+/* A server, and how to speak to it. */
+struct http_server {
+    const char *address; /* HOST:PORT */
+    bool tls;
+    const char *ca_file; /* NULL: the system's authorities are trusted */
+    const char *token;   /* NULL: none is sent */
+};
+
+struct http_request {
+    const char *method;              /* NULL: GET */
+    char path[HTTP_PATH_MAX];        /* with the query */
+    char condition[HTTP_HEADER_MAX]; /* a line If-Match or If-None-Match, or "" */
+    struct view body;
+    bool wants_text;   /* in the place of JSON; an error then comes without its code */
+    uint64_t limit_ms; /* of the whole request, or of the silence in a stream; 0: none */
+    /* If it is set, the body of a 200 is a stream: this function gets it piece by piece, and it
+     * may end at any byte without an error. */
+    void (*take)(void *context, struct view piece);
+    void *context;
+};
+
+/* How far a request has come, from the least telling to the most. */
+enum contact {
+    CONTACT_NOT_SENT, /* so it has had no effect */
+    CONTACT_UNFIT,    /* not sent either: the server is not trusted, or lacks raftd's API */
+    CONTACT_LOST,     /* it may have arrived, but no answer of raftd came back */
+    CONTACT_ANSWERED
+};
+
+struct http_answer {
+    enum contact contact;
+    /* For the user: the message of an error, or why there is no answer. */
+    struct why why;
+
+    /* The rest is zero unless the contact is CONTACT_ANSWERED. */
+    long status;
+    uint64_t etag;
+    char code[HTTP_CODE_MAX]; /* of an error in JSON, such as "no_leader" */
+    bool has_own_message;     /* `why` began with "raftd: ", which has been removed */
+    struct why reason;        /* Raftd-Reason: which voters cannot be reached */
+    bool offers_secret;       /* a 401 says that the members' secret would do, too */
+    char leader[ADDRESS_MAX]; /* of a 307: HOST:PORT */
+    bool leader_speaks_tls;
+};
+
+void http_set_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The condition that the key has this ETag, or that it has not. */
+void http_set_if_match(struct http_request *r, uint64_t etag);
+void http_set_if_none_match(struct http_request *r, uint64_t etag);
+void http_set_if_absent(struct http_request *r);
+
+/* Blocks until the answer has ended. Its body replaces *body, unless it is a stream. */
+void http_ask(const struct http_server *server, const struct http_request *r, struct http_answer *answer,
+              struct bytes *body);
+
+/* Makes *answer one that has no more than this contact and this sentence. */
+void http_fail(struct http_answer *answer, enum contact contact, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+bool http_is_success(const struct http_answer *answer);      /* 2xx */
+bool http_is_client_error(const struct http_answer *answer); /* 4xx */
+
+#endif

@@ -1,0 +1,172 @@
+/* The subcommand members: their list, and reconfigurations. */
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ctl/ctl.h"
+#include "ctl/exit_status.h"
+#include "ctl/fields.h"
+#include "ctl/operand.h"
+#include "ctl/output.h"
+
+#define BODY_MAX_BYTES 1000 /* more than any name and address */
+
+int run_list_members(struct ctl *ctl)
+{
+    const struct request list = {.http.path = "/cluster/members"};
+
+    client_ask_or_exit(&ctl->client, &list);
+    if (ctl->args.json) {
+        output_write(&ctl->client.body);
+        return EXIT_DONE;
+    }
+    json_auto_t *answer = fields_parse(&ctl->client.body);
+    const json_t *members = json_object_get(answer, "members");
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *m = json_array_get(members, i);
+
+        printf("%s\t%s\t%s\t%s\n", field_text(m, "name"), field_text(m, "role"), field_text(m, "client"),
+               field_text(m, "peer"));
+    }
+    return EXIT_DONE;
+}
+
+/* "raftctl members ACTION SUBJECT [ADDRESS]". The subject is a member's name, or for add an
+ * address. */
+struct action {
+    const char *name;
+    const char *method;
+    const char *path;
+    const char *subject_field; /* of the body; NULL: the subject ends the path */
+    const char *address_field; /* of the body; NULL: the action takes no ADDRESS */
+    const char *role;          /* NULL: the body has none */
+    bool lacks_dry_run;        /* the server takes neither ?dry-run nor ?force for it */
+};
+
+static const struct action actions[] = {
+    {"add", "POST", "/cluster/members", .subject_field = "client"},
+    {"replace", "POST", "/cluster/members", .subject_field = "replaces", .address_field = "client"},
+    {"promote", "PUT", "/cluster/members/", .role = "voter"},
+    {"demote", "PUT", "/cluster/members/", .role = "learner"},
+    {"remove", "DELETE", "/cluster/members/", .role = NULL},
+    {"lead", "POST", "/cluster/leader", .subject_field = "name", .lacks_dry_run = true},
+};
+
+/* An action with its operands. */
+struct reconfig {
+    const struct action *action;
+    const char *subject;
+    const char *address;     /* NULL: none is given */
+    struct operand path_end; /* the subject, or empty */
+    char body[BODY_MAX_BYTES];
+    size_t body_size;
+};
+
+/* NULL: there is no such action. */
+static const struct action *find_action(const char *name)
+{
+    for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++)
+        if (strcmp(actions[i].name, name) == 0)
+            return &actions[i];
+    return NULL;
+}
+
+static bool has_right_operands(const struct reconfig *r)
+{
+    bool needs_address = r->action->address_field != NULL;
+    bool has_address = r->address != NULL;
+
+    return r->subject[0] != '\0' && has_address == needs_address;
+}
+
+/* False: the text is not UTF-8. */
+static bool set_field(json_t *object, const char *name, const char *text)
+{
+    return json_object_set_new(object, name, json_string(text)) == 0;
+}
+
+/* False: an operand is not UTF-8, or is too long. */
+static bool make_body(struct reconfig *r)
+{
+    const struct action *action = r->action;
+    json_auto_t *body = json_object();
+
+    if (action->subject_field != NULL && !set_field(body, action->subject_field, r->subject))
+        return false;
+    if (action->address_field != NULL && !set_field(body, action->address_field, r->address))
+        return false;
+    if (action->role != NULL && !set_field(body, "role", action->role))
+        return false;
+    r->body_size = json_dumpb(body, r->body, sizeof r->body, 0);
+    return r->body_size > 0 && r->body_size <= sizeof r->body;
+}
+
+static void parse_reconfig(const struct arguments *args, struct reconfig *r)
+{
+    *r = (struct reconfig){
+        .action = find_action(args->operands[0]),
+        .subject = args->operands[1],
+        .address = args->operand_count > 2 ? args->operands[2] : NULL,
+    };
+    if (r->action == NULL || !has_right_operands(r))
+        errx(EXIT_USAGE, "members %s: unknown change, or wrong operands: try -help", args->operands[0]);
+    if (r->action->subject_field == NULL)
+        r->path_end = operand_parse(r->subject);
+    if (!make_body(r))
+        errx(EXIT_USAGE, "the name or address is invalid");
+}
+
+static struct request request_of(const struct reconfig *r, const char *query)
+{
+    struct request request = {.http = {.method = r->action->method, .body = view_of(r->body, r->body_size)}};
+
+    http_set_path(&request.http, "%s%s%s", r->action->path, r->path_end.encoded, query);
+    return request;
+}
+
+/* Prints what the cluster would be like, or ends the process if the leader would refuse. */
+static void show_dry_run(struct ctl *ctl, const struct reconfig *r)
+{
+    const struct request dry_run = request_of(r, ctl->args.force ? "?dry-run&force=1" : "?dry-run&force=0");
+
+    client_ask_or_exit(&ctl->client, &dry_run);
+    if (ctl->args.json) {
+        output_write(&ctl->client.body);
+        return;
+    }
+    json_auto_t *outlook = fields_parse(&ctl->client.body);
+    puts(field_text(outlook, "message"));
+    output_flush();
+}
+
+static bool user_agrees(const struct reconfig *r)
+{
+    char reply[8];
+
+    if (!isatty(STDIN_FILENO))
+        return false;
+    if (fprintf(stderr, "%s %s? [y/N] ", r->action->name, r->subject) < 0)
+        return false;
+    if (fgets(reply, sizeof reply, stdin) == NULL)
+        return false;
+    return rpmatch(reply) == 1;
+}
+
+int run_reconfigure(struct ctl *ctl)
+{
+    struct reconfig r;
+
+    parse_reconfig(&ctl->args, &r);
+    if (!r.action->lacks_dry_run)
+        show_dry_run(ctl, &r);
+    if (!ctl->args.yes && !user_agrees(&r))
+        errx(EXIT_NOT_APPLIED, "nothing was changed: answer y on a terminal, or give -yes");
+
+    bool forces = ctl->args.force && !r.action->lacks_dry_run;
+    struct request request = request_of(&r, forces ? "?force" : "");
+    request.at_most_once = true;
+    client_ask_or_exit(&ctl->client, &request);
+    return EXIT_DONE;
+}

@@ -1,0 +1,29 @@
+/* Keys, prefixes and names from the command line. */
+#include "ctl/operand.h"
+
+#include <err.h>
+#include <limits.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "ctl/exit_status.h"
+
+struct operand operand_parse(const char *text)
+{
+    struct operand operand;
+    struct view key;
+    struct bytes encoded;
+
+    if (key_decode(view_of_text(text), operand.decoded, &key) != 0)
+        errx(EXIT_USAGE, "a key has at most %d bytes, and a %% in it is written %%25", COMMAND_KEY_MAX);
+    operand.decoded_size = key.size;
+
+    bytes_init(&encoded, SSIZE_MAX);
+    key_encode(&encoded, key);
+    bytes_append_char(&encoded, '\0');
+    CHECK(encoded.size <= sizeof operand.encoded);
+    memcpy(operand.encoded, encoded.data, encoded.size);
+    bytes_clear(&encoded);
+    return operand;
+}

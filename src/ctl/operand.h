@@ -1,0 +1,22 @@
+/* operand.h -- a key, prefix or name from the command line. The user's text is percent-decoded
+ * once, so that a key can have any bytes, and is then encoded in full for the URL. */
+#ifndef CTL_OPERAND_H
+#define CTL_OPERAND_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "wire/key.h"
+
+#define OPERAND_ENCODED_MAX (3 * COMMAND_KEY_MAX + 1) /* "%XX" for each byte, and a NUL */
+
+struct operand {
+    uint8_t decoded[COMMAND_KEY_MAX];
+    size_t decoded_size;
+    char encoded[OPERAND_ENCODED_MAX];
+};
+
+/* Ends the process with EXIT_USAGE if the text is too long or wrongly encoded. */
+struct operand operand_parse(const char *text);
+
+#endif

@@ -1,0 +1,13 @@
+/* status_table.h -- the table that the subcommand status prints. A member is an object of
+ * /cluster, to which status.c has added its "status", or an "error" if it did not answer. */
+#ifndef CTL_STATUS_TABLE_H
+#define CTL_STATUS_TABLE_H
+
+#include <jansson.h>
+
+/* Whose list of members it is. Only the leader knows how far each one is behind. */
+enum status_source { STATUS_FROM_LEADER, STATUS_FROM_OTHER };
+
+void status_table_print(const json_t *members, enum status_source source);
+
+#endif
