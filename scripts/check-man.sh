@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Reads the man pages with mandoc -Tlint: no warning is accepted. Run by make check.
+# Checks the man pages: mandoc -Tlint has no warning, and no text is rendered as something else.
+# Run by make check.
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/..}"
 
@@ -7,9 +8,39 @@ if ! command -v mandoc >/dev/null; then
     echo "SKIPPED: mandoc is not installed (apt-get install mandoc)"
     exit 77
 fi
+
 # "referenced manual not found" and an outdated mandoc.db only say which pages this machine has
 # installed.
-complaints=$(mandoc -Tlint -Wstyle man/*.[178] 2>&1 | grep -vE 'referenced manual not found|mandoc\.db' || true)
+lint() {
+    mandoc -Tlint -Wstyle man/*.[178] 2>&1 | grep -vE 'referenced manual not found|mandoc\.db' || true
+}
+
+# On a line that begins with a macro, mdoc takes each word that is the name of a macro for that
+# macro, without a warning: ".Ss In a container" prints as "<a> container". These names are also
+# English words, and these pages need none of them inside a line. "No" is needed, but not first.
+words_as_macros() {
+    grep -HnE '^\.[A-Z][a-z]+ (.* )?(Ad|An|At|Do|In|Ms|So|St)( |$)|^\.(It|Nd|Sh|Ss|Sx) No ' man/*.[178] |
+        sed 's/$/   <- a word is read as a macro: write \\\& before it/'
+}
+
+# A quoting macro takes the whole rest of its line, so a second one would end up inside the first.
+nested_quotes() {
+    grep -HnE '^\.(.* )?(Dq|Ql|Qq|Sq) (.* )?(Dq|Ql|Qq|Sq) ' man/*.[178] |
+        sed 's/$/   <- the quotes nest: give each its own line/'
+}
+
+# Each heading must be a line of the rendered page, just as it is written.
+altered_headings() {
+    local page rendered heading
+    for page in man/*.[178]; do
+        rendered=$(mandoc -Tascii -Owidth=200 "$page" | sed 's/.\x08//g; s/^ *//')
+        while IFS= read -r heading; do
+            grep -qxF -- "$heading" <<<"$rendered" || echo "$page: the heading \"$heading\" prints as something else"
+        done < <(sed -n 's/\\&//g; s/^\.S[hs] //p' "$page")
+    done
+}
+
+complaints=$(lint; words_as_macros; nested_quotes; altered_headings)
 if [ -n "$complaints" ]; then
     echo "$complaints"
     exit 1
