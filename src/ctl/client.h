@@ -6,8 +6,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/address.h"
 #include "base/bytes.h"
-#include "base/text.h"
+
 #include "ctl/http.h"
 #include "ctl/token.h"
 

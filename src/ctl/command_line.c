@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/address.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "ctl/exit_status.h"

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/text.h"
 #include "ctl/fields.h"
 
 #define URL_MAX (ADDRESS_MAX + HTTP_PATH_MAX + sizeof "https://")

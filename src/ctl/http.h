@@ -6,9 +6,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/address.h"
 #include "base/bytes.h"
 #include "base/err.h"
-#include "base/text.h"
 
 #define HTTP_PATH_MAX   2000 /* with a query and a key of which every byte is percent-encoded */
 #define HTTP_HEADER_MAX 64
