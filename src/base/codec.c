@@ -3,6 +3,7 @@
 #include <endian.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/text.h"
 
 #define NUMBER_MAX 20 /* characters of a 64-bit integer; a longer value becomes a string */

@@ -1,5 +1,6 @@
 #include "base/notifier.h"
 
+#include <stdatomic.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 

@@ -7,6 +7,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
+#include "base/err.h"
 #include "base/text.h"
 #include "cmd/options_table.h"
 

@@ -6,7 +6,11 @@
 #include <strings.h>
 
 #include "base/address.h"
+#include "base/err.h"
+#include "base/options.h"
+#include "base/profile.h"
 #include "cmd/options.h"
+#include "raft/raft.h"
 #include "wire/members.h"
 
 #define BLANKS                " \t\r\n"

@@ -1,6 +1,7 @@
 /* options_help.c -- raftd -help. */
 #include <stdio.h>
 
+#include "base/profile.h"
 #include "cmd/options.h"
 #include "cmd/options_table.h"
 

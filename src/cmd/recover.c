@@ -8,12 +8,16 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/clock.h"
+#include "base/err.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
 #include "store/file.h"
 #include "store/kv_store.h"
 #include "store/log_store.h"
+#include "wire/entry.h"
+#include "wire/members.h"
 
 #define ENV_MAX_SIZE ((uint64_t)256 << 30) /* address space of a store, unless it is larger */
 #define READERS      8

@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/err.h"
 #include "cmd/subcommand.h"
+#include "raft/raft.h"
 #include "server/replay.h"
 #include "store/file.h"
 #include "wire/recording.h"

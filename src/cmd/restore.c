@@ -11,6 +11,7 @@
  *
  * The identity is written last: a DATADIR that a crash has left incomplete does not start
  * (datadir_create). */
+#include "base/err.h"
 #include "cmd/subcommand.h"
 
 #include <errno.h>
@@ -24,6 +25,9 @@
 #include "store/dump_file.h"
 #include "store/kv_store.h"
 #include "store/log_store.h"
+#include "wire/entry.h"
+#include "wire/members.h"
+#include "wire/reader.h"
 
 #define ENV_MAX_SIZE   ((uint64_t)256 << 30) /* address space of a store, unless it is larger */
 #define READERS        8

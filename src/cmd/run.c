@@ -9,13 +9,17 @@
 #include "api_common/users.h"
 #include "base/address.h"
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/logger.h"
 #include "base/sd_notify.h"
-#include "base/text.h"
 #include "front/http.h"
 #include "net/http_call.h"
+#include "net/secret.h"
+#include "net/tls.h"
 #include "server/join/join.h"
 #include "server/node.h"
+#include "server/service/service.h"
+#include "store/datadir.h"
 #include "wire/members.h"
 
 /* A stop may take 5 s. Its first three steps share DRAIN_MS: the leadership transfer, the wait

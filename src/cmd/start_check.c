@@ -2,11 +2,13 @@
  *
  * The ports are opened for a moment, because there is no other way to know whether they are free.
  * The store is not read: a start replaces a damaged one, and reading a large one takes long. */
+#include "base/err.h"
 #include "cmd/run.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +19,7 @@
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
+#include "store/datadir.h"
 #include "store/file.h"
 #include "store/verify.h"
 

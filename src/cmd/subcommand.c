@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 static void print_help(const struct subcommand *c)
 {

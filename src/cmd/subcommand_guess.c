@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
+#include "base/err.h"
 #include "base/text.h"
 #include "cmd/subcommand.h"
 

@@ -16,6 +16,7 @@
 #include "store/datadir.h"
 #include "store/dump_file.h"
 #include "store/verify.h"
+#include "wire/reader.h"
 
 static void print_fault(void *context, const char *fault)
 {

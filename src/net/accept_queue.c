@@ -6,9 +6,11 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/clock.h"
+#include "net/secret.h"
 #include "net/socket.h"
 #include "wire/frame.h"
 

@@ -3,6 +3,12 @@
 #include <pthread.h>
 
 #include "base/address.h"
+#include "base/bytes.h"
+#include "base/err.h"
+#include "base/text.h"
+#include "net/secret.h"
+#include "net/socket.h"
+#include "net/tls.h"
 
 #define HTTP_PORT     80
 #define HTTPS_PORT    443

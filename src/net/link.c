@@ -8,10 +8,14 @@
 #include <sys/eventfd.h>
 #include <sys/param.h>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/checksum.h"
 #include "net/link_private.h"
+#include "net/secret.h"
+#include "net/socket.h"
 #include "net/tls.h"
+#include "wire/frame.h"
 
 #define BUFFER_GREETING (FRAME_MAC_HEADER_SIZE + FRAME_GREETING_MAX)
 #define BUFFER_MESSAGES 65536

@@ -5,9 +5,14 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/bytes.h"
 #include "base/check.h"
+#include "net/link.h"
 #include "net/link_private.h"
+#include "net/secret.h"
+#include "net/socket.h"
 #include "net/tls.h"
+#include "wire/frame.h"
 
 /* Ends the present connection; 0 if a new one may begin. */
 static int make_free(struct link *l)

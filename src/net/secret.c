@@ -11,9 +11,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/codec.h"
+#include "base/err.h"
 #include "base/logger.h"
 #include "base/text.h"
 

@@ -15,6 +15,7 @@
 
 #include "base/address.h"
 #include "base/clock.h"
+#include "base/err.h"
 
 #define BACKLOG            INT_MAX /* net.core.somaxconn: thousands reconnect at once */
 #define KEEPALIVE_IDLE_S   10

@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 
 #include "base/check.h"
+#include "base/err.h"
+#include "net/socket.h"
 
 #define RECORD_SIZE     16384      /* the largest */
 #define READ_AHEAD_SIZE 65536      /* between members, whose large frames have several records */

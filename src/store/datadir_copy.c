@@ -5,7 +5,9 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/err.h"
 #include "base/text.h"
+#include "store/datadir.h"
 #include "store/datadir_private.h"
 #include "store/env.h"
 #include "store/file.h"

@@ -7,9 +7,12 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/err.h"
 #include "base/failpoint.h"
+#include "store/datadir.h"
 #include "store/datadir_private.h"
 #include "store/file.h"
+#include "wire/members.h"
 
 #define IDENTITY_MAX  4096u
 #define CHECKSUM_LINE 26 /* bytes */

@@ -2,15 +2,24 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/check.h"
+#include "base/codec.h"
+#include "base/err.h"
 #include "base/failpoint.h"
 #include "store/file.h"
+#include "wire/dump.h"
+#include "wire/reader.h"
 
 struct dump_file {
     char *path;

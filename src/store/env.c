@@ -2,15 +2,20 @@
 #include "store/env.h"
 
 #include <errno.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/codec.h"
+#include "base/err.h"
 #include "store/env_private.h"
+#include "store/file.h"
+#include "store/guard.h"
 
 #define CHECKSUM_SIZE 8u
 #define META_PAGES    2u /* at the start of each file of LMDB */

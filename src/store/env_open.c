@@ -9,9 +9,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/err.h"
+#include "store/env.h"
 #include "store/env_private.h"
+#include "store/file.h"
+#include "store/guard.h"
 
 #define RESERVED_SLOTS 8u /* reader slots beyond those of env.readers, for mdb_stat and the like */
 /* LMDB maps its lock file: on a full disk that would end in SIGBUS. */

@@ -4,11 +4,15 @@
  * pages in memory, writes them all at once at the end, and leaves a file with space for old and new
  * content for good. */
 #include <errno.h>
+#include <stdatomic.h>
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/err.h"
 #include "base/failpoint.h"
+#include "store/env.h"
 #include "store/env_private.h"
+#include "store/file.h"
 
 int env_open_shadow(struct env *e, struct env **out)
 {

@@ -9,6 +9,7 @@
  * after a power cut that undid F. All others can become holes. */
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -18,7 +19,10 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err.h"
+#include "store/env.h"
 #include "store/env_private.h"
+#include "store/file.h"
 
 #define AHEAD_MIN     (64u << 10) /* of zeros: the file grows in multiples of this */
 #define AHEAD_MAX     (1u << 20)

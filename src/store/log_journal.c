@@ -7,9 +7,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
+#include "base/check.h"
 #include "base/checksum.h"
+#include "base/codec.h"
+#include "base/err.h"
 #include "base/failpoint.h"
 #include "store/file.h"
+#include "wire/entry.h"
 
 #define FILE_NAME      "/journal"
 #define FILE_SIZE      (2 * JOURNAL_HALF_SIZE)

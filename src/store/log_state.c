@@ -5,6 +5,9 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/err.h"
+#include "store/log_store.h"
+#include "wire/entry.h"
 
 void log_state_clear(struct log_state *s)
 {

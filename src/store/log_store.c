@@ -1,13 +1,20 @@
 #include "store/log_store.h"
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/check.h"
+#include "base/err.h"
 #include "base/failpoint.h"
+#include "store/env.h"
+#include "store/file.h"
+#include "store/log_journal.h"
 #include "store/log_state.h"
 #include "store/log_table.h"
 #include "wire/command.h"
+#include "wire/entry.h"
 
 /* One write deletes so many compacted entries, plus twice the number that it writes: few enough to
  * be fast, and enough to keep up. */

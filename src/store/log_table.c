@@ -7,9 +7,18 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/bytes.h"
+#include "base/check.h"
 #include "base/clock.h"
+#include "base/codec.h"
+#include "base/err.h"
 #include "base/failpoint.h"
+#include "store/env.h"
+#include "store/file.h"
+#include "store/log_journal.h"
 #include "store/log_state.h"
+#include "store/log_store.h"
+#include "wire/entry.h"
 
 /* for senders, the applier and a snapshot transfer; a further reader gets ERR_NO_RESOURCES */
 #define LOG_READERS   32u

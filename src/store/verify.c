@@ -4,9 +4,18 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/bytes.h"
+#include "base/err.h"
+#include "store/env.h"
 #include "store/kv_private.h"
+#include "store/log_journal.h"
 #include "store/log_state.h"
+#include "store/log_store.h"
 #include "store/log_table.h"
+#include "wire/command.h"
+#include "wire/entry.h"
+#include "wire/members.h"
+#include "wire/record.h"
 
 #define READERS 2u
 /* reported for each part; a file that is damaged throughout needs no more */

@@ -5,13 +5,17 @@
 
 #include "base/check.h"
 #include "base/mutants.h"
+#include "raft/raft.h"
 #include "server/event.h"
 #include "server/state/changeover.h"
 #include "server/state/integrity.h"
 #include "server/state/peers.h"
 #include "server/state/reconfig.h"
+#include "server/state/shared.h"
 #include "store/kv_store.h"
 #include "wire/command.h"
+#include "wire/entry.h"
+#include "wire/members.h"
 
 #define RETRY_MS           50
 #define HAND_OVER_RETRY_MS 1000 /* a failed attempt stops clients for an election timeout */
