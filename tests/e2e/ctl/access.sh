@@ -51,6 +51,8 @@ RAFTCTL_CA='' gives 2 'use https://' put web/key x
 ctl token a@b >unknown.token
 gives 2 token get web/key -token-file unknown.token
 RAFTCTL_TOKEN_FILE='' gives 2 'needs a valid token in -token-file$' get web/key
+RAFTCTL_TOKEN_FILE='' gives 2 '^raftctl: this needs a valid token in -token-file$' ls
+RAFTCTL_TOKEN_FILE='' gives 2 '^raftctl: this needs a valid token in -token-file$' ls -json
 gives 0 'can lose' status -token-file web.token
 for verb in 'get a' 'put a b' 'del a' ls 'watch a' 'lock a -- true' 'backup web.dump' 'members remove kv3 -yes'; do
     # shellcheck disable=SC2086 # a list of words
