@@ -2,7 +2,8 @@
 # Checks style and common errors with tools: make lint. Installs nothing; skips missing tools, and
 # names them at the end.
 #
-#   scripts/lint.sh [PART...]     format tidy cppcheck analyzer shell man comments paths (all)
+#   scripts/lint.sh [PART...]     format flake8 eslint tsc tidy cppcheck analyzer shell man comments
+#                                 paths (all)
 #   scripts/lint.sh fast          all but paths, which takes minutes
 set -eu
 . "$(dirname "$0")/lib.sh"
@@ -11,6 +12,7 @@ cd "$top"
 mapfile -t sources < <(find src tests -name '*.c' | sort)
 mapfile -t headers < <(find src tests -name '*.h' | sort)
 mapfile -t shells < <(grep -rlE '^#!.*(bash|/bin/sh)|^# shellcheck shell=' scripts tests .ci | sort)
+folders=(src tests scripts man .ci)
 flags=(-std=gnu11 -Isrc -Itests -D_GNU_SOURCE '-DPACKAGE_VERSION="lint"')
 
 bad=0 absent=
@@ -82,6 +84,73 @@ lint_shell() {
     printf '%s\0' "${shells[@]}" | in_parallel 4 shellcheck
 }
 
+# debian_tool TOOL [ARGUMENT...]: runs Debian's build of it, even if pyenv or nvm have put another
+# python3, node or TOOL first in PATH. A node that is not Debian's needs NODE_PATH for its modules.
+debian_tool() {
+    PATH=/usr/bin:$PATH NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs "$@"
+}
+
+# files_named PATTERN: the project's own files with such a name, each with a NUL after it.
+files_named() {
+    find "${folders[@]}" -type f -name "$1" -print0
+}
+
+# Python is known by its name, or in a script without a suffix by its #! line.
+python_files() {
+    files_named '*.py'
+    grep -rlIZ --exclude='*.*' '^#!.*python' "${folders[@]}" || true
+}
+
+lint_flake8() {
+    local files
+    has flake8 || return 0
+    mapfile -d '' files < <(python_files)
+    debian_tool flake8 --config scripts/flake8.cfg "${files[@]}"
+}
+
+# script_of PAGE: prints its JavaScript, and all other lines empty, so that line numbers stay true.
+script_of() {
+    if grep '<script' "$1" | grep -qv '^<script[^>]*>$'; then
+        die "$1: the tags of a script need lines of their own"
+    fi
+    awk '/^<\/script>$/ { inside = 0 } { print inside ? $0 : "" } /^<script/ { inside = 1 }' "$1"
+}
+
+# copy_javascript DIRECTORY: copies all JavaScript there, under its path; that of PAGE.html becomes
+# PAGE.html.js.
+copy_javascript() {
+    local page
+    while IFS= read -r -d '' page; do
+        mkdir -p "$1/${page%/*}"
+        script_of "$page" >"$1/$page.js"
+    done < <(files_named '*.html')
+    files_named '*.js' | xargs -0 -r cp --parents -t "$1"
+}
+
+# on_javascript TOOL [ARGUMENT...]: runs it with the names of all JavaScript files.
+on_javascript() (
+    local copies files
+    copies=$(mktemp -d)
+    trap 'rm -rf "$copies"' EXIT
+    copy_javascript "$copies"
+    cd "$copies" || exit 1
+    mapfile -d '' files < <(find . -type f -printf '%P\0' | sort -z)
+    debian_tool "$@" "${files[@]}"
+)
+
+# The default format of reports needs packages that eslint only recommends.
+lint_eslint() {
+    has eslint || return 0
+    on_javascript eslint --no-eslintrc --config "$top/scripts/eslint.json" \
+        --report-unused-disable-directives --format unix
+}
+
+# The types are in JSDoc comments.
+lint_tsc() {
+    has tsc || return 0
+    on_javascript tsc --allowJs --checkJs --noEmit --strict --target es2021 --lib es2021,dom,dom.iterable --skipLibCheck
+}
+
 lint_man() {
     has mandoc || return 0
     scripts/check-man.sh
@@ -91,7 +160,7 @@ lint_comments() {
     scripts/check-comments.sh
 }
 
-fast=(format tidy cppcheck analyzer shell man comments)
+fast=(format flake8 eslint tsc tidy cppcheck analyzer shell man comments)
 [ $# -gt 0 ] || set -- "${fast[@]}" paths
 [ "$*" != fast ] || set -- "${fast[@]}"
 for part; do

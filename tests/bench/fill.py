@@ -16,7 +16,8 @@ channel = grpc.insecure_channel(f"127.0.0.1:{port}", [("grpc.enable_http_proxy",
 txn, calls = channel.unary_unary("/etcdserverpb.KV/Txn"), collections.deque()
 before, after = field(2, field(2, field(1, b"stored-#########") + field(2, b"v" * 256))).split(b"#########")
 for first in range(0, count, 128):
-    calls.append(txn.future(b"".join(b"%s%09d%s" % (before, i, after) for i in range(first, min(count, first + 128))), 60))
+    puts = b"".join(b"%s%09d%s" % (before, i, after) for i in range(first, min(count, first + 128)))
+    calls.append(txn.future(puts, 60))
     if len(calls) == 16:
         calls.popleft().result()
 for call in calls:

@@ -99,7 +99,11 @@ def kill_again_and_again(cluster, rng):
 @kind("process")
 def kill_one_after_another(cluster, rng):
     order, period = rng.sample(cluster.inside(), len(cluster.inside())), rng.choice((0.5, 1))
-    return lambda world, t: world.down.update({order[int(t / period) % len(order)]: signal.SIGKILL} if t % period < 0.1 else {})
+
+    def kill_next(world, t):
+        if t % period < 0.1:
+            world.down[order[int(t / period) % len(order)]] = signal.SIGKILL
+    return kill_next
 
 
 @kind("process")

@@ -15,7 +15,7 @@ import sys
 
 sys.dont_write_bytecode = True
 
-from clients import Operation
+from clients import Operation  # noqa: E402
 
 FUNCTIONS = {"read": "read", "set": "write", "delete": "write", "set-if": "cas"}
 TYPES = {"done": "ok", "refused": "fail", "unknown": "info"}

@@ -121,7 +121,8 @@ class Member:
                    "-p", str(CLIENT_PORT), "-peer-port", str(PEER_PORT), "-join-timeout", "120000",
                    "-record", self.recording, *c.options]
         if self.joins:
-            command += ["-join", ",".join(f"{m.public()}:{PEER_PORT}" for m in c.members if m.in_cluster and m is not self)]
+            others = [m for m in c.members if m.in_cluster and m is not self]
+            command += ["-join", ",".join(f"{m.public()}:{PEER_PORT}" for m in others)]
         elif not c.formed:
             command += ["-cluster", ",".join(f"{m.public(0)}:{CLIENT_PORT}" for m in c.founders)]
         environment = dict(os.environ, FAILPOINT=self.failpoint)

@@ -38,7 +38,8 @@ def enter():
         return False
     try:
         for command, text in (("ip link set lo up", None), ("ip link add br0 type bridge", None), ("nft -f -", TABLE),
-                              ("ip link add v0 type veth peer name v00", None), ("unshare --net nsenter --version", None)):
+                              ("ip link add v0 type veth peer name v00", None),
+                              ("unshare --net nsenter --version", None)):
             run(command, text, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     except (OSError, subprocess.CalledProcessError):
         return False

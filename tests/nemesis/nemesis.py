@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """nemesis.py -- runs real members with several faults at a time, and checks the history of their clients.
 
-    nemesis.py [-seed N] [-members 3|5] [-seconds S] [-lanes FAULTS-AT-A-TIME] [-faults process,link,...] [-build DIRECTORY]
+    nemesis.py [-seed N] [-members 3|5] [-seconds S] [-lanes FAULTS-AT-A-TIME]
+               [-faults process,link,...] [-build DIRECTORY]
 
 A run passes if the history of every key is linearizable, no acknowledged write is lost, no term has
 two leaders, no member ends by itself without a reason, no sanitizer or assertion reports an error,
@@ -44,16 +45,16 @@ import traceback
 
 sys.dont_write_bytecode = True  # the source tree stays as it is
 
-import faults
-from clients import Client, IDS
-from gateway import GatewayClient
-import jepsen
-from links import Links
-from members import Cluster, PowerDisk
-import namespaces
-from operators import Operator
-import revisions
-import users
+import faults  # noqa: E402
+from clients import Client, IDS  # noqa: E402
+from gateway import GatewayClient  # noqa: E402
+import jepsen  # noqa: E402
+from links import Links  # noqa: E402
+from members import Cluster, PowerDisk  # noqa: E402
+import namespaces  # noqa: E402
+from operators import Operator  # noqa: E402
+import revisions  # noqa: E402
+import users  # noqa: E402
 
 STEP_S = 0.05
 SHIMS = ("tests/e2e/tools/iofault.so", "tests/nemesis/clock.so")
@@ -90,7 +91,10 @@ class Run:
             for member in self.cluster.members:
                 member.disk = PowerDisk(os.path.join(options.build, POWER_DISK),
                                         os.path.join(self.directory, f"disk.{member.number}"))
-        self.links = namespaces.Namespaces(self.cluster) if options.namespaces else Links(self.cluster.routes(), options.seed)
+        if options.namespaces:
+            self.links = namespaces.Namespaces(self.cluster)
+        else:
+            self.links = Links(self.cluster.routes(), options.seed)
         self.clients = []
         numbers = iter(range(options.clients + 1, IDS - 2))
 
@@ -161,7 +165,8 @@ class Run:
                 with open(path + ".new", "w") as f:
                     f.write(text + "\n")
                 os.rename(path + ".new", path)
-        if disk or member in world.descriptors or member in world.memory or member in world.dark:  # dark: its disk fails first
+        # The disk of a member that goes dark fails first.
+        if disk or member in world.descriptors or member in world.memory or member in world.dark:
             self.excused[member, 1] = time.monotonic() + 10 * self.slow
         order = world.failpoint.get(member)
         if order != member.order:
@@ -203,7 +208,8 @@ class Run:
         """Records how a member ended, and whether that is allowed."""
         member.dead_since = time.monotonic()
         status, asked = member.process.returncode, member.ending
-        self.note(f"member {member.number} ended with status {status}" + (f" after signal {int(asked)}" if asked else ""))
+        cause = f" after signal {int(asked)}" if asked else ""
+        self.note(f"member {member.number} ended with status {status}{cause}")
         excused = time.monotonic() < self.excused.get((member, status), 0)
         if status == 1 and not asked:
             said = member.last_error()
@@ -401,12 +407,15 @@ def parse():
     p.add_argument("-seconds", type=float, default=15)
     p.add_argument("-lanes", type=int, default=3, help="faults at a time")
     p.add_argument("-faults", type=lambda text: text.split(","),
-                   help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, members; or single kinds (faults.py)")
+                   help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, members; "
+                        "or single kinds (faults.py)")
     p.add_argument("-clients", type=int, default=8, help="of single keys")
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")
-    p.add_argument("-log", type=int, default=2000, help="entries that a log may hold: with a small one members need snapshots")
+    p.add_argument("-log", type=int, default=2000,
+                   help="entries that a log may hold: with a small one members need snapshots")
     p.add_argument("-build", default=os.environ.get("top_builddir", "build"), help="where raftd was built")
-    p.add_argument("-namespaces", action="store_true", help="drop packets between network namespaces; else connections suffer")
+    p.add_argument("-namespaces", action="store_true",
+                   help="drop packets between network namespaces; else connections suffer")
     p.add_argument("-jepsen", metavar="DIRECTORY", help="write the history of each single key there, for Porcupine")
     p.add_argument("-keep", action="store_true", help="the directory, even if all is well")
     options = p.parse_args()

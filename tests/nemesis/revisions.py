@@ -59,7 +59,7 @@ class Check:
     def __init__(self, history):
         self.writes, self.probes, self.listings, self.watches, self.eras = (
             [r for r in history if isinstance(r, kind)] for kind in (Write, Probe, Listing, Watch, Era))
-        self.listings = sorted(self.listings + [w.listing for w in self.watches], key=lambda l: l.revision)
+        self.listings = sorted(self.listings + [w.listing for w in self.watches], key=lambda listing: listing.revision)
         self.unanswered = [w for w in self.writes if w.outcome == "unknown" and not w.sets]  # deletions
         self.wrong = []
         self.counts = collections.Counter()
@@ -93,7 +93,7 @@ class Check:
         found = [(w, w.revision) for w in self.writes if w.outcome == "done"]
         lines = [line for listing in self.listings for line in listing.lines]
         lines += [line for w in self.watches for _, _, timed in w.streams for _, line in timed if "value" in line]
-        for key, value, ttl, etag in {(l["key"], l["value"], l.get("ttl", 0), l["etag"]) for l in lines}:
+        for key, value, ttl, etag in {(line["key"], line["value"], line.get("ttl", 0), line["etag"]) for line in lines}:
             write = writers.get((key, value, ttl))
             if write is None or write.outcome in ("refused", "never"):
                 self.fail("not written", f"{key} has {value!r} with ttl {ttl} and ETag {etag}, from {write}")
@@ -128,8 +128,9 @@ class Check:
         return changed[i - 1] if i > 0 and key in self.at[changed[i - 1]].sets else 0
 
     def check_real_time(self):
-        """Nothing is ordered behind a request that was sent after its answer. So fencing tokens grow."""
-        order = [(r, 0, w) for r, w in self.at.items()] + [(l.revision, 1, l) for l in self.listings]
+        """Nothing is ordered after a request that was sent after its answer. So fencing tokens grow."""
+        order = [(r, 0, w) for r, w in self.at.items()]
+        order += [(listing.revision, 1, listing) for listing in self.listings]
         latest = None
         for revision, is_listing, record in sorted(order, key=lambda o: (o[0], o[1], o[2].invoked)):
             if latest and (is_listing or record.outcome == "done") and record.returned < latest.invoked:
@@ -218,9 +219,9 @@ class Check:
                 if line == {"gone": True} and number == len(timed):
                     self.counts["gone"] += 1
                 elif (line.get("etag", 0) > revision and
-                      all(l["etag"] == line["etag"] and l["key"] != line["key"] for l in lines)):
+                      all(other["etag"] == line["etag"] and other["key"] != line["key"] for other in lines)):
                     lines.append(line)
-                elif line.get("revision", -1) >= revision and all(l["etag"] == line["revision"] for l in lines):
+                elif line.get("revision", -1) >= revision and all(other["etag"] == line["revision"] for other in lines):
                     if line["revision"] > revision:
                         yield line["revision"], lines, seen, where
                     revision, lines = line["revision"], []
@@ -232,9 +233,10 @@ class Check:
         """Keeps a copy of the keys as a client would, and compares it with all writes and listings."""
         prefix, state, last = watch.listing.prefix, etags(watch.listing), watch.listing.revision
         unanswered, known = list(self.unanswered), len(self.wrong)
-        listings = collections.deque(l for l in self.listings if l.revision >= last)
+        listings = collections.deque(listing for listing in self.listings if listing.revision >= last)
         for revision, lines, seen, where in self.steps(watch):
-            for skipped in self.revisions[bisect.bisect(self.revisions, last):bisect.bisect_left(self.revisions, revision)]:
+            between = slice(bisect.bisect(self.revisions, last), bisect.bisect_left(self.revisions, revision))
+            for skipped in self.revisions[between]:
                 self.check_write(prefix, state, skipped, [], where)
             self.compare(prefix, state, listings, revision - 1, where)
             if revision in self.at:
@@ -264,7 +266,7 @@ class Check:
         write = self.at[revision]
         due = {(key, None, None) for key in write.sets if key.startswith(prefix)}
         due |= {(key, True, None) for key in state if removes(write, key)}
-        if due != {(l["key"], l.get("deleted"), l.get("expired")) for l in lines}:
+        if due != {(line["key"], line.get("deleted"), line.get("expired")) for line in lines}:
             self.fail("all or nothing" if lines else "none left out", f"{where} has {lines} at {revision} for {write}")
         elif not all(holds(write, key, state.get(key, 0)) for key in write.conditions if key.startswith(prefix)):
             self.fail("conditions hold", f"{where} has {state} before {write}")

@@ -8,8 +8,8 @@ import unittest
 
 sys.dont_write_bytecode = True
 
-import jepsen
-from revisions import Check, Era, Listing, Probe, Watch, Write, load, save
+import jepsen  # noqa: E402
+from revisions import Check, Era, Listing, Probe, Watch, Write, load, save  # noqa: E402
 
 
 def write(revision, sets=(), deletes=(), prefix=None, conditions=(), deleted=None):
@@ -33,8 +33,9 @@ def listing(revision, words):
 
 def watch(text):
     """Streams are separated by |. A line comes half a second after its change."""
-    return Watch(listing(0, ""), [[member, 200, [[l.get("revision", 0) + 0.5, l] for l in map(line, words.split())]]
-                                  for member, words in enumerate(text.split("|"), 1)])
+    def timed(words):
+        return [[sent.get("revision", 0) + 0.5, sent] for sent in map(line, words.split())]
+    return Watch(listing(0, ""), [[member, 200, timed(words)] for member, words in enumerate(text.split("|"), 1)])
 
 
 STREAMS = "a1=1 a2=1 b=1 1 a1=2 | a1=2 b-2 2 2 a1-4 gone | a1-4 a2-4 4 lock=10 10 lock!18 18 19 lock=20 20 lock-22 22"

@@ -57,7 +57,8 @@ class User(Caller):
         if not self.expect(f"the listing of {prefix}", answer, 200):
             return None
         lines = [parse(text) for text in answer.body.splitlines()]
-        self.history.append(Listing(prefix, member.number, answer.index("raftd-index"), lines, invoked, time.monotonic()))
+        revision = answer.index("raftd-index")
+        self.history.append(Listing(prefix, member.number, revision, lines, invoked, time.monotonic()))
         return self.history[-1]
 
     def value(self):
@@ -79,7 +80,8 @@ class User(Caller):
             failed = [parse(text)["key"] for text in answer.body.splitlines()] if path == "/txn" else conditions
             if not failed or not set(failed) <= set(conditions):
                 self.wrong(f"{path} with the conditions {conditions} is refused for {failed}")
-            self.history += [Probe(key, conditions[key], False, invoked, returned) for key in failed if conditions.get(key)]
+            self.history += [Probe(key, conditions[key], False, invoked, returned)
+                             for key in failed if conditions.get(key)]
         elif answer.status == 200:
             outcome, said = "done", parse(answer.body)
         else:
@@ -171,7 +173,8 @@ class Locker(User):
         if listing is None or not listing.lines:
             return
         etag, invoked = etags(listing)[key], time.monotonic()
-        answer = self.get(self.rng.choice(self.cluster.inside()), f"/db/{key}?wait=250ms", f'If-None-Match: "{etag}"\r\n')
+        member = self.rng.choice(self.cluster.inside())
+        answer = self.get(member, f"/db/{key}?wait=250ms", f'If-None-Match: "{etag}"\r\n')
         if self.expect(f"waiting for {key}", answer, 200, 304, 404) and answer.status != 304:
             self.history.append(Probe(key, etag, False, invoked, time.monotonic()))
             if answer.status == 200 and answer.index() <= etag:
@@ -202,7 +205,8 @@ class Watcher(User):
 
     def visit(self):
         """The limit of lines ends some streams in the middle of a revision."""
-        self.follow(self.rng.choice(self.cluster.inside()), self.rng.choice((0.3, 1, 3)), self.rng.choice((7, 100, 10000)))
+        member = self.rng.choice(self.cluster.inside())
+        self.follow(member, self.rng.choice((0.3, 1, 3)), self.rng.choice((7, 100, 10000)))
 
     def resumes_at(self, member):
         """Whether the member tells of a change between a listing and the watch, and of one during it."""
@@ -236,14 +240,16 @@ class Watcher(User):
                         if "revision" in line:
                             self.revision, self.refusals = line["revision"], 0
                     elif "revision" in line:
-                        self.begin(Listing(self.prefix, member.number, line["revision"], listed, invoked, time.monotonic()))
+                        self.begin(Listing(self.prefix, member.number, line["revision"], listed, invoked,
+                                           time.monotonic()))
                         self.watch.streams.append([member.number, answer.status, timed])
                     else:
                         listed.append(line)
                     if len(timed) >= most:
                         return
                 if not timed or "key" in timed[-1][1]:
-                    self.wrong(f"{path} at member {member.number} ends in good order, but without a revision or \"gone\"")
+                    self.wrong(f"{path} at member {member.number} ends in good order, "
+                               "but without a revision or \"gone\"")
         except FAILED:
             pass
 

@@ -185,7 +185,8 @@ def main():
     curl(session + "/status")
     flags = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync", "--hide-scrollbars",
              "--disable-background-networking", "--disable-component-update", "--no-proxy-server",
-             "--host-resolver-rules=MAP alias.localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1",
+             "--host-resolver-rules=MAP alias.localhost 127.0.0.1, MAP * ~NOTFOUND, "
+             "EXCLUDE localhost, EXCLUDE 127.0.0.1",
              f"--user-data-dir={directory}/browser"] + ["--no-sandbox"] * (os.geteuid() == 0)
     options = {"goog:chromeOptions": {"binary": shutil.which("chromium"), "args": flags}}
     session += "/session/" + driver("/session", capabilities={"alwaysMatch": options})["sessionId"]
