@@ -101,12 +101,13 @@ void logger_message_as_json(struct bytes *out, const char *message)
 {
     const char *end = end_of_words(message);
     const char *colon = strstr(message, ": ");
-    const char *p = colon != NULL && colon < end ? colon : end;
+    const bool has_colon = colon != NULL && colon < end;
+    const char *p = has_colon ? colon : end;
 
     bytes_append_text(out, ",\"event\":\"");
     text_json_escape(out, view_of(message, (size_t)(p - message)));
     bytes_append_char(out, '"');
-    if (p == colon)
+    if (has_colon)
         p++;
     p += strspn(p, " ");
     if (*p != '\0' && key_length(p) == 0) {

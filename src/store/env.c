@@ -331,6 +331,7 @@ int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out
         return err;
     if (value.size != count * sizeof *out)
         return ERR_CORRUPT;
+    CHECK(value.data != NULL);
     for (size_t i = 0; i < count; i++)
         out[i] = codec_get_u64(value.data + i * sizeof *out);
     return 0;
