@@ -188,9 +188,29 @@ libhttp_a_SOURCES = \
 	src/api/cluster.c src/api/members.c \
 	src/api/info.c src/api/metrics.c \
 	src/api/json_body.c src/api/json_body.h \
-	src/etcd/cluster.c src/etcd/forward.c src/etcd/gateway.c src/etcd/grpc.c \
-	src/etcd/kv.c src/etcd/lease.c src/etcd/messages.c src/etcd/messages.h \
-	src/etcd/methods.c src/etcd/offload.c src/etcd/rpc.c src/etcd/rpc.h src/etcd/watch.c \
+	src/etcd/auth.c src/etcd/auth.h \
+	src/etcd/cluster.c src/etcd/cluster.h \
+	src/etcd/forward.c \
+	src/etcd/gateway.c \
+	src/etcd/grpc.c \
+	src/etcd/health.c src/etcd/health.h \
+	src/etcd/key_range.c src/etcd/key_range.h \
+	src/etcd/kv.c src/etcd/kv.h \
+	src/etcd/kv_check.c src/etcd/kv_check.h \
+	src/etcd/kv_op.c src/etcd/kv_op.h \
+	src/etcd/kv_plan.c src/etcd/kv_plan.h \
+	src/etcd/kv_response.c src/etcd/kv_response.h \
+	src/etcd/lease.c src/etcd/lease.h \
+	src/etcd/maintenance.c src/etcd/maintenance.h \
+	src/etcd/message_json.c src/etcd/message_json.h \
+	src/etcd/messages.c src/etcd/messages.h \
+	src/etcd/methods.c src/etcd/methods.h \
+	src/etcd/offload.c \
+	src/etcd/past.c src/etcd/past.h \
+	src/etcd/rpc.c src/etcd/rpc.h \
+	src/etcd/watch.c src/etcd/watch.h \
+	src/etcd/watch_events.c src/etcd/watch_events.h \
+	src/etcd/watch_stream.c src/etcd/watch_stream.h \
 	src/api/profile.c src/api/profile.h \
 	src/api/profile_balsa.c src/api/profile_raftexample.c \
 	src/api/profile_shaj13.c \

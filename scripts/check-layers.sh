@@ -20,7 +20,7 @@ server: base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_
 api_common: base/* wire/key.h wire/txn.h
 front:  base/* api_common/users.h wire/key.h wire/pairs.h wire/reader.h net/socket.h net/tls.h server/service/service.h api/profile.h
 api:    base/* wire/key.h wire/pairs.h wire/txn.h server/service/service.h server/service/service_json.h front/*
-etcd:   base/* wire/dump.h wire/pairs.h wire/protobuf.h wire/txn.h wire/txn_output.h front/*
+etcd:   base/* wire/changes.h wire/command.h wire/dump.h wire/entry.h wire/feed.h wire/pairs.h wire/protobuf.h wire/record.h wire/txn.h wire/txn_output.h server/service/service.h api_common/users.h front/*
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h api_common/users.h front/http.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
 ctl:    base/* wire/dump.h wire/key.h wire/pairs.h wire/record.h
 '
@@ -34,7 +34,7 @@ jansson.h:  src/ctl/* src/front/* src/api/* src/etcd/* src/cmd/main.c src/server
 curl/curl.h: src/ctl/*
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/etcd/cluster.c src/net/secret.c src/wire/dump.c src/wire/pairs.c src/wire/reader.c src/api_common/users.c
+openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/wire/dump.c src/wire/pairs.c src/wire/reader.c src/api_common/users.c
 openssl/crypto.h: src/net/secret.c
 openssl/ssl.h: src/net/tls.c
 openssl/err.h: src/net/tls.c

@@ -32,7 +32,7 @@ static void serve(struct loop *l, const struct etcd_forwarded *m)
     if (r->has_token)
         memcpy(&r->user, m->user.data, m->user.size);
     rpc_route(r, m->method);
-    if (r->method != NULL && (r->method->handle == handle_watch || r->method->handle == handle_snapshot))
+    if (r->method != NULL && r->method->is_local)
         rpc_fail(r, GRPC_UNIMPLEMENTED, "each member answers this itself");
     rpc_submit(r, m->message);
 }
@@ -50,7 +50,7 @@ void forward_answer(struct rpc *r)
 
 void forward_request(struct rpc *r)
 {
-    struct etcd_forwarded m = {.method = view_of_text(r->method->grpc), .message = bytes_view(&r->request)};
+    struct etcd_forwarded m = {.method = view_of_text(r->method->grpc_path), .message = bytes_view(&r->request)};
 
     r->leader = r->result->stamp.leader_id;
     r->led_ms = r->loop->now;
@@ -80,7 +80,7 @@ static void take_answer(struct rpc *r, const struct etcd_forwarded *m)
             (void)text_copy(r->error, sizeof r->error, m->error);
         bytes_append(&r->answer, m->message.data, m->message.size);
         if (r->writes && r->status == GRPC_OK) /* then even a stale read here sees the write */
-            rpc_get(r, NO_KEY, SERVICE_LINEARIZABLE, pass_on);
+            rpc_barrier(r, SERVICE_LINEARIZABLE, pass_on);
     } else if (r->tries++ == 0) { /* after a hand-over the next leader is mostly known at once */
         forward_tick(r);
     }

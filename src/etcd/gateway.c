@@ -2,6 +2,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "etcd/message_json.h"
 #include "etcd/rpc.h"
 
 void gateway_version(struct exchange *x)
@@ -39,7 +40,7 @@ void gateway_handle(struct exchange *x)
         rpc_fail(r, GRPC_INVALID, x->ended == BODY_MORE ? "request is too large" : "the request is incomplete");
     else if (rpc_admit(r) && message_from_json(r->method->request, x->body, &message, &why) != 0)
         rpc_fail(r, GRPC_INVALID, why.text);
-    x->waits = r->method != NULL && r->method->handle == handle_watch;
+    x->waits = r->method != NULL && r->method->is_watch;
     if (x->waits && x->client->half_closed)
         rpc_fail(r, GRPC_INVALID, "a watch needs a connection that is open both ways");
     rpc_submit(r, bytes_view(&message));
@@ -71,7 +72,7 @@ void gateway_advance(struct loop *l, struct client *c)
     bytes_reset(text);
     /* Each line of a stream is one chunk: some clients parse chunk by chunk. */
     while (client_flush(l, c) && (out = rpc_output(r)).size > 0) {
-        bool streams = r->method->kind >= RPC_ANSWERS;
+        bool streams = r->method->shape >= RPC_SERVER_STREAM;
         const struct stream head = {.type = "application/json",
                                     .has_length = !streams,
                                     .size = out.size,

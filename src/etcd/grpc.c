@@ -58,7 +58,7 @@ static void submit(struct rpc *r)
     else
         nghttp2_submit_response(r->client->session, (int32_t)r->stream, fields, message->size > 0 ? 4 : 3, NULL);
     metrics_count(&r->loop->self->counts, METHOD_POST, rpc_http_status(r),
-                  r->method != NULL && r->method->kind < RPC_ANSWERS ? clock_now_us() - r->began_us : 0);
+                  r->method != NULL && r->method->shape < RPC_SERVER_STREAM ? clock_now_us() - r->began_us : 0);
     detach(r);
 }
 
@@ -125,7 +125,7 @@ static int on_data(nghttp2_session *session, UNUSED uint8_t flags, int32_t strea
 {
     struct rpc *r = nghttp2_session_get_stream_user_data(session, stream);
 
-    if (r != NULL && r->state != RPC_ENDED && (!r->begun || r->method->kind == RPC_BOTH_WAYS))
+    if (r != NULL && r->state != RPC_ENDED && (!r->begun || r->method->shape == RPC_BOTH_WAYS))
         bytes_append(&r->input, data, size);
     return 0;
 }

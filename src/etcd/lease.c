@@ -1,156 +1,313 @@
-/* The service Lease. A lease is a record with a time to live (wire/record.h), whose value names the
- * user who may revoke it. */
+/* A lease is a record in the store, under a reserved key that is made of its id (record_lease_key).
+ * The record has a time to live, so the leader keeps a countdown for it as for any such key. Its
+ * value is the name of the user who asked for the lease.
+ *
+ * The functions of a method stand together, with its handler last: each names the one above it as
+ * the step that follows its wait (rpc.h). If a step finds that only the leader can go on,
+ * rpc_succeeded forwards the request there, and the handler runs again on the leader. */
+#include "etcd/lease.h"
+
 #include <sys/param.h>
 
-#include "etcd/rpc.h"
+#include "api_common/users.h"
+#include "base/check.h"
+#include "wire/entry.h"
+#include "wire/record.h"
+#include "wire/txn.h"
 #include "wire/txn_output.h"
 
-#define TTL_MIN_S 2 /* as in etcd */
+#define MS_PER_S  1000
+#define TTL_MIN_S 2 /* as in etcd, which grants this much to a client that asks for less */
+#define TTL_MAX_S ((int64_t)(RECORD_TTL_MAX_MS / MS_PER_S))
+
+#define NO_ID             0    /* no lease has it; in a grant it asks the member to choose an id */
+#define TTL_OF_NO_LEASE   (-1) /* the answer of LeaseTimeToLive if the lease does not exist */
+#define GRANT_REQUEST_MAX 32   /* bytes of an encoded grant_request */
+
+/* The full time to live of the lease that the last wait has read or renewed. 0: there is no such
+ * lease. */
+static int64_t granted_ttl_s(const struct rpc *r)
+{
+    if (r->result->code != SERVICE_OK)
+        return 0;
+    return (int64_t)r->result->found.ttl_ms / MS_PER_S;
+}
+
+/* ---- LeaseGrant ---- */
 
 static void after_grant(struct rpc *r)
 {
-    if (rpc_succeeded(r) && (r->result->code == SERVICE_OK || rpc_fail(r, GRPC_PRECONDITION, "lease already exists")))
-        rpc_answer(r, &(struct etcd_lease_response){.ID = r->q.grant.ID, .TTL = r->q.grant.TTL});
+    const struct etcd_grant_request *granted = &r->q.grant;
+
+    if (!rpc_succeeded(r))
+        return;
+    if (r->result->code == SERVICE_CONDITION_FAILED) {
+        rpc_fail(r, GRPC_PRECONDITION, "lease already exists");
+        return;
+    }
+    rpc_answer(r, &(struct etcd_lease_response){.ID = granted->ID, .TTL = granted->TTL});
 }
 
-void handle_grant(struct rpc *r)
+/* A key that got its time to live from the plain API shows its revision as its lease. Revisions are
+ * less than ENTRY_POSITION_LIMIT, 2^62, so the id is chosen from the 2^62 numbers above them. These
+ * are all positive as an int64_t, as clients expect. */
+static int64_t choose_id(struct rpc *r)
+{
+    return (int64_t)(ENTRY_POSITION_LIMIT + rpc_unique_number(r) % ENTRY_POSITION_LIMIT);
+}
+
+static int64_t choose_ttl_s(const struct etcd_grant_request *q)
+{
+    /* While this lease exists, lease_raise_revision cannot grant it again. So it must end soon,
+     * even if a client asks for its id. */
+    if ((uint64_t)q->ID == RECORD_LEASE_REVISION)
+        return TTL_MIN_S;
+    return MAX(q->TTL, TTL_MIN_S);
+}
+
+/* The transaction: if the lease has no record, then put one. An absent key has the revision 0. */
+static void append_grant_steps(struct rpc *r, const struct etcd_grant_request *q)
+{
+    uint8_t key_buffer[RECORD_KEY_MAX];
+    const struct view key = record_lease_key((uint64_t)q->ID, key_buffer);
+    const struct txn_step if_absent = {.kind = TXN_COMPARE,
+                                       .key = key,
+                                       .target = TXN_REVISION,
+                                       .relation = TXN_EQUAL,
+                                       .operand = 0,
+                                       .skip = TXN_SKIP_REST};
+    const struct txn_step put = {
+        .kind = TXN_PUT, .key = key, .value = view_of_text(r->user.name), .ttl_ms = (uint64_t)q->TTL * MS_PER_S};
+
+    CHECK(q->ID != NO_ID);
+    CHECK(q->TTL >= TTL_MIN_S);
+    CHECK(q->TTL <= TTL_MAX_S);
+    txn_append(&r->steps, &if_absent);
+    txn_append(&r->steps, &put);
+}
+
+void lease_handle_grant(struct rpc *r)
 {
     struct etcd_grant_request *q = &r->q.grant;
-    struct txn_step put = {.kind = TXN_PUT, .value = view_of_text(r->user.name)};
-    uint8_t buffer[RECORD_KEY_MAX];
 
-    if (q->TTL > (int64_t)(RECORD_TTL_MAX_MS / 1000)) {
+    if (q->TTL > TTL_MAX_S) {
         rpc_fail(r, GRPC_OUT_OF_RANGE, "too large lease TTL");
         return;
     }
-    q->TTL = (uint64_t)q->ID == RECORD_LEASE_REVISION ? TTL_MIN_S : MAX(q->TTL, TTL_MIN_S);
-    if (q->ID == 0) /* positive, and above all revisions */
-        q->ID = (int64_t)(++r->loop->rpcs->last_id % ENTRY_POSITION_LIMIT + ENTRY_POSITION_LIMIT);
-    put.key = record_lease_key((uint64_t)q->ID, buffer);
-    put.ttl_ms = 1000 * (uint64_t)q->TTL;
-    txn_append(&r->steps, &(struct txn_step){.kind = TXN_COMPARE, .key = put.key, .skip = 1});
-    txn_append(&r->steps, &put);
-    rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->steps)}, after_grant);
+    /* The request takes what the member chooses, so that after_grant finds it there. */
+    q->TTL = choose_ttl_s(q);
+    if (q->ID == NO_ID)
+        q->ID = choose_id(r);
+    append_grant_steps(r, q);
+    rpc_write_steps(r, after_grant);
 }
 
+/* The store counts the grant of this one lease as a change (record.h). The member sends the request
+ * to itself as a client would, so that it is forwarded to the leader like any other. */
 void lease_raise_revision(const struct rpc *cause)
 {
-    struct rpc *r = rpc_new(cause->loop, NULL);
-    struct bytes request = {.limit = SMALL_MAX};
+    const struct etcd_grant_request grant = {.ID = (int64_t)RECORD_LEASE_REVISION};
+    struct bytes encoded = {.limit = GRANT_REQUEST_MAX};
 
-    r->user = cause->user;
-    r->has_token = cause->has_token;
-    pb_encode(&request, etcd_grant_request, &(struct etcd_grant_request){.ID = (int64_t)RECORD_LEASE_REVISION});
-    rpc_route(r, view_of_text("/etcdserverpb.Lease/LeaseGrant"));
-    rpc_submit(r, bytes_view(&request));
-    bytes_clear(&request);
+    pb_encode(&encoded, etcd_grant_request, &grant);
+    CHECK(!encoded.overflow);
+    rpc_start_detached(cause, LEASE_GRANT_PATH, bytes_view(&encoded));
+    bytes_clear(&encoded);
 }
+
+/* ---- LeaseRevoke ---- */
+
+/* The comparisons of its transaction, in their order. */
+enum { COMPARISON_EXISTS, COMPARISON_IS_OWNER };
 
 static void after_revoke(struct rpc *r)
 {
     const struct command_failures *failed = &r->result->applied.failed;
 
-    if (rpc_succeeded(r) &&
-        (!command_failures_has(failed, 0) || rpc_fail(r, GRPC_NOT_FOUND, "requested lease not found")) &&
-        (!command_failures_any(failed) || rpc_fail(r, GRPC_DENIED, "permission denied")))
-        rpc_answer(r, NULL);
-}
-
-void handle_revoke(struct rpc *r)
-{
-    uint8_t buffer[RECORD_KEY_MAX];
-    struct view key = record_lease_key((uint64_t)r->q.lease.ID, buffer), user = view_of_text(r->user.name);
-
-    if (r->q.lease.ID == 0) {
-        rpc_fail(r, GRPC_NOT_FOUND, "requested lease not found");
-        return;
-    }
-    txn_append(&r->steps, &(struct txn_step){.kind = TXN_COMPARE, .relation = TXN_GREATER, .key = key, .skip = 2});
-    if (!users_may(&r->user, RIGHT_WRITE, NO_KEY))
-        txn_append(&r->steps,
-                   &(struct txn_step){.kind = TXN_COMPARE, .target = TXN_VALUE, .key = key, .value = user, .skip = 1});
-    txn_append(&r->steps, &(struct txn_step){.kind = TXN_DELETE, .key = key});
-    rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->steps)}, after_revoke);
-}
-
-static int64_t granted_s(const struct rpc *r)
-{
-    return r->result->code == SERVICE_OK ? (int64_t)r->result->found.ttl_ms / 1000 : 0;
-}
-
-static void after_keep_alive(struct rpc *r)
-{
-    if (rpc_succeeded(r))
-        rpc_answer(r, &(struct etcd_lease_response){.ID = r->q.lease.ID, .TTL = granted_s(r)});
-}
-
-void handle_keep_alive(struct rpc *r)
-{
-    uint8_t buffer[RECORD_KEY_MAX];
-    struct view key = record_lease_key((uint64_t)r->q.lease.ID, buffer);
-
-    rpc_write(r, &(struct service_write){.op = SERVICE_RENEW, .key = key}, after_keep_alive);
-}
-
-/* The records from that key on; empty if the call has failed. */
-static struct view read_from(struct rpc *r, struct view key, uint64_t lease)
-{
-    txn_append(&r->steps,
-               &(struct txn_step){.kind = TXN_READ, .key = key, .end = view_of("", 1), .limit = TXN_NO_LIMIT});
-    return rpc_read(r, lease) ? bytes_view(&r->report) : NO_KEY;
-}
-
-static void list_keys(struct rpc *r)
-{
-    struct txn_item next;
-
-    for (struct view rest = read_from(r, NO_KEY, (uint64_t)r->q.lease.ID);
-         txn_output_take(&rest, &next) && rest.size > 0;)
-        if (users_may(&r->user, RIGHT_READ, next.record.key) || rpc_fail(r, GRPC_DENIED, "permission denied"))
-            pb_encode(&r->answer, etcd_lease_response, &(struct etcd_lease_response){.keys = next.record.key});
-}
-
-static void after_time_to_live(struct rpc *r)
-{
-    struct etcd_lease_response a = {.ID = r->q.lease.ID, .grantedTTL = granted_s(r)};
-    uint64_t ms = 0;
-
-    if (a.grantedTTL != 0)
-        r->result->code = service_time_left(r->loop->http->node, &r->result->found, &ms);
     if (!rpc_succeeded(r))
         return;
-    a.TTL = a.grantedTTL != 0 ? (int64_t)ms / 1000 : -1;
-    rpc_answer(r, &a);
-    if (a.grantedTTL != 0 && r->q.lease.keys)
-        rpc_offload(r, list_keys);
+    if (command_failures_has(failed, COMPARISON_EXISTS)) {
+        rpc_fail(r, GRPC_NOT_FOUND, LEASE_NOT_FOUND);
+        return;
+    }
+    if (command_failures_has(failed, COMPARISON_IS_OWNER)) {
+        rpc_fail(r, GRPC_DENIED, "permission denied");
+        return;
+    }
+    rpc_answer(r, NULL);
 }
 
-void handle_time_to_live(struct rpc *r)
+/* A revocation deletes keys, so only a user who may write all keys may revoke the lease of another.
+ * The empty key is the prefix of all keys. Without -users every client has this right. */
+static bool may_revoke_any_lease(const struct user *user)
 {
-    uint8_t buffer[RECORD_KEY_MAX];
+    return users_may(user, RIGHT_WRITE, NO_KEY);
+}
 
-    rpc_get(r, record_lease_key((uint64_t)r->q.lease.ID, buffer), SERVICE_LINEARIZABLE, after_time_to_live);
+/* The transaction: if the lease has a record, and if that names this user, then delete it. The
+ * store deletes the keys of a lease together with its record. */
+static void append_revoke_steps(struct rpc *r, uint64_t id)
+{
+    uint8_t key_buffer[RECORD_KEY_MAX];
+    const struct view key = record_lease_key(id, key_buffer);
+    const struct txn_step if_exists = {.kind = TXN_COMPARE,
+                                       .key = key,
+                                       .target = TXN_REVISION,
+                                       .relation = TXN_GREATER,
+                                       .operand = 0,
+                                       .skip = TXN_SKIP_REST};
+    const struct txn_step if_owner = {.kind = TXN_COMPARE,
+                                      .key = key,
+                                      .target = TXN_VALUE,
+                                      .relation = TXN_EQUAL,
+                                      .value = view_of_text(r->user.name),
+                                      .skip = TXN_SKIP_REST};
+    const struct txn_step erase = {.kind = TXN_DELETE, .key = key};
+
+    CHECK(id != NO_ID);
+    txn_append(&r->steps, &if_exists);
+    if (!may_revoke_any_lease(&r->user))
+        txn_append(&r->steps, &if_owner);
+    txn_append(&r->steps, &erase);
+}
+
+void lease_handle_revoke(struct rpc *r)
+{
+    const uint64_t id = (uint64_t)r->q.lease.ID;
+
+    /* This id makes no valid key, so the store would refuse the transaction as malformed. */
+    if (id == NO_ID) {
+        rpc_fail(r, GRPC_NOT_FOUND, LEASE_NOT_FOUND);
+        return;
+    }
+    append_revoke_steps(r, id);
+    rpc_write_steps(r, after_revoke);
+}
+
+/* ---- LeaseKeepAlive ---- */
+
+/* A lease that does not exist is no error, because that would end the stream, on which the client
+ * may renew other leases, too. Its answer has the time to live 0. */
+static void after_renewal(struct rpc *r)
+{
+    if (!rpc_succeeded(r))
+        return;
+    rpc_answer(r, &(struct etcd_lease_response){.ID = r->q.lease.ID, .TTL = granted_ttl_s(r)});
+}
+
+/* A renewal starts the leader's countdown again. It needs the leader as a write does, but it adds
+ * no entry to the log. */
+void lease_handle_keep_alive(struct rpc *r)
+{
+    uint8_t key_buffer[RECORD_KEY_MAX];
+    const struct view key = record_lease_key((uint64_t)r->q.lease.ID, key_buffer);
+    const struct service_write renewal = {.op = SERVICE_RENEW, .key = key};
+
+    rpc_write(r, &renewal, after_renewal);
+}
+
+/* ---- LeaseTimeToLive ---- */
+
+/* Adds the keys of the lease to the response that after_lease_read has begun. A failure discards
+ * that response, so a user who may not read one of the keys learns none of them. */
+static void append_leased_keys(struct rpc *r)
+{
+    struct txn_item item;
+    struct view output;
+
+    CHECK(rpc_is_offloaded(r));
+    if (!rpc_read_leased(r, (uint64_t)r->q.lease.ID))
+        return;
+    output = bytes_view(&r->report);
+    while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
+        if (!users_may(&r->user, RIGHT_READ, item.record.key)) {
+            rpc_fail(r, GRPC_DENIED, "permission denied");
+            return;
+        }
+        /* In protobuf, a list grows by one item each time that its field is encoded. */
+        pb_encode(&r->answer, etcd_lease_response, &(struct etcd_lease_response){.keys = item.record.key});
+    }
+}
+
+static void after_lease_read(struct rpc *r)
+{
+    const struct etcd_lease_request *q = &r->q.lease;
+    const int64_t granted_s = granted_ttl_s(r);
+    uint64_t left_ms = 0;
+
+    if (!rpc_succeeded(r))
+        return;
+    if (granted_s == 0) {
+        rpc_answer(r, &(struct etcd_lease_response){.ID = q->ID, .TTL = TTL_OF_NO_LEASE});
+        return;
+    }
+
+    /* Only the leader has the countdown. Another member gets SERVICE_NOT_LEADER here, and
+     * rpc_succeeded, which looks at r->result->code, then forwards the request. */
+    r->result->code = service_time_left(r->loop->http->node, &r->result->found, &left_ms);
+    if (!rpc_succeeded(r))
+        return;
+    rpc_answer(r,
+               &(struct etcd_lease_response){.ID = q->ID, .TTL = (int64_t)left_ms / MS_PER_S, .grantedTTL = granted_s});
+
+    /* A lease may have any number of keys, so the event loop does not read them itself. The
+     * response leaves when that step has returned. */
+    if (q->keys)
+        rpc_offload(r, append_leased_keys);
+}
+
+void lease_handle_time_to_live(struct rpc *r)
+{
+    uint8_t key_buffer[RECORD_KEY_MAX];
+    const struct view key = record_lease_key((uint64_t)r->q.lease.ID, key_buffer);
+
+    rpc_get(r, key, SERVICE_LINEARIZABLE, after_lease_read);
+}
+
+/* ---- LeaseLeases ---- */
+
+/* The keys of leases sort after all keys of clients, and that of NO_ID before those of all leases.
+ * So the range from there to the end has the leases and nothing else. */
+static void append_list_step(struct rpc *r)
+{
+    uint8_t key_buffer[RECORD_KEY_MAX];
+    const struct txn_step read = {
+        .kind = TXN_READ, .key = record_lease_key(NO_ID, key_buffer), .end = TXN_END_OF_KEYS, .limit = TXN_NO_LIMIT};
+
+    txn_append(&r->steps, &read);
 }
 
 static void list_leases(struct rpc *r)
 {
-    uint8_t buffer[RECORD_KEY_MAX];
-    struct txn_item next;
+    const struct pb_field *leases = pb_field(etcd_leases_response, "leases");
+    struct txn_item item;
+    struct view output;
 
-    for (struct view rest = read_from(r, record_lease_key(0, buffer), 0); txn_output_take(&rest, &next);)
-        if (!record_raises_revision(next.record.key))
-            pb_nest(&r->answer, pb_field(etcd_leases_response, "leases"),
-                    &(struct etcd_lease_request){.ID = (int64_t)record_lease_id(next.record.key)});
-    rpc_answer(r, NULL);
+    CHECK(rpc_is_offloaded(r));
+    append_list_step(r);
+    if (!rpc_read_steps(r))
+        return;
+    output = bytes_view(&r->report);
+    while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
+        const uint64_t id = record_lease_id(item.record.key);
+        const struct etcd_lease_request listed = {.ID = (int64_t)id};
+
+        if (id != RECORD_LEASE_REVISION) /* that lease is raftd's own */
+            pb_nest(&r->answer, leases, &listed);
+    }
+    rpc_answer(r, NULL); /* adds the header */
 }
 
-static void after_barrier(struct rpc *r)
+/* The store has every lease that was granted before the request came. There may be many, so the
+ * event loop does not read them itself. */
+static void after_list_barrier(struct rpc *r)
 {
-    if (rpc_succeeded(r))
-        rpc_offload(r, list_leases);
+    if (!rpc_succeeded(r))
+        return;
+    rpc_offload(r, list_leases);
 }
 
-void handle_leases(struct rpc *r)
+void lease_handle_leases(struct rpc *r)
 {
-    rpc_get(r, NO_KEY, SERVICE_LINEARIZABLE, after_barrier);
+    rpc_barrier(r, SERVICE_LINEARIZABLE, after_list_barrier);
 }

@@ -1,63 +1,188 @@
-/* The methods of etcd's API that raftd serves, and raftd's way for the others. */
+#include "etcd/methods.h"
+
+#include <stdio.h>
 #include <string.h>
 
-#include "etcd/rpc.h"
+#include "base/text.h"
+#include "etcd/auth.h"
+#include "etcd/cluster.h"
+#include "etcd/health.h"
+#include "etcd/kv.h"
+#include "etcd/lease.h"
+#include "etcd/maintenance.h"
+#include "etcd/messages.h"
+#include "etcd/watch.h"
 
-#define PB "/etcdserverpb."
+#define METHOD_COUNT    (sizeof methods / sizeof methods[0])
+#define PATH_SHOWN_SIZE 100 /* of a client's path in an error, with the NUL */
 
+/* A method without a `shape` has one request and one response. */
 static const struct rpc_method methods[] = {
-    {PB "KV/Range", "kv/range", etcd_range_request, etcd_range_response, handle_kv, RPC_UNARY},
-    {PB "KV/Put", "kv/put", etcd_put_request, etcd_put_response, handle_kv, RPC_UNARY},
-    {PB "KV/DeleteRange", "kv/deleterange", etcd_delete_request, etcd_delete_response, handle_kv, RPC_UNARY},
-    {PB "KV/Txn", "kv/txn", etcd_txn_request, etcd_txn_response, handle_kv, RPC_UNARY},
-    {PB "KV/Compact", "kv/compaction", etcd_revision_request, etcd_empty, handle_compact, RPC_UNARY},
-    {PB "Watch/Watch", "watch", etcd_watch_request, etcd_watch_response, handle_watch, RPC_BOTH_WAYS},
-    {PB "Lease/LeaseGrant", "lease/grant", etcd_grant_request, etcd_lease_response, handle_grant, RPC_UNARY},
-    {PB "Lease/LeaseRevoke", "lease/revoke", etcd_lease_request, etcd_empty, handle_revoke, RPC_UNARY},
-    {PB "Lease/LeaseKeepAlive", "lease/keepalive", etcd_lease_request, etcd_lease_response, handle_keep_alive,
-     RPC_BOTH_WAYS},
-    {PB "Lease/LeaseTimeToLive", "lease/timetolive", etcd_lease_request, etcd_lease_response, handle_time_to_live,
-     RPC_UNARY},
-    {PB "Lease/LeaseLeases", "lease/leases", etcd_empty, etcd_leases_response, handle_leases, RPC_UNARY},
-    {PB "Cluster/MemberList", "cluster/member/list", etcd_members_request, etcd_members_response, handle_members,
-     RPC_OPEN}, /* Patroni asks before it authenticates */
-    {PB "Maintenance/Status", "maintenance/status", etcd_empty, etcd_status_response, handle_status, RPC_UNARY},
-    {PB "Maintenance/Alarm", "maintenance/alarm", etcd_alarm_request, etcd_alarm_response, handle_alarm, RPC_UNARY},
-    {PB "Maintenance/Hash", "maintenance/hash", etcd_revision_request, etcd_hash_response, handle_hash, RPC_UNARY},
-    {PB "Maintenance/HashKV", "maintenance/hashkv", etcd_revision_request, etcd_hash_response, handle_hash, RPC_UNARY},
-    {PB "Maintenance/Snapshot", "maintenance/snapshot", etcd_empty, etcd_snapshot_response, handle_snapshot,
-     RPC_ANSWERS},
-    {PB "Auth/Authenticate", "auth/authenticate", etcd_authenticate_request, etcd_authenticate_response,
-     handle_authenticate, RPC_OPEN},
-    {"/grpc.health.v1.Health/Check", "health", etcd_empty, etcd_health_response, handle_health, RPC_OPEN},
+    {.grpc_path = "/etcdserverpb.KV/Range",
+     .gateway_path = "kv/range",
+     .request = etcd_range_request,
+     .response = etcd_range_response,
+     .handle = kv_handle_range},
+    {.grpc_path = "/etcdserverpb.KV/Put",
+     .gateway_path = "kv/put",
+     .request = etcd_put_request,
+     .response = etcd_put_response,
+     .handle = kv_handle_put},
+    {.grpc_path = "/etcdserverpb.KV/DeleteRange",
+     .gateway_path = "kv/deleterange",
+     .request = etcd_delete_request,
+     .response = etcd_delete_response,
+     .handle = kv_handle_delete_range},
+    {.grpc_path = "/etcdserverpb.KV/Txn",
+     .gateway_path = "kv/txn",
+     .request = etcd_txn_request,
+     .response = etcd_txn_response,
+     .handle = kv_handle_txn},
+    {.grpc_path = "/etcdserverpb.KV/Compact",
+     .gateway_path = "kv/compaction",
+     .request = etcd_revision_request,
+     .response = etcd_empty,
+     .handle = kv_handle_compact},
+
+    {.grpc_path = "/etcdserverpb.Watch/Watch",
+     .gateway_path = "watch",
+     .request = etcd_watch_request,
+     .response = etcd_watch_response,
+     .handle = watch_handle_request,
+     .shape = RPC_BOTH_WAYS,
+     .is_local = true,
+     .is_watch = true},
+
+    {.grpc_path = LEASE_GRANT_PATH,
+     .gateway_path = "lease/grant",
+     .request = etcd_grant_request,
+     .response = etcd_lease_response,
+     .handle = lease_handle_grant},
+    {.grpc_path = "/etcdserverpb.Lease/LeaseRevoke",
+     .gateway_path = "lease/revoke",
+     .request = etcd_lease_request,
+     .response = etcd_empty,
+     .handle = lease_handle_revoke},
+    {.grpc_path = "/etcdserverpb.Lease/LeaseKeepAlive",
+     .gateway_path = "lease/keepalive",
+     .request = etcd_lease_request,
+     .response = etcd_lease_response,
+     .handle = lease_handle_keep_alive,
+     .shape = RPC_BOTH_WAYS},
+    {.grpc_path = "/etcdserverpb.Lease/LeaseTimeToLive",
+     .gateway_path = "lease/timetolive",
+     .request = etcd_lease_request,
+     .response = etcd_lease_response,
+     .handle = lease_handle_time_to_live},
+    {.grpc_path = "/etcdserverpb.Lease/LeaseLeases",
+     .gateway_path = "lease/leases",
+     .request = etcd_empty,
+     .response = etcd_leases_response,
+     .handle = lease_handle_leases},
+
+    /* Patroni lists the members before it authenticates. */
+    {.grpc_path = "/etcdserverpb.Cluster/MemberList",
+     .gateway_path = "cluster/member/list",
+     .request = etcd_members_request,
+     .response = etcd_members_response,
+     .handle = cluster_handle_member_list,
+     .is_open = true},
+
+    {.grpc_path = "/etcdserverpb.Maintenance/Status",
+     .gateway_path = "maintenance/status",
+     .request = etcd_empty,
+     .response = etcd_status_response,
+     .handle = maintenance_handle_status},
+    {.grpc_path = "/etcdserverpb.Maintenance/Alarm",
+     .gateway_path = "maintenance/alarm",
+     .request = etcd_alarm_request,
+     .response = etcd_alarm_response,
+     .handle = maintenance_handle_alarm},
+    {.grpc_path = "/etcdserverpb.Maintenance/Hash",
+     .gateway_path = "maintenance/hash",
+     .request = etcd_revision_request,
+     .response = etcd_hash_response,
+     .handle = maintenance_handle_hash},
+    {.grpc_path = "/etcdserverpb.Maintenance/HashKV",
+     .gateway_path = "maintenance/hashkv",
+     .request = etcd_revision_request,
+     .response = etcd_hash_response,
+     .handle = maintenance_handle_hash},
+    {.grpc_path = "/etcdserverpb.Maintenance/Snapshot",
+     .gateway_path = "maintenance/snapshot",
+     .request = etcd_empty,
+     .response = etcd_snapshot_response,
+     .handle = maintenance_handle_snapshot,
+     .shape = RPC_SERVER_STREAM,
+     .is_local = true},
+
+    {.grpc_path = "/etcdserverpb.Auth/Authenticate",
+     .gateway_path = "auth/authenticate",
+     .request = etcd_authenticate_request,
+     .response = etcd_authenticate_response,
+     .handle = auth_handle_authenticate,
+     .is_open = true},
+
+    {.grpc_path = "/grpc.health.v1.Health/Check",
+     .gateway_path = "health",
+     .request = etcd_empty,
+     .response = etcd_health_response,
+     .handle = health_handle_check,
+     .is_open = true},
 };
 
-/* By a part of the path, in any case; the last one is in each. */
-static const char *const ways[][2] = {
-    {"member", "change members with raftctl members"},
-    {"auth/", "users and their rights are in the file of -users"},
-    {"lock/", "lock with a transaction and a lease, as etcdctl lock does, or with raftctl lock"},
-    {"election/", "elect with a transaction and a lease, as etcdctl elect does"},
-    {"leader", "move the leadership with raftctl members lead"},
-    {"defragment", "its store returns free space by itself"},
-    {"", "raftd-etcd(7) lists what it serves"},
-};
-
-void rpc_route(struct rpc *r, struct view path)
+const struct rpc_method *method_of_grpc_path(struct view path)
 {
-    char name[100], text[sizeof r->error];
-    size_t way = 0;
+    for (size_t i = 0; i < METHOD_COUNT; i++)
+        if (view_equal(path, view_of_text(methods[i].grpc_path)))
+            return &methods[i];
+    return NULL;
+}
 
-    if (view_starts_with(path, view_of_text("kv/lease/"))) /* the paths of etcd 3.2 */
+/* etcd 3.2 had the methods for leases below kv/, and some clients still ask there. */
+static struct view without_old_prefix(struct view path)
+{
+    if (view_starts_with(path, view_of_text("kv/lease/")))
         text_skip(&path, "kv/");
-    for (size_t i = 0; i < sizeof methods / sizeof methods[0] && r->method == NULL; i++)
-        if (view_equal(path, view_of_text(r->json ? methods[i].gateway : methods[i].grpc)))
-            r->method = &methods[i];
-    if (r->method != NULL)
-        return;
-    snprintf(name, sizeof name, "%.*s", (int)path.size, path.size > 0 ? (const char *)path.data : "");
-    while (strcasestr(name, ways[way][0]) == NULL)
-        way++;
-    snprintf(text, sizeof text, "raftd does not implement %s: %s", name, ways[way][1]);
-    rpc_fail(r, GRPC_UNIMPLEMENTED, text);
+    return path;
+}
+
+const struct rpc_method *method_of_gateway_path(struct view path)
+{
+    path = without_old_prefix(path);
+    for (size_t i = 0; i < METHOD_COUNT; i++)
+        if (view_equal(path, view_of_text(methods[i].gateway_path)))
+            return &methods[i];
+    return NULL;
+}
+
+/* The first row whose word is in the path counts. Case is ignored, so that a word finds the path of
+ * gRPC as well as that of the gateway. */
+static const char *advice_for(const char *path)
+{
+    static const struct {
+        const char *word, *advice;
+    } rows[] = {
+        {"member", "change members with raftctl members"},
+        {"auth/", "users and their rights are in the file of -users"},
+        {"lock/", "lock with a transaction and a lease, as etcdctl lock does, or with raftctl lock"},
+        {"election/", "elect with a transaction and a lease, as etcdctl elect does"},
+        {"leader", "move the leadership with raftctl members lead"},
+        {"defragment", "its store returns free space by itself"},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        if (strcasestr(path, rows[i].word) != NULL)
+            return rows[i].advice;
+    return "raftd-etcd(7) lists what it serves";
+}
+
+void method_explain_missing(struct view path, char *text, size_t size)
+{
+    char shown[PATH_SHOWN_SIZE] = "";
+
+    path = without_old_prefix(path);
+    if (path.size > 0)
+        snprintf(shown, sizeof shown, "%.*s", (int)path.size, (const char *)path.data);
+    snprintf(text, size, "raftd does not implement %s: %s", shown, advice_for(shown));
 }

@@ -37,3 +37,13 @@ void rpc_offload(struct rpc *r, rpc_step *step)
     r->then = NULL;
     rpc_fail(r, GRPC_INTERNAL, "raftd cannot start a thread for the answer: see ulimit -u");
 }
+
+void rpc_offload_when_sent(struct rpc *r, rpc_step *step)
+{
+    r->then = step;
+}
+
+bool rpc_is_offloaded(const struct rpc *r)
+{
+    return r->state == RPC_WORKING;
+}

@@ -8,6 +8,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/logger.h"
+#include "etcd/message_json.h"
+#include "etcd/methods.h"
 
 #define STALLED_MAX (256u << 10) /* bytes of a call that may wait for a client without end */
 
@@ -33,13 +35,23 @@ struct rpc *rpc_new(struct loop *l, struct client *c)
     r->result = l->self->result;
     r->began_us = clock_now_us();
     r->input_ms = r->progress_ms = l->now;
-    TAILQ_INIT(&r->watches);
     r->input.limit = 2 * rpc_request_max(l->http);
     r->request.limit = r->steps.limit = r->answer.limit = r->framed.limit = SIZE_MAX / 2;
     r->report.limit = TXN_OUTPUT_MAX;
     LIST_INSERT_HEAD(c != NULL ? &c->rpcs : &l->served, r, link);
     atomic_fetch_add(&l->http->in_flight, 1);
     return r;
+}
+
+void rpc_route(struct rpc *r, struct view path)
+{
+    char text[sizeof r->error];
+
+    r->method = r->json ? method_of_gateway_path(path) : method_of_grpc_path(path);
+    if (r->method != NULL)
+        return;
+    method_explain_missing(path, text, sizeof text);
+    rpc_fail(r, GRPC_UNIMPLEMENTED, text);
 }
 
 static void stop(struct rpc *r)
@@ -49,8 +61,10 @@ static void stop(struct rpc *r)
     if (r->state == RPC_FORWARDED)
         LIST_REMOVE(r, same_id);
     r->state = RPC_ENDED;
-    rpc_watches_end(r);
-    snapshot_end(r);
+    if (r->hooks != NULL)
+        r->hooks->end(r);
+    r->hooks = NULL;
+    r->kept = NULL;
     bytes_clear(&r->input);
 }
 
@@ -148,7 +162,7 @@ void rpc_authorise(struct rpc *r, struct view credentials)
 void rpc_log_refusal(const struct rpc *r)
 {
     log_info("request refused: user=%s address=%s path=%s", r->user.name[0] != '\0' ? r->user.name : "-",
-             r->client != NULL ? r->client->address : "-", r->method->grpc);
+             r->client != NULL ? r->client->address : "-", r->method->grpc_path);
 }
 
 bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end)
@@ -190,10 +204,16 @@ static void await_call(struct rpc *r, rpc_step *then)
     call_begin(r->loop, r->call, &r->loop->calling);
 }
 
-/* Any key will do: the read of one does not wait for a commit of the store. */
 void rpc_get(struct rpc *r, struct view key, enum service_consistency c, rpc_step *then)
 {
-    service_call_get(r->call->service, key.size > 0 ? key : view_of("", 1), c);
+    r->loop->has_read = true;
+    service_call_get(r->call->service, key, c);
+    await_call(r, then);
+}
+
+void rpc_barrier(struct rpc *r, enum service_consistency c, rpc_step *then)
+{
+    service_call_barrier(r->call->service, c);
     await_call(r, then);
 }
 
@@ -204,18 +224,83 @@ void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *then)
     await_call(r, then);
 }
 
-bool rpc_read(struct rpc *r, uint64_t lease)
+void rpc_write_steps(struct rpc *r, rpc_step *then)
 {
-    bytes_reset(&r->report);
-    if (lease != 0)
-        service_read_leased(r->loop->http->node, r->index, lease, &r->report, r->result);
-    else
-        service_read_steps(r->loop->http->node, r->index, bytes_view(&r->steps), &r->report, r->result);
+    rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->steps)}, then);
+}
+
+static bool read_succeeded(struct rpc *r)
+{
     r->header.revision = (int64_t)r->result->store_revision;
     if (r->result->code == SERVICE_OK && r->result->applied.output_too_long)
         return rpc_fail(r, GRPC_EXHAUSTED,
                         "raftd reads at most 256 MiB at once: read the range in parts, with a limit");
     return rpc_succeeded(r) && rpc_has_room(r, r->report.size);
+}
+
+bool rpc_read_steps(struct rpc *r)
+{
+    bytes_reset(&r->report);
+    service_read_steps(r->loop->http->node, r->index, bytes_view(&r->steps), &r->report, r->result);
+    return read_succeeded(r);
+}
+
+bool rpc_read_leased(struct rpc *r, uint64_t lease)
+{
+    bytes_reset(&r->report);
+    service_read_leased(r->loop->http->node, r->index, lease, &r->report, r->result);
+    return read_succeeded(r);
+}
+
+bool rpc_read_hash(struct rpc *r, uint64_t *hash)
+{
+    bytes_reset(&r->report);
+    service_read_hash(r->loop->http->node, r->index, hash, r->result);
+    return read_succeeded(r);
+}
+
+/* ---- other things that handlers need ---- */
+
+void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state)
+{
+    CHECK(r->hooks == NULL);
+    r->hooks = hooks;
+    r->kept = state;
+}
+
+bool rpc_memory_is_spent(const struct rpc *r)
+{
+    return r->loop->rpcs->held >= RPC_HELD_MAX;
+}
+
+bool rpc_may_send(const struct rpc *r)
+{
+    return r->framed.size < RPC_UNSENT_MAX_BYTES && !rpc_memory_is_spent(r);
+}
+
+bool rpc_reads_are_cold(const struct rpc *r)
+{
+    return r->loop->now < r->loop->cold_until;
+}
+
+bool rpc_has_old_format(const struct rpc *r)
+{
+    return r->result->stamp.old_format;
+}
+
+uint64_t rpc_unique_number(struct rpc *r)
+{
+    return ++r->loop->rpcs->last_id;
+}
+
+void rpc_start_detached(const struct rpc *cause, const char *grpc_path, struct view request)
+{
+    struct rpc *r = rpc_new(cause->loop, NULL);
+
+    r->user = cause->user;
+    r->has_token = cause->has_token;
+    rpc_route(r, view_of_text(grpc_path));
+    rpc_submit(r, request);
 }
 
 /* ---- messages ---- */
@@ -248,9 +333,9 @@ void rpc_send(struct rpc *r)
     if (r->client == NULL || r->answer.size == 0 || r->status != GRPC_OK)
         return;
     if (r->json) {
-        bytes_append_text(&r->framed, r->method->kind >= RPC_ANSWERS ? "{\"result\":" : "");
+        bytes_append_text(&r->framed, r->method->shape >= RPC_SERVER_STREAM ? "{\"result\":" : "");
         message_to_json(r->method->response, bytes_view(&r->answer), &r->framed);
-        bytes_append_text(&r->framed, r->method->kind >= RPC_ANSWERS ? "}\n" : "\n");
+        bytes_append_text(&r->framed, r->method->shape >= RPC_SERVER_STREAM ? "}\n" : "\n");
     } else {
         frame(&r->framed, bytes_view(&r->answer));
     }
@@ -289,7 +374,7 @@ bool rpc_admit(struct rpc *r)
     if (!r->admitted && r->needs_leader && !service_follows(r->loop->http->node))
         rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
     r->admitted = true;
-    return r->status == GRPC_OK && (r->method->kind == RPC_OPEN || rpc_may(r, RIGHT_STATUS, NO_KEY, NO_KEY)) &&
+    return r->status == GRPC_OK && (r->method->is_open || rpc_may(r, RIGHT_STATUS, NO_KEY, NO_KEY)) &&
            rpc_has_room(r, r->input.size);
 }
 
@@ -303,6 +388,11 @@ static void begin(struct rpc *r)
         r->method->handle(r);
 }
 
+static bool goes_on(const struct rpc *r)
+{
+    return r->hooks != NULL && r->hooks->goes_on != NULL && r->hooks->goes_on(r);
+}
+
 /* Returns whether the call, which is idle, has done something. */
 static bool step(struct rpc *r)
 {
@@ -312,15 +402,15 @@ static bool step(struct rpc *r)
     if (r->then != NULL) {
         if (has_room)
             rpc_offload(r, r->then);
-    } else if (r->begun && r->method->kind != RPC_BOTH_WAYS) {
+    } else if (r->begun && r->method->shape != RPC_BOTH_WAYS) {
         stop(r);
     } else if (has_room && take_request(r)) {
         begin(r);
         return true;
     } else if (r->input.overflow) {
         rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
-    } else if (has_room && r->input_ended && TAILQ_EMPTY(&r->watches)) {
-        if (r->input.size > 0 || r->method->kind != RPC_BOTH_WAYS)
+    } else if (has_room && r->input_ended && !goes_on(r)) {
+        if (r->input.size > 0 || r->method->shape != RPC_BOTH_WAYS)
             rpc_fail(r, GRPC_INTERNAL, "the request is incomplete");
         stop(r);
     }
@@ -338,7 +428,7 @@ void rpc_count_bytes(struct rpc *r)
 /* Whether more of a request is due, or waits for its turn. */
 static bool is_receiving(const struct rpc *r)
 {
-    return r->method != NULL && r->method->kind == RPC_BOTH_WAYS ? r->input.size > 0 : !r->begun;
+    return r->method != NULL && r->method->shape == RPC_BOTH_WAYS ? r->input.size > 0 : !r->begun;
 }
 
 void rpc_advance(struct rpc *r)
@@ -368,8 +458,8 @@ struct view rpc_output(struct rpc *r)
         bytes_clear(&r->output);
         r->output = bytes_move(&r->framed);
         r->sent = 0;
-        if (r->blocked)
-            rpc_watches_tick(r);
+        if (r->hooks != NULL && r->hooks->drained != NULL)
+            r->hooks->drained(r);
         if (r->state == RPC_IDLE)
             rpc_advance(r);
     }
@@ -394,13 +484,14 @@ bool rpcs_tick(struct loop *l, const struct rpc_list *list)
         stalled = stalled || l->now >= r->input_ms + limits->body_ms + r->input.size / 64;
         if (r->method == NULL || r->state == RPC_ENDED)
             continue;
-        if (r->method->kind == RPC_BOTH_WAYS && r->client != NULL && atomic_load(&l->http->stage) != HTTP_SERVING)
+        if (r->method->shape == RPC_BOTH_WAYS && r->client != NULL && atomic_load(&l->http->stage) != HTTP_SERVING)
             rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
         else if (r->needs_leader && !r->writes && l->now >= l->followed_at + limits->leaderless_ms)
             rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
         else
             forward_tick(r);
-        rpc_watches_tick(r);
+        if (r->hooks != NULL && r->hooks->tick != NULL)
+            r->hooks->tick(r);
         if (r->begun || r->status != GRPC_OK)
             rpc_advance(r);
     }

@@ -13,13 +13,15 @@
 #include "front/routes.h"
 #include "wire/txn.h"
 
-#define ETCD_VERSION   "3.5.13" /* clients choose their calls by it */
-#define ETCD_COMPACTED "mvcc: required revision has been compacted"
-#define ETCD_FUTURE    "mvcc: required revision is a future revision"
+#define ETCD_VERSION   "3.5.13"     /* clients choose their calls by it */
 #define RPC_FRAME      5            /* bytes before a message: 0, and its size, big-endian */
 #define RPC_HELD_LARGE (256u << 20) /* bytes of all calls, beyond which only small ones go on */
 #define RPC_HELD_MAX   (1024u << 20)
-#define RPC_BUCKETS    256
+
+#define RPC_UNSENT_MAX_BYTES      SMALL_MAX
+#define RPC_LOOP_ANSWER_MAX_BYTES GATHERED_MAX
+
+#define RPC_BUCKETS 256
 
 enum grpc_status {
     GRPC_RETRY = -1, /* between members: not applied, as the one that was asked does not lead */
@@ -40,10 +42,22 @@ enum grpc_status {
 typedef void rpc_step(struct rpc *r);
 
 struct rpc_method {
-    const char *grpc, *gateway; /* its paths */
+    const char *grpc_path, *gateway_path;
     const struct pb_field *request, *response;
     rpc_step *handle;
-    enum { RPC_UNARY, RPC_OPEN /* without a token */, RPC_ANSWERS /* a stream */, RPC_BOTH_WAYS } kind;
+    enum { RPC_UNARY, RPC_SERVER_STREAM, RPC_BOTH_WAYS } shape;
+    bool is_open;  /* with -users it needs no token */
+    bool is_local; /* each member answers it itself: a forwarded one is refused */
+    bool is_watch; /* it answers without end */
+};
+
+/* For a handler that keeps state beyond one step or request. All but `end` may be NULL. */
+struct rpc_hooks {
+    rpc_step *tick;    /* a few times a second */
+    rpc_step *drained; /* the transport has taken all output */
+    /* Whether the call stays open although its client will send no more requests. */
+    bool (*goes_on)(const struct rpc *r);
+    rpc_step *end; /* frees r->kept */
 };
 
 union rpc_request {
@@ -80,7 +94,7 @@ struct rpc {
     uint64_t began_us, input_ms, progress_ms; /* of the request, the next, the output */
     uint64_t id, leader, led_ms;              /* of a forwarded request; when that last led */
     unsigned tries;
-    bool admitted, begun, writes, blocked, wants_previous;
+    bool admitted, begun, writes;
     struct bytes output;
     size_t taken, sent, held; /* of the input; of the output; bytes in all */
     _Alignas(8) atomic_bool closed;
@@ -93,11 +107,9 @@ struct rpc {
     struct etcd_header header;
     uint64_t index; /* the entry as of which rpc_get has read */
     struct bytes request, steps, report, answer, framed;
-    union rpc_request q; /* the request, decoded */
-    TAILQ_HEAD(rpc_watch_list, rpc_watch) watches;
-    void *watch_ids; /* for tsearch */
-    int64_t next_watch;
-    struct snapshot *snapshot;
+    union rpc_request q;           /* the request, decoded */
+    const struct rpc_hooks *hooks; /* rpc_keep sets these two */
+    void *kept;
 };
 
 /* The event loop's part of all calls. */
@@ -139,25 +151,30 @@ void rpc_log_refusal(const struct rpc *r);
 void rpc_answer(struct rpc *r, const void *response);
 void rpc_send(struct rpc *r);
 
-/* These fill r->result, r->header and r->report. rpc_get with no key only waits as a read does. */
+/* These fill r->result, r->header and r->report. A barrier waits as a read does. */
 void rpc_get(struct rpc *r, struct view key, enum service_consistency c, rpc_step *then);
+void rpc_barrier(struct rpc *r, enum service_consistency c, rpc_step *then);
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *then);
+void rpc_write_steps(struct rpc *r, rpc_step *then); /* r->steps, as one transaction */
 /* Runs `step` in a thread that may wait. It must not wait by these functions. */
 void rpc_offload(struct rpc *r, rpc_step *step);
-/* In such a thread, after rpc_get: runs r->steps (service_read). False: the call has failed. */
-bool rpc_read(struct rpc *r, uint64_t lease);
+/* In such a thread: offloads `step` once the client has taken the responses so far. */
+void rpc_offload_when_sent(struct rpc *r, rpc_step *step);
+bool rpc_is_offloaded(const struct rpc *r);
+/* In such a thread, after a barrier: these read the store. False: the call has failed. */
+bool rpc_read_steps(struct rpc *r);
+bool rpc_read_leased(struct rpc *r, uint64_t lease);
+bool rpc_read_hash(struct rpc *r, uint64_t *hash);
 
-rpc_step handle_kv, handle_compact, handle_watch, handle_grant, handle_revoke, handle_keep_alive, handle_time_to_live,
-    handle_leases, handle_members, handle_status, handle_alarm, handle_hash, handle_snapshot, handle_authenticate,
-    handle_health;
-rpc_step forward_request, forward_answer, forward_tick, rpc_watches_tick, rpc_watches_end, snapshot_end;
+void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state); /* once */
+bool rpc_may_send(const struct rpc *r);        /* the client and memory allow another response */
+bool rpc_memory_is_spent(const struct rpc *r); /* of all calls together */
+bool rpc_reads_are_cold(const struct rpc *r);  /* the event loop has had to wait for the disk */
+bool rpc_has_old_format(const struct rpc *r);  /* as of the event loop's last call of the service */
+uint64_t rpc_unique_number(struct rpc *r);
+/* Starts a request of its own for the user of `cause`, and drops the answer. */
+void rpc_start_detached(const struct rpc *cause, const char *grpc_path, struct view request);
 
-void lease_raise_revision(const struct rpc *cause);
-void key_value_nest(struct bytes *out, const struct pb_field *field, const struct record *record);
-/* Whether the key that rpc_get has found has been as it is since that revision. */
-bool key_holds_since(const struct rpc *r, uint64_t revision);
-/* A range of etcd as the step of a transaction, and whether it has the key. */
-struct txn_step range_step(enum txn_kind kind, struct view key, struct view range_end);
-bool range_has(const struct txn_step *range, struct view key);
+rpc_step forward_request, forward_answer, forward_tick;
 
 #endif

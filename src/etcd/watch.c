@@ -1,302 +1,230 @@
-/* The service Watch. Each watch of a stream is one of the feed (wire/feed.h), for the prefix that
- * all keys of its range have. It makes a response only when the client has taken the earlier
- * ones. */
-#define entry hsearch_entry /* libc has a struct of that name, too */
-#include <search.h>
-#undef entry
-#include <string.h>
+/* The three requests on a stream of watches: create, cancel, and the request for progress, by which
+ * a client asks up to which revision all its watches have had their events. */
+#include "etcd/watch.h"
+
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "etcd/rpc.h"
+#include "etcd/key_range.h"
+#include "etcd/past.h"
+#include "etcd/watch_events.h"
+#include "etcd/watch_stream.h"
+#include "wire/feed.h"
 
-#define FRAGMENT_BYTES (1536u << 10)
-#define STEPS_MAX      64 /* revisions, or runs of other keys, in one turn */
-#define WATCHES_MAX    1000000
+#define WATCHES_MAX 1000000 /* of both APIs on this member */
+#define NO_WATCH_ID (-1)    /* in a response that is about no single watch */
 
-struct rpc_watch {
-    struct watch watch; /* first, so that one of the feed is an rpc_watch */
-    TAILQ_ENTRY(rpc_watch) link;
-    struct etcd_watch_create q; /* without its views */
-    struct txn_step range;
-    uint64_t notify_at;
-    uint8_t bytes[];
-};
+/* ---- create ---- */
 
-static void respond(struct rpc *r, uint64_t revision, struct etcd_watch_response response)
+/* An empty key stands for the first of all keys. */
+static struct txn_step range_of(const struct etcd_watch_create *q)
 {
-    r->header.revision = (int64_t)revision;
-    rpc_answer(r, &response);
-    rpc_send(r);
+    return key_range_step(TXN_READ, q->key.size > 0 ? q->key : KEY_RANGE_FIRST_KEY, q->range_end);
 }
 
-static int compare_ids(const void *first, const void *second)
+/* Whether the watch is of a single key that can exist. The barrier then reads that key. */
+static bool names_one_key(const struct txn_step *range)
 {
-    const struct rpc_watch *a = first, *b = second;
-
-    return (a->q.watch_id > b->q.watch_id) - (a->q.watch_id < b->q.watch_id);
+    return key_range_is_single(range) && range->key.size <= SERVICE_KEY_MAX;
 }
 
-static void end(struct rpc *r, struct rpc_watch *w)
+/* The cancel_reason, in etcd's words. NULL: the watch can be created. */
+static const char *find_fault(const struct watch_stream *s, const struct etcd_watch_create *q,
+                              const struct txn_step *range)
 {
-    feed_remove(&r->loop->feed, &w->watch);
-    atomic_store(&r->loop->http->watches, r->loop->feed.count);
-    TAILQ_REMOVE(&r->watches, w, link);
-    tdelete(w, &r->watch_ids, compare_ids);
-    free(w);
+    if (key_range_is_empty(range))
+        return "mvcc: watcher range is empty";
+    if (q->watch_id != 0 && watch_stream_find(s, q->watch_id) != NULL)
+        return "mvcc: duplicate watch ID provided on the WatchStream";
+    if (q->start_revision < 0)
+        return "etcdserver: " ETCD_COMPACTED;
+    if (watch_stream_feed(s)->count >= WATCHES_MAX)
+        return "etcdserver: too many requests";
+    return NULL;
 }
 
-void rpc_watches_end(struct rpc *r)
+/* An error would end the other watches of the stream, too. So etcd answers that the watch is
+ * created and cancelled at once. */
+static void refuse(struct watch_stream *s, const char *reason)
 {
-    for (struct rpc_watch *w = TAILQ_FIRST(&r->watches), *next = NULL; w != NULL; w = next) {
-        next = TAILQ_NEXT(w, link);
-        end(r, w);
-    }
-    if (r->wants_previous)
-        changes_want_previous--;
-    r->wants_previous = false;
+    const struct etcd_watch_response refusal = {
+        .watch_id = NO_WATCH_ID, .created = true, .canceled = true, .cancel_reason = view_of_text(reason)};
+
+    watch_stream_respond(s, (uint64_t)s->rpc->header.revision, &refusal);
 }
 
-static bool is_allowed(const struct rpc *r, const struct txn_step *range)
+/* The entry after which the watch begins. */
+static raft_index start_index(const struct rpc *r, int64_t start_revision)
 {
-    return range->end.size > 0 ? users_may_range(&r->user, RIGHT_READ, range->key, range->end)
-                               : users_may(&r->user, RIGHT_READ, range->key);
+    const raft_index start = (raft_index)start_revision;
+
+    if (start_revision == 0)
+        return r->index;
+    /* The entries after the store's revision, up to the barrier, have changed no key. A watch that
+     * begins among them can pass over them, so the history need not have them. */
+    if (start_revision > r->header.revision && start <= r->index)
+        return r->index;
+    return start - 1;
 }
 
-void rpc_watches_tick(struct rpc *r)
+/* If the one key of a watch has not changed after the watch's first revision, the record that the
+ * barrier has read tells all that the history would. So the watches of locks and elections go on at
+ * a member that has just started, and has no history. */
+static void pass_over_history(struct rpc *r, struct range_watch *w)
 {
-    for (struct rpc_watch *w = TAILQ_FIRST(&r->watches); w != NULL; w = TAILQ_NEXT(w, link))
-        if (w->watch.index < w->watch.until || r->loop->now >= w->notify_at || !is_allowed(r, &w->range))
-            feed_make_due(&r->loop->feed, &w->watch);
-    r->blocked = false;
-}
+    const struct record *found = &r->result->found;
+    const uint64_t first_revision = w->in_feed.index + 1;
 
-/* ---- events ---- */
-
-/* False: the event needs the previous record, which was not kept. */
-static bool add_event(struct rpc *r, const struct rpc_watch *w, struct key_change *c)
-{
-    const struct etcd_event event = {.type = c->kind != KEY_SET};
-    struct record previous = {.revision = 0};
-    size_t opened = 0;
-
-    if (!range_has(&w->range, c->record.key) || (w->q.filters >> event.type & 1) != 0)
-        return true;
-    if (w->q.prev_kv && c->record.version != 1 && !record_take(&c->previous, &previous))
-        return false;
-    if (w->q.fragment && r->answer.size > 0 &&
-        r->answer.size + c->record.value.size + previous.value.size > FRAGMENT_BYTES)
-        respond(r, c->record.revision, (struct etcd_watch_response){.watch_id = w->q.watch_id, .fragment = true});
-    c->record.created = c->kind == KEY_SET ? c->record.created : 0;
-    opened = pb_open(&r->answer, pb_field(etcd_watch_response, "events"));
-    pb_encode(&r->answer, etcd_event, &event);
-    key_value_nest(&r->answer, pb_field(etcd_event, "kv"), &c->record);
-    if (previous.revision != 0)
-        key_value_nest(&r->answer, pb_field(etcd_event, "prev_kv"), &previous);
-    pb_close(&r->answer, opened);
-    return true;
-}
-
-static void cancel(struct rpc *r, struct rpc_watch *w, struct etcd_watch_response why)
-{
-    why.watch_id = w->q.watch_id;
-    why.canceled = true;
-    respond(r, r->loop->feed.revision, why);
-    end(r, w);
-}
-
-/* Patroni watches from the revision of its last read. If this member does not know that change,
- * as after a start, Patroni would try without a pause until there is another one. */
-static void cancel_compacted(struct rpc *r, struct rpc_watch *w)
-{
-    uint64_t revision = r->loop->feed.revision;
-
-    if (w->watch.index + 1 == revision && !w->q.prev_kv)
-        lease_raise_revision(r);
-    bytes_clear(&r->answer);
-    cancel(r, w, (struct etcd_watch_response){.compact_revision = (int64_t)MAX(revision, w->watch.index + 2)});
-}
-
-/* Sends whole revisions. Returns whether the watch has had all up to that of the feed. */
-static bool serve(struct rpc *r, struct rpc_watch *w)
-{
-    struct loop *l = r->loop;
-    enum feed_step step = FEED_SKIPPED;
-    struct key_change change;
-    bool current = false;
-
-    if (!is_allowed(r, &w->range)) {
-        cancel(r, w, (struct etcd_watch_response){.cancel_reason = view_of_text("etcdserver: permission denied")});
-        return false;
-    }
-    r->blocked = r->blocked || r->framed.size >= SMALL_MAX || l->rpcs->held >= RPC_HELD_MAX;
-    for (unsigned n = 0;
-         !r->blocked && step != FEED_IDLE && (w->watch.open != 0 || (n++ < STEPS_MAX && r->answer.size < SMALL_MAX));) {
-        step = feed_next(&l->feed, &w->watch, &change);
-        if (step == FEED_CHANGE) /* it may have come before the feed had watches */
-            l->feed.revision = MAX(l->feed.revision, change.record.revision);
-        if (step == FEED_GONE || (step == FEED_CHANGE && !add_event(r, w, &change))) {
-            cancel_compacted(r, w);
-            return false;
-        }
-    }
-    current = step == FEED_IDLE && w->watch.index >= l->feed.revision &&
-              (uint64_t)w->q.start_revision <= l->feed.revision + 1;
-    if (r->answer.size > 0 || (current && l->now >= w->notify_at)) {
-        respond(r, MIN(w->watch.index, l->feed.revision), (struct etcd_watch_response){.watch_id = w->q.watch_id});
-        TAILQ_REMOVE(&r->watches, w, link); /* the others go first when the client has room again */
-        TAILQ_INSERT_TAIL(&r->watches, w, link);
-        w->notify_at = w->q.progress_notify ? l->now + l->http->limits.revision_ms : UINT64_MAX;
-    }
-    if (step != FEED_IDLE && !r->blocked)
-        feed_make_due(&l->feed, &w->watch);
-    return current;
-}
-
-void rpc_watch_serve(struct watch *w)
-{
-    struct rpc *r = w->owner;
-
-    serve(r, (struct rpc_watch *)w);
-    rpc_advance(r);
-}
-
-/* ---- requests ---- */
-
-static struct rpc_watch *find(const struct rpc *r, int64_t id)
-{
-    struct rpc_watch **found = tfind(&(struct rpc_watch){.q.watch_id = id}, &r->watch_ids, compare_ids);
-
-    return found != NULL ? *found : NULL;
-}
-
-static struct view common_prefix(const struct txn_step *range)
-{
-    struct view prefix = view_of(range->key.data, MIN(range->key.size, SERVICE_KEY_MAX));
-    uint8_t buffer[SERVICE_KEY_MAX];
-
-    if (range->end.size == 0 || view_equal(txn_prefix_end(prefix, buffer), range->end))
-        return prefix;
-    while (prefix.size > 0 && (range->end.size == 1 || !view_starts_with(range->end, prefix)))
-        prefix.size--;
-    return prefix;
-}
-
-static void add(struct rpc *r, const struct etcd_watch_create *q, struct txn_step range)
-{
-    struct rpc_watch *w = xcalloc(1, sizeof *w + range.key.size + range.end.size);
-    struct loop *l = r->loop;
-
-    range.key.data = memcpy(w->bytes, range.key.data, range.key.size);
-    if (range.end.size > 0)
-        range.end.data = memcpy(w->bytes + range.key.size, range.end.data, range.end.size);
-    w->range = range;
-    w->q = *q;
-    w->notify_at = q->progress_notify ? l->now + l->http->limits.revision_ms : UINT64_MAX;
-    w->watch = (struct watch){.owner = r, .prefix = common_prefix(&range), .index = r->index};
-    /* No key has changed between the revision and r->index, which the history need not have. */
-    if (q->start_revision > 0 && (q->start_revision <= r->header.revision || (uint64_t)q->start_revision > r->index))
-        w->watch.index = (uint64_t)q->start_revision - 1;
-    TAILQ_INSERT_TAIL(&r->watches, w, link);
-    if (tsearch(w, &r->watch_ids, compare_ids) == NULL)
-        DIE("out of memory");
-    feed_add(&l->feed, &w->watch);
-    atomic_store(&l->http->watches, l->feed.count);
-}
-
-/* A key that has not changed behind the start needs no history. So the watches of locks and
- * elections go on at a member that has just started. */
-static void skip_history(struct rpc *r, struct rpc_watch *w)
-{
-    struct key_change last = {.kind = KEY_SET, .record = r->result->found};
-
-    if (w->range.end.size > 0 || !key_holds_since(r, w->watch.index + 1) || !view_equal(last.record.key, w->range.key))
+    if (!past_key_is_unchanged(r, first_revision))
         return;
-    if (last.record.revision <= w->watch.index || add_event(r, w, &last))
-        w->watch.index = MAX(w->watch.index, r->index);
-    if (r->answer.size > 0)
-        respond(r, last.record.revision, (struct etcd_watch_response){.watch_id = w->q.watch_id});
+    if (found->revision == first_revision) {
+        if (!watch_events_send_put(w, found))
+            return;
+    }
+    w->in_feed.index = MAX(w->in_feed.index, r->index);
 }
 
-static void create(struct rpc *r, struct etcd_watch_create *q)
+static void create(struct watch_stream *s, const struct etcd_watch_create *q)
 {
-    struct txn_step range = range_step(TXN_READ, q->key.size > 0 ? q->key : view_of("", 1), q->range_end);
-    struct etcd_watch_response a = {.created = true};
-    const char *fault = "";
+    struct rpc *r = s->rpc;
+    const struct txn_step range = range_of(q);
+    struct range_watch *w = NULL;
+    const char *fault = NULL;
 
-    if (!is_allowed(r, &range)) {
+    if (!watch_stream_may_read(s, &range)) {
         rpc_log_refusal(r);
-        fault = "etcdserver: permission denied";
-    } else if (range.end.size > 0 && !view_equal(range.end, view_of("", 1)) &&
-               view_compare(range.key, range.end) >= 0) {
-        fault = "mvcc: watcher range is empty";
-    } else if (q->watch_id != 0 && find(r, q->watch_id) != NULL) {
-        fault = "mvcc: duplicate watch ID provided on the WatchStream";
-    } else if (q->start_revision < 0 || r->loop->feed.count >= WATCHES_MAX) {
-        fault = q->start_revision < 0 ? "etcdserver: " ETCD_COMPACTED : "etcdserver: too many requests";
-    } else {
-        for (bool chooses = q->watch_id == 0; chooses; chooses = find(r, q->watch_id) != NULL)
-            q->watch_id = r->next_watch++;
-        add(r, q, range);
+        refuse(s, WATCH_DENIED);
+        return;
     }
-    a.cancel_reason = view_of_text(fault);
-    a.canceled = *fault != '\0';
-    a.watch_id = a.canceled ? -1 : q->watch_id;
-    respond(r, (uint64_t)r->header.revision, a);
-    if (!a.canceled)
-        skip_history(r, TAILQ_LAST(&r->watches, rpc_watch_list));
+    fault = find_fault(s, q, &range);
+    if (fault != NULL) {
+        refuse(s, fault);
+        return;
+    }
+    w = watch_stream_add(s, q, &range, start_index(r, q->start_revision));
+    watch_stream_respond(s, (uint64_t)r->header.revision,
+                         &(struct etcd_watch_response){.watch_id = w->id, .created = true});
+    if (names_one_key(&range))
+        pass_over_history(r, w);
 }
 
-static void report_progress(struct rpc *r)
+/* ---- progress and cancel ---- */
+
+/* As in etcd, the request gets no answer if a watch lags. The client asks again. */
+static void answer_progress(struct watch_stream *s)
 {
-    bool current = true;
+    struct feed *feed = watch_stream_feed(s);
+    struct range_watch *w = NULL;
+    bool all_are_current = true;
+    bool feed_has_more = true;
 
-    while (feed_advance(&r->loop->feed))
-        ;
-    for (struct rpc_watch *w = TAILQ_FIRST(&r->watches), *next = NULL; w != NULL; w = next) {
-        next = TAILQ_NEXT(w, link);
-        current = serve(r, w) && current;
+    while (feed_has_more)
+        feed_has_more = feed_advance(feed);
+
+    /* A turn may free its watch, or move it to the end of the list, where it gets another turn. */
+    w = TAILQ_FIRST(&s->watches);
+    while (w != NULL) {
+        struct range_watch *next = TAILQ_NEXT(w, link);
+
+        if (!watch_events_send(w))
+            all_are_current = false;
+        w = next;
     }
-    if (current)
-        respond(r, r->loop->feed.revision, (struct etcd_watch_response){.watch_id = -1});
+    if (all_are_current)
+        watch_stream_respond(s, feed->revision, &(struct etcd_watch_response){.watch_id = NO_WATCH_ID});
 }
 
-/* A watch begins behind all writes that were acknowledged, but it also begins without a quorum. */
-static void after_barrier(struct rpc *r)
+/* As in etcd, an unknown id gets no answer. */
+static void cancel(struct watch_stream *s, int64_t id)
+{
+    struct range_watch *w = watch_stream_find(s, id);
+
+    if (w != NULL)
+        watch_events_cancel(w, (struct etcd_watch_response){.canceled = true});
+}
+
+/* ---- the barrier before a create or a request for progress ---- */
+
+static bool is_create(const struct rpc *r)
+{
+    return r->q.watch.create_request.data != NULL;
+}
+
+/* All zero if the request is of another kind. */
+static struct etcd_watch_create create_request_of(const struct rpc *r)
 {
     struct etcd_watch_create q;
 
-    if (r->result->code == SERVICE_NO_QUORUM && r->tries++ == 0) {
-        handle_watch(r);
-    } else if (rpc_succeeded(r) && pb_decode(etcd_watch_create, r->q.watch.create_request, &q)) {
-        r->loop->feed.revision = MAX(r->loop->feed.revision, r->result->store_revision);
-        if (r->q.watch.create_request.data != NULL)
-            create(r, &q);
-        else
-            report_progress(r);
-    }
+    /* watch_handle_request has decoded it before. */
+    CHECK(pb_decode(etcd_watch_create, r->q.watch.create_request, &q));
+    return q;
+}
+
+static void after_barrier(struct rpc *r)
+{
+    const struct etcd_watch_create q = create_request_of(r);
+    struct watch_stream *s = watch_stream_of(r);
+    struct feed *feed = watch_stream_feed(s);
+
+    if (!rpc_succeeded(r))
+        return;
+    /* The feed does not follow the store's revision while it has no watches. */
+    feed->revision = MAX(feed->revision, r->result->store_revision);
+    if (is_create(r))
+        create(s, &q);
+    else
+        answer_progress(s);
+    /* The stream may last for days, so it does not keep the value that the barrier has read. */
     bytes_clear(&r->report);
 }
 
-void handle_watch(struct rpc *r)
+static void begin_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
+{
+    const struct etcd_watch_create q = create_request_of(r);
+    const struct txn_step range = range_of(&q);
+
+    if (is_create(r) && names_one_key(&range))
+        rpc_get(r, range.key, consistency, next);
+    else
+        rpc_barrier(r, consistency, next);
+}
+
+static void after_linearizable_barrier(struct rpc *r)
+{
+    if (r->result->code == SERVICE_NO_QUORUM)
+        begin_barrier(r, SERVICE_STALE, after_barrier);
+    else
+        after_barrier(r);
+}
+
+/* A new watch must not send a write that was acknowledged before it, and progress should include
+ * that write, so the barrier is linearizable. But clients of etcd expect to get a watch even from a
+ * member without a quorum, which begins it where its own store is. */
+static void await_present(struct rpc *r)
+{
+    if (service_follows(r->loop->http->node))
+        begin_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
+    else
+        begin_barrier(r, SERVICE_STALE, after_barrier);
+}
+
+void watch_handle_request(struct rpc *r)
 {
     const struct etcd_watch_request *q = &r->q.watch;
-    struct rpc_watch *w = NULL;
-    struct etcd_watch_create c;
-    struct etcd_watch_cancel which;
+    struct watch_stream *s = watch_stream_of(r);
+    struct etcd_watch_create to_create;
+    struct etcd_watch_cancel to_cancel;
 
-    if (!rpc_decode(r, etcd_watch_create, q->create_request, &c) ||
-        !rpc_decode(r, etcd_watch_cancel, q->cancel_request, &which))
+    if (!rpc_decode(r, etcd_watch_create, q->create_request, &to_create))
         return;
-    /* Before the barrier: entries that are applied behind it then keep the previous records. */
-    if (c.prev_kv && !r->wants_previous) {
-        r->wants_previous = true;
-        changes_want_previous++;
-    }
-    if (q->create_request.data != NULL || q->progress_request.data != NULL)
-        rpc_get(r, c.key.size <= SERVICE_KEY_MAX ? c.key : NO_KEY,
-                r->tries == 0 && service_follows(r->loop->http->node) ? SERVICE_LINEARIZABLE : SERVICE_STALE,
-                after_barrier);
-    else if (q->cancel_request.data != NULL && (w = find(r, which.watch_id)) != NULL)
-        cancel(r, w, (struct etcd_watch_response){.canceled = true});
+    if (!rpc_decode(r, etcd_watch_cancel, q->cancel_request, &to_cancel))
+        return;
+    /* This comes before the barrier, so that all entries after that keep their previous records. */
+    if (to_create.prev_kv)
+        watch_stream_want_previous(s);
+
+    if (is_create(r) || q->progress_request.data != NULL)
+        await_present(r);
+    else if (q->cancel_request.data != NULL)
+        cancel(s, to_cancel.watch_id);
 }

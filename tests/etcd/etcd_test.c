@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "etcd/message_json.h"
 #include "etcd/messages.h"
 #include "front/http.h"
 #include "front/http_private.h"

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "etcd/message_json.h"
 #include "etcd/messages.h"
 #include "fuzz.h"
 

@@ -1,0 +1,29 @@
+/* kv_response.h -- makes the response to a request of the service KV from the output of its steps
+ * (kv_plan.h, wire/txn_output.h). */
+#ifndef ETCD_KV_RESPONSE_H
+#define ETCD_KV_RESPONSE_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+#include "etcd/messages.h"
+#include "etcd/rpc.h"
+#include "wire/protobuf.h"
+#include "wire/record.h"
+
+/* Each is a step that appends the response for r->request to r->answer, in the event loop or
+ * offloaded. r->report must have the whole output. */
+void kv_response_to_range(struct rpc *r);
+void kv_response_to_put(struct rpc *r);
+void kv_response_to_delete(struct rpc *r);
+void kv_response_to_txn(struct rpc *r);
+
+/* Whether the response leaves out some records of the range, and whether it has them in another
+ * order than that of their keys. It does both before it applies the limit. */
+bool kv_response_filters(const struct etcd_range_request *q);
+bool kv_response_sorts(const struct etcd_range_request *q);
+
+/* Appends the record as that field, which is an etcd_key_value. */
+void kv_response_append_record(struct bytes *out, const struct pb_field *field, const struct record *record);
+
+#endif

@@ -1,0 +1,218 @@
+/* Status and Alarm have to work when nothing else does. Their stale barrier only fills in the
+ * header of the response, and they ignore its failure. */
+#include "etcd/maintenance.h"
+
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "api_common/users.h"
+#include "base/check.h"
+#include "etcd/past.h"
+#include "wire/dump.h"
+
+#define NOT_READY_TEXT_SIZE 300
+#define BLOB_BYTES          (256u << 10) /* of a backup, in one response */
+
+/* ---- Status ---- */
+
+static void answer_status(struct rpc *r)
+{
+    char why_not_ready[NOT_READY_TEXT_SIZE] = "";
+    struct service_status s;
+
+    service_status(r->loop->http->node, &s);
+    (void)service_ready(r->loop->http->node, why_not_ready, sizeof why_not_ready);
+    rpc_answer(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
+                                                 .dbSize = (int64_t)s.store_file,
+                                                 .leader = (int64_t)s.leader,
+                                                 .raftIndex = (int64_t)s.commit,
+                                                 .raftTerm = (int64_t)s.term,
+                                                 .raftAppliedIndex = (int64_t)s.applied,
+                                                 .errors = view_of_text(why_not_ready),
+                                                 .dbSizeInUse = (int64_t)s.store_used,
+                                                 .isLearner = strcmp(s.role, "learner") == 0});
+}
+
+void maintenance_handle_status(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_STALE, answer_status);
+}
+
+/* ---- Alarm ---- */
+
+/* etcd keeps an alarm until an operator ends it. In raftd it lasts as long as its cause. */
+static enum etcd_alarm_type present_alarm(struct node *node)
+{
+    struct service_status s;
+
+    service_status(node, &s);
+    if (s.store_quarantined)
+        return ETCD_ALARM_CORRUPT;
+    if (s.full)
+        return ETCD_ALARM_NOSPACE;
+    return ETCD_ALARM_NONE;
+}
+
+static void answer_alarms(struct rpc *r)
+{
+    const struct etcd_alarm present = {.memberID = r->header.member_id, .alarm = present_alarm(r->loop->http->node)};
+    const int64_t wanted = r->q.alarm.alarm; /* NONE asks for all types */
+
+    rpc_answer(r, NULL);
+    if (present.alarm == ETCD_ALARM_NONE)
+        return;
+    if (wanted == ETCD_ALARM_NONE || wanted == present.alarm)
+        pb_nest(&r->answer, pb_field(etcd_alarm_response, "alarms"), &present);
+}
+
+void maintenance_handle_alarm(struct rpc *r)
+{
+    if (r->q.alarm.action != ETCD_ALARM_GET) {
+        rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
+        return;
+    }
+    rpc_barrier(r, SERVICE_STALE, answer_alarms);
+}
+
+/* ---- Hash and HashKV ---- */
+
+/* The store has only its present hash. etcd's field takes the low 32 bits of it. */
+static void read_hash(struct rpc *r)
+{
+    const int64_t wanted = r->q.at.revision;
+    uint64_t hash = 0;
+
+    CHECK(rpc_is_offloaded(r));
+    if (!rpc_read_hash(r, &hash))
+        return;
+    if (wanted > r->header.revision) {
+        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
+        return;
+    }
+    if (past_is_asked_for(wanted) && wanted < r->header.revision) {
+        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_COMPACTED);
+        return;
+    }
+    rpc_answer(r, &(struct etcd_hash_response){.hash = (uint32_t)hash});
+}
+
+static void after_hash_barrier(struct rpc *r)
+{
+    if (!rpc_succeeded(r))
+        return;
+    rpc_offload(r, read_hash);
+}
+
+void maintenance_handle_hash(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_barrier);
+}
+
+/* ---- Snapshot, which sends a backup ---- */
+
+/* etcdctl takes any file that ends with etcd's seal (wire/dump.h): zero bytes up to a multiple of
+ * DUMP_SEAL_BLOCK, and then the SHA-256 of all before it. */
+struct backup_stream {
+    struct service_backup *backup; /* NULL: it is not open yet, or has been sent */
+    EVP_MD_CTX *sha256;            /* of the bytes that have been sent */
+    uint64_t unsent_bytes;         /* of the backup and its padding */
+};
+
+static void free_backup_stream(struct rpc *r)
+{
+    struct backup_stream *s = r->kept;
+
+    service_backup_close(s->backup);
+    EVP_MD_CTX_free(s->sha256);
+    free(s);
+}
+
+/* Closing deletes the file, which takes long if that is large. So the pool does it, and the event
+ * loop only after a failure. */
+static void close_backup(struct rpc *r)
+{
+    struct backup_stream *s = r->kept;
+
+    CHECK(rpc_is_offloaded(r));
+    service_backup_close(s->backup);
+    s->backup = NULL;
+}
+
+static void answer_seal(struct rpc *r, struct backup_stream *s)
+{
+    uint8_t seal[DUMP_SEAL_BLOCK + DUMP_SEAL_SIZE] = {0};
+    const size_t padding = (size_t)s->unsent_bytes;
+
+    CHECK(padding < DUMP_SEAL_BLOCK);
+    CHECK(EVP_DigestUpdate(s->sha256, seal, padding) == 1);
+    CHECK(EVP_DigestFinal(s->sha256, seal + padding, NULL) == 1);
+    rpc_answer(r, &(struct etcd_snapshot_response){.blob = view_of(seal, padding + DUMP_SEAL_SIZE)});
+}
+
+static void answer_blob(struct rpc *r, struct backup_stream *s, struct view blob)
+{
+    CHECK(blob.size <= s->unsent_bytes);
+    CHECK(EVP_DigestUpdate(s->sha256, blob.data, blob.size) == 1);
+    s->unsent_bytes -= blob.size;
+    rpc_answer(r, &(struct etcd_snapshot_response){.remaining_bytes = (int64_t)s->unsent_bytes, .blob = blob});
+}
+
+/* Makes one response. The next waits until the client has taken it, so a slow client holds neither
+ * a thread nor more memory. */
+static void send_next_blob(struct rpc *r)
+{
+    struct backup_stream *s = r->kept;
+    bool has_blob = false;
+
+    CHECK(rpc_is_offloaded(r));
+    bytes_reset(&r->report);
+    has_blob = service_backup_read(s->backup, BLOB_BYTES, &r->report);
+    if (service_backup_failed(s->backup)) {
+        rpc_fail(r, GRPC_INTERNAL, "raftd cannot read the backup that it has written");
+        return;
+    }
+    if (has_blob) {
+        answer_blob(r, s, bytes_view(&r->report));
+        rpc_offload_when_sent(r, send_next_blob);
+    } else {
+        answer_seal(r, s);
+        rpc_offload_when_sent(r, close_backup);
+    }
+}
+
+static void open_backup(struct rpc *r)
+{
+    struct backup_stream *s = r->kept;
+
+    CHECK(rpc_is_offloaded(r));
+    service_backup_open(r->loop->http->node, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &s->backup, r->result);
+    if (!rpc_succeeded(r))
+        return;
+    s->unsent_bytes = roundup(service_backup_info(s->backup)->size, DUMP_SEAL_BLOCK);
+    s->sha256 = EVP_MD_CTX_new();
+    CHECK(s->sha256 != NULL);
+    CHECK(EVP_DigestInit(s->sha256, EVP_sha256()) == 1);
+    rpc_offload_when_sent(r, send_next_blob);
+}
+
+/* service_backup_open has a barrier of its own. This one fills in the header of the responses, and
+ * keeps a thread of the pool from waiting for a quorum that is not there. */
+static void after_backup_barrier(struct rpc *r)
+{
+    static const struct rpc_hooks hooks = {.end = free_backup_stream};
+
+    if (!rpc_succeeded(r))
+        return;
+    rpc_keep(r, &hooks, xcalloc(1, sizeof(struct backup_stream)));
+    rpc_offload(r, open_backup);
+}
+
+void maintenance_handle_snapshot(struct rpc *r)
+{
+    /* The empty key is the prefix of all keys. */
+    if (!rpc_may(r, RIGHT_READ, NO_KEY, NO_KEY))
+        return;
+    rpc_barrier(r, SERVICE_LINEARIZABLE, after_backup_barrier);
+}

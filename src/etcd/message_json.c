@@ -1,0 +1,328 @@
+#include "etcd/message_json.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "front/http_parse.h"
+#include "wire/pairs.h"
+
+#define VALUES_MAX      50000 /* of a request; jansson needs some hundred bytes for each */
+#define DEPTH_MAX       400   /* enough for 128 nested transactions, of three levels each */
+#define FIELD_NAME_SIZE 32
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
+/* Empty if the field is no enum, or has no such value. */
+static struct view enum_name(const struct pb_field *f, uint64_t value)
+{
+    struct view names = view_of_text(f->values != NULL ? f->values : "");
+
+    for (uint64_t skipped = 0; skipped < value && names.size > 0; skipped++)
+        text_cut(&names, ' ');
+    return text_cut(&names, ' ');
+}
+
+/* ---- from JSON ---- */
+
+static void to_camel_case(const char *name, char camel[FIELD_NAME_SIZE])
+{
+    bool begins_word = false;
+    size_t size = 0;
+
+    for (const char *c = name; *c != '\0'; c++) {
+        CHECK(size < FIELD_NAME_SIZE - 1);
+        if (*c != '_')
+            camel[size++] = (char)(begins_word ? toupper((unsigned char)*c) : *c);
+        begins_word = *c == '_';
+    }
+    camel[size] = '\0';
+}
+
+static json_t *find_field(json_t *object, const char *name)
+{
+    json_t *found = json_object_get(object, name);
+    char camel[FIELD_NAME_SIZE];
+
+    if (found != NULL)
+        return found;
+    to_camel_case(name, camel);
+    return json_object_get(object, camel);
+}
+
+static bool parse_enum_name(const struct pb_field *f, const char *text, int64_t *out)
+{
+    for (uint64_t value = 0; enum_name(f, value).size > 0; value++) {
+        if (view_equal(enum_name(f, value), view_of_text(text))) {
+            *out = (int64_t)value;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool parse_decimal(const char *text, int64_t *out)
+{
+    char *end = NULL;
+
+    errno = 0;
+    *out = strtoll(text, &end, 10);
+    return errno == 0 && end != text && *end == '\0';
+}
+
+/* False: the value is not of the field's type. */
+static bool number_of_value(const struct pb_field *f, json_t *value, int64_t *out)
+{
+    if (f->type == PB_BOOL) {
+        *out = json_is_true(value);
+        return json_is_boolean(value);
+    }
+    if (json_is_integer(value)) {
+        *out = json_integer_value(value);
+        return true;
+    }
+    if (!json_is_string(value))
+        return false;
+    if (parse_enum_name(f, json_string_value(value), out))
+        return true;
+    return parse_decimal(json_string_value(value), out);
+}
+
+/* Many encoders break their lines, with LF or CR LF. */
+static bool append_base64(struct view text, struct bytes *out)
+{
+    struct bytes joined = {.limit = text.size};
+    bool valid = true;
+
+    while (text.size > 0) {
+        struct view line = text_cut(&text, '\n');
+
+        if (line.size > 0 && line.data[line.size - 1] == '\r')
+            line.size--;
+        bytes_append(&joined, line.data, line.size);
+    }
+    if (joined.size > 0)
+        valid = pairs_base64_decode(out, bytes_view(&joined));
+    bytes_clear(&joined);
+    return valid;
+}
+
+static int refuse_value(const struct pb_field *f, struct why *why)
+{
+    static const char *const wanted[] = {
+        [PB_INT] = "an integer", [PB_SMALL] = "an integer", [PB_BOOL] = "true or false",
+        [PB_BYTES] = "base64",   [PB_TEXT] = "a string",    [PB_MESSAGE] = "an object"};
+
+    return why_set(why, ERR_MALFORMED, "\"%s\" takes %s", f->name, f->values != NULL ? f->values : wanted[f->type]);
+}
+
+static int read_number(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+{
+    int64_t number = 0;
+
+    if (!number_of_value(f, value, &number))
+        return refuse_value(f, why);
+    pb_put_number(out, f->number, (uint64_t)number);
+    return 0;
+}
+
+static int read_string(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+{
+    const struct view text = view_of(json_string_value(value), json_string_length(value));
+    size_t opened = 0;
+
+    if (!json_is_string(value))
+        return refuse_value(f, why);
+    opened = pb_open(out, f);
+    if (f->type == PB_TEXT)
+        bytes_append(out, text.data, text.size);
+    else if (!append_base64(text, out))
+        return refuse_value(f, why);
+    pb_close(out, opened);
+    return 0;
+}
+
+static int read_object(const struct pb_field *fields, json_t *object, struct bytes *out, struct why *why);
+
+static int read_nested(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+{
+    size_t opened = 0;
+    int err = 0;
+
+    if (!json_is_object(value))
+        return refuse_value(f, why);
+    opened = pb_open(out, f);
+    err = read_object(f->fields, value, out, why);
+    pb_close(out, opened);
+    return err;
+}
+
+static int read_value(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+{
+    switch (f->type) {
+    case PB_INT:
+    case PB_SMALL:
+    case PB_BOOL:
+    case PB_ENUM:
+    case PB_ENUMS:
+        return read_number(f, value, out, why);
+    case PB_BYTES:
+    case PB_TEXT:
+        return read_string(f, value, out, why);
+    case PB_MESSAGE:
+        break;
+    }
+    return read_nested(f, value, out, why);
+}
+
+/* A repeated field takes an array, or a single value. */
+static int read_field(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
+{
+    const bool is_repeated = f->repeated || f->type == PB_ENUMS;
+    int err = 0;
+
+    if (!is_repeated || !json_is_array(value))
+        return read_value(f, value, out, why);
+    for (size_t i = 0; i < json_array_size(value) && err == 0; i++)
+        err = read_value(f, json_array_get(value, i), out, why);
+    return err;
+}
+
+static int read_object(const struct pb_field *fields, json_t *object, struct bytes *out, struct why *why)
+{
+    int err = 0;
+
+    for (const struct pb_field *f = fields; f->number != 0 && err == 0; f++) {
+        json_t *value = find_field(object, f->name);
+
+        if (value != NULL && !json_is_null(value))
+            err = read_field(f, value, out, why);
+    }
+    return err;
+}
+
+/* Bounds the memory and the stack that jansson will need, before it sees the text. One of the three
+ * characters stands before each value; those inside strings count, too. */
+static bool is_too_complex(struct view json)
+{
+    size_t values = 0;
+
+    for (size_t i = 0; i < json.size; i++)
+        if (json.data[i] == ',' || json.data[i] == '{' || json.data[i] == '[')
+            values++;
+    return values > VALUES_MAX || parse_json_depth(json) > DEPTH_MAX;
+}
+
+static int refuse_body(const char *reason, struct why *why)
+{
+    return why_set(why, ERR_MALFORMED, "the body must be one JSON object in UTF-8: %s", reason);
+}
+
+int message_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why)
+{
+    json_auto_t *object = NULL;
+    json_error_t error;
+
+    text_skip(&json, BYTE_ORDER_MARK);
+    while (json.size > 0 && isspace(json.data[json.size - 1]))
+        json.size--;
+    if (json.size == 0)
+        return 0;
+    if (is_too_complex(json))
+        return refuse_body("it has too many values, or levels", why);
+    object = json_loadb((const char *)json.data, json.size, JSON_DECODE_ANY, &error);
+    if (json_is_null(object))
+        return 0;
+    if (!json_is_object(object))
+        return refuse_body(error.text, why);
+    return read_object(fields, object, out, why);
+}
+
+/* ---- to JSON ---- */
+
+static void write_text(struct view text, struct bytes *out)
+{
+    bytes_append_char(out, '"');
+    text_json_escape(out, text);
+    bytes_append_char(out, '"');
+}
+
+static void write_value(const struct pb_field *f, const struct pb_item *item, struct bytes *out)
+{
+    switch (f->type) {
+    case PB_INT:
+        bytes_printf(out, "\"%" PRId64 "\"", (int64_t)item->value);
+        break;
+    case PB_SMALL:
+        bytes_printf(out, "%" PRId64, (int64_t)item->value);
+        break;
+    case PB_BOOL:
+        bytes_append_text(out, item->value != 0 ? "true" : "false");
+        break;
+    case PB_ENUM:
+    case PB_ENUMS:
+        write_text(enum_name(f, item->value), out);
+        break;
+    case PB_BYTES:
+        bytes_append_char(out, '"');
+        pairs_base64_encode(out, item->bytes);
+        bytes_append_char(out, '"');
+        break;
+    case PB_TEXT:
+        write_text(item->bytes, out);
+        break;
+    case PB_MESSAGE:
+        message_to_json(f->fields, item->bytes, out);
+        break;
+    }
+}
+
+/* Moves *rest past the next item of that field. False: it has none. */
+static bool take_item_of(const struct pb_field *f, struct view *rest, struct pb_item *item)
+{
+    while (pb_next(rest, item))
+        if (item->number == f->number)
+            return true;
+    return false;
+}
+
+/* `rest` is the part of the message after the first item. */
+static void write_array(const struct pb_field *f, const struct pb_item *first, struct view rest, struct bytes *out)
+{
+    struct pb_item item;
+
+    bytes_append_char(out, '[');
+    write_value(f, first, out);
+    while (take_item_of(f, &rest, &item)) {
+        bytes_append_char(out, ',');
+        write_value(f, &item, out);
+    }
+    bytes_append_char(out, ']');
+}
+
+/* Handlers append fields in any order, and the items of an array need not be neighbours. So the
+ * message is searched once for each field of its table. */
+void message_to_json(const struct pb_field *fields, struct view message, struct bytes *out)
+{
+    const char *separator = "";
+
+    bytes_append_char(out, '{');
+    for (const struct pb_field *f = fields; f->number != 0; f++) {
+        struct view rest = message;
+        struct pb_item first;
+
+        if (!take_item_of(f, &rest, &first))
+            continue;
+        bytes_printf(out, "%s\"%s\":", separator, f->name);
+        separator = ",";
+        if (f->repeated)
+            write_array(f, &first, rest, out);
+        else
+            write_value(f, &first, out);
+    }
+    bytes_append_char(out, '}');
+}

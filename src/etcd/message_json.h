@@ -1,0 +1,19 @@
+/* message_json.h -- converts messages between protobuf and the JSON of etcd's gateway, by their
+ * tables (messages.h).
+ *
+ * In that JSON bytes are base64, numbers of 64 bits are strings, and enums are names. A request may
+ * also have plain numbers for the last two, and names of fields in lowerCamelCase. Unknown fields
+ * are ignored. Any thread may call these functions. */
+#ifndef ETCD_MESSAGE_JSON_H
+#define ETCD_MESSAGE_JSON_H
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "wire/protobuf.h"
+
+/* Appends the protobuf. An empty text is an empty message. ERR_MALFORMED, with *why. */
+int message_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why);
+/* Appends one object, without a line break. */
+void message_to_json(const struct pb_field *fields, struct view message, struct bytes *out);
+
+#endif

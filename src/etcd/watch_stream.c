@@ -1,0 +1,208 @@
+#include "etcd/watch_stream.h"
+
+/* search.h declares a `struct entry`, and so does wire/entry.h. This renames that of libc. */
+#define entry hsearch_entry
+#include <search.h>
+#undef entry
+#include <stdlib.h>
+#include <string.h>
+
+#include "api_common/users.h"
+#include "base/check.h"
+#include "etcd/key_range.h"
+#include "wire/changes.h"
+
+#define NEVER UINT64_MAX
+
+struct feed *watch_stream_feed(const struct watch_stream *s)
+{
+    return &s->rpc->loop->feed;
+}
+
+bool watch_stream_may_read(const struct watch_stream *s, const struct txn_step *range)
+{
+    const struct user *user = &s->rpc->user;
+
+    if (key_range_is_single(range))
+        return users_may(user, RIGHT_READ, range->key);
+    return users_may_range(user, RIGHT_READ, range->key, range->end);
+}
+
+void watch_stream_respond(struct watch_stream *s, uint64_t revision, const struct etcd_watch_response *response)
+{
+    struct rpc *r = s->rpc;
+
+    CHECK(!rpc_is_offloaded(r));
+    r->header.revision = (int64_t)revision;
+    rpc_answer(r, response);
+    rpc_send(r);
+}
+
+/* ---- the watches ---- */
+
+static int compare_ids(const void *first, const void *second)
+{
+    const struct range_watch *a = first;
+    const struct range_watch *b = second;
+
+    return (a->id > b->id) - (a->id < b->id);
+}
+
+struct range_watch *watch_stream_find(const struct watch_stream *s, int64_t id)
+{
+    const struct range_watch wanted = {.id = id};
+    struct range_watch **found = tfind(&wanted, &s->by_id, compare_ids);
+
+    return found != NULL ? *found : NULL;
+}
+
+/* The first id that is chosen is 0, as in etcd. */
+static int64_t choose_id(struct watch_stream *s)
+{
+    while (watch_stream_find(s, s->next_id) != NULL)
+        s->next_id++;
+    return s->next_id++;
+}
+
+static void schedule_notification(struct range_watch *w)
+{
+    const struct loop *l = w->stream->rpc->loop;
+
+    w->notify_at_ms = w->wants_progress ? l->now + l->http->limits.revision_ms : NEVER;
+}
+
+/* The views of the range are of the request, which the next one on the stream replaces. */
+static struct range_watch *new_watch(const struct txn_step *range)
+{
+    struct range_watch *w = xcalloc(1, sizeof *w + range->key.size + range->end.size);
+    uint8_t *key = w->bounds;
+    uint8_t *end = w->bounds + range->key.size;
+
+    memcpy(key, range->key.data, range->key.size);
+    if (range->end.size > 0)
+        memcpy(end, range->end.data, range->end.size);
+    w->range = key_range_step(TXN_READ, view_of(key, range->key.size), view_of(end, range->end.size));
+    return w;
+}
+
+struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_watch_create *q,
+                                     const struct txn_step *range, raft_index index)
+{
+    struct range_watch *w = new_watch(range);
+    struct range_watch **in_tree = NULL;
+
+    w->stream = s;
+    w->id = q->watch_id != 0 ? q->watch_id : choose_id(s);
+    w->start_revision = q->start_revision;
+    w->filters = q->filters;
+    w->wants_previous = q->prev_kv;
+    w->wants_progress = q->progress_notify;
+    w->takes_fragments = q->fragment;
+    w->in_feed = (struct watch){.owner = w, .prefix = key_range_prefix(&w->range), .index = index};
+    schedule_notification(w);
+
+    in_tree = tsearch(w, &s->by_id, compare_ids);
+    if (in_tree == NULL)
+        DIE("out of memory");
+    CHECK(*in_tree == w);
+    TAILQ_INSERT_TAIL(&s->watches, w, link);
+    feed_add(&s->rpc->loop->feed, &w->in_feed);
+    atomic_store(&s->rpc->loop->http->watches, s->rpc->loop->feed.count);
+    return w;
+}
+
+void watch_stream_remove(struct range_watch *w)
+{
+    struct watch_stream *s = w->stream;
+
+    feed_remove(&s->rpc->loop->feed, &w->in_feed);
+    atomic_store(&s->rpc->loop->http->watches, s->rpc->loop->feed.count);
+    TAILQ_REMOVE(&s->watches, w, link);
+    tdelete(w, &s->by_id, compare_ids);
+    free(w);
+}
+
+void watch_stream_note_response(struct range_watch *w)
+{
+    TAILQ_REMOVE(&w->stream->watches, w, link);
+    TAILQ_INSERT_TAIL(&w->stream->watches, w, link);
+    schedule_notification(w);
+}
+
+/* ---- the hooks of the rpc ---- */
+
+/* The feed makes a watch due when a change for it comes, but knows none of these reasons. */
+static bool needs_a_turn(const struct range_watch *w)
+{
+    if (w->in_feed.index < w->in_feed.until) /* it was blocked with changes left */
+        return true;
+    if (w->stream->rpc->loop->now >= w->notify_at_ms)
+        return true;
+    return !watch_stream_may_read(w->stream, &w->range);
+}
+
+static void wake_watches(struct rpc *r)
+{
+    struct watch_stream *s = r->kept;
+
+    for (struct range_watch *w = TAILQ_FIRST(&s->watches); w != NULL; w = TAILQ_NEXT(w, link))
+        if (needs_a_turn(w))
+            feed_make_due(watch_stream_feed(s), &w->in_feed);
+    s->is_blocked = false;
+}
+
+static void wake_blocked_watches(struct rpc *r)
+{
+    const struct watch_stream *s = r->kept;
+
+    if (s->is_blocked)
+        wake_watches(r);
+}
+
+static bool has_watches(const struct rpc *r)
+{
+    const struct watch_stream *s = r->kept;
+
+    return !TAILQ_EMPTY(&s->watches);
+}
+
+static void free_stream(struct rpc *r)
+{
+    struct watch_stream *s = r->kept;
+    struct range_watch *w = TAILQ_FIRST(&s->watches);
+
+    while (w != NULL) {
+        struct range_watch *next = TAILQ_NEXT(w, link);
+
+        watch_stream_remove(w);
+        w = next;
+    }
+    CHECK(s->by_id == NULL);
+    if (s->wants_previous)
+        changes_want_previous--;
+    free(s);
+}
+
+struct watch_stream *watch_stream_of(struct rpc *r)
+{
+    static const struct rpc_hooks hooks = {
+        .tick = wake_watches, .drained = wake_blocked_watches, .goes_on = has_watches, .end = free_stream};
+    struct watch_stream *s = r->kept;
+
+    CHECK(!rpc_is_offloaded(r));
+    if (s != NULL)
+        return s;
+    s = xcalloc(1, sizeof *s);
+    s->rpc = r;
+    TAILQ_INIT(&s->watches);
+    rpc_keep(r, &hooks, s);
+    return s;
+}
+
+void watch_stream_want_previous(struct watch_stream *s)
+{
+    if (s->wants_previous)
+        return;
+    s->wants_previous = true;
+    changes_want_previous++;
+}

@@ -1,0 +1,66 @@
+/* watch_stream.h -- the watches of one rpc of the service Watch, and their place in the feed.
+ *
+ * The feed knows only prefixes. So each watch is one of the feed for a prefix of its whole range,
+ * and leaves out the other keys itself. Only the event loop's thread may call these functions. */
+#ifndef ETCD_WATCH_STREAM_H
+#define ETCD_WATCH_STREAM_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+#include "etcd/messages.h"
+#include "etcd/rpc.h"
+#include "wire/feed.h"
+#include "wire/txn.h"
+
+struct range_watch {
+    struct watch in_feed; /* its `owner` is this struct; its `index` says how far it has come */
+    struct watch_stream *stream;
+    TAILQ_ENTRY(range_watch) link;
+    uint64_t notify_at_ms; /* when it is due a progress notification; UINT64_MAX: never */
+
+    /* From the request that created it. */
+    int64_t id;
+    struct txn_step range; /* with views of `bounds` */
+    int64_t start_revision;
+    int64_t filters; /* a bit for each enum etcd_watch_filter */
+    bool wants_previous, wants_progress, takes_fragments;
+    uint8_t bounds[];
+};
+
+struct watch_stream {
+    struct rpc *rpc;
+    /* A watch that has sent moves to the end, so a busy one cannot keep the others from a slow
+     * client. */
+    TAILQ_HEAD(range_watch_list, range_watch) watches;
+    void *by_id;     /* the same watches, as a tree of tsearch */
+    int64_t next_id; /* to try for a watch whose client leaves the choice to the server */
+    /* A watch has found no room for a response. None sends until the client has taken the output,
+     * or until the next tick. */
+    bool is_blocked;
+    bool wants_previous; /* it counts in changes_want_previous */
+};
+
+/* The stream of the rpc, which is made at the first call and freed when the rpc ends. */
+struct watch_stream *watch_stream_of(struct rpc *r);
+/* From here on, while the stream lasts, the applier keeps the record before each change. */
+void watch_stream_want_previous(struct watch_stream *s);
+
+struct range_watch *watch_stream_find(const struct watch_stream *s, int64_t id); /* NULL: none */
+/* Adds a watch that has had all changes up to `index`. It copies the range. The id of the request
+ * must be free, or 0 to have one chosen. */
+struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_watch_create *q,
+                                     const struct txn_step *range, raft_index index);
+void watch_stream_remove(struct range_watch *w); /* frees it */
+/* After a response to the watch: the others go first, and its next notification is due later. */
+void watch_stream_note_response(struct range_watch *w);
+
+/* Whether the stream's user may read the range. A reload of -users can change that at any time. */
+bool watch_stream_may_read(const struct watch_stream *s, const struct txn_step *range);
+struct feed *watch_stream_feed(const struct watch_stream *s);
+/* Sends a response with the events that are in the rpc's `answer`, and this revision in its
+ * header. */
+void watch_stream_respond(struct watch_stream *s, uint64_t revision, const struct etcd_watch_response *response);
+
+#endif
