@@ -5,10 +5,12 @@ check_LIBRARIES =
 dist_check_SCRIPTS =
 check_DATA =
 TESTS = $(check_PROGRAMS) $(dist_check_SCRIPTS)
-EXTRA_DIST += tests/README tests/RUNS tests/unpack.sh tests/valgrind.supp $(srcdir)/tests/*.h
+EXTRA_DIST += tests/README tests/RUNS tests/timed.sh tests/unpack.sh tests/valgrind.supp $(srcdir)/tests/*.h
 
 # A test script is run as it is; its log is NAME.log.
 TEST_EXTENSIONS = .sh
+LOG_COMPILER = $(top_srcdir)/tests/timed.sh
+SH_LOG_COMPILER = $(LOG_COMPILER)
 
 # Where tests find the trees; under sanitizers libcheck runs its tests in one process (configure
 # says CK_FORK=no); its limit for one test, 4 s, is too little for a busy machine.

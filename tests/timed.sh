@@ -1,0 +1,5 @@
+#!/usr/bin/env bash
+# timed.sh TEST: runs it for make, and ends its log with the seconds that it took: of the clock, and
+# of processors in user space and in the kernel. scripts/test names the slowest tests from these.
+TIMEFORMAT=$'\ntimed: %1R %1U %1S'
+time "$@"
