@@ -5,7 +5,9 @@
 #
 #   scripts/crash-loop.sh [ROUNDS]     (50)
 rounds=${1:-50}
+SEED=${SEED:-$SRANDOM}
 . "$(dirname "$0")/../tests/e2e/lib.sh"
+echo "# SEED=$SEED"
 begin "${RAFTD_CRASH_SLOT:-20}"
 
 more_acked_than() {

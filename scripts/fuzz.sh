@@ -3,13 +3,13 @@
 # sanitizers, and all invariants checked.
 #
 #   scripts/fuzz.sh SECONDS [TARGET...]    each target (default: all) for so long, two at a time
+#   scripts/fuzz.sh corpus [TARGET...]     only the committed inputs, each of them once
 #   scripts/fuzz.sh repeat TARGET HEX      repeats one input, as printed by a failure
 #   scripts/fuzz.sh keep TARGET...         adds a minimal set of the new inputs to tests/fuzz/corpus
 #
 # The inputs that a run finds stay in BUILD-fuzz/grown, and the next run continues from them, with
-# another seed each time. FUZZ_FRESH=1 begins with the committed corpus alone, and a hash of the
-# sources is the seed, so that a longer run repeats a shorter one and goes further. (If a target has
-# threads or files, their timing matters, too.) FUZZ_JOBS is the number of targets that run at once.
+# another seed each time. So a search is not a part of scripts/test, which runs "corpus".
+# FUZZ_JOBS is the number of targets that run at once.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -43,18 +43,16 @@ hex() {
     od -An -v -tx1 "$1" | tr -d ' \n'
 }
 
-# fuzz_one TARGET SECONDS: prints one line with the result, more if it failed.
+# fuzz_one TARGET SECONDS|corpus: prints one line with the result, more if it failed.
 fuzz_one() {
-    local name=$1 log=$tree/fuzz_$1.log found=$tree/found/$1 seed=0 input status=0
+    local name=$1 log=$tree/fuzz_$1.log found=$tree/found/$1 input status=0
+    local work=(-max_total_time="$2" -max_len=4096 -len_control=20 "$grown/$name")
+    [ "$2" != corpus ] || work=(-runs=0 -seed=1)
     rm -rf "$found" "$tree/seeds/$name"
-    if [ -n "${FUZZ_FRESH:-}" ]; then
-        rm -rf "${grown:?}/$name"
-        seed=$(number_of src tests/fuzz)
-    fi
     mkdir -p "$found" "$grown/$name"
     unpack "$corpus/$name" "$tree/seeds/$name"
-    "$tree/tests/fuzz/fuzz_$name" -seed="$seed" -max_total_time="$2" -timeout=300 -rss_limit_mb=2048 -len_control=20 \
-        -max_len=4096 -reload=0 -artifact_prefix="$found/" "$grown/$name" "$tree/seeds/$name" >"$log" 2>&1 || status=$?
+    "$tree/tests/fuzz/fuzz_$name" -timeout=300 -rss_limit_mb=2048 -reload=0 -artifact_prefix="$found/" \
+        "${work[@]}" "$tree/seeds/$name" >"$log" 2>&1 || status=$?
     if [ $status -eq 0 ]; then
         say "ok $name: $(sed -n 's/^Done \([0-9]*\) runs in \([0-9]*\) .*/\1 inputs in \2 s/p' "$log")"
         return 0
@@ -124,7 +122,7 @@ keep)
     shift
     for name; do keep "$name"; done
     ;;
-[1-9]*)
+corpus | [1-9]*)
     seconds=$1
     shift
     [ $# -gt 0 ] || set -- "${all[@]}"

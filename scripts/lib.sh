@@ -99,11 +99,9 @@ build_tree() {
     quietly "make in $dir" make -C "$dir" -j"$(nproc)"
 }
 
-# number_of DIRECTORY...: of at most eight digits, another one for other C sources there. Seeds come
-# from it: each change of the code has some that nobody has run before, and the same code always has
-# the same result.
-number_of() {
-    (cd "$top" && find "$@" -name '*.[ch]' -print0 | LC_ALL=C sort -z | xargs -0 cat) | cksum | awk '{ print $1 % 100000000 }'
+# new_seed: prints one of 30 bits, never 0. It is for the long runs: scripts/test has fixed seeds.
+new_seed() {
+    echo $((SRANDOM % (1 << 30) + 1))
 }
 
 # wait_for SECONDS COMMAND...: until the command succeeds; fails when the time is over.

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Looks for acknowledged writes that are lost by disk faults or power cuts, with other random
-# choices each time. Ends at the first fault, and prints how to repeat it.
+# choices each time. Ends at the first fault, and prints how to repeat it: SEED=N makes the same
+# choices again.
 #
 #   scripts/power-hunt.sh cuts [ROUNDS]       power cuts of real members under load (500)
 #   scripts/power-hunt.sh journals [ROUNDS]   the same on ext4, xfs and btrfs; as root (50)
@@ -10,7 +11,8 @@
 set -eu
 . "$(dirname "$0")/lib.sh"
 what=${1:-}
-export top_srcdir=$top top_builddir=$build
+SEED=${SEED:-$(new_seed)}
+export SEED top_srcdir=$top top_builddir=$build
 
 # all_succeed: waits for the processes in `pids`, each with a log in $work; prints the logs if one
 # failed.
@@ -24,16 +26,15 @@ all_succeed() {
 # hunt_states COUNT: 9000 at a time, with a seed of their own: of log, store and installed
 # snapshots, of a member, of a restore.
 hunt_states() {
-    local seen=0 seed test
+    local seen=0 seed=$SEED test
     while [ $seen -lt "$1" ]; do
         pids=()
-        seed=$((RANDOM * 32768 + RANDOM + 1))
         for test in tests/store/test_power tests/server/test_power_member tests/server/test_power_restore; do
             RAFTD_CRASH_STATES=2000 SEED=$seed TMPDIR=$work "$build/$test" >"$work/${test##*/}.log" 2>&1 &
             pids+=($!)
         done
         all_succeed || die "wrong with SEED=$seed"
-        seen=$((seen + 9000))
+        seen=$((seen + 9000)) seed=$((seed + 1))
         say "$seen states, none bad"
     done
 }
@@ -66,7 +67,6 @@ journals)
 states) hunt_states "${2:-100000}" ;;
 faults) hunt_faults "${2:-all}" ;;
 flips)
-    export SEED=$((RANDOM * 32768 + RANDOM + 1))
     TMPDIR=$work RAFTD_CRASH_STATES=1 RAFTD_FLIPS=${2:-20000} "$build/tests/server/test_power_member" 2>"$work/flips" ||
         { grep -v ' has an invalid page; ' "$work/flips" && die "wrong with SEED=$SEED"; }
     ;;

@@ -1,6 +1,9 @@
 #!/usr/bin/env bash
 # Runs new seeds in the simulator for HOURS, one process for each core, and stops at the first
-# failure with its replay line. usage: scripts/sim-hunt.sh HOURS [BUILD-DIRECTORY]
+# failure with its replay line. Run it after a change to a rule of src/raft, src/server or src/wire:
+# the tests have only fixed seeds.
+#
+#   scripts/sim-hunt.sh HOURS [BUILD-DIRECTORY]
 set -eu
 
 if [ $# -lt 1 ]; then
@@ -46,6 +49,7 @@ pids=()
 
 if [ $bad -ne 0 ]; then
     cat "$work/failed"
+    echo "When the fault is mended, add its seed to tests/SEEDS."
     exit 1
 fi
 awk '{ seeds += $1; events += $3 } END { printf "%d seeds, %d events, no failure\n", seeds, events }' "$work/done"

@@ -42,14 +42,15 @@ run_nemesis() {
 # Recordings of real members, and of new seeds in the simulator, must repeat themselves
 # (tests/e2e/cmd/record.sh, tests/sim/test_replay).
 soak_record() {
-    local first=$((RANDOM * 32768 + RANDOM))
+    local first
+    first=$(new_seed)
     RAFTSIM_SEEDS=$first-$((first + 10000)) CK_DEFAULT_TIMEOUT=3600 "$build/tests/sim/test_replay" &&
         top_builddir=$build "$top/tests/e2e/cmd/record.sh"
 }
 
 # Random false messages from a byzantine peer (tests/server/test_byzantine_peer).
 soak_byzantine() {
-    RAFTD_BYZANTINE_SEED=$((RANDOM * 32768 + RANDOM)) RAFTD_BYZANTINE_RUNS=500 CK_DEFAULT_TIMEOUT=3600 "$build/tests/server/test_byzantine_peer"
+    RAFTD_BYZANTINE_SEED=$(new_seed) RAFTD_BYZANTINE_RUNS=500 CK_DEFAULT_TIMEOUT=3600 "$build/tests/server/test_byzantine_peer"
 }
 
 # Six minutes of new seeds in the simulator.
@@ -80,7 +81,7 @@ soak_flips() {
 
 # The same in files of a real member (tests/e2e/store/integrity.sh).
 soak_flipped_members() {
-    FLIP_ROUNDS=20 FLIP_SEED=$RANDOM top_builddir=$build "$top/tests/e2e/store/integrity.sh"
+    FLIP_ROUNDS=20 FLIP_SEED=$(new_seed) top_builddir=$build "$top/tests/e2e/store/integrity.sh"
 }
 
 # Each target for half a minute; the next time continues from the inputs found.
@@ -90,7 +91,7 @@ soak_fuzz() {
 
 # All states within three terms, and new runs of three members within them (tests/raft/explore.c).
 soak_explore() {
-    "$build/tests/raft/explore" --terms 3 --entries 1 --crashes 1 --runs 500000 --first-run $((RANDOM * 32768 + RANDOM))
+    "$build/tests/raft/explore" --terms 3 --entries 1 --crashes 1 --runs 500000 --first-run "$(new_seed)"
 }
 
 part_is_gone() {

@@ -7,7 +7,7 @@
 set -eu
 . "$(dirname "$0")/lib.sh"
 rounds=${1:-10}
-seed=${2:-$((RANDOM * 32768 + RANDOM))}
+seed=${2:-$(new_seed)}
 log=$(mktemp "${TMPDIR:-/tmp}/raftd-walkthroughs.XXXXXX")
 
 [ -x "$build/raftd" ] || (build_tree "$build")

@@ -5,7 +5,7 @@ check_LIBRARIES =
 dist_check_SCRIPTS =
 check_DATA =
 TESTS = $(check_PROGRAMS) $(dist_check_SCRIPTS)
-EXTRA_DIST += tests/README tests/RUNS tests/timed.sh tests/unpack.sh tests/valgrind.supp $(srcdir)/tests/*.h
+EXTRA_DIST += tests/README tests/RUNS tests/SEEDS tests/timed.sh tests/unpack.sh tests/valgrind.supp $(srcdir)/tests/*.h
 
 # A test script is run as it is; its log is NAME.log.
 TEST_EXTENSIONS = .sh
@@ -24,7 +24,7 @@ AM_TESTS_ENVIRONMENT = \
 # Threads that give way by chance (tests/yield.h): a test's log says by which.
 if YIELDS
 YIELD_ENVIRONMENT = \
-	RAFTD_YIELD_SEED=$${RAFTD_YIELD_SEED:-$$$$}; export RAFTD_YIELD_SEED; \
+	RAFTD_YIELD_SEED=$${RAFTD_YIELD_SEED:-1}; export RAFTD_YIELD_SEED; \
 	echo "yields: RAFTD_YIELD_SEED=$$RAFTD_YIELD_SEED";
 endif
 
@@ -59,6 +59,9 @@ check_PROGRAMS += tests/test_options
 tests_test_options_SOURCES = tests/test_options.c src/cmd/options.c src/cmd/options_complete.c \
 	src/cmd/options_help.c src/cmd/options_table.c
 tests_test_options_LDADD = libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
+
+dist_check_SCRIPTS += tests/seeds.sh
+tests/seeds.log: tests/sim/raftsim$(EXEEXT)
 
 # Checks of the tree itself.
 dist_check_SCRIPTS += scripts/check-alerts.sh scripts/check-catalogue.sh scripts/check-layers.sh scripts/check-man.sh \

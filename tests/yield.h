@@ -2,9 +2,9 @@
  * race conditions.
  *
  * Only a build with --enable-yields (and so that with the thread sanitizer) includes it, before
- * each source file. RAFTD_YIELD_SEED is the seed; make check draws one, and the log of each test
- * begins with it. The same seed gives each thread the same yields, but not the same run: scheduling
- * is still random. */
+ * each source file. RAFTD_YIELD_SEED is the seed; it is 1 in make check, and scripts/soak.sh draws
+ * others. The same seed gives each thread the same yields, but not the same run: scheduling is
+ * still random. */
 #ifndef BASE_YIELD_H
 #define BASE_YIELD_H
 

@@ -34,6 +34,7 @@ exit_status=
 begin() {
     [ -x "$raftd" ] || skip "$raftd is not built"
     command -v curl >/dev/null || skip "curl is not installed"
+    command -v openssl >/dev/null || skip "openssl is not installed"
     take_slot "$1"
     dir=$(mktemp -d "${TMPDIR:-/tmp}/raftd-e2e.XXXXXX")
     trap cleanup EXIT
@@ -122,6 +123,18 @@ build_release() {
             cd "$source" && autoreconf -i && cd build && ../configure -q CFLAGS=-O0 && make -j"$(nproc)" raftd &&
             mv raftd "$build/released" && rm -rf "$source"
     ) 9<"$build/Makefile" >"$dir/released.out" 2>&1 || tail -n 20 "$dir/released.out"
+}
+
+# ---- chance ----
+
+# Every run makes the same choices; SEED=N makes others. Bash seeds each subshell anew, so only the
+# shell of the test itself may draw from RANDOM.
+SEED=${SEED:-1}
+RANDOM=$SEED
+
+# noise BYTES [NAME]: prints bytes that look random. They depend only on the arguments and the seed.
+noise() {
+    head -c "$1" /dev/zero | openssl enc -aes-128-ctr -nosalt -pbkdf2 -iter 1 -pass "pass:$SEED $*"
 }
 
 # ---- statements ----

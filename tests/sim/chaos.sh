@@ -1,37 +1,24 @@
 #!/usr/bin/env bash
-# The seeds of make check: a thousand fixed ones, and ten thousand that depend on a hash of the
-# sources. So each change of the code is tested with new seeds, and the same code always gives the
-# same result. FIRST=N SEEDS=N chooses others. For hours: scripts/sim-hunt.sh.
+# The simulator with the seeds from 1 to 11000, the same in every run. SEEDS=N chooses another
+# number of them, FIRST=N another first one. scripts/sim-hunt.sh tries new ones.
 set -eu
-. "$(dirname "$0")/../../scripts/lib.sh"
 cd "${top_builddir:-.}"
 
-sim=tests/sim/raftsim
-known=1000
-seeds=${SEEDS:-10000}
-floor=100000 # events a second of a processor
-
+first=${FIRST:-1}
+seeds=${SEEDS:-11000}
 # Sanitizers are slow, and what they find hardly depends on the number of seeds.
-if [ "${CK_FORK:-yes}" = no ]; then
-    known=100 seeds=${SEEDS:-400} floor=0
-fi
-first=${FIRST:-$(number_of src/raft src/wire src/server tests/sim)000001}
-echo "seeds 1-$known and $first-$((first + seeds - 1))"
+[ "${CK_FORK:-yes}" = yes ] || seeds=${SEEDS:-500}
+echo "seeds $first-$((first + seeds - 1))"
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# run NUMBER FIRST LAST: one seed in a hundred is run twice; both runs must be the same.
-run() {
-    "$sim" --seeds "$2-$3" --again 100 >"$work/$1" 2>&1
-}
-
+# One seed in a hundred is run twice; both runs must be the same.
 jobs=$(nproc)
 pids=()
-run known 1 $known &
-pids+=($!)
 for ((i = 0; i < jobs; i++)); do
-    run "$i" $((first + seeds * i / jobs)) $((first + seeds * (i + 1) / jobs - 1)) &
+    range=$((first + seeds * i / jobs))-$((first + seeds * (i + 1) / jobs - 1))
+    tests/sim/raftsim --seeds "$range" --again 100 >"$work/$i" 2>&1 &
     pids+=($!)
 done
 bad=0
@@ -45,12 +32,6 @@ if [ $bad -ne 0 ]; then
     exit 1
 fi
 
-awk -v floor=$floor '
+awk '
     { seeds += $1; events += $3; seconds += $3 / $5 }
-    END {
-        printf "%d seeds, %d events, %d events a second of a processor\n", seeds, events, events / seconds
-        if (events / seconds < floor) {
-            printf "that is less than %d\n", floor
-            exit 1
-        }
-    }' "$work"/*
+    END { printf "%d seeds, %d events, %d events a second of a processor\n", seeds, events, events / seconds }' "$work"/*

@@ -246,6 +246,5 @@ static void add(TCase *t)
 
 int main(void)
 {
-    random_seed((uint32_t)time(NULL)); /* the scheduler makes the moment random in any case */
     return run_tests("crash", setup, teardown, add);
 }

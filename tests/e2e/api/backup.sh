@@ -28,7 +28,7 @@ backup() { # N FILE [CURL-OPTION...]
 
 start_cluster 3
 equals "small values" $many "$(put_many 1 small 1 $many)"
-head -c 1000000 /dev/urandom >"$dir/large"
+noise 1000000 >"$dir/large"
 equals "large values" $large "$(put_many 1 large 1 $large "$dir/large")"
 answers PUT 1 '/db/%00%FF%22%0A/x' 201 -L --data-binary $'\xff\xfe"'
 answers PUT 1 /db/empty 201 -L

@@ -154,7 +154,7 @@ start 6 -max-db-size 16M
 eventually "another one is ready" 10 ready 6
 bulk 6 < <(lines 1 60000 100)
 equals "half of its space is used" 200 "$status"
-bulk 6 < <(lines 1 60000 101 | shuf)
+bulk 6 < <(lines 1 60000 101 | shuf --random-source=<(noise 1000000))
 matches "all keys are overwritten, or as many as fit" '^(200|507)$' "$status"
 answers GET 6 /db/k-00000001 200
 answers DELETE 6 /db/k-00000001 204

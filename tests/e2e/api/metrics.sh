@@ -3,7 +3,6 @@
 . "$(dirname "$0")/../lib.sh"
 begin 22
 use_memory
-command -v openssl >/dev/null || skip "openssl is not installed"
 
 has() { # N SERIES AWK-CONDITION, of the value v
     http GET "$1" /metrics

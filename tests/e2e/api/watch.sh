@@ -3,7 +3,6 @@
 # which a stream ends. The clients that compare lines are in watch.py.
 . "$(dirname "$0")/../lib.sh"
 command -v python3 >/dev/null || skip "python3 is not installed"
-command -v openssl >/dev/null || skip "openssl is not installed"
 begin 4
 export RAFTD_ELECTION_TIMEOUT=1000 # the leader stays, also on a busy machine
 export CA=$dir/cert.pem

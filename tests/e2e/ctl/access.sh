@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # raftctl with TLS and tokens.
 . "$(dirname "$0")/../lib.sh"
-command -v openssl >/dev/null || skip "openssl is not installed"
 begin 32
 . "$top/tests/e2e/ctl/lib.sh"
 

@@ -54,7 +54,7 @@ gives 0 '^$' put empty '' -ttl 3600
 gives 0 '^$' get empty
 gives 0 '"key":"empty".*"ttl":3600' ls e -json
 
-head -c 1048576 /dev/urandom >large
+noise 1048576 >large
 follower=$(at "$(followers | head -n 1)")
 for key in . .. b/../c 'b/ +?#&' $'b/\xff\n%00%25'; do
     check "a binary value is written through a follower" ctl -servers "$follower" put "$key" - <large

@@ -8,8 +8,8 @@ use_memory
 start_cluster 3
 start_etcd
 
-seed=${SEED:-1} count=3000
+count=3000
 [ -z "$short" ] || count=1000
-check "raftd answers as $(etcd --version | head -n 1) does, with SEED=$seed" timeout $((60 * slow)) \
-    $python "$top/tests/e2e/etcd/compare.py" "$seed" $count "$(port 9)" "$(port 1)" "$(port 2)" "$(port 3)"
+check "raftd answers as $(etcd --version | head -n 1) does, with SEED=$SEED" timeout $((60 * slow)) \
+    $python "$top/tests/e2e/etcd/compare.py" "$SEED" $count "$(port 9)" "$(port 1)" "$(port 2)" "$(port 3)"
 finish

@@ -20,7 +20,7 @@ pairs() { # N
 }
 
 for key in /service/a/config 'blank %41+?#&"' größe $'two\nlines' ../up//; do
-    head -c 3000 /dev/urandom | at 9 put "$key"
+    noise 3000 "$key" | at 9 put "$key"
 done >/dev/null
 at 9 put empty '' >/dev/null
 pairs 9 >"$dir/expected"

@@ -197,8 +197,8 @@ raw '400|414|431|closed' "a request line of 100 KB" "GET /db/$(printf 'k%.0s' $(
 raw '505|400|closed' "HTTP/9.9" 'GET /db/foo HTTP/9.9\r\nHost: a\r\n\r\n'
 answers GET 1 /db/s 404
 
-head -c 4096 /dev/urandom | send "$(port 1)" >/dev/null
-head -c 4096 /dev/urandom | send "$(peer_port 1)" >/dev/null
+noise 4096 | send "$(port 1)" >/dev/null
+noise 4096 | send "$(peer_port 1)" >/dev/null
 printf 'RFD1\1\0\0\0\377\377\377\377' | send "$(peer_port 1)" >/dev/null
 location=$(curl -s -m 5 -o /dev/null -w '%{http_code} %{redirect_url}' "http://localhost:$(peer_port 1)/cluster")
 equals "HTTP at the peer port is redirected" "307 http://localhost:$(port 1)/cluster" "$location"

@@ -2,7 +2,6 @@
 # TLS for clients, with the certificates that raftd-operations(7) makes: turned on in a running
 # cluster, member after member; a join over https; new files at SIGHUP.
 . "$(dirname "$0")/../lib.sh"
-command -v openssl >/dev/null || skip "openssl is not installed"
 begin 26
 page=$top/man/raftd-operations.7
 
@@ -55,7 +54,7 @@ done
 check "the log has the https address" logged 1 "Listening at: https://localhost:$(port 1)"
 
 # Many records in both directions, in the event loop and through a worker.
-head -c 1000000 /dev/urandom >large
+noise 1000000 >large
 check "a large value is written" secure -L -X PUT --data-binary @large "$(url 1 /db/large)"
 secure "$(url 1 /db/large)" >large.back
 check "and read" cmp large large.back

@@ -55,7 +55,7 @@ eventually "it has all that the leader has" 10 has_all 3 away $many
 eventually "no file is left" 10 no_dumps 3
 
 # Disk use is limited under overwrites: 40 MB of them, with little free space in the files before.
-head -c 4000 /dev/urandom >"$dir/value"
+noise 4000 >"$dir/value"
 before=$(size_of 1)
 for round in 1 2 3 4 5 6 7 8 9 10; do
     equals "overwrites of round $round" 1000 "$(put_many 1 over 1 1000 "$dir/value")"
@@ -73,7 +73,7 @@ eventually "it has all that the leader has" 10 has_all 4 away $many
 # Large values: the receiver is killed during the transfer, then the sender, then the receiver is
 # paused.
 kill9 4
-head -c 1040000 /dev/urandom >"$dir/large"
+noise 1040000 >"$dir/large"
 equals "values of up to 1 MiB" $large "$(put_many 1 large 1 $large "$dir/large")"
 equals "and many small ones behind them" 3000 "$(put_many 1 behind 1 3000)"
 start 4 "${limits[@]}"

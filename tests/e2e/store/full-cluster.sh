@@ -53,7 +53,7 @@ same_everywhere() {
     done
 }
 
-head -c 100000 /dev/urandom >"$dir/value"
+noise 100000 >"$dir/value"
 start_cluster 3
 for i in $(seq 40); do put 1 "key-$i" "$dir/value" >>"$dir/codes"; done
 equals "all writes succeed" 0 "$(grep -vc '^$' <(sed 's/20[0-9]//g' "$dir/codes"))"

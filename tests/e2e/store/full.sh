@@ -52,7 +52,7 @@ fill_and_check() {
     seq -f "$name-%g" 5 "$taken" | each DELETE "$n" >/dev/null
 }
 
-head -c 262144 /dev/urandom >"$dir/value"
+noise 262144 >"$dir/value"
 
 start 1 -max-db-size 16M
 eventually "a member with a small store is ready" 5 ready 1
@@ -69,12 +69,12 @@ prlimit --pid "${pids[3]}" --fsize=25165824
 fill_and_check 3 file
 eventually "writes take the place of deleted values" 10 writes_again 3 file-again
 for size in 50000 300000 200000; do # free pages lie between others, and the end of the file is used up
-    head -c "$size" /dev/urandom >"$dir/value"
+    noise "$size" >"$dir/value"
     taken=$(write_until_full 3 size)
     check "values of $size bytes, too ($taken)" [ $((taken * size)) -gt 8000000 ]
     equals "all can be deleted" "$taken" "$(seq -f "size-%g" "$taken" | each DELETE 3 | grep -c 204)"
 done
-head -c 262144 /dev/urandom >"$dir/value"
+noise 262144 again >"$dir/value"
 stop 3
 
 if mkdir "$dir/node.2" && mount -t tmpfs -o size=40m tmpfs "$dir/node.2" 2>/dev/null; then

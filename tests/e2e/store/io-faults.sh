@@ -3,10 +3,10 @@
 # continues, or ends with status 1 and one clear line. After a restart it has all that it had
 # acknowledged (TESTING 4c2, A7, C9, G6).
 #
-# These are some thousands of combinations, so each run tries a random choice: IOFAULT_RUNS=N tries
-# N (30); SEED=N repeats the choice that another run has printed; IOFAULT_RUNS=all tries all, and
-# with IOFAULT_PART=2/4 the second quarter of them (scripts/power-hunt.sh faults runs all quarters
-# at once); IOFAULT_ONLY="17 EIO" tries one.
+# These are some thousands of combinations, so a run tries a sample: IOFAULT_RUNS=N tries N (30),
+# and SEED=N chooses others; IOFAULT_RUNS=all tries all, and with IOFAULT_PART=2/4 the second
+# quarter of them (scripts/power-hunt.sh faults runs all quarters at once); IOFAULT_ONLY="17 EIO"
+# tries one.
 . "$(dirname "$0")/../lib.sh"
 begin 20
 [ -z "$sanitized" ] || skip "faults of calls: a sanitizer's runtime and a preloaded library do not go together"
@@ -15,7 +15,6 @@ shim=$build/tests/e2e/tools/iofault.so
 use_memory
 
 ways=(EIO ENOSPC short kill delay300)
-RANDOM=${SEED:=$((RANDOM % 10000))}
 operations=200
 keys=40
 clients=4

@@ -5,7 +5,8 @@
 #
 # POWER_ROUNDS=N cuts N times (20): more than half of them in a cluster of three, the others in one
 # of five. POWER_FS="ext4 xfs btrfs" uses these file systems on the disks, in turn: after a cut each
-# is mounted again, and replays its journal. That needs root and their mkfs.
+# is mounted again, and replays its journal. That needs root and their mkfs. SEED=N chooses other
+# members and moments.
 . "$(dirname "$0")/../lib.sh"
 read -ra file_systems <<<"${POWER_FS:-}"
 # In a mount namespace, so that no other process keeps them mounted.
@@ -38,7 +39,7 @@ is_unmounted() {
 
 plug_in() {
     mkdir -p "$disk_of.$1"
-    "$disk" "$disk_of.$1" >>"$dir/disk.$1.log" 2>&1 &
+    "$disk" "$disk_of.$1" $((SEED * 10 + $1)) >>"$dir/disk.$1.log" 2>&1 &
     disks[$1]=$!
     wait_for 60 is_mounted_or_ended "$1" && is_mounted "$1" || return
     [ ${#file_systems[@]} -eq 0 ] || make_file_system "$1"
@@ -219,12 +220,13 @@ start_on_disks() {
     wait_for 60 has_voters "$(port 1)" "$members" || not_ok "all $members have a vote"
 }
 
-# choose_victims MEMBERS ROUND: one, two, and all in turn.
+# choose_victims MEMBERS ROUND: sets `victims` to the leader, two members, and all in turn.
 choose_victims() {
+    local one=$((RANDOM % $1 + 1)) distance=$((RANDOM % ($1 - 1)))
     case $(($2 % 3)) in
-    0) seq "$1" ;;
-    1) leader || shuf -i "1-$1" -n 1 ;;
-    2) shuf -i "1-$1" -n 2 ;;
+    0) mapfile -t victims < <(seq "$1") ;;
+    1) victims=("$(leader || echo $one)") ;;
+    2) victims=("$one" $(((one + distance) % $1 + 1))) ;;
     esac
 }
 
@@ -241,7 +243,7 @@ one_round() {
     for ((n = 1; n <= members; n++)); do
         runs "${pids[$n]}" || not_ok "round $round: member $n still runs"
     done
-    mapfile -t victims < <(choose_victims "$members" "$round")
+    choose_victims "$members" "$round"
     cut_power "${victims[@]}"
     [ $((round % 10)) -ne 4 ] || sleep 0.5 # the others go on, and its log may be too old then
     power_on "${victims[@]}"
@@ -303,6 +305,7 @@ flushes_that_do_nothing() {
 
 plug_in 1 || skip "power cuts: this machine mounts no file system of ours: $(tail -n 1 "$dir/disk.1.log")"
 unplug_all
+echo "# SEED=$SEED"
 three=$(((rounds * 6 + 9) / 10))
 cluster_with 3 $three
 [ $not_oks -ne 0 ] || [ ${#file_systems[@]} -ne 0 ] || flushes_that_do_nothing

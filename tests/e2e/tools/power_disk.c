@@ -1,7 +1,7 @@
 /* power_disk.c -- a simulated disk for real members whose power can be cut: a FUSE file system that
  * keeps everything in memory, and knows which writes were flushed.
  *
- *     power_disk DIRECTORY       mounts it there and serves until it is unmounted
+ *     power_disk DIRECTORY [SEED]    mounts it there and serves until it is unmounted
  *
  * The file .power, which no listing shows, takes commands:
  *
@@ -813,14 +813,15 @@ static const struct fuse_operations operations = {
 int main(int argc, char **argv)
 {
     char program[] = "power_disk", foreground[] = "-f";
-    char *arguments[] = {program, foreground, argc == 2 ? argv[1] : NULL, NULL};
+    char *arguments[] = {program, foreground, argv[1], NULL};
     struct file *root = file_new(0700, true);
 
-    if (argc != 2) {
-        fprintf(stderr, "usage: power_disk DIRECTORY\n");
+    if (argc != 2 && argc != 3) {
+        fprintf(stderr, "usage: power_disk DIRECTORY [SEED]\n");
         return 64;
     }
-    chance ^= (uint64_t)getpid() << 32 | (uint64_t)time(NULL);
+    if (argc == 3)
+        chance ^= strtoull(argv[2], NULL, 10);
     put_name(&disk.now, "", root);
     put_name(&disk.safe, "", root);
     return fuse_main(3, arguments, &operations, NULL);
