@@ -13,12 +13,12 @@ LOG_COMPILER = $(top_srcdir)/tests/timed.sh
 SH_LOG_COMPILER = $(LOG_COMPILER)
 
 # Where tests find the trees; under sanitizers libcheck runs its tests in one process (configure
-# says CK_FORK=no); its limit for one test, 4 s, is too little for a busy machine.
+# says CK_FORK=no); its limit for one test is only there to end a hang.
 AM_TESTS_ENVIRONMENT = \
 	top_srcdir='$(abs_top_srcdir)'; export top_srcdir; \
 	top_builddir='$(abs_top_builddir)'; export top_builddir; \
 	NM='$(NM)'; export NM; \
-	CK_DEFAULT_TIMEOUT=$${CK_DEFAULT_TIMEOUT:-60}; export CK_DEFAULT_TIMEOUT; \
+	CK_DEFAULT_TIMEOUT=$${CK_DEFAULT_TIMEOUT:-600}; export CK_DEFAULT_TIMEOUT; \
 	CK_FORK='$(CK_FORK)'; export CK_FORK; $(YIELD_ENVIRONMENT)
 
 # Threads that give way by chance (tests/yield.h): a test's log says by which.

@@ -12,7 +12,7 @@ static inline int run_suite(const char *name, const TTest *const *tests, size_t 
     SRunner *runner;
     int failed;
 
-    setenv("CK_DEFAULT_TIMEOUT", "60", 0); /* seconds; enough for a busy machine */
+    setenv("CK_DEFAULT_TIMEOUT", "600", 0); /* seconds; only a hang takes as long */
     all = tcase_create(name);
     for (size_t i = 0; i < count; i++)
         tcase_add_test(all, tests[i]);

@@ -4,10 +4,12 @@
 #define TESTS_NET_LOOPBACK_H
 
 #include <check.h>
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -76,6 +78,38 @@ static inline void loopback_send(int fd, const void *data, size_t size)
 static inline void loopback_send_text(int fd, const char *text)
 {
     loopback_send(fd, text, strlen(text));
+}
+
+/* Waits until the other end has all that was sent, though it may not have read it. */
+static inline void loopback_await_delivery(int fd)
+{
+    for (unsigned waited_ms = 0; waited_ms < WAIT; waited_ms++) {
+        int unacknowledged = 0;
+
+        ck_assert_int_eq(ioctl(fd, SIOCOUTQ, &unacknowledged), 0);
+        if (unacknowledged == 0)
+            return;
+        usleep(1000);
+    }
+    ck_abort_msg("the bytes do not arrive");
+}
+
+/* Waits until some socket of this process has seen its other end close: a link does not tell its
+ * descriptor. */
+static inline void loopback_await_close(void)
+{
+    enum { DESCRIPTORS_MAX = 256 };
+
+    for (unsigned waited_ms = 0; waited_ms < WAIT; waited_ms++) {
+        for (int fd = STDERR_FILENO + 1; fd < DESCRIPTORS_MAX; fd++) {
+            struct pollfd p = {.fd = fd, .events = POLLRDHUP};
+
+            if (poll(&p, 1, 0) == 1 && (p.revents & POLLRDHUP) != 0)
+                return;
+        }
+        usleep(1000);
+    }
+    ck_abort_msg("no close arrives");
 }
 
 /* Reads exactly that much. */

@@ -290,7 +290,7 @@ START_TEST(a_send_fails_when_the_other_side_closed_or_refused)
     ck_assert_int_eq(send_text(l, "alive", &refusal), 0);
     expect_text(h.link, "alive");
     link_close(h.link);
-    usleep(2000);
+    loopback_await_close();
     ck_assert_int_eq(send_text(l, "closed", &refusal), ERR_CLOSED);
     ck_assert_int_eq(refusal.reason, 0);
     ck_assert(!link_is_open(l));
@@ -298,6 +298,7 @@ START_TEST(a_send_fails_when_the_other_side_closed_or_refused)
     end_pair(&h, l);
     l = a_pair(&h);
     link_refuse(h.link, &sent, WAIT);
+    loopback_await_close();
     ck_assert_int_eq(send_text(l, "refused", &refusal), ERR_REFUSED);
     ck_assert_int_eq(refusal.reason, REFUSAL_NOT_READY);
     end_pair(&h, l);
@@ -377,11 +378,11 @@ START_TEST(an_incomplete_refusal_is_not_reported)
 
     ck_assert_int_eq(open_to_strange(l, view_of(raw, welcome), &fd), 0);
     loopback_send(fd, raw + welcome, refused - 1);
-    usleep(2000);
+    loopback_await_delivery(fd);
     ck_assert_int_eq(send_text(l, "still", &refusal), 0);
     ck_assert(link_is_open(l));
     loopback_send(fd, raw + welcome + refused - 1, 1);
-    usleep(2000);
+    loopback_await_delivery(fd);
     ck_assert_int_eq(send_text(l, "no more", &refusal), ERR_REFUSED);
     ck_assert_int_eq(refusal.reason, REFUSAL_WRONG_ID);
     socket_close(fd);

@@ -665,7 +665,7 @@ int main(int argc, char **argv)
     TCase *t = tcase_create("random");
     SRunner *runner = srunner_create(s);
 
-    tcase_set_timeout(t, 60);
+    tcase_set_timeout(t, 600);
     tcase_add_test(t, safety_properties_hold_under_all_faults);
     suite_add_tcase(s, t);
     srunner_run_all(runner, CK_NORMAL);

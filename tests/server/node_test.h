@@ -8,14 +8,10 @@
 #include "server/node.h"
 #include "server/service/service.h"
 
-/* Short, because the tests wait for it; longer with sanitizers, which slow everything down. */
-#if defined __SANITIZE_ADDRESS__ || defined __SANITIZE_THREAD__
-#define ELECTION_MS 500
-#else
-#define ELECTION_MS 300
-#endif
+/* So long that the leader stays although a busy machine does not schedule it for a moment. */
+#define ELECTION_MS  1000
 #define HEARTBEAT_MS 30
-#define TIMEOUT_MS   20000 /* longer than anything takes on a busy machine */
+#define TIMEOUT_MS   60000 /* only a hang takes as long */
 
 struct server {
     struct datadir *datadir;

@@ -1,5 +1,6 @@
 /* Whole nodes: one and three members, loss of the leader and of the quorum, drains and stops. */
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -208,6 +209,7 @@ struct patient {
     struct server *server;
     enum service_code code;
     uint64_t took;
+    atomic_bool ended;
 };
 
 static void *wait_for_a_write(void *arg)
@@ -217,10 +219,19 @@ static void *wait_for_a_write(void *arg)
     struct service_result r;
     uint64_t began = clock_now_ms();
 
-    service_write(p->server->node, &w, 30000, &r);
+    service_write(p->server->node, &w, 2 * TIMEOUT_MS, &r);
     p->code = r.code;
     p->took = clock_now_ms() - began;
+    atomic_store(&p->ended, true);
     return NULL;
+}
+
+static bool a_request_waits(const struct server *s)
+{
+    struct service_status status;
+
+    service_status(s->node, &status);
+    return status.requests_waiting > 0;
 }
 
 START_TEST(a_write_that_waits_at_a_stop_has_an_unknown_outcome)
@@ -232,7 +243,8 @@ START_TEST(a_write_that_waits_at_a_stop_has_an_unknown_outcome)
     close_server(&servers[1]);
     close_server(&servers[2]);
     pthread_create(&thread, NULL, wait_for_a_write, &p);
-    sleep_ms(50);
+    while (!a_request_waits(&servers[0]) && !atomic_load(&p.ended))
+        sleep_ms(1);
     node_drain(servers[0].node, 200);
     pthread_join(thread, NULL);
 

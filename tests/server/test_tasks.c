@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <time.h>
 
+#include "../net/loopback.h"
 #include "../records.h"
 #include "../store/store_test.h"
 #include "../suite.h"
@@ -402,7 +403,7 @@ END_TEST
 /* ---- sender ---- */
 
 #define RECEIVED_MAX 64
-#define TIMEOUT_MS   20000 /* a busy disk can delay a member for seconds */
+#define TIMEOUT_MS   60000 /* only a hang takes as long */
 
 /* The peer of a sender: accepts one connection after the other, and records what it receives. */
 struct listener {
@@ -595,7 +596,7 @@ START_TEST(a_closed_link_loses_no_message)
         ck_assert(send_round(2));
         received(e, i);
         ck_assert(m.s.peers[slot_of(&m, 2)].connected);
-        nanosleep(&(struct timespec){.tv_nsec = 5000000}, NULL); /* the close arrives */
+        loopback_await_close();
         m.now += HEARTBEAT_MS;
     }
     ck_assert_uint_eq(m.s.counters.messages_sent, 4);

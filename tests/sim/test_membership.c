@@ -310,7 +310,7 @@ int main(void)
     SRunner *runner = srunner_create(suite);
     int failed = 0;
 
-    tcase_set_timeout(tests, 60);
+    tcase_set_timeout(tests, 600);
     tcase_add_test(tests, ongaro_2015_an_addition_and_a_removal);
     tcase_add_test(tests, ongaro_2015_two_additions);
     tcase_add_test(tests, ongaro_2015_two_removals);

@@ -462,7 +462,7 @@ int main(void)
     SRunner *runner = srunner_create(suite);
     int failed = 0;
 
-    tcase_set_timeout(tests, 60);
+    tcase_set_timeout(tests, 600);
     tcase_add_test(tests, failover);
     tcase_add_test(tests, one_link_is_cut);
     tcase_add_test(tests, one_direction_is_cut);

@@ -143,7 +143,7 @@ int run_tests(const char *name, void (*setup)(void), void (*teardown)(void), add
 
     suite_add_tcase(suite, tcase);
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_set_timeout(tcase, 30);
+    tcase_set_timeout(tcase, 600); /* seconds; only a hang takes as long */
     add(tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

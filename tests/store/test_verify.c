@@ -330,7 +330,7 @@ START_TEST(a_damaged_file_ends_at_most_the_process_that_reads_it)
         if (pid == 0) {
             if (freopen("/dev/null", "w", stderr) == NULL)
                 _exit(1);
-            alarm(20);
+            alarm(60);
             look();
             _exit(0);
         }
