@@ -130,7 +130,8 @@ is_free() {
 
 # say_to PORT REQUEST [SECONDS]: starts no process, for what is asked again and again until it is
 # so: curl takes 20 ms of a processor for each request. `answer` is all that the member says within
-# so many seconds (2), head and body; fails if that is nothing.
+# so many seconds (ask_seconds), head and body; fails if that is nothing.
+ask_seconds=2
 say_to() {
     local member
     answer=
@@ -138,14 +139,14 @@ say_to() {
     trap '' PIPE # it may end before it is asked
     { printf '%s' "$2" >&"$member"; } 2>/dev/null || true
     trap - PIPE
-    IFS= read -r -d '' -t "${3:-2}" -u "$member" answer 2>/dev/null || true
+    IFS= read -r -d '' -t "${3:-$ask_seconds}" -u "$member" answer 2>/dev/null || true
     exec {member}>&-
     [ -n "$answer" ]
 }
 
 # ask PORT PATH [SECONDS]: the same for a GET.
 ask() {
-    say_to "$1" "GET $2 HTTP/1.1"$'\r\nHost: localhost\r\nConnection: close\r\n\r\n' "${3:-2}"
+    say_to "$1" "GET $2 HTTP/1.1"$'\r\nHost: localhost\r\nConnection: close\r\n\r\n' "${3:-}"
 }
 
 # answer_has COUNT TEXT: whether that is so many times in the last answer.

@@ -16,8 +16,9 @@ first_port_of_all=${RAFTD_TEST_PORTS:-20000} # and those of all slots that follo
 ports_per_slot=40
 slots=${RAFTD_TEST_SLOTS:-25}
 
-# Timeouts are multiplied by `slow`, because the machine may be busy. A build with sanitizers is
-# slower yet. It does fewer rounds (`short`), and so does a test with RAFTD_TEST_SHORT=yes.
+# No test depends on the speed of the machine. A test waits for an event, with a limit that only a
+# hang reaches: `patience` seconds, or the seconds of an idle machine times `slow`. A build with
+# sanitizers is slower. It does fewer rounds (`short`), and so does RAFTD_TEST_SHORT=yes.
 short=${RAFTD_TEST_SHORT:-}
 sanitized=
 slow=6
@@ -25,6 +26,12 @@ if grep -qE '__(asan|tsan)_init' "$raftd" 2>/dev/null; then
     sanitized=yes short=yes
     slow=15
 fi
+patience=$((20 * slow))
+ask_seconds=$slow
+
+# The leader stays although a busy machine does not schedule it for a moment, and a read waits for
+# four of these. A test that assumes nothing about who leads may unset it.
+export RAFTD_ELECTION_TIMEOUT=1000
 
 oks=0 not_oks=0
 declare -A pids=()
@@ -218,7 +225,7 @@ ended() {
 # stop N: SIGTERM; exit_status is its status, or "still running".
 stop() {
     kill -TERM "${pids[$1]}" 2>/dev/null
-    if ! wait_for $((10 * slow)) ended "$1"; then
+    if ! wait_for "$patience" ended "$1"; then
         exit_status="still running"
         kill9 "$1"
     fi
@@ -232,7 +239,7 @@ kill9() {
 
 # test_value N KEY VALUE: whether a read at that member returns this value.
 test_value() {
-    [ "$(curl -s -m 6 "localhost:$(port "$1")/db/$2")" = "$3" ]
+    [ "$(curl -s -m "$patience" "localhost:$(port "$1")/db/$2")" = "$3" ]
 }
 
 # leader: the number of the running member that leads; fails if there is none.
@@ -268,7 +275,7 @@ http() {
     shift 3
     [ "$method" != HEAD ] || set -- --head "$@"
     : >"$dir/body"
-    status=$(curl -s -g -m 12 --path-as-is -o "$dir/body" -D "$dir/headers" -w '%{http_code}' -X "$method" "$@" \
+    status=$(curl -s -g -m "$patience" --path-as-is -o "$dir/body" -D "$dir/headers" -w '%{http_code}' -X "$method" "$@" \
         "http://localhost:$(port "$n")$path")
     { body=$(<"$dir/body"); } 2>/dev/null # it complains of zero bytes, and leaves them out
 }
@@ -299,7 +306,7 @@ etag() {
 # post_lines N PATH [LINE...]: as `http`, at the leader; without a LINE it sends standard input.
 post_lines() {
     if [ $# -gt 2 ]; then printf '%s\n' "${@:3}"; else cat; fi >"$dir/lines"
-    http POST "$1" "$2" -L -m $((10 * slow)) -H 'Content-Type: application/x-ndjson' --data-binary @"$dir/lines"
+    http POST "$1" "$2" -L -m "$patience" -H 'Content-Type: application/x-ndjson' --data-binary @"$dir/lines"
 }
 
 # listing N PREFIX: prints the lines of JSON of these keys.
@@ -311,13 +318,13 @@ listing() {
 # put_backup N FILE: as `http`; replaces the data of that member's cluster.
 put_backup() {
     look "$1" /cluster
-    http PUT "$1" /backup -L -m $((10 * slow)) -H "If-Match: \"$(number cluster)\"" -T "$2"
+    http PUT "$1" /backup -L -m "$patience" -H "If-Match: \"$(number cluster)\"" -T "$2"
 }
 
 # look N PATH: puts the answer of member N, with its head, into `body`, using `ask`; fails if it is
 # empty.
 look() {
-    ask "$(port "$1")" "$2" 12
+    ask "$(port "$1")" "$2" "$patience"
     body=$answer
     [ -n "$body" ]
 }
@@ -349,17 +356,21 @@ now_ms() {
     echo $((${EPOCHREALTIME//[!0-9]/} / 1000))
 }
 
-# write_until KEY VALUE SECONDS N...: tries these members in turn until one acknowledges the write;
-# fails after SECONDS.
+# write_until KEY VALUE N...: tries these members in turn until one acknowledges the write. An
+# attempt is given up soon at first, because a member may be paused, and then later and later.
 write_until() {
-    local key=$1 value=$2 n end=$(($(now_ms) + $3 * 1000)) code
-    shift 3
-    while [ "$(now_ms)" -lt $end ]; do
+    local key=$1 value=$2 n end=$((SECONDS + patience)) attempt=2 code
+    shift 2
+    while [ $SECONDS -lt $end ]; do
         for n; do
-            code=$(curl -s -L -m 2 -o /dev/null -w '%{http_code}' -X PUT --data-binary "$value" "http://localhost:$(port "$n")/db/$key")
-            case $code in 20?) return 0 ;; esac
+            code=$(curl -s -L -m $attempt -o /dev/null -w '%{http_code} %{exitcode}' -X PUT --data-binary "$value" \
+                "http://localhost:$(port "$n")/db/$key")
+            case $code in
+            20?' '*) return 0 ;;
+            *' 28') attempt=$((attempt * 2)) ;; # curl's status for a timeout
+            esac
         done
-        sleep 0.01
+        pause 0.01
     done
     return 1
 }
@@ -418,12 +429,13 @@ more_acked_than() {
     [ "$(acked)" -gt "$1" ]
 }
 
-# every_acked_is_found N: reads each acknowledged key from that member, and compares the values.
+# every_acked_is_found N: reads each acknowledged key from that member, and compares the values. A
+# read that finds no leader is repeated.
 every_acked_is_found() {
     local urls
     cat "$dir"/acked.* | sort >"$dir/expected"
     urls=$(sed "s|.*|url = \"http://localhost:$(port "$1")/db/&\"|" "$dir/expected")
-    curl -s -m $((60 * slow)) -K - <<<"$urls" >"$dir/found"
+    curl -s -f --retry 10 --retry-delay 1 -m "$patience" -K - <<<"$urls" >"$dir/found"
     if ! cmp -s "$dir/expected" "$dir/found"; then
         echo "lost or wrong at member $1, among $(wc -l <"$dir/expected"):"
         diff "$dir/expected" "$dir/found" | head -n 5

@@ -10,7 +10,7 @@ large=40 rounds="1 2 3"
 
 # listing N: all pairs of that member, without their ETags.
 listing() {
-    curl -s -m 60 -H 'Accept: application/x-ndjson' "localhost:$(port "$1")/db/" | sed 's/"etag":[0-9]*,//' | md5sum
+    curl -s -m "$patience" -H 'Accept: application/x-ndjson' "localhost:$(port "$1")/db/" | sed 's/"etag":[0-9]*,//' | md5sum
 }
 
 verify() {
@@ -20,10 +20,10 @@ restore() {
     "$raftd" restore "$@" >"$dir/restore.out" 2>&1
 }
 cluster_id() {
-    curl -s -m 5 "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+' | grep -oE '[0-9]+'
+    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+' | grep -oE '[0-9]+'
 }
 backup() { # N FILE [CURL-OPTION...]
-    status=$(curl -s -m 120 -D "$dir/headers" -o "$2" -w '%{http_code}' "${@:3}" "localhost:$(port "$1")/backup")
+    status=$(curl -s -m "$patience" -D "$dir/headers" -o "$2" -w '%{http_code}' "${@:3}" "localhost:$(port "$1")/backup")
 }
 
 start_cluster 3
@@ -85,7 +85,7 @@ used() {
     number store_file
 }
 too_many() {
-    [ "$(curl -s -m 60 -o /dev/null -w '%{http_code}' "localhost:$(port 1)/backup")" = 429 ]
+    [ "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' "localhost:$(port 1)/backup")" = 429 ]
 }
 slow_backup
 slow_backup
@@ -173,7 +173,7 @@ for ms in 5 20 50 100 200 400; do
     if [ -e "$dir/node.7/raftd" ]; then
         check "after $ms ms it is done" verify "$dir/node.7"
     elif [ -e "$dir/node.7/kv" ] || [ -e "$dir/node.7/log" ]; then
-        timeout 10 "$raftd" -p "$(port 7)" -peer-port "$(peer_port 7)" "$dir/node.7" >"$dir/start.out" 2>&1
+        timeout "$patience" "$raftd" -p "$(port 7)" -peer-port "$(peer_port 7)" "$dir/node.7" >"$dir/start.out" 2>&1
         equals "what it leaves after $ms ms does not start" 1 $?
     else
         ok "after $ms ms nothing was made yet"

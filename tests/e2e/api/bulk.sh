@@ -31,7 +31,7 @@ listing() {
 
 # hash_of N: the hash of its store.
 hash_of() {
-    curl -s -m 5 "localhost:$(port "$1")/status" | grep -oE '"map_hash":"[0-9a-f]+","map_index":[0-9]+'
+    curl -s -m "$patience" "localhost:$(port "$1")/status" | grep -oE '"map_hash":"[0-9a-f]+","map_index":[0-9]+'
 }
 hashes_agree() {
     [ "$(hash_of 1)" = "$(hash_of 2)" ] && [ "$(hash_of 2)" = "$(hash_of 3)" ]
@@ -80,7 +80,7 @@ write_endlessly() {
 }
 # has_value_of BYTES: whether the first line of such a request was written.
 has_value_of() {
-    [ "$(curl -s -m 5 "localhost:$(port 1)/db/k-00000001?stale" | wc -c)" = $(($1 + 1)) ]
+    [ "$(curl -s -m "$patience" "localhost:$(port 1)/db/k-00000001?stale" | wc -c)" = $(($1 + 1)) ]
 }
 # Unless the leader has changed by itself, and the request has ended.
 hands_over() {
@@ -97,7 +97,7 @@ read -r status written <"$dir/outcome"
 matches "then it ends" '^50[34]$' "$status"
 matches "and names the first line that was not written" "from line $((written + 1)) on: " "$(cat "$dir/answer")"
 can_read() {
-    curl -s -f -m 6 -o /dev/null "localhost:$(port 1)/db/k-00000001"
+    curl -s -f -m "$patience" -o /dev/null "localhost:$(port 1)/db/k-00000001"
 }
 eventually "reads go on" 30 can_read
 listing 1 '?prefix=k-' | head -n "$written" | cmp -s - <(lines 1 "$written" 200)
@@ -111,7 +111,7 @@ kill "$writing"
 wait "$writing" 2>/dev/null
 start 1
 eventually "a member without the others answers" 30 look 1 /livez
-id=$(curl -s -m 5 "localhost:$(port 1)/cluster" | grep -oE '"cluster":[0-9]+' | grep -oE '[0-9]+')
+id=$(curl -s -m "$patience" "localhost:$(port 1)/cluster" | grep -oE '"cluster":[0-9]+' | grep -oE '[0-9]+')
 # waits_for_leader REQUEST...: whether it is refused without a leader, but not before the 5 seconds
 # that each write waits.
 waits_for_leader() {

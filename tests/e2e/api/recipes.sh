@@ -40,7 +40,7 @@ trap 'end_sessions; cleanup' EXIT
 succeed() {
     local pid
     for pid; do
-        wait_for $((20 * slow)) is_gone "$pid" && wait "$pid" || return
+        wait_for "$patience" is_gone "$pid" && wait "$pid" || return
     done
 }
 
@@ -51,7 +51,7 @@ run() {
 
 has_lines() { [ -e "$1" ] && [ "$(wc -l <"$1")" -ge "$2" ]; }
 holds() { cmp -s "$1" <(printf %s "$2"); }
-write() { check "$1 is written" write_until "$1" "$2" $((10 * slow)) "${!pids[@]}"; }
+write() { check "$1 is written" write_until "$1" "$2" "${!pids[@]}"; }
 
 start_cluster 3
 MEMBERS="localhost:$(port 1) localhost:$(port 2) localhost:$(port 3)"
@@ -81,7 +81,7 @@ class Proxy(http.server.BaseHTTPRequestHandler):
 http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Proxy).serve_forever()
 END
 helpers+=($!)
-eventually "a proxy that drops the answers to writes runs" 10 curl -sf -m 6 -o /dev/null "127.0.0.1:$(port 4)/livez"
+eventually "a proxy that drops the answers to writes runs" 10 curl -sf -m "$patience" -o /dev/null "127.0.0.1:$(port 4)/livez"
 
 # prints WHAT EXPECTED FILE ARGUMENT...
 prints() {

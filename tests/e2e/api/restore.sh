@@ -11,7 +11,7 @@ rounds=6
 [ -z "$short" ] || { many=4000 rounds=3; }
 
 cluster_id() {
-    curl -s -m 5 "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+' | grep -oE '[0-9]+'
+    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+' | grep -oE '[0-9]+'
 }
 
 # lines NAME: a backup in lines, with $many keys k-0000000.. whose values begin with NAME, and one
@@ -28,10 +28,10 @@ lines() {
 # put N FILE [CURL-OPTION...]: PUT /backup through member N; repeated while there is no leader, as
 # may happen on a busy machine.
 put() {
-    wait_for 60 there_was_a_leader "$@" || true
+    wait_for "$patience" there_was_a_leader "$@" || true
 }
 there_was_a_leader() {
-    status=$(curl -s -m 120 -o "$dir/body" -w '%{http_code}' -T "$2" -H "If-Match: \"$id\"" "${@:3}" "http://localhost:$(port "$1")/backup")
+    status=$(curl -s -m "$patience" -o "$dir/body" -w '%{http_code}' -T "$2" -H "If-Match: \"$id\"" "${@:3}" "http://localhost:$(port "$1")/backup")
     body=$(cat "$dir/body")
     [ "$status" != 503 ]
 }
@@ -39,7 +39,7 @@ there_was_a_leader() {
 # states N QUERY FILE: a consistent view of member N: the different values of its keys k-, and how
 # many of them. Fails if the answer is incomplete.
 states() {
-    curl -s -m 60 -o "$3" -H 'Accept: application/x-ndjson' "localhost:$(port "$1")/db/?prefix=k-$2" || return 1
+    curl -s -m "$patience" -o "$3" -H 'Accept: application/x-ndjson' "localhost:$(port "$1")/db/?prefix=k-$2" || return 1
     awk -F '"value":"' '{ sub(/x*"}$/, "", $2); seen[$2]++ } END { for (v in seen) printf " %d %s ", seen[v], v }' "$3"
 }
 state_of_leader() {
@@ -158,7 +158,7 @@ was=state2
 outcomes=
 for ((round = 1; round <= rounds; round++)); do
     next=$((round % 3 + 1))
-    curl -s -L -m 60 -o "$dir/body" -w '%{http_code}' -T "$dir/$next.ndjson" -H "If-Match: \"$id\"" \
+    curl -s -L -m "$patience" -o "$dir/body" -w '%{http_code}' -T "$dir/$next.ndjson" -H "If-Match: \"$id\"" \
         "http://localhost:$(port 1)/backup" >"$dir/code" 2>/dev/null &
     client=$!
     sleep "$(awk -v r=$round -v takes="${sanitized:+5}" 'BEGIN { printf "%.2f", (0.15 + 0.12 * r) * (takes ? takes : 1) }')"
@@ -210,7 +210,7 @@ equals "with one member down it is done" 200 "$status"
 equals "small writes fill the log" 1200 "$(small 1200)"
 put 1 "$dir/3.ndjson" -L
 equals "and again" 200 "$status"
-curl -s -L -m 120 -o /dev/null -T "$dir/1.ndjson" -H "If-Match: \"$id\"" "http://localhost:$(port 1)/backup" &
+curl -s -L -m "$patience" -o /dev/null -T "$dir/1.ndjson" -H "If-Match: \"$id\"" "http://localhost:$(port 1)/backup" &
 client=$!
 start 3 "${limits[@]}" # in the middle of it
 wait $client
@@ -254,7 +254,7 @@ eventually "another small server" 10 ready 6
 } >"$dir/timed"
 put_backup 6 "$dir/timed"
 equals "a backup whose index does not fit is refused" 507 "$status"
-check "and writes go on" write_until after 1 $slow 6
+check "and writes go on" write_until after 1 6
 
 # ---- raftd restore ----
 

@@ -4,7 +4,6 @@
 # bound of a time is checked closely.
 . "$(dirname "$0")/../lib.sh"
 begin 2
-export RAFTD_ELECTION_TIMEOUT=1000 # the leader stays, also on a busy machine
 many=5000
 [ -z "$short" ] || many=2500
 
@@ -95,7 +94,7 @@ answers PUT 1 '/db/lock?ttl=1' 412 -L -d b -H 'If-None-Match: *'
 sent=$(now_ms)
 answers PUT 1 '/db/lock?ttl=1' 204 -L -d a
 token=$(etag)
-answers GET 3 '/db/lock?wait=1m' 404 -m 70 -H "If-None-Match: \"$token\""
+answers GET 3 '/db/lock?wait=1m' 404 -H "If-None-Match: \"$token\""
 check "the wait ends when the shorter time is over" test "$(now_ms)" -ge $((sent + 1000))
 answers PUT 1 '/db/lock?ttl=1h' 201 -L -d b -H 'If-None-Match: *'
 check "the next holder has a greater token" test "$(etag)" -gt "$token"
@@ -125,8 +124,8 @@ for key in stays extended anew lock; do answers GET 2 /db/$key 200; done
 
 take_backups() {
     http PUT 1 '/db/brief?ttl=1' -L -d 1
-    curl -s -m 12 -o "$dir/backup.4" "localhost:$(port 1)/backup" &&
-        curl -s -m 12 -o "$dir/backup.5" -H 'Accept: application/x-ndjson' "localhost:$(port 1)/backup" &&
+    curl -s -m "$patience" -o "$dir/backup.4" "localhost:$(port 1)/backup" &&
+        curl -s -m "$patience" -o "$dir/backup.5" -H 'Accept: application/x-ndjson' "localhost:$(port 1)/backup" &&
         grep -q brief "$dir/backup.5"
 }
 eventually "both forms of a backup have a key that is about to expire" 5 take_backups
@@ -134,7 +133,7 @@ eventually "both forms of a backup have a key that is about to expire" 5 take_ba
 # Meanwhile the leader, without its majority, is asked to renew a key.
 lone=$(leader)
 for n in $(followers); do kill9 "$n"; done
-curl -s -m 60 -o /dev/null -w '%{http_code}' -X PATCH "localhost:$(port "$lone")/db/long" >"$dir/lone" &
+curl -s -m "$patience" -o /dev/null -w '%{http_code}' -X PATCH "localhost:$(port "$lone")/db/long" >"$dir/lone" &
 renewal=$!
 
 for n in 4 5; do

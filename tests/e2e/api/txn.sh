@@ -81,7 +81,7 @@ equals "nothing that was refused is written" "" "$(keys no/)"
 for _ in 1 2 3 4 5; do
     post_lines 2 /txn < <(large xl/ 1048576)
     [[ $sanitized && $status == 504 ]] || break
-    wait_for $((10 * slow)) curl -sfL -m 10 -o /dev/null -X DELETE "localhost:$(port 2)/db/?prefix=xl/"
+    wait_for "$patience" curl -sfL -m "$patience" -o /dev/null -X DELETE "localhost:$(port 2)/db/?prefix=xl/"
 done
 equals "8 MiB: 200" 200 "$status"
 equals "exactly" 8388608 "$(wc -c <"$dir/lines")"

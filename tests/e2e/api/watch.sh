@@ -4,7 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 command -v python3 >/dev/null || skip "python3 is not installed"
 begin 4
-export RAFTD_ELECTION_TIMEOUT=1000 # the leader stays, also on a busy machine
 export CA=$dir/cert.pem
 clients=(timeout 300 python3 "$top/tests/e2e/api/watch.py")
 declare -A streams=() long_waits=()
@@ -16,7 +15,7 @@ url() {
 # follow N: curl writes the stream of the prefix end/ at that member to a file.
 follow() {
     : >"$dir/stream.$1"
-    curl -s -N -m $((20 * slow)) "$(url "$1")/db/?prefix=end/&watch" >>"$dir/stream.$1" &
+    curl -s -N -m $((5 * patience)) "$(url "$1")/db/?prefix=end/&watch" >>"$dir/stream.$1" &
     streams[$1]=$!
     eventually "a stream begins at member $1" 5 grep -q revision "$dir/stream.$1"
 }
@@ -74,7 +73,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=l
     -addext subjectAltName=DNS:localhost -keyout "$dir/key.pem" -out "$CA" 2>/dev/null
 start 5 -tls-cert "$CA" -tls-key "$dir/key.pem"
 secure=https://localhost:$(port 5)
-eventually "a member with TLS is ready" 10 curl -s -f -m 5 -o /dev/null --cacert "$CA" "$secure/readyz"
+eventually "a member with TLS is ready" 10 curl -s -f -m "$patience" -o /dev/null --cacert "$CA" "$secure/readyz"
 check "large values come whole with TLS" "${clients[@]}" large "$secure"
 check "a reader may pause with TLS" "${clients[@]}" paused "$secure"
 check "300 watches of one prefix get all changes, while some of them leave" "${clients[@]}" fan_out "$(url 3)"
@@ -119,7 +118,7 @@ answers HEAD 2 "/db/?watch&since=$since" 200
 
 # Member 2 keeps its stream through a change of leader.
 stop 1
-check "another leader takes a write" write_until end/c 1 $((10 * slow)) 2 3
+check "another leader takes a write" write_until end/c 1 2 3
 eventually "the stream goes on" 5 grep -q end/c "$dir/stream.2"
 equals "and has left out nothing" "end/a end/b end/c" "$(grep -o 'end/.' "$dir/stream.2" | uniq | xargs)"
 

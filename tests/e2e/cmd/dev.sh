@@ -5,7 +5,6 @@
 begin 14
 raftd=$(realpath "$raftd")
 cd "$dir" || exit 1
-export RAFTD_ELECTION_TIMEOUT=300
 dev=("$raftd" dev -dir "$dir" -port "$(port 1)")
 mkfifo keyboard
 
@@ -31,7 +30,7 @@ refuses() { # PATTERN OPTION...
 
 open_prompt
 says "http://localhost:$(port 1)/ui"
-check "a write is taken" write_until k 1 $((10 * slow)) 1 2 3
+check "a write is taken" write_until k 1 1 2 3
 refuses 'is taken.*status 1$'
 refuses 'is taken.*status 1$' -detach -dir other
 refuses 'takes a number.*status 64$' -port 65535
@@ -43,10 +42,10 @@ type_line "stop b"
 says '^b | the process has ended'
 type_line "pause b"
 says '^b | does not run'
-check "two members take a write" write_until k 2 $((10 * slow)) 1 3
+check "two members take a write" write_until k 2 1 3
 type_line $'start b\npause a'
 eventually "a is paused" 5 grep -q ') T ' "/proc/$(<node.1.pid)/stat"
-check "b and c take a write" write_until k 3 $((10 * slow)) 2 3
+check "b and c take a write" write_until k 3 2 3
 type_line $'resume a\nkill c'
 says '^c | the process has ended'
 eventually "a has caught up" 10 test_value 1 k 3
@@ -62,8 +61,8 @@ ends SIGINT 0
 open_prompt
 kill -KILL "${pids[dev]}"
 ends SIGKILL 137
-check "the end of the input ends it" timeout $((20 * slow)) "${dev[@]}" </dev/null
-echo quit | timeout $((20 * slow)) script -qec "${dev[*]@Q}" terminal >/dev/null
+check "the end of the input ends it" timeout "$patience" "${dev[@]}" </dev/null
+echo quit | timeout "$patience" script -qec "${dev[*]@Q}" terminal >/dev/null
 equals "on a terminal each member has its colour" 3 "$(grep -o $'\033\[3.m' terminal | sort -u | wc -l)"
 
 RAFTD_THREADS=many refuses 'many.*has ended.*status 1$' -detach -dir failing

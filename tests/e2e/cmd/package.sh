@@ -129,7 +129,7 @@ while True:
         sockets[s].write(s.recv(4096).decode() + "\n")
 EOF
     helpers+=($!)
-    wait_for 30 [ -e "$dir/notified.3" ]
+    wait_for "$patience" [ -e "$dir/notified.3" ]
 }
 
 # was_told N LINE
@@ -161,7 +161,7 @@ check "the service is not enabled" [ ! -e "$wants/raftd.service" ]
 if [ "$first" != "$package" ]; then
     for n in 1 2 3; do launch $n; done
     eventually "the released members form a cluster" 20 has_voters "$(port 1)" 3
-    check "and take a write" write_until old before 20 1 2 3
+    check "and take a write" write_until old before 1 2 3
     for n in 1 2 3; do
         check "machine $n is upgraded" install_on $n "$package"
         stop $n
@@ -194,10 +194,10 @@ matches "its log lines have priorities" '^<6>' "$(cat "$dir/node.1.log")"
 launch 2
 launch 3
 eventually "all three form the cluster" 20 has_voters "$(port 1)" 3
-check "a write is taken" write_until new after 20 1 2 3
+check "a write is taken" write_until new after 1 2 3
 for n in 1 2 3; do eventually "member $n has it" 10 test_value $n new after; done
 check "the client is installed" install_on 1 "$client"
-equals "and reads" after "$(on 1 raftctl -servers "localhost:$(port 2)" -timeout $((10 * slow)) get new)"
+equals "and reads" after "$(on 1 raftctl -servers "localhost:$(port 2)" -timeout "$patience" get new)"
 for file in man/man1/raftctl.1.gz bash-completion/completions/raftctl zsh/vendor-completions/_raftctl; do
     matches "it has $file" "/usr/share/$file" "$(dpkg-deb -c "$client")"
 done

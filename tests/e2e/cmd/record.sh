@@ -3,6 +3,7 @@
 # and restarted. raftd replay must reach the same states from each recording, bit by bit.
 . "$(dirname "$0")/../lib.sh"
 begin 29
+unset RAFTD_ELECTION_TIMEOUT
 rounds=4
 [ -z "$short" ] || rounds=2
 
@@ -54,8 +55,8 @@ fills() {
     [ -s "$dir/flight.1.1" ]
 }
 eventually "a full file is rotated" 120 fills
+eventually "there was enough load" 20 more_acked_than 20
 stop_writers
-check "there was enough load ($(acked) writes)" [ "$(acked)" -gt 20 ]
 for n in 1 2 3; do
     stop $n
     equals "member $n stops in an orderly way" 0 "$exit_status"

@@ -9,7 +9,7 @@ recover() {
 }
 
 cluster_id() {
-    curl -s -m 5 "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+'
+    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+'
 }
 
 start 1 -name a
@@ -83,15 +83,16 @@ start 2 -join "localhost:$(port 3)"
 eventually "a member with an empty directory joins the new one" 10 has_voters "$(port 3)" 2
 eventually "and reads" 10 test_value 2 k3 v3
 stop 3
-start 3
+start 3 -election-timeout 60000 # so that it goes on leading when it is alone, below
 eventually "a restart keeps all that" 10 test_value 3 new cluster
 
 # ---- twice, and of a member with entries that nobody committed ----
 
 stop 2
-# At once, because starting another process takes time: the member leads only for another election
-# timeout.
-say_to "$(port 3)" $'PUT /db/uncommitted HTTP/1.1\r\nHost: localhost\r\nContent-Length: 7\r\n\r\nperhaps' 1 || true
+eventually "the member that is left leads" 10 leads "$(port 3)"
+curl -s -m "$patience" -X PUT -d perhaps "localhost:$(port 3)/db/uncommitted" >/dev/null &
+helpers+=($!)
+eventually "and has a write in its log" 10 grep -rqa perhaps "$dir/node.3/log"
 kill9 3
 recover -force-new-cluster "$dir/node.3"
 equals "it can be done again" 0 $?

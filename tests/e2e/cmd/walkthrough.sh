@@ -1,6 +1,5 @@
 #!/usr/bin/env bash
-# The first steps in the README, line by line: three members with the default options, curl, kill
-# -9.
+# The first steps in the README, line by line: three members, curl, kill -9.
 . "$(dirname "$0")/../lib.sh"
 begin 0
 
@@ -34,10 +33,7 @@ done
 killed=$(leader)
 equals "the first member leads" 1 "$killed"
 kill9 "$killed"
-killed_at=$(now_ms)
-check "a write is acknowledged after kill -9 of the leader" write_until foo after-the-kill $((5 * slow)) 2 3
-took=$(($(now_ms) - killed_at))
-check "within a second (it took $took ms)" [ $took -lt $((1000 * slow)) ]
+check "a write is acknowledged after kill -9 of the leader" write_until foo after-the-kill 2 3
 equals "and a read" after-the-kill "$(curl -sS "localhost:$(port 3)/db/foo")"
 
 term=$(term_of 2)

@@ -7,7 +7,7 @@ cd "$dir" || exit 1
 
 # ctl ARGUMENT...: its output in one line.
 ctl() {
-    timeout $((10 * slow)) etcdctl "$@" 2>ctl.err | xargs -d '\n' | tr -s ' '
+    timeout "$patience" etcdctl "$@" 2>ctl.err | xargs -d '\n' | tr -s ' '
     [ "${PIPESTATUS[0]}" = 0 ] || cat ctl.err
 }
 

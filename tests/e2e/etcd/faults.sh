@@ -29,7 +29,7 @@ run_cases faults.py a_new_cluster_is_watched_from_its_first_revision a_restore_b
     a_new_leader_gives_a_lease_its_full_time a_write_for_a_hanging_leader_is_unknown_and_not_repeated \
     a_member_without_a_leader_serves_only_what_needs_none
 for name in an_orderly_stop_ends_the_streams calls_during_a_stop_fail_with_the_error_of_etcd; do
-    n=$(wait_for $((10 * slow)) leader)
+    n=$(wait_for "$patience" leader)
     run_cases faults.py $name
     eventually "member $n has stopped" 10 ended "$n"
     equals "in an orderly way" 0 "$exit_status"
@@ -44,7 +44,7 @@ for n in 1 2 3; do stop $n; done
 export RAFTD_ELECTION_TIMEOUT=1000
 restart 1 2 3
 run_cases faults.py a_restart_keeps_leases_and_a_second_watch_works the_watch_of_an_unchanged_key_needs_no_history
-n=$(wait_for $((10 * slow)) leader)
+n=$(wait_for "$patience" leader)
 run_cases faults.py streams_that_need_a_leader_survive_a_short_election
 kill9 "$n"
 restart "$n"
@@ -58,7 +58,7 @@ for ((round = 0; round < rounds; round++)); do
         if [ $fault = hands_over ]; then
             eventually "the leader hands over" 10 hands_over
         else
-            n=$(wait_for $((10 * slow)) leader)
+            n=$(wait_for "$patience" leader)
             $fault "$n"
             restart "$n"
         fi

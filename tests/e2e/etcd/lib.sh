@@ -51,7 +51,7 @@ start_etcd() {
         --listen-peer-urls "$peers" --initial-advertise-peer-urls "$peers" --initial-cluster "default=$peers" \
         >"$dir/etcd.out" 2>&1 </dev/null &
     helpers+=($!)
-    eventually "etcd is healthy" 10 curl -sf -m 5 -o /dev/null "$clients/health"
+    eventually "etcd is healthy" 10 curl -sf -m "$patience" -o /dev/null "$clients/health"
 }
 
 # token NAME: that user's.
@@ -74,7 +74,7 @@ form_cluster() {
     done
     for n in 1 2 3; do
         eventually "member $n is healthy" 20 \
-            curl -sf -m 5 -o /dev/null --cacert "$dir/cert.pem" "$scheme://localhost:$(port $n)/health"
+            curl -sf -m "$patience" -o /dev/null --cacert "$dir/cert.pem" "$scheme://localhost:$(port $n)/health"
     done
 }
 

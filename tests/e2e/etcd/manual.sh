@@ -8,7 +8,7 @@ start_cluster 3
 start_etcd
 
 run_example() {
-    timeout $((20 * slow)) bash -e -o pipefail -c "$(example "$1")" 2>"$dir/example.err" || cat "$dir/example.err"
+    timeout "$patience" bash -e -o pipefail -c "$(example "$1")" 2>"$dir/example.err" || cat "$dir/example.err"
 }
 
 at() { # N ARGUMENT...

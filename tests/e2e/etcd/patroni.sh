@@ -134,7 +134,7 @@ start_patroni 1
 replicates 0 1
 
 eventually "the plain API shows that pg1 runs" 10 is_listed 1
-timeout $((20 * slow)) patronictl -c 0.yml switchover test --leader pg0 --candidate pg1 --force
+timeout "$patience" patronictl -c 0.yml switchover test --leader pg0 --candidate pg1 --force
 replicates 1 0
 
 for n in 1 2 3; do

@@ -6,5 +6,5 @@ begin 16
 start_cluster 3
 
 run_cases libraries.py
-equals "the example of the manual" "[b'red']" "$(example Python | timeout $((10 * slow)) $python -)"
+equals "the example of the manual" "[b'red']" "$(example Python | timeout "$patience" $python -)"
 finish

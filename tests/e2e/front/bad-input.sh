@@ -10,7 +10,7 @@ program=$(realpath "$raftd")
 refuses() {
     local expected=$1 text=$2 said code=0
     shift 2
-    said=$(cd "$dir" && timeout -k 5 20 "$program" "$@" 2>&1 >/dev/null </dev/null) || code=$?
+    said=$(cd "$dir" && timeout -k 5 "$patience" "$program" "$@" 2>&1 >/dev/null </dev/null) || code=$?
     equals "raftd ${*//$dir/DIR} ends with status $expected" "$expected" $code
     said=$(grep -v '^20..-..-..T' <<<"$said")
     matches "and prints the reason" "^raftd: .*($text)" "$said"
@@ -159,19 +159,19 @@ refuses 1 'the store of this member.* is gone' -p "$(port 4)" -peer-port "$(peer
 # With too few descriptors the start must end, though accept(2) of the peer port then fails even
 # after its shutdown.
 code=0
-said=$(ulimit -n 20 && exec timeout -k 5 20 "$raftd" -p "$(port 3)" -peer-port "$(peer_port 3)" "$dir/few" 2>&1) || code=$?
+said=$(ulimit -n 20 && exec timeout -k 5 "$patience" "$raftd" -p "$(port 3)" -peer-port "$(peer_port 3)" "$dir/few" 2>&1) || code=$?
 equals "20 open files are too few" 1 "$code"
 matches "and raftd prints that" 'raftd: .*ulimit -n' "$said"
 check "before it makes a file" test ! -e "$dir/few"
 
 # ---- bytes ----
 
-# send PORT: sends stdin, and prints the first line of the answer (or nothing) within 3 seconds.
+# send PORT [SECONDS]: sends stdin, and prints the first line of the answer, if one comes.
 send() {
     local line=
     exec 3<>"/dev/tcp/127.0.0.1/$1" || return
     cat >&3 2>/dev/null
-    IFS= read -r -t 3 line <&3
+    IFS= read -r -t "${2:-$patience}" line <&3
     exec 3<&- 3>&-
     printf '%s\n' "${line%$'\r'}"
 }
@@ -197,10 +197,10 @@ raw '400|414|431|closed' "a request line of 100 KB" "GET /db/$(printf 'k%.0s' $(
 raw '505|400|closed' "HTTP/9.9" 'GET /db/foo HTTP/9.9\r\nHost: a\r\n\r\n'
 answers GET 1 /db/s 404
 
-noise 4096 | send "$(port 1)" >/dev/null
-noise 4096 | send "$(peer_port 1)" >/dev/null
-printf 'RFD1\1\0\0\0\377\377\377\377' | send "$(peer_port 1)" >/dev/null
-location=$(curl -s -m 5 -o /dev/null -w '%{http_code} %{redirect_url}' "http://localhost:$(peer_port 1)/cluster")
+noise 4096 | send "$(port 1)" 1 >/dev/null
+noise 4096 | send "$(peer_port 1)" 1 >/dev/null
+printf 'RFD1\1\0\0\0\377\377\377\377' | send "$(peer_port 1)" 1 >/dev/null
+location=$(curl -s -m "$patience" -o /dev/null -w '%{http_code} %{redirect_url}' "http://localhost:$(peer_port 1)/cluster")
 equals "HTTP at the peer port is redirected" "307 http://localhost:$(port 1)/cluster" "$location"
 
 # Silent connections, and one that stops in the middle of a body: the others are served.
@@ -212,9 +212,14 @@ for _ in $(seq 3); do
     exec {fd}<>"/dev/tcp/127.0.0.1/$(port 1)" && idle+=("$fd")
     printf 'PUT /db/half HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\nhalf' >&"$fd"
 done
-began=$(now_ms)
+still_wait() {
+    local fd
+    for fd in "${idle[@]: -3}"; do
+        ! read -r -t 0 -u "$fd" || return 1
+    done
+}
 answers GET 1 /db/foo 200
-check "idle connections do not hold up others" [ $(($(now_ms) - began)) -lt $((2000 * slow)) ]
+check "a client is served while those with half a body still wait" still_wait
 start 2 -join "localhost:$(port 1)"
 eventually "nor a member that joins" 15 ready 2
 eventually "in a DATADIR whose first start failed: it is in no cluster of its own" 10 has_voters "$(port 1)" 2

@@ -27,7 +27,7 @@ mapfile -t others < <(followers)
 
 # contact: the longest time since the leader last heard from a follower, in ms.
 contact() {
-    curl -s -m 10 "localhost:$(admin_port "$lead")/cluster" | grep -oE '"last_contact_ms": *[0-9]+' | grep -oE '[0-9]+$' |
+    curl -s -m "$patience" "localhost:$(admin_port "$lead")/cluster" | grep -oE '"last_contact_ms": *[0-9]+' | grep -oE '[0-9]+$' |
         sort -n | tail -n 1
 }
 : >"$dir/contacts"
@@ -38,11 +38,11 @@ sample_while() { # PID: until that process has ended
     done
 }
 term_at_admin() {
-    curl -s -m 30 "localhost:$(admin_port "$1")/status" | grep -oE '"term": *[0-9]+' | grep -oE '[0-9]+$'
+    curl -s -m "$patience" "localhost:$(admin_port "$1")/status" | grep -oE '"term": *[0-9]+' | grep -oE '[0-9]+$'
 }
 still_leads() { # WHAT
     equals "$1: the leader stays" "$term" "$(term_at_admin "$lead")"
-    check "$1: then clients are served" write_until after "$1" 30 "$lead"
+    check "$1: then clients are served" write_until after "$1" "$lead"
 }
 # under WHAT PORT ARGUMENT...: runs that attack during the following checks.
 under() {
@@ -75,11 +75,11 @@ sleep 1.5
 kill -CONT "${pids[$lead]}"
 are_open() {
     contact >>"$dir/contacts"
-    [ "$(curl -s -m 10 "localhost:$(admin_port "$lead")/metrics" | sed -n 's/^raftd_http_clients //p')" -gt 4000 ]
+    [ "$(curl -s -m "$patience" "localhost:$(admin_port "$lead")/metrics" | sed -n 's/^raftd_http_clients //p')" -gt 4000 ]
 }
 is_served() {
     contact >>"$dir/contacts"
-    [ "$(curl -s -m 10 -o /dev/null -w '%{http_code}' "localhost:$client/livez")" = 200 ]
+    [ "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' "localhost:$client/livez")" = 200 ]
 }
 eventually "4000 silent connections are open" 60 are_open
 check "and a client that sends a request is served" is_served
@@ -138,11 +138,11 @@ sleep 1
 start "$back" -election-timeout $election -secret "$dir/secret" -admin "$(admin_port "$back")"
 acknowledged_by_all() {
     local lags
-    lags=$(curl -s -m 10 "localhost:$(admin_port "$lead")/cluster" | grep -oE '"lag": *[0-9]+' | grep -oE '[0-9]+$')
+    lags=$(curl -s -m "$patience" "localhost:$(admin_port "$lead")/cluster" | grep -oE '"lag": *[0-9]+' | grep -oE '[0-9]+$')
     [ "$(grep -c . <<<"$lags")" -ge 2 ] && ! grep -q '[1-9]' <<<"$lags"
 }
 eventually "a member returns although the accept queue is full" 40 ready "$back"
-check "it gets what is written" write_until crowd passed 30 "$lead"
+check "it gets what is written" write_until crowd passed "$lead"
 eventually "and acknowledges the entries" 40 acknowledged_by_all
 kill -TERM "$crowd" 2>/dev/null
 still_leads "a full accept queue"

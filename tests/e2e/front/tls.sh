@@ -15,7 +15,7 @@ url() { # N PATH
     echo "https://localhost:$(port "$1")$2"
 }
 secure() { # CURL-OPTION...: its answer; nothing for an error
-    curl -s -f -g -m 12 --cacert ca.pem "$@"
+    curl -s -f -g -m "$patience" --cacert ca.pem "$@"
 }
 secure_ready() {
     secure "$(url "$1" /readyz)" >/dev/null
@@ -26,7 +26,7 @@ logged() { # N TEXT
 with_tls=(-tls-cert localhost.pem -tls-ca ca.pem)
 
 start_cluster 3
-check "a plain cluster takes writes" write_until key plain 20 1 2 3
+check "a plain cluster takes writes" write_until key plain 1 2 3
 
 # ---- turned on, one after the other ----
 
@@ -65,9 +65,9 @@ check "a backup is whole" "$raftd" verify backup
 
 answers GET 1 /db/key 400
 matches "a plain request is told the https address" "https://localhost:$(port 1)" "$body"
-curl -s -m 12 "$(url 1 /livez)"
+curl -s -m "$patience" "$(url 1 /livez)"
 equals "a client that does not know the authority refuses" 60 $?
-curl -s -m 12 --cacert ca.pem --tls-max 1.1 --ciphers DEFAULT@SECLEVEL=0 "$(url 1 /livez)"
+curl -s -m "$patience" --cacert ca.pem --tls-max 1.1 --ciphers DEFAULT@SECLEVEL=0 "$(url 1 /livez)"
 equals "TLS 1.1 is refused" 35 $?
 
 # ---- joining ----

@@ -25,7 +25,7 @@ for n in 2 3; do
 done
 eventually "the container forms a cluster with two other members" 10 has_voters "$(port 1)" 3
 [ $not_oks = 0 ] || finish
-check "and takes a write" write_until k v $((10 * slow)) 1
+check "and takes a write" write_until k v 1
 look 1 /status
 id=$(number id)
 stop 1

@@ -13,7 +13,7 @@ equals "without a cluster the service fails" failed "$(RAFTCTL_TIMEOUT=1s sh -e 
 equals "and changes no file" "old.dump recent.dump" "$(echo *.dump*)"
 start_cluster 3
 kill9 1
-check "a key is written" write_until k v $((10 * slow)) 2 3
+check "a key is written" write_until k v 2 3
 check "the service succeeds without the first member" env RAFTCTL_TIMEOUT=$((10 * slow))s sh -e service.sh
 matches "and deletes the old backup alone" '^[0-9-]{10}\.dump recent\.dump$' "$(echo *.dump*)"
 check "the backup is restored" "$raftd" restore ./[0-9]*.dump node.5

@@ -65,7 +65,7 @@ equals "node 1 leads" 1 "$(leader)"
 kill9 1
 eventually "another one leads" 10 has_leader
 eventually "GET foo at node 2" 10 has_body bar "$(url 2)/db/foo"
-check "two of three take writes" write_until three two $((10 * slow)) 2 3
+check "two of three take writes" write_until three two 2 3
 raftd_node 1
 eventually "node 1 is back" 10 ready 1
 logs 1 "Recovered from log: $dir/node\.1$"
@@ -94,7 +94,7 @@ gives "GET foo at node 5" 200 "bar" "$(url 5)/db/foo"
 
 # A join that fails must not report success.
 code=0
-timeout 20 "$raftd" -p "$(port 6)" -peer-port "$(peer_port 6)" -join "localhost:$(port 9)" -join-timeout 500 "$dir/node.6" >"$dir/out.6" 2>&1 || code=$?
+timeout "$patience" "$raftd" -p "$(port 6)" -peer-port "$(peer_port 6)" -join "localhost:$(port 9)" -join-timeout 500 "$dir/node.6" >"$dir/out.6" 2>&1 || code=$?
 equals "a join to an address without a server ends with status 1" 1 $code
 
 # ---- Caveats: 5 tolerate 2, 3 tolerate 1, 2 tolerate none ----
@@ -104,7 +104,7 @@ two=$(followers | head -n 1)
 kill9 "$one"
 kill9 "$two"
 rest=("${!pids[@]}")
-check "three of five take writes" write_until count five 20 "${rest[@]}"
+check "three of five take writes" write_until count five "${rest[@]}"
 kill9 "${rest[0]}"
 eventually "two of five refuse writes, with the reason" 15 has_status 503 -L -X POST "$(url "${rest[1]}")/db/count" -d 'lost'
 
@@ -114,7 +114,7 @@ raftd_node 8 -join "localhost:$(port 7)"
 eventually "two vote" 15 has_voters "$(port 7)" 2
 gives "two of two take writes" 200 "" -L -X POST "$(url 7)/db/two" -d 'yes'
 kill9 8
-curls -m 12 -X POST "$(url 7)/db/two" -d 'lost'
+curls -X POST "$(url 7)/db/two" -d 'lost'
 matches "one of two does not update the system, and does not hang" '^(307|50[34])$' "$status"
 gives "but has what was written" 200 "yes" "$(url 7)/db/two?stale"
 finish

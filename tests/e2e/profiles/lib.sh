@@ -3,10 +3,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2004,SC2034,SC2154 # variables are for the tests, and from lib.sh
 
-# A document's statement about the leader must hold on a busy machine, too: a member that is not
-# scheduled for a moment must not cause an election.
-export RAFTD_ELECTION_TIMEOUT=1000
-
 # launch N COMMAND...: runs it in $dir, in the background, as member N of lib.sh; its log is
 # $dir/node.N.log.
 launch() {
@@ -26,7 +22,7 @@ program() {
 # curls CURL-ARGUMENT...: sets status and body; the body's bytes are in $dir/body.
 curls() {
     : >"$dir/body"
-    status=$(curl -sS -m 12 -o "$dir/body" -w '%{http_code}' "$@" 2>"$dir/curl.err")
+    status=$(curl -sS -m "$patience" -o "$dir/body" -w '%{http_code}' "$@" 2>"$dir/curl.err")
     body=$(tr -d '\0' <"$dir/body")
 }
 

@@ -25,7 +25,7 @@ lead() {
 handed() {
     local n
     for n in 1 2 3 4; do
-        if [ -n "${pids[$n]:-}" ]; then curl -s -o /dev/null -m 6 -X POST "$(admin "$n")/cluster/leader" -d "$1"; fi
+        if [ -n "${pids[$n]:-}" ]; then curl -s -o /dev/null -m "$patience" -X POST "$(admin "$n")/cluster/leader" -d "$1"; fi
     done
     leads "$(port $((9 + $2)))"
 }

@@ -99,7 +99,7 @@ settle 3
 
 kill9 2
 kill9 3
-curls -m 12 "$(kv 1)/unknown" -XPUT -d perhaps
+curls "$(kv 1)/unknown" -XPUT -d perhaps
 matches "a write without a majority ends" '^(307|50[34])$' "$status"
 eventually "and then is refused at once" 15 has_status 503 "$(kv 1)/unknown" -XPUT -d perhaps
 curls "$(kv 1)/key"

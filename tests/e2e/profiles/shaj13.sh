@@ -121,7 +121,7 @@ equals "PUT /hello" 405 "$status"
 rest=()
 for n in 1 2 3; do [ -z "${pids[$n]:-}" ] || rest+=("$n"); done
 kill9 "${rest[1]}"
-curls -m 20 -L -X PUT -d '{"Key":"foo", "Value":"lost"}' "$(api "${rest[0]}")/"
+curls -L -X PUT -d '{"Key":"foo", "Value":"lost"}' "$(api "${rest[0]}")/"
 # 307: this follower redirected to the leader that was just killed.
 matches "a write without a quorum ends" '^(307|50[34])$' "$status"
 eventually "and then is refused at once" 10 has_status 503 -L -X PUT -d '{"Key":"foo", "Value":"lost"}' "$(api "${rest[0]}")/"

@@ -15,7 +15,7 @@ list() {
 }
 
 cluster_id() {
-    curl -s -m 5 "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+'
+    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+'
 }
 
 # are_one N...: whether each of them reports that all have a vote in one cluster.
@@ -32,7 +32,7 @@ are_one() {
 refused() {
     local status=$1 text=$2
     shift 2
-    timeout 20 "$raftd" -p "$(port 19)" -peer-port "$(peer_port 19)" "$@" "$dir/node.19" >"$dir/refused.log" 2>&1
+    timeout "$patience" "$raftd" -p "$(port 19)" -peer-port "$(peer_port 19)" "$@" "$dir/node.19" >"$dir/refused.log" 2>&1
     equals "a start with $* ends with status $status" "$status" $?
     matches "and prints what to do" "$text" "$(grep '^raftd: ' "$dir/refused.log")"
     rm -rf "$dir/node.19"
@@ -57,6 +57,7 @@ refused 64 'exclude each other' -cluster "$(list 1 2)" -join "localhost:$(port 1
 
 start 3 -cluster "$(list 1 2 3)" -name c
 start 2 -cluster "$(list 3 2 1)" -name b
+for n in 2 3; do eventually "member $n answers" 10 look $n /livez; done
 sleep 0.5
 equals "without the first there is no cluster" '"cluster":0' "$(cluster_id 2)"
 start 1 -cluster "$(list 2 1 3)" -name a
@@ -73,22 +74,21 @@ id=$(cluster_id 2)
 wipe 1
 eventually "the others have a leader" 5 has_leader
 term=$(term_of "$(leader)")
-timeout 20 "$raftd" -p "$(port 1)" -peer-port "$(peer_port 1)" -cluster "$(list 1 2 3)" "$dir/node.1" >"$dir/wiped.log" 2>&1
+timeout "$patience" "$raftd" -p "$(port 1)" -peer-port "$(peer_port 1)" -cluster "$(list 1 2 3)" "$dir/node.1" >"$dir/wiped.log" 2>&1
 equals "the first member without its DATADIR bootstraps no second cluster" 1 $?
 matches "and prints what to do" 'DELETE.*cluster/members/a' "$(grep '^raftd: ' "$dir/wiped.log")"
 equals "no leader was changed" "$term" "$(term_of "$(leader)")"
 kill9 2
 kill9 3
 rm -rf "$dir/node.1"
-timeout 20 "$raftd" -p "$(port 1)" -peer-port "$(peer_port 1)" -cluster "$(list 1 2 3)" -join-timeout 700 "$dir/node.1" >"$dir/wiped.log" 2>&1
+timeout "$patience" "$raftd" -p "$(port 1)" -peer-port "$(peer_port 1)" -cluster "$(list 1 2 3)" -join-timeout 700 "$dir/node.1" >"$dir/wiped.log" 2>&1
 equals "nor while the others are out of reach" 1 $?
 matches "but prints which members are missing" "$(port 3)|$(port 2)" "$(grep '^raftd: ' "$dir/wiped.log")"
 rm -rf "$dir/node.1"
 start 4 -cluster "$(list 1 4)" -name d
 start 1 -cluster "$(list 1 2 3 4)" -name a
-sleep 0.5
-equals "nor with one that was given another list" '"cluster":0' "$(cluster_id 4)"
-check "and logs that" grep -q 'not started with the same -cluster' "$dir/node.1.log"
+eventually "one that was given another list is logged" 10 grep -q 'not started with the same -cluster' "$dir/node.1.log"
+equals "and no cluster is formed with it" '"cluster":0' "$(cluster_id 4)"
 kill9 1
 kill9 4
 start 2 -cluster "$(list 1 2 3)"
@@ -100,7 +100,7 @@ rm -rf "$dir/node.1"
 start 1 -cluster "$(list 1 2 3)" -name a
 eventually "and accept the first member again after its removal" 10 are_one 1 2 3
 equals "as the same cluster" "$id" "$(cluster_id 1)"
-equals "with what was written" y "$(curl -s -m 6 "localhost:$(port 1)/db/x")"
+equals "with what was written" y "$(curl -s -m "$patience" "localhost:$(port 1)/db/x")"
 for n in 1 2 3; do wipe $n; done
 
 # ---- kill -9 while it is being formed ----
@@ -133,7 +133,7 @@ for n in 1 2 3; do wipe 1$n; rm -rf "$dir/node.$n"; done
 six="[::1]:$(port 1),[::1]:$(port 2)"
 for n in 1 2; do start $n -host ::1 -cluster "$six"; done
 one_by_ipv6() {
-    [ "$(curl -s -m 5 "http://[::1]:$(port 2)/cluster" | grep -o '"voter":true' | wc -l)" = 2 ]
+    [ "$(curl -s -m "$patience" "http://[::1]:$(port 2)/cluster" | grep -o '"voter":true' | wc -l)" = 2 ]
 }
 eventually "members with IPv6 addresses bootstrap a cluster" 20 one_by_ipv6
 wipe 1
@@ -144,9 +144,9 @@ wipe 2
 all=$(list 16 15 14 13 12 11 10 9 8 7 6 5 4 3 2 1)
 for n in 9 10 11 12 13 14 15 16 1 2 3 4 5 6 7 8; do start $n -cluster "$all" "${small[@]}"; done
 eventually "sixteen form one cluster" 40 are_one 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16
-check "and write" write_until sixteen yes 10 16 1
+check "and write" write_until sixteen yes 16 1
 refused 1 '16 members' -join "localhost:$(port 3)" "${small[@]}"
 leading=$(leader)
 kill9 "$leading"
-check "and go on without their leader" write_until sixteen still $((10 * slow)) 5 6 7
+check "and go on without their leader" write_until sixteen still 5 6 7
 finish

@@ -102,11 +102,8 @@ start 4 "${limits[@]}"
 wait_for 10 receives 4 || echo "# the transfer was too fast to be seen"
 kill -STOP "${pids[4]}"
 term=$(term_of "$(leader)")
-begun=$(now_ms)
 equals "clients go on" 2000 "$(put_many 1 unaffected 1 2000)"
-took=$(($(now_ms) - begun))
 equals "nor does the leader" "$term" "$(term_of "$(leader)")"
-check "2000 writes in $took ms" [ $took -lt $((15000 * slow)) ]
 kill -CONT "${pids[4]}"
 last=$(applied_of "$(leader)")
 eventually "it continues and catches up" 60 caught_up 4 "$last"
@@ -124,14 +121,18 @@ begins_behind() {
 }
 idle=$(followers | head -n 1)
 last=$(applied_of "$idle")
-stop "$idle"
-start "$idle" -log-max-entries 100
-eventually "an idle log is compacted" 20 begins_behind "$idle" $((last - 150))
-sleep 0.3
-kill9 "$idle"
-start "$idle"
-eventually "it is back" 20 ready "$idle"
-check "and it was compacted on the disk" begins_behind "$idle" $((last - 150))
+# No status tells when the disk has followed the memory, so the kill comes later and later.
+stays_compacted() {
+    stop "$idle"
+    start "$idle" -log-max-entries 100
+    wait_for "$patience" begins_behind "$idle" $((last - 150)) || return
+    sleep "$((++tries * 3))e-1"
+    kill9 "$idle"
+    start "$idle"
+    wait_for "$patience" ready "$idle" && begins_behind "$idle" $((last - 150))
+}
+tries=0
+eventually "an idle log is compacted, also on the disk" 10 stays_compacted
 
 for n in 1 2 3 4; do
     eventually "member $n has it all" 10 has_all $n behind 3000

@@ -5,12 +5,12 @@ begin 5
 
 # name_of N: the name that the member reports.
 name_of() {
-    curl -sS -m 5 -D - -o /dev/null "localhost:$(port "$1")/livez" | tr -d '\r' | sed -n 's/^Raftd-Node: //Ip'
+    curl -sS -m "$patience" -D - -o /dev/null "localhost:$(port "$1")/livez" | tr -d '\r' | sed -n 's/^Raftd-Node: //Ip'
 }
 
 # knows N TEXT: whether /cluster at member N contains it.
 knows() {
-    curl -s -m 5 "localhost:$(port "$1")/cluster" | grep -q -- "$2"
+    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -q -- "$2"
 }
 
 knows_not() {
@@ -38,10 +38,10 @@ equals "a new member reads" bar "$(curl -sS "localhost:$(port 4)/db/foo")"
 
 # ---- joining that cannot be ----
 
-began=$SECONDS
-"$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" -join localhost:1 -join-timeout 2000 "$dir/node.5" >"$dir/node.5.log" 2>&1
+began=$(now_ms)
+timeout "$patience" "$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" -join localhost:1 -join-timeout 2000 "$dir/node.5" >"$dir/node.5.log" 2>&1
 equals "a join to an address without a server ends with status 1" 1 $?
-check "after -join-timeout" [ $((SECONDS - began)) -le $((6 * slow)) ]
+check "after -join-timeout" [ $(($(now_ms) - began)) -ge 1900 ]
 matches "and names whom it asked" 'localhost:1' "$(tail -n 1 "$dir/node.5.log")"
 "$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" -host me.invalid -bind 127.0.0.1 -join no.such.host.invalid:4001 -join-timeout 1000 "$dir/node.5" >"$dir/node.5.log" 2>&1
 equals "a join to a name without an address, too" 1 $?
@@ -83,7 +83,7 @@ matches "a member is removed" '^20[04]$' "$status"
 eventually "it stops by itself" 10 ended 5
 equals "with status 0" 0 "$exit_status"
 check "and is a member no more" knows_not 1 "\"$gone\""
-timeout 20 "$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" "$dir/node.5" >>"$dir/node.5.log" 2>&1
+timeout "$patience" "$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" "$dir/node.5" >>"$dir/node.5.log" 2>&1
 equals "it does not start again as that member" 1 $?
 matches "and logs the reason" 'removed' "$(tail -n 1 "$dir/node.5.log")"
 answers DELETE 1 /cluster/members/nobody 404 -L
@@ -97,7 +97,7 @@ equals "with status 0, too" 0 "$exit_status"
 eventually "the others have a leader" 10 has_leader
 # shellcheck disable=SC2046 # numbers
 set -- $(followers)
-check "and write" write_until after-removal yes $((5 * slow)) "$@"
+check "and write" write_until after-removal yes "$@"
 check "without the one that was removed" has_voters "$(port "$1")" 3
 
 # ---- a pristine server is invited; one with data refuses ----
@@ -126,7 +126,7 @@ equals "and replicates" precious "$(curl -sS "localhost:$(port 8)/db/mine")"
 start 13 -name "$(name_of "$inviting")"
 eventually "a server with the name of a member is ready" 5 ready 13
 answers POST "$inviting" /cluster/members 409 -d "{\"client\":\"localhost:$(port 13)\"}"
-check "and continues by itself" write_until mine too 10 13
+check "and continues by itself" write_until mine too 13
 
 # ---- members that cannot find each other ----
 

@@ -2,6 +2,7 @@
 # kill -9 of all members at once, under load: every member has every acknowledged write afterwards.
 . "$(dirname "$0")/../lib.sh"
 begin 3
+unset RAFTD_ELECTION_TIMEOUT
 rounds=10
 [ -z "$short" ] || rounds=2
 

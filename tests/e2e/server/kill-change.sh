@@ -5,6 +5,7 @@
 # answer was lost), and no acknowledged write is lost.
 . "$(dirname "$0")/../lib.sh"
 begin 7
+unset RAFTD_ELECTION_TIMEOUT
 
 # again N: starts member N after a kill -9; the new one with the same options as before, because it
 # may not be a member yet.
@@ -30,7 +31,7 @@ through_any() {
     local n end=$(($(now_ms) + 20000 * slow)) code
     while [ "$(now_ms)" -lt "$end" ]; do
         for n in $members; do
-            code=$(curl -s -L -m 6 -o "$dir/any" -w '%{http_code}' -X "$1" "${@:3}" "http://localhost:$(port "$n")$2")
+            code=$(curl -s -L -m "$patience" -o "$dir/any" -w '%{http_code}' -X "$1" "${@:3}" "http://localhost:$(port "$n")$2")
             case $code in 20?) return 0 ;; esac
         done
         sleep 0.05
@@ -130,7 +131,7 @@ done
 lives_at() {
     local n
     for n in $members; do
-        curl -s -m 5 "localhost:$(port "$n")/cluster" | grep -q ":$(port "$1")\"" && return 0
+        curl -s -m "$patience" "localhost:$(port "$n")/cluster" | grep -q ":$(port "$1")\"" && return 0
     done
     return 1
 }
@@ -160,7 +161,7 @@ for step in "leader 0" "stays 0.02" "leader 0.1"; do
     read -r who pause <<<"$step"
     # shellcheck disable=SC2086 # numbers
     set -- $members
-    named=$(curl -s -m 5 "localhost:$(port "$1")/status" | sed 's/.*"name":"\([^"]*\)".*/\1/')
+    named=$(curl -s -m "$patience" "localhost:$(port "$1")/status" | sed 's/.*"name":"\([^"]*\)".*/\1/')
     kill9 "$1"
     members="$2 $3"
     # It needs both members, so the killed one is started again.
@@ -179,7 +180,7 @@ stop_writers # what is written to a server of its own is that one's
 
 replace() {
     local old=$1 new=$2 who=$3 pause=$4 named helper
-    named=$(curl -s -m 5 "localhost:$(port "$old")/status" | sed 's/.*"name":"\([^"]*\)".*/\1/')
+    named=$(curl -s -m "$patience" "localhost:$(port "$old")/status" | sed 's/.*"name":"\([^"]*\)".*/\1/')
     rm -rf "$dir/node.$new" "$dir/node.$new.log" # of one that was removed
     start "$new" -threads 40
     eventually "a server of its own is ready" 10 ready "$new"

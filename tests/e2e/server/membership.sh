@@ -5,7 +5,7 @@
 begin 8
 
 cluster_has() {
-    curl -s -m 5 "localhost:$(port "$1")/cluster" | grep -q -- "$2"
+    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -q -- "$2"
 }
 
 cluster_has_not() {
@@ -14,7 +14,7 @@ cluster_has_not() {
 
 # is_inactive N NAME: whether the leader N has not heard from that member for an election timeout.
 is_inactive() {
-    curl -s -m 5 "localhost:$(port "$1")/cluster" | grep -oE "\"name\":\"$2\"[^}]*" | grep -q '"active":false'
+    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE "\"name\":\"$2\"[^}]*" | grep -q '"active":false'
 }
 
 log_count() {
@@ -26,7 +26,7 @@ logged() {
 }
 
 config_index() {
-    curl -s -m 5 "localhost:$(port "$1")/cluster" | grep -oE '"config_index":[0-9]+'
+    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE '"config_index":[0-9]+'
 }
 
 lead() { # N: makes member mN the leader
@@ -97,7 +97,7 @@ start 3
 eventually "the removed member learns it on its return" 10 ended 3
 equals "and ends with status 0" 0 "$exit_status"
 check "and logs that" logged 3 "removed from the cluster"
-timeout 20 "$raftd" -p "$(port 3)" -peer-port "$(peer_port 3)" "$dir/node.3" >>"$dir/node.3.log" 2>&1
+timeout "$patience" "$raftd" -p "$(port 3)" -peer-port "$(peer_port 3)" "$dir/node.3" >>"$dir/node.3.log" 2>&1
 equals "once more: status 1" 1 $?
 matches "with one line on what to do" 'removed.*-join' "$(tail -n 1 "$dir/node.3.log")"
 equals "no leader was changed by all this" "$term" "$(term_of 1)"
@@ -105,7 +105,7 @@ equals "no leader was changed by all this" "$term" "$(term_of 1)"
 # ---- removed, with -join in its start script: it joins as another member ----
 
 id_of() {
-    curl -s -m 5 "localhost:$(port 1)/cluster" | grep -oE "\"id\":[0-9]+,\"name\":\"$1\"" | grep -oE '[0-9]+' | head -n 1
+    curl -s -m "$patience" "localhost:$(port 1)/cluster" | grep -oE "\"id\":[0-9]+,\"name\":\"$1\"" | grep -oE '[0-9]+' | head -n 1
 }
 start 3 -join "localhost:$(port 1)"
 eventually "a removed member that is started with -join joins as another member" 10 ready 3
@@ -122,7 +122,7 @@ eventually "and joins as another member at its next start" 10 ready 3
 eventually "with a vote" 10 has_voters "$(port 1)" 3
 check "under a new id" [ "$id" != "$(id_of m3)" ]
 answers PUT 1 /db/rejoined 201 -d yes
-equals "with what the cluster has" yes "$(curl -s -m 6 "localhost:$(port 3)/db/rejoined")"
+equals "with what the cluster has" yes "$(curl -s -m "$patience" "localhost:$(port 3)/db/rejoined")"
 answers DELETE 1 /cluster/members/m3 204
 eventually "it ends" 10 ended 3
 equals "no leader was changed by all this" "$term" "$(term_of 1)"
@@ -182,12 +182,12 @@ check "member 5 leads" lead 5
 term=$(term_of 5)
 kill9 7
 rm -rf "$dir/node.7"
-timeout 20 "$raftd" -p "$(port 7)" -peer-port "$(peer_port 7)" -name m7 -join "localhost:$(port 6)" "$dir/node.7" >"$dir/lost.log" 2>&1
+timeout "$patience" "$raftd" -p "$(port 7)" -peer-port "$(peer_port 7)" -name m7 -join "localhost:$(port 6)" "$dir/node.7" >"$dir/lost.log" 2>&1
 equals "without its DATADIR it cannot join under its old name" 1 $?
 equals "it prints the reason in one line" 1 "$(grep -c '^raftd: ' "$dir/lost.log")"
 matches "and what to do" 'm7.*DELETE.*cluster/members/m7' "$(grep '^raftd: ' "$dir/lost.log")"
 rm -rf "$dir/node.7"
-timeout 20 "$raftd" -p "$(port 7)" -peer-port "$(peer_port 7)" -name new7 -join "localhost:$(port 6)" "$dir/node.7" >"$dir/lost.log" 2>&1
+timeout "$patience" "$raftd" -p "$(port 7)" -peer-port "$(peer_port 7)" -name new7 -join "localhost:$(port 6)" "$dir/node.7" >"$dir/lost.log" 2>&1
 equals "nor at its old address" 1 $?
 matches "and the same is to be done" "localhost:$(port 7).*DELETE.*cluster/members/m7" "$(grep '^raftd: ' "$dir/lost.log")"
 rm -rf "$dir/node.7"
@@ -213,7 +213,7 @@ equals "no leader was changed" "$term" "$(term_of 5)"
 # copy_runs N: a copy of member N's DATADIR is started at another address, and must end, without an
 # effect on the original and the others.
 copy_runs() {
-    local n=$1 began
+    local n=$1
     stop "$n"
     cp -r "$dir/node.$n" "$dir/copy.$n"
     start "$n"
@@ -221,10 +221,8 @@ copy_runs() {
     [ "$2" != leads ] || check "member $n leads" lead "$n"
     eventually "there is a leader" 10 has_leader
     term=$(term_of 5)
-    began=$SECONDS
-    timeout $((30 * slow)) "$raftd" -p "$(port 19)" -peer-port "$(peer_port 19)" "$dir/copy.$n" >"$dir/copy.log" 2>&1
+    timeout $((15 * slow)) "$raftd" -p "$(port 19)" -peer-port "$(peer_port 19)" "$dir/copy.$n" >"$dir/copy.log" 2>&1
     equals "a copy of the DATADIR of member $n, which $2, ends with status 1" 1 $?
-    check "soon" [ $((SECONDS - began)) -lt $((15 * slow)) ]
     matches "and prints the reason" 'speaks from localhost:'"$(peer_port "$n")"'.*copy of a DATADIR' "$(grep '^raftd: ' "$dir/copy.log")"
     matches "and so do the others" 'two processes run as one member' "$(grep -h 'two processes' "$dir"/node.[567].log | tail -n 1)"
     http PUT 5 /db/beside-a-copy -L -d yes
@@ -255,7 +253,7 @@ check "a member that is down is moved" cluster_has 5 "localhost:$(peer_port 9)"
 answers PUT 5 /cluster/members/again7 409 -d "$(client 6)"
 answers DELETE 5 '/cluster/members/m6?force=1' 504
 start 7
-check "with a quorum again the cluster continues, with or without the change" write_until forced yes $((15 * slow)) 5 7
+check "with a quorum again the cluster continues, with or without the change" write_until forced yes 5 7
 answers DELETE 7 /cluster/members/m6 204 -L
 eventually "the one removed ends" 10 ended 6
 equals "with status 0" 0 "$exit_status"

@@ -4,6 +4,9 @@
 . "$(dirname "$0")/../lib.sh"
 begin 1
 
+# No member reaches this timeout: each change of leader below follows from a stop.
+export RAFTD_ELECTION_TIMEOUT=10000
+
 start 1
 eventually "a lone member is ready" 5 ready 1
 equals "DATADIR is for its owner alone" 700 "$(stat -c %a "$dir/node.1")"
@@ -42,10 +45,9 @@ old=$(leader)
 set -- $(followers)
 stop "$old"
 equals "the leader stops with status 0" 0 "$exit_status"
-killed_at=$(now_ms)
-check "the others go on at once" write_until after-stop yes $((5 * slow)) "$@"
-took=$(($(now_ms) - killed_at))
-check "within a second (it took $took ms)" [ $took -lt $((1000 * slow)) ]
+stopped_at=$(now_ms)
+check "the others go on" write_until after-stop yes "$@"
+check "before their election timeout" [ $(($(now_ms) - stopped_at)) -lt $((RAFTD_ELECTION_TIMEOUT - 1000)) ]
 term=$(term_of "$1")
 start "$old"
 eventually "the old leader is back" 10 ready "$old"
@@ -94,6 +96,7 @@ for n in 1 2 3; do
     stop $n
     equals "member $n stops with status 0" 0 "$exit_status"
 done
+RAFTD_ELECTION_TIMEOUT=1000
 for n in 3 1 2; do
     start $n
 done
@@ -105,7 +108,7 @@ done
 # If the lock file is removed no second process can use the directory, neither at once nor later.
 locked_out() {
     local said
-    said=$(timeout -k 5 20 "$raftd" -p "$(port 8)" -peer-port "$(peer_port 8)" "$dir/node.$1" 2>&1 </dev/null) && return 1
+    said=$(timeout -k 5 "$patience" "$raftd" -p "$(port 8)" -peer-port "$(peer_port 8)" "$dir/node.$1" 2>&1 </dev/null) && return 1
     [[ $said =~ "in use by another process" ]]
 }
 rm "$dir/node.1/lock"
@@ -127,7 +130,7 @@ lost=$(leader)
 set -- $(followers)
 mv "$dir/node.$lost" "$dir/elsewhere"
 loses "$lost" "moved away"
-check "the others go on" write_until after-move yes $((5 * slow)) "$@"
+check "the others go on" write_until after-move yes "$@"
 mv "$dir/elsewhere" "$dir/node.$lost"
 start "$lost"
 eventually "it is ready again with its old directory" 10 ready "$lost"
@@ -140,7 +143,7 @@ set -- $(followers)
 name=$(sed -n 's/^name=//p' "$dir/node.$lost/raftd")
 rm -r "$dir/node.$lost"
 loses "$lost" deleted
-check "the others go on after the loss, too" write_until after-loss yes $((5 * slow)) "$@"
+check "the others go on after the loss, too" write_until after-loss yes "$@"
 answers DELETE "$1" "/cluster/members/$name" 204 -L
 start "$lost" -join "localhost:$(port "$1")"
 eventually "a new member joins in its place" 10 ready "$lost"

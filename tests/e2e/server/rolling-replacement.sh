@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # All members of a cluster are replaced, one after the other, while clients write and read: no
 # acknowledged write is lost, no read is stale, each removed leader causes one election, and no
-# pause is longer than two election timeouts.
+# pause is as long as an election timeout.
 . "$(dirname "$0")/../lib.sh"
 begin 10
 
-election_ms=1000
+election_ms=12000 # no machine is so slow that a write takes as long
 timing=(-election-timeout "$election_ms" -heartbeat 100 -threads 40)
 
 # counter N...: writes 1, 2, 3, ... to the key "count" through these members in turn; $dir/counted
@@ -16,7 +16,7 @@ counter() {
         i=$((i + 1))
         while :; do
             at=$(((at + 1) % $#))
-            code=$(curl -s -L -m 3 -o /dev/null -w '%{http_code}' -X POST --data-binary "$i" "http://localhost:$(port "${@:at+1:1}")/db/count")
+            code=$(curl -s -L -m "$patience" -o /dev/null -w '%{http_code}' -X POST --data-binary "$i" "http://localhost:$(port "${@:at+1:1}")/db/count")
             [ "$code" != 200 ] || break
         done
         now_ms >>"$dir/times"
@@ -35,7 +35,7 @@ reader() {
     while :; do
         at=$(((at + 1) % $#))
         before=$(cat "$dir/counted")
-        value=$(curl -s -f -m 3 "http://localhost:$(port "${@:at+1:1}")/db/count") || continue
+        value=$(curl -s -f -m "$patience" "http://localhost:$(port "${@:at+1:1}")/db/count") || continue
         echo "$value" >>"$dir/read"
         [ "$value" -ge "$before" ] || echo "member ${*:at+1:1} read $value after $before" >>"$dir/stale"
     done
@@ -82,7 +82,7 @@ roll() {
     leaders_removed=0
     term=$(term_of 1)
     start_load "${all[@]}"
-    sleep 0.3
+    eventually "clients write" 10 has_counted 1
     for ((n = 1; n <= count; n++)); do
         replace "$n" $((count + n)) $((n == 1 ? 2 : count + n - 1)) "$count"
         eventually "clients go on" 10 has_counted $((4 * n))
@@ -90,10 +90,10 @@ roll() {
     stop_writers
     check "each removed leader cost one change of leaders ($leaders_removed)" \
         [ $(($(term_of $((2 * count))) - term)) -le "$leaders_removed" ]
-    check "no pause was longer than two election timeouts ($(longest_pause) ms)" [ "$(longest_pause)" -le $((2 * election_ms * slow)) ]
+    check "no pause was as long as an election timeout ($(longest_pause) ms)" [ "$(longest_pause)" -lt $election_ms ]
     equals "no read was stale" "" "$(cat "$dir/stale")"
     check "the last number that was acknowledged is there" \
-        [ "$(curl -s -m 6 "localhost:$(port $((count + 1)))/db/count")" -ge "$(cat "$dir/counted")" ]
+        [ "$(curl -s -m "$patience" "localhost:$(port $((count + 1)))/db/count")" -ge "$(cat "$dir/counted")" ]
     every_acked_is_found_everywhere
     for n in "${!pids[@]}"; do
         stop "$n"

@@ -49,7 +49,7 @@ for n in 2 3; do
     eventually "member $n is ready" 20 ready $n
 done
 eventually "all have a vote" 20 has_voters "$(port 1)" 3
-check "they replicate" write_until key one 20 1 2 3
+check "they replicate" write_until key one 1 2 3
 
 # A member that restarts without the secret, and then with another one. It knows the cluster's id,
 # and its own id is that of a voter.
@@ -68,7 +68,7 @@ for file in none other; do
     fi
     eventually "secret $file: the cluster logs the refused address" 30 logged "$lead" "refused a server that does not have the same secret"
     eventually "and that one what it lacks" 30 logged "$lost" "-secret"
-    check "writes go on" write_until key "$file" 20 "$lead"
+    check "writes go on" write_until key "$file" "$lead"
     equals "in the same term" "$term" "$(term_of "$lead")"
 done
 stop "$lost"
@@ -83,7 +83,7 @@ eventually "a server without the secret serves" 20 ready 4
 answers POST "$lead" /cluster/members 409 -H 'Content-Type: application/json' -d "{\"client\":\"localhost:$(port 4)\"}"
 matches "and the answer has the reason" "does not have the same secret" "$body"
 equals "the members are three" 3 "$(curl -s "localhost:$(port "$lead")/cluster/members" | grep -o '"voter"' | wc -l)"
-check "the server serves as before" write_until key alone 20 4
+check "the server serves as before" write_until key alone 4
 stop 4
 rm -r "$dir/node.4"
 # One server has the new secret before the old one too early: one common secret is enough.
@@ -101,7 +101,7 @@ turn $new
 stop "$lost" # its next connections begin with the new one
 start_member "$lost" -secret "$dir/secret.$lost"
 eventually "with the new secret alone it is back" 30 ready "$lost"
-check "and writes go on" write_until key new 20 "$lead"
+check "and writes go on" write_until key new "$lead"
 eventually "everywhere" 30 test_value "$lost" key new
 equals "without an election" "$term" "$(term_of "$lead")"
 
@@ -113,7 +113,7 @@ for port in $(port "$lost") $(peer_port "$lost"); do
 done
 start_member "$lost" -secret "$dir/secret.$lost" -bind 127.0.0.3
 eventually "behind a link that is read it is back" 30 ready "$lost"
-check "writes go on" write_until key for-members-alone 20 "$lead"
+check "writes go on" write_until key for-members-alone "$lead"
 eventually "everywhere" 30 test_value "$lost" key for-members-alone
 check "the greeting can be read" grep -qa RFD1 "$dir/copy.$(peer_port "$lost")"
 equals "but no write" 0 "$(grep -ca for-members-alone "$dir/copy.$(peer_port "$lost")")"

@@ -74,7 +74,7 @@ start 3 "${limits[@]}" -bind 127.0.0.3
 eventually "it receives another snapshot" 30 has_received 500000
 kill -STOP "${pids[1]}"
 eventually "another leads" 20 leads "$(port 2)"
-check "writes go on" write_until after-the-change yes 20 2
+check "writes go on" write_until after-the-change yes 2
 eventually "it has caught up with the new leader" 90 test_value 3 after-the-change yes
 kill -CONT "${pids[1]}"
 eventually "so has the old leader" 30 test_value 1 after-the-change yes

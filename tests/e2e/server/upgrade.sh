@@ -81,7 +81,7 @@ run "$new" 1
 run "$new" 2
 eventually "an upgraded member leads" 10 lead 1
 for value in 1 2 3; do
-    check "a key is written" write_until again $value 30 1
+    check "a key is written" write_until again $value 1
 done
 eventually "/cluster names the old member" 5 shows 1 '"format":3.*"name":"n3"[^}]*"delays_format":true'
 equals "backups have the format of the release" 2 "$(dump_format 1)"
@@ -98,7 +98,7 @@ printf '{"raftd_backup":1}\n{"key":"%s12345678","value":""}\n{"count":1}\n' "$(p
 put_backup 1 "$dir/lease"
 matches "the record of a lease is refused, too" "$awaits_n3|^400 " "$status $body"
 run "$new" 3
-check "the key is written again" write_until again 4 30 1
+check "the key is written again" write_until again 4 1
 run "$old" 3
 eventually "the member that went back has the same store" 10 shows "$(leader)" "$all_agree"
 
@@ -108,17 +108,17 @@ for n in 1 2 3; do
     eventually "member $n goes over to format 4" 70 shows $n '"format":4'
 done
 check "not within a minute" test $((SECONDS - began)) -ge 60
-check "the key gets a second version" write_until again 5 30 1
+check "the key gets a second version" write_until again 5 1
 equals "backups have the new format" 3 "$(dump_format 2)"
 new_requests "succeeds" '^20[01] '
 equals "their keys are there" 3 "$(listing 3 new/ | grep -c '"value":"1"')"
 
 stop 3
 matches "the release refuses the directory" 'format 4.*format 3' \
-    "$(timeout 20 "$old" -p "$(port 3)" -peer-port "$(peer_port 3)" "${options[@]}" "$dir/node.3" 2>&1)"
+    "$(timeout "$patience" "$old" -p "$(port 3)" -peer-port "$(peer_port 3)" "${options[@]}" "$dir/node.3" 2>&1)"
 run "$new" 3
 matches "the release cannot join" '409.*upgrade the server' \
-    "$(timeout 20 "$old" -p "$(port 4)" -peer-port "$(peer_port 4)" -name n4 -join "localhost:$(port 1)" "${options[@]}" "$dir/old" 2>&1)"
+    "$(timeout "$patience" "$old" -p "$(port 4)" -peer-port "$(peer_port 4)" -name n4 -join "localhost:$(port 1)" "${options[@]}" "$dir/old" 2>&1)"
 look 1 /cluster
 check "and is not listed" test "${body/\"n4\"/}" = "$body"
 eventually "all stores are equal" 10 shows "$(leader)" "$all_agree"

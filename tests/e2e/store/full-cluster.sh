@@ -31,7 +31,7 @@ empty() {
 }
 # put N KEY FILE: prints the status of the write, through the leader.
 put() {
-    curl -s -L -m 12 -o /dev/null -w '%{http_code}' -X PUT --data-binary "@$3" "localhost:$(port "$1")/db/$2"
+    curl -s -L -m "$patience" -o /dev/null -w '%{http_code}' -X PUT --data-binary "@$3" "localhost:$(port "$1")/db/$2"
 }
 refused() {
     [ "$(put "$1" refused "$dir/value")" = 507 ]
@@ -90,7 +90,7 @@ lead=$(leader)
 answers PUT "$lead" /db/empty 507 --data-binary ""
 answers POST "$lead" /db/empty 507
 for i in $(seq 40); do
-    code=$(curl -s -L -m 12 -o /dev/null -w '%{http_code}' -X DELETE "localhost:$(port 1)/db/key-$i")
+    code=$(curl -s -L -m "$patience" -o /dev/null -w '%{http_code}' -X DELETE "localhost:$(port 1)/db/key-$i")
     [ "$code" = 204 ] || not_ok "delete $i on full disks: $code"
 done
 answers GET "$lead" /db/key-40 404

@@ -11,7 +11,7 @@ use_memory # there clients are fastest, and must not outrun the checks for space
 each() {
     awk -v method="$1" -v url="http://localhost:$(port "$2")/db/" -v file="$dir/value" '{
         if (NR > 1) print "next"
-        printf "url = \"%s%s\"\nsilent\nfail\nmax-time = 12\noutput = /dev/null\nwrite-out = \"%%{http_code}\\n\"\n", url, $0
+        printf "url = \"%s%s\"\nsilent\nfail\nmax-time = 300\noutput = /dev/null\nwrite-out = \"%%{http_code}\\n\"\n", url, $0
         if (method == "PUT") printf "upload-file = \"%s\"\n", file
         else printf "request = %s\n", method
     }' | curl --fail-early -K -
@@ -26,7 +26,7 @@ write_until_full() {
 
 # writes_again N KEY
 writes_again() {
-    [ "$(curl -s -m 12 -o /dev/null -w '%{http_code}' -X PUT --data-binary "@$dir/value" "localhost:$(port "$1")/db/$2")" -lt 300 ]
+    [ "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' -X PUT --data-binary "@$dir/value" "localhost:$(port "$1")/db/$2")" -lt 300 ]
 }
 
 # overwrite N COUNT: sets one key COUNT times; prints how often each status came, except for the

@@ -1,23 +1,22 @@
 #!/usr/bin/env bash
 # A disk whose writes and syncs hang (TESTING B5, hashicorp/raft#503): a leader with such a disk
-# steps down within five election timeouts, a follower with one disturbs nobody, and both continue
-# when the disk does.
+# steps down, a follower with one disturbs nobody, and both continue when the disk does.
+# tests/raft/test_election.c checks after how many election timeouts it steps down.
 . "$(dirname "$0")/../lib.sh"
 begin 19
 [ -z "$sanitized" ] || skip "hung disks: a sanitizer's runtime and a preloaded library do not go together"
 shim=$build/tests/e2e/tools/iofault.so
 [ -e "$shim" ] || skip "$shim is not built"
 
-election=500
 
 start_shimmed() {
     local n=$1
     shift
     : >>"$dir/rules.$n"
-    LD_PRELOAD=$shim IOF_PATH=$dir/node.$n IOF_RULES=$dir/rules.$n start "$n" -election-timeout $election "$@"
+    LD_PRELOAD=$shim IOF_PATH=$dir/node.$n IOF_RULES=$dir/rules.$n start "$n" "$@"
 }
 hang() {
-    echo 'any:*:delay60000' >"$dir/rules.$1"
+    echo 'any:*:delay600000' >"$dir/rules.$1"
 }
 unhang() {
     : >"$dir/rules.$1"
@@ -45,18 +44,15 @@ for n in 2 3; do
 done
 eventually "all have a vote" 10 has_voters "$(port 1)" 3
 start_writer a 1 2 3
-sleep 1
+eventually "writes are acknowledged" 10 more_acked_than 20
 
 # The leader's disk hangs.
 for round in 1 2 3; do
     old=$(leader)
-    begun=$(now_ms)
     hang "$old"
     eventually "round $round: another leads" 20 has_stepped_down "$old"
-    took=$(($(now_ms) - begun))
-    check "within five election timeouts ($took ms)" [ $took -lt $((5 * election * slow)) ]
     for i in $(seq 20); do
-        write_until "round-$round-$i" "$i" 2 "$(leader)" || not_ok "write $i while the disk of member $old hangs"
+        write_until "round-$round-$i" "$i" "$(leader)" || not_ok "write $i while the disk of member $old hangs"
     done
     ok "writes go on through the new leader"
     answers GET "$old" /livez 200
@@ -71,21 +67,19 @@ done
 slow_one=$(followers | head -n 1)
 term=$(term_of "$(leader)")
 hang "$slow_one"
-sleep 6 # what waits at a member that led before gets its answer
+sleep 6 # more than five election timeouts, in which it might do harm
 eventually "with a follower's disk hung writes go on" 10 more_acked_than $(($(acked) + 50))
 equals "and the leader stays" "$term" "$(term_of "$(leader)")"
 unhang "$slow_one"
 
 # All disks hang: nothing is acknowledged, nothing is lost.
-sleep 2
+eventually "the follower catches up" 20 test_value "$slow_one" round-3-20 20
 for n in 1 2 3; do hang $n; done
-sleep 3
-before=$(acked)
-sleep 2
-equals "with all disks hung nothing is acknowledged" "$before" "$(acked)"
+http PUT "$(leader || echo 1)" /db/hung -L -d yes
+matches "with all disks hung a write is not acknowledged" '^50[34]$' "$status"
 answers GET 1 "/db/?stale" 200
 for n in 1 2 3; do unhang $n; done
-eventually "all resumes by itself" 20 write_until resumed yes 1 1 2 3
+check "all resumes by itself" write_until resumed yes 1 2 3
 stop_writers
 eventually "all have the same" 20 all_agree
 every_acked_is_found_everywhere

@@ -48,7 +48,7 @@ all_agree() {
 # rejoin N: starts a new member in the place of N; its name is in $name.
 rejoin() {
     [ -z "${pids[$1]:-}" ] || kill9 "$1"
-    curl -s -m 12 -L -X DELETE -o /dev/null "http://localhost:$(port "$(leader)")/cluster/members/$name"
+    curl -s -m "$patience" -L -X DELETE -o /dev/null "http://localhost:$(port "$(leader)")/cluster/members/$name"
     rm -rf "$dir/node.$1"
     start "$1" "${limits[@]}" -join "localhost:$(port "$(leader)")"
     eventually "a new member is in its place" 30 has_voters "$(port "$1")" 3
@@ -167,7 +167,7 @@ check "the leader's value is exchanged" "$spoil_map" value "$dir/node.$victim/kv
 start "$victim" "${limits[@]}"
 for n in 1 2 3; do [ "$n" = "$victim" ] || start "$n" "${limits[@]}"; done
 eventually "there is a leader" 20 has_leader
-curl -s -m 6 -X POST -d "$(curl -s "localhost:$(port "$victim")/status" | grep -oE '"name":"[^"]+"' | cut -d'"' -f4)" -L "localhost:$(port "$(leader)")/cluster/leader" >/dev/null
+curl -s -m "$patience" -X POST -d "$(curl -s "localhost:$(port "$victim")/status" | grep -oE '"name":"[^"]+"' | cut -d'"' -f4)" -L "localhost:$(port "$(leader)")/cluster/leader" >/dev/null
 eventually "it finds that its hash is in the minority, or is told" 30 says "$victim" 'ERROR.*the store is quarantined.*theirs='
 eventually "it is repaired" 40 trusts "$victim"
 http GET "$victim" '/db/key-13?stale'

@@ -31,7 +31,7 @@ for ((i = 1; i <= operations; i++)); do
         [ $i -le $clients ] || echo next
         echo "url = \"http://localhost:$(port 1)/db/key-$((i % keys))\""
         echo "silent"
-        echo "max-time = 8"
+        echo "max-time = $patience"
         echo "output = /dev/null"
         printf '%s\n' "write-out = \"$i %{http_code}\\n\""
         if [ $((i % 7)) -eq 0 ]; then
@@ -45,7 +45,7 @@ done
 # Then it reads all keys.
 for ((i = 0; i < keys; i++)); do
     [ $i -eq 0 ] || echo next
-    printf 'url = "http://localhost:%s/db/key-%d"\nsilent\nfail\nmax-time = 8\noutput = "%s"\n' "$(port 1)" $i "$dir/found/$i"
+    printf 'url = "http://localhost:%s/db/key-%d"\nsilent\nfail\nmax-time = %d\noutput = "%s"\n' "$(port 1)" $i "$patience" "$dir/found/$i"
     printf 'write-out = "%%{http_code}\\n"\n'
 done >"$dir/reads"
 
@@ -97,7 +97,7 @@ answers_or_ended() {
     ready 1 || ! runs "${pids[1]}"
 }
 write_succeeds() {
-    case $(curl -s -m 8 -o /dev/null -w '%{http_code}' -X PUT -d after "localhost:$(port 1)/db/after") in 20?) ;; *) return 1 ;; esac
+    case $(curl -s -m "$patience" -o /dev/null -w '%{http_code}' -X PUT -d after "localhost:$(port 1)/db/after") in 20?) ;; *) return 1 ;; esac
 }
 writes_or_ended() {
     ! runs "${pids[1]}" || write_succeeds
@@ -122,7 +122,7 @@ script_with() {
     LD_PRELOAD=$shim IOF_PATH=$dir/node.1/ IOF_RULES=$dir/rules IOF_COUNT=$dir/count start 1 -log-max-entries 100
     rm -f "$dir"/codes*
     : >"$dir/codes"
-    wait_for 60 answers_or_ended || return 1
+    wait_for "$patience" answers_or_ended || return 1
     startup=$(calls_so_far)
     ! runs "${pids[1]}" || run_script
 }
@@ -131,13 +131,13 @@ script_with() {
 one_run() {
     local call=$1 way=$2 what="call $1 $2" outcome
     script_with "all:#$call:$way" || {
-        not_ok "$what: it neither serves nor ends: $(curl -s -m 8 "localhost:$(port 1)/readyz")"
+        not_ok "$what: it neither serves nor ends: $(curl -s -m "$patience" "localhost:$(port 1)/readyz")"
         tail -n 5 "$dir/node.1.log"
         kill9 1
         return
     }
-    wait_for 60 writes_or_ended
-    if runs "${pids[1]}" && wait_for 60 writes_or_ended && runs "${pids[1]}"; then
+    wait_for "$patience" writes_or_ended
+    if runs "${pids[1]}" && wait_for "$patience" writes_or_ended && runs "${pids[1]}"; then
         outcome=goes-on
         kill9 1
     elif ended 1; then
@@ -151,7 +151,7 @@ one_run() {
             ;;
         esac
     else
-        not_ok "$what: it takes no writes and does not end: $(curl -s -m 8 "localhost:$(port 1)/readyz")"
+        not_ok "$what: it takes no writes and does not end: $(curl -s -m "$patience" "localhost:$(port 1)/readyz")"
         kill9 1
         return
     fi
@@ -161,7 +161,7 @@ one_run() {
     esac
     outcomes[$way:$outcome]=$((${outcomes[$way:$outcome]:-0} + 1))
     start 1
-    if ! wait_for 60 ready 1; then
+    if ! wait_for "$patience" ready 1; then
         not_ok "$what: it does not start again: $(grep '^raftd: ' "$dir/node.1.log")"
     elif ! is_as_acked; then
         not_ok "$what: something acknowledged is lost"

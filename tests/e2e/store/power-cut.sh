@@ -16,6 +16,7 @@ disk=$build/tests/e2e/tools/power_disk
 [ -x "$disk" ] || skip "power cuts: power_disk is not built (apt-get install libfuse3-dev, then configure again)"
 [ -w /dev/fuse ] || skip "power cuts: this machine has no /dev/fuse that we may use"
 begin 23
+unset RAFTD_ELECTION_TIMEOUT
 rounds=${POWER_ROUNDS:-20}
 
 declare -A disks=()
@@ -41,7 +42,7 @@ plug_in() {
     mkdir -p "$disk_of.$1"
     "$disk" "$disk_of.$1" $((SEED * 10 + $1)) >>"$dir/disk.$1.log" 2>&1 &
     disks[$1]=$!
-    wait_for 60 is_mounted_or_ended "$1" && is_mounted "$1" || return
+    wait_for "$patience" is_mounted_or_ended "$1" && is_mounted "$1" || return
     [ ${#file_systems[@]} -eq 0 ] || make_file_system "$1"
 }
 
@@ -83,8 +84,8 @@ unmount_images() {
     [ ${#file_systems[@]} -ne 0 ] || return 0
     for n; do
         # Not mountpoint: it fails on a file system that has shut down after the cut.
-        ! grep -qF "/${dir##*/}/node.$n " /proc/self/mounts || wait_for 60 umount "$dir/node.$n"
-        wait_for 60 is_detached "$n" || not_ok "the file system of member $n releases its disk"
+        ! grep -qF "/${dir##*/}/node.$n " /proc/self/mounts || wait_for "$patience" umount "$dir/node.$n"
+        wait_for "$patience" is_detached "$n" || not_ok "the file system of member $n releases its disk"
     done
 }
 
@@ -180,7 +181,7 @@ more_acked_than() {
 # list N PREFIX: writes the listing to $dir/part. It fails without a leader, or if the leader is
 # lost meanwhile.
 list() {
-    curl -fs -m 40 -H 'Accept: application/x-ndjson' "localhost:$(port "$1")/db/?prefix=$2" >"$dir/part"
+    curl -fs -m "$patience" -H 'Accept: application/x-ndjson' "localhost:$(port "$1")/db/?prefix=$2" >"$dir/part"
 }
 
 # has_all N FILE: whether member N has each key of FILE, and no other value than was written for any
@@ -189,7 +190,7 @@ has_all() {
     local prefix
     : >"$dir/found"
     while read -r prefix; do
-        if ! wait_for 60 list "$1" "$prefix"; then
+        if ! wait_for "$patience" list "$1" "$prefix"; then
             echo "# member $1 cannot be asked"
             return 1
         fi
@@ -215,9 +216,9 @@ start_on_disks() {
     local members=$1 n
     for ((n = 1; n <= members; n++)); do plug_in $n || not_ok "the disk of member $n is there"; done
     start 1 -log-max-entries 1500
-    wait_for 60 ready 1 || not_ok "member 1 is ready"
+    wait_for "$patience" ready 1 || not_ok "member 1 is ready"
     for ((n = 2; n <= members; n++)); do start $n -log-max-entries 1500 -join "localhost:$(port 1)"; done
-    wait_for 60 has_voters "$(port 1)" "$members" || not_ok "all $members have a vote"
+    wait_for "$patience" has_voters "$(port 1)" "$members" || not_ok "all $members have a vote"
 }
 
 # choose_victims MEMBERS ROUND: sets `victims` to the leader, two members, and all in turn.
@@ -235,7 +236,7 @@ choose_victims() {
 one_round() {
     local members=$1 round=$2 before n victims
     before=$(acked_count)
-    wait_for 60 more_acked_than $((before + 100)) || {
+    wait_for "$patience" more_acked_than $((before + 100)) || {
         not_ok "round $round: no writes are acknowledged"
         return
     }
@@ -268,7 +269,7 @@ cluster_with() {
     touch "$dir/enough"
     wait $writer
     for ((n = 1; n <= members; n++)); do
-        wait_for 60 ready $n || not_ok "$members members, $count rounds: member $n is ready again"
+        wait_for "$patience" ready $n || not_ok "$members members, $count rounds: member $n is ready again"
     done
     for ((n = 1; n <= members && not_oks == 0; n++)); do
         check "$members members, $count rounds, $((cuts - cuts_before)) power cuts: member $n has all $(acked_count) acknowledged writes" \
@@ -291,11 +292,11 @@ flushes_that_do_nothing() {
     switch lie 1 2 3
     switch lose 1 2 3
     : >"$dir/acked"
-    check "members without flushes acknowledge writes" wait_for 60 acknowledges_unflushed
+    check "members without flushes acknowledge writes" wait_for "$patience" acknowledges_unflushed
     cut_power 1 2 3
     power_on 1 2 3
     for n in 1 2 3; do start $n; done
-    for n in 1 2 3; do wait_for 60 serves_or_ended $n; done
+    for n in 1 2 3; do wait_for "$patience" serves_or_ended $n; done
     if has_all 1 "$dir/acked" >"$dir/lost"; then
         not_ok "a cluster whose flushes do nothing is detected"
     else
