@@ -2,9 +2,12 @@
  * The record has a time to live, so the leader keeps a countdown for it as for any such key. Its
  * value is the name of the user who asked for the lease.
  *
- * The functions of a method stand together, with its handler last: each names the one above it as
- * the step that follows its wait (rpc.h). If a step finds that only the leader can go on,
- * rpc_succeeded forwards the request there, and the handler runs again on the leader. */
+ * The functions of a method stand together; read them from the handler upwards. A handler does not
+ * block: it begins a wait, and names the function after_... that the event loop calls when the wait
+ * is over (rpc.h). If only the leader can go on, rpc_succeeded forwards the request there, and the
+ * leader's handler answers it.
+ *
+ * The functions build_..._txn encode a transaction of the store (wire/txn.h) into r->steps. */
 #include "etcd/lease.h"
 
 #include <sys/param.h>
@@ -66,7 +69,7 @@ static int64_t choose_ttl_s(const struct etcd_grant_request *q)
 }
 
 /* The transaction: if the lease has no record, then put one. An absent key has the revision 0. */
-static void append_grant_steps(struct rpc *r, const struct etcd_grant_request *q)
+static void build_grant_txn(struct rpc *r, const struct etcd_grant_request *q)
 {
     uint8_t key_buffer[RECORD_KEY_MAX];
     const struct view key = record_lease_key((uint64_t)q->ID, key_buffer);
@@ -98,7 +101,7 @@ void lease_handle_grant(struct rpc *r)
     q->TTL = choose_ttl_s(q);
     if (q->ID == NO_ID)
         q->ID = choose_id(r);
-    append_grant_steps(r, q);
+    build_grant_txn(r, q);
     rpc_write_steps(r, after_grant);
 }
 
@@ -146,7 +149,7 @@ static bool may_revoke_any_lease(const struct user *user)
 
 /* The transaction: if the lease has a record, and if that names this user, then delete it. The
  * store deletes the keys of a lease together with its record. */
-static void append_revoke_steps(struct rpc *r, uint64_t id)
+static void build_revoke_txn(struct rpc *r, uint64_t id)
 {
     uint8_t key_buffer[RECORD_KEY_MAX];
     const struct view key = record_lease_key(id, key_buffer);
@@ -175,12 +178,12 @@ void lease_handle_revoke(struct rpc *r)
 {
     const uint64_t id = (uint64_t)r->q.lease.ID;
 
-    /* This id makes no valid key, so the store would refuse the transaction as malformed. */
+    /* This id makes no valid key, so no transaction can name it. */
     if (id == NO_ID) {
         rpc_fail(r, GRPC_NOT_FOUND, LEASE_NOT_FOUND);
         return;
     }
-    append_revoke_steps(r, id);
+    build_revoke_txn(r, id);
     rpc_write_steps(r, after_revoke);
 }
 
@@ -251,7 +254,7 @@ static void after_lease_read(struct rpc *r)
                &(struct etcd_lease_response){.ID = q->ID, .TTL = (int64_t)left_ms / MS_PER_S, .grantedTTL = granted_s});
 
     /* A lease may have any number of keys, so the event loop does not read them itself. The
-     * response leaves when that step has returned. */
+     * response leaves when append_leased_keys has returned. */
     if (q->keys)
         rpc_offload(r, append_leased_keys);
 }
@@ -268,7 +271,7 @@ void lease_handle_time_to_live(struct rpc *r)
 
 /* The keys of leases sort after all keys of clients, and that of NO_ID before those of all leases.
  * So the range from there to the end has the leases and nothing else. */
-static void append_list_step(struct rpc *r)
+static void build_list_txn(struct rpc *r)
 {
     uint8_t key_buffer[RECORD_KEY_MAX];
     const struct txn_step read = {
@@ -284,7 +287,7 @@ static void list_leases(struct rpc *r)
     struct view output;
 
     CHECK(rpc_is_offloaded(r));
-    append_list_step(r);
+    build_list_txn(r);
     if (!rpc_read_steps(r))
         return;
     output = bytes_view(&r->report);
@@ -298,8 +301,8 @@ static void list_leases(struct rpc *r)
     rpc_answer(r, NULL); /* adds the header */
 }
 
-/* The store has every lease that was granted before the request came. There may be many, so the
- * event loop does not read them itself. */
+/* After the barrier this member's store has every lease that was granted before the request came.
+ * There may be many, so the event loop does not read them itself. */
 static void after_list_barrier(struct rpc *r)
 {
     if (!rpc_succeeded(r))

@@ -89,7 +89,6 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
                                      const struct txn_step *range, raft_index index)
 {
     struct range_watch *w = new_watch(range);
-    struct range_watch **in_tree = NULL;
 
     w->stream = s;
     w->id = q->watch_id != 0 ? q->watch_id : choose_id(s);
@@ -101,10 +100,9 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     w->in_feed = (struct watch){.owner = w, .prefix = key_range_prefix(&w->range), .index = index};
     schedule_notification(w);
 
-    in_tree = tsearch(w, &s->by_id, compare_ids);
-    if (in_tree == NULL)
+    CHECK(watch_stream_find(s, w->id) == NULL);
+    if (tsearch(w, &s->by_id, compare_ids) == NULL)
         DIE("out of memory");
-    CHECK(*in_tree == w);
     TAILQ_INSERT_TAIL(&s->watches, w, link);
     feed_add(&s->rpc->loop->feed, &w->in_feed);
     atomic_store(&s->rpc->loop->http->watches, s->rpc->loop->feed.count);

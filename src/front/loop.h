@@ -180,7 +180,7 @@ struct rpcs *rpcs_new(void);                                 /* for free, after 
 void forward_receive(struct loop *l);                        /* from other members */
 bool rpcs_tick(struct loop *l, const struct rpc_list *list); /* false: their client stalls */
 void rpcs_close(struct rpc_list *list);
-void rpc_watch_serve(struct watch *w);
+void rpc_watch_serve(struct watch *in_feed);
 void gateway_advance(struct loop *l, struct client *c);
 /* False: the connection has ended. `input`: what has come so far. */
 bool grpc_begin(struct client *c, struct view input);

@@ -55,7 +55,7 @@ void quarantine_store(void);
 /* ---- requests ---- */
 
 /* The token that later requests carry; NULL: none. */
-void use_token(const char *token);
+void use_token(const char *text);
 /* So many letters, valid until the next call. */
 const char *letters(size_t count);
 
