@@ -1,6 +1,6 @@
 /* change.h -- plans a change of the members and judges its consequences; it does not propose.
  *
- * service_members.c proposes changes that a client asks for, timer.c those that follow by
+ * service_members.c proposes changes that a client asks for, housekeeping.c those that follow by
  * themselves. */
 #ifndef SERVER_STATE_RECONFIG_H
 #define SERVER_STATE_RECONFIG_H

@@ -1,5 +1,5 @@
 /* snapshotter.c -- the task that compacts the log, writes the snapshot file for members whose next
- * entry was compacted, and checks the free space: a leader without any hands over (timer.c).
+ * entry was compacted, and checks the free space: a leader without any hands over (housekeeping.c).
  *
  * The store is durable by itself, so compaction needs no snapshot file: the store is synced, and
  * then the older half of a log that has outgrown its limits is deleted.
