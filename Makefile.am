@@ -164,6 +164,8 @@ libserver_a_SOURCES = \
 	src/server/service/service.c src/server/service/service.h \
 	src/server/service/service_backup.c src/server/service/service_bulk.c \
 	src/server/service/service_calls.c src/server/service/service_members.c \
+	src/server/service/service_cluster.c src/server/service/service_invited.c \
+	src/server/service/service_restore.c src/server/service/service_scan.c \
 	src/server/service/service_private.h src/server/service/service_reads.c \
 	src/server/service/service_status.c \
 	src/server/incoming.c src/server/incoming.h \

@@ -1,7 +1,15 @@
-/* kv_decide.c -- the results of entries without the store's write transaction: keys are read as a
- * client reads them, and changes go only to the recent ones. */
+/* kv_decide.c -- gives the results of entries while the applier commits, and so has the store's one
+ * write transaction.
+ *
+ * The decider runs the same kv_command_apply as the applier, on tables of its own: they read a key
+ * as a client does (kv_store_get), and write nothing. The changes of each entry go to the recent
+ * ones (kv_recent.h), where the next entry and clients find them. The applier later applies the
+ * same entries to the store, and must come to the same results. So the decider stops at the first
+ * entry for which it cannot be sure of that. */
 #include <sys/param.h>
 
+#include "base/check.h"
+#include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv_command.h"
 #include "store/kv_recent.h"
@@ -9,50 +17,103 @@
 
 struct deciding {
     struct kv_store *store;
-    struct bytes value;
-    struct kv_as_of as_of;
+    struct entry *const *entries;
+    struct changes *changes;   /* of the entries so far */
+    raft_index store_revision; /* after them; 0: the store has format 3 */
+    struct bytes value;        /* of the record that was found last */
 };
 
-/* The recent changes have no order of keys, and no index of leases. */
+/* The recent changes have no order of keys, and no index of leases. So a range or a lease is an
+ * error, which leaves the entry to the applier. */
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct deciding *d = context;
+    bool is_range = (flags & KV_FIND_FROM) != 0, is_lease = key.size > COMMAND_KEY_MAX;
+    struct kv_as_of ignored;
 
-    bytes_reset(&d->value);
-    if ((flags & KV_FIND_FROM) != 0 || key.size > COMMAND_KEY_MAX)
+    if (is_range || is_lease)
         return ERR_INVALID;
-    return kv_store_get(d->store, key, &d->value, out, &d->as_of);
+    bytes_reset(&d->value);
+    return kv_store_get(d->store, key, &d->value, out, &ignored);
+}
+
+/* Whether the recent changes can show what such a command does. */
+static bool is_about_single_keys(enum command_op op)
+{
+    switch (op) {
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_DELETE:
+    case COMMAND_TXN: /* unless a step has a range or a lease, which `find` notices */
+    case COMMAND_EXPIRE:
+        return true;
+    case COMMAND_SET_MANY:
+    case COMMAND_FORMAT:
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_PART:
+    case COMMAND_RESTORE_END:
+    case COMMAND_RESTORE_ABANDON:
+        break;
+    }
+    return false;
+}
+
+/* Sets d->store_revision. False: reads do not show the store as of the entry before the first. */
+static bool begin(struct deciding *d, unsigned format)
+{
+    struct kv_as_of as_of = {0, 0};
+    int err = kv_store_as_of(d->store, &as_of);
+
+    /* kv_command_apply tells the formats apart by the revision, which is never 0 in format 4. */
+    if (format > KV_STORE_OLDEST)
+        d->store_revision = MAX(as_of.store_revision, 1);
+    return err == 0 && kv_store_readable(d->store) == d->changes->first - 1;
+}
+
+/* Decides the entry after d->changes->last, and shows its changes to readers. False: it is left to
+ * the applier, and the list may have some of its changes. */
+static bool decide_next(struct deciding *d, const struct entry *e, struct command_result *result)
+{
+    const struct kv_tables tables = {.context = d, .find = find};
+    const size_t offset = d->changes->list.size;
+    raft_index readable = 0;
+    struct command c;
+
+    d->changes->last++;
+    if (entry_type(e) != RAFT_COMMAND)
+        return false;
+    if (command_decode(entry_payload(e), &c) != 0)
+        return false;
+    if (!is_about_single_keys(c.op))
+        return false;
+    if (kv_command_apply(&tables, e, &c, &d->store_revision, d->changes, result) != 0)
+        return false;
+    /* A client must not learn of a change that its next read would not show. */
+    readable = kv_recent_add(kv_store_recent(d->store), d->entries, d->changes, offset);
+    return readable == d->changes->last || BROKEN(DECIDE_STALE);
 }
 
 unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes)
 {
-    struct deciding d = {.store = s};
-    const struct kv_tables tables = {.context = &d, .find = find};
-    struct changes *list = changes_new(entry_pos(entries[0]).index);
-    /* No record has the empty key: the read is for the revision. */
-    bool readable = find(&d, view_of_text(""), 0, &(struct record){.revision = 0}) == ERR_NOT_FOUND;
-    raft_index changed = format > KV_STORE_OLDEST ? MAX(d.as_of.store_revision, 1) : 0;
-    size_t listed = 0;
-    unsigned done = 0;
+    struct deciding d = {.store = s, .entries = entries, .value.limit = ENTRY_PAYLOAD_MAX};
+    size_t decided_bytes = 0; /* of the list of changes */
+    unsigned decided = 0;
 
-    bytes_init(&d.value, ENTRY_PAYLOAD_MAX);
-    for (count = (readable && kv_store_readable(s) == list->last) || BROKEN(DECIDE_STALE) ? count : 0; done < count;
-         done++) {
-        struct command c;
-
-        list->last++;
-        if (entry_type(entries[done]) != RAFT_COMMAND || command_decode(entry_payload(entries[done]), &c) != 0 ||
-            (c.op > COMMAND_DELETE && c.op < COMMAND_SET_TTL) ||
-            kv_command_apply(&tables, entries[done], &c, &changed, list, &results[done]) != 0 ||
-            (kv_recent_add(kv_store_recent(s), entries, list, listed) != list->last && !BROKEN(DECIDE_STALE)))
-            break;
-        listed = list->list.size;
+    CHECK(count > 0);
+    d.changes = changes_new(entry_pos(entries[0]).index);
+    if (begin(&d, format) || BROKEN(DECIDE_STALE)) {
+        while (decided < count && decide_next(&d, entries[decided], &results[decided])) {
+            decided++;
+            decided_bytes = d.changes->list.size;
+        }
     }
     bytes_clear(&d.value);
-    list->last = list->first + done - 1;
-    list->list.size = listed;
-    list->unlisted = 0;
-    *changes = changes_finish(list);
-    return done;
+
+    /* The list loses all that the first undecided entry has added. */
+    d.changes->last = d.changes->first + decided - 1;
+    d.changes->list.size = decided_bytes;
+    d.changes->unlisted = 0;
+    *changes = changes_finish(d.changes);
+    return decided;
 }

@@ -1,6 +1,7 @@
 /* kv_dump.c -- writes the store to a snapshot file, and loads one. */
 #include <stdlib.h>
 #include <sys/param.h>
+#include <time.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -20,14 +21,17 @@ void kv_dump_rest(uint64_t began, const atomic_bool *cancel)
 
 /* ---- to a file ---- */
 
-static int write_records(struct dump_encoder *e, struct kv_read_txn *v, struct dump_file *file,
+static int write_records(struct dump_encoder *e, struct kv_read_txn *t, struct dump_file *file,
                          const atomic_bool *cancel)
 {
     uint64_t began = clock_now_ms();
     struct record record;
-    int err = kv_read_txn_seek(v, view_of(NULL, 0), false);
+    int err = kv_read_txn_seek(t, view_of(NULL, 0), false);
 
-    while (err == 0 && (err = kv_read_txn_next(v, &record)) == 0) {
+    while (err == 0) {
+        err = kv_read_txn_next(t, &record);
+        if (err != 0)
+            break;
         dump_encode_record(e, &record);
         if (e->out->size < DUMP_FILE_PIECE)
             continue;
@@ -40,43 +44,48 @@ static int write_records(struct dump_encoder *e, struct kv_read_txn *v, struct d
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-/* Closes the view as soon as the last record is encoded. */
-static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel, bool all,
-                   struct dump_id *out)
+/* A snapshot has the records of a restore in progress, and a backup has not. */
+enum dump_kind { DUMP_OF_SNAPSHOT, DUMP_OF_BACKUP };
+
+/* Closes the read transaction as soon as the last record is encoded. */
+static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
+                   enum dump_kind kind, struct dump_id *out)
 {
     struct bytes piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
-    struct kv_read_txn *v = NULL;
+    struct kv_read_txn *t = NULL;
     struct kv_position p = {0};
     struct dump_header *h = NULL;
     struct dump_encoder e;
     uint64_t sum = 0;
-    int err = kv_read_txn_open(s, &v);
+    int err = kv_read_txn_open(s, &t);
 
-    if (err == 0 && (err = kv_read_position(s, v->reader->txn, &p)) != 0)
-        kv_read_txn_close(v);
-    if (err != 0)
+    if (err == 0)
+        err = kv_read_position(s, t->reader->txn, &p);
+    if (err != 0) {
+        kv_read_txn_close(t);
         return err;
+    }
     h = xcalloc(1, sizeof *h);
     h->cluster = cluster;
     h->position = p.applied;
     h->config_index = p.config_index;
-    h->changed = p.store_revision;
+    h->store_revision = p.store_revision;
     h->members = p.members;
-    h->restoring = all ? v->state.restoring.begin : 0;
+    h->restoring = kind == DUMP_OF_SNAPSHOT ? t->state.restoring.begin : 0;
     e = dump_encode_header(h, &piece);
-    err = write_records(&e, v, file, cancel);
+    err = write_records(&e, t, file, cancel);
     /* A store whose content does not match its hash is not given to other members. */
     if (err == 0 && e.hash != p.hash)
         err = ERR_CORRUPT;
     /* With the records of a restore in progress, a member that gets the snapshot continues it. */
     if (err == 0 && h->restoring != 0) {
         struct kv_read_txn staged = {
-            .store = v->store, .reader = v->reader, .table = kv_staging_table(&v->state.restoring)};
+            .store = t->store, .reader = t->reader, .table = kv_staging_table(&t->state.restoring)};
 
         dump_encode_staged(&e);
         err = write_records(&e, &staged, file, cancel);
     }
-    kv_read_txn_close(v);
+    kv_read_txn_close(t);
     sum = dump_encode_end(&e);
     if (err == 0)
         err = dump_file_append(file, &piece, cancel);
@@ -90,7 +99,7 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
 int kv_store_backup(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
                     struct dump_id *out)
 {
-    return dump_to(s, cluster, file, cancel, false, out);
+    return dump_to(s, cluster, file, cancel, DUMP_OF_BACKUP, out);
 }
 
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
@@ -101,7 +110,7 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
     int err = dump_file_create(file);
 
     if (err == 0)
-        err = dump_to(s, cluster, file, cancel, true, &id);
+        err = dump_to(s, cluster, file, cancel, DUMP_OF_SNAPSHOT, &id);
     if (err == 0)
         err = dump_file_publish(file, path);
     dump_file_free(file);
@@ -145,10 +154,10 @@ struct loading {
 
 static int load_record(struct loading *l, MDB_cursor *live, MDB_cursor *partial, const struct record *r)
 {
-    uint64_t *sum = r->staged ? &l->state.restoring.sum : &l->state.records;
-
-    l->state.restoring.count += r->staged;
-    return env_error(l->fresh, kv_record_append(r->staged ? partial : live, r, sum));
+    if (!r->staged)
+        return env_error(l->fresh, kv_record_append(live, r, &l->state.records));
+    l->state.restoring.count++;
+    return env_error(l->fresh, kv_record_append(partial, r, &l->state.restoring.sum));
 }
 
 /* Loads records up to the end of a piece of the file, in one transaction. The last transaction also
@@ -168,8 +177,12 @@ static int load_piece(struct loading *l)
         err = env_error(l->fresh, mdb_cursor_open(txn, env_table(l->fresh, TABLE_2), &partial));
     if (err == 0 && l->r->count == 0 && l->as->store_revision != 0)
         err = env_put_format(l->fresh, txn, KV_STORE_FORMAT);
-    while (err == 0 && !l->r->ended && l->r->offset < end)
-        err = reader_next(l->r, &record) ? load_record(l, live, partial, &record) : l->r->err;
+    while (err == 0 && !l->r->ended && l->r->offset < end) {
+        if (reader_next(l->r, &record))
+            err = load_record(l, live, partial, &record);
+        else
+            err = l->r->err;
+    }
     if (err == 0 && l->r->ended)
         err = put_installed(l->store, txn, l->as, &l->state);
     l->used = env_used(l->fresh, txn);
@@ -186,7 +199,9 @@ static int load_all(struct loading *l)
 
         if (l->cancel != NULL && atomic_load(l->cancel))
             return ERR_STOPPED;
-        err = env_disk_free(l->fresh) < DUMP_FILE_RESERVE ? ERR_NO_SPACE : load_piece(l);
+        if (env_disk_free(l->fresh) < DUMP_FILE_RESERVE)
+            return ERR_NO_SPACE;
+        err = load_piece(l);
         if (err == 0) /* so that the sync at the end is short */
             err = file_write_out(l->fresh->file->fd, 0, 0);
         if (err == 0)
@@ -224,13 +239,15 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
     struct reader *r = dump_file_reader(file);
     const struct dump_header *h = &r->header;
 
-    if (err == 0)
-        err = !dump_read_header(r) ? r->err : h->cluster != cluster ? ERR_INVALID : 0;
+    if (err == 0 && !dump_read_header(r))
+        err = r->err;
+    if (err == 0 && h->cluster != cluster)
+        err = ERR_INVALID;
     if (err == 0) {
         const struct kv_position as = {.applied = h->position,
                                        .config_index = h->config_index,
                                        .members = h->members,
-                                       .store_revision = h->changed};
+                                       .store_revision = h->store_revision};
 
         err = replace(&(struct loading){.store = s, .r = r, .cancel = cancel, .as = &as});
     }
@@ -243,7 +260,9 @@ int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_
 {
     if (backup->header.restoring != 0)
         reader_fail(backup, ERR_FORMAT, DUMP_NO_BACKUP);
-    return backup->err != 0 ? backup->err : replace(&(struct loading){.store = s, .r = backup, .as = as});
+    if (backup->err != 0)
+        return backup->err;
+    return replace(&(struct loading){.store = s, .r = backup, .as = as});
 }
 
 int kv_store_move(struct kv_store *s, const struct kv_position *as)

@@ -13,7 +13,7 @@ enum { TABLE_1, TABLE_2, LEASES };
 extern const struct env_options kv_env_options; /* sizes excepted */
 
 #define INDEX_SIZE  8u
-#define RECORD_HEAD 16u /* a value's header: u64 index of its last change, u64 hash (kv_record.c) */
+#define RECORD_HEAD 16u /* before a stored value: u64 revision, u64 hash (kv_record.c) */
 
 /* The replacement of the store by commands of the log (kv_restore.c). */
 struct kv_restoring {
@@ -30,6 +30,12 @@ struct kv_state {
     raft_index store_revision; /* as in struct kv_position */
     struct kv_restoring restoring;
 };
+
+/* Whether the store has format 4, in which records have attributes and each table has an index. */
+static inline bool kv_is_changed_over(const struct kv_state *state)
+{
+    return state->store_revision != 0;
+}
 
 struct kv_read_txn {
     struct kv_store *store;
@@ -52,21 +58,21 @@ struct kv_store {
         MDB_cursor *cursor;
         struct kv_state state; /* after the last entry applied */
         struct record found;   /* at the cursor, for a write of that key */
-        uint64_t found_hash;
-        bool grows;           /* a set or a restore has added data */
-        uint64_t bytes;       /* of the records that were set */
-    } open;                   /* the open transaction; for the applier only */
-    struct kv_recent *recent; /* its changes, for kv_store_get */
-    atomic_ullong used;       /* bytes, including the open transaction */
-    uint64_t committed;       /* the same without it; for the applier only */
-    atomic_ullong disk_free;  /* bytes, at the time disk_looked_at (clock_now_ms) */
+        uint64_t found_hash;   /* of that record; 0: the key is absent */
+        bool grows;            /* a set or a restore has added data */
+        uint64_t bytes;        /* of the records that were set */
+    } open;                    /* the open transaction; for the applier only */
+    struct kv_recent *recent;  /* its changes, for kv_store_get */
+    atomic_ullong used;        /* bytes, including the open transaction */
+    uint64_t committed;        /* the same without it; for the applier only */
+    atomic_ullong disk_free;   /* bytes, at the time disk_looked_at (clock_now_ms) */
     atomic_ullong disk_looked_at;
     /* As of the last commit: bytes of the file that LMDB uses, by how many more it may grow under
      * the limit on the size of files (UINT64_MAX: no limit), and, where these are few, its longest
      * run of free pages. */
     atomic_ullong file_size, file_growth, file_run;
-    atomic_ullong pending;     /* bytes that the open transaction may add to the file */
-    struct kv_read_txn *views; /* one for each reader of the environment */
+    atomic_ullong pending;         /* bytes that the open transaction may add to the file */
+    struct kv_read_txn *read_txns; /* one for each reader of the environment */
 };
 
 /* ---- kv_record.c ---- */

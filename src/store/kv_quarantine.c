@@ -14,11 +14,12 @@
 #define UNREADABLE  "unreadable"
 #define QUARANTINED "doubted"
 #define ASIDE       ".damaged"
+#define NOTE_MAX    (KV_REASON_MAX + 32) /* bytes of both lines */
 
 /* A crash in between leaves an empty file, which also means quarantined. */
 static int write_note(const char *path, const char *kind, const char *reason)
 {
-    char text[KV_REASON_MAX + 32];
+    char text[NOTE_MAX];
     int size = snprintf(text, sizeof text, "%s\n%.*s\n", kind, KV_REASON_MAX, reason);
     int err = file_save(path_add(path, KV_NOTE).text, text, (size_t)size);
 
@@ -27,16 +28,19 @@ static int write_note(const char *path, const char *kind, const char *reason)
 
 int kv_quarantine_read(const char *path, struct kv_quarantine *out)
 {
-    char text[KV_REASON_MAX + 32] = "", *rest = text;
+    char text[NOTE_MAX] = "", *rest = text;
     const int size = file_load(path_add(path, KV_NOTE).text, text, sizeof text - 1);
-    const char *kind = strsep(&rest, "\n"), *reason = strsep(&rest, "\n");
+    const char *kind = strsep(&rest, "\n");
+    const char *reason = strsep(&rest, "\n");
 
     /* A note that the disk cannot read counts like an empty one. */
     out->there = size >= 0 || (size == ERR_IO && access(path_add(path, KV_NOTE).text, F_OK) == 0);
     out->unreadable = reason != NULL && strcmp(kind, UNREADABLE) == 0;
     snprintf(out->reason, sizeof out->reason, "%s",
              reason != NULL && reason[0] != '\0' ? reason : "the note about the reason is incomplete");
-    return out->there || size == ERR_NOT_FOUND ? 0 : size;
+    if (out->there || size == ERR_NOT_FOUND)
+        return 0;
+    return size; /* the error of file_load */
 }
 
 int kv_store_quarantine(struct kv_store *s, const char *reason)
@@ -91,24 +95,25 @@ int kv_store_remove(const char *path)
 
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
 {
-    struct kv_read_txn *v = NULL;
+    struct kv_read_txn *t = NULL;
     struct record r = {.revision = 0};
     uint64_t size = 0;
-    int err = kv_read_txn_open(s, &v);
+    int err = kv_read_txn_open(s, &t);
 
     *looked = 0;
     if (err == 0)
-        err = kv_read_txn_seek(v, bytes_view(after), after->size > 0);
+        err = kv_read_txn_seek(t, bytes_view(after), after->size > 0);
     while (err == 0 && *looked < most && size < bytes) {
-        err = kv_read_txn_next(v, &r);
+        err = kv_read_txn_next(t, &r);
         if (err == 0)
             size += r.key.size + r.value.size;
-        *looked += err != ERR_NOT_FOUND;
+        if (err != ERR_NOT_FOUND)
+            (*looked)++;
     }
     if (err != ERR_NOT_FOUND && r.key.data != NULL) {
         bytes_reset(after);
         bytes_append(after, r.key.data, r.key.size);
     }
-    kv_read_txn_close(v);
+    kv_read_txn_close(t);
     return err;
 }

@@ -1,4 +1,4 @@
-/* kv_read_txn.c -- reads of the store: views, and the newest value of one key. */
+/* kv_read_txn.c -- reads of the store: read transactions, and the newest value of one key. */
 #include <sys/param.h>
 
 #include "base/check.h"
@@ -8,7 +8,7 @@
 #include "wire/txn.h"
 
 #define LMDB_KEY_MAX 511u
-#define READ_MS      30000 /* a view keeps old pages from reuse */
+#define READ_MS      30000 /* a read transaction keeps old pages from reuse */
 
 static_assert(RECORD_KEY_MAX + 8 <= LMDB_KEY_MAX, "a key must fit into LMDB's");
 
@@ -16,7 +16,7 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
     struct env_reader *r;
     struct kv_state state;
-    struct kv_read_txn *v;
+    struct kv_read_txn *t;
     int err = env_read_begin(s->env, &r);
 
     if (err != 0)
@@ -26,75 +26,82 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
         env_read_end(s->env, r);
         return err;
     }
-    v = &s->views[r->id];
-    *v = (struct kv_read_txn){.store = s, .reader = r, .state = state, .table = state.restoring.live};
-    *out = v;
+    t = &s->read_txns[r->id];
+    *t = (struct kv_read_txn){.store = s, .reader = r, .state = state, .table = state.restoring.live};
+    *out = t;
     return 0;
 }
 
-void kv_read_txn_close(struct kv_read_txn *v)
+void kv_read_txn_close(struct kv_read_txn *t)
 {
-    if (v != NULL)
-        env_read_end(v->store->env, v->reader);
+    if (t != NULL)
+        env_read_end(t->store->env, t->reader);
 }
 
-raft_index kv_read_txn_applied(const struct kv_read_txn *v)
+raft_index kv_read_txn_applied(const struct kv_read_txn *t)
 {
-    return v->state.applied.index;
+    return t->state.applied.index;
 }
 
-raft_index kv_read_txn_store_revision(const struct kv_read_txn *v)
+raft_index kv_read_txn_store_revision(const struct kv_read_txn *t)
 {
-    return v->state.store_revision;
+    return t->state.store_revision;
 }
 
-uint64_t kv_read_txn_records_hash(const struct kv_read_txn *v)
+uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t)
 {
-    return v->state.records;
+    return t->state.records;
 }
 
-static int split(struct kv_read_txn *v, struct view key, const MDB_val *data, struct record *out)
+static int split(struct kv_read_txn *t, struct view key, const MDB_val *data, struct record *out)
 {
-    return env_holds(v->reader, data->mv_data, data->mv_size) ? kv_record_split(key, data, out) : ERR_CORRUPT;
+    return env_holds(t->reader, data->mv_data, data->mv_size) ? kv_record_split(key, data, out) : ERR_CORRUPT;
 }
 
-/* Checks that the record next to the place of `key` is valid, and on the right side of it. */
-static int check_neighbour(struct kv_read_txn *v, MDB_cursor *c, struct view key, MDB_cursor_op op)
+/* Checks that a record next to the place of an absent key is valid, and on the right side of it:
+ * MDB_SET_RANGE finds the one after it, and any other `op` the one before it. */
+static int check_neighbour(struct kv_read_txn *t, MDB_cursor *c, struct view key, MDB_cursor_op op)
 {
     MDB_val k = env_val(key), data;
     struct record record;
-    int err = env_error(v->store->env, mdb_cursor_get(c, &k, &data, op));
-    int order;
+    int err = env_error(t->store->env, mdb_cursor_get(c, &k, &data, op));
+    struct view neighbour;
 
     if (err != 0)
         return err;
-    order = k.mv_size <= LMDB_KEY_MAX ? view_compare(view_of(k.mv_data, k.mv_size), key) : 0;
-    if (op == MDB_SET_RANGE ? order <= 0 : order >= 0)
+    if (k.mv_size > LMDB_KEY_MAX)
         return ERR_CORRUPT;
-    return split(v, view_of(k.mv_data, k.mv_size), &data, &record);
+    neighbour = view_of(k.mv_data, k.mv_size);
+    if (op == MDB_SET_RANGE && view_compare(neighbour, key) <= 0)
+        return ERR_CORRUPT;
+    if (op != MDB_SET_RANGE && view_compare(neighbour, key) >= 0)
+        return ERR_CORRUPT;
+    return split(t, neighbour, &data, &record);
 }
 
 /* Confirms ERR_NOT_FOUND. LMDB has no checksums, so with a flipped bit in a key on the search path
  * it looks in the wrong place. Then one of the two neighbours of that place is damaged or out of
  * order. */
-static int confirm_absent(struct kv_read_txn *v, struct view key)
+static int confirm_absent(struct kv_read_txn *t, struct view key)
 {
-    struct env *env = v->store->env;
+    struct env *env = t->store->env;
     MDB_cursor *c = NULL;
-    int err = env_error(env, mdb_cursor_open(v->reader->txn, env_table(env, v->table), &c));
+    int err = env_error(env, mdb_cursor_open(t->reader->txn, env_table(env, t->table), &c));
 
     if (err != 0)
         return err;
-    err = check_neighbour(v, c, key, MDB_SET_RANGE);
-    if (err == 0 || err == ERR_NOT_FOUND)
-        err = check_neighbour(v, c, key, err == 0 ? MDB_PREV : MDB_LAST);
+    err = check_neighbour(t, c, key, MDB_SET_RANGE);
+    if (err == 0)
+        err = check_neighbour(t, c, key, MDB_PREV);
+    else if (err == ERR_NOT_FOUND) /* no key is greater */
+        err = check_neighbour(t, c, key, MDB_LAST);
     mdb_cursor_close(c);
     return err == 0 ? ERR_NOT_FOUND : err;
 }
 
-int kv_read_txn_get(struct kv_read_txn *v, struct view key, struct record *out)
+int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 {
-    struct env *env = v->store->env;
+    struct env *env = t->store->env;
     MDB_val k = env_val(key);
     MDB_val data;
     int err;
@@ -102,79 +109,91 @@ int kv_read_txn_get(struct kv_read_txn *v, struct view key, struct record *out)
     if (key.size == 0 || key.size > LMDB_KEY_MAX)
         return ERR_NOT_FOUND;
     env_work_begin(env);
-    err = env_error(env, mdb_get(v->reader->txn, env_table(env, v->table), &k, &data));
+    err = env_error(env, mdb_get(t->reader->txn, env_table(env, t->table), &k, &data));
     if (err == 0)
-        err = split(v, key, &data, out);
+        err = split(t, key, &data, out);
     else if (err == ERR_NOT_FOUND)
-        err = confirm_absent(v, key);
+        err = confirm_absent(t, key);
     env_work_end(env);
     return err;
 }
 
-int kv_read_txn_seek(struct kv_read_txn *v, struct view from, bool after)
+/* Moves the cursor as kv_read_txn_seek does. ERR_NOT_FOUND: there is no such key. */
+static int move_cursor(struct kv_read_txn *t, struct view from, bool after)
 {
-    struct env *env = v->store->env;
-    MDB_val key = env_val(from);
-    MDB_val data;
-    bool is_there;
+    struct env *env = t->store->env;
+    MDB_val key = env_val(from), data;
+    int err = 0, confirmed = 0;
+
+    if (from.size == 0) /* LMDB has no empty key */
+        return env_error(env, mdb_cursor_get(t->cursor, &key, &data, MDB_FIRST));
+    err = env_error(env, mdb_cursor_get(t->cursor, &key, &data, MDB_SET_RANGE));
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    if (err == 0 && view_equal(view_of(key.mv_data, key.mv_size), from))
+        return after ? env_error(env, mdb_cursor_get(t->cursor, &key, &data, MDB_NEXT)) : 0;
+    confirmed = confirm_absent(t, from);
+    return confirmed == ERR_NOT_FOUND ? err : confirmed;
+}
+
+int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
+{
+    struct env *env = t->store->env;
     int err = 0;
 
     env_work_begin(env);
-    if (v->cursor == NULL)
-        err = env_reader_cursor(env, v->reader, v->table, &v->cursor);
-    if (err == 0) /* LMDB has no empty key: a seek to it goes to the first */
-        err = env_error(env, mdb_cursor_get(v->cursor, &key, &data, from.size == 0 ? MDB_FIRST : MDB_SET_RANGE));
-    is_there = err == 0 && view_equal(view_of(key.mv_data, key.mv_size), from);
-    if (is_there && after)
-        err = env_error(env, mdb_cursor_get(v->cursor, &key, &data, MDB_NEXT));
-    else if (!is_there && from.size > 0 && (err == 0 || err == ERR_NOT_FOUND)) {
-        int absent = confirm_absent(v, from);
-
-        err = absent == ERR_NOT_FOUND ? err : absent;
-    }
+    if (t->cursor == NULL)
+        err = env_reader_cursor(env, t->reader, t->table, &t->cursor);
+    if (err == 0)
+        err = move_cursor(t, from, after);
     env_work_end(env);
-    v->at_end = err == ERR_NOT_FOUND;
-    v->waiting = err == 0;
-    return v->at_end ? 0 : err;
+    t->at_end = err == ERR_NOT_FOUND;
+    t->waiting = err == 0;
+    return t->at_end ? 0 : err;
 }
 
-int kv_read_txn_next(struct kv_read_txn *v, struct record *out)
+int kv_read_txn_next(struct kv_read_txn *t, struct record *out)
 {
-    struct env *env = v->store->env;
+    struct env *env = t->store->env;
     MDB_val k, data;
     int err;
 
-    CHECK(v->cursor != NULL); /* kv_read_txn_seek must come first */
-    if (v->at_end)
+    CHECK(t->cursor != NULL); /* kv_read_txn_seek must come first */
+    if (t->at_end)
         return ERR_NOT_FOUND;
     env_work_begin(env);
-    err = env_error(env, mdb_cursor_get(v->cursor, &k, &data, v->waiting ? MDB_GET_CURRENT : MDB_NEXT));
-    v->waiting = false;
-    v->at_end = err == ERR_NOT_FOUND;
+    err = env_error(env, mdb_cursor_get(t->cursor, &k, &data, t->waiting ? MDB_GET_CURRENT : MDB_NEXT));
+    t->waiting = false;
+    t->at_end = err == ERR_NOT_FOUND;
     if (err == 0) {
         out->key = view_of(k.mv_data, k.mv_size);
-        err = k.mv_size <= LMDB_KEY_MAX ? split(v, out->key, &data, out) : ERR_CORRUPT;
+        err = k.mv_size <= LMDB_KEY_MAX ? split(t, out->key, &data, out) : ERR_CORRUPT;
     }
     env_work_end(env);
     return err;
 }
 
-static int find_leased(struct kv_read_txn *v, uint64_t lease, struct view from, struct record *out)
+/* The first record from `from` on that has this lease; 0: that has a time to live of its own. */
+static int find_leased(struct kv_read_txn *t, uint64_t lease, struct view from, struct record *out)
 {
     int err;
 
-    env_work_begin(v->store->env);
-    err = kv_record_find_leased(v->store, v->reader->txn, v->table, lease, from, &out->key);
-    env_work_end(v->store->env);
+    env_work_begin(t->store->env);
+    err = kv_record_find_leased(t->store, t->reader->txn, t->table, lease, from, &out->key);
+    env_work_end(t->store->env);
     if (err != 0)
         return err;
-    err = kv_read_txn_get(v, out->key, out);
-    return err == ERR_NOT_FOUND || (err == 0 && out->ttl_ms == 0 && lease == 0) ? ERR_CORRUPT : err;
+    err = kv_read_txn_get(t, out->key, out);
+    if (err == ERR_NOT_FOUND)
+        return ERR_CORRUPT; /* the index of leases has a key that the table lacks */
+    if (err == 0 && lease == 0 && out->ttl_ms == 0)
+        return ERR_CORRUPT; /* the index says that the record has a time to live */
+    return err;
 }
 
-int kv_read_txn_find_ttl(struct kv_read_txn *v, struct view from, struct record *out)
+int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out)
 {
-    return find_leased(v, 0, from, out);
+    return find_leased(t, 0, from, out);
 }
 
 /* ---- struct kv_tables, for transactions that only read ---- */
@@ -207,28 +226,28 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
     return kv_read_txn_next(r->txn, out);
 }
 
-static int run_steps(struct kv_read_txn *v, struct view steps, uint64_t lease, struct bytes *output,
+static int run_steps(struct kv_read_txn *t, struct view steps, uint64_t lease, struct bytes *output,
                      struct command_result *result)
 {
-    struct reading reading = {.txn = v, .lease = lease, .until_ms = clock_now_ms() + READ_MS};
+    struct reading reading = {.txn = t, .lease = lease, .until_ms = clock_now_ms() + READ_MS};
     const struct kv_tables tables = {.context = &reading, .find = find};
 
-    return kv_txn_read(&tables, steps, v->state.store_revision, output, result);
+    return kv_txn_read(&tables, steps, t->state.store_revision, output, result);
 }
 
-int kv_read_txn_run(struct kv_read_txn *v, struct view steps, struct bytes *output, struct command_result *result)
+int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct bytes *output, struct command_result *result)
 {
-    return run_steps(v, steps, 0, output, result);
+    return run_steps(t, steps, 0, output, result);
 }
 
-int kv_read_txn_leased(struct kv_read_txn *v, uint64_t lease, struct bytes *output, struct command_result *result)
+int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct bytes *output, struct command_result *result)
 {
     struct bytes steps = {.limit = ENTRY_PAYLOAD_MAX};
     int err = 0;
 
     CHECK(lease != 0);
     txn_append(&steps, &(struct txn_step){.kind = TXN_READ, .end = TXN_END_OF_KEYS, .limit = TXN_NO_LIMIT});
-    err = run_steps(v, bytes_view(&steps), lease, output, result);
+    err = run_steps(t, bytes_view(&steps), lease, output, result);
     bytes_clear(&steps);
     return err;
 }
@@ -245,25 +264,58 @@ raft_index kv_store_readable(const struct kv_store *s)
     return kv_recent_upto(s->recent);
 }
 
-/* The order matters: a commit first makes recent changes visible to views, and then removes them
- * from the list. */
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
+/* Raises *as_of, which is that of the recent changes, to what is committed. */
+static void include_committed(const struct kv_read_txn *t, struct kv_as_of *as_of)
 {
-    bool listed = kv_recent_find(s->recent, key, value, out, as_of);
-    int found = listed && out->revision != 0 ? 0 : ERR_NOT_FOUND, err = 0;
-    struct kv_read_txn *v = NULL;
+    as_of->applied = MAX(as_of->applied, t->state.applied.index);
+    as_of->store_revision = MAX(as_of->store_revision, t->state.store_revision);
+}
 
-    if (listed && record_raises_revision(key)) /* else the last change may be a committed one */
-        return found;
-    err = kv_read_txn_open(s, &v);
+int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
+{
+    struct kv_read_txn *t = NULL;
+    int err = 0;
+
+    *as_of = kv_recent_as_of(s->recent);
+    err = kv_read_txn_open(s, &t);
     if (err != 0)
         return err;
-    if (!listed && (found = kv_read_txn_get(v, key, out)) == 0) {
-        bytes_append(value, out->value.data, out->value.size);
-        out->value = bytes_view(value);
-    }
-    as_of->applied = MAX(as_of->applied, v->state.applied.index);
-    as_of->store_revision = MAX(as_of->store_revision, v->state.store_revision);
-    kv_read_txn_close(v);
-    return found;
+    include_committed(t, as_of);
+    kv_read_txn_close(t);
+    return 0;
+}
+
+static int copy_committed(struct kv_read_txn *t, struct view key, struct bytes *value, struct record *out)
+{
+    int err = kv_read_txn_get(t, key, out);
+
+    if (err != 0)
+        return err;
+    bytes_append(value, out->value.data, out->value.size);
+    out->value = bytes_view(value);
+    return 0;
+}
+
+/* The recent changes are asked first. A commit makes them visible to read transactions before it
+ * removes them from that list, so in this order no change is missed. */
+int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
+{
+    bool is_recent = kv_recent_find(s->recent, key, value, out, as_of);
+    struct kv_read_txn *t = NULL;
+    int err = 0;
+
+    /* A recent change of a key is later than all committed ones, so the list knows the store's
+     * revision. With the change of a lease alone, that revision may be a committed one. */
+    if (is_recent && record_raises_revision(key))
+        return record_exists(out) ? 0 : ERR_NOT_FOUND;
+    err = kv_read_txn_open(s, &t);
+    if (err != 0)
+        return err;
+    if (!is_recent)
+        err = copy_committed(t, key, value, out);
+    else if (!record_exists(out))
+        err = ERR_NOT_FOUND;
+    include_committed(t, as_of);
+    kv_read_txn_close(t);
+    return err;
 }

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "store/kv_store.h"
+#include "wire/command.h"
 
 #define BYTES_MAX      (6u << 20) /* as much as the pages of the open transaction may take */
 #define ENTRY_KEYS_MAX 1024u      /* more would keep readers from the lock */
@@ -20,9 +21,9 @@ struct item {
 };
 
 struct kv_recent {
-    pthread_mutex_t lock; /* guards what follows */
-    raft_index upto;      /* index of the last entry that is listed or committed */
-    raft_index changed;   /* the last change that was listed */
+    pthread_mutex_t lock;      /* guards what follows */
+    raft_index upto;           /* index of the last entry that is listed or committed */
+    raft_index store_revision; /* after the last change that was listed */
     uint64_t bytes;
     struct item *buckets[BUCKETS];
 };
@@ -46,9 +47,14 @@ static size_t size_of(const struct record *record)
 static void put(struct kv_recent *r, const struct key_change *change)
 {
     const struct record *from = &change->record;
-    struct item **at = place_of(r, from->key), *item = *at, *next = item != NULL ? item->next : NULL;
-    size_t had = item != NULL ? size_of(&item->record) : 0;
+    struct item **at = place_of(r, from->key);
+    struct item *item = *at, *next = NULL;
+    size_t had = 0;
 
+    if (item != NULL) {
+        next = item->next;
+        had = size_of(&item->record);
+    }
     if (item == NULL || had != size_of(from))
         item = xrealloc(item, size_of(from));
     item->next = next;
@@ -57,50 +63,78 @@ static void put(struct kv_recent *r, const struct key_change *change)
     item->record.key.data = memcpy(item->bytes, from->key.data, from->key.size);
     item->record.value.data = memcpy(item->bytes + from->key.size, from->value.data, from->value.size);
     *at = item;
-    r->changed = record_raises_revision(from->key) ? from->revision : r->changed;
+    if (record_raises_revision(from->key))
+        r->store_revision = from->revision;
     r->bytes += size_of(from) - had;
 }
 
 /* Whether all changes of the entry can be listed. They begin at `offset`. */
 static bool fits(const struct kv_recent *r, const struct entry *e, const struct changes *changes, size_t offset)
 {
-    uint8_t op = entry_payload(e).data[0];
+    enum command_op op = command_op_of(e);
     uint64_t bytes = r->bytes, count = 0;
     struct key_change change;
 
-    if (op < COMMAND_TXN)
-        return op != COMMAND_SET_MANY && bytes + e->size <= BYTES_MAX;
-    while (changes_next(changes, &offset, &change) && change.record.revision == entry_pos(e).index)
-        if ((bytes += size_of(&change.record)) > BYTES_MAX || ++count > ENTRY_KEYS_MAX)
+    if (op == COMMAND_SET_MANY)
+        return false;
+    if (op != COMMAND_TXN && op != COMMAND_EXPIRE)
+        return bytes + e->size <= BYTES_MAX; /* it changes one key */
+    while (changes_next(changes, &offset, &change) && change.record.revision == entry_pos(e).index) {
+        bytes += size_of(&change.record);
+        count++;
+        if (bytes > BYTES_MAX || count > ENTRY_KEYS_MAX)
             return false;
+    }
     return true;
+}
+
+/* Whether the changes go on where the list ends, and reach at least as far. */
+static bool continues(const struct kv_recent *r, const struct changes *changes)
+{
+    if (changes->first > r->upto + 1)
+        return false; /* an earlier entry did not fit, and is not committed yet */
+    if (changes->unlisted > r->upto)
+        return false; /* not all changes are known */
+    return changes->last >= r->upto;
+}
+
+/* Lists each entry after r->upto whole, until one does not fit. Returns the last that is listed. */
+static raft_index put_entries(struct kv_recent *r, struct entry *const *entries, const struct changes *changes,
+                              size_t offset)
+{
+    raft_index fitting = 0; /* the last entry that is known to fit */
+    struct key_change change;
+
+    for (size_t next = offset; changes_next(changes, &next, &change); offset = next) {
+        const raft_index index = change.record.revision;
+        const struct entry *e = NULL;
+
+        CHECK(index >= changes->first);
+        CHECK(index <= changes->last);
+        if (index <= r->upto)
+            continue; /* the decider has listed it, or it is applied again after a rollback */
+        e = entries[index - changes->first];
+        if (index != fitting && !fits(r, e, changes, offset))
+            return index - 1;
+        fitting = index;
+        changes_find_value(&change, e);
+        put(r, &change);
+    }
+    return changes->last;
 }
 
 raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, const struct changes *changes,
                          size_t offset)
 {
-    raft_index upto = changes->last, fitted = 0;
-    struct key_change change;
+    raft_index upto = 0;
 
     pthread_mutex_lock(&r->lock);
-    if (r->upto + 1 < changes->first || r->upto < changes->unlisted || r->upto > upto)
-        upto = r->upto;
-    for (size_t next = offset; changes_next(changes, &next, &change) && change.record.revision <= upto; offset = next) {
-        const struct entry *e = entries[change.record.revision - changes->first];
-
-        if (change.record.revision <= r->upto)
-            continue;
-        if (change.record.revision != fitted && !fits(r, e, changes, offset)) {
-            upto = change.record.revision - 1;
-            break;
-        }
-        fitted = change.record.revision;
-        changes_find_value(&change, e);
-        put(r, &change);
-    }
-    r->upto = upto;
-    if (upto == changes->last && changes->store_revision > r->changed) /* as by COMMAND_FORMAT */
-        r->changed = changes->store_revision;
+    if (continues(r, changes))
+        r->upto = put_entries(r, entries, changes, offset);
+    /* COMMAND_FORMAT raises the revision without a change of a key. */
+    if (r->upto == changes->last && changes->store_revision > r->store_revision)
+        r->store_revision = changes->store_revision;
+    upto = r->upto;
     pthread_mutex_unlock(&r->lock);
     return upto;
 }
@@ -134,22 +168,28 @@ void kv_recent_committed(struct kv_recent *r, raft_index index)
 {
     pthread_mutex_lock(&r->lock);
     drop_up_to(r, index);
-    r->upto = index > r->upto ? index : r->upto;
+    if (index > r->upto) /* the decider may have listed later entries */
+        r->upto = index;
     pthread_mutex_unlock(&r->lock);
+}
+
+struct kv_as_of kv_recent_as_of(struct kv_recent *r)
+{
+    struct kv_as_of as_of;
+
+    pthread_mutex_lock(&r->lock);
+    as_of = (struct kv_as_of){r->upto, r->store_revision};
+    pthread_mutex_unlock(&r->lock);
+    return as_of;
 }
 
 raft_index kv_recent_upto(struct kv_recent *r)
 {
-    raft_index upto = 0;
-
-    pthread_mutex_lock(&r->lock);
-    upto = r->upto;
-    pthread_mutex_unlock(&r->lock);
-    return upto;
+    return kv_recent_as_of(r).applied;
 }
 
 bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, struct record *out,
-                    struct kv_as_of *upto)
+                    struct kv_as_of *as_of)
 {
     const struct item *item = NULL;
 
@@ -157,12 +197,13 @@ bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, s
     item = *place_of(r, key);
     if (item != NULL) {
         *out = item->record;
-        out->revision = item->deleted ? 0 : out->revision;
+        if (item->deleted)
+            out->revision = 0;
         bytes_append(value, out->value.data, out->value.size);
         out->key = key;
         out->value = bytes_view(value);
     }
-    *upto = (struct kv_as_of){r->upto, r->changed};
+    *as_of = (struct kv_as_of){r->upto, r->store_revision};
     pthread_mutex_unlock(&r->lock);
     return item != NULL;
 }

@@ -11,8 +11,14 @@
 #ifndef STORE_KV_RECENT_H
 #define STORE_KV_RECENT_H
 
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/bytes.h"
+#include "raft/raft.h"
 #include "wire/changes.h"
-#include "wire/command.h"
+#include "wire/entry.h"
+#include "wire/record.h"
 
 struct kv_as_of;
 struct kv_recent;
@@ -26,15 +32,17 @@ void kv_recent_free(struct kv_recent *r);              /* NULL is fine */
  * the entry changes->first. Returns kv_recent_upto. */
 raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, const struct changes *changes,
                          size_t offset);
-/* Views opened from now on show everything up to `index`. */
+/* Read transactions that begin after this call show everything up to `index`. */
 void kv_recent_committed(struct kv_recent *r, raft_index index);
 /* The same, after the store was replaced by a snapshot. */
 void kv_recent_restart(struct kv_recent *r, raft_index index);
 raft_index kv_recent_upto(struct kv_recent *r);
+/* kv_recent_upto, and the store's revision as far as the list knows it. */
+struct kv_as_of kv_recent_as_of(struct kv_recent *r);
 
-/* Finds the key as of *upto, and appends its value to *value; out->index is 0 if it was deleted.
- * False: a view that is opened after this call shows the current value. */
+/* Finds the key, and appends its value to *value; out->revision is 0 if it was deleted. False: a
+ * read transaction that begins after this call shows the current value. Sets *as_of in any case. */
 bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, struct record *out,
-                    struct kv_as_of *upto);
+                    struct kv_as_of *as_of);
 
 #endif

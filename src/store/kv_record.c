@@ -1,22 +1,26 @@
 /* kv_record.c -- one record of the store, and the hash that protects it.
  *
- * The hash of a record is the XXH3 of key, index of its last change, attributes and value. It is in
+ * The hash of a record is the XXH3 of key, revision, attributes and value. It is in
  * the record, because LMDB has no checksums, and verified when the record is read for a client, a
  * snapshot or a condition. The hash of the store is the sum of all these, modulo 2^64, and of a
  * hash of the configuration (wire/content.h). So it does not depend on the order of changes, costs
  * one hash for each change (the hash of a replaced record is stored in it), and is equal on members
  * that have applied the same entries.
  *
- * An index finds the keys of a lease, and those with a time to live: its keys are u64 lease (0: the
- * record has a time of its own) and the record's key. It follows from the records, so neither the
- * hash nor a dump has it. */
+ * The index of leases finds the keys of a lease, and those with a time to live: its keys are u64
+ * lease (0: the record has a time of its own) and the record's key. It follows from the records, so
+ * neither the hash nor a dump has it. */
 #include <string.h>
 
+#include "base/codec.h"
 #include "store/kv_private.h"
 
 #define LEASE_SIZE 8u
+#define HASH_AT    8u /* in a stored value, after the revision */
+/* For a record whose own cannot be read. It is not 0, so the key exists and can be replaced. */
+#define REVISION_UNKNOWN (~RECORD_EXTENDED)
 
-/* ---- the index ---- */
+/* ---- the index of leases ---- */
 
 static MDB_val index_key(uint64_t lease, struct view key, uint8_t *buffer)
 {
@@ -31,20 +35,33 @@ static bool is_indexed(const struct record *r)
     return r->lease != 0 || r->ttl_ms != 0;
 }
 
+/* The index for the table of the cursor. This relies on LMDB, which numbers the tables of an
+ * environment in the order in which they were opened: that of kv_env_options. */
+static MDB_dbi index_of(MDB_cursor *c)
+{
+    return mdb_cursor_dbi(c) + LEASES;
+}
+
+/* For a key whose record changes from `old` to `next`. Returns LMDB's code. */
 static int update_index(MDB_cursor *c, const struct record *old, const struct record *next)
 {
     uint8_t buffer[LEASE_SIZE + RECORD_KEY_MAX];
     MDB_val key, none = {0, buffer};
-    int rc = 0;
 
     if (is_indexed(old) == is_indexed(next) && old->lease == next->lease)
         return 0;
-    key = index_key(old->lease, next->key, buffer);
-    if (is_indexed(old))
-        rc = mdb_del(mdb_cursor_txn(c), mdb_cursor_dbi(c) + LEASES, &key, NULL);
-    rc = rc == MDB_NOTFOUND ? 0 : rc; /* the old record was damaged */
+    if (is_indexed(old)) {
+        int rc = 0;
+
+        key = index_key(old->lease, next->key, buffer);
+        rc = mdb_del(mdb_cursor_txn(c), index_of(c), &key, NULL);
+        if (rc != 0 && rc != MDB_NOTFOUND) /* a damaged record may name a lease that it never had */
+            return rc;
+    }
+    if (!is_indexed(next))
+        return 0;
     key = index_key(next->lease, next->key, buffer);
-    return rc == 0 && is_indexed(next) ? mdb_put(mdb_cursor_txn(c), mdb_cursor_dbi(c) + LEASES, &key, &none, 0) : rc;
+    return mdb_put(mdb_cursor_txn(c), index_of(c), &key, &none, 0);
 }
 
 int kv_record_find_leased(struct kv_store *s, MDB_txn *txn, unsigned table, uint64_t lease, struct view from,
@@ -71,15 +88,15 @@ int kv_record_find_leased(struct kv_store *s, MDB_txn *txn, unsigned table, uint
 static int put(MDB_cursor *c, const struct record *r, unsigned flags, uint64_t *sum)
 {
     uint8_t head[RECORD_HEAD + RECORD_EXTENSION_SIZE];
-    uint64_t hash = content_record_hash(r), index = record_encode(r, head + RECORD_HEAD);
-    size_t size = RECORD_HEAD + record_extension_size(index);
+    uint64_t hash = content_record_hash(r), encoded = record_encode(r, head + RECORD_HEAD);
+    size_t size = RECORD_HEAD + record_extension_size(encoded);
     MDB_val key = env_val(r->key), data = {.mv_size = size + r->value.size, .mv_data = NULL};
     int rc = mdb_cursor_put(c, &key, &data, flags | MDB_RESERVE);
 
     if (rc != 0)
         return rc;
-    codec_put_u64(head, index);
-    codec_put_u64(head + INDEX_SIZE, hash);
+    codec_put_u64(head, encoded);
+    codec_put_u64(head + HASH_AT, hash);
     memcpy(data.mv_data, head, size);
     if (r->value.size > 0)
         memcpy((uint8_t *)data.mv_data + size, r->value.data, r->value.size);
@@ -97,20 +114,22 @@ int kv_record_append(MDB_cursor *c, const struct record *r, uint64_t *sum)
 int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash)
 {
     const uint8_t *bytes = data->mv_data;
-    uint64_t index = data->mv_size >= RECORD_HEAD ? codec_get_u64(bytes) : 0;
-    size_t size = RECORD_HEAD + record_extension_size(index);
+    uint64_t encoded = 0;
+    size_t size = 0;
 
     if (data->mv_size < RECORD_HEAD || key.size > RECORD_KEY_MAX)
         return ERR_CORRUPT;
-    if (data->mv_size < size) { /* damaged, as its hash will show; it can still be replaced */
-        index = ~RECORD_EXTENDED;
+    encoded = codec_get_u64(bytes);
+    size = RECORD_HEAD + record_extension_size(encoded);
+    if (data->mv_size < size) { /* the record is damaged, as its hash will show */
+        encoded = REVISION_UNKNOWN;
         size = RECORD_HEAD;
     }
     out->key = key;
     out->value = view_of(bytes + size, data->mv_size - size);
     out->staged = false;
-    record_decode(index, bytes + RECORD_HEAD, out);
-    *hash = codec_get_u64(bytes + INDEX_SIZE);
+    record_decode(encoded, bytes + RECORD_HEAD, out);
+    *hash = codec_get_u64(bytes + HASH_AT);
     return 0;
 }
 
@@ -119,26 +138,43 @@ int kv_record_split(struct view key, const MDB_val *data, struct record *out)
     uint64_t hash = 0;
     int err = kv_record_head(key, data, out, &hash);
 
-    /* The hash of a first version has its index in the place of these two. */
-    if (err == 0 && out->version <= 1 && (out->version != 1 || out->created != out->revision))
+    if (err != 0)
+        return err;
+    /* The hash of a first version does not cover `version` and `created`, since they follow from
+     * the revision (record_encode). Damage to them is found here. */
+    if (out->version == 0)
         return ERR_CORRUPT;
-    return err == 0 && content_record_hash(out) != hash ? ERR_CORRUPT : err;
+    if (out->version == 1 && out->created != out->revision)
+        return ERR_CORRUPT;
+    return content_record_hash(out) == hash ? 0 : ERR_CORRUPT;
 }
 
 /* ---- struct kv_tables ---- */
 
+static MDB_cursor_op cursor_op(struct view key, unsigned flags)
+{
+    if ((flags & KV_FIND_FROM) == 0)
+        return MDB_SET;
+    return key.size > 0 ? MDB_SET_RANGE : MDB_FIRST; /* LMDB has no empty key */
+}
+
+/* The cursor stays at the record, and write_change needs its hash and its place in the index of
+ * leases. An absent key has neither. */
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct kv_store *s = context;
-    MDB_cursor_op op = (flags & KV_FIND_FROM) == 0 ? MDB_SET : key.size > 0 ? MDB_SET_RANGE : MDB_FIRST;
     MDB_val k = env_val(key), data;
-    int err = env_error(s->env, mdb_cursor_get(s->open.cursor, &k, &data, op));
+    int err = env_error(s->env, mdb_cursor_get(s->open.cursor, &k, &data, cursor_op(key, flags)));
 
-    s->open.found.lease = s->open.found.ttl_ms = s->open.found_hash = 0;
+    s->open.found.lease = 0;
+    s->open.found.ttl_ms = 0;
+    s->open.found_hash = 0;
     if (err == 0)
         err = kv_record_head(view_of(k.mv_data, k.mv_size), &data, &s->open.found, &s->open.found_hash);
     *out = s->open.found;
-    return err == 0 && (flags & KV_FIND_VERIFIED) != 0 ? kv_record_split(out->key, &data, out) : err;
+    if (err != 0 || (flags & KV_FIND_VERIFIED) == 0)
+        return err;
+    return kv_record_split(out->key, &data, out);
 }
 
 static int find_leased(void *context, uint64_t lease, struct view *key)
@@ -162,8 +198,9 @@ static int write_change(void *context, const struct key_change *change)
     } else {
         rc = mdb_cursor_del(s->open.cursor, 0);
     }
-    return env_error(
-        s->env, rc == 0 && s->open.state.store_revision != 0 ? update_index(s->open.cursor, &s->open.found, r) : rc);
+    if (rc == 0 && kv_is_changed_over(&s->open.state)) /* format 3 has no index of leases */
+        rc = update_index(s->open.cursor, &s->open.found, r);
+    return env_error(s->env, rc);
 }
 
 struct kv_tables kv_record_tables(struct kv_store *s)

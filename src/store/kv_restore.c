@@ -9,6 +9,7 @@
  *
  * A restore of which a part was lost with a leader cannot end, because each part says how many
  * records came before it. */
+#include "base/check.h"
 #include "store/kv_private.h"
 
 unsigned kv_staging_table(const struct kv_restoring *r)
@@ -22,7 +23,7 @@ static int discard_partial(struct kv_store *s)
     struct kv_restoring *r = &s->open.state.restoring;
     int rc = mdb_drop(s->open.txn, env_table(s->env, kv_staging_table(r)), 0);
 
-    if (rc == 0 && s->open.state.store_revision != 0)
+    if (rc == 0 && kv_is_changed_over(&s->open.state))
         rc = mdb_drop(s->open.txn, env_table(s->env, LEASES + kv_staging_table(r)), 0);
     *r = (struct kv_restoring){.live = r->live};
     return env_error(s->env, rc);
@@ -41,14 +42,19 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
         if (command_part_take(&rest, &record) != 0) /* as for any command that does not decode */
             return ERR_CORRUPT;                     /* the cursor ends with the transaction */
         record.revision = index;
-        if (s->open.state.store_revision == 0)
-            record.lease = record.ttl_ms = 0;
+        if (!kv_is_changed_over(&s->open.state)) {
+            record.lease = 0;
+            record.ttl_ms = 0;
+        }
         rc = kv_record_append(cursor, &record, &r->sum);
-        r->count += rc == 0;
+        if (rc == 0)
+            r->count++;
     }
     mdb_cursor_close(cursor);
-    if (rc != MDB_KEYEXIST) /* else the key is not greater than the one before it */
+    if (rc != MDB_KEYEXIST)
         return env_error(s->env, rc);
+    /* A key is not greater than the one before it. All members find that, and abandon the
+     * restore. */
     *result = (struct command_result){.outcome = COMMAND_ABANDONED};
     return discard_partial(s);
 }
@@ -61,17 +67,21 @@ static int switch_tables(struct kv_store *s)
 
     mdb_cursor_close(s->open.cursor);
     s->open.state.records = r->sum;
-    s->open.state.store_revision = s->open.state.store_revision != 0 ? s->open.state.applied.index : 0;
+    if (kv_is_changed_over(&s->open.state))
+        s->open.state.store_revision = s->open.state.applied.index;
     r->live = kv_staging_table(r);
     err = discard_partial(s); /* the records that were live */
-    return err == 0 ? env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, r->live), &s->open.cursor))
-                    : err;
+    if (err != 0)
+        return err;
+    return env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, r->live), &s->open.cursor));
 }
 
 int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
 {
     struct kv_restoring *r = &s->open.state.restoring;
 
+    CHECK(s->open.txn != NULL);
+    CHECK(command_is_restore(c));
     command_decide_restore(c, index, r->begin, r->count, result);
     if (c->op == COMMAND_RESTORE_BEGIN) {
         int err = discard_partial(s);
@@ -83,5 +93,8 @@ int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index ind
         return 0;
     if (result->outcome == COMMAND_ABANDONED)
         return discard_partial(s);
-    return c->op == COMMAND_RESTORE_PART ? append_part(s, c, index, result) : switch_tables(s);
+    if (c->op == COMMAND_RESTORE_PART)
+        return append_part(s, c, index, result);
+    CHECK(result->outcome == COMMAND_RESTORED);
+    return switch_tables(s);
 }

@@ -71,9 +71,9 @@ void kv_note_pending(struct kv_store *s)
 bool kv_store_commits_early(const struct kv_store *s)
 {
     const uint64_t growth = atomic_load(&s->file_growth), run = atomic_load(&s->file_run);
-    const uint64_t in_file = growth > run ? growth : run, disk = atomic_load(&s->disk_free);
+    const uint64_t in_file = MAX(growth, run), disk = atomic_load(&s->disk_free);
 
-    return atomic_load(&s->pending) > (disk < in_file ? disk : in_file) / EARLY_PART;
+    return atomic_load(&s->pending) > MIN(disk, in_file) / EARLY_PART;
 }
 
 /* The free space of the disk, which other programs may also use, as of a moment ago. */
@@ -105,7 +105,7 @@ uint64_t kv_store_disk_left(struct kv_store *s)
     /* the log's file has the same limit as any other, and grows beyond its content */
     const uint64_t free = disk_left(s), limit = env_file_growth(0) / 4;
 
-    return free < limit ? free : limit;
+    return MIN(free, limit);
 }
 
 uint64_t kv_store_sets_in_space(struct kv_store *s, uint64_t space)

@@ -1,7 +1,9 @@
-/* Tables "map" and "map.2", one of which is live (kv_restore.c): key -> u64 index of its last
- * change, u64 hash, extension (wire/record.h), value. From format 4 on each has an index, "leases"
+/* kv_store.c -- opens the store, applies entries in its open transaction, and commits that.
+ *
+ * Tables "map" and "map.2", one of which is live (kv_restore.c): key -> u64 revision,
+ * u64 hash, extension (wire/record.h), value. From format 4 on each has an index, "leases"
  * and "leases.2" (kv_record.c). Records: "position" u64 index and u64 term of the last entry
- * applied, u64 sum of the hashes of all records, from format 4 on u64 index of the last change;
+ * applied, u64 sum of the hashes of all records, from format 4 on u64 revision of the store;
  * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
  * u64 index of the snapshot loaded last; "restoring" see kv_restore.c.
  *
@@ -17,6 +19,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/codec.h"
 #include "base/failpoint.h"
 #include "store/kv_command.h"
 #include "store/kv_private.h"
@@ -28,6 +31,12 @@
 #define ADDRESS_MORE   ((uint64_t)256 << 30)
 /* bytes: a transaction that frees so much is followed by an empty one */
 #define EMPTY_COMMIT_MIN (16u << 20)
+#define OWN_READERS      7u /* for raftd itself: positions, statistics, tasks */
+
+/* The numbers of the records "position" and "restoring". Format 3 has no revision. */
+enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
+enum { POSITION_NUMBERS_OLD = STORE_REVISION };
+enum { LIVE_TABLE, RESTORE_BEGIN, STAGED_COUNT, STAGED_HASH, RESTORING_NUMBERS };
 
 /* ---- opening ---- */
 
@@ -42,33 +51,37 @@ const struct env_options kv_env_options = {
 
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 {
-    uint64_t p[4], r[4] = {0};
-    int err = env_numbers_get(s->env, txn, "position", p, 4);
+    uint64_t p[POSITION_NUMBERS] = {0}, r[RESTORING_NUMBERS] = {0};
+    int err = env_numbers_get(s->env, txn, "position", p, POSITION_NUMBERS);
 
-    if (err == ERR_CORRUPT) /* or it has format 3 */
-        err = env_numbers_get(s->env, txn, "position", p, 3);
+    if (err == ERR_CORRUPT) /* the record has another size, as it has in format 3 */
+        err = env_numbers_get(s->env, txn, "position", p, POSITION_NUMBERS_OLD);
     if (err == 0)
-        err = env_numbers_get(s->env, txn, "restoring", r, 4);
-    *out = (struct kv_state){.applied = {p[0], p[1]}, .records = p[2], .store_revision = p[3]};
-    out->restoring = (struct kv_restoring){.live = (unsigned)r[0], .begin = r[1], .count = r[2], .sum = r[3]};
-    return r[0] > TABLE_2 ? ERR_CORRUPT : err;
+        err = env_numbers_get(s->env, txn, "restoring", r, RESTORING_NUMBERS);
+    *out = (struct kv_state){
+        .applied = {p[APPLIED_INDEX], p[APPLIED_TERM]},
+        .records = p[RECORDS_HASH],
+        .store_revision = p[STORE_REVISION],
+        .restoring = {(unsigned)r[LIVE_TABLE], r[RESTORE_BEGIN], r[STAGED_COUNT], r[STAGED_HASH]},
+    };
+    return r[LIVE_TABLE] > TABLE_2 ? ERR_CORRUPT : err;
 }
 
 static int load(struct kv_store *s)
 {
     struct kv_position position;
-    struct kv_read_txn *v = NULL;
-    int err = kv_read_txn_open(s, &v);
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(s, &t);
 
     if (err == 0)
-        err = kv_read_position(s, v->reader->txn, &position);
+        err = kv_read_position(s, t->reader->txn, &position);
     if (err == 0) {
-        s->state = v->state;
+        s->state = t->state;
         s->state.config = position.hash - s->state.records;
-        s->committed = env_used(s->env, v->reader->txn);
+        s->committed = env_used(s->env, t->reader->txn);
         atomic_store(&s->used, s->committed);
     }
-    kv_read_txn_close(v);
+    kv_read_txn_close(t);
     kv_update_free_space(s);
     return err;
 }
@@ -88,14 +101,14 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     options.headroom = s->reserve;
     options.map_size = s->max_size * ADDRESS_FACTOR + ADDRESS_MORE;
     options.map_least = s->max_size + s->reserve;
-    options.readers = readers + 7; /* for raftd itself: positions, statistics, tasks */
+    options.readers = readers + OWN_READERS;
     options.guard.note = s->note.text;
     options.guard.text = "unreadable\nit has an invalid page\n";
     options.guard.advice = "the next start replaces it by a copy of the leader's";
     err = env_open(path, &options, &s->env, why);
     if (err != 0)
         return err;
-    s->views = xcalloc(options.readers, sizeof *s->views);
+    s->read_txns = xcalloc(options.readers, sizeof *s->read_txns);
     env_work_begin(s->env);
     err = load(s);
     env_work_end(s->env);
@@ -126,7 +139,7 @@ void kv_store_close(struct kv_store *s)
     CHECK(s->open.txn == NULL);
     env_close(s->env);
     kv_recent_free(s->recent);
-    free(s->views);
+    free(s->read_txns);
     free(s);
 }
 
@@ -189,12 +202,15 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
         return ERR_CORRUPT;
     if (command_is_restore(&c)) {
         err = kv_apply_restore(s, &c, entry_pos(e).index, result);
-        changes->unlisted = result->outcome == COMMAND_RESTORED ? entry_pos(e).index : changes->unlisted;
+        if (result->outcome == COMMAND_RESTORED) /* all keys may have changed */
+            changes->unlisted = entry_pos(e).index;
         return err;
     }
     if (c.op == COMMAND_FORMAT)
         err = env_put_format(s->env, s->open.txn, c.format);
-    return err == 0 ? kv_command_apply(&tables, e, &c, &s->open.state.store_revision, changes, result) : err;
+    if (err != 0)
+        return err;
+    return kv_command_apply(&tables, e, &c, &s->open.state.store_revision, changes, result);
 }
 
 static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
@@ -210,11 +226,16 @@ static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
 int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
     const struct kv_restoring *r = &state->restoring, *was = &s->state.restoring;
-    const uint64_t position[] = {state->applied.index, state->applied.term, state->records, state->store_revision};
-    int err = env_numbers_put(s->env, txn, "position", position, state->store_revision != 0 ? 4 : 3);
+    const uint64_t position[POSITION_NUMBERS] = {state->applied.index, state->applied.term, state->records,
+                                                 state->store_revision};
+    const uint64_t restoring[RESTORING_NUMBERS] = {r->live, r->begin, r->count, r->sum};
+    /* Outside a restore the record "restoring" stays as it is, and need not be written. */
+    const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
+    int err = env_numbers_put(s->env, txn, "position", position,
+                              kv_is_changed_over(state) ? POSITION_NUMBERS : POSITION_NUMBERS_OLD);
 
-    if (err == 0 && (r->begin != 0 || was->begin != 0 || r->live != was->live))
-        err = env_numbers_put(s->env, txn, "restoring", (uint64_t[]){r->live, r->begin, r->count, r->sum}, 4);
+    if (err == 0 && restores)
+        err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);
     return err;
 }
 
@@ -243,8 +264,10 @@ static int open_end(struct kv_store *s, int err)
 
 static int open_begin(struct kv_store *s)
 {
-    int err = env_write_begin(s->env, &s->open.txn);
+    int err = 0;
 
+    CHECK(s->open.txn == NULL);
+    err = env_write_begin(s->env, &s->open.txn);
     if (err != 0)
         return err;
     s->open.state = s->state;
@@ -278,6 +301,32 @@ static int commit_empty(struct kv_store *s)
     return err == 0 ? commit(s) : err;
 }
 
+/* Sets *result only for a command. */
+static int apply_entry(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
+{
+    struct raft_pos pos = entry_pos(e);
+
+    /* Each entry is applied exactly once, in order. */
+    CHECK(pos.index == s->open.state.applied.index + 1);
+    CHECK(pos.term >= s->open.state.applied.term);
+    s->open.state.applied = pos;
+    switch (entry_type(e)) {
+    case RAFT_COMMAND:
+        return apply_command(s, e, changes, result);
+    case RAFT_CONFIG:
+        return apply_config(s, e, pos.index);
+    case RAFT_NOOP:
+        return 0;
+    }
+    return ERR_CORRUPT;
+}
+
+/* Whether sets have taken the last quarter of the reserve, which is for deletes (kv_space.c). */
+static bool has_grown_too_far(const struct kv_store *s, uint64_t used)
+{
+    return s->open.grows && used + s->reserve / 4 > s->max_size;
+}
+
 int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
                    uint64_t *hashes, struct changes **changes)
 {
@@ -291,25 +340,14 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     env_work_begin(s->env);
     list = changes_new(s->open.state.applied.index + 1);
     for (unsigned i = 0; err == 0 && i < count; i++) {
-        struct raft_pos pos = entry_pos(entries[i]);
-
-        /* each entry is applied exactly once, in order */
-        CHECK(pos.index == s->open.state.applied.index + 1);
-        CHECK(pos.term >= s->open.state.applied.term);
-        s->open.state.applied = pos;
-        if (entry_type(entries[i]) == RAFT_COMMAND)
-            err = apply_command(s, entries[i], list, &results[i]);
-        else if (entry_type(entries[i]) == RAFT_CONFIG)
-            err = apply_config(s, entries[i], pos.index);
-        else if (entry_type(entries[i]) != RAFT_NOOP)
-            err = ERR_CORRUPT;
+        err = apply_entry(s, entries[i], list, &results[i]);
         if (hashes != NULL)
             hashes[i] = s->open.state.records + s->open.state.config;
     }
     if (err == 0) {
         used = env_used(s->env, s->open.txn); /* small records take far more than their entries */
-        if (s->open.grows && used + s->reserve / 4 > s->max_size)
-            err = ERR_NO_SPACE; /* the rest is for deletes */
+        if (has_grown_too_far(s, used))
+            err = ERR_NO_SPACE;
     }
     if (err == 0) {
         atomic_store(&s->used, used);
@@ -323,27 +361,40 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     changes_unref(list);
     kv_note_pending(s);
     if (err == ERR_NO_SPACE) {
-        int committed = commit_empty(s);
+        int worse = commit_empty(s);
 
-        err = committed == 0 ? err : committed;
+        if (worse != 0)
+            err = worse;
     }
     env_work_end(s->env);
     return err;
 }
 
+/* Has the next flush of this thread write its pages in pieces (flush.c), if they are many. That
+ * takes longer, which pays only if kv_store_decide can answer meanwhile. */
+static void plan_flush(struct kv_store *s)
+{
+    const uint64_t used = kv_store_used(s), pending = atomic_load(&s->pending);
+    const uint64_t dirty = MIN(pending, used);
+
+    if (dirty <= 2 * FILE_FLUSH_BYTES)
+        return;
+    if (kv_store_readable(s) < s->open.state.applied.index)
+        return;
+    /* The dirty pages are spread over the file, so a piece is as much longer as they are rarer. */
+    file_flush =
+        (struct file_flush){.size = atomic_load(&s->file_size) + dirty, .piece = used / dirty * FILE_FLUSH_BYTES};
+}
+
 int kv_store_commit(struct kv_store *s)
 {
-    const uint64_t before = s->committed, used = kv_store_used(s), pending = atomic_load(&s->pending);
-    const uint64_t changed = pending < used ? pending : used;
+    const uint64_t before = s->committed;
     int err = 0;
 
     if (s->open.txn == NULL)
         return 0;
     env_work_begin(s->env);
-    /* In pieces it takes longer, which pays only if kv_store_decide can answer meanwhile. */
-    if (changed > 2 * FILE_FLUSH_BYTES && kv_store_readable(s) >= s->open.state.applied.index)
-        file_flush = (struct file_flush){.size = atomic_load(&s->file_size) + changed,
-                                         .piece = used / changed * FILE_FLUSH_BYTES};
+    plan_flush(s);
     err = commit(s);
     file_flush.size = 0;
     if (err == 0 && (s->committed + EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
@@ -367,12 +418,12 @@ bool kv_store_is_replaced(struct kv_store *s)
 
 int kv_store_sync(struct kv_store *s, raft_index *synced)
 {
-    struct kv_read_txn *v = NULL;
-    int err = kv_read_txn_open(s, &v);
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(s, &t);
     /* before the flush, which covers everything that is committed by now */
-    raft_index applied = err == 0 ? kv_read_txn_applied(v) : 0;
+    raft_index applied = err == 0 ? kv_read_txn_applied(t) : 0;
 
-    kv_read_txn_close(v);
+    kv_read_txn_close(t);
     if (err == 0)
         err = env_sync(s->env);
     FAILPOINT("store-synced");
@@ -384,12 +435,12 @@ int kv_store_sync(struct kv_store *s, raft_index *synced)
 int kv_store_stats(struct kv_store *s, struct kv_stats *out)
 {
     uint64_t keys;
-    struct kv_read_txn *v = NULL;
-    int err = kv_read_txn_open(s, &v);
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(s, &t);
 
     if (err == 0)
-        err = env_count(s->env, v->reader->txn, v->table, &keys);
-    kv_read_txn_close(v);
+        err = env_count(s->env, t->reader->txn, t->table, &keys);
+    kv_read_txn_close(t);
     if (err != 0)
         return err;
     *out = (struct kv_stats){.keys = keys,

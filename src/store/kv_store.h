@@ -1,10 +1,10 @@
 /* kv_store.h -- the replicated key-value store on disk, with the log position that it has reached.
  *
  * One thread (the applier) calls the functions that change it; any thread may read. Close a
- * kv_read_txn before waiting for anything: an open one keeps old pages from being reused. Position
- * and configuration are written in the transaction of the data, so each entry is applied exactly
- * once. With MDB_NOMETASYNC a power cut may undo the last transactions, each as a whole; the log is
- * then applied again. So a prefix of the log may be deleted only after kv_store_sync. */
+ * read transaction before waiting for anything: an open one keeps old pages from being reused.
+ * Position and configuration are written in the transaction of the data, so each entry is applied
+ * exactly once. With MDB_NOMETASYNC a power cut may undo the last transactions, each as a whole;
+ * the log is then applied again. So a prefix of the log may be deleted only after kv_store_sync. */
 #ifndef STORE_KV_STORE_H
 #define STORE_KV_STORE_H
 
@@ -24,7 +24,8 @@
 #define KV_REASON_MAX   200
 
 /* A cluster that is made from a backup or from one member goes on so far above the last index that
- * it finds. The old cluster may have given out later ETags, which clients use as fencing tokens. */
+ * it finds. The old cluster may have given out later revisions, which clients use as fencing
+ * tokens. */
 #define KV_INDEX_LEAP UINT64_C(1000000000000)
 
 struct kv_store;
@@ -32,10 +33,10 @@ struct dump_file;
 struct reader;
 
 /* Errors as for log_store_open; ERR_CORRUPT: the store is unusable, see kv_store_set_aside.
- * max_size is -max-db-size: beyond it writes end in ERR_NO_SPACE. `readers`: how many views may be
- * open at once. */
+ * max_size is -max-db-size: beyond it writes end in ERR_NO_SPACE. `readers`: how many read
+ * transactions may be open at once. */
 int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why);
-void kv_store_close(struct kv_store *s); /* NULL is fine; no open view, nothing uncommitted */
+void kv_store_close(struct kv_store *s); /* NULL is fine; nothing may be open or uncommitted */
 /* Removes a closed store and all files that belong to it; 0 if there is none. */
 int kv_store_remove(const char *path);
 
@@ -59,9 +60,9 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  * one if there is none.
  *
  * results[i], set for commands only, is final: after a crash the log gives the same result again.
- * kv_store_get sees the change at once, views only after kv_store_commit. hashes[i] (`hashes` may
- * be NULL) is the hash of the store after entry i (kv_position). *changes (may be NULL, too) gets
- * a reference to what they changed.
+ * kv_store_get sees the change at once, read transactions only after kv_store_commit. hashes[i]
+ * (`hashes` may be NULL) is the hash of the store after entry i (kv_position). *changes (may be
+ * NULL, too) gets a reference to what they changed.
  *
  * Any error undoes everything uncommitted, earlier calls included; those entries must be applied
  * again. ERR_NO_SPACE: try again when there is space. ERR_IO, ERR_CORRUPT (also if a condition
@@ -69,8 +70,8 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  * which succeed when max_size already stops sets. */
 int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
                    uint64_t *hashes, struct changes **changes);
-/* Commits what was applied, with position and configuration, so that views show it; 0 if there is
- * nothing to commit. Errors as for kv_store_apply; same thread. */
+/* Commits what was applied, with position and configuration, so that read transactions show it; 0
+ * if there is nothing to commit. Errors as for kv_store_apply; same thread. */
 int kv_store_commit(struct kv_store *s);
 /* For another thread, during kv_store_commit: gives results and changes as kv_store_apply will for
  * a store of that format, and shows them to kv_store_get. Returns for how many entries: it stops at
@@ -85,8 +86,10 @@ struct kv_as_of {
 
 /* Reads the newest record of one key without waiting for a commit. Its value is appended to *value,
  * which out->value shows. ERR_NOT_FOUND (*as_of is set); ERR_NO_RESOURCES and ERR_CORRUPT
- * as for views (below). Any thread. */
+ * as for read transactions (below). Any thread. */
 int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of);
+/* Gives only *as_of of such a read. ERR_NO_RESOURCES, ERR_CORRUPT. */
+int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of);
 /* kv_store_get shows at least everything up to this entry. That is the last one applied, unless an
  * entry has changed many keys; then it and later ones are shown after kv_store_commit. */
 raft_index kv_store_readable(const struct kv_store *s);
@@ -108,12 +111,12 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
  * empty and open for writing; the caller keeps it. It is not synced. */
 int kv_store_backup(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
                     struct dump_id *out);
-/* Replaces the whole store by a snapshot, atomically: open views keep their state, a crash leaves
- * the old store or the new one, and on return the new one is durable. The snapshot is loaded into a
- * shadow environment (env.h), which is swapped in once all of it was verified, so after
- * ERR_CORRUPT, ERR_FORMAT or ERR_INVALID (another cluster's) the old store is unchanged. Needs
- * little memory and disk space for both stores, and pauses like kv_store_dump. The old store is not
- * read; its quarantine (below) ends.
+/* Replaces the whole store by a snapshot, atomically: open read transactions keep their state, a
+ * crash leaves the old store or the new one, and on return the new one is durable. The snapshot is
+ * loaded into a shadow environment (env.h), which is swapped in once all of it was verified, so
+ * after ERR_CORRUPT, ERR_FORMAT or ERR_INVALID (another cluster's) the old store is unchanged.
+ * Needs little memory and disk space for both stores, and pauses like kv_store_dump. The old store
+ * is not read; its quarantine (below) ends.
  *
  * For the applier's thread, with nothing uncommitted. ERR_STOPPED: *cancel became true; other
  * errors as for kv_store_apply. */
@@ -150,7 +153,7 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint6
 
 struct kv_stats {
     uint64_t keys, bytes_used, bytes_file, bytes_max;
-    unsigned readers; /* open views */
+    unsigned readers; /* open read transactions */
 };
 int kv_store_stats(struct kv_store *s, struct kv_stats *out);
 /* Only bytes_used, with what is applied but not committed. Any thread. */
@@ -174,29 +177,29 @@ uint64_t kv_store_disk_left(struct kv_store *s);
  * If it was full before, half as much more must be free. */
 bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full);
 
-/* ---- views: a consistent state of the store, for reading ---- */
+/* ---- read transactions: the store as of one commit ---- */
 struct kv_read_txn;
 /* ERR_NO_RESOURCES: too many open. */
 int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out);
-void kv_read_txn_close(struct kv_read_txn *v); /* NULL is fine */
-raft_index kv_read_txn_applied(const struct kv_read_txn *v);
-raft_index kv_read_txn_store_revision(const struct kv_read_txn *v);
+void kv_read_txn_close(struct kv_read_txn *t); /* NULL is fine */
+raft_index kv_read_txn_applied(const struct kv_read_txn *t);
+raft_index kv_read_txn_store_revision(const struct kv_read_txn *t);
 /* The sum of the hashes of all records. */
-uint64_t kv_read_txn_records_hash(const struct kv_read_txn *v);
+uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t);
 /* Reads one key; its value is valid until kv_read_txn_close. ERR_NOT_FOUND; ERR_CORRUPT: the record
  * is damaged. */
-int kv_read_txn_get(struct kv_read_txn *v, struct view key, struct record *out);
+int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out);
 /* kv_read_txn_seek goes to the first key >= from, or > from if `after`. kv_read_txn_next then
  * returns key after key in the order of memcmp; ERR_NOT_FOUND at the end. ERR_CORRUPT as above: the
  * key is set, and the next call continues after it. */
-int kv_read_txn_seek(struct kv_read_txn *v, struct view from, bool after);
-int kv_read_txn_next(struct kv_read_txn *v, struct record *out);
+int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after);
+int kv_read_txn_next(struct kv_read_txn *t, struct record *out);
 /* The first record with a time to live whose key is not less than `from`; errors as above. */
-int kv_read_txn_find_ttl(struct kv_read_txn *v, struct view from, struct record *out);
+int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out);
 
 /* Runs a client's transaction that only reads (kv_txn_read). ERR_TIMEOUT after 30 s. */
-int kv_read_txn_run(struct kv_read_txn *v, struct view steps, struct bytes *output, struct command_result *result);
+int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct bytes *output, struct command_result *result);
 /* The same for one READ, without values, of all keys that have this lease (not 0). */
-int kv_read_txn_leased(struct kv_read_txn *v, uint64_t lease, struct bytes *output, struct command_result *result);
+int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct bytes *output, struct command_result *result);
 
 #endif

@@ -17,13 +17,20 @@ bool command_is_restore(const struct command *c)
     return c->op >= COMMAND_RESTORE_BEGIN && c->op <= COMMAND_RESTORE_ABANDON;
 }
 
-bool command_needs_format(const struct entry *e)
+enum command_op command_op_of(const struct entry *e)
 {
     struct view payload = entry_payload(e);
 
-    if (entry_type(e) != RAFT_COMMAND || payload.size == 0)
+    CHECK(entry_type(e) == RAFT_COMMAND);
+    CHECK(payload.size > 0);
+    return (enum command_op)payload.data[0];
+}
+
+bool command_needs_format(const struct entry *e)
+{
+    if (entry_type(e) != RAFT_COMMAND || entry_payload(e).size == 0)
         return false;
-    return payload.data[0] >= COMMAND_FORMAT; /* the first byte is the op */
+    return command_op_of(e) >= COMMAND_FORMAT;
 }
 
 /* ---- the bytes of a command ---- */

@@ -120,6 +120,8 @@ int command_verify(struct view payload);
 void command_part_append(struct bytes *out, const struct record *r);
 int command_part_take(struct view *rest, struct record *out);
 bool command_is_restore(const struct command *c);
+/* The op of an entry of type RAFT_COMMAND whose payload is not empty, without decoding the rest. */
+enum command_op command_op_of(const struct entry *e);
 /* Whether the entry is a COMMAND_FORMAT, or a command that needs one before it. */
 bool command_needs_format(const struct entry *e);
 

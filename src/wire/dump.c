@@ -38,10 +38,10 @@ static void walk_header(struct codec *c, uint32_t format, struct dump_header *h,
     codec_u64(c, &h->restoring);
     codec_view(c, members, MEMBERS_SIZE_MAX);
     if (format == DUMP_FORMAT)
-        codec_u64(c, &h->changed);
+        codec_u64(c, &h->store_revision);
 
     codec_require(c, h->config_index <= h->position.index && h->restoring <= h->position.index);
-    codec_require(c, h->changed <= h->position.index && (h->changed != 0) == (format == DUMP_FORMAT));
+    codec_require(c, h->store_revision <= h->position.index && (h->store_revision != 0) == (format == DUMP_FORMAT));
 }
 
 /* The beginning of each record, and of the trailer: there the key size is 0 and `number` is the
@@ -74,7 +74,7 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
 {
     struct dump_encoder e = {.out = out, .sum = checksum_stream_new(SEED)};
     struct dump_header copy = *h;
-    struct prefix prefix = {codec_get_u64(DUMP_MAGIC), h->changed != 0 ? DUMP_FORMAT : DUMP_FORMAT_OLDEST, 0};
+    struct prefix prefix = {codec_get_u64(DUMP_MAGIC), h->store_revision != 0 ? DUMP_FORMAT : DUMP_FORMAT_OLDEST, 0};
     struct codec c = codec_encoder(out);
     size_t before = out->size;
     struct bytes members = {.limit = MEMBERS_SIZE_MAX};
@@ -238,7 +238,7 @@ static bool take_record(struct reader *r, const struct head *head, struct record
     record_decode(head->number, bytes + HEAD_SIZE, out);
     if (out->revision == 0 || out->revision > r->header.position.index)
         return corrupt(r, "the index of a record is 0 or above that of the dump");
-    if (!record_key_is_valid(out->key) || (key_at > HEAD_SIZE && (r->header.changed == 0 || !is_extension(out))))
+    if (!record_key_is_valid(out->key) || (key_at > HEAD_SIZE && (r->header.store_revision == 0 || !is_extension(out))))
         return corrupt(r, "the key or the attributes of a record are impossible");
     if (!reader_ascends(r, out->key))
         return corrupt(r, "a key is not greater than the one before it");

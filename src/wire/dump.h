@@ -3,8 +3,8 @@
  *     header   u64 magic "RFDDUMP1", u32 format, u32 size of the rest of it; u64 cluster, u64 index
  *              and u64 term of the last entry applied, u64 index of the configuration entry, u64
  *              index of the begin of an unfinished restore (0: none), and the configuration (u32
- *              size, members.h); in format 3 then u64 index of the last change of any key
- *     records  u16 key size (not 0), u32 value size, u64 index of the key's last change, in format
+ *              size, members.h); in format 3 then u64 revision of the store
+ *     records  u16 key size (not 0), u32 value size, u64 revision of the key, in format
  *              3 its extension (record.h), key, value; keys in memcmp order
  *     staged   only with an unfinished restore: u16 0, u32 0, u64 count of records so far; then the
  *              staged records (command.h) in the same form, with an order of their own
@@ -33,9 +33,9 @@
 struct dump_header {
     uint64_t cluster;
     struct raft_pos position;
-    raft_index config_index; /* 0: no configuration yet */
-    raft_index restoring;    /* index of the begin of an unfinished restore; 0: none */
-    raft_index changed;      /* index of the last change of a key; 0: the dump has format 2 */
+    raft_index config_index;   /* 0: no configuration yet */
+    raft_index restoring;      /* index of the begin of an unfinished restore; 0: none */
+    raft_index store_revision; /* 0: the dump has format 2 */
     struct members members;
 };
 

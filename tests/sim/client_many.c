@@ -1,6 +1,6 @@
 /* client_many.c -- bulk writes and restores, entry by entry as a server does them: a bulk write is
  * one entry (service_bulk.c); a restore replaces the whole store with a begin, parts and an end,
- * each proposed when the one before it is applied (service_backup.c). */
+ * each proposed when the one before it is applied (service_restore.c). */
 #include <string.h>
 
 #include "base/check.h"

@@ -179,7 +179,7 @@ static void encode(const struct store_state *state, uint64_t cluster, struct byt
     h->cluster = cluster;
     h->position = state->applied;
     h->config_index = state->config_index;
-    h->changed = state->changed;
+    h->store_revision = state->changed;
     h->restoring = state->staged.begin;
     if (state->config != NULL)
         CHECK(members_decode(entry_payload(state->config), &h->members) == 0);
@@ -247,7 +247,7 @@ static int decode(struct view in, struct store_state *state)
         state->applied = h->position;
         state->installed = h->position.index;
         state->config_index = h->config_index;
-        state->changed = h->changed;
+        state->changed = h->store_revision;
         state->staged.begin = h->restoring;
         state->config = members_entry(&h->members);
     }

@@ -370,6 +370,14 @@ raft_index kv_store_readable(const struct kv_store *s)
     return kv_recent_upto(s->recent);
 }
 
+int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
+{
+    *as_of = kv_recent_as_of(s->recent);
+    if (s->committed.changed > as_of->store_revision)
+        as_of->store_revision = s->committed.changed;
+    return 0;
+}
+
 int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
 {
     struct kv_read_txn *v = NULL;
@@ -377,9 +385,7 @@ int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struc
 
     if (kv_recent_find(s->recent, key, value, out, as_of))
         return out->revision != 0 ? 0 : ERR_NOT_FOUND;
-    as_of->store_revision = s->committed.changed > as_of->store_revision ? s->committed.changed : as_of->store_revision;
-    if (key.size == 0)
-        return ERR_NOT_FOUND;
+    kv_store_as_of(s, as_of);
     CHECK(kv_read_txn_open(s, &v) == 0);
     err = kv_read_txn_get(v, key, out);
     if (err == 0) {

@@ -3,8 +3,10 @@
 
 #include <stdatomic.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/clock.h"
+#include "server/node.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
 
@@ -90,21 +92,20 @@ enum service_code service_await_entry(struct node *n, struct request *q, raft_ti
 
 enum service_code service_propose(struct node *n, struct entry *e, struct request *q, struct service_stamp *stamp)
 {
-    uint64_t used = 0, room = kv_store_space(n->kv, &used);
+    uint64_t used = 0;
+    const uint64_t room = kv_store_space(n->kv, &used);
     struct shared *s = node_lock(n);
     enum service_code code = service_leads(s);
-    struct raft_status status;
     raft_index index = 0;
 
     if (code == SERVICE_OK && !space_allows(s, e->size, room, used))
         code = SERVICE_NO_SPACE;
     if (code == SERVICE_OK) {
-        status = raft_status(s->raft);
         index = shared_propose(s, clock_now_ms(), e, NULL);
         code = index != 0 ? SERVICE_OK : SERVICE_BUSY;
     }
     if (code == SERVICE_OK)
-        request_begin_write(s, q, index, status.term);
+        request_begin_write(s, q, index, raft_current_term(s->raft));
     service_fill_stamp(s, stamp);
     node_unlock(n, &s);
     return code;
@@ -142,11 +143,15 @@ enum service_code service_await_format(struct node *n)
 void service_look_for_room(struct node *n, unsigned *tries)
 {
     struct shared *s = node_lock(n);
-    /* A commit of the store frees pages. */
-    bool waits = s->space.look_at == 0 || s->store.applied != s->store.committed;
+    const bool compacts = clock_now_ms() < s->space.compacting_until;
+    /* The snapshotter is about to look at the disk, or a commit of the store may free pages. */
+    const bool may_find_more = s->space.look_at == 0 || s->store.applied != s->store.committed;
 
-    if (clock_now_ms() >= s->space.compacting_until)
-        *tries = waits ? *tries - 1 : 0; /* the next try sees all the space that came */
+    CHECK(*tries > 0);
+    if (!compacts && may_find_more)
+        (*tries)--;
+    else if (!compacts)
+        *tries = 0; /* the next try sees all the space that has come, and is the last */
     node_unlock(n, &s);
 }
 
@@ -154,8 +159,10 @@ bool service_send(struct node *n, uint64_t member, struct bytes *message)
 {
     struct shared *s = node_lock(n);
     const struct peer *p = member != 0 && s->changeover.done ? peer_find(s, member) : NULL;
-    bool queued = p != NULL && p->connected && !p->stale_link && frame_queue(&s->outboxes[p - s->peers], message);
+    bool queued = false;
 
+    if (p != NULL && p->connected && !p->stale_link)
+        queued = frame_queue(&s->outboxes[p - s->peers], message);
     node_unlock(n, &s);
     return queued;
 }

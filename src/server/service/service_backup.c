@@ -1,28 +1,29 @@
-/* service_backup.c -- makes a backup, and replaces the whole store by one. Both go through a file
- * without a name. */
-#include <inttypes.h>
+/* service_backup.c -- makes a backup. It is written to a file without a name, from one read
+ * transaction and at the disk's speed. A slow client reads that file, and so pins no pages of the
+ * store. */
+#include <stdatomic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "base/clock.h"
+#include "base/check.h"
 #include "server/service/service_private.h"
 #include "store/dump_file.h"
+#include "wire/dump.h"
+#include "wire/reader.h"
 
-#define BACKUPS_MAX   2u         /* at a time: each takes as much disk space as the store */
-#define PART_BYTES    (1u << 20) /* bytes of records in one entry, unless one record is larger */
-#define VALUE_MAX     (COMMAND_PART_MAX - COMMAND_PART_OVERHEAD - RECORD_KEY_MAX - RECORD_EXTENSION_SIZE)
-#define INDEX_BYTES   20u /* beside a key */
-#define BUSY_PAUSE_MS 5
+#define BACKUPS_MAX 2u /* at a time: each takes as much disk space as the store */
 
-static bool file_failed(struct service_result *r, int err)
+void service_backup_file_failed(struct service_result *r, int err)
 {
-    r->code = err == ERR_NO_SPACE ? SERVICE_NO_SPACE : err == ERR_STOPPED ? SERVICE_STOPPING : SERVICE_FAILED;
+    if (err == ERR_NO_SPACE)
+        r->code = SERVICE_NO_SPACE;
+    else if (err == ERR_STOPPED)
+        r->code = SERVICE_STOPPING;
+    else
+        r->code = SERVICE_FAILED;
     snprintf(r->text, sizeof r->text, "the backup cannot be written: %s", err_text(err));
-    return false;
 }
-
-/* ---- A backup is written from one view at the disk's speed. A slow client reads that file and
- * pins no pages of the store. ---- */
 
 struct service_backup {
     struct node *node;
@@ -46,7 +47,7 @@ static void write_file(struct service_backup *b, struct service_result *r)
     if (err == ERR_CORRUPT || err == ERR_NO_RESOURCES || err == 0)
         r->code = service_of_store(n, err, view_of(NULL, 0), r);
     else
-        file_failed(r, err);
+        service_backup_file_failed(r, err);
 }
 
 void service_backup_open(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_backup **out,
@@ -85,12 +86,16 @@ bool service_backup_read(struct service_backup *b, size_t size, struct bytes *ou
     if (size == 0 || !reader_has(b->reader, size))
         return false;
     bytes_append(out, reader_take(b->reader, size).data, size);
-    return !out->overflow || reader_fail(b->reader, ERR_TOO_LONG, "the buffer is full");
+    if (out->overflow)
+        return reader_fail(b->reader, ERR_TOO_LONG, "the buffer is full");
+    return true;
 }
 
 bool service_backup_next(struct service_backup *b, struct record *out)
 {
-    return (b->reader->offset > 0 || dump_read_header(b->reader)) && reader_next(b->reader, out);
+    if (b->reader->offset == 0 && !dump_read_header(b->reader))
+        return false;
+    return reader_next(b->reader, out);
 }
 
 bool service_backup_failed(const struct service_backup *b)
@@ -106,175 +111,4 @@ void service_backup_close(struct service_backup *b)
     reader_free(b->reader);
     dump_file_free(b->file);
     free(b);
-}
-
-/* ---- replacing the store ----
- *
- * First the backup is verified and written to the file, as a dump. Then the leader proposes it as
- * ordinary entries: a begin, parts of about a megabyte, an end (wire/command.h; store/kv_restore.c
- * applies them). Each one is committed and applied before the next is proposed, so writes of other
- * clients can come between them. Parts are gathered beside the store. Only the end makes them
- * visible, all at once, and it has no effect if a part was lost with a leader.
- *
- * If the restore breaks off, the gathered parts are useless, and the timer of the leader
- * abandons it (shared.store.restoring). */
-
-struct upload {
-    struct node *node;
-    struct dump_file *file;
-    uint64_t indexed; /* bytes that the index of leases and times to live takes */
-    raft_index begin; /* the entry that began the restore */
-    uint64_t count;   /* records proposed before the current part */
-    struct bytes part;
-};
-
-uint64_t service_upload_limit(struct node *n)
-{
-    return n->options.max_db_size;
-}
-
-/* Begins an upload if this member may; no other one can begin until it ends. */
-static bool claim(struct node *n, struct service_result *r)
-{
-    struct shared *s = node_lock(n);
-
-    r->code = service_may_begin(s);
-    if (r->code == SERVICE_OK && s->store.client_restores) {
-        r->code = SERVICE_CONFLICT;
-        snprintf(r->text, sizeof r->text, "another backup is being restored at this moment");
-    }
-    if (r->code == SERVICE_OK)
-        s->store.client_restores = true;
-    service_fill_stamp(s, &r->stamp);
-    node_unlock(n, &s);
-    return r->code == SERVICE_OK;
-}
-
-/* The next record, which must fit into an entry. */
-static bool next_record(struct reader *in, struct record *out)
-{
-    return reader_next(in, out) &&
-           (out->value.size <= VALUE_MAX || reader_fail(in, ERR_TOO_LONG, "a value exceeds the limit of any server"));
-}
-
-/* Writes the file. Of the attributes, a restore keeps only lease and time to live. */
-static bool receive(struct upload *u, struct reader *in, struct service_result *r)
-{
-    static const struct dump_header header = {.position = {1, 1}, .changed = 1};
-    struct dump_encoder e = dump_encode_header(&header, &u->part);
-    struct record record;
-    int err = dump_file_create_nameless(u->file);
-
-    if (err == 0 && reader_begin_backup(in) && in->header.restoring != 0)
-        reader_fail(in, ERR_FORMAT, DUMP_NO_BACKUP);
-    while (err == 0 && next_record(in, &record)) {
-        if (record.lease != 0 || record.ttl_ms != 0 || record.key.size > COMMAND_KEY_MAX)
-            u->indexed += record.key.size + INDEX_BYTES;
-        record.revision = record.version = 1;
-        dump_encode_record(&e, &record);
-        if (u->part.size >= DUMP_FILE_PIECE) {
-            uint64_t began = clock_now_ms();
-
-            err = dump_file_append(u->file, &u->part, &u->node->leaving);
-            kv_dump_rest(began, in->in_lines ? &u->node->leaving : NULL);
-        }
-    }
-    dump_encode_end(&e);
-    if (in->err != 0) {
-        r->code = SERVICE_INVALID;
-        return false;
-    }
-    if (err == 0)
-        err = dump_file_append(u->file, &u->part, &u->node->leaving);
-    return err == 0 || file_failed(r, err);
-}
-
-/* Whether the store has the format and the space for the file. */
-static bool store_takes(struct upload *u, const struct dump_header *h, struct service_result *r)
-{
-    service_stamp(u->node, &r->stamp);
-    if (h->changed != 0 || u->indexed > 0)
-        r->code = service_await_format(u->node);
-    /* All records must fit beside the present store, in pages that they do not fill. */
-    if (r->code == SERVICE_OK && (dump_file_size(u->file) + u->indexed) * 3 / 2 > kv_store_space(u->node->kv, NULL))
-        r->code = SERVICE_NO_SPACE;
-    return r->code == SERVICE_OK;
-}
-
-/* Proposes an entry with the current part, and waits until it is applied. If an entry before the
- * end fails, or its outcome is unknown, the store is unchanged. */
-static bool put_entry(struct upload *u, enum command_op op, struct service_result *r)
-{
-    const struct command c = {.op = op, .restore_begin = u->begin, .records = u->count, .value = bytes_view(&u->part)};
-    const bool ends = op == COMMAND_RESTORE_END;
-    raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-    struct entry *e = command_entry(&c);
-    struct request q = {0};
-
-    while ((r->code = service_propose(u->node, e, &q, &r->stamp)) == SERVICE_BUSY && clock_now_ms() < until)
-        nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
-    if (r->code == SERVICE_OK)
-        r->code = service_await_entry(u->node, &q, until);
-    else
-        entry_unref(e);
-    if (r->code == SERVICE_UNKNOWN && !ends)
-        r->code = SERVICE_NO_QUORUM;
-    if (r->code == SERVICE_OK && ends)
-        r->stamp.index = q.index;
-    if (r->code == SERVICE_OK && q.result.outcome != (ends ? COMMAND_RESTORED : COMMAND_STAGED))
-        r->code = SERVICE_LOST; /* another restore has begun, or this one was abandoned */
-    if (op == COMMAND_RESTORE_BEGIN)
-        u->begin = q.index;
-    return r->code == SERVICE_OK;
-}
-
-/* Proposes the current part, if there is one, which ends behind record `count`. */
-static bool put_part(struct upload *u, uint64_t count, struct service_result *r)
-{
-    if (count > u->count && !put_entry(u, COMMAND_RESTORE_PART, r))
-        return false;
-    u->count = count;
-    bytes_reset(&u->part);
-    return true;
-}
-
-/* The end is proposed only if the file's checksum shows that the disk gave back what it got. */
-static void put_all(struct upload *u, struct service_result *r)
-{
-    struct reader *in = dump_file_reader(u->file);
-    bool good = dump_read_header(in) && put_entry(u, COMMAND_RESTORE_BEGIN, r);
-    struct record record;
-
-    while (good && next_record(in, &record)) {
-        if (u->part.size + COMMAND_PART_OVERHEAD + record.key.size + record.value.size > PART_BYTES)
-            good = put_part(u, in->count - 1, r);
-        command_part_append(&u->part, &record);
-    }
-    if (in->err != 0)
-        good = file_failed(r, in->err);
-    if (good && put_part(u, in->count, r) && put_entry(u, COMMAND_RESTORE_END, r))
-        log_info("the store was replaced by a backup: index=%" PRIu64 " keys=%" PRIu64, r->stamp.index, u->count);
-    else
-        log_warn("a backup was not restored: keys-gathered=%" PRIu64, u->count);
-    reader_free(in);
-}
-
-void service_upload(struct node *n, struct reader *backup, struct service_result *r)
-{
-    raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-    struct upload u = {.node = n, .part.limit = 2 * ENTRY_PAYLOAD_MAX};
-    struct shared *s = NULL;
-
-    *r = (struct service_result){.code = SERVICE_OK};
-    while (!claim(n, r))
-        if (!service_try_again(n, r->code, until))
-            return;
-    u.file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
-    if (receive(&u, backup, r) && store_takes(&u, &backup->header, r))
-        put_all(&u, r);
-    bytes_clear(&u.part);
-    dump_file_free(u.file);
-    s = node_lock(n);
-    s->store.client_restores = false;
-    node_unlock(n, &s);
 }

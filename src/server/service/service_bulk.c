@@ -2,12 +2,14 @@
  *
  * Pairs are gathered into a COMMAND_SET_MANY of BATCH_BYTES, which is proposed at once. BATCHES of
  * them are in flight at a time, so that the next one is read while disks and peers have the last.
- * One thread proposes them all: if one is lost with its leader, so are those behind it, and the
- * lines reported as written have no gaps.
+ * One thread proposes them all: if one is lost with its leader, so are those after it, and the
+ * lines that count as written have no gaps.
  *
  * The keys of a batch are sorted once, so that each member changes the store page by page. */
 #include <stdlib.h>
+#include <time.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "server/service/service_private.h"
 
@@ -15,7 +17,7 @@
  * bytes cost more than the flushes that it saves. */
 #define BATCH_BYTES (512u << 10)
 #define BATCHES     8u
-#define TTL_KEYS    1024u /* in a batch: the leader starts their clocks under the lock */
+#define TTL_KEYS    1024u /* in a batch: the leader starts their countdowns under the lock */
 #define PAUSE_MS    2     /* before another try */
 
 struct batch {
@@ -41,7 +43,7 @@ struct service_bulk {
     uint64_t written;          /* the last line that took effect */
     struct service_stamp stamp;
     bool has_format;        /* the cluster takes keys with a time to live */
-    bool gap;               /* a batch in flight failed, so those behind it do not count */
+    bool gap;               /* a batch in flight failed, so those after it do not count */
     enum service_code code; /* OK, or the first failure in the order of the batches */
 };
 
@@ -64,7 +66,8 @@ void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk
         struct shared *s = node_lock(n);
 
         r->code = service_may_begin(s);
-        s->lifecycle.bulks += r->code == SERVICE_OK;
+        if (r->code == SERVICE_OK)
+            s->lifecycle.bulks++;
         service_fill_stamp(s, &r->stamp);
         node_unlock(n, &s);
     } while (service_try_again(n, r->code, until));
@@ -82,7 +85,7 @@ void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk
 }
 
 /* A member that led when the bulk write began, and does not lead any more, has lost the rest. */
-static void fail(struct service_bulk *b, enum service_code code)
+static void set_code(struct service_bulk *b, enum service_code code)
 {
     b->code = code == SERVICE_NOT_LEADER || code == SERVICE_NO_LEADER ? SERVICE_LOST : code;
 }
@@ -90,8 +93,10 @@ static void fail(struct service_bulk *b, enum service_code code)
 static void await_first(struct service_bulk *b)
 {
     struct batch *batch = &b->batches[b->first];
-    enum service_code code = service_await_entry(b->node, &batch->request, batch->until);
+    enum service_code code = SERVICE_OK;
 
+    CHECK(b->under_way > 0);
+    code = service_await_entry(b->node, &batch->request, batch->until);
     b->first = (b->first + 1) % BATCHES;
     b->under_way--;
     if (b->gap)
@@ -101,7 +106,7 @@ static void await_first(struct service_bulk *b)
         b->stamp.index = batch->request.index;
     } else {
         b->gap = true;
-        fail(b, code);
+        set_code(b, code);
     }
 }
 
@@ -113,8 +118,9 @@ static enum service_code propose(struct service_bulk *b, struct batch *batch, st
 
     for (;;) {
         enum service_code code = service_propose(b->node, e, &batch->request, &b->stamp);
+        bool may_pass = code == SERVICE_BUSY || (code == SERVICE_NO_SPACE && tries > 0);
 
-        if ((code != SERVICE_BUSY && (code != SERVICE_NO_SPACE || tries == 0)) || clock_now_ms() >= batch->until)
+        if (!may_pass || clock_now_ms() >= batch->until)
             return code;
         if (code == SERVICE_BUSY && b->under_way > 0)
             await_first(b);
@@ -132,13 +138,15 @@ static struct view key_of(const struct place *p, const uint8_t *records)
     return view_of(records + p->at + COMMAND_PART_OVERHEAD, p->key_size);
 }
 
-/* Of two pairs with the same key, the later one must stay behind the other. */
+/* Of two pairs with the same key, the later one must stay after the other. */
 static int compare_places(const void *a, const void *b, void *records)
 {
     const struct place *p = a, *q = b;
     int order = view_compare(key_of(p, records), key_of(q, records));
 
-    return order != 0 ? order : p->at < q->at ? -1 : 1;
+    if (order != 0)
+        return order;
+    return p->at < q->at ? -1 : 1;
 }
 
 /* The records of the batch, sorted by key. */
@@ -177,7 +185,7 @@ static void send_batch(struct service_bulk *b)
     } else {
         entry_unref(e);
         if (!b->gap)
-            fail(b, code);
+            set_code(b, code);
     }
     begin_batch(b);
 }
@@ -186,14 +194,17 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
 {
     size_t size = COMMAND_PART_OVERHEAD + pair->key.size + pair->value.size;
     struct place place = {.key_size = (uint32_t)pair->key.size};
-    bool asks = pair->ttl_ms != 0 && !b->has_format;
+    /* The first pair with a time to live may be refused. All before it are written first. */
+    bool needs_format = pair->ttl_ms != 0 && !b->has_format;
+    bool is_full = false;
 
     if (pair->ttl_ms != 0 && b->most > TTL_KEYS)
         b->most = TTL_KEYS;
-    if (b->gathered.size > 0 && (b->gathered.size + size > BATCH_BYTES || b->count >= b->most || asks))
+    is_full = b->gathered.size + size > BATCH_BYTES || b->count >= b->most;
+    if (b->count > 0 && (is_full || needs_format))
         send_batch(b);
-    if (b->code == SERVICE_OK && asks) {
-        fail(b, service_await_format(b->node));
+    if (b->code == SERVICE_OK && needs_format) {
+        set_code(b, service_await_format(b->node));
         b->has_format = true;
     }
     if (b->code != SERVICE_OK)

@@ -1,11 +1,17 @@
 /* service_calls.c -- writes and reads of one key, as a state machine that never blocks.
  *
+ * A call makes tries. Each try is a struct request (state/request.h), which ends when its entry is
+ * applied or its read may be served. A try that fails for want of a leader or of space is repeated
+ * after a pause. A wait for a change sleeps between two reads.
+ *
  * The event loop has many calls open; service_write and service_get make one each and wait for it.
  * All of them share batches. */
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <time.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -17,24 +23,47 @@
 #define ROOM_PAUSE_US       2000u /* before another look whether there is space */
 #define TXN_KEY_BYTES       4096u /* each key of a transaction may split a page */
 #define LEADERLESS_PAUSE_US (1000u * LEADERLESS_PAUSE_MS)
+#define READ_ELECTIONS      4u /* a read waits so many election timeouts for a leader */
+
+enum call_kind {
+    CALL_WRITE,
+    CALL_RENEW,
+    CALL_GET, /* also a wait for a change */
+    CALL_BARRIER,
+    CALL_COMMIT_BARRIER
+};
+
+enum call_phase {
+    CALL_TRYING, /* or it is not open */
+    CALL_PAUSED, /* between two tries */
+    CALL_ASLEEP  /* a wait has found the key as before */
+};
 
 struct service_call {
     struct request request; /* first, so that one of requests_take is a call */
     void *owner;
-    enum service_code code; /* OK: it has begun; else the last try has failed */
-    struct entry *entry;    /* of a write, until that has ended; NULL: a read */
-    uint64_t size;          /* of a set: bytes of key and value; 0: a delete */
-    enum service_consistency consistency;
+    enum call_kind kind;
     unsigned deadline_ms;
-    raft_time began;
-    /* us: end of the pause before the next try, or of a wait that sleeps; 0: it does neither */
-    uint64_t retry_at;
-    bool retried;
-    unsigned room_tries;    /* for service_look_for_room */
-    raft_time wait_until;   /* 0: it does not wait for a change */
-    uint64_t etag;          /* of a wait: the key must have another one */
-    struct command renewal; /* its condition */
-    size_t key_size;        /* of a read */
+
+    /* The tries. */
+    enum call_phase phase;
+    uint64_t resume_at_us;  /* the end of the pause or of the sleep */
+    enum service_code code; /* OK: the last try has begun; else why it has failed */
+    raft_time began;        /* deadlines count from here: the first try, or the end of the sleep */
+    bool retried;           /* so the stamp of the first try is outdated */
+    bool may_pause;
+    unsigned room_tries; /* for service_look_for_room */
+
+    /* CALL_WRITE */
+    struct entry *entry; /* until the call has ended */
+    uint64_t space;      /* bytes that it needs in the store; 0: it only deletes */
+
+    /* All other kinds. */
+    enum service_consistency consistency;
+    struct command renewal; /* CALL_RENEW: has the condition */
+    raft_time wait_until;   /* CALL_GET: 0 unless it waits for a change ... */
+    uint64_t wait_revision; /* ... of the key from this revision */
+    size_t key_size;
     uint8_t key[RECORD_KEY_MAX];
 };
 
@@ -58,105 +87,145 @@ void service_call_free(struct service_call *c)
     free(c);
 }
 
-/* Deletions need no space. A key with a time to live is in an index, too. */
-static uint64_t space_needed(const struct service_write *w)
-{
-    uint64_t size = w->op == SERVICE_SET ? (w->ttl_ms != 0 ? 2 : 1) * w->key.size + w->value.size : 0;
-    struct txn_step step;
+/* ---- what a call does ---- */
 
-    for (struct view rest = w->steps; w->op == SERVICE_TXN && txn_take(&rest, &step);)
-        size += step.kind == TXN_PUT ? step.key.size + step.value.size + TXN_KEY_BYTES : 0;
-    return size;
+static struct view key_of(const struct service_call *c)
+{
+    return view_of(c->key, c->key_size);
 }
 
-void service_call_write(struct service_call *c, const struct service_write *w)
+static void prepare(struct service_call *c, enum call_kind kind, enum service_consistency consistency)
 {
-    enum command_op set = w->ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
-    const struct command command = {
-        .op = w->op == SERVICE_TXN      ? COMMAND_TXN
-              : w->op == SERVICE_DELETE ? COMMAND_DELETE
-                                        : set,
-        .condition = w->condition,
-        .expected = w->expected,
-        .key = w->key,
-        .value = w->op == SERVICE_TXN ? w->steps : w->value,
-        .ttl_ms = w->ttl_ms,
-    };
-
-    CHECK(w->op != SERVICE_TXN || w->value.size == 0);
-    if (w->op == SERVICE_RENEW) {
-        service_call_get(c, w->key, SERVICE_LINEARIZABLE);
-        c->renewal = command;
-        c->request.renews = true;
-        return;
-    }
-    c->entry = command_entry(&command);
-    c->request.renews = false;
-    c->size = space_needed(w);
-    c->deadline_ms = SERVICE_DEADLINE_MS;
-}
-
-static void prepare_read(struct service_call *c, enum service_consistency consistency)
-{
-    c->key_size = 0;
-    c->request.of_key = true;
+    CHECK(!c->request.queued); /* the call is not open */
+    c->kind = kind;
     c->consistency = consistency;
     c->deadline_ms = SERVICE_DEADLINE_MS;
     c->wait_until = 0;
-    c->request.renews = false;
+    c->key_size = 0;
+    c->request.renews = kind == CALL_RENEW;
+    c->request.of_key = kind != CALL_COMMIT_BARRIER;
 }
 
-void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency)
+static void copy_key(struct service_call *c, struct view key)
 {
     CHECK(key.size > 0);
     CHECK(key.size <= sizeof c->key);
-    prepare_read(c, consistency);
     memcpy(c->key, key.data, key.size);
     c->key_size = key.size;
 }
 
+static uint64_t space_of_set(const struct service_write *w)
+{
+    /* A key with a time to live is in the index of leases, too. */
+    return (w->ttl_ms != 0 ? 2 : 1) * w->key.size + w->value.size;
+}
+
+static uint64_t space_of_steps(struct view steps)
+{
+    struct txn_step step;
+    uint64_t size = 0;
+
+    while (txn_take(&steps, &step)) {
+        if (step.kind == TXN_PUT)
+            size += step.key.size + step.value.size + TXN_KEY_BYTES;
+    }
+    return size;
+}
+
+static void prepare_write(struct service_call *c, const struct command *command, uint64_t space)
+{
+    prepare(c, CALL_WRITE, SERVICE_LINEARIZABLE);
+    c->entry = command_entry(command);
+    c->space = space;
+}
+
+void service_call_write(struct service_call *c, const struct service_write *w)
+{
+    struct command command = {.condition = w->condition, .expected = w->expected, .key = w->key, .value = w->value};
+
+    switch (w->op) {
+    case SERVICE_SET:
+        command.op = w->ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
+        command.ttl_ms = w->ttl_ms;
+        prepare_write(c, &command, space_of_set(w));
+        break;
+    case SERVICE_DELETE:
+        command.op = COMMAND_DELETE;
+        prepare_write(c, &command, 0);
+        break;
+    case SERVICE_TXN:
+        CHECK(w->value.size == 0);
+        command.op = COMMAND_TXN;
+        command.value = w->steps;
+        prepare_write(c, &command, space_of_steps(w->steps));
+        break;
+    case SERVICE_RENEW:
+        prepare(c, CALL_RENEW, SERVICE_LINEARIZABLE);
+        copy_key(c, w->key);
+        c->renewal = (struct command){.op = COMMAND_SET, .condition = w->condition, .expected = w->expected};
+        break;
+    }
+}
+
+void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency)
+{
+    prepare(c, CALL_GET, consistency);
+    copy_key(c, key);
+}
+
 void service_call_barrier(struct service_call *c, enum service_consistency consistency)
 {
-    prepare_read(c, consistency);
+    prepare(c, CALL_BARRIER, consistency);
 }
 
 void service_call_commit_barrier(struct service_call *c, enum service_consistency consistency)
 {
-    prepare_read(c, consistency);
-    c->request.of_key = false;
+    prepare(c, CALL_COMMIT_BARRIER, consistency);
 }
 
-void service_call_wait(struct service_call *c, struct view key, uint64_t etag, unsigned ms)
+void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms)
 {
     service_call_get(c, key, SERVICE_LINEARIZABLE);
-    c->etag = etag;
+    c->wait_revision = revision;
     c->wait_until = clock_now_ms() + ms;
 }
 
 /* ---- tries ---- */
 
-static enum service_code begin_write(struct shared *s, struct service_call *c, uint64_t room, uint64_t used)
+/* As service_may_begin, for an entry that needs store format 4. */
+static enum service_code may_begin_in_format(const struct shared *s)
 {
     enum service_code code = service_may_begin(s);
 
-    if (s->lifecycle.phase == PHASE_JOINING)
-        c->began = 0; /* a leader may take long, so it does not wait for one */
-    if (code == SERVICE_OK && command_needs_format(c->entry))
-        code = changeover_state(s);
-    /* An older leader would ignore a time to live. */
-    if (code == SERVICE_NOT_LEADER && command_needs_format(c->entry) && changeover_awaits(s, 0, raft_leader(s->raft)))
-        code = SERVICE_OLD_FORMAT;
-    if (code == SERVICE_OK && !space_allows(s, c->size, room, used))
-        code = SERVICE_NO_SPACE;
     if (code == SERVICE_OK)
-        request_begin_batched_write(s, &c->request, entry_ref(c->entry));
+        return changeover_state(s);
+    /* The client is not sent to an older leader, which would ignore a time to live. */
+    if (code == SERVICE_NOT_LEADER && changeover_awaits(s, 0, raft_leader(s->raft)))
+        return SERVICE_OLD_FORMAT;
     return code;
+}
+
+/* `room` and `used` are as for space_allows. */
+static enum service_code begin_write(struct shared *s, struct service_call *c, uint64_t room, uint64_t used)
+{
+    enum service_code code = SERVICE_OK;
+
+    CHECK(c->entry != NULL);
+    if (s->lifecycle.phase == PHASE_JOINING)
+        c->may_pause = false; /* it may take long until this server has a leader */
+    code = command_needs_format(c->entry) ? may_begin_in_format(s) : service_may_begin(s);
+    if (code != SERVICE_OK)
+        return code;
+    if (!space_allows(s, c->space, room, used))
+        return SERVICE_NO_SPACE;
+    request_begin_batched_write(s, &c->request, entry_ref(c->entry));
+    return SERVICE_OK;
 }
 
 static enum service_code begin_read(struct shared *s, struct service_call *c)
 {
     c->request.term = raft_current_term(s->raft);
-    if (c->request.renews && service_may_begin(s) != SERVICE_OK)
+    if (c->kind == CALL_RENEW && service_may_begin(s) != SERVICE_OK) /* only a leader renews */
         return service_may_begin(s);
     if (integrity_is_quarantined(s))
         return SERVICE_QUARANTINED;
@@ -166,59 +235,100 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
     }
     if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.failure != 0)
         return SERVICE_STOPPING;
-    if (c->wait_until != 0)
-        request_wait(s, &c->request, view_of(c->key, c->key_size));
-    return s->lifecycle.phase == PHASE_SERVING && request_begin_read(s, &c->request) ? SERVICE_OK : SERVICE_NO_QUORUM;
+    if (c->wait_until != 0) /* before the read, so that no change falls between the two */
+        request_wait(s, &c->request, key_of(c));
+    if (s->lifecycle.phase != PHASE_SERVING)
+        return SERVICE_NO_QUORUM;
+    return request_begin_read(s, &c->request) ? SERVICE_OK : SERVICE_NO_QUORUM;
+}
+
+static void begin_try(struct shared *s, struct service_call *c, raft_time now, uint64_t room, uint64_t used)
+{
+    CHECK(c->phase != CALL_ASLEEP);
+    c->retried = c->phase == CALL_PAUSED;
+    c->phase = CALL_TRYING;
+    if (!c->retried) {
+        c->began = now;
+        c->may_pause = true;
+        c->room_tries = SERVICE_ROOM_TRIES;
+    }
+    if (c->kind == CALL_WRITE)
+        c->code = begin_write(s, c, room, used);
+    else
+        c->code = begin_read(s, c);
+    if (c->code != SERVICE_OK) /* the owner learns of this end as of any other */
+        request_end(s, &c->request, REQUEST_LOST);
 }
 
 void service_calls_begin(struct node *n, struct service_call *const *calls, unsigned count, struct service_stamp *stamp)
 {
-    uint64_t used = 0, room = kv_store_space(n->kv, &used);
-    raft_time now = clock_now_ms();
+    uint64_t used = 0;
+    const uint64_t room = kv_store_space(n->kv, &used); /* may ask the disk, so before the lock */
+    const raft_time now = clock_now_ms();
     struct shared *s = node_lock(n);
 
-    for (unsigned i = 0; i < count; i++) {
-        struct service_call *c = calls[i];
-
-        c->retried = c->retry_at != 0;
-        c->retry_at = 0;
-        if (!c->retried) {
-            c->began = now;
-            c->room_tries = SERVICE_ROOM_TRIES;
-        }
-        c->code = c->entry != NULL ? begin_write(s, c, room, used) : begin_read(s, c);
-        if (c->code != SERVICE_OK)
-            request_end(s, &c->request, REQUEST_LOST);
-    }
+    for (unsigned i = 0; i < count; i++)
+        begin_try(s, calls[i], now, room, used);
     service_fill_stamp(s, stamp);
     node_unlock(n, &s); /* proposes the batch, if its time has come */
 }
 
-/* Whether the call, which has failed, pauses and tries again: for want of a leader or of space. */
-static bool pauses(const struct node *n, struct service_call *c)
+static bool lacks_leader(enum service_code code)
 {
-    bool leaderless = c->code == SERVICE_NO_LEADER || c->code == SERVICE_LOST || c->code == SERVICE_NO_QUORUM;
-    raft_time most = c->entry != NULL || c->request.renews ? SERVICE_DEADLINE_MS : 4 * n->options.election_ms;
+    return code == SERVICE_NO_LEADER || code == SERVICE_LOST || code == SERVICE_NO_QUORUM;
+}
 
-    if (clock_now_ms() >= c->began + (most < c->deadline_ms ? most : c->deadline_ms) ||
-        (!leaderless && (c->code != SERVICE_NO_SPACE || c->room_tries == 0)))
+/* The time after which a call begins no more pauses. A read gives up sooner than a write, since its
+ * client may ask another member, or for a stale value. */
+static raft_time pauses_until(const struct node *n, const struct service_call *c)
+{
+    bool needs_this_leader = c->kind == CALL_WRITE || c->kind == CALL_RENEW;
+    raft_time most = needs_this_leader ? SERVICE_DEADLINE_MS : READ_ELECTIONS * n->options.election_ms;
+
+    return c->began + MIN(most, c->deadline_ms);
+}
+
+/* Has a call whose try has failed pause before the next one. False: it gives up. */
+static bool begin_pause(const struct node *n, struct service_call *c)
+{
+    uint64_t pause_us = 0;
+
+    CHECK(c->code != SERVICE_OK);
+    if (!c->may_pause || clock_now_ms() >= pauses_until(n, c))
         return false;
-    c->retry_at = clock_now_us() + (leaderless ? LEADERLESS_PAUSE_US : ROOM_PAUSE_US);
+    if (lacks_leader(c->code))
+        pause_us = LEADERLESS_PAUSE_US;
+    else if (c->code == SERVICE_NO_SPACE && c->room_tries > 0)
+        pause_us = ROOM_PAUSE_US;
+    else
+        return false;
+    c->phase = CALL_PAUSED;
+    c->resume_at_us = clock_now_us() + pause_us;
     return true;
+}
+
+/* An entry that was proposed has a position, and the log may still have it. So the next try, which
+ * gives it another position, needs a copy. */
+static void renew_entry(struct service_call *c)
+{
+    struct view bytes = view_of(c->entry->bytes, c->entry->size);
+    struct entry *copy = NULL;
+
+    if (entry_decode(&bytes, &copy) != 0)
+        return; /* it was lost before it got a position and its checksum */
+    entry_unref(c->entry);
+    c->entry = copy;
 }
 
 static void try_again(struct node *n, struct service_call *c)
 {
     struct service_stamp outdated;
-    struct entry *copy = NULL;
 
+    CHECK(c->phase == CALL_PAUSED);
     if (c->code == SERVICE_NO_SPACE)
         service_look_for_room(n, &c->room_tries);
-    /* An entry that was proposed has a position, and the log may still have it. */
-    if (c->code == SERVICE_LOST && entry_decode(&(struct view){c->entry->bytes, c->entry->size}, &copy) == 0) {
-        entry_unref(c->entry);
-        c->entry = copy;
-    }
+    if (c->code == SERVICE_LOST)
+        renew_entry(c);
     service_calls_begin(n, &c, 1, &outdated);
 }
 
@@ -226,30 +336,40 @@ uint64_t service_call_due(const struct service_call *c)
 {
     uint64_t look_at = atomic_load_explicit(&c->request.look_at, memory_order_relaxed);
 
-    if (c->retry_at != 0)
-        return c->retry_at;
-    return look_at != 0 ? look_at : 1000 * (c->began + c->deadline_ms);
+    if (c->phase != CALL_TRYING)
+        return c->resume_at_us;
+    if (look_at != 0) /* the window of its batch ends */
+        return look_at;
+    return 1000 * (c->began + c->deadline_ms);
+}
+
+/* Thousands of calls may wait for a leader. When one has found none, the others pause again without
+ * taking the lock. */
+static void end_pause(struct node *n, struct service_call *c)
+{
+    bool known_leaderless = c->code != SERVICE_NO_SPACE && clock_now_us() < n->leaderless_until;
+
+    if (known_leaderless && begin_pause(n, c))
+        return;
+    try_again(n, c);
+    if (c->code == SERVICE_NO_LEADER || c->code == SERVICE_NO_QUORUM)
+        n->leaderless_until = clock_now_us() + LEADERLESS_PAUSE_US;
 }
 
 void service_call_look(struct node *n, struct service_call *c)
 {
     struct shared *s = NULL;
 
-    if (c->retry_at != 0 && c->code != SERVICE_OK) {
-        /* Of thousands that wait for a leader, one looks for all. */
-        if (c->code != SERVICE_NO_SPACE && clock_now_us() < n->leaderless_until && pauses(n, c))
-            return;
-        try_again(n, c);
-        if (c->code == SERVICE_NO_LEADER || c->code == SERVICE_NO_QUORUM)
-            n->leaderless_until = clock_now_us() + LEADERLESS_PAUSE_US;
+    if (c->phase == CALL_PAUSED) {
+        end_pause(n, c);
         return;
     }
     s = node_lock(n);
-    if (c->retry_at != 0)
+    if (c->phase == CALL_ASLEEP)
         request_wake(s, &c->request);
     else if (clock_now_ms() >= c->began + c->deadline_ms)
         request_abandon(s, &c->request);
-    c->retry_at = 0;
+    c->phase = CALL_TRYING;
     node_unlock(n, &s); /* proposes a batch whose window is over */
 }
 
@@ -279,16 +399,16 @@ static void explain(struct node *n, struct service_result *r)
     node_unlock(n, &s);
 }
 
-static void take_outcome(struct request *q, struct bytes *report, struct service_result *r)
+static void take_outcome(struct request *q, struct bytes *output, struct service_result *r)
 {
     FAILPOINT("answer-known");
     r->stamp.index = q->index;
     r->revision = q->result.key_revision;
     r->store_revision = q->result.store_revision;
     r->applied = q->result;
-    if (report != NULL && q->output.size > 0) {
-        bytes_clear(report);
-        *report = bytes_move(&q->output);
+    if (output != NULL && q->output.size > 0) {
+        bytes_clear(output);
+        *output = bytes_move(&q->output);
     }
     r->created = q->result.outcome == COMMAND_CREATED;
     if (q->result.outcome == COMMAND_ABSENT)
@@ -297,96 +417,153 @@ static void take_outcome(struct request *q, struct bytes *report, struct service
         r->code = SERVICE_CONDITION_FAILED;
 }
 
-static void read_key(struct node *n, const struct service_call *c, struct bytes *value, struct service_result *r)
+/* The revision is 0 in store format 3, but clients take 0 for none. */
+static void note_as_of(struct service_result *r, struct kv_as_of as_of)
 {
-    struct view key = view_of(c->key, c->key_size);
-    struct kv_as_of as_of = {r->stamp.index, 0};
-
-    bytes_reset(value);
-    r->found = (struct record){.revision = 0};
-    r->code = service_of_store(n, kv_store_get(n->kv, key, value, &r->found, &as_of), key, r);
-    r->revision = r->found.revision;
     r->stamp.index = as_of.applied;
     r->store_revision = MAX(as_of.store_revision, 1);
     r->applied = (struct command_result){.deleted = 0};
-    if (key.size == 0 && r->code == SERVICE_NOT_FOUND)
-        r->code = SERVICE_OK;
 }
 
-/* A read of the store would be a fifth of the cost, so it asks the clock first; but not for a
- * lease, whose answer has the revision. NO_QUORUM has the call try again: the key is being deleted,
- * or the leader is new. */
-static enum service_code renew(struct node *n, const struct service_call *c, struct service_result *r)
+static void read_key(struct node *n, const struct service_call *c, struct bytes *value, struct service_result *r)
 {
-    struct view key = view_of(c->key, c->key_size);
-    struct bytes none = {.limit = 0};
+    struct kv_as_of as_of = {0, 0};
+    int err = 0;
+
+    bytes_reset(value);
+    r->found = (struct record){.revision = 0};
+    err = kv_store_get(n->kv, key_of(c), value, &r->found, &as_of);
+    r->code = service_of_store(n, err, key_of(c), r);
+    r->revision = r->found.revision;
+    note_as_of(r, as_of);
+}
+
+static void read_revision(struct node *n, struct bytes *value, struct service_result *r)
+{
+    struct kv_as_of as_of = {0, 0};
+    int err = kv_store_as_of(n->kv, &as_of);
+
+    if (value != NULL)
+        bytes_reset(value);
+    r->found = (struct record){.revision = 0};
+    r->code = service_of_store(n, err, view_of(NULL, 0), r);
+    note_as_of(r, as_of);
+}
+
+/* Starts the countdown of the key in r->found again. */
+static enum service_code renew_found(struct shared *s, const struct service_call *c, struct service_result *r)
+{
     struct command_result ignored;
+
+    if (!command_decide(&c->renewal, 0, r->found.revision, &ignored))
+        return SERVICE_CONDITION_FAILED;
+    if (r->found.ttl_ms == 0) {
+        snprintf(r->text, sizeof r->text, "this key has no time to renew: write it with ?ttl=30s to give it one");
+        return SERVICE_CONFLICT;
+    }
+    /* The key is being deleted, or this leader is new. The next try knows more. */
+    if (!countdowns_renew(s, clock_now_ms(), c->request.term, &r->found, r->stamp.index))
+        return SERVICE_NO_QUORUM;
+    return SERVICE_OK;
+}
+
+/* A read of the store would be a fifth of a renewal's cost, so the key's countdown is asked first.
+ * A lease is read all the same, since the answer about it has the store's revision. */
+static void renew(struct node *n, const struct service_call *c, struct service_result *r)
+{
+    const bool is_lease = record_lease_id(key_of(c)) != 0;
     struct shared *s = node_lock(n);
 
     r->stamp.index = raft_applied_index(s->raft);
-    if (record_lease_id(key) != 0 || !countdowns_recall(s, c->request.index, key, &r->found)) {
+    if (is_lease || !countdowns_recall(s, c->request.index, key_of(c), &r->found)) {
+        struct bytes no_value = {.limit = 0};
+
         node_unlock_unchanged(n, &s);
-        read_key(n, c, &none, r);
-        bytes_clear(&none);
+        read_key(n, c, &no_value, r);
+        bytes_clear(&no_value);
         s = node_lock(n);
     }
     r->revision = r->found.revision;
-    if (r->code == SERVICE_OK && !command_decide(&c->renewal, 0, r->found.revision, &ignored))
-        r->code = SERVICE_CONDITION_FAILED;
-    if (r->code == SERVICE_OK && r->found.ttl_ms == 0) {
-        snprintf(r->text, sizeof r->text, "this key has no time to renew: write it with ?ttl=30s to give it one");
-        r->code = SERVICE_CONFLICT;
-    }
-    if (r->code == SERVICE_OK && !countdowns_renew(s, clock_now_ms(), c->request.term, &r->found, r->stamp.index))
-        r->code = SERVICE_NO_QUORUM;
-    node_unlock_unchanged(n, &s); /* the clock has only moved to a later slot */
-    return r->code;
+    if (r->code == SERVICE_OK)
+        r->code = renew_found(s, c, r);
+    node_unlock_unchanged(n, &s); /* the countdown has only moved to a later slot */
 }
 
-/* Whether the key is as before and there is time left: then the wait sleeps, and ends with another
- * read. */
-static bool sleeps(struct node *n, struct service_call *c, const struct service_result *r)
+/* Makes the result of a try whose request is done. */
+static void complete(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
 {
-    bool is_read = r->code == SERVICE_OK || r->code == SERVICE_NOT_FOUND;
-    bool goes_on = is_read && r->revision == c->etag && clock_now_ms() < c->wait_until;
+    CHECK(c->code == SERVICE_OK);
+    switch (c->kind) {
+    case CALL_WRITE:
+        take_outcome(&c->request, value, r);
+        break;
+    case CALL_RENEW:
+        renew(n, c, r);
+        c->code = r->code;
+        break;
+    case CALL_GET:
+        read_key(n, c, value, r);
+        break;
+    case CALL_BARRIER:
+        read_revision(n, value, r);
+        break;
+    case CALL_COMMIT_BARRIER:
+        break;
+    }
+}
+
+/* If the key is as before and there is time left, the wait sleeps, and ends with another read.
+ * False: the wait is over. */
+static bool begin_sleep(struct node *n, struct service_call *c, const struct service_result *r)
+{
+    const bool was_read = r->code == SERVICE_OK || r->code == SERVICE_NOT_FOUND;
+    const bool sleeps = was_read && r->revision == c->wait_revision && clock_now_ms() < c->wait_until;
     struct shared *s = node_lock(n);
 
-    if (goes_on) {
-        c->retried = true;
+    if (sleeps) {
+        c->phase = CALL_ASLEEP;
+        c->resume_at_us = 1000 * c->wait_until;
         c->began = c->wait_until;
-        c->retry_at = 1000 * c->wait_until;
+        c->retried = true;
         request_sleep(s, &c->request);
     } else {
         request_end_wait(s, &c->request);
     }
     node_unlock(n, &s);
-    return goes_on;
+    return sleeps;
+}
+
+/* The code of a try that has ended. */
+static enum service_code code_of_try(const struct service_call *c)
+{
+    enum service_code code = c->code != SERVICE_OK ? c->code : service_request_code(&c->request);
+
+    /* A read has no effect that could be lost or unknown. */
+    if (c->kind != CALL_WRITE && (code == SERVICE_LOST || code == SERVICE_UNKNOWN))
+        return SERVICE_NO_QUORUM;
+    return code;
 }
 
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
 {
     if (atomic_load(&c->request.state) == REQUEST_WAITING)
         return false;
-    c->retry_at = 0;
-    if (c->code == SERVICE_OK)
-        c->code = service_request_code(&c->request);
-    if (c->entry == NULL && (c->code == SERVICE_LOST || c->code == SERVICE_UNKNOWN))
-        c->code = SERVICE_NO_QUORUM;
-    if (c->code != SERVICE_OK && pauses(n, c))
+    c->phase = CALL_TRYING;
+    c->code = code_of_try(c);
+    if (c->code != SERVICE_OK && begin_pause(n, c))
         return false;
+
     r->code = c->code;
     r->revision = 0;
     r->created = false;
     r->text[0] = '\0';
     if (c->code != SERVICE_OK || c->retried)
         explain(n, r);
-    if (c->code == SERVICE_OK && c->entry != NULL)
-        take_outcome(&c->request, value, r);
-    else if (c->code == SERVICE_OK && c->request.renews)
-        c->code = renew(n, c, r);
-    else if (c->code == SERVICE_OK && c->request.of_key)
-        read_key(n, c, value, r);
-    if ((c->code == SERVICE_NO_QUORUM && pauses(n, c)) || (c->request.key_hash != 0 && sleeps(n, c, r)))
+    if (c->code == SERVICE_OK)
+        complete(n, c, value, r);
+    if (c->code == SERVICE_NO_QUORUM && begin_pause(n, c)) /* a renewal that found no countdown */
+        return false;
+    if (request_waits_for_change(&c->request) && begin_sleep(n, c, r))
         return false;
     entry_unref(c->entry);
     c->entry = NULL;
@@ -402,7 +579,7 @@ void service_call_abandon(struct node *n, struct service_call *c)
     bytes_clear(&c->request.output);
     entry_unref(c->entry);
     c->entry = NULL;
-    c->retry_at = 0;
+    c->phase = CALL_TRYING;
 }
 
 /* ---- threads that wait for one call ---- */
@@ -413,11 +590,11 @@ static void run(struct node *n, struct service_call *c, unsigned deadline_ms, st
     c->deadline_ms = deadline_ms;
     service_calls_begin(n, &c, 1, &r->stamp);
     while (!service_call_ended(n, c, value, r)) {
-        if (c->retry_at == 0) {
+        if (c->phase == CALL_TRYING) {
             node_await(n, &c->request, c->began + deadline_ms);
             continue;
         }
-        nanosleep(&(struct timespec){.tv_nsec = 1000 * (long)(c->retry_at - clock_now_us())}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = 1000 * (long)(c->resume_at_us - clock_now_us())}, NULL);
         try_again(n, c);
     }
 }

@@ -1,25 +1,31 @@
 #include "server/service/service_json.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "wire/members.h"
 
 #define CLIENT_PORT 4001 /* the default of -port */
 
-/* Returns `ok`. */
-static bool require(bool ok, const char *name, const char *must, struct why *why)
+/* Returns false. */
+static bool refuse(const char *name, const char *must, struct why *why)
 {
-    if (!ok)
-        why_set(why, 0, "\"%s\" must be %s", name, must);
-    return ok;
+    why_set(why, 0, "\"%s\" must be %s", name, must);
+    return false;
+}
+
+static bool is_missing(const json_t *value)
+{
+    return value == NULL || json_is_null(value);
 }
 
 static bool take_text(const json_t *object, const char *name, char *out, size_t size, struct why *why)
 {
     const json_t *value = json_object_get(object, name);
 
-    if (value == NULL || json_is_null(value) ||
-        (json_is_string(value) && text_copy(out, size, view_of_text(json_string_value(value))) == 0))
+    if (is_missing(value))
+        return true;
+    if (json_is_string(value) && text_copy(out, size, view_of_text(json_string_value(value))) == 0)
         return true;
     why_set(why, 0, "\"%s\" must be a string of at most %zu bytes", name, size - 1);
     return false;
@@ -28,8 +34,11 @@ static bool take_text(const json_t *object, const char *name, char *out, size_t 
 /* HOST:PORT, normalised. A host without a port gets `port`; 0: it must have one. */
 static bool take_address(const json_t *object, const char *name, uint16_t port, char out[ADDRESS_MAX], struct why *why)
 {
-    return take_text(object, name, out, ADDRESS_MAX, why) &&
-           require(out[0] == '\0' || address_normalise(out, port, out) == 0, name, "HOST:PORT", why);
+    if (!take_text(object, name, out, ADDRESS_MAX, why))
+        return false;
+    if (out[0] != '\0' && address_normalise(out, port, out) != 0)
+        return refuse(name, "HOST:PORT", why);
+    return true;
 }
 
 static bool take_id(const json_t *object, const char *name, uint64_t *out, struct why *why)
@@ -37,8 +46,11 @@ static bool take_id(const json_t *object, const char *name, uint64_t *out, struc
     const json_t *value = json_object_get(object, name);
 
     *out = (uint64_t)json_integer_value(value);
-    return require(value == NULL || json_is_null(value) || (json_is_integer(value) && *out < MEMBER_ID_LIMIT), name,
-                   "a number from 0 to 2^53 - 1", why);
+    if (is_missing(value))
+        return true;
+    if (!json_is_integer(value) || *out >= MEMBER_ID_LIMIT)
+        return refuse(name, "a number from 0 to 2^53 - 1", why);
+    return true;
 }
 
 bool service_json_update(const json_t *object, struct service_reconfig *out, struct why *why)
@@ -52,7 +64,9 @@ bool service_json_update(const json_t *object, struct service_reconfig *out, str
         out->role = SERVICE_ROLE_VOTER;
     if (strcmp(role, "learner") == 0)
         out->role = SERVICE_ROLE_LEARNER;
-    return require(role[0] == '\0' || out->role != SERVICE_ROLE_UNCHANGED, "role", "\"voter\" or \"learner\"", why);
+    if (role[0] != '\0' && out->role == SERVICE_ROLE_UNCHANGED)
+        return refuse("role", "\"voter\" or \"learner\"", why);
+    return true;
 }
 
 bool service_json_addition(const json_t *object, struct service_reconfig *out, struct why *why)
@@ -66,23 +80,34 @@ bool service_json_addition(const json_t *object, struct service_reconfig *out, s
     out->profile = profile[0] != '\0' ? profile_of_name(profile) : PROFILE_RAFTD;
     out->outdated = out->id != 0 && json_integer_value(json_object_get(object, "protocol")) < SERVICE_PROTOCOL;
     out->waits = json_is_true(json_object_get(object, "waits"));
-    return require(out->profile != PROFILES, "profile", "the name of a profile", why) &&
-           require(out->client[0] != '\0', "client", "the HOST:PORT at which clients reach the new member", why);
+    if (out->profile == PROFILES)
+        return refuse("profile", "the name of a profile", why);
+    if (out->client[0] == '\0')
+        return refuse("client", "the HOST:PORT at which clients reach the new member", why);
+    return true;
 }
 
 bool service_json_join(const json_t *object, struct service_reconfig *out, struct why *why)
 {
-    return take_text(object, "name", out->name, sizeof out->name, why) &&
-           take_address(object, "connectionString", 0, out->client, why) &&
-           require(out->client[0] != '\0', "connectionString", "http://HOST:PORT of the server that joins", why);
+    if (!take_text(object, "name", out->name, sizeof out->name, why) ||
+        !take_address(object, "connectionString", 0, out->client, why))
+        return false;
+    if (out->client[0] == '\0')
+        return refuse("connectionString", "http://HOST:PORT of the server that joins", why);
+    return true;
 }
 
 bool service_json_invitation(const json_t *object, struct service_invitation *out, struct why *why)
 {
     out->learner = json_is_true(json_object_get(object, "learner"));
-    why_set(why, 0, "an invitation has \"cluster\" and \"leader\"");
-    return take_id(object, "cluster", &out->cluster, why) && take_address(object, "leader", 0, out->leader, why) &&
-           take_id(object, "replaces", &out->replaces, why) && out->cluster != 0 && out->leader[0] != '\0';
+    if (!take_id(object, "cluster", &out->cluster, why) || !take_address(object, "leader", 0, out->leader, why) ||
+        !take_id(object, "replaces", &out->replaces, why))
+        return false;
+    if (out->cluster == 0 || out->leader[0] == '\0') {
+        why_set(why, 0, "an invitation has \"cluster\" and \"leader\"");
+        return false;
+    }
+    return true;
 }
 
 bool service_json_leader(const json_t *object, char out[SERVICE_NAME_MAX], struct why *why)
@@ -94,7 +119,9 @@ bool service_json_leader(const json_t *object, char out[SERVICE_NAME_MAX], struc
     if (out[0] == '\0' && id != 0)
         snprintf(out, SERVICE_NAME_MAX, "%llu", (unsigned long long)id);
     /* Probably a misspelt field: only an empty body leaves the choice to the leader. */
-    return require(out[0] != '\0', "name", "the name of the new leader", why);
+    if (out[0] == '\0')
+        return refuse("name", "the name of the new leader", why);
+    return true;
 }
 
 json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct service_result *r)

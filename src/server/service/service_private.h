@@ -34,6 +34,9 @@ enum service_code service_await_entry(struct node *n, struct request *q, raft_ti
 /* The code for the request's state. */
 enum service_code service_request_code(const struct request *q);
 
+/* Sets code and text for an error of the file of a backup or a restore. */
+void service_backup_file_failed(struct service_result *r, int err);
+
 /* Adds the open scans to the status. */
 void service_count_scans(struct service_status *out);
 

@@ -289,6 +289,11 @@ void request_wait(struct shared *s, struct request *r, struct view key)
     s->requests.waits_open++;
 }
 
+bool request_waits_for_change(const struct request *r)
+{
+    return r->key_hash != 0;
+}
+
 void request_end_wait(struct shared *s, struct request *r)
 {
     if (r->key_hash == 0)

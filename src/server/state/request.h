@@ -117,6 +117,7 @@ void request_end(struct shared *s, struct request *r, enum request_state state);
 /* Notes changes of the key from now on, which may be those of another key, but rarely. So begin the
  * read after this call, and if its result is as before, have r sleep. */
 void request_wait(struct shared *s, struct request *r, struct view key);
+bool request_waits_for_change(const struct request *r); /* until request_end_wait; for its owner */
 /* With the next change, or at once if there was one already, the read begins again. */
 void request_sleep(struct shared *s, struct request *r);
 void request_wake(struct shared *s, struct request *r); /* as a change does */

@@ -1,0 +1,122 @@
+/* service_cluster.c -- the list of members, with all that this one knows about each. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "server/service/service_private.h"
+
+/* Without a leader each voter asks for votes every two election timeouts or sooner. So one that was
+ * heard within so many is running. */
+#define ACTIVE_ELECTIONS 3
+
+_Static_assert(SERVICE_MEMBERS_MAX == MEMBERS_GONE_MAX, "there is room for removed members");
+
+static const char *role_of(const struct member *m, raft_id leader)
+{
+    if (m->id == leader)
+        return "leader";
+    return m->role == RAFT_VOTER ? "follower" : "learner";
+}
+
+/* The facts from the configuration, and those that the member has told of itself. */
+static void fill_identity(const struct shared *s, const struct member *m, struct service_member *out)
+{
+    const struct peer *p = peer_find(s, m->id); /* NULL: this member */
+    const struct about *about = p != NULL ? &p->about : &s->self.about;
+
+    out->id = m->id;
+    out->voter = m->role == RAFT_VOTER;
+    out->replaces = m->replaces;
+    out->role = role_of(m, raft_leader(s->raft));
+    memcpy(out->name, m->name, sizeof out->name);
+    memcpy(out->client, m->client, sizeof out->client);
+    memcpy(out->peer, m->peer, sizeof out->peer);
+    out->profile = m->profile;
+    out->created_ns = m->created_ns;
+    snprintf(out->version, sizeof out->version, "%s", about->version);
+    out->tls = about->tls;
+}
+
+static int64_t ms_since(raft_time heard, raft_time now)
+{
+    if (heard == 0)
+        return -1;
+    return now > heard ? (int64_t)(now - heard) : 0;
+}
+
+/* How far the member is, and when it was heard. */
+static void fill_progress(const struct shared *s, raft_time now, raft_time election_ms, struct service_member *out)
+{
+    const struct raft_status status = raft_status(s->raft);
+    const struct peer *p = peer_find(s, out->id); /* NULL: this member */
+    const raft_time heard_at = p != NULL ? p->heard_at : 0;
+    struct raft_progress progress = {.match = status.durable, .heard = now, .active = true};
+
+    out->tracked = out->id == s->self.id || raft_progress(s->raft, now, out->id, &progress);
+    if (!out->tracked) {
+        progress = (struct raft_progress){.heard = heard_at};
+        progress.active = heard_at != 0 && now < heard_at + ACTIVE_ELECTIONS * election_ms;
+    } else if (progress.heard == 0 && heard_at >= s->leader.heard_at) {
+        progress.heard = heard_at; /* it has not answered this leader, but spoke in the election */
+    }
+    /* Followers send each other nothing, so an older message does not date a failure. */
+    if (progress.heard < s->leader.heard_at && now > s->leader.heard_at)
+        out->unheard_ms = now - s->leader.heard_at;
+    out->match = progress.match;
+    if (out->tracked && status.last > progress.match)
+        out->lag = status.last - progress.match;
+    out->active = progress.active;
+    out->last_contact_ms = ms_since(progress.heard, now);
+}
+
+/* Only a leader and its follower exchange frames all the time, and so know each other's users. */
+static void fill_users(const struct shared *s, struct service_member *out)
+{
+    static const uint8_t none[sizeof s->self.about.users] = {0};
+    const raft_id leader = raft_leader(s->raft);
+    /* NULL: this leader. */
+    const struct peer *other = peer_find(s, leader == s->self.id ? out->id : leader);
+    const bool has_told = other == NULL || other->heard_at != 0;
+    const bool has_users = memcmp(s->self.about.users, none, sizeof none) != 0;
+
+    out->users_agree = other == NULL || memcmp(other->about.users, s->self.about.users, sizeof none) == 0;
+    if (!out->tracked || leader == 0 || !has_told)
+        return;
+    /* A cluster without users shows nothing. */
+    out->users_compared = has_users || !out->users_agree;
+}
+
+void service_cluster(struct node *n, struct service_cluster *out)
+{
+    struct shared *s = node_lock(n);
+    raft_time now = clock_now_ms();
+    const struct raft_status status = raft_status(s->raft);
+
+    memset(out, 0, sizeof *out);
+    out->id = s->self.cluster;
+    out->term = status.term;
+    out->config_index = s->membership.latest_index;
+    out->commit = status.commit;
+    out->leader = status.leader;
+    out->format = s->changeover.done ? KV_STORE_FORMAT : KV_STORE_OLDEST;
+    out->count = s->membership.latest.count;
+    for (unsigned i = 0; i < out->count; i++) {
+        const struct member *m = &s->membership.latest.list[i];
+        struct service_member *to = &out->members[i];
+
+        fill_identity(s, m, to);
+        fill_progress(s, now, n->options.election_ms, to);
+        fill_users(s, to);
+        to->awaited = changeover_awaits(s, now, m->id);
+        to->store = integrity_of(s, m->id, &to->store_hash_index);
+    }
+    out->gone_count = s->membership.latest.gone_count;
+    for (unsigned i = 0; i < out->gone_count; i++) {
+        const struct member_gone *g = &s->membership.latest.gone[i];
+
+        out->gone[i].id = g->id;
+        out->gone[i].removed_ns = g->removed_ns;
+        memcpy(out->gone[i].peer, g->peer, sizeof out->gone[i].peer);
+    }
+    node_unlock(n, &s);
+}
