@@ -151,7 +151,7 @@ libserver_a_SOURCES = \
 	src/server/state/membership.c src/server/state/membership.h \
 	src/server/event.c src/server/event.h \
 	src/server/state/integrity.c src/server/state/integrity.h \
-	src/server/join/join.c src/server/join/join.h \
+	src/server/join/join.c src/server/join/join.h src/server/join/seeker.c \
 	src/server/node.c src/server/node.h \
 	src/server/join/peer_http.c src/server/join/peer_http.h \
 	src/server/service/service_json.c src/server/service/service_json.h \

@@ -10,7 +10,7 @@
 #define SERVER_MUTANTS(X)                                                                                              \
     X(ANSWER_ANY_TERM, "a write is answered although another leader's entry took its place")                           \
     X(READ_UNCOMMITTED, "a read is served before the map shows what it waits for")                                     \
-    X(VIEW_TOO_SOON, "a view is read as soon as a single key could be, before the map has committed")                  \
+    X(SCAN_TOO_SOON, "a scan begins as soon as a single key could be read, before the store has committed")            \
     X(DIRECTORY_STAYS, "truncation does not take back the addresses of its configuration")                             \
     X(IGNORE_NO_SPACE, "a log write that found no room counts as done")                                                \
     X(IO_ERROR_COUNTS, "a log write that failed counts as done")                                                       \
@@ -30,9 +30,9 @@
     X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
     X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \
     X(RENEWAL_IGNORED, "a renewal succeeds and leaves the clock as it is")                                             \
-    X(RECALL_ANY_CLOCK, "a renewal trusts a clock that may have outlived its key")                                     \
-    X(RENEW_WITHOUT_CLOCK, "a renewal succeeds while the key's deletion is under way")                                 \
-    X(CLOCKS_STAY, "clocks are kept across terms")                                                                     \
+    X(RECALL_ANY_COUNTDOWN, "a renewal trusts a countdown that may have outlived its key")                             \
+    X(RENEW_WITHOUT_COUNTDOWN, "a renewal succeeds while the key's deletion is under way")                             \
+    X(COUNTDOWNS_STAY, "countdowns are kept across terms")                                                             \
     X(EXPIRE_ANY_ETAG, "an expiry deletes a key that was written since")                                               \
     X(NO_SEARCH, "a new leader does not search the store for keys with a time to live")                                \
     X(RESTORE_NO_SEARCH, "restored keys get no clocks")                                                                \

@@ -109,7 +109,7 @@ void event_servers(const struct members *m, char *out, size_t size)
         snprintf(out + used, size - used, "]");
 }
 
-/* The first member that differs, and hashicorp/raft's name for the change. */
+/* The first member that differs, and hashicorp/raft's name for the reconfiguration. */
 static const char *command_of(const struct members *now, const struct members *next, const struct member **changed)
 {
     for (unsigned i = 0; i < next->count; i++) {
@@ -131,7 +131,7 @@ static const char *command_of(const struct members *now, const struct members *n
     return "Change";
 }
 
-void event_log_change(const struct members *now, const struct members *next, raft_index index)
+void event_log_reconfig(const struct members *now, const struct members *next, raft_index index)
 {
     const struct member *changed = NULL;
     const char *command = command_of(now, next, &changed);

@@ -27,6 +27,6 @@ enum log_level event_format(const struct raft_event *e, const struct event_names
 void event_servers(const struct members *m, char *out, size_t size);
 /* Logs INFO "updating configuration: command=AddStaging server-id= server-addr= servers=", the
  * change from `now` to `next`. */
-void event_log_change(const struct members *now, const struct members *next, raft_index index);
+void event_log_reconfig(const struct members *now, const struct members *next, raft_index index);
 
 #endif

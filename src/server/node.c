@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/thread.h"
 #include "net/accept_queue.h"
@@ -18,7 +19,7 @@
 #include "store/log_store.h"
 
 #define THREAD_STACK_BYTES (192u << 10)
-#define READERS_EXTRA      80 /* of the store, beside the HTTP threads */
+#define READERS_EXTRA      80 /* of the store, beside the workers */
 #define DRAIN_LOOK_MS      5
 #define LEAD_LOOK_MS       1
 #define NO_DESCRIPTORS     "no more files can be opened: see ulimit -n"
@@ -78,12 +79,13 @@ static int start_threads(struct node *n, struct why *why)
     for (unsigned i = 0; i < NODE_RECEIVERS && err == 0; i++) {
         n->receivers[i].node = n;
         err = thread_start(&n->receivers[i].thread, "receiver", THREAD_STACK_BYTES, receiver_run, &n->receivers[i]);
-        n->receiver_count += err == 0;
+        if (err == 0)
+            n->receiver_count++;
     }
     node_unlock(n, &s);
-    return err == 0
-               ? 0
-               : why_set(why, err, "no more threads can be started: see ulimit -u, and -v and -d for their stacks");
+    if (err != 0)
+        return why_set(why, err, "no more threads can be started: see ulimit -u, and -v and -d for their stacks");
+    return 0;
 }
 
 static int open_stores(struct node *n, struct why *why)
@@ -210,6 +212,16 @@ static bool hears_members(const struct node *n, const struct shared *s)
     return false;
 }
 
+static bool has_long_writes(const struct shared *s)
+{
+    return s->lifecycle.bulks > 0 || s->store.client_restores;
+}
+
+static bool has_successor(const struct shared *s)
+{
+    return !raft_is_leader(s->raft) && raft_leader(s->raft) != 0;
+}
+
 bool node_hand_over(struct node *n, unsigned timeout_ms)
 {
     struct shared *s = node_lock(n);
@@ -217,10 +229,9 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
     bool led = raft_is_leader(s->raft) && !is_lone_voter(s) && hears_members(n, s);
 
     s->lifecycle.hands_over = led;
-    while (led && (s->lifecycle.bulks > 0 || s->store.client_restores) && clock_now_ms() < began + timeout_ms / 2)
+    while (led && has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
-    while (led && (raft_is_leader(s->raft) || raft_leader(s->raft) == 0) && s->lifecycle.failure == 0 &&
-           clock_now_ms() < began + timeout_ms) {
+    while (led && !has_successor(s) && s->lifecycle.failure == 0 && clock_now_ms() < began + timeout_ms) {
         if (!raft_is_transferring(s->raft))
             raft_transfer(s->raft, clock_now_ms(), 0);
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
@@ -236,7 +247,8 @@ void node_drain(struct node *n, unsigned timeout_ms)
     raft_time until = clock_now_ms() + timeout_ms;
 
     atomic_store(&n->leaving, true);
-    s->lifecycle.phase = s->lifecycle.phase == PHASE_JOINING ? PHASE_JOINING : PHASE_DRAINING;
+    if (s->lifecycle.phase != PHASE_JOINING)
+        s->lifecycle.phase = PHASE_DRAINING;
     /* Requests in flight first, then the leadership: after handing over, this member cannot answer
      * them. */
     while (s->requests.waiting > 0 && s->lifecycle.failure == 0 && clock_now_ms() < until)

@@ -9,6 +9,7 @@
 #include <semaphore.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 
 #include "base/err.h"
 #include "base/eventcount.h"
@@ -23,9 +24,9 @@
 /* One for each other member, some for non-members, and two more: for a member that connects again
  * before its old connection has ended, and for the thread that accepts connections. */
 #define NODE_NON_MEMBERS 4
-/* For requests to change members at the port for members, not used yet. */
-#define NODE_NONCES    64
-#define NODE_RECEIVERS (RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS + 2)
+#define NODE_RECEIVERS   (RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS + 2)
+/* Nonces that were given out for requests about members (peer_http.c), and are not used yet. */
+#define NODE_NONCES 64
 
 /* Which thread has a task's job. */
 enum task_state {

@@ -6,9 +6,11 @@
  * non-members at a time. */
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/clock.h"
 #include "base/failpoint.h"
+#include "base/logger.h"
 #include "net/accept_queue.h"
 #include "net/link.h"
 #include "net/socket.h"
@@ -38,9 +40,12 @@ static struct receiver *find_serving(struct node *n, raft_id peer)
  * of which one has a copy of the other's DATADIR. */
 static bool is_duplicate(struct receiver *old, const struct shared *s, const struct hello *h, struct refusal *refusal)
 {
-    if (old == NULL || h->peer[0] == '\0' || h->cluster != s->self.cluster || strcmp(old->hello.peer, h->peer) == 0 ||
-        atomic_load(&old->heard_at) + old->node->options.election_ms < clock_now_ms())
+    if (old == NULL || h->peer[0] == '\0' || h->cluster != s->self.cluster)
         return false;
+    if (strcmp(old->hello.peer, h->peer) == 0)
+        return false; /* the same process connects again */
+    if (atomic_load(&old->heard_at) + old->node->options.election_ms < clock_now_ms())
+        return false; /* the other link has fallen silent */
     if (!old->duplicate_logged)
         log_error("two processes run as one member, a copied DATADIR perhaps, and the second is refused: member=%s "
                   "first=%s second=%s",
@@ -105,7 +110,7 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
 }
 
 /* A short frame that concerns only what the lock guards. */
-static int deliver_report(struct shared *s, const struct hello *h, enum frame_type type, struct view payload)
+static int deliver_short_frame(struct shared *s, const struct hello *h, enum frame_type type, struct view payload)
 {
     struct chunk_taken answer;
     struct hash_report report;
@@ -124,6 +129,11 @@ static int deliver_report(struct shared *s, const struct hello *h, enum frame_ty
     return 0;
 }
 
+static bool is_forwarded(enum frame_type type)
+{
+    return type == FRAME_FORWARD_PART || type == FRAME_FORWARD;
+}
+
 /* Only members may forward. Requests that do not fit into the inbox time out. */
 static int deliver_forwarded(struct shared *s, struct receiver *r, enum frame_type type)
 {
@@ -131,7 +141,7 @@ static int deliver_forwarded(struct shared *s, struct receiver *r, enum frame_ty
         return ERR_MALFORMED;
     if (type == FRAME_FORWARD && frame_queue(&s->inbox, &r->forwarded)) {
         atomic_store(&r->node->inbox_filled, true);
-        s->requests.finished |= 1u << REQUEST_NOTIFIER;
+        requests_wake_loop(s);
     }
     return 0;
 }
@@ -150,21 +160,24 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         return err;
     atomic_store(&r->heard_at, clock_now_ms());
     FAILPOINT("message-received");
-    err = type == FRAME_MESSAGE ? message_decode(payload, in) : type == FRAME_CHUNK ? chunk_decode(payload, &chunk) : 0;
+    if (type == FRAME_MESSAGE)
+        err = message_decode(payload, in);
+    else if (type == FRAME_CHUNK)
+        err = chunk_decode(payload, &chunk);
+    else if (is_forwarded(type))
+        bytes_append(&r->forwarded, payload.data, payload.size);
     if (err != 0)
         return err;
-    if (type >= FRAME_FORWARD_PART)
-        bytes_append(&r->forwarded, payload.data, payload.size);
     s = node_lock(r->node);
     s->counters.bytes_received += payload.size;
     if (type == FRAME_MESSAGE)
         err = deliver_message(s, clock_now_ms(), &r->hello, in, &refusal);
     else if (type == FRAME_CHUNK)
         err = snapshot_came(s, clock_now_ms(), &r->hello, &chunk);
-    else if (type >= FRAME_FORWARD_PART)
+    else if (is_forwarded(type))
         err = deliver_forwarded(s, r, type);
     else
-        err = deliver_report(s, &r->hello, type, payload);
+        err = deliver_short_frame(s, &r->hello, type, payload);
     node_unlock(r->node, &s);
     incoming_clear(in);
     if (err == ERR_REFUSED)
@@ -246,9 +259,10 @@ void *receiver_run(void *arg)
      * short. */
     struct link *link = link_new();
     struct pending_connection connection;
+    int err = 0;
 
-    /* Without descriptors the listener does not report a stop. */
-    for (int err = 0; err != ERR_CLOSED && !atomic_load(&r->node->stopping);) {
+    /* Without descriptors the listener does not notice a stop. */
+    while (err != ERR_CLOSED && !atomic_load(&r->node->stopping)) {
         pthread_mutex_lock(&r->node->accept_mutex);
         err = accept_queue_next(r->node->accept_queue, &connection);
         pthread_mutex_unlock(&r->node->accept_mutex);

@@ -131,7 +131,9 @@ static void print_effects(struct replay *p, const struct raft_input *in)
         p->commit = status.commit;
     }
     while (raft_next_event(p->raft, &e)) {
-        if (!is_in_range(p, time) || (event_format(&e, &names, line, sizeof line) >= LOG_LEVEL_DEBUG && !p->debug))
+        if (!is_in_range(p, time))
+            continue;
+        if (event_format(&e, &names, line, sizeof line) >= LOG_LEVEL_DEBUG && !p->debug)
             continue;
         printf("%s %s", time, line);
         if (e.type == RAFT_EVENT_CONFIG)
@@ -148,7 +150,10 @@ static void run_inputs(struct replay *p, struct recording_reader *r)
     const struct raft_input *in = &decoded.input;
     int err = 0;
 
-    while (p->raft != NULL && (err = recording_next(r, &decoded)) == 0) {
+    while (p->raft != NULL) {
+        err = recording_next(r, &decoded);
+        if (err != 0)
+            break;
         if (in->now != 0)
             p->wall_ns = p->clock_ns + in->now * 1000000;
         if (raft_digest(p->raft) != decoded.digest) {
@@ -178,7 +183,7 @@ static void load(struct replay *p, const struct recording_head *h)
                raft_current_term(p->raft), raft_last_index(p->raft), raft_applied_index(p->raft));
 }
 
-/* Reports which number differs, if the recording has them all. */
+/* Says which number differs, if the recording has them all. */
 static void compare(struct replay *p, const struct recording_head *h)
 {
     static const char *names[RAFT_STATE_MAX];

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/logger.h"
 #include "server/state/shared.h"
+#include "store/kv_store.h"
 #include "store/log_store.h"
 
 #define REPORT_MS 2000
@@ -32,8 +34,8 @@ static int restore_configs(struct shared *s, struct log_store *log, const struct
     return 0;
 }
 
-/* A crash came after a snapshot replaced the store and before the log was reset behind it. Nothing
- * was acknowledged in between that the store lacks; it must be as durable as the log's new
+/* A crash came after a snapshot replaced the store and before the log was reset to follow it.
+ * Nothing was acknowledged in between that the store lacks; it must be as durable as the log's new
  * beginning first. */
 static int begin_log_anew(struct log_store *log, struct kv_store *kv, struct raft_pos pos, struct log_state *state)
 {

@@ -57,16 +57,19 @@ static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
     s->requests.finished = 0;
     for (unsigned i = 0; i < n->task_count; i++) {
         struct task *r = &n->tasks[i];
+        bool sleeps_too_long, may_lend;
         raft_time due;
 
         if (r->state != TASK_ASLEEP) /* another thread has its job */
             continue;
         due = r->ops->due(s, r->which);
-        if (due < r->until && r->ops->work_now != NULL && (may_borrow >> i & 1) != 0 && due <= clock_now_ms()) {
+        sleeps_too_long = due < r->until;
+        may_lend = r->ops->work_now != NULL && (may_borrow >> i & 1) != 0;
+        if (sleeps_too_long && may_lend && due <= clock_now_ms()) {
             r->ops->take(s, clock_now_ms(), r->job);
             r->state = TASK_LENT;
             o.jobs |= (uint32_t)1 << i;
-        } else if (due < r->until || s->lifecycle.stopping) {
+        } else if (sleeps_too_long || s->lifecycle.stopping) {
             r->state = TASK_AWAKE;
             o.tasks |= (uint32_t)1 << i;
         }
@@ -170,8 +173,10 @@ static bool await_end(struct node *n, const struct request *r, struct timespec u
 void node_await(struct node *n, struct request *r, raft_time until)
 {
     struct shared *s = NULL;
+    uint64_t looked_at = 0;
 
-    for (uint64_t looked_at = 0; r->look_at > looked_at;) {
+    /* The first request of a batch sees to it that the batch is sent when its window ends. */
+    while (r->look_at > looked_at) {
         looked_at = r->look_at;
         if (await_end(n, r, clock_timespec(looked_at)))
             return;
@@ -209,7 +214,8 @@ static struct shared *task_sleep(struct task *r, struct shared *s, raft_time unt
         await_post(&r->wake, until);
         s = node_lock(r->node);
         /* The thread that has the job wakes this one after returning it. */
-        r->until = until = RAFT_NEVER;
+        until = RAFT_NEVER;
+        r->until = until;
     } while (r->state == TASK_LENT);
     if (r->state == TASK_ASLEEP)
         r->state = TASK_AWAKE;

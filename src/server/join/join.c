@@ -4,13 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
+#include <time.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/logger.h"
 #include "net/http_call.h"
-#include "server/state/shared.h"
-#include "server/task.h"
+#include "wire/frame.h"
 
 #define ATTEMPT_MS         6000 /* longer than a request's deadline, so that its answer arrives */
 #define BACKOFF_FIRST_MS   100
@@ -19,8 +20,6 @@
 #define BACKOFF_STEP_MS    20  /* between two looks whether to stop, during a pause */
 #define ASK_MS             1000
 #define ASK_PAUSE_MS       100 /* between two rounds */
-#define SEEK_MS            500
-#define SEEK_AFTER_MS      2000 /* so long without a leader: the known addresses are tried first */
 
 static uint64_t json_number(json_t *root, const char *name)
 {
@@ -34,6 +33,17 @@ static const char *json_text(json_t *root, const char *name)
     const char *text = json_string_value(json_object_get(root, name));
 
     return text != NULL ? text : "";
+}
+
+/* The text of an answer: the "message" of its JSON, or else all of its body. */
+static const char *message_of(json_t *answer, const char *body)
+{
+    static const char lead[] = "raftd: ";
+    const char *message = json_string_value(json_object_get(answer, "message"));
+
+    if (message == NULL)
+        return body;
+    return strncmp(message, lead, strlen(lead)) == 0 ? message + strlen(lead) : message;
 }
 
 /* Sends `request` (NULL: no body), and frees it. Returns the JSON of a successful answer, or NULL.
@@ -50,8 +60,7 @@ static json_t *call(struct http_call *c, json_t *request, int *status, struct wh
     if (*status > 0) {
         bytes_append_char(&body, '\0');
         answer = json_loads((const char *)body.data, 0, NULL);
-        line = json_string_value(json_object_get(answer, "message"));
-        line = line == NULL ? (const char *)body.data : strncmp(line, "raftd: ", 7) == 0 ? line + 7 : line;
+        line = message_of(answer, (const char *)body.data);
         why_set(why, 0, "%s answers %d %.*s", address_format(&c->to, at, sizeof at), *status,
                 (int)strcspn(line, "\r\n"), line);
     }
@@ -78,20 +87,25 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
     *out = (struct joined){json_number(answer, "cluster"), json_number(answer, "index")};
     if (out->cluster != 0 && out->index != 0)
         return 0;
+    if (status < 0)
+        return status;
     /* A 4xx is final, except 429, a proxy's 408, and a 404 while the server waits to be
      * expected. */
     if (status == 404 && j->waits)
         return ERR_NOT_FOUND;
-    return status < 0 ? status : status / 100 == 4 && status != 429 && status != 408 ? ERR_REFUSED : ERR_UNREACHABLE;
+    if (status / 100 == 4 && status != 429 && status != 408)
+        return ERR_REFUSED;
+    return ERR_UNREACHABLE;
 }
 
-static int next_target(struct view *rest, struct address *out)
+int join_next_target(struct view *rest, struct address *out)
 {
     char text[ADDRESS_MAX];
 
     return text_copy(text, sizeof text, text_cut(rest, ',')) == 0 ? address_parse_url(text, 0, out) : ERR_INVALID;
 }
 
+/* Pauses until then. True: the server is to stop. */
 static bool pause_or_stop(const struct join_request *j, raft_time until)
 {
     while (j->stop == NULL || !j->stop()) {
@@ -118,13 +132,13 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
 
         if (rest.size == 0)
             rest = view_of_text(j->targets);
-        if (next_target(&rest, &target) != 0)
+        if (join_next_target(&rest, &target) != 0)
             return why_set(why, ERR_INVALID, "-join wants HOST:PORT[,HOST:PORT...], not \"%s\"", j->targets);
         if (pause_or_stop(j, now))
             return why_set(why, ERR_STOPPED, "stopped while joining");
         address_format(&target, at, sizeof at);
         log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u", at, tries);
-        err = attempt(j, target, now + ATTEMPT_MS < until ? now + ATTEMPT_MS : until, out, why);
+        err = attempt(j, target, MIN(now + ATTEMPT_MS, until), out, why);
         if (err == 0 || err == ERR_REFUSED)
             return err;
         /* A server that waits to be added logs that once, and then nothing above DEBUG. */
@@ -141,7 +155,7 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
             break;
         if (rest.size == 0) {
             (void)pause_or_stop(j, now + backoff);
-            backoff = backoff * 2 < backoff_max ? backoff * 2 : backoff_max;
+            backoff = MIN(2 * backoff, backoff_max);
         }
     }
     return why_set(why, ERR_TIMEOUT,
@@ -195,8 +209,8 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
     return json_number(answer, "id");
 }
 
-void join_change(const struct secret *secret, const struct service_reconfig *c, raft_time until,
-                 struct service_result *r)
+void join_reconfigure(const struct secret *secret, const struct service_reconfig *c, raft_time until,
+                      struct service_result *r)
 {
     const char *leader = r->stamp.leader_peer; /* this port does not depend on the profile */
     struct http_call h = {c->kind == RECONFIG_REMOVE ? "DELETE" : "PUT", .secret = secret, .until_ms = until};
@@ -210,7 +224,12 @@ void join_change(const struct secret *secret, const struct service_reconfig *c, 
         json_decref(call(&h, c->kind == RECONFIG_REMOVE ? NULL : json_incref(update), &status, &why));
     if (status / 100 == 2)
         return;
-    r->code = status == 409 ? SERVICE_CONFLICT : status == 503 ? SERVICE_NO_LEADER : SERVICE_UNKNOWN;
+    if (status == 409)
+        r->code = SERVICE_CONFLICT;
+    else if (status == 503)
+        r->code = SERVICE_NO_LEADER;
+    else
+        r->code = SERVICE_UNKNOWN;
     snprintf(r->text, sizeof r->text, "%s", why.text);
     log_warn("the new leader did not make the change of members: leader=%s error=\"%s\"", leader, why.text);
 }
@@ -242,10 +261,12 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
             struct why answer = missing;
             struct address target;
 
-            if (next_target(&rest, &target) == 0)
+            if (join_next_target(&rest, &target) == 0)
                 join_identify(target, clock_now_ms() + ASK_MS, j->forming, &one, &answer);
-            missing = one.free ? missing : answer;
-            all_free = all_free && one.free;
+            if (!one.free) {
+                missing = answer;
+                all_free = false;
+            }
             *taken = one.cluster != 0;
         }
         if (*taken || (all_free && j->bootstraps))
@@ -261,82 +282,3 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
                    "start; %.200s",
                    (unsigned long long)j->timeout_ms, missing.text);
 }
-
-/* ---- the seeker: finds members after all have moved ---- */
-
-struct seeker_job {
-    struct task_context c;
-    struct view rest; /* of shared.address.seeds */
-    struct address target;
-    struct join_self found; /* the server there */
-    bool told;              /* a seed that belongs to another cluster was logged */
-};
-
-static raft_time seeker_due(const struct shared *s, unsigned which)
-{
-    raft_time first = s->leader.heard_at + SEEK_AFTER_MS;
-
-    (void)which;
-    if (s->address.seeds == NULL || s->lifecycle.phase != PHASE_SERVING || s->lifecycle.stopping ||
-        s->lifecycle.failure != 0)
-        return RAFT_NEVER;
-    if (!s->address.seeds_asked)
-        return s->address.seek_at;
-    if (raft_leader(s->raft) != 0)
-        return RAFT_NEVER;
-    return s->address.seek_at > first ? s->address.seek_at : first;
-}
-
-static void seeker_take(struct shared *s, raft_time now, void *job)
-{
-    struct seeker_job *j = job;
-
-    s->address.seek_at = now + SEEK_MS;
-    if (j->rest.size == 0)
-        j->rest = view_of_text(s->address.seeds);
-    if (next_target(&j->rest, &j->target) != 0)
-        s->address.seeds = NULL;
-    s->address.seeds_asked = s->address.seeds_asked || j->rest.size == 0;
-}
-
-static void seeker_work(void *job)
-{
-    struct seeker_job *j = job;
-
-    join_identify(j->target, clock_now_ms() + j->c.election_ms, NULL, &j->found, NULL);
-}
-
-static void seeker_done(struct shared *s, raft_time now, void *job)
-{
-    struct seeker_job *j = job;
-    struct join_self *f = &j->found;
-    const struct member *m = membership_find(&s->membership, f->id);
-    struct address known;
-    char at[ADDRESS_MAX];
-
-    (void)now;
-    if (f->cluster != 0 && f->cluster != s->self.cluster && !j->told) {
-        log_warn("-join or -cluster names a server of another cluster, and this server stays in its own: address=%s "
-                 "cluster=%llu own-cluster=%llu to-do=\"to join that cluster, start this server with a new DATADIR\"",
-                 address_format(&f->at, at, sizeof at), (unsigned long long)f->cluster,
-                 (unsigned long long)s->self.cluster);
-        j->told = true;
-    }
-    if (f->cluster != s->self.cluster || f->id == s->self.id || raft_leader(s->raft) != 0)
-        return;
-    if (f->peer[0] == '\0' && m != NULL && address_parse(m->peer, &known) == 0) {
-        f->at.port = known.port; /* most likely the host has changed, and the port has not */
-        address_format(&f->at, f->peer, sizeof f->peer);
-    }
-    if (f->peer[0] != '\0')
-        peers_note_found(s, f->id, f->peer);
-}
-
-const struct task_ops seeker_ops = {
-    .name = "seeker",
-    .job_size = sizeof(struct seeker_job),
-    .due = seeker_due,
-    .take = seeker_take,
-    .work = seeker_work,
-    .done = seeker_done,
-};

@@ -51,6 +51,9 @@ struct join_self {
 };
 void join_identify(struct address to, raft_time until, const char *forming, struct join_self *out, struct why *why);
 
+/* Takes the first address of a list HOST:PORT[,...], which moves on. ERR_INVALID. */
+int join_next_target(struct view *rest, struct address *out);
+
 /* The task that asks the servers of shared.address.seeds in turn: once after the start, to log one
  * of another cluster, and again while there is no leader. If a server is a member of this cluster,
  * it is then tried at the address that it gives. */
@@ -63,7 +66,7 @@ raft_id join_invite(const struct secret *secret, struct address to, const char *
                     const struct service_invitation *i, raft_time until, struct why *why);
 /* For a leader that handed over, c->id: asks its successor, which r->stamp names, to remove it or
  * to make it a learner. Sets r->code and r->text if that fails. */
-void join_change(const struct secret *secret, const struct service_reconfig *c, raft_time until,
-                 struct service_result *r);
+void join_reconfigure(const struct secret *secret, const struct service_reconfig *c, raft_time until,
+                      struct service_result *r);
 
 #endif

@@ -16,7 +16,9 @@ static json_t *object_of(struct view body)
 
     for (size_t i = 0; i < body.size; i++)
         brackets += body.data[i] == '{' || body.data[i] == '[';
-    return brackets > BRACKETS_MAX || body.size == 0 ? NULL : json_loadb((const char *)body.data, body.size, 0, NULL);
+    if (brackets > BRACKETS_MAX || body.size == 0)
+        return NULL;
+    return json_loadb((const char *)body.data, body.size, 0, NULL);
 }
 
 static json_t *refuse(struct service_result *r, enum service_code code, const char *text)
@@ -43,7 +45,7 @@ static json_t *do_request(struct node *n, const struct http_head *q, struct view
     if (is(q->method, "GET") && is(rest, "/cluster/identity"))
         return service_json_identity(n, &r->stamp);
     if (text_skip(&rest, "/cluster/members/") && (is(q->method, "DELETE") || is(q->method, "PUT"))) {
-        /* from join_change: "ID" or "ID?force=1" */
+        /* from join_reconfigure: "ID" or "ID?force=1" */
         if (text_copy(c.name, sizeof c.name, text_cut(&rest, '?')) != 0 || c.name[0] == '\0' ||
             !service_json_update(object, &c, &why))
             return refuse(r, SERVICE_INVALID, why.text);
@@ -107,8 +109,11 @@ bool service_knows_secret(struct node *n, struct view method, struct view target
 /* With -secret or -users, a request that changes anything must prove the secret. */
 static bool is_trusted(struct node *n, const struct http_head *q, struct view body, char *challenge)
 {
-    return (node_secret(n).count == 0 && n->options.users == NULL) || is(q->method, "GET") ||
-           service_knows_secret(n, q->method, q->target, body, q->mac, challenge);
+    if (node_secret(n).count == 0 && n->options.users == NULL)
+        return true;
+    if (is(q->method, "GET"))
+        return true;
+    return service_knows_secret(n, q->method, q->target, body, q->mac, challenge);
 }
 
 /* ---- the connection ---- */
@@ -138,10 +143,18 @@ static struct answer answer_for(const struct service_result *r, char header[HEAD
     return (struct answer){307, "not the leader"};
 }
 
+static const char *reason_of(int status)
+{
+    if (status == 200)
+        return "OK";
+    if (status == 307)
+        return "Temporary Redirect";
+    return status < 500 ? "Refused" : "Unavailable";
+}
+
 /* `header`: one line without CR LF, or "". */
 static void send_answer(int fd, struct answer a, const char *header, const json_t *value, struct socket_wait w)
 {
-    const char *reason = a.status == 307 ? "Temporary Redirect" : a.status < 500 ? "Refused" : "Unavailable";
     char *json = json_dumps(value, JSON_COMPACT);
     const char *lead = json != NULL ? "" : "raftd: ", *text = json != NULL ? json : a.text;
     struct bytes out = {.limit = HTTP_ANSWER_BODY_MAX};
@@ -149,8 +162,8 @@ static void send_answer(int fd, struct answer a, const char *header, const json_
     bytes_printf(
         &out,
         "HTTP/1.1 %d %s\r\n%s%sContent-Type: text/plain\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n%s%s\n",
-        a.status, a.status == 200 ? "OK" : reason, header, header[0] != '\0' ? "\r\n" : "",
-        strlen(lead) + strlen(text) + 1, lead, text);
+        a.status, reason_of(a.status), header, header[0] != '\0' ? "\r\n" : "", strlen(lead) + strlen(text) + 1, lead,
+        text);
     if (tls_write_all(NULL, fd, &(struct iovec){out.data, out.size}, 1, w) == 0)
         socket_drain(fd, w.wake);
     bytes_clear(&out);

@@ -49,8 +49,7 @@ void service_stamp(struct node *n, struct service_stamp *out)
 
 enum service_code service_leads(const struct shared *s)
 {
-    if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.stopping ||
-        s->lifecycle.failure != 0)
+    if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || shared_is_ending(s))
         return SERVICE_STOPPING;
     if (s->lifecycle.phase == PHASE_JOINING)
         return SERVICE_NO_LEADER;

@@ -132,7 +132,7 @@ static enum service_code propose(struct shared *s, struct reconfig *c)
         entry_unref(e);
         return SERVICE_BUSY;
     }
-    event_log_change(&s->membership.previous, &c->next, s->membership.latest_index);
+    event_log_reconfig(&s->membership.previous, &c->next, s->membership.latest_index);
     return SERVICE_OK;
 }
 
@@ -338,6 +338,6 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
         c->id = a->s->self.id;
     node_unlock(n, &a->s);
     if (a->elsewhere)
-        join_change(&a->secret, c, a->until, r);
+        join_reconfigure(&a->secret, c, a->until, r);
     free(a);
 }

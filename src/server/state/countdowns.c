@@ -12,23 +12,25 @@
 #include "server/state/shared.h"
 #include "wire/txn.h"
 
-/* Clocks of deleted keys that end at once. More would hold the lock for too long; they end when
- * their time is over, with a deletion that has no effect. */
+/* Of one list of changes, so many deletions end their countdowns at once. More would hold the lock
+ * for too long. The others end when their time is over, with a deletion that has no effect. */
 #define ENDED_MAX 16384u
-#define TREES     65536u /* a hash table that need not grow under the lock */
+#define TREES     65536u /* so many that the table need not grow under the lock */
 
-struct key_clock {
-    struct view key; /* first, so that the tree compares clocks as views */
-    raft_index etag;
-    raft_index known; /* before this entry the store had the key so; 0: a search has found it */
+struct countdown {
+    struct view key; /* first, so that a tree can compare countdowns and keys as views */
+    raft_index revision;
+    /* None of the entries before this one has replaced or deleted that revision. 0: this is not
+     * known, since a search has found the key. */
+    raft_index holds_before;
     raft_time end, ttl_ms;
-    LIST_ENTRY(key_clock) link;
-    uint8_t bytes[];
+    LIST_ENTRY(countdown) in_slot;
+    uint8_t bytes[]; /* of the key */
 };
 
 raft_term countdowns_term(const struct shared *s)
 {
-    if (BROKEN(CLOCKS_STAY) && s->countdowns.term != 0)
+    if (BROKEN(COUNTDOWNS_STAY) && s->countdowns.term != 0)
         return s->countdowns.term;
     return s->changeover.done && raft_is_leader(s->raft) ? raft_current_term(s->raft) : 0;
 }
@@ -37,18 +39,23 @@ void **countdowns_reset(struct shared *s, raft_term term)
 {
     void **old = s->countdowns.trees;
 
-    s->countdowns = (struct countdowns){.term = term,
-                                        .search_at = term != 0 && !BROKEN(NO_SEARCH) ? raft_applied_index(s->raft) : 0};
+    s->countdowns = (struct countdowns){.term = term};
+    if (term != 0 && !BROKEN(NO_SEARCH))
+        s->countdowns.search_at = raft_applied_index(s->raft);
     return old;
 }
 
 void countdowns_free(void **trees)
 {
-    for (unsigned i = 0; trees != NULL && i < TREES; i++)
+    if (trees == NULL)
+        return;
+    for (unsigned i = 0; i < TREES; i++)
         if (trees[i] != NULL)
             tdestroy(trees[i], free);
     free(trees);
 }
+
+/* ---- the table and the wheel ---- */
 
 static void **tree_of(struct countdowns *c, struct view key)
 {
@@ -62,116 +69,190 @@ static int compare_keys(const void *a, const void *b)
     return view_compare(*(const struct view *)a, *(const struct view *)b);
 }
 
-static struct key_clock *find(struct countdowns *c, struct view key)
+static struct countdown *find(struct countdowns *c, struct view key)
 {
-    struct key_clock **found = tfind(&key, tree_of(c, key), compare_keys);
+    struct countdown **found = tfind(&key, tree_of(c, key), compare_keys);
 
     return found != NULL ? *found : NULL;
 }
 
-/* `k`: the clock that the key has, or NULL. */
-static void start(struct countdowns *c, struct key_clock *k, raft_time now, const struct record *r, raft_index known)
+static uint64_t tick_after(raft_time time)
 {
-    if (k != NULL) {
-        LIST_REMOVE(k, link);
-    } else {
-        k = xmalloc(sizeof *k + r->key.size);
-        k->key = view_of(memcpy(k->bytes, r->key.data, r->key.size), r->key.size);
-        if (tsearch(k, tree_of(c, k->key), compare_keys) == NULL)
-            DIE("out of memory");
-        c->slot = c->count++ == 0 ? now / COUNTDOWNS_SLOT_MS + 1 : c->slot;
-    }
-    k->etag = r->revision;
-    k->known = known;
-    k->ttl_ms = r->ttl_ms;
-    k->end = now + r->ttl_ms;
-    LIST_INSERT_HEAD(&c->slots[(k->end / COUNTDOWNS_SLOT_MS + 1) % COUNTDOWNS_SLOTS], k, link);
+    return time / COUNTDOWNS_SLOT_MS + 1;
 }
 
-static void end(struct countdowns *c, struct key_clock *k)
+static struct countdown_list *slot_of(struct countdowns *c, uint64_t tick)
 {
-    LIST_REMOVE(k, link);
+    return &c->slots[tick % COUNTDOWNS_SLOTS];
+}
+
+/* A countdown for a key that has none. It is in the table, but not in the wheel. */
+static struct countdown *add(struct countdowns *c, raft_time now, struct view key)
+{
+    struct countdown *k = xmalloc(sizeof *k + key.size);
+
+    memcpy(k->bytes, key.data, key.size);
+    k->key = view_of(k->bytes, key.size);
+    if (tsearch(k, tree_of(c, k->key), compare_keys) == NULL)
+        DIE("out of memory");
+    if (c->count == 0) /* an empty wheel has stood still */
+        c->next_tick = tick_after(now);
+    c->count++;
+    return k;
+}
+
+/* Gives the record its full time. `k`: the countdown that its key has, or NULL. */
+static void start(struct countdowns *c, struct countdown *k, raft_time now, const struct record *r,
+                  raft_index holds_before)
+{
+    if (k != NULL)
+        LIST_REMOVE(k, in_slot);
+    else
+        k = add(c, now, r->key);
+    k->revision = r->revision;
+    k->holds_before = holds_before;
+    k->ttl_ms = r->ttl_ms;
+    k->end = now + r->ttl_ms;
+    LIST_INSERT_HEAD(slot_of(c, tick_after(k->end)), k, in_slot);
+}
+
+static void end(struct countdowns *c, struct countdown *k)
+{
+    CHECK(c->count > 0);
+    LIST_REMOVE(k, in_slot);
     tdelete(k, tree_of(c, k->key), compare_keys);
     c->count--;
     free(k);
+}
+
+/* ---- changes of keys ---- */
+
+/* Whether the record is a later state of its key than the one that countdown `k` is for. */
+static bool supersedes(const struct countdowns *c, const struct record *r, const struct countdown *k)
+{
+    if (r->revision >= k->revision)
+        return r->revision > k->revision;
+    /* As a rule the search has read the record before the key was set again. But a restore gives
+     * its keys the revisions of its parts, which may be lower than that of a key that it
+     * replaces. */
+    return k->revision < c->unlisted;
+}
+
+static void note_set(struct countdowns *c, raft_time now, const struct record *r, raft_index holds_before)
+{
+    struct countdown *k = find(c, r->key);
+
+    if (k == NULL || supersedes(c, r, k))
+        start(c, k, now, r, holds_before);
+}
+
+/* The key was deleted, or set without a time to live. */
+static void note_end(struct countdowns *c, struct view key)
+{
+    struct countdown *k = find(c, key);
+
+    if (k != NULL)
+        end(c, k);
 }
 
 void countdowns_note(struct shared *s, raft_time now, const struct changes *changes)
 {
     struct countdowns *c = &s->countdowns;
     struct key_change change;
-    unsigned ended = 0;
+    unsigned ends = 0;
+    size_t at = 0;
 
     if (c->term == 0)
         return;
-    if (changes->unlisted != 0 && !BROKEN(RESTORE_NO_SEARCH))
-        c->search_at = c->unlisted = changes->unlisted;
-    for (size_t at = 0; changes->has_ttl && changes_next(changes, &at, &change);) {
-        const struct record *r = &change.record;
-        bool ends = change.had_ttl && r->ttl_ms == 0 && ended++ < ENDED_MAX;
-        struct key_clock *k = ends || r->ttl_ms != 0 ? find(c, r->key) : NULL;
-
-        /* A search may find a key that was set since. A restore may bring a lower ETag. */
-        if (r->ttl_ms != 0 && (k == NULL || k->etag < r->revision || (k->etag > r->revision && k->etag < c->unlisted)))
-            start(c, k, now, r, changes->last);
-        else if (ends && k != NULL)
-            end(c, k);
+    if (changes->unlisted != 0 && !BROKEN(RESTORE_NO_SEARCH)) {
+        c->unlisted = changes->unlisted;
+        c->search_at = changes->unlisted;
     }
-    if (changes->unlisted != 0 || ended > ENDED_MAX)
+    while (changes->has_ttl && changes_next(changes, &at, &change)) {
+        if (change.record.ttl_ms != 0) {
+            note_set(c, now, &change.record, changes->last);
+        } else if (change.had_ttl) {
+            ends++;
+            if (ends <= ENDED_MAX)
+                note_end(c, change.record.key);
+        }
+    }
+    if (changes->unlisted != 0 || ends > ENDED_MAX)
         c->missed = changes->last;
 }
 
+/* ---- requests of clients ---- */
+
 bool countdowns_recall(struct shared *s, raft_index index, struct view key, struct record *out)
 {
-    bool current = s->countdowns.term == countdowns_term(s) && raft_applied_index(s->raft) >= index;
-    const struct key_clock *k = current ? find(&s->countdowns, key) : NULL;
+    struct countdowns *c = &s->countdowns;
+    const struct countdown *k = NULL;
 
-    if (k == NULL || (k->known <= s->countdowns.missed && !BROKEN(RECALL_ANY_CLOCK)))
+    if (c->term != countdowns_term(s) || raft_applied_index(s->raft) < index)
         return false;
-    *out = (struct record){.key = key, .revision = k->etag, .ttl_ms = k->ttl_ms};
+    k = find(c, key);
+    if (k == NULL)
+        return false;
+    if (k->holds_before <= c->missed && !BROKEN(RECALL_ANY_COUNTDOWN))
+        return false; /* the change that ended it may be among the missed ones */
+    *out = (struct record){.key = key, .revision = k->revision, .ttl_ms = k->ttl_ms};
     return true;
 }
 
 bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of)
 {
     /* A member that lost the lead before the read began has had it confirmed as a follower. */
-    struct key_clock *k =
-        countdowns_term(s) == term && s->countdowns.term == term ? find(&s->countdowns, r->key) : NULL;
+    const bool still_leads = countdowns_term(s) == term && s->countdowns.term == term;
+    /* No entry was applied since the read, so the key is still as it was read. */
+    const bool is_current = as_of >= raft_applied_index(s->raft);
+    struct countdown *k = still_leads ? find(&s->countdowns, r->key) : NULL;
 
-    if (k == NULL || k->etag != r->revision)
-        return BROKEN(RENEW_WITHOUT_CLOCK);
+    if (k == NULL || k->revision != r->revision)
+        return BROKEN(RENEW_WITHOUT_COUNTDOWN);
     if (!BROKEN(RENEWAL_IGNORED))
-        start(&s->countdowns, k, now, r, as_of >= raft_applied_index(s->raft) ? as_of + 1 : k->known);
+        start(&s->countdowns, k, now, r, is_current ? as_of + 1 : k->holds_before);
     return true;
 }
 
-/* A key without a clock is about to get one, or to be deleted. */
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r)
 {
-    const struct key_clock *k = find(&s->countdowns, r->key);
+    const struct countdown *k = find(&s->countdowns, r->key);
 
-    if (s->countdowns.term != countdowns_term(s) || (k == NULL && s->countdowns.search_at != 0))
-        return r->ttl_ms;
-    return k != NULL && k->end > now ? k->end - now : 0;
+    if (s->countdowns.term != countdowns_term(s))
+        return r->ttl_ms; /* the countdowns of this term are about to begin */
+    if (k == NULL)        /* the search is about to find the key, or else it is being deleted */
+        return s->countdowns.search_at != 0 ? r->ttl_ms : 0;
+    return k->end > now ? k->end - now : 0;
+}
+
+/* ---- expiry ---- */
+
+/* The steps that delete the key, unless it has another revision by the time they are applied. */
+static void append_deletion(struct bytes *steps, const struct countdown *k)
+{
+    const uint16_t skip = BROKEN(EXPIRE_ANY_ETAG) ? 0 : 1;
+
+    txn_append(steps, &(struct txn_step){.kind = TXN_COMPARE, .key = k->key, .operand = k->revision, .skip = skip});
+    txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->key});
 }
 
 void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps)
 {
     struct countdowns *c = &s->countdowns;
-    struct key_clock *next = NULL;
+    struct countdown *next = NULL;
+    unsigned ended = 0;
 
-    for (; c->count > 0 && c->slot * COUNTDOWNS_SLOT_MS <= now; c->slot++) {
-        for (struct key_clock *k = LIST_FIRST(&c->slots[c->slot % COUNTDOWNS_SLOTS]); k != NULL; k = next) {
-            next = LIST_NEXT(k, link);
-            if (k->end >= now) /* in a later turn of the wheel */
+    while (c->count > 0 && c->next_tick * COUNTDOWNS_SLOT_MS <= now) {
+        for (struct countdown *k = LIST_FIRST(slot_of(c, c->next_tick)); k != NULL; k = next) {
+            next = LIST_NEXT(k, in_slot);
+            if (k->end >= now) /* it ends in a later turn of the wheel */
                 continue;
-            if (most-- == 0)
-                return;
-            txn_append(steps,
-                       &(struct txn_step){
-                           .kind = TXN_COMPARE, .key = k->key, .operand = k->etag, .skip = !BROKEN(EXPIRE_ANY_ETAG)});
-            txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->key});
+            if (ended == most)
+                return; /* the next call goes on in this slot */
+            append_deletion(steps, k);
             end(c, k);
+            ended++;
         }
+        c->next_tick++;
     }
 }

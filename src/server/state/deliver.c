@@ -41,23 +41,35 @@ static int refuse_removed(struct shared *s, const struct hello *h, struct refusa
     return refuse(s, REFUSAL_NOT_A_MEMBER, out, "member %llu is not in the configuration", (unsigned long long)h->from);
 }
 
+/* Each call gives another one, in turn; 0: there is none. */
+static raft_id next_other_voter(struct shared *s)
+{
+    const struct members *m = &s->membership.latest;
+
+    for (unsigned i = 0; i < m->count; i++) {
+        const struct member *next = &m->list[s->leader.named++ % m->count];
+
+        if (next->role == RAFT_VOTER && next->id != s->self.id)
+            return next->id;
+    }
+    return 0;
+}
+
 /* A member that moved may not know the present leader, and only a leader commits its new address.
  * So the welcome names the leader. Without a leader, perhaps for want of the moved member's vote,
  * each greeting names another voter, since any of them may come to lead. */
 static void name_leader(struct shared *s, struct welcome *w)
 {
-    const struct members *m = &s->membership.latest;
-    raft_id id = raft_leader(s->raft);
-    const struct peer *p;
+    const raft_id id = raft_leader(s->raft) != 0 ? raft_leader(s->raft) : next_other_voter(s);
+    const struct peer *p = id != 0 ? peer_find(s, id) : NULL;
+    const char *address = "";
 
-    for (unsigned i = 0; i < m->count && id == 0; i++) {
-        const struct member *next = &m->list[s->leader.named++ % m->count];
-
-        id = next->role == RAFT_VOTER && next->id != s->self.id ? next->id : 0;
-    }
-    p = id != 0 ? peer_find(s, id) : NULL;
-    snprintf(w->leader_peer, ADDRESS_MAX, "%s", id == s->self.id ? s->self.peer : p != NULL ? p->address : "");
-    w->leader = w->leader_peer[0] != '\0' ? id : 0;
+    if (id == s->self.id)
+        address = s->self.peer;
+    else if (p != NULL)
+        address = p->address;
+    snprintf(w->leader_peer, ADDRESS_MAX, "%s", address);
+    w->leader = address[0] != '\0' ? id : 0;
 }
 
 /* After the changeover older members could decode neither entries nor snapshots. */
@@ -68,7 +80,7 @@ static uint16_t least_version(const struct shared *s)
 
 int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal)
 {
-    uint16_t version = h->version_max < PROTOCOL_VERSION_MAX ? h->version_max : PROTOCOL_VERSION_MAX;
+    uint16_t version = MIN(h->version_max, PROTOCOL_VERSION_MAX);
 
     if (version < h->version_min || version < least_version(s))
         return refuse(s, REFUSAL_VERSION, refusal, "no common protocol version: ours %d to %d, yours %d to %d",
@@ -99,7 +111,7 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
 static void keep_taken(struct shared *s, struct incoming *in, const struct raft_taken *taken)
 {
     raft_index first = taken->count > 0 ? taken->first : raft_last_index(s->raft) + 1;
-    bool changed = first <= s->membership.latest_index;
+    bool reconfigured = first <= s->membership.latest_index;
 
     membership_truncate(&s->membership, first);
     for (unsigned i = 0; i < taken->count; i++) {
@@ -112,13 +124,13 @@ static void keep_taken(struct shared *s, struct incoming *in, const struct raft_
 
             CHECK(members_decode(entry_payload(e), m) == 0); /* message_decode has checked it */
             membership_append(&s->membership, m, index);
-            changed = true;
+            reconfigured = true;
             free(m);
         }
         in->entries[taken->skip + i] = NULL;
         tail_put(&s->tail, index, e);
     }
-    if (changed)
+    if (reconfigured)
         peers_assign(s);
 }
 

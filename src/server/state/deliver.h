@@ -31,10 +31,10 @@ bool deliver_is_removed(const struct shared *s);
 
 /* The hello that this member sends to `to`. */
 void deliver_our_hello(const struct shared *s, raft_id to, struct hello *out);
-/* Another member refused this one. It is logged unless `before`, the last reason (0: none), was
- * the same. `lasts`: for how long it has given that reason. */
 /* Two processes with one identity for so long: one of them ends. */
 #define DUPLICATE_TIMEOUT_MS 3000
+/* Another member refused this one. It is logged unless `before`, the last reason (0: none), was
+ * the same. `lasts`: for how long it has given that reason. */
 void deliver_refusal(struct shared *s, raft_id from, const struct refusal *r, enum refusal_reason before,
                      raft_time lasts);
 

@@ -8,7 +8,8 @@
 #include "base/mutants.h"
 #include "server/state/shared.h"
 
-#define ALLOCATOR_BYTES 32
+#define ALLOCATOR_BYTES 32 /* that malloc needs for a list, besides its content */
+#define SPARE_LISTS     64
 
 /* Previous values count a sixteenth: else a few large ones would end the history for all. */
 static uint64_t size_of(const struct changes *c)
@@ -18,10 +19,11 @@ static uint64_t size_of(const struct changes *c)
 
 static void forget_up_to(struct history *h, raft_index index)
 {
-    h->base = index > h->base ? index : h->base;
-    for (; h->begin < h->end && h->lists[h->begin]->last <= index; h->begin++) {
+    h->base = MAX(h->base, index);
+    while (h->begin < h->end && h->lists[h->begin]->last <= index) {
         h->bytes -= size_of(h->lists[h->begin]);
         changes_unref(h->lists[h->begin]);
+        h->begin++;
     }
 }
 
@@ -32,7 +34,8 @@ static void forget_compacted(struct shared *s)
 
 static void notify(struct shared *s)
 {
-    s->requests.finished |= (uint32_t)s->history.awaited << REQUEST_NOTIFIER;
+    if (s->history.awaited)
+        requests_wake_loop(s);
     s->history.awaited = false;
 }
 
@@ -44,25 +47,33 @@ void history_reset(struct shared *s, raft_index index)
     s->history = (struct history){.base = index, .last = index};
 }
 
+/* Makes room for one more list at the end. */
+static void grow(struct history *h)
+{
+    if (h->begin > 0)
+        memmove(h->lists, h->lists + h->begin, (h->end - h->begin) * sizeof(struct changes *));
+    h->end -= h->begin;
+    h->begin = 0;
+    h->capacity = 2 * h->end + SPARE_LISTS;
+    h->lists = xrealloc(h->lists, h->capacity * sizeof(struct changes *));
+}
+
 void history_add(struct shared *s, struct changes *changes)
 {
     struct history *h = &s->history;
 
     CHECK(changes->first == h->last + 1);
-    if (h->end == h->capacity) {
-        if (h->begin > 0)
-            memmove(h->lists, h->lists + h->begin, (h->end - h->begin) * sizeof(struct changes *));
-        h->end -= h->begin;
-        h->begin = 0;
-        h->capacity = 2 * h->end + 64;
-        h->lists = xrealloc(h->lists, h->capacity * sizeof(struct changes *));
-    }
+    if (h->end == h->capacity)
+        grow(h);
     h->lists[h->end++] = changes_ref(changes);
     h->bytes += size_of(changes);
     h->last = changes->last;
+    /* The newest and the oldest list do not count, so that one large list does not end the
+     * history. */
     while (h->bytes - size_of(h->lists[h->begin]) > HISTORY_BYTES_MAX + size_of(changes))
         forget_up_to(h, h->lists[h->begin]->last);
-    forget_up_to(h, BROKEN(WATCH_OVER_RESTORE) ? 0 : changes->unlisted);
+    if (!BROKEN(WATCH_OVER_RESTORE)) /* no watch may pass an entry whose changes are not known */
+        forget_up_to(h, changes->unlisted);
     forget_compacted(s);
     notify(s);
 }

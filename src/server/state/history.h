@@ -12,7 +12,7 @@
 struct shared;
 
 struct history {
-    raft_index base, last;  /* the changes behind `base` are known, up to `last` */
+    raft_index base, last;  /* the changes after `base` are known, up to `last` */
     struct changes **lists; /* begin..end, without gaps */
     size_t begin, end, capacity;
     uint64_t bytes;
@@ -22,7 +22,7 @@ struct history {
 /* Frees all lists; the next one will follow `index`. */
 void history_reset(struct shared *s, raft_index index);
 void history_add(struct shared *s, struct changes *changes); /* takes a reference of its own */
-/* A reference to the list that has the entry behind `index`. NULL: that is not known any more, or
+/* A reference to the list that has the entry after `index`. NULL: that is not known any more, or
  * not applied yet. */
 struct changes *history_after(struct shared *s, raft_index index);
 

@@ -2,9 +2,11 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/logger.h"
 #include "base/mutants.h"
+#include "base/text.h"
 #include "server/state/shared.h"
 
 /* Reports in a row that differ before a decision: by then all voters have reported. */
@@ -106,7 +108,7 @@ void integrity_found_damage(struct shared *s, struct view key, char *text, size_
 {
     struct bytes shown = {.limit = 3 * KEY_SHOWN};
 
-    text_percent_encode(&shown, view_of(key.data, key.size < KEY_SHOWN ? key.size : KEY_SHOWN));
+    text_percent_encode(&shown, view_of(key.data, MIN(key.size, KEY_SHOWN)));
     snprintf(text, size, "a record is damaged: key=%.*s", (int)shown.size, (const char *)shown.data);
     bytes_clear(&shown);
     integrity_quarantine(s, text);
@@ -184,7 +186,10 @@ static struct tally count_voters(const struct shared *s, const struct reported_h
         } else if (distance(&p->reported) == distance(o)) {
             t.with_it++;
         } else if (distance(&p->reported) == 0 && p->reported.index >= o->index) {
-            t.with_us += o->agreed[p - s->peers] != 0 && o->agreed[p - s->peers] <= o->last;
+            const raft_index agreed_at = o->agreed[p - s->peers];
+
+            if (agreed_at != 0 && agreed_at <= o->last)
+                t.with_us++;
             t.with_us_since++;
         }
     }
@@ -241,12 +246,18 @@ static void judge(struct shared *s, struct peer *p)
 /* Compares at the newest index of the report at which both hashes are known, if there is one. */
 static void compare(const struct integrity *g, const struct hash_report *r, struct reported_hash *o)
 {
-    uint64_t ours = 0, before = distance(o);
-    const struct hash_at *at = hash_at(g, r->applied.index, &ours) ? &r->applied : &r->checkpoint;
+    const uint64_t before = distance(o);
+    const struct hash_at *at = NULL;
+    uint64_t ours = 0;
 
-    if (!hash_at(g, at->index, &o->ours))
+    if (hash_at(g, r->applied.index, &o->ours))
+        at = &r->applied;
+    else if (hash_at(g, r->checkpoint.index, &o->ours))
+        at = &r->checkpoint;
+    else
         return;
-    o->index = o->last = at->index;
+    o->index = at->index;
+    o->last = at->index;
     o->theirs = at->hash;
     /* The hash of the last entry may be forgotten by the time the mismatch arrives, if hundreds
      * were applied meanwhile. Checkpoints are kept for long, so a difference is named at one, if it
@@ -262,7 +273,7 @@ static void compare(const struct integrity *g, const struct hash_report *r, stru
         o->from = o->index;
         memset(o->agreed, 0, sizeof o->agreed);
     }
-    o->from = o->index < o->from ? o->index : o->from;
+    o->from = MIN(o->from, o->index);
     o->compared = true;
     o->apart = distance(o) == 0 ? 0 : o->apart + 1;
     if (o->apart == 0 && o->logged) {

@@ -24,8 +24,8 @@ void membership_truncate(struct membership *d, raft_index from)
 {
     if (from > d->latest_index || BROKEN(DIRECTORY_STAYS))
         return;
-    /* One change at a time: the configuration before the latest is committed, so it is never
-     * truncated. */
+    /* There is one reconfiguration at a time: the configuration before the latest is committed, so
+     * it is never truncated. */
     CHECK(from > d->previous_index);
     d->latest = d->previous;
     d->latest_index = d->previous_index;

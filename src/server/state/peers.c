@@ -37,12 +37,15 @@ void peer_note_about(struct shared *s, raft_id id, const struct about *about)
  * other members have all slots, which happens only while this server is no member. */
 static struct peer *occupy(struct shared *s, raft_id id)
 {
-    struct peer *p = peer_slot(s, peer_find(s, id) != NULL ? id : 0);
+    struct peer *p = peer_slot(s, id);
 
+    if (p != NULL)
+        return p;
+    p = peer_slot(s, 0); /* a free slot has the id 0 */
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX && p == NULL; i++)
         if (s->peers[i].non_member)
             p = &s->peers[i];
-    if (p != NULL && p->id != id) /* the link is that of the slot's last peer */
+    if (p != NULL) /* the link is that of the slot's last peer */
         *p = (struct peer){.id = id, .non_member = true, .stale_link = true};
     return p;
 }
@@ -116,8 +119,11 @@ void peers_note_hello(struct shared *s, const struct hello *h)
 
 void peers_add_non_member(struct shared *s, raft_id id, const char *address)
 {
-    struct peer *p = address[0] != '\0' && membership_find(&s->membership, id) == NULL ? occupy(s, id) : NULL;
+    struct peer *p = NULL;
 
+    if (address[0] == '\0' || membership_find(&s->membership, id) != NULL)
+        return;
+    p = occupy(s, id);
     if (p == NULL)
         return;
     set_address(p, address);

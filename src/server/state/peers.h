@@ -58,8 +58,8 @@ struct peer *peer_slot(struct shared *s, raft_id id);
 /* Server `id` told about itself; version "": it is too old to do so. */
 void peer_note_about(struct shared *s, raft_id id, const struct about *about);
 
-/* Gives each member of the latest configuration a slot. Call it after any change of
- * membership.latest. */
+/* Gives each member of the latest configuration a slot. Call it whenever membership.latest
+ * is another one. */
 void peers_assign(struct shared *s);
 
 /* Whether some member may not know this server's address: senders then greet all members, until a

@@ -47,35 +47,55 @@ static bool is_expected(const struct member *m)
     return m->client[0] == '\0';
 }
 
-/* A member may take the address of the one that it replaces, and of no other. "localhost" is a
- * different machine for each member: either all are on one machine, or none has such an address. */
+static enum service_code check_unused(const struct shared *s, const struct member *wants, const struct member *other,
+                                      struct service_result *r)
+{
+    const bool same_peer = strcmp(other->peer, wants->peer) == 0;
+    const bool same_client = strcmp(other->client, wants->client) == 0;
+
+    if (!same_peer && (!same_client || is_expected(wants)))
+        return SERVICE_OK;
+    return reconfig_refuse(
+        r, SERVICE_CONFLICT,
+        "the address %s belongs to member %s (id %llu); if that one is gone for good, or has lost its "
+        "DATADIR: curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again",
+        same_client ? wants->client : wants->peer, other->name, (unsigned long long)other->id,
+        s->self.about.tls ? "s" : "", s->self.client, other->name);
+}
+
+/* "localhost" is a different machine for each member: either all are on one machine, or none has
+ * such an address. */
+static enum service_code check_reachable(const struct member *wants, const struct member *other,
+                                         struct service_result *r)
+{
+    if ((member_is_local(wants->client) || member_is_local(wants->peer)) && !member_is_local(other->peer))
+        return reconfig_refuse(r, SERVICE_CONFLICT,
+                               "%s is an address that only its own machine can reach, and member %s is elsewhere (%s): "
+                               "start the server with -host and the name or address by which others reach it",
+                               member_is_local(wants->client) ? wants->client : wants->peer, other->name, other->peer);
+    if (!member_is_local(wants->peer) && member_is_local(other->peer))
+        return reconfig_refuse(r, SERVICE_CONFLICT,
+                               "member %s has the address %s, which a server elsewhere (%s) cannot reach: restart that "
+                               "member with -host and the name or address by which others reach it",
+                               other->name, other->peer, wants->peer);
+    return SERVICE_OK;
+}
+
+/* A member may take the address of the one that it replaces, and of no other. */
 static enum service_code check_addresses(const struct shared *s, const struct members *m, const struct member *wants,
                                          struct service_result *r)
 {
     for (unsigned i = 0; i < m->count; i++) {
         const struct member *other = &m->list[i];
+        enum service_code code = SERVICE_OK;
 
         if (other == wants || other->id == wants->replaces)
             continue;
-        if (strcmp(other->peer, wants->peer) == 0 || (!is_expected(wants) && strcmp(other->client, wants->client) == 0))
-            return reconfig_refuse(
-                r, SERVICE_CONFLICT,
-                "the address %s belongs to member %s (id %llu); if that one is gone for good, or has lost its "
-                "DATADIR: curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again",
-                strcmp(other->client, wants->client) == 0 ? wants->client : wants->peer, other->name,
-                (unsigned long long)other->id, s->self.about.tls ? "s" : "", s->self.client, other->name);
-        if ((member_is_local(wants->client) || member_is_local(wants->peer)) && !member_is_local(other->peer))
-            return reconfig_refuse(
-                r, SERVICE_CONFLICT,
-                "%s is an address that only its own machine can reach, and member %s is elsewhere (%s): "
-                "start the server with -host and the name or address by which others reach it",
-                member_is_local(wants->client) ? wants->client : wants->peer, other->name, other->peer);
-        if (!member_is_local(wants->peer) && member_is_local(other->peer))
-            return reconfig_refuse(
-                r, SERVICE_CONFLICT,
-                "member %s has the address %s, which a server elsewhere (%s) cannot reach: restart that "
-                "member with -host and the name or address by which others reach it",
-                other->name, other->peer, wants->peer);
+        code = check_unused(s, wants, other, r);
+        if (code == SERVICE_OK)
+            code = check_reachable(wants, other, r);
+        if (code != SERVICE_OK)
+            return code;
     }
     return SERVICE_OK;
 }
@@ -264,6 +284,17 @@ static struct votes count_votes(const struct shared *s, raft_time now, const str
     return v;
 }
 
+static unsigned quorum_of(unsigned voters)
+{
+    return voters / 2 + 1;
+}
+
+/* How many of the reachable voters may fail before there is no quorum. */
+static unsigned can_lose(unsigned voters, unsigned reachable)
+{
+    return reachable > quorum_of(voters) ? reachable - quorum_of(voters) : 0;
+}
+
 static void say_outlook(const struct reconfig *c, struct service_result *r)
 {
     const struct service_outlook *o = &r->outlook;
@@ -284,7 +315,7 @@ static void say_outlook(const struct reconfig *c, struct service_result *r)
     else
         snprintf(r->text + used, sizeof r->text - used,
                  "; when the new member has caught up it gets its vote: %u voters, can lose %u", o->voters + 1,
-                 o->reachable + 1 > (o->voters + 1) / 2 + 1 ? o->reachable + 1 - ((o->voters + 1) / 2 + 1) : 0);
+                 can_lose(o->voters + 1, o->reachable + 1));
 }
 
 enum service_code reconfig_plan(const struct shared *s, raft_time now, struct reconfig *c)
@@ -301,13 +332,14 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
         return code;
     v = count_votes(s, now, &c->next);
     *o = (struct service_outlook){.voters = v.all, .learners = c->next.count - v.all, .reachable = v.reachable};
-    o->quorum = v.all / 2 + 1;
-    o->can_lose = o->reachable > o->quorum ? o->reachable - o->quorum : 0;
+    o->quorum = quorum_of(v.all);
+    o->can_lose = can_lose(v.all, v.reachable);
     o->reconfigures = r->created || !reconfig_is_none(s, &c->next);
     say_outlook(c, r);
-    if (o->reachable >= o->quorum || c->asked->force ||
-        (v.unchanged == v.all && v.all == member_voters(&s->membership.latest)))
+    if (o->reachable >= o->quorum || c->asked->force)
         return SERVICE_OK;
+    if (v.unchanged == v.all && v.all == member_voters(&s->membership.latest))
+        return SERVICE_OK; /* the voters stay as they are, so nothing gets worse */
     if (now < c->patience && v.unheard > 0)
         return SERVICE_BUSY;
     return reconfig_refuse(
@@ -319,7 +351,7 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
 
 bool reconfig_keeps_quorum(const struct shared *s, raft_time now, const struct members *next)
 {
-    return count_votes(s, now, next).reachable > member_voters(next) / 2;
+    return count_votes(s, now, next).reachable >= quorum_of(member_voters(next));
 }
 
 bool reconfig_is_none(const struct shared *s, const struct members *next)
@@ -345,7 +377,9 @@ const struct member *reconfig_replaced(const struct shared *s, const struct memb
 
     if (old == NULL)
         return NULL;
-    if (m->role == RAFT_VOTER || (m->stays_learner && old->role == RAFT_LEARNER && raft_caught_up(s->raft, m->id)))
+    if (m->role == RAFT_VOTER)
+        return old;
+    if (m->stays_learner && old->role == RAFT_LEARNER && raft_caught_up(s->raft, m->id))
         return old;
     return NULL;
 }

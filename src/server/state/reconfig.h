@@ -1,4 +1,4 @@
-/* change.h -- plans a change of the members and judges its consequences; it does not propose.
+/* reconfig.h -- plans a reconfiguration and judges its consequences; it does not propose.
  *
  * service_members.c proposes changes that a client asks for, housekeeping.c those that follow by
  * themselves. */
@@ -18,7 +18,7 @@ struct reconfig {
 /* Sets r->text and returns `code`. */
 enum service_code reconfig_refuse(struct service_result *r, enum service_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Sets c->next, which is the configuration in force if that has the change already, and r->outlook
+/* Sets c->next, which is the configuration in force if that is already as asked, and r->outlook
  * and r->text, a sentence, for the cluster after it; r->created: the member is new. An addition
  * with id 0 only checks whether it is possible. A refusal has its text in r->text. Among others:
  * CONFLICT: the voters that can be reached would be no quorum any more (unless it is forced), or a

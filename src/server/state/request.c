@@ -1,5 +1,8 @@
 #include "server/state/request.h"
 
+#include <sys/param.h>
+
+#include "base/check.h"
 #include "base/checksum.h"
 #include "base/mutants.h"
 #include "server/state/shared.h"
@@ -8,16 +11,17 @@
  * about so far apart. The first ask while the event loop still answers the others. */
 #define WINDOW_US 20u
 #define SPREAD_US 150u
-#define BATCH_US  10000u /* the longest batch window, also behind an earlier batch */
+#define BATCH_US  10000u /* the longest batch window, also after an earlier batch */
 /* With fewer clients a batch does not wait for an earlier one: disks limit them, not processors. */
 #define MANY 16u
 /* More clients than that go in two halves: one is answered while the other is on the disks. */
 #define EXPECTED_MAX  128u
 #define EXPECTED_UNIT 16u
-/* Renewals come by the clocks of their clients, not together. Each counts for more than one client,
+/* Renewals come by the timers of their clients, not together. Each counts for more than one client,
  * so their batches grow as long as they fill in time. */
 #define RENEWAL_UNIT      19u
 #define RENEWAL_WINDOW_US 150u
+#define LONG_AGO_US       1u         /* as `since` of a batch, for which 0 means "not yet" */
 #define WAKE_BYTES_MAX    (4u << 20) /* of changes: to look up more keys would hold the lock */
 
 static void append(struct request_list *l, struct request *r)
@@ -52,6 +56,7 @@ static unsigned take_eventcount(struct requests *q)
 
 static void join_batch(struct requests *q, struct request_batch *g, struct request *r)
 {
+    CHECK(!r->queued);
     if (g->list.first == NULL) {
         g->since = 0;
         g->eventcount = take_eventcount(q);
@@ -80,31 +85,60 @@ static bool is_in_batch(const struct request *r)
     return r->index == 0 && r->ticket == 0;
 }
 
-/* Whether the batch is to be sent now: nearly all expected clients are there, or half of many, or
- * its window is over. If so, moves the estimate of expected clients an eighth of the way to the
- * present number; a quarter if the batch waited in vain, since those clients may be gone. */
-static bool go(struct request_batch *g, uint64_t now_us, bool await_batch)
+static unsigned expected_clients(const struct request_batch *g)
 {
-    bool renews = g->list.first != NULL && g->list.first->renews;
-    unsigned expected = (g->expected + EXPECTED_UNIT / 2) / EXPECTED_UNIT,
-             there = (renews ? RENEWAL_UNIT : EXPECTED_UNIT) * (g->count + g->under_way);
-    bool enough = g->count >= (expected > EXPECTED_MAX ? expected / 2 : expected - expected / 16);
-    unsigned spread = SPREAD_US + (renews ? RENEWAL_WINDOW_US : WINDOW_US) * expected,
-             window = spread < BATCH_US ? spread : BATCH_US;
-    uint64_t moment, latest;
+    return (g->expected + EXPECTED_UNIT / 2) / EXPECTED_UNIT;
+}
+
+/* Whether nearly all expected clients are there, or half of them if they are many. */
+static bool has_enough(const struct request_batch *g)
+{
+    unsigned expected = expected_clients(g);
+
+    if (expected > EXPECTED_MAX)
+        return g->count >= expected / 2;
+    return g->count >= expected - expected / 16;
+}
+
+static unsigned window_us(const struct request_batch *g)
+{
+    unsigned per_client = g->list.first->renews ? RENEWAL_WINDOW_US : WINDOW_US;
+
+    return MIN(SPREAD_US + per_client * expected_clients(g), BATCH_US);
+}
+
+/* For a batch that is sent: moves the estimate of expected clients an eighth of the way to their
+ * present number. If the batch has waited in vain it is a quarter, since clients may be gone. */
+static void update_estimate(struct request_batch *g)
+{
+    unsigned unit = g->list.first->renews ? RENEWAL_UNIT : EXPECTED_UNIT;
+    unsigned present = unit * (g->count + g->under_way);
+
+    if (has_enough(g))
+        g->expected = (7 * g->expected + present) / 8;
+    else
+        g->expected = (3 * g->expected + present) / 4;
+}
+
+/* How long a batch may wait for the clients that it expects. */
+enum patience { FOR_ITS_WINDOW, FOR_EARLIER_BATCH };
+
+/* Whether the batch is to be sent now. If not, the thread of its first request looks again when the
+ * time has come. */
+static bool is_due(struct request_batch *g, uint64_t now_us, enum patience patience)
+{
+    uint64_t window_ends = 0, latest = 0;
 
     if (g->list.first == NULL)
         return false;
     if (g->since == 0)
         g->since = now_us;
-    moment = g->since + window;
-    latest = await_batch ? g->since + BATCH_US : moment;
-    if (!enough && now_us < latest) {
-        g->list.first->look_at = now_us < moment ? moment : latest;
-        return false;
-    }
-    g->expected = enough ? (7 * g->expected + there) / 8 : (3 * g->expected + there) / 4;
-    return true;
+    window_ends = g->since + window_us(g);
+    latest = patience == FOR_EARLIER_BATCH ? g->since + BATCH_US : window_ends;
+    if (has_enough(g) || now_us >= latest)
+        return true;
+    g->list.first->look_at = now_us < window_ends ? window_ends : latest;
+    return false;
 }
 
 /* ---- all requests ---- */
@@ -113,6 +147,7 @@ static void dequeue(struct shared *s, struct request *r)
 {
     struct requests *q = &s->requests;
 
+    CHECK(r->queued);
     if (is_in_batch(r)) {
         leave_batch(r->batch, r);
     } else {
@@ -141,9 +176,16 @@ void request_end(struct shared *s, struct request *r, enum request_state state)
     r->state = state; /* from here on r belongs to its thread, and may be gone */
     if (!notifies)
         return;
+    /* The event loop uses r only after it has taken it from this stack. It may empty the stack
+     * meanwhile; the exchange then fails, and puts the new top into r->next. */
     r->next = s->requests.ended;
     while (!atomic_compare_exchange_weak(&s->requests.ended, &r->next, r))
-        ;
+        continue;
+}
+
+void requests_wake_loop(struct shared *s)
+{
+    s->requests.finished |= 1u << REQUEST_NOTIFIER;
 }
 
 static void end_all(struct shared *s, struct request_list *l, enum request_state state)
@@ -152,7 +194,7 @@ static void end_all(struct shared *s, struct request_list *l, enum request_state
         request_end(s, l->first, state);
 }
 
-/* Reverses the stack of ended requests, and puts them behind those that were collected before. */
+/* Reverses the stack of ended requests, and puts them after those that were collected before. */
 static void collect_ended(struct requests *q)
 {
     struct request **end = &q->collected, *next = NULL;
@@ -224,6 +266,7 @@ static void propose_batch(struct shared *s, uint64_t now_us)
 {
     struct request_batch *g = &s->requests.new_writes;
     struct raft_status status;
+    bool disks_are_busy = false;
 
     if (g->list.first == NULL)
         return;
@@ -232,9 +275,12 @@ static void propose_batch(struct shared *s, uint64_t now_us)
         end_all(s, &g->list, REQUEST_LOST);
     /* Entries proposed while a batch is being written wait for its end anyway, so the next batch
      * may grow here. */
-    if (go(g, now_us, g->under_way > 0 && g->expected > MANY * EXPECTED_UNIT))
-        while (g->list.first != NULL)
-            propose(s, now_us / 1000, g->list.first, status.term);
+    disks_are_busy = g->under_way > 0 && g->expected > MANY * EXPECTED_UNIT;
+    if (!is_due(g, now_us, disks_are_busy ? FOR_EARLIER_BATCH : FOR_ITS_WINDOW))
+        return;
+    update_estimate(g);
+    while (g->list.first != NULL)
+        propose(s, now_us / 1000, g->list.first, status.term);
 }
 
 bool request_begin_read(struct shared *s, struct request *r)
@@ -243,8 +289,10 @@ bool request_begin_read(struct shared *s, struct request *r)
         return false;
     s->counters.reads++;
     join_batch(&s->requests, r->renews ? &s->requests.new_renewals : &s->requests.new_reads, r);
-    if (r->key_hash != 0)
-        s->requests.new_reads.since = 1; /* it goes at once: no thread looks at its window */
+    /* No thread looks at the window of a wait that a change has woken. So its batch goes at
+     * once. */
+    if (request_waits_for_change(r))
+        s->requests.new_reads.since = LONG_AGO_US;
     return true;
 }
 
@@ -263,8 +311,9 @@ static void ask_batch(struct shared *s, struct request_batch *g, uint64_t now_us
 {
     uint64_t ticket;
 
-    if (!go(g, now_us, false))
+    if (!is_due(g, now_us, FOR_ITS_WINDOW))
         return;
+    update_estimate(g);
     ticket = raft_read(s->raft, now_us / 1000);
     if (ticket == 0)
         end_all(s, &g->list, REQUEST_LOST);
@@ -280,12 +329,19 @@ static uint64_t hash_of(const struct shared *s, struct view key)
     return checksum(key.data, key.size, (uintptr_t)s) | 1;
 }
 
+/* The lowest bit of a hash is always set, so that it is never 0. */
+static struct wait_list *waits_of(struct shared *s, uint64_t hash)
+{
+    return &s->requests.waits[hash / 2 % WAIT_BUCKETS];
+}
+
 void request_wait(struct shared *s, struct request *r, struct view key)
 {
     request_end_wait(s, r);
     r->key_hash = hash_of(s, key);
-    r->changed = r->sleeps = false; /* its last user may have gone while it slept */
-    LIST_INSERT_HEAD(&s->requests.waits[r->key_hash / 2 % WAIT_BUCKETS], r, waits);
+    r->changed = false;
+    r->sleeps = false; /* its last user may have gone while it slept */
+    LIST_INSERT_HEAD(waits_of(s, r->key_hash), r, waits);
     s->requests.waits_open++;
 }
 
@@ -312,8 +368,12 @@ void request_sleep(struct shared *s, struct request *r)
 
 void request_wake(struct shared *s, struct request *r)
 {
-    r->changed = !r->sleeps;
-    if (r->sleeps && !request_begin_read(s, r))
+    if (!r->sleeps) {
+        r->changed = true; /* its read may have come too early for this change */
+        return;
+    }
+    r->changed = false;
+    if (!request_begin_read(s, r))
         request_end(s, r, REQUEST_LOST);
     r->sleeps = false;
 }
@@ -321,9 +381,8 @@ void request_wake(struct shared *s, struct request *r)
 static void wake_key(struct shared *s, struct view key)
 {
     uint64_t hash = hash_of(s, key);
-    struct request *r = LIST_FIRST(&s->requests.waits[hash / 2 % WAIT_BUCKETS]);
 
-    for (; r != NULL; r = LIST_NEXT(r, waits))
+    for (struct request *r = LIST_FIRST(waits_of(s, hash)); r != NULL; r = LIST_NEXT(r, waits))
         if (r->key_hash == hash)
             request_wake(s, r);
 }
@@ -338,18 +397,23 @@ static void wake_all(struct shared *s)
 void requests_changed(struct shared *s, const struct changes *changes)
 {
     struct key_change change;
+    size_t at = 0;
 
-    if (changes->unlisted != 0 || changes->list.size > WAKE_BYTES_MAX)
+    if (s->requests.waits_open == 0)
+        return;
+    if (changes->unlisted != 0 || changes->list.size > WAKE_BYTES_MAX) {
         wake_all(s);
-    else
-        for (size_t at = 0; s->requests.waits_open > 0 && changes_next(changes, &at, &change);)
-            wake_key(s, change.record.key);
+        return;
+    }
+    while (changes_next(changes, &at, &change))
+        wake_key(s, change.record.key);
 }
 
 /* ---- how requests end ---- */
 
 void request_abandon(struct shared *s, struct request *r)
 {
+    /* A write that still has its entry was not proposed, so it is certain to have no effect. */
     if (r->queued)
         request_end(s, r, r->entry != NULL ? REQUEST_LOST : REQUEST_UNKNOWN);
 }
@@ -439,12 +503,12 @@ static void confirm_reads(struct shared *s)
 
 static bool is_shown(const struct shared *s, const struct request *r)
 {
-    bool of_key = r->of_key || BROKEN(VIEW_TOO_SOON);
+    bool of_key = r->of_key || BROKEN(SCAN_TOO_SOON);
 
     return r->index <= (of_key ? s->store.readable : s->store.committed) || BROKEN(READ_UNCOMMITTED);
 }
 
-/* Tickets and their indexes only rise: behind a read whose index is not even readable, none can be
+/* Tickets and their indexes only rise: after a read whose index is not even readable, none can be
  * served. */
 static void advance_reads(struct shared *s)
 {

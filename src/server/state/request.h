@@ -36,7 +36,7 @@ struct request {
     _Atomic enum request_state state;
     bool notifies;       /* set before it begins: for requests_take, and wakes the notifier */
     unsigned eventcount; /* of those in struct node */
-    raft_index index;    /* write: of its entry; read: serve once the map shows this */
+    raft_index index;    /* write: of its entry; read: served once the store shows this entry */
     raft_term term;      /* write: of its entry; renewal: in which it began */
     uint64_t ticket;     /* read */
     /* Read: of one key, so store.readable counts, not store.committed. */
@@ -47,13 +47,14 @@ struct request {
     /* Us: its thread then locks and unlocks, so that the batch is sent; 0: another thread does. */
     _Atomic uint64_t look_at;
     struct command_result result;
-    struct bytes output; /* of a transaction, if its limit allows; for the owner to free */
+    struct bytes output; /* of a transaction, if its limit allows; the owner frees it */
     struct request *next, *previous;
     bool queued;
     /* Of a read that waits for a change of its key. */
     uint64_t key_hash; /* 0: it does not */
     LIST_ENTRY(request) waits;
-    bool sleeps, changed;
+    bool sleeps;  /* its read has ended, and the next change begins another */
+    bool changed; /* the key has changed while it did not sleep */
 };
 
 #define REQUEST_BUCKETS 1024u
@@ -89,10 +90,9 @@ struct requests {
                                 * know their index */
     /* Confirmed reads wait until the store has this index; 0: none does. */
     raft_index read_needs;
-    uint32_t
-        /* A bit for each eventcount at which some waited, and the notifier: the next unlock
-         * advances them (task.c). */
-        finished;
+    /* A bit for each eventcount at which an ended request waited, and one for the notifier. The
+     * next unlock advances them (task.c). */
+    uint32_t finished;
     /* Ended requests with `notifies`, as a stack. Other threads push under the lock, the event loop
      * collects them without it. */
     struct request *_Atomic ended;
@@ -130,10 +130,14 @@ void request_forget(struct shared *s, struct request *r, raft_time now);
  * thread alone. */
 struct request *requests_take(struct requests *q);
 
-/* The applier's report: entry `index` of `term` is applied with this result (NULL: no command). */
+/* Has the next unlock wake the event loop, although none of its requests has ended. */
+void requests_wake_loop(struct shared *s);
+
+/* Entry `index` of `term` is applied with this result (NULL: it is no command). `outputs` are those
+ * of its batch (wire/changes.h). */
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,
                       const struct bytes *outputs);
-/* The same for the waits. */
+/* Wakes the waits for the keys that applied entries have changed. */
 void requests_changed(struct shared *s, const struct changes *changes);
 /* A snapshot as of `index` replaced the store, which does not tell the results of the entries up
  * to there. */

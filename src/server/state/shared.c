@@ -2,6 +2,11 @@
 
 #include "base/check.h"
 
+bool shared_is_ending(const struct shared *s)
+{
+    return s->lifecycle.stopping || s->lifecycle.failure != 0;
+}
+
 bool shared_has_other_voter(const struct shared *s)
 {
     const struct member *self = membership_find(&s->membership, s->self.id);

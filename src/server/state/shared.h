@@ -8,6 +8,8 @@
 #define SERVER_STATE_SHARED_H
 
 #include "base/address.h"
+#include <stdbool.h>
+
 #include "base/err.h"
 #include "net/secret.h"
 #include "raft/raft.h"
@@ -102,9 +104,9 @@ struct shared {
         raft_index applied; /* in the open transaction, or committed */
         /* Found by reads of one key (kv_store_readable). */
         raft_index readable;
-        /* Shown by views, so by listings and backups. */
+        /* Shown by read transactions, so by listings and backups. */
         raft_index committed;
-        raft_index wanted; /* a reader waits for a view with this entry */
+        raft_index wanted; /* a reader waits until this entry is committed */
         bool may_decide;   /* the applier commits, and the decider may answer in its place */
         bool deciding;     /* the decider does; the applier waits */
         /* The oldest and newest apply of the open transaction. */
@@ -178,8 +180,10 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
  * of a RAFT_CONFIG entry, else NULL. */
 raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, const struct members *members);
 
+/* Whether this server stops or has failed, so that tasks begin no new work. */
+bool shared_is_ending(const struct shared *s);
 bool shared_has_other_voter(const struct shared *s); /* in the configuration in force */
-void shared_fail(struct shared *s, int err,
-                 const char *what); /* the first failure counts; waiting requests get UNKNOWN */
+/* The first failure counts; waiting requests get UNKNOWN. */
+void shared_fail(struct shared *s, int err, const char *what);
 
 #endif

@@ -28,9 +28,12 @@ void snapshot_look(struct shared *s, raft_time now, struct peer *p)
     if (!needed)
         p->out.begun = false;
     if (!p->out.wanted)
-        p->out.known = false; /* it is asked how many bytes it has when it is back */
-    p->out.awaits_it =
-        needed && !p->out.wanted && p->out.begun ? status.heard + AWAIT_FACTOR * s->snapshot.answer_ms : 0;
+        /* It is asked how many bytes it has when it is back. */
+        p->out.known = false;
+    if (needed && !p->out.wanted && p->out.begun) /* it fell silent during its transfer */
+        p->out.awaits_it = status.heard + AWAIT_FACTOR * s->snapshot.answer_ms;
+    else
+        p->out.awaits_it = 0;
 }
 
 raft_index snapshot_least(const struct shared *s)
@@ -51,6 +54,12 @@ static bool sends_current(const struct shared *s, const struct snapshot_out *t)
     return t->begun && dump_id_equal(&t->id, &s->snapshot.dump.id);
 }
 
+/* Whether there are bytes that may be sent without another answer. */
+static bool window_is_open(const struct snapshot_out *t)
+{
+    return t->known && t->sent < t->id.size && t->sent - t->acked < t->window;
+}
+
 raft_time snapshot_due(const struct shared *s, const struct peer *p)
 {
     const struct snapshot_out *t = &p->out;
@@ -61,12 +70,10 @@ raft_time snapshot_due(const struct shared *s, const struct peer *p)
         return RAFT_NEVER;
     if (!sends_current(s, t))
         return s->snapshot.dump.offer_at;
-    if (t->known && t->sent < t->id.size && t->sent - t->acked < t->window && t->send_at < t->ask_at)
-        return t->send_at;
-    return t->ask_at;
+    return window_is_open(t) ? MIN(t->send_at, t->ask_at) : t->ask_at;
 }
 
-/* Repeats all bytes behind the last answer. */
+/* Repeats all bytes after the last answer. */
 static void go_back(struct snapshot_out *t)
 {
     if (t->sent > t->acked)
@@ -75,7 +82,7 @@ static void go_back(struct snapshot_out *t)
     t->mark = 0;
 }
 
-/* The core keeps the entries behind the snapshot, as long as it is told of each chunk. */
+/* The core keeps the entries after the snapshot, as long as it is told of each chunk. */
 static bool core_agrees(struct shared *s, raft_time now, const struct peer *p, raft_term term)
 {
     struct raft_message m = {.type = RAFT_SNAPSHOT, .from = s->self.id, .to = p->id, .term = term};
@@ -89,8 +96,8 @@ static bool core_agrees(struct shared *s, raft_time now, const struct peer *p, r
     return raft_sending(s->raft, now, &m, 0);
 }
 
-/* Bytes under way delay the heartbeats and entries behind them. So their number is limited to what
- * the link and the receiver's disk handle in a quarter of the answer time, which is half an
+/* Bytes under way delay the heartbeats and entries that follow them. So their number is limited to
+ * what the link and the receiver's disk handle in a quarter of the answer time, which is half an
  * election timeout. */
 static void fit_window(const struct shared *s, struct snapshot_out *t, raft_time took)
 {
@@ -126,6 +133,7 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
         go_back(t);
         t->ask_at = now + s->snapshot.answer_ms;
     }
+    /* A chunk without bytes asks the peer how many it has. */
     *size = t->known ? (size_t)MIN(MIN(t->id.size - t->sent, t->window / 2), s->snapshot.chunk_size) : 0;
     *c = (struct chunk){.from = s->self.id, .to = p->id, .term = term, .dump = t->id, .offset = t->sent};
     t->sent += *size;
@@ -170,7 +178,8 @@ int snapshot_answered(struct shared *s, raft_time now, const struct hello *h, co
         go_back(t);
     if (!t->known || a->offset != t->acked)
         t->ask_at = now + s->snapshot.answer_ms;
-    s->counters.snapshots_sent += a->offset == t->id.size && t->acked != a->offset;
+    if (a->offset == t->id.size && t->acked != a->offset)
+        s->counters.snapshots_sent++;
     t->known = true;
     t->acked = a->offset;
     if (t->mark != 0 && t->acked >= t->mark) {

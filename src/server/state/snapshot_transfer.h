@@ -4,7 +4,7 @@
  * The leader sends chunks of a file (snapshotter.c writes it, sender.c sends it) while no message
  * of the core is due. The receiver answers how many bytes it has, and the leader continues from
  * there: after a lost connection, and after a restart of the receiver. Another leader's snapshot
- * is of another position, so a change of leader begins a new transfer. Only chunks wait for a slow
+ * is of another position, so a new leader begins a new transfer. Only chunks wait for a slow
  * receiver, no other message does. */
 #ifndef SERVER_STATE_SNAPSHOT_TRANSFER_H
 #define SERVER_STATE_SNAPSHOT_TRANSFER_H
@@ -32,7 +32,7 @@ struct dump {
 struct snapshot_out {
     bool wanted;         /* the peer needs a snapshot and answers, and the leader's store is not
                           * disputed (snapshot_look) */
-    bool lacks_log;      /* the core says so: it needs the entries behind the snapshot, too */
+    bool lacks_log;      /* the core says so: it needs the entries after the snapshot, too */
     raft_time awaits_it; /* it needs one but does not answer: the file stays until then; 0: it does
                           * not */
     bool begun;          /* a transfer of `id` has begun; the fields below are about it */
@@ -95,8 +95,8 @@ void snapshot_resumed(struct shared *s, uint64_t good, int err);
 /* Whether the incoming snapshot is to replace the store: as a rule because it is newer. */
 bool snapshot_is_news(const struct shared *s, const struct raft_status *status);
 
-/* A chunk was received. SNAPSHOT_WRITE: write it (incoming_write), then report it
- * (snapshot_wrote); 0: done; ERR_MALFORMED: the frame names another sender. */
+/* A chunk was received. SNAPSHOT_WRITE: write it (incoming_write), then call
+ * snapshot_wrote; 0: done; ERR_MALFORMED: the frame names another sender. */
 #define SNAPSHOT_WRITE 1
 int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c);
 void snapshot_wrote(struct shared *s, const struct chunk *c, int err);

@@ -1,5 +1,7 @@
 #include "server/state/space.h"
 
+#include <sys/param.h>
+
 #include "server/state/shared.h"
 
 #define LOG_LEAST (4u << 20) /* bytes: no shorter than that for want of room */
@@ -40,12 +42,13 @@ uint64_t space_of_entry(const struct shared *s)
 }
 
 /* How many bytes the log may have: as many as the options say, but no more than the disk has left
- * beside it. New values need that room more urgently than old changes. */
+ * beside it. New values need that room more urgently than old entries. */
 uint64_t space_for_log(const struct shared *s)
 {
-    uint64_t limit = s->space.retry_write_at != 0 || s->space.for_log < LOG_LEAST ? LOG_LEAST : s->space.for_log;
+    const bool write_failed = s->space.retry_write_at != 0;
+    const uint64_t limit = write_failed ? LOG_LEAST : MAX(s->space.for_log, LOG_LEAST);
 
-    return limit < s->log.max_bytes ? limit : s->log.max_bytes;
+    return MIN(limit, s->log.max_bytes);
 }
 
 bool space_is_short(const struct shared *s)

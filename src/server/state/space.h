@@ -10,7 +10,7 @@
  *   exhausted  A write to the log or the store has failed for want of space. Writes are refused
  *              until a repeated try succeeds.
  *
- *   space_has  This one write does not fit behind what is on its way to the store.
+ *   space_has  This one write does not fit after what is on its way to the store.
  *
  *   quorum     Too many voters are full for a majority to store it (raft_quorum_has_room). */
 #ifndef SERVER_STATE_SPACE_H
@@ -24,7 +24,7 @@ struct shared;
 /* Whether a write of `size` bytes may begin; 0: a delete. False means 507, and that the snapshotter
  * looks at once. kv_store_space returned `room` when the store took `used` bytes. */
 bool space_allows(struct shared *s, uint64_t size, uint64_t room, uint64_t used);
-/* Whether there is space for `size` bytes more at a quorum, and here behind all that is on its way
+/* Whether there is space for `size` bytes more at a quorum, and here after all that is on its way
  * to the store. */
 bool space_has(const struct shared *s, uint64_t size, uint64_t room, uint64_t used);
 /* Tells the core whether this member is full, after any change of the fields of s->space. */

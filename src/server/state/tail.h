@@ -26,7 +26,7 @@ bool tail_has_room(const struct tail *t, raft_index durable, uint32_t size);
 /* Bytes of the entries held from `from` on. */
 uint64_t tail_bytes_from(const struct tail *t, raft_index from);
 /* Stores e at `index` and takes over the reference. `index` is the one after the last or, after a
- * truncation, one that is held or follows the held ones; the entries at it and behind it are
+ * truncation, one that is held or follows the held ones; the entries at it and after it are
  * dropped. An index before the window empties it. */
 void tail_put(struct tail *t, raft_index index, struct entry *e);
 void tail_reset(struct tail *t, raft_index last); /* empty, after `last` */

@@ -4,10 +4,11 @@
  * A request is answered when its result is known, before the store's transaction commits: the log
  * has the entry on a majority of disks, and a restart applies again what a crash took back. So one
  * transaction takes many batches. Reads of one key find uncommitted changes at once
- * (store/kv_recent.h), views only after the commit. The applier commits when a confirmed read waits
- * for a view, and otherwise when nothing came for IDLE_MS, after COMMIT_MS, or when changed pages
- * may take COMMIT_BYTES of memory. Each commit writes every changed page and flushes twice. So a
- * commit that can wait saves most of the disk's work where the same keys change again and again.
+ * (store/kv_recent.h), read transactions only after the commit. The applier commits when a
+ * confirmed read waits for that, and otherwise when nothing came for IDLE_MS, after COMMIT_MS, or
+ * when changed pages may take COMMIT_BYTES of memory. Each commit writes every changed page and
+ * flushes twice. So a commit that can wait saves most of the disk's work where the same keys change
+ * again and again.
  *
  * A commit takes many milliseconds. Meanwhile a second task, the decider, answers from memory
  * (kv_store_decide); the applier then applies those entries without answering again.
@@ -77,8 +78,10 @@ static void applier_clear(void *job)
 
 static bool snapshot_has_come(const struct shared *s)
 {
-    return s->snapshot.incoming.state == SNAPSHOT_COMPLETE && !s->lifecycle.stopping && s->lifecycle.failure == 0 &&
-           (!s->integrity.quarantined || s->integrity.noted);
+    if (s->snapshot.incoming.state != SNAPSHOT_COMPLETE || shared_is_ending(s))
+        return false;
+    /* Loading removes the note of a quarantine, so the scrubber must have written it before. */
+    return !s->integrity.quarantined || s->integrity.noted;
 }
 
 /* Upper limit for the bytes of the pages that the open transaction has changed: a page and its own
@@ -87,28 +90,43 @@ static uint64_t bytes_changed(const struct shared *s)
 {
     uint64_t pages = (s->store.applied - s->store.committed) * PAGE_BYTES + s->store.uncommitted_bytes;
 
-    return pages < s->store.bytes ? pages : s->store.bytes;
+    return MIN(pages, s->store.bytes);
+}
+
+static bool is_short_of_space(const struct shared *s)
+{
+    return s->space.apply_most != 0 || s->space.commits_early;
+}
+
+static bool is_uncommitted(const struct shared *s, raft_index index)
+{
+    return index > s->store.committed && index <= s->store.applied;
+}
+
+/* Whether a reader waits for a read transaction that shows what is applied. */
+static bool commit_is_awaited(const struct shared *s)
+{
+    if (is_uncommitted(s, s->requests.read_needs) || is_uncommitted(s, s->store.wanted))
+        return true;
+    return s->countdowns.search_at > s->store.committed;
 }
 
 /* When the open transaction is to be committed. */
 static raft_time commit_due(const struct shared *s)
 {
-    bool idle = raft_apply_due(s->raft) == RAFT_NEVER;
+    const raft_time latest = s->store.uncommitted_since + COMMIT_MS;
 
     if (s->store.applied == s->store.committed)
         return RAFT_NEVER;
-    if (s->space.apply_most != 0 || s->space.commits_early)
+    if (is_short_of_space(s) || bytes_changed(s) >= COMMIT_BYTES)
         return 0;
-    if (s->lifecycle.stopping || s->lifecycle.failure != 0 || snapshot_has_come(s))
+    if (shared_is_ending(s) || snapshot_has_come(s))
         return 0;
-    if (bytes_changed(s) >= COMMIT_BYTES)
+    if (commit_is_awaited(s))
         return 0;
-    if (s->requests.read_needs > s->store.committed && s->requests.read_needs <= s->store.applied)
-        return 0;
-    if (s->countdowns.search_at > s->store.committed ||
-        (s->store.wanted > s->store.committed && s->store.wanted <= s->store.applied))
-        return 0;
-    return MIN(idle ? s->store.uncommitted_last + IDLE_MS : RAFT_NEVER, s->store.uncommitted_since + COMMIT_MS);
+    if (raft_apply_due(s->raft) == RAFT_NEVER) /* no entry waits */
+        return MIN(s->store.uncommitted_last + IDLE_MS, latest);
+    return latest;
 }
 
 /* Whether committed entries are applied at once: clients wait for them, or they are more than one
@@ -125,16 +143,18 @@ static raft_time apply_due(const struct shared *s)
     raft_time due = 0;
 
     /* Committed entries are in the log, so a stop need not apply them first. */
-    if (s->lifecycle.failure != 0 || s->lifecycle.stopping)
+    if (shared_is_ending(s))
+        return RAFT_NEVER;
+    if (snapshot_has_come(s))
+        return s->space.retry_apply_at;
+    if (integrity_is_quarantined(s))
         return RAFT_NEVER;
     status = raft_status(s->raft);
-    if (integrity_is_quarantined(s) && !snapshot_has_come(s))
-        return RAFT_NEVER;
-    if (s->store.applied == status.applied && !snapshot_has_come(s))
+    if (s->store.applied == status.applied) /* else the store lacks entries that are answered */
         due = raft_apply_due(s->raft);
-    if (due == 0 && !snapshot_has_come(s) && !is_awaited(s, &status))
+    if (due == 0 && !is_awaited(s, &status))
         due = s->store.uncommitted_last + FOLLOWER_MS;
-    return due > s->space.retry_apply_at ? due : s->space.retry_apply_at;
+    return MAX(due, s->space.retry_apply_at);
 }
 
 static raft_time applier_due(const struct shared *s, unsigned which)
@@ -152,9 +172,10 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     uint64_t bytes = 0;
     unsigned wanted = 0;
 
+    CHECK(!s->store.deciding);
     if (commit_due(s) <= now) {
         j->step = APPLIER_COMMIT;
-        s->store.may_decide = s->space.apply_most == 0 && !s->space.commits_early;
+        s->store.may_decide = !is_short_of_space(s);
         return;
     }
     status = raft_status(s->raft);
@@ -175,7 +196,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     }
     CHECK(j->first == s->store.applied + 1);
     CHECK(j->first <= j->last);
-    wanted = j->last - j->first < APPLY_ENTRIES_MAX ? (unsigned)(j->last - j->first + 1) : APPLY_ENTRIES_MAX;
+    wanted = (unsigned)MIN(j->last - j->first + 1, APPLY_ENTRIES_MAX);
     if (s->space.apply_most != 0 && s->space.apply_most < wanted)
         wanted = s->space.apply_most;
     j->last = j->first + wanted - 1;
@@ -190,7 +211,9 @@ static int applier_check_file(const struct applier_job *j)
     uint64_t cluster = 0;
     int err = dump_file_peek(j->c.incoming_path, &cluster, &pos);
 
-    return err == 0 && (pos.index != j->offered.index || pos.term != j->offered.term) ? ERR_CORRUPT : err;
+    if (err != 0)
+        return err;
+    return pos.index == j->offered.index && pos.term == j->offered.term ? 0 : ERR_CORRUPT;
 }
 
 static void applier_load(struct applier_job *j)
@@ -251,8 +274,8 @@ static void note_config(struct shared *s, const struct entry *e)
     struct members *m = xmalloc(sizeof *m);
 
     CHECK(members_decode(entry_payload(e), m) == 0);
-    /* For good: ids are not used again. */
-    s->lifecycle.removed = s->lifecycle.removed || members_by_id(m, s->self.id) == NULL;
+    if (members_by_id(m, s->self.id) == NULL)
+        s->lifecycle.removed = true; /* for good: ids are not used again */
     free(m);
 }
 
@@ -264,6 +287,7 @@ static void note_command(struct shared *s, raft_index index, const struct comman
         s->store.restoring = result->restore_begin;
     if (result->outcome == COMMAND_RESTORED || result->outcome == COMMAND_ABANDONED)
         s->store.restoring = 0;
+    /* In format 3 no other command than COMMAND_FORMAT has this outcome. */
     if (result->outcome == COMMAND_DONE && !s->changeover.done) {
         s->changeover.done = true;
         log_info("store format raised: format=%u index=%llu", KV_STORE_FORMAT, (unsigned long long)index);
@@ -271,7 +295,7 @@ static void note_command(struct shared *s, raft_index index, const struct comman
 }
 
 /* Tells the results to all that wait for them, once for each entry. */
-static void applier_report(struct shared *s, raft_time now, const struct applier_job *j)
+static void announce(struct shared *s, raft_time now, const struct applier_job *j)
 {
     s->counters.batches_applied++;
     raft_applied(s->raft, now, j->first + j->count - 1);
@@ -303,7 +327,7 @@ static void applier_applied(struct shared *s, raft_time now, struct applier_job 
     s->store.applied = j->first + j->count - 1;
     integrity_applied(s, j->first, j->count, j->hashes);
     if (!j->again)
-        applier_report(s, now, j);
+        announce(s, now, j);
 }
 
 /* Entries that were applied but not committed are applied again. */
@@ -329,12 +353,14 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
     space_changed(s);
 }
 
-/* Views show all applied entries. After a commit that found space, the next may have twice as many
- * entries. */
+/* Read transactions show all applied entries. After a commit that found space, the next may have
+ * twice as many entries. */
 static void applier_committed(struct shared *s)
 {
     s->store.committed = s->store.applied;
-    s->space.apply_most = 2 * s->space.apply_most < APPLY_ENTRIES_MAX ? 2 * s->space.apply_most : 0;
+    s->space.apply_most *= 2;
+    if (s->space.apply_most >= APPLY_ENTRIES_MAX)
+        s->space.apply_most = 0; /* no limit */
     s->space.retry_apply_at = 0;
     if (s->space.full)
         s->space.look_at = 0; /* the commit may have freed pages */
@@ -380,7 +406,7 @@ static void applier_loaded(struct shared *s, raft_time now, const struct applier
 
 static void end_round(struct shared *s, struct applier_job *j)
 {
-    if (j->store_readable > s->store.readable) /* else the other task has reported first */
+    if (j->store_readable > s->store.readable) /* else the other task was done first */
         s->store.readable = j->store_readable;
     tail_return(j->entries, &j->count);
     changes_unref(j->changes);
@@ -418,13 +444,15 @@ const struct task_ops applier_ops = {
 
 /* ---- the decider ---- */
 
-/* Its lead is limited, because listings wait until the applier has caught up. */
+/* It goes at most DECIDED_MAX entries beyond the applier, because listings wait for that one. */
 static raft_time decider_due(const struct shared *s, unsigned which)
 {
     (void)which;
     if (!s->store.may_decide || s->requests.waiting == 0 || apply_due(s) == RAFT_NEVER || snapshot_has_come(s))
         return RAFT_NEVER;
-    return raft_applied_index(s->raft) - s->store.applied < DECIDED_MAX ? raft_apply_due(s->raft) : RAFT_NEVER;
+    if (raft_applied_index(s->raft) - s->store.applied >= DECIDED_MAX)
+        return RAFT_NEVER;
+    return raft_apply_due(s->raft);
 }
 
 static void decider_take(struct shared *s, raft_time now, void *job)
@@ -433,6 +461,7 @@ static void decider_take(struct shared *s, raft_time now, void *job)
     uint64_t bytes = 0;
 
     (void)now;
+    CHECK(s->store.may_decide);
     s->store.deciding = true;
     j->format = s->changeover.done ? KV_STORE_FORMAT : KV_STORE_OLDEST;
     raft_next_apply(s->raft, &j->first, &j->last);
@@ -443,9 +472,10 @@ static void decider_take(struct shared *s, raft_time now, void *job)
 static void decider_work(void *job)
 {
     struct applier_job *j = job;
-    unsigned decided =
-        j->count > 0 ? kv_store_decide(j->c.kv, j->format, j->entries, j->count, j->results, &j->changes) : 0;
+    unsigned decided = 0;
 
+    if (j->count > 0) /* else the next entry has left the tail */
+        decided = kv_store_decide(j->c.kv, j->format, j->entries, j->count, j->results, &j->changes);
     while (j->count > decided)
         entry_unref(j->entries[--j->count]);
     j->store_readable = kv_store_readable(j->c.kv);
@@ -455,9 +485,10 @@ static void decider_done(struct shared *s, raft_time now, void *job)
 {
     struct applier_job *j = job;
 
+    CHECK(s->store.deciding);
     s->store.deciding = false;
     if (j->count > 0) {
-        applier_report(s, now, j);
+        announce(s, now, j);
     } else { /* the next entry has to wait for the applier */
         s->store.may_decide = false;
         raft_applied(s->raft, now, j->first - 1);

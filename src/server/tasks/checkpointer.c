@@ -14,7 +14,7 @@ struct checkpointer_job {
 static raft_time checkpointer_due(const struct shared *s, unsigned which)
 {
     (void)which;
-    if (!s->log.checkpoint_wanted || s->lifecycle.stopping || s->lifecycle.failure != 0)
+    if (!s->log.checkpoint_wanted || shared_is_ending(s))
         return RAFT_NEVER;
     return s->log.retry_checkpoint_at;
 }

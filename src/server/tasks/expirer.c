@@ -1,17 +1,20 @@
-/* expirer.c -- the task of a leader that gives a clock to each key with a time to live
+/* expirer.c -- the task of a leader that gives a countdown to each key with a time to live
  * (state/countdowns.h), and proposes the deletion of those whose time is over.
  *
  * It works in pieces, with one entry in flight, so that writes of clients come between them. */
+#include "base/check.h"
 #include "server/state/shared.h"
 #include "server/task.h"
+#include "store/kv_store.h"
+#include "wire/command.h"
 
 #define KEYS_MAX 1024u /* of one piece */
 #define RETRY_MS 100
 
 struct expirer_job {
     struct task_context c;
-    void **old_clocks;
-    raft_index search;     /* clocks.search_at of the search under way */
+    void **old_trees;      /* of the countdowns of the last term, to be freed */
+    raft_index search;     /* countdowns.search_at of the search under way */
     struct bytes from;     /* the key at which it goes on */
     struct changes *found; /* NULL: this round does not search */
     int err;
@@ -31,7 +34,7 @@ static void expirer_clear(void *job)
 {
     struct expirer_job *j = job;
 
-    countdowns_free(j->old_clocks);
+    countdowns_free(j->old_trees);
     bytes_clear(&j->from);
     bytes_clear(&j->steps);
     changes_unref(j->found);
@@ -43,45 +46,58 @@ static raft_time expirer_due(const struct shared *s, unsigned which)
     const struct countdowns *c = &s->countdowns;
 
     (void)which;
-    if (s->lifecycle.stopping || s->lifecycle.failure != 0)
+    if (shared_is_ending(s))
         return RAFT_NEVER;
     if (c->term != countdowns_term(s))
         return 0;
     if (c->proposed > raft_applied_index(s->raft) || integrity_is_quarantined(s))
         return RAFT_NEVER;
-    if (c->search_at != 0)
-        return s->store.committed >= c->search_at && s->store.committed >= c->proposed ? c->retry_at : RAFT_NEVER;
-    return c->retry_at != 0 ? c->retry_at : c->count > 0 ? c->slot * COUNTDOWNS_SLOT_MS : RAFT_NEVER;
+    if (c->search_at != 0) {
+        /* A search must see the last deletions, or it would give their keys a countdown again. */
+        bool is_committed = s->store.committed >= c->search_at && s->store.committed >= c->proposed;
+
+        return is_committed ? c->retry_at : RAFT_NEVER;
+    }
+    if (c->retry_at != 0)
+        return c->retry_at;
+    return c->count > 0 ? c->next_tick * COUNTDOWNS_SLOT_MS : RAFT_NEVER;
 }
 
 static void expirer_take(struct shared *s, raft_time now, void *job)
 {
     struct expirer_job *j = job;
 
+    CHECK(j->found == NULL);
+    CHECK(j->entry == NULL);
     if (s->countdowns.term != countdowns_term(s)) {
-        j->old_clocks = countdowns_reset(s, countdowns_term(s));
+        j->old_trees = countdowns_reset(s, countdowns_term(s));
         j->search = 0;
         bytes_clear(&j->steps);
-    } else if (j->steps.size == 0 && s->countdowns.search_at != 0) {
-        if (j->search != s->countdowns.search_at)
-            bytes_reset(&j->from);
-        j->search = s->countdowns.search_at;
-        j->found = changes_new(1);
-    } else if (j->steps.size == 0) {
-        countdowns_expire(s, now, KEYS_MAX, &j->steps);
+        return;
     }
+    if (j->steps.size > 0)
+        return; /* the deletions of the last round are proposed again */
+    if (s->countdowns.search_at == 0) {
+        countdowns_expire(s, now, KEYS_MAX, &j->steps);
+        return;
+    }
+    if (j->search != s->countdowns.search_at) /* a new search begins with the first key */
+        bytes_reset(&j->from);
+    j->search = s->countdowns.search_at;
+    j->found = changes_new(1); /* these are the changes of no entry, so `last` is 0 */
 }
 
-/* ERR_NOT_FOUND at the end. Goes on behind a damaged record. */
+/* Lists the next keys with a time to live, as if they had been set. ERR_NOT_FOUND at the end.
+ * ERR_CORRUPT: the next search goes on after the damaged record. */
 static int search(struct expirer_job *j)
 {
-    struct kv_read_txn *v = NULL;
-    int err = kv_read_txn_open(j->c.kv, &v);
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(j->c.kv, &t);
 
     for (unsigned i = 0; err == 0 && i < KEYS_MAX; i++) {
         struct key_change set = {.kind = KEY_SET};
 
-        err = kv_read_txn_find_ttl(v, bytes_view(&j->from), &set.record);
+        err = kv_read_txn_find_ttl(t, bytes_view(&j->from), &set.record);
         set.record.value.size = 0;
         if (err == 0)
             changes_add(j->found, &set, NULL);
@@ -91,7 +107,7 @@ static int search(struct expirer_job *j)
             bytes_append_char(&j->from, '\0');
         }
     }
-    kv_read_txn_close(v);
+    kv_read_txn_close(t);
     return err;
 }
 
@@ -99,17 +115,32 @@ static void expirer_work(void *job)
 {
     struct expirer_job *j = job;
 
-    countdowns_free(j->old_clocks);
-    j->old_clocks = NULL;
+    countdowns_free(j->old_trees);
+    j->old_trees = NULL;
     j->err = j->found != NULL ? search(j) : 0;
     if (j->steps.size > 0)
         j->entry = command_entry(&(struct command){.op = COMMAND_EXPIRE, .value = bytes_view(&j->steps)});
+}
+
+/* Keeps j->entry if it cannot be proposed now. */
+static void propose_deletions(struct shared *s, raft_time now, struct expirer_job *j)
+{
+    if (s->countdowns.term != countdowns_term(s))
+        return; /* another leader may have renewed the keys meanwhile */
+    if (s->space.exhausted)
+        return;
+    if (shared_propose(s, now, j->entry, NULL) == 0)
+        return;
+    s->countdowns.proposed = entry_pos(j->entry).index;
+    j->entry = NULL;
+    bytes_clear(&j->steps);
 }
 
 static void expirer_done(struct shared *s, raft_time now, void *job)
 {
     struct expirer_job *j = job;
     struct countdowns *c = &s->countdowns;
+    const bool search_failed = j->err != 0 && j->err != ERR_NOT_FOUND;
 
     if (j->found != NULL)
         countdowns_note(s, now, j->found);
@@ -117,14 +148,9 @@ static void expirer_done(struct shared *s, raft_time now, void *job)
         c->search_at = 0;
     if (j->err == ERR_CORRUPT)
         integrity_quarantine(s, "a record with a time to live is damaged");
-    /* In another term the keys may have been renewed by another leader. */
-    if (j->entry != NULL && c->term == countdowns_term(s) && !s->space.exhausted &&
-        shared_propose(s, now, j->entry, NULL) != 0) {
-        c->proposed = entry_pos(j->entry).index;
-        j->entry = NULL;
-        bytes_clear(&j->steps);
-    }
-    c->retry_at = j->entry != NULL || (j->err != 0 && j->err != ERR_NOT_FOUND) ? now + RETRY_MS : 0;
+    if (j->entry != NULL)
+        propose_deletions(s, now, j);
+    c->retry_at = j->entry != NULL || search_failed ? now + RETRY_MS : 0;
     changes_unref(j->found);
     entry_unref(j->entry);
     j->found = NULL;

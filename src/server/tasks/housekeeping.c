@@ -316,7 +316,7 @@ void housekeeping_propose(struct shared *s, raft_time now, const struct housekee
     }
     s->leader.housekeeping_at = 0;
     if (plan->kind == HOUSEKEEPING_CONFIG)
-        event_log_change(&s->membership.previous, members, index);
+        event_log_reconfig(&s->membership.previous, members, index);
     if (plan->kind == HOUSEKEEPING_FORMAT)
         s->changeover.proposed = raft_current_term(s->raft);
 }

@@ -3,11 +3,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/logger.h"
 #include "server/state/shared.h"
@@ -18,6 +22,8 @@
 #define FLUSH_MS        250   /* a kill may lose the inputs of so long */
 #define RETRY_MS        10000 /* after an error of the file */
 #define WRITE_OUT_BYTES (1u << 20)
+#define BLOCKS          2u    /* one is filled while the other is written */
+#define ABORT_WAIT_MS   1000u /* for the task to finish the block that it writes */
 
 struct recording_file {
     int fd; /* -1: not open */
@@ -30,10 +36,10 @@ struct recorder {
     const struct shared *shared; /* its lock guards this struct */
     struct recording_file file;  /* written by the task, recorder_close and on_abort */
     uint64_t run, inputs;
-    struct recording_block blocks[2];
-    uint8_t data[2][RECORDING_BLOCK_MAX];
+    struct recording_block blocks[BLOCKS];
+    uint8_t data[BLOCKS][RECORDING_BLOCK_MAX];
     unsigned oldest, finished;       /* the queue of blocks that are to be written */
-    struct recording_block *current; /* the one behind them; NULL: inputs are left out */
+    struct recording_block *current; /* the one after them; NULL: inputs are left out */
     bool taken;                      /* the task owns the oldest block */
     atomic_bool written;             /* the block that was taken */
     bool wants_state;
@@ -50,7 +56,7 @@ static _Atomic(struct recorder *) active_recorder;
 
 static struct recording_block *block_at(struct recorder *c, unsigned place)
 {
-    return &c->blocks[(c->oldest + place) % 2];
+    return &c->blocks[(c->oldest + place) % BLOCKS];
 }
 
 /* ---- the file ---- */
@@ -85,7 +91,8 @@ static int open_own(struct recording_file *f, struct why *why)
     if (err != 0)
         return err;
     f->fd = fd;
-    f->size = f->written_out = (uint64_t)st.st_size;
+    f->size = (uint64_t)st.st_size;
+    f->written_out = f->size;
     return 0;
 }
 
@@ -147,7 +154,8 @@ static void begin_block(struct recorder *c)
  * that. */
 static void switch_block(struct recorder *c)
 {
-    if (++c->finished < 2)
+    c->finished++;
+    if (c->finished < BLOCKS)
         begin_block(c);
     else
         c->current = NULL;
@@ -268,7 +276,7 @@ static void on_abort(int number)
     struct recorder *c = atomic_exchange(&active_recorder, NULL);
 
     if (c != NULL) {
-        for (unsigned i = 0; i < 1000 && c->taken && !atomic_load(&c->written); i++)
+        for (unsigned i = 0; i < ABORT_WAIT_MS && c->taken && !atomic_load(&c->written); i++)
             (void)nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
         write_blocks_from(c, c->taken ? 1 : 0);
     }
@@ -292,7 +300,7 @@ int recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct
     c->shared = s;
     c->run = clock_random();
     bytes_init(&c->members, MEMBERS_SIZE_MAX);
-    for (unsigned i = 0; i < 2; i++)
+    for (unsigned i = 0; i < BLOCKS; i++)
         c->blocks[i].data = c->data[i];
     begin_block(c);
     s->recorder = c;

@@ -26,7 +26,7 @@ struct scrubber_job {
     char reason[KV_REASON_MAX];
     struct bytes after; /* the last key that was verified */
     unsigned looked;
-    bool damaged; /* a record of this pass was */
+    bool damaged; /* this pass has found a damaged record */
     int err;
 };
 
@@ -49,7 +49,7 @@ static raft_time scrubber_due(const struct shared *s, unsigned which)
     const struct integrity *g = &s->integrity;
 
     (void)which;
-    if (s->lifecycle.failure != 0 || s->lifecycle.stopping)
+    if (shared_is_ending(s))
         return RAFT_NEVER;
     if (g->quarantined && !g->noted)
         return 0;
@@ -65,8 +65,10 @@ static void scrubber_take(struct shared *s, raft_time now, void *job)
     memcpy(j->reason, g->reason, sizeof j->reason);
     if (g->quarantined && !g->noted)
         j->step = SCRUBBER_NOTE;
+    else if (g->quarantined && g->whole)
+        j->step = SCRUBBER_TRUST;
     else
-        j->step = g->whole && g->quarantined ? SCRUBBER_TRUST : SCRUBBER_SCRUB;
+        j->step = SCRUBBER_SCRUB;
 }
 
 static void scrubber_work(void *job)

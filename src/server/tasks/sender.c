@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/check.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "net/link.h"
@@ -110,8 +111,7 @@ static raft_time sender_due(const struct shared *s, unsigned which)
 
     if (p->stale_link)
         return 0;
-    if (p->id == 0 || s->lifecycle.stopping || s->lifecycle.phase == PHASE_JOINING || s->lifecycle.failure != 0 ||
-        is_removed_candidate(s))
+    if (p->id == 0 || shared_is_ending(s) || s->lifecycle.phase == PHASE_JOINING || is_removed_candidate(s))
         return RAFT_NEVER;
     if (p->loaded || p->forwarding || s->outboxes[which].size > 0)
         return 0;
@@ -143,7 +143,7 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
         j->count = tail_borrow(&s->tail, j->first, wanted, SEND_BYTES_MAX, j->entries, &borrowed);
     }
     if (wanted > 0 && j->count == 0) {
-        /* Only durable entries are read. Behind them the disk may have entries that were replaced:
+        /* Only durable entries are read. After them the disk may have entries that were replaced:
          * without space they stay until their successors, which are in the tail, can be written. */
         j->load_to = MIN(m.append.prev.index + wanted, raft_durable_index(s->raft));
         CHECK(j->load_to >= j->first);
@@ -171,6 +171,16 @@ static enum sender_step take_forwarded(struct shared *s, struct peer *p, struct 
     return SENDER_FORWARD;
 }
 
+/* Pieces of the outbox take turns with messages and chunks, so that neither holds up the other. */
+static bool is_turn_of_outbox(const struct shared *s, raft_time now, const struct peer *p, const struct sender_job *j)
+{
+    if (!p->forwarding && s->outboxes[j->c.which].size == 0)
+        return false;
+    if (j->step != SENDER_FORWARD) /* the last round sent something else */
+        return true;
+    return raft_send_due(s->raft, p->id) > now && snapshot_due(s, p) > now;
+}
+
 /* Chooses the most urgent step, and encodes its frame. */
 static enum sender_step take_step(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)
 {
@@ -183,8 +193,7 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
         p->greet_at = now + GREET_MS;
         return SENDER_GREET;
     }
-    if (!p->loaded && (p->forwarding || s->outboxes[j->c.which].size > 0) &&
-        (j->step != SENDER_FORWARD || (raft_send_due(s->raft, p->id) > now && snapshot_due(s, p) > now)))
+    if (!p->loaded && is_turn_of_outbox(s, now, p, j))
         return take_forwarded(s, p, j);
     p->look_at = 0;
     /* Hash reports are rare and short, so entries may wait for them. */
@@ -220,7 +229,8 @@ static void sender_take(struct shared *s, raft_time now, void *job)
     /* For the case that the link has to be opened. */
     memcpy(j->address, p->address, sizeof j->address);
     deliver_our_hello(s, p->id, &j->hello);
-    j->about_owed = j->about_owed || memcmp(j->about.users, s->self.about.users, sizeof j->about.users) != 0;
+    if (memcmp(j->about.users, s->self.about.users, sizeof j->about.users) != 0)
+        j->about_owed = true;
     j->about = s->self.about;
     link_set_secret(j->link, &s->self.secret);
 }
@@ -254,19 +264,30 @@ static int open_link(struct sender_job *j)
 {
     struct bytes about = {.limit = HEAD_BYTES_MAX};
     struct address address;
-    int err, timeout_ms = (int)j->c.election_ms;
+    int err = 0, timeout_ms = (int)j->c.election_ms;
 
     CHECK(address_parse(j->address, &address) == 0);
     j->about_owed = false;
-    if (!link_is_open(j->link) && j->forwarded > 0) /* its first pieces went with the old link */
-        bytes_clear(&j->outbox);
-    err = link_is_open(j->link) ? 0 : link_open(j->link, &address, &j->hello, timeout_ms, &j->refusal);
+    if (!link_is_open(j->link)) {
+        if (j->forwarded > 0) /* the first pieces of the outbox went with the old link */
+            bytes_clear(&j->outbox);
+        err = link_open(j->link, &address, &j->hello, timeout_ms, &j->refusal);
+    }
     if (err != 0 || link_welcomed(j->link)->version < PROTOCOL_VERSION_ABOUT)
         return err;
     about_encode(&j->about, &about);
     err = link_send(j->link, FRAME_ABOUT, &(struct iovec){about.data, about.size}, 1, timeout_ms, &j->refusal);
     bytes_clear(&about);
     return err;
+}
+
+static int send_on_link(struct sender_job *j)
+{
+    if (!link_is_open(j->link))
+        return ERR_CLOSED;
+    if (j->step == SENDER_REST) /* sender_work_now has sent the beginning */
+        return send_rest(j, LINK_UNSENT);
+    return send_rest(j, send_now(j));
 }
 
 /* The peer closes a link that was idle for long, and so does its restart: then a new one is opened
@@ -276,7 +297,7 @@ static int send_frame(struct sender_job *j)
     int err = j->about_owed ? open_link(j) : 0;
 
     if (err == 0)
-        err = link_is_open(j->link) ? send_rest(j, j->step == SENDER_REST ? LINK_UNSENT : send_now(j)) : ERR_CLOSED;
+        err = send_on_link(j);
     if (err != ERR_CLOSED)
         return err;
     err = open_link(j);
@@ -291,7 +312,8 @@ static int send_forwarded(struct sender_job *j)
     if (err == 0 && j->outbox.size > 0) {
         struct iovec piece = {j->outbox.data + j->forwarded, MIN(j->outbox.size - j->forwarded, SEND_BYTES_MAX)};
 
-        j->forwarded += j->bytes = piece.iov_len;
+        j->bytes = piece.iov_len;
+        j->forwarded += piece.iov_len;
         j->type = j->forwarded < j->outbox.size ? FRAME_FORWARD_PART : FRAME_FORWARD;
         err = send_rest(j, link_send_now(j->link, j->type, &piece, 1, &j->refusal));
     }
@@ -387,11 +409,12 @@ static void note_sent(struct shared *s, raft_time now, struct peer *p, const str
     if (j->err != 0 && j->err != ERR_REFUSED && p->connected)
         log_warn("peer lost: peer=%llu address=%s error=\"%s\"", to, p->address, err_text(j->err));
     note_link(s, now, p, j);
-    s->counters.messages_sent += j->err == 0;
-    if (j->err == 0)
-        s->counters.bytes_sent += j->frame.size + j->bytes;
-    else
+    if (j->err != 0) {
         raft_unreachable(s->raft, now, to);
+        return;
+    }
+    s->counters.messages_sent++;
+    s->counters.bytes_sent += j->frame.size + j->bytes;
 }
 
 static void sender_done(struct shared *s, raft_time now, void *job)

@@ -81,7 +81,7 @@ static raft_index compaction_target(const struct shared *s, raft_index last)
     if (cost > 0 && space_for_log(s) / 2 / cost < keep)
         keep = space_for_log(s) / 2 / cost;
     if (space_is_short(s))
-        keep -= keep < LOG_TAIL ? keep : LOG_TAIL;
+        keep -= MIN(keep, LOG_TAIL);
     return last > keep ? last - keep : 0;
 }
 
@@ -94,7 +94,7 @@ static uint64_t entries_for_peers(const struct shared *s)
 
     if (cost > 0 && limit < s->log.max_bytes)
         return limit / 2 / cost;
-    return worth_a_snapshot > LOG_TAIL ? worth_a_snapshot : LOG_TAIL;
+    return MAX(worth_a_snapshot, LOG_TAIL);
 }
 
 /* Deletes entries up to `target`, as far as the store was synced. */
@@ -103,20 +103,20 @@ static void compaction_end(struct shared *s, raft_time now, raft_index target, r
     struct raft_status before = raft_status(s->raft), after;
 
     /* The store on disk may be ahead of the core: a snapshot that was just installed is not
-     * reported yet. */
+     * known to it yet. */
     raft_compact(s->raft, MIN(MIN(target, store_synced), before.applied), entries_for_peers(s));
     after = raft_status(s->raft);
-    if (after.base.index == before.base.index && store_synced >= target) {
-        /* Nothing can be deleted. */
-        s->log.compact_at = now + COMPACT_MS;
-        s->space.compacting_until = 0;
-    }
-    if (after.base.index == before.base.index)
+    if (after.base.index == before.base.index) {
+        if (store_synced >= target) { /* nothing can be deleted, so sets need not wait for it */
+            s->log.compact_at = now + COMPACT_MS;
+            s->space.compacting_until = 0;
+        }
         return;
+    }
     log_debug("log compacted: first=%llu last=%llu", (unsigned long long)after.first, (unsigned long long)after.last);
     if (s->self.profile != PROFILE_RAFTEXAMPLE)
         return;
-    /* The profile's log lines, for tools that read them. They report a snapshot because the store
+    /* The profile's log lines, for tools that read them. They speak of a snapshot because the store
      * is synced at this point. */
     log_info("start snapshot [applied index: %llu | last snapshot index: %llu]", (unsigned long long)store_synced,
              (unsigned long long)s->log.last_snapshot);
@@ -146,7 +146,8 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
     due[SNAPSHOTTER_DROP] = partial && !snapshot_is_news(s, &status) ? 0 : RAFT_NEVER;
     due[SNAPSHOTTER_RECALL] = in->state == SNAPSHOT_LEFT && in->offered_by != 0 ? 0 : RAFT_NEVER;
     due[SNAPSHOTTER_REMOVE] = dump->ready && !needed && !BROKEN(DUMP_STAYS) ? awaited : RAFT_NEVER;
-    /* If views do not show all that it must contain, the applier's next commit makes it due. */
+    /* If the store has not committed all that it must contain, the applier's next commit makes it
+     * due. */
     due[SNAPSHOTTER_DUMP] = needed && !serves && s->store.committed >= least ? dump->retry_at : RAFT_NEVER;
     due[SNAPSHOTTER_COMPACT] = compaction_is_wanted(s, &status) ? s->log.compact_at : RAFT_NEVER;
 }
@@ -156,7 +157,7 @@ static raft_time snapshotter_due(const struct shared *s, unsigned which)
     raft_time due[SNAPSHOTTER_NOTHING], first = s->space.look_at;
 
     (void)which;
-    if (s->lifecycle.failure != 0 || s->lifecycle.stopping)
+    if (shared_is_ending(s))
         return RAFT_NEVER;
     find_steps(s, due);
     for (unsigned i = 0; i < SNAPSHOTTER_NOTHING; i++)
@@ -177,7 +178,8 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
     s->snapshot.dump.look_at = now + LOOK_MS;
     j->cluster = s->self.cluster;
     find_steps(s, due);
-    for (j->step = SNAPSHOTTER_DROP; j->step < SNAPSHOTTER_NOTHING && due[j->step] > now;)
+    j->step = SNAPSHOTTER_DROP;
+    while (j->step < SNAPSHOTTER_NOTHING && due[j->step] > now)
         j->step++;
     if (j->step == SNAPSHOTTER_DROP || j->step == SNAPSHOTTER_RECALL) {
         s->snapshot.incoming.writing = true; /* no new transfer begins meanwhile */
