@@ -26,7 +26,7 @@ struct kv_restoring {
 /* The store as of one entry, besides its records and members. */
 struct kv_state {
     struct raft_pos applied;
-    uint64_t records, config;  /* the two parts of its hash (kv_record.c) */
+    uint64_t records, config;  /* its hash is the sum of these two (kv_record.c) */
     raft_index store_revision; /* as in struct kv_position */
     struct kv_restoring restoring;
 };

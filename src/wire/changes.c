@@ -4,10 +4,23 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/codec.h"
 
 /* A change is these numbers, with seven bits in a byte, then the key, the previous record, and a
  * value that its entry does not have. The list never leaves the process. */
-enum { KIND, INDEX, AGE, KEY_VERSION, LEASE, TTL, KEY_SIZE, VALUE_SIZE, VALUE_AT, PREVIOUS_SIZE, NUMBERS };
+enum {
+    KIND_AND_TTL, /* twice the kind, and 1 if the key had a time to live */
+    PLACE,        /* of its entry among those of the list */
+    AGE,          /* the revision less that of the key's creation */
+    KEY_VERSION,
+    LEASE,
+    TTL,
+    KEY_SIZE,
+    VALUE_SIZE,
+    VALUE_AT,
+    PREVIOUS_SIZE,
+    NUMBERS
+};
 
 atomic_uint changes_want_previous;
 
@@ -23,10 +36,11 @@ struct changes *changes_new(raft_index first)
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e)
 {
     const struct record *r = &change->record;
+    /* A value that lies before the entry gives a very large offset. */
     uintptr_t at = e != NULL ? (uintptr_t)r->value.data - (uintptr_t)e->bytes : 0;
     bool in_entry = e != NULL && at < e->size;
-    uint64_t n[NUMBERS] = {[KIND] = 2u * change->kind + change->had_ttl,
-                           [INDEX] = r->revision - c->first,
+    uint64_t n[NUMBERS] = {[KIND_AND_TTL] = 2u * change->kind + change->had_ttl,
+                           [PLACE] = r->revision - c->first,
                            [AGE] = change->kind == KEY_SET ? r->revision - r->created : 0,
                            [KEY_VERSION] = r->version,
                            [LEASE] = r->lease,
@@ -44,18 +58,22 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
     p = bytes_reserve(&c->list, VARINT_MAX * NUMBERS + r->key.size);
     for (unsigned i = 0; i < NUMBERS; i++)
         p += codec_put_varint(p, n[i]);
-    c->list.size = (size_t)((uint8_t *)mempcpy(p, r->key.data, r->key.size) - c->list.data);
+    p = mempcpy(p, r->key.data, r->key.size);
+    c->list.size = (size_t)(p - c->list.data);
     bytes_append(&c->list, change->previous.data, change->previous.size);
     c->previous_bytes += change->previous.size;
     if (!in_entry)
         bytes_append(&c->list, r->value.data, r->value.size);
-    c->has_ttl = c->has_ttl || change->had_ttl || r->ttl_ms != 0;
+    if (change->had_ttl || r->ttl_ms != 0)
+        c->has_ttl = true;
 }
 
 struct changes *changes_finish(struct changes *c)
 {
-    if (c->list.size > 0)
-        c->list.data = xrealloc(c->list.data, c->list.capacity = c->list.size);
+    if (c->list.size > 0) {
+        c->list.data = xrealloc(c->list.data, c->list.size);
+        c->list.capacity = c->list.size;
+    }
     return c;
 }
 
@@ -74,33 +92,45 @@ void changes_unref(struct changes *c)
     free(c);
 }
 
+/* As codec_take_varint, without its checks: changes_add has written these bytes. */
+static uint64_t take_number(const uint8_t **at)
+{
+    uint64_t number = 0;
+
+    for (unsigned shift = 0;; shift += 7) {
+        uint8_t byte = *(*at)++;
+
+        number |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte < 0x80)
+            return number;
+    }
+}
+
 bool changes_next(const struct changes *c, size_t *offset, struct key_change *out)
 {
     uint64_t n[NUMBERS];
     const uint8_t *p = NULL;
 
+    CHECK(*offset <= c->list.size);
     if (*offset == c->list.size)
         return false;
     p = c->list.data + *offset;
-    for (unsigned i = 0; i < NUMBERS; i++) {
-        uint64_t number = *p++ & 0x7f;
-
-        for (unsigned shift = 7; p[-1] >= 0x80; shift += 7)
-            number |= (uint64_t)(*p++ & 0x7f) << shift;
-        n[i] = number;
-    }
-    out->kind = (enum key_event)(n[KIND] / 2);
-    out->had_ttl = n[KIND] % 2 != 0;
+    for (unsigned i = 0; i < NUMBERS; i++)
+        n[i] = take_number(&p);
+    out->kind = (enum key_event)(n[KIND_AND_TTL] / 2);
+    out->had_ttl = n[KIND_AND_TTL] % 2 != 0;
     out->value_at = n[VALUE_AT];
     out->previous = view_of(p + n[KEY_SIZE], n[PREVIOUS_SIZE]);
     out->record = (struct record){.key = {p, n[KEY_SIZE]},
                                   .value = {p + n[KEY_SIZE] + n[PREVIOUS_SIZE], n[VALUE_SIZE]},
-                                  .revision = c->first + n[INDEX],
-                                  .created = c->first + n[INDEX] - n[AGE],
+                                  .revision = c->first + n[PLACE],
+                                  .created = c->first + n[PLACE] - n[AGE],
                                   .version = n[KEY_VERSION],
                                   .lease = n[LEASE],
                                   .ttl_ms = n[TTL]};
-    *offset = (size_t)(out->record.value.data - c->list.data) + (n[VALUE_AT] == 0 ? n[VALUE_SIZE] : 0);
+    *offset = (size_t)(out->record.value.data - c->list.data);
+    if (n[VALUE_AT] == 0) /* the value is in the list, not in the entry */
+        *offset += n[VALUE_SIZE];
     return true;
 }
 

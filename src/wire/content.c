@@ -5,9 +5,11 @@
 uint64_t content_record_hash(const struct record *r)
 {
     uint8_t extension[RECORD_EXTENSION_SIZE];
-    uint64_t seed =
-        record_encode(r, extension) != r->revision ? checksum(extension, sizeof extension, r->revision) : r->revision;
+    uint64_t seed = r->revision;
 
+    /* A record without attributes has the hash that it has in store format 3. */
+    if (record_encode(r, extension) != r->revision)
+        seed = checksum(extension, sizeof extension, r->revision);
     return checksum(r->value.data, r->value.size, checksum(r->key.data, r->key.size, seed));
 }
 

@@ -4,7 +4,9 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/codec.h"
 #include "wire/content.h"
+#include "wire/entry.h"
 #include "wire/reader.h"
 
 #define PREFIX_SIZE   16u
@@ -44,19 +46,21 @@ static void walk_header(struct codec *c, uint32_t format, struct dump_header *h,
     codec_require(c, h->store_revision <= h->position.index && (h->store_revision != 0) == (format == DUMP_FORMAT));
 }
 
-/* The beginning of each record, and of the trailer: there the key size is 0 and `number` is the
- * count of records. */
+/* The beginning of each record, and of the trailer: there the key size is 0. */
 struct head {
     uint16_t key_size;
     uint32_t value_size;
-    uint64_t number;
+    union {
+        uint64_t revision; /* of a record, as record_encode gives it */
+        uint64_t count;    /* in the trailer: of records */
+    };
 };
 
 static void walk_head(struct codec *c, struct head *h)
 {
     codec_u16(c, &h->key_size);
     codec_u32(c, &h->value_size);
-    codec_u64(c, &h->number);
+    codec_u64(c, h->key_size != 0 ? &h->revision : &h->count);
 
     codec_require(c, h->key_size <= RECORD_KEY_MAX && h->value_size <= ENTRY_PAYLOAD_MAX);
     codec_require(c, h->key_size != 0 || h->value_size == 0);
@@ -94,13 +98,13 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
 void dump_encode_record(struct dump_encoder *e, const struct record *r)
 {
     uint8_t extension[RECORD_EXTENSION_SIZE];
-    struct head head = {(uint16_t)r->key.size, (uint32_t)r->value.size, record_encode(r, extension)};
+    struct head head = {(uint16_t)r->key.size, (uint32_t)r->value.size, .revision = record_encode(r, extension)};
     struct codec c = codec_encoder(e->out);
     size_t before = e->out->size;
 
     CHECK(r->key.size > 0);
     walk_head(&c, &head);
-    bytes_append(e->out, extension, record_extension_size(head.number));
+    bytes_append(e->out, extension, record_extension_size(head.revision));
     bytes_append(e->out, r->key.data, r->key.size);
     bytes_append(e->out, r->value.data, r->value.size);
     sum_from(e, before);
@@ -113,7 +117,7 @@ void dump_encode_staged(struct dump_encoder *e)
 {
     struct codec c = codec_encoder(e->out);
 
-    walk_head(&c, &(struct head){.number = e->count});
+    walk_head(&c, &(struct head){.count = e->count});
     sum_from(e, e->out->size - HEAD_SIZE);
     e->count = 0;
     e->in_staged = true;
@@ -124,7 +128,7 @@ uint64_t dump_encode_end(struct dump_encoder *e)
     struct codec c = codec_encoder(e->out);
     uint64_t sum = 0;
 
-    walk_head(&c, &(struct head){.number = e->count});
+    walk_head(&c, &(struct head){.count = e->count});
     codec_u64(&c, &e->hash);
     sum_from(e, e->out->size - HEAD_SIZE - HASH_SIZE);
     sum = checksum_stream_value(e->sum);
@@ -142,7 +146,9 @@ static bool corrupt(struct reader *r, const char *fault)
 
 static bool need(struct reader *r, size_t size)
 {
-    return reader_has(r, size) || corrupt(r, "it ends before its trailer does");
+    if (!reader_has(r, size))
+        return corrupt(r, "it ends before its trailer does");
+    return true;
 }
 
 /* Takes bytes that are there, and adds them to the checksums. */
@@ -151,7 +157,8 @@ static struct view take(struct reader *r, size_t size)
     struct view taken = reader_take(r, size);
 
     checksum_stream_add(r->sum, taken.data, size);
-    CHECK(r->seal == NULL || EVP_DigestUpdate(r->seal, taken.data, size) == 1);
+    if (r->seal != NULL)
+        CHECK(EVP_DigestUpdate(r->seal, taken.data, size) == 1);
     return taken;
 }
 
@@ -191,15 +198,18 @@ static bool take_seal(struct reader *r)
     size_t padding = (size_t)(-r->offset % DUMP_SEAL_BLOCK);
     uint8_t digest[DUMP_SEAL_SIZE];
 
-    if (r->seal == NULL || reader_has(r, padding + sizeof digest + 1) ||
-        !view_starts_with(r->rest, view_of(zeros, padding)))
+    if (r->seal == NULL)
+        return false;
+    if (reader_has(r, padding + sizeof digest + 1))
+        return false; /* more is left than a seal has */
+    if (!view_starts_with(r->rest, view_of(zeros, padding)))
         return false;
     take(r, padding);
     CHECK(EVP_DigestFinal(r->seal, digest, NULL) == 1);
     return view_equal(r->rest, view_of(digest, sizeof digest));
 }
 
-/* The trailer behind its count. */
+/* The trailer after its count. */
 static bool take_trailer(struct reader *r)
 {
     uint64_t sum = 0;
@@ -211,22 +221,33 @@ static bool take_trailer(struct reader *r)
     sum = checksum_stream_value(r->sum);
     if (codec_get_u64(take(r, CHECKSUM_SIZE).data) != sum)
         return corrupt(r, "the checksum of the trailer is not that of what is before it");
-    return !reader_has(r, 1) || take_seal(r) || corrupt(r, "there are bytes behind the trailer");
+    if (reader_has(r, 1) && !take_seal(r))
+        return corrupt(r, "there are bytes behind the trailer");
+    return true;
 }
 
 /* Whether record_encode could have written these attributes. */
 static bool is_extension(const struct record *r)
 {
-    if (r->ttl_ms > RECORD_TTL_MAX_MS || (r->lease != 0 && (r->ttl_ms != 0 || r->key.size > COMMAND_KEY_MAX)))
+    if (!record_expiry_is_valid(r))
         return false;
     if (r->version == 1)
         return r->created == r->revision && (r->lease != 0 || r->ttl_ms != 0);
     return r->version > 1 && r->created > 0 && r->created <= r->revision;
 }
 
+static bool is_possible(const struct reader *r, const struct head *head, const struct record *record)
+{
+    if (!record_key_is_valid(record->key))
+        return false;
+    if (record_extension_size(head->revision) == 0)
+        return true;
+    return r->header.store_revision != 0 && is_extension(record); /* format 2 has no attributes */
+}
+
 static bool take_record(struct reader *r, const struct head *head, struct record *out)
 {
-    size_t key_at = HEAD_SIZE + record_extension_size(head->number), value_at = key_at + head->key_size;
+    size_t key_at = HEAD_SIZE + record_extension_size(head->revision), value_at = key_at + head->key_size;
     const uint8_t *bytes = NULL;
 
     if (!need(r, value_at + head->value_size))
@@ -235,10 +256,10 @@ static bool take_record(struct reader *r, const struct head *head, struct record
     out->key = view_of(bytes + key_at, head->key_size);
     out->value = view_of(bytes + value_at, head->value_size);
     out->staged = r->staged;
-    record_decode(head->number, bytes + HEAD_SIZE, out);
+    record_decode(head->revision, bytes + HEAD_SIZE, out);
     if (out->revision == 0 || out->revision > r->header.position.index)
         return corrupt(r, "the index of a record is 0 or above that of the dump");
-    if (!record_key_is_valid(out->key) || (key_at > HEAD_SIZE && (r->header.store_revision == 0 || !is_extension(out))))
+    if (!is_possible(r, head, out))
         return corrupt(r, "the key or the attributes of a record are impossible");
     if (!reader_ascends(r, out->key))
         return corrupt(r, "a key is not greater than the one before it");
@@ -260,8 +281,9 @@ bool dump_read_record(struct reader *r, struct record *out)
         if (head.key_size > 0)
             return take_record(r, &head, out);
         take(r, HEAD_SIZE);
-        if (head.number != r->count - r->before_staged)
+        if (head.count != r->count - r->before_staged)
             return corrupt(r, "the count of records is wrong");
+        /* With a restore in progress, the first such head is followed by the staged records. */
         if (r->staged || r->header.restoring == 0)
             r->ended = take_trailer(r);
         r->staged = true;

@@ -1,7 +1,9 @@
 #include "wire/frame.h"
 
 #include "base/checksum.h"
+#include "base/codec.h"
 #include "base/err.h"
+#include "wire/entry.h"
 
 #define MAGIC UINT32_C(0x31444652) /* "RFD1" */
 

@@ -81,27 +81,48 @@ static bool take_escape(struct json_line *c, uint32_t *character)
     return true;
 }
 
+/* How many bytes follow the first in UTF-8. */
+static unsigned continuation_bytes(uint32_t character)
+{
+    if (character < 0x80)
+        return 0;
+    if (character < 0x800)
+        return 1;
+    return character < 0x10000 ? 2 : 3;
+}
+
 static void put_utf8(struct json_line *c, uint32_t character)
 {
     static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
-    unsigned more = character < 0x80 ? 0 : character < 0x800 ? 1 : character < 0x10000 ? 2 : 3;
+    unsigned more = continuation_bytes(character);
 
     *c->texts++ = (uint8_t)(lead[more] | character >> 6 * more);
     for (; more > 0; more--)
         *c->texts++ = (uint8_t)(0x80 | (character >> 6 * (more - 1) & 0x3f));
 }
 
-/* Behind its first quotation mark. */
+/* Takes the characters that stand for themselves: up to a quotation mark, a backslash, a control
+ * character or invalid UTF-8. */
+static void take_plain(struct json_line *c)
+{
+    while (c->at < c->end && *c->at != '"' && *c->at != '\\') {
+        size_t length = *c->at < 0x7f ? text_plain_length(rest(c)) : text_utf8_length(rest(c));
+
+        if (length == 0)
+            return;
+        c->at += length;
+    }
+}
+
+/* A string, after its first quotation mark. */
 static bool take_string(struct json_line *c)
 {
     c->in_string = true;
     for (;;) {
         const uint8_t *begin = c->at;
         uint32_t character = 0;
-        size_t length = 1;
 
-        for (; length > 0 && c->at < c->end && *c->at != '"' && *c->at != '\\'; c->at += length)
-            length = *c->at < 0x7f ? text_plain_length(rest(c)) : text_utf8_length(rest(c));
+        take_plain(c);
         copy_from(c, begin);
         if (!take(c, '\\'))
             break;
@@ -162,14 +183,22 @@ bool json_line_number(const struct json_line_field *field, uint64_t *out)
 
 static bool take_members(struct json_line *c, uint8_t closing, unsigned depth);
 
+static enum json_line_kind take_nested(struct json_line *c, uint8_t closing, unsigned depth)
+{
+    if (depth >= DEPTH_MAX)
+        return LINE_ABSENT;
+    return take_members(c, closing, depth + 1) ? LINE_NESTED : LINE_ABSENT;
+}
+
 /* LINE_ABSENT: it is invalid. */
 static enum json_line_kind take_any(struct json_line *c, unsigned depth)
 {
     if (take(c, '"'))
         return take_string(c) ? LINE_STRING : LINE_ABSENT;
-    if (take(c, '{') || take(c, '['))
-        return depth < DEPTH_MAX && take_members(c, c->at[-1] == '{' ? '}' : ']', depth + 1) ? LINE_NESTED
-                                                                                             : LINE_ABSENT;
+    if (take(c, '{'))
+        return take_nested(c, '}', depth);
+    if (take(c, '['))
+        return take_nested(c, ']', depth);
     if (take_word(c, "true") || take_word(c, "false") || take_word(c, "null"))
         return LINE_LITERAL;
     return take_number(c) ? LINE_NUMBER : LINE_ABSENT;
@@ -186,11 +215,17 @@ static inline bool take_value(struct json_line *c, unsigned depth, struct json_l
     return out->kind != LINE_ABSENT;
 }
 
+/* The first bytes are compared first, since most names differ there. An empty name has its NUL. */
+static bool is_named(struct view name, const char *text)
+{
+    return name.data[0] == (uint8_t)text[0] && view_equal(name, view_of_text(text));
+}
+
 static void set_field(struct json_line *c, struct view name, struct json_line_field value)
 {
     unsigned i = 0;
 
-    while (i < c->count && (name.data[0] != (uint8_t)c->names[i][0] || !view_equal(name, view_of_text(c->names[i]))))
+    while (i < c->count && !is_named(name, c->names[i]))
         i++;
     if (i >= c->known)
         c->unknown = name;
@@ -200,7 +235,15 @@ static void set_field(struct json_line *c, struct view name, struct json_line_fi
     }
 }
 
-/* An object or an array, behind its first mark. */
+/* The name of a field, and the colon after it. */
+static bool take_name(struct json_line *c, unsigned depth, struct json_line_field *name)
+{
+    if (c->at == c->end || *c->at != '"')
+        return false;
+    return take_value(c, depth, name) && take_mark(c, ':');
+}
+
+/* An object or an array, after its first mark. */
 static bool take_members(struct json_line *c, uint8_t closing, unsigned depth)
 {
     struct json_line_field name = {0}, value;
@@ -208,7 +251,7 @@ static bool take_members(struct json_line *c, uint8_t closing, unsigned depth)
     if (take_mark(c, closing))
         return true;
     do {
-        if (closing == '}' && (c->at == c->end || *c->at != '"' || !take_value(c, depth, &name) || !take_mark(c, ':')))
+        if (closing == '}' && !take_name(c, depth, &name))
             return false;
         if (!take_value(c, depth, &value))
             return false;
@@ -222,8 +265,8 @@ bool json_line_parse(struct json_line *c, struct view line)
 {
     c->at = line.data;
     c->end = line.data + line.size;
-    c->behind_object = take_mark(c, '{') && take_members(c, '}', 0);
-    return c->behind_object && c->at == c->end && !c->repeated;
+    c->after_object = take_mark(c, '{') && take_members(c, '}', 0);
+    return c->after_object && c->at == c->end && !c->repeated;
 }
 
 /* ---- error messages for invalid lines ---- */
@@ -270,9 +313,7 @@ static bool is_foreign(struct view text)
 /* Whether the text is UTF-8; its last character may be incomplete. */
 static bool is_utf8(struct view text)
 {
-    size_t length = 0;
-
-    while ((length = text_utf8_length(text)) > 0)
+    for (size_t length = text_utf8_length(text); length > 0; length = text_utf8_length(text))
         text = view_of(text.data + length, text.size - length);
     while (text.size > 0 && text.data[0] >= 0x80)
         text = view_of(text.data + 1, text.size - 1);
@@ -287,7 +328,13 @@ static const char *csv_fault(struct view line, struct view text)
         return "it is no text";
     if (has(line, "\":"))
         return NULL;
-    return has(line, "\t") ? CSV("\\t") : has(line, ";") ? CSV(";") : has(line, ",") ? CSV(",") : NULL;
+    if (has(line, "\t"))
+        return CSV("\\t");
+    if (has(line, ";"))
+        return CSV(";");
+    if (has(line, ","))
+        return CSV(",");
+    return NULL;
 }
 
 const char *json_line_document(const struct json_line *c, struct view text)
@@ -305,28 +352,30 @@ const char *json_line_document(const struct json_line *c, struct view text)
         return is_foreign(text) ? JSON_LINE_FOREIGN : "it is a JSON array: jq -c '.[]' FILE makes lines of it";
     if (*first.at != '{')
         return csv_fault(line, text);
-    if (c->behind_object)
-        return c->at < c->end && *c->at == '{'
-                   ? "objects follow each other without a newline. curl -d removes them: use --data-binary @FILE"
-                   : NULL;
-    return c->at == c->end && is_foreign(text) ? JSON_LINE_FOREIGN : NULL;
+    if (c->after_object && c->at < c->end && *c->at == '{')
+        return "objects follow each other without a newline. curl -d removes them: use --data-binary @FILE";
+    if (!c->after_object && c->at == c->end && is_foreign(text)) /* an object of many lines */
+        return JSON_LINE_FOREIGN;
+    return NULL;
 }
 
 const char *json_line_fault(const struct json_line *c)
 {
-    if (c->behind_object)
-        return c->at == c->end ? "a name is repeated in it"
-               : *c->at == ',' ? "there is a comma behind the object, as in an array: sed 's/, *$//' FILE removes it"
-                               : "there is something behind the object";
+    if (c->after_object && c->at == c->end)
+        return "a name is repeated in it";
+    if (c->after_object && *c->at == ',')
+        return "there is a comma behind the object, as in an array: sed 's/, *$//' FILE removes it";
+    if (c->after_object)
+        return "there is something behind the object";
+    if (c->at == c->end && c->in_string)
+        return "a text does not end in its line: a newline in it is written \\n, or the file was cut short";
     if (c->at == c->end)
-        return c->in_string
-                   ? "a text does not end in its line: a newline in it is written \\n, or the file was cut short"
-                   : "the object does not end in its line: jq -c . FILE writes each in one";
+        return "the object does not end in its line: jq -c . FILE writes each in one";
     if (!c->in_string)
         return "it is no JSON object such as {\"key\":\"K\",\"value\":\"V\"}";
     if (*c->at < 0x20)
         return "a text has a control character, which is written as \\t or \\u0009";
-    return *c->at < 0x80 ? "a text has a backslash that begins no escape: it is written \\\\"
-                         : "it is not UTF-8: convert it with iconv -f CODEPAGE -t UTF-8 FILE; that of Western Windows "
-                           "is WINDOWS-1252";
+    if (*c->at < 0x80)
+        return "a text has a backslash that begins no escape: it is written \\\\";
+    return "it is not UTF-8: convert it with iconv -f CODEPAGE -t UTF-8 FILE; that of Western Windows is WINDOWS-1252";
 }

@@ -28,7 +28,7 @@ struct json_line {
 
     /* Where the parser stopped: */
     const uint8_t *at, *end;
-    bool in_string, behind_object, repeated;
+    bool in_string, after_object, repeated;
 };
 
 /* Sets the fields; others are checked and ignored. False: no JSON object, a string that is not

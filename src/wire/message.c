@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/codec.h"
 #include "base/err.h"
 #include "raft/field.h"
 #include "wire/command.h"

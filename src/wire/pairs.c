@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/checksum.h"
+#include "base/text.h"
 #include "wire/json_line.h"
 #include "wire/key.h"
 
@@ -21,7 +22,7 @@ void pairs_base64_encode(struct bytes *out, struct view in)
 }
 
 /* OpenSSL lets blanks, padding in the middle and unused bits pass, so the result is encoded again,
- * behind itself, and compared. */
+ * after itself, and compared. */
 bool pairs_base64_decode(struct bytes *out, struct view in)
 {
     uint8_t *room = bytes_reserve(out, 2 * in.size);
@@ -45,6 +46,26 @@ void pairs_append_head(struct bytes *out, const struct record *r)
         bytes_printf(out, ",\"ttl\":%" PRIu64, (r->ttl_ms + 999) / 1000);
 }
 
+/* A piece ends after a whole character, or after the three bytes of a group of base64. */
+static bool may_end_at(const struct pairs_value *v, size_t end)
+{
+    if (end == v->value.size)
+        return true;
+    if (v->is_text)
+        return (v->value.data[end] & 0xc0) != 0x80; /* that byte begins a character */
+    return end % 3 == 0;
+}
+
+static void append_piece(struct bytes *out, const struct pairs_value *v, size_t end)
+{
+    const struct view piece = view_of(v->value.data + v->sent, end - v->sent);
+
+    if (v->is_text)
+        text_json_escape(out, piece);
+    else
+        pairs_base64_encode(out, piece);
+}
+
 bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most)
 {
     size_t end = v->value.size - v->sent > most ? v->sent + most : v->value.size;
@@ -53,11 +74,10 @@ bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most)
         v->is_text = text_is_utf8(v->value);
         bytes_append_text(out, v->is_text ? ",\"value\":\"" : ",\"value_base64\":\"");
     }
-    /* A piece ends behind a whole character, or a whole group of base64. */
-    while (end < v->value.size && (v->is_text ? (v->value.data[end] & 0xc0) == 0x80 : end % 3 != 0))
+    while (!may_end_at(v, end))
         end++;
     if (end > 0)
-        (v->is_text ? text_json_escape : pairs_base64_encode)(out, view_of(v->value.data + v->sent, end - v->sent));
+        append_piece(out, v, end);
     v->sent = end;
     if (end == v->value.size)
         bytes_append_text(out, "\"}\n");
@@ -158,6 +178,7 @@ static bool is_foreign(const struct line *l)
 /* The checksum of a backup is that of its bytes, or that of its trimmed lines. */
 static void add_to_sums(const struct line *l)
 {
+    /* Trimming has left the line as it is, so its own newline follows it. */
     bool untouched = l->trimmed.size > 0 && l->trimmed.size + 1 == l->raw.size;
 
     if (l->r->sum == NULL)
@@ -179,8 +200,11 @@ static bool parse(struct line *l, size_t size, size_t most)
     json.texts = bytes_reserve(&r->texts, l->trimmed.size);
     if (json_line_parse(&json, l->trimmed) && size <= most) {
         l->unknown = json.unknown;
-        return !is_foreign(l) || fail(l, JSON_LINE_FOREIGN);
+        if (is_foreign(l))
+            return fail(l, JSON_LINE_FOREIGN);
+        return true;
     }
+    /* An invalid line without a newline is the last of its file. */
     if (r->in_lines && !r->ended && size == l->raw.size && size <= most)
         return fail(l, CUT_OFF);
     fault =
@@ -226,10 +250,10 @@ static bool take_value(const struct line *l, struct view *value)
 {
     const struct json_line_field *plain = &l->fields[VALUE], *coded = &l->fields[VALUE_BASE64];
 
+    if (coded->kind != LINE_STRING && plain->kind != LINE_ABSENT && plain->kind != LINE_STRING)
+        return fail(l, "\"value\" is to be a text: jq -c '.value|=tostring' FILE makes one of any other");
     if ((plain->kind == LINE_STRING) == (coded->kind == LINE_STRING))
-        return fail(l, plain->kind == LINE_ABSENT || plain->kind == LINE_STRING
-                           ? "a pair has one of \"value\" and \"value_base64\", a text"
-                           : "\"value\" is to be a text: jq -c '.value|=tostring' FILE makes one of any other");
+        return fail(l, "a pair has one of \"value\" and \"value_base64\", a text");
     bytes_reset(&l->r->value);
     if (coded->kind == LINE_STRING && !pairs_base64_decode(&l->r->value, coded->text))
         return fail(l, "\"value_base64\" is no base64");
@@ -250,8 +274,9 @@ static bool take_head(const struct line *l, struct record *out)
         text_percent_decode(l->fields[KEY].text, l->r->key, most, &out->key.size) != 0 ||
         !record_key_is_valid(out->key))
         return fail(l, "\"key\" is no percent-encoded key of 1 to 480 bytes (a % in it is written %25)");
-    if (has(l, TTL) && !has_literal(l, TTL, "null") &&
-        (!json_line_number(&l->fields[TTL], &seconds) || seconds == 0 || seconds > RECORD_TTL_MAX_MS / 1000))
+    if (!has(l, TTL) || has_literal(l, TTL, "null"))
+        return true;
+    if (!json_line_number(&l->fields[TTL], &seconds) || seconds == 0 || seconds > RECORD_TTL_MAX_MS / 1000)
         return fail(l, "\"ttl\" is to be a whole number of seconds, 1 to 9000000000, without quotation marks");
     out->ttl_ms = 1000 * seconds;
     return true;
@@ -300,7 +325,9 @@ static bool take_trailer(struct reader *r, struct line *l)
         return fail(
             l, "\"xxh3\" is not the checksum of the lines before it: leave it out if they were changed on purpose");
     r->ended = true;
-    return read_line(r, LINE_MAX_BYTES, l) && fail(l, "there is something behind the last line of a backup");
+    if (read_line(r, LINE_MAX_BYTES, l))
+        return fail(l, "there is something behind the last line of a backup");
+    return false;
 }
 
 bool pairs_read_record(struct reader *r, struct record *out)
@@ -318,8 +345,7 @@ bool pairs_read_record(struct reader *r, struct record *out)
     /* A backup is loaded as it is read, so its keys must be sorted and unique. */
     if (!reader_ascends(r, out->key))
         return fail(&l, "the key is not greater than the one before it: keys ascend in the order of their bytes");
-    if (out->value.size > ENTRY_PAYLOAD_MAX ||
-        (out->lease != 0 && (out->ttl_ms != 0 || out->key.size > COMMAND_KEY_MAX)))
+    if (out->value.size > ENTRY_PAYLOAD_MAX || !record_expiry_is_valid(out))
         return fail(&l, "the size of the value or the attributes of the record are impossible");
     if (out->revision == 0 || out->revision > r->header.position.index)
         out->revision = MAX(r->header.position.index, 1);
@@ -330,21 +356,25 @@ bool pairs_read_record(struct reader *r, struct record *out)
     return true;
 }
 
-static bool is_no_backup(const struct line *l)
+/* Fails at the header or the trailer of a backup. */
+static bool check_no_backup(const struct line *l)
 {
-    return has(l, KEY) || (!has(l, RAFTD_BACKUP) && !has(l, COUNT)) ||
-           fail(l, "it is a backup, which PUT /backup restores: sed '1d;$d' FILE has its keys alone");
+    if (!has(l, KEY) && (has(l, RAFTD_BACKUP) || has(l, COUNT)))
+        return fail(l, "it is a backup, which PUT /backup restores: sed '1d;$d' FILE has its keys alone");
+    return true;
 }
 
 bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out)
 {
     struct line l;
 
-    if (!read_line(r, ESCAPED_MAX * value_max + LINE_REST, &l) || !is_no_backup(&l) || !take_head(&l, out) ||
+    if (!read_line(r, ESCAPED_MAX * value_max + LINE_REST, &l) || !check_no_backup(&l) || !take_head(&l, out) ||
         !take_value(&l, &out->value))
         return false;
     r->count++;
-    return out->value.size <= value_max || reader_fail(r, ERR_TOO_LONG, "the value is too long");
+    if (out->value.size > value_max)
+        return reader_fail(r, ERR_TOO_LONG, "the value is too long");
+    return true;
 }
 
 /* Nothing is ignored: a misspelt condition would let two clients succeed. */
@@ -353,7 +383,7 @@ bool pairs_read_step(struct reader *r, struct pairs_item *out)
     struct line l;
     char fault[160];
 
-    if (!read_line(r, LINE_MAX_BYTES, &l) || !is_no_backup(&l))
+    if (!read_line(r, LINE_MAX_BYTES, &l) || !check_no_backup(&l))
         return false;
     if (l.unknown.data != NULL) {
         bytes_reset(&r->value);
@@ -376,5 +406,7 @@ bool pairs_read_step(struct reader *r, struct pairs_item *out)
         return fail(&l, "it has a value and \"delete\": leave one of them out");
     if (!out->sets && !out->deletes && (!out->checks || out->pair.ttl_ms != 0))
         return fail(&l, "a line has \"value\" (and \"ttl\") to set, \"delete\":true, or \"etag\" alone to check");
-    return !out->sets || take_value(&l, &out->pair.value);
+    if (out->sets)
+        return take_value(&l, &out->pair.value);
+    return true;
 }

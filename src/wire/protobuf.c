@@ -5,11 +5,22 @@
 #include "base/check.h"
 #include "base/codec.h"
 
+/* The tag before each field is its number, and in the lowest three bits one of these. */
 enum { WIRE_VARINT = 0, WIRE_64 = 1, WIRE_LENGTH = 2, WIRE_32 = 5 };
+#define WIRE_TYPES 8u
 
+#define ENUM_BITS 63u /* of a PB_ENUMS: larger values are dropped */
+
+/* Whether the field is an int64_t in the struct of its message; else it is a struct view. */
+static bool is_number(const struct pb_field *f)
+{
+    return f->type <= PB_ENUMS;
+}
+
+/* Both types have the same alignment, so the members of a struct follow each other without gaps. */
 static size_t member_size(const struct pb_field *f)
 {
-    return f->type <= PB_ENUMS ? sizeof(int64_t) : sizeof(struct view);
+    return is_number(f) ? sizeof(int64_t) : sizeof(struct view);
 }
 
 /* ---- decoding ---- */
@@ -21,63 +32,113 @@ bool pb_next(struct view *rest, struct pb_item *out)
 
     if (!codec_take_varint(&in, &tag))
         return false;
-    *out = (struct pb_item){.number = tag / 8};
-    if (tag % 8 == WIRE_64 || tag % 8 == WIRE_32)
-        size = tag % 8 == WIRE_64 ? 8 : 4;
-    else if (tag % 8 > WIRE_LENGTH || !codec_take_varint(&in, tag % 8 == WIRE_LENGTH ? &size : &out->value))
+    *out = (struct pb_item){.number = tag / WIRE_TYPES};
+    switch (tag % WIRE_TYPES) {
+    case WIRE_VARINT:
+        if (!codec_take_varint(&in, &out->value))
+            return false;
+        break;
+    case WIRE_LENGTH:
+        if (!codec_take_varint(&in, &size))
+            return false;
+        break;
+    case WIRE_64: /* no table has a field of a fixed size, so these two are only skipped */
+        size = 8;
+        break;
+    case WIRE_32:
+        size = 4;
+        break;
+    default:
         return false;
+    }
     if (size > in.size || out->number == 0)
         return false;
-    if (tag % 8 == WIRE_LENGTH)
+    if (tag % WIRE_TYPES == WIRE_LENGTH)
         out->bytes = view_of(in.data, size);
     *rest = view_of(in.data + size, in.size - size);
     return true;
 }
 
-/* `from`: the message from this item on. */
+static void add_enum(int64_t *set, uint64_t value)
+{
+    if (value < ENUM_BITS)
+        *set |= INT64_C(1) << value;
+}
+
+/* An item of a repeated enum is one value, or many that are packed into its bytes. */
+static void store_enums(struct pb_item item, int64_t *set)
+{
+    if (item.bytes.data == NULL) {
+        add_enum(set, item.value);
+        return;
+    }
+    while (codec_take_varint(&item.bytes, &item.value))
+        add_enum(set, item.value);
+}
+
+/* `from`: the message from this item on. False: the item is not of the field's type. */
 static bool store(const struct pb_field *f, struct pb_item item, struct view from, void *member)
 {
+    const bool has_length = item.bytes.data != NULL;
     struct view *view = member;
     int64_t *number = member;
 
     if (f->type == PB_ENUMS) {
-        for (bool single = item.bytes.data == NULL; single || codec_take_varint(&item.bytes, &item.value);
-             single = false)
-            *number |= item.value < 63 ? INT64_C(1) << item.value : 0;
+        store_enums(item, number);
         return true;
     }
-    if (f->type < PB_ENUMS)
+    if (is_number(f)) {
         *number = (int64_t)item.value;
-    else if (!f->repeated || view->data == NULL)
-        *view = f->repeated ? from : item.bytes;
-    return (f->type < PB_ENUMS) == (item.bytes.data == NULL);
+        return !has_length;
+    }
+    if (!f->repeated)
+        *view = item.bytes;
+    else if (view->data == NULL) /* a list begins at its first item */
+        *view = from;
+    return has_length;
+}
+
+/* Stores the item in its member. An item whose number the table lacks is skipped. */
+static bool store_in(const struct pb_field *fields, struct pb_item item, struct view from, uint8_t *message)
+{
+    size_t offset = 0;
+
+    for (const struct pb_field *f = fields; f->number != 0; f++) {
+        if (f->number == item.number)
+            return store(f, item, from, message + offset);
+        offset += member_size(f);
+    }
+    return true;
 }
 
 bool pb_decode(const struct pb_field *fields, struct view in, void *message)
 {
-    uint8_t *member = message;
-    const struct pb_field *f = NULL;
-    struct pb_item item;
+    size_t size = 0;
 
-    for (f = fields; f->number != 0; member += member_size(f++))
-        memset(member, 0, member_size(f));
-    for (struct view from = in; pb_next(&in, &item); from = in) {
-        for (f = fields, member = message; f->number != 0 && f->number != item.number; f++)
-            member += member_size(f);
-        if (f->number != 0 && !store(f, item, from, member))
+    for (const struct pb_field *f = fields; f->number != 0; f++)
+        size += member_size(f);
+    if (size > 0)
+        memset(message, 0, size);
+    while (in.size > 0) {
+        const struct view from = in;
+        struct pb_item item;
+
+        if (!pb_next(&in, &item) || !store_in(fields, item, from, message))
             return false;
     }
-    return in.size == 0;
+    return true;
 }
 
 /* A list is the rest of its message, from its next item on. */
 bool pb_take(struct view *list, struct view *item)
 {
     struct pb_item first, next;
+    struct view rest;
 
     if (!pb_next(list, &first))
         return false;
-    for (struct view rest = *list; pb_next(&rest, &next) && next.number != first.number;)
+    rest = *list;
+    while (pb_next(&rest, &next) && next.number != first.number) /* other fields may come between */
         *list = rest;
     *item = first.bytes;
     return true;
@@ -95,27 +156,31 @@ static void put_tagged(struct bytes *out, unsigned tag, uint64_t value)
 
 void pb_put_number(struct bytes *out, unsigned number, uint64_t value)
 {
-    put_tagged(out, 8 * number + WIRE_VARINT, value);
+    put_tagged(out, WIRE_TYPES * number + WIRE_VARINT, value);
 }
 
 void pb_encode(struct bytes *out, const struct pb_field *fields, const void *message)
 {
-    for (const struct pb_field *f = fields; f->number != 0; message = (const uint8_t *)message + member_size(f++)) {
-        const struct view *view = message;
-        const int64_t *number = message;
+    size_t offset = 0;
 
-        if (f->type <= PB_ENUMS && *number != 0) {
+    for (const struct pb_field *f = fields; f->number != 0; f++) {
+        const void *member = (const uint8_t *)message + offset;
+        const struct view *view = member;
+        const int64_t *number = member;
+
+        if (is_number(f) && *number != 0) {
             pb_put_number(out, f->number, (uint64_t)*number);
-        } else if (f->type > PB_ENUMS && view->size > 0) {
-            put_tagged(out, 8 * f->number + WIRE_LENGTH, view->size);
+        } else if (!is_number(f) && view->size > 0) {
+            put_tagged(out, WIRE_TYPES * f->number + WIRE_LENGTH, view->size);
             bytes_append(out, view->data, view->size);
         }
+        offset += member_size(f);
     }
 }
 
 size_t pb_open(struct bytes *out, const struct pb_field *field)
 {
-    put_tagged(out, 8 * field->number + WIRE_LENGTH, 0);
+    put_tagged(out, WIRE_TYPES * field->number + WIRE_LENGTH, 0);
     return out->size;
 }
 
@@ -133,9 +198,12 @@ void pb_close(struct bytes *out, size_t opened)
 
 const struct pb_field *pb_field(const struct pb_field *fields, const char *name)
 {
-    for (; strcmp(fields->name, name) != 0; fields++)
-        CHECK(fields[1].number != 0);
-    return fields;
+    const struct pb_field *f = fields;
+
+    while (f->number != 0 && strcmp(f->name, name) != 0)
+        f++;
+    CHECK(f->number != 0);
+    return f;
 }
 
 void pb_nest(struct bytes *out, const struct pb_field *field, const void *message)

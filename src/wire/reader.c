@@ -56,14 +56,17 @@ bool reader_begin_backup(struct reader *r)
     /* SHA-256 takes longer than all other checks, and most sizes rule a seal out. */
     if (r->size == 0 || r->size % DUMP_SEAL_BLOCK == DUMP_SEAL_SIZE) {
         r->seal = EVP_MD_CTX_new();
-        CHECK(r->seal != NULL && EVP_DigestInit(r->seal, EVP_sha256()) == 1);
+        CHECK(r->seal != NULL);
+        CHECK(EVP_DigestInit(r->seal, EVP_sha256()) == 1);
     }
     return dump_read_header(r);
 }
 
 bool reader_next(struct reader *r, struct record *out)
 {
-    return !r->ended && (r->in_lines ? pairs_read_record(r, out) : dump_read_record(r, out));
+    if (r->ended)
+        return false;
+    return r->in_lines ? pairs_read_record(r, out) : dump_read_record(r, out);
 }
 
 bool reader_has(struct reader *r, size_t size)
@@ -103,9 +106,11 @@ bool reader_ascends(struct reader *r, struct view key)
 
 bool reader_fail(struct reader *r, int err, const char *fault)
 {
-    if (r->err == 0 && r->line > 0)
+    if (r->err != 0)
+        return false; /* the first error counts */
+    if (r->line > 0)
         r->err = why_set(&r->fault, err, "line %" PRIu64 ": %s", r->line, fault);
-    else if (r->err == 0)
+    else
         r->err =
             why_set(&r->fault, err, "at byte %" PRIu64 ", after %" PRIu64 " records: %s", r->offset, r->count, fault);
     return false;

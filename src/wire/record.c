@@ -9,6 +9,13 @@ uint64_t record_shown_lease(const struct record *r)
     return r->ttl_ms != 0 ? r->revision : r->lease;
 }
 
+bool record_expiry_is_valid(const struct record *r)
+{
+    if (r->lease == 0)
+        return r->ttl_ms <= RECORD_TTL_MAX_MS;
+    return r->ttl_ms == 0 && r->key.size <= COMMAND_KEY_MAX;
+}
+
 uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSION_SIZE])
 {
     bool is_first_version = r->version <= 1;

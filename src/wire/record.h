@@ -37,6 +37,10 @@ static inline bool record_exists(const struct record *r)
  * id is the key's revision. 0: it has neither. */
 uint64_t record_shown_lease(const struct record *r);
 
+/* Whether it has at most one of lease and time to live, the latter within its limit. The record of
+ * a lease has no lease. */
+bool record_expiry_is_valid(const struct record *r);
+
 /* This bit of an encoded revision says that the attributes follow: u64 created, version, lease and
  * ttl_ms. Without it they are the revision, 1, 0 and 0, as for all records of store format 3. */
 #define RECORD_EXTENDED       (UINT64_C(1) << 63)

@@ -52,17 +52,30 @@ static uint64_t get_number(struct cursor *c)
     return 0;
 }
 
+/* Zigzag coding gives short varints for small differences of either sign. */
+static uint64_t zigzag(uint64_t difference)
+{
+    return difference << 1 ^ -(difference >> 63);
+}
+
+static uint64_t unzigzag(uint64_t coded)
+{
+    return coded >> 1 ^ -(coded & 1);
+}
+
+/* Encodes `v`, or decodes a number, and returns it. The bytes have its difference from the number
+ * at the same place of the last input of this kind. All places from the last one on count as
+ * one. */
 static uint64_t number(struct cursor *c, uint64_t v)
 {
     uint64_t *before = &c->before[c->place];
-    uint64_t difference = v - *before;
 
-    c->place += c->place < RECORDING_PLACES - 1;
-    if (c->room != NULL) {
-        difference = get_number(c);
-        v = *before + (difference >> 1 ^ -(difference & 1));
-    } else
-        c->out += codec_put_varint(c->out, difference << 1 ^ -(difference >> 63));
+    if (c->place < RECORDING_PLACES - 1)
+        c->place++;
+    if (c->room != NULL)
+        v = *before + unzigzag(get_number(c));
+    else
+        c->out += codec_put_varint(c->out, zigzag(v - *before));
     *before = v;
     return v;
 }
@@ -115,9 +128,11 @@ static bool is_like(const struct raft_head *a, const struct raft_head *b)
 /* Runs of entries of one term and type; each configuration is a run of its own. */
 static void walk_heads(struct cursor *c, const struct raft_message *m)
 {
+    uint64_t first = 0;
+
     if (c->room != NULL)
         c->room->message.append.heads = c->room->heads;
-    for (uint64_t first = 0; first < m->append.count && !c->wrong;) {
+    while (first < m->append.count && !c->wrong) {
         const struct raft_head *h = &m->append.heads[first];
         uint64_t run = 1, left = m->append.count - first;
 
@@ -165,6 +180,7 @@ static void walk_input(struct cursor *c, struct raft_input *in, unsigned has)
         in->index = number(c, in->index);
     if (has & HAS_AMOUNT)
         in->amount = number(c, in->amount);
+    /* A number says whether a configuration follows. In decoding, in->config is the room for it. */
     if ((has & HAS_CONFIG) && number(c, in->config != NULL) != 0 && in->config != NULL)
         walk_config(c, in->config);
     else
