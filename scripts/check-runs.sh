@@ -28,7 +28,7 @@ while read -r test its_runs; do
     [ -n "${exists[$test]:-}" ] || wrong "there is no test $test"
     [ -z "${listed[$test]:-}" ] || wrong "$test has two lines"
     listed[$test]=yes
-    for run in $its_runs; do
+    for run in ${its_runs%long}; do
         [[ " $runs " == *" $run "* ]] || wrong "$test: there is no run $run (only: $runs)"
     done
     [[ $its_runs =~ plain|soak ]] || wrong "$test is neither in plain nor in soak"

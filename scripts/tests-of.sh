@@ -1,18 +1,15 @@
 #!/bin/sh
-# tests-of.sh RUN: prints the tests that tests/RUNS gives to that run, one in a line. Fails if there
-# are none.
+# tests-of.sh RUN: prints the tests that tests/RUNS gives to that run, one in a line, the long ones
+# first. Fails if there are none.
 set -eu
 awk -v run="${1:?usage: $0 RUN}" '
-    /^#/ { next }
-    {
-        for (i = 2; i <= NF; i++) {
-            if ($i == run) {
-                print $1
-                found = 1
-            }
-        }
-    }
+    /^#/ || index($0 " ", " " run " ") == 0 { next }
+    $NF == "long" { long = long $1 "\n"; next }
+    { others = others $1 "\n" }
     END {
-        if (!found) print "tests/RUNS has no test of the run " run >"/dev/stderr"
-        exit !found
+        printf "%s%s", long, others
+        if (long others == "") {
+            print "tests/RUNS has no test of the run " run >"/dev/stderr"
+            exit 1
+        }
     }' "$(dirname "$0")/../tests/RUNS"
