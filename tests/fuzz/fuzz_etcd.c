@@ -126,7 +126,7 @@ static void empty_store(void)
     txn_append(&steps, &all);
     all.key = record_lease_key(0, buffer);
     txn_append(&steps, &all);
-    service_write(node, &(struct service_write){.op = SERVICE_TXN, .value = bytes_view(&steps)}, PATIENCE_MS, &result);
+    service_write(node, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, PATIENCE_MS, &result);
     CHECK(result.code == SERVICE_OK);
     bytes_clear(&steps);
 }
