@@ -120,7 +120,7 @@ static void empty_store(void)
 {
     struct bytes steps = {.limit = SMALL_MAX};
     uint8_t buffer[RECORD_KEY_MAX];
-    struct txn_step all = {.kind = TXN_DELETE, .end = view_of("", 1)};
+    struct txn_step all = {.kind = TXN_DELETE, .end = TXN_END_OF_KEYS};
     struct service_result result;
 
     txn_append(&steps, &all);
