@@ -14,7 +14,7 @@ static inline int view_get(struct kv_read_txn *v, struct view key, struct view *
     return err;
 }
 
-static inline int view_next(struct kv_read_txn *v, struct view *key, struct view *value, raft_index *index)
+static inline int read_txn_next(struct kv_read_txn *v, struct view *key, struct view *value, raft_index *index)
 {
     struct record r = {.revision = 0};
     int err = kv_read_txn_next(v, &r);

@@ -29,18 +29,18 @@
     X(FORMAT_TOO_SOON, "the changeover is proposed without the wait")                                                  \
     X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
     X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \
-    X(RENEWAL_IGNORED, "a renewal succeeds and leaves the clock as it is")                                             \
+    X(RENEWAL_IGNORED, "a renewal succeeds and leaves the countdown as it is")                                         \
     X(RECALL_ANY_COUNTDOWN, "a renewal trusts a countdown that may have outlived its key")                             \
     X(RENEW_WITHOUT_COUNTDOWN, "a renewal succeeds while the key's deletion is under way")                             \
     X(COUNTDOWNS_STAY, "countdowns are kept across terms")                                                             \
-    X(EXPIRE_ANY_ETAG, "an expiry deletes a key that was written since")                                               \
+    X(EXPIRE_ANY_REVISION, "an expiry deletes a key that was written since")                                           \
     X(NO_SEARCH, "a new leader does not search the store for keys with a time to live")                                \
-    X(RESTORE_NO_SEARCH, "restored keys get no clocks")                                                                \
+    X(RESTORE_NO_SEARCH, "restored keys get no countdowns")                                                            \
     X(TXN_PARTLY, "some steps of a transaction run although its comparison fails")                                     \
     X(RANGE_PARTLY, "a delete by prefix ends after one key")                                                           \
     X(WATCH_SKIPS, "a watch that lags is moved to the newest change")                                                  \
     X(WATCH_REPEATS, "a watch gets changes from before its revision")                                                  \
-    X(WATCH_OVER_GAP, "an idle watch goes on behind a gap in the history")                                             \
+    X(WATCH_OVER_GAP, "an idle watch goes on after a gap in the history")                                              \
     X(WATCH_OVER_RESTORE, "the history reaches back beyond a restore")                                                 \
     X(WATCH_SLEEPS, "the event loop is not told of new changes")                                                       \
     X(DECIDE_STALE, "the decider answers from a store that does not show all earlier entries")

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/logger.h"
+
 #define PEER_MAX    24
 #define PART_MAX    (ADDRESS_MAX + 48)
 #define SERVERS_MAX 760 /* bytes: a log line has 1023, so longer lists are cut */

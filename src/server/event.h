@@ -1,4 +1,4 @@
-/* event.h -- the core's events and changes of the configuration as log lines, for servers and the
+/* event.h -- the core's events and reconfigurations as log lines, for servers and the
  * simulator. Texts and levels are those of hashicorp/raft where it has the event. */
 #ifndef SERVER_EVENT_H
 #define SERVER_EVENT_H
@@ -26,7 +26,7 @@ enum log_level event_format(const struct raft_event *e, const struct event_names
 /* "[{Voter n1 127.0.0.1:9000} ..]" */
 void event_servers(const struct members *m, char *out, size_t size);
 /* Logs INFO "updating configuration: command=AddStaging server-id= server-addr= servers=", the
- * change from `now` to `next`. */
+ * reconfiguration from `now` to `next`. */
 void event_log_reconfig(const struct members *now, const struct members *next, raft_index index);
 
 #endif

@@ -1,5 +1,6 @@
 #include "server/incoming.h"
 
+#include "base/err.h"
 #include "base/failpoint.h"
 #include "server/state/shared.h"
 #include "store/dump_file.h"

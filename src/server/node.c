@@ -1,5 +1,6 @@
 #include "server/node.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +8,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err.h"
+#include "base/logger.h"
+#include "base/text.h"
 #include "base/thread.h"
 #include "net/accept_queue.h"
 #include "net/link.h"
@@ -16,6 +20,7 @@
 #include "server/join/join.h"
 #include "server/start.h"
 #include "server/tasks/recorder.h"
+#include "store/kv_store.h"
 #include "store/log_store.h"
 
 #define THREAD_STACK_BYTES (192u << 10)

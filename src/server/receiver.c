@@ -4,11 +4,13 @@
  * Idle receivers take turns at the accept queue (net/accept_queue.h). So a connection takes a
  * thread only after its peer has sent its hello, and only NODE_NON_MEMBERS threads serve
  * non-members at a time. */
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "net/accept_queue.h"

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "server/event.h"
 #include "wire/recording.h"
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "base/err.h"
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "store/kv_store.h"

@@ -12,6 +12,7 @@
 #endif
 
 #include "base/clock.h"
+#include "base/logger.h"
 #include "server/event.h"
 #include "server/node.h"
 

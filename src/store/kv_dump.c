@@ -1,10 +1,12 @@
 /* kv_dump.c -- writes the store to a snapshot file, and loads one. */
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <time.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err.h"
 #include "store/dump_file.h"
 #include "store/kv_private.h"
 

@@ -5,10 +5,12 @@
  * With an unreadable store LMDB may fail in any way (guard.h writes the same note), so it is not
  * opened again, but moved to PATH.damaged and replaced by an empty one. Both are removed when a
  * snapshot was loaded. */
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/err.h"
 #include "store/kv_private.h"
 
 #define UNREADABLE  "unreadable"

@@ -3,6 +3,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err.h"
 #include "store/kv_private.h"
 #include "store/kv_txn.h"
 #include "wire/txn.h"

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/codec.h"
+#include "base/err.h"
 #include "store/kv_private.h"
 
 #define LEASE_SIZE 8u

@@ -10,6 +10,7 @@
  * A restore of which a part was lost with a leader cannot end, because each part says how many
  * records came before it. */
 #include "base/check.h"
+#include "base/err.h"
 #include "store/kv_private.h"
 
 unsigned kv_staging_table(const struct kv_restoring *r)

@@ -7,6 +7,7 @@
  * likewise. Space decides only when an entry is applied, never how: a member whose limit is lower
  * than that of others stops with ERR_NO_SPACE at the entry that does not fit, and applies it after
  * a start with a higher limit. */
+#include <stdatomic.h>
 #include <sys/param.h>
 
 #include "base/clock.h"

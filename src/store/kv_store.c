@@ -13,6 +13,7 @@
  * pages: 8 for 1 MiB, 14 for 64 MiB. On the disk free pages become holes (env_space.c). */
 #include "store/kv_store.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "base/err.h"
 #include "base/failpoint.h"
 #include "store/kv_command.h"
 #include "store/kv_private.h"

@@ -1,5 +1,6 @@
 #include "wire/changes.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 

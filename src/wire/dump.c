@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/codec.h"
+#include "base/err.h"
 #include "wire/content.h"
 #include "wire/entry.h"
 #include "wire/reader.h"

@@ -1,10 +1,12 @@
 #include "wire/entry.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/codec.h"
 #include "base/err.h"
 
 /* Offsets of the header fields (entry.h). */

@@ -17,7 +17,7 @@
  * If members share a secret, the connecting side begins with a CHALLENGE, and the other side
  * responds with one. Then each frame has a MAC of 16 bytes (net/secret.h) over bytes 0..15 and the
  * payload in place of its checksum. Only FRAME_UNAUTHENTICATED never has one. Since version 3 all
- * frames behind the WELCOME are inside TLS, and have a checksum again. */
+ * frames after the WELCOME are inside TLS, and have a checksum again. */
 #ifndef WIRE_FRAME_H
 #define WIRE_FRAME_H
 
@@ -77,7 +77,7 @@ int frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload);
 
 #define FRAME_QUEUE_MAX (256u << 20) /* bytes; buffers for a queue have no lower limit */
 
-/* Moves *more behind the forwarded bytes that wait at an end of a link. False: too many do. */
+/* Appends *more to the forwarded bytes that wait at an end of a link. False: too many do. */
 bool frame_queue(struct bytes *queue, struct bytes *more);
 
 struct hello {

@@ -3,7 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/address.h"
 #include "base/check.h"
+#include "base/codec.h"
+#include "base/text.h"
 
 _Static_assert(2 + RAFT_MEMBERS_MAX * (8 + 1 + 1 + 8 + 4 + MEMBER_NAME_MAX + 2 * (4 + ADDRESS_MAX) + 1 + 8) +
                        MEMBERS_GONE_MAX * (8 + 4 + MEMBER_NAME_MAX + 4 + ADDRESS_MAX + 8) <=

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/checksum.h"
+#include "base/err.h"
 #include "base/text.h"
 #include "wire/json_line.h"
 #include "wire/key.h"

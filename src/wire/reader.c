@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/err.h"
 #include "wire/pairs.h"
 
 #define PIECE_BYTES (64u << 10) /* received at once */

@@ -176,18 +176,18 @@ unsigned voters_of(struct server *s)
 
 void join(struct server *leader, struct server *s)
 {
-    struct service_reconfig change = {.id = datadir_identity(s->datadir)->id};
+    struct service_reconfig reconfig = {.id = datadir_identity(s->datadir)->id};
     struct why why = {""};
 
     open_node(s);
-    memcpy(change.name, s->name, sizeof change.name);
-    memcpy(change.client, s->options.client, sizeof change.client);
-    memcpy(change.peer, s->options.peer, sizeof change.peer);
-    change.profile = s->options.profile;
-    service_reconfigure(leader->node, &change, TIMEOUT_MS, &result);
+    memcpy(reconfig.name, s->name, sizeof reconfig.name);
+    memcpy(reconfig.client, s->options.client, sizeof reconfig.client);
+    memcpy(reconfig.peer, s->options.peer, sizeof reconfig.peer);
+    reconfig.profile = s->options.profile;
+    service_reconfigure(leader->node, &reconfig, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
-    ck_assert_uint_eq(change.id, datadir_identity(s->datadir)->id);
-    ck_assert_int_eq(node_joined(s->node, change.cluster, result.stamp.index, &why), 0);
+    ck_assert_uint_eq(reconfig.id, datadir_identity(s->datadir)->id);
+    ck_assert_int_eq(node_joined(s->node, reconfig.cluster, result.stamp.index, &why), 0);
 }
 
 void start_three(void)

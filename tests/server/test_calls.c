@@ -122,6 +122,38 @@ START_TEST(many_calls_run_at_once)
 }
 END_TEST
 
+/* A barrier reads no key. The steps that follow it must see each write that was answered before. */
+START_TEST(a_barrier_gives_the_revision_and_the_index_for_further_reads)
+{
+    struct node *follower = NULL;
+    uint64_t revision = 0, hash = 0, hash_of_leader = 0;
+
+    start_three();
+    follower = servers[1].node;
+    set_until_accepted(&servers[0], "k", "v");
+    revision = result.revision;
+    calls[0] = service_call_new(&calls[0]);
+    service_call_barrier(calls[0], SERVICE_LINEARIZABLE);
+    result = (struct service_result){.found.revision = 1};
+    await_all(follower, 1);
+    ck_assert_int_eq(codes[0], SERVICE_OK);
+    ck_assert_uint_eq(result.store_revision, revision);
+    ck_assert_uint_ge(result.stamp.index, revision);
+    ck_assert(!record_exists(&result.found));
+
+    result.store_revision = 0;
+    service_read_hash(follower, result.stamp.index, &hash, &result);
+    ck_assert_int_eq(result.code, SERVICE_OK);
+    ck_assert_uint_eq(result.store_revision, revision);
+    service_read_hash(servers[0].node, revision, &hash_of_leader, &result);
+    ck_assert_uint_ne(hash, 0);
+    ck_assert_uint_eq(hash, hash_of_leader);
+    for (unsigned i = 0; i < 3; i++)
+        close_server(&servers[i]);
+    end_test();
+}
+END_TEST
+
 START_TEST(a_follower_refuses_calls_at_once)
 {
     start_three();
@@ -227,14 +259,14 @@ END_TEST
 
 #define WAIT_MS TIMEOUT_MS
 
-static void wait_for(unsigned i, const char *key, uint64_t etag, unsigned ms)
+static void wait_for(unsigned i, const char *key, uint64_t revision, unsigned ms)
 {
     calls[i] = service_call_new(&calls[i]);
-    service_call_wait(calls[i], view_of_text(key), etag, ms);
+    service_call_wait(calls[i], view_of_text(key), revision, ms);
 }
 
 /* Begins a wait, and returns when it sleeps. False: its time was over before that. */
-static bool falls_asleep(struct node *n, const char *key, uint64_t etag, unsigned ms)
+static bool falls_asleep(struct node *n, const char *key, uint64_t revision, unsigned ms)
 {
     uint64_t until_us = 1000 * (clock_now_ms() + ms);
     struct service_call *c = NULL;
@@ -242,7 +274,7 @@ static bool falls_asleep(struct node *n, const char *key, uint64_t etag, unsigne
     bool ended;
 
     bytes_init(&value, 100);
-    wait_for(0, key, etag, ms);
+    wait_for(0, key, revision, ms);
     service_calls_begin(n, calls, 1, &result.stamp);
     do {
         while ((c = service_calls_take(n)) == NULL) {
@@ -257,9 +289,9 @@ static bool falls_asleep(struct node *n, const char *key, uint64_t etag, unsigne
     return !ended;
 }
 
-static void sleep_until_changed(struct node *n, const char *key, uint64_t etag)
+static void sleep_until_changed(struct node *n, const char *key, uint64_t revision)
 {
-    ck_assert(falls_asleep(n, key, etag, WAIT_MS));
+    ck_assert(falls_asleep(n, key, revision, WAIT_MS));
     ck_assert_ptr_null(service_calls_take(n));
 }
 
@@ -274,19 +306,19 @@ START_TEST(a_wait_ends_when_its_key_changes)
 {
     struct service_write w = {.op = SERVICE_DELETE, .key = view_of_text("k")};
     struct node *n = NULL;
-    uint64_t etag = 0;
+    uint64_t revision = 0;
 
     start_one();
     n = servers[0].node;
     sleep_until_changed(n, "k", result.revision);
     set_until_accepted(&servers[0], "k", "w");
-    etag = result.revision;
+    revision = result.revision;
     await_open(n, 1);
     ck_assert_int_eq(codes[0], SERVICE_OK);
     ck_assert_str_eq(values[0], "w");
-    ck_assert_uint_eq(result.revision, etag);
+    ck_assert_uint_eq(result.revision, revision);
 
-    sleep_until_changed(n, "k", etag);
+    sleep_until_changed(n, "k", revision);
     service_write(n, &w, TIMEOUT_MS, &result);
     await_open(n, 1);
     ck_assert_int_eq(codes[0], SERVICE_NOT_FOUND);
@@ -304,19 +336,19 @@ END_TEST
 /* The client does not know the last change, or the time is over. */
 START_TEST(a_wait_ends_like_a_read)
 {
-    uint64_t etag = 0, began = clock_now_ms();
+    uint64_t revision = 0, began = clock_now_ms();
 
     start_one();
-    etag = result.revision;
-    wait_for(0, "k", etag - 1, WAIT_MS);
+    revision = result.revision;
+    wait_for(0, "k", revision - 1, WAIT_MS);
     wait_for(1, "none", 1, WAIT_MS);
-    wait_for(2, "k", etag, 50);
+    wait_for(2, "k", revision, 50);
     await_all(servers[0].node, 3);
     ck_assert_int_eq(codes[0], SERVICE_OK);
     ck_assert_int_eq(codes[1], SERVICE_NOT_FOUND);
     ck_assert_int_eq(codes[2], SERVICE_OK);
     ck_assert_str_eq(values[2], "v");
-    ck_assert_uint_eq(result.revision, etag); /* the last one to end */
+    ck_assert_uint_eq(result.revision, revision); /* the last one to end */
     ck_assert_uint_ge(clock_now_ms() - began, 50);
     close_server(&servers[0]);
     end_test();
@@ -406,8 +438,8 @@ START_TEST(waits_cost_nothing_while_other_keys_change)
 }
 END_TEST
 
-TEST_MAIN("calls", many_calls_run_at_once, a_follower_refuses_calls_at_once, calls_without_a_quorum_end,
-          calls_wait_for_a_leader, a_call_says_why_the_store_is_not_read, an_abandoned_write_goes_on,
-          a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
-          a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
+TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_index_for_further_reads,
+          a_follower_refuses_calls_at_once, calls_without_a_quorum_end, calls_wait_for_a_leader,
+          a_call_says_why_the_store_is_not_read, an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes,
+          a_wait_ends_like_a_read, a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
           waits_cost_nothing_while_other_keys_change)

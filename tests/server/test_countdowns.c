@@ -1,5 +1,5 @@
-/* test_countdowns.c -- the clocks of a leader and its expirer, on the real store; and the limit of
- * the history. */
+/* test_countdowns.c -- the countdowns of a leader and its expirer, on the real store; and the limit
+ * of the history. */
 #include "../suite.h"
 #include "server_test.h"
 
@@ -47,7 +47,7 @@ static bool renew(const struct record *r)
     return countdowns_renew(&m.s, m.now, status_of(&m).term, r, status_of(&m).applied);
 }
 
-/* The ETag that a renewal takes from the clock; 0: it has to read the store. */
+/* The revision that a renewal takes from the countdown; 0: it has to read the store. */
 static raft_index recalled(struct view key)
 {
     struct record r = {.revision = 0};
@@ -113,7 +113,7 @@ START_TEST(a_clock_knows_its_key_as_of_the_applied_index)
     ck_assert(countdowns_recall(&m.s, r.revision, r.key, &known));
     ck_assert_uint_eq(known.revision, r.revision);
     ck_assert_uint_eq(known.ttl_ms, 5000);
-    /* The store may show an entry that the clocks have not been told of. */
+    /* The store may show an entry that the countdowns have not been told of. */
     ck_assert(!countdowns_recall(&m.s, r.revision + 1, r.key, &known));
     write_command((struct command){.op = COMMAND_SET, .key = r.key});
     ck_assert_uint_eq(recalled(r.key), 0);
@@ -124,7 +124,7 @@ START_TEST(a_clock_knows_its_key_as_of_the_applied_index)
 }
 END_TEST
 
-/* The key may have been deleted between the search's read and its report. */
+/* The key may have been deleted between the search's read and the expirer's next lock. */
 START_TEST(the_clock_of_a_search_knows_its_key_after_a_current_read)
 {
     struct record r;
@@ -144,7 +144,7 @@ START_TEST(the_clock_of_a_search_knows_its_key_after_a_current_read)
 }
 END_TEST
 
-START_TEST(a_clock_that_outlives_its_key_knows_nothing)
+START_TEST(a_countdown_that_outlives_its_key_knows_nothing)
 {
     struct changes *sets = changes_new(1), *deletes = changes_new(1);
     struct record r;
@@ -181,7 +181,7 @@ START_TEST(a_clock_that_outlives_its_key_knows_nothing)
 }
 END_TEST
 
-START_TEST(a_restored_key_gets_a_clock_although_its_etag_is_lower)
+START_TEST(a_restored_key_gets_a_countdown_although_its_revision_is_lower)
 {
     struct bytes part = {.limit = 100};
     raft_index restore;
@@ -225,7 +225,7 @@ START_TEST(the_history_forgets_its_oldest_changes)
 }
 END_TEST
 
-TEST_MAIN("clocks", a_key_outlives_turns_of_the_wheel, a_deposed_leader_renews_nothing_while_it_still_has_countdowns,
-          a_clock_knows_its_key_as_of_the_applied_index, the_clock_of_a_search_knows_its_key_after_a_current_read,
-          a_clock_that_outlives_its_key_knows_nothing, a_restored_key_gets_a_clock_although_its_etag_is_lower,
-          the_history_forgets_its_oldest_changes)
+TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel,
+          a_deposed_leader_renews_nothing_while_it_still_has_countdowns, a_clock_knows_its_key_as_of_the_applied_index,
+          the_clock_of_a_search_knows_its_key_after_a_current_read, a_countdown_that_outlives_its_key_knows_nothing,
+          a_restored_key_gets_a_countdown_although_its_revision_is_lower, the_history_forgets_its_oldest_changes)

@@ -119,7 +119,7 @@ START_TEST(removed_members_are_told)
 }
 END_TEST
 
-START_TEST(a_hello_reports_a_new_address)
+START_TEST(a_hello_tells_a_new_address)
 {
     struct hello h = hello_from(2, 1);
     enum refusal_reason reason;
@@ -519,7 +519,7 @@ END_TEST
 
 TEST_MAIN("deliver", a_duplicate_member_stops, a_member_is_welcomed,
           what_a_member_told_is_forgotten_when_an_older_version_greets, refusals_have_a_reason,
-          removed_members_are_told, a_hello_reports_a_new_address, members_that_swapped_addresses_find_each_other,
+          removed_members_are_told, a_hello_tells_a_new_address, members_that_swapped_addresses_find_each_other,
           an_empty_address_in_a_hello_is_ignored, the_address_in_a_hello_outlives_older_configurations,
           without_a_leader_the_welcome_names_the_voters, a_member_outside_its_own_configuration_greets,
           our_hello_identifies_us, only_a_newer_configuration_removes_us, a_removed_member_starts_no_election,

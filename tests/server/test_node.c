@@ -18,24 +18,24 @@ START_TEST(one_server_serves_and_recovers)
     struct server *s = &servers[0];
     char value[64], why[100];
     struct why error = {""};
-    uint64_t etag = 0;
+    uint64_t revision = 0;
 
     begin_test();
     bootstrap(new_server(0));
     set_until_accepted(s, "k", "v");
     ck_assert(result.created);
-    etag = result.revision;
-    ck_assert_uint_eq(result.stamp.index, etag);
+    revision = result.revision;
+    ck_assert_uint_eq(result.stamp.index, revision);
     ck_assert_str_eq(result.stamp.node, "s0");
     ck_assert_str_eq(result.stamp.leader, "s0");
     service_write(s->node, &w, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_CONDITION_FAILED);
-    ck_assert_uint_eq(result.revision, etag);
+    ck_assert_uint_eq(result.revision, revision);
     w = (struct service_write){.op = SERVICE_DELETE, .key = view_of_text("other")};
     service_write(s->node, &w, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_NOT_FOUND);
     ck_assert_value(s, "k", "v");
-    ck_assert_uint_eq(result.revision, etag);
+    ck_assert_uint_eq(result.revision, revision);
     ck_assert_int_eq(get(s, "other", SERVICE_STALE, value, sizeof value), SERVICE_NOT_FOUND);
     ck_assert(service_ready(s->node, why, sizeof why));
     close_server(s);
@@ -44,7 +44,7 @@ START_TEST(one_server_serves_and_recovers)
     ck_assert_uint_ne(datadir_identity(s->datadir)->cluster, 0);
     open_node(s);
     ck_assert_value(s, "k", "v");
-    ck_assert_uint_eq(result.revision, etag);
+    ck_assert_uint_eq(result.revision, revision);
     close_server(s);
     end_test();
 }

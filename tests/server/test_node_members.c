@@ -39,7 +39,7 @@ END_TEST
  * a second member. */
 START_TEST(an_interrupted_join_is_resumed)
 {
-    struct service_reconfig change = {.id = 102, .name = "s1"};
+    struct service_reconfig reconfig = {.id = 102, .name = "s1"};
     struct server *s = NULL;
     struct why why = {""};
     uint64_t until = 0;
@@ -50,20 +50,20 @@ START_TEST(an_interrupted_join_is_resumed)
     s = new_server(1);
     open_node(s);
     ck_assert_int_eq(set(s, "k", "w"), SERVICE_NO_LEADER); /* not a member, so it was not applied */
-    memcpy(change.client, s->options.client, sizeof change.client);
-    memcpy(change.peer, s->options.peer, sizeof change.peer);
-    service_reconfigure(servers[0].node, &change, TIMEOUT_MS, &result);
+    memcpy(reconfig.client, s->options.client, sizeof reconfig.client);
+    memcpy(reconfig.peer, s->options.peer, sizeof reconfig.peer);
+    service_reconfigure(servers[0].node, &reconfig, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     close_server(s);
 
     ck_assert_int_eq(datadir_open(temp_path("s1"), "test", &s->datadir, &why), 0);
     ck_assert_uint_eq(datadir_identity(s->datadir)->joined, 0);
     open_node(s);
-    service_reconfigure(servers[0].node, &change, TIMEOUT_MS, &result);
+    service_reconfigure(servers[0].node, &reconfig, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     ck_assert(!result.created);
-    ck_assert_uint_eq(change.id, 102);
-    ck_assert_int_eq(node_joined(s->node, change.cluster, result.stamp.index, &why), 0);
+    ck_assert_uint_eq(reconfig.id, 102);
+    ck_assert_int_eq(node_joined(s->node, reconfig.cluster, result.stamp.index, &why), 0);
     for (until = clock_now_ms() + TIMEOUT_MS; voters_of(s) < 2 && clock_now_ms() < until;)
         sleep_ms(5);
     ck_assert_uint_eq(voters_of(s), 2);
@@ -307,16 +307,16 @@ END_TEST
 /* Members would refuse its connections, and it would count as unreachable. */
 START_TEST(a_server_with_another_secret_is_made_no_member)
 {
-    struct service_reconfig change = {.id = 102, .name = "s1"};
+    struct service_reconfig reconfig = {.id = 102, .name = "s1"};
 
     begin_test();
     new_server(0)->secret.count = 1;
     bootstrap(&servers[0]);
     set_until_accepted(&servers[0], "k", "v");
     open_node(new_server(1));
-    memcpy(change.client, servers[1].options.client, sizeof change.client);
-    memcpy(change.peer, servers[1].options.peer, sizeof change.peer);
-    service_reconfigure(servers[0].node, &change, TIMEOUT_MS, &result);
+    memcpy(reconfig.client, servers[1].options.client, sizeof reconfig.client);
+    memcpy(reconfig.peer, servers[1].options.peer, sizeof reconfig.peer);
+    service_reconfigure(servers[0].node, &reconfig, TIMEOUT_MS, &result);
     ck_assert_int_eq(result.code, SERVICE_CONFLICT);
     ck_assert_ptr_nonnull(strstr(result.text, "secret"));
     ck_assert_ptr_null(membership_find(&servers[0].node->shared.membership, 102));

@@ -106,17 +106,18 @@ static enum start_result refused(struct why *why, const char *what, int err)
 
 static enum start_result check_key(struct kv_read_txn *v, unsigned k, raft_index at, struct why *why)
 {
-    raft_index about = last_about(k, at), etag = 0;
+    raft_index about = last_about(k, at), revision = 0;
     bool there = about != 0 && !is_delete(about);
     char key[16], value[2100];
     struct view found = {.size = 0};
     int err;
 
     snprintf(key, sizeof key, "%02u", k);
-    err = view_get(v, view_of_text(key), &found, &etag);
+    err = view_get(v, view_of_text(key), &found, &revision);
     if (err != 0 && err != ERR_NOT_FOUND)
         return refused(why, key, err);
-    if (there == (err == 0) && (!there || (etag == about && view_equal(found, view_of(value, value_of(about, value))))))
+    if (there == (err == 0) &&
+        (!there || (revision == about && view_equal(found, view_of(value, value_of(about, value))))))
         return GOOD;
     why_set(why, 0, "key %s as of %llu: %s", key, (unsigned long long)at, err != 0 ? "not there" : "another value");
     return WRONG;

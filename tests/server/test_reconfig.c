@@ -1,4 +1,4 @@
-/* Planned changes of the members, and when they are refused. */
+/* Planned reconfigurations, and when they are refused. */
 #include "server/state/reconfig.h"
 
 #include <stdio.h>
@@ -11,7 +11,7 @@
 static struct test_member m;
 static struct members next;
 static struct service_result r;
-static raft_time patience; /* of the next change; 0: none */
+static raft_time patience; /* of the next reconfiguration; 0: none */
 
 /* Member 1 leads a cluster of `count`, and has received messages of the members up to `active`. */
 static void a_leader_of(unsigned count, unsigned active)
@@ -49,7 +49,7 @@ static struct service_reconfig a_server(uint64_t id, const char *name, unsigned 
 
 static const struct service_reconfig plain = {.id = 0}, forced = {.force = true};
 
-START_TEST(a_change_reports_the_failures_tolerated_after_it)
+START_TEST(a_reconfiguration_tells_the_failures_tolerated_after_it)
 {
     a_leader_of(3, 3);
 
@@ -65,7 +65,7 @@ START_TEST(a_change_reports_the_failures_tolerated_after_it)
 }
 END_TEST
 
-START_TEST(a_change_must_leave_a_reachable_quorum)
+START_TEST(a_reconfiguration_must_leave_a_reachable_quorum)
 {
     const struct service_reconfig demote = {.role = SERVICE_ROLE_LEARNER};
     struct service_reconfig move = a_server(0, "", 77);
@@ -88,7 +88,7 @@ START_TEST(a_change_must_leave_a_reachable_quorum)
 }
 END_TEST
 
-START_TEST(a_change_to_the_current_state_is_none)
+START_TEST(a_reconfiguration_to_the_current_state_is_none)
 {
     struct service_reconfig back = a_server(3, "n3", 80);
 
@@ -181,6 +181,6 @@ START_TEST(a_reachable_member_can_only_move_itself)
 }
 END_TEST
 
-TEST_MAIN("change", a_reachable_member_can_only_move_itself, a_change_reports_the_failures_tolerated_after_it,
-          a_change_must_leave_a_reachable_quorum, a_change_to_the_current_state_is_none, names_and_addresses_are_unique,
-          a_replaced_member_goes_once_its_successor_votes)
+TEST_MAIN("reconfig", a_reachable_member_can_only_move_itself, a_reconfiguration_tells_the_failures_tolerated_after_it,
+          a_reconfiguration_must_leave_a_reachable_quorum, a_reconfiguration_to_the_current_state_is_none,
+          names_and_addresses_are_unique, a_replaced_member_goes_once_its_successor_votes)

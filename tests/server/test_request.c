@@ -197,7 +197,7 @@ START_TEST(later_rounds_do_not_delay_a_read)
     applier_ops.work(m.applier);
     applier_ops.done(&m.s, m.now, m.applier);
     settle();
-    /* the result is known, but not yet visible in a view */
+    /* the result is known, but not yet visible in a read transaction */
     ck_assert_int_eq(first.state, REQUEST_WAITING);
     /* so the store commits before it applies more */
     ck_assert(run_task(&m, &applier_ops, 0, m.applier));
@@ -228,7 +228,7 @@ static void apply_with_reads(struct entry *e, struct request *reads, unsigned co
     settle();
 }
 
-/* The read after it needs a view, and delays neither the first nor the last one. */
+/* The read after it needs a read transaction, and delays neither the first nor the last one. */
 START_TEST(a_read_of_one_key_waits_for_no_commit_of_the_store)
 {
     struct request r[3] = {{.of_key = true}, {.of_key = false}, {.of_key = true}};

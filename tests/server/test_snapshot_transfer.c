@@ -581,7 +581,7 @@ START_TEST(an_installed_snapshot_takes_its_entries_out_of_memory)
     static uint8_t value[100000];
     struct entry *e[40];
     struct kv_position p = {.applied = {31, 2}, .config_index = 1};
-    uint64_t behind = 0;
+    uint64_t following = 0;
 
     for (raft_index i = 0; i < 40; i++)
         e[i] = set_at(i + 2, 2, "k", value, sizeof value);
@@ -591,8 +591,8 @@ START_TEST(an_installed_snapshot_takes_its_entries_out_of_memory)
     p.members = m.s.membership.latest;
     shared_installed(&m.s, m.now, &p);
 
-    behind = tail_bytes_from(&m.s.tail, 32);
-    ck_assert_uint_ge(behind, 10 * sizeof value);
+    following = tail_bytes_from(&m.s.tail, 32);
+    ck_assert_uint_ge(following, 10 * sizeof value);
     ck_assert_uint_le(m.s.tail.bytes, TAIL_WINDOW_BYTES);
     unref_all(e, 40);
     member_destroy(&m);

@@ -233,8 +233,8 @@ START_TEST(a_snapshot_is_written_for_a_member_that_needs_it)
 }
 END_TEST
 
-/* A view shows entries only when the store has committed them: a snapshot written earlier would be
- * too old. */
+/* A read transaction shows entries only when the store has committed them: a snapshot written
+ * earlier would be too old. */
 START_TEST(no_snapshot_is_written_before_the_store_has_committed_enough)
 {
     struct hash_report report = {.from = 3, .to = 1, .version = INTEGRITY_VERSION, .quarantined = true};

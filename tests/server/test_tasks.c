@@ -246,7 +246,7 @@ START_TEST(the_applier_answers_with_results)
     struct request r[2] = {{0}};
     struct kv_read_txn *view = NULL;
     struct view value;
-    raft_index index = 0, etag = 0;
+    raft_index index = 0, revision = 0;
 
     member_open(&m, 1, 1, CLOSED_PORT);
     make_leader(&m);
@@ -265,9 +265,9 @@ START_TEST(the_applier_answers_with_results)
     ck_assert_uint_eq(r[1].result.key_revision, index + 1);
     ck_assert_uint_eq(m.s.counters.batches_applied, 2);
     ck_assert_int_eq(kv_read_txn_open(m.kv, &view), 0);
-    ck_assert_int_eq(view_get(view, view_of_text("k"), &value, &etag), 0);
+    ck_assert_int_eq(view_get(view, view_of_text("k"), &value, &revision), 0);
     ck_assert(view_equal(value, view_of_text("2")));
-    ck_assert_uint_eq(etag, index + 1);
+    ck_assert_uint_eq(revision, index + 1);
     kv_read_txn_close(view);
     member_destroy(&m);
 }

@@ -15,7 +15,7 @@ void check_result(struct world *w, raft_index index, const struct command_result
     if (right == NULL || result->outcome != right->outcome || result->key_revision != right->key_revision ||
         result->store_revision != right->store_revision || result->deleted != right->deleted ||
         memcmp(&result->failed, &right->failed, sizeof right->failed) != 0)
-        sim_fail(w, "result", "a client has a wrong result of entry %" PRIu64 ": outcome %d, ETag %" PRIu64, index,
+        sim_fail(w, "result", "a client has a wrong result of entry %" PRIu64 ": outcome %d, revision %" PRIu64, index,
                  (int)result->outcome, result->key_revision);
 }
 
@@ -25,8 +25,9 @@ static void check_lifetime(struct world *w, unsigned key, const struct version *
                            const char *after)
 {
     if (v->record.ttl_ms == 0 || end < begin + v->record.ttl_ms * NS_PER_MS)
-        sim_fail(w, "never early", "k%u with ETag %" PRIu64 " and ttl %" PRIu64 " ms expires %" PRId64 " ms after %s",
-                 key, v->record.index, v->record.ttl_ms, (int64_t)(end - begin) / NS_PER_MS, after);
+        sim_fail(w, "never early",
+                 "k%u with revision %" PRIu64 " and ttl %" PRIu64 " ms expires %" PRId64 " ms after %s", key,
+                 v->record.revision, v->record.ttl_ms, (int64_t)(end - begin) / NS_PER_MS, after);
 }
 
 void check_expiry(struct world *w, unsigned key, raft_term term)
@@ -38,14 +39,14 @@ void check_expiry(struct world *w, unsigned key, raft_term term)
 }
 
 /* The answer may be so late that the key has expired since. */
-void check_renewal(struct world *w, unsigned key, raft_index etag, uint64_t sent)
+void check_renewal(struct world *w, unsigned key, raft_index revision, uint64_t sent)
 {
     const struct key_fact *k = &w->checker.keys[key];
 
     for (uint64_t i = k->count; i > 0; i--) {
         struct version *v = &k->versions[i - 1];
 
-        if (v->record.index != etag)
+        if (v->record.revision != revision)
             continue;
         if (sent > v->fresh)
             v->fresh = sent;
@@ -55,7 +56,7 @@ void check_renewal(struct world *w, unsigned key, raft_index etag, uint64_t sent
     }
 }
 
-/* The clocks of a later leader know nothing of it, whether or not the key lives to expire. */
+/* The countdowns of a later leader know nothing of it, whether or not the key lives to expire. */
 void check_renewer(struct world *w, raft_term term, uint64_t sent)
 {
     for (raft_term later = term + 1; later < w->checker.terms_capacity; later++)
@@ -90,7 +91,7 @@ raft_index stream_next(const struct world *w, const struct stream *s)
 static bool is_version(const struct key_change *change, const struct version *v)
 {
     struct store_record r =
-        change->kind == KEY_SET ? store_record_of(&change->record) : (struct store_record){.index = 0};
+        change->kind == KEY_SET ? store_record_of(&change->record) : (struct store_record){.revision = 0};
 
     return change->kind == v->kind && memcmp(&r, &v->record, sizeof r) == 0;
 }

@@ -184,23 +184,23 @@ static void check_truncation(struct log_store *s, const struct log_write *write)
 uint64_t check_chain(struct world *w, struct raft_pos pos)
 {
     if (pos.index > w->checker.committed || fact(&w->checker, pos.index)->term != pos.term) {
-        sim_fail(w, "log", "a log is reset behind %" PRIu64 " of term %" PRIu64 ", which is not committed", pos.index,
+        sim_fail(w, "log", "a log is reset after %" PRIu64 " of term %" PRIu64 ", which is not committed", pos.index,
                  pos.term);
         return 0;
     }
     return fact(&w->checker, pos.index)->chain;
 }
 
-/* A log is reset only behind entries that the store holds durably. */
+/* A log is reset only after entries that the store holds durably. */
 static void check_reset(struct log_store *s, const struct log_write *write)
 {
     const struct machine *m = s->machine;
 
     if (m->kv.committed.applied.index < write->base.index)
-        sim_fail(m->world, "log", "m%u's log is reset behind %" PRIu64 ", its store is at %" PRIu64, N(m),
+        sim_fail(m->world, "log", "m%u's log is reset after %" PRIu64 ", its store is at %" PRIu64, N(m),
                  write->base.index, m->kv.committed.applied.index);
     if (write->first != write->base.index + 1)
-        sim_fail(m->world, "log", "m%u's log is reset behind %" PRIu64 " with %" PRIu64, N(m), write->base.index,
+        sim_fail(m->world, "log", "m%u's log is reset after %" PRIu64 " with %" PRIu64, N(m), write->base.index,
                  write->first);
     check_truncation(s, write);
 }

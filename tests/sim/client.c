@@ -1,6 +1,6 @@
 /* client.c -- clients that write unique values to a few keys, read them from any member, time out,
  * and try another member. They use the same functions as src/server/service/service.c:
- * request_begin_batched_write, request_begin_read, and kv_store_get or a view. */
+ * request_begin_batched_write, request_begin_read, and kv_store_get or a read transaction. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -86,7 +86,7 @@ static struct entry *write_entry(struct world *w, struct client *c, struct op *o
     if (op->kind != OP_DELETE)
         command.value = value_bytes(w, op->value);
     if (op->kind == OP_SET_IF) {
-        op->expected = c->known[op->key].index;
+        op->expected = c->known[op->key].revision;
         op->expected_value = c->known[op->key].value;
         command.condition = op->expected == 0 ? COMMAND_IF_ABSENT : COMMAND_IF_REVISION;
         command.expected = op->expected;
@@ -138,7 +138,7 @@ static bool is_renewed(const struct world *w, unsigned key)
 {
     const struct store_record *r = &w->checker.model.records[key];
 
-    return r->ttl_ms != 0 && sim_mix(r->index, w->now / 1000 / r->ttl_ms) % 3 == 0;
+    return r->ttl_ms != 0 && sim_mix(r->revision, w->now / 1000 / r->ttl_ms) % 3 == 0;
 }
 
 static bool begin_one(struct world *w, struct client *c, struct machine *m, struct pending *p)
@@ -297,7 +297,8 @@ static void op_done(struct world *w, struct client *c, const struct request *q, 
     op->existed = r->outcome == COMMAND_REPLACED || r->outcome == COMMAND_DELETED;
     /* The response to a bulk write or restore does not have the index of each record. */
     if (op->outcome == OP_OK && op->kind != OP_PUT && op->kind != OP_DROP)
-        c->known[op->key] = (struct store_record){.index = op->kind == OP_DELETE ? 0 : op->index, .value = op->value};
+        c->known[op->key] =
+            (struct store_record){.revision = op->kind == OP_DELETE ? 0 : op->index, .value = op->value};
     check_write(w, op, r);
 }
 
@@ -326,7 +327,7 @@ static int read_key(struct machine *m, struct view key, struct store_record *fou
     return err;
 }
 
-static int read_view(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
+static int read_committed(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
 {
     struct kv_read_txn *v = NULL;
     struct record r;
@@ -341,25 +342,25 @@ static int read_view(struct machine *m, struct view key, struct store_record *fo
     return err;
 }
 
-/* A renewal takes the key from its clock if it can: that must say what the store says. */
+/* A renewal takes the key from its countdown if it can: that must say what the store says. */
 static void check_recall(struct world *w, struct machine *m, const struct pending *p, raft_index applied,
                          struct store_record found)
 {
-    struct record clock;
+    struct record recalled;
 
     if (applied == raft_applied_index(m->shared.raft) &&
-        countdowns_recall(&m->shared, p->request.index, key_name(w->ops[p->op].key), &clock) &&
-        (clock.revision != found.index || clock.ttl_ms != found.ttl_ms))
-        sim_fail(w, "renewal", "m%u would renew a key by a clock of ETag %llu, but its store has %llu", m->slot + 1,
-                 (unsigned long long)clock.revision, (unsigned long long)found.index);
+        countdowns_recall(&m->shared, p->request.index, key_name(w->ops[p->op].key), &recalled) &&
+        (recalled.revision != found.revision || recalled.ttl_ms != found.ttl_ms))
+        sim_fail(w, "renewal", "m%u would renew a key by a countdown of revision %llu, but its store has %llu",
+                 m->slot + 1, (unsigned long long)recalled.revision, (unsigned long long)found.revision);
 }
 
 static void read_store(struct world *w, struct client *c, struct machine *m, struct pending *p)
 {
     struct op *op = &w->ops[p->op];
-    struct store_record found = {.index = 0};
+    struct store_record found = {.revision = 0};
     raft_index applied = 0;
-    int err = (p->request.of_key ? read_key : read_view)(m, key_name(op->key), &found, &applied);
+    int err = (p->request.of_key ? read_key : read_committed)(m, key_name(op->key), &found, &applied);
 
     p->active = false;
     /* A read that began before the member was quarantined may still return a wrong value; later
@@ -420,7 +421,7 @@ static void client_reads(struct world *w, struct client *c, struct machine *m)
         if (!m->up || m->generation != c->generation) {
             p->active = false;
             w->ops[p->op].outcome = OP_NEVER;
-        } else if (p->renews.index != 0)
+        } else if (p->renews.revision != 0)
             renew(w, c, m, p);
         else
             read_store(w, c, m, p);

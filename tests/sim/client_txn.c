@@ -62,12 +62,12 @@ static void add_writes(struct world *w, const struct client *c, const struct mac
     }
 }
 
-/* Mostly of the ETag, as in POST /txn, and with the committed record, so that many hold. */
+/* Mostly of the revision, as in POST /txn, and with the committed record, so that many hold. */
 static void append_comparison(struct world *w, unsigned skip, struct bytes *out)
 {
     unsigned key = (unsigned)sim_below(w, w->config.keys);
     const struct store_record *r = &w->checker.model.records[key];
-    const uint64_t numbers[] = {[TXN_REVISION] = r->index, [TXN_CREATED] = r->created, [TXN_VERSION] = r->version};
+    const uint64_t numbers[] = {[TXN_REVISION] = r->revision, [TXN_CREATED] = r->created, [TXN_VERSION] = r->version};
     struct txn_step step = {.kind = TXN_COMPARE, .key = key_name(key), .skip = (uint16_t)skip};
     uint8_t end[COMMAND_KEY_MAX];
     uint32_t keys = 0;

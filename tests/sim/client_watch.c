@@ -42,7 +42,7 @@ void watchers_notify(struct machine *m)
     schedule_turn(m);
 }
 
-/* The client forgets the lines behind the last revision. */
+/* The client forgets the lines after the last revision. */
 static void disconnect(struct watcher *c)
 {
     feed_remove(c->machine->feed, &c->watch);
@@ -157,7 +157,7 @@ static void begin(struct world *w, struct watcher *c)
         return;
     if (!c->resumes) {
         c->watch.prefix = prefix_draw(w, &c->stream.keys);
-        c->stream.revision = m->kv.committed.applied.index; /* that of a view */
+        c->stream.revision = m->kv.committed.applied.index; /* that of a read transaction */
         w->tally.listings++;
     } else if (knows_since(m, c->stream.revision)) {
         w->tally.resumptions++;

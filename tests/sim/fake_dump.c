@@ -167,7 +167,7 @@ static void encode_slot(struct dump_encoder *e, unsigned key, struct store_recor
     uint8_t value[8];
     struct record r = store_record_show(key, &slot, value);
 
-    if (slot.index != 0)
+    if (slot.revision != 0)
         dump_encode_record(e, &r);
 }
 
@@ -179,7 +179,7 @@ static void encode(const struct store_state *state, uint64_t cluster, struct byt
     h->cluster = cluster;
     h->position = state->applied;
     h->config_index = state->config_index;
-    h->store_revision = state->changed;
+    h->store_revision = state->store_revision;
     h->restoring = state->staged.begin;
     if (state->config != NULL)
         CHECK(members_decode(entry_payload(state->config), &h->members) == 0);
@@ -247,7 +247,7 @@ static int decode(struct view in, struct store_state *state)
         state->applied = h->position;
         state->installed = h->position.index;
         state->config_index = h->config_index;
-        state->changed = h->store_revision;
+        state->store_revision = h->store_revision;
         state->staged.begin = h->restoring;
         state->config = members_entry(&h->members);
     }

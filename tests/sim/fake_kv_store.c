@@ -80,7 +80,7 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
     out->quarantined = s->quarantined;
     memcpy(out->quarantine_reason, s->quarantine_reason, sizeof out->quarantine_reason);
     out->config_index = s->committed.config_index;
-    out->store_revision = s->committed.changed;
+    out->store_revision = s->committed.store_revision;
     out->restoring = s->committed.staged.begin;
     out->installed = s->committed.installed != 0 && s->committed.installed == s->committed.applied.index;
     if (s->committed.config != NULL)
@@ -92,7 +92,7 @@ uint64_t store_record_hash(unsigned key, const struct store_record *slot)
 {
     uint64_t attributes = sim_mix(slot->created << 32 | slot->version, slot->lease << 32 | slot->ttl_ms);
 
-    return slot->index == 0 ? 0 : sim_mix(sim_mix(key + attributes, slot->index), slot->value);
+    return slot->revision == 0 ? 0 : sim_mix(sim_mix(key + attributes, slot->revision), slot->value);
 }
 
 struct store_record store_record_of(const struct record *r)
@@ -107,7 +107,7 @@ struct record store_record_show(unsigned key, const struct store_record *slot, u
     codec_put_u64(value, slot->value);
     return (struct record){.key = key_name(key),
                            .value = view_of(value, 8),
-                           .revision = slot->index,
+                           .revision = slot->revision,
                            .created = slot->created,
                            .version = slot->version,
                            .lease = slot->lease,
@@ -119,7 +119,7 @@ static unsigned first_from(const struct store_record *records, struct view from)
 {
     unsigned key = 0;
 
-    while (key < SIM_KEYS_MAX && (records[key].index == 0 || view_compare(key_name(key), from) < 0))
+    while (key < SIM_KEYS_MAX && (records[key].revision == 0 || view_compare(key_name(key), from) < 0))
         key++;
     return key;
 }
@@ -150,7 +150,7 @@ static int write_change(void *context, const struct key_change *change)
     s->now.damaged &= ~(1u << key);
     s->now.wrong &= ~(1u << key);
     s->now.hash -= store_record_hash(key, slot);
-    *slot = change->kind == KEY_SET ? store_record_of(r) : (struct store_record){.index = 0};
+    *slot = change->kind == KEY_SET ? store_record_of(r) : (struct store_record){.revision = 0};
     s->now.hash += store_record_hash(key, slot);
     return 0;
 }
@@ -159,7 +159,7 @@ static int write_change(void *context, const struct key_change *change)
 static bool stage_one(struct staged_restore *g, unsigned key, struct store_record slot)
 {
     for (unsigned i = key; i < SIM_KEYS_MAX; i++)
-        if (g->records[i].index != 0)
+        if (g->records[i].revision != 0)
             return false;
     g->records[key] = slot;
     g->count++;
@@ -184,7 +184,7 @@ static void stage(struct staged_restore *g, struct view records, raft_index inde
 
 static void install_staged(struct store_state *s, raft_index index)
 {
-    s->changed = s->changed != 0 ? index : 0;
+    s->store_revision = s->store_revision != 0 ? index : 0;
     memcpy(s->records, s->staged.records, sizeof s->records);
     s->damaged = s->wrong = 0;
     s->hash = 0;
@@ -216,7 +216,7 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
     if (!command_is_restore(&c))
-        return kv_command_apply(&tables, e, &c, &s->now.changed, changes, result);
+        return kv_command_apply(&tables, e, &c, &s->now.store_revision, changes, result);
     apply_restore(s, &c, index, result);
     if (result->outcome == COMMAND_RESTORED)
         changes->unlisted = index;
@@ -346,7 +346,7 @@ int kv_read_txn_get(struct kv_read_txn *v, struct view key, struct record *out)
 {
     unsigned number = key_number(key);
 
-    if (number >= SIM_KEYS_MAX || v->records[number].index == 0)
+    if (number >= SIM_KEYS_MAX || v->records[number].revision == 0)
         return ERR_NOT_FOUND;
     *out = store_record_show(number, &v->records[number], v->value);
     return (v->damaged & 1u << number) != 0 ? ERR_CORRUPT : 0;
@@ -373,8 +373,8 @@ raft_index kv_store_readable(const struct kv_store *s)
 int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
 {
     *as_of = kv_recent_as_of(s->recent);
-    if (s->committed.changed > as_of->store_revision)
-        as_of->store_revision = s->committed.changed;
+    if (s->committed.store_revision > as_of->store_revision)
+        as_of->store_revision = s->committed.store_revision;
     return 0;
 }
 
@@ -457,7 +457,7 @@ uint64_t store_right_hash(const struct store_state *s)
 
 uint64_t store_true_hash(const struct store_state *s)
 {
-    uint64_t hash = store_right_hash(s) + 2 * s->changed;
+    uint64_t hash = store_right_hash(s) + 2 * s->store_revision;
 
     if (s->staged.begin == 0)
         return hash;
@@ -483,7 +483,7 @@ static void corrupt(struct store_state *state, unsigned key, bool wrong)
 
 bool disk_store_corrupt(struct kv_store *s, unsigned key, bool wrong)
 {
-    if (s->committed.records[key].index == 0 || s->now.records[key].index != s->committed.records[key].index)
+    if (s->committed.records[key].revision == 0 || s->now.records[key].revision != s->committed.records[key].revision)
         return false;
     corrupt(&s->now, key, wrong);
     corrupt(&s->committed, key, wrong);

@@ -210,7 +210,7 @@ static uint64_t work_time(struct machine *m, unsigned task)
         return time + sync_time(m);
     if (task == TASK_APPLIER && m->shared.store.may_decide)
         time += sim_below(w, w->config.commit_max);
-    /* In a large store, searching it and freeing its clocks take long. */
+    /* In a large store, searching it and freeing its countdowns take long. */
     if (task == TASK_EXPIRER && !w->healed && sim_chance(w, 200))
         time += sim_below(w, 3000 * w->config.election_ms);
     if (sim_chance(w, w->config.instant))

@@ -46,7 +46,7 @@ static void set(struct turn *t, const struct record *r)
     const struct store_record *old = &t->model->records[key];
 
     t->next[key] = first_version(t, r);
-    if (old->index != 0 && t->model->changed != 0) {
+    if (old->revision != 0 && t->model->store_revision != 0) {
         t->next[key].created = old->created;
         t->next[key].version = old->version + 1;
     }
@@ -54,26 +54,26 @@ static void set(struct turn *t, const struct record *r)
 
 static void drop(struct turn *t, unsigned key)
 {
-    t->result.deleted += t->next[key].index != 0;
-    t->next[key] = (struct store_record){.index = 0};
+    t->result.deleted += t->next[key].revision != 0;
+    t->next[key] = (struct store_record){.revision = 0};
 }
 
-/* The clients use two conditions: an ETag, and absence with `expected` 0. */
+/* The clients use two conditions: a revision, and absence with `expected` 0. */
 static void apply_single(struct turn *t, const struct command *c)
 {
     unsigned key = key_number(c->key);
-    raft_index etag = t->next[key].index;
+    raft_index revision = t->next[key].revision;
 
-    if (c->condition != COMMAND_ALWAYS && c->expected != etag) {
+    if (c->condition != COMMAND_ALWAYS && c->expected != revision) {
         t->result.outcome = COMMAND_FAILED_CONDITION;
     } else if (c->op == COMMAND_DELETE) {
-        t->result.outcome = etag != 0 ? COMMAND_DELETED : COMMAND_ABSENT;
+        t->result.outcome = revision != 0 ? COMMAND_DELETED : COMMAND_ABSENT;
         drop(t, key);
     } else {
-        t->result.outcome = etag != 0 ? COMMAND_REPLACED : COMMAND_CREATED;
+        t->result.outcome = revision != 0 ? COMMAND_REPLACED : COMMAND_CREATED;
         set(t, &(struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms});
     }
-    t->result.key_revision = t->next[key].index;
+    t->result.key_revision = t->next[key].revision;
 }
 
 /* ---- transactions ---- */
@@ -90,7 +90,7 @@ static bool names(const struct txn_step *s, unsigned key)
 /* The clients compare no values: a corrupt store would decide otherwise. */
 static bool holds_for(const struct txn_step *s, const struct store_record *r)
 {
-    uint64_t is = s->target == TXN_CREATED ? r->created : s->target == TXN_VERSION ? r->version : r->index;
+    uint64_t is = s->target == TXN_CREATED ? r->created : s->target == TXN_VERSION ? r->version : r->revision;
 
     if (is == s->operand)
         return s->relation == TXN_EQUAL;
@@ -102,13 +102,13 @@ static bool holds(const struct turn *t, const struct txn_step *s)
     bool any = false;
 
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
-        if (t->model->records[key].index == 0 || !names(s, key))
+        if (t->model->records[key].revision == 0 || !names(s, key))
             continue;
         if (!holds_for(s, &t->model->records[key]))
             return false;
         any = true;
     }
-    return any || holds_for(s, &(struct store_record){.index = 0});
+    return any || holds_for(s, &(struct store_record){.revision = 0});
 }
 
 static void drop_named(struct turn *t, const struct txn_step *s)
@@ -116,7 +116,7 @@ static void drop_named(struct turn *t, const struct txn_step *s)
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
         if (!names(s, key))
             continue;
-        t->world->tally.range_deletions += s->end.size > 0 && t->next[key].index != 0;
+        t->world->tally.range_deletions += s->end.size > 0 && t->next[key].revision != 0;
         drop(t, key);
     }
 }
@@ -174,7 +174,7 @@ static void apply_command(struct turn *t, const struct command *c)
     struct record r;
 
     t->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = t->index};
-    if (c->op > COMMAND_FORMAT && t->model->changed == 0)
+    if (c->op > COMMAND_FORMAT && t->model->store_revision == 0)
         sim_fail(t->world, "changeover", "entry %llu needs a format that comes later", (unsigned long long)t->index);
     switch (c->op) {
     case COMMAND_SET:
@@ -195,8 +195,8 @@ static void apply_command(struct turn *t, const struct command *c)
         break;
     case COMMAND_FORMAT:
         tally->changeovers += t->world->checker.format_proposed;
-        if (t->model->changed == 0)
-            t->model->changed = t->index;
+        if (t->model->store_revision == 0)
+            t->model->store_revision = t->index;
         break;
     case COMMAND_TXN:
         apply_txn(t, c->value);
@@ -238,19 +238,19 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
         apply_command(&t, &c);
     }
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
-        if (t.next[key].index == model->records[key].index)
+        if (t.next[key].revision == model->records[key].revision)
             continue;
         if (c.op == COMMAND_EXPIRE) {
-            trace(w, TRACE_EXPIRE, NULL, key, model->records[key].index, t.index, 0);
+            trace(w, TRACE_EXPIRE, NULL, key, model->records[key].revision, t.index, 0);
             check_expiry(w, key, entry_pos(e).term);
         }
-        note_version(&t, key, t.next[key].index != 0 ? KEY_SET : c.op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED);
+        note_version(&t, key, t.next[key].revision != 0 ? KEY_SET : c.op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED);
         f->changed |= 1u << key;
     }
-    if (model->changed != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
-        model->changed = t.index;
+    if (model->store_revision != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
+        model->store_revision = t.index;
     f->result = t.result;
-    f->result.store_revision = command_is_restore(&c) ? 0 : model->changed;
+    f->result.store_revision = command_is_restore(&c) ? 0 : model->store_revision;
     f->is_txn = c.op == COMMAND_TXN;
     f->store_hash = store_true_hash(model) | 1;
     f->reported = model->hash;

@@ -187,7 +187,7 @@ void operator_poll(struct world *w, struct machine *m)
     if (m->slot != w->operator_.machine || w->operator_request.state == REQUEST_WAITING)
         return;
     w->operator_.waits = false;
-    /* A change soon after the last one meets the housekeeping of the leader's timer. */
+    /* A reconfiguration soon after the last one meets the housekeeping of the leader's timer. */
     if (!w->healed && w->script == NULL && (w->config.faults & 1u << FAULT_MEMBERS) != 0 && sim_fault_below(w, 10) < 7)
         sim_push(w, sim_fault_below(w, sim_fault_below(w, 2) == 0 ? 2000 : 50000), EVENT_OPERATOR, 0, 0, 1);
     if (w->operator_request.state != REQUEST_DONE || w->operator_.joiner == 0)

@@ -180,7 +180,7 @@ void disk_log_form(struct log_store *s, const struct members *m);
 void disk_log_clear(struct log_store *s);
 
 struct store_record {
-    raft_index index; /* 0: no such key */
+    raft_index revision; /* 0: no such key */
     uint64_t value;
     uint64_t created, version, lease, ttl_ms; /* as in struct record */
 };
@@ -196,8 +196,8 @@ struct staged_restore {
 struct store_state {
     struct raft_pos applied;
     raft_index config_index;
-    raft_index changed;   /* the last change of a key; 0: store format 3 */
-    struct entry *config; /* a reference; NULL: none yet */
+    raft_index store_revision; /* 0: store format 3 */
+    struct entry *config;      /* a reference; NULL: none yet */
     struct store_record records[SIM_KEYS_MAX];
     uint64_t hash;
     /* bits of keys: the checksum is wrong; the checksum is right, but not the value */
@@ -326,7 +326,7 @@ struct packet {
 
 enum sim_event_type {
     EVENT_WORK,      /* a task does its work */
-    EVENT_DONE,      /* a task reports its work */
+    EVENT_DONE,      /* a task has done its work */
     EVENT_PACKET,    /* a frame arrives */
     EVENT_LOST,      /* the link from machine `argument` is found closed */
     EVENT_CLIENT,    /* the next step of a client */
@@ -339,7 +339,7 @@ enum sim_event_type {
     EVENT_LEAVE,     /* a removed member stops for good */
     EVENT_RESUME,    /* a paused machine continues */
     EVENT_FAULT_END, /* the fault number `argument` ends */
-    EVENT_OPERATOR   /* an operator changes the membership */
+    EVENT_OPERATOR   /* an operator reconfigures the cluster */
 };
 struct sim_event {
     uint64_t at, order;
@@ -746,7 +746,7 @@ void check_result(struct world *w, raft_index index, const struct command_result
 /* An entry of `term` deletes the newest version of the key, as expired. */
 void check_expiry(struct world *w, unsigned key, raft_term term);
 /* A renewal has succeeded that was sent at that time of fastest_clock. */
-void check_renewal(struct world *w, unsigned key, raft_index etag, uint64_t sent);
+void check_renewal(struct world *w, unsigned key, raft_index revision, uint64_t sent);
 void check_renewer(struct world *w, raft_term term, uint64_t sent);    /* the leader of `term` */
 raft_index stream_next(const struct world *w, const struct stream *s); /* revision; 0: none yet */
 void check_change(struct world *w, struct stream *s, const struct key_change *change);

@@ -756,13 +756,14 @@ END_TEST
 START_TEST(a_renewal_that_succeeds_after_the_expiry)
 {
     struct world *w = a_silent_world(1);
-    raft_index etag = set_two(w, TTL_MS);
+    raft_index revision = set_two(w, TTL_MS);
     uint64_t later = fastest_clock(w);
 
     world_run_for(w, 2000 * TTL_MS);
-    check_renewal(w, 0, etag, w->checker.keys[0].versions[0].fresh); /* only its answer is late */
+    /* Only its answer is late. */
+    check_renewal(w, 0, revision, w->checker.keys[0].versions[0].fresh);
     ck_assert(!w->failed);
-    check_renewal(w, 0, etag, later);
+    check_renewal(w, 0, revision, later);
     objects(w, "never early");
 }
 END_TEST
@@ -781,7 +782,7 @@ START_TEST(a_renewal_by_a_deposed_leader)
 END_TEST
 
 /* Two revisions, A and B, with two changes each: 0 and 1, 2 and 3. The last line of each stream is
- * the first wrong one. Behind !, a change has a wrong value; behind -, it is a deletion. R makes B
+ * the first wrong one. After !, a change has a wrong value; after -, it is a deletion. R makes B
  * the end of a restore. */
 static const char *const streams[] = {"00",      "01A1",    "2",   "012", "A",     "0A",   "01B",
                                       "10A32BA", "01A23B3", "0!1", "0-1", "R01A2", "R01AB"};

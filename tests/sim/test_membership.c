@@ -1,6 +1,6 @@
-/* test_membership.c -- published faults of membership changes in other implementations, repeated
- * with whole members: cores, tasks, disks and links. A change that another leader has overtaken is
- * rolled back, and no committed entry is lost. */
+/* test_membership.c -- published faults of reconfigurations in other implementations, repeated
+ * with whole members: cores, tasks, disks and links. A reconfiguration that another leader has
+ * overtaken is rolled back, and no committed entry is lost. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -69,10 +69,10 @@ static bool knows(const struct machine *m, raft_id id)
 
 enum published { ADD_REMOVE, ADD_ADD, REMOVE_REMOVE };
 
-/* Ongaro, raft-dev, July 2015: one leader has a change in its own log alone, and the next one,
- * which does not know of it, makes another. Majorities of the two configurations need not overlap.
- * So the second leader must first commit an entry of its own term: then the first cannot be elected
- * with its log any more. The first change is rolled back. */
+/* Ongaro, raft-dev, July 2015: one leader has a reconfiguration in its own log alone, and the next
+ * one, which does not know of it, makes another. Majorities of the two configurations need not
+ * overlap. So the second leader must first commit an entry of its own term: then the first cannot
+ * be elected with its log any more. The first one is rolled back. */
 static void published_case(enum published which, uint64_t seed)
 {
     struct world *w = a_world(4, seed);
@@ -141,7 +141,7 @@ END_TEST
 
 /* etcd#11284, canonical/raft#250, #323: a configuration is in force as soon as it is in the log,
  * also after a restart, and no longer than until it is truncated. */
-START_TEST(a_change_is_rolled_back_on_truncation)
+START_TEST(a_reconfiguration_is_rolled_back_on_truncation)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
         struct world *w = a_world(3, seed);
@@ -314,7 +314,7 @@ int main(void)
     tcase_add_test(tests, ongaro_2015_an_addition_and_a_removal);
     tcase_add_test(tests, ongaro_2015_two_additions);
     tcase_add_test(tests, ongaro_2015_two_removals);
-    tcase_add_test(tests, a_change_is_rolled_back_on_truncation);
+    tcase_add_test(tests, a_reconfiguration_is_rolled_back_on_truncation);
     tcase_add_test(tests, late_replies_count_for_nothing);
     tcase_add_test(tests, a_stopped_server_is_added);
     tcase_add_test(tests, removed_while_partitioned);

@@ -41,7 +41,7 @@ static void record_client(const struct trace_record *r, struct bytes *out)
     else if (r->type == TRACE_EXPIRE)
         bytes_printf(out, "k%llu etag=%llu expires at index=%llu", a, b, c);
     else if (r->type == TRACE_WATCH)
-        bytes_printf(out, "watcher %llu: keys=%#llx behind %llu%s", a, b, c, d ? "" : ", from a listing");
+        bytes_printf(out, "watcher %llu: keys=%#llx after %llu%s", a, b, c, d ? "" : ", from a listing");
     else
         bytes_printf(out, "watcher %llu: has all up to %llu%s", a, b, c ? ", the rest is gone" : "");
 }

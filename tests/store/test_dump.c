@@ -90,8 +90,8 @@ static void expect_same(struct kv_store *a, struct kv_store *b)
     ck_assert_int_eq(kv_read_txn_seek(x, view_of(NULL, 0), false), 0);
     ck_assert_int_eq(kv_read_txn_seek(y, view_of(NULL, 0), false), 0);
     while (err == 0) {
-        err = view_next(x, &key[0], &value[0], &index[0]);
-        ck_assert_int_eq(view_next(y, &key[1], &value[1], &index[1]), err);
+        err = read_txn_next(x, &key[0], &value[0], &index[0]);
+        ck_assert_int_eq(read_txn_next(y, &key[1], &value[1], &index[1]), err);
         if (err != 0)
             break;
         ck_assert(view_equal(key[0], key[1]));
@@ -388,8 +388,8 @@ START_TEST(the_valid_part_of_an_incomplete_snapshot_is_known)
 }
 END_TEST
 
-/* A swapped-in environment has as many readers as the one before. A view that stays open over two
- * loads keeps its state, and an old file is freed with its last reader. */
+/* A swapped-in environment has as many readers as the one before. A read transaction that stays
+ * open over two loads keeps its state, and an old file is freed with its last reader. */
 START_TEST(several_snapshots_can_be_loaded_one_after_the_other)
 {
     struct kv_read_txn *old, *views[4];

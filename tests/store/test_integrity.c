@@ -250,12 +250,12 @@ START_TEST(a_scan_reports_a_damaged_key_and_continues)
     spoil("b", 130);
     ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
     ck_assert_int_eq(kv_read_txn_seek(v, view_of(NULL, 0), false), 0);
-    ck_assert_int_eq(view_next(v, &key, &value, &index), 0);
-    ck_assert_int_eq(view_next(v, &key, &value, &index), ERR_CORRUPT);
+    ck_assert_int_eq(read_txn_next(v, &key, &value, &index), 0);
+    ck_assert_int_eq(read_txn_next(v, &key, &value, &index), ERR_CORRUPT);
     ck_assert(view_equal(key, view_of_text("b")));
-    ck_assert_int_eq(view_next(v, &key, &value, &index), 0);
+    ck_assert_int_eq(read_txn_next(v, &key, &value, &index), 0);
     ck_assert(view_equal(key, view_of_text("c")));
-    ck_assert_int_eq(view_next(v, &key, &value, &index), ERR_NOT_FOUND);
+    ck_assert_int_eq(read_txn_next(v, &key, &value, &index), ERR_NOT_FOUND);
     kv_read_txn_close(v);
 }
 END_TEST

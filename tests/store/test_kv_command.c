@@ -1,5 +1,5 @@
 /* test_kv_command.c -- store format 4: the changeover, attributes of keys, transactions, leases,
- * reports, and the lists of changes. */
+ * outputs, and the lists of changes. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,8 +12,8 @@
 #define T(text)   view_of_text(text)
 #define PUT(k, v) ((struct txn_step){.kind = TXN_PUT, .key = T(k), .value = T(v)})
 #define SKIP(n)   ((struct txn_step){.kind = TXN_SKIP, .skip = (n)})
-#define IF(k, etag, otherwise)                                                                                         \
-    ((struct txn_step){.kind = TXN_COMPARE, .key = T(k), .operand = (etag), .skip = (otherwise)})
+#define IF(k, revision, otherwise)                                                                                     \
+    ((struct txn_step){.kind = TXN_COMPARE, .key = T(k), .operand = (revision), .skip = (otherwise)})
 #define READ(k, to, most)                                                                                              \
     ((struct txn_step){.kind = TXN_READ, .key = T(k), .end = T(to), .limit = (most), .with_values = true})
 #define DELETE(k)  ((struct txn_step){.kind = TXN_DELETE, .key = T(k)})
@@ -25,7 +25,7 @@ static struct kv_store *s;
 static raft_index last;
 static struct command_result result;
 static struct bytes told, value; /* the changes of the last entry, as text */
-static struct bytes report, encoded;
+static struct bytes output, encoded;
 
 static struct kv_store *open_store(const char *name)
 {
@@ -42,7 +42,7 @@ static void setup(void)
     last = 0;
     bytes_init(&told, 1u << 28);
     bytes_init(&value, 1u << 20);
-    bytes_init(&report, 1u << 20);
+    bytes_init(&output, 1u << 20);
     bytes_init(&encoded, 1u << 20);
 }
 
@@ -61,7 +61,7 @@ static void teardown(void)
     verify_store(temp_path("kv"), &(struct verify){.report = fail_with}, &verified);
     bytes_clear(&told);
     bytes_clear(&value);
-    bytes_clear(&report);
+    bytes_clear(&output);
     bytes_clear(&encoded);
     temp_remove(directory);
 }
@@ -106,8 +106,8 @@ static const char *apply(struct command c)
         if (change.previous.size > 0)
             bytes_printf(&told, "was %s", as_text(change.previous));
     }
-    bytes_reset(&report);
-    bytes_append(&report, changes->outputs.data, changes->outputs.size);
+    bytes_reset(&output);
+    bytes_append(&output, changes->outputs.data, changes->outputs.size);
     bytes_append_text(&told, changes->unlisted != 0 ? "?" : "");
     bytes_append_char(&told, '\0');
     changes_unref(changes);
@@ -388,7 +388,7 @@ START_TEST(a_lease_takes_its_keys_with_it)
 }
 END_TEST
 
-/* ---- reports, views, previous records, revisions ---- */
+/* ---- outputs, read transactions, previous records, revisions ---- */
 
 static struct txn_step grant(uint64_t id)
 {
@@ -407,7 +407,7 @@ static struct entry *txn_entry(const struct txn_step *steps, size_t count)
     return command_at(++last, 1, &(struct command){.op = COMMAND_TXN, .value = encode(steps, count)});
 }
 
-static const char *report_of(const struct changes *changes, const struct command_result *r)
+static const char *output_of(const struct changes *changes, const struct command_result *r)
 {
     ck_assert_uint_gt(r->output_size, 0);
     return as_text(view_of(changes->outputs.data + r->output_at, r->output_size));
@@ -415,19 +415,19 @@ static const char *report_of(const struct changes *changes, const struct command
 
 static const char *read_leased(struct kv_read_txn *v, uint64_t lease)
 {
-    bytes_reset(&report);
-    ck_assert_int_eq(kv_read_txn_leased(v, lease, &report, &result), 0);
-    return as_text(bytes_view(&report));
+    bytes_reset(&output);
+    ck_assert_int_eq(kv_read_txn_leased(v, lease, &output, &result), 0);
+    return as_text(bytes_view(&output));
 }
 
 static const char *read_steps(struct kv_read_txn *v, const struct txn_step *steps, size_t count)
 {
-    bytes_reset(&report);
-    ck_assert_int_eq(kv_read_txn_run(v, encode(steps, count), &report, &result), 0);
-    return as_text(bytes_view(&report));
+    bytes_reset(&output);
+    ck_assert_int_eq(kv_read_txn_run(v, encode(steps, count), &output, &result), 0);
+    return as_text(bytes_view(&output));
 }
 
-static struct kv_read_txn *open_view(void)
+static struct kv_read_txn *begin_read(void)
 {
     struct kv_read_txn *v = NULL;
 
@@ -436,24 +436,24 @@ static struct kv_read_txn *open_view(void)
     return v;
 }
 
-START_TEST(a_read_reports_what_the_steps_before_it_have_done)
+START_TEST(a_read_shows_what_the_steps_before_it_have_done)
 {
     change_over();
     TXN(PUT("a", "1"), PUT("b", "2"));
     ck_assert_uint_eq(result.output_size, 0);
     TXN(READ("a", "", 9), PUT("a", "3"), DELETE("b"), READ("a", "z", 9), READ("b", "", 9));
-    ck_assert_str_eq(as_text(bytes_view(&report)), "a=1@2 1@2 a=3@3 1@3 0@3 ");
+    ck_assert_str_eq(as_text(bytes_view(&output)), "a=1@2 1@2 a=3@3 1@3 0@3 ");
     TXN(IF("a", 0, 2), {.kind = TXN_SKIP, .branch = 7}, READ("a", "", 9), {.kind = TXN_SKIP, .branch = 8}, SKIP(0));
-    ck_assert_str_eq(as_text(bytes_view(&report)), "branch 8 ");
+    ck_assert_str_eq(as_text(bytes_view(&output)), "branch 8 ");
 }
 END_TEST
 
-START_TEST(entries_and_views_report_the_same_ranges)
+START_TEST(entries_and_read_transactions_give_the_same_ranges)
 {
     uint8_t first_lease[RECORD_KEY_MAX];
     const struct {
         struct txn_step step;
-        const char *report;
+        const char *output;
     } cases[] = {
         {READ("a", "c", 9), "a=1@2 b=2@2 2@2 "},
         {READ("a", "z", 1), "a=1@2 3@2 "},
@@ -467,11 +467,11 @@ START_TEST(entries_and_views_report_the_same_ranges)
 
     change_over();
     TXN(PUT("a", "1"), PUT("b", "2"), PUT("c", "3"), grant(77));
-    v = open_view();
+    v = begin_read();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         txn(&cases[i].step, 1);
-        ck_assert_str_eq(as_text(bytes_view(&report)), cases[i].report);
-        ck_assert_str_eq(read_steps(v, &cases[i].step, 1), cases[i].report);
+        ck_assert_str_eq(as_text(bytes_view(&output)), cases[i].output);
+        ck_assert_str_eq(read_steps(v, &cases[i].step, 1), cases[i].output);
     }
     kv_read_txn_close(v);
 }
@@ -499,7 +499,7 @@ START_TEST(a_transaction_that_lacks_something_says_what_and_does_nothing)
 }
 END_TEST
 
-START_TEST(a_view_reads_its_own_revision_and_the_keys_of_a_lease)
+START_TEST(a_read_transaction_has_its_own_revision_and_the_keys_of_a_lease)
 {
     struct kv_read_txn *v;
 
@@ -508,7 +508,7 @@ START_TEST(a_view_reads_its_own_revision_and_the_keys_of_a_lease)
     TXN(grant(78));
     TXN({.kind = TXN_PUT, .key = T("a"), .lease = 77}, {.kind = TXN_PUT, .key = T("b"), .lease = 78},
         {.kind = TXN_PUT, .key = T("c"), .lease = 77});
-    v = open_view();
+    v = begin_read();
     revoke_lease(77);
     ck_assert_uint_eq(position()->store_revision, 5);
     ck_assert_str_eq(read_leased(v, 77), "a=@4 c=@4 2@4 ");
@@ -516,9 +516,9 @@ START_TEST(a_view_reads_its_own_revision_and_the_keys_of_a_lease)
     ck_assert_str_eq(read_steps(v, STEPS(IF("a", 0, 1), READ("a", "", 9), READ("c", "z", 9), READ("a", "c", 0))),
                      "c=@4 1@4 2@4 ");
     ck_assert_uint_eq(result.store_revision, 4);
-    /* Of a report that is too long nothing stays. */
-    bytes_clear(&report);
-    report.limit = 3 * sizeof(struct record);
+    /* Of an output that is too long nothing stays. */
+    bytes_clear(&output);
+    output.limit = 3 * sizeof(struct record);
     ck_assert_str_eq(read_steps(v, STEPS(READ("a", "", 9), READ("a", "z", 9))), "");
     ck_assert(result.output_too_long);
     kv_read_txn_close(v);
@@ -526,10 +526,10 @@ START_TEST(a_view_reads_its_own_revision_and_the_keys_of_a_lease)
 END_TEST
 
 /* It may leave an entry to the applier, but must not answer otherwise. */
-START_TEST(the_decider_reports_as_the_applier_does)
+START_TEST(the_decider_answers_as_the_applier_does)
 {
     const struct txn_step writes[] = {PUT("a", "new"), DELETE("a")};
-    static const char *const reports[][2] = {{"0@1 ", "a=new@3 1@3 "}, {"a=new@3 1@3 ", "0@5 "}};
+    static const char *const outputs[][2] = {{"0@1 ", "a=new@3 1@3 "}, {"a=new@3 1@3 ", "0@5 "}};
 
     change_over();
     for (size_t i = 0; i < 2; i++) {
@@ -545,9 +545,9 @@ START_TEST(the_decider_reports_as_the_applier_does)
         ck_assert_uint_ge(count, 1);
         ck_assert_int_eq(kv_store_apply(s, e, 2, late, NULL, &applied), 0);
         for (unsigned k = 0; k < 2; k++) {
-            ck_assert_str_eq(report_of(applied, &late[k]), reports[i][k]);
+            ck_assert_str_eq(output_of(applied, &late[k]), outputs[i][k]);
             if (k < count) {
-                ck_assert_str_eq(report_of(decided, &early[k]), reports[i][k]);
+                ck_assert_str_eq(output_of(decided, &early[k]), outputs[i][k]);
                 ck_assert_uint_eq(early[k].store_revision, late[k].store_revision);
             }
             entry_unref(e[k]);
@@ -617,11 +617,11 @@ static void add(TCase *t)
     tcase_add_test(t, too_many_changes_are_made_but_not_listed);
     tcase_add_test(t, a_key_that_a_bulk_write_repeats_changes_once);
     tcase_add_test(t, a_lease_takes_its_keys_with_it);
-    tcase_add_test(t, a_read_reports_what_the_steps_before_it_have_done);
-    tcase_add_test(t, entries_and_views_report_the_same_ranges);
+    tcase_add_test(t, a_read_shows_what_the_steps_before_it_have_done);
+    tcase_add_test(t, entries_and_read_transactions_give_the_same_ranges);
     tcase_add_test(t, a_transaction_that_lacks_something_says_what_and_does_nothing);
-    tcase_add_test(t, a_view_reads_its_own_revision_and_the_keys_of_a_lease);
-    tcase_add_test(t, the_decider_reports_as_the_applier_does);
+    tcase_add_test(t, a_read_transaction_has_its_own_revision_and_the_keys_of_a_lease);
+    tcase_add_test(t, the_decider_answers_as_the_applier_does);
     tcase_add_test(t, previous_records_are_listed_while_they_are_wanted);
     tcase_add_test(t, a_lease_raises_the_revision_only_by_its_keys);
 }

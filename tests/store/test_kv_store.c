@@ -69,7 +69,7 @@ static struct command_result del(const char *key)
     return do_command((struct command){.op = COMMAND_DELETE, .key = view_of_text(key)});
 }
 
-static struct kv_read_txn *view(void)
+static struct kv_read_txn *begin_read(void)
 {
     struct kv_read_txn *v;
 
@@ -94,7 +94,7 @@ static void expect(struct kv_read_txn *v, const char *key, const char *value, ra
 
 static void expect_now(const char *key, const char *value, raft_index index)
 {
-    struct kv_read_txn *v = view();
+    struct kv_read_txn *v = begin_read();
 
     expect(v, key, value, index);
     kv_read_txn_close(v);
@@ -179,7 +179,7 @@ END_TEST
 
 START_TEST(a_new_store_is_empty)
 {
-    struct kv_read_txn *v = view();
+    struct kv_read_txn *v = begin_read();
     struct kv_stats stats;
     struct view key, value;
     raft_index index;
@@ -193,7 +193,7 @@ START_TEST(a_new_store_is_empty)
     ck_assert_uint_eq(kv_read_txn_applied(v), 0);
     expect(v, "a", NULL, 0);
     ck_assert_int_eq(kv_read_txn_seek(v, view_of_text(""), false), 0);
-    ck_assert_int_eq(view_next(v, &key, &value, &index), ERR_NOT_FOUND);
+    ck_assert_int_eq(read_txn_next(v, &key, &value, &index), ERR_NOT_FOUND);
     ck_assert_int_eq(kv_store_stats(s, &stats), 0);
     ck_assert_uint_eq(stats.keys, 0);
     ck_assert_uint_eq(stats.bytes_max, MAP_SIZE);
@@ -300,15 +300,15 @@ START_TEST(the_last_configuration_is_stored)
 }
 END_TEST
 
-START_TEST(a_view_shows_a_consistent_state)
+START_TEST(a_read_transaction_shows_a_consistent_state)
 {
     struct kv_read_txn *before, *after;
 
     set("a", "old");
-    before = view();
+    before = begin_read();
     set("a", "new");
     set("b", "new");
-    after = view();
+    after = begin_read();
     expect(before, "a", "old", 1);
     expect(before, "b", NULL, 0);
     ck_assert_uint_eq(kv_read_txn_applied(before), 1);
@@ -319,7 +319,7 @@ START_TEST(a_view_shows_a_consistent_state)
 }
 END_TEST
 
-START_TEST(views_are_limited_and_reused)
+START_TEST(read_transactions_are_limited_and_reused)
 {
     struct kv_read_txn *views[64], *v;
     struct kv_stats stats;
@@ -333,7 +333,7 @@ START_TEST(views_are_limited_and_reused)
     while (n > 0)
         kv_read_txn_close(views[--n]);
     for (unsigned i = 0; i < 1000; i++) {
-        v = view();
+        v = begin_read();
         kv_read_txn_close(v);
     }
     ck_assert_int_eq(kv_store_stats(s, &stats), 0);
@@ -346,7 +346,7 @@ static void expect_next(struct kv_read_txn *v, const char *key)
 {
     struct view k, value;
     raft_index index;
-    int err = view_next(v, &k, &value, &index);
+    int err = read_txn_next(v, &k, &value, &index);
 
     if (key == NULL) {
         ck_assert_int_eq(err, ERR_NOT_FOUND);
@@ -365,7 +365,7 @@ START_TEST(keys_come_in_order)
     set("ab", "");
     set("\xff", "");
     set("B", "");
-    v = view();
+    v = begin_read();
     ck_assert_int_eq(kv_read_txn_seek(v, view_of_text(""), false), 0);
     expect_next(v, "B");
     expect_next(v, "a");
@@ -389,7 +389,7 @@ START_TEST(keys_come_in_order)
     kv_read_txn_close(v);
 
     set("c", ""); /* a slot that is used again shows a later state */
-    v = view();
+    v = begin_read();
     ck_assert_int_eq(kv_read_txn_seek(v, view_of_text("b"), true), 0);
     expect_next(v, "c");
     kv_read_txn_close(v);
@@ -410,7 +410,7 @@ START_TEST(keys_of_every_size_and_byte)
         c.key = view_of(key, size);
         do_command(c);
     }
-    v = view();
+    v = begin_read();
     for (size_t size = 1; size <= sizeof key; size++) {
         ck_assert_int_eq(view_get(v, view_of(key, size), &value, &index), 0);
         ck_assert_uint_eq(index, size);
@@ -430,7 +430,7 @@ START_TEST(values_of_many_sizes)
     memset(value, 'x', sizeof value);
     for (size_t size = 0; size <= sizeof value; size = size * 4 + 3) {
         apply(set_at(applied + 1, 1, "key", value, size));
-        v = view();
+        v = begin_read();
         ck_assert_int_eq(view_get(v, view_of_text("key"), &got, &index), 0);
         ck_assert(view_equal(got, view_of(value, size)));
         kv_read_txn_close(v);
@@ -608,7 +608,7 @@ static void *read_pairs(void *arg)
     unsigned *reads = arg;
 
     for (;;) {
-        struct kv_read_txn *v = view();
+        struct kv_read_txn *v = begin_read();
         struct view a, b;
         raft_index ia = 0, ib = 0;
         bool done = kv_read_txn_applied(v) >= 400;
@@ -674,7 +674,7 @@ START_TEST(random_histories_equal_a_model)
             model[k].size = size;
         }
     }
-    struct kv_read_txn *v = view();
+    struct kv_read_txn *v = begin_read();
     struct view key, got;
     raft_index index;
 
@@ -683,14 +683,14 @@ START_TEST(random_histories_equal_a_model)
         if (model[k].index == 0)
             continue;
         there++;
-        ck_assert_int_eq(view_next(v, &key, &got, &index), 0);
+        ck_assert_int_eq(read_txn_next(v, &key, &got, &index), 0);
         ck_assert_uint_eq((key.data[0] - '0') * 10u + (key.data[1] - '0'), k);
         ck_assert_uint_eq(index, model[k].index);
         ck_assert_uint_eq(got.size, model[k].size);
         for (size_t i = 0; i < got.size; i++)
             ck_assert_uint_eq(got.data[i], k);
     }
-    ck_assert_int_eq(view_next(v, &key, &got, &index), ERR_NOT_FOUND);
+    ck_assert_int_eq(read_txn_next(v, &key, &got, &index), ERR_NOT_FOUND);
     ck_assert_uint_gt(there, 20);
     kv_read_txn_close(v);
 }
@@ -705,8 +705,8 @@ static void add(TCase *t)
     tcase_add_test(t, conditions_refer_to_the_last_change);
     tcase_add_test(t, a_batch_is_one_transaction);
     tcase_add_test(t, the_last_configuration_is_stored);
-    tcase_add_test(t, a_view_shows_a_consistent_state);
-    tcase_add_test(t, views_are_limited_and_reused);
+    tcase_add_test(t, a_read_transaction_shows_a_consistent_state);
+    tcase_add_test(t, read_transactions_are_limited_and_reused);
     tcase_add_test(t, keys_come_in_order);
     tcase_add_test(t, keys_of_every_size_and_byte);
     tcase_add_test(t, values_of_many_sizes);

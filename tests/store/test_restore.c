@@ -182,7 +182,7 @@ START_TEST(a_restore_becomes_visible_at_its_end)
     ck_assert_uint_eq(keys_of(s), 2 * PART);
     ck_assert_uint_eq(index_of(s, "old"), 0);
     ck_assert_uint_eq(index_of(s, "meanwhile"), 0);
-    ck_assert_uint_eq(index_of(s, "r0001"), first); /* an ETag that was never used before */
+    ck_assert_uint_eq(index_of(s, "r0001"), first); /* a revision that was never used before */
     ck_assert_uint_eq(position_of(s).restoring, 0);
     ck_assert_int_eq(view_get(before, view_of_text("meanwhile"), &value, &first), 0);
     kv_read_txn_close(before);

@@ -7,9 +7,12 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "base/address.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/logger.h"
+#include "base/text.h"
 #include "net/http_call.h"
 #include "wire/frame.h"
 

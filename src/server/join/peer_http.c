@@ -1,8 +1,10 @@
 #include "server/join/peer_http.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "net/http_answer.h"
 #include "net/tls.h"
 #include "server/service/service_json.h"

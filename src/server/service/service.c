@@ -5,10 +5,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "server/node.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
+#include "store/kv_store.h"
 
 _Static_assert(SERVICE_KEY_MAX == COMMAND_KEY_MAX, "one limit");
 _Static_assert(SERVICE_INDEX_LEAP == KV_INDEX_LEAP, "one number");

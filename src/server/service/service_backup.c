@@ -7,8 +7,10 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/err.h"
 #include "server/service/service_private.h"
 #include "store/dump_file.h"
+#include "store/kv_store.h"
 #include "wire/dump.h"
 #include "wire/reader.h"
 

@@ -18,6 +18,7 @@
 #include "base/failpoint.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
+#include "store/kv_store.h"
 #include "wire/txn.h"
 
 #define ROOM_PAUSE_US       2000u /* before another look whether there is space */

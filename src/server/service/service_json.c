@@ -3,6 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/address.h"
+#include "base/err.h"
+#include "base/text.h"
 #include "wire/members.h"
 
 #define CLIENT_PORT 4001 /* the default of -port */

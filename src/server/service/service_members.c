@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/address.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "net/link.h"

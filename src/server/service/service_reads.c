@@ -4,7 +4,9 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "server/service/service_private.h"
+#include "store/kv_store.h"
 #include "store/log_store.h"
 
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r)

@@ -13,9 +13,11 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/logger.h"
 #include "server/service/service_private.h"
 #include "store/dump_file.h"
+#include "store/kv_store.h"
 #include "wire/dump.h"
 #include "wire/reader.h"
 

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err.h"
 #include "server/service/service_private.h"
 #include "store/kv_store.h"
 

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "server/service/service_private.h"
 #include "server/state/deliver.h"
+#include "store/kv_store.h"
 #include "store/log_store.h"
 
 static const char *role_text(const struct shared *s, const struct raft_status *status)

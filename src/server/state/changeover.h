@@ -1,6 +1,6 @@
 /* changeover.h -- when a cluster of store format 3 goes over to format 4.
  *
- * An entry changes the format (COMMAND_FORMAT), so all stores are equal at each index, whenever
+ * An entry raises the format (COMMAND_FORMAT), so all stores are equal at each index, whenever
  * their members were upgraded. Until then a member writes what the release 0.1.0 writes, and can go
  * back to it. The leader proposes the entry when all members, learners too, answer and take the
  * format, and it has seen no older one for a minute. */

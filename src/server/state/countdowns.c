@@ -230,7 +230,7 @@ uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record
 /* The steps that delete the key, unless it has another revision by the time they are applied. */
 static void append_deletion(struct bytes *steps, const struct countdown *k)
 {
-    const uint16_t skip = BROKEN(EXPIRE_ANY_ETAG) ? 0 : 1;
+    const uint16_t skip = BROKEN(EXPIRE_ANY_REVISION) ? 0 : 1;
 
     txn_append(steps, &(struct txn_step){.kind = TXN_COMPARE, .key = k->key, .operand = k->revision, .skip = skip});
     txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->key});

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/err.h"
 #include "base/logger.h"
 
 #define ABSURD_LOG_MS 10000 /* between two log lines */

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/err.h"
 #include "base/logger.h"
 #include "base/mutants.h"
 #include "base/text.h"

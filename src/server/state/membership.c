@@ -1,5 +1,6 @@
 #include "server/state/membership.h"
 
+#include "base/address.h"
 #include "base/check.h"
 #include "base/mutants.h"
 

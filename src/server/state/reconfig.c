@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 
 enum service_code reconfig_refuse(struct service_result *r, enum service_code code, const char *format, ...)
 {

@@ -1,6 +1,6 @@
 /* reconfig.h -- plans a reconfiguration and judges its consequences; it does not propose.
  *
- * service_members.c proposes changes that a client asks for, housekeeping.c those that follow by
+ * service_members.c proposes those that a client asks for, housekeeping.c those that follow by
  * themselves. */
 #ifndef SERVER_STATE_RECONFIG_H
 #define SERVER_STATE_RECONFIG_H

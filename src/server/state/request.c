@@ -1,5 +1,6 @@
 #include "server/state/request.h"
 
+#include <stdatomic.h>
 #include <sys/param.h>
 
 #include "base/check.h"

@@ -1,6 +1,7 @@
 #include "server/state/shared.h"
 
 #include "base/check.h"
+#include "base/err.h"
 
 bool shared_is_ending(const struct shared *s)
 {

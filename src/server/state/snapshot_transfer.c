@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/err.h"
 #include "base/logger.h"
 #include "base/mutants.h"
 #include "server/state/shared.h"

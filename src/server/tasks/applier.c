@@ -19,6 +19,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/err.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "base/mutants.h"
@@ -26,6 +27,7 @@
 #include "server/state/space.h"
 #include "server/task.h"
 #include "store/dump_file.h"
+#include "store/kv_store.h"
 #include "store/log_store.h"
 
 #define APPLY_ENTRIES_MAX 1024u

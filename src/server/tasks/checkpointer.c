@@ -1,5 +1,6 @@
 /* checkpointer.c -- the task that moves the entries of the log's journal to LMDB in the background
  * (log_store.h). */
+#include "base/err.h"
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "store/log_store.h"

@@ -3,6 +3,7 @@
  *
  * It works in pieces, with one entry in flight, so that writes of clients come between them. */
 #include "base/check.h"
+#include "base/err.h"
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "store/kv_store.h"

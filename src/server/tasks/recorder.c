@@ -13,6 +13,8 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/codec.h"
+#include "base/err.h"
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"

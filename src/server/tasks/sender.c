@@ -8,7 +8,9 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/address.h"
 #include "base/check.h"
+#include "base/err.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "net/link.h"

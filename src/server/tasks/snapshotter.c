@@ -7,12 +7,14 @@
  * A file is written only for a peer that is too far behind, and removed when no member needs it. */
 #include <sys/param.h>
 
+#include "base/err.h"
 #include "base/logger.h"
 #include "base/mutants.h"
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
 #include "store/dump_file.h"
+#include "store/kv_store.h"
 
 #define COMPACT_MS    250u       /* between two compactions: each syncs the store */
 #define SHORT_MS      10u        /* the same while space is short: a fast client fills it quickly */

@@ -6,6 +6,7 @@
  * commit). One write is in flight at a time (raft.h, D4). */
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "base/mutants.h"
