@@ -332,31 +332,31 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
     return 0;
 }
 
-void kv_read_txn_close(struct kv_read_txn *v)
+void kv_read_txn_close(struct kv_read_txn *t)
 {
-    free(v);
+    free(t);
 }
 
-raft_index kv_read_txn_applied(const struct kv_read_txn *v)
+raft_index kv_read_txn_applied(const struct kv_read_txn *t)
 {
-    return v->applied;
+    return t->applied;
 }
 
-int kv_read_txn_get(struct kv_read_txn *v, struct view key, struct record *out)
+int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 {
     unsigned number = key_number(key);
 
-    if (number >= SIM_KEYS_MAX || v->records[number].revision == 0)
+    if (number >= SIM_KEYS_MAX || t->records[number].revision == 0)
         return ERR_NOT_FOUND;
-    *out = store_record_show(number, &v->records[number], v->value);
-    return (v->damaged & 1u << number) != 0 ? ERR_CORRUPT : 0;
+    *out = store_record_show(number, &t->records[number], t->value);
+    return (t->damaged & 1u << number) != 0 ? ERR_CORRUPT : 0;
 }
 
-int kv_read_txn_find_ttl(struct kv_read_txn *v, struct view from, struct record *out)
+int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out)
 {
-    for (unsigned key = first_from(v->records, from); key < SIM_KEYS_MAX; key++)
-        if (v->records[key].ttl_ms != 0)
-            return kv_read_txn_get(v, key_name(key), out);
+    for (unsigned key = first_from(t->records, from); key < SIM_KEYS_MAX; key++)
+        if (t->records[key].ttl_ms != 0)
+            return kv_read_txn_get(t, key_name(key), out);
     return ERR_NOT_FOUND;
 }
 
