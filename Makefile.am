@@ -77,7 +77,7 @@ libwire_a_SOURCES = \
 	src/wire/content.c src/wire/content.h \
 	src/wire/dump.c src/wire/dump.h \
 	src/wire/entry.c src/wire/entry.h \
-	src/wire/feed.c src/wire/feed.h \
+	src/api_common/feed.c src/wire/feed.h \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/integrity.c src/wire/integrity.h \
 	src/wire/json_line.c src/wire/json_line.h \
@@ -129,8 +129,10 @@ libstore_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libnet.a
 libnet_a_SOURCES = \
 	src/net/accept_queue.c src/net/accept_queue.h \
-	src/net/http_answer.c src/net/http_answer.h \
 	src/net/http_call.c src/net/http_call.h \
+	src/net/http_head.c src/net/http_head.h \
+	src/net/http_list.c src/net/http_list.h \
+	src/net/http_message.c src/net/http_message.h \
 	src/net/link.c src/net/link.h \
 	src/net/link_handshake.c src/net/link_private.h \
 	src/net/secret.c src/net/secret.h \
@@ -181,18 +183,90 @@ libserver_a_SOURCES = \
 	src/server/tasks/writer.c src/server/tasks/checkpointer.c
 libserver_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
-# ---- src/http ----
-noinst_LIBRARIES += libhttp.a
-libhttp_a_SOURCES = \
+# ---- src/front ----
+noinst_LIBRARIES += libfront.a
+libfront_a_SOURCES = \
+	src/front/acceptors.c src/front/acceptors.h \
+	src/front/body.c src/front/body.h \
+	src/front/client.c src/front/client.h \
+	src/front/client_socket.c \
+	src/front/client_timeouts.c \
+	src/front/http.c src/front/http.h \
+	src/front/http1.h \
+	src/front/http1_head.c \
+	src/front/http1_input.c \
+	src/front/http2.c src/front/http2.h \
+	src/front/http2_private.h \
+	src/front/loop.c src/front/loop.h \
+	src/front/pool.c src/front/pool.h \
+	src/front/relay.c src/front/relay.h \
+	src/front/reply.c src/front/reply.h \
+	src/front/request.c src/front/request.h \
+	src/front/stream.c src/front/stream.h \
+	src/front/stream_private.h \
+	src/front/workers.c src/front/workers.h
+libfront_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
+
+# ---- src/api_common ----
+noinst_LIBRARIES += libapi_common.a
+libapi_common_a_SOURCES = \
+	src/api_common/answer.c src/api_common/answer.h \
+	src/api_common/calls.c src/api_common/calls.h \
+	src/api_common/context.c src/api_common/context.h \
+	src/api_common/feed.c src/api_common/feed.h \
+	src/api_common/request_end.c src/api_common/request_end.h \
+	src/api_common/screening.c src/api_common/screening.h \
 	src/api_common/users.c src/api_common/users.h \
-	src/api/backup.c src/api/bulk.c src/api/kv.c \
-	src/api/listing.c src/api/txn.c src/front/watch.c \
-	src/api/cluster.c src/api/members.c \
-	src/api/info.c src/api/metrics.c \
+	src/api_common/watches.c src/api_common/watches.h
+libapi_common_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
+
+# ---- src/api ----
+noinst_LIBRARIES += libapi.a
+libapi_a_SOURCES = \
+	src/api/access.c src/api/access.h \
+	src/api/api.h \
+	src/api/backup.c \
+	src/api/body.c src/api/body.h \
+	src/api/bulk.c src/api/bulk.h \
+	src/api/cluster.c \
+	src/api/dispatch.c \
+	src/api/etag.c src/api/etag.h \
+	src/api/exchange.c src/api/exchange.h \
+	src/api/handlers.h \
+	src/api/info.c \
 	src/api/json_body.c src/api/json_body.h \
+	src/api/key_calls.c \
+	src/api/kv.c \
+	src/api/listing.c src/api/listing.h \
+	src/api/members.c \
+	src/api/metrics.c \
+	src/api/page.c src/api/page.h \
+	src/api/profile.c src/api/profile.h \
+	src/api/profile_balsa.c \
+	src/api/profile_raftexample.c \
+	src/api/profile_shaj13.c \
+	src/api/query.c src/api/query.h \
+	src/api/refusal.c src/api/refusal.h \
+	src/api/routes.c src/api/routes.h \
+	src/api/txn.c \
+	src/api/watch.c \
+	src/api/watch_lines.c src/api/watch_lines.h
+libapi_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
+
+nodist_libapi_a_SOURCES = page_html.c
+CLEANFILES += page_html.c
+EXTRA_DIST += src/api/page.html scripts/embed-page.sh
+page_html.c: $(srcdir)/src/api/page.html $(srcdir)/scripts/embed-page.sh
+	$(AM_V_GEN)$(srcdir)/scripts/embed-page.sh $(srcdir)/src/api/page.html >$@.new && mv $@.new $@
+
+# ---- src/etcd ----
+noinst_LIBRARIES += libetcd.a
+libetcd_a_SOURCES = \
 	src/etcd/auth.c src/etcd/auth.h \
 	src/etcd/cluster.c src/etcd/cluster.h \
-	src/etcd/forward.c \
+	src/etcd/detached.c \
+	src/etcd/etcd.c src/etcd/etcd.h \
+	src/etcd/forward.c src/etcd/forward.h \
 	src/etcd/gateway.c \
 	src/etcd/grpc.c \
 	src/etcd/health.c src/etcd/health.h \
@@ -210,38 +284,25 @@ libhttp_a_SOURCES = \
 	src/etcd/offload.c \
 	src/etcd/past.c src/etcd/past.h \
 	src/etcd/rpc.c src/etcd/rpc.h \
+	src/etcd/rpc_errors.c \
+	src/etcd/rpc_private.h \
+	src/etcd/rpc_waits.c \
+	src/etcd/transport.h \
 	src/etcd/watch.c src/etcd/watch.h \
 	src/etcd/watch_events.c src/etcd/watch_events.h \
-	src/etcd/watch_stream.c src/etcd/watch_stream.h \
-	src/api/profile.c src/api/profile.h \
-	src/api/profile_balsa.c src/api/profile_raftexample.c \
-	src/api/profile_shaj13.c \
-	src/front/http.c src/front/http.h src/front/http_private.h \
-	src/front/loop.c src/front/loop.h src/front/call.c \
-	src/front/pool.c src/front/pool.h \
-	src/front/client.c src/front/relay.c src/front/workers.c \
-	src/front/exchange.h src/front/body.c src/front/reply.c \
-	src/front/error.c src/front/site.c src/front/access.c \
-	src/front/head.c \
-	src/front/http_parse.c src/front/http_parse.h \
-	src/front/routes.c src/front/routes.h
-libhttp_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
-
-libhttp_a_SOURCES += src/api/page.c
-nodist_libhttp_a_SOURCES = page_reply.c
-CLEANFILES += page_reply.c
-EXTRA_DIST += src/api/page.html scripts/embed-page.sh
-page_reply.c: $(srcdir)/src/api/page.html $(srcdir)/scripts/embed-page.sh
-	$(AM_V_GEN)$(srcdir)/scripts/embed-page.sh $(srcdir)/src/api/page.html >$@.new && mv $@.new $@
+	src/etcd/watch_stream.c src/etcd/watch_stream.h
+libetcd_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
 # ---- raftd ----
 bin_PROGRAMS += raftd
-raftd_SOURCES = src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
+raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
+	src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
 	src/cmd/options_help.c src/cmd/options_table.c src/cmd/options_table.h src/cmd/subcommand_guess.c \
 	src/cmd/recover.c src/cmd/replay.c src/cmd/restore.c src/cmd/run.c src/cmd/run.h src/cmd/subcommand.c src/cmd/subcommand.h \
 	src/cmd/start_check.c src/cmd/verify.c src/cmd/dev.c
 raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
-raftd_LDADD = libhttp.a libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
+api_layers = libetcd.a libapi.a libapi_common.a libfront.a
+raftd_LDADD = $(api_layers) libserver.a libstore.a libnet.a libwire.a libraft.a libbase.a \
 	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 
 # ---- raftctl ----

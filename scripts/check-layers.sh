@@ -4,6 +4,9 @@
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/..}"
 
+# The headers of src/front for protocols.
+of_front='front/body.h front/http.h front/http2.h front/loop.h front/pool.h front/reply.h front/request.h front/stream.h'
+
 # layer: the headers it may include besides its own. Headers that are not named here are private to
 # their layer.
 edges='
@@ -17,20 +20,20 @@ server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h s
 server/service: base/* raft/raft.h wire/* net/* store/log_store.h store/kv_store.h store/dump_file.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
-api_common: base/* wire/key.h wire/txn.h
-front:  base/* api_common/users.h wire/key.h wire/pairs.h wire/reader.h net/socket.h net/tls.h server/service/service.h api/profile.h
-api:    base/* wire/key.h wire/pairs.h wire/txn.h server/service/service.h server/service/service_json.h front/*
-etcd:   base/* wire/changes.h wire/command.h wire/dump.h wire/entry.h wire/feed.h wire/pairs.h wire/protobuf.h wire/record.h wire/txn.h wire/txn_output.h server/service/service.h api_common/users.h front/*
-cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h api_common/users.h front/http.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
+front:  base/* net/http_head.h net/socket.h net/tls.h
+api_common: base/* wire/* net/http_list.h server/service/service.h '"$of_front"'
+api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_json.h api_common/* '"$of_front"'
+etcd:   base/* wire/* server/service/service.h api_common/* '"$of_front"'
+cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h api_common/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
 ctl:    base/* wire/dump.h wire/key.h wire/pairs.h wire/record.h
 '
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/env* src/store/kv_recent.c src/store/log_store.c src/front/http_private.h src/front/pool.h src/api_common/users.c
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/env* src/store/kv_recent.c src/store/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c
 civetweb.h: src/front/workers.c
-nghttp2/nghttp2.h: src/etcd/grpc.c
-jansson.h:  src/ctl/* src/front/* src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h
+nghttp2/nghttp2.h: src/front/http2.c
+jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h
 curl/curl.h: src/ctl/*
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c

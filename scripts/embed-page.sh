@@ -1,5 +1,5 @@
 #!/bin/sh
-# embed-page.sh FILE: prints the answer to GET /ui as C, for Makefile.am. Its policy lets a browser
+# embed-page.sh FILE: prints the page and its policy as C, for make. The policy lets a browser
 # use the page's one script and one style, by their hashes, and load nothing else. Members come and
 # go while the page is open, so it may connect to any address.
 set -eu
@@ -14,20 +14,13 @@ hash_of() {
 script=$(hash_of script)
 style=$(hash_of style)
 cat <<END
-#include "front/routes.h"
+#include "api/page.h"
 
-static const uint8_t head[] =
-    "Content-Security-Policy: default-src 'none'; script-src 'sha256-$script'; "
-    "style-src 'sha256-$style'; img-src data:; connect-src *; base-uri 'none'; "
-    "form-action 'none'; frame-ancestors 'none'\r\n"
-    "X-Content-Type-Options: nosniff\r\nVary: Accept\r\n";
-static const uint8_t body[] = {
+const char page_policy[] =
+    "default-src 'none'; script-src 'sha256-$script'; style-src 'sha256-$style'; img-src data:; "
+    "connect-src *; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+static const uint8_t html[] = {
 $(od -An -v -tu1 "$page" | sed 's/[0-9][0-9]*/&,/g')
 };
-const struct reply page_reply = {
-    .status = 200,
-    .type = "text/html; charset=utf-8",
-    .extra = {.data = head, .size = sizeof head - 1},
-    .body = {.data = body, .size = sizeof body},
-};
+const struct view page_html = {.data = html, .size = sizeof html};
 END

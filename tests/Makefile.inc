@@ -44,7 +44,8 @@ include tests/wire/Makefile.inc
 include tests/store/Makefile.inc
 include tests/net/Makefile.inc
 include tests/server/Makefile.inc
-include tests/http/Makefile.inc
+include tests/api/Makefile.inc
+include tests/front/Makefile.inc
 include tests/etcd/Makefile.inc
 include tests/sim/Makefile.inc
 include tests/fuzz/Makefile.inc

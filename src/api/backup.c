@@ -17,71 +17,105 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "api/access.h"
+#include "api/body.h"
+#include "api/etag.h"
+#include "api/handlers.h"
+#include "api/refusal.h"
 #include "base/checksum.h"
-#include "front/routes.h"
+#include "front/reply.h"
 #include "wire/pairs.h"
+#include "wire/reader.h"
 
-/* These two return false if the connection has ended. */
-static bool stream_dump(struct exchange *x, struct service_backup *b, struct bytes *out)
+/* ---- GET ---- */
+
+/* These three return false if the client has gone. */
+static bool send_piece(struct exchange *x, struct bytes *piece)
 {
-    while (service_backup_read(b, STREAM_PIECE, out))
-        if (!exchange_stream_write(x, out))
+    const bool is_connected = http_reply_write(x->request, bytes_view(piece));
+
+    bytes_reset(piece);
+    return is_connected;
+}
+
+static bool send_dump(struct exchange *x, struct service_backup *b, struct bytes *piece)
+{
+    while (service_backup_read(b, REPLY_PIECE_BYTES, piece))
+        if (!send_piece(x, piece))
             return false;
     return true;
 }
 
-static bool stream_pairs(struct exchange *x, struct service_backup *b, struct bytes *out)
+static bool send_pairs(struct exchange *x, struct service_backup *b, struct bytes *piece)
 {
     const struct service_backup_info *info = service_backup_info(b);
     struct checksum_stream *sum = checksum_stream_new(0);
     struct record pair;
     uint64_t count = 0;
-    bool connected = true, more = true;
+    bool is_connected = true;
 
-    pairs_append_header(out, info->cluster, info->index, info->term);
-    while (connected && more) {
-        for (; out->size < STREAM_PIECE && (more = service_backup_next(b, &pair)); count++)
-            pairs_append_backup(out, &pair);
-        checksum_stream_add(sum, out->data, out->size);
-        if (!more && !service_backup_failed(b))
-            pairs_append_trailer(out, count, checksum_stream_value(sum));
-        connected = exchange_stream_write(x, out);
+    pairs_append_header(piece, info->cluster, info->index, info->term);
+    while (is_connected && service_backup_next(b, &pair)) {
+        pairs_append_backup(piece, &pair);
+        count++;
+        if (piece->size >= REPLY_PIECE_BYTES) {
+            checksum_stream_add(sum, piece->data, piece->size);
+            is_connected = send_piece(x, piece);
+        }
     }
+    checksum_stream_add(sum, piece->data, piece->size);
+    if (!service_backup_failed(b))
+        pairs_append_trailer(piece, count, checksum_stream_value(sum));
     checksum_stream_free(sum);
-    return connected;
+    return is_connected && send_piece(x, piece);
+}
+
+static void add_headers(struct exchange *x, const struct service_backup_info *info, const char *type,
+                        const char *extension)
+{
+    char disposition[100];
+
+    snprintf(disposition, sizeof disposition, "attachment; filename=\"raftd-%" PRIu64 "-%" PRIu64 ".%s\"",
+             info->cluster, info->index, extension);
+    answer_add_headers(x->request, type, &x->scratch->result.stamp);
+    http_reply_number(x->request, "Raftd-Cluster", info->cluster);
+    http_reply_header(x->request, "Content-Disposition", disposition);
 }
 
 static void send_backup(struct exchange *x, struct service_backup *b)
 {
     const struct service_backup_info *info = service_backup_info(b);
-    bool pairs = parse_prefers(x->headers[HEADER_ACCEPT], "application/x-ndjson", "application/octet-stream");
-    struct bytes *extra = &x->worker->extra, *out = &x->worker->text;
-    bool connected = true;
-    struct stream head = {
-        .type = pairs ? "application/x-ndjson" : "application/octet-stream", .has_length = !pairs, .size = info->size};
+    const bool wants_body = x->head->method != METHOD_HEAD;
+    struct bytes *piece = &x->scratch->text;
+    bool is_connected = true;
 
-    bytes_reset(extra);
-    bytes_printf(extra,
-                 "Raftd-Cluster: %" PRIu64 "\r\nContent-Disposition: attachment; filename=\"raftd-%" PRIu64 "-%" PRIu64
-                 ".%s\"\r\n",
-                 info->cluster, info->cluster, info->index, pairs ? "ndjson" : "dump");
-    head.extra = bytes_view(extra);
-    exchange_stream_begin(x, &head, &x->worker->result->stamp);
-    bytes_reset(out);
-    connected = x->method == METHOD_HEAD || (pairs ? stream_pairs(x, b, out) : stream_dump(x, b, out));
-    exchange_stream_end(x, connected && !service_backup_failed(b));
+    bytes_reset(piece);
+    if (client_prefers(x->request, TYPE_NDJSON, TYPE_BYTES)) {
+        add_headers(x, info, TYPE_NDJSON, "ndjson");
+        http_reply_begin(x->request, 200);
+        if (wants_body)
+            is_connected = send_pairs(x, b, piece);
+    } else {
+        add_headers(x, info, TYPE_BYTES, "dump");
+        http_reply_begin_sized(x->request, 200, info->size);
+        if (wants_body)
+            is_connected = send_dump(x, b, piece);
+    }
+    if (is_connected && !service_backup_failed(b))
+        http_reply_end(x->request);
+    else
+        http_reply_break_off(x->request);
 }
 
-static void get(struct exchange *x)
+void api_backup_get(struct exchange *x)
 {
-    struct service_result *result = x->worker->result;
     enum service_consistency consistency = SERVICE_LINEARIZABLE;
     struct service_backup *b = NULL;
 
-    if (!exchange_may(x, RIGHT_READ, NO_KEY) || !exchange_consistency(x, &consistency))
+    if (!access_may(x, RIGHT_READ, NO_KEY) || !exchange_consistency(x, &consistency))
         return;
-    service_backup_open(x->http->node, consistency, SERVICE_DEADLINE_MS, &b, result);
-    if (!exchange_succeeded(x, REQUEST_READ))
+    service_backup_open(x->api->node, consistency, SERVICE_DEADLINE_MS, &b, &x->scratch->result);
+    if (!result_is_ok(x, OPERATION_READ))
         return;
     send_backup(x, b);
     service_backup_close(b);
@@ -93,47 +127,49 @@ static void get(struct exchange *x)
  * or another one. */
 static bool check_cluster(struct exchange *x)
 {
-    const char *match = x->headers[HEADER_IF_MATCH];
+    const char *if_match = http_request_header(x->request, HEADER_IF_MATCH);
     enum command_condition condition;
     struct service_status status;
     uint64_t cluster = 0;
 
-    if (match == NULL)
-        return exchange_error(
-            x, 428, "precondition_required",
-            "PUT /backup replaces all data of a cluster: name the cluster, with If-Match: \"ID\" (GET "
-            "/cluster has the id)");
-    if (parse_write_condition(match, NULL, &condition, &cluster) != 0 || condition != COMMAND_IF_REVISION)
-        return exchange_invalid(x, "If-Match takes the id of the cluster, in quotes");
-    service_status(x->http->node, &status);
-    if (status.cluster == cluster)
-        return true;
-    return exchange_error(x, 412, "condition_failed",
-                          "this is cluster %" PRIu64 ", not %" PRIu64 ": nothing was changed", status.cluster, cluster);
+    if (if_match == NULL) {
+        answer_error(x->request, 428, "precondition_required",
+                     "PUT /backup replaces all data of a cluster: name the cluster, with If-Match: \"ID\" (GET "
+                     "/cluster has the id)");
+        return false;
+    }
+    /* The id is written as the tag of a key would be. */
+    if (etag_write_condition(if_match, NULL, &condition, &cluster) != 0 || condition != COMMAND_IF_REVISION) {
+        answer_invalid(x->request, "If-Match takes the id of the cluster, in quotes");
+        return false;
+    }
+    service_status(x->api->node, &status);
+    if (status.cluster != cluster) {
+        answer_error(x->request, 412, "condition_failed",
+                     "this is cluster %" PRIu64 ", not %" PRIu64 ": nothing was changed", status.cluster, cluster);
+        return false;
+    }
+    return true;
 }
 
-static void put(struct exchange *x)
+void api_backup_put(struct exchange *x)
 {
-    struct service_result *result = x->worker->result;
-    struct body_stream body = {x, service_upload_limit(x->http->node), "-max-db-size"};
-    struct reader *in = exchange_body_reader(&body);
+    struct service_result *result = &x->scratch->result;
+    struct body_stream body = {.x = x};
+    struct reader *in;
 
-    service_upload(x->http->node, in, result);
+    if (!check_cluster(x))
+        return;
+    body.limit = (struct body_limit){.bytes = service_upload_limit(x->api->node), .option = "-max-db-size"};
+    in = body_stream_reader(&body);
+    service_upload(x->api->node, in, result);
     if (in->err != 0)
         snprintf(result->text, sizeof result->text, "the backup is no good: %s; nothing was changed", in->fault.text);
     if (in->err == ERR_CLOSED)
-        exchange_refuse_body(x);
-    else if (exchange_succeeded(x, REQUEST_WRITE))
-        exchange_send_json(
-            x, 200, json_pack("{s:I, s:I}", "keys", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
-            &result->stamp);
+        body_stream_refuse(&body);
+    else if (result_is_ok(x, OPERATION_WRITE))
+        answer_json(x->request, 200,
+                    json_pack("{s:I, s:I}", "keys", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
+                    &result->stamp);
     reader_free(in);
-}
-
-void backup_handle(struct exchange *x)
-{
-    if (x->method != METHOD_PUT)
-        get(x);
-    else if (check_cluster(x))
-        put(x);
 }

@@ -9,59 +9,91 @@
  * - 413 refers to a single value. The body may have any length: it is not kept.
  * - Content-Type is required: a body without it was probably meant for a key that is missing in the
  *   path. */
+#include "api/bulk.h"
+
 #include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
 
-#include "front/routes.h"
+#include "api/access.h"
+#include "api/body.h"
+#include "api/handlers.h"
+#include "api/refusal.h"
+#include "front/reply.h"
+#include "net/http_list.h"
 #include "wire/pairs.h"
+#include "wire/reader.h"
 
 #define COMMAND "curl -L -H 'Content-Type: application/x-ndjson' --data-binary @FILE .../db/"
 
-/* The lines before an invalid one are written nevertheless. */
-static void write_lines(struct exchange *x, struct service_bulk *to)
+/* Hands the lines to the service, up to the first that is invalid or cannot be written. False: that
+ * is *pair, which the user may not write. */
+static bool submit_lines(struct exchange *x, struct reader *in, struct service_bulk *bulk, struct record *pair)
 {
-    struct service_result *result = x->worker->result;
-    struct body_stream body = {.x = x, .limit = UINT64_MAX};
-    struct reader *in = exchange_body_reader(&body);
-    struct record pair;
-    bool allowed = true;
+    while (pairs_read_bulk(in, (size_t)x->api->options.max_value_size, pair)) {
+        if (!users_may(&x->user, RIGHT_WRITE, pair->key))
+            return false;
+        if (!service_bulk_set(bulk, pair, in->line))
+            break;
+    }
+    return true;
+}
 
-    x->bulk = true;
-    while (pairs_read_bulk(in, (size_t)x->http->max_value_size, &pair) &&
-           (allowed = users_may(&x->user, RIGHT_WRITE, pair.key)) && service_bulk_set(to, &pair, in->line))
-        ;
-    service_bulk_close(to, &x->written, result);
+/* The lines before an invalid one are written nevertheless. */
+static void write_lines(struct exchange *x, struct service_bulk *bulk)
+{
+    struct service_result *result = &x->scratch->result;
+    struct body_stream body = {.x = x, .limit.bytes = UINT64_MAX};
+    struct reader *in = body_stream_reader(&body);
+    struct record last_pair;
+    const bool is_allowed = submit_lines(x, in, bulk, &last_pair);
+    uint64_t written = 0;
+
+    service_bulk_close(bulk, &written, result);
+    http_reply_number(x->request, "Raftd-Written", written);
     if (in->err == ERR_CLOSED) {
-        exchange_refuse_body(x);
+        body_stream_refuse(&body);
     } else if (result->code != SERVICE_OK) {
-        exchange_refuse(x, REQUEST_WRITE);
-    } else if (!allowed) {
-        exchange_forbid(x, RIGHT_WRITE, pair.key);
+        refuse_from_line(x, written + 1);
+    } else if (!is_allowed) {
+        access_forbid(x, RIGHT_WRITE, last_pair.key);
     } else if (in->err == ERR_TOO_LONG) {
-        exchange_error(x, 413, "too_large",
-                       "line %" PRIu64 ": the value is longer than %" PRIu64
-                       " bytes, the limit set by -max-value-size; the lines before it were written",
-                       in->line, x->http->max_value_size);
+        answer_error(x->request, 413, "too_large",
+                     "line %" PRIu64 ": the value is longer than %" PRIu64
+                     " bytes, the limit set by -max-value-size; the lines before it were written",
+                     in->line, x->api->options.max_value_size);
     } else if (in->err != 0) {
-        exchange_invalid(x, "%s%s", in->fault.text, x->written > 0 ? "; the lines before it were written" : "");
+        answer_invalid(x->request, "%s%s", in->fault.text, written > 0 ? "; the lines before it were written" : "");
     } else {
-        exchange_send_json(
-            x, 200, json_pack("{s:I, s:I}", "written", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
-            &result->stamp);
+        answer_json(x->request, 200,
+                    json_pack("{s:I, s:I}", "written", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
+                    &result->stamp);
     }
     reader_free(in);
 }
 
-static bool is_type(const char *content_type)
+static bool is_type_of_lines(struct view content_type)
 {
-    static const char *const types[] = {"application/x-ndjson", "application/ndjson", "application/jsonl",
+    static const char *const types[] = {TYPE_NDJSON, "application/ndjson", "application/jsonl",
                                         "application/x-jsonlines", "application/jsonlines"};
-    bool is = false;
 
-    for (size_t i = 0; i < sizeof types / sizeof types[0] && content_type != NULL; i++)
-        is = is || parse_has_token(content_type, types[i]);
-    return is;
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+        if (http_list_has(content_type, types[i]))
+            return true;
+    return false;
+}
+
+void api_bulk_write(struct exchange *x)
+{
+    struct service_bulk *bulk = NULL;
+
+    if (x->head->method != METHOD_POST || !is_type_of_lines(x->head->fields.headers[HEADER_CONTENT_TYPE])) {
+        answer_invalid(x->request, "there is no key after /db/. Lines of JSON with a key each are written by " COMMAND);
+        return;
+    }
+    service_bulk_open(x->api->node, SERVICE_DEADLINE_MS, &bulk, &x->scratch->result);
+    if (result_is_ok(x, OPERATION_WRITE))
+        write_lines(x, bulk);
 }
 
 static bool ends_with(struct view name, const char *ending)
@@ -76,17 +108,4 @@ const char *bulk_hint(struct view path)
     if (!ends_with(path, ".jsonl") && !ends_with(path, ".ndjson"))
         return "";
     return ". curl -T FILE .../db/ writes a file as one key, with its name. This writes a key for each line: " COMMAND;
-}
-
-void bulk_handle(struct exchange *x)
-{
-    struct service_bulk *to = NULL;
-
-    if (x->method != METHOD_POST || !is_type(x->headers[HEADER_CONTENT_TYPE])) {
-        exchange_invalid(x, "there is no key after /db/. Lines of JSON with a key each are written by " COMMAND);
-        return;
-    }
-    service_bulk_open(x->http->node, SERVICE_DEADLINE_MS, &to, x->worker->result);
-    if (exchange_succeeded(x, REQUEST_WRITE))
-        write_lines(x, to);
 }

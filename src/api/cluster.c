@@ -11,9 +11,13 @@
  *   leader chooses. 200 without a body; members other than the leader answer 307. */
 #include <stdlib.h>
 
+#include "api/body.h"
+#include "api/handlers.h"
 #include "api/json_body.h"
+#include "api/refusal.h"
 #include "base/check.h"
-#include "front/routes.h"
+#include "base/text.h"
+#include "server/service/service_json.h"
 
 static json_t *member_object(const struct service_member *m)
 {
@@ -27,19 +31,19 @@ static json_t *member_object(const struct service_member *m)
     if (m->awaited)
         json_object_set_new(object, "delays_format", json_true());
     if (m->replaces != 0)
-        json_body_add(object, "replaces", m->replaces);
+        json_add_number(object, "replaces", m->replaces);
     if (m->store != SERVICE_STORE_UNKNOWN) {
         json_object_set_new(object, "map_agrees", json_boolean(m->store == SERVICE_STORE_AGREES));
-        json_body_add(object, "map_index", m->store_hash_index);
+        json_add_number(object, "map_index", m->store_hash_index);
     }
     if (!m->tracked)
         return object;
-    json_body_add(object, "match", m->match);
-    json_body_add(object, "lag", m->lag);
+    json_add_number(object, "match", m->match);
+    json_add_number(object, "lag", m->lag);
     json_object_set_new(object, "last_contact_ms",
                         m->last_contact_ms < 0 ? json_null() : json_integer(m->last_contact_ms));
     if (m->unheard_ms != 0)
-        json_body_add(object, "unheard_ms", m->unheard_ms);
+        json_add_number(object, "unheard_ms", m->unheard_ms);
     json_object_set_new(object, "active", json_boolean(m->active));
     return object;
 }
@@ -51,10 +55,11 @@ static json_t *cluster_object(struct exchange *x)
     json_t *members = json_array(), *object = NULL;
     const char *leader = NULL;
 
-    service_cluster(x->http->node, c);
+    service_cluster(x->api->node, c);
     for (const struct service_member *m = c->members; m < c->members + c->count; m++) {
         json_array_append_new(members, member_object(m));
-        leader = m->id == c->leader ? m->name : leader;
+        if (m->id == c->leader)
+            leader = m->name;
     }
     object = json_pack("{s:I, s:I, s:s?, s:o?, s:I, s:I, s:i, s:o}", "cluster", (json_int_t)c->id, "term",
                        (json_int_t)c->term, "leader", leader, "leader_id",
@@ -64,16 +69,16 @@ static json_t *cluster_object(struct exchange *x)
     return object;
 }
 
-void cluster_handle(struct exchange *x)
+void api_cluster_get(struct exchange *x)
 {
-    exchange_send_json(x, 200, cluster_object(x), NULL);
+    answer_json(x->request, 200, cluster_object(x), NULL);
 }
 
-void cluster_list_members(struct exchange *x)
+void api_cluster_get_members(struct exchange *x)
 {
     json_auto_t *cluster = cluster_object(x);
 
-    exchange_send_json(x, 200, json_pack("{s:O}", "members", json_object_get(cluster, "members")), NULL);
+    answer_json(x->request, 200, json_pack("{s:O}", "members", json_object_get(cluster, "members")), NULL);
 }
 
 /* {"name":..} or {"id":..}. */
@@ -82,25 +87,32 @@ static bool take_target_object(struct exchange *x, char name[SERVICE_NAME_MAX])
     json_auto_t *object = json_body_object(x, NULL);
     struct why why;
 
-    return object != NULL && json_body_check(x, service_json_leader(object, name, &why), &why);
+    if (object == NULL)
+        return false;
+    if (service_json_leader(object, name, &why))
+        return true;
+    answer_invalid(x->request, "%s", why.text);
+    return false;
 }
 
 static bool take_target(struct exchange *x, char name[SERVICE_NAME_MAX])
 {
-    struct view body = text_trim(x->body, " \t\n\v\f\r");
+    struct view body = text_trim(x->request->body.received, " \t\n\v\f\r");
 
     if (body.size > 0 && body.data[0] == '{')
         return take_target_object(x, name);
-    return text_copy(name, SERVICE_NAME_MAX, body) == 0 ||
-           exchange_invalid(x, "a member's name has at most %d bytes", SERVICE_NAME_MAX - 1);
+    if (text_copy(name, SERVICE_NAME_MAX, body) == 0)
+        return true;
+    answer_invalid(x->request, "a member's name has at most %d bytes", SERVICE_NAME_MAX - 1);
+    return false;
 }
 
-void cluster_leader_handle(struct exchange *x)
+void api_cluster_transfer(struct exchange *x)
 {
     char name[SERVICE_NAME_MAX] = "";
 
-    if (!exchange_body(x, JSON_BODY_MAX, NULL) || !take_target(x, name))
+    if (!body_receive(x, (struct body_limit){.bytes = JSON_BODY_MAX_BYTES}) || !take_target(x, name))
         return;
-    service_transfer(x->http->node, name, SERVICE_DEADLINE_MS, x->worker->result);
-    exchange_finish(x, REQUEST_MEMBER, 200);
+    service_transfer(x->api->node, name, SERVICE_DEADLINE_MS, &x->scratch->result);
+    answer_result(x, OPERATION_MEMBERS, 200);
 }

@@ -10,88 +10,87 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "api/handlers.h"
 #include "api/json_body.h"
-#include "front/routes.h"
+#include "api/refusal.h"
 
-void info_status(struct exchange *x)
+void api_info_status(struct exchange *x)
 {
     struct service_status s;
     struct service_stamp stamp;
     char why[300] = "", hash[17];
-    bool ready = service_ready(x->http->node, why, sizeof why);
+    bool ready = service_ready(x->api->node, why, sizeof why);
     json_t *object = json_object();
 
-    service_status(x->http->node, &s);
-    service_stamp(x->http->node, &stamp);
+    service_status(x->api->node, &s);
+    service_stamp(x->api->node, &stamp);
     json_object_set_new(object, "version", json_string(s.version));
     json_object_set_new(object, "name", json_string(stamp.node));
-    json_body_add(object, "cluster", s.cluster);
-    json_body_add(object, "id", s.id);
+    json_add_number(object, "cluster", s.cluster);
+    json_add_number(object, "id", s.id);
     json_object_set_new(object, "role", json_string(s.role));
     json_object_set_new(object, "leader", stamp.leader[0] != '\0' ? json_string(stamp.leader) : json_null());
     json_object_set_new(object, "leader_id", s.leader != 0 ? json_integer((json_int_t)s.leader) : json_null());
-    json_body_add(object, "term", s.term);
-    json_body_add(object, "commit", s.commit);
-    json_body_add(object, "applied", s.applied);
-    json_body_add(object, "durable", s.durable);
-    json_body_add(object, "log_first", s.log_first);
-    json_body_add(object, "log_last", s.log_last);
-    json_body_add(object, "keys", s.keys);
-    json_body_add(object, "store_used", s.store_used);
-    json_body_add(object, "store_file", s.store_file);
-    json_body_add(object, "store_max", s.store_max);
-    json_body_add(object, "log_file", s.log_file);
-    json_body_add(object, "uptime_ms", s.uptime_ms);
-    json_body_add(object, "requests_waiting", s.requests_waiting);
+    json_add_number(object, "term", s.term);
+    json_add_number(object, "commit", s.commit);
+    json_add_number(object, "applied", s.applied);
+    json_add_number(object, "durable", s.durable);
+    json_add_number(object, "log_first", s.log_first);
+    json_add_number(object, "log_last", s.log_last);
+    json_add_number(object, "keys", s.keys);
+    json_add_number(object, "store_used", s.store_used);
+    json_add_number(object, "store_file", s.store_file);
+    json_add_number(object, "store_max", s.store_max);
+    json_add_number(object, "log_file", s.log_file);
+    json_add_number(object, "uptime_ms", s.uptime_ms);
+    json_add_number(object, "requests_waiting", s.requests_waiting);
     snprintf(hash, sizeof hash, "%016" PRIx64, s.store_hash);
     json_object_set_new(object, "map_hash", s.store_hash_index != 0 ? json_string(hash) : json_null());
-    json_body_add(object, "map_index", s.store_hash_index);
+    json_add_number(object, "map_index", s.store_hash_index);
     json_object_set_new(object, "map_trusted", json_boolean(!s.store_quarantined));
     json_object_set_new(object, "ready", json_boolean(ready));
     if (!ready)
         json_object_set_new(object, "reason", json_string(why));
-    exchange_send_json(x, 200, object, &stamp);
+    answer_json(x->request, 200, object, &stamp);
 }
 
 static void send_line(struct exchange *x, const char *line)
 {
-    struct reply r = {.status = 200, .type = "text/plain; charset=utf-8", .body = view_of_text(line)};
-
-    exchange_send(x, &r, NULL);
+    answer_send(x->request, &(struct answer){.status = 200, .type = TYPE_TEXT, .body = view_of_text(line)});
 }
 
-void info_root(struct exchange *x)
+void api_info_root(struct exchange *x)
 {
-    if (parse_prefers(x->headers[HEADER_ACCEPT], "text/html", "text/plain"))
-        page_handle(x);
+    if (client_prefers(x->request, "text/html", "text/plain"))
+        api_page_get(x);
     else
         send_line(x, "raftd: /db/KEY /db/?prefix= /db/?watch /txn /cluster /backup /status /livez /readyz /leader "
                      "/metrics /ui, see raftd-http(7)\n");
 }
 
-void info_livez(struct exchange *x)
+void api_info_livez(struct exchange *x)
 {
     send_line(x, "alive\n");
 }
 
-void info_readyz(struct exchange *x)
+void api_info_readyz(struct exchange *x)
 {
     char why[300] = "";
 
-    if (service_ready(x->http->node, why, sizeof why))
+    if (service_ready(x->api->node, why, sizeof why))
         send_line(x, "ready\n");
     else
-        exchange_error(x, 503, "not_ready", "not ready: %s", why);
+        answer_error(x->request, 503, "not_ready", "not ready: %s", why);
 }
 
 /* Load balancers use it to send writes to the leader only. */
-void info_leader(struct exchange *x)
+void api_info_leader(struct exchange *x)
 {
     struct service_stamp stamp;
 
-    service_stamp(x->http->node, &stamp);
+    service_stamp(x->api->node, &stamp);
     if (stamp_is_leader(&stamp))
         send_line(x, "this member leads\n");
     else
-        exchange_error(x, 503, "not_leader", "this member does not lead");
+        answer_error(x->request, 503, "not_leader", "this member does not lead");
 }

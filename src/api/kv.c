@@ -9,136 +9,211 @@
  *   is 400.
  * - GET with wait= and If-None-Match: "N" is answered when the key has another tag than N ("0":
  *   there is no key), else with 304 or 404 when the time is over. */
-#include "front/routes.h"
-#include "wire/key.h"
+#include "api/access.h"
+#include "api/body.h"
+#include "api/bulk.h"
+#include "api/etag.h"
+#include "api/handlers.h"
+#include "api/query.h"
+#include "api/refusal.h"
+#include "base/text.h"
+#include "wire/record.h"
 
-#define IGNORED_BODY 65536
-#define WAIT_MAX_MS  600000
-#define TRIES        16 /* of a write with a list of tags, if other clients change the key */
+#define IGNORED_BODY_MAX_BYTES 65536
+#define WAIT_MAX_MS            600000
+#define WRITE_TRIES_MAX        16 /* with a list of tags, if other clients keep changing the key */
 
-static bool take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct view *key)
-{
-    return exchange_key(x, NULL, buffer, key) &&
-           exchange_may(x, (METHOD_BIT(x->method) & READS) != 0 ? RIGHT_READ : RIGHT_WRITE, *key);
-}
-
-bool kv_may_wait(struct exchange *x)
-{
-    return take_key(x, (uint8_t[SERVICE_KEY_MAX]){0}, &(struct view){0});
-}
+/* ---- reads ---- */
 
 static void answer_read(struct exchange *x)
 {
-    struct service_result *result = x->worker->result;
-    const char *match = x->headers[HEADER_IF_MATCH], *none_match = x->headers[HEADER_IF_NONE_MATCH];
-    enum tag_match m = match != NULL ? parse_tag_list(match, result->revision) : TAG_MATCHES;
-    enum tag_match n = none_match != NULL ? parse_tag_list(none_match, result->revision) : TAG_OTHER;
-    struct reply r = {200, "application/octet-stream", result->revision, .body = bytes_view(&x->worker->value)};
+    struct service_result *result = &x->scratch->result;
+    const char *if_match = http_request_header(x->request, HEADER_IF_MATCH);
+    const char *if_none_match = http_request_header(x->request, HEADER_IF_NONE_MATCH);
+    enum tag_match required = TAG_MATCHES, known = TAG_OTHER;
+    struct answer a = {.etag = result->revision, .stamp = &result->stamp};
 
-    if (result->code == SERVICE_OK && m == TAG_OTHER && n != TAG_MALFORMED)
-        result->code = SERVICE_CONDITION_FAILED;
-    if ((x->waits && !kv_may_wait(x)) || !exchange_succeeded(x, REQUEST_READ))
+    if (!result_is_ok(x, OPERATION_READ))
         return;
-    if (m == TAG_MALFORMED || n == TAG_MALFORMED)
-        exchange_invalid(x, "If-Match and If-None-Match take * or tags in quotes");
-    else
-        exchange_send(x, n == TAG_MATCHES ? &(struct reply){.status = 304, .etag = r.etag} : &r, &result->stamp);
+    if (if_match != NULL)
+        required = etag_list_match(if_match, result->revision);
+    if (if_none_match != NULL)
+        known = etag_list_match(if_none_match, result->revision);
+    if (required == TAG_MALFORMED || known == TAG_MALFORMED) {
+        answer_invalid(x->request, "If-Match and If-None-Match take * or tags in quotes");
+    } else if (required == TAG_OTHER) {
+        result->code = SERVICE_CONDITION_FAILED;
+        refuse_result(x, OPERATION_READ);
+    } else if (known == TAG_MATCHES) {
+        a.status = 304;
+        answer_send(x->request, &a);
+    } else {
+        a.status = 200;
+        a.type = TYPE_BYTES;
+        a.body = bytes_view(&x->scratch->value);
+        answer_send(x->request, &a);
+    }
+}
+
+static void wait_for_change(struct exchange *x, struct view time)
+{
+    const char *tag = http_request_header(x->request, HEADER_IF_NONE_MATCH);
+    uint64_t revision = 0, ms = 0;
+
+    if (tag == NULL || etag_parse(tag, &revision) != 0 || query_time(time, WAIT_MAX_MS, &ms) != 0) {
+        answer_invalid(x->request, "wait takes a time up to 10m, and If-None-Match: \"N\" (\"0\": no such key)");
+        return;
+    }
+    exchange_wait(x, revision, (unsigned)ms, answer_read);
+}
+
+void api_kv_get(struct exchange *x)
+{
+    enum service_consistency consistency;
+    struct view time;
+
+    if (!exchange_key_of_path(x) || !access_may(x, RIGHT_READ, x->key))
+        return;
+    /* Other systems stream changes then, and one value could pass for such a stream. */
+    if (watch_is_asked_for(x))
+        answer_invalid(x->request, "a read of one key takes no watch: GET /db/?prefix=KEY&watch streams changes");
+    else if (text_query(x->head->query, "wait", &time))
+        wait_for_change(x, time);
+    else if (exchange_consistency(x, &consistency))
+        exchange_get(x, consistency, answer_read);
+}
+
+/* ---- writes ---- */
+
+static int status_of_write(const struct exchange *x)
+{
+    if (x->head->method == METHOD_POST)
+        return 200;
+    if (x->head->method == METHOD_PUT && x->scratch->result.created)
+        return 201;
+    return 204;
+}
+
+/* "" unless a file of lines for a bulk write seems to have been stored as one value. */
+static const char *hint_for_value(const struct exchange *x)
+{
+    if (!view_starts_with(x->request->body.received, view_of_text("{\"key\":")))
+        return "";
+    return bulk_hint(x->head->path);
 }
 
 static void answer_write(struct exchange *x)
 {
-    struct service_result *result = x->worker->result;
-    struct reply r = {.status = 204, .etag = x->method != METHOD_DELETE ? result->revision : 0};
-    const char *hint = "";
+    struct service_result *result = &x->scratch->result;
+    struct answer a = {.status = status_of_write(x), .stamp = &result->stamp};
+    const char *hint = hint_for_value(x);
 
-    if (x->method == METHOD_POST)
-        r.status = 200;
-    else if (x->method == METHOD_PUT && result->created)
-        r.status = 201;
-    if (r.status != 204 && view_starts_with(x->body, view_of_text("{\"key\":")))
-        hint = bulk_hint(x->path);
-    if (hint[0] != '\0') {
-        bytes_reset(&x->worker->text);
-        bytes_printf(&x->worker->text, "raftd: stored%s\n", hint);
-        r.type = "text/plain; charset=utf-8";
-        r.body = bytes_view(&x->worker->text);
+    if (x->head->method != METHOD_DELETE)
+        a.etag = result->revision;
+    if (hint[0] != '\0' && http_status_has_body(a.status)) {
+        bytes_reset(&x->scratch->text);
+        bytes_printf(&x->scratch->text, "raftd: stored%s\n", hint);
+        a.type = TYPE_TEXT;
+        a.body = bytes_view(&x->scratch->text);
     }
-    exchange_send(x, &r, &result->stamp);
+    answer_send(x->request, &a);
 }
 
-static void get(struct exchange *x, struct view key)
+static enum service_op op_of(enum http_method method)
 {
-    const char *tag = x->headers[HEADER_IF_NONE_MATCH];
-    enum service_consistency consistency;
-    struct view time;
-    uint64_t etag = 0, ms = 0;
-    bool watch, waits = text_query(x->query, "wait", &time);
-
-    /* Other systems stream changes then, and one value could pass for that. */
-    if (parse_flag(x->query, "watch", &watch) != 0 || watch)
-        exchange_invalid(x, "a read of one key takes no watch: GET /db/?prefix=KEY&watch streams changes");
-    else if (waits && (tag == NULL || parse_tag(tag, &etag) != 0 || parse_time(time, WAIT_MAX_MS, &ms) != 0))
-        exchange_invalid(x, "wait takes a time up to 10m, and If-None-Match: \"N\" (\"0\": no such key)");
-    else if (waits)
-        exchange_wait(x, key, etag, (unsigned)ms, answer_read);
-    else if (exchange_consistency(x, &consistency))
-        exchange_get(x, key, consistency, answer_read);
+    if (method == METHOD_DELETE)
+        return SERVICE_DELETE;
+    if (method == METHOD_PATCH)
+        return SERVICE_RENEW;
+    return SERVICE_SET;
 }
 
-static void answer_or_repeat(struct exchange *x);
-
-static void write_if(struct exchange *x, struct view key, enum command_condition condition, uint64_t expected)
+/* Leaves *ttl_ms as it is without the parameter. */
+static bool take_ttl(struct exchange *x, uint64_t *ttl_ms)
 {
-    struct service_write w = {.key = key, .condition = condition, .expected = expected};
     struct view ttl;
 
-    w.op = x->method == METHOD_DELETE ? SERVICE_DELETE : x->method == METHOD_PATCH ? SERVICE_RENEW : SERVICE_SET;
-    if (w.op == SERVICE_SET)
-        w.value = x->body;
-    if (text_query(x->query, "ttl", &ttl) &&
-        (parse_time(ttl, RECORD_TTL_MAX_MS, &w.ttl_ms) != 0 || w.ttl_ms < RECORD_TTL_MIN_MS))
-        exchange_invalid(x, "ttl takes a time of 1 s to 9000000000 s: digits and ms, s, m or h, such as ttl=30s");
-    else if (w.op == SERVICE_RENEW && x->body.size > 0)
-        exchange_invalid(x, "PATCH renews a key and takes no body: PUT writes a value");
-    else
-        exchange_write(x, &w, answer_or_repeat);
+    if (!text_query(x->head->query, "ttl", &ttl))
+        return true;
+    if (query_time(ttl, RECORD_TTL_MAX_MS, ttl_ms) == 0 && *ttl_ms >= RECORD_TTL_MIN_MS)
+        return true;
+    answer_invalid(x->request, "ttl takes a time of 1 s to 9000000000 s: digits and ms, s, m or h, such as ttl=30s");
+    return false;
 }
 
-/* The service compares with one tag, but a header may have several. */
-static void answer_or_repeat(struct exchange *x)
-{
-    struct service_result *result = x->worker->result;
-    uint8_t buffer[SERVICE_KEY_MAX];
-    struct view key;
+static void after_write(struct exchange *x);
 
-    if (result->code != SERVICE_CONDITION_FAILED ||
-        !parse_condition_holds(x->headers[HEADER_IF_MATCH], x->headers[HEADER_IF_NONE_MATCH], result->revision)) {
-        if (exchange_succeeded(x, REQUEST_WRITE))
-            answer_write(x);
-    } else if (++x->tries == TRIES) {
+static void write_if(struct exchange *x, enum command_condition condition, uint64_t expected)
+{
+    const struct view body = x->request->body.received;
+    struct service_write w = {
+        .op = op_of(x->head->method), .key = x->key, .condition = condition, .expected = expected};
+
+    if (!take_ttl(x, &w.ttl_ms))
+        return;
+    if (w.op == SERVICE_RENEW && body.size > 0) {
+        answer_invalid(x->request, "PATCH renews a key and takes no body: PUT writes a value");
+        return;
+    }
+    if (w.op == SERVICE_SET)
+        w.value = body;
+    exchange_write(x, &w, after_write);
+}
+
+/* The service compares with one revision, but a header may have several. */
+static bool failed_by_another_tag(const struct exchange *x)
+{
+    const struct service_result *result = &x->scratch->result;
+
+    if (result->code != SERVICE_CONDITION_FAILED)
+        return false;
+    return etag_conditions_hold(http_request_header(x->request, HEADER_IF_MATCH),
+                                http_request_header(x->request, HEADER_IF_NONE_MATCH), result->revision);
+}
+
+static void repeat_write(struct exchange *x)
+{
+    struct service_result *result = &x->scratch->result;
+
+    x->write_tries++;
+    if (x->write_tries == WRITE_TRIES_MAX) {
         result->code = SERVICE_BUSY;
-        exchange_refuse(x, REQUEST_WRITE);
+        refuse_result(x, OPERATION_WRITE);
+    } else if (result->revision == 0) {
+        write_if(x, COMMAND_IF_ABSENT, 0);
     } else {
-        (void)key_decode(x->rest, buffer, &key);
-        write_if(x, key, result->revision != 0 ? COMMAND_IF_REVISION : COMMAND_IF_ABSENT, result->revision);
+        write_if(x, COMMAND_IF_REVISION, result->revision);
     }
 }
 
-void kv_handle(struct exchange *x)
+static void after_write(struct exchange *x)
 {
-    bool sets = x->method != METHOD_DELETE;
-    uint8_t buffer[SERVICE_KEY_MAX];
-    enum command_condition condition;
-    uint64_t tag;
-    struct view key;
+    if (failed_by_another_tag(x))
+        repeat_write(x);
+    else if (result_is_ok(x, OPERATION_WRITE))
+        answer_write(x);
+}
 
-    if (!take_key(x, buffer, &key))
+static bool take_body(struct exchange *x)
+{
+    if (x->head->method == METHOD_DELETE)
+        return body_receive(x, (struct body_limit){.bytes = IGNORED_BODY_MAX_BYTES});
+    return body_receive_value(x);
+}
+
+void api_kv_write(struct exchange *x)
+{
+    const char *if_match = http_request_header(x->request, HEADER_IF_MATCH);
+    const char *if_none_match = http_request_header(x->request, HEADER_IF_NONE_MATCH);
+    enum command_condition condition;
+    uint64_t expected = 0;
+
+    if (!exchange_key_of_path(x) || !access_may(x, RIGHT_WRITE, x->key))
         return;
-    if (x->method == METHOD_GET || x->method == METHOD_HEAD)
-        get(x, key);
-    else if (parse_write_condition(x->headers[HEADER_IF_MATCH], x->headers[HEADER_IF_NONE_MATCH], &condition, &tag) !=
-             0)
-        exchange_invalid(x, "a write takes one of If-Match or If-None-Match, with * or tags \"N\"");
-    else if (exchange_body(x, sets ? x->http->max_value_size : IGNORED_BODY, sets ? "-max-value-size" : NULL))
-        write_if(x, key, condition, tag);
+    if (etag_write_condition(if_match, if_none_match, &condition, &expected) != 0) {
+        answer_invalid(x->request, "a write takes one of If-Match or If-None-Match, with * or tags \"N\"");
+        return;
+    }
+    if (take_body(x))
+        write_if(x, condition, expected);
 }

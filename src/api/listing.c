@@ -1,186 +1,177 @@
-/* /db/: listings, and the beginning of watches, which front/watch.c continues.
+/* GET /db/: listings.
  *
- * - In a listing, prefix= and after= are percent-decoded once, with "+" as a space; limit= is a
- *   number from 1. Keys are percent-encoded in all three formats (key.h), so that they can be used
- *   after /db/, prefix= or after= as they are. JSON: {"items":[{"key":..,"etag":N},..],"next":KEY},
- *   with "next" only if the limit ended the listing: after=KEY continues it. NDJSON: a line
+ * - prefix= and after= are percent-decoded once, with "+" as a space; limit= is a number from 1.
+ *   Keys are percent-encoded in all three forms (key.h), so that they can be used after /db/,
+ *   prefix= or after= as they are. JSON: {"items":[{"key":..,"etag":N},..],"next":KEY}, with "next"
+ *   only if the limit ended the listing: after=KEY continues it. NDJSON: a line
  *   {"key":..,"etag":N,"value":..} for each key, with "value_base64" if the value is not UTF-8.
  * - A listing up to 64 KiB has a Content-Length, a longer one is chunked. If it cannot be completed
  *   (after 30 s, or because the server stops), the connection ends without the last chunk. */
-#include <inttypes.h>
+#include "api/listing.h"
 
-#include "front/routes.h"
+#include <string.h>
+
+#include "api/access.h"
+#include "api/handlers.h"
+#include "api/query.h"
+#include "api/refusal.h"
+#include "base/check.h"
+#include "front/reply.h"
 #include "wire/key.h"
 #include "wire/pairs.h"
 
-enum form { FORM_TEXT, FORM_JSON, FORM_PAIRS };
-static const char *const form_types[] = {"text/plain; charset=utf-8", "application/json", "application/x-ndjson"};
+static const char *const form_types[] = {[FORM_TEXT] = TYPE_TEXT, [FORM_JSON] = TYPE_JSON, [FORM_PAIRS] = TYPE_NDJSON};
 
-/* Sends worker->text if it is large enough. False: the connection has ended, or the request is
- * HEAD. */
-static bool flush_if_large(struct exchange *x, enum form form)
+struct listing {
+    struct exchange *x;
+    struct service_scan *scan;
+    enum listing_form form;
+    struct bytes *out;
+    uint64_t count;
+};
+
+struct service_scan *listing_open(struct exchange *x, struct view after, enum service_consistency consistency)
 {
-    if (x->worker->text.size < STREAM_PIECE)
-        return true;
-    if (x->status == 0)
-        exchange_stream_begin(x, &(struct stream){.type = form_types[form]}, &x->worker->result->stamp);
-    return exchange_stream_write(x, &x->worker->text) && x->method != METHOD_HEAD;
-}
-
-/* Closes the scan, and leaves what is not sent yet in worker->text. False: it is incomplete. */
-static bool append_items(struct exchange *x, struct service_scan *scan, enum form form, uint64_t limit)
-{
-    struct bytes *out = &x->worker->text, *last = &x->worker->extra;
-    bool cut = false, complete = false;
-    uint64_t count = 0;
-    struct record r;
-
-    bytes_reset(out);
-    bytes_reset(last);
-    bytes_append_text(out, form == FORM_JSON ? "{\"items\":[" : "");
-    while (count < limit && flush_if_large(x, form) && service_scan_next(scan, &r)) {
-        if (form == FORM_PAIRS) {
-            pairs_append(out, &r);
-        } else if (form == FORM_TEXT) {
-            key_encode(out, r.key);
-            bytes_append_char(out, '\n');
-        } else {
-            bytes_append_text(out, count > 0 ? "," : "");
-            pairs_append_head(out, &r);
-            bytes_append_char(out, '}');
-        }
-        if (++count == limit)
-            key_encode(last, r.key);
-    }
-    cut = count == limit && flush_if_large(x, form) && service_scan_next(scan, &r);
-    if (form == FORM_JSON && cut)
-        bytes_printf(out, "],\"next\":\"%.*s\"}\n", (int)last->size, (const char *)last->data);
-    else if (form == FORM_JSON)
-        bytes_append_text(out, "]}\n");
-    service_scan_close(scan, &complete);
-    return complete || cut || x->method == METHOD_HEAD;
-}
-
-static enum form form_of(const struct exchange *x)
-{
-    const char *accept = x->headers[HEADER_ACCEPT];
-
-    if (parse_prefers(accept, "application/x-ndjson", "application/json") &&
-        parse_prefers(accept, "application/x-ndjson", "text/plain"))
-        return FORM_PAIRS;
-    return x->wants_json ? FORM_JSON : FORM_TEXT;
-}
-
-/* X-Accel-Buffering: nginx would hold the lines back. */
-static void begin_watch(struct exchange *x)
-{
-    const struct stream head = {.type = form_types[FORM_PAIRS], .extra = view_of_text("X-Accel-Buffering: no\r\n")};
-
-    x->close = true;
-    exchange_stream_begin(x, &head, &x->worker->result->stamp);
-}
-
-/* In a worker, which may wait for the client. NULL: answered, or left to a worker. */
-static struct service_scan *open_scan(struct exchange *x, enum service_consistency consistency)
-{
-    uint8_t prefix_buffer[SERVICE_KEY_MAX], after_buffer[SERVICE_KEY_MAX];
     struct service_scan *scan = NULL;
-    struct view prefix, after;
 
-    x->to_worker = x->connection == NULL;
-    if (x->to_worker || !exchange_key(x, "prefix", prefix_buffer, &prefix) ||
-        !exchange_key(x, "after", after_buffer, &after) || !exchange_may(x, RIGHT_READ, prefix))
+    CHECK(http_request_is_in_worker(x->request));
+    if (!access_may(x, RIGHT_READ, x->key))
         return NULL;
-    service_scan_open(x->http->node, prefix, after, consistency, SERVICE_DEADLINE_MS, &scan, x->worker->result);
-    return exchange_succeeded(x, REQUEST_READ) ? scan : NULL;
+    service_scan_open(x->api->node, x->key, after, consistency, SERVICE_DEADLINE_MS, &scan, &x->scratch->result);
+    return result_is_ok(x, OPERATION_READ) ? scan : NULL;
 }
 
-static void list(struct exchange *x, struct service_scan *scan, enum form form, uint64_t limit)
+/* Returns whether the client wants more: it has not gone, and has not just asked for the head. */
+static bool send_piece(struct listing *l)
 {
-    bool complete = append_items(x, scan, form, limit);
-    struct reply r = {.status = 200, .type = form_types[form], .body = bytes_view(&x->worker->text)};
+    struct http_request *request = l->x->request;
+    bool is_connected;
 
-    if (x->status != 0)
-        exchange_stream_end(x, exchange_stream_write(x, &x->worker->text) && complete);
-    else if (complete)
-        exchange_send(x, &r, &x->worker->result->stamp);
-    else
-        exchange_error(x, 503, "interrupted", "the listing took too long: read it in parts with limit= and after=");
+    if (http_reply_status(request) == 0) {
+        answer_add_headers(request, form_types[l->form], &l->x->scratch->result.stamp);
+        http_reply_begin(request, 200);
+    }
+    is_connected = http_reply_write(request, bytes_view(l->out));
+    bytes_reset(l->out);
+    return is_connected && request->head.method != METHOD_HEAD;
 }
 
-/* The event loop has made the read, so thousands of watches without a quorum hold no worker. */
-static void watch_all(struct exchange *x)
+static bool next_record(struct listing *l, struct record *out)
 {
-    struct service_scan *scan = exchange_succeeded(x, REQUEST_READ) ? open_scan(x, SERVICE_STALE) : NULL;
-
-    x->confirmed = true;
-    if (scan == NULL)
-        return;
-    begin_watch(x);
-    if (!append_items(x, scan, FORM_PAIRS, UINT64_MAX))
-        return;
-    x->since = x->worker->result->stamp.index;
-    bytes_printf(&x->worker->text, "{\"revision\":%" PRIu64 "}\n", x->since);
-    x->watches = exchange_stream_write(x, &x->worker->text) && x->method != METHOD_HEAD;
+    if (l->out->size >= REPLY_PIECE_BYTES && !send_piece(l))
+        return false;
+    return service_scan_next(l->scan, out);
 }
 
-static void watch_since(struct exchange *x)
+static void append_item(struct listing *l, const struct record *r)
 {
-    struct feed_source source = service_feed(x->http->node);
-    struct changes *next = NULL;
-    uint64_t last = 0;
+    switch (l->form) {
+    case FORM_TEXT:
+        key_encode(l->out, r->key);
+        bytes_append_char(l->out, '\n');
+        break;
+    case FORM_JSON:
+        if (l->count > 0)
+            bytes_append_char(l->out, ',');
+        pairs_append_head(l->out, r);
+        bytes_append_char(l->out, '}');
+        break;
+    case FORM_PAIRS:
+        pairs_append(l->out, r);
+        break;
+    }
+    l->count++;
+}
 
-    if (!exchange_succeeded(x, REQUEST_READ))
+/* `next`: the key after which the listing can be continued; empty: it has all keys. */
+static void end_json(struct bytes *out, struct view next)
+{
+    bytes_append_char(out, ']');
+    if (next.size > 0) {
+        bytes_append_text(out, ",\"next\":\"");
+        key_encode(out, next);
+        bytes_append_char(out, '"');
+    }
+    bytes_append_text(out, "}\n");
+}
+
+bool listing_write(struct exchange *x, struct service_scan *scan, enum listing_form form, uint64_t limit)
+{
+    struct listing l = {.x = x, .scan = scan, .form = form, .out = &x->scratch->text};
+    uint8_t last_bytes[SERVICE_KEY_MAX];
+    struct view last = NO_KEY;
+    struct record r;
+    bool has_more = false, scan_has_ended = false;
+
+    bytes_reset(l.out);
+    if (form == FORM_JSON)
+        bytes_append_text(l.out, "{\"items\":[");
+    while (l.count < limit && next_record(&l, &r))
+        append_item(&l, &r);
+    if (l.count == limit) {
+        CHECK(r.key.size <= sizeof last_bytes);
+        last = view_of(memcpy(last_bytes, r.key.data, r.key.size), r.key.size);
+        has_more = next_record(&l, &r);
+    }
+    if (form == FORM_JSON)
+        end_json(l.out, has_more ? last : NO_KEY);
+    service_scan_close(scan, &scan_has_ended);
+    return scan_has_ended || has_more || x->head->method == METHOD_HEAD;
+}
+
+/* ---- the handler ---- */
+
+static enum listing_form form_of(const struct http_request *request)
+{
+    if (client_prefers(request, TYPE_NDJSON, TYPE_JSON) && client_prefers(request, TYPE_NDJSON, "text/plain"))
+        return FORM_PAIRS;
+    if (client_prefers(request, TYPE_JSON, "text/plain"))
+        return FORM_JSON;
+    return FORM_TEXT;
+}
+
+static void send_listing(struct exchange *x, struct service_scan *scan, uint64_t limit)
+{
+    const enum listing_form form = form_of(x->request);
+    const bool is_complete = listing_write(x, scan, form, limit);
+    const struct view rest = bytes_view(&x->scratch->text);
+
+    if (http_reply_status(x->request) != 0) {
+        if (http_reply_write(x->request, rest) && is_complete)
+            http_reply_end(x->request);
+        else
+            http_reply_break_off(x->request);
+    } else if (is_complete) {
+        answer_send(x->request,
+                    &(struct answer){
+                        .status = 200, .type = form_types[form], .body = rest, .stamp = &x->scratch->result.stamp});
+    } else {
+        answer_error(x->request, 503, "interrupted",
+                     "the listing took too long: read it in parts with limit= and after=");
+    }
+}
+
+void api_listing_get(struct exchange *x)
+{
+    enum service_consistency consistency;
+    uint64_t limit = LISTING_NO_LIMIT;
+    uint8_t after_bytes[SERVICE_KEY_MAX];
+    struct view after;
+    struct service_scan *scan;
+
+    if (!exchange_consistency(x, &consistency))
         return;
-    next = source.changes(source.context, x->since, &last);
-    if (next == NULL && x->since < last) {
-        exchange_error(x, 410, "gone",
-                       "this member does not know the changes behind revision %" PRIu64
-                       ": ask another member, or again without since",
-                       x->since);
+    if (query_has(x->head->query, "since")) {
+        answer_invalid(x->request, "since is for a stream of changes: add &watch");
         return;
     }
-    changes_unref(next);
-    begin_watch(x);
-    x->watches = x->method != METHOD_HEAD;
-}
-
-static void watch(struct exchange *x, enum service_consistency consistency)
-{
-    uint8_t buffer[SERVICE_KEY_MAX];
-    struct view since, other;
-    bool resumes = text_query(x->query, "since", &since);
-
-    if (text_query(x->query, "after", &other) || text_query(x->query, "limit", &other))
-        exchange_invalid(x, "a watch takes prefix, since and stale, not after or limit");
-    else if (resumes && !view_equal(since, view_of_text("0")) &&
-             parse_number(x->query, "since", INT64_MAX, &x->since) != 0)
-        exchange_invalid(x, "since takes a revision, in digits without quotes");
-    else if (exchange_key(x, "prefix", buffer, &other) && exchange_may(x, RIGHT_READ, other))
-        exchange_get(x, view_of_text(""), x->confirmed ? SERVICE_STALE : consistency,
-                     resumes ? watch_since : watch_all);
-}
-
-void kv_list(struct exchange *x)
-{
-    struct service_scan *scan = NULL;
-    uint64_t limit = UINT64_MAX;
-    enum service_consistency consistency;
-    struct view since;
-    bool watches;
-
-    if (x->method == METHOD_POST || x->method == METHOD_PUT)
-        bulk_handle(x);
-    else if (x->method == METHOD_DELETE)
-        txn_delete_prefix(x);
-    else if (!exchange_consistency(x, &consistency) || !exchange_flag(x, "watch", &watches))
+    if (query_number(x->head->query, "limit", JSON_NUMBER_MAX, &limit) != 0) {
+        answer_invalid(x->request, "limit takes a number from 1");
         return;
-    else if (watches)
-        watch(x, consistency);
-    else if (text_query(x->query, "since", &since))
-        exchange_invalid(x, "since is for a stream of changes: add &watch");
-    else if (parse_number(x->query, "limit", JSON_NUMBER_MAX, &limit) != 0)
-        exchange_invalid(x, "limit takes a number from 1");
-    else if ((scan = open_scan(x, consistency)) != NULL)
-        list(x, scan, form_of(x), limit);
+    }
+    if (!exchange_prefix(x) || !exchange_key_parameter(x, "after", after_bytes, &after))
+        return;
+    scan = listing_open(x, after, consistency);
+    if (scan != NULL)
+        send_listing(x, scan, limit);
 }

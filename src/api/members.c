@@ -21,109 +21,144 @@
  *   others. */
 #include <string.h>
 
+#include "api/body.h"
+#include "api/handlers.h"
 #include "api/json_body.h"
-#include "front/routes.h"
+#include "api/query.h"
+#include "api/refusal.h"
+#include "base/text.h"
+#include "server/service/service_json.h"
 
 /* ?dry-run=1 and ?force=1. */
-static bool take_options(struct exchange *x, struct service_reconfig *change)
+static bool take_options(struct exchange *x, struct service_reconfig *reconfig)
 {
-    if (parse_flag(x->query, "dry-run", &change->dry_run) == 0 && parse_flag(x->query, "force", &change->force) == 0)
+    if (query_flag(x->head->query, "dry-run", &reconfig->dry_run) == 0 &&
+        query_flag(x->head->query, "force", &reconfig->force) == 0)
         return true;
-    return exchange_invalid(x, "dry-run and force are 1 or 0");
+    answer_invalid(x->request, "dry-run and force are 1 or 0");
+    return false;
 }
 
-/* Answers with the result of a function of service_json.h. */
+/* Answers with what a function of service_json.h has returned. NULL: an error, or no content. */
 static void answer(struct exchange *x, int status, json_t *value)
 {
     if (value != NULL)
-        exchange_send_json(x, status, value, &x->worker->result->stamp);
+        answer_json(x->request, status, value, &x->scratch->result.stamp);
     else
-        exchange_finish(x, REQUEST_MEMBER, 204);
+        answer_result(x, OPERATION_MEMBERS, 204);
 }
 
-static void add_member(struct exchange *x)
+void api_members_add(struct exchange *x)
 {
-    struct service_reconfig c = {.kind = RECONFIG_ADD};
+    struct service_reconfig reconfig = {.kind = RECONFIG_ADD};
     json_auto_t *object = json_body_object(x, "id, name, client, peer, role, replaces, profile, waits, protocol");
-    json_t *added = NULL;
+    json_t *added;
     struct why why;
 
-    if (object == NULL || !json_body_check(x, service_json_addition(object, &c, &why), &why) || !take_options(x, &c))
+    if (object == NULL)
         return;
-    /* A server that joins sends its id and its profile; an operator need not. */
-    c.outdated = c.outdated && json_object_get(object, "profile") != NULL;
-    added = service_json_reconfig(x->http->node, &c, x->worker->result);
-    answer(x, x->worker->result->created && !c.dry_run ? 201 : 200, added);
+    if (!service_json_addition(object, &reconfig, &why)) {
+        answer_invalid(x->request, "%s", why.text);
+        return;
+    }
+    if (!take_options(x, &reconfig))
+        return;
+    /* A server that joins sends its profile and its protocol; an operator need not send either. */
+    if (json_object_get(object, "profile") == NULL)
+        reconfig.outdated = false;
+    added = service_json_reconfig(x->api->node, &reconfig, &x->scratch->result);
+    answer(x, x->scratch->result.created && !reconfig.dry_run ? 201 : 200, added);
 }
 
-void cluster_members_handle(struct exchange *x)
-{
-    if (x->method == METHOD_POST)
-        add_member(x);
-    else
-        cluster_list_members(x);
-}
-
-/* Decodes a member's name or id. False, and answered, if it is neither. */
+/* Decodes a member's name or id from the path. False, and answered, if it is neither. */
 static bool take_member(struct exchange *x, char name[SERVICE_NAME_MAX])
 {
     size_t size = 0;
     int err = text_percent_decode(x->rest, (uint8_t *)name, SERVICE_NAME_MAX - 1, &size);
 
-    if (err == 0 && size > 0 && memchr(name, '\0', size) == NULL) {
-        name[size] = '\0';
-        return true;
+    if (err != 0 || size == 0 || memchr(name, '\0', size) != NULL) {
+        answer_invalid(x->request, "a member's name has 1 to %d bytes", SERVICE_NAME_MAX - 1);
+        return false;
     }
-    return exchange_invalid(x, "a member's name has 1 to %d bytes", SERVICE_NAME_MAX - 1);
+    name[size] = '\0';
+    return true;
 }
 
-static bool take_update(struct exchange *x, struct service_reconfig *c)
+static bool take_update(struct exchange *x, struct service_reconfig *reconfig)
 {
     json_auto_t *object = json_body_object(x, "role, client, peer");
     struct why why;
 
-    if (object == NULL || !json_body_check(x, service_json_update(object, c, &why), &why))
+    if (object == NULL)
         return false;
-    return c->client[0] != '\0' || c->peer[0] != '\0' || c->role != SERVICE_ROLE_UNCHANGED ||
-           exchange_invalid(x, "give one of \"role\", \"client\" and \"peer\"");
+    if (!service_json_update(object, reconfig, &why)) {
+        answer_invalid(x->request, "%s", why.text);
+        return false;
+    }
+    if (reconfig->client[0] == '\0' && reconfig->peer[0] == '\0' && reconfig->role == SERVICE_ROLE_UNCHANGED) {
+        answer_invalid(x->request, "give one of \"role\", \"client\" and \"peer\"");
+        return false;
+    }
+    return true;
 }
 
-void cluster_member_handle(struct exchange *x)
+void api_members_update(struct exchange *x)
 {
-    struct service_reconfig c = {.kind = x->method == METHOD_PUT ? RECONFIG_UPDATE : RECONFIG_REMOVE};
+    struct service_reconfig reconfig = {.kind = RECONFIG_UPDATE};
 
-    if (take_member(x, c.name) &&
-        (c.kind == RECONFIG_UPDATE ? take_update(x, &c) : exchange_body(x, JSON_BODY_MAX, NULL)) && take_options(x, &c))
-        answer(x, 200, service_json_reconfig(x->http->node, &c, x->worker->result));
+    if (!take_member(x, reconfig.name) || !take_update(x, &reconfig) || !take_options(x, &reconfig))
+        return;
+    answer(x, 200, service_json_reconfig(x->api->node, &reconfig, &x->scratch->result));
 }
 
-void cluster_join_handle(struct exchange *x)
+/* A body is received, so that the connection can be used again, and ignored. */
+void api_members_remove(struct exchange *x)
 {
-    struct service_reconfig c = {.kind = RECONFIG_ADD};
+    const struct body_limit ignored = {.bytes = JSON_BODY_MAX_BYTES};
+    struct service_reconfig reconfig = {.kind = RECONFIG_REMOVE};
+
+    if (!take_member(x, reconfig.name) || !body_receive(x, ignored) || !take_options(x, &reconfig))
+        return;
+    answer(x, 200, service_json_reconfig(x->api->node, &reconfig, &x->scratch->result));
+}
+
+void api_members_join(struct exchange *x)
+{
+    struct service_reconfig reconfig = {.kind = RECONFIG_ADD};
     json_auto_t *object = json_body_object(x, NULL);
     struct why why;
 
-    if (object == NULL || !json_body_check(x, service_json_join(object, &c, &why), &why))
+    if (object == NULL)
         return;
-    service_reconfigure(x->http->node, &c, SERVICE_DEADLINE_MS, x->worker->result);
-    exchange_finish(x, REQUEST_MEMBER, 200);
+    if (!service_json_join(object, &reconfig, &why)) {
+        answer_invalid(x->request, "%s", why.text);
+        return;
+    }
+    service_reconfigure(x->api->node, &reconfig, SERVICE_DEADLINE_MS, &x->scratch->result);
+    answer_result(x, OPERATION_MEMBERS, 200);
 }
 
 /* Called by servers that bootstrap a cluster with this one, and by a leader before it adds this
  * server by name. */
-void cluster_identity_handle(struct exchange *x)
+void api_members_get_identity(struct exchange *x)
 {
     struct service_stamp stamp;
+    json_t *identity = service_json_identity(x->api->node, &stamp);
 
-    exchange_send_json(x, 200, service_json_identity(x->http->node, &stamp), &stamp);
+    answer_json(x->request, 200, identity, &stamp);
 }
 
-void cluster_invitation_handle(struct exchange *x)
+void api_members_invite(struct exchange *x)
 {
-    struct service_invitation i = {.cluster = 0};
+    struct service_invitation invitation = {.cluster = 0};
     json_auto_t *object = json_body_object(x, NULL);
     struct why why;
 
-    if (object != NULL && json_body_check(x, service_json_invitation(object, &i, &why), &why))
-        answer(x, 200, service_json_invited(x->http->node, &i, x->worker->result));
+    if (object == NULL)
+        return;
+    if (!service_json_invitation(object, &invitation, &why)) {
+        answer_invalid(x->request, "%s", why.text);
+        return;
+    }
+    answer(x, 200, service_json_invited(x->api->node, &invitation, &x->scratch->result));
 }

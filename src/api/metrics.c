@@ -1,8 +1,6 @@
 /* /metrics: Prometheus text exposition format 0.0.4.
  *
- * Every worker counts its own requests, so counting needs no lock and no atomic addition. A request
- * for /metrics adds the counters up. The label `code` is the first digit of the status with
- * "xx". */
+ * The label `code` is the first digit of the status with "xx". */
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,22 +9,11 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "api/handlers.h"
+#include "api_common/request_end.h"
 #include "base/check.h"
+#include "base/histogram.h"
 #include "base/logger.h"
-#include "front/routes.h"
-
-void metrics_count(struct http_counts *c, enum http_method method, int status, uint64_t us)
-{
-    histogram_count(&c->durations[method], us);
-    counter_add(&c->requests[method][status / 100 <= 5 ? status / 100 : 0], 1);
-}
-
-static void add_histogram(struct histogram *sum, const struct histogram *one)
-{
-    for (unsigned b = 0; b <= HISTOGRAM_BOUNDS; b++)
-        counter_add(&sum->buckets[b], one->buckets[b]);
-    counter_add(&sum->sum_us, one->sum_us);
-}
 
 /* ---- text ---- */
 
@@ -128,78 +115,106 @@ static void append_store(struct bytes *out, const struct service_status *s)
     counter(out, "raftd_map_records_damaged_total", s->records_damaged, "Damaged records found by the scrubber.");
 }
 
-static void append_members(struct bytes *out, struct http *h)
+/* ---- members: each of these returns a gauge of one member, or NOT_KNOWN ---- */
+
+#define NOT_KNOWN (-1.0)
+
+static double match_index(const struct service_member *m)
 {
-    static const char *const gauges[][2] = {
-        {"raftd_member_match_index", "The last log index known to be on that member's disk."},
-        {"raftd_member_lag", "Entries that the member is behind."},
-        {"raftd_member_active", "Whether the member has answered recently."},
-        {"raftd_member_last_contact_seconds", "Time since its last answer."},
-        {"raftd_member_map_agrees", "Whether the member's store equals the leader's."},
-        {"raftd_member_users_agree", "Whether the member has the same -users as the leader."},
+    return m->tracked ? (double)m->match : NOT_KNOWN;
+}
+
+static double lag(const struct service_member *m)
+{
+    return m->tracked ? (double)m->lag : NOT_KNOWN;
+}
+
+static double is_active(const struct service_member *m)
+{
+    return m->tracked ? m->active : NOT_KNOWN;
+}
+
+static double last_contact_s(const struct service_member *m)
+{
+    return m->tracked && m->last_contact_ms >= 0 ? (double)m->last_contact_ms / 1000 : NOT_KNOWN;
+}
+
+static double store_agrees(const struct service_member *m)
+{
+    return m->store != SERVICE_STORE_UNKNOWN ? m->store == SERVICE_STORE_AGREES : NOT_KNOWN;
+}
+
+static double users_agree(const struct service_member *m)
+{
+    return m->users_compared ? m->users_agree : NOT_KNOWN;
+}
+
+static void append_members(struct bytes *out, struct node *node)
+{
+    static const struct {
+        const char *name;
+        double (*value_of)(const struct service_member *m);
+        const char *help;
+    } gauges[] = {
+        {"raftd_member_match_index", match_index, "The last log index known to be on that member's disk."},
+        {"raftd_member_lag", lag, "Entries that the member is behind."},
+        {"raftd_member_active", is_active, "Whether the member has answered recently."},
+        {"raftd_member_last_contact_seconds", last_contact_s, "Time since its last answer."},
+        {"raftd_member_map_agrees", store_agrees, "Whether the member's store equals the leader's."},
+        {"raftd_member_users_agree", users_agree, "Whether the member has the same -users as the leader."},
     };
     struct service_cluster *c = xmalloc(sizeof *c);
 
-    service_cluster(h->node, c);
+    service_cluster(node, c);
     gauge(out, "raftd_members", c->count, "Members of the cluster.");
     for (size_t g = 0; g < sizeof gauges / sizeof gauges[0]; g++) {
-        family(out, gauges[g][0], "gauge", gauges[g][1]);
+        family(out, gauges[g].name, "gauge", gauges[g].help);
         for (const struct service_member *m = c->members; m < c->members + c->count; m++) {
-            const double values[] = {
-                /* in the same order; below 0: not known here */
-                m->tracked ? (double)m->match : -1,
-                m->tracked ? (double)m->lag : -1,
-                m->tracked ? m->active : -1,
-                m->tracked ? (double)m->last_contact_ms / 1000 : -1,
-                m->store != SERVICE_STORE_UNKNOWN ? m->store == SERVICE_STORE_AGREES : -1,
-                m->users_compared ? m->users_agree : -1,
-            };
+            const double value = gauges[g].value_of(m);
 
-            if (values[g] >= 0) /* a name has nothing to escape: member_name_valid */
-                bytes_printf(out, "%s{id=\"%" PRIu64 "\",member=\"%s\"} %.15g\n", gauges[g][0], m->id, m->name,
-                             values[g]);
+            if (value >= 0) /* a name has nothing to escape: member_name_valid */
+                bytes_printf(out, "%s{id=\"%" PRIu64 "\",member=\"%s\"} %.15g\n", gauges[g].name, m->id, m->name,
+                             value);
         }
     }
     free(c);
 }
 
-static void append_http(struct bytes *out, struct http *h)
-{
-    struct http_counts sum = {0};
-    struct histogram all = {0};
-    int64_t expiry = 0;
+/* ---- clients ---- */
 
-    pthread_mutex_lock(&h->lock);
-    if (h->tls != NULL)
-        expiry = tls_context_expiry(h->tls);
-    for (const struct worker *w = h->workers; w != NULL; w = w->next) {
-        for (unsigned m = 0; m < METHODS; m++) {
-            add_histogram(&sum.durations[m], &w->counts.durations[m]);
-            for (unsigned s = 1; s <= 5; s++)
-                counter_add(&sum.requests[m][s], w->counts.requests[m][s]);
-        }
-    }
-    pthread_mutex_unlock(&h->lock);
-    if (expiry != 0)
-        gauge(out, "raftd_tls_certificate_expiry_timestamp_seconds", (uint64_t)expiry,
+static void append_connections(struct bytes *out, struct api_context *api)
+{
+    struct http *h = api->http;
+    const int64_t expiry_s = http_tls_expiry(h);
+
+    if (expiry_s != 0)
+        gauge(out, "raftd_tls_certificate_expiry_timestamp_seconds", (uint64_t)expiry_s,
               "When the certificate for clients ends, as Unix time.");
-    gauge(out, "raftd_http_threads", h->threads, "Threads for requests that may have to wait: -threads.");
-    gauge(out, "raftd_http_connections", atomic_load(&h->working), "Client connections that occupy a thread.");
+    gauge(out, "raftd_http_threads", h->worker_count, "Threads for requests that may have to wait: -threads.");
+    gauge(out, "raftd_http_connections", atomic_load(&h->busy_workers), "Client connections that occupy a thread.");
     gauge(out, "raftd_http_clients", atomic_load(&h->clients), "Client connections.");
-    gauge(out, "raftd_watches", atomic_load(&h->watches), "Open streams of changes.");
+    gauge(out, "raftd_watches", atomic_load(&api->watches.count), "Open streams of changes.");
     counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
             "Connections closed because they were too slow, or idle while descriptors were short.");
+}
+
+static void append_requests(struct bytes *out, const struct api_context *api)
+{
+    struct request_counts sum = {0};
+    struct histogram all = {0};
+
+    request_counts_add_up(api, &sum);
     family(out, "raftd_http_requests_total", "counter", "Requests answered.");
-    for (unsigned m = 0; m < METHODS; m++)
-        for (unsigned s = 1; s <= 5; s++)
-            if (sum.requests[m][s] > 0)
+    for (unsigned method = 0; method < METHODS; method++)
+        for (unsigned status_class = 0; status_class < STATUS_CLASSES; status_class++)
+            if (sum.requests[method][status_class] > 0)
                 bytes_printf(out, "raftd_http_requests_total{method=\"%s\",code=\"%uxx\"} %" PRIu64 "\n",
-                             method_names[m], s, sum.requests[m][s]);
+                             method_names[method], status_class, sum.requests[method][status_class]);
     family(out, "raftd_http_method_duration_seconds", "histogram", "Time of a request, by its method.");
-    for (unsigned m = 0; m < METHODS; m++) {
-        add_histogram(&all, &sum.durations[m]);
-        if (sum.durations[m].sum_us > 0)
-            histogram(out, "raftd_http_method_duration_seconds", method_names[m], &sum.durations[m]);
+    for (unsigned method = 0; method < METHODS; method++) {
+        histogram_add(&all, &sum.durations[method]);
+        if (sum.durations[method].sum_us > 0)
+            histogram(out, "raftd_http_method_duration_seconds", method_names[method], &sum.durations[method]);
     }
     family(out, "raftd_http_request_duration_seconds", "histogram", "Time from a request's head to its answer's end.");
     histogram(out, "raftd_http_request_duration_seconds", NULL, &all);
@@ -233,7 +248,7 @@ static uint64_t open_descriptors(void)
     return count > 3 ? count - 3 : 0; /* "." and "..", and the descriptor of this directory */
 }
 
-static void append_process(struct bytes *out, struct http *h)
+static void append_process(struct bytes *out, int64_t started_s)
 {
     struct rlimit limit = {0};
     struct rusage used = {0};
@@ -247,22 +262,23 @@ static void append_process(struct bytes *out, struct http *h)
     gauge(out, "process_resident_memory_bytes", resident_bytes(), "Resident memory.");
     gauge(out, "process_open_fds", open_descriptors(), "Open file descriptors.");
     gauge(out, "process_max_fds", (uint64_t)limit.rlim_cur, "Maximum number of open file descriptors.");
-    gauge(out, "process_start_time_seconds", (uint64_t)h->started_s, "When the HTTP server started, as Unix time.");
+    gauge(out, "process_start_time_seconds", (uint64_t)started_s, "When the HTTP server started, as Unix time.");
 }
 
-void metrics_handle(struct exchange *x)
+void api_metrics_get(struct exchange *x)
 {
-    struct bytes *out = &x->worker->text;
+    struct bytes *out = &x->scratch->text;
     struct service_status status;
-    struct reply r = {.status = 200, .type = "text/plain; version=0.0.4; charset=utf-8"};
+    struct answer a = {.status = 200, .type = "text/plain; version=0.0.4; charset=utf-8"};
 
-    service_status(x->http->node, &status);
+    service_status(x->api->node, &status);
     bytes_reset(out);
     append_raft(out, &status);
     append_store(out, &status);
-    append_members(out, x->http);
-    append_http(out, x->http);
-    append_process(out, x->http);
-    r.body = bytes_view(out);
-    exchange_send(x, &r, NULL);
+    append_members(out, x->api->node);
+    append_connections(out, x->api);
+    append_requests(out, x->api);
+    append_process(out, x->api->started_s);
+    a.body = bytes_view(out);
+    answer_send(x->request, &a);
 }

@@ -1,61 +1,94 @@
 #include "api/profile.h"
 
+#include "api/access.h"
+#include "api/refusal.h"
+#include "base/err.h"
+#include "base/text.h"
 #include "wire/key.h"
 
-bool profile_take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct view *key)
+bool profile_take_key(struct exchange *x, enum right right)
 {
-    int err = key_decode(x->rest, buffer, key);
+    const int err = key_decode(x->rest, x->key_bytes, &x->key);
 
-    if (err == 0 && key->size > 0)
-        return exchange_may(x, (METHOD_BIT(x->method) & READS) != 0 ? RIGHT_READ : RIGHT_WRITE, *key);
     if (err == ERR_TOO_LONG)
-        return exchange_error(x, 414, "key_too_long", "the key is longer than %d bytes, the limit", SERVICE_KEY_MAX);
-    if (err != 0)
-        return exchange_invalid(x, "the key has a %% without two hexadecimal digits");
-    return exchange_invalid(x, "a key has 1 to %d bytes", SERVICE_KEY_MAX);
+        answer_error(x->request, 414, "key_too_long", "the key is longer than %d bytes, the limit", SERVICE_KEY_MAX);
+    else if (err != 0)
+        answer_invalid(x->request, "the key has a %% without two hexadecimal digits");
+    else if (x->key.size == 0)
+        answer_invalid(x->request, "a key has 1 to %d bytes", SERVICE_KEY_MAX);
+    else
+        return access_may(x, right, x->key);
+    return false;
+}
+
+void profile_get(struct exchange *x, exchange_step *next)
+{
+    enum service_consistency consistency;
+
+    if (profile_take_key(x, RIGHT_READ) && exchange_consistency(x, &consistency))
+        exchange_get(x, consistency, next);
+}
+
+void profile_answer_read(struct exchange *x)
+{
+    const struct service_result *result = &x->scratch->result;
+
+    if (!result_is_ok(x, OPERATION_READ))
+        return;
+    answer_send(x->request, &(struct answer){.status = 200,
+                                             .type = TYPE_BYTES,
+                                             .etag = result->revision,
+                                             .body = bytes_view(&x->scratch->value),
+                                             .stamp = &result->stamp});
+}
+
+void profile_error(struct exchange *x, int status, const char *code, const char *text)
+{
+    answer_error_as(x->request,
+                    &(struct error_answer){.status = status, .code = code, .text = text, .may_retry = status == 503});
+}
+
+/* Removes the prefix that names the base. */
+static unsigned take_base(struct view *number)
+{
+    if (text_skip(number, "0x"))
+        return 16;
+    if (text_skip(number, "0b"))
+        return 2;
+    if (text_skip(number, "0o"))
+        return 8;
+    if (number->size > 1 && text_skip(number, "0"))
+        return 8;
+    return 10;
+}
+
+/* An underscore may stand between two digits, in a number with a prefix. */
+static bool is_separator(struct view digits, size_t at, unsigned base)
+{
+    if (digits.data[at] != '_' || base == 10)
+        return false;
+    return at > 0 && digits.data[at - 1] != '_' && at + 1 < digits.size;
 }
 
 int profile_parse_id(struct view text, uint64_t *out)
 {
     struct view digits = text;
-    const bool octal = text.size > 1 && text.data[0] == '0';
-    const unsigned base = text_skip(&digits, "0x") ? 16 : text_skip(&digits, "0b") ? 2 : octal ? 8 : 10;
+    const unsigned base = take_base(&digits);
     uint64_t value = 0;
 
-    if (base == 8 && !text_skip(&digits, "0o"))
-        (void)text_skip(&digits, "0");
-    if (digits.size == 0 || digits.data[digits.size - 1] == '_')
+    if (digits.size == 0)
         return ERR_INVALID;
     for (size_t i = 0; i < digits.size; i++) {
-        unsigned digit = (unsigned)text_hex_value(digits.data[i]); /* large if it is none */
+        const int digit = text_hex_value(digits.data[i]);
 
-        if (digits.data[i] == '_' && base != 10 && i > 0 && digits.data[i - 1] != '_')
+        if (is_separator(digits, i, base))
             continue;
-        if (digit >= base)
+        if (digit < 0 || (unsigned)digit >= base)
             return ERR_INVALID;
-        value = value * base + digit;
+        value = value * base + (unsigned)digit;
         if (value > JSON_NUMBER_MAX)
             return ERR_TOO_LONG;
     }
     *out = value;
     return 0;
-}
-
-void profile_get(struct exchange *x, void (*then)(struct exchange *x))
-{
-    enum service_consistency consistency;
-    uint8_t buffer[SERVICE_KEY_MAX];
-    struct view key;
-
-    if (profile_take_key(x, buffer, &key) && exchange_consistency(x, &consistency))
-        exchange_get(x, key, consistency, then);
-}
-
-void profile_answer_read(struct exchange *x)
-{
-    struct reply r = {.status = 200, .type = "application/octet-stream", .etag = x->worker->result->revision};
-
-    r.body = bytes_view(&x->worker->value);
-    if (exchange_succeeded(x, REQUEST_READ))
-        exchange_send(x, &r, &x->worker->result->stamp);
 }

@@ -1,16 +1,24 @@
-/* profile.h -- private to src/http: functions that the routes of the other profiles share. */
+/* profile.h -- functions that the profiles of other systems share (raftd-profiles(7)). The profiles
+ * are finished: they get no new feature. */
 #ifndef API_PROFILE_H
 #define API_PROFILE_H
 
-#include "front/routes.h"
+#include <stdbool.h>
+#include <stdint.h>
 
-/* The key in x->rest, percent-decoded once as under /db/. False, and answered, if it is invalid,
- * or beyond the rights of the user. */
-bool profile_take_key(struct exchange *x, uint8_t buffer[SERVICE_KEY_MAX], struct view *key);
-/* Reads that key; `then` answers. */
-void profile_get(struct exchange *x, void (*then)(struct exchange *x));
+#include "api/exchange.h"
+#include "api_common/users.h"
+#include "base/bytes.h"
+
+/* Sets x->key to x->rest, percent-decoded once as under /db/. False, and answered, if it is
+ * invalid, or if the user lacks that right to it. */
+bool profile_take_key(struct exchange *x, enum right right);
+/* Reads that key; `next` answers. */
+void profile_get(struct exchange *x, exchange_step *next);
 /* Answers with the value that was read, or with the error. */
 void profile_answer_read(struct exchange *x);
+/* Answers with an error in the words of the original, without "raftd: " before them. */
+void profile_error(struct exchange *x, int status, const char *code, const char *text);
 
 /* An id from 0 to 2^53 - 1 as Go's ParseUint parses it with base 0: 10, 0x10, 0o10, 010, 0b10,
  * 1_000. ERR_INVALID, ERR_TOO_LONG. */

@@ -8,84 +8,131 @@
  * - POST /ID with the URL of a member's peer port adds a learner. When a server with that id starts
  *   with --join and has caught up, it becomes a voter.
  * - DELETE always removes a member, never a key. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "api/body.h"
 #include "api/profile.h"
+#include "api/refusal.h"
+#include "api/routes.h"
+#include "base/address.h"
+#include "base/text.h"
+#include "front/reply.h"
 
-#define OPTION_VALUE "-max-value-size"
-#define URL_MAX      1024
+#define URL_SIZE 1024
+
+/* ---- keys ---- */
 
 static void answer_read(struct exchange *x)
 {
-    if (x->worker->result->code == SERVICE_NOT_FOUND)
-        exchange_error_with(x, 404, "no_such_key", "", "Failed to GET", &x->worker->result->stamp);
-    else
+    const struct service_result *result = &x->scratch->result;
+
+    if (result->code != SERVICE_NOT_FOUND) {
         profile_answer_read(x);
+        return;
+    }
+    answer_error_as(
+        x->request,
+        &(struct error_answer){.status = 404, .code = "no_such_key", .text = "Failed to GET", .stamp = &result->stamp});
+}
+
+static void get(struct exchange *x)
+{
+    profile_get(x, answer_read);
 }
 
 static void answer_write(struct exchange *x)
 {
-    exchange_finish(x, REQUEST_WRITE, 204);
+    answer_result(x, OPERATION_WRITE, 204);
 }
 
 static void put(struct exchange *x)
 {
     struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS};
-    uint8_t buffer[SERVICE_KEY_MAX];
 
-    if (!profile_take_key(x, buffer, &w.key) || !exchange_body(x, x->http->max_value_size, OPTION_VALUE))
+    if (!profile_take_key(x, RIGHT_WRITE) || !body_receive_value(x))
         return;
-    w.value = x->body;
+    w.key = x->key;
+    w.value = x->request->body.received;
     exchange_write(x, &w, answer_write);
+}
+
+/* ---- members ---- */
+
+/* A member's name is its id in decimal. `failure`: the original's text if there is no id. */
+static bool take_name(struct exchange *x, const char *failure, char name[SERVICE_NAME_MAX])
+{
+    uint64_t id = 0;
+
+    if (profile_parse_id(x->rest, &id) != 0 || id == 0) {
+        profile_error(x, 400, "bad_request", failure);
+        return false;
+    }
+    snprintf(name, SERVICE_NAME_MAX, "%" PRIu64, id);
+    return true;
 }
 
 static bool take_url(struct exchange *x, char peer[ADDRESS_MAX])
 {
-    char url[URL_MAX] = "";
+    char url[URL_SIZE] = "";
 
-    if (!exchange_body(x, URL_MAX - 1, NULL))
+    if (!body_receive(x, (struct body_limit){.bytes = URL_SIZE - 1}))
         return false;
-    (void)text_copy(url, sizeof url, x->body);
+    (void)text_copy(url, sizeof url, x->request->body.received);
     url[strcspn(url, "\r\n")] = '\0';
-    return address_normalise(url, 0, peer) == 0 ||
-           exchange_error_with(x, 400, "bad_request", "",
-                               "Failed on POST: the body must be the member's URL, http://HOST:PORT", NULL);
+    if (address_normalise(url, 0, peer) == 0)
+        return true;
+    profile_error(x, 400, "bad_request", "Failed on POST: the body must be the member's URL, http://HOST:PORT");
+    return false;
 }
 
-/* The member's name is its id in decimal. */
-static void change_member(struct exchange *x)
+static void reconfigure(struct exchange *x, struct service_reconfig *reconfig)
 {
-    const bool adds = x->method == METHOD_POST;
-    struct service_reconfig change = {.kind = adds ? RECONFIG_EXPECT : RECONFIG_REMOVE};
-    uint64_t id = 0;
-
-    if (profile_parse_id(x->rest, &id) != 0 || id == 0) {
-        exchange_error_with(x, 400, "bad_request", "", adds ? "Failed on POST" : "Failed on DELETE", NULL);
-    } else if (!adds || take_url(x, change.peer)) {
-        snprintf(change.name, sizeof change.name, "%llu", (unsigned long long)id);
-        service_reconfigure(x->http->node, &change, SERVICE_DEADLINE_MS, x->worker->result);
-        exchange_finish(x, REQUEST_MEMBER, 204);
-    }
+    service_reconfigure(x->api->node, reconfig, SERVICE_DEADLINE_MS, &x->scratch->result);
+    answer_result(x, OPERATION_MEMBERS, 204);
 }
 
-static void handle(struct exchange *x)
+static void add_member(struct exchange *x)
 {
-    if (x->method == METHOD_GET)
-        profile_get(x, answer_read);
-    else if (x->method == METHOD_PUT)
-        put(x);
-    else if (x->method == METHOD_POST || x->method == METHOD_DELETE)
-        change_member(x);
-    else
-        exchange_error_with(x, 405, "method_not_allowed",
-                            "Allow: PUT\r\nAllow: GET\r\nAllow: POST\r\nAllow: DELETE\r\n", "Method not allowed", NULL);
+    struct service_reconfig reconfig = {.kind = RECONFIG_EXPECT};
+
+    if (take_name(x, "Failed on POST", reconfig.name) && take_url(x, reconfig.peer))
+        reconfigure(x, &reconfig);
 }
+
+static void remove_member(struct exchange *x)
+{
+    struct service_reconfig reconfig = {.kind = RECONFIG_REMOVE};
+
+    if (take_name(x, "Failed on DELETE", reconfig.name))
+        reconfigure(x, &reconfig);
+}
+
+/* ---- routes ---- */
+
+/* The original has a header line for each method. */
+static void refuse_method(struct exchange *x)
+{
+    http_reply_header(x->request, "Allow", "PUT");
+    http_reply_header(x->request, "Allow", "GET");
+    http_reply_header(x->request, "Allow", "POST");
+    http_reply_header(x->request, "Allow", "DELETE");
+    profile_error(x, 405, "method_not_allowed", "Method not allowed");
+}
+
+/* clang-format off */
+#define ACTIONS {                                              \
+    {ON_GET, get, FOR_USER, .place = IN_LOOP},                 \
+    {ON_PUT, put, FOR_USER, .place = IN_LOOP},                 \
+    {ON_POST, add_member, FOR_ADMIN, .place = IN_WORKER},      \
+    {ON_DELETE, remove_member, FOR_ADMIN, .place = IN_WORKER}, \
+    {ON_HEAD, refuse_method, FOR_USER, .place = IN_LOOP},      \
+    {ON_ANY, refuse_method, FOR_ADMIN, .place = IN_LOOP}}
+/* clang-format on */
 
 static const struct route routes[] = {
-    {"/", false, ALL_METHODS, "", .handle = handle, .keys = METHOD_BIT(METHOD_PUT),
-     .blocks = METHOD_BIT(METHOD_POST) | DELETES},
-    {"/", true, ALL_METHODS, "", .handle = handle, .keys = METHOD_BIT(METHOD_PUT),
-     .blocks = METHOD_BIT(METHOD_POST) | DELETES},
+    {"/", PATH_EXACTLY, .actions = ACTIONS},
+    {"/", PATH_AND_REST, .actions = ACTIONS},
 };
 const struct route_table raftexample_routes = {routes, sizeof routes / sizeof routes[0], NULL};

@@ -1,176 +1,276 @@
 /* POST /txn and DELETE /db/: changes of many keys at one revision, as one entry (wire/txn.h). */
 #include <inttypes.h>
-#include <string.h>
 
-#include "front/routes.h"
+#include "api/access.h"
+#include "api/body.h"
+#include "api/handlers.h"
+#include "api/refusal.h"
+#include "base/check.h"
+#include "front/reply.h"
 #include "wire/pairs.h"
+#include "wire/reader.h"
 #include "wire/txn.h"
 
-#define LINES_MAX 128
-#define BODY_MAX  (8u << 20)
+#define LINES_MAX      128
+#define BODY_MAX_BYTES (8u << 20)
 
-struct transaction {
-    struct bytes checks, changes; /* steps */
-    struct bytes keys;            /* of all lines, one behind the other ... */
-    size_t at[LINES_MAX + 1];     /* ... and where each begins */
+/* The lines of a body so far. Their conditions are in x->txn_conditions. */
+struct lines {
+    struct bytes changes;         /* steps */
+    struct bytes keys;            /* one after the other ... */
+    size_t key_at[LINES_MAX + 1]; /* ... and where each begins */
     unsigned count;
 };
 
 static bool check_headers(struct exchange *x)
 {
-    return (x->headers[HEADER_IF_MATCH] == NULL && x->headers[HEADER_IF_NONE_MATCH] == NULL) ||
-           exchange_invalid(x, "If-Match and If-None-Match are for one key: a line of POST /txn takes \"etag\":N");
+    if (http_request_header(x->request, HEADER_IF_MATCH) == NULL &&
+        http_request_header(x->request, HEADER_IF_NONE_MATCH) == NULL)
+        return true;
+    answer_invalid(x->request, "If-Match and If-None-Match are for one key: a line of POST /txn takes \"etag\":N");
+    return false;
 }
 
-static bool take_line(struct exchange *x, struct transaction *t, const struct pairs_item *item)
+/* ---- POST /txn: the lines ---- */
+
+static bool has_key(const struct lines *lines, struct view key)
+{
+    for (unsigned i = 0; i < lines->count; i++)
+        if (view_equal(key, view_of(lines->keys.data + lines->key_at[i], lines->key_at[i + 1] - lines->key_at[i])))
+            return true;
+    return false;
+}
+
+static bool check_line(struct exchange *x, const struct lines *lines, const struct pairs_item *item)
+{
+    const uint64_t max_value_size = x->api->options.max_value_size;
+    const enum right right = item->sets || item->deletes ? RIGHT_WRITE : RIGHT_READ;
+
+    if (!access_may(x, right, item->pair.key))
+        return false;
+    if (lines->count == LINES_MAX)
+        answer_invalid(x->request, "a transaction has at most %d lines: POST /db/ writes more, but not at one revision",
+                       LINES_MAX);
+    else if (item->pair.value.size > max_value_size)
+        answer_error(x->request, 413, "too_large",
+                     "line %" PRIu64 ": the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size",
+                     item->line, max_value_size);
+    else if (has_key(lines, item->pair.key))
+        answer_invalid(x->request, "line %" PRIu64 ": its key comes twice: one line takes condition and change",
+                       item->line);
+    else
+        return true;
+    return false;
+}
+
+static void add_line(struct exchange *x, struct lines *lines, const struct pairs_item *item)
 {
     const struct record *r = &item->pair;
 
-    if (!exchange_may(x, item->sets || item->deletes ? RIGHT_WRITE : RIGHT_READ, r->key))
-        return false;
-    if (t->count == LINES_MAX)
-        return exchange_invalid(x, "a transaction has at most %d lines: POST /db/ writes more, but not at one revision",
-                                LINES_MAX);
-    if (r->value.size > x->http->max_value_size)
-        return exchange_error(x, 413, "too_large",
-                              "line %" PRIu64 ": the value is longer than %" PRIu64
-                              " bytes, the limit set by -max-value-size",
-                              item->line, x->http->max_value_size);
-    for (unsigned i = 0; i < t->count; i++)
-        if (view_equal(r->key, view_of(t->keys.data + t->at[i], t->at[i + 1] - t->at[i])))
-            return exchange_invalid(x, "line %" PRIu64 ": its key comes twice: one line takes condition and change",
-                                    item->line);
-    bytes_append(&t->keys, r->key.data, r->key.size);
-    t->at[++t->count] = t->keys.size;
+    bytes_append(&lines->keys, r->key.data, r->key.size);
+    lines->count++;
+    lines->key_at[lines->count] = lines->keys.size;
     if (item->checks)
-        txn_append(&t->checks, &(struct txn_step){
-                                   .kind = TXN_COMPARE, .key = r->key, .operand = r->revision, .skip = TXN_SKIP_REST});
+        txn_append(
+            &x->txn_conditions,
+            &(struct txn_step){.kind = TXN_COMPARE, .key = r->key, .operand = r->revision, .skip = TXN_SKIP_REST});
     if (item->sets)
-        txn_append(&t->changes,
+        txn_append(&lines->changes,
                    &(struct txn_step){.kind = TXN_PUT, .key = r->key, .value = r->value, .ttl_ms = r->ttl_ms});
     if (item->deletes)
-        txn_append(&t->changes, &(struct txn_step){.kind = TXN_DELETE, .key = r->key});
+        txn_append(&lines->changes, &(struct txn_step){.kind = TXN_DELETE, .key = r->key});
+}
+
+static bool read_lines(struct exchange *x, struct reader *body, struct lines *lines)
+{
+    struct pairs_item item;
+
+    while (pairs_read_step(body, &item)) {
+        if (!check_line(x, lines, &item))
+            return false;
+        add_line(x, lines, &item);
+    }
+    if (body->err != 0) {
+        refuse_unknown(x, body->fault.text);
+        return false;
+    }
+    if (lines->count == 0) {
+        answer_invalid(x->request, "the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
+        return false;
+    }
     return true;
 }
 
-/* Puts all steps into t->checks. False, and answered, if a line is invalid. */
-static bool take_lines(struct exchange *x, struct transaction *t)
+/* Appends the steps of the body: all conditions, and then all changes. False: it is answered. */
+static bool make_steps(struct exchange *x, struct bytes *steps)
 {
-    struct reader *lines = reader_of_view(x->body);
-    struct pairs_item item;
+    struct lines lines = {.changes.limit = BYTES_NO_LIMIT, .keys.limit = BYTES_NO_LIMIT};
+    struct reader *body = reader_of_view(x->request->body.received);
+    const bool is_valid = read_lines(x, body, &lines);
 
-    while (pairs_read_step(lines, &item) && take_line(x, t, &item))
-        ;
-    if (lines->err != 0)
-        exchange_refuse_unknown(x, lines->fault.text);
-    else if (x->status == 0 && t->count == 0)
-        exchange_invalid(x, "the body has no line such as {\"key\":\"K\",\"value\":\"V\"}");
-    reader_free(lines);
-    bytes_append(&t->checks, t->changes.data, t->changes.size);
-    return x->status == 0;
+    bytes_append(steps, x->txn_conditions.data, x->txn_conditions.size);
+    bytes_append(steps, lines.changes.data, lines.changes.size);
+    reader_free(body);
+    bytes_clear(&lines.changes);
+    bytes_clear(&lines.keys);
+    return is_valid;
 }
 
-/* 412 with the keys whose conditions did not hold. Only the first read has to ask a quorum. */
-static void answer_failed(struct exchange *x, struct view steps)
+/* ---- POST /txn: the answer ---- */
+
+/* False: the read has failed, not just found nothing. */
+static bool read_key(struct exchange *x, struct view key, enum service_consistency consistency)
 {
-    struct service_result *result = x->worker->result;
-    struct bytes *out = &x->worker->text, *value = &x->worker->value;
+    struct service_result *result = &x->scratch->result;
+
+    service_get(x->api->node, key, consistency, SERVICE_DEADLINE_MS, &x->scratch->value, result);
+    return result->code == SERVICE_OK || result->code == SERVICE_NOT_FOUND;
+}
+
+/* Sends the line of the key that was just read. False: the client has gone. */
+static bool send_key(struct exchange *x, struct view key)
+{
+    const struct service_result *result = &x->scratch->result;
+    struct bytes *line = &x->scratch->text;
+
+    bytes_reset(line);
+    pairs_append_head(line, &(struct record){.key = key, .revision = result->revision, .ttl_ms = result->found.ttl_ms});
+    if (result->code == SERVICE_OK)
+        pairs_append_value(line, &(struct pairs_value){.value = bytes_view(&x->scratch->value)}, SIZE_MAX);
+    else
+        bytes_append_text(line, "}\n");
+    return http_reply_write(x->request, bytes_view(line));
+}
+
+struct failed_keys {
+    struct view conditions; /* those that are left */
+    unsigned passed;
+};
+
+static bool next_failed_key(const struct exchange *x, struct failed_keys *keys, struct view *key)
+{
     struct txn_step step;
-    bool good = true;
 
-    bytes_reset(out);
-    for (unsigned i = 0; good && txn_take(&steps, &step) && step.kind == TXN_COMPARE; i++) {
-        if (!command_failures_has(&x->failed, i))
-            continue;
-        service_get(x->http->node, step.key, x->status == 0 ? SERVICE_LINEARIZABLE : SERVICE_STALE, SERVICE_DEADLINE_MS,
-                    value, result);
-        good = result->code == SERVICE_OK || result->code == SERVICE_NOT_FOUND;
-        if (x->status == 0 && !good) {
-            exchange_refuse(x, REQUEST_WRITE);
-            return;
+    while (txn_take(&keys->conditions, &step)) {
+        if (command_failures_has(&x->txn_failed, keys->passed++)) {
+            *key = step.key;
+            return true;
         }
-        if (x->status == 0)
-            exchange_stream_begin(x, &(struct stream){.status = 412, .type = "application/x-ndjson"}, &result->stamp);
-        pairs_append_head(
-            out, &(struct record){.key = step.key, .revision = result->revision, .ttl_ms = result->found.ttl_ms});
-        if (result->code == SERVICE_OK)
-            pairs_append_value(out, &(struct pairs_value){.value = bytes_view(value)}, SIZE_MAX);
-        else
-            bytes_append_text(out, "}\n");
-        good = good && exchange_stream_write(x, out);
     }
-    exchange_stream_end(x, good);
+    return false;
 }
 
-/* Leaves a condition that failed to a worker, which can wait for reads. */
-static void answer(struct exchange *x)
+/* 412, with the keys whose conditions did not hold. Only the first read has to ask a quorum. */
+static void send_failed_keys(struct exchange *x)
 {
-    const struct service_result *result = x->worker->result;
+    struct failed_keys keys = {.conditions = bytes_view(&x->txn_conditions)};
+    struct view key = NO_KEY;
+    const bool has_failed_key = next_failed_key(x, &keys, &key);
+    bool goes_well;
+
+    CHECK(has_failed_key);
+    if (!read_key(x, key, SERVICE_LINEARIZABLE)) {
+        refuse_result(x, OPERATION_WRITE);
+        return;
+    }
+    answer_add_headers(x->request, TYPE_NDJSON, &x->scratch->result.stamp);
+    http_reply_begin(x->request, 412);
+    goes_well = send_key(x, key);
+    while (goes_well && next_failed_key(x, &keys, &key))
+        goes_well = read_key(x, key, SERVICE_STALE) && send_key(x, key);
+    if (goes_well)
+        http_reply_end(x->request);
+    else
+        http_reply_break_off(x->request);
+}
+
+static void answer_txn(struct exchange *x)
+{
+    const struct service_result *result = &x->scratch->result;
 
     if (result->code == SERVICE_CONDITION_FAILED) {
-        x->failed = result->applied.failed;
-        x->to_worker = x->connection == NULL;
-    } else if (exchange_succeeded(x, REQUEST_WRITE)) {
-        json_t *deleted = x->method == METHOD_DELETE ? json_integer((json_int_t)result->applied.deleted) : NULL;
-
-        exchange_send_json(x, 200,
-                           json_pack("{s:o*, s:I}", "deleted", deleted, "revision", (json_int_t)result->stamp.index),
-                           &result->stamp);
+        x->txn_failed = result->applied.failed;
+        exchange_in_worker(x, send_failed_keys);
+    } else if (result_is_ok(x, OPERATION_WRITE)) {
+        answer_json(x->request, 200, json_pack("{s:I}", "revision", (json_int_t)result->stamp.index), &result->stamp);
     }
 }
 
-void txn_handle(struct exchange *x)
+void api_txn_post(struct exchange *x)
 {
-    struct transaction t = {.checks.limit = SIZE_MAX / 2, .changes.limit = SIZE_MAX / 2, .keys.limit = SIZE_MAX / 2};
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
 
-    if (!check_headers(x) || !exchange_body(x, BODY_MAX, NULL))
+    if (!check_headers(x) || !body_receive(x, (struct body_limit){.bytes = BODY_MAX_BYTES}))
         return;
-    if (take_lines(x, &t) && !command_failures_any(&x->failed))
-        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&t.checks)}, answer);
-    if (x->connection != NULL && x->status == 0)
-        answer_failed(x, bytes_view(&t.checks));
-    bytes_clear(&t.checks);
-    bytes_clear(&t.changes);
-    bytes_clear(&t.keys);
+    if (make_steps(x, &steps))
+        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, answer_txn);
+    bytes_clear(&steps);
 }
 
-static void count_keys(struct exchange *x, struct view prefix)
+/* ---- DELETE /db/ ---- */
+
+static void answer_deleted(struct exchange *x, uint64_t count)
 {
-    struct service_result *result = x->worker->result;
+    const struct service_stamp *stamp = &x->scratch->result.stamp;
+
+    answer_json(x->request, 200,
+                json_pack("{s:I, s:I}", "deleted", (json_int_t)count, "revision", (json_int_t)stamp->index), stamp);
+}
+
+static void count_keys(struct exchange *x)
+{
     struct service_scan *scan = NULL;
-    bool complete = true;
     struct record r;
+    uint64_t count = 0;
+    bool is_complete = false;
 
-    service_scan_open(x->http->node, prefix, view_of(NULL, 0), SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &scan,
-                      result);
-    for (result->applied.deleted = 0; scan != NULL && service_scan_next(scan, &r);)
-        result->applied.deleted++;
-    service_scan_close(scan, &complete);
-    if (complete)
-        answer(x);
+    service_scan_open(x->api->node, x->key, NO_KEY, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &scan,
+                      &x->scratch->result);
+    if (!result_is_ok(x, OPERATION_WRITE))
+        return;
+    while (service_scan_next(scan, &r))
+        count++;
+    service_scan_close(scan, &is_complete);
+    if (is_complete)
+        answer_deleted(x, count);
     else
-        exchange_error(x, 503, "interrupted", "counting the keys took too long: try a longer prefix");
+        answer_error(x->request, 503, "interrupted", "counting the keys took too long: try a longer prefix");
 }
 
-void txn_delete_prefix(struct exchange *x)
+static void after_deletion(struct exchange *x)
 {
-    uint8_t prefix[SERVICE_KEY_MAX], end[SERVICE_KEY_MAX];
-    struct txn_step step = {.kind = TXN_DELETE};
-    struct bytes *steps = &x->worker->extra;
-    bool all, dry_run;
+    if (result_is_ok(x, OPERATION_WRITE))
+        answer_deleted(x, x->scratch->result.applied.deleted);
+}
 
-    if (!check_headers(x) || !exchange_key(x, "prefix", prefix, &step.key) || !exchange_flag(x, "all", &all) ||
-        !exchange_flag(x, "dry-run", &dry_run) || !exchange_may(x, RIGHT_WRITE, step.key))
+static void delete_keys(struct exchange *x)
+{
+    uint8_t end_bytes[SERVICE_KEY_MAX];
+    const struct txn_step step = {.kind = TXN_DELETE, .key = x->key, .end = txn_prefix_end(x->key, end_bytes)};
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+
+    txn_append(&steps, &step);
+    exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, after_deletion);
+    bytes_clear(&steps);
+}
+
+void api_txn_delete_prefix(struct exchange *x)
+{
+    const bool has_body = x->head->fields.content_length > 0 || x->head->fields.is_chunked;
+    bool all = false, dry_run = false;
+
+    if (!check_headers(x) || !exchange_prefix(x))
         return;
-    step.end = txn_prefix_end(step.key, end);
-    bytes_reset(steps);
-    txn_append(steps, &step);
-    if (step.key.size == 0 && !all)
-        exchange_invalid(x, "name a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");
-    else if (x->content_length > 0 || x->chunked) /* curl -d dry-run */
-        exchange_invalid(x, "DELETE /db/ takes no body: parameters follow the ?");
+    if (!exchange_flag(x, "all", &all) || !exchange_flag(x, "dry-run", &dry_run))
+        return;
+    if (!access_may(x, RIGHT_WRITE, x->key))
+        return;
+    if (x->key.size == 0 && !all)
+        answer_invalid(x->request, "name a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");
+    else if (has_body) /* "curl -d dry-run" must not delete */
+        answer_invalid(x->request, "DELETE /db/ takes no body: parameters follow the ?");
     else if (dry_run)
-        count_keys(x, step.key);
+        count_keys(x);
     else
-        exchange_write(x, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(steps)}, answer);
+        delete_keys(x);
 }

@@ -225,6 +225,11 @@ bool users_may_range(const struct user *u, enum right right, struct view begin, 
     return covers(u, right, begin, &end);
 }
 
+const char *users_log_name(const struct user *u)
+{
+    return u->name[0] != '\0' ? u->name : "-";
+}
+
 static void append_key(struct bytes *out, const char *before, struct view key)
 {
     bytes_printf(out, "%s %s", before, key.size > 0 ? "\"" : "all keys");

@@ -9,6 +9,8 @@
 
 #define USERS_HASH_SIZE 32 /* SHA-256 */
 
+#define NO_KEY view_of("", 0) /* for a right that needs none; also the prefix of all keys */
+
 /* Each right includes those before it. Every user has RIGHT_STATUS. */
 enum right { RIGHT_STATUS, RIGHT_READ, RIGHT_WRITE, RIGHT_ADMIN };
 
@@ -29,6 +31,8 @@ bool users_find(struct view credentials, struct user *out);
 bool users_may(const struct user *u, enum right right, struct view key);
 /* The same for the keys begin..end. An `end` that is empty, or one byte 0, is no bound. */
 bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end);
+/* The name as log lines have it: "-" for an unknown user. */
+const char *users_log_name(const struct user *u);
 /* Appends the reason for a refusal: web may not write "orders/7", only "session/" */
 void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out);
 

@@ -69,6 +69,12 @@ static void grow(struct bytes *b, size_t need)
     b->capacity = capacity;
 }
 
+void bytes_trim(struct bytes *b, size_t most)
+{
+    if (b->capacity > most)
+        bytes_clear(b);
+}
+
 uint8_t *bytes_reserve(struct bytes *b, size_t size)
 {
     if (b->overflow || size > b->limit - b->size) {

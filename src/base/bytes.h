@@ -29,9 +29,12 @@ struct bytes {
     bool overflow;
 };
 
+#define BYTES_NO_LIMIT (SIZE_MAX / 2) /* for a buffer whose user bounds it in another way */
+
 void bytes_init(struct bytes *b, size_t limit); /* allocates nothing yet */
 void bytes_clear(struct bytes *b);              /* frees; usable again with the same limit */
 void bytes_reset(struct bytes *b);              /* empty, without overflow, keeps its memory */
+void bytes_trim(struct bytes *b, size_t most);  /* clears it if it has more memory than that */
 void bytes_append(struct bytes *b, const void *data, size_t size);
 void bytes_append_text(struct bytes *b, const char *text);
 void bytes_append_char(struct bytes *b, char c);

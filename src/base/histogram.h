@@ -31,4 +31,11 @@ static inline void histogram_count(struct histogram *h, uint64_t us)
     counter_add(&h->sum_us, us);
 }
 
+static inline void histogram_add(struct histogram *sum, const struct histogram *one)
+{
+    for (unsigned bucket = 0; bucket <= HISTOGRAM_BOUNDS; bucket++)
+        counter_add(&sum->buckets[bucket], one->buckets[bucket]);
+    counter_add(&sum->sum_us, one->sum_us);
+}
+
 #endif

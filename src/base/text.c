@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
@@ -34,6 +35,11 @@ bool text_skip(struct view *text, const char *prefix)
         return false;
     *text = view_of(text->data + length, text->size - length);
     return true;
+}
+
+bool text_equals_in_any_case(struct view text, const char *other)
+{
+    return text.size == strlen(other) && text_skip(&text, other);
 }
 
 struct view text_trim(struct view text, const char *blanks)
@@ -305,6 +311,27 @@ void text_json_escape(struct bytes *out, struct view in)
         }
         in = view_of(in.data + length, in.size - length);
     }
+}
+
+unsigned text_json_depth(struct view json)
+{
+    unsigned depth = 0, deepest = 0;
+    bool is_in_string = false;
+
+    for (size_t i = 0; i < json.size; i++) {
+        const uint8_t c = json.data[i];
+
+        if (c == '"')
+            is_in_string = !is_in_string;
+        else if (is_in_string && c == '\\')
+            i++; /* the next byte may be a quote */
+        else if (!is_in_string && (c == '[' || c == '{'))
+            depth++;
+        else if (!is_in_string && (c == ']' || c == '}') && depth > 0)
+            depth--;
+        deepest = MAX(deepest, depth);
+    }
+    return deepest;
 }
 
 int path_join(char *out, size_t size, const char *dir, const char *name)

@@ -12,6 +12,7 @@
 struct view text_cut(struct view *rest, char c);
 /* Removes `prefix`, in any case, from the front of *text. False: it is not there. */
 bool text_skip(struct view *text, const char *prefix);
+bool text_equals_in_any_case(struct view text, const char *other);
 /* Returns `text` without the characters of `blanks` at both ends. */
 struct view text_trim(struct view text, const char *blanks);
 /* Whether the text is not empty and has only these characters. */
@@ -54,6 +55,8 @@ bool text_is_utf8(struct view text); /* all of it */
 size_t text_plain_length(struct view in);
 /* Appends an escaped JSON string without its quotes; each byte that is not UTF-8 becomes U+FFFD. */
 void text_json_escape(struct bytes *out, struct view in);
+/* How deep arrays and objects nest in a JSON text. Ask this first: jansson recurses. */
+unsigned text_json_depth(struct view json);
 
 int path_join(char *out, size_t size, const char *dir, const char *name); /* ERR_TOO_LONG */
 

@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "base/logger.h"
 #include "base/sd_notify.h"
+#include "cmd/apis.h"
 #include "front/http.h"
 #include "net/http_call.h"
 #include "net/secret.h"
@@ -52,7 +53,7 @@ struct run {
     uint64_t warn_at_ms;       /* no warning of that end before */
     struct datadir *datadir;
     struct node *node;
-    struct http *http;
+    struct apis *apis;
     char state[64]; /* as reported to the service manager */
 };
 
@@ -135,7 +136,7 @@ static int load_tls(struct run *r, struct why *why)
     if (err == 0 && o->tls_cert != NULL) {
         err = tls_context_new(&(struct tls_files){.certificate = o->tls_cert, .key = o->tls_key}, &tls, why);
         end_s = err == 0 ? tls_context_expiry(tls) : 0;
-        if (err == 0 && r->http != NULL && end_s <= time(NULL))
+        if (err == 0 && r->apis != NULL && end_s <= time(NULL))
             err = why_set(why, ERR_INVALID, "the certificate %s has expired", o->tls_cert);
     }
     if (err != 0) {
@@ -152,24 +153,27 @@ static int load_tls(struct run *r, struct why *why)
 static int serve_clients(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
-    struct http_options http = {
+    struct apis_options apis = {
+        .bind = o->client_bind != NULL ? o->client_bind : o->listen,
         .port = (uint16_t)o->port,
-        .admin_port = (uint16_t)o->admin_port,
-        .threads = (unsigned)o->threads,
-        .idle_ms = (unsigned)o->idle_timeout_ms,
-        .max_value_size = o->max_value_size,
         .profile = o->profile,
+        .admin_bind = o->listen,
+        .admin_port = (uint16_t)o->admin_port,
+        .workers = (unsigned)o->threads,
+        .limits = http_limits_default,
         .tls = r->tls,
-        .local_only = o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host),
+        .api.max_value_size = o->max_value_size,
+        .api.local_only = o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host),
+        .api.watch_progress_ms = API_WATCH_PROGRESS_MS,
     };
 
     r->tls = NULL;
-    snprintf(http.bind, sizeof http.bind, "%s", o->client_bind != NULL ? o->client_bind : o->listen);
-    snprintf(http.admin_bind, sizeof http.admin_bind, "%s", o->listen);
-    if (o->users != NULL && o->tls_cert == NULL && !address_is_loopback(http.bind))
+    if (o->idle_timeout_ms != 0)
+        apis.limits.keep_alive_ms = (unsigned)o->idle_timeout_ms;
+    if (o->users != NULL && o->tls_cert == NULL && !address_is_loopback(apis.bind))
         log_warn("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\"");
     log_info("Initializing HTTP server");
-    return http_start(&http, r->node, &r->http, why);
+    return apis_start(&apis, r->node, &r->apis, why);
 }
 
 static int open_member(struct run *r, struct why *why)
@@ -277,7 +281,7 @@ static void reload_tls(struct run *r)
         return;
     }
     if (r->tls != NULL)
-        http_set_tls(r->http, r->tls);
+        http_set_tls(r->apis->http, r->tls);
     r->tls = NULL;
     log_info("the certificates were read again");
 }
@@ -348,7 +352,7 @@ static void retire(struct run *r, enum node_news ending)
         return;
     handed_over = node_hand_over(r->node, HAND_OVER_MS);
     if (handed_over || ending == NODE_REMOVED)
-        http_retire(r->http, QUIET_MS, RETIRE_MS);
+        http_retire(r->apis->http, QUIET_MS, RETIRE_MS);
 }
 
 static void close_member(struct run *r, enum node_news ending)
@@ -356,17 +360,17 @@ static void close_member(struct run *r, enum node_news ending)
     const uint64_t until = clock_now_ms() + DRAIN_MS;
     uint64_t now;
 
-    if (r->http != NULL)
+    if (r->apis != NULL)
         retire(r, ending);
     now = clock_now_ms();
     if (r->node != NULL)
         node_drain(r->node, until > now ? (unsigned)(until - now) : 0);
-    if (r->http != NULL)
-        http_drain(r->http, LAST_ANSWERS_MS);
-    http_stop(r->http);
+    if (r->apis != NULL)
+        http_drain(r->apis->http, LAST_ANSWERS_MS);
+    apis_stop(r->apis);
     node_close(r->node);
     tls_context_free(r->tls);
-    r->http = NULL;
+    r->apis = NULL;
     r->node = NULL;
     r->tls = NULL;
 }

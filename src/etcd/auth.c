@@ -7,17 +7,17 @@
 
 static void answer_token(struct rpc *r)
 {
-    rpc_answer(r, &(struct etcd_authenticate_response){.token = r->q.login.password});
+    rpc_answer(r, &(struct etcd_authenticate_response){.token = r->request.login.password});
 }
 
-/* Sets r->user to the owner of the password, whom the log line of a refusal names. */
+/* Sets r->caller.user to the owner of the password, whom the log line of a refusal names. */
 static bool log_in(struct rpc *r, const struct etcd_authenticate_request *q)
 {
     if (q->password.size == 0)
         return false;
-    if (!users_find(q->password, &r->user))
+    if (!users_find(q->password, &r->caller.user))
         return false;
-    return view_equal(q->name, view_of_text(r->user.name));
+    return view_equal(q->name, view_of_text(r->caller.user.name));
 }
 
 void auth_handle_authenticate(struct rpc *r)
@@ -26,7 +26,7 @@ void auth_handle_authenticate(struct rpc *r)
         rpc_fail(r, GRPC_PRECONDITION, "authentication is not enabled");
         return;
     }
-    if (!log_in(r, &r->q.login)) {
+    if (!log_in(r, &r->request.login)) {
         rpc_log_refusal(r);
         rpc_fail(r, GRPC_INVALID, "authentication failed, invalid user ID or password");
         return;

@@ -13,7 +13,7 @@
 static bool speaks_tls(const struct rpc *r, const struct service_member *m)
 {
     if (m->version[0] == '\0')
-        return r->loop->http->speaks_tls;
+        return r->api->http->speaks_tls;
     return m->tls;
 }
 
@@ -44,7 +44,7 @@ static void answer_members(struct rpc *r)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);
 
-    service_cluster(r->loop->http->node, cluster);
+    service_cluster(r->api->node, cluster);
     r->header.revision = 0; /* as in etcd */
     rpc_answer(r, NULL);
     for (unsigned i = 0; i < cluster->count; i++)
@@ -62,7 +62,7 @@ static void after_linearizable_barrier(struct rpc *r)
 /* The stale barrier only fills in the header of the response. */
 void cluster_handle_member_list(struct rpc *r)
 {
-    if (r->q.members.linearizable)
+    if (r->request.members.linearizable)
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
     else
         rpc_barrier(r, SERVICE_STALE, answer_members);

@@ -1,129 +1,286 @@
-/* Clients of etcd follow no redirections, so a member that does not lead hands a request to the
- * leader as it came, and passes the answer on. A write is sent again only if the member that was
- * asked has answered that it does not lead. */
+/* Clients of etcd follow no redirections. So a member that does not lead, called the follower here,
+ * sends such a request to the leader as it came, and passes the leader's answer on:
+ *
+ *     client          follower                                  leader
+ *       | request --->  handler: the service says "not leader"
+ *       |               forward_request ---- message ---------> serve_request: a new rpc, whose
+ *       |                                                       handler does the work
+ *       | <--- answer   take_answer <------- message ---------- send_answer
+ *
+ * Both messages are a struct etcd_forwarded, and have the same id. Only a request names its sender,
+ * which tells the two apart. A message arrives once or not at all.
+ *
+ * A write must not be applied twice. So it is sent again only if it cannot have been applied: it
+ * was never sent, or the member that got it has answered that it does not lead. If no answer comes,
+ * the client is told that the outcome is unknown. Other requests are simply sent again. */
+#include "etcd/forward.h"
+
 #include <string.h>
 
-#include "etcd/rpc.h"
+#include "base/check.h"
+#include "base/text.h"
+#include "etcd/messages.h"
+#include "etcd/methods.h"
+#include "etcd/rpc_private.h"
+#include "etcd/transport.h"
+#include "wire/protobuf.h"
 
-#define DEADLINE_MS (SERVICE_DEADLINE_MS + 2000) /* so that the leader's own timeout arrives */
-#define REPEAT_MS   500
-#define DEPOSED_MS  1000 /* for the answer of a member that has lost the lead */
+/* Longer than the leader's own deadline, so that its more exact error has the time to arrive. */
+#define DEADLINE_MS (SERVICE_DEADLINE_MS + 2000)
+#define REPEAT_MS   500  /* without an answer, until a request that writes nothing is sent again */
+#define DEPOSED_MS  1000 /* that a write waits for the answer of a member that has lost the lead */
 
-static bool post(struct rpc *r, uint64_t to, const struct etcd_forwarded *m)
+/* ---- messages ---- */
+
+/* False: the message was not sent, as there is no link to that member or its queue is full. */
+static bool send_message(struct rpc *r, uint64_t member, const struct etcd_forwarded *message)
 {
-    struct bytes encoded = {.limit = SIZE_MAX / 2};
-    bool sent = false;
+    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    bool is_sent;
 
-    pb_nest(&encoded, etcd_forwards, m);
-    sent = service_send(r->loop->http->node, to, &encoded);
+    /* As an item of a list, so that the receiver can split messages that arrive together. */
+    pb_nest(&encoded, etcd_forwards, message);
+    is_sent = service_send(r->api->node, member, &encoded);
     bytes_clear(&encoded);
-    return sent;
+    return is_sent;
+}
+
+/* A user travels as the hash of its token, followed by its name. The leader looks the rights up in
+ * its own file of users. A client without a token has no bytes here. */
+static void encode_user(const struct rpc_caller *caller, struct bytes *out)
+{
+    if (!caller->has_token)
+        return;
+    bytes_append(out, caller->user.token, sizeof caller->user.token);
+    bytes_append_text(out, caller->user.name);
+}
+
+/* Leaves the caller without a token unless the bytes have the size of a user. */
+static void decode_user(struct view in, struct rpc_caller *caller)
+{
+    const size_t hash_size = sizeof caller->user.token;
+
+    if (in.size < hash_size || in.size - hash_size >= sizeof caller->user.name)
+        return;
+    caller->has_token = true;
+    memcpy(caller->user.token, in.data, hash_size);
+    memcpy(caller->user.name, in.data + hash_size, in.size - hash_size); /* zeroes follow it */
 }
 
 /* ---- at the leader ---- */
 
-static void serve(struct loop *l, const struct etcd_forwarded *m)
+/* An answer that is not sent is lost, like one on a link that breaks. The follower's ticks deal
+ * with both. */
+static void send_answer(struct rpc *r)
 {
-    struct rpc *r = rpc_new(l, NULL);
+    const struct etcd_forwarded answer = {
+        .id = r->caller.message_id,
+        .message = bytes_view(&r->answer),
+        .status = r->status,
+        .error = view_of_text(r->error),
+    };
 
-    r->stream = m->id;
-    r->from = m->from;
-    r->has_token = m->user.size >= sizeof r->user.token && m->user.size < sizeof r->user;
-    if (r->has_token)
-        memcpy(&r->user, m->user.data, m->user.size);
-    rpc_route(r, m->method);
-    if (r->method != NULL && r->method->is_local)
-        rpc_fail(r, GRPC_UNIMPLEMENTED, "each member answers this itself");
-    rpc_submit(r, m->message);
-}
-
-void forward_answer(struct rpc *r)
-{
-    (void)post(
-        r, (uint64_t)r->from,
-        &(struct etcd_forwarded){
-            .id = r->stream, .message = bytes_view(&r->answer), .status = r->status, .error = view_of_text(r->error)});
+    CHECK(rpc_has_ended(r));
+    (void)send_message(r, r->caller.member, &answer);
     rpc_close(r);
 }
 
-/* ---- at the member that was asked ---- */
-
-void forward_request(struct rpc *r)
+static void serve_request(struct etcd *e, const struct etcd_forwarded *request)
 {
-    struct etcd_forwarded m = {.method = view_of_text(r->method->grpc_path), .message = bytes_view(&r->request)};
+    /* An rpc without a client keeps its answer, and wakes its transport when it has ended. */
+    static const struct rpc_transport transport = {.wake = send_answer};
+    struct rpc *r = rpc_new(e, &transport, NULL);
 
-    r->leader = r->result->stamp.leader_id;
-    r->led_ms = r->loop->now;
-    r->id = ++r->loop->rpcs->last_id;
-    m.id = (int64_t)r->id;
-    m.from = r->header.member_id;
-    m.user = view_of(&r->user, r->has_token ? sizeof r->user.token + strlen(r->user.name) : 0);
-    r->state = post(r, r->leader, &m) ? RPC_FORWARDED : RPC_PAUSED;
-    if (r->state == RPC_FORWARDED)
-        LIST_INSERT_HEAD(&r->loop->rpcs->forwarded[r->id % RPC_BUCKETS], r, same_id);
+    r->caller.member = (uint64_t)request->from;
+    r->caller.message_id = request->id;
+    decode_user(request->user, &r->caller);
+    rpc_set_method(r, method_of_grpc_path(request->method), request->method);
+    if (r->method != NULL && r->method->is_local) /* its many responses would not fit one answer */
+        rpc_fail(r, GRPC_UNIMPLEMENTED, "each member answers this itself");
+    rpc_submit(r, request->message); /* for an rpc that has failed, this sends the error */
 }
 
-/* The write has been applied, whether the read behind it has succeeded or not. */
-static void pass_on(struct rpc *r)
+/* ---- at the follower: sending ---- */
+
+static struct rpc_list *bucket_of(struct etcd *e, uint64_t id)
 {
-    if (r->answer.size > GATHERED_MAX)
-        rpc_offload(r, rpc_send);
+    return &e->forwarded[id % FORWARDED_BUCKETS];
 }
 
-static void take_answer(struct rpc *r, const struct etcd_forwarded *m)
+void forward_request(struct rpc *r, uint64_t leader)
 {
-    LIST_REMOVE(r, same_id);
-    r->state = m->status == GRPC_RETRY ? RPC_PAUSED : RPC_IDLE;
-    if (r->state == RPC_IDLE) {
-        r->status = (enum grpc_status)m->status;
-        if (m->error.size > 0)
-            (void)text_copy(r->error, sizeof r->error, m->error);
-        bytes_append(&r->answer, m->message.data, m->message.size);
-        if (r->writes && r->status == GRPC_OK) /* then even a stale read here sees the write */
-            rpc_barrier(r, SERVICE_LINEARIZABLE, pass_on);
-    } else if (r->tries++ == 0) { /* after a hand-over the next leader is mostly known at once */
-        forward_tick(r);
+    struct rpc_forwarding *f = &r->forwarding;
+    struct bytes user = {.limit = BYTES_NO_LIMIT};
+    struct etcd_forwarded request;
+
+    CHECK(r->course.state == RPC_IDLE);
+    CHECK(r->caller.member == 0);
+    /* Each try has a new id, so a late answer to an earlier one is dropped. */
+    f->id = rpc_unique_number(r);
+    f->leader = leader;
+    f->sent_ms = r->api->loop->now_ms;
+    f->leader_seen_ms = f->sent_ms;
+    encode_user(&r->caller, &user);
+    request = (struct etcd_forwarded){
+        .id = (int64_t)f->id,
+        .from = r->header.member_id, /* this member */
+        .method = view_of_text(r->method->grpc_path),
+        .user = bytes_view(&user),
+        .message = bytes_view(&r->request_bytes),
+    };
+    if (send_message(r, leader, &request)) {
+        r->course.state = RPC_FORWARDED;
+        LIST_INSERT_HEAD(bucket_of(r->etcd, f->id), r, forwarding.same_bucket);
+    } else {
+        r->course.state = RPC_AWAITING_LEADER;
     }
-    rpc_advance(r);
+    bytes_clear(&user);
+}
+
+void forward_cancel(struct rpc *r)
+{
+    CHECK(r->course.state == RPC_FORWARDED);
+    LIST_REMOVE(r, forwarding.same_bucket);
+}
+
+/* ---- at the follower: no answer, or not from a leader ---- */
+
+static bool is_past_deadline(const struct rpc *r)
+{
+    const uint64_t began_ms = r->course.began_us / 1000;
+
+    return r->api->loop->now_ms >= began_ms + DEADLINE_MS;
+}
+
+/* The request begins again with its handler, since this member may have become the leader. If it
+ * has not, the handler's wait finds out who leads, and the request is forwarded there. */
+static void try_again(struct rpc *r)
+{
+    CHECK(r->course.state == RPC_AWAITING_LEADER);
+    if (is_past_deadline(r)) {
+        rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
+        return;
+    }
+    r->course.state = RPC_IDLE;
+    rpc_handle(r);
+}
+
+/* The request or its answer may have been lost with a link. */
+static void check_on_read(struct rpc *r)
+{
+    const bool is_overdue = r->api->loop->now_ms >= r->forwarding.sent_ms + REPEAT_MS;
+
+    if (!is_overdue && !is_past_deadline(r))
+        return;
+    forward_cancel(r);
+    r->course.state = RPC_AWAITING_LEADER;
+    try_again(r);
+}
+
+/* A write waits while its leader still leads, and a moment longer, in which a leader that has
+ * handed over can still answer. Both errors mean that the write may have been applied. */
+static void check_on_write(struct rpc *r)
+{
+    struct rpc_forwarding *f = &r->forwarding;
+    const uint64_t now_ms = r->api->loop->now_ms;
+    struct service_stamp present;
+
+    service_stamp(r->api->node, &present);
+    if (present.leader_id == f->leader)
+        f->leader_seen_ms = now_ms;
+    if (is_past_deadline(r))
+        rpc_fail(r, GRPC_UNAVAILABLE, "request timed out");
+    else if (now_ms >= f->leader_seen_ms + DEPOSED_MS)
+        rpc_fail(r, GRPC_UNAVAILABLE, "request timed out, possibly due to previous leader failure");
 }
 
 void forward_tick(struct rpc *r)
 {
-    bool late = r->loop->now >= r->began_us / 1000 + DEADLINE_MS;
-
-    if (r->state == RPC_FORWARDED) {
-        service_stamp(r->loop->http->node, &r->result->stamp);
-        /* A request that writes nothing is repeated, as it may have been lost with a link. */
-        r->led_ms = r->writes && r->result->stamp.leader_id == r->leader ? r->loop->now : r->led_ms;
-        if (!late && r->loop->now < r->led_ms + (r->writes ? DEPOSED_MS : REPEAT_MS))
-            return;
-        LIST_REMOVE(r, same_id);
-        r->state = RPC_PAUSED;
-        if (r->writes)
-            rpc_fail(r, GRPC_UNAVAILABLE,
-                     late ? "request timed out" : "request timed out, possibly due to previous leader failure");
-    }
-    if (r->state == RPC_PAUSED && r->status == GRPC_OK && (!late || rpc_fail(r, GRPC_UNAVAILABLE, "no leader"))) {
-        r->state = RPC_IDLE;
-        bytes_reset(&r->steps);
-        r->method->handle(r);
-    }
+    if (r->course.state == RPC_AWAITING_LEADER)
+        try_again(r);
+    else if (r->course.state == RPC_FORWARDED && r->course.writes)
+        check_on_write(r);
+    else if (r->course.state == RPC_FORWARDED)
+        check_on_read(r);
 }
 
-void forward_receive(struct loop *l)
+/* After a hand-over this member mostly knows the next leader already, so the first new try is made
+ * at once. Further ones wait for a tick, or they would spin until an election has ended. */
+static void take_refusal(struct rpc *r)
 {
-    struct bytes all = service_receive(l->http->node);
-    struct etcd_forwarded m;
+    const bool is_first = !r->forwarding.was_refused;
 
-    for (struct view list = bytes_view(&all), one; pb_take(&list, &one) && pb_decode(etcd_forwarded, one, &m);) {
-        struct rpc *r = LIST_FIRST(&l->rpcs->forwarded[(uint64_t)m.id % RPC_BUCKETS]);
+    r->course.state = RPC_AWAITING_LEADER;
+    r->forwarding.was_refused = true;
+    if (is_first)
+        try_again(r);
+}
 
-        while (r != NULL && r->id != (uint64_t)m.id)
-            r = LIST_NEXT(r, same_id);
-        if (m.from != 0)
-            serve(l, &m);
-        else if (r != NULL)
-            take_answer(r, &m);
+/* ---- at the follower: the leader's answer ---- */
+
+/* The write has been applied, so its answer goes to the client even if the barrier has failed.
+ * rpc_advance sends r->answer when this step returns; a large one is encoded in the pool. */
+static void after_barrier(struct rpc *r)
+{
+    if (r->answer.size > RPC_LOOP_ANSWER_MAX_BYTES)
+        rpc_offload(r, rpc_send);
+}
+
+/* The error is complete with its prefix, so it is copied and not made by rpc_fail. */
+static void take_outcome(struct rpc *r, const struct etcd_forwarded *answer)
+{
+    r->course.state = RPC_IDLE;
+    r->status = (enum grpc_status)answer->status;
+    if (answer->error.size > 0)
+        (void)text_copy(r->error, sizeof r->error, answer->error);
+    bytes_append(&r->answer, answer->message.data, answer->message.size);
+    /* The client gets the answer to a write only when this member has applied it, too. Then even a
+     * stale read here shows the client its own write. */
+    if (r->course.writes && r->status == GRPC_OK)
+        rpc_barrier(r, SERVICE_LINEARIZABLE, after_barrier);
+}
+
+/* NULL: its client has gone, or it has given up on this try. */
+static struct rpc *find_forwarded(struct etcd *e, uint64_t id)
+{
+    struct rpc *r = LIST_FIRST(bucket_of(e, id));
+
+    while (r != NULL && r->forwarding.id != id)
+        r = LIST_NEXT(r, forwarding.same_bucket);
+    return r;
+}
+
+static void take_answer(struct etcd *e, const struct etcd_forwarded *answer)
+{
+    struct rpc *r = find_forwarded(e, (uint64_t)answer->id);
+
+    if (r == NULL)
+        return;
+    forward_cancel(r); /* no other answer is awaited */
+    if (answer->status == GRPC_NOT_LEADER)
+        take_refusal(r);
+    else
+        take_outcome(r, answer);
+    rpc_advance(r);
+}
+
+/* ---- at both ---- */
+
+void forward_receive(struct etcd *e)
+{
+    struct bytes received = service_receive(e->api->node);
+    struct view list = bytes_view(&received);
+    struct view encoded;
+    struct etcd_forwarded message;
+
+    /* After a message that does not decode, the rest is dropped as if it had been lost. */
+    while (pb_take(&list, &encoded) && pb_decode(etcd_forwarded, encoded, &message)) {
+        const bool is_request = message.from != 0;
+
+        if (is_request)
+            serve_request(e, &message);
+        else
+            take_answer(e, &message);
     }
-    bytes_clear(&all);
+    bytes_clear(&received);
 }

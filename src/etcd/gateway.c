@@ -1,106 +1,310 @@
-/* etcd's JSON gateway on HTTP/1.1: POST /v3/SERVICE/METHOD, and /version and /health. */
-#include <string.h>
+/* etcd's JSON gateway, in HTTP/1.1: POST /v3/SERVICE/METHOD is one rpc with one request. A stream
+ * of responses is a line of JSON for each. All of it runs in the event loop.
+ *
+ * /version and /health are here, too. */
 #include <sys/param.h>
 
+#include "api_common/answer.h"
+#include "api_common/request_end.h"
+#include "api_common/screening.h"
+#include "base/check.h"
+#include "base/text.h"
+#include "etcd/etcd.h"
 #include "etcd/message_json.h"
-#include "etcd/rpc.h"
+#include "etcd/methods.h"
+#include "etcd/transport.h"
+#include "front/body.h"
+#include "front/reply.h"
 
-void gateway_version(struct exchange *x)
+#define CLUSTER_VERSION "3.5.0"
+
+static bool is_stream(const struct rpc *r)
 {
-    exchange_send_json(x, 200, json_pack("{s:s, s:s}", "etcdserver", ETCD_VERSION, "etcdcluster", "3.5.0"), NULL);
+    return r->method->shape != RPC_UNARY;
 }
 
-void gateway_health(struct exchange *x)
-{
-    char why[300] = "";
-    bool ready = service_ready(x->http->node, why, sizeof why);
+/* ---- the answer ---- */
 
-    exchange_send_json(x, ready ? 200 : 503,
-                       json_pack("{s:s, s:o*}", "health", ready ? "true" : "false", "reason", json_string(why)), NULL);
+static void encode(const struct rpc *r, struct bytes *out)
+{
+    if (is_stream(r))
+        bytes_append_text(out, "{\"result\":");
+    message_to_json(r->method->response, bytes_view(&r->answer), out);
+    bytes_append_text(out, is_stream(r) ? "}\n" : "\n");
 }
 
-bool gateway_has(const struct exchange *x)
+static void wake(struct rpc *r)
 {
-    return x->listener->routes == &raftd_routes && view_starts_with(x->path, view_of_text("/v3"));
+    http_request_wake(r->caller.connection);
 }
 
-void gateway_handle(struct exchange *x)
+static void append_code_and_message(const struct rpc *r, struct bytes *out)
 {
-    struct rpc *r = rpc_new(x->http->loop, x->client);
-    struct bytes message = {.limit = SIZE_MAX / 2};
+    bytes_printf(out, "\"code\":%d,\"message\":\"", r->status);
+    text_json_escape(out, view_of_text(r->error));
+    bytes_append_char(out, '"');
+}
+
+/* Clients of etcd 3.4 look for "error", and those of 3.5 for "message". */
+static void append_error(const struct rpc *r, struct bytes *out)
+{
+    bytes_append_text(out, "{\"error\":\"");
+    text_json_escape(out, view_of_text(r->error));
+    bytes_append_text(out, "\",");
+    append_code_and_message(r, out);
+    bytes_append_text(out, "}\n");
+}
+
+/* The last line of a stream, with the fields of both versions. */
+static void append_error_line(const struct rpc *r, struct bytes *out)
+{
+    const int status = rpc_http_status(r);
+
+    bytes_printf(out, "{\"error\":{\"grpc_code\":%d,\"http_code\":%d,\"http_status\":\"%s\",", r->status, status,
+                 http_status_reason(status));
+    append_code_and_message(r, out);
+    bytes_append_text(out, "}}\n");
+}
+
+static bool has_begun(const struct http_request *request)
+{
+    return http_reply_status(request) != 0;
+}
+
+static void begin_pieces(struct http_request *request, const struct rpc *r, struct view output)
+{
+    answer_add_headers(request, TYPE_JSON, NULL);
+    answer_add_no_buffering(request);
+    if (is_stream(r))
+        http_reply_begin(request, 200);
+    else
+        http_reply_begin_sized(request, 200, output.size);
+}
+
+/* Each line of a stream is one chunk, because some clients parse chunk by chunk. */
+static struct view first_piece(const struct rpc *r, struct view output)
+{
+    struct view rest = output;
+
+    if (is_stream(r))
+        return view_of(output.data, text_cut(&rest, '\n').size + 1);
+    return view_of(output.data, MIN(output.size, REPLY_PIECE_BYTES));
+}
+
+/* Sends as much as the client takes. Returns a short response that is left to be sent whole. */
+static struct view send_pieces(struct http_request *request, struct rpc *r)
+{
+    while (http_reply_flush(request)) {
+        const struct view output = rpc_peek_output(r);
+        struct view piece;
+
+        if (output.size == 0)
+            break;
+        if (!has_begun(request) && !is_stream(r) && output.size <= REPLY_SMALL_BYTES)
+            return output;
+        if (!has_begun(request))
+            begin_pieces(request, r, output);
+        piece = first_piece(r, output);
+        (void)http_reply_write(request, piece);
+        rpc_consume_output(r, piece.size);
+    }
+    return view_of_text("");
+}
+
+static void end_pieces(struct http_request *request, const struct rpc *r)
+{
+    struct bytes *line = &scratch_of(request)->text;
+
+    bytes_reset(line);
+    if (r->status != GRPC_OK)
+        append_error_line(r, line);
+    (void)http_reply_write(request, bytes_view(line));
+    http_reply_end(request);
+}
+
+static void send_whole(struct http_request *request, const struct rpc *r, struct view response)
+{
+    struct bytes *error = &scratch_of(request)->text;
+    struct answer a = {.status = rpc_http_status(r), .type = TYPE_JSON, .body = response};
+
+    if (response.size == 0 && r->status != GRPC_OK) {
+        bytes_reset(error);
+        append_error(r, error);
+        a.body = bytes_view(error);
+    }
+    answer_send(request, &a);
+}
+
+static void close_rpc(struct http_request *request)
+{
+    rpc_close(request->state);
+    request->state = NULL;
+}
+
+static bool advance(struct http_request *request)
+{
+    struct rpc *r = request->state;
+    const struct view short_response = send_pieces(request, r);
+
+    if (!rpc_has_ended(r))
+        return false;
+    if (short_response.size == 0 && rpc_has_output(r)) /* the client has to read first */
+        return false;
+    if (has_begun(request))
+        end_pieces(request, r);
+    else
+        send_whole(request, r, short_response);
+    close_rpc(request);
+    return true;
+}
+
+static bool tick(struct http_request *request)
+{
+    return rpc_tick(request->state);
+}
+
+/* ---- the request ---- */
+
+/* Values are in base64, and names and quotes take more than the tags of protobuf. */
+static uint64_t body_max(const struct http_request *request)
+{
+    return 2 * rpc_request_max(request->context);
+}
+
+static void refuse_partial_body(struct http_request *request, struct rpc *r)
+{
+    if (!http_body_is_pending(request))
+        rpc_fail(r, GRPC_INVALID, "the request is incomplete");
+    else if (http_body_exceeds(request, body_max(request)))
+        rpc_fail(r, GRPC_INVALID, "request is too large");
+    else /* the event loop has had no memory for it */
+        rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
+}
+
+/* Appends the request in protobuf, or fails the rpc. */
+static void convert_body(struct http_request *request, struct rpc *r, struct bytes *out)
+{
     struct why why;
 
-    r->json = true;
-    rpc_route(r, x->rest);
-    if (x->headers[HEADER_AUTHORIZATION] != NULL)
-        rpc_authorise(r, view_of_text(x->headers[HEADER_AUTHORIZATION]));
-    if (!x->body_taken && x->ended == BODY_MORE && MAX(x->content_length, x->body.size) <= 2 * rpc_request_max(x->http))
-        rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
-    else if (!x->body_taken)
-        rpc_fail(r, GRPC_INVALID, x->ended == BODY_MORE ? "request is too large" : "the request is incomplete");
-    else if (rpc_admit(r) && message_from_json(r->method->request, x->body, &message, &why) != 0)
+    if (!request->body.is_whole) {
+        refuse_partial_body(request, r);
+        return;
+    }
+    if (!rpc_admit(r)) /* before the work of parsing */
+        return;
+    if (message_from_json(r->method->request, request->body.received, out, &why) != 0)
         rpc_fail(r, GRPC_INVALID, why.text);
-    x->waits = r->method != NULL && r->method->is_watch;
-    if (x->waits && x->client->half_closed)
+}
+
+static void start_rpc(struct http_request *request, struct view method_path)
+{
+    static const struct rpc_transport transport = {.encode = encode, .wake = wake};
+    static const struct http_deferral for_rpc = {
+        .abandon = close_rpc, .advance = advance, .tick = tick, .is_stream = true};
+    static const struct http_deferral for_watch = {
+        .abandon = close_rpc, .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};
+    struct rpc *r = rpc_new(request->context, &transport, request);
+    struct bytes message = {.limit = BYTES_NO_LIMIT};
+    bool is_watch;
+
+    request->state = r;
+    r->caller.address = http_request_address(request);
+    rpc_set_method(r, method_of_gateway_path(method_path), method_path);
+    if (http_request_header(request, HEADER_AUTHORIZATION) != NULL)
+        rpc_set_credentials(r, request->head.fields.headers[HEADER_AUTHORIZATION]);
+    convert_body(request, r, &message);
+    is_watch = r->method != NULL && r->method->is_watch;
+    if (is_watch && http_request_is_half_closed(request))
         rpc_fail(r, GRPC_INVALID, "a watch needs a connection that is open both ways");
+    http_request_defer(request, is_watch ? &for_watch : &for_rpc);
     rpc_submit(r, bytes_view(&message));
     bytes_clear(&message);
 }
 
-/* Clients look for different fields: those of etcd 3.4 and 3.5, or in a stream those of both
- * codes. */
-static void append_error(const struct rpc *r, struct bytes *out)
+/* ---- paths ---- */
+
+/* Sets *rest to what follows the version. False: the path is not that of a method. */
+static bool split_method_path(struct view path, struct view *rest)
 {
-    if (r->responding) {
-        bytes_printf(out, "{\"error\":{\"grpc_code\":%d,\"http_code\":%d,\"http_status\":\"%s", r->status,
-                     rpc_http_status(r), reply_status_line(rpc_http_status(r)) + strlen("200 "));
-    } else {
-        bytes_append_text(out, "{\"error\":\"");
-        text_json_escape(out, view_of_text(r->error));
+    static const char *const versions[] = {"/v3/", "/v3beta/", "/v3alpha/"};
+
+    for (size_t i = 0; i < sizeof versions / sizeof versions[0]; i++) {
+        const struct view version = view_of_text(versions[i]);
+
+        if (path.size > version.size && view_starts_with(path, version)) {
+            *rest = view_of(path.data + version.size, path.size - version.size);
+            return true;
+        }
     }
-    bytes_printf(out, "\",\"code\":%d,\"message\":\"", r->status);
-    text_json_escape(out, view_of_text(r->error));
-    bytes_append_text(out, r->responding ? "\"}}\n" : "\"}\n");
+    return false;
 }
 
-void gateway_advance(struct loop *l, struct client *c)
+static bool is_version_path(struct view path)
 {
-    struct rpc *r = LIST_FIRST(&c->rpcs);
-    struct bytes *text = &l->self->text;
-    struct view out = {NULL, 0};
+    return view_equal(path, view_of_text("/version"));
+}
 
-    bytes_reset(text);
-    /* Each line of a stream is one chunk: some clients parse chunk by chunk. */
-    while (client_flush(l, c) && (out = rpc_output(r)).size > 0) {
-        bool streams = r->method->shape >= RPC_SERVER_STREAM;
-        const struct stream head = {.type = "application/json",
-                                    .has_length = !streams,
-                                    .size = out.size,
-                                    .extra = view_of_text("X-Accel-Buffering: no\r\n")};
+static bool claims(struct view path)
+{
+    struct view rest;
 
-        if (!streams && out.size <= SMALL_MAX && !r->responding)
-            break;
-        if (!r->responding)
-            exchange_stream_begin(c->x, &head, &l->self->result->stamp);
-        r->responding = true;
-        bytes_append(text, out.data,
-                     streams ? text_cut(&(struct view){out.data, out.size}, '\n').size + 1
-                             : MIN(out.size, GATHERED_MAX));
-        r->sent += text->size;
-        exchange_stream_write(c->x, text);
-    }
-    if (r->state != RPC_ENDED || c->output.size > 0 || r->framed.size > 0)
+    return split_method_path(path, &rest) || is_version_path(path) || view_equal(path, view_of_text("/health"));
+}
+
+static void answer_version(struct http_request *request)
+{
+    answer_json(request, 200, json_pack("{s:s, s:s}", "etcdserver", ETCD_VERSION, "etcdcluster", CLUSTER_VERSION),
+                NULL);
+}
+
+static void answer_health(struct http_request *request)
+{
+    const struct etcd *e = request->context;
+    char why[300] = "";
+    const bool ready = service_ready(e->api->node, why, sizeof why);
+
+    answer_json(request, ready ? 200 : 503,
+                json_pack("{s:s, s:o*}", "health", ready ? "true" : "false", "reason", json_string(why)), NULL);
+}
+
+static void serve_probe(struct http_request *request)
+{
+    if (!screen_stopping(request))
         return;
-    if (r->status != GRPC_OK)
-        append_error(r, text);
-    if (r->responding)
-        exchange_stream_end(c->x, exchange_stream_write(c->x, text));
+    if (!http_request_reads(request))
+        answer_other_method(request, "GET, HEAD, OPTIONS");
+    else if (is_version_path(request->head.path))
+        answer_version(request);
     else
-        exchange_send(c->x,
-                      &(struct reply){.status = rpc_http_status(r),
-                                      .type = "application/json",
-                                      .body = out.size > 0 ? out : bytes_view(text)},
-                      NULL);
-    rpc_close(r);
-    client_handled(l, c);
+        answer_health(request);
 }
+
+/* While the server stops, the rpc fails with an error that etcd's clients know. */
+static void serve_method(struct http_request *request, struct view method_path)
+{
+    if (request->head.method != METHOD_POST)
+        answer_other_method(request, "POST, OPTIONS");
+    else if (screen_site(request))
+        start_rpc(request, method_path);
+}
+
+static void serve(struct http_request *request)
+{
+    struct view method_path;
+
+    if (!screen_head(request))
+        return;
+    if (split_method_path(request->head.path, &method_path))
+        serve_method(request, method_path);
+    else
+        serve_probe(request);
+}
+
+const struct http_protocol etcd_gateway_protocol = {
+    .claims = claims,
+    .body_max = body_max,
+    .needs_whole_bodies = true,
+    .serve = serve,
+    .answered = request_ended_http1,
+    .release = close_rpc,
+};

@@ -1,225 +1,196 @@
-/* gRPC: a client's connection in HTTP/2, by nghttp2. Each stream has a struct rpc until its last
- * frame is submitted. Other requests than those of gRPC are told to use HTTP/1.1. */
-#include <nghttp2/nghttp2.h>
+/* gRPC: each stream of HTTP/2 is one rpc. Its path names the method, its body has the messages in
+ * frames, and its trailers have the status. A request that is not of gRPC is told to use HTTP/1.1,
+ * where the plain API is. */
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "api_common/request_end.h"
 #include "base/check.h"
 #include "base/clock.h"
-#include "etcd/rpc.h"
+#include "etcd/etcd.h"
+#include "etcd/methods.h"
+#include "etcd/transport.h"
+#include "front/http2.h"
 
-#define UNUSED          __attribute__((unused))
-#define STREAMS_MAX     4096
-#define WINDOW_BYTES    (4 << 20) /* input is limited for each call, not by flow control */
-#define RESETS_A_SECOND 10000     /* programs cancel thousands of calls when they shut down */
-#define PIECES_MAX      4         /* of 64 KB each way; then other clients have their turn */
+#define CONTENT_TYPE "application/grpc"
+#define HEAD_FIELDS  2
 
-/* ---- answers ---- */
+struct grpc_stream {
+    struct http2_stream *stream;
+    struct rpc *rpc;
+    bool has_content_type; /* that of gRPC */
+};
 
-static nghttp2_nv field(const char *name, struct view value)
+/* ---- the answer ---- */
+
+static void encode(const struct rpc *r, struct bytes *out)
 {
-    nghttp2_nv f = {.namelen = strlen(name), .valuelen = value.size};
-
-    memcpy(&f.name, &name, sizeof name); /* nghttp2 copies both, but does not say const */
-    memcpy(&f.value, &value.data, sizeof value.data);
-    return f;
+    rpc_append_frame(out, bytes_view(&r->answer));
 }
 
-static void detach(struct rpc *r)
+static void fill_head(struct http2_field fields[HEAD_FIELDS])
 {
-    nghttp2_session_set_stream_user_data(r->client->session, (int32_t)r->stream, NULL);
-    rpc_close(r);
+    fields[0] = (struct http2_field){":status", view_of_text("200")}; /* also for an error */
+    fields[1] = (struct http2_field){"content-type", view_of_text(CONTENT_TYPE)};
 }
 
-static ssize_t read_output(nghttp2_session *session, int32_t stream, uint8_t *buffer, size_t size, uint32_t *flags,
-                           nghttp2_data_source *source, void *client);
-
-/* Submits the head, or the trailers, or both in one for a call that ends without a message. */
-static void submit(struct rpc *r)
+/* grpc-message has only printable ASCII; other bytes are percent-encoded. */
+static struct view encode_error(const char *error, struct bytes *out)
 {
-    const char digits[] = {(char)('0' + r->status / 10), (char)('0' + r->status % 10)};
-    struct bytes *message = &r->loop->self->extra;
-    nghttp2_nv fields[4] = {field(":status", view_of_text("200")),
-                            field("content-type", view_of_text("application/grpc"))};
+    bytes_reset(out);
+    for (const char *p = error; *p != '\0'; p++) {
+        if (*p >= ' ' && *p <= '~' && *p != '%')
+            bytes_append_char(out, *p);
+        else
+            bytes_printf(out, "%%%02X", (uint8_t)*p);
+    }
+    return bytes_view(out);
+}
 
-    if (!r->responding && r->framed.size > 0) {
-        r->responding = true;
-        nghttp2_submit_response(r->client->session, (int32_t)r->stream, fields, 2,
-                                &(nghttp2_data_provider){.read_callback = read_output});
+/* The duration of a stream says nothing about the server, so it counts as none. */
+static void count_request(const struct rpc *r)
+{
+    struct ended_request ended = {.method = METHOD_POST, .path = view_of_text(""), .status = rpc_http_status(r)};
+
+    if (r->method != NULL)
+        ended.path = view_of_text(r->method->grpc_path);
+    if (r->method != NULL && r->method->shape == RPC_UNARY)
+        ended.duration_us = clock_now_us() - r->course.began_us;
+    request_ended(r->api->scratch, &ended);
+}
+
+/* Sends the status, which closes the stream and the rpc. An rpc without a response has it in its
+ * head, and any other in its trailers. */
+static void finish(struct grpc_stream *s)
+{
+    const struct rpc *r = s->rpc;
+    struct http2_field fields[HTTP2_FIELDS_MAX];
+    size_t count = 0;
+    char status[12] = "0";
+
+    if (!http2_has_responded(s->stream)) {
+        fill_head(fields);
+        count = HEAD_FIELDS;
+    }
+    if (r->status != GRPC_OK)
+        snprintf(status, sizeof status, "%d", r->status);
+    fields[count++] = (struct http2_field){"grpc-status", view_of_text(status)};
+    if (r->error[0] != '\0')
+        fields[count++] = (struct http2_field){"grpc-message", encode_error(r->error, &r->api->scratch->text)};
+    count_request(r);
+    http2_finish(s->stream, fields, count);
+}
+
+static void wake(struct rpc *r)
+{
+    struct grpc_stream *s = r->caller.connection;
+    struct http2_field head[HEAD_FIELDS];
+
+    if (http2_has_responded(s->stream)) {
+        http2_resume(s->stream);
+    } else if (rpc_has_output(r)) {
+        fill_head(head);
+        http2_respond(s->stream, head, HEAD_FIELDS);
+    } else {
+        finish(s);
+    }
+}
+
+static enum http2_body on_read(void *state, uint8_t *buffer, size_t size, size_t *written)
+{
+    struct grpc_stream *s = state;
+    const struct view output = rpc_peek_output(s->rpc);
+
+    *written = MIN(size, output.size);
+    memcpy(buffer, output.data, *written);
+    rpc_consume_output(s->rpc, *written);
+    if (rpc_has_output(s->rpc))
+        return HTTP2_BODY_GOES_ON;
+    if (rpc_has_ended(s->rpc)) {
+        finish(s);
+        return HTTP2_BODY_ENDS;
+    }
+    return *written > 0 ? HTTP2_BODY_GOES_ON : HTTP2_BODY_PAUSES;
+}
+
+/* ---- the request ---- */
+
+static void *on_open(void *etcd, struct http2_stream *stream)
+{
+    static const struct rpc_transport transport = {.encode = encode, .wake = wake};
+    struct grpc_stream *s = xcalloc(1, sizeof *s);
+
+    s->stream = stream;
+    s->rpc = rpc_new(etcd, &transport, s);
+    s->rpc->caller.address = http2_address(stream);
+    return s;
+}
+
+/* Its path has named a method, or has made the rpc fail. */
+static bool has_path(const struct rpc *r)
+{
+    return r->method != NULL || r->status != GRPC_OK;
+}
+
+static void on_header(void *state, const char *name, struct view value)
+{
+    struct grpc_stream *s = state;
+    struct rpc *r = s->rpc;
+    /* etcd's own clients use the first name. */
+    const bool names_token = strcmp(name, "token") == 0 || strcmp(name, "authorization") == 0;
+
+    if (strcmp(name, ":path") == 0 && !has_path(r))
+        rpc_set_method(r, method_of_grpc_path(value), value);
+    else if (strcmp(name, "content-type") == 0)
+        s->has_content_type = view_starts_with(value, view_of_text(CONTENT_TYPE));
+    else if (names_token && !r->caller.has_token)
+        rpc_set_credentials(r, value);
+    else if (strcmp(name, "hasleader") == 0)
+        r->caller.needs_leader = view_equal(value, view_of_text("true"));
+}
+
+static void on_data(void *state, struct view data)
+{
+    struct grpc_stream *s = state;
+
+    rpc_add_input(s->rpc, data);
+}
+
+static void on_received(void *state, bool request_has_ended)
+{
+    struct grpc_stream *s = state;
+
+    if (!s->has_content_type || !has_path(s->rpc)) {
+        http2_refuse(s->stream);
         return;
     }
-    bytes_reset(message);
-    for (const char *p = r->error; *p != '\0'; p++)
-        bytes_printf(message, *p >= ' ' && *p <= '~' && *p != '%' ? "%c" : "%%%02X", (uint8_t)*p);
-    fields[2] = field("grpc-status", r->status < 10 ? view_of(digits + 1, 1) : view_of(digits, 2));
-    fields[3] = field("grpc-message", bytes_view(message));
-    if (r->responding)
-        nghttp2_submit_trailer(r->client->session, (int32_t)r->stream, fields + 2, message->size > 0 ? 2 : 1);
-    else
-        nghttp2_submit_response(r->client->session, (int32_t)r->stream, fields, message->size > 0 ? 4 : 3, NULL);
-    metrics_count(&r->loop->self->counts, METHOD_POST, rpc_http_status(r),
-                  r->method != NULL && r->method->shape < RPC_SERVER_STREAM ? clock_now_us() - r->began_us : 0);
-    detach(r);
+    s->rpc->input.has_ended = request_has_ended;
+    rpc_advance(s->rpc);
 }
 
-static ssize_t read_output(nghttp2_session *session, int32_t stream, uint8_t *buffer, size_t size, uint32_t *flags,
-                           UNUSED nghttp2_data_source *source, UNUSED void *client)
+static bool on_tick(void *state)
 {
-    struct rpc *r = nghttp2_session_get_stream_user_data(session, stream);
-    struct view out = rpc_output(r);
+    struct grpc_stream *s = state;
 
-    size = MIN(size, out.size);
-    memcpy(buffer, out.data, size);
-    r->sent += size;
-    if (r->state != RPC_ENDED || size < out.size || r->framed.size > 0)
-        return size > 0 || (r->state != RPC_WORKING && r->framed.size > 0) ? (ssize_t)size : NGHTTP2_ERR_DEFERRED;
-    *flags = NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
-    submit(r);
-    return (ssize_t)size;
+    return rpc_tick(s->rpc);
 }
 
-void grpc_wake(struct rpc *r)
+static void on_close(void *state)
 {
-    if (r->responding)
-        (void)nghttp2_session_resume_data(r->client->session, (int32_t)r->stream);
-    else
-        submit(r);
+    struct grpc_stream *s = state;
+
+    rpc_close(s->rpc);
+    free(s);
 }
 
-/* ---- requests ---- */
-
-static int on_begin(nghttp2_session *session, const nghttp2_frame *frame, void *client)
-{
-    struct client *c = client;
-
-    if (frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
-        struct rpc *r = rpc_new(c->loop, c);
-
-        r->stream = frame->hd.stream_id;
-        nghttp2_session_set_stream_user_data(session, frame->hd.stream_id, r);
-    }
-    return 0;
-}
-
-static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name, UNUSED size_t name_size,
-                     const uint8_t *data, size_t size, UNUSED uint8_t flags, UNUSED void *client)
-{
-    struct rpc *r = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
-    const char *text = r != NULL && frame->headers.cat == NGHTTP2_HCAT_REQUEST ? (const char *)name : NULL;
-
-    if (text == NULL)
-        return 0;
-    if (strcmp(text, ":path") == 0 && r->status == GRPC_OK)
-        rpc_route(r, view_of(data, size));
-    else if (strcmp(text, "content-type") == 0)
-        r->is_grpc = view_starts_with(view_of(data, size), view_of_text("application/grpc"));
-    else if (!r->has_token && (strcmp(text, "token") == 0 || strcmp(text, "authorization") == 0))
-        rpc_authorise(r, view_of(data, size));
-    else if (strcmp(text, "hasleader") == 0)
-        r->needs_leader = view_equal(view_of(data, size), view_of_text("true"));
-    return 0;
-}
-
-static int on_data(nghttp2_session *session, UNUSED uint8_t flags, int32_t stream, const uint8_t *data, size_t size,
-                   UNUSED void *client)
-{
-    struct rpc *r = nghttp2_session_get_stream_user_data(session, stream);
-
-    if (r != NULL && r->state != RPC_ENDED && (!r->begun || r->method->shape == RPC_BOTH_WAYS))
-        bytes_append(&r->input, data, size);
-    return 0;
-}
-
-static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, UNUSED void *client)
-{
-    struct rpc *r = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
-
-    if (r == NULL || frame->hd.type > NGHTTP2_HEADERS)
-        return 0;
-    r->input_ended = (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
-    if (r->is_grpc && (r->method != NULL || r->status != GRPC_OK)) {
-        rpc_advance(r);
-        return 0;
-    }
-    detach(r);
-    return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_HTTP_1_1_REQUIRED);
-}
-
-static int on_close(nghttp2_session *session, int32_t stream, UNUSED uint32_t error, UNUSED void *client)
-{
-    struct rpc *r = nghttp2_session_get_stream_user_data(session, stream);
-
-    if (r != NULL)
-        detach(r);
-    return 0;
-}
-
-/* ---- the connection ---- */
-
-bool grpc_begin(struct client *c, struct view input)
-{
-    const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX},
-                                               {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_BYTES}};
-    nghttp2_session_callbacks *on = NULL;
-    nghttp2_option *option = NULL;
-
-    if (nghttp2_session_callbacks_new(&on) != 0 || nghttp2_option_new(&option) != 0)
-        DIE("out of memory");
-    nghttp2_session_callbacks_set_on_begin_headers_callback(on, on_begin);
-    nghttp2_session_callbacks_set_on_header_callback(on, on_header);
-    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(on, on_data);
-    nghttp2_session_callbacks_set_on_frame_recv_callback(on, on_frame);
-    nghttp2_session_callbacks_set_on_stream_close_callback(on, on_close);
-    nghttp2_option_set_no_closed_streams(option, 1);
-    nghttp2_option_set_no_http_messaging(option, 1); /* etcdctl sends a URL as its :authority */
-    nghttp2_option_set_stream_reset_rate_limit(option, RESETS_A_SECOND, RESETS_A_SECOND);
-    if (nghttp2_session_server_new2(&c->session, on, c, option) != 0)
-        DIE("out of memory");
-    nghttp2_session_callbacks_del(on);
-    nghttp2_option_del(option);
-    return nghttp2_submit_settings(c->session, NGHTTP2_FLAG_NONE, settings, 2) == 0 &&
-           nghttp2_session_set_local_window_size(c->session, NGHTTP2_FLAG_NONE, 0, WINDOW_BYTES) == 0 &&
-           nghttp2_session_mem_recv(c->session, input.data, input.size) >= 0;
-}
-
-bool grpc_advance(struct loop *l, struct client *c)
-{
-    struct bytes *out = &l->self->out;
-    const uint8_t *frame = NULL;
-    ssize_t n = 1;
-
-    /* While the socket takes nothing, more input would only queue more frames. */
-    for (unsigned i = 0; i < PIECES_MAX && n > 0 && client_flush(l, c); i++)
-        if ((n = client_receive(l, c, l->room, sizeof l->room)) > 0)
-            n = nghttp2_session_mem_recv(c->session, l->room, (size_t)n);
-    for (unsigned i = 0; i < PIECES_MAX && n >= 0 && c->output.size == 0 && nghttp2_session_want_write(c->session);
-         i++) {
-        bytes_reset(out);
-        while (out->size < GATHERED_MAX && (n = nghttp2_session_mem_send(c->session, &frame)) > 0)
-            bytes_append(out, frame, (size_t)n);
-        if (out->size > 0)
-            client_write(l, c, out->data, out->size);
-    }
-    if (n < 0 || !client_flush(l, c))
-        return n >= 0;
-    if (c->readable || nghttp2_session_want_write(c->session))
-        return loop_watch(l, c->fd, &c->watched); /* goes on in the next turn */
-    return nghttp2_session_want_read(c->session) && !(c->going_away && LIST_EMPTY(&c->rpcs));
-}
-
-/* GOAWAY tells the client which calls it may repeat on another connection. */
-void grpc_go_away(struct loop *l, struct client *c)
-{
-    if (!c->going_away)
-        nghttp2_submit_goaway(c->session, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(c->session),
-                              NGHTTP2_NO_ERROR, NULL, 0);
-    c->going_away = true;
-    client_wake(l, c);
-}
-
-void grpc_end(struct client *c)
-{
-    rpcs_close(&c->rpcs);
-    nghttp2_session_del(c->session);
-    c->session = NULL;
-}
+const struct http2_protocol etcd_grpc_protocol = {
+    .open = on_open,
+    .header = on_header,
+    .data = on_data,
+    .received = on_received,
+    .read = on_read,
+    .tick = on_tick,
+    .close = on_close,
+};

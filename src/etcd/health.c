@@ -8,7 +8,7 @@ void health_handle_check(struct rpc *r)
     struct etcd_health_response response = {.status = ETCD_HEALTH_NOT_SERVING};
     struct why unused;
 
-    if (service_ready(r->loop->http->node, unused.text, sizeof unused.text))
+    if (service_ready(r->api->node, unused.text, sizeof unused.text))
         response.status = ETCD_HEALTH_SERVING;
     pb_encode(&r->answer, etcd_health_response, &response);
 }

@@ -53,13 +53,13 @@ static bool write_is_applied(struct rpc *r)
  * The client must not get "too many requests" here, which says that nothing was applied. */
 static void respond_to_write(struct rpc *r, rpc_step *respond)
 {
-    if (r->report.size > RPC_UNSENT_MAX_BYTES && rpc_memory_is_spent(r))
-        bytes_clear(&r->report);
-    if (r->report.size == 0) {
+    if (r->found.size > RPC_UNSENT_MAX_BYTES && rpc_memory_is_spent(r))
+        bytes_clear(&r->found);
+    if (r->found.size == 0) {
         rpc_fail(r, GRPC_INTERNAL, "raftd has applied this request, but its answer is too large");
         return;
     }
-    if (r->report.size > RPC_LOOP_ANSWER_MAX_BYTES)
+    if (r->found.size > RPC_LOOP_ANSWER_MAX_BYTES)
         rpc_offload(r, respond);
     else
         respond(r);
@@ -90,7 +90,7 @@ static void read_range(struct rpc *r)
     CHECK(rpc_is_offloaded(r));
     if (!rpc_read_steps(r))
         return;
-    if (!holds_at_asked_revision(r, &r->q.range))
+    if (!holds_at_asked_revision(r, &r->request.range))
         return;
     kv_response_to_range(r);
 }
@@ -112,7 +112,7 @@ static bool key_answers_request(const struct rpc *r, const struct etcd_range_req
     return past_key_is_unchanged(r, (uint64_t)q->revision);
 }
 
-/* Replaces the value in r->report by the output that the READ of this key would have made, so that
+/* Replaces the value in r->found by the output that the READ of this key would have made, so that
  * one function makes the response to every Range. */
 static void make_output_of_key(struct rpc *r)
 {
@@ -120,11 +120,11 @@ static void make_output_of_key(struct rpc *r)
     const struct txn_item end = {.kind = TXN_ITEM_RANGE_END,
                                  .count = record_exists(record) ? 1 : 0,
                                  .store_revision = r->result->store_revision};
-    struct bytes value = bytes_move(&r->report); /* record->value is a view of it */
+    struct bytes value = bytes_move(&r->found); /* record->value is a view of it */
 
-    if (record_exists(record) && !r->q.range.count_only)
-        txn_output_add_record(&r->report, record);
-    txn_output_add(&r->report, &end);
+    if (record_exists(record) && !r->request.range.count_only)
+        txn_output_add_record(&r->found, record);
+    txn_output_add(&r->found, &end);
     bytes_clear(&value);
 }
 
@@ -132,13 +132,13 @@ static void after_key_read(struct rpc *r)
 {
     if (!rpc_succeeded(r))
         return;
-    if (!key_answers_request(r, &r->q.range)) {
+    if (!key_answers_request(r, &r->request.range)) {
         /* The read of the key has served as the barrier. */
-        bytes_clear(&r->report);
+        bytes_clear(&r->found);
         rpc_offload(r, read_range);
         return;
     }
-    if (!rpc_has_room(r, r->report.size))
+    if (!rpc_has_room(r, r->found.size))
         return;
     make_output_of_key(r);
     kv_response_to_range(r);
@@ -146,7 +146,7 @@ static void after_key_read(struct rpc *r)
 
 void kv_handle_range(struct rpc *r)
 {
-    const struct etcd_range_request *q = &r->q.range;
+    const struct etcd_range_request *q = &r->request.range;
     const enum service_consistency consistency = q->serializable ? SERVICE_STALE : SERVICE_LINEARIZABLE;
     const bool is_single_key = q->range_end.size == 0;
 
@@ -165,7 +165,7 @@ static void after_put(struct rpc *r)
 {
     if (!write_is_applied(r))
         return;
-    if (r->q.put.prev_kv)
+    if (r->request.put.prev_kv)
         respond_to_write(r, kv_response_to_put);
     else
         rpc_answer(r, NULL);
@@ -190,7 +190,7 @@ static void put_as_set(struct rpc *r, const struct etcd_put_request *q)
 
 void kv_handle_put(struct rpc *r)
 {
-    const struct etcd_put_request *q = &r->q.put;
+    const struct etcd_put_request *q = &r->request.put;
 
     /* Before the changeover of formats etcd's API is not served. The service would take a set then,
      * but it refuses a transaction. */
@@ -214,7 +214,7 @@ static void after_delete(struct rpc *r)
 
 void kv_handle_delete_range(struct rpc *r)
 {
-    if (!kv_plan_delete(r, &r->q.erase))
+    if (!kv_plan_delete(r, &r->request.erase))
         return;
     rpc_write_steps(r, after_delete);
 }
@@ -249,7 +249,7 @@ void kv_handle_txn(struct rpc *r)
 {
     struct kv_needs needs;
 
-    if (!kv_plan_txn(r, &r->q.txn, &needs))
+    if (!kv_plan_txn(r, &r->request.txn, &needs))
         return;
     if (needs.writes)
         rpc_write_steps(r, after_txn_write);
@@ -263,7 +263,7 @@ static void after_compact_barrier(struct rpc *r)
 {
     if (!rpc_succeeded(r))
         return;
-    if (r->q.at.revision > r->header.revision) {
+    if (r->request.at.revision > r->header.revision) {
         rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
         return;
     }

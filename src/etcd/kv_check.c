@@ -55,7 +55,7 @@ bool kv_check_sizes(struct rpc *r, const struct txn_step *step)
         rpc_fail(r, GRPC_INVALID, "raftd takes keys of at most 480 bytes");
         return false;
     }
-    if (step->value.size > r->loop->http->max_value_size) {
+    if (step->value.size > r->api->options.max_value_size) {
         rpc_fail(r, GRPC_INVALID, KV_TOO_LARGE);
         return false;
     }

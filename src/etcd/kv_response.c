@@ -20,7 +20,7 @@ struct response {
 
 static struct response response_begin(struct rpc *r)
 {
-    return (struct response){.out = &r->answer, .output = bytes_view(&r->report), .header = r->header};
+    return (struct response){.out = &r->answer, .output = bytes_view(&r->found), .header = r->header};
 }
 
 static struct txn_item take_item(struct response *response)
@@ -235,14 +235,14 @@ void kv_response_to_range(struct rpc *r)
 {
     struct response response = response_begin(r);
 
-    append_range(&response, r->q.range);
+    append_range(&response, r->request.range);
 }
 
 void kv_response_to_put(struct rpc *r)
 {
     struct response response = response_begin(r);
 
-    append_put(&response, &r->q.put);
+    append_put(&response, &r->request.put);
 }
 
 void kv_response_to_delete(struct rpc *r)
@@ -256,5 +256,5 @@ void kv_response_to_txn(struct rpc *r)
 {
     struct response response = response_begin(r);
 
-    append_txn(&response, &r->q.txn);
+    append_txn(&response, &r->request.txn);
 }

@@ -40,7 +40,7 @@ static int64_t granted_ttl_s(const struct rpc *r)
 
 static void after_grant(struct rpc *r)
 {
-    const struct etcd_grant_request *granted = &r->q.grant;
+    const struct etcd_grant_request *granted = &r->request.grant;
 
     if (!rpc_succeeded(r))
         return;
@@ -80,7 +80,7 @@ static void build_grant_txn(struct rpc *r, const struct etcd_grant_request *q)
                                        .operand = 0,
                                        .skip = TXN_SKIP_REST};
     const struct txn_step put = {
-        .kind = TXN_PUT, .key = key, .value = view_of_text(r->user.name), .ttl_ms = (uint64_t)q->TTL * MS_PER_S};
+        .kind = TXN_PUT, .key = key, .value = view_of_text(r->caller.user.name), .ttl_ms = (uint64_t)q->TTL * MS_PER_S};
 
     CHECK(q->ID != NO_ID);
     CHECK(q->TTL >= TTL_MIN_S);
@@ -91,7 +91,7 @@ static void build_grant_txn(struct rpc *r, const struct etcd_grant_request *q)
 
 void lease_handle_grant(struct rpc *r)
 {
-    struct etcd_grant_request *q = &r->q.grant;
+    struct etcd_grant_request *q = &r->request.grant;
 
     if (q->TTL > TTL_MAX_S) {
         rpc_fail(r, GRPC_OUT_OF_RANGE, "too large lease TTL");
@@ -163,20 +163,20 @@ static void build_revoke_txn(struct rpc *r, uint64_t id)
                                       .key = key,
                                       .target = TXN_VALUE,
                                       .relation = TXN_EQUAL,
-                                      .value = view_of_text(r->user.name),
+                                      .value = view_of_text(r->caller.user.name),
                                       .skip = TXN_SKIP_REST};
     const struct txn_step erase = {.kind = TXN_DELETE, .key = key};
 
     CHECK(id != NO_ID);
     txn_append(&r->steps, &if_exists);
-    if (!may_revoke_any_lease(&r->user))
+    if (!may_revoke_any_lease(&r->caller.user))
         txn_append(&r->steps, &if_owner);
     txn_append(&r->steps, &erase);
 }
 
 void lease_handle_revoke(struct rpc *r)
 {
-    const uint64_t id = (uint64_t)r->q.lease.ID;
+    const uint64_t id = (uint64_t)r->request.lease.ID;
 
     /* This id makes no valid key, so no transaction can name it. */
     if (id == NO_ID) {
@@ -195,7 +195,7 @@ static void after_renewal(struct rpc *r)
 {
     if (!rpc_succeeded(r))
         return;
-    rpc_answer(r, &(struct etcd_lease_response){.ID = r->q.lease.ID, .TTL = granted_ttl_s(r)});
+    rpc_answer(r, &(struct etcd_lease_response){.ID = r->request.lease.ID, .TTL = granted_ttl_s(r)});
 }
 
 /* A renewal starts the leader's countdown again. It needs the leader as a write does, but it adds
@@ -203,7 +203,7 @@ static void after_renewal(struct rpc *r)
 void lease_handle_keep_alive(struct rpc *r)
 {
     uint8_t key_buffer[RECORD_KEY_MAX];
-    const struct view key = record_lease_key((uint64_t)r->q.lease.ID, key_buffer);
+    const struct view key = record_lease_key((uint64_t)r->request.lease.ID, key_buffer);
     const struct service_write renewal = {.op = SERVICE_RENEW, .key = key};
 
     rpc_write(r, &renewal, after_renewal);
@@ -219,11 +219,11 @@ static void append_leased_keys(struct rpc *r)
     struct view output;
 
     CHECK(rpc_is_offloaded(r));
-    if (!rpc_read_leased(r, (uint64_t)r->q.lease.ID))
+    if (!rpc_read_leased(r, (uint64_t)r->request.lease.ID))
         return;
-    output = bytes_view(&r->report);
+    output = bytes_view(&r->found);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
-        if (!users_may(&r->user, RIGHT_READ, item.record.key)) {
+        if (!users_may(&r->caller.user, RIGHT_READ, item.record.key)) {
             rpc_fail(r, GRPC_DENIED, "permission denied");
             return;
         }
@@ -234,7 +234,7 @@ static void append_leased_keys(struct rpc *r)
 
 static void after_lease_read(struct rpc *r)
 {
-    const struct etcd_lease_request *q = &r->q.lease;
+    const struct etcd_lease_request *q = &r->request.lease;
     const int64_t granted_s = granted_ttl_s(r);
     uint64_t left_ms = 0;
 
@@ -247,7 +247,7 @@ static void after_lease_read(struct rpc *r)
 
     /* Only the leader has the countdown. Another member gets SERVICE_NOT_LEADER here, and
      * rpc_succeeded, which looks at r->result->code, then forwards the request. */
-    r->result->code = service_time_left(r->loop->http->node, &r->result->found, &left_ms);
+    r->result->code = service_time_left(r->api->node, &r->result->found, &left_ms);
     if (!rpc_succeeded(r))
         return;
     rpc_answer(r,
@@ -262,7 +262,7 @@ static void after_lease_read(struct rpc *r)
 void lease_handle_time_to_live(struct rpc *r)
 {
     uint8_t key_buffer[RECORD_KEY_MAX];
-    const struct view key = record_lease_key((uint64_t)r->q.lease.ID, key_buffer);
+    const struct view key = record_lease_key((uint64_t)r->request.lease.ID, key_buffer);
 
     rpc_get(r, key, SERVICE_LINEARIZABLE, after_lease_read);
 }
@@ -290,7 +290,7 @@ static void list_leases(struct rpc *r)
     build_list_txn(r);
     if (!rpc_read_steps(r))
         return;
-    output = bytes_view(&r->report);
+    output = bytes_view(&r->found);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
         const uint64_t id = record_lease_id(item.record.key);
         const struct etcd_lease_request listed = {.ID = (int64_t)id};

@@ -22,8 +22,8 @@ static void answer_status(struct rpc *r)
     char why_not_ready[NOT_READY_TEXT_SIZE] = "";
     struct service_status s;
 
-    service_status(r->loop->http->node, &s);
-    (void)service_ready(r->loop->http->node, why_not_ready, sizeof why_not_ready);
+    service_status(r->api->node, &s);
+    (void)service_ready(r->api->node, why_not_ready, sizeof why_not_ready);
     rpc_answer(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
                                                  .dbSize = (int64_t)s.store_file,
                                                  .leader = (int64_t)s.leader,
@@ -57,8 +57,8 @@ static enum etcd_alarm_type present_alarm(struct node *node)
 
 static void answer_alarms(struct rpc *r)
 {
-    const struct etcd_alarm present = {.memberID = r->header.member_id, .alarm = present_alarm(r->loop->http->node)};
-    const int64_t wanted = r->q.alarm.alarm; /* NONE asks for all types */
+    const struct etcd_alarm present = {.memberID = r->header.member_id, .alarm = present_alarm(r->api->node)};
+    const int64_t wanted = r->request.alarm.alarm; /* NONE asks for all types */
 
     rpc_answer(r, NULL);
     if (present.alarm == ETCD_ALARM_NONE)
@@ -69,7 +69,7 @@ static void answer_alarms(struct rpc *r)
 
 void maintenance_handle_alarm(struct rpc *r)
 {
-    if (r->q.alarm.action != ETCD_ALARM_GET) {
+    if (r->request.alarm.action != ETCD_ALARM_GET) {
         rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
         return;
     }
@@ -81,7 +81,7 @@ void maintenance_handle_alarm(struct rpc *r)
 /* The store has only its present hash. etcd's field takes the low 32 bits of it. */
 static void read_hash(struct rpc *r)
 {
-    const int64_t wanted = r->q.at.revision;
+    const int64_t wanted = r->request.at.revision;
     uint64_t hash = 0;
 
     CHECK(rpc_is_offloaded(r));
@@ -167,14 +167,14 @@ static void send_next_blob(struct rpc *r)
     bool has_blob = false;
 
     CHECK(rpc_is_offloaded(r));
-    bytes_reset(&r->report);
-    has_blob = service_backup_read(s->backup, BLOB_BYTES, &r->report);
+    bytes_reset(&r->found);
+    has_blob = service_backup_read(s->backup, BLOB_BYTES, &r->found);
     if (service_backup_failed(s->backup)) {
         rpc_fail(r, GRPC_INTERNAL, "raftd cannot read the backup that it has written");
         return;
     }
     if (has_blob) {
-        answer_blob(r, s, bytes_view(&r->report));
+        answer_blob(r, s, bytes_view(&r->found));
         rpc_offload_when_sent(r, send_next_blob);
     } else {
         answer_seal(r, s);
@@ -187,7 +187,7 @@ static void open_backup(struct rpc *r)
     struct backup_stream *s = r->kept;
 
     CHECK(rpc_is_offloaded(r));
-    service_backup_open(r->loop->http->node, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &s->backup, r->result);
+    service_backup_open(r->api->node, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &s->backup, r->result);
     if (!rpc_succeeded(r))
         return;
     s->unsent_bytes = roundup(service_backup_info(s->backup)->size, DUMP_SEAL_BLOCK);

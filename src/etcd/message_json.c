@@ -9,7 +9,6 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "front/http_parse.h"
 #include "wire/pairs.h"
 
 #define VALUES_MAX      50000 /* of a request; jansson needs some hundred bytes for each */
@@ -214,7 +213,7 @@ static bool is_too_complex(struct view json)
     for (size_t i = 0; i < json.size; i++)
         if (json.data[i] == ',' || json.data[i] == '{' || json.data[i] == '[')
             values++;
-    return values > VALUES_MAX || parse_json_depth(json) > DEPTH_MAX;
+    return values > VALUES_MAX || text_json_depth(json) > DEPTH_MAX;
 }
 
 static int refuse_body(const char *reason, struct why *why)

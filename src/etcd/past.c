@@ -9,7 +9,7 @@
  * SERVICE_INDEX_LEAP above them. A cluster never comes half as far by writing. */
 static bool may_have_been_restored_since(const struct rpc *r, uint64_t revision)
 {
-    return r->index >= revision + SERVICE_INDEX_LEAP / 2;
+    return r->read_index >= revision + SERVICE_INDEX_LEAP / 2;
 }
 
 bool past_key_is_unchanged(const struct rpc *r, uint64_t revision)
@@ -41,7 +41,7 @@ static bool has_change(const struct changes *list, const struct txn_step *range,
 
 bool past_range_is_unchanged(const struct rpc *r, const struct txn_step *range, uint64_t revision)
 {
-    const struct feed_source history = service_feed(r->loop->http->node);
+    const struct feed_source history = service_feed(r->api->node);
     const uint64_t present = (uint64_t)r->header.revision;
     raft_index seen = revision; /* the entries up to this one have left the range as it was */
 

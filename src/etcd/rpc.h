@@ -1,65 +1,81 @@
-/* rpc.h -- private to src/http: one call of etcd's API, whichever transport has brought it: gRPC,
- * the JSON gateway, or another member.
+/* rpc.h -- one call of etcd's API, as its handler sees it, whichever transport has brought it:
+ * gRPC, the JSON gateway, or another member that has forwarded it.
  *
- * The event loop hands its messages to the method's handler, one at a time. A handler answers
- * (rpc_answer), fails, or names the function that goes on after a wait (rpc_get, rpc_write,
- * rpc_offload). Transports pull the output, so a slow client stops its calls and costs no more
- * memory. */
+ * The event loop decodes the requests of an rpc one at a time, and calls the handler of its method
+ * for each. A handler is a chain of steps. Each step does one of three things, and returns:
+ *
+ *     it answers                  rpc_answer
+ *     it ends the rpc in error    rpc_fail, or a function that returns false
+ *     it names the next step      rpc_get, rpc_write, rpc_offload ...
+ *
+ * Steps run in the event loop and must not block, except for those given to rpc_offload. A
+ * transport takes the output when its client has room, so a slow client stops its own rpcs and
+ * costs no more memory. transport.h has the functions for transports. */
 #ifndef ETCD_RPC_H
 #define ETCD_RPC_H
 
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+#include "api_common/context.h"
+#include "api_common/users.h"
+#include "base/bytes.h"
 #include "etcd/messages.h"
 #include "front/loop.h"
-#include "front/routes.h"
-#include "wire/txn.h"
+#include "front/pool.h"
+#include "server/service/service.h"
 
-#define ETCD_VERSION   "3.5.13"     /* clients choose their calls by it */
-#define RPC_FRAME      5            /* bytes before a message: 0, and its size, big-endian */
-#define RPC_HELD_LARGE (256u << 20) /* bytes of all calls, beyond which only small ones go on */
-#define RPC_HELD_MAX   (1024u << 20)
+#define ETCD_VERSION "3.5.13" /* clients choose their calls by it */
 
-#define RPC_UNSENT_MAX_BYTES      SMALL_MAX
-#define RPC_LOOP_ANSWER_MAX_BYTES GATHERED_MAX
+/* An rpc makes no more responses while so many bytes of earlier ones wait for its client. */
+#define RPC_UNSENT_MAX_BYTES 16384u
+/* A larger answer would hold the event loop up, so an offloaded step makes it. */
+#define RPC_LOOP_ANSWER_MAX_BYTES 65536u
+#define RPC_ERROR_SIZE            256
 
-#define RPC_BUCKETS 256
-
+/* The status codes of gRPC that raftd uses. */
 enum grpc_status {
-    GRPC_RETRY = -1, /* between members: not applied, as the one that was asked does not lead */
-    GRPC_OK,
+    GRPC_OK = 0,
     GRPC_INVALID = 3,
     GRPC_NOT_FOUND = 5,
     GRPC_DENIED = 7,
-    GRPC_EXHAUSTED,
-    GRPC_PRECONDITION,
+    GRPC_EXHAUSTED = 8,
+    GRPC_PRECONDITION = 9,
     GRPC_OUT_OF_RANGE = 11,
-    GRPC_UNIMPLEMENTED,
-    GRPC_INTERNAL,
-    GRPC_UNAVAILABLE,
-    GRPC_DATA_LOSS,
-    GRPC_UNAUTHENTICATED
+    GRPC_UNIMPLEMENTED = 12,
+    GRPC_INTERNAL = 13,
+    GRPC_UNAVAILABLE = 14,
+    GRPC_DATA_LOSS = 15,
+    GRPC_UNAUTHENTICATED = 16,
+    /* Not of gRPC, and only between members: the member that got a forwarded request does not
+     * lead, and has done nothing. */
+    GRPC_NOT_LEADER = -1
 };
 
+struct rpc;
 typedef void rpc_step(struct rpc *r);
 
+enum rpc_shape {
+    RPC_UNARY,         /* one request, one response */
+    RPC_SERVER_STREAM, /* one request, many responses */
+    RPC_BOTH_WAYS      /* many of each, for as long as the client likes */
+};
+
+/* A row of the table in methods.c. */
 struct rpc_method {
-    const char *grpc_path, *gateway_path;
+    const char *grpc_path;
+    const char *gateway_path; /* after /v3/ */
     const struct pb_field *request, *response;
     rpc_step *handle;
-    enum { RPC_UNARY, RPC_SERVER_STREAM, RPC_BOTH_WAYS } shape;
+    enum rpc_shape shape;
     bool is_open;  /* with -users it needs no token */
     bool is_local; /* each member answers it itself: a forwarded one is refused */
-    bool is_watch; /* it answers without end */
+    bool is_watch; /* it answers without end, so the gateway ends it with the client's input */
 };
 
-/* For a handler that keeps state beyond one step or request. All but `end` may be NULL. */
-struct rpc_hooks {
-    rpc_step *tick;    /* a few times a second */
-    rpc_step *drained; /* the transport has taken all output */
-    /* Whether the call stays open although its client will send no more requests. */
-    bool (*goes_on)(const struct rpc *r);
-    rpc_step *end; /* frees r->kept */
-};
-
+/* The fields are views of rpc.request_bytes. */
 union rpc_request {
     struct etcd_range_request range;
     struct etcd_put_request put;
@@ -74,107 +90,179 @@ union rpc_request {
     struct etcd_authenticate_request login;
 };
 
-struct rpc {
-    struct watched watched;
-    LIST_ENTRY(rpc) link, same_id; /* in client.rpcs or loop.served; in rpcs.forwarded */
-    struct job job;
-    struct loop *loop;
+/* For a handler that keeps state beyond one step or request, such as the watches of a stream. The
+ * event loop calls these, but never while a step is offloaded. All but `end` may be NULL. */
+struct rpc_hooks {
+    rpc_step *tick;    /* a few times a second */
+    rpc_step *drained; /* the transport has taken all output */
+    /* Whether the rpc stays open although its client will send no more requests. */
+    bool (*goes_on)(const struct rpc *r);
+    rpc_step *end; /* called once, when the rpc ends: frees r->kept */
+};
 
-    /* Set by the transport. */
-    struct client *client; /* NULL: member `from` has forwarded it */
-    const struct rpc_method *method;
+/* The sender of an rpc. The transport sets it. */
+struct rpc_caller {
+    const struct rpc_transport *transport;
+    void *connection;    /* the transport's own state */
+    const char *address; /* of the client, for the log; only with -users */
+    uint64_t member;     /* the member that has forwarded the rpc; 0: none has */
+    int64_t message_id;  /* that this member has given it */
     struct user user;
-    int64_t stream, from;
-    struct bytes input;
-    bool is_grpc, has_token, needs_leader, input_ended, responding;
+    bool has_token;    /* it has sent one, valid or not */
+    bool needs_leader; /* etcd's "hasleader": the rpc is to fail while there is no leader */
+};
 
-    enum { RPC_IDLE, RPC_CALLING, RPC_WORKING, RPC_FORWARDED, RPC_PAUSED, RPC_ENDED } state;
-    rpc_step *then; /* after the wait; if idle, when the client has taken the output */
+enum rpc_state {
+    RPC_IDLE,            /* a step runs, or the rpc waits for input or for room for its output */
+    RPC_CALLING,         /* it waits for a call of the service */
+    RPC_OFFLOADED,       /* a thread of the pool runs a step, and owns the fields for handlers */
+    RPC_FORWARDED,       /* it waits for the leader's answer */
+    RPC_AWAITING_LEADER, /* no leader has taken it; the next tick tries again */
+    RPC_ENDED            /* only its output is left to send */
+};
+
+/* How far an rpc has come. rpc.c owns it. */
+struct rpc_course {
+    enum rpc_state state;
+    rpc_step *next; /* after the wait; in RPC_IDLE: to offload when the output has room */
     struct call *call;
-    uint64_t began_us, input_ms, progress_ms; /* of the request, the next, the output */
-    uint64_t id, leader, led_ms;              /* of a forwarded request; when that last led */
-    unsigned tries;
-    bool admitted, begun, writes;
-    struct bytes output;
-    size_t taken, sent, held; /* of the input; of the output; bytes in all */
-    _Alignas(8) atomic_bool closed;
+    struct job job;
+    LIST_ENTRY(rpc) link; /* in etcd.clientless */
+    uint64_t began_us;    /* of the present request */
+    size_t held_bytes;    /* its share of etcd.held_bytes */
+    bool is_admitted;     /* the checks for a new rpc have been made */
+    bool has_request;     /* a request has reached the handler */
+    bool writes;          /* the request changes the store, so it must not be sent twice */
+    /* The transport has let go of the rpc. The alignment keeps the flag out of the wide loads by
+     * which compilers read the flags above. */
+    _Alignas(8) atomic_bool is_closed;
+};
 
-    /* For handlers; while RPC_WORKING, for the worker alone. */
-    _Alignas(8) bool json;
-    enum grpc_status status;
-    char error[256];
-    struct service_result *result;
-    struct etcd_header header;
-    uint64_t index; /* the entry as of which rpc_get has read */
-    struct bytes request, steps, report, answer, framed;
-    union rpc_request q;           /* the request, decoded */
+/* The requests that have not reached the handler yet, each in a frame of gRPC. */
+struct rpc_input {
+    struct bytes frames;
+    size_t taken;      /* bytes at their front that have reached it */
+    uint64_t since_ms; /* from when on the present request has been arriving */
+    bool has_ended;    /* the client sends no more */
+};
+
+/* The responses, as the transport sends them. Two buffers, so that the transport can send from one
+ * while an offloaded step appends to the other. */
+struct rpc_output {
+    struct bytes queued;  /* rpc_send appends to it */
+    struct bytes sending; /* the transport has taken `sent` bytes of it */
+    size_t sent;
+    uint64_t progress_ms; /* when the client last took some, or had little to take */
+};
+
+/* The way of a request to the leader. forward.c owns it. */
+struct rpc_forwarding {
+    LIST_ENTRY(rpc) same_bucket; /* in etcd.forwarded, while RPC_FORWARDED */
+    uint64_t id;                 /* of the message; its answer has the same */
+    uint64_t leader;             /* the member that the message was sent to */
+    uint64_t sent_ms;
+    uint64_t leader_seen_ms; /* when that member was last known to lead */
+    bool was_refused;        /* a member has answered GRPC_NOT_LEADER to this request */
+};
+
+struct rpc {
+    /* Set when the rpc begins. */
+    struct api_context *api; /* with the node, the event loop and the feed of watches */
+    struct etcd *etcd;
+    const struct rpc_method *method; /* NULL: its path is not known, or has not come yet */
+    struct rpc_caller caller;
+
+    /* For handlers. */
+    union rpc_request request;
+    struct bytes request_bytes;    /* the same in protobuf */
+    struct service_result *result; /* of the last wait; valid only within the step after it */
+    struct etcd_header header;     /* for the response, as of the last wait */
+    uint64_t read_index;           /* the entry as of which the last wait has read */
+    struct bytes steps;            /* room for the steps of a transaction (wire/txn.h) */
+    struct bytes found;            /* the value that rpc_get read, or a transaction's output */
+    struct bytes answer;           /* the next response, in protobuf */
     const struct rpc_hooks *hooks; /* rpc_keep sets these two */
     void *kept;
+    enum grpc_status status; /* rpc_fail sets these two */
+    char error[RPC_ERROR_SIZE];
+
+    /* Not for handlers. */
+    struct rpc_course course;
+    struct rpc_input input;
+    struct rpc_output output;
+    struct rpc_forwarding forwarding;
+    struct garbage garbage;
 };
 
-/* The event loop's part of all calls. */
-struct rpcs {
-    struct rpc_list forwarded[RPC_BUCKETS];
-    uint64_t last_id;
-    atomic_size_t held; /* bytes */
-};
+/* ---- answering ---- */
 
-/* ---- for transports ---- */
+/* Appends the header and a response of the method (NULL: no other field) to r->answer. That is sent
+ * when the step returns, so a handler may append repeated fields after this call. */
+void rpc_answer(struct rpc *r, const void *response);
+/* Sends r->answer at once, for a step that makes several responses. */
+void rpc_send(struct rpc *r);
+/* Ends the rpc with this text after "etcdserver: ". Only the first failure counts. */
+void rpc_fail(struct rpc *r, enum grpc_status status, const char *text);
 
-struct rpc *rpc_new(struct loop *l, struct client *c);
-void rpc_route(struct rpc *r, struct view path); /* sets the method, or fails */
-void rpc_authorise(struct rpc *r, struct view credentials);
-bool rpc_admit(struct rpc *r);                       /* false: the call has failed */
-void rpc_submit(struct rpc *r, struct view message); /* the only one */
-/* Goes on as far as possible; client_wake tells the transport of output, and of the end. */
-void rpc_advance(struct rpc *r);
-/* Add to r->sent what was taken. Empty in RPC_ENDED: all has been sent. */
-struct view rpc_output(struct rpc *r);
-int rpc_http_status(const struct rpc *r);
-void rpc_count_bytes(struct rpc *r);
-void rpc_close(struct rpc *r);
-void grpc_wake(struct rpc *r);
+/* ---- checks: after `false` the step has nothing left to do, and returns ---- */
 
-/* ---- for handlers ---- */
-
-/* Ends the call with that text behind "etcdserver: ". Returns false. */
-bool rpc_fail(struct rpc *r, enum grpc_status status, const char *text);
-/* If these return false, the call has failed; after rpc_succeeded it may be with the leader. */
+/* Whether the service has done what the last wait asked: r->result->code is SERVICE_OK,
+ * SERVICE_NOT_FOUND or SERVICE_CONDITION_FAILED. If only the leader can do it, the request has been
+ * forwarded there, and the leader's handler answers it. For any other code the rpc has failed. */
 bool rpc_succeeded(struct rpc *r);
+/* Decodes a message that is nested in the request. */
 bool rpc_decode(struct rpc *r, const struct pb_field *fields, struct view in, void *message);
+/* Whether the memory of all rpcs together allows this one to hold so many bytes. */
 bool rpc_has_room(struct rpc *r, size_t bytes);
+/* In the event loop: whether the user has the right to the key, or to the range if
+ * `range_end` is not empty. */
 bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end);
+/* The log line of rpc_may, for a handler that refuses a user in another way. */
 void rpc_log_refusal(const struct rpc *r);
 
-/* Appends the header and a response of the method (NULL: no other field) to r->answer, which is
- * sent when the handler has finished, or by rpc_send. */
-void rpc_answer(struct rpc *r, const void *response);
-void rpc_send(struct rpc *r);
+/* ---- waiting: `next` finds the outcome in r->result, ->header, ->read_index and ->found ---- */
 
-/* These fill r->result, r->header and r->report. A barrier waits as a read does. */
-void rpc_get(struct rpc *r, struct view key, enum service_consistency c, rpc_step *then);
-void rpc_barrier(struct rpc *r, enum service_consistency c, rpc_step *then);
-void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *then);
-void rpc_write_steps(struct rpc *r, rpc_step *then); /* r->steps, as one transaction */
-/* Runs `step` in a thread that may wait. It must not wait by these functions. */
+void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_step *next);
+/* Waits as a read does, but reads no key: after it the store is as new as `consistency` demands. */
+void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
+void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);
+void rpc_write_steps(struct rpc *r, rpc_step *next); /* the transaction in r->steps */
+/* Whether rpc_get would probably wait for the disk, and hold all clients up (calls.h). */
+bool rpc_reads_are_cold(const struct rpc *r);
+/* Before any wait: whether this member had not applied the changeover when it last looked. */
+bool rpc_has_old_format(const struct rpc *r);
+
+/* ---- steps that may block (offload.c) ---- */
+
+/* Runs `step` in a thread of the pool. It must not call the functions above. */
 void rpc_offload(struct rpc *r, rpc_step *step);
-/* In such a thread: offloads `step` once the client has taken the responses so far. */
+bool rpc_is_offloaded(const struct rpc *r); /* for CHECKs of a step's thread */
+/* Within such a step: offloads `step` once the client has taken the responses so far. */
 void rpc_offload_when_sent(struct rpc *r, rpc_step *step);
-bool rpc_is_offloaded(const struct rpc *r);
-/* In such a thread, after a barrier: these read the store. False: the call has failed. */
-bool rpc_read_steps(struct rpc *r);
-bool rpc_read_leased(struct rpc *r, uint64_t lease);
+/* Within such a step, after a barrier: these read the store as of r->read_index or later, and set
+ * the revision in r->header. False: the rpc has failed. */
+bool rpc_read_steps(struct rpc *r);                  /* r->found: the output of r->steps */
+bool rpc_read_leased(struct rpc *r, uint64_t lease); /* r->found: the keys that have the lease */
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);
 
-void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state); /* once */
-bool rpc_may_send(const struct rpc *r);        /* the client and memory allow another response */
-bool rpc_memory_is_spent(const struct rpc *r); /* of all calls together */
-bool rpc_reads_are_cold(const struct rpc *r);  /* the event loop has had to wait for the disk */
-bool rpc_has_old_format(const struct rpc *r);  /* as of the event loop's last call of the service */
+/* ---- streams ---- */
+
+/* Sets r->kept and r->hooks, once. */
+void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state);
+/* Whether the client has taken enough for another response, and memory allows one. If not, the
+ * hook `drained` or the next tick is the time to ask again. */
+bool rpc_may_send(const struct rpc *r);
+/* Has the rpc go on as far as it can. After a step this happens by itself; call it after responses
+ * or a failure that were made outside a step or hook. */
+void rpc_advance(struct rpc *r);
+
+/* ---- others ---- */
+
+/* Whether all rpcs together hold as much memory as they may. It does not fail the rpc. */
+bool rpc_memory_is_spent(const struct rpc *r);
+/* A number that this process has not given out before. They begin at random. */
 uint64_t rpc_unique_number(struct rpc *r);
 /* Starts a request of its own for the user of `cause`, and drops the answer. */
 void rpc_start_detached(const struct rpc *cause, const char *grpc_path, struct view request);
-
-rpc_step forward_request, forward_answer, forward_tick;
 
 #endif

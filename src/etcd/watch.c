@@ -4,12 +4,12 @@
 
 #include <sys/param.h>
 
+#include "api_common/feed.h"
 #include "base/check.h"
 #include "etcd/key_range.h"
 #include "etcd/past.h"
 #include "etcd/watch_events.h"
 #include "etcd/watch_stream.h"
-#include "wire/feed.h"
 
 #define WATCHES_MAX 1000000 /* of both APIs on this member */
 #define NO_WATCH_ID (-1)    /* in a response that is about no single watch */
@@ -59,11 +59,11 @@ static raft_index start_index(const struct rpc *r, int64_t start_revision)
     const raft_index start = (raft_index)start_revision;
 
     if (start_revision == 0)
-        return r->index;
+        return r->read_index;
     /* The entries after the store's revision, up to the barrier, have changed no key. A watch that
      * begins among them can pass over them, so the history need not have them. */
-    if (start_revision > r->header.revision && start <= r->index)
-        return r->index;
+    if (start_revision > r->header.revision && start <= r->read_index)
+        return r->read_index;
     return start - 1;
 }
 
@@ -81,7 +81,7 @@ static void pass_over_history(struct rpc *r, struct range_watch *w)
         if (!watch_events_send_put(w, found))
             return;
     }
-    w->in_feed.index = MAX(w->in_feed.index, r->index);
+    w->in_feed.index = MAX(w->in_feed.index, r->read_index);
 }
 
 static void create(struct watch_stream *s, const struct etcd_watch_create *q)
@@ -101,7 +101,7 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
         refuse(s, fault);
         return;
     }
-    w = watch_stream_add(s, q, &range, start_index(r, q->start_revision));
+    w = watch_stream_add(s, q, &range, start_index(r, q->start_revision), watch_events_serve);
     watch_stream_respond(s, (uint64_t)r->header.revision,
                          &(struct etcd_watch_response){.watch_id = w->id, .created = true});
     if (names_one_key(&range))
@@ -131,7 +131,7 @@ static void answer_progress(struct watch_stream *s)
         w = next;
     }
     if (all_are_current)
-        watch_stream_respond(s, feed->revision, &(struct etcd_watch_response){.watch_id = NO_WATCH_ID});
+        watch_stream_respond(s, feed->store_revision, &(struct etcd_watch_response){.watch_id = NO_WATCH_ID});
 }
 
 /* As in etcd, an unknown id gets no answer. */
@@ -147,7 +147,7 @@ static void cancel(struct watch_stream *s, int64_t id)
 
 static bool is_create(const struct rpc *r)
 {
-    return r->q.watch.create_request.data != NULL;
+    return r->request.watch.create_request.data != NULL;
 }
 
 /* All zero if the request is of another kind. */
@@ -156,7 +156,7 @@ static struct etcd_watch_create create_request_of(const struct rpc *r)
     struct etcd_watch_create q;
 
     /* watch_handle_request has decoded it before. */
-    CHECK(pb_decode(etcd_watch_create, r->q.watch.create_request, &q));
+    CHECK(pb_decode(etcd_watch_create, r->request.watch.create_request, &q));
     return q;
 }
 
@@ -169,13 +169,13 @@ static void after_barrier(struct rpc *r)
     if (!rpc_succeeded(r))
         return;
     /* The feed does not follow the store's revision while it has no watches. */
-    feed->revision = MAX(feed->revision, r->result->store_revision);
+    feed->store_revision = MAX(feed->store_revision, r->result->store_revision);
     if (is_create(r))
         create(s, &q);
     else
         answer_progress(s);
     /* The stream may last for days, so it does not keep the value that the barrier has read. */
-    bytes_clear(&r->report);
+    bytes_clear(&r->found);
 }
 
 static void begin_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
@@ -202,7 +202,7 @@ static void after_linearizable_barrier(struct rpc *r)
  * member without a quorum, which begins it where its own store is. */
 static void await_present(struct rpc *r)
 {
-    if (service_follows(r->loop->http->node))
+    if (service_follows(r->api->node))
         begin_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
     else
         begin_barrier(r, SERVICE_STALE, after_barrier);
@@ -210,7 +210,7 @@ static void await_present(struct rpc *r)
 
 void watch_handle_request(struct rpc *r)
 {
-    const struct etcd_watch_request *q = &r->q.watch;
+    const struct etcd_watch_request *q = &r->request.watch;
     struct watch_stream *s = watch_stream_of(r);
     struct etcd_watch_create to_create;
     struct etcd_watch_cancel to_cancel;

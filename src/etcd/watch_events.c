@@ -94,7 +94,7 @@ void watch_events_cancel(struct range_watch *w, struct etcd_watch_response why)
 {
     why.watch_id = w->id;
     why.canceled = true;
-    watch_stream_respond(w->stream, watch_stream_feed(w->stream)->revision, &why);
+    watch_stream_respond(w->stream, watch_stream_feed(w->stream)->store_revision, &why);
     watch_stream_remove(w);
 }
 
@@ -102,7 +102,7 @@ void watch_events_cancel(struct range_watch *w, struct etcd_watch_response why)
 static void cancel_as_compacted(struct range_watch *w)
 {
     struct rpc *r = w->stream->rpc;
-    const uint64_t present = watch_stream_feed(w->stream)->revision;
+    const uint64_t present = watch_stream_feed(w->stream)->store_revision;
     const uint64_t missing = w->in_feed.index + 1;
 
     /* Patroni watches from the very revision of its last read. If this member does not know that
@@ -145,7 +145,7 @@ static enum gathered gather_events(struct range_watch *w)
         switch (feed_next(feed, &w->in_feed, &change)) {
         case FEED_CHANGE:
             /* The feed has not looked at a change that came while it had no watches. */
-            feed->revision = MAX(feed->revision, change.record.revision);
+            feed->store_revision = MAX(feed->store_revision, change.record.revision);
             if (!gather_event(w, &change))
                 return GATHERED_GAP;
             break;
@@ -165,16 +165,16 @@ static enum gathered gather_events(struct range_watch *w)
  * the future, that would be before its start. */
 static bool may_be_told_progress(const struct range_watch *w, const struct feed *feed)
 {
-    const bool begins_in_future = (uint64_t)w->start_revision > feed->revision + 1;
+    const bool begins_in_future = (uint64_t)w->start_revision > feed->store_revision + 1;
 
-    return w->in_feed.index >= feed->revision && !begins_in_future;
+    return w->in_feed.index >= feed->store_revision && !begins_in_future;
 }
 
 /* Without events the response is a progress notification. */
 static void send_gathered(struct range_watch *w, const struct feed *feed)
 {
     /* The watch may stand at an entry that changed no key, whose index is no revision. */
-    const uint64_t revision = MIN(w->in_feed.index, feed->revision);
+    const uint64_t revision = MIN(w->in_feed.index, feed->store_revision);
 
     watch_stream_respond(w->stream, revision, &(struct etcd_watch_response){.watch_id = w->id});
     watch_stream_note_response(w);
@@ -204,18 +204,20 @@ bool watch_events_send(struct range_watch *w)
         return false;
     }
     is_current = gathered == GATHERED_ALL && may_be_told_progress(w, feed);
-    if (r->answer.size > 0 || (is_current && r->loop->now >= w->notify_at_ms))
+    if (r->answer.size > 0 || (is_current && r->api->loop->now_ms >= w->notify_at_ms))
         send_gathered(w, feed);
     if (gathered == GATHERED_SOME)
         feed_make_due(feed, &w->in_feed);
     return is_current;
 }
 
-void rpc_watch_serve(struct watch *in_feed)
+/* TURN_STEPS_MAX bounds the turn, so it does not look at the time. */
+void watch_events_serve(struct watch *in_feed, uint64_t until_us)
 {
     struct range_watch *w = in_feed->owner;
     struct rpc *r = w->stream->rpc;
 
+    (void)until_us;
     (void)watch_events_send(w);
     rpc_advance(r);
 }

@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "api_common/feed.h"
 #include "etcd/watch_stream.h"
-#include "wire/feed.h"
 #include "wire/record.h"
 
 #define WATCH_DENIED "etcdserver: permission denied" /* as a cancel_reason */
@@ -18,6 +18,8 @@
 /* Gives the watch a turn, in which it sends its next events, in whole revisions. Returns whether it
  * has had all up to the revision of the feed. It may cancel the watch, which frees it. */
 bool watch_events_send(struct range_watch *w);
+/* The same as the function `serve` of a watch in the feed. */
+void watch_events_serve(struct watch *in_feed, uint64_t until_us);
 
 /* Sends the event of the put that made `record`, unless the watch filters it out. False: the event
  * needs the previous record, so nothing was sent. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "api_common/users.h"
+#include "api_common/watches.h"
 #include "base/check.h"
 #include "etcd/key_range.h"
 #include "wire/changes.h"
@@ -16,12 +17,12 @@
 
 struct feed *watch_stream_feed(const struct watch_stream *s)
 {
-    return &s->rpc->loop->feed;
+    return &s->rpc->api->watches.feed;
 }
 
 bool watch_stream_may_read(const struct watch_stream *s, const struct txn_step *range)
 {
-    const struct user *user = &s->rpc->user;
+    const struct user *user = &s->rpc->caller.user;
 
     if (key_range_is_single(range))
         return users_may(user, RIGHT_READ, range->key);
@@ -66,9 +67,9 @@ static int64_t choose_id(struct watch_stream *s)
 
 static void schedule_notification(struct range_watch *w)
 {
-    const struct loop *l = w->stream->rpc->loop;
+    const struct api_context *api = w->stream->rpc->api;
 
-    w->notify_at_ms = w->wants_progress ? l->now + l->http->limits.revision_ms : NEVER;
+    w->notify_at_ms = w->wants_progress ? api->loop->now_ms + api->options.watch_progress_ms : NEVER;
 }
 
 /* The views of the range are of the request, which the next one on the stream replaces. */
@@ -86,7 +87,8 @@ static struct range_watch *new_watch(const struct txn_step *range)
 }
 
 struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_watch_create *q,
-                                     const struct txn_step *range, raft_index index)
+                                     const struct txn_step *range, raft_index index,
+                                     void (*serve)(struct watch *w, uint64_t until_us))
 {
     struct range_watch *w = new_watch(range);
 
@@ -97,15 +99,14 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     w->wants_previous = q->prev_kv;
     w->wants_progress = q->progress_notify;
     w->takes_fragments = q->fragment;
-    w->in_feed = (struct watch){.owner = w, .prefix = key_range_prefix(&w->range), .index = index};
+    w->in_feed = (struct watch){.owner = w, .serve = serve, .prefix = key_range_prefix(&w->range), .index = index};
     schedule_notification(w);
 
     CHECK(watch_stream_find(s, w->id) == NULL);
     if (tsearch(w, &s->by_id, compare_ids) == NULL)
         DIE("out of memory");
     TAILQ_INSERT_TAIL(&s->watches, w, link);
-    feed_add(&s->rpc->loop->feed, &w->in_feed);
-    atomic_store(&s->rpc->loop->http->watches, s->rpc->loop->feed.count);
+    watches_add(&s->rpc->api->watches, &w->in_feed);
     return w;
 }
 
@@ -113,8 +114,7 @@ void watch_stream_remove(struct range_watch *w)
 {
     struct watch_stream *s = w->stream;
 
-    feed_remove(&s->rpc->loop->feed, &w->in_feed);
-    atomic_store(&s->rpc->loop->http->watches, s->rpc->loop->feed.count);
+    watches_remove(&s->rpc->api->watches, &w->in_feed);
     TAILQ_REMOVE(&s->watches, w, link);
     tdelete(w, &s->by_id, compare_ids);
     free(w);
@@ -134,7 +134,7 @@ static bool needs_a_turn(const struct range_watch *w)
 {
     if (w->in_feed.index < w->in_feed.until) /* it was blocked with changes left */
         return true;
-    if (w->stream->rpc->loop->now >= w->notify_at_ms)
+    if (w->stream->rpc->api->loop->now_ms >= w->notify_at_ms)
         return true;
     return !watch_stream_may_read(w->stream, &w->range);
 }

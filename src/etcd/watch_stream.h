@@ -9,9 +9,9 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
+#include "api_common/feed.h"
 #include "etcd/messages.h"
 #include "etcd/rpc.h"
-#include "wire/feed.h"
 #include "wire/txn.h"
 
 struct range_watch {
@@ -51,7 +51,8 @@ struct range_watch *watch_stream_find(const struct watch_stream *s, int64_t id);
 /* Adds a watch that has had all changes up to `index`. It copies the range. The id of the request
  * must be free, or 0 to have one chosen. */
 struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_watch_create *q,
-                                     const struct txn_step *range, raft_index index);
+                                     const struct txn_step *range, raft_index index,
+                                     void (*serve)(struct watch *w, uint64_t until_us));
 void watch_stream_remove(struct range_watch *w); /* frees it */
 /* After a response to the watch: the others go first, and its next notification is due later. */
 void watch_stream_note_response(struct range_watch *w);

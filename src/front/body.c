@@ -1,98 +1,94 @@
-/* The body of a request, for handlers.
- *
- * "100 Continue" is sent only when a handler reads the body. So a client does not send a body that
- * is refused for its length or path. After an answer without the whole body the connection is
- * closed, as the rest may still come. */
+#include "front/body.h"
+
 #include <string.h>
+#include <sys/param.h>
 
-#include "front/loop.h"
-#include "front/routes.h"
-#include "wire/reader.h"
+#include "base/check.h"
+#include "base/err.h"
+#include "front/http1.h"
+#include "front/workers.h"
 
-#define PIECE 65536 /* bytes read at a time, of a chunked body */
+#define PIECE_BYTES 65536 /* read at a time, of a body in chunks */
 
-static bool refuse_length(struct exchange *x, uint64_t limit, const char *option)
+bool http_body_is_pending(const struct http_request *r)
 {
-    return exchange_error(x, 413, "too_large", "the body is longer than %llu bytes%s%s%s", (unsigned long long)limit,
-                          option != NULL ? ", the limit set by " : "", option != NULL ? option : "",
-                          bulk_hint(x->path));
+    return !r->body.is_whole && atomic_load(&r->shared.body_end) == BODY_NOT_ENDED;
 }
 
-/* Whether the end of the body was its end. The body of a client that has gone is cut anywhere,
- * although the event loop may have received all of it. */
-static bool take_end(struct exchange *x)
+bool http_body_exceeds(const struct http_request *r, uint64_t limit)
 {
-    x->body_taken = atomic_load(&x->ended) == BODY_COMPLETE && !atomic_load(&x->abandoned);
-    return x->body_taken;
+    return r->head.fields.content_length > limit || r->body.received.size > limit;
 }
 
-bool exchange_refuse_body(struct exchange *x)
+static void ask_for_body(struct http_request *r)
 {
-    if (x->status != 0)
-        return false;
-    x->close = true;
-    if (atomic_load(&x->ended) == BODY_TIMEOUT)
-        return exchange_error(x, 408, "timeout", "timed out waiting for the rest of the body");
-    return exchange_invalid(x, "the body is malformed or incomplete");
+    if (r->head.expects_continue && !r->body.is_whole)
+        (void)worker_write(r, view_of_text(HTTP_CONTINUE));
+    r->head.expects_continue = false;
 }
 
-/* Whether there may be a body to receive. False, and answered, or left to a worker, if not. */
-static bool begin_body(struct exchange *x, uint64_t limit, const char *option)
+/* Reads what the event loop relays. */
+static int read_relayed(struct http_request *r, void *out, size_t size, size_t *got)
 {
-    if (x->content_length > limit || x->body.size > limit)
-        return refuse_length(x, limit, option);
-    if (x->body_taken)
-        return true;
-    if (x->connection == NULL && atomic_load(&x->ended) != BODY_MORE)
-        return take_end(x) || exchange_refuse_body(x);
-    x->to_worker = x->connection == NULL;
-    if (x->expects && !x->to_worker)
-        (void)worker_write(x, HTTP_CONTINUE, strlen(HTTP_CONTINUE));
-    return !x->to_worker;
+    *got = worker_read(r, out, size);
+    if (*got > 0)
+        return 0;
+    /* The body of a client that has gone is cut anywhere, although the event loop may have received
+     * all of it. */
+    if (atomic_load(&r->shared.body_end) != BODY_COMPLETE || atomic_load(&r->shared.is_abandoned))
+        return ERR_CLOSED;
+    r->body.is_whole = true;
+    return 0;
 }
 
-bool exchange_body(struct exchange *x, uint64_t limit, const char *option)
+static int receive_rest(struct http_request *r, uint64_t limit)
 {
-    struct bytes *body = &x->worker->body;
-    size_t n = 1;
+    struct bytes *body = &r->thread->body;
 
-    if (!begin_body(x, limit, option))
-        return false;
-    if (x->body_taken)
-        return true;
+    ask_for_body(r);
     bytes_reset(body);
-    bytes_append(body, x->body.data, x->body.size);
-    while (n > 0) {
-        size_t size = x->chunked ? PIECE : (size_t)(x->content_length - body->size) + 1;
+    bytes_append(body, r->body.received.data, r->body.received.size);
+    while (!r->body.is_whole) {
+        /* One byte more than is missing, since a read of none could not find the end. */
+        size_t size = r->head.fields.is_chunked ? PIECE_BYTES : r->head.fields.content_length - body->size + 1;
+        size_t got = 0;
+        int err = read_relayed(r, bytes_reserve(body, size), size, &got);
 
-        n = worker_read(x, bytes_reserve(body, size), size);
-        body->size += n;
+        if (err != 0)
+            return err;
+        body->size += got;
         if (body->size > limit)
-            return refuse_length(x, limit, option);
+            return ERR_TOO_LONG;
     }
-    x->body = bytes_view(body);
-    return take_end(x) || exchange_refuse_body(x);
+    r->body.received = bytes_view(body);
+    return 0;
 }
 
-static size_t read_piece(struct reader *r, void *out, size_t size)
+int http_body_receive(struct http_request *r, uint64_t limit)
 {
-    const struct body_stream *b = r->context;
-    struct exchange *x = b->x;
-    bool good = r->received > 0 || begin_body(x, b->limit, b->option);
-    size_t n = 0;
-
-    if (good && r->received < x->body.size) {
-        n = x->body.size - r->received < size ? (size_t)(x->body.size - r->received) : size;
-        memcpy(out, x->body.data + r->received, n);
-    } else if (good && !x->body_taken) {
-        n = worker_read(x, out, size);
-        good = n == 0 ? take_end(x) : r->received + n <= b->limit || refuse_length(x, b->limit, b->option);
-    }
-    r->err = good ? 0 : ERR_CLOSED;
-    return n;
+    if (http_body_exceeds(r, limit))
+        return ERR_TOO_LONG;
+    if (r->body.is_whole)
+        return 0;
+    if (http_request_is_in_worker(r))
+        return receive_rest(r, limit);
+    CHECK(!http_body_is_pending(r));
+    return ERR_CLOSED;
 }
 
-struct reader *exchange_body_reader(struct body_stream *b)
+int http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got)
 {
-    return reader_new(read_piece, b, b->x->chunked ? 0 : b->x->content_length);
+    const struct view gathered = r->body.received;
+
+    CHECK(http_request_is_in_worker(r));
+    ask_for_body(r);
+    *got = 0;
+    if (offset < gathered.size) {
+        *got = MIN(gathered.size - offset, size);
+        memcpy(out, gathered.data + offset, *got);
+        return 0;
+    }
+    if (r->body.is_whole)
+        return 0;
+    return read_relayed(r, out, size, got);
 }

@@ -1,249 +1,271 @@
-/* The thread of the event loop: connections, calls of the service, time.
- *
- * If no descriptor is left for a new connection, those that have been idle for the longest time are
- * closed. If none is idle, new ones wait in the kernel's queue. */
 #include "front/loop.h"
 
-#include <errno.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/param.h>
-#include <sys/socket.h>
-#include <sys/sysinfo.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/notifier.h"
 #include "base/thread.h"
+#include "front/acceptors.h"
+#include "front/client.h"
+#include "front/relay.h"
+#include "front/stream_private.h"
 
-#define EVENTS       256
-#define ACCEPTED_MAX 64 /* connections accepted in one turn, before requests are served */
-#define VICTIMS      8  /* idle connections closed together */
+#define EVENTS_MAX 256 /* of one wait */
 
-bool loop_watch(struct loop *l, int fd, struct watched *w)
+static _Thread_local const struct loop *loop_of_this_thread;
+
+bool loop_is_this_thread(const struct loop *l)
 {
-    struct epoll_event e = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = w};
-
-    return epoll_ctl(l->epoll, EPOLL_CTL_ADD, fd, &e) == 0 || epoll_ctl(l->epoll, EPOLL_CTL_MOD, fd, &e) == 0;
+    return loop_of_this_thread == l;
 }
 
+/* ---- descriptors and memory ---- */
+
+bool loop_poll(struct loop *l, int fd, struct event_source *source)
+{
+    struct epoll_event e = {.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, .data.ptr = source};
+
+    if (epoll_ctl(l->epoll, EPOLL_CTL_ADD, fd, &e) == 0)
+        return true;
+    return epoll_ctl(l->epoll, EPOLL_CTL_MOD, fd, &e) == 0;
+}
+
+/* close alone leaves a descriptor in the epoll set while it has another reference: of a child
+ * process, or of a reader of /proc. */
 void loop_close(struct loop *l, int fd)
 {
     (void)epoll_ctl(l->epoll, EPOLL_CTL_DEL, fd, NULL);
     close(fd);
 }
 
-void loop_free_later(struct loop *l, struct watched *w)
+void loop_free_later(struct loop *l, struct garbage *link, void *memory)
 {
-    w->next = l->garbage;
-    l->garbage = w;
+    *link = (struct garbage){.next = l->garbage, .memory = memory};
+    l->garbage = link;
 }
 
 static void free_garbage(struct loop *l)
 {
     while (l->garbage != NULL) {
-        struct watched *w = l->garbage;
+        void *memory = l->garbage->memory;
 
-        l->garbage = w->next;
-        free(w);
+        l->garbage = l->garbage->next;
+        free(memory);
     }
 }
 
-/* ---- new connections ---- */
+/* ---- waiting ---- */
 
-/* Closes connections that are idle; false if there is none. */
-static bool make_room(struct loop *l)
+static uint64_t due_us(const struct loop *l)
 {
-    struct client *c = TAILQ_FIRST(&l->clients), *next;
-    unsigned closed = 0;
+    uint64_t due = LOOP_NEVER;
 
-    for (; c != NULL && closed < VICTIMS; c = next) {
-        next = TAILQ_NEXT(c, link);
-        if ((c->state != CLIENT_RECEIVING && c->state != CLIENT_HTTP2 && c->state != CLIENT_LINGERING) ||
-            !LIST_EMPTY(&c->rpcs) || l->now < c->progress_ms + l->http->limits.idle_ms)
-            continue;
-        client_close(l, c);
-        closed++;
-    }
-    atomic_fetch_add(&l->http->cut, closed);
-    return closed > 0;
-}
+    if (acceptors_have_more(l->acceptors))
+        return LOOP_AT_ONCE;
+    /* A server without clients sleeps through its ticks. */
+    if (!TAILQ_EMPTY(&l->clients->all) || acceptors_are_paused(l->acceptors))
+        due = 1000 * l->next_tick_ms;
+    for (unsigned i = 0; i < l->part_count; i++) {
+        if (l->parts[i].hooks->due_us != NULL) {
+            uint64_t of_part = l->parts[i].hooks->due_us(l->parts[i].state);
 
-static void accept_some(struct loop *l, struct acceptor *a)
-{
-    for (unsigned i = 0; i < ACCEPTED_MAX && a->pending && !l->full; i++) {
-        int fd = -1, error = EMFILE;
-
-        if (atomic_load(&l->http->clients) < l->http->clients_max) {
-            fd = accept4(a->from->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-            error = errno;
+            due = MIN(due, of_part);
         }
-        if (fd >= 0)
-            client_accept(l, a->from, fd);
-        else if (err_lacks_resources(error))
-            l->full = !make_room(l);
-        else
-            a->pending = error != EAGAIN;
     }
+    return due;
 }
 
-static void on_connection(struct loop *l, struct watched *w, uint32_t events)
+static void on_timer(void *loop, uint32_t events)
 {
-    (void)l;
+    struct loop *l = loop;
+
     (void)events;
-    ((struct acceptor *)w)->pending = true;
+    l->timer_at_us = LOOP_NEVER;
 }
 
-/* True: there are more. */
-static bool accept_clients(struct loop *l)
+/* Has the timer end the next wait at that time or earlier. It is never set later: a system call for
+ * each wait would cost more than a turn without work, above all in a virtual machine. False: the
+ * time has come. */
+static bool set_timer(struct loop *l, uint64_t at_us)
 {
-    bool more = false;
+    struct itimerspec setting = {.it_interval = {0, 0}};
+    uint64_t now_us;
 
-    for (unsigned i = 0; i < l->http->listener_count; i++) {
-        accept_some(l, &l->acceptors[i]);
-        more = more || (l->acceptors[i].pending && !l->full);
-    }
-    return more;
-}
-
-/* ---- the thread ---- */
-
-static void tick(struct loop *l)
-{
-    struct client *c = TAILQ_FIRST(&l->clients), *next;
-
-    if (l->now < l->tick_at)
-        return;
-    l->tick_at = l->now + l->http->limits.tick_ms;
-    l->full = false;
-    if (l->feed.count == 0 || service_follows(l->http->node))
-        l->followed_at = l->now;
-    calls_tick(l);
-    (void)rpcs_tick(l, &l->served);
-    for (; c != NULL; c = next) {
-        next = TAILQ_NEXT(c, link);
-        client_tick(l, c);
-    }
-}
-
-static void on_timer(struct loop *l, struct watched *w, uint32_t events)
-{
-    (void)w;
-    (void)events;
-    l->timer_at = UINT64_MAX;
-}
-
-/* Has the timer end the next wait in time. It is only ever set earlier: a timeout for each wait
- * would cost more than a turn without work, above all in a virtual machine. False: no time is
- * left. */
-static bool set_timer(struct loop *l)
-{
-    uint64_t at =
-        TAILQ_EMPTY(&l->clients) && LIST_EMPTY(&l->served) && !l->full ? l->due : MIN(l->due, 1000 * l->tick_at);
-    uint64_t now = 0;
-
-    if (at >= l->timer_at)
+    if (at_us >= l->timer_at_us)
         return true;
-    now = clock_now_us();
-    if (at <= now)
+    now_us = clock_now_us();
+    if (at_us <= now_us)
         return false;
-    l->timer_at = at;
-    CHECK(timerfd_settime(l->timer, 0, &(struct itimerspec){.it_value = clock_timespec(at - now)}, NULL) == 0);
+    setting.it_value = clock_timespec(at_us - now_us);
+    CHECK(timerfd_settime(l->timer, 0, &setting, NULL) == 0);
+    l->timer_at_us = at_us;
     return true;
 }
 
-static void *run(void *data)
+/* If so, the timer and the notifier are ready to end the sleep. */
+static bool may_sleep(struct loop *l)
 {
-    struct loop *l = data;
-    struct epoll_event events[EVENTS];
-    int count = 0;
+    uint64_t due = due_us(l);
 
-    /* In this order: loop_stop notifies after it has set the flag. */
-    for (unsigned seen = notifier_read(l->notifier); !atomic_load(&l->stopping); seen = notifier_read(l->notifier)) {
-        bool more;
+    if (due == LOOP_AT_ONCE)
+        return false;
+    if (!set_timer(l, due))
+        return false;
+    return notifier_arm(l->notifier, l->notified);
+}
 
-        pool_serve(&l->offloaders);
-        forward_receive(l);
-        calls_answer(l);
-        watches_serve(l, seen, count > 0 ? (unsigned)count : 0);
-        for (struct client *c; (c = LIST_FIRST(&l->woken)) != NULL;) {
-            LIST_REMOVE(c, woken);
-            c->is_woken = false;
-            client_advance(l, c);
-        }
-        more = accept_clients(l) || l->call_count > 0 || watches_have_more(l, seen);
-        count = epoll_wait(l->epoll, events, EVENTS, !more && set_timer(l) && notifier_arm(l->notifier, seen) ? -1 : 0);
-        if (count == 0 || clock_now_ms() > l->now) /* else more calls may come, and share a batch */
-            calls_begin(l);
-        l->now = clock_now_ms();
-        for (int i = 0; i < count; i++) {
-            struct watched *w = events[i].data.ptr;
+static void wait_for_events(struct loop *l, struct epoll_event events[EVENTS_MAX])
+{
+    int timeout_ms = may_sleep(l) ? -1 : 0;
+    int count = epoll_wait(l->epoll, events, EVENTS_MAX, timeout_ms);
 
-            if (w != NULL) /* else the notifier */
-                w->ready(l, w, events[i].events);
-        }
-        tick(l);
-        free_garbage(l);
+    l->event_count = count > 0 ? (unsigned)count : 0;
+}
+
+/* ---- a turn ---- */
+
+static void run_parts(struct loop *l)
+{
+    pushers_take_back(l->pushers);
+    for (unsigned i = 0; i < l->part_count; i++)
+        if (l->parts[i].hooks->turn != NULL)
+            l->parts[i].hooks->turn(l->parts[i].state);
+}
+
+/* While events keep coming, they may bring more requests that can share a batch. */
+static void flush_parts(struct loop *l)
+{
+    if (l->event_count > 0 && clock_now_ms() == l->now_ms)
+        return;
+    for (unsigned i = 0; i < l->part_count; i++)
+        if (l->parts[i].hooks->flush != NULL)
+            l->parts[i].hooks->flush(l->parts[i].state);
+}
+
+static void tick(struct loop *l)
+{
+    l->next_tick_ms = l->now_ms + l->http->limits.tick_ms;
+    acceptors_resume(l->acceptors);
+    for (unsigned i = 0; i < l->part_count; i++)
+        if (l->parts[i].hooks->tick != NULL)
+            l->parts[i].hooks->tick(l->parts[i].state);
+    clients_tick(l->clients);
+}
+
+static void turn(struct loop *l)
+{
+    struct epoll_event events[EVENTS_MAX];
+
+    run_parts(l);
+    clients_advance_woken(l->clients);
+    acceptors_accept(l->acceptors);
+    wait_for_events(l, events);
+    flush_parts(l);
+    l->now_ms = clock_now_ms();
+    for (unsigned i = 0; i < l->event_count; i++) {
+        struct event_source *source = events[i].data.ptr;
+
+        if (source != NULL) /* the notifier has none: it only ends the wait */
+            source->ready(source->owner, events[i].events);
     }
-    pool_stop(&l->pushers);
-    while (!TAILQ_EMPTY(&l->clients))
-        client_close(l, TAILQ_FIRST(&l->clients));
-    rpcs_close(&l->served);
+    if (l->now_ms >= l->next_tick_ms)
+        tick(l);
+    free_garbage(l);
+}
+
+static void *run(void *loop)
+{
+    struct loop *l = loop;
+
+    loop_of_this_thread = l;
+    for (;;) {
+        /* The count is read before the flag, because loop_stop notifies after it has set that. */
+        l->notified = notifier_read(l->notifier);
+        if (atomic_load(&l->stopping))
+            break;
+        turn(l);
+    }
+    pushers_stop(l->pushers);
+    clients_close_all(l->clients);
+    for (unsigned i = 0; i < l->part_count; i++)
+        if (l->parts[i].hooks->stop != NULL)
+            l->parts[i].hooks->stop(l->parts[i].state);
     return NULL;
 }
 
-void loop_start(struct http *h, struct why *why)
+/* ---- start and stop ---- */
+
+struct loop *loop_new(struct http *h, struct notifier *notifier)
 {
-    struct epoll_event e = {.events = EPOLLIN | EPOLLET};
     struct loop *l = xcalloc(1, sizeof *l);
-    bool good;
 
     l->http = h;
-    h->loop = l; /* handlers in the new thread use it */
-    l->notifier = service_notifier(h->node);
-    l->self = worker_new(h);
-    l->rpcs = rpcs_new();
-    service_stamp(h->node, &l->self->result->stamp);
-    l->now = clock_now_ms();
-    feed_init(&l->feed, service_feed(h->node));
-    pool_init(&l->pushers, "watch-pusher", MAX((unsigned)get_nprocs() / 2, 2), l->notifier);
-    pool_init(&l->offloaders, "etcd-worker", 3, l->notifier); /* snapshots take at most two */
-    TAILQ_INIT(&l->clients);
-    STAILQ_INIT(&l->waiting);
+    l->notifier = notifier;
+    l->now_ms = clock_now_ms();
+    l->epoll = -1;
+    l->timer = -1;
+    l->timer_source = (struct event_source){.ready = on_timer, .owner = l};
+    l->timer_at_us = LOOP_NEVER;
+    l->acceptors = acceptors_new(l);
+    l->clients = clients_new();
+    l->relays = relays_new(l);
+    l->pushers = pushers_new(l);
+    return l;
+}
+
+void loop_add_part(struct loop *l, const struct loop_part *hooks, void *state)
+{
+    CHECK(!l->has_thread);
+    CHECK(l->part_count < LOOP_PARTS_MAX);
+    l->parts[l->part_count].hooks = hooks;
+    l->parts[l->part_count].state = state;
+    l->part_count++;
+}
+
+static bool open_descriptors(struct loop *l)
+{
+    struct epoll_event notified = {.events = EPOLLIN | EPOLLET, .data.ptr = NULL};
+
     l->epoll = epoll_create1(EPOLL_CLOEXEC);
     l->timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
-    l->timer_at = UINT64_MAX;
-    l->timer_watched.ready = on_timer;
-    good = epoll_ctl(l->epoll, EPOLL_CTL_ADD, l->notifier->descriptor, &e) == 0 &&
-           loop_watch(l, l->timer, &l->timer_watched);
-    for (unsigned i = 0; i < h->listener_count; i++) {
-        l->acceptors[i] = (struct acceptor){.watched.ready = on_connection, .from = &h->listeners[i]};
-        good = good && loop_watch(l, h->listeners[i].fd, &l->acceptors[i].watched);
-    }
-    if (good && thread_start(&l->thread, "http-loop", 0, run, l) == 0)
-        return;
-    (void)why_set(why, ERR_NO_RESOURCES, "no thread or no descriptor for the event loop: see ulimit -u and -n");
-    loop_free(l);
-    h->loop = NULL;
+    if (l->epoll < 0 || l->timer < 0)
+        return false;
+    if (epoll_ctl(l->epoll, EPOLL_CTL_ADD, l->notifier->descriptor, &notified) != 0)
+        return false;
+    if (!loop_poll(l, l->timer, &l->timer_source))
+        return false;
+    return acceptors_start(l->acceptors);
+}
+
+int loop_start(struct loop *l, struct why *why)
+{
+    if (!open_descriptors(l) || thread_start(&l->thread, "http-loop", 0, run, l) != 0)
+        return why_set(why, ERR_NO_RESOURCES, "no thread or no descriptor for the event loop: see ulimit -u and -n");
+    l->has_thread = true;
+    return 0;
 }
 
 void loop_stop(struct loop *l)
 {
     atomic_store(&l->stopping, true);
+    if (!l->has_thread)
+        return;
     notifier_notify(l->notifier);
     pthread_join(l->thread, NULL);
 }
 
 void loop_free(struct loop *l)
 {
-    if (l == NULL)
-        return;
-    relay_end_all(l);
-    pool_stop(&l->offloaders);
-    free(l->rpcs);
     free_garbage(l);
-    client_free_spares(l);
+    pushers_free(l->pushers);
+    relays_free(l->relays);
+    clients_free(l->clients);
+    acceptors_free(l->acceptors);
     if (l->epoll >= 0)
         close(l->epoll);
     if (l->timer >= 0)

@@ -1,230 +1,338 @@
-/* Passes requests to worker threads, each over a connection of its own, and their answers to the
- * clients, byte for byte.
- *
- * The worker finds the request's head, and what has come of its body, in the exchange. The
- * connection carries the rest of the body, without chunks, until the loop ends its side; x->ended
- * then says why. The answer ends when the worker closes the connection. A client that reads slowly
- * slows down its worker alone. */
+#include "front/relay.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/check.h"
-#include "front/loop.h"
+#include "base/chunks.h"
+#include "front/http1.h"
+#include "front/workers.h"
 
-struct relay {
-    struct watched watched;
-    LIST_ENTRY(relay) link;
-    struct client *client;
-    int fd;
-    bool readable;
-    bool uploading;      /* more of the body will come */
-    bool complete;       /* all of it has been sent */
-    bool blocked;        /* the worker has not taken what was sent before */
-    struct bytes upload; /* not accepted by the socket yet: from `sent` on */
+/* The way of the body from the client to the worker. */
+struct upload {
+    struct bytes piece; /* the worker's socket has taken `sent` bytes of it */
     size_t sent;
-    struct bytes rest; /* what the client sent behind a body in chunks */
-    uint64_t left;     /* of a body with a Content-Length */
+    uint64_t left;   /* of a body with a Content-Length: bytes that have not been received */
+    bool has_more;   /* more is to come from the client */
+    bool is_blocked; /* the worker did not take the last piece at once */
+    bool is_over;    /* the worker has been shown the end, or needs none */
 };
 
-static void on_event(struct loop *l, struct watched *w, uint32_t events)
-{
-    struct relay *r = (struct relay *)w;
+struct relay {
+    struct relays *all;
+    struct client *client;
+    int fd; /* -1: the relay has ended */
+    bool may_read;
+    struct upload upload;
+    struct bytes next_request; /* what the client has sent after a body in chunks */
+    struct event_source source;
+    struct garbage garbage;
+    LIST_ENTRY(relay) link;
+};
 
-    if (r->fd < 0)
-        return;
-    r->readable = r->readable || (events & ~(uint32_t)EPOLLOUT) != 0;
-    client_advance(l, r->client);
+struct relays {
+    struct loop *loop;
+    LIST_HEAD(relay_list, relay) open;
+    STAILQ_HEAD(client_queue, client) queue; /* for a worker */
+};
+
+static void connect_queued(struct relays *all);
+
+struct relays *relays_new(struct loop *l)
+{
+    struct relays *all = xcalloc(1, sizeof *all);
+
+    all->loop = l;
+    STAILQ_INIT(&all->queue);
+    return all;
+}
+
+void relays_free(struct relays *all)
+{
+    CHECK(LIST_EMPTY(&all->open));
+    free(all);
+}
+
+bool relays_have_queue(const struct relays *all)
+{
+    return !STAILQ_EMPTY(&all->queue);
 }
 
 /* ---- the body, to the worker ---- */
 
 static void end_body(struct relay *r, enum body_end why)
 {
-    atomic_store(&r->client->x->ended, why);
-    r->uploading = false;
+    atomic_store(&r->client->request->shared.body_end, why);
+    r->upload.has_more = false;
+}
+
+static void take_chunks(struct relay *r, uint8_t *input, size_t size)
+{
+    struct chunks *chunks = &r->client->arrival.chunks;
+    size_t used = 0;
+
+    bytes_append(&r->upload.piece, input, chunks_decode(chunks, input, size, &used));
+    bytes_append(&r->next_request, input + used, size - used);
+    if (chunks->state == CHUNKS_MALFORMED)
+        end_body(r, BODY_BROKEN);
+    else if (chunks->state == CHUNKS_DONE)
+        end_body(r, BODY_COMPLETE);
+}
+
+static void take_bytes(struct relay *r, const uint8_t *input, size_t size)
+{
+    bytes_append(&r->upload.piece, input, size);
+    r->upload.left -= size;
+    if (r->upload.left == 0)
+        end_body(r, BODY_COMPLETE);
+}
+
+/* Replaces the piece, which is sent, by the next one. False: nothing has come yet. */
+static bool receive_piece(struct relay *r)
+{
+    struct clients *clients = r->all->loop->clients;
+    const bool is_chunked = r->client->request->head.fields.is_chunked;
+    const size_t size = is_chunked ? sizeof clients->room : MIN(r->upload.left, sizeof clients->room);
+    const int received = client_receive(r->client, clients->room, size);
+
+    bytes_reset(&r->upload.piece);
+    r->upload.sent = 0;
+    if (received == 0)
+        return false;
+    if (received < 0)
+        end_body(r, BODY_BROKEN);
+    else if (is_chunked)
+        take_chunks(r, clients->room, (size_t)received);
+    else
+        take_bytes(r, clients->room, (size_t)received);
+    return true;
+}
+
+/* False: the worker takes no more at present. */
+static bool send_piece(struct relay *r)
+{
+    struct upload *u = &r->upload;
+
+    while (u->sent < u->piece.size) {
+        ssize_t sent = send(r->fd, u->piece.data + u->sent, u->piece.size - u->sent, MSG_NOSIGNAL);
+
+        if (sent <= 0) {
+            u->is_blocked = true;
+            return false;
+        }
+        if (u->is_blocked) { /* the time that the worker took does not count against the client */
+            r->client->socket.progress_ms = r->all->loop->now_ms;
+            r->client->arrival.began_ms = r->all->loop->now_ms;
+        }
+        u->is_blocked = false;
+        u->sent += (size_t)sent;
+    }
+    return true;
+}
+
+static bool body_is_wanted(const struct relay *r)
+{
+    const bool is_answered = atomic_load(&r->client->request->shared.status) != 0;
+
+    return !is_answered && r->client->state != CLIENT_CLOSED;
+}
+
+/* Sends what there is of the body, and closes this side after its last byte. */
+static void send_body(struct relay *r)
+{
+    struct upload *u = &r->upload;
+
+    if (!body_is_wanted(r)) {
+        u->has_more = false;
+        u->sent = u->piece.size;
+    }
+    for (;;) {
+        if (!send_piece(r))
+            return;
+        if (!u->has_more)
+            break;
+        if (!receive_piece(r))
+            return;
+    }
+    if (!u->is_over)
+        shutdown(r->fd, SHUT_WR);
+    u->is_over = true;
 }
 
 bool relay_awaits_client(const struct relay *r)
 {
-    return r->uploading && r->sent == r->upload.size;
+    return r->upload.has_more && r->upload.sent == r->upload.piece.size;
 }
 
-/* Receives the next piece into r->upload. False: there is none at present. */
-static bool receive_piece(struct loop *l, struct relay *r)
+void relay_give_up(struct relay *r)
 {
-    struct client *c = r->client;
-    size_t size = c->x->chunked || r->left > sizeof l->room ? sizeof l->room : (size_t)r->left, used = 0;
-    int n = client_receive(l, c, l->room, size);
-
-    if (n == 0)
-        return false;
-    if (n < 0) {
-        end_body(r, BODY_MALFORMED);
-        return true;
-    }
-    size = (size_t)n;
-    if (c->x->chunked) {
-        size = chunks_decode(&c->chunks, l->room, (size_t)n, &used);
-        bytes_append(&r->rest, l->room + used, (size_t)n - used);
-    } else {
-        r->left -= size;
-    }
-    bytes_append(&r->upload, l->room, size);
-    if (c->chunks.state == CHUNKS_MALFORMED)
-        end_body(r, BODY_MALFORMED);
-    else if (c->x->chunked ? c->chunks.state == CHUNKS_DONE : r->left == 0)
-        end_body(r, BODY_COMPLETE);
-    return true;
-}
-
-/* Sends what there is of the body, and ends this side behind its last byte. */
-static void send_body(struct loop *l, struct relay *r)
-{
-    struct client *c = r->client;
-
-    if (atomic_load(&c->x->status) != 0 || c->state == CLIENT_GONE) { /* nobody reads the rest */
-        r->uploading = false;
-        r->sent = r->upload.size;
-    }
-    while (r->sent < r->upload.size || r->uploading) {
-        ssize_t n;
-
-        if (r->sent == r->upload.size) {
-            bytes_reset(&r->upload);
-            r->sent = 0;
-            if (!receive_piece(l, r))
-                return;
-            continue;
-        }
-        n = send(r->fd, r->upload.data + r->sent, r->upload.size - r->sent, MSG_NOSIGNAL);
-        if (n > 0 && r->blocked) /* the time that the worker took does not count for the client */
-            c->progress_ms = c->began_ms = l->now;
-        r->blocked = n <= 0;
-        if (n <= 0)
-            return;
-        r->sent += (size_t)n;
-    }
-    if (!r->complete)
-        shutdown(r->fd, SHUT_WR);
-    r->complete = true;
-}
-
-void relay_give_up(struct loop *l, struct relay *r)
-{
-    end_body(r, BODY_TIMEOUT);
-    send_body(l, r);
+    end_body(r, BODY_TIMED_OUT);
+    send_body(r);
 }
 
 /* ---- the answer, to the client ---- */
 
-static void connect_waiting(struct loop *l);
-
-static void end(struct loop *l, struct relay *r)
+static void end_relay(struct relay *r)
 {
+    struct relays *all = r->all;
     struct client *c = r->client;
 
-    loop_close(l, r->fd);
-    workers_disconnect(l->http->pool, c->x);
+    loop_close(all->loop, r->fd);
     r->fd = -1;
-    c->relay = NULL;
+    if (!atomic_load(&c->request->shared.is_served)) { /* so the client gets no answer */
+        workers_withdraw(all->loop->http->workers, c->request);
+        c->request->reply.closes = true;
+    }
+    atomic_fetch_sub(&all->loop->http->busy_workers, 1);
+    bytes_append(&c->request->input, r->next_request.data, r->next_request.size);
+    bytes_clear(&r->next_request);
+    bytes_clear(&r->upload.piece);
     LIST_REMOVE(r, link);
-    atomic_fetch_sub(&l->http->working, 1);
-    bytes_append(&c->x->input, r->rest.data, r->rest.size);
-    bytes_clear(&r->upload);
-    bytes_clear(&r->rest);
-    loop_free_later(l, &r->watched);
-    if (c->state == CLIENT_RUNNING)
+    loop_free_later(all->loop, &r->garbage, r);
+    c->relay = NULL;
+    if (c->state == CLIENT_RELAYING)
         c->state = CLIENT_ANSWERED;
-    connect_waiting(l);
+    connect_queued(all);
 }
 
-static void send_answer(struct loop *l, struct relay *r)
+static void pass_answer_on(struct relay *r)
 {
-    while (r->readable && client_flush(l, r->client)) {
-        ssize_t n = recv(r->fd, l->room, sizeof l->room, 0);
+    struct clients *clients = r->all->loop->clients;
 
-        if (n > 0) {
-            client_write(l, r->client, l->room, (size_t)n);
-        } else if (n < 0 && errno == EAGAIN) {
-            r->readable = false;
+    while (r->may_read && client_flush(r->client)) {
+        ssize_t received = recv(r->fd, clients->room, sizeof clients->room, 0);
+
+        if (received > 0) {
+            client_write(r->client, view_of(clients->room, (size_t)received));
+        } else if (received < 0 && errno == EAGAIN) {
+            r->may_read = false;
         } else {
-            end(l, r);
+            end_relay(r);
             return;
         }
     }
 }
 
-void relay_advance(struct loop *l, struct relay *r)
+void relay_advance(struct relay *r)
 {
-    send_body(l, r);
-    send_answer(l, r);
+    send_body(r);
+    pass_answer_on(r);
 }
 
-void relay_end_all(struct loop *l)
+void relay_abandon(struct client *c)
 {
-    while (!LIST_EMPTY(&l->relays)) {
-        struct client *c = LIST_FIRST(&l->relays)->client;
+    if (c->state == CLIENT_QUEUED)
+        STAILQ_REMOVE(&c->loop->relays->queue, c, client, queued);
+    else
+        atomic_store(&c->request->shared.is_abandoned, true);
+}
 
-        atomic_store(&c->x->served, true); /* or no worker ever takes it */
-        end(l, c->relay);
-        client_advance(l, c);
+void relays_end_all(struct relays *all)
+{
+    while (!LIST_EMPTY(&all->open)) {
+        struct client *c = LIST_FIRST(&all->open)->client;
+
+        CHECK(c->state == CLIENT_CLOSED);
+        atomic_store(&c->request->shared.is_served, true); /* no worker is left to take it */
+        end_relay(c->relay);
+        client_advance(c);
     }
 }
 
-/* ---- beginning ---- */
+/* ---- the beginning ---- */
 
-static void connect_worker(struct loop *l, struct client *c)
+static void on_event(void *relay, uint32_t events)
 {
-    struct exchange *x = c->x;
+    struct relay *r = relay;
+
+    if (r->fd < 0)
+        return; /* an earlier event of this turn has ended it */
+    if ((events & ~(uint32_t)EPOLLOUT) != 0)
+        r->may_read = true;
+    client_advance(r->client);
+}
+
+static struct relay *relay_new(struct relays *all, struct client *c)
+{
+    struct http_request *request = c->request;
     struct relay *r = xcalloc(1, sizeof *r);
 
-    r->watched.ready = on_event;
+    r->all = all;
     r->client = c;
-    r->left = x->content_length - x->body.size;
-    bytes_init(&r->upload, SIZE_MAX / 2);
-    bytes_init(&r->rest, SIZE_MAX / 2);
-    if (x->body_taken)
-        atomic_store(&x->ended, BODY_COMPLETE);
-    r->complete = x->body_taken; /* the worker ends first, so no port stays in TIME_WAIT */
-    r->uploading = atomic_load(&x->ended) == BODY_MORE;
-    r->fd = workers_connect(l->http->pool, x, &r->upload);
-    if (r->fd >= 0 && loop_watch(l, r->fd, &r->watched)) {
-        atomic_fetch_add(&l->http->working, 1);
-        LIST_INSERT_HEAD(&l->relays, r, link);
-        c->relay = r;
+    r->source = (struct event_source){.ready = on_event, .owner = r};
+    bytes_init(&r->upload.piece, BYTES_NO_LIMIT);
+    bytes_init(&r->next_request, BYTES_NO_LIMIT);
+    if (request->body.is_whole)
+        atomic_store(&request->shared.body_end, BODY_COMPLETE);
+    if (!request->head.fields.is_chunked)
+        r->upload.left = request->head.fields.content_length - request->body.received.size;
+    r->upload.has_more = atomic_load(&request->shared.body_end) == BODY_NOT_ENDED;
+    /* Without an upload the worker closes first, so that no port stays in TIME_WAIT. */
+    r->upload.is_over = request->body.is_whole;
+    return r;
+}
+
+/* False: there is no descriptor for it. */
+static bool connect_relay(struct relay *r)
+{
+    struct loop *l = r->all->loop;
+
+    r->fd = workers_connect(l->http->workers, r->client->request, &r->upload.piece);
+    if (r->fd < 0)
+        return false;
+    if (loop_poll(l, r->fd, &r->source))
+        return true;
+    close(r->fd);
+    workers_withdraw(l->http->workers, r->client->request);
+    r->client->request->reply.closes = true;
+    return false;
+}
+
+static void give_to_worker(struct relays *all, struct client *c)
+{
+    struct relay *r = relay_new(all, c);
+
+    if (!connect_relay(r)) {
+        bytes_clear(&r->upload.piece);
+        free(r);
+        request_run(c, c->request->protocol->refuse_busy);
         return;
     }
-    if (r->fd >= 0) {
-        close(r->fd);
-        workers_disconnect(l->http->pool, x);
+    atomic_fetch_add(&all->loop->http->busy_workers, 1);
+    LIST_INSERT_HEAD(&all->open, r, link);
+    c->relay = r;
+    c->state = CLIENT_RELAYING;
+}
+
+static bool has_free_worker(const struct relays *all)
+{
+    return atomic_load(&all->loop->http->busy_workers) < all->loop->http->worker_count;
+}
+
+void relay_begin(struct client *c)
+{
+    struct relays *all = c->loop->relays;
+
+    CHECK(c->state == CLIENT_HANDLING);
+    if (has_free_worker(all)) {
+        give_to_worker(all, c);
+        return;
     }
-    bytes_clear(&r->upload);
-    free(r);
-    exchange_error(x, 503, "busy", "no descriptor is left for this request (ulimit -n)");
-    exchange_close(x);
-    c->state = CLIENT_ANSWERED;
+    c->state = CLIENT_QUEUED;
+    STAILQ_INSERT_TAIL(&all->queue, c, queued);
 }
 
-void relay_begin(struct loop *l, struct client *c)
+static void connect_queued(struct relays *all)
 {
-    c->x->to_worker = false;
-    if (atomic_load(&l->http->working) < l->http->threads)
-        connect_worker(l, c);
-    else
-        STAILQ_INSERT_TAIL(&l->waiting, c, waiting);
-}
+    while (relays_have_queue(all) && has_free_worker(all) && !atomic_load(&all->loop->stopping)) {
+        struct client *c = STAILQ_FIRST(&all->queue);
 
-static void connect_waiting(struct loop *l)
-{
-    struct client *c;
-
-    while ((c = STAILQ_FIRST(&l->waiting)) != NULL && atomic_load(&l->http->working) < l->http->threads &&
-           !atomic_load(&l->stopping)) {
-        STAILQ_REMOVE_HEAD(&l->waiting, waiting);
-        connect_worker(l, c);
-        client_advance(l, c);
+        STAILQ_REMOVE_HEAD(&all->queue, queued);
+        give_to_worker(all, c);
+        client_advance(c);
     }
 }

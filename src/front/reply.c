@@ -1,247 +1,244 @@
-/* Writes answers: the head, and a short body with it in one send.
- *
- * Every answer has a Date, and Raftd-Leader, which is empty if no leader is known. Answers to GET
- * and HEAD have "Cache-Control: no-cache", because a cache would make reads stale. */
-#include <stdlib.h>
+#include "front/reply.h"
+
 #include <string.h>
+#include <time.h>
 
 #include "base/check.h"
-#include "base/clock.h"
-#include "base/logger.h"
-#include "front/loop.h"
+#include "front/client.h"
+#include "front/workers.h"
+#include "net/http_head.h"
 
-#define KEPT         (64U << 10) /* a larger buffer is freed after the request */
-#define BUFFERED_MAX (32U << 20) /* bytes of answers that the event loop keeps for slow readers */
-#define HEAD_MAX     1280        /* without the extra lines: fixed text, names, numbers, Origin */
+#define BUFFERED_MAX_BYTES (32U << 20) /* of answers that the event loop keeps for slow readers */
+#define DIGITS_SIZE        21          /* of a uint64_t, with the NUL */
 
-#define PUT(p, literal) mempcpy(p, literal, sizeof(literal) - 1)
+static const char *const reasons[] = {
+    [200] = "OK",
+    [201] = "Created",
+    [204] = "No Content",
+    [304] = "Not Modified",
+    [307] = "Temporary Redirect",
+    [400] = "Bad Request",
+    [401] = "Unauthorized",
+    [403] = "Forbidden",
+    [404] = "Not Found",
+    [405] = "Method Not Allowed",
+    [408] = "Request Timeout",
+    [409] = "Conflict",
+    [410] = "Gone",
+    [412] = "Precondition Failed",
+    [413] = "Content Too Large",
+    [414] = "URI Too Long",
+    [417] = "Expectation Failed",
+    [421] = "Misdirected Request",
+    [428] = "Precondition Required",
+    [429] = "Too Many Requests",
+    [431] = "Request Header Fields Too Large",
+    [500] = "Internal Server Error",
+    [501] = "Not Implemented",
+    [503] = "Service Unavailable",
+    [504] = "Gateway Timeout",
+    [505] = "HTTP Version Not Supported",
+    [507] = "Insufficient Storage",
+};
 
-static char *put_number(char *p, uint64_t number)
+const char *http_status_reason(int status)
 {
-    char digits[20];
-    size_t n = sizeof digits;
+    CHECK((size_t)status < sizeof reasons / sizeof reasons[0]);
+    CHECK(reasons[status] != NULL);
+    return reasons[status];
+}
 
+int http_reply_status(const struct http_request *r)
+{
+    return atomic_load(&r->shared.status);
+}
+
+/* ---- header lines: every answer has several, so they are made without printf ---- */
+
+/* Returns the first digit, which is somewhere in `digits`. */
+static const char *format_number(char digits[DIGITS_SIZE], uint64_t number)
+{
+    char *first = digits + DIGITS_SIZE - 1;
+
+    *first = '\0';
     do {
-        digits[--n] = (char)('0' + number % 10);
+        *--first = (char)('0' + number % 10);
         number /= 10;
     } while (number > 0);
-    return mempcpy(p, digits + n, sizeof digits - n);
+    return first;
 }
 
-static char *put_line(char *p, const char *name, const char *value)
+static void append_line(struct bytes *out, const char *name, const char *value)
 {
-    return PUT(stpcpy(stpcpy(p, name), value), "\r\n");
+    const size_t name_size = strlen(name), value_size = strlen(value);
+    const size_t size = name_size + strlen(": ") + value_size + strlen("\r\n");
+    uint8_t *end = bytes_reserve(out, size);
+
+    end = mempcpy(end, name, name_size);
+    end = mempcpy(end, ": ", strlen(": "));
+    end = mempcpy(end, value, value_size);
+    (void)mempcpy(end, "\r\n", strlen("\r\n"));
+    out->size += size;
 }
 
-static char *put_count(char *p, const char *name, uint64_t value)
+void http_reply_header(struct http_request *r, const char *name, const char *value)
 {
-    return PUT(put_number(stpcpy(p, name), value), "\r\n");
+    append_line(&r->reply.headers, name, value);
 }
 
-const char *reply_status_line(int status)
+void http_reply_number(struct http_request *r, const char *name, uint64_t value)
 {
-    static const char *const lines[] = {
-        [200] = "200 OK",
-        [201] = "201 Created",
-        [204] = "204 No Content",
-        [304] = "304 Not Modified",
-        [307] = "307 Temporary Redirect",
-        [400] = "400 Bad Request",
-        [401] = "401 Unauthorized",
-        [403] = "403 Forbidden",
-        [404] = "404 Not Found",
-        [405] = "405 Method Not Allowed",
-        [408] = "408 Request Timeout",
-        [409] = "409 Conflict",
-        [410] = "410 Gone",
-        [412] = "412 Precondition Failed",
-        [413] = "413 Content Too Large",
-        [414] = "414 URI Too Long",
-        [417] = "417 Expectation Failed",
-        [421] = "421 Misdirected Request",
-        [428] = "428 Precondition Required",
-        [429] = "429 Too Many Requests",
-        [431] = "431 Request Header Fields Too Large",
-        [501] = "501 Not Implemented",
-        [503] = "503 Service Unavailable",
-        [504] = "504 Gateway Timeout",
-        [505] = "505 HTTP Version Not Supported",
-        [507] = "507 Insufficient Storage",
+    char digits[DIGITS_SIZE];
 
-    };
-    const char *line = (size_t)status < sizeof lines / sizeof lines[0] ? lines[status] : NULL;
-
-    return line != NULL ? line : "500 Internal Server Error";
+    append_line(&r->reply.headers, name, format_number(digits, value));
 }
 
-/* Formatted once a second. raftd sets no locale, so the names are English. */
-static const char *date(struct worker *w)
+void http_reply_etag(struct http_request *r, uint64_t tag)
+{
+    char digits[DIGITS_SIZE];
+
+    bytes_append_text(&r->reply.headers, "ETag: \"");
+    bytes_append_text(&r->reply.headers, format_number(digits, tag));
+    bytes_append_text(&r->reply.headers, "\"\r\n");
+}
+
+void http_reply_line(struct http_request *r, const char *line)
+{
+    bytes_append_text(&r->reply.headers, line);
+    bytes_append_text(&r->reply.headers, "\r\n");
+}
+
+/* ---- the head ---- */
+
+/* It is formatted once a second. raftd sets no locale, so the names are English. */
+static const char *date_of(struct http_thread *thread)
 {
     time_t now = time(NULL);
-    struct tm tm;
+    struct tm parts;
 
-    if (w->date_s == now)
-        return w->date;
-    strftime(w->date, sizeof w->date, "%a, %d %b %Y %T GMT", gmtime_r(&now, &tm));
-    w->date_s = now;
-    return w->date;
+    if (thread->date_s != now) {
+        strftime(thread->date, sizeof thread->date, "%a, %d %b %Y %T GMT", gmtime_r(&now, &parts));
+        thread->date_s = now;
+    }
+    return thread->date;
 }
 
-/* The header lines that all answers have. */
-static char *put_head(char *p, struct exchange *x, int status, const char *type, const struct service_stamp *stamp)
+static void append_status_line(struct bytes *out, int status)
 {
-    p = put_line(p, "HTTP/1.1 ", reply_status_line(status));
-    p = put_line(p, "Date: ", date(x->worker));
-    p = put_line(p, "Raftd-Node: ", stamp->node);
-    p = put_line(p, "Raftd-Leader: ", stamp->leader);
-    p = put_count(p, "Raftd-Term: ", stamp->term);
-    p = put_count(p, "Raftd-Index: ", stamp->index);
-    if (x->bulk)
-        p = put_count(p, "Raftd-Written: ", x->written);
-    if (x->method == METHOD_GET || x->method == METHOD_HEAD)
-        p = PUT(p, "Cache-Control: no-cache\r\n");
-    if (x->headers[HEADER_ORIGIN] != NULL && page_may_read(x))
-        p = PUT(put_line(p, "Access-Control-Allow-Origin: ", x->headers[HEADER_ORIGIN]),
-                "Access-Control-Allow-Headers: Authorization\r\nVary: Origin\r\n");
-    if (x->close)
-        p = PUT(p, "Connection: close\r\n");
-    else if (x->http_1_0)
-        p = PUT(p, "Connection: keep-alive\r\n");
-    if (type != NULL)
-        p = put_line(p, "Content-Type: ", type);
-    return p;
+    char digits[DIGITS_SIZE];
+
+    bytes_append_text(out, "HTTP/1.1 ");
+    bytes_append_text(out, format_number(digits, (uint64_t)status));
+    bytes_append_char(out, ' ');
+    bytes_append_text(out, http_status_reason(status));
+    bytes_append_text(out, "\r\n");
 }
 
-static bool write_all(struct exchange *x, const void *data, size_t size)
+/* Leaves the head in r->thread->out. */
+static void make_head(struct http_request *r, int status, enum reply_framing framing)
 {
-    if (x->connection != NULL)
-        return worker_write(x, data, size);
-    client_write(x->http->loop, x->client, data, size);
+    struct bytes *out = &r->thread->out;
+
+    CHECK(http_reply_status(r) == 0);
+    atomic_store(&r->shared.status, status);
+    r->reply.framing = framing;
+    if (!r->body.is_whole || framing == FRAMING_UNTIL_CLOSE)
+        r->reply.closes = true;
+    bytes_reset(out);
+    append_status_line(out, status);
+    append_line(out, "Date", date_of(r->thread));
+    if (r->reply.closes)
+        append_line(out, "Connection", "close");
+    else if (r->head.is_http_1_0)
+        append_line(out, "Connection", "keep-alive");
+    bytes_append(out, r->reply.headers.data, r->reply.headers.size);
+    bytes_append_text(out, "\r\n");
+}
+
+/* ---- sending ---- */
+
+static bool write_all(struct http_request *r, struct view data)
+{
+    if (http_request_is_in_worker(r))
+        return worker_write(r, data);
+    client_write(r->client, data);
     return true;
 }
 
-/* A client that does not read has much memory of the event loop, but only one worker. */
-static bool is_left_to_worker(struct exchange *x, const struct reply *r)
+void http_reply_send(struct http_request *r, int status, struct view body)
 {
-    x->to_worker = x->connection == NULL && r->body.size > SMALL_MAX && (METHOD_BIT(x->method) & READS) != 0 &&
-                   x->http->loop->buffered > BUFFERED_MAX;
-    return x->to_worker;
-}
+    struct bytes *out = &r->thread->out;
 
-void exchange_send(struct exchange *x, const struct reply *r, const struct service_stamp *stamp)
-{
-    struct bytes *out = &x->worker->out;
-    bool body = r->body.size > 0 && x->method != METHOD_HEAD;
-    bool together = body && r->body.size <= SMALL_MAX;
-    struct service_stamp present;
-    char *begin, *p;
-
-    CHECK(x->status == 0);
-    if (is_left_to_worker(x, r))
-        return;
-    x->status = r->status;
-    x->close = x->close || !x->body_taken;
-    if (stamp == NULL) {
-        service_stamp(x->http->node, &present);
-        stamp = &present;
+    if (http_status_has_body(status))
+        http_reply_number(r, "Content-Length", body.size);
+    make_head(r, status, FRAMING_LENGTH);
+    if (r->head.method == METHOD_HEAD) {
+        (void)write_all(r, bytes_view(out));
+    } else if (body.size <= REPLY_SMALL_BYTES) {
+        bytes_append(out, body.data, body.size);
+        (void)write_all(r, bytes_view(out));
+    } else if (write_all(r, bytes_view(out))) {
+        (void)write_all(r, body);
     }
-    bytes_reset(out);
-    begin = p = (char *)bytes_reserve(out, HEAD_MAX + r->extra.size + (together ? r->body.size : 0));
-    p = put_head(p, x, r->status, r->type, stamp);
-    if (r->etag != 0) {
-        p = PUT(p, "ETag: \"");
-        p = put_number(p, r->etag);
-        p = PUT(p, "\"\r\n");
+}
+
+void http_reply_begin(struct http_request *r, int status)
+{
+    if (r->head.is_http_1_0) {
+        make_head(r, status, FRAMING_UNTIL_CLOSE);
+    } else {
+        http_reply_header(r, "Transfer-Encoding", "chunked");
+        make_head(r, status, FRAMING_CHUNKS);
     }
-    if (r->extra.size > 0)
-        p = mempcpy(p, r->extra.data, r->extra.size);
-    if (r->status != 204 && r->status != 304)
-        p = put_count(p, "Content-Length: ", r->body.size);
-    p = PUT(p, "\r\n");
-    if (together)
-        p = mempcpy(p, r->body.data, r->body.size);
-    if (write_all(x, begin, (size_t)(p - begin)) && body && !together)
-        write_all(x, r->body.data, r->body.size);
+    (void)write_all(r, bytes_view(&r->thread->out));
 }
 
-void exchange_send_json(struct exchange *x, int status, json_t *value, const struct service_stamp *stamp)
+void http_reply_begin_sized(struct http_request *r, int status, uint64_t size)
 {
-    char *text = json_dumps(value, JSON_COMPACT);
-    struct bytes *out = &x->worker->text;
-
-    CHECK(text != NULL);
-    bytes_reset(out);
-    bytes_append_text(out, text);
-    bytes_append_char(out, '\n');
-    free(text);
-    json_decref(value);
-    exchange_send(x, &(struct reply){.status = status, .type = "application/json", .body = bytes_view(out)}, stamp);
+    http_reply_number(r, "Content-Length", size);
+    make_head(r, status, FRAMING_LENGTH);
+    (void)write_all(r, bytes_view(&r->thread->out));
 }
 
-void exchange_stream_begin(struct exchange *x, const struct stream *head, const struct service_stamp *stamp)
+struct view http_chunk(struct bytes *buffer, struct view piece)
 {
-    struct bytes *out = &x->worker->out;
-    char *begin, *p;
-
-    CHECK(x->status == 0);
-    x->status = head->status != 0 ? head->status : 200;
-    x->has_length = head->has_length;
-    x->close = x->close || !x->body_taken || (x->http_1_0 && !x->has_length);
-    bytes_reset(out);
-    begin = p = (char *)bytes_reserve(out, HEAD_MAX + head->extra.size);
-    p = put_head(p, x, x->status, head->type, stamp);
-    if (head->extra.size > 0)
-        p = mempcpy(p, head->extra.data, head->extra.size);
-    if (x->has_length)
-        p = put_count(p, "Content-Length: ", head->size);
-    else if (!x->http_1_0)
-        p = PUT(p, "Transfer-Encoding: chunked\r\n");
-    p = PUT(p, "\r\n");
-    write_all(x, begin, (size_t)(p - begin));
+    CHECK(piece.size > 0); /* an empty chunk would end the body */
+    bytes_reset(buffer);
+    bytes_printf(buffer, "%zx\r\n", piece.size);
+    bytes_append(buffer, piece.data, piece.size);
+    bytes_append_text(buffer, "\r\n");
+    return bytes_view(buffer);
 }
 
-struct view stream_chunk(struct worker *w, struct view data)
+bool http_reply_write(struct http_request *r, struct view piece)
 {
-    bytes_reset(&w->out);
-    bytes_printf(&w->out, "%zx\r\n", data.size);
-    bytes_append(&w->out, data.data, data.size);
-    bytes_append_text(&w->out, "\r\n");
-    return bytes_view(&w->out);
+    CHECK(http_reply_status(r) != 0);
+    if (piece.size == 0 || r->head.method == METHOD_HEAD)
+        return true;
+    if (r->reply.framing == FRAMING_CHUNKS)
+        piece = http_chunk(&r->thread->out, piece);
+    return write_all(r, piece);
 }
 
-bool exchange_stream_write(struct exchange *x, struct bytes *data)
+void http_reply_end(struct http_request *r)
 {
-    struct view piece = x->http_1_0 || x->has_length ? bytes_view(data) : stream_chunk(x->worker, bytes_view(data));
-    bool ok = data->size == 0 || x->method == METHOD_HEAD || write_all(x, piece.data, piece.size);
-
-    bytes_reset(data);
-    return ok;
+    if (r->reply.framing == FRAMING_CHUNKS && r->head.method != METHOD_HEAD)
+        (void)write_all(r, view_of_text(HTTP_LAST_CHUNK));
 }
 
-void exchange_stream_end(struct exchange *x, bool complete)
+void http_reply_break_off(struct http_request *r)
 {
-    if (!complete)
-        x->close = true;
-    else if (!x->http_1_0 && !x->has_length && x->method != METHOD_HEAD)
-        write_all(x, "0\r\n\r\n", 5);
+    r->reply.closes = true;
 }
 
-static void release_if_large(struct bytes *b)
+bool http_reply_flush(struct http_request *r)
 {
-    if (b->capacity > KEPT)
-        bytes_clear(b);
+    CHECK(!http_request_is_in_worker(r));
+    return client_flush(r->client);
 }
 
-void exchange_close(struct exchange *x)
+bool http_reply_memory_is_short(const struct http_request *r)
 {
-    struct worker *w = x->worker;
-
-    CHECK(x->status != 0);
-    release_if_large(&w->out);
-    release_if_large(&w->body);
-    release_if_large(&w->value);
-    release_if_large(&w->text);
-    metrics_count(&w->counts, x->method, x->status, clock_now_us() - x->started_us);
-    log_trace("request answered: status=%d path=\"%.*s\"", x->status, (int)(x->path.size < 200 ? x->path.size : 200),
-              (const char *)x->path.data);
+    CHECK(!http_request_is_in_worker(r));
+    return r->client->loop->clients->buffered_bytes > BUFFERED_MAX_BYTES;
 }

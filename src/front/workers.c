@@ -1,16 +1,13 @@
-/* The threads in which handlers may wait: those of civetweb, which listens on a private port of the
- * loopback interface.
- *
- * Only the event loop may use that port. Its requests have a secret of this process and the place
- * of their exchange as the path, and nothing else: head and limits were checked before, so there is
- * no second parser that could disagree. Another local process gets 403, or is disconnected after
- * SILENT_MS, and never holds a handler for longer. */
+#include "front/workers.h"
+
 #include <civetweb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -18,235 +15,277 @@
 
 #include "base/check.h"
 #include "base/logger.h"
-#include "front/loop.h"
+#include "base/text.h"
+#include "front/http1.h"
 
-#define SILENT_MS   1000
-#define LONG_BODY   (1ULL << 60) /* its end is that of the connection */
-#define SECRET_SIZE 32           /* hexadecimal digits */
+#define SILENT_MS       1000         /* civetweb's timeout for one read or write */
+#define ENDLESS_BODY    (1ULL << 60) /* as a Content-Length: the body ends with the connection */
+#define SECRET_DIGITS   32
+#define WRITE_MAX_BYTES 16384 /* in one call of civetweb */
+#define LISTENER_FD_MAX 1024  /* civetweb opens its socket before clients can come */
+
+/* The kinds of thread that civetweb announces. */
+enum { CIVETWEB_ACCEPTOR = 0, CIVETWEB_WORKER = 1 };
 
 struct workers {
-    struct mg_context *context;
     struct http *http;
+    struct mg_context *civetweb;
     uint16_t port;
-    char secret[SECRET_SIZE + 1];
-    atomic_bool accepting; /* civetweb's accepting thread has started */
-    pthread_mutex_t lock;  /* guards `complaint` */
-    bool starting;         /* until then civetweb's messages are kept */
+    char path_prefix[SECRET_DIGITS + sizeof "//"]; /* "/SECRET/" */
+    atomic_bool has_acceptor;                      /* civetweb's accepting thread has begun */
+    atomic_uint begun;                             /* workers that have begun */
+
+    pthread_mutex_t lock; /* guards the next two */
+    bool is_starting;     /* civetweb's first message is kept instead of logged */
     struct why complaint;
-    _Atomic(struct exchange *) places[]; /* for the next worker; one for each */
+
+    _Atomic(struct http_request *) slots[]; /* one for each worker; NULL: free */
 };
 
 /* ---- the event loop's side ---- */
 
-int workers_connect(struct workers *p, struct exchange *x, struct bytes *request)
+static unsigned fill_slot(struct workers *all, struct http_request *r)
 {
-    struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(p->port)};
-    const struct linger reset = {.l_onoff = 1}; /* no port stays in TIME_WAIT */
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), on = 1;
-    unsigned place = 0;
+    unsigned slot = 0;
+
+    while (atomic_load(&all->slots[slot]) != NULL) { /* only this thread fills slots */
+        slot++;
+        CHECK(slot < all->http->worker_count);
+    }
+    atomic_store(&all->slots[slot], r);
+    return slot;
+}
+
+int workers_connect(struct workers *all, struct http_request *r, struct bytes *greeting)
+{
+    struct sockaddr_in to = {.sin_family = AF_INET, .sin_port = htons(all->port)};
+    const struct linger reset = {.l_onoff = 1, .l_linger = 0}; /* no port stays in TIME_WAIT */
+    const unsigned long long length = r->body.is_whole ? 0 : ENDLESS_BODY;
+    const int on = 1;
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
     if (fd < 0)
         return -1;
-    for (struct exchange *none = NULL; !atomic_compare_exchange_strong(&p->places[place], &none, x); none = NULL)
-        CHECK(++place < p->http->threads);
     to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     (void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     (void)connect(fd, (const struct sockaddr *)&to, sizeof to); /* an event tells the result */
-    bytes_printf(request, "POST /%s/%u HTTP/1.1\r\nHost: raftd\r\nContent-Length: %llu\r\n\r\n", p->secret, place,
-                 x->body_taken ? 0 : LONG_BODY);
+    bytes_printf(greeting, "POST %s%u HTTP/1.1\r\nHost: raftd\r\nContent-Length: %llu\r\n\r\n", all->path_prefix,
+                 fill_slot(all, r), length);
     return fd;
 }
 
-void workers_disconnect(struct workers *p, struct exchange *x)
+void workers_withdraw(struct workers *all, struct http_request *r)
 {
-    if (atomic_load(&x->served))
-        return;
-    x->close = true;
-    for (unsigned i = 0; i < p->http->threads; i++) {
-        struct exchange *here = x;
+    for (unsigned slot = 0; slot < all->http->worker_count; slot++) {
+        struct http_request *expected = r;
 
-        (void)atomic_compare_exchange_strong(&p->places[i], &here, NULL);
+        (void)atomic_compare_exchange_strong(&all->slots[slot], &expected, NULL);
     }
 }
 
 /* ---- the worker's side ---- */
 
-size_t worker_read(struct exchange *x, void *data, size_t size)
+size_t worker_read(struct http_request *r, void *data, size_t size)
 {
-    int n = 0;
+    int received = 0;
 
-    /* 0: nothing within SILENT_MS, which the event loop decides about. */
-    while (n == 0 && !atomic_load(&x->abandoned))
-        n = mg_read(x->connection, data, size);
-    return n > 0 ? (size_t)n : 0;
+    /* 0 means that nothing came within SILENT_MS. The event loop decides when that is too long. */
+    while (received == 0 && !atomic_load(&r->shared.is_abandoned))
+        received = mg_read(r->worker, data, size);
+    return received > 0 ? (size_t)received : 0;
 }
 
-bool worker_write(struct exchange *x, const void *data, size_t size)
+bool worker_write(struct http_request *r, struct view data)
 {
-    const char *p = data;
+    /* civetweb fails in the same way for a slow reader and for one that has gone. So the worker
+     * tries again until the event loop says that the client has gone. */
+    while (data.size > 0 && !atomic_load(&r->shared.is_abandoned)) {
+        int sent = mg_write(r->worker, data.data, MIN(data.size, WRITE_MAX_BYTES));
 
-    while (size > 0 && !atomic_load(&x->abandoned)) {
-        int n = mg_write(x->connection, p, size < SMALL_MAX ? size : SMALL_MAX);
-
-        /* It does not tell a slow reader from an end, of which the event loop tells. */
-        if (n > 0) {
-            p += n;
-            size -= (size_t)n;
-        }
+        if (sent > 0)
+            data = view_of(data.data + sent, data.size - (size_t)sent);
     }
-    return size == 0;
+    return data.size == 0;
 }
 
-/* The exchange that waits for the sender of this path; NULL: it is not the event loop. */
-static struct exchange *take_exchange(struct workers *p, const char *path)
+/* The request that the sender of this path has put into a slot; NULL: it is not the event loop. */
+static struct http_request *take_request(struct workers *all, const char *path)
 {
-    unsigned place = 0;
+    uint64_t slot = 0;
 
-    if (path == NULL || strlen(path) < SECRET_SIZE + 3 || memcmp(path + 1, p->secret, SECRET_SIZE) != 0 ||
-        sscanf(path + SECRET_SIZE + 2, "%u", &place) != 1 || place >= p->http->threads)
+    if (path == NULL || !view_starts_with(view_of_text(path), view_of_text(all->path_prefix)))
         return NULL;
-    return atomic_exchange(&p->places[place], NULL);
+    if (text_u64(path + strlen(all->path_prefix), all->http->worker_count - 1, &slot) != 0)
+        return NULL;
+    return atomic_exchange(&all->slots[slot], NULL);
 }
 
 static int on_request(struct mg_connection *connection)
 {
     static const char refused[] = "HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
-    struct workers *p = mg_get_user_data(mg_get_context(connection));
-    struct exchange *x = take_exchange(p, mg_get_request_info(connection)->local_uri_raw);
+    struct workers *all = mg_get_user_data(mg_get_context(connection));
+    struct http_request *r = take_request(all, mg_get_request_info(connection)->local_uri_raw);
 
-    if (x == NULL) {
-        (void)mg_write(connection, refused, sizeof refused - 1);
+    if (r == NULL) {
+        (void)mg_write(connection, refused, strlen(refused));
         return 403;
     }
-    x->connection = connection;
-    x->worker = mg_get_thread_pointer(connection);
-    exchange_serve(x);
-    exchange_close(x);
-    atomic_store(&x->served, true);
-    return 200;
+    r->worker = connection;
+    r->thread = mg_get_thread_pointer(connection);
+    request_run_in_worker(r);
+    atomic_store(&r->shared.is_served, true);
+    return 200; /* any status tells civetweb that the request is answered */
 }
 
 /* ---- start and stop ---- */
 
 static int on_log(const struct mg_connection *connection, const char *message)
 {
-    struct workers *p = mg_get_user_data(mg_get_context(connection));
+    struct workers *all = mg_get_user_data(mg_get_context(connection));
 
     if (strstr(message, "buffer for worker") != NULL)
         DIE("out of memory: no buffer for an HTTP thread");
-    pthread_mutex_lock(&p->lock);
-    /* The first message is closest to the cause. */
-    if (p->starting && p->complaint.text[0] == '\0')
-        snprintf(p->complaint.text, sizeof p->complaint.text, "%s", message);
-    else if (!p->starting)
+    pthread_mutex_lock(&all->lock);
+    if (!all->is_starting)
         log_warn("http: message=\"%s\"", message);
-    pthread_mutex_unlock(&p->lock);
-    return 1;
+    else if (all->complaint.text[0] == '\0') /* the first message is closest to the cause */
+        snprintf(all->complaint.text, sizeof all->complaint.text, "%s", message);
+    pthread_mutex_unlock(&all->lock);
+    return 1; /* civetweb is not to write it anywhere */
 }
 
-static void *on_thread(const struct mg_context *context, int type)
+/* Returns what mg_get_thread_pointer is to give in this thread. */
+static void *on_thread(const struct mg_context *civetweb, int kind)
 {
-    struct workers *p = mg_get_user_data(context);
+    struct workers *all = mg_get_user_data(civetweb);
+    unsigned number;
 
-    if (type == 0)
-        atomic_store(&p->accepting, true);
-    return type == 1 ? worker_new(p->http) : NULL;
+    if (kind == CIVETWEB_ACCEPTOR)
+        atomic_store(&all->has_acceptor, true);
+    if (kind != CIVETWEB_WORKER)
+        return NULL;
+    number = atomic_fetch_add(&all->begun, 1) + 1;
+    CHECK(number <= all->http->worker_count);
+    return &all->http->threads[number];
 }
 
+/* The threads of this process, plus a constant. */
 static unsigned thread_count(void)
 {
     struct stat st;
 
-    return stat("/proc/self/task", &st) == 0 ? (unsigned)st.st_nlink : 0; /* plus a constant */
+    return stat("/proc/self/task", &st) == 0 ? (unsigned)st.st_nlink : 0;
 }
 
-/* If a worker thread cannot be started, civetweb continues with fewer. If its accepting thread
- * cannot be started, civetweb reports nothing, never answers, and cannot be stopped. So in both
- * cases the process ends. */
-static void require_threads(struct workers *p, unsigned before)
+/* If a worker cannot be started, civetweb continues with fewer. If its accepting thread cannot be
+ * started, civetweb reports nothing, never answers, and cannot be stopped. So in both cases the
+ * process ends. */
+static void require_threads(struct workers *all, unsigned count_before)
 {
-    bool all;
+    const unsigned workers = all->http->worker_count;
+    bool lacks_workers;
 
-    pthread_mutex_lock(&p->lock);
-    all = strstr(p->complaint.text, "Cannot start worker thread") == NULL;
-    p->starting = false;
-    pthread_mutex_unlock(&p->lock);
-    while (!atomic_load(&p->accepting) && thread_count() > before + p->http->threads)
-        usleep(200); /* it has started, but has not run yet */
-    if (!all || !atomic_load(&p->accepting))
+    pthread_mutex_lock(&all->lock);
+    lacks_workers = strstr(all->complaint.text, "Cannot start worker thread") != NULL;
+    all->is_starting = false;
+    pthread_mutex_unlock(&all->lock);
+    while (!atomic_load(&all->has_acceptor) && thread_count() > count_before + workers)
+        usleep(200); /* the accepting thread exists, but has not run yet */
+    if (lacks_workers || !atomic_load(&all->has_acceptor))
         DIE("cannot start all %u threads of the HTTP server: see ulimit -u, and -v and -d for their stacks; or lower "
             "-threads",
-            p->http->threads);
+            workers);
 }
 
-struct workers *workers_start(struct http *h, struct why *why)
+static void choose_secret(struct workers *all)
+{
+    uint8_t random[SECRET_DIGITS / 2];
+    char digits[SECRET_DIGITS + 1];
+
+    if (getrandom(random, sizeof random, 0) != sizeof random)
+        DIE("no random numbers: getrandom fails");
+    text_hex(digits, random, sizeof random);
+    snprintf(all->path_prefix, sizeof all->path_prefix, "/%s/", digits);
+}
+
+static struct mg_context *start_civetweb(struct workers *all)
 {
     static const struct mg_callbacks callbacks = {
         .begin_request = on_request, .log_message = on_log, .init_thread = on_thread};
-    char threads[16], silent[16];
-    const char *options[] = {"listening_ports",
-                             "127.0.0.1:0",
-                             "num_threads",
-                             threads,
-                             "request_timeout_ms",
-                             silent,
-                             "tcp_nodelay",
-                             "1",
-                             "enable_auth_domain_check",
-                             "no",
-                             "decode_url",
-                             "no",
-                             NULL};
-    struct workers *p = xcalloc(1, sizeof *p + h->threads * sizeof p->places[0]);
-    struct mg_server_port port = {0};
-    unsigned before = thread_count();
-    uint8_t random[SECRET_SIZE / 2];
+    char threads[16], timeout[16];
+    /* clang-format off */
+    const char *options[] = {
+        "listening_ports", "127.0.0.1:0",
+        "num_threads", threads,
+        "request_timeout_ms", timeout,
+        "tcp_nodelay", "1",
+        "enable_auth_domain_check", "no",
+        "decode_url", "no",
+        NULL,
+    };
+    /* clang-format on */
 
-    p->http = h;
-    p->starting = true;
-    pthread_mutex_init(&p->lock, NULL);
-    if (getrandom(random, sizeof random, 0) != sizeof random)
-        DIE("no random numbers: getrandom fails");
-    text_hex(p->secret, random, sizeof random);
-    snprintf(threads, sizeof threads, "%u", h->threads);
-    snprintf(silent, sizeof silent, "%d", SILENT_MS);
+    snprintf(threads, sizeof threads, "%u", all->http->worker_count);
+    snprintf(timeout, sizeof timeout, "%d", SILENT_MS);
     mg_init_library(0);
-    p->context = mg_start(&callbacks, p, options);
-    if (p->context == NULL || mg_get_server_ports(p->context, 1, &port) != 1) {
-        (void)why_set(why, ERR_NO_RESOURCES, "cannot start the HTTP server's threads: %s", p->complaint.text);
-        workers_stop(p);
-        return NULL;
-    }
-    require_threads(p, before);
-    p->port = (uint16_t)port.port;
-    return p;
+    return mg_start(&callbacks, all, options);
 }
 
-/* civetweb looks every two seconds whether it is to stop, and when its listening socket has an
- * event. It does not tell which that is. */
-static void wake_listener(uint16_t port)
+int workers_start(struct http *h, struct workers **out, struct why *why)
 {
-    for (int fd = 0; fd < 1024; fd++) {
-        struct sockaddr_in at = {.sin_port = 0};
-        socklen_t size = sizeof at, length = sizeof(int);
-        int listens = 0;
+    struct workers *all = xcalloc(1, sizeof *all + h->worker_count * sizeof all->slots[0]);
+    const unsigned count_before = thread_count();
+    struct mg_server_port port = {0};
 
-        if (getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &length) == 0 && listens &&
-            getsockname(fd, (struct sockaddr *)&at, &size) == 0 && ntohs(at.sin_port) == port)
+    all->http = h;
+    all->is_starting = true;
+    pthread_mutex_init(&all->lock, NULL);
+    choose_secret(all);
+    all->civetweb = start_civetweb(all);
+    if (all->civetweb == NULL || mg_get_server_ports(all->civetweb, 1, &port) != 1) {
+        int err = why_set(why, ERR_NO_RESOURCES, "cannot start the HTTP server's threads: %s", all->complaint.text);
+
+        workers_stop(all);
+        return err;
+    }
+    require_threads(all, count_before);
+    all->port = (uint16_t)port.port;
+    *out = all;
+    return 0;
+}
+
+static bool listens_on(int fd, uint16_t port)
+{
+    struct sockaddr_in address = {.sin_port = 0};
+    int listens = 0;
+    socklen_t address_size = sizeof address, flag_size = sizeof listens;
+
+    if (getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &flag_size) != 0 || !listens)
+        return false;
+    if (getsockname(fd, (struct sockaddr *)&address, &address_size) != 0)
+        return false;
+    return ntohs(address.sin_port) == port;
+}
+
+/* civetweb looks whether it is to stop every two seconds, and when its listening socket has an
+ * event. It does not tell which descriptor that is. */
+static void wake_acceptor(uint16_t port)
+{
+    for (int fd = 0; fd < LISTENER_FD_MAX; fd++)
+        if (listens_on(fd, port))
             shutdown(fd, SHUT_RDWR);
-    }
 }
 
-void workers_stop(struct workers *p)
+void workers_stop(struct workers *all)
 {
-    if (p == NULL)
+    if (all == NULL)
         return;
-    if (p->context != NULL) {
-        wake_listener(p->port);
-        mg_stop(p->context);
+    if (all->civetweb != NULL) {
+        wake_acceptor(all->port);
+        mg_stop(all->civetweb);
     }
     mg_exit_library();
-    pthread_mutex_destroy(&p->lock);
-    free(p);
+    pthread_mutex_destroy(&all->lock);
+    free(all);
 }

@@ -14,7 +14,7 @@
 #define HTTPS_PORT    443
 #define REDIRECTS_MAX 5
 /* including interim responses and chunk sizes */
-#define RAW_MAX (4 * HTTP_ANSWER_HEAD_MAX + 4 * HTTP_ANSWER_BODY_MAX)
+#define RAW_MAX (4 * HTTP_HEAD_MAX_BYTES + 4 * HTTP_ANSWER_BODY_MAX)
 
 /* A request, the connection for it, and its response. */
 struct call {
@@ -22,10 +22,10 @@ struct call {
     struct view request;
     struct socket_wait wait;
     int fd;
-    struct tls *tls;         /* NULL: none */
-    const char *fault;       /* NULL: the text of the error says it all */
-    struct bytes raw;        /* the request, and then the response */
-    struct http_head answer; /* points into `raw` */
+    struct tls *tls;           /* NULL: none */
+    const char *fault;         /* NULL: the text of the error says it all */
+    struct bytes raw;          /* the request, and then the response */
+    struct http_answer answer; /* points into `raw` */
     struct bytes *body;
 };
 
@@ -78,10 +78,10 @@ static int send_request(struct call *c, const char *mac)
 
 static int read_answer(struct call *c)
 {
-    int err = 0, parsed = HTTP_ANSWER_MORE;
+    int err = 0, parsed = HTTP_INCOMPLETE;
 
     bytes_reset(&c->raw);
-    while (err == 0 && parsed == HTTP_ANSWER_MORE) {
+    while (err == 0 && parsed == HTTP_INCOMPLETE) {
         uint8_t chunk[4096];
         size_t got = 0;
 
@@ -91,7 +91,7 @@ static int read_answer(struct call *c)
             return ERR_MALFORMED;
         parsed = http_answer_parse(bytes_view(&c->raw), err == ERR_CLOSED, &c->answer, c->body);
     }
-    return parsed == HTTP_ANSWER_MORE ? err : parsed;
+    return parsed == HTTP_INCOMPLETE ? err : parsed;
 }
 
 static int exchange(struct call *c, const char *mac)

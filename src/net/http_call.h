@@ -8,7 +8,7 @@
 #define NET_HTTP_CALL_H
 
 #include "base/address.h"
-#include "net/http_answer.h"
+#include "net/http_message.h"
 #include "net/secret.h"
 #include "net/tls.h"
 

@@ -15,7 +15,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "net/http_answer.h"
+#include "net/http_message.h"
 #include "net/socket.h"
 #include "report.h"
 
@@ -185,12 +185,12 @@ static void ask(struct connection *c)
 }
 
 /* 0: complete; ERR_TIMEOUT: incomplete; else the connection is lost. */
-static int receive(struct connection *c, struct http_head *answer)
+static int receive(struct connection *c, struct http_answer *answer)
 {
     static struct bytes body = {.limit = HTTP_ANSWER_BODY_MAX};
-    int err = HTTP_ANSWER_MORE;
+    int err = HTTP_INCOMPLETE;
 
-    while (err == HTTP_ANSWER_MORE) {
+    while (err == HTTP_INCOMPLETE) {
         uint8_t *room = bytes_reserve(&c->answer, PIECE);
         size_t size = 0;
 
@@ -207,7 +207,7 @@ static int receive(struct connection *c, struct http_head *answer)
 
 static void serve(struct connection *c, uint32_t events)
 {
-    struct http_head answer;
+    struct http_answer answer;
     int err = receive(c, &answer);
 
     if (err == ERR_TIMEOUT) {
@@ -325,7 +325,7 @@ int main(int argc, char **argv)
     load.epoll = epoll_create1(EPOLL_CLOEXEC);
     all = xcalloc(load.connections, sizeof *all);
     for (struct connection *c = all; c < all + load.connections; c++) {
-        bytes_init(&c->answer, HTTP_ANSWER_HEAD_MAX + HTTP_ANSWER_BODY_MAX + PIECE);
+        bytes_init(&c->answer, HTTP_HEAD_MAX_BYTES + HTTP_ANSWER_BODY_MAX + PIECE);
         if (connect_to_server(c, CONNECT_MS) != 0)
             DIE("load: no connection to %s:%u", load.server.host, load.server.port);
     }

@@ -1,7 +1,7 @@
 # Unit tests of src/etcd. Those with real members and clients are in tests/e2e/etcd.
 
 check_LIBRARIES += tests/etcd/libsupport.a
-tests_etcd_libsupport_a_SOURCES = tests/etcd/etcd_test.c tests/etcd/etcd_test.h
+tests_etcd_libsupport_a_SOURCES = tests/etcd/etcd_test.c tests/etcd/etcd_test.h src/cmd/apis.c
 etcd_test_libs = tests/etcd/libsupport.a tests/server/libsupport.a tests/store/libsupport.a \
 	$(raftd_LDADD) $(CHECK_LIBS)
 

@@ -12,10 +12,9 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cmd/apis.h"
 #include "etcd/message_json.h"
 #include "etcd/messages.h"
-#include "front/http.h"
-#include "front/http_private.h"
 #include "server/state/integrity.h"
 #include "wire/pairs.h"
 
@@ -25,7 +24,7 @@
 
 struct server *const member = &servers[0];
 
-static struct http *http;
+static struct apis *apis;
 static struct sockaddr_in address;
 static int reserved_port = -1;
 static const char *token;
@@ -75,14 +74,15 @@ static void await_member(void)
 
 static void start_http(void)
 {
-    const struct http_options options = {
-        .bind = "127.0.0.1", .port = ntohs(address.sin_port), .threads = 1, .max_value_size = VALUE_MAX};
-    struct http_limits limits = http_limits_default;
+    struct apis_options options = {.bind = "127.0.0.1",
+                                   .port = ntohs(address.sin_port),
+                                   .workers = 1,
+                                   .limits = http_limits_default,
+                                   .api = {.max_value_size = VALUE_MAX, .watch_progress_ms = 20}};
     struct why why = {""};
 
-    limits.tick_ms = 10;
-    limits.revision_ms = 20; /* between two progress notifications of a watch */
-    ck_assert_msg(http_start_limited(&options, &limits, member->node, &http, &why) == 0, "%s", why.text);
+    options.limits.tick_ms = 10;
+    ck_assert_msg(apis_start(&options, member->node, &apis, &why) == 0, "%s", why.text);
 }
 
 static void close_post(void)
@@ -97,7 +97,7 @@ static void close_member(void)
 {
     close_post();
     close_stream();
-    http_stop(http);
+    apis_stop(apis);
     close_server(member);
 }
 

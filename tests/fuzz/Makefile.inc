@@ -27,15 +27,15 @@ tests_fuzz_fuzz_dump_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_dump_way
 tests_fuzz_fuzz_dump_way_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_etcd_codec
-tests_fuzz_fuzz_etcd_codec_LDADD = libhttp.a $(fuzz_libs)
+tests_fuzz_fuzz_etcd_codec_LDADD = libetcd.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_frame
 tests_fuzz_fuzz_frame_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_head
-tests_fuzz_fuzz_head_LDADD = libhttp.a $(fuzz_libs)
+tests_fuzz_fuzz_head_LDADD = libfront.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_http_call
 tests_fuzz_fuzz_http_call_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_http_parse
-tests_fuzz_fuzz_http_parse_LDADD = libhttp.a $(fuzz_libs)
+tests_fuzz_fuzz_http_parse_LDADD = libapi.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_linear
 tests_fuzz_fuzz_linear_SOURCES = tests/fuzz/fuzz_linear.c tests/linear.c
 tests_fuzz_fuzz_linear_LDADD = $(fuzz_libs)
@@ -48,11 +48,11 @@ tests_fuzz_fuzz_options_SOURCES = tests/fuzz/fuzz_options.c src/cmd/options.c sr
 	src/cmd/options_help.c src/cmd/options_table.c
 tests_fuzz_fuzz_options_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_pairs
-tests_fuzz_fuzz_pairs_LDADD = libhttp.a $(fuzz_libs)
+tests_fuzz_fuzz_pairs_LDADD = $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_recording
 tests_fuzz_fuzz_recording_LDADD = libraft.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_users
-tests_fuzz_fuzz_users_LDADD = libhttp.a $(fuzz_libs)
+tests_fuzz_fuzz_users_LDADD = libapi_common.a $(fuzz_libs)
 
 # These are slow, and compile a runner of their own that varies fewer bytes of each input.
 FUZZ_TARGETS += tests/fuzz/fuzz_deliver
@@ -60,15 +60,15 @@ tests_fuzz_fuzz_deliver_SOURCES = tests/fuzz/fuzz_deliver.c tests/fuzz/fake_disk
 tests_fuzz_fuzz_deliver_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=8
 tests_fuzz_fuzz_deliver_LDADD = libserver.a libraft.a $(fuzz_libs)
 FUZZ_TARGETS += tests/fuzz/fuzz_etcd
-tests_fuzz_fuzz_etcd_SOURCES = tests/fuzz/fuzz_etcd.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_etcd_SOURCES = tests/fuzz/fuzz_etcd.c src/cmd/apis.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_etcd_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=8
 tests_fuzz_fuzz_etcd_LDADD = $(fuzz_runner) $(raftd_LDADD)
 # The server itself, with a map in memory: it needs a millisecond an input.
 FUZZ_TARGETS += tests/fuzz/fuzz_http
-tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c \
-	tests/http/fake_service.c src/server/service/service_json.c $(FUZZ_MAIN)
+tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c src/cmd/apis.c \
+	tests/api/fake_service.c src/server/service/service_json.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_http_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=1
-tests_fuzz_fuzz_http_LDADD = libhttp.a $(fuzz_libs) $(CIVETWEB_LIBS) $(NGHTTP2_LIBS)
+tests_fuzz_fuzz_http_LDADD = $(api_layers) $(fuzz_libs) $(CIVETWEB_LIBS) $(NGHTTP2_LIBS)
 FUZZ_TARGETS += tests/fuzz/fuzz_journal
 tests_fuzz_fuzz_journal_SOURCES = tests/fuzz/fuzz_journal.c src/store/log_journal.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_journal_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=32 -DJOURNAL_HALF_SIZE=65536u -DJOURNAL_RECORD_MAX=32768u

@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ftw.h>
+#include <jansson.h>
 #include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
 #include <openssl/crypto.h>
@@ -14,17 +15,21 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "choices.h"
-#include "etcd/rpc.h"
+#include "cmd/apis.h"
+#include "etcd/transport.h"
 #include "fuzz.h"
 #include "scratch.h"
 #include "server/node.h"
+#include "wire/txn.h"
 
-#define UNUSED      __attribute__((unused))
-#define PATIENCE_MS 60000
-#define CALLS       16 /* of one input */
-#define FRAME_HEAD  9
-#define RPC_METHODS (sizeof methods / sizeof methods[0])
-#define PB          "/etcdserverpb."
+#define UNUSED           __attribute__((unused))
+#define PATIENCE_MS      60000
+#define MESSAGE_MAX      16384
+#define GRPC_FRAME_BYTES 5  /* before each message */
+#define CALLS            16 /* of one input */
+#define FRAME_HEAD       9
+#define RPC_METHODS      (sizeof methods / sizeof methods[0])
+#define PB               "/etcdserverpb."
 
 static const struct method_paths {
     const char *grpc, *gateway;
@@ -53,7 +58,7 @@ static const struct method_paths {
 
 static struct datadir *datadir;
 static struct node *node;
-static struct http *http;
+static struct apis *apis;
 static struct sockaddr_in address;
 static struct bytes received = {.limit = SIZE_MAX / 2};
 
@@ -80,7 +85,7 @@ static int remove_one(const char *path, UNUSED const struct stat *st, UNUSED int
 
 static void stop_member(void)
 {
-    http_stop(http);
+    apis_stop(apis);
     node_close(node);
     datadir_close(datadir);
     CHECK(nftw(scratch, remove_one, 4, FTW_DEPTH | FTW_PHYS) == 0);
@@ -88,12 +93,15 @@ static void stop_member(void)
 
 static void start_member(void)
 {
-    struct http_options h = {.bind = "127.0.0.1", .threads = 2, .max_value_size = 1024};
+    struct apis_options h = {.bind = "127.0.0.1",
+                             .workers = 2,
+                             .limits = http_limits_default,
+                             .api = {.max_value_size = 1024, .watch_progress_ms = API_WATCH_PROGRESS_MS}};
     struct options o = {.listen = "127.0.0.1",
                         .election_ms = 1000,
                         .heartbeat_ms = 100,
                         .max_db_size = 256u << 20,
-                        .max_value_size = h.max_value_size,
+                        .max_value_size = h.api.max_value_size,
                         .log_max_entries = 1000,
                         .log_max_size = 4u << 20,
                         .threads = 2};
@@ -109,7 +117,7 @@ static void start_member(void)
         node_open(&o, datadir, &(struct secret){.count = 0}, &node, &why) != 0)
         DIE("%s", why.text);
     node_await_own_leadership(node, PATIENCE_MS);
-    CHECK(http_start(&h, node, &http, &why) == 0);
+    CHECK(apis_start(&h, node, &apis, &why) == 0);
     /* OpenSSL registers its cleanup, which then runs after the threads have ended. */
     CHECK(OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL) == 1);
     atexit(stop_member);
@@ -118,7 +126,7 @@ static void start_member(void)
 /* Deletes all keys and leases, so that only revisions depend on earlier inputs. */
 static void empty_store(void)
 {
-    struct bytes steps = {.limit = SMALL_MAX};
+    struct bytes steps = {.limit = MESSAGE_MAX};
     uint8_t buffer[RECORD_KEY_MAX];
     struct txn_step all = {.kind = TXN_DELETE, .end = TXN_END_OF_KEYS};
     struct service_result result;
@@ -134,7 +142,7 @@ static void empty_store(void)
 /* Appends to `received`. False: the connection has ended. */
 static bool receive(int fd)
 {
-    ssize_t n = TEMP_FAILURE_RETRY(recv(fd, bytes_reserve(&received, SMALL_MAX), SMALL_MAX, 0));
+    ssize_t n = TEMP_FAILURE_RETRY(recv(fd, bytes_reserve(&received, MESSAGE_MAX), MESSAGE_MAX, 0));
 
     CHECK(n >= 0 || errno == ECONNRESET); /* instead of no answer */
     received.size += n > 0 ? (size_t)n : 0;
@@ -280,10 +288,11 @@ static void act(int fd, nghttp2_session *s, struct choices *c)
         call->cancelled = true;
         (void)nghttp2_submit_rst_stream(s, NGHTTP2_FLAG_NONE, (int32_t)(2 * which + 1), NGHTTP2_CANCEL);
     } else if (!call->ended && !call->cancelled) {
-        uint8_t message[RPC_FRAME + UINT8_MAX] = {[RPC_FRAME - 1] = action != END ? choose_byte(c) : 0};
-        size_t size = RPC_FRAME + (size_t)message[RPC_FRAME - 1], from = action >= BYTES ? RPC_FRAME : 0;
+        uint8_t message[GRPC_FRAME_BYTES + UINT8_MAX] = {[GRPC_FRAME_BYTES - 1] = action != END ? choose_byte(c) : 0};
+        size_t size = GRPC_FRAME_BYTES + (size_t)message[GRPC_FRAME_BYTES - 1],
+               from = action >= BYTES ? GRPC_FRAME_BYTES : 0;
 
-        for (size_t i = RPC_FRAME; i < size; i++)
+        for (size_t i = GRPC_FRAME_BYTES; i < size; i++)
             message[i] = choose_byte(c);
         for (unsigned i = 0; i < (action == MANY_MESSAGES ? 64u : 1); i++)
             bytes_append(&call->out, message + from, size - from);
@@ -314,12 +323,12 @@ static void check_call(const struct client_call *call)
                    strstr(m->grpc, "KeepAlive") != NULL;
     size_t at = 0, count = 0;
 
-    for (uint32_t size = 0; at + RPC_FRAME <= call->in.size; at += RPC_FRAME + size, count++) {
+    for (uint32_t size = 0; at + GRPC_FRAME_BYTES <= call->in.size; at += GRPC_FRAME_BYTES + size, count++) {
         CHECK(call->in.data[at] == 0);
         memcpy(&size, call->in.data + at + 1, sizeof size);
         size = ntohl(size);
-        if (size <= call->in.size - at - RPC_FRAME)
-            check_message(m->response, view_of(call->in.data + at + RPC_FRAME, size));
+        if (size <= call->in.size - at - GRPC_FRAME_BYTES)
+            check_message(m->response, view_of(call->in.data + at + GRPC_FRAME_BYTES, size));
     }
     CHECK(!call->has_status || at == call->in.size);
     CHECK(!call->has_status || streams || count == (call->succeeded ? 1 : 0));
@@ -398,7 +407,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     struct choices c = {data, size};
 
-    if (http == NULL)
+    if (apis == NULL)
         start_member();
     empty_store();
     CHECK(fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof address) == 0);
@@ -408,10 +417,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bytes_reset(&received);
     clients[choose(&c, 3)](fd, &c);
     close(fd);
-    for (uint64_t until = clock_now_ms() + PATIENCE_MS; http->clients > 0 || http->in_flight > 0; usleep(50))
+    for (uint64_t until = clock_now_ms() + PATIENCE_MS; apis->http->clients > 0 || apis->http->in_flight > 0;
+         usleep(50))
         CHECK(clock_now_ms() < until);
-    CHECK(http->loop->rpcs->held == 0);
-    CHECK(http->watches == 0);
+    CHECK(apis->etcd->held_bytes == 0);
+    CHECK(apis->context->watches.count == 0);
     CHECK(changes_want_previous == 0);
     return 0;
 }

@@ -1,7 +1,7 @@
-/* The head of a request (front/head.c) and bodies in chunks (base/chunks.c). This file
- * has a slow, simple model of a head: where raftd accepts one, the model must find the same method
- * and the same length of the body, or a proxy could, too, be of another opinion. Chunks must decode
- * to the same body, however they arrive.
+/* The head of a request (net/http_head.c, front/http1_head.c) and bodies in chunks (base/chunks.c).
+ * This file has a slow, simple model of a head: where raftd accepts one, the model must find the
+ * same method and the same length of the body, or a proxy could, too, be of another opinion. Chunks
+ * must decode to the same body, however they arrive.
  *
  * The input is a request. */
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 #include "base/chunks.h"
-#include "front/exchange.h"
+#include "front/http1.h"
 #include "fuzz.h"
 
 /* ---- heads ---- */
@@ -39,7 +39,7 @@ static struct view only_field(struct view head, const char *name)
     return found;
 }
 
-static void check_head(struct view head, const struct exchange *x)
+static void check_head(struct view head, const struct request_head *x)
 {
     struct view length = only_field(head, "Content-Length"), coding = only_field(head, "Transfer-Encoding");
     uint64_t expected = 0;
@@ -51,33 +51,38 @@ static void check_head(struct view head, const struct exchange *x)
         CHECK(length.data[i] >= '0' && length.data[i] <= '9');
         expected = 10 * expected + length.data[i] - '0';
     }
-    CHECK(x->content_length == expected);
-    CHECK(x->chunked == (coding.data != NULL));
-    CHECK(!x->chunked ||
+    CHECK(x->fields.content_length == expected);
+    CHECK(x->fields.is_chunked == (coding.data != NULL));
+    CHECK(!x->fields.is_chunked ||
           (length.data == NULL && coding.size == 7 && strncasecmp((const char *)coding.data, "chunked", 7) == 0));
     CHECK(x->path.size > 0 && (x->path.data[0] == '/' || x->path.data[0] == '*'));
     CHECK(x->method == METHOD_OTHER || (x->method == METHOD_GET) == (memcmp(head.data, "GET ", 4) == 0));
-    CHECK(x->http_1_0 || only_field(head, "Host").data != NULL);
+    CHECK(x->is_http_1_0 || only_field(head, "Host").data != NULL);
+}
+
+static void parse_head(struct view text)
+{
+    struct request_head head = {.text.limit = HTTP_HEAD_MAX_BYTES};
+
+    bytes_append(&head.text, text.data, text.size);
+    http1_parse_head(&head, (struct http1_origin){.tls = false, .port = 4001});
+    if (head.fault.text == NULL)
+        check_head(text, &head);
+    bytes_clear(&head.text);
 }
 
 /* Parses the head at the front. The size of it, or 0. */
 static size_t try_head(struct view request)
 {
-    static const struct listener listener = {.port = 4001};
-    static struct http http;
-    struct exchange x = {.http = &http, .listener = &listener};
-    size_t looked = 0, size = head_find_end((const char *)request.data, request.size, &looked), again = 0;
-    char *text = xmalloc(size + 1);
+    size_t searched = 0, size = http_head_size(request, &searched), again = 0;
 
-    CHECK(looked <= request.size);
+    CHECK(searched <= request.size);
+    searched = 0;
     for (size_t part = 0; part <= request.size && again == 0; part++) /* byte by byte */
-        again = head_find_end((const char *)request.data, part, &(size_t){0});
+        again = http_head_size(view_of(request.data, part), &searched);
     CHECK(again == size);
     if (size > 0)
-        memcpy(text, request.data, size);
-    if (size > 0 && head_parse(&x, text, size))
-        check_head(view_of(request.data, size), &x);
-    free(text);
+        parse_head(view_of(request.data, size));
     return size;
 }
 

@@ -8,9 +8,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "../http/fake_service.h"
+#include "../api/fake_service.h"
 #include "base/check.h"
-#include "front/http_private.h"
+#include "cmd/apis.h"
 #include "fuzz.h"
 
 #define FIRST_PORT 22000
@@ -18,13 +18,17 @@
 #define PATIENCE_S 60
 
 static struct node *nodes[PROFILES];
+static struct apis *servers[PROFILES];
 
 static uint16_t start_server(enum profile profile)
 {
     static const struct http_limits limits = {
-        .stall_ms = 2000, .keep_alive_ms = 2000, .body_ms = 2000, .linger_ms = 10, .idle_ms = 100, .tick_ms = 20};
-    struct http_options o = {.bind = "localhost", .threads = 2, .max_value_size = 4096, .profile = profile};
-    struct http *http = NULL;
+        .stall_ms = 2000, .keep_alive_ms = 2000, .body_ms = 2000, .linger_ms = 10, .pressed_ms = 100, .tick_ms = 20};
+    struct apis_options o = {.bind = "localhost",
+                             .profile = profile,
+                             .workers = 2,
+                             .limits = limits,
+                             .api = {.max_value_size = 4096, .watch_progress_ms = API_WATCH_PROGRESS_MS}};
     struct why why = {""};
     int err = ERR_IN_USE;
 
@@ -32,7 +36,7 @@ static uint16_t start_server(enum profile profile)
     fake_set(nodes[profile], view_of_text("key"), view_of_text("value"));
     for (unsigned i = 0; err == ERR_IN_USE && i < PORTS; i++) {
         o.port = (uint16_t)(FIRST_PORT + ((unsigned)getpid() * 7 + i) % PORTS);
-        err = http_start_limited(&o, &limits, nodes[profile], &http, &why);
+        err = apis_start(&o, nodes[profile], &servers[profile], &why);
     }
     CHECK(err == 0);
     return o.port;

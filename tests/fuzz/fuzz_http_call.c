@@ -4,24 +4,23 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "fuzz.h"
-#include "net/http_answer.h"
+#include "net/http_message.h"
 
 /* The same bytes as a request at the port for members. */
 static void check_request(struct view raw)
 {
-    struct http_head head;
-    struct view body = {NULL, 0};
-    int err = http_request_parse(raw, &head, &body);
+    struct http_peer_request request;
+    int err = http_request_parse(raw, &request);
 
-    CHECK(http_is_target(head.target));
-    CHECK(err != HTTP_ANSWER_MORE || raw.size < HTTP_REQUEST_MAX);
-    CHECK(err != 0 || body.data + body.size <= raw.data + raw.size);
+    CHECK(http_is_target(request.target));
+    CHECK(err != HTTP_INCOMPLETE || raw.size < HTTP_REQUEST_MAX);
+    CHECK(err != 0 || request.body.data + request.body.size <= raw.data + raw.size);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct http_head part = {0};
-    struct http_head whole = {0};
+    struct http_answer part = {0};
+    struct http_answer whole = {0};
     struct bytes body, body_again;
     struct view raw;
     int err, first;
@@ -34,8 +33,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bytes_init(&body_again, HTTP_ANSWER_BODY_MAX);
     first = http_answer_parse(view_of(raw.data, raw.size * (data[0] >> 1) / 127), false, &part, &body);
     err = http_answer_parse(raw, data[0] & 1, &whole, &body_again);
-    CHECK(err == 0 || err == HTTP_ANSWER_MORE || err == ERR_MALFORMED);
-    CHECK(first == HTTP_ANSWER_MORE || first == err);
+    CHECK(err == 0 || err == HTTP_INCOMPLETE || err == ERR_MALFORMED);
+    CHECK(first == HTTP_INCOMPLETE || first == err);
     if (err == 0) {
         CHECK(whole.status >= 200);
         CHECK(whole.status < 600);

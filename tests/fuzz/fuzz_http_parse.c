@@ -4,10 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/etag.h"
+#include "api/exchange.h"
+#include "api/query.h"
 #include "base/check.h"
 #include "base/text.h"
-#include "front/http_parse.h"
 #include "fuzz.h"
+#include "net/http_list.h"
 #include "wire/key.h"
 
 /* Whether a client removes segments of dots from the path before it sends it [RFC 3986 5.2.4]. */
@@ -38,7 +41,7 @@ static void check_key(struct view raw)
     key_encode(&encoded, key);
     CHECK(key_decode(bytes_view(&encoded), room_again, &again) == 0);
     CHECK(view_equal(key, again));
-    CHECK(parse_query_value(bytes_view(&encoded), room_again, sizeof room_again, &again) == 0);
+    CHECK(query_decode(bytes_view(&encoded), room_again, sizeof room_again, &again) == 0);
     CHECK(view_equal(key, again));
     CHECK(!has_dots(bytes_view(&encoded)) || key.size <= 2);
     bytes_clear(&encoded);
@@ -69,23 +72,23 @@ static void check_conditions(const char *text)
     enum command_condition match, none_match;
     uint64_t expected, other, tags[] = {0, 1, 2, 17, 18, 0, 0};
 
-    CHECK(parse_write_condition(text, text, &match, &expected) != 0);
-    if (parse_write_condition(text, NULL, &match, &expected) != 0) {
-        CHECK(parse_write_condition(NULL, text, &none_match, &other) != 0);
-        CHECK(parse_tag_list(text, 17) == TAG_MALFORMED);
+    CHECK(etag_write_condition(text, text, &match, &expected) != 0);
+    if (etag_write_condition(text, NULL, &match, &expected) != 0) {
+        CHECK(etag_write_condition(NULL, text, &none_match, &other) != 0);
+        CHECK(etag_list_match(text, 17) == TAG_MALFORMED);
         return;
     }
-    CHECK(parse_tag_list(text, 17) != TAG_MALFORMED);
-    CHECK(match != COMMAND_IF_REVISION || expected == UINT64_MAX || parse_tag_list(text, expected) == TAG_MATCHES);
+    CHECK(etag_list_match(text, 17) != TAG_MALFORMED);
+    CHECK(match != COMMAND_IF_REVISION || expected == UINT64_MAX || etag_list_match(text, expected) == TAG_MATCHES);
     tags[5] = expected != UINT64_MAX ? expected : 0;
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
-        CHECK(!lets_through(match, expected, tags[i]) || parse_condition_holds(text, NULL, tags[i]));
-    if (parse_write_condition(NULL, text, &none_match, &other) != 0)
+        CHECK(!lets_through(match, expected, tags[i]) || etag_conditions_hold(text, NULL, tags[i]));
+    if (etag_write_condition(NULL, text, &none_match, &other) != 0)
         return;
     tags[6] = other;
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++) {
-        CHECK(!lets_through(none_match, other, tags[i]) || parse_condition_holds(NULL, text, tags[i]));
-        CHECK(parse_condition_holds(text, NULL, tags[i]) != parse_condition_holds(NULL, text, tags[i]));
+        CHECK(!lets_through(none_match, other, tags[i]) || etag_conditions_hold(NULL, text, tags[i]));
+        CHECK(etag_conditions_hold(text, NULL, tags[i]) != etag_conditions_hold(NULL, text, tags[i]));
     }
 }
 
@@ -93,12 +96,12 @@ static void check_conditions(const char *text)
 static void check_parameters(const char *query)
 {
     static const char *const known[] = {"prefix", "after", "dry-run"};
-    char fault[200] = "";
+    struct why why = {""};
     size_t expected = 0;
     struct view value;
 
-    if (!parse_parameters(query, "prefix, after, dry-run", fault, sizeof fault)) {
-        CHECK(fault[0] != '\0');
+    if (!query_has_only(view_of_text(query), "prefix, after, dry-run", &why)) {
+        CHECK(why.text[0] != '\0');
         return;
     }
     for (const char *p = query; *p != '\0'; p += *p == '&')
@@ -113,12 +116,12 @@ static void check_query(struct view query)
     uint64_t limit = 0, ms = 0;
     bool stale;
 
-    parse_flag(query, "stale", &stale);
-    if (parse_number(query, "limit", JSON_NUMBER_MAX, &limit) == 0)
+    query_flag(query, "stale", &stale);
+    if (query_number(query, "limit", JSON_NUMBER_MAX, &limit) == 0)
         CHECK(limit <= JSON_NUMBER_MAX);
     else
         CHECK(limit == 0);
-    (void)parse_time(query, 600000, &ms);
+    (void)query_time(query, 600000, &ms);
     CHECK(ms <= 600000);
 }
 
@@ -126,11 +129,11 @@ static void check_headers(const char *text)
 {
     uint64_t etag;
 
-    if (parse_tag(text, &etag) == 0)
-        CHECK(parse_tag_list(text, etag) == TAG_MATCHES);
-    if (parse_prefers(text, "application/json", "text/plain"))
+    if (etag_parse(text, &etag) == 0)
+        CHECK(etag_list_match(text, etag) == TAG_MATCHES);
+    if (http_list_prefers(view_of_text(text), "application/json", "text/plain"))
         CHECK(strcasestr(text, "application/json") != NULL);
-    if (parse_has_token(text, "keep-alive"))
+    if (http_list_has(view_of_text(text), "keep-alive"))
         CHECK(strcasestr(text, "keep-alive") != NULL);
 }
 
@@ -163,10 +166,10 @@ static void check_against_jansson(struct view text)
 
     CHECK((value != NULL) == text_is_utf8(text));
     json_decref(value);
-    if (parse_json_depth(text) > 8)
+    if (text_json_depth(text) > 8)
         return;
     value = json_loadb(text.size == 0 ? "" : (const char *)text.data, text.size, 0, NULL);
-    CHECK(depth_of(value) <= parse_json_depth(text));
+    CHECK(depth_of(value) <= text_json_depth(text));
     json_decref(value);
 }
 

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "certificates.h"
 #include "loopback.h"
-#include "net/http_answer.h"
+#include "net/http_message.h"
 
 #define ANSWERS 8
 
@@ -19,7 +19,7 @@
 
 static struct bytes body;
 
-static int parse_bytes(struct view raw, bool ended, struct http_head *a)
+static int parse_bytes(struct view raw, bool ended, struct http_answer *a)
 {
     if (body.limit == 0)
         bytes_init(&body, HTTP_ANSWER_BODY_MAX);
@@ -28,7 +28,7 @@ static int parse_bytes(struct view raw, bool ended, struct http_head *a)
 
 static int parse(const char *raw, bool ended)
 {
-    struct http_head a;
+    struct http_answer a;
 
     return parse_bytes(view_of_text(raw), ended, &a);
 }
@@ -41,14 +41,14 @@ struct parsed {
 
 static void expect_parsed(const struct parsed *p)
 {
-    struct http_head a = {0};
+    struct http_answer a = {0};
 
     ck_assert_msg(parse_bytes(view_of_text(p->raw), p->until_close, &a) == 0, "%s", p->raw);
     ck_assert_int_eq(a.status, p->status);
     ck_assert_msg(view_equal(bytes_view(&body), view_of_text(p->body)), "%s", p->raw);
     ck_assert_msg(view_equal(a.location, view_of_text(p->location)), "%s", p->raw);
     for (size_t size = 0; size < strlen(p->raw) && !p->until_close; size++)
-        ck_assert_msg(parse_bytes(view_of(p->raw, size), false, &a) == HTTP_ANSWER_MORE, "%zu of %s", size, p->raw);
+        ck_assert_msg(parse_bytes(view_of(p->raw, size), false, &a) == HTTP_INCOMPLETE, "%zu of %s", size, p->raw);
 }
 
 START_TEST(responses_are_parsed_and_every_prefix_is_incomplete)
@@ -116,15 +116,15 @@ START_TEST(heads_and_bodies_have_limits)
 {
     size_t size = 3 * HTTP_ANSWER_BODY_MAX;
     char *raw = malloc(size + 1);
-    struct http_head a;
+    struct http_answer a;
     size_t head;
 
     memset(raw, 'x', size);
     raw[size] = '\0';
     head = (size_t)sprintf(raw, "HTTP/1.1 200 OK\r\nX: ");
     raw[head] = 'x';
-    ck_assert_int_eq(parse_bytes(view_of(raw, HTTP_ANSWER_HEAD_MAX), false, &a), HTTP_ANSWER_MORE);
-    ck_assert_int_eq(parse_bytes(view_of(raw, HTTP_ANSWER_HEAD_MAX + 1), false, &a), ERR_MALFORMED);
+    ck_assert_int_eq(parse_bytes(view_of(raw, HTTP_HEAD_MAX_BYTES), false, &a), HTTP_INCOMPLETE);
+    ck_assert_int_eq(parse_bytes(view_of(raw, HTTP_HEAD_MAX_BYTES + 1), false, &a), ERR_MALFORMED);
     memset(raw, 'x', size);
     head = (size_t)sprintf(raw, "HTTP/1.1 200 OK\r\n\r\n");
     raw[head] = 'x';
@@ -558,12 +558,11 @@ END_TEST
 
 /* ---- requests at the port for members ---- */
 
-static struct http_head asked;
-static struct view asked_body;
+static struct http_peer_request asked;
 
 static int parse_request(const char *text)
 {
-    return http_request_parse(view_of_text(text), &asked, &asked_body);
+    return http_request_parse(view_of_text(text), &asked);
 }
 
 START_TEST(a_request_is_parsed_when_it_is_complete)
@@ -571,13 +570,13 @@ START_TEST(a_request_is_parsed_when_it_is_complete)
     static const char text[] = "POST /a?b HTTP/1.1\r\nHost: h\r\ncontent-LENGTH: 3\r\n\r\nxyz";
 
     for (size_t size = 0; size < strlen(text); size++)
-        ck_assert_int_eq(http_request_parse(view_of(text, size), &asked, &asked_body), HTTP_ANSWER_MORE);
+        ck_assert_int_eq(http_request_parse(view_of(text, size), &asked), HTTP_INCOMPLETE);
     ck_assert_int_eq(parse_request(text), 0);
     ck_assert(view_equal(asked.method, view_of_text("POST")));
     ck_assert(view_equal(asked.target, view_of_text("/a?b")));
-    ck_assert(view_equal(asked_body, view_of_text("xyz")));
+    ck_assert(view_equal(asked.body, view_of_text("xyz")));
     ck_assert_int_eq(parse_request("GET /a HTTP/1.1\r\n\r\n"), 0);
-    ck_assert_uint_eq(asked_body.size, 0);
+    ck_assert_uint_eq(asked.body.size, 0);
 }
 END_TEST
 

@@ -27,7 +27,8 @@ libsim_a_SOURCES = \
 	src/store/kv_command.c src/store/kv_command.h \
 	src/store/kv_applying.c src/store/kv_applying.h src/store/kv_tables.h src/store/kv_txn.c src/store/kv_txn.h \
 	src/store/kv_decide.c \
-	src/store/kv_recent.c src/store/kv_recent.h
+	src/store/kv_recent.c src/store/kv_recent.h \
+	src/api_common/feed.c src/api_common/feed.h
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
 SIM_ADD = $(SIM_BELOW) libraft.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 
@@ -70,7 +71,7 @@ SIM_TASKS = \
 	src/server/state/snapshot_transfer.c \
 	src/server/tasks/writer.c
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
-	src/store/kv_applying.c src/store/kv_command.c src/store/kv_decide.c src/store/kv_txn.c src/wire/feed.c
+	src/store/kv_applying.c src/store/kv_command.c src/store/kv_decide.c src/store/kv_txn.c src/api_common/feed.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT) $(SERVER_MUTANT)
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 

@@ -1,5 +1,5 @@
 /* client_watch.c -- clients that watch a prefix, and the turns of a member's event loop that serve
- * them from wire/feed.c, as front/watch.c does. They ask with `stale`, which allows the most:
+ * them from api_common/feed.c, as front/watch.c does. They ask with `stale`, which allows the most:
  * a member may be far behind the revision at which a watch resumes. */
 #include <stdlib.h>
 

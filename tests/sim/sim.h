@@ -14,13 +14,13 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "api_common/feed.h"
 #include "net/link.h"
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "store/kv_recent.h"
 #include "store/log_store.h"
-#include "wire/feed.h"
 
 #define SIM_NEVER        UINT64_MAX
 #define WORLD_BEGINS     1000000u

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "net/http_answer.h"
+#include "net/http_message.h"
 #include "net/tls.h"
 #include "server/service/service_json.h"
 
@@ -36,9 +36,9 @@ static bool is(struct view v, const char *text)
 }
 
 /* Returns the answer; NULL: *r says why there is none, or OK. */
-static json_t *do_request(struct node *n, const struct http_head *q, struct view body, struct service_result *r)
+static json_t *do_request(struct node *n, const struct http_peer_request *q, struct service_result *r)
 {
-    json_auto_t *object = object_of(body);
+    json_auto_t *object = object_of(q->body);
     struct service_reconfig c = {.kind = RECONFIG_ADD};
     struct service_invitation i = {.cluster = 0};
     struct why why = {"the request must have the id of a member"};
@@ -109,13 +109,13 @@ bool service_knows_secret(struct node *n, struct view method, struct view target
 }
 
 /* With -secret or -users, a request that changes anything must prove the secret. */
-static bool is_trusted(struct node *n, const struct http_head *q, struct view body, char *challenge)
+static bool is_trusted(struct node *n, const struct http_peer_request *q, char *challenge)
 {
     if (node_secret(n).count == 0 && n->options.users == NULL)
         return true;
     if (is(q->method, "GET"))
         return true;
-    return service_knows_secret(n, q->method, q->target, body, q->mac, challenge);
+    return service_knows_secret(n, q->method, q->target, q->body, q->mac, challenge);
 }
 
 /* ---- the connection ---- */
@@ -179,14 +179,13 @@ void peer_http_serve(struct node *n, int fd, struct socket_wait w)
     struct service_result result = {.code = SERVICE_OK};
     char raw[HTTP_REQUEST_MAX], header[HEADER_MAX] = "";
     json_auto_t *value = NULL;
-    struct http_head q = {.status = 0};
-    struct view body = {NULL, 0};
+    struct http_peer_request q = {.body = {NULL, 0}};
     size_t size = 0, got = 0;
-    int err = HTTP_ANSWER_MORE;
+    int err = HTTP_INCOMPLETE;
 
-    while (err == HTTP_ANSWER_MORE && socket_read_some(fd, raw + size, sizeof raw - size, w, &got) == 0) {
+    while (err == HTTP_INCOMPLETE && socket_read_some(fd, raw + size, sizeof raw - size, w, &got) == 0) {
         size += got;
-        err = http_request_parse(view_of(raw, size), &q, &body);
+        err = http_request_parse(view_of(raw, size), &q);
         if (redirects && memchr(raw, '\n', size) != NULL)
             err = 0; /* the first line is enough for that */
     }
@@ -194,8 +193,8 @@ void peer_http_serve(struct node *n, int fd, struct socket_wait w)
         snprintf(header, sizeof header, "Location: http%s://%s%.*s", n->options.tls_cert != NULL ? "s" : "",
                  n->options.client, (int)q.target.size, (const char *)q.target.data);
         a = (struct answer){307, "this port is for members; clients are sent to the one that Location names"};
-    } else if (err == 0 && is_trusted(n, &q, body, header)) {
-        value = do_request(n, &q, body, &result);
+    } else if (err == 0 && is_trusted(n, &q, header)) {
+        value = do_request(n, &q, &result);
         a = answer_for(&result, header);
     } else if (err == 0) {
         a = (struct answer){401, "the members here share a secret (-secret), which this server does not have"};

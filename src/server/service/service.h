@@ -14,8 +14,9 @@
 #include "base/histogram.h"
 #include "base/profile.h"
 #include "base/text.h"
+#include "wire/changes.h"
 #include "wire/command.h"
-#include "wire/feed.h"
+#include "wire/entry.h"
 
 #define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
 #define SERVICE_KEY_MAX     480
@@ -186,8 +187,14 @@ void service_read_hash(struct node *n, uint64_t index, uint64_t *hash, struct se
 /* Until a key that was read expires, at once. Errors as of a write: only a leader knows it. */
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);
 
-/* The changes that this member applies; after a call of its `changes`, service_notifier tells of
- * the next ones. */
+/* The member's history, for the feed of watches. Both functions return a reference, or NULL. */
+struct feed_source {
+    void *context;
+    /* The list with the entry after `index`. *last: the last entry that is applied. */
+    struct changes *(*changes)(void *context, raft_index index, raft_index *last);
+    struct entry *(*entry)(void *context, raft_index index);
+};
+/* After a call of its `changes`, service_notifier tells of the next ones. */
 struct feed_source service_feed(struct node *n);
 /* Whether it can apply them: it knows a leader, and its store is neither quarantined nor full. */
 bool service_follows(struct node *n);

@@ -1,0 +1,30 @@
+/* access.h -- -users for the plain API: finds the user who sends a request, and answers 401 or 403.
+ * Without -users all is allowed.
+ *
+ * A function that returns false has answered the request, and logged the refusal. */
+#ifndef API_ACCESS_H
+#define API_ACCESS_H
+
+#include <stdbool.h>
+
+#include "api/exchange.h"
+#include "api_common/users.h"
+#include "base/bytes.h"
+
+/* ---- for dispatch.c ---- */
+
+/* Whether access_admit has to run in a worker: it needs a signed body that is still pending. */
+bool access_awaits_body(const struct exchange *x);
+/* Sets x->user, and checks what x->action->access demands. */
+bool access_admit(struct exchange *x);
+/* After the handler: logs a request that was let in to administer the cluster. */
+void access_log_authority(const struct exchange *x);
+
+/* ---- for handlers ---- */
+
+/* Whether the user has the right to the key, or to all keys with that prefix. */
+bool access_may(struct exchange *x, enum right right, struct view key);
+/* The refusal of access_may, for a handler that has asked users_may itself. */
+void access_forbid(struct exchange *x, enum right right, struct view key);
+
+#endif

@@ -1,0 +1,21 @@
+/* api.h -- the plain API, and the profiles that imitate other systems, as a protocol for a port of
+ * the HTTP server. This is the only header of src/api that others include. */
+#ifndef API_API_H
+#define API_API_H
+
+#include "api_common/context.h"
+#include "base/profile.h"
+#include "front/request.h"
+
+/* The context of api_protocol in a listener. */
+struct api_port {
+    struct api_context *api;
+    enum profile profile;
+    const struct route_table *routes;
+};
+struct api_port api_client_port(struct api_context *api, enum profile profile);
+struct api_port api_admin_port(struct api_context *api); /* -admin: no keys, and raftd's profile */
+
+extern const struct http_protocol api_protocol; /* it claims every path */
+
+#endif

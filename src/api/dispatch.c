@@ -1,0 +1,157 @@
+/* The way of a request to its handler: the route, the user, the parameters, and the thread. All of
+ * that is decided in the event loop, so a request that is refused takes no worker. */
+#include "api/access.h"
+#include "api/api.h"
+#include "api/exchange.h"
+#include "api/page.h"
+#include "api/query.h"
+#include "api/refusal.h"
+#include "api/routes.h"
+#include "api_common/request_end.h"
+#include "api_common/screening.h"
+#include "front/body.h"
+
+/* ---- the route ---- */
+
+static bool matches(const struct route *route, struct view path)
+{
+    const struct view fixed = view_of_text(route->path);
+
+    if (route->match == PATH_EXACTLY)
+        return view_equal(path, fixed);
+    return path.size > fixed.size && view_starts_with(path, fixed);
+}
+
+/* Sets x->rest. NULL: there is no such path. */
+static const struct route *find_route(struct exchange *x)
+{
+    const struct view path = x->head->path;
+
+    for (const struct route_table *table = x->port->routes; table != NULL; table = table->more) {
+        for (size_t i = 0; i < table->count; i++) {
+            const struct route *route = &table->routes[i];
+
+            if (matches(route, path)) {
+                const size_t fixed_size = view_of_text(route->path).size;
+
+                x->rest = view_of(path.data + fixed_size, path.size - fixed_size);
+                return route;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* NULL: the route does not have the method. */
+static const struct action *find_action(const struct exchange *x, const struct route *route)
+{
+    for (unsigned i = 0; i < ROUTE_ACTIONS_MAX; i++) {
+        const struct action *action = &route->actions[i];
+
+        if ((action->methods & METHOD_BIT(x->head->method)) == 0)
+            continue;
+        if (action->applies == NULL || action->applies(x))
+            return action;
+    }
+    return NULL;
+}
+
+static void refuse_path(struct exchange *x)
+{
+    if (view_equal(x->head->path, view_of_text("*"))) /* only OPTIONS can have it */
+        answer_other_method(x->request, "GET, HEAD, POST, PUT, DELETE, OPTIONS");
+    else if (x->port->routes == &raftd_routes)
+        answer_error(x->request, 404, "no_such_path", "no such path: keys are below /db/, and GET / lists all paths");
+    else
+        answer_error(x->request, 404, "no_such_path", "no such path");
+}
+
+/* ---- the handler ---- */
+
+static bool check_parameters(struct exchange *x)
+{
+    struct why why;
+
+    if (x->action->parameters == NULL || query_has_only(x->head->query, x->action->parameters, &why))
+        return true;
+    refuse_unknown(x, why.text);
+    return false;
+}
+
+/* No handler of GET or HEAD asks for a body. */
+static bool needs_worker(const struct exchange *x)
+{
+    if (x->action->place == IN_WORKER)
+        return true;
+    return !http_request_reads(x->request) && http_body_is_pending(x->request);
+}
+
+static void handle(struct exchange *x)
+{
+    x->action->handle(x);
+    access_log_authority(x);
+}
+
+static void admit_and_handle(struct exchange *x)
+{
+    if (!access_admit(x) || !check_parameters(x))
+        return;
+    if (needs_worker(x))
+        exchange_in_worker(x, handle);
+    else
+        handle(x);
+}
+
+static bool is_safe(enum http_method method)
+{
+    return method == METHOD_GET || method == METHOD_HEAD || method == METHOD_OPTIONS;
+}
+
+static void serve(struct http_request *request)
+{
+    struct exchange *x = exchange_new(request);
+    const struct route *route = request->head.fault.text == NULL ? find_route(x) : NULL;
+
+    if (route != NULL && route->is_read_by_page)
+        page_allow_origin(x);
+    if (!screen_head(request) || !screen_stopping(request))
+        return;
+    if (route == NULL) {
+        refuse_path(x);
+        return;
+    }
+    x->action = find_action(x, route);
+    if (x->action == NULL) {
+        answer_other_method(request, route->allow);
+        return;
+    }
+    if (!is_safe(x->head->method) && !screen_site(request))
+        return;
+    if (access_awaits_body(x))
+        exchange_in_worker(x, admit_and_handle);
+    else
+        admit_and_handle(x);
+}
+
+/* ---- the protocol ---- */
+
+/* A longer body is probably refused, which its client should learn before it has sent all. */
+static uint64_t body_max(const struct http_request *request)
+{
+    const struct api_port *port = request->context;
+
+    return port->api->options.max_value_size;
+}
+
+static void refuse_busy(struct http_request *request)
+{
+    answer_error(request, 503, "busy", "no descriptor is left for this request (ulimit -n)");
+}
+
+const struct http_protocol api_protocol = {
+    .body_max = body_max,
+    .serve = serve,
+    .refuse_busy = refuse_busy,
+    .answered = request_ended_http1,
+    .release = exchange_free,
+};

@@ -1,0 +1,102 @@
+#include "api/exchange.h"
+
+#include <stdlib.h>
+
+#include "api/query.h"
+#include "base/check.h"
+#include "base/err.h"
+#include "base/text.h"
+#include "wire/key.h"
+
+struct exchange *exchange_new(struct http_request *request)
+{
+    struct exchange *x = xcalloc(1, sizeof *x);
+
+    x->request = request;
+    x->head = &request->head;
+    x->port = request->context;
+    x->api = x->port->api;
+    x->scratch = scratch_of(request);
+    bytes_init(&x->txn_conditions, BYTES_NO_LIMIT);
+    request->state = x;
+    return x;
+}
+
+void exchange_free(struct http_request *request)
+{
+    struct exchange *x = request->state;
+
+    call_free(x->call);
+    bytes_clear(&x->txn_conditions);
+    free(x);
+}
+
+static void enter_worker(struct http_request *request)
+{
+    struct exchange *x = request->state;
+
+    x->scratch = scratch_of(request);
+    x->worker_step(x);
+}
+
+void exchange_in_worker(struct exchange *x, exchange_step *step)
+{
+    if (http_request_is_in_worker(x->request)) {
+        step(x);
+        return;
+    }
+    x->worker_step = step;
+    http_request_to_worker(x->request, enter_worker);
+}
+
+/* ---- parameters ---- */
+
+bool exchange_flag(struct exchange *x, const char *name, bool *out)
+{
+    if (query_flag(x->head->query, name, out) == 0)
+        return true;
+    answer_invalid(x->request, "%s takes no value, or 1 or 0", name);
+    return false;
+}
+
+bool exchange_consistency(struct exchange *x, enum service_consistency *out)
+{
+    bool stale = false;
+
+    if (!exchange_flag(x, "stale", &stale))
+        return false;
+    *out = stale ? SERVICE_STALE : SERVICE_LINEARIZABLE;
+    return true;
+}
+
+/* `err`: of decoding the key that the error is to call `name`. */
+static bool key_has_decoded(struct exchange *x, int err, const char *name)
+{
+    if (err == ERR_TOO_LONG)
+        answer_error(x->request, 414, "key_too_long", "%s is longer than %d bytes, the limit of a key", name,
+                     SERVICE_KEY_MAX);
+    else if (err != 0)
+        answer_invalid(x->request, "%s has a %% without two hexadecimal digits", name);
+    return err == 0;
+}
+
+bool exchange_key_of_path(struct exchange *x)
+{
+    return key_has_decoded(x, key_decode(x->rest, x->key_bytes, &x->key), "the key");
+}
+
+bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer[SERVICE_KEY_MAX], struct view *out)
+{
+    struct view raw;
+
+    if (!text_query(x->head->query, name, &raw)) {
+        *out = NO_KEY;
+        return true;
+    }
+    return key_has_decoded(x, query_decode(raw, buffer, SERVICE_KEY_MAX, out), name);
+}
+
+bool exchange_prefix(struct exchange *x)
+{
+    return exchange_key_parameter(x, "prefix", x->key_bytes, &x->key);
+}

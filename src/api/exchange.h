@@ -1,0 +1,94 @@
+/* exchange.h -- one request of the plain API and its answer, as its handler sees it.
+ *
+ * A handler is a chain of steps, and each step runs once. A step reads the request, and then
+ * answers (api_common/answer.h, refusal.h) or names the next step: exchange_get, exchange_write,
+ * exchange_in_worker. The first step runs in a worker if its route says so, or if the body has not
+ * come yet; otherwise in the event loop, where it must not block.
+ *
+ * A function here that returns false has answered with an error, so the step just returns. */
+#ifndef API_EXCHANGE_H
+#define API_EXCHANGE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "api/api.h"
+#include "api_common/answer.h"
+#include "api_common/calls.h"
+#include "api_common/context.h"
+#include "api_common/users.h"
+#include "base/bytes.h"
+#include "front/request.h"
+#include "server/service/service.h"
+
+/* Ids and indexes stay below 2^53, so that JSON parsers in every language keep them exactly. */
+#define JSON_NUMBER_MAX ((UINT64_C(1) << 53) - 1)
+
+struct exchange;
+typedef void exchange_step(struct exchange *x);
+
+/* With -users: the reason for which a request may administer the cluster. It is then logged. */
+enum authority { AUTHORITY_NONE, AUTHORITY_ADMIN, AUTHORITY_SECRET };
+
+struct exchange {
+    struct http_request *request;
+    const struct request_head *head; /* of the request */
+    struct api_context *api;
+    const struct api_port *port;
+    struct scratch *scratch; /* of the thread that runs the present step */
+
+    /* Set before the handler runs (dispatch.c, access.c). */
+    const struct action *action;
+    struct view rest; /* of the path, after that of the route, as received */
+    struct user user;
+    enum authority authority;
+
+    /* Set by the handler: the key or prefix that the request is about. */
+    struct view key;
+    uint8_t key_bytes[SERVICE_KEY_MAX];
+
+    /* Kept by a handler between its steps. */
+    unsigned write_tries;               /* kv.c */
+    uint64_t watch_since;               /* watch.c: it has had all changes up to this entry */
+    struct bytes txn_conditions;        /* txn.c: its COMPARE steps ... */
+    struct command_failures txn_failed; /* ... and those that did not hold */
+
+    /* For exchange.c and key_calls.c. */
+    exchange_step *worker_step; /* waits for a worker */
+    struct call *call;
+    http_step *on_resume;                 /* of key_calls.c, when the call has ended ... */
+    exchange_step *after_call;            /* ... and the handler's step after that */
+    enum service_consistency consistency; /* of the last read */
+};
+
+/* ---- exchange.c ---- */
+
+struct exchange *exchange_new(struct http_request *request);
+void exchange_free(struct http_request *request);
+
+/* Names a step that may block. It runs at once if this is a worker. */
+void exchange_in_worker(struct exchange *x, exchange_step *step);
+
+/* A parameter that is true or false. */
+bool exchange_flag(struct exchange *x, const char *name, bool *out);
+/* The consistency that the parameter `stale` asks for. */
+bool exchange_consistency(struct exchange *x, enum service_consistency *out);
+/* These two set x->key: to the rest of the path, and to the parameter `prefix`, or to nothing. */
+bool exchange_key_of_path(struct exchange *x);
+bool exchange_prefix(struct exchange *x);
+/* Another parameter that is a key; empty if it is missing. */
+bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer[SERVICE_KEY_MAX], struct view *out);
+
+/* ---- key_calls.c: `next` finds the outcome in x->scratch->result, and a value in ->value ---- */
+
+/* The first reads x->key. A worker waits for these two; the event loop serves others meanwhile. */
+void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_step *next);
+void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next);
+
+/* Only in the event loop. Reads x->key as soon as it has another revision, or else after `ms`. The
+ * user must still have the right to read it then. */
+void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_step *next);
+/* Only in the event loop. Reads nothing, but waits until scans are as new as `consistency` asks. */
+void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_step *next);
+
+#endif

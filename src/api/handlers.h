@@ -1,0 +1,23 @@
+/* handlers.h -- the handlers that routes.c names. api_FILE_verb is in FILE.c. */
+#ifndef API_HANDLERS_H
+#define API_HANDLERS_H
+
+#include <stdbool.h>
+
+#include "api/exchange.h"
+
+exchange_step api_kv_get, api_kv_write;
+exchange_step api_listing_get;
+exchange_step api_watch_get;
+bool watch_is_asked_for(const struct exchange *x);
+exchange_step api_bulk_write;
+exchange_step api_txn_post, api_txn_delete_prefix;
+exchange_step api_backup_get, api_backup_put;
+exchange_step api_cluster_get, api_cluster_get_members, api_cluster_transfer;
+exchange_step api_members_add, api_members_update, api_members_remove, api_members_join, api_members_get_identity,
+    api_members_invite;
+exchange_step api_info_root, api_info_status, api_info_livez, api_info_readyz, api_info_leader;
+exchange_step api_metrics_get;
+exchange_step api_page_get;
+
+#endif

@@ -1,0 +1,171 @@
+#include "api/query.h"
+
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "base/text.h"
+#include "net/http_list.h"
+
+#define QUOTED_MAX 40 /* bytes of an unknown name in an error */
+#define A_LISTING  "GET /db/?prefix=KEY or DELETE /db/?prefix=KEY"
+
+/* Parameters of other systems, and raftd's way to do the same. */
+static const struct {
+    const char *name, *ours;
+} elsewhere[] = {
+    {"prevExist", "the header If-None-Match: * or If-Match: *"}, /* etcd 2 */
+    {"prevIndex", "the header If-Match: \"ETAG\""},
+    {"prevValue", "the header If-Match: \"ETAG\""},
+    {"recursive", A_LISTING},
+    {"waitIndex", "GET /db/?prefix=KEY&watch&since=N"},
+    {"refresh", "PATCH /db/KEY"},
+    {"cas", "the header If-Match: \"ETAG\", or If-None-Match: * for 0"}, /* Consul */
+    {"acquire", "the header If-None-Match: *"},
+    {"release", "the header If-Match: \"ETAG\""},
+    {"recurse", A_LISTING},
+    {"prefix", A_LISTING}, /* of raftd's other requests */
+    {"ttl", "PUT /db/KEY?ttl=30s or \"ttl\":30 in a line (PATCH renews without it)"},
+};
+
+/* The first name of the list that `matches` this one; empty: there is none. */
+static struct view find_name(const char *names, bool (*matches)(struct view, struct view), struct view name)
+{
+    struct view list = view_of_text(names), item;
+
+    while (http_list_take(&list, &item))
+        if (matches(name, item))
+            return item;
+    return view_of_text("");
+}
+
+static bool is_one_of(struct view name, const char *names)
+{
+    return find_name(names, view_equal, name).size > 0;
+}
+
+/* ---- values ---- */
+
+bool query_has(struct view query, const char *name)
+{
+    struct view value;
+
+    return text_query(query, name, &value);
+}
+
+int query_flag(struct view query, const char *name, bool *out)
+{
+    struct view value;
+
+    if (!text_query(query, name, &value) || is_one_of(value, "0, false, no"))
+        *out = false;
+    else if (value.size == 0 || is_one_of(value, "1, true, yes"))
+        *out = true;
+    else
+        return ERR_INVALID;
+    return 0;
+}
+
+int query_number(struct view query, const char *name, uint64_t max, uint64_t *out)
+{
+    struct view value;
+    char digits[24];
+    uint64_t number = 0;
+    int err;
+
+    if (!text_query(query, name, &value))
+        return 0;
+    if (text_copy(digits, sizeof digits, value) != 0)
+        return ERR_INVALID;
+    err = text_u64(digits, max, &number);
+    if (err != 0)
+        return err;
+    if (number == 0)
+        return ERR_INVALID;
+    *out = number;
+    return 0;
+}
+
+int query_decode(struct view raw, uint8_t *out, size_t size, struct view *value)
+{
+    size_t length = 0, raw_at = 0;
+    int err = text_percent_decode(raw, out, size, &length);
+
+    if (err != 0)
+        return err;
+    /* The raw text decides which plus is a space, since "%2B" has to stay a plus. */
+    for (size_t i = 0; i < length; i++) {
+        if (raw.data[raw_at] == '+')
+            out[i] = ' ';
+        raw_at += raw.data[raw_at] == '%' ? sizeof "%2B" - 1 : 1;
+    }
+    *value = view_of(out, length);
+    return 0;
+}
+
+int query_time(struct view value, uint64_t max_ms, uint64_t *ms)
+{
+    char text[24];
+    bool has_unit;
+
+    if (value.size == 0 || value.size + sizeof "s" > sizeof text)
+        return ERR_INVALID;
+    has_unit = value.data[value.size - 1] > '9';
+    snprintf(text, sizeof text, "%.*s%s", (int)value.size, (const char *)value.data, has_unit ? "" : "s");
+    return text_ms(text, max_ms, ms);
+}
+
+/* ---- names ---- */
+
+struct view query_name_meant(struct view name, const char *known)
+{
+    if (is_one_of(name, known))
+        return view_of_text("");
+    return find_name(known, text_is_almost, name);
+}
+
+static struct view suggestion_for(struct view name, const char *known)
+{
+    const struct view meant = query_name_meant(name, known);
+
+    if (meant.size > 0)
+        return meant;
+    for (size_t i = 0; i < sizeof elsewhere / sizeof elsewhere[0]; i++)
+        if (text_is_almost(name, view_of_text(elsewhere[i].name)))
+            return view_of_text(elsewhere[i].ours);
+    return view_of_text("");
+}
+
+static void explain_unknown(struct view name, const char *known, struct why *why)
+{
+    const struct view meant = suggestion_for(name, known);
+    const int quoted = (int)MIN(name.size, QUOTED_MAX);
+
+    if (meant.size > 0)
+        (void)why_set(why, ERR_INVALID, "unknown parameter \"%.*s\": did you mean %.*s?", quoted,
+                      (const char *)name.data, (int)meant.size, (const char *)meant.data);
+    else
+        (void)why_set(why, ERR_INVALID, "unknown parameter \"%.*s\": this request takes %s", quoted,
+                      (const char *)name.data, known[0] != '\0' ? known : "none");
+}
+
+bool query_has_only(struct view query, const char *known, struct why *why)
+{
+    while (query.size > 0) {
+        struct view pair = text_cut(&query, '&');
+        struct view name;
+        char text[32]; /* enough for any known name */
+
+        if (pair.size == 0)
+            continue;
+        name = text_cut(&pair, '=');
+        if (!is_one_of(name, known)) {
+            explain_unknown(name, known, why);
+            return false;
+        }
+        if (text_copy(text, sizeof text, name) == 0 && query_has(query, text)) {
+            (void)why_set(why, ERR_INVALID, "%s comes twice", text);
+            return false;
+        }
+    }
+    return true;
+}

@@ -1,0 +1,88 @@
+/* The routes of raftd's own profile. Unknown paths are 404, "/cluster/" among them. */
+#include "api/routes.h"
+
+#include "api/api.h"
+#include "api/handlers.h"
+
+#define LISTING     "prefix, after, limit, stale, watch, since"
+#define RECONFIGURE "dry-run, force"
+#define NONE        ""
+
+#define ALLOW_READ "GET, HEAD, OPTIONS"
+#define ALLOW_POST "POST, OPTIONS"
+
+/* clang-format off */
+static const struct route admin_list[] = {
+    {"/cluster", PATH_EXACTLY, ALLOW_READ, .is_read_by_page = true, .actions = {
+        {ON_READ, api_cluster_get, FOR_USER, .place = IN_LOOP}}},
+    {"/cluster/members", PATH_EXACTLY, "GET, HEAD, POST, OPTIONS", .actions = {
+        {ON_READ, api_cluster_get_members, FOR_USER, .place = IN_LOOP},
+        {ON_POST, api_members_add, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .parameters = RECONFIGURE}}},
+    {"/cluster/members/", PATH_AND_REST, "PUT, DELETE, OPTIONS", .actions = {
+        {ON_PUT, api_members_update, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .parameters = RECONFIGURE},
+        {ON_DELETE, api_members_remove, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .parameters = RECONFIGURE}}},
+    {"/cluster/leader", PATH_EXACTLY, ALLOW_POST, .actions = {
+        {ON_POST, api_cluster_transfer, FOR_ADMIN, .place = IN_WORKER, .parameters = NONE}}},
+    {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
+        {ON_READ, api_backup_get, FOR_USER, .place = IN_WORKER},
+        {ON_PUT, api_backup_put, FOR_ADMIN, .place = IN_WORKER, .parameters = NONE}}},
+    {"/status", PATH_EXACTLY, ALLOW_READ, .is_read_by_page = true, .actions = {
+        {ON_READ, api_info_status, FOR_USER, .place = IN_LOOP}}},
+    {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_info_livez, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_info_readyz, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/leader", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_info_leader, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/metrics", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_metrics_get, FOR_USER, .place = IN_LOOP}}},
+};
+
+static const struct route raftd_list[] = {
+    {"/db/", PATH_AND_REST, "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS", .actions = {
+        {ON_READ, api_kv_get, FOR_USER, .place = IN_LOOP},
+        {ON_POST | ON_PUT, api_kv_write, FOR_USER, .place = IN_LOOP, .parameters = "ttl"},
+        {ON_PATCH | ON_DELETE, api_kv_write, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
+    /* PUT only gets here to be told that the key is missing. */
+    {"/db/", PATH_EXACTLY, "GET, HEAD, POST, DELETE, OPTIONS", .is_read_by_page = true, .actions = {
+        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .parameters = LISTING, .applies = watch_is_asked_for},
+        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .parameters = LISTING},
+        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .place = IN_WORKER, .parameters = NONE},
+        {ON_DELETE, api_txn_delete_prefix, FOR_USER, .place = IN_WORKER, .parameters = "prefix, all, dry-run"}}},
+    {"/db", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .parameters = LISTING, .applies = watch_is_asked_for},
+        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .parameters = LISTING}}},
+    {"/txn", PATH_EXACTLY, ALLOW_POST, .actions = {
+        {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
+    {"/cluster/identity", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_members_get_identity, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/cluster/invitation", PATH_EXACTLY, ALLOW_POST, .actions = {
+        {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .place = IN_WORKER}}},
+    {"/join", PATH_EXACTLY, ALLOW_POST, .actions = {
+        {ON_POST, api_members_join, FOR_ADMIN, .place = IN_WORKER, .parameters = NONE}}},
+    {"/ui", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_page_get, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_info_root, FOR_ANYBODY, .place = IN_LOOP}}},
+};
+/* clang-format on */
+
+const struct route_table admin_routes = {admin_list, sizeof admin_list / sizeof admin_list[0], NULL};
+const struct route_table raftd_routes = {raftd_list, sizeof raftd_list / sizeof raftd_list[0], &admin_routes};
+
+struct api_port api_client_port(struct api_context *api, enum profile profile)
+{
+    static const struct route_table *const tables[] = {
+        [PROFILE_RAFTD] = &raftd_routes,
+        [PROFILE_RAFTEXAMPLE] = &raftexample_routes,
+        [PROFILE_SHAJ13] = &shaj13_routes,
+        [PROFILE_BALSA] = &balsa_routes,
+    };
+
+    return (struct api_port){.api = api, .profile = profile, .routes = tables[profile]};
+}
+
+struct api_port api_admin_port(struct api_context *api)
+{
+    return (struct api_port){.api = api, .profile = PROFILE_RAFTD, .routes = &admin_routes};
+}

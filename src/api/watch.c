@@ -1,0 +1,125 @@
+/* GET /db/?watch: the beginning of a watch, which watch_lines.c continues.
+ *
+ * The event loop first waits for a quorum, so that thousands of watches without one hold no worker.
+ * Then a watch with since= begins at once, and any other with a listing by a worker. */
+#include <inttypes.h>
+
+#include "api/access.h"
+#include "api/handlers.h"
+#include "api/listing.h"
+#include "api/query.h"
+#include "api/refusal.h"
+#include "api/watch_lines.h"
+#include "base/text.h"
+#include "front/reply.h"
+#include "front/stream.h"
+#include "wire/changes.h"
+
+/* A value that is neither true nor false counts, too, so that the handler refuses it. */
+bool watch_is_asked_for(const struct exchange *x)
+{
+    bool watches = false;
+
+    return query_flag(x->head->query, "watch", &watches) != 0 || watches;
+}
+
+static void begin_answer(struct exchange *x)
+{
+    x->request->reply.closes = true;
+    answer_add_headers(x->request, TYPE_NDJSON, &x->scratch->result.stamp);
+    answer_add_no_buffering(x->request);
+    http_reply_begin(x->request, 200);
+}
+
+static void continue_as_stream(struct exchange *x)
+{
+    if (x->head->method != METHOD_HEAD)
+        http_reply_continue(x->request, &watch_lines_protocol);
+}
+
+/* ---- from a listing on ---- */
+
+/* The scan need not ask a quorum again. If it fails on the way, the connection just ends. */
+static void list_keys(struct exchange *x)
+{
+    struct service_scan *scan = listing_open(x, NO_KEY, SERVICE_STALE);
+    struct bytes *rest = &x->scratch->text;
+
+    if (scan == NULL)
+        return;
+    begin_answer(x);
+    if (!listing_write(x, scan, FORM_PAIRS, LISTING_NO_LIMIT))
+        return;
+    x->watch_since = x->scratch->result.stamp.index;
+    watch_lines_append_revision(rest, x->watch_since);
+    if (http_reply_write(x->request, bytes_view(rest)))
+        continue_as_stream(x);
+}
+
+static void begin_with_listing(struct exchange *x)
+{
+    if (result_is_ok(x, OPERATION_READ))
+        exchange_in_worker(x, list_keys);
+}
+
+/* ---- from a revision on ---- */
+
+static bool history_reaches(struct node *node, uint64_t since)
+{
+    const struct feed_source source = service_feed(node);
+    uint64_t last = 0;
+    struct changes *next = source.changes(source.context, since, &last);
+    const bool reaches = next != NULL || since >= last;
+
+    changes_unref(next);
+    return reaches;
+}
+
+static void begin_at_revision(struct exchange *x)
+{
+    if (!result_is_ok(x, OPERATION_READ))
+        return;
+    if (!history_reaches(x->api->node, x->watch_since)) {
+        answer_error(x->request, 410, "gone",
+                     "this member does not know the changes after revision %" PRIu64
+                     ": ask another member, or again without since",
+                     x->watch_since);
+        return;
+    }
+    begin_answer(x);
+    continue_as_stream(x);
+}
+
+/* ---- the handler ---- */
+
+/* Sets x->watch_since, if there is such a parameter. */
+static bool take_since(struct exchange *x)
+{
+    struct view since;
+
+    if (text_query(x->head->query, "since", &since) && view_equal(since, view_of_text("0")))
+        return true;
+    if (query_number(x->head->query, "since", INT64_MAX, &x->watch_since) == 0)
+        return true;
+    answer_invalid(x->request, "since takes a revision, in digits without quotes");
+    return false;
+}
+
+void api_watch_get(struct exchange *x)
+{
+    enum service_consistency consistency;
+    bool watches = false;
+
+    if (!exchange_consistency(x, &consistency) || !exchange_flag(x, "watch", &watches))
+        return;
+    if (query_has(x->head->query, "after") || query_has(x->head->query, "limit")) {
+        answer_invalid(x->request, "a watch takes prefix, since and stale, not after or limit");
+        return;
+    }
+    if (!take_since(x) || !exchange_prefix(x) || !access_may(x, RIGHT_READ, x->key))
+        return;
+    if (query_has(x->head->query, "since"))
+        exchange_barrier(x, consistency, begin_at_revision);
+    else
+        exchange_barrier(x, consistency, begin_with_listing);
+}

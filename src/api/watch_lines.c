@@ -1,0 +1,219 @@
+#include "api/watch_lines.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/exchange.h"
+#include "api_common/feed.h"
+#include "api_common/watches.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "wire/changes.h"
+#include "wire/entry.h"
+#include "wire/pairs.h"
+
+#define PIECE_BYTES 16384
+
+/* A line whose value goes on in the next piece. The references keep the value's bytes alive. */
+struct long_line {
+    struct pairs_value value;
+    struct changes *changes; /* NULL: there is no such line */
+    struct entry *entry;
+};
+
+struct watcher {
+    struct watch watch;
+    struct api_context *api;
+    struct stream *stream;
+    struct user user;
+    uint64_t progress_ms; /* when the revision is sent even without a change */
+    bool is_to_end;       /* at the next revision: the server stops, or has no leader */
+    bool has_ended;       /* the present piece is the last */
+    struct long_line line;
+    uint8_t prefix[];
+};
+
+void watch_lines_append_revision(struct bytes *out, uint64_t index)
+{
+    bytes_printf(out, "{\"revision\":%" PRIu64 "}\n", index);
+}
+
+static struct feed *feed_of(const struct watcher *w)
+{
+    return &w->api->watches.feed;
+}
+
+static bool is_allowed(const struct watcher *w)
+{
+    return users_may(&w->user, RIGHT_READ, w->watch.prefix);
+}
+
+static bool progress_is_due(const struct watcher *w)
+{
+    return w->is_to_end || w->api->loop->now_ms >= w->progress_ms;
+}
+
+static void postpone_progress(struct watcher *w)
+{
+    w->progress_ms = w->api->loop->now_ms + w->api->options.watch_progress_ms;
+}
+
+/* ---- lines ---- */
+
+static void release_line(struct long_line *line)
+{
+    changes_unref(line->changes);
+    entry_unref(line->entry);
+    line->changes = NULL;
+    line->entry = NULL;
+}
+
+static void append_value(struct watcher *w, const struct key_change *change, struct bytes *out)
+{
+    const struct feed *feed = feed_of(w);
+
+    w->line.value = (struct pairs_value){.value = change->record.value};
+    if (pairs_append_value(out, &w->line.value, PIECE_BYTES))
+        return;
+    w->line.changes = changes_ref(feed->changes);
+    if (change->value_at != 0)
+        w->line.entry = entry_ref(feed->entries[0]);
+}
+
+static void append_change(struct watcher *w, const struct key_change *change, struct bytes *out)
+{
+    pairs_append_head(out, &change->record);
+    switch (change->kind) {
+    case KEY_SET:
+        append_value(w, change, out);
+        break;
+    case KEY_DELETED:
+        bytes_append_text(out, ",\"deleted\":true}\n");
+        break;
+    case KEY_EXPIRED:
+        bytes_append_text(out, ",\"deleted\":true,\"expired\":true}\n");
+        break;
+    }
+}
+
+static void append_revision(struct watcher *w, struct bytes *out)
+{
+    watch_lines_append_revision(out, w->watch.index);
+    postpone_progress(w);
+    w->has_ended = w->is_to_end;
+}
+
+/* Appends the line for the next step of the feed, if it has one. */
+static enum feed_step append_next(struct watcher *w, struct bytes *out)
+{
+    struct key_change change;
+    const enum feed_step step = feed_next(feed_of(w), &w->watch, &change);
+
+    switch (step) {
+    case FEED_CHANGE:
+        append_change(w, &change, out);
+        break;
+    case FEED_REVISION:
+        append_revision(w, out);
+        break;
+    case FEED_SKIPPED:
+    case FEED_IDLE:
+        if (w->watch.open == 0 && progress_is_due(w))
+            append_revision(w, out);
+        break;
+    case FEED_GONE:
+        bytes_append_text(out, "{\"gone\":true}\n");
+        w->has_ended = true;
+        break;
+    }
+    return step;
+}
+
+/* ---- pieces ---- */
+
+/* Returns whether the watch is up to date after this piece. */
+static bool make_piece(struct watcher *w, uint64_t until_us, struct bytes *out)
+{
+    if (w->line.changes != NULL) {
+        if (!pairs_append_value(out, &w->line.value, PIECE_BYTES))
+            return false;
+        release_line(&w->line);
+    }
+    if (!is_allowed(w))
+        w->has_ended = true;
+    /* A line that does not fit fills the piece, so no other follows it. */
+    while (out->size < PIECE_BYTES && !w->has_ended) {
+        const enum feed_step step = append_next(w, out);
+
+        if (step == FEED_IDLE)
+            return true;
+        if (step != FEED_CHANGE && clock_now_us() >= until_us)
+            break;
+    }
+    return false;
+}
+
+static void serve(struct watch *watch, uint64_t until_us)
+{
+    struct watcher *w = watch->owner;
+    struct bytes *piece = &w->api->scratch->text;
+    bool is_up_to_date;
+
+    if (!stream_is_ready(w->stream))
+        return;
+    bytes_reset(piece);
+    is_up_to_date = make_piece(w, until_us, piece);
+    if (w->has_ended)
+        stream_send_last(w->stream, bytes_view(piece));
+    else if (piece->size > 0 || !is_up_to_date) /* an empty piece has `drained` called again */
+        stream_send(w->stream, bytes_view(piece));
+}
+
+/* ---- the stream ---- */
+
+static void *begin(struct http_request *request, struct stream *stream)
+{
+    const struct exchange *x = request->state;
+    struct watcher *w = xcalloc(1, sizeof *w + x->key.size);
+
+    memcpy(w->prefix, x->key.data, x->key.size);
+    w->watch.owner = w;
+    w->watch.serve = serve;
+    w->watch.prefix = view_of(w->prefix, x->key.size);
+    w->watch.index = x->watch_since;
+    w->api = x->api;
+    w->stream = stream;
+    w->user = x->user;
+    postpone_progress(w);
+    watches_add(&w->api->watches, &w->watch);
+    return w;
+}
+
+static void drained(void *watcher)
+{
+    struct watcher *w = watcher;
+
+    feed_make_due(feed_of(w), &w->watch);
+}
+
+static void tick(void *watcher)
+{
+    struct watcher *w = watcher;
+    const bool server_stops = atomic_load(&w->api->http->stage) != HTTP_SERVING;
+
+    w->is_to_end = server_stops || watches_are_cut_off(&w->api->watches);
+    if (progress_is_due(w) || !is_allowed(w))
+        feed_make_due(feed_of(w), &w->watch);
+}
+
+static void end(void *watcher)
+{
+    struct watcher *w = watcher;
+
+    watches_remove(&w->api->watches, &w->watch);
+    release_line(&w->line);
+    free(w);
+}
+
+const struct stream_protocol watch_lines_protocol = {.begin = begin, .drained = drained, .tick = tick, .end = end};

@@ -1,0 +1,125 @@
+#include "api_common/answer.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api_common/context.h"
+#include "base/check.h"
+#include "base/text.h"
+#include "front/reply.h"
+#include "net/http_list.h"
+
+#define ERROR_TEXT_SIZE 512 /* enough, as callers shorten the texts that come from clients */
+#define RETRY_AFTER_S   1
+
+bool client_prefers(const struct http_request *r, const char *type, const char *other)
+{
+    return http_list_prefers(r->head.fields.headers[HEADER_ACCEPT], type, other);
+}
+
+void answer_add_headers(struct http_request *r, const char *type, const struct service_stamp *stamp)
+{
+    struct service_stamp present;
+
+    if (stamp == NULL) {
+        service_stamp(scratch_of(r)->api->node, &present);
+        stamp = &present;
+    }
+    http_reply_header(r, "Raftd-Node", stamp->node);
+    http_reply_header(r, "Raftd-Leader", stamp->leader);
+    http_reply_number(r, "Raftd-Term", stamp->term);
+    http_reply_number(r, "Raftd-Index", stamp->index);
+    if (http_request_reads(r))
+        http_reply_header(r, "Cache-Control", "no-cache");
+    if (type != NULL)
+        http_reply_header(r, "Content-Type", type);
+}
+
+void answer_add_no_buffering(struct http_request *r)
+{
+    http_reply_header(r, "X-Accel-Buffering", "no");
+}
+
+void answer_add_location(struct http_request *r, bool tls, const char *address)
+{
+    struct bytes url = {.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&url, "%s://%s", tls ? "https" : "http", address);
+    bytes_append(&url, r->head.path.data, r->head.path.size);
+    if (r->head.query.data != NULL)
+        bytes_printf(&url, "?%s", (const char *)r->head.query.data);
+    bytes_append_char(&url, '\0');
+    http_reply_header(r, "Location", (const char *)url.data);
+    bytes_clear(&url);
+}
+
+void answer_send(struct http_request *r, const struct answer *a)
+{
+    answer_add_headers(r, a->type, a->stamp);
+    if (a->etag != 0)
+        http_reply_etag(r, a->etag);
+    http_reply_send(r, a->status, a->body);
+}
+
+void answer_json(struct http_request *r, int status, json_t *value, const struct service_stamp *stamp)
+{
+    struct bytes *body = &scratch_of(r)->text;
+    char *text = json_dumps(value, JSON_COMPACT);
+
+    CHECK(text != NULL);
+    bytes_reset(body);
+    bytes_append_text(body, text);
+    bytes_append_char(body, '\n');
+    free(text);
+    json_decref(value);
+    answer_send(r, &(struct answer){.status = status, .type = TYPE_JSON, .body = bytes_view(body), .stamp = stamp});
+}
+
+/* ---- errors ---- */
+
+void answer_error_as(struct http_request *r, const struct error_answer *e)
+{
+    struct bytes *body = &scratch_of(r)->text;
+    struct answer a = {.status = e->status, .stamp = e->stamp};
+
+    bytes_reset(body);
+    if (client_prefers(r, TYPE_JSON, "text/plain")) {
+        a.type = TYPE_JSON;
+        bytes_printf(body, "{\"error\":\"%s\",\"message\":\"", e->code);
+        text_json_escape(body, view_of_text(e->text));
+        bytes_append_char(body, '"');
+        bytes_append(body, e->fields.data, e->fields.size);
+        bytes_append_text(body, "}\n");
+    } else {
+        a.type = TYPE_TEXT;
+        bytes_printf(body, "%s\n", e->text);
+    }
+    if (e->may_retry)
+        http_reply_number(r, "Retry-After", RETRY_AFTER_S);
+    a.body = bytes_view(body);
+    answer_send(r, &a);
+}
+
+void answer_error(struct http_request *r, int status, const char *code, const char *format, ...)
+{
+    char text[ERROR_TEXT_SIZE] = "raftd: ";
+    const size_t used = strlen(text);
+    const bool may_retry = status == 429 || status == 503;
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(text + used, sizeof text - used, format, args);
+    va_end(args);
+    answer_error_as(r, &(struct error_answer){.status = status, .code = code, .text = text, .may_retry = may_retry});
+}
+
+void answer_other_method(struct http_request *r, const char *allow)
+{
+    http_reply_header(r, "Allow", allow);
+    if (r->head.method == METHOD_OPTIONS)
+        answer_send(r, &(struct answer){.status = 204});
+    else
+        answer_error(r, 405, "method_not_allowed", "this path does not know that method");
+}

@@ -1,0 +1,177 @@
+#include "api_common/calls.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/resource.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+
+#define COLD_MS 1000
+
+/* ---- the beginning ---- */
+
+struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner, struct bytes *value)
+{
+    struct call *call = xmalloc(sizeof *call);
+
+    *call = (struct call){.all = all, .ended = ended, .owner = owner, .value = value};
+    call->service = service_call_new(call);
+    return call;
+}
+
+void call_free(struct call *call)
+{
+    if (call == NULL)
+        return;
+    CHECK(!call->is_open);
+    service_call_free(call->service);
+    free(call);
+}
+
+static void note_due(struct calls *all, const struct service_call *call)
+{
+    uint64_t due_us = service_call_due(call);
+
+    all->due_us = MIN(all->due_us, due_us);
+}
+
+static void begin_all(void *calls)
+{
+    struct calls *all = calls;
+
+    if (all->unbegun_count == 0)
+        return;
+    service_calls_begin(all->node, all->unbegun, all->unbegun_count, &all->result->stamp);
+    for (unsigned i = 0; i < all->unbegun_count; i++)
+        note_due(all, all->unbegun[i]);
+    all->unbegun_count = 0;
+}
+
+static void open_in(struct call_list *list, struct call *call)
+{
+    struct calls *all = call->all;
+
+    CHECK(loop_is_this_thread(all->loop));
+    CHECK(!call->is_open);
+    call->is_open = true;
+    LIST_INSERT_HEAD(list, call, link);
+    all->unbegun[all->unbegun_count++] = call->service;
+    if (all->unbegun_count == CALLS_BEGUN_TOGETHER)
+        begin_all(all);
+}
+
+void call_begin(struct call *call)
+{
+    open_in(&call->all->open, call);
+}
+
+void call_begin_wait(struct call *call)
+{
+    open_in(&call->all->waits, call);
+}
+
+/* ---- the end ---- */
+
+static void close_call(struct call *call)
+{
+    CHECK(call->is_open);
+    call->is_open = false;
+    LIST_REMOVE(call, link);
+}
+
+void call_abandon(struct call *call)
+{
+    begin_all(call->all); /* the service can only abandon a call that it knows */
+    service_call_abandon(call->all->node, call->service);
+    close_call(call);
+}
+
+/* A call has something to do when its time has come, such as to propose a batch or to give up. */
+static void look_at_due(struct calls *all, const struct call_list *list)
+{
+    const uint64_t now_us = clock_now_us();
+
+    for (const struct call *call = LIST_FIRST(list); call != NULL; call = LIST_NEXT(call, link)) {
+        if (service_call_due(call->service) <= now_us)
+            service_call_look(all->node, call->service);
+        note_due(all, call->service);
+    }
+}
+
+static void end_finished(struct calls *all)
+{
+    struct service_call *taken;
+
+    while ((taken = service_calls_take(all->node)) != NULL) {
+        struct call *call = service_call_owner(taken);
+
+        if (service_call_ended(all->node, taken, call->value, all->result)) {
+            close_call(call);
+            call->ended(call->owner);
+        } else {
+            note_due(all, taken);
+        }
+    }
+}
+
+/* ---- reads that wait for the disk ---- */
+
+void calls_note_read(struct calls *all)
+{
+    all->has_read = true;
+}
+
+bool calls_store_is_cold(const struct calls *all)
+{
+    return all->loop->now_ms < all->cold_until_ms;
+}
+
+static void count_disk_faults(struct calls *all)
+{
+    struct rusage usage;
+
+    if (getrusage(RUSAGE_THREAD, &usage) != 0 || usage.ru_majflt == all->disk_faults)
+        return;
+    all->disk_faults = usage.ru_majflt;
+    all->cold_until_ms = all->loop->now_ms + COLD_MS;
+}
+
+/* ---- as a part of the event loop ---- */
+
+static void turn(void *calls)
+{
+    struct calls *all = calls;
+
+    if (clock_now_us() >= all->due_us) {
+        all->due_us = LOOP_NEVER;
+        look_at_due(all, &all->open);
+    }
+    end_finished(all);
+    if (all->has_read)
+        count_disk_faults(all);
+    all->has_read = false;
+}
+
+static uint64_t due_us(const void *calls)
+{
+    const struct calls *all = calls;
+
+    return all->unbegun_count > 0 ? LOOP_AT_ONCE : all->due_us;
+}
+
+static void tick(void *calls)
+{
+    struct calls *all = calls;
+
+    look_at_due(all, &all->waits);
+}
+
+void calls_init(struct calls *all, struct node *node, struct loop *loop, struct service_result *result)
+{
+    static const struct loop_part part = {.turn = turn, .due_us = due_us, .flush = begin_all, .tick = tick};
+
+    *all = (struct calls){.node = node, .loop = loop, .result = result, .due_us = LOOP_NEVER};
+    service_stamp(node, &result->stamp);
+    loop_add_part(loop, &part, all);
+}

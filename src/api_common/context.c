@@ -1,0 +1,56 @@
+#include "api_common/context.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/check.h"
+
+#define KEPT_MAX_BYTES 65536 /* of a buffer between two requests */
+
+struct api_context *api_context_new(const struct api_options *o, struct node *node, struct http *http)
+{
+    struct api_context *api = xcalloc(1, sizeof *api);
+
+    api->options = *o;
+    api->node = node;
+    api->http = http;
+    api->started_s = time(NULL);
+    api->scratch_count = 1 + http->worker_count;
+    api->scratches = xcalloc(api->scratch_count, sizeof *api->scratches);
+    for (unsigned i = 0; i < api->scratch_count; i++) {
+        struct scratch *s = &api->scratches[i];
+
+        s->api = api;
+        bytes_init(&s->value, BYTES_NO_LIMIT);
+        bytes_init(&s->text, BYTES_NO_LIMIT);
+        http->threads[i].state = s;
+    }
+    api->loop = http->loop;
+    api->scratch = &api->scratches[0];
+    calls_init(&api->calls, node, api->loop, &api->scratch->result);
+    watches_init(&api->watches, node, api->loop);
+    return api;
+}
+
+void api_context_free(struct api_context *api)
+{
+    if (api == NULL)
+        return;
+    for (unsigned i = 0; i < api->scratch_count; i++) {
+        bytes_clear(&api->scratches[i].value);
+        bytes_clear(&api->scratches[i].text);
+    }
+    free(api->scratches);
+    free(api);
+}
+
+struct scratch *scratch_of(const struct http_request *request)
+{
+    return request->thread->state;
+}
+
+void scratch_trim(struct scratch *s)
+{
+    bytes_trim(&s->value, KEPT_MAX_BYTES);
+    bytes_trim(&s->text, KEPT_MAX_BYTES);
+}

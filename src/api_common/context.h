@@ -1,0 +1,63 @@
+/* context.h -- what the handlers of both APIs work with: the node, the HTTP server, the calls of
+ * the service that the event loop has open, the feed of watches, and the buffers of each thread. */
+#ifndef API_COMMON_CONTEXT_H
+#define API_COMMON_CONTEXT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "api_common/calls.h"
+#include "api_common/request_end.h"
+#include "api_common/watches.h"
+#include "base/bytes.h"
+#include "front/http.h"
+#include "front/request.h"
+#include "server/service/service.h"
+
+#define API_WATCH_PROGRESS_MS 10000 /* tests take less */
+
+struct api_options {
+    uint64_t max_value_size;
+    /* The server is for this machine alone, so browsers must use a local name (screening.c). */
+    bool local_only;
+    unsigned watch_progress_ms; /* how often a watch without changes is told the revision */
+};
+
+struct api_context {
+    /* These never change, so any thread may read them. */
+    struct api_options options;
+    struct node *node;
+    struct http *http;
+    int64_t started_s; /* by the wall clock */
+
+    /* The event loop's thread alone uses these. */
+    struct loop *loop;
+    struct scratch *scratch;
+    struct calls calls;
+    struct watches watches;
+
+    /* One for each thread that runs handlers: first the event loop, then the workers. */
+    unsigned scratch_count;
+    struct scratch *scratches;
+};
+
+/* Buffers and counters of one thread that runs handlers. The event loop uses its buffers for all
+ * requests, so their content lasts only until a step returns. */
+struct scratch {
+    struct api_context *api;
+    struct service_result result; /* of the last call of the service */
+    struct bytes value;           /* of the key that was read */
+    struct bytes text;            /* the body of an answer */
+    struct request_counts counts;
+};
+
+/* Adds the calls and the watches to the event loop of `http`, which must not run yet. */
+struct api_context *api_context_new(const struct api_options *o, struct node *node, struct http *http);
+void api_context_free(struct api_context *api); /* after http_stop; NULL is fine */
+
+/* That of the thread which runs the present step of the request. */
+struct scratch *scratch_of(const struct http_request *request);
+/* Frees the buffers that a large request has left. */
+void scratch_trim(struct scratch *s);
+
+#endif

@@ -1,0 +1,290 @@
+#include "api_common/feed.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/checksum.h"
+#include "base/mutants.h"
+#include "wire/record.h"
+
+#define SKIPPED_MAX      256u /* changes in one call of feed_next */
+#define CACHED_MAX_BYTES (32u << 20)
+
+void feed_init(struct feed *f, struct feed_source source)
+{
+    memset(f, 0, sizeof *f);
+    f->source = source;
+    TAILQ_INIT(&f->due);
+}
+
+/* ---- the list and the entries that are kept ---- */
+
+/* Drops the entries that no watch uses, as far as they exceed `kept_bytes` together. */
+static void trim_entries(struct feed *f, uint64_t kept_bytes)
+{
+    uint64_t bytes = 0;
+
+    for (unsigned i = 0; i < FEED_ENTRIES; i++) {
+        struct entry *e = f->entries[i];
+
+        if (e == NULL)
+            continue;
+        if (e->refs > 1 && f->count > 0) /* a watch may have the other reference */
+            continue;
+        bytes += e->size;
+        if (bytes > kept_bytes) {
+            entry_unref(e);
+            f->entries[i] = NULL;
+        }
+    }
+}
+
+static void drop_cache(struct feed *f)
+{
+    changes_unref(f->changes);
+    f->changes = NULL;
+    trim_entries(f, 0);
+}
+
+static bool has_changes_after(const struct changes *list, raft_index index)
+{
+    if (list == NULL || index < list->unlisted)
+        return false;
+    return list->first <= index + 1 && index + 1 <= list->last;
+}
+
+/* Makes f->changes the list with the entry after `index`. False: the history does not have it. */
+static bool load_changes(struct feed *f, raft_index index)
+{
+    raft_index last = 0;
+
+    if (!has_changes_after(f->changes, index)) {
+        changes_unref(f->changes);
+        f->changes = f->source.changes(f->source.context, index, &last);
+    }
+    return f->changes != NULL;
+}
+
+/* Returns a slot of f->entries without an entry. If none is free, that used longest ago is. */
+static unsigned free_slot(struct feed *f)
+{
+    unsigned slot = 0;
+
+    trim_entries(f, CACHED_MAX_BYTES);
+    while (slot < FEED_ENTRIES - 1 && f->entries[slot] != NULL)
+        slot++;
+    entry_unref(f->entries[slot]);
+    f->entries[slot] = NULL;
+    return slot;
+}
+
+/* Returns the slot with that entry, or with NULL if the log does not have it. */
+static unsigned load_entry(struct feed *f, raft_index index)
+{
+    unsigned slot;
+
+    for (slot = 0; slot < FEED_ENTRIES; slot++)
+        if (f->entries[slot] != NULL && entry_pos(f->entries[slot]).index == index)
+            return slot;
+    slot = free_slot(f);
+    f->entries[slot] = f->source.entry(f->source.context, index);
+    return slot;
+}
+
+/* Completes the value from the entry of the change, which moves to the front of f->entries. */
+static bool load_value(struct feed *f, struct key_change *change)
+{
+    const unsigned slot = load_entry(f, change->record.revision);
+    struct entry *e = f->entries[slot];
+
+    memmove(f->entries + 1, f->entries, slot * sizeof(struct entry *));
+    f->entries[0] = e;
+    if (e == NULL)
+        return false;
+    changes_find_value(change, e);
+    return true;
+}
+
+/* ---- the watches ---- */
+
+/* The seed is a private address, so that clients cannot choose prefixes that share a bucket. */
+static struct watch_list *bucket_of(struct feed *f, struct view prefix)
+{
+    return &f->buckets[checksum(prefix.data, prefix.size, (uintptr_t)f) % FEED_BUCKETS];
+}
+
+void feed_add(struct feed *f, struct watch *w)
+{
+    /* Without watches the feed does not follow the history. No list comes after UINT64_MAX, so this
+     * only asks for the last entry. */
+    if (f->count == 0)
+        (void)f->source.changes(f->source.context, UINT64_MAX, &f->index);
+    f->count++;
+    f->count_by_prefix_size[w->prefix.size]++;
+    LIST_INSERT_HEAD(bucket_of(f, w->prefix), w, same_hash);
+    w->until = f->index;
+    feed_make_due(f, w);
+}
+
+void feed_remove(struct feed *f, struct watch *w)
+{
+    f->count--;
+    f->count_by_prefix_size[w->prefix.size]--;
+    LIST_REMOVE(w, same_hash);
+    if (w->is_due)
+        TAILQ_REMOVE(&f->due, w, due);
+    if (f->count == 0)
+        drop_cache(f);
+}
+
+void feed_make_due(struct feed *f, struct watch *w)
+{
+    if (!w->is_due)
+        TAILQ_INSERT_TAIL(&f->due, w, due);
+    w->is_due = true;
+}
+
+bool feed_has_due(const struct feed *f)
+{
+    return !TAILQ_EMPTY(&f->due);
+}
+
+struct watch *feed_take_due(struct feed *f)
+{
+    struct watch *w = TAILQ_FIRST(&f->due);
+
+    if (w == NULL) {
+        drop_cache(f);
+        return NULL;
+    }
+    TAILQ_REMOVE(&f->due, w, due);
+    w->is_due = false;
+    return w;
+}
+
+/* Returns whether the watch has had all its changes. If so, it moves on as far as the feed is. */
+static bool catch_up(const struct feed *f, struct watch *w)
+{
+    if (w->index < w->until)
+        return false;
+    w->index = MAX(w->index, f->index);
+    return true;
+}
+
+/* ---- new changes ---- */
+
+/* The change at `offset` of the list has this prefix. */
+static void wake_prefix(struct feed *f, struct view prefix, const struct changes *list, size_t offset)
+{
+    for (struct watch *w = LIST_FIRST(bucket_of(f, prefix)); w != NULL; w = LIST_NEXT(w, same_hash)) {
+        if (!view_equal(w->prefix, prefix))
+            continue;
+        if (w->until == list->last)
+            return; /* an earlier change of the list has woken them all */
+        if (catch_up(f, w) || BROKEN(WATCH_SKIPS)) {
+            w->list = list->first;
+            w->offset = offset;
+        }
+        w->until = list->last;
+        feed_make_due(f, w);
+    }
+}
+
+static void wake_for_list(struct feed *f, const struct changes *list)
+{
+    struct key_change change;
+    size_t offset = 0, next_offset = 0;
+
+    while (changes_next(list, &next_offset, &change)) {
+        const struct view key = change.record.key;
+
+        if (record_raises_revision(key))
+            f->store_revision = MAX(f->store_revision, change.record.revision);
+        for (size_t size = 0; size <= MIN(key.size, COMMAND_KEY_MAX); size++)
+            if (f->count_by_prefix_size[size] > 0)
+                wake_prefix(f, view_of(key.data, size), list, offset);
+        offset = next_offset;
+    }
+}
+
+/* The history lacks the changes up to `last`, so each watch has to see whether it needs them. */
+static void wake_for_gap(struct feed *f, raft_index last)
+{
+    for (unsigned i = 0; i < FEED_BUCKETS; i++) {
+        for (struct watch *w = LIST_FIRST(&f->buckets[i]); w != NULL; w = LIST_NEXT(w, same_hash)) {
+            (void)catch_up(f, w);
+            w->until = last;
+            feed_make_due(f, w);
+        }
+    }
+}
+
+bool feed_advance(struct feed *f)
+{
+    raft_index last = f->index;
+    struct changes *list;
+
+    if (f->count == 0)
+        return false;
+    list = f->source.changes(f->source.context, f->index, &last);
+    if (list == NULL) {
+        if (last > f->index && !BROKEN(WATCH_OVER_GAP))
+            wake_for_gap(f, last);
+        f->index = last;
+        return false;
+    }
+    wake_for_list(f, list);
+    f->index = list->last;
+    changes_unref(list);
+    return f->index < last;
+}
+
+/* ---- the changes of one watch ---- */
+
+static bool is_for(const struct watch *w, const struct record *changed)
+{
+    const bool is_new = changed->revision > w->index || BROKEN(WATCH_REPEATS);
+    const bool is_lease = changed->key.size > COMMAND_KEY_MAX;
+
+    return is_new && !is_lease && view_starts_with(changed->key, w->prefix);
+}
+
+/* The list has no more changes, or none of the revision that is open. */
+static enum feed_step end_run(const struct feed *f, struct watch *w)
+{
+    if (w->open == 0) {
+        w->index = f->changes->last;
+        return FEED_SKIPPED;
+    }
+    w->index = w->open;
+    w->open = 0;
+    return FEED_REVISION;
+}
+
+enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out)
+{
+    if (catch_up(f, w))
+        return FEED_IDLE;
+    if (!load_changes(f, w->index))
+        return FEED_GONE;
+    if (w->list != f->changes->first) {
+        w->list = f->changes->first;
+        w->offset = 0;
+    }
+    for (unsigned skipped = 0; skipped < SKIPPED_MAX; skipped++) {
+        size_t next_offset = w->offset;
+
+        if (!changes_next(f->changes, &next_offset, out))
+            return end_run(f, w);
+        if (w->open != 0 && out->record.revision != w->open)
+            return end_run(f, w);
+        w->offset = next_offset;
+        if (!is_for(w, &out->record))
+            continue;
+        w->open = out->record.revision;
+        if (out->value_at != 0 && !load_value(f, out))
+            return FEED_GONE;
+        return FEED_CHANGE;
+    }
+    return FEED_SKIPPED;
+}

@@ -1,0 +1,146 @@
+/* A browser sends the requests of any page from inside the network that it is in. Two checks
+ * protect against pages of other sites:
+ *
+ * - Such a page cannot change anything. Browsers state the origin of a request in Sec-Fetch-Site,
+ *   older ones in Origin, which must then be the host that the request is sent to. Programs send
+ *   neither and are not affected. A page from another port of the same host belongs to another
+ *   site. Such a page cannot read anything either, because raftd sends Access-Control headers only
+ *   to the page of a member (api/page.c).
+ * - DNS rebinding: a page can point its own host name at this machine after it was loaded, and then
+ *   counts as the same site. So a server for this machine alone (api_options.local_only) answers
+ *   browsers only if they use a name that no other person can own: localhost, an address, or a name
+ *   without a dot. A server for others may have any name, also one that a proxy gives it; the
+ *   network decides there which clients reach it. */
+#include "api_common/screening.h"
+
+#include <arpa/inet.h>
+#include <string.h>
+#include <strings.h>
+
+#include "api_common/answer.h"
+#include "api_common/context.h"
+#include "base/text.h"
+
+#define HOST_NAME_SIZE 256
+
+/* ---- pages of other sites ---- */
+
+static bool is_of_same_site(const struct http_request *r)
+{
+    const char *site = http_request_header(r, HEADER_SEC_FETCH_SITE);
+    const char *origin = http_request_header(r, HEADER_ORIGIN);
+    const char *host = http_request_header(r, HEADER_HOST);
+    const char *after_scheme;
+
+    if (site != NULL) /* "none": the user has typed the address */
+        return strcmp(site, "same-origin") == 0 || strcmp(site, "none") == 0;
+    if (origin == NULL)
+        return true;
+    after_scheme = strstr(origin, "://");
+    if (after_scheme == NULL || host == NULL)
+        return false;
+    return strcasecmp(after_scheme + strlen("://"), host) == 0;
+}
+
+bool screen_site(struct http_request *r)
+{
+    if (is_of_same_site(r))
+        return true;
+    answer_error(r, 403, "cross_site", "requests from pages of other sites are refused here");
+    return false;
+}
+
+/* `host` may have a port. */
+static bool is_public_name(const char *host)
+{
+    char name[HOST_NAME_SIZE];
+    struct in_addr address;
+    const char *last_label;
+
+    if (host[0] == '[') /* an address of IPv6 */
+        return false;
+    if (text_copy(name, sizeof name, view_of(host, strcspn(host, ":"))) != 0)
+        return true;
+    if (inet_pton(AF_INET, name, &address) == 1)
+        return false;
+    last_label = strrchr(name, '.');
+    return last_label != NULL && strcasecmp(last_label, ".localhost") != 0;
+}
+
+static bool may_be_rebound(const struct http_request *r)
+{
+    const char *host = http_request_header(r, HEADER_HOST);
+    /* Only browsers send Accept-Language, and a page cannot suppress it. */
+    const bool is_of_browser = http_request_header(r, HEADER_ACCEPT_LANGUAGE) != NULL;
+
+    if (!scratch_of(r)->api->options.local_only || !is_of_browser)
+        return false;
+    return host != NULL && is_public_name(host);
+}
+
+/* ---- the head ---- */
+
+static void refuse_fault(struct http_request *r)
+{
+    const struct http_fault *fault = &r->head.fault;
+
+    if (fault->status == 400)
+        answer_invalid(r, "%s", fault->text);
+    else
+        answer_error(r, fault->status, fault->status == 431 ? "head_too_large" : "bad_request", "%s", fault->text);
+}
+
+static void refuse_without_tls(struct http_request *r)
+{
+    const char *host = http_request_header(r, HEADER_HOST);
+
+    if (host == NULL)
+        host = "";
+    if (host[0] != '\0')
+        answer_add_location(r, true, host);
+    r->reply.closes = true;
+    answer_error(r, 400, "tls_required", "this port speaks TLS: use https://%.300s", host);
+}
+
+static bool has_other_expectation(const struct http_request *r)
+{
+    return r->head.expects_continue && strcasecmp(http_request_header(r, HEADER_EXPECT), "100-continue") != 0;
+}
+
+/* The part would be stored as the whole value [RFC 9110 14.5]. */
+static bool is_partial_upload(const struct http_request *r)
+{
+    const bool uploads = r->head.method == METHOD_POST || r->head.method == METHOD_PUT;
+
+    return uploads && http_request_header(r, HEADER_CONTENT_RANGE) != NULL;
+}
+
+bool screen_head(struct http_request *r)
+{
+    if (r->head.fault.text != NULL)
+        refuse_fault(r);
+    else if (r->head.fields.repeated != NULL)
+        answer_invalid(r, "two %s headers", r->head.fields.repeated);
+    else if (has_other_expectation(r))
+        answer_error(r, 417, "bad_request", "only \"Expect: 100-continue\" is supported");
+    else if (is_partial_upload(r))
+        answer_invalid(r, "Content-Range: partial uploads are not supported, send the whole value");
+    else if (may_be_rebound(r))
+        answer_error(r, 403, "strange_host",
+                     "this server was started for this machine alone, and browsers reach it as localhost; with -bind "
+                     "it answers to any name");
+    else if (r->lacks_tls)
+        refuse_without_tls(r);
+    else
+        return true;
+    return false;
+}
+
+bool screen_stopping(struct http_request *r)
+{
+    if (atomic_load(&r->http->stage) != HTTP_STOPPING)
+        return true;
+    r->reply.closes = true;
+    answer_error(r, 503, "stopping", "this server is stopping");
+    return false;
+}

@@ -1,0 +1,112 @@
+#include "api_common/watches.h"
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "front/stream.h"
+
+#define LISTS_MAX     16   /* of changes that the feed looks at in one turn */
+#define TURN_US       200  /* for watches in one turn ... */
+#define EVENT_US      20   /* ... and for each event of the last turn, to keep up with writers */
+#define OVERRUN_US    200  /* by which the last watch of a turn may exceed that */
+#define LEADERLESS_MS 5000 /* until watches are cut off */
+
+void watches_add(struct watches *all, struct watch *w)
+{
+    CHECK(loop_is_this_thread(all->loop));
+    CHECK(w->serve != NULL);
+    feed_add(&all->feed, w);
+    atomic_store(&all->count, all->feed.count);
+}
+
+void watches_remove(struct watches *all, struct watch *w)
+{
+    CHECK(loop_is_this_thread(all->loop));
+    feed_remove(&all->feed, w);
+    atomic_store(&all->count, all->feed.count);
+}
+
+bool watches_are_cut_off(const struct watches *all)
+{
+    return all->loop->now_ms >= all->followed_ms + LEADERLESS_MS;
+}
+
+/* ---- as a part of the event loop ---- */
+
+/* The applier notifies the event loop of each new list of changes. */
+static bool feed_may_lag(const struct watches *all)
+{
+    return all->fed_at != all->loop->notified;
+}
+
+static void advance_feed(struct watches *all)
+{
+    for (unsigned lists = 0; lists < LISTS_MAX && feed_may_lag(all); lists++) {
+        bool has_more = feed_advance(&all->feed);
+
+        if (!has_more)
+            all->fed_at = all->loop->notified;
+    }
+}
+
+static void serve_due(struct watches *all, uint64_t until_us)
+{
+    struct pushers *pushers = all->loop->pushers;
+
+    while (pushers_have_room(pushers)) {
+        struct watch *w = feed_take_due(&all->feed);
+
+        if (w == NULL)
+            break;
+        w->serve(w, until_us + OVERRUN_US);
+        if (!feed_has_due(&all->feed))
+            pushers_send_here(pushers);
+        if (clock_now_us() >= until_us)
+            break;
+    }
+    pushers_send(pushers);
+}
+
+static void turn(void *watches)
+{
+    struct watches *all = watches;
+    const uint64_t allowed_us = TURN_US + (uint64_t)EVENT_US * all->loop->event_count;
+
+    if (all->feed.count == 0) {
+        all->fed_at = all->loop->notified;
+    } else {
+        const uint64_t until_us = clock_now_us() + allowed_us;
+
+        advance_feed(all);
+        serve_due(all, until_us);
+    }
+}
+
+static uint64_t due_us(const void *watches)
+{
+    const struct watches *all = watches;
+
+    if (feed_may_lag(all))
+        return LOOP_AT_ONCE;
+    /* Pushers that have no room notify the event loop when they have. */
+    if (feed_has_due(&all->feed) && pushers_have_room(all->loop->pushers))
+        return LOOP_AT_ONCE;
+    return LOOP_NEVER;
+}
+
+static void tick(void *watches)
+{
+    struct watches *all = watches;
+
+    if (all->feed.count == 0 || service_follows(all->node))
+        all->followed_ms = all->loop->now_ms;
+}
+
+void watches_init(struct watches *all, struct node *node, struct loop *loop)
+{
+    static const struct loop_part part = {.turn = turn, .due_us = due_us, .tick = tick};
+
+    all->node = node;
+    all->loop = loop;
+    feed_init(&all->feed, service_feed(node));
+    loop_add_part(loop, &part, all);
+}

@@ -1,0 +1,77 @@
+#include "cmd/apis.h"
+
+#include <stdlib.h>
+
+#include "api_common/users.h"
+#include "base/check.h"
+#include "etcd/etcd.h"
+
+static int listen_for_clients(struct apis *a, const struct apis_options *o, struct why *why)
+{
+    static const char *const port_options[] = {
+        [PROFILE_RAFTD] = "-port",
+        [PROFILE_RAFTEXAMPLE] = "--port",
+        [PROFILE_SHAJ13] = "-api",
+        [PROFILE_BALSA] = "-http-server-port",
+    };
+    const struct http_binding plain = {&api_protocol, &a->client_port};
+    struct listener listener = {.port = o->port, .option = port_options[o->profile]};
+
+    a->client_port = api_client_port(a->context, o->profile);
+    if (o->profile == PROFILE_RAFTD) {
+        listener.http1[0] = (struct http_binding){&etcd_gateway_protocol, a->etcd};
+        listener.http1[1] = plain;
+        listener.http2 = (struct http2_binding){&etcd_grpc_protocol, a->etcd};
+    } else {
+        listener.http1[0] = plain;
+    }
+    return http_listen(a->http, o->bind, &listener, why);
+}
+
+static int listen_for_administrators(struct apis *a, const struct apis_options *o, struct why *why)
+{
+    struct listener listener = {.port = o->admin_port, .option = "-admin"};
+
+    a->admin_port = api_admin_port(a->context);
+    listener.http1[0] = (struct http_binding){&api_protocol, &a->admin_port};
+    return http_listen(a->http, o->admin_bind, &listener, why);
+}
+
+int apis_start(const struct apis_options *o, struct node *node, struct apis **out, struct why *why)
+{
+    const struct http_options http = {
+        .workers = o->workers,
+        .limits = o->limits,
+        .tls = o->tls,
+        .notifier = service_notifier(node),
+        .wants_addresses = users_in_use, /* only the log lines about users have them */
+    };
+    struct apis *a = xcalloc(1, sizeof *a);
+    int err;
+
+    a->http = http_new(&http);
+    a->context = api_context_new(&o->api, node, a->http);
+    a->etcd = etcd_new(a->context);
+    err = listen_for_clients(a, o, why);
+    if (err == 0 && o->admin_port != 0)
+        err = listen_for_administrators(a, o, why);
+    if (err == 0)
+        err = http_start(a->http, why);
+    if (err != 0) {
+        apis_stop(a);
+        return err;
+    }
+    *out = a;
+    return 0;
+}
+
+void apis_stop(struct apis *a)
+{
+    if (a == NULL)
+        return;
+    http_stop(a->http);
+    etcd_free(a->etcd);
+    api_context_free(a->context);
+    http_free(a->http);
+    free(a);
+}

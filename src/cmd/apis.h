@@ -1,0 +1,39 @@
+/* apis.h -- puts the plain API and etcd's API on the ports of one HTTP server. The three do not
+ * know each other's insides, so this is the one place that names them all. */
+#ifndef CMD_APIS_H
+#define CMD_APIS_H
+
+#include <stdint.h>
+
+#include "api/api.h"
+#include "api_common/context.h"
+#include "base/err.h"
+#include "base/profile.h"
+#include "front/http.h"
+#include "net/tls.h"
+#include "server/service/service.h"
+
+struct apis_options {
+    const char *bind; /* "": every address */
+    uint16_t port;
+    enum profile profile; /* of that port; only raftd's own has etcd's API */
+    const char *admin_bind;
+    uint16_t admin_port; /* with the administrative routes alone; 0: none */
+    unsigned workers;
+    struct http_limits limits;
+    struct tls_context *tls; /* it is taken over, also if the start fails; NULL: plain HTTP */
+    struct api_options api;
+};
+
+struct apis {
+    struct http *http; /* for http_retire, http_drain and http_set_tls */
+    struct api_context *context;
+    struct etcd *etcd;
+    struct api_port client_port, admin_port;
+};
+
+/* Starts to listen and to answer. ERR_IN_USE and other errors, with *why. */
+int apis_start(const struct apis_options *o, struct node *node, struct apis **out, struct why *why);
+void apis_stop(struct apis *a); /* joins all threads, and frees all; NULL is fine */
+
+#endif

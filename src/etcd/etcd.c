@@ -1,0 +1,68 @@
+#include "etcd/etcd.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "etcd/forward.h"
+#include "etcd/transport.h"
+#include "front/loop.h"
+#include "front/pool.h"
+
+#define POOL_THREADS 3 /* backups take at most two, so one is left for reads */
+
+static void turn(void *etcd)
+{
+    struct etcd *e = etcd;
+
+    pool_serve(&e->pool);
+    forward_receive(e);
+}
+
+/* The event loop would sleep through its ticks if it had no clients. */
+static uint64_t due_us(const void *etcd)
+{
+    const struct etcd *e = etcd;
+
+    return LIST_EMPTY(&e->clientless) ? LOOP_NEVER : 1000 * e->api->loop->next_tick_ms;
+}
+
+static void tick(void *etcd)
+{
+    struct etcd *e = etcd;
+    struct rpc *r = LIST_FIRST(&e->clientless);
+
+    while (r != NULL) {
+        struct rpc *next = LIST_NEXT(r, course.link); /* the tick may close the rpc */
+
+        (void)rpc_tick(r);
+        r = next;
+    }
+}
+
+static void stop(void *etcd)
+{
+    struct etcd *e = etcd;
+
+    while (!LIST_EMPTY(&e->clientless))
+        rpc_close(LIST_FIRST(&e->clientless));
+    pool_stop(&e->pool);
+}
+
+struct etcd *etcd_new(struct api_context *api)
+{
+    static const struct loop_part part = {.turn = turn, .due_us = due_us, .tick = tick, .stop = stop};
+    struct etcd *e = xcalloc(1, sizeof *e);
+
+    e->api = api;
+    /* The leader may still answer requests that the last process of this member has forwarded. */
+    e->last_number = clock_random();
+    pool_init(&e->pool, "etcd-offload", POOL_THREADS, api->loop->notifier);
+    loop_add_part(api->loop, &part, e);
+    return e;
+}
+
+void etcd_free(struct etcd *e)
+{
+    free(e);
+}

@@ -1,0 +1,78 @@
+/* transport.h -- an rpc (rpc.h) as the code sees it that brings its requests and takes its
+ * responses: grpc.c, gateway.c, forward.c and detached.c. Only the event loop's thread may call
+ * these functions. */
+#ifndef ETCD_TRANSPORT_H
+#define ETCD_TRANSPORT_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+#include "api_common/context.h"
+#include "base/bytes.h"
+#include "etcd/rpc.h"
+#include "front/pool.h"
+
+#define FORWARDED_BUCKETS 256
+
+/* The state that all rpcs share. */
+struct etcd {
+    struct api_context *api;
+    struct pool pool; /* for rpc_offload */
+    /* Those that no client's connection owns. etcd.c gives them their ticks. */
+    LIST_HEAD(rpc_list, rpc) clientless;
+    struct rpc_list forwarded[FORWARDED_BUCKETS]; /* those in RPC_FORWARDED, by their id */
+    uint64_t last_number;                         /* of rpc_unique_number */
+    atomic_size_t held_bytes;                     /* of all rpcs; offloaded steps read it */
+};
+
+struct rpc_transport {
+    /* Appends r->answer as the client reads it, also in a thread of the pool. NULL: there is no
+     * client, and the one answer stays in r->answer. */
+    void (*encode)(const struct rpc *r, struct bytes *out);
+    /* The rpc has output, or has ended. It may be closed from here. */
+    rpc_step *wake;
+};
+
+/* ---- the beginning ---- */
+
+struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void *connection);
+/* `method`: the one that methods.h has found for the path. If it is NULL, the rpc fails. */
+void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path);
+/* Finds the user of a token. An unknown one fails the rpc later, if its method needs a user. */
+void rpc_set_credentials(struct rpc *r, struct view credentials);
+/* Checks whether the rpc may take input: for the server's state, its user, and memory. False: it
+ * has failed. rpc_advance does this, too. */
+bool rpc_admit(struct rpc *r);
+
+/* ---- input: call rpc_advance after it ---- */
+
+size_t rpc_request_max(const struct etcd *e); /* bytes of one request in protobuf */
+/* Adds bytes of requests in the frames of gRPC. */
+void rpc_add_input(struct rpc *r, struct view frames);
+/* Adds the only request, without a frame, and advances. */
+void rpc_submit(struct rpc *r, struct view request);
+/* Appends a message with the five bytes that gRPC puts before it. */
+void rpc_append_frame(struct bytes *out, struct view message);
+
+/* ---- output ---- */
+
+/* The next bytes to send. This may let the rpc go on, and make more. */
+struct view rpc_peek_output(struct rpc *r);
+void rpc_consume_output(struct rpc *r, size_t size);
+/* Whether rpc_peek_output would give any bytes. */
+bool rpc_has_output(const struct rpc *r);
+bool rpc_has_ended(const struct rpc *r); /* r->status is final */
+/* The status of HTTP that stands for r->status at etcd's gateway. */
+int rpc_http_status(const struct rpc *r);
+
+/* ---- time, and the end ---- */
+
+/* False: its client sends or reads too slowly. The rpc may be closed when this returns. */
+bool rpc_tick(struct rpc *r);
+/* The transport lets go of the rpc, ended or not. Its memory lasts until the end of the turn. */
+void rpc_close(struct rpc *r);
+
+#endif

@@ -1,0 +1,129 @@
+#include "front/acceptors.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "front/client.h"
+
+#define ACCEPTED_MAX 64 /* from one listener in one turn */
+#define VICTIMS_MAX  8  /* idle connections that are closed together */
+
+struct acceptor {
+    struct event_source source;
+    const struct listener *listener;
+    bool has_pending; /* the kernel's queue may have connections */
+};
+
+struct acceptors {
+    struct loop *loop;
+    bool paused;
+    unsigned count;
+    struct acceptor each[HTTP_LISTENERS_MAX];
+};
+
+struct acceptors *acceptors_new(struct loop *l)
+{
+    struct acceptors *all = xcalloc(1, sizeof *all);
+
+    all->loop = l;
+    return all;
+}
+
+static void on_connection(void *acceptor, uint32_t events)
+{
+    struct acceptor *a = acceptor;
+
+    (void)events;
+    a->has_pending = true;
+}
+
+bool acceptors_start(struct acceptors *all)
+{
+    const struct http *h = all->loop->http;
+
+    all->count = h->listener_count;
+    for (unsigned i = 0; i < all->count; i++) {
+        struct acceptor *a = &all->each[i];
+
+        a->source = (struct event_source){.ready = on_connection, .owner = a};
+        a->listener = &h->listeners[i];
+        if (!loop_poll(all->loop, a->listener->fd, &a->source))
+            return false;
+    }
+    return true;
+}
+
+void acceptors_free(struct acceptors *all)
+{
+    free(all);
+}
+
+/* Frees descriptors, or pauses if no connection is idle. */
+static void make_room(struct acceptors *all)
+{
+    struct client *c = TAILQ_FIRST(&all->loop->clients->all);
+    unsigned closed = 0;
+
+    while (c != NULL && closed < VICTIMS_MAX) {
+        struct client *next = TAILQ_NEXT(c, link);
+
+        if (client_is_dispensable(c)) {
+            client_close(c);
+            closed++;
+        }
+        c = next;
+    }
+    atomic_fetch_add(&all->loop->http->cut, closed);
+    all->paused = closed == 0;
+}
+
+static void accept_one(struct acceptors *all, struct acceptor *a)
+{
+    struct http *h = all->loop->http;
+    int fd;
+
+    if (atomic_load(&h->clients) >= h->clients_max) {
+        make_room(all);
+        return;
+    }
+    fd = accept4(a->listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    if (fd >= 0)
+        client_open(all->loop, a->listener, fd);
+    else if (err_lacks_resources(errno))
+        make_room(all);
+    else if (errno == EAGAIN)
+        a->has_pending = false;
+}
+
+void acceptors_accept(struct acceptors *all)
+{
+    for (unsigned i = 0; i < all->count; i++) {
+        struct acceptor *a = &all->each[i];
+
+        for (unsigned tries = 0; tries < ACCEPTED_MAX && a->has_pending && !all->paused; tries++)
+            accept_one(all, a);
+    }
+}
+
+bool acceptors_have_more(const struct acceptors *all)
+{
+    if (all->paused)
+        return false;
+    for (unsigned i = 0; i < all->count; i++)
+        if (all->each[i].has_pending)
+            return true;
+    return false;
+}
+
+bool acceptors_are_paused(const struct acceptors *all)
+{
+    return all->paused;
+}
+
+void acceptors_resume(struct acceptors *all)
+{
+    all->paused = false;
+}

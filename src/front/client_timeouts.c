@@ -1,0 +1,160 @@
+/* Ends the connections of clients that are too slow, or idle for too long (struct http_limits). */
+#include <sys/socket.h>
+
+#include "front/client.h"
+#include "front/http1.h"
+#include "front/http2_private.h"
+#include "front/relay.h"
+#include "front/stream_private.h"
+
+static bool is_silent_for(const struct client *c, unsigned ms)
+{
+    return c->loop->now_ms >= c->socket.progress_ms + ms;
+}
+
+bool client_is_dispensable(const struct client *c)
+{
+    const bool is_idle_http2 = c->state == CLIENT_HTTP2 && !http2_has_streams(c);
+
+    if (c->state != CLIENT_RECEIVING && c->state != CLIENT_LINGERING && !is_idle_http2)
+        return false;
+    return is_silent_for(c, c->loop->http->limits.pressed_ms);
+}
+
+/* The reset frees the unread answer, which the kernel would keep after an ordinary close. */
+static void cut(struct client *c)
+{
+    const struct linger reset = {.l_onoff = 1, .l_linger = 0};
+
+    (void)setsockopt(c->socket.fd, SOL_SOCKET, SO_LINGER, &reset, sizeof reset);
+    atomic_fetch_add(&c->loop->http->cut, 1);
+    client_close(c);
+}
+
+/* Clients get less time while others wait for a worker. */
+static unsigned stall_ms(const struct loop *l)
+{
+    return relays_have_queue(l->relays) ? l->http->limits.pressed_ms : l->http->limits.stall_ms;
+}
+
+static bool carries_streams(const struct client *c)
+{
+    if (c->state == CLIENT_DEFERRED)
+        return c->request->deferral->is_stream;
+    if (c->state == CLIENT_HTTP2)
+        return http2_has_streams(c);
+    return c->state == CLIENT_STREAMING;
+}
+
+static bool has_stopped_reading(const struct client *c)
+{
+    if (c->socket.output.size == 0)
+        return false;
+    if (carries_streams(c))
+        return is_silent_for(c, c->loop->http->limits.stream_stall_ms);
+    return is_silent_for(c, stall_ms(c->loop));
+}
+
+static bool sends_too_slowly(const struct client *c, unsigned pause_ms)
+{
+    const uint64_t allowed_ms = c->loop->http->limits.body_ms + c->arrival.bytes / HTTP_BYTES_A_MS;
+
+    return is_silent_for(c, pause_ms) || c->loop->now_ms >= c->arrival.began_ms + allowed_ms;
+}
+
+static void tick_receiving(struct client *c)
+{
+    const struct http_limits *limits = &c->loop->http->limits;
+
+    if (c->arrival.awaits == ARRIVAL_NOTHING) {
+        if (is_silent_for(c, limits->keep_alive_ms))
+            client_close(c);
+    } else if (sends_too_slowly(c, limits->stall_ms)) {
+        http1_give_up(c, BODY_TIMED_OUT);
+        request_serve(c);
+        client_advance(c);
+    }
+}
+
+static void tick_deferred(struct client *c)
+{
+    const struct http_deferral *deferral = c->request->deferral;
+
+    if (deferral->tick != NULL && !deferral->tick(c->request))
+        cut(c);
+}
+
+static void tick_http2(struct client *c)
+{
+    const struct http *h = c->loop->http;
+    const bool is_idle = !http2_has_streams(c) && is_silent_for(c, h->limits.keep_alive_ms);
+
+    if (!http2_tick(c))
+        cut(c);
+    else if (is_idle || atomic_load(&h->stage) != HTTP_SERVING)
+        http2_go_away(c);
+}
+
+static void tick_lingering(struct client *c)
+{
+    const bool is_over = c->loop->now_ms >= c->linger.began_ms + c->loop->http->limits.body_ms;
+
+    if (is_over || is_silent_for(c, c->linger.pause_ms))
+        client_close(c);
+}
+
+static void tick_by_state(struct client *c)
+{
+    switch (c->state) {
+    case CLIENT_RECEIVING:
+        tick_receiving(c);
+        break;
+    case CLIENT_DEFERRED:
+        tick_deferred(c);
+        break;
+    case CLIENT_RELAYING:
+        if (relay_awaits_client(c->relay) && sends_too_slowly(c, stall_ms(c->loop)))
+            relay_give_up(c->relay);
+        break;
+    case CLIENT_STREAMING:
+    case CLIENT_LENT:
+        stream_tick(c->stream);
+        break;
+    case CLIENT_HTTP2:
+        tick_http2(c);
+        break;
+    case CLIENT_LINGERING:
+        tick_lingering(c);
+        break;
+    case CLIENT_HANDLING:
+    case CLIENT_QUEUED:
+    case CLIENT_ANSWERED:
+    case CLIENT_CLOSED:
+    case CLIENT_FREED:
+        break;
+    }
+}
+
+static void tick(struct client *c)
+{
+    /* The kernel reports room only when a third of its buffer is free, which can take a slow reader
+     * longer than stall_ms. So each tick tries to send. A stream has a small buffer (stream.c). */
+    if (c->stream == NULL && c->socket.output.size > 0)
+        client_wake(c);
+    if (c->state != CLIENT_LENT && has_stopped_reading(c))
+        cut(c);
+    else
+        tick_by_state(c);
+}
+
+void clients_tick(struct clients *all)
+{
+    struct client *c = TAILQ_FIRST(&all->all);
+
+    while (c != NULL) {
+        struct client *next = TAILQ_NEXT(c, link);
+
+        tick(c);
+        c = next;
+    }
+}

@@ -1,0 +1,339 @@
+#include "front/http2.h"
+
+#include <nghttp2/nghttp2.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "front/client.h"
+#include "front/http2_private.h"
+#include "front/reply.h"
+
+#define UNUSED          __attribute__((unused))
+#define STREAMS_MAX     4096
+#define WINDOW_BYTES    (4 << 20) /* the protocol limits its input, so flow control need not */
+#define RESETS_A_SECOND 10000     /* programs cancel thousands of requests when they shut down */
+#define PIECES_MAX      4         /* of 64 KB each way; then other clients have their turn */
+
+struct http2 {
+    struct client *client;
+    const struct http2_protocol *protocol;
+    nghttp2_session *session;
+    LIST_HEAD(http2_stream_list, http2_stream) streams;
+    bool is_going_away;
+};
+
+/* It lives until the last frame of its answer is submitted. nghttp2's stream may last longer. */
+struct http2_stream {
+    struct http2 *connection;
+    int32_t id;
+    void *state;
+    bool has_responded;
+    LIST_ENTRY(http2_stream) link;
+};
+
+/* NULL: the stream has been closed. */
+static struct http2_stream *stream_of(nghttp2_session *session, int32_t id)
+{
+    return nghttp2_session_get_stream_user_data(session, id);
+}
+
+static void close_stream(struct http2_stream *s)
+{
+    nghttp2_session_set_stream_user_data(s->connection->session, s->id, NULL);
+    LIST_REMOVE(s, link);
+    s->connection->protocol->close(s->state);
+    free(s);
+}
+
+/* ---- answers ---- */
+
+const char *http2_address(const struct http2_stream *s)
+{
+    return s->connection->client->address;
+}
+
+/* nghttp2 copies names and values, but its pointers are not const. memcpy drops the qualifier
+ * without a warning. */
+static void convert_fields(const struct http2_field *fields, size_t count, nghttp2_nv out[HTTP2_FIELDS_MAX])
+{
+    CHECK(count <= HTTP2_FIELDS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        out[i] = (nghttp2_nv){.namelen = strlen(fields[i].name), .valuelen = fields[i].value.size};
+        memcpy(&out[i].name, &fields[i].name, sizeof out[i].name);
+        memcpy(&out[i].value, &fields[i].value.data, sizeof out[i].value);
+    }
+}
+
+static ssize_t on_read(nghttp2_session *session, int32_t id, uint8_t *buffer, size_t size, uint32_t *flags,
+                       UNUSED nghttp2_data_source *source, void *connection)
+{
+    const struct http2 *h = connection;
+    size_t written = 0;
+
+    switch (h->protocol->read(stream_of(session, id)->state, buffer, size, &written)) {
+    case HTTP2_BODY_PAUSES:
+        CHECK(written == 0);
+        return NGHTTP2_ERR_DEFERRED;
+    case HTTP2_BODY_ENDS:
+        *flags = NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM; /* the trailers end it */
+        break;
+    case HTTP2_BODY_GOES_ON:
+        break;
+    }
+    return (ssize_t)written;
+}
+
+void http2_respond(struct http2_stream *s, const struct http2_field *fields, size_t count)
+{
+    const nghttp2_data_provider body = {.read_callback = on_read};
+    nghttp2_nv head[HTTP2_FIELDS_MAX];
+
+    CHECK(!s->has_responded);
+    s->has_responded = true;
+    convert_fields(fields, count, head);
+    nghttp2_submit_response(s->connection->session, s->id, head, count, &body);
+    client_wake(s->connection->client);
+}
+
+bool http2_has_responded(const struct http2_stream *s)
+{
+    return s->has_responded;
+}
+
+void http2_resume(struct http2_stream *s)
+{
+    (void)nghttp2_session_resume_data(s->connection->session, s->id); /* it fails unless paused */
+    client_wake(s->connection->client);
+}
+
+void http2_finish(struct http2_stream *s, const struct http2_field *fields, size_t count)
+{
+    nghttp2_nv converted[HTTP2_FIELDS_MAX];
+
+    convert_fields(fields, count, converted);
+    if (s->has_responded) {
+        nghttp2_submit_trailer(s->connection->session, s->id, converted, count);
+    } else {
+        nghttp2_submit_response(s->connection->session, s->id, converted, count, NULL);
+        client_wake(s->connection->client);
+    }
+    close_stream(s);
+}
+
+void http2_refuse(struct http2_stream *s)
+{
+    nghttp2_submit_rst_stream(s->connection->session, NGHTTP2_FLAG_NONE, s->id, NGHTTP2_HTTP_1_1_REQUIRED);
+    close_stream(s);
+}
+
+/* ---- requests ---- */
+
+static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame, void *connection)
+{
+    struct http2 *h = connection;
+    struct http2_stream *s;
+
+    if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) /* trailers */
+        return 0;
+    s = xcalloc(1, sizeof *s);
+    s->connection = h;
+    s->id = frame->hd.stream_id;
+    LIST_INSERT_HEAD(&h->streams, s, link);
+    nghttp2_session_set_stream_user_data(session, s->id, s);
+    s->state = h->protocol->open(h->client->listener->http2.context, s);
+    return 0;
+}
+
+static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name, UNUSED size_t name_size,
+                     const uint8_t *value, size_t value_size, UNUSED uint8_t flags, UNUSED void *connection)
+{
+    struct http2_stream *s = stream_of(session, frame->hd.stream_id);
+
+    if (s != NULL && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
+        s->connection->protocol->header(s->state, (const char *)name, view_of(value, value_size));
+    return 0;
+}
+
+static int on_data(nghttp2_session *session, UNUSED uint8_t flags, int32_t id, const uint8_t *data, size_t size,
+                   UNUSED void *connection)
+{
+    struct http2_stream *s = stream_of(session, id);
+
+    if (s != NULL)
+        s->connection->protocol->data(s->state, view_of(data, size));
+    return 0;
+}
+
+static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, UNUSED void *connection)
+{
+    struct http2_stream *s = stream_of(session, frame->hd.stream_id);
+    const bool is_of_request = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
+
+    if (s != NULL && is_of_request)
+        s->connection->protocol->received(s->state, (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0);
+    return 0;
+}
+
+static int on_stream_close(nghttp2_session *session, int32_t id, UNUSED uint32_t error, UNUSED void *connection)
+{
+    struct http2_stream *s = stream_of(session, id);
+
+    if (s != NULL)
+        close_stream(s);
+    return 0;
+}
+
+/* ---- the connection ---- */
+
+static nghttp2_session *session_new(struct http2 *h)
+{
+    nghttp2_session_callbacks *callbacks = NULL;
+    nghttp2_option *options = NULL;
+    nghttp2_session *session = NULL;
+
+    if (nghttp2_session_callbacks_new(&callbacks) != 0 || nghttp2_option_new(&options) != 0)
+        DIE("out of memory");
+    nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_headers);
+    nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
+    nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
+    nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_close);
+    nghttp2_option_set_no_closed_streams(options, 1);
+    nghttp2_option_set_no_http_messaging(options, 1); /* etcdctl sends a URL as its :authority */
+    nghttp2_option_set_stream_reset_rate_limit(options, RESETS_A_SECOND, RESETS_A_SECOND);
+    if (nghttp2_session_server_new2(&session, callbacks, h, options) != 0)
+        DIE("out of memory");
+    nghttp2_session_callbacks_del(callbacks);
+    nghttp2_option_del(options);
+    return session;
+}
+
+bool http2_begin(struct client *c, struct view input)
+{
+    const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX},
+                                               {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_BYTES}};
+    const int32_t whole_connection = 0; /* in the place of a stream's id */
+    struct http2 *h = xcalloc(1, sizeof *h);
+
+    c->http2 = h;
+    h->client = c;
+    h->protocol = c->listener->http2.protocol;
+    h->session = session_new(h);
+    if (nghttp2_submit_settings(h->session, NGHTTP2_FLAG_NONE, settings, sizeof settings / sizeof settings[0]) != 0)
+        return false;
+    if (nghttp2_session_set_local_window_size(h->session, NGHTTP2_FLAG_NONE, whole_connection, WINDOW_BYTES) != 0)
+        return false;
+    return nghttp2_session_mem_recv(h->session, input.data, input.size) >= 0;
+}
+
+/* False: the connection has ended, or the client has broken the protocol. */
+static bool receive_frames(struct client *c)
+{
+    struct clients *all = c->loop->clients;
+
+    /* While the socket takes no output, more input would only queue more frames. */
+    for (unsigned piece = 0; piece < PIECES_MAX && client_flush(c); piece++) {
+        int received = client_receive(c, all->room, sizeof all->room);
+
+        if (received == 0)
+            break;
+        if (received < 0 || nghttp2_session_mem_recv(c->http2->session, all->room, (size_t)received) < 0)
+            return false;
+    }
+    return true;
+}
+
+/* Sends many frames with one system call. False: nghttp2 has failed. */
+static bool send_piece(struct client *c)
+{
+    struct bytes *out = &c->loop->http->threads[0].out;
+    ssize_t size = 0;
+
+    bytes_reset(out);
+    while (out->size < REPLY_PIECE_BYTES) {
+        const uint8_t *frame = NULL;
+
+        size = nghttp2_session_mem_send(c->http2->session, &frame);
+        if (size <= 0)
+            break;
+        bytes_append(out, frame, (size_t)size);
+    }
+    if (out->size > 0)
+        client_write(c, bytes_view(out));
+    return size >= 0;
+}
+
+static bool send_frames(struct client *c)
+{
+    for (unsigned piece = 0; piece < PIECES_MAX; piece++) {
+        if (c->socket.output.size > 0 || !nghttp2_session_want_write(c->http2->session))
+            break;
+        if (!send_piece(c))
+            return false;
+    }
+    return true;
+}
+
+bool http2_advance(struct client *c)
+{
+    struct http2 *h = c->http2;
+
+    CHECK(c->state == CLIENT_HTTP2);
+    if (!receive_frames(c) || !send_frames(c))
+        return false;
+    if (!client_flush(c))
+        return true; /* an event will tell of room */
+    if (c->socket.may_read || nghttp2_session_want_write(h->session))
+        return loop_poll(c->loop, c->socket.fd, &c->source); /* it goes on in the next turn */
+    if (h->is_going_away && !http2_has_streams(c))
+        return false;
+    return nghttp2_session_want_read(h->session);
+}
+
+bool http2_has_streams(const struct client *c)
+{
+    return !LIST_EMPTY(&c->http2->streams);
+}
+
+bool http2_tick(struct client *c)
+{
+    struct http2_stream *s = LIST_FIRST(&c->http2->streams);
+    bool keeps_up = true;
+
+    while (s != NULL) {
+        struct http2_stream *next = LIST_NEXT(s, link); /* the tick may finish the stream */
+
+        if (!c->http2->protocol->tick(s->state))
+            keeps_up = false;
+        s = next;
+    }
+    return keeps_up;
+}
+
+/* GOAWAY names the last stream that was taken, so the client may repeat later ones elsewhere. */
+void http2_go_away(struct client *c)
+{
+    struct http2 *h = c->http2;
+
+    if (!h->is_going_away)
+        nghttp2_submit_goaway(h->session, NGHTTP2_FLAG_NONE, nghttp2_session_get_last_proc_stream_id(h->session),
+                              NGHTTP2_NO_ERROR, NULL, 0);
+    h->is_going_away = true;
+    client_wake(c);
+}
+
+void http2_end(struct client *c)
+{
+    struct http2_stream *s = LIST_FIRST(&c->http2->streams);
+
+    while (s != NULL) {
+        struct http2_stream *next = LIST_NEXT(s, link);
+
+        close_stream(s);
+        s = next;
+    }
+    nghttp2_session_del(c->http2->session);
+    free(c->http2);
+    c->http2 = NULL;
+}

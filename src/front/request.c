@@ -1,0 +1,231 @@
+#include "front/request.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "front/client.h"
+#include "front/http1.h"
+#include "front/relay.h"
+
+#define SPARES_MAX            256
+#define SPARE_INPUT_MAX_BYTES 16384 /* a request with a larger buffer is not kept */
+#define THREAD_BUFFER_BYTES   65536 /* a larger one is freed after the answer */
+
+/* ---- for protocols ---- */
+
+const char *http_request_header(const struct http_request *r, enum http_header header)
+{
+    return (const char *)r->head.fields.headers[header].data;
+}
+
+bool http_request_reads(const struct http_request *r)
+{
+    return r->head.method == METHOD_GET || r->head.method == METHOD_HEAD;
+}
+
+const char *http_request_address(const struct http_request *r)
+{
+    return r->client->address;
+}
+
+bool http_request_is_in_worker(const struct http_request *r)
+{
+    return r->worker != NULL;
+}
+
+/* A step in the event loop is running, and has not chosen how to go on. */
+static void check_step_is_open(const struct http_request *r)
+{
+    CHECK(!http_request_is_in_worker(r));
+    CHECK(r->client->state == CLIENT_HANDLING);
+    CHECK(r->deferral == NULL);
+    CHECK(r->worker_step == NULL);
+}
+
+void http_request_to_worker(struct http_request *r, http_step *step)
+{
+    check_step_is_open(r);
+    CHECK(atomic_load(&r->shared.status) == 0);
+    r->worker_step = step;
+}
+
+void http_request_defer(struct http_request *r, const struct http_deferral *deferral)
+{
+    check_step_is_open(r);
+    r->deferral = deferral;
+}
+
+void http_request_resume(struct http_request *r, http_step *step)
+{
+    struct client *c = r->client;
+
+    CHECK(c->state == CLIENT_DEFERRED);
+    request_run(c, step);
+    client_advance(c);
+}
+
+void http_request_wake(struct http_request *r)
+{
+    client_wake(r->client);
+}
+
+bool http_request_is_half_closed(const struct http_request *r)
+{
+    CHECK(!http_request_is_in_worker(r));
+    return r->client->socket.is_half_closed;
+}
+
+/* ---- the steps ---- */
+
+static void end_answer(struct http_request *r)
+{
+    CHECK(atomic_load(&r->shared.status) != 0);
+    r->protocol->answered(r);
+    bytes_trim(&r->thread->out, THREAD_BUFFER_BYTES);
+    bytes_trim(&r->thread->body, THREAD_BUFFER_BYTES);
+}
+
+static void close_unless_serving(struct http_request *r)
+{
+    if (atomic_load(&r->http->stage) != HTTP_SERVING)
+        r->reply.closes = true;
+}
+
+void request_run(struct client *c, http_step *step)
+{
+    struct http_request *r = c->request;
+
+    CHECK(loop_is_this_thread(c->loop));
+    c->state = CLIENT_HANDLING;
+    r->deferral = NULL;
+    r->worker_step = NULL;
+    step(r);
+    if (r->worker_step != NULL) {
+        relay_begin(c);
+    } else if (r->deferral != NULL) {
+        c->state = CLIENT_DEFERRED;
+    } else {
+        end_answer(r);
+        c->state = CLIENT_ANSWERED;
+    }
+}
+
+void request_serve(struct client *c)
+{
+    struct http_request *r = c->request;
+
+    CHECK(c->state == CLIENT_RECEIVING);
+    c->arrival.gathered = r->body.received.size;
+    r->began_us = clock_now_us();
+    /* The request is counted before the stage is read, and http_drain does these two in the
+     * opposite order. So either the request is refused, or http_drain waits for it. */
+    atomic_fetch_add(&r->http->in_flight, 1);
+    atomic_store(&r->http->last_arrival_ms, c->loop->now_ms);
+    close_unless_serving(r);
+    request_run(c, r->protocol->serve);
+}
+
+void request_advance(struct client *c)
+{
+    struct http_request *r = c->request;
+
+    CHECK(c->state == CLIENT_DEFERRED);
+    if (r->deferral->advance == NULL || !r->deferral->advance(r))
+        return;
+    r->deferral = NULL;
+    end_answer(r);
+    c->state = CLIENT_ANSWERED;
+}
+
+void request_run_in_worker(struct http_request *r)
+{
+    CHECK(http_request_is_in_worker(r));
+    close_unless_serving(r);
+    r->worker_step(r);
+    end_answer(r);
+}
+
+/* ---- memory ---- */
+
+static void release_state(struct http_request *r)
+{
+    if (r->state != NULL)
+        r->protocol->release(r);
+    r->state = NULL;
+}
+
+static void free_request(struct http_request *r)
+{
+    bytes_clear(&r->input);
+    bytes_clear(&r->head.text);
+    bytes_clear(&r->reply.headers);
+    free(r);
+}
+
+static struct http_request *take_spare(struct clients *all)
+{
+    struct http_request *r = all->spares;
+
+    all->spares = r->next_spare;
+    all->spare_count--;
+    return r;
+}
+
+void request_acquire(struct client *c)
+{
+    if (c->request != NULL)
+        return;
+    if (c->loop->clients->spares != NULL) {
+        c->request = take_spare(c->loop->clients);
+        return;
+    }
+    c->request = xcalloc(1, sizeof *c->request);
+    bytes_init(&c->request->input, BYTES_NO_LIMIT);
+    bytes_init(&c->request->head.text, HTTP_HEAD_MAX_BYTES);
+    bytes_init(&c->request->reply.headers, BYTES_NO_LIMIT);
+}
+
+void request_reset(struct client *c)
+{
+    struct http *h = c->loop->http;
+    struct http_request *r = c->request;
+
+    release_state(r);
+    *r = (struct http_request){
+        .http = h,
+        .thread = &h->threads[0],
+        .lacks_tls = h->speaks_tls && c->socket.tls == NULL,
+        .client = c,
+        .input = r->input,
+        .head.text = r->head.text,
+        .reply.headers = r->reply.headers,
+    };
+    bytes_reset(&r->head.text);
+    bytes_reset(&r->reply.headers);
+}
+
+void request_release(struct client *c)
+{
+    struct clients *all = c->loop->clients;
+    struct http_request *r = c->request;
+
+    if (r == NULL)
+        return;
+    c->request = NULL;
+    release_state(r);
+    if (all->spare_count == SPARES_MAX || r->input.capacity > SPARE_INPUT_MAX_BYTES) {
+        free_request(r);
+        return;
+    }
+    bytes_reset(&r->input);
+    r->next_spare = all->spares;
+    all->spares = r;
+    all->spare_count++;
+}
+
+void requests_free_spares(struct clients *all)
+{
+    while (all->spares != NULL)
+        free_request(take_spare(all));
+}

@@ -1,0 +1,23 @@
+# Unit tests of the plain API: raw sockets on one side, a service in memory on the other.
+
+check_LIBRARIES += tests/api/libsupport.a
+tests_api_libsupport_a_SOURCES = \
+	tests/api/client.c tests/api/client.h \
+	tests/api/fake_service.c tests/api/fake_service.h \
+	src/cmd/apis.c src/server/service/service_json.c
+# The support stands twice: its client is above the APIs, and its service below.
+api_test_libs = tests/api/libsupport.a $(api_layers) tests/api/libsupport.a libnet.a libwire.a libbase.a \
+	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
+
+check_PROGRAMS += tests/api/test_backup
+tests_api_test_backup_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_bulk
+tests_api_test_bulk_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_cluster
+tests_api_test_cluster_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_kv
+tests_api_test_kv_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_profiles
+tests_api_test_profiles_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_users
+tests_api_test_users_LDADD = $(api_test_libs)

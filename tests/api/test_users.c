@@ -1,0 +1,233 @@
+/* -users: the file, rights, and what each route of each profile demands. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "../suite.h"
+#include "api_common/users.h"
+#include "client.h"
+
+/* The hashes of the tokens "a", "m", "r", "w" and "". */
+#define A     " sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"
+#define M     " sha256:62c66a7a5dd70c3146618063c344e531e6d4b59e379808443ce962b3abd63c5a"
+#define R     " sha256:454349e422f05297191ead13e21d3db520e5abef52055e4964b82fb213f593a1"
+#define W     " sha256:50e721e49c013f00c62cf59f2163542a9d8df02464efeb615d31051b0fddc326"
+#define EMPTY " sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+
+#define USERS   "root admin" A "\nmonitor -" M "\nreader read" R "\nweb read:c/,write:s/" W "\n"
+#define V(text) view_of(text, sizeof(text) - 1)
+
+static uint8_t hash[USERS_HASH_SIZE];
+static struct why why;
+
+static int load(struct view text)
+{
+    int fd = memfd_create("users", 0), err;
+    char path[40];
+
+    ck_assert(write(fd, text.data, text.size) == (ssize_t)text.size);
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    err = users_load(path, hash, &why);
+    close(fd);
+    return err;
+}
+
+START_TEST(without_a_file_all_is_allowed)
+{
+    struct user u;
+
+    ck_assert(users_find(V("Bearer x"), &u));
+    ck_assert(users_may(&u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(users_may_range(&u, RIGHT_WRITE, NO_KEY, NO_KEY));
+}
+END_TEST
+
+START_TEST(an_invalid_file_changes_nothing)
+{
+    static const char *const files[][2] = {
+        {"# none\n", "has no user"},
+        {"\nweb raed:c/" W, ":2: unknown right raed:c/"},
+        {"web read" W " # old\rroot admin" A, "a lone CR"},
+        {"web read:" W, "unknown right"},
+        {"web admin:c/" W, "unknown right"},
+        {"web read:%g" W, "unknown right"},
+        {"web ,read" W, "unknown right"},
+        {"web read, write" W, "a line is"},
+        {"web", "a line is"},
+        {"web read #" W, "a line is"},
+        {"web read" W "0", "a line is"},
+        {"web read the-token", "a line is"},
+        {"web the-token", "a line is"},
+        {"w\"b read" W, "a name has"},
+        {"web read" W "\nweb write" A, "comes twice"},
+        {"web read" W "\nroot admin" A W, "comes twice"},
+    };
+    struct user u;
+
+    ck_assert_int_eq(load(V(USERS)), 0);
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        ck_assert_int_eq(load(view_of_text(files[i][0])), ERR_INVALID);
+        ck_assert_msg(strstr(why.text, files[i][1]) != NULL, "%s: %s", files[i][0], why.text);
+        ck_assert_ptr_null(strstr(why.text, "the-token"));
+    }
+    ck_assert_int_eq(load(V("w\0e\0b\0")), ERR_INVALID);
+    ck_assert_ptr_nonnull(strstr(why.text, "UTF-16"));
+    ck_assert(users_find(V("m"), &u));
+}
+END_TEST
+
+START_TEST(the_hash_is_that_of_the_meaning)
+{
+    uint8_t first[USERS_HASH_SIZE];
+
+    ck_assert_int_eq(load(V("root admin" A "\nweb read:c,write:s" W R "\n")), 0);
+    memcpy(first, hash, sizeof first);
+    ck_assert_int_eq(load(V("\xef\xbb\xbf# users\r\n web\twrite:s,read:%63" R W " # new\r\n\r\nroot admin" A)), 0);
+    ck_assert_mem_eq(first, hash, sizeof first);
+    ck_assert_int_eq(load(V("root admin" A "\nweb write:c,write:s" W R "\n")), 0);
+    ck_assert_mem_ne(first, hash, sizeof first);
+}
+END_TEST
+
+START_TEST(a_user_has_the_present_rights_of_its_token)
+{
+    static const char *const good[] = {"r", "Bearer w", "bearer w", "Basic d2ViOnc=", "Basic Onc="};
+    static const char *const bad[] = {"", "Bearer ", "Bearer W", "Basic dw==", "Basic dzo=", "Basic !", &W[1], &W[8]};
+    struct user u;
+
+    ck_assert_int_eq(load(V("web write" W R EMPTY)), 0);
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+        ck_assert_msg(!users_find(view_of_text(bad[i]), &u) && !users_may(&u, RIGHT_STATUS, NO_KEY), "%s", bad[i]);
+    for (size_t i = 0; i < sizeof good / sizeof good[0]; i++)
+        ck_assert_msg(users_find(view_of_text(good[i]), &u) && strcmp(u.name, "web") == 0, "%s", good[i]);
+    ck_assert(users_may(&u, RIGHT_WRITE, V("k")) && !users_may(&u, RIGHT_ADMIN, NO_KEY));
+    ck_assert_int_eq(load(V("web read" W)), 0);
+    ck_assert(users_may(&u, RIGHT_READ, V("k")) && !users_may(&u, RIGHT_WRITE, V("k")));
+    ck_assert_int_eq(load(V("web read" R)), 0);
+    ck_assert(!users_may(&u, RIGHT_STATUS, NO_KEY));
+}
+END_TEST
+
+START_TEST(rights_add_up_over_a_range)
+{
+    struct user u;
+
+    ck_assert_int_eq(load(V("web write:c,read:b,read:bb,read:e,read:%ff" W)), 0);
+    ck_assert(users_find(V("w"), &u));
+    ck_assert(users_may_range(&u, RIGHT_READ, V("b"), V("d")));
+    ck_assert(users_may_range(&u, RIGHT_WRITE, V("c1"), V("c2")));
+    ck_assert(users_may_range(&u, RIGHT_READ, V("\xff"), V("")));
+    ck_assert(!users_may_range(&u, RIGHT_WRITE, V("b"), V("d")));
+    ck_assert(!users_may_range(&u, RIGHT_READ, V("b"), V("d\0")));
+    ck_assert(!users_may_range(&u, RIGHT_READ, V("b"), V("f")));
+    ck_assert(!users_may_range(&u, RIGHT_READ, V("a"), V("c")));
+    ck_assert(!users_may_range(&u, RIGHT_READ, V("e"), V("")));
+    ck_assert(!users_may_range(&u, RIGHT_READ, V("e"), V("\0")));
+}
+END_TEST
+
+/* `admitted`: the tokens that get neither 401 nor 403. Token x is unknown, and - is none. */
+static void admits(struct world *w, const char *method, const char *path, const char *body, const char *admitted)
+{
+    for (const char *token = "-xmrwa"; *token != '\0'; token++) {
+        unsigned writes = w->fake->writes;
+        char header[40];
+        int status;
+
+        snprintf(header, sizeof header, "Authorization: Bearer %c\r\n", *token);
+        status = send_request(w, method, path, *token != '-' ? header : NULL, body)->status;
+        ck_assert_msg(strchr(admitted, *token) != NULL
+                          ? status >= 200 && status != 401 && status != 403
+                          : status == (strchr("-x", *token) != NULL ? 401 : 403) && writes == w->fake->writes,
+                      "%s %s with token %c: %d", method, path, *token, status);
+    }
+}
+
+static struct world *start_with_users(enum profile profile)
+{
+    ck_assert_int_eq(load(V(USERS)), 0);
+    return start_world_of(profile, 4, &http_limits_default);
+}
+
+START_TEST(routes_of_raftd)
+{
+    struct world *w = start_with_users(PROFILE_RAFTD);
+
+    admits(w, "GET", "/livez", NULL, "-xmrwa");
+    admits(w, "GET", "/readyz", NULL, "-xmrwa");
+    admits(w, "GET", "/leader", NULL, "-xmrwa");
+    admits(w, "GET", "/status", NULL, "mrwa");
+    admits(w, "GET", "/metrics", NULL, "mrwa");
+    admits(w, "GET", "/cluster", NULL, "mrwa");
+    admits(w, "GET", "/cluster/members", NULL, "mrwa");
+    admits(w, "GET", "/db/%63%2Fk", NULL, "rwa");
+    admits(w, "GET", "/db/s/k", NULL, "rwa");
+    admits(w, "HEAD", "/db/c", NULL, "ra");
+    admits(w, "PUT", "/db/s/k", "v", "wa");
+    admits(w, "POST", "/db/c/k", "v", "a");
+    admits(w, "PATCH", "/db/c/k", NULL, "a");
+    admits(w, "DELETE", "/db/c/k", NULL, "a");
+    admits(w, "GET", "/db/?prefix=c/", NULL, "rwa");
+    admits(w, "GET", "/db/?prefix=c", NULL, "ra");
+    admits(w, "GET", "/db?after=c/", NULL, "ra");
+    admits(w, "DELETE", "/db/?prefix=s/&dry-run", NULL, "wa");
+    admits(w, "DELETE", "/db/?all&dry-run", NULL, "a");
+    admits(w, "GET", "/backup", NULL, "ra");
+    admits(w, "PUT", "/backup", "", "a");
+    admits(w, "POST", "/join", "{}", "a");
+    admits(w, "POST", "/cluster/members", "{}", "a");
+    admits(w, "POST", "/cluster/invitation", "{}", "a");
+    admits(w, "POST", "/cluster/leader", "", "a");
+    admits(w, "PUT", "/cluster/members/two", "{}", "a");
+    admits(w, "DELETE", "/cluster/members/two", NULL, "a");
+    end_world(w);
+}
+END_TEST
+
+START_TEST(routes_of_other_profiles)
+{
+    struct world *w = start_with_users(PROFILE_RAFTEXAMPLE);
+
+    admits(w, "GET", "/c/k", NULL, "rwa");
+    admits(w, "GET", "/k", NULL, "ra");
+    admits(w, "PUT", "/s/k", "v", "wa");
+    admits(w, "PUT", "/c/k", "v", "a");
+    admits(w, "POST", "/2", "http://localhost:1", "a");
+    admits(w, "DELETE", "/2", NULL, "a");
+    end_world(w);
+    w = start_with_users(PROFILE_SHAJ13);
+    admits(w, "GET", "/k", NULL, "ra");
+    admits(w, "PUT", "/", "{\"Key\":\"s/k\"}", "wa");
+    admits(w, "POST", "/", "{\"Key\":\"c/k\"}", "a");
+    admits(w, "GET", "/mgmt/nodes", NULL, "mrwa");
+    admits(w, "DELETE", "/mgmt/nodes/2", NULL, "a");
+    admits(w, "DELETE", "/2", NULL, "a");
+    end_world(w);
+    w = start_with_users(PROFILE_BALSA);
+    admits(w, "POST", "/get?key=k", "", "ra");
+    admits(w, "POST", "/set?key=s/k&value=v", "", "wa");
+    admits(w, "GET", "/set?key=c/k&value=v", NULL, "a");
+    admits(w, "GET", "/remove?key=s/k", NULL, "wa");
+    admits(w, "GET", "/remove?key=s/k&nodeId=two", NULL, "a");
+    admits(w, "GET", "/join?nodeId=n&raftPort=1", NULL, "a");
+    end_world(w);
+}
+END_TEST
+
+START_TEST(the_secret_is_for_changes_of_members_alone)
+{
+    struct world *w = start_with_users(PROFILE_RAFTD);
+    const char *mac = "Authorization: Raftd DELETE /cluster/members/2?force=1 {}\r\n";
+
+    ck_assert_int_eq(send_request(w, "DELETE", "/cluster/members/2?force=1", mac, "{}")->status, 204);
+    ck_assert_int_eq(send_request(w, "DELETE", "/cluster/members/2?force=1", mac, "[]")->status, 401);
+    ck_assert_int_eq(send_request(w, "DELETE", "/cluster/members/2", mac, "{}")->status, 401);
+    ck_assert_int_eq(send_request(w, "PUT", "/backup", "Authorization: Raftd PUT /backup v\r\n", "v")->status, 401);
+    end_world(w);
+}
+END_TEST
+
+TEST_MAIN("users", without_a_file_all_is_allowed, an_invalid_file_changes_nothing, the_hash_is_that_of_the_meaning,
+          a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range, routes_of_raftd,
+          routes_of_other_profiles, the_secret_is_for_changes_of_members_alone)
