@@ -1,4 +1,4 @@
-# One Makefile for everything; a library per layer, so that the linker checks the architecture (src/README).
+# One Makefile for everything; a library per layer, whose symbols scripts/check-layers.sh checks (src/README).
 # Sections are in the order of the layers: raft knows nothing, base knows libc, and so on up to raftd itself.
 
 # A layer:   libbase_a_SOURCES = ..., libbase_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)

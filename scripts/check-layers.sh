@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Checks the layers of src/: which header may be included where (src/README has a drawing). Run by
-# make check; prints each forbidden #include and ends with status 1 if there is one.
+# Checks the layers of src/ (src/README has a drawing): which header may be included where, and,
+# when make check runs it, which library may use the symbols of which. Prints each forbidden
+# #include and symbol, and ends with status 1 if there is one.
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/..}"
 
@@ -42,6 +43,21 @@ openssl/crypto.h: src/net/secret.c
 openssl/ssl.h: src/net/tls.c
 openssl/err.h: src/net/tls.c
 netdb.h:    src/net/*
+'
+
+# library: those whose symbols it may use. A file could declare a function of another layer itself,
+# which the includes do not show.
+libraries='
+raft:
+base:
+wire:       base raft
+net:        base wire
+store:      base raft wire
+server:     base raft wire net store
+front:      base net
+api_common: base wire net server front
+api:        base wire net server front api_common
+etcd:       base wire net server front api_common
 '
 
 # The core may use no more of libc than this: no clock, no file, no output.
@@ -99,6 +115,31 @@ check_outside() { # file line layer header
     fi
 }
 
+# Prints "SYMBOL LAYER" for all that the libraries and cmd/ define. store/flush.c stands in for a
+# function of libc, which any layer may call.
+list_definitions() {
+    local file layer
+    for file in "$top_builddir"/lib{raft,base,wire,net,store,server,front,api_common,api,etcd}.a "$top_builddir"/src/cmd/raftd-*.o; do
+        layer=$(basename "$file" .a)
+        [[ $layer == lib* ]] || layer=libcmd
+        "${NM:-nm}" -P --defined-only --extern-only "$file" |
+            awk -v layer="${layer#lib}" 'NF > 1 && $2 ~ /^[TDRB]$/ && $1 != "fdatasync" { print $1, layer }'
+    done
+}
+
+check_symbols() {
+    local definitions layer allowed symbol owner
+    definitions=$(list_definitions)
+    [[ $definitions == *'raft_propose raft'* ]] || refuse "no symbols were found in $top_builddir"
+    while IFS=': ' read -r layer allowed; do
+        [ -n "$layer" ] || continue
+        while read -r symbol owner; do
+            [[ " $layer $allowed " == *" $owner "* ]] || refuse "lib$layer.a must not use $symbol, which $owner defines"
+        done < <("${NM:-nm}" -P --undefined-only "$top_builddir/lib$layer.a" |
+            awk 'NR == FNR { owner[$1] = $2; next } $1 in owner { print $1, owner[$1] }' <(echo "$definitions") - | sort -u)
+    done <<<"$libraries"
+}
+
 seen=0
 for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch]; do
     [ -e "$file" ] || continue
@@ -122,6 +163,7 @@ for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch]; do
     done < <(grep -nE '^[[:space:]]*#[[:space:]]*include' "$file" || true)
 done
 
+[ -z "${top_builddir:-}" ] || check_symbols
 [ "$seen" -gt 0 ] || refuse "no source files under $(pwd)/src"
 [ $bad -ne 0 ] || echo "$seen files keep to their layers"
 exit $bad
