@@ -4,13 +4,14 @@
 #   scripts/soak.sh HOURS [PART...]     all parts, or only those named
 #
 # A part is a function soak_NAME below. It runs for some minutes, with other random choices each
-# time, and fails if it found a fault; its output then says how to repeat it. To add a part, write
-# the function and put its name into `parts`. A part that still runs at the end of the time is
-# stopped, and does not count.
+# time, and fails if it found a fault; its output then says how to repeat it, and that command
+# belongs in tests/SEEDS. To add a part, write the function and put its name into `parts`. A part
+# that still runs at the end of the time is stopped, and does not count.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-parts=(nemesis nemesis_busy nemesis_failpoints record sim power_cuts power_journals power_states io_faults flips flipped_members fuzz explore byzantine)
+parts=(nemesis nemesis_busy nemesis_failpoints record sim power_cuts power_journals power_states io_faults flips flipped_members fuzz
+    explore byzantine yields table)
 usage="usage: $0 HOURS [PART...]; parts: ${parts[*]}"
 hours=${1:?$usage}
 shift
@@ -92,6 +93,19 @@ soak_fuzz() {
 # All states within three terms, and new runs of three members within them (tests/raft/explore.c).
 soak_explore() {
     "$build/tests/raft/explore" --terms 3 --entries 1 --crashes 1 --runs 500000 --first-run "$(new_seed)"
+}
+
+# The tests of the thread sanitizer, with threads that give way at other places (tests/yield.h).
+soak_yields() {
+    RAFTD_YIELD_SEED=$(new_seed) "$top/scripts/test" tsan
+}
+
+# The tests that tests/RUNS gives to "soak", with a new seed.
+soak_table() {
+    local seed
+    seed=$(new_seed)
+    say "SEED=$seed"
+    SEED=$seed make -s -C "$build" -k -j"$(nproc)" check-run RUN=soak
 }
 
 part_is_gone() {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The nemesis runs of make check-e2e: a few short ones with fixed plans, which together have every
+# The nemesis runs of scripts/test: a few short ones with fixed plans, which together have every
 # group of faults except power cuts (tests/e2e/store/power-cut.sh), three at a time. Longer ones:
 # scripts/soak.sh. The test of their checkers comes first.
 set -u

@@ -1,7 +1,7 @@
 """The services KV, Lease, Cluster and Maintenance in a healthy cluster, mostly through a follower."""
 import concurrent.futures
 import hashlib
-import os
+import random
 import time
 
 from cases import PORTS, case, follower, leader, plain, run, same, status, until
@@ -108,7 +108,7 @@ def ops_see_each_other_while_the_store_commits():
         reads = [dict(request_range=dict(key=key))]  # a range of keys would wait for the commit
         while True:
             for version in [1, 2]:
-                value = os.urandom(2000)
+                value = random.randbytes(2000)
                 answer = c.txn(success=puts(key, value=value) + reads)
                 same([(kv.value, kv.version, kv.mod_revision) for one in answer.responses[1:]
                       for kv in one.response_range.kvs], [(value, version, answer.revision)])
@@ -152,7 +152,7 @@ def errors_have_the_texts_of_etcd(client):
 @case(Grpc, Gateway)
 def large_requests_and_answers_pass_a_follower(client):
     c, p = client(follower()), fresh()
-    values = [os.urandom(MIB) for _ in range(6)]
+    values = [random.randbytes(MIB) for _ in range(6)]
     for i, value in enumerate(values):
         c.set((p + b"%d" % i).ljust(480, b"k"), value)
     fails(3, "raftd takes keys of at most 480 bytes", c.set, p.ljust(481, b"k"))

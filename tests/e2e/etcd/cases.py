@@ -4,6 +4,7 @@ import faulthandler
 import http.client
 import json
 import os
+import random
 import signal
 import sys
 import time
@@ -13,6 +14,7 @@ TIMEOUT = 10 * int(os.environ["SLOW"])
 PIDS = dict(sorted(tuple(map(int, member.split(":"))) for member in os.environ["MEMBERS"].split()))
 PORTS = list(PIDS)
 CASES = []
+random.seed(os.environ["SEED"])
 
 
 def case(*variants):

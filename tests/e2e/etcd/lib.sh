@@ -19,7 +19,7 @@ raftd=$(realpath -m "$raftd")
 python=/usr/bin/python3 # Debian's modules are for this one
 # A developer's settings must not lead these programs to another cluster.
 unset "${!ETCD@}" "${!PATRONI@}" "${!PG@}" {http,https,all,grpc}_proxy {HTTP,HTTPS,ALL}_PROXY
-export PYTHONDONTWRITEBYTECODE=1 SLOW=$slow
+export PYTHONDONTWRITEBYTECODE=1 SLOW=$slow SEED
 export ETCDCTL_DIAL_TIMEOUT=$((5 * slow))s ETCDCTL_COMMAND_TIMEOUT=$((5 * slow))s
 export RAFTD_ELECTION_TIMEOUT=2000 # the leader stays, also on a busy machine
 

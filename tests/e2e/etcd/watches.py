@@ -1,6 +1,6 @@
 """The service Watch in a healthy cluster."""
 import concurrent.futures
-import os
+import random
 
 from cases import PORTS, case, follower, leader, plain, run, same, until
 from client import COMPACTED, MIB, Gateway, Grpc, below, fresh, puts
@@ -86,7 +86,7 @@ def progress_comes_behind_all_events_and_not_before_the_start():
 
 @case(Grpc, Gateway)
 def a_revision_is_split_only_on_request(client):
-    c, p, value = client(follower()), fresh(), os.urandom(700_000)
+    c, p, value = client(follower()), fresh(), random.randbytes(700_000)
     for i in range(5):
         c.set(p + b"%d" % i, value)
     with c.watch(**below(p), prev_kv=True) as whole, c.watch(**below(p), prev_kv=True, fragment=True) as split:
