@@ -237,6 +237,25 @@ kill9() {
     unset "pids[$1]"
 }
 
+# kill_until_missed N: returns when the leader has stopped keeping its log for that member, so that
+# the writes that follow leave it in need of a snapshot, however fast they are.
+kill_until_missed() {
+    kill9 "$1"
+    eventually "the leader misses member $1" 10 leader_misses_one
+}
+
+leader_misses_one() {
+    local n
+    n=$(leader) && look "$n" /cluster && [[ $body == *'"active":false'* ]]
+}
+
+# is_paused N: by SIGSTOP. It would not answer.
+is_paused() {
+    local state=
+    { read -r state <"/proc/${pids[$1]}/stat"; } 2>/dev/null
+    [[ $state == *') T '* ]]
+}
+
 # test_value N KEY VALUE: whether a read at that member returns this value.
 test_value() {
     [ "$(curl -s -m "$patience" "localhost:$(port "$1")/db/$2")" = "$3" ]
@@ -246,7 +265,7 @@ test_value() {
 leader() {
     local n
     for n in "${!pids[@]}"; do
-        if leads "$(port "$n")"; then
+        if ! is_paused "$n" && leads "$(port "$n")"; then
             echo "$n"
             return 0
         fi

@@ -203,7 +203,7 @@ small() {
 
 # ---- a member that was away gets there by a dump ----
 
-kill9 3
+kill_until_missed 3
 eventually "the others have a leader" 20 has_leader
 put 1 "$dir/2.ndjson" -L
 equals "with one member down it is done" 200 "$status"

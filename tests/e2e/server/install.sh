@@ -45,7 +45,7 @@ done
 eventually "all have a vote" 10 has_voters "$(port 1)" 3
 
 # A member is stopped during many writes.
-kill9 3
+kill_until_missed 3
 equals "all writes succeed" $many "$(put_many 1 away 1 $many)"
 last=$(applied_of "$(leader)")
 start 3 "${limits[@]}"
@@ -72,7 +72,7 @@ eventually "it has all that the leader has" 10 has_all 4 away $many
 
 # Large values: the receiver is killed during the transfer, then the sender, then the receiver is
 # paused.
-kill9 4
+kill_until_missed 4
 noise 1040000 >"$dir/large"
 equals "values of up to 1 MiB" $large "$(put_many 1 large 1 $large "$dir/large")"
 equals "and many small ones behind them" 3000 "$(put_many 1 behind 1 3000)"
@@ -96,7 +96,7 @@ eventually "the killed sender is back" 30 ready "$sender"
 eventually "and has caught up" 30 caught_up "$sender" "$last"
 
 # A receiver that is paused during the transfer (TESTING D9).
-kill9 4
+kill_until_missed 4
 equals "more writes" 3000 "$(put_many 1 stopped 1 3000)"
 start 4 "${limits[@]}"
 wait_for 10 receives 4 || echo "# the transfer was too fast to be seen"

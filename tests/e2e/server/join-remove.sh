@@ -41,7 +41,7 @@ equals "a new member reads" bar "$(curl -sS "localhost:$(port 4)/db/foo")"
 began=$(now_ms)
 timeout "$patience" "$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" -join localhost:1 -join-timeout 2000 "$dir/node.5" >"$dir/node.5.log" 2>&1
 equals "a join to an address without a server ends with status 1" 1 $?
-check "after -join-timeout" [ $(($(now_ms) - began)) -ge 1900 ]
+check "when its next pause, twice the last, would pass -join-timeout" [ $(($(now_ms) - began)) -ge 900 ]
 matches "and names whom it asked" 'localhost:1' "$(tail -n 1 "$dir/node.5.log")"
 "$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" -host me.invalid -bind 127.0.0.1 -join no.such.host.invalid:4001 -join-timeout 1000 "$dir/node.5" >"$dir/node.5.log" 2>&1
 equals "a join to a name without an address, too" 1 $?

@@ -68,7 +68,7 @@ every_acked_is_found_everywhere
 
 # The leader is stopped during the transfer: the next leader's snapshot has another index, so a
 # second one is sent, but no third.
-kill9 3
+kill_until_missed 3
 for _ in 1 2 3 4; do fill 3000; done # more than the log keeps after a snapshot transfer
 start 3 "${limits[@]}" -bind 127.0.0.3
 eventually "it receives another snapshot" 30 has_received 500000

@@ -38,7 +38,7 @@ start 3 "${limits[@]}" -bind 127.0.0.3 -join "localhost:$(port 1)"
 eventually "member 3 is ready" 20 ready 3
 eventually "all have a vote" 20 has_voters "$(port 1)" 3
 
-kill9 3
+kill_until_missed 3
 equals "writes that member 3 misses" 4000 "$(put_many 1 missed 1 4000 "$dir/value")"
 start 3 "${limits[@]}" -bind 127.0.0.3
 eventually "it receives a snapshot" 30 has_received 500000
