@@ -19,9 +19,20 @@
 #define PORTS      490
 #define PATIENCE_S 60 /* for a busy machine, and a build with a sanitizer */
 
+#define NEVER_MS 600000
+
+const struct http_limits patient = {
+    .stall_ms = NEVER_MS,
+    .keep_alive_ms = NEVER_MS,
+    .body_ms = NEVER_MS,
+    .linger_ms = 200,
+    .pressed_ms = NEVER_MS,
+    .tick_ms = 20,
+};
+
 const struct http_limits quick = {
     .stall_ms = 1000,
-    .keep_alive_ms = 2000,
+    .keep_alive_ms = NEVER_MS,
     .body_ms = 400,
     .linger_ms = 200,
     .pressed_ms = 150,

@@ -20,10 +20,15 @@ struct world {
 
 /* Those of a server on localhost, without its port. */
 struct apis_options world_options(unsigned threads, const struct http_limits *limits);
+/* For a limit that a test waits for, and that its other requests must not reach: longer than a busy
+ * machine pauses a client between two sends. */
+#define PAUSE_MAX_MS 3000
+
 /* Starts a server with so many threads. */
 struct world *start_world(unsigned threads, const struct http_limits *limits);
 struct world *start_world_of(enum profile profile, unsigned threads, const struct http_limits *limits);
-extern const struct http_limits quick; /* timeouts that a test can wait for */
+extern const struct http_limits patient; /* no client reaches these, however slow the machine is */
+extern const struct http_limits quick;   /* for a request that stalls, so that a test can wait */
 void end_world(struct world *w);
 
 struct client {

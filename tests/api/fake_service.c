@@ -355,12 +355,12 @@ void service_call_wait(struct service_call *c, struct view key, uint64_t etag, u
 void service_calls_begin(struct node *n, struct service_call *const *calls, unsigned count, struct service_stamp *stamp)
 {
     service_stamp(n, stamp);
-    n->fake.calls += count;
     for (unsigned i = 0; i < count; i++) {
         calls[i]->until = clock_now_ms() + n->fake.delay_ms;
         calls[i]->next = n->open;
         n->open = calls[i];
     }
+    n->fake.calls += count;
 }
 
 struct notifier *service_notifier(struct node *n)

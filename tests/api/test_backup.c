@@ -33,7 +33,7 @@ static void expect_closed(struct world *w)
 
 START_TEST(a_backup_names_its_cluster_and_index)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     fill(w, 5000); /* sent in several pieces */
@@ -55,7 +55,7 @@ END_TEST
 
 START_TEST(a_backup_is_linearizable_unless_it_may_be_stale)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     ck_assert_int_eq(request_status(w, "GET", "/backup?stale"), 200);
     ck_assert_int_eq(w->fake->consistency, SERVICE_STALE);
@@ -74,7 +74,7 @@ END_TEST
 /* An interrupted backup must not look complete. */
 START_TEST(a_backup_that_breaks_off_ends_with_an_error)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     fill(w, 5000);
@@ -132,7 +132,7 @@ static struct outcome read_lines(struct view in, size_t piece)
 
 START_TEST(a_backup_in_lines_can_be_read_again)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
     struct outcome o;
 
@@ -272,7 +272,7 @@ END_TEST
 
 START_TEST(a_restore_names_the_cluster)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a = send_request(w, "PUT", "/backup", NULL, DUMP);
 
     ck_assert_int_eq(a->status, 428);
@@ -295,7 +295,7 @@ END_TEST
 
 START_TEST(the_leader_alone_restores)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     w->fake->answer = SERVICE_NOT_LEADER;
@@ -315,10 +315,13 @@ END_TEST
  * it uses. */
 START_TEST(a_body_is_taken_in_pieces_and_looked_at)
 {
-    struct world *w = start_world(4, &quick);
+    struct http_limits limits = patient;
+    struct world *w = NULL;
     char *large = malloc(FAKE_UPLOAD_LIMIT + 2);
     struct client *c;
 
+    limits.stall_ms = PAUSE_MAX_MS;
+    w = start_world(4, &limits);
     memset(large, 'x', FAKE_UPLOAD_LIMIT + 1);
     memcpy(large, DUMP, strlen(DUMP));
     large[FAKE_UPLOAD_LIMIT + 1] = '\0';
@@ -338,7 +341,7 @@ START_TEST(a_body_is_taken_in_pieces_and_looked_at)
                  "\r\n0\r\n\r\n");
     ck_assert_int_eq(receive(c, false)->status, 200);
     close_client(c);
-    c = connect_client(w); /* the client disconnects */
+    c = connect_client(w); /* the client stalls */
     send_text(c, "PUT /backup HTTP/1.1\r\nHost: x\r\n" MEANT "Content-Length: 100\r\n\r\n" DUMP);
     ck_assert_int_eq(receive(c, false)->status, 408);
     close_client(c);
@@ -352,7 +355,7 @@ END_TEST
 
 START_TEST(lines_are_restored_too)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     fill(w, 10);

@@ -34,7 +34,7 @@ static json_int_t number_in(const json_t *object, const char *name)
 
 START_TEST(the_cluster_is_described)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     json_t *cluster = json_of(send_request(w, "GET", "/cluster", NULL, NULL));
     const json_t *members = json_object_get(cluster, "members"), *m;
 
@@ -74,7 +74,7 @@ END_TEST
 
 START_TEST(a_member_is_added)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a = send_request(w, "POST", "/cluster/members", NULL,
                                           "{\"name\":\"n\",\"client\":\"http://host:4004/\",\"peer\":\"[::1]:14004\","
                                           "\"id\":9007199254740991,\"role\":\"learner\",\"of-a-later-version\":[1]}");
@@ -113,7 +113,7 @@ START_TEST(a_misspelt_field_is_refused_with_the_right_one)
         {"POST", "/cluster/members", "{\"client\":\"a:1\",\"replace\":\"two\"}", "did you mean replaces?"},
         {"PUT", "/cluster/members/two", "{\"peer\":\"a:1\",\"clients\":\"a:2\"}", "did you mean client?"},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         const struct answer *a = send_request(w, requests[i].method, requests[i].path, NULL, requests[i].body);
@@ -128,7 +128,7 @@ END_TEST
 
 START_TEST(a_host_without_a_port_has_the_default_one)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     ck_assert_int_eq(send_request(w, "POST", "/cluster/members", NULL, "{\"client\":\"host\"}")->status, 201);
     ck_assert_str_eq(w->fake->added.change.client, "host:4001");
@@ -166,7 +166,7 @@ START_TEST(bad_bodies_are_refused)
         "{\"client\":\"\xff:1\"}",
         "{\"client\":\"a:1\",\"x\":[[[[[[[[1]]]]]]]]}",
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     char *deep = malloc(60001);
 
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
@@ -187,7 +187,7 @@ END_TEST
 
 START_TEST(a_member_is_changed_and_removed)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     ck_assert_int_eq(send_request(w, "PUT", "/cluster/members/two", NULL, "{\"role\":\"voter\"}")->status, 204);
     ck_assert_str_eq(w->fake->updated.name, "two");
@@ -234,7 +234,7 @@ START_TEST(leadership_is_handed_over)
         {"{\"name\"", "", 400},
         {"0123456789012345678901234567890123456789012345678901234567890123", "", 400},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct answer *a;
@@ -260,7 +260,7 @@ START_TEST(a_change_can_be_tried_and_forced)
         {"PUT", "/cluster/members/2?dry-run=1", "{\"role\":\"learner\"}"},
         {"DELETE", "/cluster/members/2?dry-run", NULL},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof dry / sizeof dry[0]; i++) {
         const struct answer *a = send_request(w, dry[i].method, dry[i].path, NULL, dry[i].body);
@@ -293,7 +293,7 @@ END_TEST
 
 START_TEST(joining_as_goraft_does_and_by_invitation)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a =
         send_request(w, "POST", "/join", NULL, "{\"name\":\"n\",\"connectionString\":\"http://localhost:4003\"}");
     json_t *answer;
@@ -333,7 +333,7 @@ START_TEST(refusals_about_members)
         {"POST", "/join", "{\"connectionString\":\"a:1\"}"},
         {"POST", "/cluster/invitation", "{\"cluster\":1,\"leader\":\"a:1\"}"},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     snprintf(w->fake->text, sizeof w->fake->text, "a change is in flight");
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
@@ -369,7 +369,7 @@ END_TEST
 
 START_TEST(status_and_health)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     json_t *status = json_of(send_request(w, "GET", "/status", NULL, NULL));
     const struct answer *a;
 
@@ -410,7 +410,7 @@ static void check_sample(const char *line, const char *family, const char *type)
 
 START_TEST(metrics_are_prometheus_text)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     char family[64] = "", type[16] = "", help[64] = "", seen[8192] = "";
     struct client *c =
         /* One connection, because a request is counted after its answer and before the next
@@ -478,7 +478,7 @@ START_TEST(methods_that_a_path_does_not_know)
     static const char *const unknown[] = {"/nowhere", "/cluster/", "/cluster/x", "/Status",  "/status/",
                                           "/dbx",     "/%64b/k",   "//",         "/./status"};
     static const char *const methods[] = {"GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "PROPFIND"};
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
         const struct answer *a = send_request(w, "OPTIONS", paths[i].path, NULL, NULL);
@@ -524,7 +524,7 @@ START_TEST(every_answer_names_its_server)
         "GET * HTTP/1.1\r\nHost: x\r\nContent-Length: x\r\n\r\n",
         "PUT /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 10000\r\n\r\n",
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         struct client *c = connect_client(w);

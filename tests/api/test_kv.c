@@ -15,7 +15,7 @@ static struct view text(const char *t)
 
 START_TEST(statuses_of_writes_and_their_etags)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a = send_request(w, "POST", "/db/foo", NULL, "bar");
 
     ck_assert_int_eq(a->status, 200);
@@ -39,7 +39,7 @@ END_TEST
 
 START_TEST(a_read_has_the_raw_value_and_its_etag)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     send_request(w, "PUT", "/db/foo", NULL, "bar");
@@ -64,7 +64,7 @@ END_TEST
 
 START_TEST(any_bytes_are_a_value_and_so_are_none)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
     static const char bytes[] = "\0\r\n\r\n\xff\x80GET / HTTP/1.1\r\n\r\n";
     const struct answer *a;
@@ -98,7 +98,7 @@ START_TEST(only_stale_makes_a_read_stale)
         {"/db/k?xstale", 200, SERVICE_LINEARIZABLE},  {"/db/?stale", 200, SERVICE_STALE},
         {"/db/", 200, SERVICE_LINEARIZABLE},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     fake_set(w->node, text("k"), text("v"));
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -145,7 +145,7 @@ START_TEST(unknown_parameters_are_refused_with_a_suggestion)
         {"PUT", "/backup?dry-run=1", "takes none"},
         {"POST", "/join?x", "takes none"},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct answer *a = send_request(w, cases[i].method, cases[i].path, NULL, NULL);
@@ -161,7 +161,7 @@ END_TEST
 
 START_TEST(known_and_harmless_parameters_are_accepted)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     ck_assert_int_eq(request_status(w, "PUT", "/db/k?"), 201);
     ck_assert_int_eq(request_status(w, "PUT", "/db/k?&&"), 204);
@@ -181,7 +181,7 @@ START_TEST(the_leader_refuses_parameters_and_others_redirect)
 {
     static const char *const methods[] = {"PUT", "DELETE", "POST"};
     static const char *const paths[] = {"/db/k?ttl=30s", "/cluster/members/n?later=1", "/cluster/leader?later"};
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     char location[100];
 
     w->fake->answer = SERVICE_NOT_LEADER;
@@ -203,7 +203,7 @@ END_TEST
  * 14.5]. */
 START_TEST(a_part_of_a_value_is_refused)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a = send_request(w, "PUT", "/db/k", "Content-Range: bytes 10-12/13\r\n", "end");
 
     ck_assert_int_eq(a->status, 400);
@@ -218,7 +218,7 @@ END_TEST
 
 START_TEST(conditional_writes)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     ck_assert_int_eq(send_request(w, "PUT", "/db/k", "If-Match: *\r\n", "1")->status, 412);
@@ -259,7 +259,7 @@ START_TEST(malformed_conditions_change_nothing)
         "If-None-Match: \"1\"x\r\n",
         "If-Match: *\r\nIf-Match: *\r\n",
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     fake_set(w->node, text("k"), text("v"));
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
@@ -289,7 +289,7 @@ START_TEST(a_write_takes_lists_and_tags_of_others)
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct world *w = start_world(4, &quick);
+        struct world *w = start_world(4, &patient);
         bool written = cases[i].status == 204;
 
         fake_set(w->node, text("k"), text("v"));
@@ -322,7 +322,7 @@ START_TEST(conditional_reads)
         {"If-Match: *\r\n", 200},
         {"If-Match: \"100\"\r\n", 412},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     fake_set(w->node, text("k"), text("v"));
@@ -348,7 +348,7 @@ START_TEST(keys_are_bytes_decoded_once)
         "..",    "../x",  "./x", "a%5Cb", "%FF", "%FF%FE",    "a%20b", "a+b",   "a%2Bb2", "%25",
         "%2525", "a%3Fb", "a;b", "a#b",   "~",   "%E2%82%AC", "a=b&c", "'\"<>", "a/../b",
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     size_t count = sizeof keys / sizeof keys[0];
     const struct answer *a;
     char path[64];
@@ -375,7 +375,7 @@ END_TEST
 
 START_TEST(a_listed_key_can_be_put_behind_db)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     uint8_t every[256];
     char path[1024];
     const struct answer *a;
@@ -396,7 +396,7 @@ START_TEST(listed_keys_have_no_segments_of_dots)
 {
     static const char *const keys[] = {"./a", "a/../b", "a/.", "../..", "a/./", "/..", ".a/..b/...", "a//b"};
     static const char listed[] = "..%2F..\n.%2Fa\n.a/..b/...\n%2F..\na%2F.\na%2F..%2Fb\na%2F.%2F\na//b\n";
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
@@ -413,7 +413,7 @@ END_TEST
 
 START_TEST(the_limits_of_a_key)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     char path[2048] = "/db/", *p = path + 4;
     const struct answer *a;
 
@@ -442,7 +442,7 @@ END_TEST
 START_TEST(bad_percent_encoding_is_refused)
 {
     static const char *const bad[] = {"/db/%", "/db/a%", "/db/%4", "/db/%zz", "/db/%%41", "/db/% 41", "/db/%4G"};
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         ck_assert_msg(send_request(w, "PUT", bad[i], NULL, "v")->status == 400, "%s", bad[i]);
@@ -455,7 +455,7 @@ END_TEST
 
 START_TEST(another_member_redirects_to_the_leader)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     w->fake->answer = SERVICE_NOT_LEADER;
@@ -490,7 +490,7 @@ START_TEST(each_refusal_has_its_status)
         {SERVICE_CONFLICT, 409, 409, "", "because"},   {SERVICE_FAILED, 500, 500, "", "because"},
         {SERVICE_NOT_FOUND, 404, 404, "", "no such"},  {SERVICE_QUARANTINED, 503, 503, "1", "because"},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     snprintf(w->fake->text, sizeof w->fake->text, "because");
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -517,7 +517,7 @@ END_TEST
 
 START_TEST(without_leader_or_quorum_requests_fail_with_the_reason)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     w->fake->answer = SERVICE_NO_LEADER;
     w->fake->no_leader = true;
@@ -553,7 +553,7 @@ START_TEST(listings_as_text)
         {"/db/?prefix=&after=&limit=1", "p/1\n"},  {"/db/?prefix=p/3+x", "p/3%20x\n"},
         {"/db/?after=p/3+w", "p/3%20x\nq\n"},      {"/db/?prefix=p/3%2Bx", ""},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     fill(w);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -575,7 +575,7 @@ START_TEST(listings_as_json_and_pairs)
         {"Accept: application/x-ndjson;q=0.5, application/json\r\n", "application/json"},
         {"Accept: text/plain, application/json;q=0.25, application/x-ndjson;q=1.0\r\n", "application/x-ndjson"},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     fill(w);
@@ -611,7 +611,7 @@ END_TEST
 
 START_TEST(base64_pads)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     fake_set(w->node, text("1"), text("\xff"));
     fake_set(w->node, text("2"), text("\xff\xee"));
@@ -627,7 +627,7 @@ START_TEST(bad_queries_of_listings)
     static const char *const bad[] = {"/db/?limit=",     "/db/?limit=0", "/db/?limit=-1",
                                       "/db/?limit=1x",   "/db/?limit=x", "/db/?limit=99999999999999999999",
                                       "/db/?prefix=%zz", "/db/?after=%", "/db/?stale=x"};
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         ck_assert_msg(request_status(w, "GET", bad[i]) == 400, "%s", bad[i]);
@@ -648,14 +648,6 @@ static void fill_large(struct world *w, unsigned count)
 
 START_TEST(a_long_listing_is_streamed)
 {
-    /* Megabytes through a sanitizer may take long on a busy machine; the timeouts are not tested
-     * here. */
-    static const struct http_limits patient = {.stall_ms = 20000,
-                                               .keep_alive_ms = 20000,
-                                               .body_ms = 10000,
-                                               .linger_ms = 200,
-                                               .pressed_ms = 10000,
-                                               .tick_ms = 20};
     struct world *w = start_world(4, &patient);
     const struct answer *a;
     struct client *c;
@@ -685,7 +677,7 @@ END_TEST
 /* An escaped value can be longer than a request may be. */
 START_TEST(pairs_of_large_values_are_whole)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     size_t size = 300000;
     char *value = calloc(1, size);
     const struct answer *a;
@@ -708,7 +700,7 @@ END_TEST
 
 START_TEST(an_interrupted_listing_ends_with_an_error)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     fill_large(w, 100);

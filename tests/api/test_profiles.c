@@ -27,7 +27,7 @@ static const char *key_of_bytes(size_t size)
 
 START_TEST(raftexample_puts_and_gets)
 {
-    struct world *w = start_world_of(PROFILE_RAFTEXAMPLE, 4, &quick);
+    struct world *w = start_world_of(PROFILE_RAFTEXAMPLE, 4, &patient);
 
     ck_assert_answer(send_request(w, "PUT", "/my-key", NULL, "hello"), 204, "");
     ck_assert_answer(send_request(w, "GET", "/my-key", NULL, NULL), 200, "hello");
@@ -44,7 +44,7 @@ END_TEST
 START_TEST(raftexample_knows_four_methods)
 {
     static const char *const others[] = {"PATCH", "OPTIONS", "HEAD"};
-    struct world *w = start_world_of(PROFILE_RAFTEXAMPLE, 4, &quick);
+    struct world *w = start_world_of(PROFILE_RAFTEXAMPLE, 4, &patient);
 
     for (unsigned i = 0; i < 2; i++)
         ck_assert_answer(send_request(w, others[i], "/k", NULL, NULL), 405, "Method not allowed\n");
@@ -56,7 +56,7 @@ END_TEST
 START_TEST(raftexample_adds_and_removes_by_number)
 {
     static const char *const bad[] = {"/x", "/0", "/-1", "/0x", "/08", "/1_", "/9007199254740992", "/4/5", "/"};
-    struct world *w = start_world_of(PROFILE_RAFTEXAMPLE, 4, &quick);
+    struct world *w = start_world_of(PROFILE_RAFTEXAMPLE, 4, &patient);
 
     ck_assert_answer(send_request(w, "POST", "/0x10", NULL, "http://127.0.0.1:42379\n"), 204, "");
     ck_assert_str_eq(w->fake->expected.name, "16");
@@ -79,7 +79,7 @@ END_TEST
 
 START_TEST(shaj13_stores_json)
 {
-    struct world *w = start_world_of(PROFILE_SHAJ13, 4, &quick);
+    struct world *w = start_world_of(PROFILE_SHAJ13, 4, &patient);
 
     ck_assert_answer(send_request(w, "PUT", "/", NULL, "{\"Key\":\"hello\", \"Value\":\"medium\"}"), 204, "");
     ck_assert_answer(send_request(w, "GET", "/hello", NULL, NULL), 200, "medium\n");
@@ -103,7 +103,7 @@ START_TEST(shaj13_refuses_malformed_pairs)
                                       "{\"Value\":\"v\"}",
                                       "{\"Key\":\"\",\"Value\":\"v\"}",
                                       "{\"Key\":\"k\",\"x\":[[[[[[[[[[]]]]]]]]]]}"};
-    struct world *w = start_world_of(PROFILE_SHAJ13, 4, &quick);
+    struct world *w = start_world_of(PROFILE_SHAJ13, 4, &patient);
     char large[MAX_VALUE + 200];
 
     for (unsigned i = 0; i < sizeof bad / sizeof bad[0]; i++)
@@ -117,7 +117,7 @@ END_TEST
 
 START_TEST(shaj13_has_its_own_error_texts)
 {
-    struct world *w = start_world_of(PROFILE_SHAJ13, 4, &quick);
+    struct world *w = start_world_of(PROFILE_SHAJ13, 4, &patient);
     static const char pair[] = "{\"Key\":\"k\",\"Value\":\"v\"}";
 
     w->fake->answer = SERVICE_NO_LEADER;
@@ -136,7 +136,7 @@ END_TEST
 
 START_TEST(shaj13_lists_and_removes_nodes)
 {
-    struct world *w = start_world_of(PROFILE_SHAJ13, 4, &quick);
+    struct world *w = start_world_of(PROFILE_SHAJ13, 4, &patient);
     const struct answer *a = send_request(w, "GET", "/mgmt/nodes", NULL, NULL);
 
     ck_assert_int_eq(a->status, 200);
@@ -159,7 +159,7 @@ END_TEST
 
 START_TEST(balsa_sets_gets_and_removes_by_query)
 {
-    struct world *w = start_world_of(PROFILE_BALSA, 4, &quick);
+    struct world *w = start_world_of(PROFILE_BALSA, 4, &patient);
 
     ck_assert_answer(send_request(w, "GET", "/set?key=a%2Fb&value=x+y%2B", NULL, NULL), 200, "");
     ck_assert_answer(send_request(w, "GET", "/get?key=a/b", NULL, NULL), 200, "x y+");
@@ -191,7 +191,7 @@ START_TEST(balsa_refuses_pages_of_other_sites_and_bad_queries)
                                       "/join?nodeId=n2&raftPort="};
     static const char *const all[] = {"/set?key=a&value=b", "/remove?key=a", "/join?nodeId=n2&raftPort=1",
                                       "/get?key=a"};
-    struct world *w = start_world_of(PROFILE_BALSA, 4, &quick);
+    struct world *w = start_world_of(PROFILE_BALSA, 4, &patient);
 
     for (unsigned i = 0; i < sizeof bad / sizeof bad[0]; i++)
         ck_assert_int_eq(request_status(w, "GET", bad[i]), 400);
@@ -219,7 +219,7 @@ START_TEST(writes_go_to_a_leader_of_the_same_profile)
                   {PROFILE_BALSA, "GET", "/remove?nodeId=n9", NULL}};
 
     for (unsigned i = 0; i < sizeof writes / sizeof writes[0]; i++) {
-        struct world *w = start_world_of(writes[i].profile, 4, &quick);
+        struct world *w = start_world_of(writes[i].profile, 4, &patient);
         char location[200];
         const struct answer *a;
 
@@ -241,7 +241,7 @@ END_TEST
 /* A server that joins is accepted at the peer port, whatever profile the leader has. */
 START_TEST(a_join_finds_a_leader_of_any_profile)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a;
 
     w->fake->answer = SERVICE_NOT_LEADER;

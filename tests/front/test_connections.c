@@ -42,7 +42,7 @@ static struct client *client_with_key(struct world *w)
 /* Workers read keys while the store is larger than the memory. */
 START_TEST(the_event_loop_answers_as_a_worker_does)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
     char head[4096];
 
@@ -86,7 +86,7 @@ START_TEST(requests_of_all_kinds_share_a_connection)
     };
 
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        struct world *w = start_world(4, &quick);
+        struct world *w = start_world(4, &patient);
         struct client *c = client_with_key(w);
 
         for (int again = 0; again < 7; again++) {
@@ -111,7 +111,7 @@ END_TEST
 START_TEST(a_value_may_look_like_a_request)
 {
     static const char value[] = "GET /db/secret HTTP/1.1\r\n" HOST "\r\n";
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w);
 
     ck_assert_int_eq(put(c, "k", value), 204);
@@ -124,7 +124,7 @@ END_TEST
 /* If it did not count, the value would be the next request. */
 START_TEST(a_content_length_may_have_trailing_blanks)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w);
 
     for (int i = 0; i < 5; i++) {
@@ -139,7 +139,7 @@ END_TEST
 
 START_TEST(the_body_of_a_delete_is_ignored)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w);
 
     for (int i = 0; i < 5; i++) {
@@ -154,7 +154,7 @@ END_TEST
 
 START_TEST(too_long_a_value_is_refused)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w);
     char value[MAX_VALUE + 2];
 
@@ -174,7 +174,7 @@ END_TEST
  * order. */
 START_TEST(requests_may_come_in_any_pieces)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     srandom(1);
     for (int round = 0; round < 20; round++) {
@@ -216,7 +216,7 @@ START_TEST(a_request_behind_a_long_one_is_answered)
     static const char head[] = "PUT /db/k HTTP/1.1\r\n" HOST "Content-Length: 200000\r\n\r\n";
     static const char next[] = "GET /db/k HTTP/1.1\r\n" HOST "\r\n";
     static char text[sizeof head - 1 + 200000 + sizeof next - 1];
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c;
     uint64_t began;
 
@@ -239,7 +239,7 @@ END_TEST
 /* A client that reads no answer before it has sent all requests delays no other client. */
 START_TEST(a_client_that_does_not_read_delays_no_other)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c, *other = client_with_key(w);
     int small = 65536;
     char value[MAX_VALUE + 1];
@@ -264,7 +264,7 @@ END_TEST
 
 START_TEST(a_connection_outlives_errors)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w);
 
     w->fake->answer = SERVICE_NOT_LEADER;
@@ -283,7 +283,7 @@ END_TEST
 /* The write may have been applied, so it must not be repeated. */
 START_TEST(a_write_with_an_unknown_outcome_is_not_repeated)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w);
     unsigned calls = w->fake->calls;
 
@@ -297,14 +297,16 @@ END_TEST
 
 START_TEST(a_slow_answer_delays_no_other_connection)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w), *other = client_with_key(w), *gone = client_with_key(w);
     uint64_t began = now_ms();
+    unsigned calls = w->fake->calls;
 
     w->fake->delay_ms = 200;
     send_text(c, "GET /db/k HTTP/1.1\r\n" HOST "\r\n");
     send_text(gone, "GET /db/k HTTP/1.1\r\n" HOST "\r\n");
-    wait_ms(50);
+    while (w->fake->calls < calls + 2)
+        wait_ms(1);
     close_client(gone);
     w->fake->delay_ms = 0;
     ck_assert_int_eq(get(other, "k")->status, 200);
@@ -319,7 +321,7 @@ END_TEST
 START_TEST(a_client_may_end_its_side_first)
 {
     static const char request[] = "GET /db/k HTTP/1.1\r\n" HOST "\r\n";
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = client_with_key(w);
     uint64_t began = now_ms();
 
@@ -336,12 +338,17 @@ END_TEST
 
 START_TEST(an_idle_connection_ends)
 {
-    struct world *w = start_world(4, &quick);
-    struct client *c = client_with_key(w);
-    uint64_t began = now_ms();
+    struct http_limits limits = patient;
+    struct world *w = NULL;
+    struct client *c = NULL;
+    uint64_t began = 0;
 
+    limits.keep_alive_ms = PAUSE_MAX_MS;
+    w = start_world(4, &limits);
+    began = now_ms();
+    c = client_with_key(w);
     ck_assert(is_closed(c));
-    ck_assert_uint_ge(now_ms() - began, quick.keep_alive_ms - 100);
+    ck_assert_uint_ge(now_ms() - began, limits.keep_alive_ms - 100);
     close_client(c);
     end_world(w);
 }
@@ -356,7 +363,7 @@ static void send_wait(struct client *c, const char *key, const char *etag, const
 
 START_TEST(a_wait_is_answered_when_the_key_changes)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w), *other = connect_client(w);
     char etag[32];
 
@@ -385,7 +392,7 @@ END_TEST
 
 START_TEST(a_wait_is_answered_when_its_time_is_over)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
     uint64_t began = now_ms();
     char etag[32];
@@ -408,7 +415,7 @@ START_TEST(a_wait_needs_a_time_and_a_tag)
     static const char *const bad[][2] = {{"\"0\"", ""},    {"\"0\"", "x"},        {"\"0\"", "11m"}, {"\"0\"", "601"},
                                          {"\"0\"", "-1s"}, {"\"0\"", "1d"},       {"*", "1s"},      {"", "1s"},
                                          {"\"1", "1s"},    {"\"1\", \"2\"", "1s"}};
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
@@ -426,7 +433,7 @@ END_TEST
 START_TEST(a_closed_connection_ends_its_wait)
 {
     static const char request[] = "GET /db/k?wait=10m HTTP/1.1\r\n" HOST "If-None-Match: \"0\"\r\n\r\n";
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     ck_assert_int_gt(send(c->fd, request, sizeof request - 1, MSG_MORE), 0);
@@ -460,7 +467,7 @@ static void reset_client(struct client *c)
 START_TEST(no_part_of_a_body_passes_for_the_whole)
 {
     static char dump[80000] = "RFDDUMP1";
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     w->fake->delay_ms = 300; /* before the worker reads the body */
@@ -478,7 +485,7 @@ END_TEST
 /* The event loop may know the request, and not have begun its call. */
 START_TEST(a_client_may_go_before_its_call_begins)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *clients[8];
 
     for (int round = 0; round < 400; round++) {
@@ -500,7 +507,7 @@ END_TEST
 START_TEST(a_worker_may_send_the_answer_to_a_wait)
 {
     static uint8_t value[20000];
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     w->apis->http->loop->clients->buffered_bytes = 1ULL << 30;
@@ -531,7 +538,7 @@ static void *ask_for_ever(void *data)
 
 START_TEST(a_client_that_never_pauses_delays_no_other)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *busy = connect_client(w), *other = connect_client(w);
     pthread_t thread;
 
@@ -549,7 +556,7 @@ END_TEST
 /* Some clients send one behind a body [RFC 9112 2.2]. It begins no request that could be late. */
 START_TEST(an_empty_line_begins_no_request)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     send_text(c, "PUT /db/k HTTP/1.1\r\n" HOST "Content-Length: 1\r\n\r\nv\r\n");
@@ -564,10 +571,13 @@ END_TEST
 /* A slow sender has the only worker. When it is free, the others are refused. */
 START_TEST(no_client_waits_for_a_worker_without_descriptors)
 {
-    struct world *w = start_world(1, &quick);
+    struct http_limits limits = patient;
+    struct world *w = NULL;
     struct client *clients[3];
     struct rlimit before, few;
 
+    limits.pressed_ms = quick.pressed_ms;
+    w = start_world(1, &limits);
     for (unsigned i = 0; i < 3; i++)
         clients[i] = connect_client(w);
     send_text(clients[0],
@@ -595,7 +605,7 @@ START_TEST(what_came_of_a_body_is_taken_as_it_came)
     static const char request[] =
         "POST /db/ HTTP/1.1\r\n" HOST "Content-Type: application/x-ndjson\r\nContent-Length: 2000\r\n\r\n"
         "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":";
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
     const struct answer *a;
 
@@ -672,7 +682,7 @@ static unsigned epoll_size(const struct world *w)
 
 static void await_epoll_size(const struct world *w, unsigned size)
 {
-    for (unsigned i = 0; i < 1000 && epoll_size(w) != size; i++)
+    for (unsigned i = 0; i < 6000 && epoll_size(w) != size; i++)
         wait_ms(10);
     ck_assert_uint_eq(epoll_size(w), size);
 }

@@ -69,7 +69,7 @@ START_TEST(ambiguous_framing_is_refused)
         "PUT /db/\xff HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\n\r\n" SMUGGLED,
         "GET /db/k HTTP/1.1\r\nHost: x\r\nX: \x01\r\n\r\n" SMUGGLED,
     };
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
 
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
         expect_refusal(w, bad[i], 400);
@@ -92,7 +92,7 @@ START_TEST(malformed_chunks_are_refused)
         "3\nabc\n0\n\n",
         "\r\n0\r\n\r\n",
     };
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
 
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         struct client *c = connect_client(w);
@@ -118,7 +118,7 @@ static void send_with_headers(struct client *c, unsigned count)
 
 START_TEST(too_many_headers_are_refused)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     send_with_headers(c, 64);
@@ -141,7 +141,7 @@ END_TEST
 /* Behind empty lines nothing is read that an earlier request has left in a buffer. */
 START_TEST(a_stale_request_is_not_answered_again)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
     char first[301], blank[301];
 
@@ -174,7 +174,7 @@ END_TEST
 
 START_TEST(a_body_in_chunks)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
 
     send_text(
@@ -189,7 +189,7 @@ END_TEST
 
 START_TEST(extensions_and_trailers_of_chunks_are_ignored)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     send_text(c, "PUT /db/k HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked \r\n\r\n"
@@ -204,7 +204,7 @@ END_TEST
 
 START_TEST(a_value_that_is_too_large_is_refused_unread)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
     char value[MAX_VALUE + 1];
     const struct answer *a;
@@ -237,7 +237,7 @@ END_TEST
 /* curl waits for it for a second. */
 START_TEST(expect_is_answered_when_the_body_is_wanted)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
 
     send_text(c, "PUT /db/k HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 3\r\n\r\n");
@@ -267,7 +267,7 @@ END_TEST
 
 START_TEST(a_body_that_nobody_asked_for_is_ignored)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
 
     fake_set(w->node, view_of_text("k"), view_of_text("v"));
@@ -290,7 +290,7 @@ END_TEST
 
 START_TEST(requests_in_a_row_are_answered_in_order)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     for (unsigned i = 0; i < 50; i++)
@@ -323,7 +323,7 @@ START_TEST(connections_stay_or_end_as_asked)
         {"GET /livez HTTP/1.1\r\nHost: x\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\n\r\n", "", false},
         {"GET /livez HTTP/1.1\r\nHost: x\r\nConnection: keep-alive, Upgrade\r\nUpgrade: websocket\r\n\r\n", "", false},
     };
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct client *c = connect_client(w);
@@ -349,7 +349,7 @@ END_TEST
 START_TEST(the_target_may_be_a_whole_uri)
 {
     static const char *const elsewhere[] = {"http://localhost:1/livez", "https://x/livez"};
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
 
     send_format(c, "PUT http://localhost:%u/db/a%%2F HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\nv",
@@ -379,7 +379,7 @@ START_TEST(there_are_no_files)
     static const char *const targets[] = {"/.",        "/..",        "/../../etc/passwd", "/%2e%2e/%2e%2e/etc/passwd",
                                           "/Makefile", "/Makefile/", "/cgi-bin/x.cgi",    "/x.lua",
                                           "/x.shtml"};
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t i = 0; i < sizeof targets / sizeof targets[0]; i++)
         ck_assert_msg(request_status(w, "GET", targets[i]) == 404, "%s", targets[i]);
@@ -404,7 +404,7 @@ END_TEST
 
 START_TEST(options_can_be_asked_of_the_server)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
     const struct answer *a;
 
@@ -423,7 +423,7 @@ START_TEST(head_answers_have_no_body)
     static const char *const paths[] = {"/db/k",   "/db/none", "/db/",     "/cluster",         "/status",
                                         "/livez",  "/readyz",  "/metrics", "/cluster/members", "/nowhere",
                                         "/db/%zz", "/join",    "/"};
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *c = connect_client(w);
 
     fake_set(w->node, view_of_text("k"), view_of_text("value"));
@@ -441,7 +441,7 @@ END_TEST
 
 START_TEST(no_page_of_another_site_may_read_answers)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     const struct answer *a = send_request(w, "GET", "/db/k", "Origin: http://evil.example\r\n", NULL);
 
     ck_assert_ptr_null(strcasestr(a->head, "Access-Control"));
@@ -470,7 +470,7 @@ START_TEST(no_page_of_another_site_may_write)
         "",
     };
     static const char *const methods[] = {"POST", "PUT", "DELETE"};
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (size_t m = 0; m < 3; m++) {
         for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
@@ -504,7 +504,7 @@ START_TEST(a_local_server_refuses_browsers_that_use_a_public_name)
     static const char *const theirs[] = {
         "evil.example:4001",           "evil.example", "127.0.0.1.evil.example", "a.b", "notlocalhost.example",
         "localhost.evil.example:4001", "1.2.3.4.5"};
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     for (int is_private = 0; is_private < 2; is_private++) {
         w->apis->context->options.local_only = is_private != 0;
@@ -522,7 +522,7 @@ END_TEST
 /* Load balancers use it. */
 START_TEST(only_the_leader_answers_200_to_leader)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
 
     ck_assert_int_eq(request_status(w, "GET", "/leader"), 200);
     ck_assert_int_eq(request_status(w, "HEAD", "/leader"), 200);
@@ -538,7 +538,7 @@ END_TEST
 
 START_TEST(a_port_that_is_taken_is_named)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct apis_options o = world_options(1, &http_limits_default);
     struct apis *second = NULL;
     struct why why = {""};
@@ -567,7 +567,7 @@ static void *retire(void *data)
  * after its answer. */
 START_TEST(a_retiring_server_answers_until_connections_stop)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *kept = connect_client(w);
     const struct answer *a;
     pthread_t thread;
@@ -598,16 +598,18 @@ static void *drain(void *data)
 
 START_TEST(a_drain_waits_for_requests_in_flight_and_refuses_new_ones)
 {
-    struct world *w = start_world(4, &quick);
+    struct world *w = start_world(4, &patient);
     struct client *before = connect_client(w), *after = connect_client(w);
     pthread_t thread;
     uint64_t began = now_ms();
 
     w->fake->delay_ms = 300;
     send_text(before, "PUT /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\nv");
-    wait_ms(50);
+    while (w->fake->calls == 0)
+        wait_ms(1);
     pthread_create(&thread, NULL, drain, w);
-    wait_ms(50);
+    while (atomic_load(&w->apis->http->stage) != HTTP_STOPPING)
+        wait_ms(1);
     send_text(after, "PUT /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\nv");
     ck_assert_int_eq(receive(after, false)->status, 503);
     pthread_join(thread, NULL);

@@ -184,14 +184,19 @@ END_TEST
 
 START_TEST(silent_connections_are_closed_after_a_time)
 {
-    static const struct http_limits limits = {
-        .stall_ms = 60000, .keep_alive_ms = 200, .body_ms = 400, .linger_ms = 100, .pressed_ms = 60000, .tick_ms = 20};
-    struct world *w = start_world(1, &limits);
-    struct client *mute = connect_client(w), *idle = connect_client(w), *half = connect_client(w);
+    struct http_limits limits = patient;
+    struct world *w = NULL;
+    struct client *mute = NULL, *idle = NULL, *half = NULL;
 
+    limits.keep_alive_ms = PAUSE_MAX_MS;
+    limits.body_ms = quick.body_ms;
+    w = start_world(1, &limits);
+    mute = connect_client(w);
+    idle = connect_client(w);
     send_text(idle, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");
-    ck_assert_int_eq(receive(idle, false)->status, 200);
+    half = connect_client(w);
     send_text(half, "GET /livez HTT");
+    ck_assert_int_eq(receive(idle, false)->status, 200);
     ck_assert(is_closed(mute));
     ck_assert(is_closed(idle));
     ck_assert_int_eq(receive(half, false)->status, 408);
@@ -249,7 +254,7 @@ END_TEST
 
 START_TEST(a_busy_connection_stays_while_others_wait)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     for (unsigned i = 0; i < 300; i++) {
@@ -389,7 +394,7 @@ static rlim_t data_size(void)
  * or ended, 2: neither. */
 static int start_with_memory(rlim_t more)
 {
-    struct apis_options o = world_options(4, &quick);
+    struct apis_options o = world_options(4, &patient);
     struct world w = {.node = fake_new()};
     struct rlimit before, few;
     struct why why = {""};
@@ -443,11 +448,15 @@ END_TEST
 /* A client that waits for its answer is not idle, however long it takes. */
 START_TEST(a_waiting_request_is_not_idle)
 {
-    static const struct http_limits limits = {
-        .stall_ms = 50, .keep_alive_ms = 50, .body_ms = 50, .linger_ms = 100, .pressed_ms = 50, .tick_ms = 10};
+    static const struct http_limits limits = {.stall_ms = 50,
+                                              .keep_alive_ms = PAUSE_MAX_MS,
+                                              .body_ms = 50,
+                                              .linger_ms = 100,
+                                              .pressed_ms = 50,
+                                              .tick_ms = 10};
     struct world *w = start_world(1, &limits);
 
-    w->fake->delay_ms = 300;
+    w->fake->delay_ms = PAUSE_MAX_MS + 300;
     ck_assert_int_eq(send_request(w, "PUT", "/db/k", NULL, "v")->status, 201);
     ck_assert_int_eq(list(w), 200);
     end_world(w);
@@ -458,7 +467,7 @@ END_TEST
 START_TEST(thousands_of_slow_bodies_take_little_memory)
 {
     const unsigned thousands = 1U << 20;
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
     while (w->apis->http->clients == 0)
@@ -490,12 +499,12 @@ static unsigned count_time_wait(unsigned port)
 /* Else thousands of listings a second would use up the ports of the machine. */
 START_TEST(an_answer_of_a_worker_leaves_no_port_in_use)
 {
-    struct world *w = start_world(1, &quick);
+    struct world *w = start_world(1, &patient);
 
     /* Connections of an earlier owner of the port may still wait. */
     for (int tries = 0; tries < 20 && count_time_wait(private_port(w)) > 0; tries++) {
         end_world(w);
-        w = start_world(1, &quick);
+        w = start_world(1, &patient);
     }
     for (int i = 0; i < 20; i++)
         ck_assert_int_eq(list(w), 200);
@@ -508,7 +517,7 @@ END_TEST
 START_TEST(a_server_may_stop_before_a_worker_begins)
 {
     for (int i = 0; i < 20; i++) {
-        struct world *w = start_world(1, &quick);
+        struct world *w = start_world(1, &patient);
         struct client *c = connect_client(w);
 
         send_text(c, "GET /db/?prefix=none HTTP/1.1\r\nHost: x\r\n\r\n");
