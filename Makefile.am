@@ -217,6 +217,7 @@ libapi_common_a_SOURCES = \
 	src/api_common/request_end.c src/api_common/request_end.h \
 	src/api_common/screening.c src/api_common/screening.h \
 	src/api_common/users.c src/api_common/users.h \
+	src/api_common/users_file.c src/api_common/users_file.h \
 	src/api_common/watches.c src/api_common/watches.h
 libapi_common_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 

@@ -1,251 +1,252 @@
 /* Tokens are compared by their hashes, so the time of a comparison tells nothing about a token. */
 #include "api_common/users.h"
 
-#include <errno.h>
 #include <openssl/evp.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "api_common/users_file.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "wire/key.h"
 #include "wire/txn.h"
 
-#define GRANTS_MAX 10000
-#define FILE_MAX   (4 << 20)
-#define BLANKS     " \t\r\n"
-#define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@"
+#define BASIC_MAX_BYTES 384 /* of the base64 of "NAME:TOKEN", with a NUL */
 
-/* One right of one token. It has only bytes, so that memcmp sorts by token and prefix, and every
- * machine computes the same hash. */
-struct grant {
-    struct user user;
-    uint8_t prefix[COMMAND_KEY_MAX], size_high, size_low, right;
-};
-
-static const char *const right_names[] = {"-", "read", "write", "admin"};
-static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* guards `grants` */
-static struct grant *grants;                             /* sorted */
-static _Atomic size_t grant_count;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct grants loaded; /* guarded by `lock` */
+static _Atomic bool in_use;  /* so that a server without users takes no lock for a request */
 
 static void sha256(struct view in, uint8_t out[USERS_HASH_SIZE])
 {
     CHECK(EVP_Digest(in.data, in.size, out, NULL, EVP_sha256(), NULL) == 1);
 }
 
-/* ---- the file ---- */
-
-/* "read:" is refused: a template with an unset variable must not grant all keys. */
-static bool parse_right(struct view text, struct grant *g)
-{
-    size_t whole = text.size, size = 0;
-    struct view name = text_cut(&text, ':');
-    int err = text_percent_decode(text, g->prefix, sizeof g->prefix, &size);
-
-    while (g->right <= RIGHT_ADMIN && !view_equal(name, view_of_text(right_names[g->right])))
-        g->right++;
-    g->size_high = (uint8_t)(size >> 8);
-    g->size_low = (uint8_t)size;
-    if (name.size == whole)
-        return g->right <= RIGHT_ADMIN;
-    return err == 0 && size > 0 && (g->right == RIGHT_READ || g->right == RIGHT_WRITE);
-}
-
-/* A message never quotes a token's place, which may have the token itself by mistake. */
-static int parse_line(char *line, struct bytes *all, struct why *why)
-{
-    const size_t earlier = all->size / sizeof(struct grant);
-    char *rest = NULL;
-    const char *name = strtok_r(line, BLANKS, &rest), *rights = strtok_r(NULL, BLANKS, &rest),
-               *token = strtok_r(NULL, BLANKS, &rest);
-    struct user user = {0};
-
-    if (name == NULL || *name == '#')
-        return 0;
-    if (name[strspn(name, NAME_BYTES)] != '\0' || text_copy(user.name, sizeof user.name, view_of_text(name)) != 0)
-        return why_set(why, ERR_INVALID, "a name has at most 63 letters, digits and -_.@, and a blank behind it");
-    do {
-        if (token == NULL || strncmp(token, "sha256:", 7) != 0 || strlen(token + 7) != 2 * USERS_HASH_SIZE ||
-            OPENSSL_hexstr2buf_ex(user.token, sizeof user.token, NULL, token + 7, '\0') != 1)
-            return why_set(why, ERR_INVALID,
-                           "a line is NAME RIGHT[,RIGHT...] sha256:HASH..., with 64 digits in a hash");
-        for (size_t i = 0; i < earlier; i++) {
-            const struct user *other = &((const struct grant *)all->data)[i].user;
-
-            if (strcmp(other->name, name) == 0 || memcmp(other->token, user.token, sizeof user.token) == 0)
-                return why_set(why, ERR_INVALID, "the name or a token of %s comes twice", other->name);
-        }
-        for (struct view list = view_of_text(rights); list.size > 0 && !all->overflow;) {
-            struct view right = text_cut(&list, ',');
-            struct grant g = {.user = user};
-
-            if (!parse_right(right, &g))
-                return why_set(why, ERR_INVALID, "unknown right %.*s", (int)right.size, (const char *)right.data);
-            bytes_append(all, &g, sizeof g);
-        }
-    } while ((token = strtok_r(NULL, BLANKS, &rest)) != NULL && *token != '#');
-    return all->overflow ? why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", GRANTS_MAX) : 0;
-}
-
-static int parse_file(FILE *file, const char *path, struct bytes *all, struct why *why)
-{
-    struct why fault = {"a zero byte or a lone CR: save the file as UTF-8, not UTF-16, with LF or CR LF"};
-    char *line = NULL;
-    size_t room = 0;
-    ssize_t size;
-    int err = 0;
-
-    for (unsigned number = 1; err == 0 && (size = getline(&line, &room, file)) > 0; number++) {
-        size_t mark = strncmp(line, "\xef\xbb\xbf", 3) == 0 ? 3 : 0; /* of the byte order */
-        size_t length = strcspn(line, "\r\n");
-
-        if (length + strspn(line + length, "\r\n") != (size_t)size || parse_line(line + mark, all, &fault) != 0)
-            err = why_set(why, ERR_INVALID, "%s:%u: %s", path, number, fault.text);
-    }
-    free(line);
-    if (err == 0 && (!feof(file) || all->size == 0))
-        return why_set(why, ERR_INVALID, "%s %s", path, feof(file) ? "has no user" : "cannot be read to its end");
-    return err;
-}
-
-static int compare_grants(const void *a, const void *b)
-{
-    return memcmp(a, b, sizeof(struct grant));
-}
-
 int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
 {
-    struct bytes all = {.limit = GRANTS_MAX * sizeof *grants};
-    FILE *file = NULL;
-    struct stat st;
-    int err = 0;
+    struct grants fresh;
+    int err = users_file_read(path, &fresh, why);
 
-    if (stat(path, &st) == 0 && (!S_ISREG(st.st_mode) || st.st_size > FILE_MAX))
-        return why_set(why, ERR_INVALID, "-users %s is not a regular file of at most %d MiB", path, FILE_MAX >> 20);
-    file = fopen(path, "re");
-    if (file == NULL)
-        return why_set(why, err_from_errno(errno), "-users %s cannot be read: %s", path, strerror(errno));
-    err = parse_file(file, path, &all, why);
-    fclose(file);
-    if (err != 0 || all.data == NULL) {
-        bytes_clear(&all);
+    if (err != 0)
         return err;
-    }
-    qsort(all.data, all.size / sizeof *grants, sizeof *grants, compare_grants);
-    sha256(bytes_view(&all), hash);
+    sha256(view_of(fresh.items, fresh.count * sizeof *fresh.items), hash);
     pthread_mutex_lock(&lock);
-    free(grants);
-    grants = (struct grant *)all.data;
-    grant_count = all.size / sizeof *grants;
+    free(loaded.items);
+    loaded = fresh;
+    in_use = true;
     pthread_mutex_unlock(&lock);
     return 0;
 }
 
 bool users_in_use(void)
 {
-    return grant_count > 0;
+    return in_use;
 }
 
-/* ---- rights ---- */
+/* ---- the grants of a token; the caller holds the lock while it uses them ---- */
 
-/* The user's grant behind `g` (NULL: the first) with at least that right; with the lock. */
-static const struct grant *next_grant(const struct user *u, enum right right, const struct grant *g)
+static int compare_token(const struct grant *g, const uint8_t token[USERS_HASH_SIZE])
 {
-    size_t at = g != NULL ? (size_t)(g - grants) + 1 : 0;
+    return memcmp(g->user.token, token, USERS_HASH_SIZE);
+}
 
-    for (size_t end = grant_count; g == NULL && at < end;) {
-        if (memcmp(grants[(at + end) / 2].user.token, u->token, sizeof u->token) < 0)
-            at = (at + end) / 2 + 1;
+/* The position of the first grant whose token is not less than this one. */
+static size_t position_of(const uint8_t token[USERS_HASH_SIZE])
+{
+    size_t begin = 0;
+    size_t end = loaded.count;
+
+    while (begin < end) {
+        const size_t middle = (begin + end) / 2;
+
+        if (compare_token(&loaded.items[middle], token) < 0)
+            begin = middle + 1;
         else
-            end = (at + end) / 2;
+            end = middle;
     }
-    for (; at < grant_count && memcmp(grants[at].user.token, u->token, sizeof u->token) == 0; at++)
-        if (grants[at].right >= right)
-            return &grants[at];
+    return begin;
+}
+
+/* The first grant from `position` on that gives the user at least that right; NULL: none. */
+static const struct grant *grant_from(size_t position, const struct user *u, enum right right)
+{
+    for (size_t i = position; i < loaded.count; i++) {
+        const struct grant *g = &loaded.items[i];
+
+        if (compare_token(g, u->token) != 0)
+            return NULL;
+        if (g->right >= right)
+            return g;
+    }
     return NULL;
 }
 
-static struct view prefix_of(const struct grant *g)
+/* These two go through the grants that give the user at least that right, by ascending prefix. */
+static const struct grant *first_grant(const struct user *u, enum right right)
 {
-    return view_of(g->prefix, (size_t)g->size_high << 8 | g->size_low);
+    return grant_from(position_of(u->token), u, right);
+}
+
+static const struct grant *next_grant(const struct user *u, enum right right, const struct grant *previous)
+{
+    return grant_from((size_t)(previous - loaded.items) + 1, u, right);
+}
+
+/* ---- who a client is ---- */
+
+/* Returns the token, as a view of `credentials` or of `decoded`, which is all zero before. */
+static struct view token_of(struct view credentials, uint8_t decoded[BASIC_MAX_BYTES])
+{
+    struct view token;
+
+    if (text_skip(&credentials, "Bearer "))
+        return credentials;
+    if (!text_skip(&credentials, "Basic "))
+        return credentials;
+    if (credentials.size >= BASIC_MAX_BYTES)
+        return credentials;
+    if (EVP_DecodeBlock(decoded, credentials.data, (int)credentials.size) <= 0)
+        return credentials;
+    /* OpenSSL decodes the padding of base64 to zero bytes, so "NAME:TOKEN" ends at the first. */
+    token = view_of_text((const char *)decoded);
+    (void)text_cut(&token, ':');
+    return token;
 }
 
 bool users_find(struct view credentials, struct user *out)
 {
-    uint8_t basic[384] = ""; /* NAME:TOKEN; the padding of base64 decodes to zero bytes */
+    uint8_t decoded[BASIC_MAX_BYTES] = {0};
+    struct user claimed = {0};
+    struct view token;
     const struct grant *g = NULL;
 
     *out = (struct user){0};
     if (!users_in_use())
         return true;
-    if (!text_skip(&credentials, "Bearer ") && text_skip(&credentials, "Basic ") && credentials.size < sizeof basic &&
-        EVP_DecodeBlock(basic, credentials.data, (int)credentials.size) > 0) {
-        credentials = view_of_text((const char *)basic);
-        (void)text_cut(&credentials, ':');
-    }
-    sha256(credentials, out->token);
+    token = token_of(credentials, decoded);
+    if (token.size == 0) /* even if the file has the hash of the empty token */
+        return false;
+    sha256(token, claimed.token);
     pthread_mutex_lock(&lock);
-    g = credentials.size > 0 ? next_grant(out, RIGHT_STATUS, NULL) : NULL;
-    *out = g != NULL ? g->user : (struct user){0};
+    g = first_grant(&claimed, RIGHT_STATUS);
+    if (g != NULL)
+        *out = g->user;
     pthread_mutex_unlock(&lock);
     return g != NULL;
 }
 
-/* Rights add up: each prefix that has the beginning of the range moves that to its own end. `end`
- * NULL: one such prefix is enough. */
-static bool covers(const struct user *u, enum right right, struct view begin, const struct view *end)
+static bool is_known(const struct user *u)
 {
-    uint8_t buffer[COMMAND_KEY_MAX];
-    bool covered = !users_in_use();
-
-    if (covered || u->name[0] == '\0')
-        return covered;
-    pthread_mutex_lock(&lock);
-    for (const struct grant *g = NULL; !covered && (g = next_grant(u, right, g)) != NULL;) {
-        if (right != RIGHT_STATUS && !view_starts_with(begin, prefix_of(g)))
-            continue;
-        begin = txn_prefix_end(prefix_of(g), buffer);
-        covered = end == NULL || right == RIGHT_STATUS || view_equal(begin, view_of("", 1)) ||
-                  (view_compare(*end, view_of("", 1)) > 0 && view_compare(*end, begin) <= 0);
-    }
-    pthread_mutex_unlock(&lock);
-    return covered;
-}
-
-bool users_may(const struct user *u, enum right right, struct view key)
-{
-    return covers(u, right, key, NULL);
-}
-
-bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end)
-{
-    return covers(u, right, begin, &end);
+    return u->name[0] != '\0';
 }
 
 const char *users_log_name(const struct user *u)
 {
-    return u->name[0] != '\0' ? u->name : "-";
+    return is_known(u) ? u->name : "-";
 }
 
-static void append_key(struct bytes *out, const char *before, struct view key)
+/* ---- what a user may do ---- */
+
+/* With the lock. */
+static bool grants_cover_key(const struct user *u, enum right right, struct view key)
 {
-    bytes_printf(out, "%s %s", before, key.size > 0 ? "\"" : "all keys");
-    key_encode(out, key);
-    bytes_append_text(out, key.size > 0 ? "\"" : "");
+    for (const struct grant *g = first_grant(u, right); g != NULL; g = next_grant(u, right, g)) {
+        if (right == RIGHT_STATUS || view_starts_with(key, grant_prefix(g)))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the keys before `covered_end` include all that are before `end`. */
+static bool reaches(struct view covered_end, struct view end)
+{
+    if (view_equal(covered_end, TXN_END_OF_KEYS))
+        return true;
+    if (end.size == 0 || view_equal(end, TXN_END_OF_KEYS))
+        return false;
+    return view_compare(end, covered_end) <= 0;
+}
+
+/* With the lock. Rights add up: the prefixes "a" and "b" together cover the range a..c. The grants
+ * ascend, so one pass finds each prefix that begins where the one before it has ended. */
+static bool grants_cover_range(const struct user *u, enum right right, struct view begin, struct view end)
+{
+    uint8_t buffer[COMMAND_KEY_MAX];
+    struct view first_uncovered = begin;
+
+    for (const struct grant *g = first_grant(u, right); g != NULL; g = next_grant(u, right, g)) {
+        if (right == RIGHT_STATUS)
+            return true;
+        if (!view_starts_with(first_uncovered, grant_prefix(g)))
+            continue;
+        first_uncovered = txn_prefix_end(grant_prefix(g), buffer);
+        if (reaches(first_uncovered, end))
+            return true;
+    }
+    return false;
+}
+
+bool users_may(const struct user *u, enum right right, struct view key)
+{
+    bool may = false;
+
+    if (!users_in_use())
+        return true;
+    if (!is_known(u))
+        return false;
+    pthread_mutex_lock(&lock);
+    may = grants_cover_key(u, right, key);
+    pthread_mutex_unlock(&lock);
+    return may;
+}
+
+bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end)
+{
+    bool may = false;
+
+    if (!users_in_use())
+        return true;
+    if (!is_known(u))
+        return false;
+    pthread_mutex_lock(&lock);
+    may = grants_cover_range(u, right, begin, end);
+    pthread_mutex_unlock(&lock);
+    return may;
+}
+
+/* ---- why a user may not ---- */
+
+static void append_keys(struct bytes *out, const char *before, struct view prefix)
+{
+    if (prefix.size == 0) {
+        bytes_printf(out, "%s all keys", before);
+        return;
+    }
+    bytes_printf(out, "%s \"", before);
+    key_encode(out, prefix);
+    bytes_append_char(out, '"');
+}
+
+static void append_granted(struct bytes *out, const struct user *u, enum right right)
+{
+    const char *separator = ", only";
+
+    pthread_mutex_lock(&lock);
+    for (const struct grant *g = first_grant(u, right); g != NULL; g = next_grant(u, right, g)) {
+        append_keys(out, separator, grant_prefix(g));
+        separator = ",";
+    }
+    pthread_mutex_unlock(&lock);
 }
 
 void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out)
 {
-    const char *before = ", only";
-
-    bytes_printf(out, "%s may not %s", u->name, right == RIGHT_ADMIN ? "do this: it needs the right admin" : "");
-    if (right != RIGHT_ADMIN)
-        append_key(out, right_names[right], key);
-    pthread_mutex_lock(&lock);
-    for (const struct grant *g = NULL; (g = next_grant(u, right, g)) != NULL; before = ",")
-        append_key(out, before, prefix_of(g));
-    pthread_mutex_unlock(&lock);
+    if (right == RIGHT_ADMIN) {
+        bytes_printf(out, "%s may not do this: it needs the right admin", u->name);
+    } else {
+        bytes_printf(out, "%s may not ", u->name);
+        append_keys(out, users_file_right_name(right), key);
+    }
+    append_granted(out, u, right);
 }

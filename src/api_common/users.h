@@ -4,6 +4,9 @@
 #ifndef API_COMMON_USERS_H
 #define API_COMMON_USERS_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 #include "base/bytes.h"
 #include "base/err.h"
 
@@ -14,7 +17,8 @@
 /* Each right includes those before it. Every user has RIGHT_STATUS. */
 enum right { RIGHT_STATUS, RIGHT_READ, RIGHT_WRITE, RIGHT_ADMIN };
 
-/* A value that stays usable across reloads: it has the rights that its token has at present. */
+/* A value that stays usable across reloads: it has the rights that its token has at present. Its
+ * layout is part of the hash of the file (users_file.h). */
 struct user {
     uint8_t token[USERS_HASH_SIZE]; /* its hash; all zero: none */
     char name[64];                  /* "": the token is unknown, or there is no file */

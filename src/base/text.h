@@ -8,6 +8,8 @@
 
 #include "base/bytes.h"
 
+#define TEXT_BYTE_ORDER_MARK "\xef\xbb\xbf" /* of UTF-8; editors on Windows begin a file with it */
+
 /* Returns the part of *rest before the first `c`, or all of it, and leaves the part after it. */
 struct view text_cut(struct view *rest, char c);
 /* Removes `prefix`, in any case, from the front of *text. False: it is not there. */

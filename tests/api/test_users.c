@@ -6,6 +6,7 @@
 
 #include "../suite.h"
 #include "api_common/users.h"
+#include "base/text.h"
 #include "client.h"
 
 /* The hashes of the tokens "a", "m", "r", "w" and "". */
@@ -87,6 +88,18 @@ START_TEST(the_hash_is_that_of_the_meaning)
     ck_assert_mem_eq(first, hash, sizeof first);
     ck_assert_int_eq(load(V("root admin" A "\nweb write:c,write:s" W R "\n")), 0);
     ck_assert_mem_ne(first, hash, sizeof first);
+}
+END_TEST
+
+/* Members of different releases compare the hash. The size of the last prefix needs two bytes. */
+START_TEST(the_hash_is_that_of_release_0_2_0)
+{
+    char file[1024], hex[2 * USERS_HASH_SIZE + 1];
+
+    snprintf(file, sizeof file, USERS "long read:%%ff%0300d" EMPTY "\n", 0);
+    ck_assert_int_eq(load(view_of_text(file)), 0);
+    text_hex(hex, hash, sizeof hash);
+    ck_assert_str_eq(hex, "19203476d68e2ac769d71e28133e98ae0a958510c39164479c0b7b0135159d1a");
 }
 END_TEST
 
@@ -229,5 +242,5 @@ START_TEST(the_secret_is_for_changes_of_members_alone)
 END_TEST
 
 TEST_MAIN("users", without_a_file_all_is_allowed, an_invalid_file_changes_nothing, the_hash_is_that_of_the_meaning,
-          a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range, routes_of_raftd,
-          routes_of_other_profiles, the_secret_is_for_changes_of_members_alone)
+          the_hash_is_that_of_release_0_2_0, a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range,
+          routes_of_raftd, routes_of_other_profiles, the_secret_is_for_changes_of_members_alone)

@@ -1,0 +1,256 @@
+/* A line of the file is "NAME RIGHT[,RIGHT...] sha256:HASH...". It gives one grant for each of its
+ * rights and each of its hashes. No message quotes the word in the place of a hash, since an
+ * operator may have put the token itself there by mistake. */
+#include "api_common/users_file.h"
+
+#include <errno.h>
+#include <openssl/crypto.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/check.h"
+#include "base/text.h"
+
+#define GRANTS_MAX     10000
+#define FILE_MAX_MIB   4
+#define FILE_MAX_BYTES (FILE_MAX_MIB << 20)
+
+#define BLANKS      " \t\r\n"
+#define LINE_ENDS   "\r\n"
+#define NAME_BYTES  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@"
+#define HASH_PREFIX "sha256:"
+
+static const char *const right_names[] = {
+    [RIGHT_STATUS] = "-",
+    [RIGHT_READ] = "read",
+    [RIGHT_WRITE] = "write",
+    [RIGHT_ADMIN] = "admin",
+};
+
+const char *users_file_right_name(enum right right)
+{
+    CHECK(right <= RIGHT_ADMIN);
+    return right_names[right];
+}
+
+/* ---- the words of a line ---- */
+
+static bool parse_name(const char *word, struct user *user)
+{
+    if (!text_consists_of(word, NAME_BYTES))
+        return false;
+    return text_copy(user->name, sizeof user->name, view_of_text(word)) == 0;
+}
+
+/* `word` is NULL if the line has ended. */
+static bool parse_hash(const char *word, struct user *user)
+{
+    const char *digits = NULL;
+
+    if (word == NULL || strncmp(word, HASH_PREFIX, strlen(HASH_PREFIX)) != 0)
+        return false;
+    digits = word + strlen(HASH_PREFIX);
+    if (strlen(digits) != 2 * sizeof user->token)
+        return false;
+    return OPENSSL_hexstr2buf_ex(user->token, sizeof user->token, NULL, digits, '\0') == 1;
+}
+
+static bool parse_right_name(struct view name, struct grant *g)
+{
+    for (unsigned right = RIGHT_STATUS; right <= RIGHT_ADMIN; right++) {
+        if (view_equal(name, view_of_text(right_names[right]))) {
+            g->right = (uint8_t)right;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool parse_prefix(struct view encoded, struct grant *g)
+{
+    size_t size = 0;
+
+    /* "read:" is refused, so that a template with an unset variable does not grant all keys. */
+    if (encoded.size == 0)
+        return false;
+    if (text_percent_decode(encoded, g->prefix, sizeof g->prefix, &size) != 0)
+        return false;
+    g->prefix_size_high = (uint8_t)(size >> 8);
+    g->prefix_size_low = (uint8_t)size;
+    return true;
+}
+
+/* `text` is "RIGHT" or "RIGHT:PREFIX". */
+static bool parse_right(struct view text, struct grant *g)
+{
+    struct view prefix = text;
+    const struct view name = text_cut(&prefix, ':');
+    const bool has_colon = name.size < text.size;
+
+    if (!parse_right_name(name, g))
+        return false;
+    if (!has_colon)
+        return true;
+    if (g->right != RIGHT_READ && g->right != RIGHT_WRITE)
+        return false;
+    return parse_prefix(prefix, g);
+}
+
+/* ---- a line; `all` is the array of the grants so far ---- */
+
+static size_t count_of(const struct bytes *all)
+{
+    return all->size / sizeof(struct grant);
+}
+
+/* Refuses a user whose name or token is in one of the first `count` grants. */
+static int check_unique(const struct user *user, const struct bytes *all, size_t count, struct why *why)
+{
+    const struct grant *grants = (const struct grant *)all->data;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct user *other = &grants[i].user;
+
+        if (strcmp(other->name, user->name) == 0 || memcmp(other->token, user->token, sizeof user->token) == 0)
+            return why_set(why, ERR_INVALID, "the name or a token of %s comes twice", other->name);
+    }
+    return 0;
+}
+
+/* Appends a grant for each right of "RIGHT[,RIGHT...]", until `all` overflows. */
+static int add_grants(const struct user *user, struct view rights, struct bytes *all, struct why *why)
+{
+    while (rights.size > 0 && !all->overflow) {
+        const struct view right = text_cut(&rights, ',');
+        struct grant g = {.user = *user};
+
+        if (!parse_right(right, &g))
+            return why_set(why, ERR_INVALID, "unknown right %.*s", (int)right.size, (const char *)right.data);
+        bytes_append(all, &g, sizeof g);
+    }
+    return 0;
+}
+
+/* Whether the line has no more words but those of a comment. */
+static bool ends_line(const char *word)
+{
+    return word == NULL || word[0] == '#';
+}
+
+static int parse_words(char *line, struct bytes *all, struct why *why)
+{
+    const size_t of_earlier_lines = count_of(all);
+    char *rest = NULL;
+    const char *name = strtok_r(line, BLANKS, &rest);
+    const char *rights = strtok_r(NULL, BLANKS, &rest);
+    const char *hash = strtok_r(NULL, BLANKS, &rest);
+    struct user user = {0};
+
+    if (ends_line(name))
+        return 0;
+    if (!parse_name(name, &user))
+        return why_set(why, ERR_INVALID, "a name has at most 63 letters, digits and -_.@, and a blank after it");
+    do {
+        int err = 0;
+
+        if (!parse_hash(hash, &user))
+            return why_set(why, ERR_INVALID,
+                           "a line is NAME RIGHT[,RIGHT...] sha256:HASH..., with 64 digits in a hash");
+        err = check_unique(&user, all, of_earlier_lines, why);
+        if (err != 0)
+            return err;
+        err = add_grants(&user, view_of_text(rights), all, why);
+        if (err != 0)
+            return err;
+        hash = strtok_r(NULL, BLANKS, &rest);
+    } while (!ends_line(hash));
+    if (all->overflow)
+        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", GRANTS_MAX);
+    return 0;
+}
+
+/* Whether the line has no zero byte, and CR only at its end. Either could hide the rest of it. */
+static bool is_one_line(const char *line, size_t size)
+{
+    const size_t text_size = strcspn(line, LINE_ENDS);
+
+    return text_size + strspn(line + text_size, LINE_ENDS) == size;
+}
+
+static int parse_line(char *line, size_t size, struct bytes *all, struct why *why)
+{
+    if (!is_one_line(line, size))
+        return why_set(why, ERR_INVALID,
+                       "a zero byte or a lone CR: save the file as UTF-8, not UTF-16, with LF or CR LF");
+    if (view_starts_with(view_of(line, size), view_of_text(TEXT_BYTE_ORDER_MARK)))
+        line += strlen(TEXT_BYTE_ORDER_MARK);
+    return parse_words(line, all, why);
+}
+
+/* ---- the file ---- */
+
+static int parse_lines(FILE *file, const char *path, struct bytes *all, struct why *why)
+{
+    char *line = NULL;
+    size_t capacity = 0;
+    int err = 0;
+
+    for (unsigned number = 1; err == 0; number++) {
+        const ssize_t size = getline(&line, &capacity, file);
+        struct why fault;
+
+        if (size <= 0)
+            break;
+        if (parse_line(line, (size_t)size, all, &fault) != 0)
+            err = why_set(why, ERR_INVALID, "%s:%u: %s", path, number, fault.text);
+    }
+    free(line);
+    if (err != 0)
+        return err;
+    if (!feof(file))
+        return why_set(why, ERR_INVALID, "%s cannot be read to its end", path);
+    if (all->size == 0)
+        return why_set(why, ERR_INVALID, "%s has no user", path);
+    return 0;
+}
+
+/* A pipe or a device could block the reader for ever. A missing file is left to fopen. */
+static bool is_unfit(const char *path)
+{
+    struct stat st;
+
+    if (stat(path, &st) != 0)
+        return false;
+    return !S_ISREG(st.st_mode) || st.st_size > FILE_MAX_BYTES;
+}
+
+static int compare_grants(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct grant));
+}
+
+int users_file_read(const char *path, struct grants *out, struct why *why)
+{
+    struct bytes all = {.limit = GRANTS_MAX * sizeof(struct grant)};
+    FILE *file = NULL;
+    int err = 0;
+
+    if (is_unfit(path))
+        return why_set(why, ERR_INVALID, "-users %s is not a regular file of at most %d MiB", path, FILE_MAX_MIB);
+    file = fopen(path, "re");
+    if (file == NULL)
+        return why_set(why, err_from_errno(errno), "-users %s cannot be read: %s", path, strerror(errno));
+    err = parse_lines(file, path, &all, why);
+    fclose(file);
+    if (err != 0) {
+        bytes_clear(&all);
+        return err;
+    }
+    CHECK(all.data != NULL);
+    qsort(all.data, count_of(&all), sizeof(struct grant), compare_grants);
+    *out = (struct grants){.items = (struct grant *)all.data, .count = count_of(&all)};
+    return 0;
+}
