@@ -72,6 +72,7 @@ libraft_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/wire ----
 noinst_LIBRARIES += libwire.a
 libwire_a_SOURCES = \
+	src/wire/base64.c src/wire/base64.h \
 	src/wire/changes.c src/wire/changes.h \
 	src/wire/command.c src/wire/command.h \
 	src/wire/content.c src/wire/content.h \
@@ -84,7 +85,7 @@ libwire_a_SOURCES = \
 	src/wire/key.c src/wire/key.h \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \
-	src/wire/pairs.c src/wire/pairs.h \
+	src/wire/pairs.c src/wire/pairs.h src/wire/pairs_read.c \
 	src/wire/protobuf.c src/wire/protobuf.h \
 	src/wire/reader.c src/wire/reader.h \
 	src/wire/record.c src/wire/record.h \

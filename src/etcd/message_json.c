@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "wire/pairs.h"
+#include "wire/base64.h"
 
 #define VALUES_MAX      50000 /* of a request; jansson needs some hundred bytes for each */
 #define DEPTH_MAX       400   /* enough for 128 nested transactions, of three levels each */
@@ -105,7 +105,7 @@ static bool append_base64(struct view text, struct bytes *out)
         bytes_append(&joined, line.data, line.size);
     }
     if (joined.size > 0)
-        valid = pairs_base64_decode(out, bytes_view(&joined));
+        valid = base64_decode(out, bytes_view(&joined));
     bytes_clear(&joined);
     return valid;
 }
@@ -268,7 +268,7 @@ static void write_value(const struct pb_field *f, const struct pb_item *item, st
         break;
     case PB_BYTES:
         bytes_append_char(out, '"');
-        pairs_base64_encode(out, item->bytes);
+        base64_encode(out, item->bytes);
         bytes_append_char(out, '"');
         break;
     case PB_TEXT:

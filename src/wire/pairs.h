@@ -15,12 +15,13 @@
 #ifndef WIRE_PAIRS_H
 #define WIRE_PAIRS_H
 
+#include "base/bytes.h"
 #include "wire/reader.h"
+#include "wire/record.h"
 
-/* Base64 with padding [RFC 4648 4], of less than 1 GB; both append. False: `in` is not what
- * encoding gives, or `out` has no room for twice its size. */
-void pairs_base64_encode(struct bytes *out, struct view in);
-bool pairs_base64_decode(struct bytes *out, struct view in);
+#define PAIRS_FORMAT 1 /* the value of "raftd_backup" */
+
+/* ---- writing ---- */
 
 void pairs_append(struct bytes *out, const struct record *r);
 void pairs_append_backup(struct bytes *out, const struct record *r);

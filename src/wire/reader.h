@@ -27,7 +27,7 @@ struct reader {
     bool in_lines;             /* the header of a backup in lines was read */
     bool ended;                /* the trailer was read */
 
-    /* For dump.c and pairs.c: */
+    /* For dump.c and pairs_read.c: */
     uint8_t key[RECORD_KEY_MAX], last[RECORD_KEY_MAX]; /* of this line, and of the last record */
     size_t last_size;
     struct checksum_stream *sum, *trimmed_sum;

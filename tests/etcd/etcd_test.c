@@ -16,7 +16,7 @@
 #include "etcd/message_json.h"
 #include "etcd/messages.h"
 #include "server/state/integrity.h"
-#include "wire/pairs.h"
+#include "wire/base64.h"
 
 #define NO_LIMIT      (SIZE_MAX / 2)
 #define RECEIVE_BYTES 65536
@@ -156,7 +156,7 @@ static struct bytes __attribute__((format(printf, 1, 0))) expand(const char *for
             size_t size = strcspn(at + 1, ">");
 
             bytes_append_char(&json, '"');
-            pairs_base64_encode(&json, view_of(at + 1, size));
+            base64_encode(&json, view_of(at + 1, size));
             bytes_append_char(&json, '"');
             at += size + 1;
         } else if (*at == '\'') {

@@ -6,8 +6,8 @@
 
 #include "../suite.h"
 #include "etcd_test.h"
+#include "wire/base64.h"
 #include "wire/dump.h"
-#include "wire/pairs.h"
 
 START_TEST(the_list_of_members_has_their_urls)
 {
@@ -138,7 +138,7 @@ static struct bytes receive_backup(void)
 
     post("maintenance/snapshot", "{}");
     do {
-        ck_assert(pairs_base64_decode(&backup, view_of_text(json_string_value(field_at("blob")))));
+        ck_assert(base64_decode(&backup, view_of_text(json_string_value(field_at("blob")))));
         if (padded_size == 0)
             padded_size = (long)backup.size + number_at("remaining_bytes");
         ck_assert_int_eq(number_at("remaining_bytes"), MAX(padded_size - (long)backup.size, 0));

@@ -1,0 +1,377 @@
+/* pairs_read.c -- reads the lines of pairs.h: those of a backup, a bulk write or a transaction. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/checksum.h"
+#include "base/err.h"
+#include "base/text.h"
+#include "wire/base64.h"
+#include "wire/entry.h"
+#include "wire/json_line.h"
+#include "wire/pairs.h"
+
+#define LINE_MAX_BYTES (256u << 20) /* in a backup: the largest value, with each byte escaped */
+#define ESCAPED_MAX    6            /* bytes that a byte of a value takes */
+#define LINE_REST      4096         /* bytes of a line without its value */
+#define QUOTED_MAX     40           /* bytes of an unknown name that an error repeats */
+
+#define NO_HEADER "it does not begin with {\"raftd_backup\":1}, as a backup does"
+#define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is cut off, so fetch it again"
+
+/* The fields of pairs, then those of backups, then those of the formats of etcd and Consul. */
+enum { KEY, ETAG, VALUE, VALUE_BASE64, TTL, DELETE, PAIR_FIELDS };
+enum { CREATED = PAIR_FIELDS, KEY_VERSION, LEASE, COUNT, XXH3, RAFTD_BACKUP, CLUSTER, INDEX, TERM, OWN_FIELDS };
+enum { KVS = OWN_FIELDS, REVISION, FLAGS, FIELDS };
+static const char *const field_names[FIELDS] = {
+    "key",   "etag", "value",        "value_base64", "ttl",   "delete", "created", "version",         "lease",
+    "count", "xxh3", "raftd_backup", "cluster",      "index", "term",   "kvs",     "create_revision", "flags"};
+
+struct line {
+    struct reader *r;
+    struct view raw, trimmed; /* with its newline, and as it was parsed */
+    bool has_newline, is_too_long;
+    struct view unknown; /* the name of a field that is not among the PAIR_FIELDS */
+    struct json_line_field fields[FIELDS];
+};
+
+static bool fail(const struct line *l, const char *fault)
+{
+    return reader_fail(l->r, ERR_MALFORMED, fault);
+}
+
+static bool has(const struct line *l, unsigned name)
+{
+    return l->fields[name].kind != LINE_ABSENT;
+}
+
+static bool has_literal(const struct line *l, unsigned name, const char *word)
+{
+    return l->fields[name].kind == LINE_LITERAL && view_equal(l->fields[name].text, view_of_text(word));
+}
+
+static bool is_blank(uint8_t byte)
+{
+    return byte == ' ' || byte == '\t' || byte == '\r';
+}
+
+/* Removes what editors add to a line: a byte-order mark, a carriage return, blanks. */
+static struct view trim(struct view line)
+{
+    const size_t mark_size = strlen(TEXT_BYTE_ORDER_MARK);
+
+    if (line.size >= mark_size && memcmp(line.data, TEXT_BYTE_ORDER_MARK, mark_size) == 0)
+        line = view_of(line.data + mark_size, line.size - mark_size);
+    while (line.size > 0 && is_blank(line.data[line.size - 1]))
+        line.size--;
+    return line;
+}
+
+/* Recognises the output of etcdctl, {"kvs":[..]} or lines made of it, and of consul,
+ * {"key":..,"flags":0,"value":..} in this order. Their values are in base64, which would be stored
+ * as it is. */
+static bool is_foreign(const struct line *l)
+{
+    const struct json_line_field *f = l->fields;
+
+    if (has(l, REVISION))
+        return true;
+    if (!has(l, KEY) || !has(l, VALUE))
+        return f[KVS].kind == LINE_NESTED;
+    return f[FLAGS].kind == LINE_NUMBER && !has(l, ETAG) && f[KEY].text.data < f[FLAGS].text.data &&
+           f[FLAGS].text.data < f[VALUE].text.data;
+}
+
+/* The checksum of a backup is that of its bytes, or that of its trimmed lines. */
+static void add_to_sums(const struct line *l)
+{
+    /* Trimming has left the line as it is, so its own newline follows it. */
+    bool untouched = l->trimmed.size > 0 && l->trimmed.size + 1 == l->raw.size;
+
+    if (l->r->sum == NULL)
+        return;
+    checksum_stream_add(l->r->sum, l->raw.data, l->raw.size);
+    checksum_stream_add(l->r->trimmed_sum, l->trimmed.data, l->trimmed.size + untouched);
+    if (l->trimmed.size > 0 && !untouched)
+        checksum_stream_add(l->r->trimmed_sum, "\n", 1);
+}
+
+/* The line and all that has been received after it. */
+static struct view line_and_rest(const struct line *l)
+{
+    const uint8_t *end = l->r->rest.data + l->r->rest.size;
+
+    return view_of(l->trimmed.data, (size_t)(end - l->trimmed.data));
+}
+
+/* Whether the line is of a backup that has had no trailer, and ends without a newline. */
+static bool ends_backup_early(const struct line *l)
+{
+    return l->r->in_lines && !l->r->ended && !l->has_newline;
+}
+
+/* Fails at a line that is too long or invalid, and names its format if that is recognised. */
+static bool fail_to_parse(const struct line *l, const struct json_line *json)
+{
+    const char *other_format = NULL;
+
+    if (ends_backup_early(l) && !l->is_too_long)
+        return fail(l, CUT_OFF);
+    other_format = json_line_document(json, line_and_rest(l));
+    if (other_format != NULL)
+        return fail(l, other_format);
+    if (l->is_too_long)
+        return reader_fail(l->r, ERR_TOO_LONG, "it is too long");
+    return fail(l, json_line_fault(json));
+}
+
+static bool parse(struct line *l)
+{
+    struct json_line json = {.names = field_names, .fields = l->fields, .count = FIELDS, .known = PAIR_FIELDS};
+
+    json.texts = bytes_reserve(&l->r->texts, l->trimmed.size);
+    /* Even a line that is too long is parsed: where the parser stops tells its format. */
+    if (!json_line_parse(&json, l->trimmed) || l->is_too_long)
+        return fail_to_parse(l, &json);
+    l->unknown = json.unknown;
+    if (is_foreign(l))
+        return fail(l, JSON_LINE_FOREIGN);
+    return true;
+}
+
+/* Takes the bytes up to the next newline or the end. It stops to receive after `most` of them. */
+static void take_line(struct reader *r, size_t most, struct line *l)
+{
+    const uint8_t *newline = NULL;
+    size_t size = 0;
+
+    while (newline == NULL && size <= most && reader_has(r, size + 1)) {
+        newline = memchr(r->rest.data + size, '\n', r->rest.size - size);
+        size = newline != NULL ? (size_t)(newline - r->rest.data) : r->rest.size;
+    }
+    l->has_newline = newline != NULL;
+    l->is_too_long = size > most;
+    l->trimmed = trim(view_of(r->rest.data, MIN(size, most)));
+    l->raw = reader_take(r, l->has_newline ? size + 1 : size);
+}
+
+/* Parses the next line that is not empty. It may have `most` bytes before its newline. */
+static bool read_line(struct reader *r, size_t most, struct line *l)
+{
+    *l = (struct line){.r = r};
+    for (r->line++; reader_has(r, 1); r->line++) {
+        take_line(r, most, l);
+        if (r->err != 0)
+            return false;
+        if (l->trimmed.size > 0 || l->is_too_long)
+            return parse(l);
+        add_to_sums(l);
+    }
+    return false;
+}
+
+/* Sets *out, unless the field is missing. */
+static bool take_number(const struct line *l, unsigned name, uint64_t *out)
+{
+    char fault[80];
+
+    if (!has(l, name) || json_line_number(&l->fields[name], out))
+        return true;
+    snprintf(fault, sizeof fault, "\"%s\" is to be a whole number, without quotation marks", field_names[name]);
+    return fail(l, fault);
+}
+
+static bool take_value(const struct line *l, struct view *value)
+{
+    const bool is_plain = l->fields[VALUE].kind == LINE_STRING;
+    const bool is_coded = l->fields[VALUE_BASE64].kind == LINE_STRING;
+
+    if (has(l, VALUE) && !is_plain && !is_coded)
+        return fail(l, "\"value\" is to be a text: jq -c '.value|=tostring' FILE makes one of any other");
+    if (is_plain == is_coded)
+        return fail(l, "a pair has one of \"value\" and \"value_base64\", a text");
+    if (is_plain) {
+        *value = l->fields[VALUE].text;
+        return true;
+    }
+    bytes_reset(&l->r->value);
+    if (!base64_decode(&l->r->value, l->fields[VALUE_BASE64].text))
+        return fail(l, "\"value_base64\" is no base64");
+    *value = bytes_view(&l->r->value);
+    return true;
+}
+
+/* Only a backup has the keys of leases, which are longer than those of clients. */
+static bool decode_key(const struct line *l, struct view *key)
+{
+    const size_t most = l->r->in_lines ? RECORD_KEY_MAX : COMMAND_KEY_MAX;
+
+    if (l->fields[KEY].kind != LINE_STRING)
+        return false;
+    key->data = l->r->key;
+    if (text_percent_decode(l->fields[KEY].text, l->r->key, most, &key->size) != 0)
+        return false;
+    return record_key_is_valid(*key);
+}
+
+/* Makes *out a record with only the key and the time to live. */
+static bool take_head(const struct line *l, struct record *out)
+{
+    uint64_t seconds = 0;
+
+    *out = (struct record){0};
+    if (!has(l, KEY))
+        return fail(l, "there is no \"key\" (in small letters): a pair is {\"key\":\"K\",\"value\":\"V\"}");
+    if (!decode_key(l, &out->key))
+        return fail(l, "\"key\" is no percent-encoded key of 1 to 480 bytes (a % in it is written %25)");
+    if (!has(l, TTL) || has_literal(l, TTL, "null"))
+        return true;
+    if (!json_line_number(&l->fields[TTL], &seconds) || seconds == 0 || seconds > RECORD_TTL_MAX_MS / 1000)
+        return fail(l, "\"ttl\" is to be a whole number of seconds, 1 to 9000000000, without quotation marks");
+    out->ttl_ms = 1000 * seconds;
+    return true;
+}
+
+bool pairs_read_header(struct reader *r)
+{
+    uint64_t format = 0;
+    struct line l;
+
+    r->sum = checksum_stream_new(0);
+    r->trimmed_sum = checksum_stream_new(0);
+    if (!read_line(r, LINE_MAX_BYTES, &l))
+        return fail(&l, CUT_OFF);
+    if (!take_number(&l, RAFTD_BACKUP, &format))
+        return false;
+    if (format == 0 && has(&l, KEY))
+        return fail(&l, NO_HEADER ": POST /db/ writes a listing");
+    if (format == 0)
+        return fail(&l, NO_HEADER);
+    if (format != PAIRS_FORMAT)
+        return fail(&l, "its format is not the one that this version of raftd knows");
+    add_to_sums(&l);
+    r->in_lines = true;
+    return take_number(&l, CLUSTER, &r->header.cluster) && take_number(&l, INDEX, &r->header.position.index) &&
+           take_number(&l, TERM, &r->header.position.term);
+}
+
+static bool has_sum(const struct line *l, const struct checksum_stream *sum)
+{
+    char text[17];
+
+    snprintf(text, sizeof text, "%016" PRIx64, checksum_stream_value(sum));
+    return view_equal(l->fields[XXH3].text, view_of_text(text));
+}
+
+/* Returns false, as no record follows. */
+static bool take_trailer(struct reader *r, struct line *l)
+{
+    uint64_t count = 0;
+
+    if (!take_number(l, COUNT, &count) || count != r->count)
+        return fail(l, "\"count\" is not the number of pairs before it");
+    if (has(l, XXH3) && !has_sum(l, r->sum) && !has_sum(l, r->trimmed_sum))
+        return fail(
+            l, "\"xxh3\" is not the checksum of the lines before it: leave it out if they were changed on purpose");
+    r->ended = true;
+    if (read_line(r, LINE_MAX_BYTES, l))
+        return fail(l, "there is something behind the last line of a backup");
+    return false;
+}
+
+/* The numbers of a record that a backup has besides the time to live. */
+static bool take_attributes(const struct line *l, struct record *out)
+{
+    return take_number(l, ETAG, &out->revision) && take_number(l, CREATED, &out->created) &&
+           take_number(l, KEY_VERSION, &out->version) && take_number(l, LEASE, &out->lease);
+}
+
+bool pairs_read_record(struct reader *r, struct record *out)
+{
+    struct line l;
+
+    if (!read_line(r, LINE_MAX_BYTES, &l))
+        return fail(&l, CUT_OFF);
+    if (has(&l, COUNT))
+        return take_trailer(r, &l);
+    if (!take_head(&l, out) || !take_attributes(&l, out) || !take_value(&l, &out->value))
+        return false;
+    /* A backup is loaded as it is read, so its keys must be sorted and unique. */
+    if (!reader_ascends(r, out->key))
+        return fail(&l, "the key is not greater than the one before it: keys ascend in the order of their bytes");
+    if (out->value.size > ENTRY_PAYLOAD_MAX || !record_expiry_is_valid(out))
+        return fail(&l, "the size of the value or the attributes of the record are impossible");
+    if (out->revision == 0 || out->revision > r->header.position.index)
+        out->revision = MAX(r->header.position.index, 1);
+    if (out->created == 0 || out->created > out->revision)
+        out->created = out->revision;
+    add_to_sums(&l);
+    r->count++;
+    return true;
+}
+
+/* Fails at the header or the trailer of a backup. */
+static bool check_no_backup(const struct line *l)
+{
+    if (!has(l, KEY) && (has(l, RAFTD_BACKUP) || has(l, COUNT)))
+        return fail(l, "it is a backup, which PUT /backup restores: sed '1d;$d' FILE has its keys alone");
+    return true;
+}
+
+bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out)
+{
+    struct line l;
+
+    if (!read_line(r, ESCAPED_MAX * value_max + LINE_REST, &l) || !check_no_backup(&l) || !take_head(&l, out) ||
+        !take_value(&l, &out->value))
+        return false;
+    r->count++;
+    if (out->value.size > value_max)
+        return reader_fail(r, ERR_TOO_LONG, "the value is too long");
+    return true;
+}
+
+static bool fail_at_unknown_field(const struct line *l)
+{
+    struct bytes *name = &l->r->value;
+    char fault[160];
+
+    bytes_reset(name);
+    text_json_escape(name, view_of(l->unknown.data, MIN(l->unknown.size, QUOTED_MAX)));
+    bytes_append_char(name, '\0');
+    snprintf(fault, sizeof fault, "unknown field \"%.60s\": a line takes key, etag, value, value_base64, ttl, delete",
+             (const char *)name->data);
+    return fail(l, fault);
+}
+
+static bool only_checks(const struct pairs_item *item)
+{
+    return item->checks && !item->sets && !item->deletes && item->pair.ttl_ms == 0;
+}
+
+/* Nothing is ignored: a misspelt condition would let two clients succeed. */
+bool pairs_read_step(struct reader *r, struct pairs_item *out)
+{
+    struct line l;
+
+    if (!read_line(r, LINE_MAX_BYTES, &l) || !check_no_backup(&l))
+        return false;
+    if (l.unknown.data != NULL)
+        return fail_at_unknown_field(&l);
+    if (!take_head(&l, &out->pair) || !take_number(&l, ETAG, &out->pair.revision))
+        return false;
+    if (has(&l, DELETE) && l.fields[DELETE].kind != LINE_LITERAL)
+        return fail(&l, "\"delete\" is to be true, without quotation marks");
+    out->line = r->line;
+    out->checks = has(&l, ETAG);
+    out->sets = has(&l, VALUE) || has(&l, VALUE_BASE64);
+    out->deletes = has_literal(&l, DELETE, "true");
+    if (out->sets && out->deletes)
+        return fail(&l, "it has a value and \"delete\": leave one of them out");
+    if (!out->sets && !out->deletes && !only_checks(out))
+        return fail(&l, "a line has \"value\" (and \"ttl\") to set, \"delete\":true, or \"etag\" alone to check");
+    if (out->sets)
+        return take_value(&l, &out->pair.value);
+    return true;
+}
