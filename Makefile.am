@@ -170,7 +170,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_cluster.c src/server/service/service_invited.c \
 	src/server/service/service_restore.c src/server/service/service_scan.c \
 	src/server/service/service_private.h src/server/service/service_reads.c \
-	src/server/service/service_status.c \
+	src/server/service/service_secret.c src/server/service/service_status.c \
 	src/server/incoming.c src/server/incoming.h \
 	src/server/start.c src/server/start.h \
 	src/server/state/peers.c src/server/state/peers.h \

@@ -25,7 +25,7 @@
  * before its old connection has ended, and for the thread that accepts connections. */
 #define NODE_NON_MEMBERS 4
 #define NODE_RECEIVERS   (RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS + 2)
-/* Nonces that were given out for requests about members (peer_http.c), and are not used yet. */
+/* Nonces that were given out for requests about members (service_secret.c), and not used yet. */
 #define NODE_NONCES 64
 
 /* Which thread has a task's job. */

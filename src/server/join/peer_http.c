@@ -4,14 +4,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/address.h"
+#include "base/bytes.h"
 #include "base/text.h"
 #include "net/http_message.h"
 #include "net/tls.h"
+#include "server/service/service.h"
 #include "server/service/service_json.h"
 
 #define HEADER_MAX   (ADDRESS_MAX + HTTP_REQUEST_MAX + 80)
 #define BRACKETS_MAX 16 /* jansson recurses, and a receiver's stack is small */
 
+#define NO_ID     "the request must have the id of a member"
+#define NO_OBJECT "the body is no JSON object"
+
+/* NULL: the body is empty, no JSON, or may nest too deeply. */
 static json_t *object_of(struct view body)
 {
     unsigned brackets = 0;
@@ -35,80 +42,72 @@ static bool is(struct view v, const char *text)
     return view_equal(v, view_of_text(text));
 }
 
-/* Returns the answer; NULL: *r says why there is none, or OK. */
-static json_t *do_request(struct node *n, const struct http_peer_request *q, struct service_result *r)
+/* ---- the routes: each returns the JSON of its answer, or NULL and its outcome in *r ---- */
+
+/* A leader that has handed over sends this (join_reconfigure). `rest` is "ID" or "ID?force=1". */
+static json_t *reconfigure_member(struct node *n, enum reconfig_kind kind, struct view rest, struct view body,
+                                  struct service_result *r)
 {
-    json_auto_t *object = object_of(q->body);
+    json_auto_t *object = object_of(body);
+    const struct view id = text_cut(&rest, '?');
+    struct service_reconfig c = {.kind = kind, .force = is(rest, "force=1")};
+    struct why why;
+
+    if (id.size == 0 || text_copy(c.name, sizeof c.name, id) != 0)
+        return refuse(r, SERVICE_INVALID, NO_ID);
+    if (!service_json_update(object, &c, &why))
+        return refuse(r, SERVICE_INVALID, why.text);
+    c.role = SERVICE_ROLE_LEARNER;
+    return service_json_reconfig(n, &c, r);
+}
+
+static json_t *add_member(struct node *n, struct view body, struct service_result *r)
+{
+    json_auto_t *object = object_of(body);
     struct service_reconfig c = {.kind = RECONFIG_ADD};
-    struct service_invitation i = {.cluster = 0};
-    struct why why = {"the request must have the id of a member"};
-    struct view rest = q->target;
+    struct why why;
 
-    if (is(q->method, "GET") && is(rest, "/cluster/identity"))
-        return service_json_identity(n, &r->stamp);
-    if (text_skip(&rest, "/cluster/members/") && (is(q->method, "DELETE") || is(q->method, "PUT"))) {
-        /* from join_reconfigure: "ID" or "ID?force=1" */
-        if (text_copy(c.name, sizeof c.name, text_cut(&rest, '?')) != 0 || c.name[0] == '\0' ||
-            !service_json_update(object, &c, &why))
-            return refuse(r, SERVICE_INVALID, why.text);
-        c.kind = is(q->method, "PUT") ? RECONFIG_UPDATE : RECONFIG_REMOVE;
-        c.role = SERVICE_ROLE_LEARNER;
-        c.force = is(rest, "force=1");
-        return service_json_reconfig(n, &c, r);
-    }
-    if (!is(q->method, "POST") || (!is(q->target, "/cluster/members") && !is(q->target, "/cluster/invitation")))
-        return refuse(r, SERVICE_NOT_FOUND, "this port is for members");
     if (!json_is_object(object))
-        return refuse(r, SERVICE_INVALID, "the body is no JSON object");
-    if (is(rest, "/cluster/members") && service_json_addition(object, &c, &why) && c.id != 0)
-        return service_json_reconfig(n, &c, r);
-    if (is(rest, "/cluster/invitation") && service_json_invitation(object, &i, &why))
-        return service_json_invited(n, &i, r);
-    return refuse(r, SERVICE_INVALID, why.text);
+        return refuse(r, SERVICE_INVALID, NO_OBJECT);
+    if (!service_json_addition(object, &c, &why))
+        return refuse(r, SERVICE_INVALID, why.text);
+    if (c.id == 0)
+        return refuse(r, SERVICE_INVALID, NO_ID);
+    return service_json_reconfig(n, &c, r);
 }
 
-/* ---- the secret ---- */
-
-static void give_nonce(struct node *n, char header[SERVICE_CHALLENGE_MAX])
+static json_t *take_invitation(struct node *n, struct view body, struct service_result *r)
 {
-    struct shared *s = node_lock(n);
-    uint8_t *nonce = n->nonces[n->nonces_given++ % NODE_NONCES];
+    json_auto_t *object = object_of(body);
+    struct service_invitation invitation = {.cluster = 0};
+    struct why why;
 
-    nonce_make(nonce);
-    text_hex(stpcpy(header, "WWW-Authenticate: Raftd "), nonce, NONCE_SIZE);
-    node_unlock(n, &s);
+    if (!json_is_object(object))
+        return refuse(r, SERVICE_INVALID, NO_OBJECT);
+    if (!service_json_invitation(object, &invitation, &why))
+        return refuse(r, SERVICE_INVALID, why.text);
+    return service_json_invited(n, &invitation, r);
 }
 
-/* Whether this server gave out the nonce and it was not used yet. */
-static bool take_nonce(struct node *n, const uint8_t nonce[NONCE_SIZE])
+static json_t *route(struct node *n, const struct http_peer_request *q, struct service_result *r)
 {
-    static const uint8_t none[NONCE_SIZE] = {0};
-    struct shared *s = node_lock(n);
-    bool found = false;
+    struct view member = q->target;
+    const bool names_member = text_skip(&member, "/cluster/members/");
 
-    for (unsigned i = 0; i < NODE_NONCES && !found && memcmp(nonce, none, NONCE_SIZE) != 0; i++) {
-        found = memcmp(n->nonces[i], nonce, NONCE_SIZE) == 0;
-        if (found)
-            memset(n->nonces[i], 0, NONCE_SIZE);
-    }
-    node_unlock(n, &s);
-    return found;
+    if (is(q->method, "GET") && is(q->target, "/cluster/identity"))
+        return service_json_identity(n, &r->stamp);
+    if (is(q->method, "POST") && is(q->target, "/cluster/members"))
+        return add_member(n, q->body, r);
+    if (is(q->method, "POST") && is(q->target, "/cluster/invitation"))
+        return take_invitation(n, q->body, r);
+    if (is(q->method, "PUT") && names_member)
+        return reconfigure_member(n, RECONFIG_UPDATE, member, q->body, r);
+    if (is(q->method, "DELETE") && names_member)
+        return reconfigure_member(n, RECONFIG_REMOVE, member, q->body, r);
+    return refuse(r, SERVICE_NOT_FOUND, "this port is for members");
 }
 
-bool service_knows_secret(struct node *n, struct view method, struct view target, struct view body, struct view mac,
-                          char challenge[SERVICE_CHALLENGE_MAX])
-{
-    const struct authenticated_request request = {method, target, body};
-    struct secret secret = node_secret(n);
-    uint8_t nonce[NONCE_SIZE];
-
-    if (request_mac_matches(&secret, mac, &request, nonce) && take_nonce(n, nonce))
-        return true;
-    give_nonce(n, challenge);
-    return false;
-}
-
-/* With -secret or -users, a request that changes anything must prove the secret. */
+/* With -secret or -users, each request but a GET must prove the secret. */
 static bool is_trusted(struct node *n, const struct http_peer_request *q, char *challenge)
 {
     if (node_secret(n).count == 0 && n->options.users == NULL)
@@ -118,31 +117,82 @@ static bool is_trusted(struct node *n, const struct http_peer_request *q, char *
     return service_knows_secret(n, q->method, q->target, q->body, q->mac, challenge);
 }
 
-/* ---- the connection ---- */
+/* ---- the answer ---- */
 
 struct answer {
     int status;
-    const char *text; /* unless there is JSON */
+    char header[HEADER_MAX]; /* one line without CR LF, or "" */
+    json_t *json;            /* owned; NULL: the body is `text` */
+    const char *text;
 };
 
-static struct answer answer_for(const struct service_result *r, char header[HEADER_MAX])
+static void set_answer(struct answer *a, int status, const char *text)
 {
-    if (r->code == SERVICE_OK)
-        return (struct answer){200, "done"};
-    if (r->code == SERVICE_INVALID)
-        return (struct answer){400, r->text};
-    if (r->code == SERVICE_NOT_FOUND)
-        return (struct answer){404, r->text};
-    if (r->code == SERVICE_CONFLICT || r->code == SERVICE_CONDITION_FAILED)
-        return (struct answer){409, r->text};
-    if (r->code == SERVICE_FAILED)
-        return (struct answer){500, r->text};
-    if (r->code == SERVICE_UNKNOWN)
-        return (struct answer){504, "no answer from a quorum in time"};
-    if (r->code != SERVICE_NOT_LEADER || r->stamp.leader_peer[0] == '\0')
-        return (struct answer){503, "not possible at the moment: no leader, no space, or the server is busy"};
-    snprintf(header, HEADER_MAX, "Location: http://%s/cluster/members", r->stamp.leader_peer);
-    return (struct answer){307, "not the leader"};
+    a->status = status;
+    a->text = text;
+}
+
+static void answer_not_possible(struct answer *a)
+{
+    set_answer(a, 503, "not possible at the moment: no leader, no space, or the server is busy");
+}
+
+static void answer_not_leader(struct answer *a, const char *leader)
+{
+    if (leader[0] == '\0') {
+        answer_not_possible(a);
+        return;
+    }
+    snprintf(a->header, sizeof a->header, "Location: http://%s/cluster/members", leader);
+    set_answer(a, 307, "not the leader");
+}
+
+/* a->text may point into *r afterwards. */
+static void answer_result(struct answer *a, const struct service_result *r)
+{
+    switch (r->code) {
+    case SERVICE_OK:
+        set_answer(a, 200, "done");
+        break;
+    case SERVICE_NOT_LEADER:
+        answer_not_leader(a, r->stamp.leader_peer);
+        break;
+    case SERVICE_INVALID:
+        set_answer(a, 400, r->text);
+        break;
+    case SERVICE_NOT_FOUND:
+        set_answer(a, 404, r->text);
+        break;
+    case SERVICE_CONFLICT:
+    case SERVICE_CONDITION_FAILED:
+        set_answer(a, 409, r->text);
+        break;
+    case SERVICE_FAILED:
+        set_answer(a, 500, r->text);
+        break;
+    case SERVICE_UNKNOWN:
+        set_answer(a, 504, "no answer from a quorum in time");
+        break;
+    case SERVICE_NO_LEADER:
+    case SERVICE_LOST:
+    case SERVICE_NO_QUORUM:
+    case SERVICE_BUSY:
+    case SERVICE_NO_SPACE:
+    case SERVICE_STOPPING:
+    case SERVICE_QUARANTINED:
+    case SERVICE_OLD_FORMAT:
+        answer_not_possible(a);
+        break;
+    }
+}
+
+static void answer_with_client_port(struct answer *a, const struct node *n, struct view target)
+{
+    const char *scheme = n->options.tls_cert != NULL ? "https" : "http";
+
+    snprintf(a->header, sizeof a->header, "Location: %s://%s%.*s", scheme, n->options.client, (int)target.size,
+             (const char *)target.data);
+    set_answer(a, 307, "this port is for members; clients are sent to the one that Location names");
 }
 
 static const char *reason_of(int status)
@@ -154,52 +204,90 @@ static const char *reason_of(int status)
     return status < 500 ? "Refused" : "Unavailable";
 }
 
-/* `header`: one line without CR LF, or "". */
-static void send_answer(int fd, struct answer a, const char *header, const json_t *value, struct socket_wait w)
+/* The body is `prefix`, `text` and a newline. */
+static void append_answer(struct bytes *out, const struct answer *a, const char *prefix, const char *text)
 {
-    char *json = json_dumps(value, JSON_COMPACT);
-    const char *lead = json != NULL ? "" : "raftd: ", *text = json != NULL ? json : a.text;
+    const char *header_end = a->header[0] != '\0' ? "\r\n" : "";
+
+    bytes_printf(out,
+                 "HTTP/1.1 %d %s\r\n"
+                 "%s%s"
+                 "Content-Type: text/plain\r\n"
+                 "Content-Length: %zu\r\n"
+                 "Connection: close\r\n"
+                 "\r\n"
+                 "%s%s\n",
+                 a->status, reason_of(a->status), a->header, header_end, strlen(prefix) + strlen(text) + 1, prefix,
+                 text);
+}
+
+/* ---- the connection ---- */
+
+static void send_answer(int fd, const struct answer *a, struct socket_wait w)
+{
+    char *json = json_dumps(a->json, JSON_COMPACT);
     struct bytes out = {.limit = HTTP_ANSWER_BODY_MAX};
 
-    bytes_printf(
-        &out,
-        "HTTP/1.1 %d %s\r\n%s%sContent-Type: text/plain\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n%s%s\n",
-        a.status, reason_of(a.status), header, header[0] != '\0' ? "\r\n" : "", strlen(lead) + strlen(text) + 1, lead,
-        text);
+    if (json != NULL)
+        append_answer(&out, a, "", json);
+    else
+        append_answer(&out, a, "raftd: ", a->text);
     if (tls_write_all(NULL, fd, &(struct iovec){out.data, out.size}, 1, w) == 0)
         socket_drain(fd, w.wake);
     bytes_clear(&out);
     free(json);
 }
 
-void peer_http_serve(struct node *n, int fd, struct socket_wait w)
+/* Only the profile raftd has the routes of this file at the port for clients. */
+static bool redirects(const struct node *n)
 {
-    const bool redirects = n->options.profile == PROFILE_RAFTD;
-    struct answer a = {.status = 0};
-    struct service_result result = {.code = SERVICE_OK};
-    char raw[HTTP_REQUEST_MAX], header[HEADER_MAX] = "";
-    json_auto_t *value = NULL;
-    struct http_peer_request q = {.body = {NULL, 0}};
-    size_t size = 0, got = 0;
+    return n->options.profile == PROFILE_RAFTD;
+}
+
+/* *q gets views of `raw`. False: the request is invalid or incomplete, and gets no answer. */
+static bool read_request(const struct node *n, int fd, struct socket_wait w, char raw[HTTP_REQUEST_MAX],
+                         struct http_peer_request *q)
+{
+    size_t size = 0;
     int err = HTTP_INCOMPLETE;
 
-    while (err == HTTP_INCOMPLETE && socket_read_some(fd, raw + size, sizeof raw - size, w, &got) == 0) {
+    while (err == HTTP_INCOMPLETE) {
+        size_t got = 0;
+
+        if (socket_read_some(fd, raw + size, HTTP_REQUEST_MAX - size, w, &got) != 0)
+            return false;
         size += got;
-        err = http_request_parse(view_of(raw, size), &q);
-        if (redirects && memchr(raw, '\n', size) != NULL)
-            err = 0; /* the first line is enough for that */
+        err = http_request_parse(view_of(raw, size), q);
+        if (redirects(n) && memchr(raw, '\n', size) != NULL)
+            return true; /* a redirection needs only the first line */
     }
-    if (err == 0 && redirects) {
-        snprintf(header, sizeof header, "Location: http%s://%s%.*s", n->options.tls_cert != NULL ? "s" : "",
-                 n->options.client, (int)q.target.size, (const char *)q.target.data);
-        a = (struct answer){307, "this port is for members; clients are sent to the one that Location names"};
-    } else if (err == 0 && is_trusted(n, &q, header)) {
-        value = do_request(n, &q, &result);
-        a = answer_for(&result, header);
-    } else if (err == 0) {
-        a = (struct answer){401, "the members here share a secret (-secret), which this server does not have"};
+    return err == 0;
+}
+
+static void serve_request(struct node *n, int fd, const struct http_peer_request *q, struct socket_wait of_request)
+{
+    struct service_result result = {.code = SERVICE_OK};
+    struct answer a = {.status = 0};
+
+    if (redirects(n)) {
+        answer_with_client_port(&a, n, q->target);
+    } else if (!is_trusted(n, q, a.header)) {
+        set_answer(&a, 401, "the members here share a secret (-secret), which this server does not have");
+    } else {
+        a.json = route(n, q, &result);
+        answer_result(&a, &result);
     }
-    if (err == 0)
-        send_answer(fd, a, header, value, socket_wait_for((int)n->options.election_ms, w.wake));
+    /* The service may have used up the time of the request, so the answer gets its own. */
+    send_answer(fd, &a, socket_wait_for((int)n->options.election_ms, of_request.wake));
+    json_decref(a.json);
+}
+
+void peer_http_serve(struct node *n, int fd, struct socket_wait w)
+{
+    char raw[HTTP_REQUEST_MAX];
+    struct http_peer_request q = {.body = {NULL, 0}};
+
+    if (read_request(n, fd, w, raw, &q))
+        serve_request(n, fd, &q, w);
     socket_close(fd);
 }
