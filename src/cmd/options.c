@@ -60,7 +60,7 @@ static int set_number(const struct option *o, uint64_t *out, const char *from, c
     static const struct number_kind kinds[] = {
         [KIND_NUMBER] = {text_u64, "", {{1, ""}}},
         [KIND_SIZE] = {text_size,
-                       ", in bytes or with K, M, G or T behind it",
+                       ", in bytes or with K, M, G or T after it",
                        {{1024 * GIB, "T"}, {GIB, "G"}, {MIB, "M"}, {1024, "K"}, {1, ""}}},
         [KIND_TIME] = {text_ms,
                        ", in milliseconds or as 500ms, 2s",

@@ -101,7 +101,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     if (position->installed && !log_holds(&state, position->applied)) {
         err = begin_log_anew(log, kv, position->applied, &state);
         if (err != 0)
-            return why_set(why, err, "the log cannot be reset behind an installed snapshot: %s", err_text(err));
+            return why_set(why, err, "the log cannot be reset after an installed snapshot: %s", err_text(err));
     }
     if (position->quarantined)
         err = recover_quarantined(s, kv, &state, position);

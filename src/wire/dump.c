@@ -223,7 +223,7 @@ static bool take_trailer(struct reader *r)
     if (codec_get_u64(take(r, CHECKSUM_SIZE).data) != sum)
         return corrupt(r, "the checksum of the trailer is not that of what is before it");
     if (reader_has(r, 1) && !take_seal(r))
-        return corrupt(r, "there are bytes behind the trailer");
+        return corrupt(r, "there are bytes after the trailer");
     return true;
 }
 

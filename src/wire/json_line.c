@@ -364,9 +364,9 @@ const char *json_line_fault(const struct json_line *c)
     if (c->after_object && c->at == c->end)
         return "a name is repeated in it";
     if (c->after_object && *c->at == ',')
-        return "there is a comma behind the object, as in an array: sed 's/, *$//' FILE removes it";
+        return "there is a comma after the object, as in an array: sed 's/, *$//' FILE removes it";
     if (c->after_object)
-        return "there is something behind the object";
+        return "there is something after the object";
     if (c->at == c->end && c->in_string)
         return "a text does not end in its line: a newline in it is written \\n, or the file was cut short";
     if (c->at == c->end)

@@ -276,7 +276,7 @@ static bool take_trailer(struct reader *r, struct line *l)
             l, "\"xxh3\" is not the checksum of the lines before it: leave it out if they were changed on purpose");
     r->ended = true;
     if (read_line(r, LINE_MAX_BYTES, l))
-        return fail(l, "there is something behind the last line of a backup");
+        return fail(l, "there is something after the last line of a backup");
     return false;
 }
 

@@ -228,7 +228,7 @@ START_TEST(malformed_backups_are_refused_with_their_line)
                  "line 3: the key is not greater");
     expect_fault(HEAD "{\"key\":\"a\",\"value\":\"\"}\n{\"count\":2}\n", "line 3: \"count\"");
     expect_fault(HEAD "{\"count\":0,\"xxh3\":\"0000000000000000\"}\n", "line 2: \"xxh3\"");
-    expect_fault(HEAD "{\"count\":0}\n{}\n", "line 3: there is something behind");
+    expect_fault(HEAD "{\"count\":0}\n{}\n", "line 3: there is something after");
 }
 END_TEST
 

@@ -190,7 +190,7 @@ START_TEST(other_formats_are_refused_by_name)
         FORM("key;value\na,1\n", "delimiter=\";\""),
         FORM("key;value\na;gr\xfc\xdf dich\n", "in WINDOWS-1252, not UTF-8"),
         FORM("key;value\na;gr\xfcn\n", "encoding=\"cp1252\""),
-        FORM(A ",\n" B "\n", "there is a comma behind the object, as in an array: sed"),
+        FORM(A ",\n" B "\n", "there is a comma after the object, as in an array: sed"),
         FORM("{\"Key\":\"a\",\"value\":\"1\"}\n", "there is no \"key\""),
         FORM("{\"a\":\"1\"}\n", "a pair is {\"key\":\"K\",\"value\":\"V\"}"),
         FORM("\x1f\x8b\x08\0\0\0\0\0\n", "it is compressed with gzip: unpack it with gunzip FILE"),

@@ -123,7 +123,7 @@ END_TEST
 START_TEST(every_truncation_is_malformed_and_yields_zeros)
 {
     for (size_t size = 0; size < sizeof full_bytes - 1; size++) {
-        /* A copy of exactly that size, so that the sanitizer sees a read behind it. */
+        /* A copy of exactly that size, so that the sanitizer sees a read past its end. */
         uint8_t *input = malloc(size > 0 ? size : 1);
         struct sample s;
 

@@ -72,7 +72,7 @@ static const char *line_of(struct bytes *out)
     return (char *)out->data;
 }
 
-/* The text of a line that is logged as `format` says, behind the time and up to the end. */
+/* The text of a line that is logged as `format` says, after the time and up to the end. */
 #define ck_assert_logs(format, expected, ...)                                                                          \
     do {                                                                                                               \
         struct bytes out;                                                                                              \

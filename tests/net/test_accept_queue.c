@@ -395,7 +395,7 @@ struct recorder {
     size_t size;
 };
 
-/* Behind the header and MAC, a hello has its lowest and highest version, and a welcome has the one
+/* After the header and MAC, a hello has its lowest and highest version, and a welcome has the one
  * that counts. */
 static size_t change(const struct recorder *r, uint8_t *data, size_t size)
 {

@@ -126,7 +126,7 @@ START_TEST(order_and_limits_are_checked)
     bytes_append(&dump, "x", 1);
     bytes_clear(&dump);
     dump = a_dump(keys, 2);
-    bytes_append(&dump, "x", 1); /* behind the end */
+    bytes_append(&dump, "x", 1); /* after the end */
     ck_assert_int_eq(read_in_pieces(bytes_view(&dump), dump.size, &records), ERR_CORRUPT);
     bytes_clear(&dump);
 }
