@@ -78,7 +78,6 @@ libwire_a_SOURCES = \
 	src/wire/content.c src/wire/content.h \
 	src/wire/dump.c src/wire/dump.h \
 	src/wire/entry.c src/wire/entry.h \
-	src/api_common/feed.c src/wire/feed.h \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/integrity.c src/wire/integrity.h \
 	src/wire/json_line.c src/wire/json_line.h \
