@@ -2,7 +2,6 @@
 #include "ctl/client.h"
 
 #include <err.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -21,7 +20,7 @@ void client_init(struct client *c, const struct client_options *options)
 {
     CHECK(options->server_count > 0);
     *c = (struct client){.options = *options};
-    bytes_init(&c->body, SSIZE_MAX);
+    bytes_init(&c->body, BYTES_NO_LIMIT);
 }
 
 void client_clear(struct client *c)

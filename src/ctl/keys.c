@@ -1,7 +1,6 @@
 /* The subcommands get, ls, put and del. */
 #include <err.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -25,7 +24,7 @@ static void print_pair(const struct operand *key, const struct client *client)
     };
     struct bytes line;
 
-    bytes_init(&line, SSIZE_MAX);
+    bytes_init(&line, BYTES_NO_LIMIT);
     pairs_append(&line, &pair);
     output_write(&line);
     bytes_clear(&line);
@@ -91,7 +90,7 @@ int run_put(struct ctl *ctl)
     const char *operand = ctl->args.operand_count > 1 ? ctl->args.operands[1] : "-";
     struct bytes value;
 
-    bytes_init(&value, SSIZE_MAX);
+    bytes_init(&value, BYTES_NO_LIMIT);
     if (strcmp(operand, "-") == 0)
         read_input(&value);
     else

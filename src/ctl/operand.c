@@ -2,7 +2,6 @@
 #include "ctl/operand.h"
 
 #include <err.h>
-#include <limits.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -19,7 +18,7 @@ struct operand operand_parse(const char *text)
         errx(EXIT_USAGE, "a key has at most %d bytes, and a %% in it is written %%25", COMMAND_KEY_MAX);
     operand.decoded_size = key.size;
 
-    bytes_init(&encoded, SSIZE_MAX);
+    bytes_init(&encoded, BYTES_NO_LIMIT);
     key_encode(&encoded, key);
     bytes_append_char(&encoded, '\0');
     CHECK(encoded.size <= sizeof operand.encoded);

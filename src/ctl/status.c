@@ -1,5 +1,4 @@
 /* The subcommand status: it asks every member, and judges whether the cluster can be written to. */
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -219,7 +218,7 @@ int run_status(struct ctl *ctl)
         status_table_print(survey_members(&survey), survey.of_leader != NULL ? STATUS_FROM_LEADER : STATUS_FROM_OTHER);
 
     const struct votes votes = count_votes(&survey);
-    bytes_init(&verdict, SSIZE_MAX);
+    bytes_init(&verdict, BYTES_NO_LIMIT);
     bool is_writable = judge(&verdict, &ctl->client, &survey, votes);
     if (ctl->args.json) {
         json_auto_t *all = json_pack("{s:b, s:i, s:s%, s:O}", "writable", is_writable, "can_lose", votes.can_lose,

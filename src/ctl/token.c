@@ -13,7 +13,6 @@
 
 #define USER_NAME_MAX   63
 #define USER_NAME_SIGNS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.@"
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 static bool is_token(const char *word)
 {
@@ -31,7 +30,7 @@ void token_read(const char *path, char token[TOKEN_SIZE])
     if (file == NULL)
         err(EXIT_USAGE, "-token-file %s", path);
     /* The first fscanf skips the mark if an editor has written one. */
-    bool has_word = fscanf(file, BYTE_ORDER_MARK) != EOF && fscanf(file, "%65s", word) == 1;
+    bool has_word = fscanf(file, TEXT_BYTE_ORDER_MARK) != EOF && fscanf(file, "%65s", word) == 1;
     fclose(file);
     if (!has_word || !is_token(word))
         errx(EXIT_USAGE, "-token-file %s does not begin with a token of %d hexadecimal digits", path, TOKEN_DIGITS);

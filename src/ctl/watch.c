@@ -1,7 +1,6 @@
 /* The subcommand watch. A member sends lines of JSON: changes, and after each group of them a line
  * with their revision. When a stream breaks, the next server continues after the last revision. */
 #include <err.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -139,7 +138,7 @@ int run_watch(struct ctl *ctl)
     bool has_begun = false;
     unsigned gone_in_a_row = 0; /* servers that do not know the changes after w.revision */
 
-    bytes_init(&w.line, SSIZE_MAX);
+    bytes_init(&w.line, BYTES_NO_LIMIT);
     for (;;) {
         enum outcome outcome = follow_stream(&w, client);
         bool is_gone = client->answer.status == HTTP_GONE;

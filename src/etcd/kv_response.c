@@ -129,7 +129,7 @@ static void append_range(struct response *response, struct etcd_range_request q)
 {
     const struct pb_field *kvs = pb_field(etcd_range_response, "kvs");
     const size_t limit = q.limit > 0 ? (size_t)q.limit : SIZE_MAX;
-    struct bytes kept = {.limit = SIZE_MAX / 2};
+    struct bytes kept = {.limit = BYTES_NO_LIMIT};
     const struct txn_item end = take_filtered(response, &q, &kept);
     struct record *records = (void *)kept.data;
     const size_t count = kept.size / sizeof *records;

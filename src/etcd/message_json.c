@@ -14,7 +14,6 @@
 #define VALUES_MAX      50000 /* of a request; jansson needs some hundred bytes for each */
 #define DEPTH_MAX       400   /* enough for 128 nested transactions, of three levels each */
 #define FIELD_NAME_SIZE 32
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
 
 /* Empty if the field is no enum, or has no such value. */
 static struct view enum_name(const struct pb_field *f, uint64_t value)
@@ -226,7 +225,7 @@ int message_from_json(const struct pb_field *fields, struct view json, struct by
     json_auto_t *object = NULL;
     json_error_t error;
 
-    text_skip(&json, BYTE_ORDER_MARK);
+    text_skip(&json, TEXT_BYTE_ORDER_MARK);
     while (json.size > 0 && isspace(json.data[json.size - 1]))
         json.size--;
     if (json.size == 0)

@@ -21,7 +21,7 @@
 
 #define FILE_MAX 4096
 
-static const char mark[] = "\xef\xbb\xbf"; /* UTF-8's byte-order mark */
+static const char mark[] = TEXT_BYTE_ORDER_MARK;
 
 static _Noreturn void hmac_failed(void)
 {

@@ -30,7 +30,7 @@ struct changes *changes_new(raft_index first)
     struct changes *c = xmalloc(sizeof *c);
 
     *c = (struct changes){.refs = 1, .first = first, .last = first - 1, .outputs.limit = CHANGES_OUTPUTS_MAX};
-    bytes_init(&c->list, SIZE_MAX / 2);
+    bytes_init(&c->list, BYTES_NO_LIMIT);
     return c;
 }
 

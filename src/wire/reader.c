@@ -20,9 +20,9 @@ struct reader *reader_new(reader_source *source, void *context, uint64_t size)
     r->source = source;
     r->context = context;
     r->size = size;
-    bytes_init(&r->buffer, SIZE_MAX); /* the formats limit a record and a line */
-    bytes_init(&r->texts, SIZE_MAX);
-    bytes_init(&r->value, SIZE_MAX);
+    bytes_init(&r->buffer, BYTES_NO_LIMIT); /* the formats limit a record and a line */
+    bytes_init(&r->texts, BYTES_NO_LIMIT);
+    bytes_init(&r->value, BYTES_NO_LIMIT);
     return r;
 }
 

@@ -80,7 +80,7 @@ void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk
     b->stamp = r->stamp;
     bytes_init(&b->gathered, COMMAND_PART_MAX);
     bytes_init(&b->sorted, COMMAND_PART_MAX);
-    bytes_init(&b->places, SIZE_MAX);
+    bytes_init(&b->places, BYTES_NO_LIMIT);
     begin_batch(b);
     *out = b;
 }

@@ -74,7 +74,7 @@ struct service_call *service_call_new(void *owner)
 
     c->owner = owner;
     c->request.notifies = true;
-    c->request.output.limit = SIZE_MAX / 2;
+    c->request.output.limit = BYTES_NO_LIMIT;
     return c;
 }
 
