@@ -159,17 +159,25 @@ int text_percent_decode(struct view in, uint8_t *out, size_t size, size_t *lengt
     return 0;
 }
 
+/* The unreserved characters of RFC 3986, and "/". */
+static bool stands_for_itself(uint8_t c)
+{
+    const bool is_mark = c == '-' || c == '.' || c == '_' || c == '~';
+
+    return isalnum(c) || is_mark || c == '/';
+}
+
 void text_percent_encode(struct bytes *out, struct view in)
 {
     static const char hex[] = "0123456789ABCDEF";
 
     for (size_t i = 0; i < in.size; i++) {
-        char c = (char)in.data[i];
+        const uint8_t c = in.data[i];
 
-        if (isalnum(in.data[i]) || c == '-' || c == '.' || c == '_' || c == '~' || c == '/')
-            bytes_append_char(out, c);
+        if (stands_for_itself(c))
+            bytes_append_char(out, (char)c);
         else
-            bytes_append(out, (char[]){'%', hex[in.data[i] >> 4], hex[in.data[i] & 15]}, 3);
+            bytes_append(out, (char[]){'%', hex[c >> 4], hex[c & 15]}, 3);
     }
 }
 
@@ -235,10 +243,13 @@ size_t text_utf8_length(struct view in)
         if ((p[i] & 0xc0) != 0x80) /* no continuation */
             return 0;
     }
-    if ((p[0] == 0xe0 && p[1] < 0xa0) || (p[0] == 0xf0 && p[1] < 0x90)) /* overlong */
+    if (p[0] == 0xe0 && p[1] < 0xa0) /* an overlong form of three bytes */
         return 0;
-    /* Surrogate, or beyond U+10FFFF. */
-    if ((p[0] == 0xed && p[1] > 0x9f) || (p[0] == 0xf4 && p[1] > 0x8f))
+    if (p[0] == 0xf0 && p[1] < 0x90) /* an overlong form of four */
+        return 0;
+    if (p[0] == 0xed && p[1] > 0x9f) /* a surrogate */
+        return 0;
+    if (p[0] == 0xf4 && p[1] > 0x8f) /* beyond U+10FFFF */
         return 0;
     return length;
 }
@@ -287,6 +298,15 @@ bool text_is_utf8(struct view text)
     return true;
 }
 
+/* Whether valid UTF-8 begins with a control character. JSON allows DEL and the C1 controls, but
+ * terminals execute them. */
+static bool is_control(const uint8_t *utf8)
+{
+    const bool is_c1 = utf8[0] == 0xc2 && utf8[1] < 0xa0;
+
+    return utf8[0] < 0x20 || utf8[0] == 0x7f || is_c1;
+}
+
 void text_json_escape(struct bytes *out, struct view in)
 {
     static const char hex[] = "0123456789abcdef";
@@ -302,10 +322,10 @@ void text_json_escape(struct bytes *out, struct view in)
             length = 1;
         } else if (letters[first] != '\0') {
             bytes_append(out, (char[]){'\\', letters[first]}, 2);
-        } else if (first < 0x20 || first == 0x7f || (first == 0xc2 && in.data[1] < 0xa0)) {
-            /* The last are the C1 controls: valid, but terminals execute them. */
-            bytes_append(
-                out, (char[]){'\\', 'u', '0', '0', hex[in.data[length - 1] >> 4], hex[in.data[length - 1] & 15]}, 6);
+        } else if (is_control(in.data)) {
+            const uint8_t code = in.data[length - 1];
+
+            bytes_append(out, (char[]){'\\', 'u', '0', '0', hex[code >> 4], hex[code & 15]}, 6);
         } else {
             bytes_append(out, in.data, length);
         }

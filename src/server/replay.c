@@ -54,8 +54,9 @@ __attribute__((format(printf, 2, 3))) static void fault(struct replay *p, const 
 static bool is_in_range(const struct replay *p, char time[TIME_SIZE])
 {
     clock_text(p->wall_ns, time, TIME_SIZE);
-    return (p->from == NULL || strcmp(time, p->from) >= 0) &&
-           (p->to == NULL || strncmp(time, p->to, strlen(p->to)) <= 0);
+    if (p->from != NULL && strcmp(time, p->from) < 0)
+        return false;
+    return p->to == NULL || strncmp(time, p->to, strlen(p->to)) <= 0;
 }
 
 static void print_message(const struct raft_message *m)

@@ -25,6 +25,11 @@ struct deferred {
 
 _Static_assert(NODE_TASKS_MAX <= 32 && REQUEST_NOTIFIER < 32, "struct deferred has a bit for each");
 
+static bool is_new_leader(const struct raft_event *e)
+{
+    return e->type == RAFT_EVENT_LEADER || (e->type == RAFT_EVENT_FOLLOWER && e->peer != 0);
+}
+
 /* Counts and logs an event of the core; the votes of an election have lines of their own. */
 static void note_event(struct shared *s, const struct raft_event *e)
 {
@@ -33,13 +38,20 @@ static void note_event(struct shared *s, const struct raft_event *e)
     char line[EVENT_LINE_MAX];
     enum log_level level = event_format(e, &names, line, sizeof line);
 
-    s->counters.elections += e->type == RAFT_EVENT_CANDIDATE;
-    s->counters.leader_changes += e->type == RAFT_EVENT_LEADER || (e->type == RAFT_EVENT_FOLLOWER && e->peer != 0);
+    if (e->type == RAFT_EVENT_CANDIDATE)
+        s->counters.elections++;
+    if (is_new_leader(e))
+        s->counters.leader_changes++;
     if (e->type == RAFT_EVENT_LEADER)
         log_info("election won: tally=%u term=%llu", member_voters(names.members) / 2 + 1, (unsigned long long)e->term);
     log_at(level, "%s", line);
     if (e->type == RAFT_EVENT_CANDIDATE)
         log_debug("votes: needed=%llu term=%llu", (unsigned long long)e->index, (unsigned long long)e->term);
+}
+
+static bool has_news_for_main(const struct node *n, const struct shared *s)
+{
+    return s->lifecycle.failure != 0 || s->lifecycle.removed || n->invitation.cluster != 0;
 }
 
 /* Takes the jobs of due tasks that have a non-blocking part and a bit in `may_borrow`: their
@@ -77,7 +89,7 @@ static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
     }
     while (raft_next_event(s->raft, &e))
         note_event(s, &e);
-    if (!n->main_told && (s->lifecycle.failure != 0 || s->lifecycle.removed || n->invitation.cluster != 0)) {
+    if (!n->main_told && has_news_for_main(n, s)) {
         n->main_told = true;
         pthread_kill(n->main_thread, NODE_SIGNAL);
     }
@@ -194,10 +206,12 @@ void node_await(struct node *n, struct request *r, raft_time until)
 void node_pause(struct node *n, struct shared *s, raft_time until)
 {
     struct timespec at = time_of(until);
+    int err = 0;
 
     node_unlock(n, &s);
-    while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &at, NULL) == EINTR)
-        ;
+    do
+        err = clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &at, NULL);
+    while (err == EINTR);
     (void)node_lock(n);
 }
 

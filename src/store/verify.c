@@ -89,11 +89,21 @@ static int walk(struct walk *w, unsigned table, void (*look)(struct walk *, cons
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
+/* Whether the index of leases and times to live has the key. */
+static bool is_indexed(struct walk *w, uint64_t lease, struct view key)
+{
+    struct view found;
+
+    if (kv_record_find_leased(&w->kv, w->r->txn, w->table, lease, key, &found) != 0)
+        return false;
+    return view_equal(found, key);
+}
+
 /* ---- the key-value store ---- */
 
 static void look_at_record(struct walk *w, const MDB_val *k, const MDB_val *data)
 {
-    struct view key = view_of(k->mv_data, k->mv_size), indexed;
+    struct view key = view_of(k->mv_data, k->mv_size);
     struct record r;
     uint64_t hash = 0;
 
@@ -112,8 +122,7 @@ static void look_at_record(struct walk *w, const MDB_val *k, const MDB_val *data
     if (r.revision == 0 || r.revision > w->kv.state.applied.index)
         verify_fault(w->v, "record %" PRIu64 ": it was changed by entry %" PRIu64 ", but the store is at %" PRIu64,
                      w->count, r.revision, w->kv.state.applied.index);
-    if ((r.lease != 0 || r.ttl_ms != 0) &&
-        (kv_record_find_leased(&w->kv, w->r->txn, w->table, r.lease, key, &indexed) != 0 || !view_equal(indexed, key)))
+    if ((r.lease != 0 || r.ttl_ms != 0) && !is_indexed(w, r.lease, key))
         verify_fault(w->v, "record %" PRIu64 ": the index of leases and times to live does not have it", w->count);
 }
 

@@ -14,9 +14,14 @@ static bool take(struct json_line *c, uint8_t wanted)
     return true;
 }
 
+static bool is_space(uint8_t byte)
+{
+    return byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
+}
+
 static void skip_space(struct json_line *c)
 {
-    while (c->at < c->end && (*c->at == ' ' || *c->at == '\t' || *c->at == '\r' || *c->at == '\n'))
+    while (c->at < c->end && is_space(*c->at))
         c->at++;
 }
 
@@ -59,6 +64,21 @@ static bool take_unit(struct json_line *c, uint32_t *unit)
     return true;
 }
 
+/* UTF-16 writes a character from U+10000 on as a high and a low surrogate, of ten bits each. */
+#define HIGH_SURROGATE_FIRST 0xd800
+#define LOW_SURROGATE_FIRST  0xdc00
+#define LOW_SURROGATE_LAST   0xdfff
+
+static bool is_high_surrogate(uint32_t unit)
+{
+    return unit >= HIGH_SURROGATE_FIRST && unit < LOW_SURROGATE_FIRST;
+}
+
+static bool is_low_surrogate(uint32_t unit)
+{
+    return unit >= LOW_SURROGATE_FIRST && unit <= LOW_SURROGATE_LAST;
+}
+
 /* The character that an escape sequence stands for. A surrogate without its partner is invalid. */
 static bool take_escape(struct json_line *c, uint32_t *character)
 {
@@ -73,11 +93,13 @@ static bool take_escape(struct json_line *c, uint32_t *character)
     }
     if (!take_unit(c, character))
         return false;
-    if (*character < 0xd800 || *character > 0xdfff)
-        return true;
-    if (*character > 0xdbff || !take(c, '\\') || !take_unit(c, &low) || low < 0xdc00 || low > 0xdfff)
+    if (is_low_surrogate(*character))
         return false;
-    *character = 0x10000 + ((*character - 0xd800) << 10) + (low - 0xdc00);
+    if (!is_high_surrogate(*character))
+        return true;
+    if (!take(c, '\\') || !take_unit(c, &low) || !is_low_surrogate(low))
+        return false;
+    *character = 0x10000 + ((*character - HIGH_SURROGATE_FIRST) << 10) + (low - LOW_SURROGATE_FIRST);
     return true;
 }
 
@@ -279,8 +301,18 @@ bool json_line_parse(struct json_line *c, struct view line)
     "it looks like CSV" codepage ". This makes lines of it: python3 -c 'import csv,json,sys,urllib.parse as u;"        \
     "[print(json.dumps({\"key\":u.quote(k),\"value\":v}))for k,v in filter(None,csv.reader("                           \
     "open(sys.argv[1],newline=\"\",encoding=\"" encoding "\"),delimiter=\"" delimiter "\"))]' FILE"
-#define CSV(delimiter)                                                                                                 \
-    (utf8 ? CSV_OF("", "utf-8-sig", delimiter) : CSV_OF(" in WINDOWS-1252, not UTF-8", "cp1252", delimiter))
+/* The errors for CSV with this delimiter: for a file in UTF-8, and for one that is not. */
+#define CSV(delimiter) CSV_OF("", "utf-8-sig", delimiter), CSV_OF(" in WINDOWS-1252, not UTF-8", "cp1252", delimiter)
+
+/* A line that has several of the delimiters is taken for the first. */
+static const struct {
+    const char *delimiter;
+    const char *fault_in_utf8, *fault_in_cp1252;
+} csv_forms[] = {
+    {"\t", CSV("\\t")},
+    {";", CSV(";")},
+    {",", CSV(",")},
+};
 
 static const struct {
     const char *begin;
@@ -322,18 +354,14 @@ static bool is_utf8(struct view text)
 
 static const char *csv_fault(struct view line, struct view text)
 {
-    bool utf8 = is_utf8(text);
-
     if (memchr(line.data, '\0', line.size) != NULL)
         return "it is no text";
     if (has(line, "\":"))
         return NULL;
-    if (has(line, "\t"))
-        return CSV("\\t");
-    if (has(line, ";"))
-        return CSV(";");
-    if (has(line, ","))
-        return CSV(",");
+    for (size_t i = 0; i < sizeof csv_forms / sizeof csv_forms[0]; i++) {
+        if (has(line, csv_forms[i].delimiter))
+            return is_utf8(text) ? csv_forms[i].fault_in_utf8 : csv_forms[i].fault_in_cp1252;
+    }
     return NULL;
 }
 

@@ -140,7 +140,8 @@ static void walk_heads(struct cursor *c, const struct raft_message *m)
             run++;
         run = number(c, run);
         walk(c, h, head_fields);
-        require(c, run >= 1 && run <= left && (run == 1 || h->type != RAFT_CONFIG));
+        require(c, run >= 1 && run <= left);
+        require(c, run == 1 || h->type != RAFT_CONFIG);
         require(c, h->type >= RAFT_NOOP && h->type <= RAFT_CONFIG);
         for (uint64_t i = first; c->room != NULL && !c->wrong && i < first + run; i++)
             c->room->heads[i] =

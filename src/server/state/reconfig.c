@@ -69,11 +69,13 @@ static enum service_code check_unused(const struct shared *s, const struct membe
 static enum service_code check_reachable(const struct member *wants, const struct member *other,
                                          struct service_result *r)
 {
-    if ((member_is_local(wants->client) || member_is_local(wants->peer)) && !member_is_local(other->peer))
+    const char *wanted = member_is_local(wants->client) ? wants->client : wants->peer;
+
+    if (member_is_local(wanted) && !member_is_local(other->peer))
         return reconfig_refuse(r, SERVICE_CONFLICT,
                                "%s is an address that only its own machine can reach, and member %s is elsewhere (%s): "
                                "start the server with -host and the name or address by which others reach it",
-                               member_is_local(wants->client) ? wants->client : wants->peer, other->name, other->peer);
+                               wanted, other->name, other->peer);
     if (!member_is_local(wants->peer) && member_is_local(other->peer))
         return reconfig_refuse(r, SERVICE_CONFLICT,
                                "member %s has the address %s, which a server elsewhere (%s) cannot reach: restart that "
@@ -134,6 +136,8 @@ static enum service_code plan_add(const struct shared *s, const struct service_r
 {
     struct member *m = members_by_id(next, c->id), *namesake = members_by_name(next, c->name);
     const struct member *old = members_by_name_or_id(next, c->replaces);
+    /* An earlier request has added the new member, and the old one is removed already. */
+    const bool is_repeated = m != NULL && is_gone(next, c->replaces);
 
     r->created = m == NULL;
     if (old != NULL && old == m)
@@ -141,8 +145,7 @@ static enum service_code plan_add(const struct shared *s, const struct service_r
     if (old != NULL && old->role == RAFT_VOTER && c->role == SERVICE_ROLE_LEARNER)
         return reconfig_refuse(r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote",
                                old->name);
-    /* If the request is repeated, the old member may be removed already. */
-    if (old == NULL && c->replaces[0] != '\0' && (m == NULL || !is_gone(next, c->replaces)))
+    if (old == NULL && c->replaces[0] != '\0' && !is_repeated)
         return reconfig_refuse(r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
     if (m == NULL || (namesake != NULL && namesake != m)) {
         enum service_code code = check_newcomer(s, next, c, r);
@@ -365,11 +368,14 @@ bool reconfig_is_none(const struct shared *s, const struct members *next)
     return same;
 }
 
+static bool is_voter(const struct member *m)
+{
+    return m != NULL && m->role == RAFT_VOTER;
+}
+
 bool reconfig_deposes_us(const struct shared *s, const struct members *next)
 {
-    const struct member *now = membership_find(&s->membership, s->self.id), *then = member_find(next, s->self.id);
-
-    return now != NULL && now->role == RAFT_VOTER && (then == NULL || then->role != RAFT_VOTER);
+    return is_voter(membership_find(&s->membership, s->self.id)) && !is_voter(member_find(next, s->self.id));
 }
 
 const struct member *reconfig_replaced(const struct shared *s, const struct member *m)

@@ -18,18 +18,28 @@
 
 /* ---- the leader's side ---- */
 
+/* Whether the peer is a member whose log or store only a snapshot can mend. If so, it sets
+ * *status. */
+static bool needs_snapshot(const struct shared *s, raft_time now, const struct peer *p, struct raft_progress *status)
+{
+    if (p->id == 0 || p->non_member)
+        return false;
+    if (!raft_progress(s->raft, now, p->id, status))
+        return false;
+    return status->state == RAFT_NEEDS_SNAPSHOT || integrity_needs_snapshot(s, p);
+}
+
 void snapshot_look(struct shared *s, raft_time now, struct peer *p)
 {
     struct raft_progress status;
-    bool needed = p->id != 0 && !p->non_member && raft_progress(s->raft, now, p->id, &status) &&
-                  (status.state == RAFT_NEEDS_SNAPSHOT || integrity_needs_snapshot(s, p));
+    const bool needed = needs_snapshot(s, now, p, &status);
 
     p->out.wanted = needed && status.active && !integrity_is_disputed(s);
     p->out.lacks_log = needed && status.state == RAFT_NEEDS_SNAPSHOT;
     if (!needed)
         p->out.begun = false;
+    /* When the peer is back, the leader asks it again how many bytes it has. */
     if (!p->out.wanted)
-        /* It is asked how many bytes it has when it is back. */
         p->out.known = false;
     if (needed && !p->out.wanted && p->out.begun) /* it fell silent during its transfer */
         p->out.awaits_it = status.heard + AWAIT_FACTOR * s->snapshot.answer_ms;
@@ -228,8 +238,11 @@ static bool ends_quarantine(const struct shared *s, const struct chunk *c)
 {
     struct raft_status status = raft_status(s->raft);
 
-    return integrity_is_quarantined(s) && status.leader == c->from && status.term == c->term &&
-           c->dump.pos.index >= status.applied && c->dump.pos.index <= status.commit;
+    if (!integrity_is_quarantined(s))
+        return false;
+    if (status.leader != c->from || status.term != c->term)
+        return false;
+    return c->dump.pos.index >= status.applied && c->dump.pos.index <= status.commit;
 }
 
 int snapshot_came(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c)

@@ -68,11 +68,19 @@ void tail_put(struct tail *t, raft_index index, struct entry *e)
     t->bytes += e->size;
 }
 
+/* Half of the ring is for entries not yet on disk, so the window may have the other half. */
+static bool exceeds_window(const struct tail *t)
+{
+    const uint64_t count = t->last + 1 - t->first;
+
+    return t->bytes > TAIL_WINDOW_BYTES || count > TAIL_ENTRIES_MAX / 2;
+}
+
 void tail_trim(struct tail *t, raft_index durable)
 {
-    /* Half of the ring is for entries not yet on disk, so the window may have the other half. */
-    while (!BROKEN(TAIL_STAYS) && t->first <= t->last && t->first <= durable &&
-           (t->bytes > TAIL_WINDOW_BYTES || t->last + 1 - t->first > TAIL_ENTRIES_MAX / 2))
+    if (BROKEN(TAIL_STAYS))
+        return;
+    while (t->first <= t->last && t->first <= durable && exceeds_window(t))
         drop(t, t->first++);
 }
 

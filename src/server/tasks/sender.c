@@ -125,6 +125,12 @@ static raft_time sender_due(const struct shared *s, unsigned which)
     return p->greet_at < due && is_greeted(s, p) ? p->greet_at : due;
 }
 
+/* Whether the job has entries, and they are those with which this append begins. */
+static bool has_entries_for(const struct sender_job *j, const struct raft_message *m)
+{
+    return j->count > 0 && j->first == m->append.prev.index + 1 && j->term == m->term;
+}
+
 /* The core's next message. Its entries are those that the last round read from disk, or come from
  * the tail, or must be read first. Entries read for an earlier term are dropped: they may have been
  * replaced, even if this member leads again. */
@@ -138,7 +144,7 @@ static enum sender_step take_message(struct shared *s, raft_time now, struct pee
     wanted = m.type == RAFT_APPEND ? m.append.count : 0;
     while (j->count > wanted)
         entry_unref(j->entries[--j->count]);
-    if (wanted > 0 && (j->count == 0 || j->first != m.append.prev.index + 1 || j->term != m.term)) {
+    if (wanted > 0 && !has_entries_for(j, &m)) {
         tail_return(j->entries, &j->count);
         j->first = m.append.prev.index + 1;
         j->term = m.term;

@@ -145,13 +145,20 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
         needed = needed || (s->peers[i].out.wanted && !integrity_is_quarantined(s));
         awaited = MAX(awaited, s->peers[i].out.awaits_it);
     }
-    due[SNAPSHOTTER_DROP] = partial && !snapshot_is_news(s, &status) ? 0 : RAFT_NEVER;
-    due[SNAPSHOTTER_RECALL] = in->state == SNAPSHOT_LEFT && in->offered_by != 0 ? 0 : RAFT_NEVER;
-    due[SNAPSHOTTER_REMOVE] = dump->ready && !needed && !BROKEN(DUMP_STAYS) ? awaited : RAFT_NEVER;
-    /* If the store has not committed all that it must contain, the applier's next commit makes it
-     * due. */
-    due[SNAPSHOTTER_DUMP] = needed && !serves && s->store.committed >= least ? dump->retry_at : RAFT_NEVER;
-    due[SNAPSHOTTER_COMPACT] = compaction_is_wanted(s, &status) ? s->log.compact_at : RAFT_NEVER;
+    for (unsigned step = 0; step < SNAPSHOTTER_NOTHING; step++)
+        due[step] = RAFT_NEVER;
+    if (partial && !snapshot_is_news(s, &status))
+        due[SNAPSHOTTER_DROP] = 0;
+    if (in->state == SNAPSHOT_LEFT && in->offered_by != 0)
+        due[SNAPSHOTTER_RECALL] = 0;
+    if (dump->ready && !needed && !BROKEN(DUMP_STAYS))
+        due[SNAPSHOTTER_REMOVE] = awaited;
+    /* If the store has not committed all that the dump must contain, the applier's next commit
+     * makes the dump due. */
+    if (needed && !serves && s->store.committed >= least)
+        due[SNAPSHOTTER_DUMP] = dump->retry_at;
+    if (compaction_is_wanted(s, &status))
+        due[SNAPSHOTTER_COMPACT] = s->log.compact_at;
 }
 
 static raft_time snapshotter_due(const struct shared *s, unsigned which)
