@@ -141,7 +141,7 @@ int start_check(const struct options *o)
     struct tls_context *tls = NULL;
     struct secret secret;
     struct why why = {""};
-    struct verify v = {.report = print_error};
+    struct verify v = {.on_fault = print_error};
     int err;
 
     if (o->secret != NULL && secret_load(o->secret, &secret, &why) != 0)

@@ -76,7 +76,7 @@ struct findings {
 static void verify_in_child(const struct datadir *d, enum datadir_path which, struct findings *f)
 {
     const char *name = which == DATADIR_LOG ? "log" : "kv";
-    struct verify v = {.report = print_fault, .context = &name};
+    struct verify v = {.on_fault = print_fault, .context = &name};
     int status = 0;
     pid_t pid = 0;
 

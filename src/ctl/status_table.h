@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-/* Whose list of members it is. Only the leader knows how far each one is behind. */
+/* The member that gave the list. Only the leader knows how far each member is behind. */
 enum status_source { STATUS_FROM_LEADER, STATUS_FROM_OTHER };
 
 void status_table_print(const json_t *members, enum status_source source);

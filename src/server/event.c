@@ -112,22 +112,22 @@ void event_servers(const struct members *m, char *out, size_t size)
 }
 
 /* The first member that differs, and hashicorp/raft's name for the reconfiguration. */
-static const char *command_of(const struct members *now, const struct members *next, const struct member **changed)
+static const char *command_of(const struct members *now, const struct members *next, const struct member **subject)
 {
     for (unsigned i = 0; i < next->count; i++) {
         const struct member *before = member_find(now, next->list[i].id);
 
-        *changed = &next->list[i];
+        *subject = &next->list[i];
         if (before == NULL)
             return "AddStaging";
-        if (before->role != (*changed)->role)
+        if (before->role != (*subject)->role)
             return before->role == RAFT_LEARNER ? "Promote" : "DemoteVoter";
-        if (strcmp(before->peer, (*changed)->peer) != 0 || strcmp(before->client, (*changed)->client) != 0)
+        if (strcmp(before->peer, (*subject)->peer) != 0 || strcmp(before->client, (*subject)->client) != 0)
             return "UpdateAddress";
     }
     for (unsigned i = 0; i < now->count; i++) {
-        *changed = &now->list[i];
-        if (member_find(next, (*changed)->id) == NULL)
+        *subject = &now->list[i];
+        if (member_find(next, (*subject)->id) == NULL)
             return "RemoveServer";
     }
     return "Change";
@@ -135,12 +135,12 @@ static const char *command_of(const struct members *now, const struct members *n
 
 void event_log_reconfig(const struct members *now, const struct members *next, raft_index index)
 {
-    const struct member *changed = NULL;
-    const char *command = command_of(now, next, &changed);
+    const struct member *subject = NULL;
+    const char *command = command_of(now, next, &subject);
     char servers[SERVERS_MAX];
 
     event_servers(next, servers, sizeof servers);
     log_info("updating configuration: command=%s server-id=%s server-addr=%s index=%llu servers=\"%s\"", command,
-             changed != NULL ? changed->name : "", changed != NULL ? changed->peer : "", (unsigned long long)index,
+             subject != NULL ? subject->name : "", subject != NULL ? subject->peer : "", (unsigned long long)index,
              servers);
 }

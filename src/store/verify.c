@@ -18,7 +18,7 @@
 #include "wire/record.h"
 
 #define READERS 2u
-/* reported for each part; a file that is damaged throughout needs no more */
+/* So many faults of a file are listed: more would tell an operator nothing. */
 #define FAULTS_MAX 100u
 
 void verify_fault(struct verify *v, const char *format, ...)
@@ -31,7 +31,7 @@ void verify_fault(struct verify *v, const char *format, ...)
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
-    v->report(v->context, v->faults > FAULTS_MAX ? "there are more faults, which are not listed" : line);
+    v->on_fault(v->context, v->faults > FAULTS_MAX ? "there are more faults, which are not listed" : line);
 }
 
 /* The state of a walk through the store or the log. */

@@ -1,7 +1,7 @@
 /* verify.h -- checks everything that has a checksum or an order in a closed log and key-value
  * store, and changes nothing.
  *
- * Each fault is reported as one line. LMDB's pages have no checksums: reading a damaged one may end
+ * The caller gets each fault as a line. LMDB's pages have no checksums: reading a damaged one may end
  * the process by a signal, so the caller runs these functions in a separate process. LMDB's list of
  * free pages is not checked. */
 #ifndef STORE_VERIFY_H
@@ -11,9 +11,9 @@
 
 /* Receives each fault as one line, without newline or full stop. */
 struct verify {
-    void (*report)(void *context, const char *fault);
+    void (*on_fault)(void *context, const char *fault);
     void *context;
-    unsigned faults; /* reported so far */
+    unsigned faults; /* found so far */
 };
 void verify_fault(struct verify *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

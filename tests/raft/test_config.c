@@ -29,7 +29,7 @@ START_TEST(configuration_is_in_force_when_appended)
 END_TEST
 
 /* 4.1: one change at a time. */
-START_TEST(one_change_at_a_time)
+START_TEST(one_reconfiguration_at_a_time)
 {
     struct raft *r = an_established_leader(.voters = 3, .term = 1);
     struct raft_config c = with(config_of(3, 0), 4, RAFT_LEARNER);
@@ -47,7 +47,7 @@ END_TEST
 
 /* 4.1: at most one voter is added or removed, and any number of learners; a voter must be left; ids
  * are distinct. */
-START_TEST(changes_are_single)
+START_TEST(reconfigurations_are_single)
 {
     struct raft *r = an_established_leader(.voters = 3, .learners = 1, .term = 1);
     const struct raft_config now_is = config_of(3, 1);
@@ -84,7 +84,7 @@ END_TEST
 /* E1, Ongaro on raft-dev, July 2015: no change before an entry of the term is committed. The three
  * published cases: an addition and a removal, two additions, two removals: each time the second
  * leader is refused. */
-START_TEST(no_configuration_change_before_a_commit_of_the_term)
+START_TEST(no_reconfiguration_before_a_commit_of_the_term)
 {
     struct raft_config nexts[] = {without(config_of(4, 0), 4), with(config_of(4, 0), 5, RAFT_VOTER),
                                   without(config_of(4, 0), 1)};
@@ -106,7 +106,7 @@ START_TEST(no_configuration_change_before_a_commit_of_the_term)
 END_TEST
 
 /* Only a leader changes the configuration, and not during a leadership transfer. */
-START_TEST(only_a_leader_changes)
+START_TEST(only_a_leader_reconfigures)
 {
     struct raft *r = an_established_leader(.voters = 3, .term = 1);
     struct raft *follower = a_follower(.voters = 3, .term = 1);
@@ -407,8 +407,8 @@ START_TEST(a_snapshot_after_a_reset_has_the_only_valid_configuration)
 }
 END_TEST
 
-RUN("config", configuration_is_in_force_when_appended, one_change_at_a_time, changes_are_single,
-    no_configuration_change_before_a_commit_of_the_term, only_a_leader_changes, truncation_undoes_a_configuration,
+RUN("config", configuration_is_in_force_when_appended, one_reconfiguration_at_a_time, reconfigurations_are_single,
+    no_reconfiguration_before_a_commit_of_the_term, only_a_leader_reconfigures, truncation_undoes_a_configuration,
     second_configuration_means_the_first_is_committed, leader_removes_itself, leader_demotes_itself,
     removed_member_may_lead_until_its_removal_is_committed, removed_member_learns_of_its_removal,
     silent_removed_member_gets_no_more_appends, removed_and_added_again, quorum_does_not_need_a_learner,

@@ -29,7 +29,7 @@ START_TEST(probe_is_one_at_a_time)
 END_TEST
 
 /* After a successful probe its entries are not sent again. */
-START_TEST(probe_goes_on_behind_its_entries)
+START_TEST(probe_goes_on_after_its_entries)
 {
     struct raft *r = a_leader(.voters = 3, .term = 2, .log = "11");
 
@@ -464,7 +464,7 @@ START_TEST(only_a_leader_has_the_progress_of_peers)
 }
 END_TEST
 
-RUN("progress", probe_is_one_at_a_time, probe_goes_on_behind_its_entries, window_is_bounded_by_messages,
+RUN("progress", probe_is_one_at_a_time, probe_goes_on_after_its_entries, window_is_bounded_by_messages,
     window_is_bounded_by_bytes, heartbeats_go_on_with_a_full_window, lost_append_is_detected_by_a_refusal,
     stale_responses_change_nothing, repeated_refusal_is_ignored, back_off_skips_terms,
     back_off_is_bounded_for_random_logs, unreachable_peer_is_probed_after_a_while, snapshot_then_replicate,

@@ -39,7 +39,7 @@ START_TEST(log_is_recovered)
 END_TEST
 
 /* An empty log after a base: all entries were compacted. */
-START_TEST(empty_log_behind_a_base)
+START_TEST(empty_log_after_a_base)
 {
     struct raft *r = a_follower(.voters = 3, .term = 4, .log = "112", .base = 3, .applied = 3);
 
@@ -419,7 +419,7 @@ START_TEST(append_before_the_base)
 }
 END_TEST
 
-RUN("restore", vote_survives, log_is_recovered, empty_log_behind_a_base, configurations_are_recovered,
+RUN("restore", vote_survives, log_is_recovered, empty_log_after_a_base, configurations_are_recovered,
     uncommitted_configuration_survives, more_terms_than_runs, terms_overflow_while_running, newer_snapshot_is_accepted,
     snapshot_of_known_entries_is_refused, installed_snapshot_replaces_the_log,
     installed_snapshot_conflicts_with_acknowledged_entries, installed_snapshot_keeps_a_matching_suffix,

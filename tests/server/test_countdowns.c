@@ -104,7 +104,7 @@ START_TEST(a_deposed_leader_renews_nothing_while_it_still_has_countdowns)
 }
 END_TEST
 
-START_TEST(a_clock_knows_its_key_as_of_the_applied_index)
+START_TEST(a_countdown_knows_its_key_as_of_the_applied_index)
 {
     struct record r, known;
 
@@ -125,7 +125,7 @@ START_TEST(a_clock_knows_its_key_as_of_the_applied_index)
 END_TEST
 
 /* The key may have been deleted between the search's read and the expirer's next lock. */
-START_TEST(the_clock_of_a_search_knows_its_key_after_a_current_read)
+START_TEST(the_countdown_of_a_search_knows_its_key_after_a_current_read)
 {
     struct record r;
 
@@ -226,6 +226,7 @@ START_TEST(the_history_forgets_its_oldest_changes)
 END_TEST
 
 TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel,
-          a_deposed_leader_renews_nothing_while_it_still_has_countdowns, a_clock_knows_its_key_as_of_the_applied_index,
-          the_clock_of_a_search_knows_its_key_after_a_current_read, a_countdown_that_outlives_its_key_knows_nothing,
+          a_deposed_leader_renews_nothing_while_it_still_has_countdowns,
+          a_countdown_knows_its_key_as_of_the_applied_index,
+          the_countdown_of_a_search_knows_its_key_after_a_current_read, a_countdown_that_outlives_its_key_knows_nothing,
           a_restored_key_gets_a_countdown_although_its_revision_is_lower, the_history_forgets_its_oldest_changes)

@@ -146,7 +146,7 @@ START_TEST(a_hole_in_the_log)
 }
 END_TEST
 
-START_TEST(two_changes_of_the_configuration)
+START_TEST(two_reconfigurations_at_once)
 {
     struct world *w = a_world();
     struct machine *m = machine_leader(w);
@@ -943,7 +943,7 @@ int main(void)
     tcase_add_test(tests, a_committed_entry_that_is_lost);
     tcase_add_test(tests, two_entries_of_one_index_and_term);
     tcase_add_test(tests, a_hole_in_the_log);
-    tcase_add_test(tests, two_changes_of_the_configuration);
+    tcase_add_test(tests, two_reconfigurations_at_once);
     tcase_add_test(tests, two_leaders_in_a_term);
     tcase_add_test(tests, a_leader_without_votes);
     tcase_add_test(tests, a_commit_without_a_quorum);

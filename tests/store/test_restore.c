@@ -129,7 +129,7 @@ static void print(void *context, const char *fault)
 /* Also checks everything that verify checks. */
 static void expect_sound(void)
 {
-    struct verify v = {.report = print};
+    struct verify v = {.on_fault = print};
     struct verify_store checked = {.whole = false};
 
     kv_store_close(s);

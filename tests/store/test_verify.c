@@ -78,7 +78,7 @@ static struct verify_log logged;
 
 static unsigned look(void)
 {
-    struct verify v = {.report = note};
+    struct verify v = {.on_fault = note};
 
     reported[0] = '\0';
     memset(&checked, 0, sizeof checked);

@@ -130,7 +130,7 @@ struct decision {
 };
 
 /* The rules of RFC 9110 13.1 for If-Match and If-None-Match, for entry 9. */
-START_TEST(a_command_is_decided_by_the_index_of_the_last_change)
+START_TEST(a_command_is_decided_by_the_revision_of_its_key)
 {
     static const struct decision table[] = {
         {COMMAND_SET, COMMAND_ALWAYS, 0, 0, true, COMMAND_CREATED, 9},
@@ -249,4 +249,4 @@ TEST_MAIN("command", many_keys_are_set_by_one_command, a_restore_has_four_comman
           the_entry_has_its_checksum, any_byte_may_be_in_a_key_and_a_value_may_be_empty,
           a_key_of_480_bytes_fits_and_one_of_481_is_malformed, every_truncation_and_anything_left_over_is_malformed,
           unknown_operations_and_conditions_and_a_delete_with_value_are_malformed,
-          a_command_is_decided_by_the_index_of_the_last_change)
+          a_command_is_decided_by_the_revision_of_its_key)
