@@ -59,7 +59,8 @@ enum log_level event_format(const struct raft_event *e, const struct event_names
         return say(out, size, LOG_LEVEL_WARN, "heartbeat timeout reached, starting election: term=%llu last-leader=%s",
                    term, peer);
     case RAFT_EVENT_VOTED:
-        return say(out, size, LOG_LEVEL_DEBUG, "vote granted: from=%s term=%llu tally=%llu", peer, term, index);
+        return say(out, size, LOG_LEVEL_DEBUG, "vote granted: from=%s term=%llu tally=%llu", peer, term,
+                   (unsigned long long)e->votes);
     case RAFT_EVENT_NO_QUORUM:
         return say(out, size, LOG_LEVEL_WARN, "stepping down, no quorum answers: term=%llu", term);
     case RAFT_EVENT_DISK_HANGS:

@@ -46,7 +46,7 @@ static void note_event(struct shared *s, const struct raft_event *e)
         log_info("election won: tally=%u term=%llu", member_voters(names.members) / 2 + 1, (unsigned long long)e->term);
     log_at(level, "%s", line);
     if (e->type == RAFT_EVENT_CANDIDATE)
-        log_debug("votes: needed=%llu term=%llu", (unsigned long long)e->index, (unsigned long long)e->term);
+        log_debug("votes: needed=%llu term=%llu", (unsigned long long)e->votes, (unsigned long long)e->term);
 }
 
 static bool has_news_for_main(const struct node *n, const struct shared *s)
