@@ -1,9 +1,8 @@
 /* verify.h -- checks everything that has a checksum or an order in a closed log and key-value
  * store, and changes nothing.
  *
- * The caller gets each fault as a line. LMDB's pages have no checksums: reading a damaged one may end
- * the process by a signal, so the caller runs these functions in a separate process. LMDB's list of
- * free pages is not checked. */
+ * LMDB's pages have no checksums: reading a damaged one may end the process by a signal, so the
+ * caller runs these functions in a separate process. LMDB's list of free pages is not checked. */
 #ifndef STORE_VERIFY_H
 #define STORE_VERIFY_H
 
