@@ -193,10 +193,8 @@ bool users_may(const struct user *u, enum right right, struct view key)
 
     if (!users_in_use())
         return true;
-    if (!is_known(u))
-        return false;
     pthread_mutex_lock(&lock);
-    may = grants_cover_key(u, right, key);
+    may = is_known(u) && grants_cover_key(u, right, key);
     pthread_mutex_unlock(&lock);
     return may;
 }
@@ -207,10 +205,8 @@ bool users_may_range(const struct user *u, enum right right, struct view begin, 
 
     if (!users_in_use())
         return true;
-    if (!is_known(u))
-        return false;
     pthread_mutex_lock(&lock);
-    may = grants_cover_range(u, right, begin, end);
+    may = is_known(u) && grants_cover_range(u, right, begin, end);
     pthread_mutex_unlock(&lock);
     return may;
 }
