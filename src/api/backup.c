@@ -112,7 +112,7 @@ void api_backup_get(struct exchange *x)
     enum service_consistency consistency = SERVICE_LINEARIZABLE;
     struct service_backup *b = NULL;
 
-    if (!access_may(x, RIGHT_READ, NO_KEY) || !exchange_consistency(x, &consistency))
+    if (!access_may(x, RIGHT_READ, ALL_KEYS) || !exchange_consistency(x, &consistency))
         return;
     service_backup_open(x->api->node, consistency, SERVICE_DEADLINE_MS, &b, &x->scratch->result);
     if (!result_is_ok(x, OPERATION_READ))

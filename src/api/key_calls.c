@@ -97,7 +97,7 @@ void exchange_write(struct exchange *x, const struct service_write *w, exchange_
 void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_step *next)
 {
     x->after_call = next;
-    service_call_commit_barrier(prepare_call(x, go_on), consistency);
+    service_call_scan_barrier(prepare_call(x, go_on), consistency);
     await_call(x);
 }
 

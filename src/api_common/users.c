@@ -15,8 +15,8 @@
 #define BASIC_MAX_BYTES 384 /* of the base64 of "NAME:TOKEN", with a NUL */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct grants loaded; /* guarded by `lock` */
-static _Atomic bool in_use;  /* so that a server without users takes no lock for a request */
+static struct permissions loaded; /* guarded by `lock` */
+static _Atomic bool in_use;       /* so that a server without users takes no lock for a request */
 
 static void sha256(struct view in, uint8_t out[USERS_HASH_SIZE])
 {
@@ -25,7 +25,7 @@ static void sha256(struct view in, uint8_t out[USERS_HASH_SIZE])
 
 int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
 {
-    struct grants fresh;
+    struct permissions fresh;
     int err = users_file_read(path, &fresh, why);
 
     if (err != 0)
@@ -44,14 +44,14 @@ bool users_in_use(void)
     return in_use;
 }
 
-/* ---- the grants of a token; the caller holds the lock while it uses them ---- */
+/* ---- the permissions of a token; the caller holds the lock while it uses them ---- */
 
-static int compare_token(const struct grant *g, const uint8_t token[USERS_HASH_SIZE])
+static int compare_token(const struct permission *g, const uint8_t token[USERS_HASH_SIZE])
 {
     return memcmp(g->user.token, token, USERS_HASH_SIZE);
 }
 
-/* The position of the first grant whose token is not less than this one. */
+/* The position of the first permission whose token is not less than this one. */
 static size_t position_of(const uint8_t token[USERS_HASH_SIZE])
 {
     size_t begin = 0;
@@ -68,11 +68,11 @@ static size_t position_of(const uint8_t token[USERS_HASH_SIZE])
     return begin;
 }
 
-/* The first grant from `position` on that gives the user at least that right; NULL: none. */
-static const struct grant *grant_from(size_t position, const struct user *u, enum right right)
+/* The first permission from `position` on that gives the user at least that right; NULL: none. */
+static const struct permission *permission_from(size_t position, const struct user *u, enum right right)
 {
     for (size_t i = position; i < loaded.count; i++) {
-        const struct grant *g = &loaded.items[i];
+        const struct permission *g = &loaded.items[i];
 
         if (compare_token(g, u->token) != 0)
             return NULL;
@@ -82,15 +82,16 @@ static const struct grant *grant_from(size_t position, const struct user *u, enu
     return NULL;
 }
 
-/* These two go through the grants that give the user at least that right, by ascending prefix. */
-static const struct grant *first_grant(const struct user *u, enum right right)
+/* These two go through the permissions that give the user at least that right, by ascending prefix. */
+static const struct permission *first_permission(const struct user *u, enum right right)
 {
-    return grant_from(position_of(u->token), u, right);
+    return permission_from(position_of(u->token), u, right);
 }
 
-static const struct grant *next_grant(const struct user *u, enum right right, const struct grant *previous)
+static const struct permission *next_permission(const struct user *u, enum right right,
+                                                const struct permission *previous)
 {
-    return grant_from((size_t)(previous - loaded.items) + 1, u, right);
+    return permission_from((size_t)(previous - loaded.items) + 1, u, right);
 }
 
 /* ---- who a client is ---- */
@@ -119,7 +120,7 @@ bool users_find(struct view credentials, struct user *out)
     uint8_t decoded[BASIC_MAX_BYTES] = {0};
     struct user claimed = {0};
     struct view token;
-    const struct grant *g = NULL;
+    const struct permission *g = NULL;
 
     *out = (struct user){0};
     if (!users_in_use())
@@ -129,7 +130,7 @@ bool users_find(struct view credentials, struct user *out)
         return false;
     sha256(token, claimed.token);
     pthread_mutex_lock(&lock);
-    g = first_grant(&claimed, RIGHT_STATUS);
+    g = first_permission(&claimed, RIGHT_STATUS);
     if (g != NULL)
         *out = g->user;
     pthread_mutex_unlock(&lock);
@@ -151,8 +152,8 @@ const char *users_log_name(const struct user *u)
 /* With the lock. */
 static bool grants_cover_key(const struct user *u, enum right right, struct view key)
 {
-    for (const struct grant *g = first_grant(u, right); g != NULL; g = next_grant(u, right, g)) {
-        if (right == RIGHT_STATUS || view_starts_with(key, grant_prefix(g)))
+    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(u, right, g)) {
+        if (right == RIGHT_STATUS || view_starts_with(key, permission_prefix(g)))
             return true;
     }
     return false;
@@ -168,19 +169,19 @@ static bool reaches(struct view covered_end, struct view end)
     return view_compare(end, covered_end) <= 0;
 }
 
-/* With the lock. Rights add up: the prefixes "a" and "b" together cover the range a..c. The grants
+/* With the lock. Rights add up: the prefixes "a" and "b" together cover the range a..c. The permissions
  * ascend, so one pass finds each prefix that begins where the one before it has ended. */
 static bool grants_cover_range(const struct user *u, enum right right, struct view begin, struct view end)
 {
     uint8_t buffer[COMMAND_KEY_MAX];
     struct view first_uncovered = begin;
 
-    for (const struct grant *g = first_grant(u, right); g != NULL; g = next_grant(u, right, g)) {
+    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(u, right, g)) {
         if (right == RIGHT_STATUS)
             return true;
-        if (!view_starts_with(first_uncovered, grant_prefix(g)))
+        if (!view_starts_with(first_uncovered, permission_prefix(g)))
             continue;
-        first_uncovered = txn_prefix_end(grant_prefix(g), buffer);
+        first_uncovered = txn_prefix_end(permission_prefix(g), buffer);
         if (reaches(first_uncovered, end))
             return true;
     }
@@ -224,13 +225,13 @@ static void append_keys(struct bytes *out, const char *before, struct view prefi
     bytes_append_char(out, '"');
 }
 
-static void append_granted(struct bytes *out, const struct user *u, enum right right)
+static void append_permissioned(struct bytes *out, const struct user *u, enum right right)
 {
     const char *separator = ", only";
 
     pthread_mutex_lock(&lock);
-    for (const struct grant *g = first_grant(u, right); g != NULL; g = next_grant(u, right, g)) {
-        append_keys(out, separator, grant_prefix(g));
+    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(u, right, g)) {
+        append_keys(out, separator, permission_prefix(g));
         separator = ",";
     }
     pthread_mutex_unlock(&lock);
@@ -244,5 +245,5 @@ void users_explain(const struct user *u, enum right right, struct view key, stru
         bytes_printf(out, "%s may not ", u->name);
         append_keys(out, users_file_right_name(right), key);
     }
-    append_granted(out, u, right);
+    append_permissioned(out, u, right);
 }

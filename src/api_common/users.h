@@ -12,7 +12,8 @@
 
 #define USERS_HASH_SIZE 32 /* SHA-256 */
 
-#define NO_KEY view_of("", 0) /* for a right that needs none; also the prefix of all keys */
+#define NO_KEY   view_of("", 0) /* for a right that needs none */
+#define ALL_KEYS view_of("", 0) /* as a prefix */
 
 /* Each right includes those before it. Every user has RIGHT_STATUS. */
 enum right { RIGHT_STATUS, RIGHT_READ, RIGHT_WRITE, RIGHT_ADMIN };

@@ -1,4 +1,4 @@
-/* A line of the file is "NAME RIGHT[,RIGHT...] sha256:HASH...". It gives one grant for each of its
+/* A line of the file is "NAME RIGHT[,RIGHT...] sha256:HASH...". It gives one permission for each of its
  * rights and each of its hashes. No message quotes the word in the place of a hash, since an
  * operator may have put the token itself there by mistake. */
 #include "api_common/users_file.h"
@@ -14,9 +14,9 @@
 #include "base/check.h"
 #include "base/text.h"
 
-#define GRANTS_MAX     10000
-#define FILE_MAX_MIB   4
-#define FILE_MAX_BYTES (FILE_MAX_MIB << 20)
+#define PERMISSIONS_MAX 10000
+#define FILE_MAX_MIB    4
+#define FILE_MAX_BYTES  (FILE_MAX_MIB << 20)
 
 #define BLANKS      " \t\r\n"
 #define LINE_ENDS   "\r\n"
@@ -58,7 +58,7 @@ static bool parse_hash(const char *word, struct user *user)
     return OPENSSL_hexstr2buf_ex(user->token, sizeof user->token, NULL, digits, '\0') == 1;
 }
 
-static bool parse_right_name(struct view name, struct grant *g)
+static bool parse_right_name(struct view name, struct permission *g)
 {
     for (unsigned right = RIGHT_STATUS; right <= RIGHT_ADMIN; right++) {
         if (view_equal(name, view_of_text(right_names[right]))) {
@@ -69,11 +69,11 @@ static bool parse_right_name(struct view name, struct grant *g)
     return false;
 }
 
-static bool parse_prefix(struct view encoded, struct grant *g)
+static bool parse_prefix(struct view encoded, struct permission *g)
 {
     size_t size = 0;
 
-    /* "read:" is refused, so that a template with an unset variable does not grant all keys. */
+    /* "read:" is refused, so that a template with an unset variable does not permission all keys. */
     if (encoded.size == 0)
         return false;
     if (text_percent_decode(encoded, g->prefix, sizeof g->prefix, &size) != 0)
@@ -84,7 +84,7 @@ static bool parse_prefix(struct view encoded, struct grant *g)
 }
 
 /* `text` is "RIGHT" or "RIGHT:PREFIX". */
-static bool parse_right(struct view text, struct grant *g)
+static bool parse_right(struct view text, struct permission *g)
 {
     struct view prefix = text;
     const struct view name = text_cut(&prefix, ':');
@@ -99,20 +99,20 @@ static bool parse_right(struct view text, struct grant *g)
     return parse_prefix(prefix, g);
 }
 
-/* ---- a line; `all` is the array of the grants so far ---- */
+/* ---- a line; `all` is the array of the permissions so far ---- */
 
 static size_t count_of(const struct bytes *all)
 {
-    return all->size / sizeof(struct grant);
+    return all->size / sizeof(struct permission);
 }
 
-/* Refuses a user whose name or token is in one of the first `count` grants. */
+/* Refuses a user whose name or token is in one of the first `count` permissions. */
 static int check_unique(const struct user *user, const struct bytes *all, size_t count, struct why *why)
 {
-    const struct grant *grants = (const struct grant *)all->data;
+    const struct permission *permissions = (const struct permission *)all->data;
 
     for (size_t i = 0; i < count; i++) {
-        const struct user *other = &grants[i].user;
+        const struct user *other = &permissions[i].user;
 
         if (strcmp(other->name, user->name) == 0 || memcmp(other->token, user->token, sizeof user->token) == 0)
             return why_set(why, ERR_INVALID, "the name or a token of %s comes twice", other->name);
@@ -120,12 +120,12 @@ static int check_unique(const struct user *user, const struct bytes *all, size_t
     return 0;
 }
 
-/* Appends a grant for each right of "RIGHT[,RIGHT...]", until `all` overflows. */
-static int add_grants(const struct user *user, struct view rights, struct bytes *all, struct why *why)
+/* Appends a permission for each right of "RIGHT[,RIGHT...]", until `all` overflows. */
+static int add_permissions(const struct user *user, struct view rights, struct bytes *all, struct why *why)
 {
     while (rights.size > 0 && !all->overflow) {
         const struct view right = text_cut(&rights, ',');
-        struct grant g = {.user = *user};
+        struct permission g = {.user = *user};
 
         if (!parse_right(right, &g))
             return why_set(why, ERR_INVALID, "unknown right %.*s", (int)right.size, (const char *)right.data);
@@ -162,13 +162,13 @@ static int parse_words(char *line, struct bytes *all, struct why *why)
         err = check_unique(&user, all, of_earlier_lines, why);
         if (err != 0)
             return err;
-        err = add_grants(&user, view_of_text(rights), all, why);
+        err = add_permissions(&user, view_of_text(rights), all, why);
         if (err != 0)
             return err;
         hash = strtok_r(NULL, BLANKS, &rest);
     } while (!ends_line(hash));
     if (all->overflow)
-        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", GRANTS_MAX);
+        return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", PERMISSIONS_MAX);
     return 0;
 }
 
@@ -227,14 +227,14 @@ static bool is_unfit(const char *path)
     return !S_ISREG(st.st_mode) || st.st_size > FILE_MAX_BYTES;
 }
 
-static int compare_grants(const void *a, const void *b)
+static int compare_permissions(const void *a, const void *b)
 {
-    return memcmp(a, b, sizeof(struct grant));
+    return memcmp(a, b, sizeof(struct permission));
 }
 
-int users_file_read(const char *path, struct grants *out, struct why *why)
+int users_file_read(const char *path, struct permissions *out, struct why *why)
 {
-    struct bytes all = {.limit = GRANTS_MAX * sizeof(struct grant)};
+    struct bytes all = {.limit = PERMISSIONS_MAX * sizeof(struct permission)};
     FILE *file = NULL;
     int err = 0;
 
@@ -250,7 +250,7 @@ int users_file_read(const char *path, struct grants *out, struct why *why)
         return err;
     }
     CHECK(all.data != NULL);
-    qsort(all.data, count_of(&all), sizeof(struct grant), compare_grants);
-    *out = (struct grants){.items = (struct grant *)all.data, .count = count_of(&all)};
+    qsort(all.data, count_of(&all), sizeof(struct permission), compare_permissions);
+    *out = (struct permissions){.items = (struct permission *)all.data, .count = count_of(&all)};
     return 0;
 }

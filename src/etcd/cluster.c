@@ -54,7 +54,7 @@ static void answer_members(struct rpc *r)
 
 static void after_linearizable_barrier(struct rpc *r)
 {
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     answer_members(r);
 }

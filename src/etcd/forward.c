@@ -7,7 +7,7 @@
  *       |                                                       handler does the work
  *       | <--- answer   take_answer <------- message ---------- send_answer
  *
- * Both messages are a struct etcd_forwarded, and have the same id. Only a request names its sender,
+ * Both messages are a struct etcd_envelope, and have the same id. Only a request names its sender,
  * which tells the two apart. A message arrives once or not at all.
  *
  * A write must not be applied twice. So it is sent again only if it cannot have been applied: it
@@ -33,13 +33,14 @@
 /* ---- messages ---- */
 
 /* False: the message was not sent, as there is no link to that member or its queue is full. */
-static bool send_message(struct rpc *r, uint64_t member, const struct etcd_forwarded *message)
+static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envelope *message)
 {
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
     bool is_sent;
 
-    /* As an item of a list, so that the receiver can split messages that arrive together. */
-    pb_nest(&encoded, etcd_forwards, message);
+    /* As an item of the one field of etcd_envelopes, which is a list. So the receiver can split
+     * messages that arrive together. */
+    pb_nest(&encoded, etcd_envelopes, message);
     is_sent = service_send(r->api->node, member, &encoded);
     bytes_clear(&encoded);
     return is_sent;
@@ -73,7 +74,7 @@ static void decode_user(struct view in, struct rpc_caller *caller)
  * with both. */
 static void send_answer(struct rpc *r)
 {
-    const struct etcd_forwarded answer = {
+    const struct etcd_envelope answer = {
         .id = r->caller.message_id,
         .message = bytes_view(&r->answer),
         .status = r->status,
@@ -85,7 +86,7 @@ static void send_answer(struct rpc *r)
     rpc_close(r);
 }
 
-static void serve_request(struct etcd *e, const struct etcd_forwarded *request)
+static void serve_request(struct etcd *e, const struct etcd_envelope *request)
 {
     /* An rpc without a client keeps its answer, and wakes its transport when it has ended. */
     static const struct rpc_transport transport = {.wake = send_answer};
@@ -104,14 +105,14 @@ static void serve_request(struct etcd *e, const struct etcd_forwarded *request)
 
 static struct rpc_list *bucket_of(struct etcd *e, uint64_t id)
 {
-    return &e->forwarded[id % FORWARDED_BUCKETS];
+    return &e->unanswered[id % UNANSWERED_BUCKETS];
 }
 
 void forward_request(struct rpc *r, uint64_t leader)
 {
     struct rpc_forwarding *f = &r->forwarding;
     struct bytes user = {.limit = BYTES_NO_LIMIT};
-    struct etcd_forwarded request;
+    struct etcd_envelope request;
 
     CHECK(r->course.state == RPC_IDLE);
     CHECK(r->caller.member == 0);
@@ -121,9 +122,9 @@ void forward_request(struct rpc *r, uint64_t leader)
     f->sent_ms = r->api->loop->now_ms;
     f->leader_seen_ms = f->sent_ms;
     encode_user(&r->caller, &user);
-    request = (struct etcd_forwarded){
+    request = (struct etcd_envelope){
         .id = (int64_t)f->id,
-        .from = r->header.member_id, /* this member */
+        .from = r->header.member_id, /* this member's id, from the wait that has led here */
         .method = view_of_text(r->method->grpc_path),
         .user = bytes_view(&user),
         .message = bytes_view(&r->request_bytes),
@@ -165,8 +166,8 @@ static void try_again(struct rpc *r)
     rpc_handle(r);
 }
 
-/* The request or its answer may have been lost with a link. */
-static void check_on_read(struct rpc *r)
+/* For a read or a renewal. The request or its answer may have been lost with a link. */
+static void check_on_repeatable(struct rpc *r)
 {
     const bool is_overdue = r->api->loop->now_ms >= r->forwarding.sent_ms + REPEAT_MS;
 
@@ -201,17 +202,17 @@ void forward_tick(struct rpc *r)
     else if (r->course.state == RPC_FORWARDED && r->course.writes)
         check_on_write(r);
     else if (r->course.state == RPC_FORWARDED)
-        check_on_read(r);
+        check_on_repeatable(r);
 }
 
 /* After a hand-over this member mostly knows the next leader already, so the first new try is made
  * at once. Further ones wait for a tick, or they would spin until an election has ended. */
-static void take_refusal(struct rpc *r)
+static void take_not_leader(struct rpc *r)
 {
-    const bool is_first = !r->forwarding.was_refused;
+    const bool is_first = !r->forwarding.has_met_non_leader;
 
     r->course.state = RPC_AWAITING_LEADER;
-    r->forwarding.was_refused = true;
+    r->forwarding.has_met_non_leader = true;
     if (is_first)
         try_again(r);
 }
@@ -227,21 +228,21 @@ static void after_barrier(struct rpc *r)
 }
 
 /* The error is complete with its prefix, so it is copied and not made by rpc_fail. */
-static void take_outcome(struct rpc *r, const struct etcd_forwarded *answer)
+static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
 {
     r->course.state = RPC_IDLE;
     r->status = (enum grpc_status)answer->status;
     if (answer->error.size > 0)
         (void)text_copy(r->error, sizeof r->error, answer->error);
     bytes_append(&r->answer, answer->message.data, answer->message.size);
-    /* The client gets the answer to a write only when this member has applied it, too. Then even a
-     * stale read here shows the client its own write. */
+    /* The answer to a write waits until this member has applied it, too, so that even a stale read
+     * here shows the client its own write. */
     if (r->course.writes && r->status == GRPC_OK)
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_barrier);
 }
 
 /* NULL: its client has gone, or it has given up on this try. */
-static struct rpc *find_forwarded(struct etcd *e, uint64_t id)
+static struct rpc *find_unanswered(struct etcd *e, uint64_t id)
 {
     struct rpc *r = LIST_FIRST(bucket_of(e, id));
 
@@ -250,15 +251,15 @@ static struct rpc *find_forwarded(struct etcd *e, uint64_t id)
     return r;
 }
 
-static void take_answer(struct etcd *e, const struct etcd_forwarded *answer)
+static void take_answer(struct etcd *e, const struct etcd_envelope *answer)
 {
-    struct rpc *r = find_forwarded(e, (uint64_t)answer->id);
+    struct rpc *r = find_unanswered(e, (uint64_t)answer->id);
 
     if (r == NULL)
         return;
     forward_cancel(r); /* no other answer is awaited */
     if (answer->status == GRPC_NOT_LEADER)
-        take_refusal(r);
+        take_not_leader(r);
     else
         take_outcome(r, answer);
     rpc_advance(r);
@@ -271,10 +272,10 @@ void forward_receive(struct etcd *e)
     struct bytes received = service_receive(e->api->node);
     struct view list = bytes_view(&received);
     struct view encoded;
-    struct etcd_forwarded message;
+    struct etcd_envelope message;
 
     /* After a message that does not decode, the rest is dropped as if it had been lost. */
-    while (pb_take(&list, &encoded) && pb_decode(etcd_forwarded, encoded, &message)) {
+    while (pb_take(&list, &encoded) && pb_decode(etcd_envelope, encoded, &message)) {
         const bool is_request = message.from != 0;
 
         if (is_request)

@@ -44,7 +44,7 @@ static bool steps_have_run(struct rpc *r)
 
 static bool write_is_applied(struct rpc *r)
 {
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return false;
     return steps_have_run(r);
 }
@@ -53,13 +53,13 @@ static bool write_is_applied(struct rpc *r)
  * The client must not get "too many requests" here, which says that nothing was applied. */
 static void respond_to_write(struct rpc *r, rpc_step *respond)
 {
-    if (r->found.size > RPC_UNSENT_MAX_BYTES && rpc_memory_is_spent(r))
-        bytes_clear(&r->found);
-    if (r->found.size == 0) {
+    if (r->fetched.size > RPC_UNSENT_MAX_BYTES && rpc_memory_is_spent(r))
+        bytes_clear(&r->fetched);
+    if (r->fetched.size == 0) {
         rpc_fail(r, GRPC_INTERNAL, "raftd has applied this request, but its answer is too large");
         return;
     }
-    if (r->found.size > RPC_LOOP_ANSWER_MAX_BYTES)
+    if (r->fetched.size > RPC_LOOP_ANSWER_MAX_BYTES)
         rpc_offload(r, respond);
     else
         respond(r);
@@ -97,7 +97,7 @@ static void read_range(struct rpc *r)
 
 static void after_range_barrier(struct rpc *r)
 {
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     rpc_offload(r, read_range);
 }
@@ -112,7 +112,7 @@ static bool key_answers_request(const struct rpc *r, const struct etcd_range_req
     return past_key_is_unchanged(r, (uint64_t)q->revision);
 }
 
-/* Replaces the value in r->found by the output that the READ of this key would have made, so that
+/* Replaces the value in r->fetched by the output that the READ of this key would have made, so that
  * one function makes the response to every Range. */
 static void make_output_of_key(struct rpc *r)
 {
@@ -120,25 +120,25 @@ static void make_output_of_key(struct rpc *r)
     const struct txn_item end = {.kind = TXN_ITEM_RANGE_END,
                                  .count = record_exists(record) ? 1 : 0,
                                  .store_revision = r->result->store_revision};
-    struct bytes value = bytes_move(&r->found); /* record->value is a view of it */
+    struct bytes value = bytes_move(&r->fetched); /* record->value is a view of it */
 
     if (record_exists(record) && !r->request.range.count_only)
-        txn_output_add_record(&r->found, record);
-    txn_output_add(&r->found, &end);
+        txn_output_add_record(&r->fetched, record);
+    txn_output_add(&r->fetched, &end);
     bytes_clear(&value);
 }
 
 static void after_key_read(struct rpc *r)
 {
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     if (!key_answers_request(r, &r->request.range)) {
         /* The read of the key has served as the barrier. */
-        bytes_clear(&r->found);
+        bytes_clear(&r->fetched);
         rpc_offload(r, read_range);
         return;
     }
-    if (!rpc_has_room(r, r->found.size))
+    if (!rpc_has_room(r, r->fetched.size))
         return;
     make_output_of_key(r);
     kv_response_to_range(r);
@@ -240,7 +240,7 @@ static void read_txn_steps(struct rpc *r)
 
 static void after_txn_barrier(struct rpc *r)
 {
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     rpc_offload(r, read_txn_steps);
 }
@@ -261,7 +261,7 @@ void kv_handle_txn(struct rpc *r)
 
 static void after_compact_barrier(struct rpc *r)
 {
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     if (r->request.at.revision > r->header.revision) {
         rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);

@@ -58,8 +58,8 @@ static bool encode_steps(const struct plan *p)
     struct rpc *r = p->rpc;
 
     for (unsigned i = 0; i < p->count; i++)
-        txn_append(&r->steps, &step_at(p, i)->step);
-    if (r->steps.size > COMMAND_PART_MAX) {
+        txn_append(&r->txn_steps, &step_at(p, i)->step);
+    if (r->txn_steps.size > COMMAND_PART_MAX) {
         rpc_fail(r, GRPC_INVALID, KV_TOO_LARGE);
         return false;
     }

@@ -1,7 +1,7 @@
 /* kv_plan.h -- turns a request of the service KV into the steps of one transaction (wire/txn.h).
  *
  * Each function checks the whole request, with the user's rights, and appends the steps to
- * r->steps. False: the rpc has failed. kv_response.c walks the request in the same order, and
+ * r->txn_steps. False: the rpc has failed. kv_response.c walks the request in the same order, and
  * expects the output of exactly these steps:
  *
  *     Range          READ

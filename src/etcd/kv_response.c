@@ -20,7 +20,7 @@ struct response {
 
 static struct response response_begin(struct rpc *r)
 {
-    return (struct response){.out = &r->answer, .output = bytes_view(&r->found), .header = r->header};
+    return (struct response){.out = &r->answer, .output = bytes_view(&r->fetched), .header = r->header};
 }
 
 static struct txn_item take_item(struct response *response)

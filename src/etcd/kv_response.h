@@ -12,7 +12,7 @@
 #include "wire/record.h"
 
 /* Each is a step that appends the response for r->request to r->answer, in the event loop or
- * offloaded. r->found must have the whole output. */
+ * offloaded. r->fetched must have the whole output. */
 void kv_response_to_range(struct rpc *r);
 void kv_response_to_put(struct rpc *r);
 void kv_response_to_delete(struct rpc *r);

@@ -4,10 +4,10 @@
  *
  * The functions of a method stand together; read them from the handler upwards. A handler does not
  * block: it begins a wait, and names the function after_... that the event loop calls when the wait
- * is over (rpc.h). If only the leader can go on, rpc_succeeded forwards the request there, and the
- * leader's handler answers it.
+ * is over (rpc.h). If only the leader can go on, rpc_check_result forwards the request there, and
+ * the leader's handler answers it.
  *
- * The functions build_..._txn encode a transaction of the store (wire/txn.h) into r->steps. */
+ * The functions build_..._txn encode a transaction of the store (wire/txn.h) into r->txn_steps. */
 #include "etcd/lease.h"
 
 #include <sys/param.h>
@@ -42,7 +42,7 @@ static void after_grant(struct rpc *r)
 {
     const struct etcd_grant_request *granted = &r->request.grant;
 
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     if (r->result->code == SERVICE_CONDITION_FAILED) {
         rpc_fail(r, GRPC_PRECONDITION, "lease already exists");
@@ -63,7 +63,7 @@ static int64_t choose_ttl_s(const struct etcd_grant_request *q)
 {
     /* While this lease exists, lease_raise_revision cannot grant it again. So it must end soon,
      * even if a client asks for its id. */
-    if ((uint64_t)q->ID == RECORD_LEASE_REVISION)
+    if ((uint64_t)q->ID == RECORD_RAISING_LEASE_ID)
         return TTL_MIN_S;
     return MAX(q->TTL, TTL_MIN_S);
 }
@@ -85,8 +85,8 @@ static void build_grant_txn(struct rpc *r, const struct etcd_grant_request *q)
     CHECK(q->ID != NO_ID);
     CHECK(q->TTL >= TTL_MIN_S);
     CHECK(q->TTL <= TTL_MAX_S);
-    txn_append(&r->steps, &if_absent);
-    txn_append(&r->steps, &put);
+    txn_append(&r->txn_steps, &if_absent);
+    txn_append(&r->txn_steps, &put);
 }
 
 void lease_handle_grant(struct rpc *r)
@@ -97,7 +97,8 @@ void lease_handle_grant(struct rpc *r)
         rpc_fail(r, GRPC_OUT_OF_RANGE, "too large lease TTL");
         return;
     }
-    /* The request takes what the member chooses, so that after_grant finds it there. */
+    /* The decoded request takes what the member chooses, so that after_grant finds it there. A
+     * request that is forwarded goes as it came, and the leader chooses again. */
     q->TTL = choose_ttl_s(q);
     if (q->ID == NO_ID)
         q->ID = choose_id(r);
@@ -105,11 +106,12 @@ void lease_handle_grant(struct rpc *r)
     rpc_write_steps(r, after_grant);
 }
 
-/* The store counts the grant of this one lease as a change (record.h). The member sends the request
- * to itself as a client would, so that it is forwarded to the leader like any other. */
+/* A watch that cannot begin at the present revision needs a newer one (watch_events.c). The store
+ * counts the grant of this one lease as a change (record.h). The member sends the request to itself
+ * as a client would, so that it is forwarded to the leader like any other. */
 void lease_raise_revision(const struct rpc *cause)
 {
-    const struct etcd_grant_request grant = {.ID = (int64_t)RECORD_LEASE_REVISION};
+    const struct etcd_grant_request grant = {.ID = (int64_t)RECORD_RAISING_LEASE_ID};
     struct bytes encoded = {.limit = GRANT_REQUEST_MAX};
 
     pb_encode(&encoded, etcd_grant_request, &grant);
@@ -127,7 +129,7 @@ static void after_revoke(struct rpc *r)
 {
     const struct command_failures *failed = &r->result->applied.failed;
 
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     if (command_failures_has(failed, COMPARISON_EXISTS)) {
         rpc_fail(r, GRPC_NOT_FOUND, LEASE_NOT_FOUND);
@@ -141,10 +143,10 @@ static void after_revoke(struct rpc *r)
 }
 
 /* A revocation deletes keys, so only a user who may write all keys may revoke the lease of another.
- * The empty key is the prefix of all keys. Without -users every client has this right. */
+ * Without -users every client has this right. */
 static bool may_revoke_any_lease(const struct user *user)
 {
-    return users_may(user, RIGHT_WRITE, NO_KEY);
+    return users_may(user, RIGHT_WRITE, ALL_KEYS);
 }
 
 /* The transaction: if the lease has a record, and if that names this user, then delete it. The
@@ -168,10 +170,10 @@ static void build_revoke_txn(struct rpc *r, uint64_t id)
     const struct txn_step erase = {.kind = TXN_DELETE, .key = key};
 
     CHECK(id != NO_ID);
-    txn_append(&r->steps, &if_exists);
+    txn_append(&r->txn_steps, &if_exists);
     if (!may_revoke_any_lease(&r->caller.user))
-        txn_append(&r->steps, &if_owner);
-    txn_append(&r->steps, &erase);
+        txn_append(&r->txn_steps, &if_owner);
+    txn_append(&r->txn_steps, &erase);
 }
 
 void lease_handle_revoke(struct rpc *r)
@@ -193,7 +195,7 @@ void lease_handle_revoke(struct rpc *r)
  * may renew other leases, too. Its answer has the time to live 0. */
 static void after_renewal(struct rpc *r)
 {
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     rpc_answer(r, &(struct etcd_lease_response){.ID = r->request.lease.ID, .TTL = granted_ttl_s(r)});
 }
@@ -221,7 +223,7 @@ static void append_leased_keys(struct rpc *r)
     CHECK(rpc_is_offloaded(r));
     if (!rpc_read_leased(r, (uint64_t)r->request.lease.ID))
         return;
-    output = bytes_view(&r->found);
+    output = bytes_view(&r->fetched);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
         if (!users_may(&r->caller.user, RIGHT_READ, item.record.key)) {
             rpc_fail(r, GRPC_DENIED, "permission denied");
@@ -238,7 +240,7 @@ static void after_lease_read(struct rpc *r)
     const int64_t granted_s = granted_ttl_s(r);
     uint64_t left_ms = 0;
 
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     if (granted_s == 0) {
         rpc_answer(r, &(struct etcd_lease_response){.ID = q->ID, .TTL = TTL_OF_NO_LEASE});
@@ -246,9 +248,9 @@ static void after_lease_read(struct rpc *r)
     }
 
     /* Only the leader has the countdown. Another member gets SERVICE_NOT_LEADER here, and
-     * rpc_succeeded, which looks at r->result->code, then forwards the request. */
+     * rpc_check_result, which looks at r->result->code, then forwards the request. */
     r->result->code = service_time_left(r->api->node, &r->result->found, &left_ms);
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     rpc_answer(r,
                &(struct etcd_lease_response){.ID = q->ID, .TTL = (int64_t)left_ms / MS_PER_S, .grantedTTL = granted_s});
@@ -277,7 +279,7 @@ static void build_list_txn(struct rpc *r)
     const struct txn_step read = {
         .kind = TXN_READ, .key = record_lease_key(NO_ID, key_buffer), .end = TXN_END_OF_KEYS, .limit = TXN_NO_LIMIT};
 
-    txn_append(&r->steps, &read);
+    txn_append(&r->txn_steps, &read);
 }
 
 static void list_leases(struct rpc *r)
@@ -290,12 +292,12 @@ static void list_leases(struct rpc *r)
     build_list_txn(r);
     if (!rpc_read_steps(r))
         return;
-    output = bytes_view(&r->found);
+    output = bytes_view(&r->fetched);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
         const uint64_t id = record_lease_id(item.record.key);
         const struct etcd_lease_request listed = {.ID = (int64_t)id};
 
-        if (id != RECORD_LEASE_REVISION) /* that lease is raftd's own */
+        if (id != RECORD_RAISING_LEASE_ID) /* that lease is raftd's own */
             pb_nest(&r->answer, leases, &listed);
     }
     rpc_answer(r, NULL); /* adds the header */
@@ -305,7 +307,7 @@ static void list_leases(struct rpc *r)
  * There may be many, so the event loop does not read them itself. */
 static void after_list_barrier(struct rpc *r)
 {
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     rpc_offload(r, list_leases);
 }

@@ -100,7 +100,7 @@ static void read_hash(struct rpc *r)
 
 static void after_hash_barrier(struct rpc *r)
 {
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     rpc_offload(r, read_hash);
 }
@@ -167,14 +167,14 @@ static void send_next_blob(struct rpc *r)
     bool has_blob = false;
 
     CHECK(rpc_is_offloaded(r));
-    bytes_reset(&r->found);
-    has_blob = service_backup_read(s->backup, BLOB_BYTES, &r->found);
+    bytes_reset(&r->fetched);
+    has_blob = service_backup_read(s->backup, BLOB_BYTES, &r->fetched);
     if (service_backup_failed(s->backup)) {
         rpc_fail(r, GRPC_INTERNAL, "raftd cannot read the backup that it has written");
         return;
     }
     if (has_blob) {
-        answer_blob(r, s, bytes_view(&r->found));
+        answer_blob(r, s, bytes_view(&r->fetched));
         rpc_offload_when_sent(r, send_next_blob);
     } else {
         answer_seal(r, s);
@@ -188,7 +188,7 @@ static void open_backup(struct rpc *r)
 
     CHECK(rpc_is_offloaded(r));
     service_backup_open(r->api->node, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &s->backup, r->result);
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     s->unsent_bytes = roundup(service_backup_info(s->backup)->size, DUMP_SEAL_BLOCK);
     s->sha256 = EVP_MD_CTX_new();
@@ -203,7 +203,7 @@ static void after_backup_barrier(struct rpc *r)
 {
     static const struct rpc_hooks hooks = {.end = free_backup_stream};
 
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     rpc_keep(r, &hooks, xcalloc(1, sizeof(struct backup_stream)));
     rpc_offload(r, open_backup);
@@ -212,7 +212,7 @@ static void after_backup_barrier(struct rpc *r)
 void maintenance_handle_snapshot(struct rpc *r)
 {
     /* The empty key is the prefix of all keys. */
-    if (!rpc_may(r, RIGHT_READ, NO_KEY, NO_KEY))
+    if (!rpc_may(r, RIGHT_READ, ALL_KEYS, NO_KEY))
         return;
     rpc_barrier(r, SERVICE_LINEARIZABLE, after_backup_barrier);
 }

@@ -254,7 +254,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
 
 /* These are raftd's own, between members (forward.c). */
 #define ETCD_FORWARD_MESSAGES(M, F) \
-    M(forwarded, \
+    M(envelope, \
       F(1, INT, id, ) \
       F(2, INT, from, ) \
       F(3, TEXT, method, ) \
@@ -262,8 +262,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(5, BYTES, message, ) \
       F(6, INT, status, ) \
       F(7, TEXT, error, )) \
-    M(forwards, \
-      F(1, MESSAGE, all, .fields = etcd_forwarded, .repeated = true))
+    M(envelopes, \
+      F(1, MESSAGE, all, .fields = etcd_envelope, .repeated = true))
 
 #define ETCD_MESSAGES(M, F) \
     ETCD_COMMON_MESSAGES(M, F) \

@@ -86,7 +86,7 @@ static const struct rpc_method methods[] = {
      .request = etcd_members_request,
      .response = etcd_members_response,
      .handle = cluster_handle_member_list,
-     .is_open = true},
+     .needs_no_token = true},
 
     {.grpc_path = "/etcdserverpb.Maintenance/Status",
      .gateway_path = "maintenance/status",
@@ -121,14 +121,14 @@ static const struct rpc_method methods[] = {
      .request = etcd_authenticate_request,
      .response = etcd_authenticate_response,
      .handle = auth_handle_authenticate,
-     .is_open = true},
+     .needs_no_token = true},
 
     {.grpc_path = "/grpc.health.v1.Health/Check",
      .gateway_path = "health",
      .request = etcd_empty,
      .response = etcd_health_response,
      .handle = health_handle_check,
-     .is_open = true},
+     .needs_no_token = true},
 };
 
 const struct rpc_method *method_of_grpc_path(struct view path)

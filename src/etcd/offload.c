@@ -25,7 +25,7 @@ static void run_step(void *rpc)
     if (!atomic_load(&r->course.is_closed))
         step(r);
     r->result = &r->api->scratch->result;
-    bytes_clear(&r->found);
+    bytes_clear(&r->fetched);
     rpc_send(r);
 }
 
@@ -68,7 +68,7 @@ void rpc_offload_when_sent(struct rpc *r, rpc_step *step)
 static void begin_read(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
-    bytes_reset(&r->found);
+    bytes_reset(&r->fetched);
 }
 
 static bool end_read(struct rpc *r)
@@ -78,22 +78,22 @@ static bool end_read(struct rpc *r)
         rpc_fail(r, GRPC_EXHAUSTED, "raftd reads at most 256 MiB at once: read the range in parts, with a limit");
         return false;
     }
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return false;
-    return rpc_has_room(r, r->found.size);
+    return rpc_has_room(r, r->fetched.size);
 }
 
 bool rpc_read_steps(struct rpc *r)
 {
     begin_read(r);
-    service_read_steps(r->api->node, r->read_index, bytes_view(&r->steps), &r->found, r->result);
+    service_read_steps(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->fetched, r->result);
     return end_read(r);
 }
 
 bool rpc_read_leased(struct rpc *r, uint64_t lease)
 {
     begin_read(r);
-    service_read_leased(r->api->node, r->read_index, lease, &r->found, r->result);
+    service_read_leased(r->api->node, r->read_index, lease, &r->fetched, r->result);
     return end_read(r);
 }
 

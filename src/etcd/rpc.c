@@ -53,10 +53,10 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     r->caller = (struct rpc_caller){.transport = transport, .connection = connection, .address = "-"};
     r->result = &r->api->scratch->result;
     bytes_init(&r->request_bytes, BYTES_NO_LIMIT);
-    bytes_init(&r->steps, BYTES_NO_LIMIT);
-    bytes_init(&r->found, TXN_OUTPUT_MAX);
+    bytes_init(&r->txn_steps, BYTES_NO_LIMIT);
+    bytes_init(&r->fetched, TXN_OUTPUT_MAX);
     bytes_init(&r->answer, BYTES_NO_LIMIT);
-    r->course.call = call_new(&r->api->calls, rpc_call_ended, r, &r->found);
+    r->course.call = call_new(&r->api->calls, rpc_call_ended, r, &r->fetched);
     r->course.began_us = clock_now_us();
     bytes_init(&r->input.frames, 2 * rpc_request_max(e));
     r->input.since_ms = now_ms(r);
@@ -102,7 +102,7 @@ bool rpc_admit(struct rpc *r)
     r->course.is_admitted = true;
     if (r->status != GRPC_OK)
         return false;
-    if (!r->method->is_open && !rpc_may(r, RIGHT_STATUS, NO_KEY, NO_KEY))
+    if (!r->method->needs_no_token && !rpc_may(r, RIGHT_STATUS, NO_KEY, NO_KEY))
         return false;
     return rpc_has_room(r, r->input.frames.size);
 }
@@ -157,8 +157,8 @@ void rpc_close(struct rpc *r)
         return;
     end(r);
     bytes_clear(&r->request_bytes);
-    bytes_clear(&r->steps);
-    bytes_clear(&r->found);
+    bytes_clear(&r->txn_steps);
+    bytes_clear(&r->fetched);
     bytes_clear(&r->answer);
     bytes_clear(&r->output.queued);
     bytes_clear(&r->output.sending);
@@ -309,7 +309,7 @@ void rpc_count_bytes(struct rpc *r)
 {
     const size_t before = r->course.held_bytes;
 
-    r->course.held_bytes = sizeof *r + r->input.frames.capacity + r->request_bytes.size + r->found.size +
+    r->course.held_bytes = sizeof *r + r->input.frames.capacity + r->request_bytes.size + r->fetched.size +
                            r->output.queued.size + r->output.sending.size;
     /* If it holds less than before, the difference wraps round, and so does the sum. */
     atomic_fetch_add(&r->etcd->held_bytes, r->course.held_bytes - before);
@@ -321,7 +321,7 @@ void rpc_handle(struct rpc *r)
 {
     CHECK(loop_is_this_thread(r->api->loop));
     CHECK(r->course.state == RPC_IDLE);
-    bytes_reset(&r->steps);
+    bytes_reset(&r->txn_steps);
     r->method->handle(r);
 }
 
@@ -330,7 +330,7 @@ static void begin_request(struct rpc *r)
     r->course.has_request = true;
     r->course.began_us = clock_now_us();
     r->input.since_ms = now_ms(r);
-    r->forwarding.was_refused = false;
+    r->forwarding.has_met_non_leader = false;
     if (rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request))
         rpc_handle(r);
 }
@@ -350,7 +350,7 @@ static void end_with_input(struct rpc *r)
 
 /* Sends the answer of the last step, and does the next thing that an idle rpc can. Returns whether
  * that was a request, after which there may be more to do. */
-static bool take_turn(struct rpc *r)
+static bool proceed(struct rpc *r)
 {
     const bool had_room = output_has_room(r);
 
@@ -383,7 +383,7 @@ void rpc_advance(struct rpc *r)
     if (!r->course.is_admitted || is_receiving(r))
         (void)rpc_admit(r);
     while (has_more && r->course.state == RPC_IDLE && r->status == GRPC_OK)
-        has_more = take_turn(r);
+        has_more = proceed(r);
     if (rpc_is_offloaded(r))
         return;
     if (r->status != GRPC_OK || rpc_has_ended(r))

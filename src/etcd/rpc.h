@@ -8,6 +8,8 @@
  *     it ends the rpc in error    rpc_fail, or a function that returns false
  *     it names the next step      rpc_get, rpc_write, rpc_offload ...
  *
+ * A step that offloads may also begin the answer, which the next step completes.
+ *
  * Steps run in the event loop and must not block, except for those given to rpc_offload. A
  * transport takes the output when its client has room, so a slow client stops its own rpcs and
  * costs no more memory. transport.h has the functions for transports. */
@@ -70,9 +72,9 @@ struct rpc_method {
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
-    bool is_open;  /* with -users it needs no token */
-    bool is_local; /* each member answers it itself: a forwarded one is refused */
-    bool is_watch; /* it answers without end, so the gateway ends it with the client's input */
+    bool needs_no_token; /* even with -users */
+    bool is_local;       /* each member answers it itself: a forwarded one is refused */
+    bool is_watch;       /* it waits without end, so the gateway ends it with its input */
 };
 
 /* The fields are views of rpc.request_bytes. */
@@ -157,12 +159,12 @@ struct rpc_output {
 
 /* The way of a request to the leader. forward.c owns it. */
 struct rpc_forwarding {
-    LIST_ENTRY(rpc) same_bucket; /* in etcd.forwarded, while RPC_FORWARDED */
+    LIST_ENTRY(rpc) same_bucket; /* in etcd.unanswered, while RPC_FORWARDED */
     uint64_t id;                 /* of the message; its answer has the same */
     uint64_t leader;             /* the member that the message was sent to */
     uint64_t sent_ms;
     uint64_t leader_seen_ms; /* when that member was last known to lead */
-    bool was_refused;        /* a member has answered GRPC_NOT_LEADER to this request */
+    bool has_met_non_leader; /* a member has answered GRPC_NOT_LEADER to this request */
 };
 
 struct rpc {
@@ -174,12 +176,12 @@ struct rpc {
 
     /* For handlers. */
     union rpc_request request;
-    struct bytes request_bytes;    /* the same in protobuf */
+    struct bytes request_bytes;    /* as it came, in protobuf */
     struct service_result *result; /* of the last wait; valid only within the step after it */
     struct etcd_header header;     /* for the response, as of the last wait */
     uint64_t read_index;           /* the entry as of which the last wait has read */
-    struct bytes steps;            /* room for the steps of a transaction (wire/txn.h) */
-    struct bytes found;            /* the value that rpc_get read, or a transaction's output */
+    struct bytes txn_steps;        /* room for the steps of a transaction (wire/txn.h) */
+    struct bytes fetched;          /* the value that rpc_get read, or a transaction's output */
     struct bytes answer;           /* the next response, in protobuf */
     const struct rpc_hooks *hooks; /* rpc_keep sets these two */
     void *kept;
@@ -206,10 +208,11 @@ void rpc_fail(struct rpc *r, enum grpc_status status, const char *text);
 
 /* ---- checks: after `false` the step has nothing left to do, and returns ---- */
 
-/* Whether the service has done what the last wait asked: r->result->code is SERVICE_OK,
- * SERVICE_NOT_FOUND or SERVICE_CONDITION_FAILED. If only the leader can do it, the request has been
- * forwarded there, and the leader's handler answers it. For any other code the rpc has failed. */
-bool rpc_succeeded(struct rpc *r);
+/* Deals with the errors of the last wait. True: the service has given its verdict, which is for the
+ * handler to look at: r->result->code is SERVICE_OK, SERVICE_NOT_FOUND or SERVICE_CONDITION_FAILED.
+ * If only the leader can give one, this forwards the request there, and the leader's handler
+ * answers it. For any other code it fails the rpc. */
+bool rpc_check_result(struct rpc *r);
 /* Decodes a message that is nested in the request. */
 bool rpc_decode(struct rpc *r, const struct pb_field *fields, struct view in, void *message);
 /* Whether the memory of all rpcs together allows this one to hold so many bytes. */
@@ -220,13 +223,13 @@ bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range
 /* The log line of rpc_may, for a handler that refuses a user in another way. */
 void rpc_log_refusal(const struct rpc *r);
 
-/* ---- waiting: `next` finds the outcome in r->result, ->header, ->read_index and ->found ---- */
+/* ---- waiting: `next` finds the outcome in r->result, ->header, ->read_index, ->fetched ---- */
 
 void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_step *next);
 /* Waits as a read does, but reads no key: after it the store is as new as `consistency` demands. */
 void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);
-void rpc_write_steps(struct rpc *r, rpc_step *next); /* the transaction in r->steps */
+void rpc_write_steps(struct rpc *r, rpc_step *next); /* the transaction in r->txn_steps */
 /* Whether rpc_get would probably wait for the disk, and hold all clients up (calls.h). */
 bool rpc_reads_are_cold(const struct rpc *r);
 /* Before any wait: whether this member had not applied the changeover when it last looked. */
@@ -234,15 +237,16 @@ bool rpc_has_old_format(const struct rpc *r);
 
 /* ---- steps that may block (offload.c) ---- */
 
-/* Runs `step` in a thread of the pool. It must not call the functions above. */
+/* Runs `step` in a thread of the pool. It may answer and fail, but must not wait by
+ * rpc_get, rpc_barrier or rpc_write. */
 void rpc_offload(struct rpc *r, rpc_step *step);
 bool rpc_is_offloaded(const struct rpc *r); /* for CHECKs of a step's thread */
 /* Within such a step: offloads `step` once the client has taken the responses so far. */
 void rpc_offload_when_sent(struct rpc *r, rpc_step *step);
 /* Within such a step, after a barrier: these read the store as of r->read_index or later, and set
  * the revision in r->header. False: the rpc has failed. */
-bool rpc_read_steps(struct rpc *r);                  /* r->found: the output of r->steps */
-bool rpc_read_leased(struct rpc *r, uint64_t lease); /* r->found: the keys that have the lease */
+bool rpc_read_steps(struct rpc *r);                  /* r->fetched: the output of r->txn_steps */
+bool rpc_read_leased(struct rpc *r, uint64_t lease); /* r->fetched: the keys that have the lease */
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);
 
 /* ---- streams ---- */

@@ -71,16 +71,16 @@ static const struct {
     [SERVICE_OLD_FORMAT] = {GRPC_UNAVAILABLE, "raftd serves this API a minute after all members are upgraded"},
 };
 
-bool rpc_succeeded(struct rpc *r)
+bool rpc_check_result(struct rpc *r)
 {
     const enum service_code code = r->result->code;
-    const bool is_forwarded = r->caller.member != 0;
+    const bool came_from_member = r->caller.member != 0;
 
     if (code == SERVICE_OK || code == SERVICE_NOT_FOUND || code == SERVICE_CONDITION_FAILED)
         return true;
     /* A request is never forwarded on, so it cannot go round in a circle. The member that has
      * forwarded it looks for the leader again. */
-    if (is_forwarded && (code == SERVICE_NOT_LEADER || code == SERVICE_STOPPING))
+    if (came_from_member && (code == SERVICE_NOT_LEADER || code == SERVICE_STOPPING))
         rpc_fail(r, GRPC_NOT_LEADER, "not leader");
     else if (code == SERVICE_NOT_LEADER)
         forward_request(r, r->result->stamp.leader_id);

@@ -34,7 +34,7 @@ void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next)
 
 void rpc_write_steps(struct rpc *r, rpc_step *next)
 {
-    rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->steps)}, next);
+    rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->txn_steps)}, next);
 }
 
 bool rpc_reads_are_cold(const struct rpc *r)

@@ -15,7 +15,7 @@
 #include "etcd/rpc.h"
 #include "front/pool.h"
 
-#define FORWARDED_BUCKETS 256
+#define UNANSWERED_BUCKETS 256
 
 /* The state that all rpcs share. */
 struct etcd {
@@ -23,9 +23,9 @@ struct etcd {
     struct pool pool; /* for rpc_offload */
     /* Those that no client's connection owns. etcd.c gives them their ticks. */
     LIST_HEAD(rpc_list, rpc) clientless;
-    struct rpc_list forwarded[FORWARDED_BUCKETS]; /* those in RPC_FORWARDED, by their id */
-    uint64_t last_number;                         /* of rpc_unique_number */
-    atomic_size_t held_bytes;                     /* of all rpcs; offloaded steps read it */
+    struct rpc_list unanswered[UNANSWERED_BUCKETS]; /* those in RPC_FORWARDED, by their id */
+    uint64_t last_number;                           /* of rpc_unique_number */
+    atomic_size_t held_bytes;                       /* of all rpcs; offloaded steps read it */
 };
 
 struct rpc_transport {

@@ -166,7 +166,7 @@ static void after_barrier(struct rpc *r)
     struct watch_stream *s = watch_stream_of(r);
     struct feed *feed = watch_stream_feed(s);
 
-    if (!rpc_succeeded(r))
+    if (!rpc_check_result(r))
         return;
     /* The feed does not follow the store's revision while it has no watches. */
     feed->store_revision = MAX(feed->store_revision, r->result->store_revision);
@@ -175,7 +175,7 @@ static void after_barrier(struct rpc *r)
     else
         answer_progress(s);
     /* The stream may last for days, so it does not keep the value that the barrier has read. */
-    bytes_clear(&r->found);
+    bytes_clear(&r->fetched);
 }
 
 static void begin_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)

@@ -120,7 +120,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     tail_init(&s->tail, state.last);
     log_store_used(log, &s->log.bytes, &s->log.entries);
     s->store.applied = position->applied.index;
-    s->store.committed = position->applied.index;
+    s->store.published = position->applied.index;
     s->store.readable = position->applied.index;
     s->store.restoring = position->restoring;
     s->changeover = (struct changeover){.done = position->store_revision != 0, .wait_ms = CHANGEOVER_WAIT_MS};

@@ -75,7 +75,7 @@ bool record_key_is_valid(struct view key)
 
 bool record_raises_revision(struct view key)
 {
-    return key.size <= COMMAND_KEY_MAX || record_lease_id(key) == RECORD_LEASE_REVISION;
+    return key.size <= COMMAND_KEY_MAX || record_lease_id(key) == RECORD_RAISING_LEASE_ID;
 }
 
 void record_append(struct bytes *list, const struct record *r)

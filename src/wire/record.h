@@ -53,7 +53,7 @@ void record_decode(uint64_t encoded_revision, const uint8_t *extension, struct r
 
 /* Leases are not changes of keys, so they leave the store's revision as it is, except for the one
  * with this id: a member grants it to get a new revision. */
-#define RECORD_LEASE_REVISION UINT64_MAX
+#define RECORD_RAISING_LEASE_ID UINT64_MAX
 
 struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_KEY_MAX]);
 uint64_t record_lease_id(struct view key);    /* 0: it is no key of a lease */

@@ -269,7 +269,7 @@ void service_get(struct node *n, struct view key, enum service_consistency c, un
     do_get(n, key, c, value, r);
 }
 
-void service_commit_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r)
+void service_scan_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r)
 {
     struct bytes none = {.limit = 0};
 
@@ -340,7 +340,7 @@ void service_call_barrier(struct service_call *c, enum service_consistency consi
     service_call_get(c, view_of_text(""), consistency);
 }
 
-void service_call_commit_barrier(struct service_call *c, enum service_consistency consistency)
+void service_call_scan_barrier(struct service_call *c, enum service_consistency consistency)
 {
     service_call_barrier(c, consistency);
 }

@@ -432,7 +432,7 @@ static void check_agreement(void)
         CHECK(c.members[i].id == core->members[i].id && c.members[i].role == core->members[i].role);
     CHECK(w.s.membership.latest_index == s.config_index);
     CHECK(w.s.lifecycle.failure == 0);
-    CHECK(w.s.store.applied >= w.s.store.committed);
+    CHECK(w.s.store.applied >= w.s.store.published);
 }
 
 static void step(void)

@@ -109,7 +109,7 @@ void member_close(struct test_member *m)
 {
     task_job_free(&timer_ops, m->timer);
     task_job_free(&writer_ops, m->writer);
-    if (m->s.store.applied != m->s.store.committed)
+    if (m->s.store.applied != m->s.store.published)
         ck_assert_int_eq(kv_store_commit(m->kv), 0);
     task_job_free(&applier_ops, m->applier);
     task_job_free(&snapshotter_ops, m->snapshotter);
@@ -158,7 +158,7 @@ void run_all(struct test_member *m)
         any = run_task(m, &writer_ops, 0, m->writer) || any;
         any = run_task(m, &applier_ops, 0, m->applier) || any;
         requests_advance(&m->s, 1000 * m->now);
-        if (!any && m->s.store.applied != m->s.store.committed) {
+        if (!any && m->s.store.applied != m->s.store.published) {
             m->now = applier_ops.due(&m->s, 0); /* a few milliseconds later it commits */
             any = true;
         }

@@ -42,7 +42,7 @@ static void is_whole(struct datadir *d)
     ck_assert_msg(log_store_open(datadir_path(d, DATADIR_LOG), MAP_MAX, &log, &why) == 0, "%s", why.text);
     ck_assert_msg(kv_store_open(datadir_path(d, DATADIR_KV), MAP_MAX, 8, &kv, &why) == 0, "%s", why.text);
     ck_assert_msg(shared_recover(s, &options, &self, 0, log, kv, 1000, &why) == 0, "%s", why.text);
-    ck_assert_uint_eq(s->store.committed, position + 1000000000000);
+    ck_assert_uint_eq(s->store.published, position + 1000000000000);
     ck_assert_int_eq(kv_store_stats(kv, &stats), 0);
     ck_assert_uint_eq(stats.keys, 100);
     shared_close(s);

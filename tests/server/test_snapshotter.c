@@ -161,11 +161,11 @@ START_TEST(only_entries_that_the_store_committed_are_compacted)
     deliver_ack(&m, 2, status_of(&m).last);
     deliver_ack(&m, 3, status_of(&m).last);
     ck_assert(run_task(&m, &applier_ops, 0, m.applier));
-    ck_assert_uint_lt(m.s.store.committed, m.s.store.applied);
+    ck_assert_uint_lt(m.s.store.published, m.s.store.applied);
     m.s.log.max_entries = 10;
     snapshotter_rounds();
 
-    ck_assert_uint_le(status_of(&m).base.index, m.s.store.committed);
+    ck_assert_uint_le(status_of(&m).base.index, m.s.store.published);
     run_all(&m);
     member_destroy(&m);
 }
@@ -248,9 +248,9 @@ START_TEST(no_snapshot_is_written_before_the_store_has_committed_enough)
     ck_assert_int_eq(integrity_reported(&m.s, &h, &report), 0);
     snapshot_look(&m.s, m.now, &m.s.peers[slot_of(&m, 3)]);
     ck_assert_uint_eq(snapshot_least(&m.s), report.applied.index);
-    m.s.store.committed--;
+    m.s.store.published--;
     ck_assert_uint_gt(snapshotter_ops.due(&m.s, 0), m.now);
-    m.s.store.committed++;
+    m.s.store.published++;
     ck_assert_uint_eq(snapshotter_ops.due(&m.s, 0), 0);
     member_destroy(&m);
 }

@@ -510,9 +510,9 @@ static void check_growth(struct machine *m, const struct raft_status *old, const
     if (now->durable > m->log.last && now->durable > m->kv.committed.applied.index)
         sim_fail(w, "durability", "m%u counts %" PRIu64 " as durable, its disk ends at %" PRIu64, N(m), now->durable,
                  m->log.last);
-    if (m->shared.store.committed > m->kv.committed.applied.index && !m->shared.integrity.empty)
+    if (m->shared.store.published > m->kv.committed.applied.index && !m->shared.integrity.empty)
         sim_fail(w, "apply", "m%u reports %" PRIu64 " as readable, its store shows %" PRIu64, N(m),
-                 m->shared.store.committed, m->kv.committed.applied.index);
+                 m->shared.store.published, m->kv.committed.applied.index);
     /* Leader append-only [5.3]. */
     if (old->role == RAFT_LEADER && now->role == RAFT_LEADER && old->term == now->term && now->last < old->last)
         sim_fail(w, "leader append-only", "m%u leads and shortens its log", N(m));

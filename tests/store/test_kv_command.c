@@ -601,7 +601,7 @@ START_TEST(a_lease_raises_the_revision_only_by_its_keys)
     expect_revision(last);
     ck_assert_str_eq(revoke_lease(77), "-lease -a ");
     expect_revision(last);
-    TXN(grant(RECORD_LEASE_REVISION));
+    TXN(grant(RECORD_RAISING_LEASE_ID));
     expect_revision(last);
 }
 END_TEST

@@ -146,7 +146,7 @@ void service_look_for_room(struct node *n, unsigned *tries)
     struct shared *s = node_lock(n);
     const bool compacts = clock_now_ms() < s->space.compacting_until;
     /* The snapshotter is about to look at the disk, or a commit of the store may free pages. */
-    const bool may_find_more = s->space.look_at == 0 || s->store.applied != s->store.committed;
+    const bool may_find_more = s->space.look_at == 0 || s->store.applied != s->store.published;
 
     CHECK(*tries > 0);
     if (!compacts && may_find_more)

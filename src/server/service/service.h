@@ -121,9 +121,9 @@ enum service_consistency { SERVICE_LINEARIZABLE, SERVICE_STALE };
  * key is not empty. */
 void service_get(struct node *n, struct view key, enum service_consistency c, unsigned deadline_ms, struct bytes *value,
                  struct service_result *r);
-/* Reads nothing. OK once the store has committed all that `c` demands, so that a scan or a backup
+/* Reads nothing. OK once the store has published all that `c` demands, so that a scan or a backup
  * which begins afterwards shows it. A single key can be read earlier than that. */
-void service_commit_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r);
+void service_scan_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r);
 
 /* The same for a thread that does not wait, because it has many calls open and other events to wait
  * for. Only one thread of a node may do so. */
@@ -137,7 +137,7 @@ void service_call_get(struct service_call *c, struct view key, enum service_cons
 /* A read without a key, which waits as that of a key does. Its result is OK, with the store's
  * revision, and with the index for service_read_steps in its stamp. */
 void service_call_barrier(struct service_call *c, enum service_consistency consistency);
-void service_call_commit_barrier(struct service_call *c, enum service_consistency consistency);
+void service_call_scan_barrier(struct service_call *c, enum service_consistency consistency);
 /* A read that ends when the key has another revision (0: there is no key), or else after `ms`. */
 void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms);
 /* Opens all of them; *stamp is the stamp of each, except for the index. */
@@ -172,7 +172,7 @@ bool service_scan_next(struct service_scan *s, struct record *out);
 /* Both may be NULL. */
 void service_scan_close(struct service_scan *s, bool *complete);
 
-/* These three wait until the store has committed the applied entry `index`, and then read it in one
+/* These three wait until the store has published the applied entry `index`, and then read it in one
  * read transaction. They set code, text and store_revision of *r; UNKNOWN: it took too long. The
  * first two also set r->applied, and append to *output (wire/txn_output.h). */
 /* Runs steps (wire/txn.h) that have no PUT and no DELETE. */

@@ -67,7 +67,7 @@ void service_backup_open(struct node *n, enum service_consistency c, unsigned de
     b = xcalloc(1, sizeof *b);
     b->node = n;
     b->file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
-    service_commit_barrier(n, c, deadline_ms, r);
+    service_scan_barrier(n, c, deadline_ms, r);
     if (r->code == SERVICE_OK)
         write_file(b, r);
     b->reader = dump_file_reader(b->file);

@@ -31,7 +31,7 @@ enum call_kind {
     CALL_RENEW,
     CALL_GET, /* also a wait for a change */
     CALL_BARRIER,
-    CALL_COMMIT_BARRIER
+    CALL_SCAN_BARRIER
 };
 
 enum call_phase {
@@ -104,7 +104,7 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
     c->wait_until = 0;
     c->key_size = 0;
     c->request.renews = kind == CALL_RENEW;
-    c->request.of_key = kind != CALL_COMMIT_BARRIER;
+    c->request.of_key = kind != CALL_SCAN_BARRIER;
 }
 
 static void copy_key(struct service_call *c, struct view key)
@@ -179,9 +179,9 @@ void service_call_barrier(struct service_call *c, enum service_consistency consi
     prepare(c, CALL_BARRIER, consistency);
 }
 
-void service_call_commit_barrier(struct service_call *c, enum service_consistency consistency)
+void service_call_scan_barrier(struct service_call *c, enum service_consistency consistency)
 {
-    prepare(c, CALL_COMMIT_BARRIER, consistency);
+    prepare(c, CALL_SCAN_BARRIER, consistency);
 }
 
 void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms)
@@ -310,7 +310,7 @@ static bool begin_pause(const struct node *n, struct service_call *c)
 
 /* An entry that was proposed has a position, and the log may still have it. So the next try, which
  * gives it another position, needs a copy. */
-static void renew_entry(struct service_call *c)
+static void copy_entry(struct service_call *c)
 {
     struct view bytes = view_of(c->entry->bytes, c->entry->size);
     struct entry *copy = NULL;
@@ -329,7 +329,7 @@ static void try_again(struct node *n, struct service_call *c)
     if (c->code == SERVICE_NO_SPACE)
         service_look_for_room(n, &c->room_tries);
     if (c->code == SERVICE_LOST)
-        renew_entry(c);
+        copy_entry(c);
     service_calls_begin(n, &c, 1, &outdated);
 }
 
@@ -508,7 +508,7 @@ static void complete(struct node *n, struct service_call *c, struct bytes *value
     case CALL_BARRIER:
         read_revision(n, value, r);
         break;
-    case CALL_COMMIT_BARRIER:
+    case CALL_SCAN_BARRIER:
         break;
     }
 }
@@ -617,11 +617,11 @@ void service_get(struct node *n, struct view key, enum service_consistency consi
     run(n, &c, deadline_ms, value, r);
 }
 
-void service_commit_barrier(struct node *n, enum service_consistency consistency, unsigned deadline_ms,
-                            struct service_result *r)
+void service_scan_barrier(struct node *n, enum service_consistency consistency, unsigned deadline_ms,
+                          struct service_result *r)
 {
     struct service_call c = {.owner = NULL};
 
-    service_call_commit_barrier(&c, consistency);
+    service_call_scan_barrier(&c, consistency);
     run(n, &c, deadline_ms, NULL, r);
 }

@@ -16,10 +16,10 @@ static bool is_sole_member(const struct shared *s, uint64_t cluster)
            s->membership.latest.count == 1;
 }
 
-/* Whether no request is in progress, and the store has committed the whole log. */
+/* Whether no request is in progress, and the store has published the whole log. */
 static bool is_settled(const struct shared *s)
 {
-    return s->requests.waiting == 0 && s->store.committed == raft_last_index(s->raft);
+    return s->requests.waiting == 0 && s->store.published == raft_last_index(s->raft);
 }
 
 /* Stops all writes if this server is the only member of its cluster. So none can be lost, and a

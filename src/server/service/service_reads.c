@@ -32,19 +32,19 @@ enum service_code service_of_store(struct node *n, int err, struct view key, str
 /* ---- transactions that only read ---- */
 
 /* Opens a read transaction that shows the applied entry `index`. ERR_TIMEOUT: the applier has not
- * committed it in time. */
+ * published it in time. */
 static int open_at(struct node *n, raft_index index, struct kv_read_txn **out)
 {
     raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
     struct shared *s = node_lock(n);
-    bool is_committed = false;
+    bool is_published = false;
 
     s->store.wanted = MAX(s->store.wanted, index); /* has the applier commit soon */
-    while (s->store.committed < index && clock_now_ms() < until)
+    while (s->store.published < index && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + 1);
-    is_committed = s->store.committed >= index;
+    is_published = s->store.published >= index;
     node_unlock(n, &s);
-    if (!is_committed)
+    if (!is_published)
         return ERR_TIMEOUT;
     return kv_read_txn_open(n->kv, out);
 }

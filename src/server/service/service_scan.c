@@ -64,7 +64,7 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
         service_stamp(n, &r->stamp);
         return;
     }
-    service_commit_barrier(n, c, deadline_ms, r);
+    service_scan_barrier(n, c, deadline_ms, r);
     scan = xcalloc(1, sizeof *scan);
     scan->node = n;
     scan->slot = slot;

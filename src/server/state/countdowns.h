@@ -41,7 +41,7 @@ struct countdowns {
     uint64_t next_tick; /* the first whose slot the expirer has not gone through */
 
     /* After an election or a restore the store has keys without countdowns. The expirer searches
-     * for them once the store has committed this entry; 0: no search is needed. */
+     * for them once the store has published this entry; 0: no search is needed. */
     raft_index search_at;
     /* The last entry whose changes were not listed (wire/changes.h), such as a restore. */
     raft_index unlisted;

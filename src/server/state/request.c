@@ -506,7 +506,7 @@ static bool is_shown(const struct shared *s, const struct request *r)
 {
     bool of_key = r->of_key || BROKEN(SCAN_TOO_SOON);
 
-    return r->index <= (of_key ? s->store.readable : s->store.committed) || BROKEN(READ_UNCOMMITTED);
+    return r->index <= (of_key ? s->store.readable : s->store.published) || BROKEN(READ_UNCOMMITTED);
 }
 
 /* Tickets and their indexes only rise: after a read whose index is not even readable, none can be

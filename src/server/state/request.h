@@ -39,7 +39,7 @@ struct request {
     raft_index index;    /* write: of its entry; read: served once the store shows this entry */
     raft_term term;      /* write: of its entry; renewal: in which it began */
     uint64_t ticket;     /* read */
-    /* Read: of one key, so store.readable counts, not store.committed. */
+    /* Read: of one key, so store.readable counts, not store.published. */
     bool of_key;
     bool renews;                 /* read: of a renewal, which may wait longer for others */
     struct request_batch *batch; /* the batch that it is in, or was sent with; NULL: none */

@@ -101,17 +101,17 @@ struct shared {
 
     /* How far the store is. The applier, but for the last two. */
     struct {
-        raft_index applied; /* in the open transaction, or committed */
+        raft_index applied; /* in the open transaction, or published */
         /* Found by reads of one key (kv_store_readable). */
         raft_index readable;
-        /* Shown by read transactions, so by listings and backups. */
-        raft_index committed;
-        raft_index wanted; /* a reader waits until this entry is committed */
+        /* The applier has committed its LMDB transaction, so scans and backups show it. */
+        raft_index published;
+        raft_index wanted; /* a reader waits until this entry is published */
         bool may_decide;   /* the applier commits, and the decider may answer in its place */
         bool deciding;     /* the decider does; the applier waits */
         /* The oldest and newest apply of the open transaction. */
-        raft_time uncommitted_since, uncommitted_last;
-        uint64_t uncommitted_bytes; /* its size */
+        raft_time unpublished_since, unpublished_last;
+        uint64_t unpublished_bytes; /* its size */
         uint64_t bytes;             /* of the store, with that transaction */
         /* The begin of a PUT /backup whose end is not applied yet; 0: none. */
         raft_index restoring;

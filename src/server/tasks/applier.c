@@ -3,7 +3,7 @@
  *
  * A request is answered when its result is known, before the store's transaction commits: the log
  * has the entry on a majority of disks, and a restart applies again what a crash took back. So one
- * transaction takes many batches. Reads of one key find uncommitted changes at once
+ * transaction takes many batches. Reads of one key find unpublished changes at once
  * (store/kv_recent.h), read transactions only after the commit. The applier commits when a
  * confirmed read waits for that, and otherwise when nothing came for IDLE_MS, after COMMIT_MS, or
  * when changed pages may take COMMIT_BYTES of memory. Each commit writes every changed page and
@@ -90,7 +90,7 @@ static bool snapshot_has_come(const struct shared *s)
  * size for each entry, but never more than the whole store. */
 static uint64_t bytes_changed(const struct shared *s)
 {
-    uint64_t pages = (s->store.applied - s->store.committed) * PAGE_BYTES + s->store.uncommitted_bytes;
+    uint64_t pages = (s->store.applied - s->store.published) * PAGE_BYTES + s->store.unpublished_bytes;
 
     return MIN(pages, s->store.bytes);
 }
@@ -100,25 +100,25 @@ static bool is_short_of_space(const struct shared *s)
     return s->space.apply_most != 0 || s->space.commits_early;
 }
 
-static bool is_uncommitted(const struct shared *s, raft_index index)
+static bool is_unpublished(const struct shared *s, raft_index index)
 {
-    return index > s->store.committed && index <= s->store.applied;
+    return index > s->store.published && index <= s->store.applied;
 }
 
 /* Whether a reader waits for a read transaction that shows what is applied. */
 static bool commit_is_awaited(const struct shared *s)
 {
-    if (is_uncommitted(s, s->requests.read_needs) || is_uncommitted(s, s->store.wanted))
+    if (is_unpublished(s, s->requests.read_needs) || is_unpublished(s, s->store.wanted))
         return true;
-    return s->countdowns.search_at > s->store.committed;
+    return s->countdowns.search_at > s->store.published;
 }
 
 /* When the open transaction is to be committed. */
 static raft_time commit_due(const struct shared *s)
 {
-    const raft_time latest = s->store.uncommitted_since + COMMIT_MS;
+    const raft_time latest = s->store.unpublished_since + COMMIT_MS;
 
-    if (s->store.applied == s->store.committed)
+    if (s->store.applied == s->store.published)
         return RAFT_NEVER;
     if (is_short_of_space(s) || bytes_changed(s) >= COMMIT_BYTES)
         return 0;
@@ -127,7 +127,7 @@ static raft_time commit_due(const struct shared *s)
     if (commit_is_awaited(s))
         return 0;
     if (raft_apply_due(s->raft) == RAFT_NEVER) /* no entry waits */
-        return MIN(s->store.uncommitted_last + IDLE_MS, latest);
+        return MIN(s->store.unpublished_last + IDLE_MS, latest);
     return latest;
 }
 
@@ -155,7 +155,7 @@ static raft_time apply_due(const struct shared *s)
     if (s->store.applied == status.applied) /* else the store lacks entries that are answered */
         due = raft_apply_due(s->raft);
     if (due == 0 && !is_awaited(s, &status))
-        due = s->store.uncommitted_last + FOLLOWER_MS;
+        due = s->store.unpublished_last + FOLLOWER_MS;
     return MAX(due, s->space.retry_apply_at);
 }
 
@@ -319,24 +319,24 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
 
 static void applier_applied(struct shared *s, raft_time now, struct applier_job *j)
 {
-    if (s->store.applied == s->store.committed) {
-        s->store.uncommitted_since = now;
-        s->store.uncommitted_bytes = 0;
+    if (s->store.applied == s->store.published) {
+        s->store.unpublished_since = now;
+        s->store.unpublished_bytes = 0;
     }
-    s->store.uncommitted_last = now;
+    s->store.unpublished_last = now;
     for (unsigned i = 0; i < j->count; i++)
-        s->store.uncommitted_bytes += j->entries[i]->size;
+        s->store.unpublished_bytes += j->entries[i]->size;
     s->store.applied = j->first + j->count - 1;
     integrity_applied(s, j->first, j->count, j->hashes);
     if (!j->again)
         announce(s, now, j);
 }
 
-/* Entries that were applied but not committed are applied again. */
+/* Entries that were applied but not published are applied again. */
 static void applier_failed(struct shared *s, raft_time now, const struct applier_job *j)
 {
     if (!BROKEN(APPLY_ON))
-        s->store.applied = s->store.committed;
+        s->store.applied = s->store.published;
     if (j->step == APPLIER_APPLY && !j->again)
         raft_applied(s->raft, now, j->first - 1);
     if (j->err == ERR_CORRUPT && !j->of_log) {
@@ -357,9 +357,9 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
 
 /* Read transactions show all applied entries. After a commit that found space, the next may have
  * twice as many entries. */
-static void applier_committed(struct shared *s)
+static void applier_published(struct shared *s)
 {
-    s->store.committed = s->store.applied;
+    s->store.published = s->store.applied;
     s->space.apply_most *= 2;
     if (s->space.apply_most >= APPLY_ENTRIES_MAX)
         s->space.apply_most = 0; /* no limit */
@@ -427,7 +427,7 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     } else if (j->err != 0) {
         applier_failed(s, now, j);
     } else if (j->step == APPLIER_COMMIT) {
-        applier_committed(s);
+        applier_published(s);
     } else {
         applier_applied(s, now, j);
     }

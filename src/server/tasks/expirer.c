@@ -55,9 +55,9 @@ static raft_time expirer_due(const struct shared *s, unsigned which)
         return RAFT_NEVER;
     if (c->search_at != 0) {
         /* A search must see the last deletions, or it would give their keys a countdown again. */
-        bool is_committed = s->store.committed >= c->search_at && s->store.committed >= c->proposed;
+        bool is_published = s->store.published >= c->search_at && s->store.published >= c->proposed;
 
-        return is_committed ? c->retry_at : RAFT_NEVER;
+        return is_published ? c->retry_at : RAFT_NEVER;
     }
     if (c->retry_at != 0)
         return c->retry_at;

@@ -153,9 +153,9 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
         due[SNAPSHOTTER_RECALL] = 0;
     if (dump->ready && !needed && !BROKEN(DUMP_STAYS))
         due[SNAPSHOTTER_REMOVE] = awaited;
-    /* If the store has not committed all that the dump must contain, the applier's next commit
+    /* If the store has not published all that the dump must contain, the applier's next commit
      * makes the dump due. */
-    if (needed && !serves && s->store.committed >= least)
+    if (needed && !serves && s->store.published >= least)
         due[SNAPSHOTTER_DUMP] = dump->retry_at;
     if (compaction_is_wanted(s, &status))
         due[SNAPSHOTTER_COMPACT] = s->log.compact_at;
