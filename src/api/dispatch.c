@@ -92,12 +92,21 @@ static void handle(struct exchange *x)
     access_log_authority(x);
 }
 
+/* A reload of -users may have taken the right admin away while the request waited for its worker.
+ * A handler checks the rights to keys itself. */
+static void handle_in_worker(struct exchange *x)
+{
+    if (x->authority == AUTHORITY_ADMIN && !access_may(x, RIGHT_ADMIN, NO_KEY))
+        return;
+    handle(x);
+}
+
 static void admit_and_handle(struct exchange *x)
 {
     if (!access_admit(x) || !check_parameters(x))
         return;
     if (needs_worker(x))
-        exchange_in_worker(x, handle);
+        exchange_in_worker(x, handle_in_worker);
     else
         handle(x);
 }

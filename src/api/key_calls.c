@@ -7,8 +7,11 @@
 
 /* ---- in a worker ---- */
 
+/* A reload of -users may have taken the right away while the request waited for its worker. */
 static void read_in_worker(struct exchange *x)
 {
+    if (!access_may(x, RIGHT_READ, x->key))
+        return;
     service_get(x->api->node, x->key, x->consistency, SERVICE_DEADLINE_MS, &x->scratch->value, &x->scratch->result);
     x->after_call(x);
 }

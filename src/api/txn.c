@@ -160,6 +160,19 @@ static bool next_failed_key(const struct exchange *x, struct failed_keys *keys, 
     return false;
 }
 
+/* A reload of -users may have taken a right away while the request waited for its worker. False: it
+ * is answered. */
+static bool may_read_failed_keys(struct exchange *x)
+{
+    struct failed_keys keys = {.conditions = bytes_view(&x->txn_conditions)};
+    struct view key = NO_KEY;
+
+    while (next_failed_key(x, &keys, &key))
+        if (!access_may(x, RIGHT_READ, key))
+            return false;
+    return true;
+}
+
 /* 412, with the keys whose conditions did not hold. Only the first read has to ask a quorum. */
 static void send_failed_keys(struct exchange *x)
 {
@@ -169,6 +182,8 @@ static void send_failed_keys(struct exchange *x)
     bool goes_well;
 
     CHECK(has_failed_key);
+    if (!may_read_failed_keys(x))
+        return;
     if (!read_key(x, key, SERVICE_LINEARIZABLE)) {
         refuse_result(x, OPERATION_WRITE);
         return;

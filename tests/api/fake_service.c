@@ -230,6 +230,10 @@ static void do_write(struct node *n, const struct service_write *w, struct servi
         }
         r->stamp.index = r->store_revision = n->index;
     }
+    if (w->op == SERVICE_TXN && n->fake.txn_fails) {
+        r->code = SERVICE_CONDITION_FAILED;
+        command_failures_add(&r->applied.failed, 0);
+    }
     pthread_mutex_unlock(&n->lock);
     notifier_notify(&n->notifier);
 }

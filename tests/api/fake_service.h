@@ -23,6 +23,7 @@ struct fake {
     struct service_invitation invitation;                           /* the last one */
     struct fake_call expected;                                      /* sets only change.peer */
     enum profile leader_profile;
+    bool txn_fails; /* the first comparison of a transaction does not hold */
     unsigned writes;
     _Atomic unsigned calls; /* service_calls, which do not block */
     unsigned backups_open, uploads_open;

@@ -241,6 +241,47 @@ START_TEST(the_secret_is_for_changes_of_members_alone)
 }
 END_TEST
 
+/* The status of a request of the user root, who loses all rights while it waits for a worker. */
+static int status_after_demotion(const char *method, const char *path, const char *body)
+{
+    struct world *w;
+    struct client *holder, *c;
+    int status;
+
+    ck_assert_int_eq(load(V(USERS)), 0);
+    w = start_world(1, &patient);
+    w->fake->txn_fails = true;
+    w->apis->context->calls.cold_until_ms = UINT64_MAX; /* so a worker reads a single key, too */
+    holder = connect_client(w);
+    send_text(holder, "POST /db/ HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer w\r\n"
+                      "Content-Type: application/x-ndjson\r\nContent-Length: 100000\r\n\r\n");
+    while (w->fake->bulks_open == 0)
+        wait_ms(1);
+    c = connect_client(w);
+    send_format(c, "%s %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer a\r\nContent-Length: %zu\r\n\r\n%s", method,
+                path, strlen(body), body);
+    while (w->apis->http->in_flight < 2)
+        wait_ms(1);
+    /* The event loop answers this when it has finished the first step of the other request. */
+    ck_assert_int_eq(request_status(w, "GET", "/livez"), 200);
+    ck_assert_int_eq(load(V("root -" A)), 0);
+    close_client(holder);
+    status = receive(c, false)->status;
+    close_client(c);
+    end_world(w);
+    return status;
+}
+
+START_TEST(a_reload_counts_for_requests_that_wait_for_a_worker)
+{
+    ck_assert_int_eq(status_after_demotion("DELETE", "/cluster/members/two", ""), 403);
+    ck_assert_int_eq(status_after_demotion("GET", "/db/k", ""), 403);
+    ck_assert_int_eq(status_after_demotion("GET", "/db/", ""), 403);
+    ck_assert_int_eq(status_after_demotion("POST", "/txn", "{\"key\":\"k\",\"etag\":1}"), 403);
+}
+END_TEST
+
 TEST_MAIN("users", without_a_file_all_is_allowed, an_invalid_file_changes_nothing, the_hash_is_that_of_the_meaning,
           the_hash_is_that_of_release_0_2_0, a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range,
-          routes_of_raftd, routes_of_other_profiles, the_secret_is_for_changes_of_members_alone)
+          routes_of_raftd, routes_of_other_profiles, the_secret_is_for_changes_of_members_alone,
+          a_reload_counts_for_requests_that_wait_for_a_worker)
