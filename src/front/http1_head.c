@@ -25,7 +25,6 @@ static bool names_another_port(struct view authority, uint16_t ours)
 {
     const uint8_t *colon = memrchr(authority.data, ':', authority.size);
     struct view port;
-    char digits[24];
     uint64_t number = 0;
 
     if (colon == NULL)
@@ -33,7 +32,7 @@ static bool names_another_port(struct view authority, uint16_t ours)
     port = view_of(colon + 1, (size_t)(authority.data + authority.size - colon) - 1);
     if (memchr(port.data, ']', port.size) != NULL) /* the colon is part of the address */
         return false;
-    if (text_copy(digits, sizeof digits, port) != 0 || text_u64(digits, UINT16_MAX, &number) != 0)
+    if (!http_parse_number(port, UINT16_MAX, &number))
         return true;
     return number != ours;
 }

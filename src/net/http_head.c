@@ -147,13 +147,15 @@ static struct http_fault parse_header_line(struct http_head *head, enum http_rul
 
 /* ---- the whole head ---- */
 
-static bool parse_length(struct view value, uint64_t *length)
+bool http_parse_number(struct view text, uint64_t max, uint64_t *out)
 {
-    char digits[32];
+    char digits[sizeof "18446744073709551615"];
 
-    if (text_copy(digits, sizeof digits, value) != 0)
+    while (text.size > 1 && text.data[0] == '0')
+        text = view_of(text.data + 1, text.size - 1);
+    if (text_copy(digits, sizeof digits, text) != 0)
         return false;
-    return text_u64(digits, CONTENT_LENGTH_MAX, length) == 0;
+    return text_u64(digits, max, out) == 0;
 }
 
 /* How long the body is. */
@@ -166,7 +168,7 @@ static struct http_fault parse_framing(struct http_head *head, enum http_rules r
         return bad_request("Content-Length and Transfer-Encoding exclude each other");
     if (coding.data != NULL && !text_equals_in_any_case(coding, "chunked"))
         return bad_request("the only transfer coding is chunked, in HTTP/1.1");
-    if (length.data != NULL && !parse_length(length, &head->content_length))
+    if (length.data != NULL && !http_parse_number(length, CONTENT_LENGTH_MAX, &head->content_length))
         return bad_request("Content-Length is not a number");
     head->is_chunked = coding.data != NULL;
     return no_fault;

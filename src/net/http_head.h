@@ -68,6 +68,9 @@ size_t http_head_size(struct view input, size_t *searched);
 /* Parses a head of that size. After a fault *out has the lines before it. */
 struct http_fault http_head_parse(struct view text, enum http_rules rules, struct http_head *out);
 
+/* Parses digits, with any number of zeros before them. False: no number, or one above `max`. */
+bool http_parse_number(struct view text, uint64_t max, uint64_t *out);
+
 struct http_request_line {
     struct view method, target, version;
 };

@@ -372,6 +372,20 @@ START_TEST(the_target_may_be_a_whole_uri)
 }
 END_TEST
 
+START_TEST(a_number_may_begin_with_any_number_of_zeros)
+{
+    struct world *w = start_world(4, &patient);
+    struct client *c = connect_client(w);
+
+    send_format(c, "PUT http://localhost:%040u/db/k HTTP/1.1\r\nHost: x\r\nContent-Length: %040u\r\n\r\nv",
+                (unsigned)w->port, 1U);
+    ck_assert_int_eq(receive(c, false)->status, 201);
+    close_client(c);
+    ck_assert_str_eq(send_request(w, "GET", "/db/k", NULL, NULL)->body, "v");
+    end_world(w);
+}
+END_TEST
+
 /* civetweb serves files and lists directories if it has a document root. raftd gives it none. With
  * one, long directory names without a final slash overflowed a buffer (CVE-2025-55763). */
 START_TEST(there_are_no_files)
@@ -647,9 +661,9 @@ TEST_MAIN("http_protocol", ambiguous_framing_is_refused, malformed_chunks_are_re
           a_stale_request_is_not_answered_again, a_body_in_chunks, extensions_and_trailers_of_chunks_are_ignored,
           a_value_that_is_too_large_is_refused_unread, expect_is_answered_when_the_body_is_wanted,
           a_body_that_nobody_asked_for_is_ignored, requests_in_a_row_are_answered_in_order,
-          connections_stay_or_end_as_asked, the_target_may_be_a_whole_uri, there_are_no_files,
-          options_can_be_asked_of_the_server, head_answers_have_no_body, no_page_of_another_site_may_read_answers,
-          no_page_of_another_site_may_write, a_local_server_refuses_browsers_that_use_a_public_name,
-          only_the_leader_answers_200_to_leader, a_port_that_is_taken_is_named,
-          a_retiring_server_answers_until_connections_stop, a_drain_waits_for_requests_in_flight_and_refuses_new_ones,
-          a_stop_does_not_wait_for_idle_clients)
+          connections_stay_or_end_as_asked, the_target_may_be_a_whole_uri, a_number_may_begin_with_any_number_of_zeros,
+          there_are_no_files, options_can_be_asked_of_the_server, head_answers_have_no_body,
+          no_page_of_another_site_may_read_answers, no_page_of_another_site_may_write,
+          a_local_server_refuses_browsers_that_use_a_public_name, only_the_leader_answers_200_to_leader,
+          a_port_that_is_taken_is_named, a_retiring_server_answers_until_connections_stop,
+          a_drain_waits_for_requests_in_flight_and_refuses_new_ones, a_stop_does_not_wait_for_idle_clients)
