@@ -82,7 +82,8 @@ static const struct permission *permission_from(size_t position, const struct us
     return NULL;
 }
 
-/* These two go through the permissions that give the user at least that right, by ascending prefix. */
+/* These two go through the permissions that give the user at least that right, by ascending
+ * prefix. */
 static const struct permission *first_permission(const struct user *u, enum right right)
 {
     return permission_from(position_of(u->token), u, right);
@@ -169,8 +170,9 @@ static bool reaches(struct view covered_end, struct view end)
     return view_compare(end, covered_end) <= 0;
 }
 
-/* With the lock. Rights add up: the prefixes "a" and "b" together cover the range a..c. The permissions
- * ascend, so one pass finds each prefix that begins where the one before it has ended. */
+/* With the lock. Rights add up: the prefixes "a" and "b" together cover the range a..c. The
+ * permissions ascend, so one pass finds each prefix that begins where the one before it has
+ * ended. */
 static bool grants_cover_range(const struct user *u, enum right right, struct view begin, struct view end)
 {
     uint8_t buffer[COMMAND_KEY_MAX];

@@ -1,5 +1,5 @@
-/* A line of the file is "NAME RIGHT[,RIGHT...] sha256:HASH...". It gives one permission for each of its
- * rights and each of its hashes. No message quotes the word in the place of a hash, since an
+/* A line of the file is "NAME RIGHT[,RIGHT...] sha256:HASH...". It gives one permission for each of
+ * its rights and each of its hashes. No message quotes the word in the place of a hash, since an
  * operator may have put the token itself there by mistake. */
 #include "api_common/users_file.h"
 
@@ -73,7 +73,7 @@ static bool parse_prefix(struct view encoded, struct permission *g)
 {
     size_t size = 0;
 
-    /* "read:" is refused, so that a template with an unset variable does not permission all keys. */
+    /* "read:" is refused, so that a template with an unset variable does not allow all keys. */
     if (encoded.size == 0)
         return false;
     if (text_percent_decode(encoded, g->prefix, sizeof g->prefix, &size) != 0)
