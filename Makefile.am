@@ -299,6 +299,7 @@ bin_PROGRAMS += raftd
 raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
 	src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
 	src/cmd/options_help.c src/cmd/options_table.c src/cmd/options_table.h src/cmd/subcommand_guess.c \
+	src/cmd/new_cluster.c src/cmd/new_cluster.h \
 	src/cmd/recover.c src/cmd/replay.c src/cmd/restore.c src/cmd/run.c src/cmd/run.h src/cmd/subcommand.c src/cmd/subcommand.h \
 	src/cmd/start_check.c src/cmd/verify.c src/cmd/dev.c
 raftd_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "cmd/new_cluster.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
 #include "store/file.h"
@@ -175,7 +176,7 @@ static int leap(struct recovery *r, const struct members *members, raft_index in
 /* The identity is written first. A crash after it leaves a member of a new cluster with the old
  * configuration: it reaches no other member, and the command can be repeated. In the other order it
  * would leave a second leader in the old cluster. */
-static int force_new_cluster(struct recovery *r, struct why *why)
+static int force_new_cluster(struct recovery *r, raft_index above, struct why *why)
 {
     struct identity identity = *datadir_identity(r->datadir);
     struct members next = {.count = 1};
@@ -203,7 +204,7 @@ static int force_new_cluster(struct recovery *r, struct why *why)
     if (err != 0)
         return err;
     identity.cluster = clock_random_id();
-    identity.joined = r->state.last + KV_INDEX_LEAP;
+    identity.joined = new_cluster_first_index(r->state.last, above);
     identity.removed = false;
     err = datadir_save(r->datadir, &identity, why);
     if (err == 0)
@@ -221,14 +222,17 @@ static int force_new_cluster(struct recovery *r, struct why *why)
 int recover_main(int argc, char **argv)
 {
     bool forced = false;
+    const char *above_text = NULL;
     const struct subcommand command = {
         .name = "recover",
         .usage = "[options] DATADIR",
         .about = "Shows what a stopped server's DATADIR holds.",
-        .options = {{"force-new-cluster", NULL, "make this member the only one of a new cluster", &forced, NULL}},
+        .options = {{"force-new-cluster", NULL, "make this member the only one of a new cluster", &forced, NULL},
+                    {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above_text}},
         .operands = {"DATADIR"},
     };
     struct recovery *r = NULL;
+    raft_index above = 0;
     const char *datadir = NULL;
     struct why why = {""};
     int status = subcommand_parse(&command, argc, argv, &datadir);
@@ -236,12 +240,18 @@ int recover_main(int argc, char **argv)
 
     if (status != SUBCOMMAND_RUNS)
         return status;
+    if (!new_cluster_parse_above(above_text, &above))
+        return SUBCOMMAND_USAGE;
+    if (above_text != NULL && !forced) {
+        fprintf(stderr, "raftd: -above has an effect only with -force-new-cluster\n");
+        return SUBCOMMAND_USAGE;
+    }
     r = xcalloc(1, sizeof *r);
     err = open_all(datadir, r, &why);
     if (err == 0)
         print_state(r);
     if (err == 0 && forced)
-        err = force_new_cluster(r, &why);
+        err = force_new_cluster(r, above, &why);
     else if (err == 0)
         printf("Only if a majority of these members is gone for good: raftd recover -force-new-cluster %s\n", datadir);
     if (err != 0)

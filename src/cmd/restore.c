@@ -5,9 +5,10 @@
  *   with another id is refused (net/link).
  * - The member has a new random id, so its votes and acknowledgements count for no other member.
  * - Term and index continue above those of the backup. If its last entry is at (I, T), the new log
- *   begins after (I + 10^12, T + 1), which is the configuration with this member alone; the store
- *   contains it like an installed snapshot, in the newest format. So a Raftd-Index or an ETag that
- *   a client remembers never refers to another entry. The keys keep their ETags and attributes.
+ *   begins after (an index far above I, T + 1), which is the configuration with this member alone;
+ *   the store contains it like an installed snapshot, in the newest format. So a Raftd-Index or an
+ *   ETag that a client remembers does not refer to another entry (new_cluster.c). The keys keep
+ *   their ETags and attributes.
  *
  * The identity is written last: a DATADIR that a crash has left incomplete does not start
  * (datadir_create). */
@@ -21,6 +22,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cmd/new_cluster.h"
 #include "store/datadir.h"
 #include "store/dump_file.h"
 #include "store/kv_store.h"
@@ -33,15 +35,24 @@
 #define READERS        8
 #define POSITION_LIMIT (ENTRY_POSITION_LIMIT / 2) /* no server reaches such an index or term */
 
+/* The wishes of the command line. */
+struct order {
+    const char *path; /* of DATADIR */
+    const char *name; /* of the member; NULL: any */
+    raft_index above;
+};
+
 struct restoration {
+    const struct order *order;
     struct reader *backup;
     struct datadir *datadir;
     struct kv_position position; /* of the new store */
     struct identity identity;
 };
 
-static void make_identity(struct restoration *r, struct raft_pos last, const char *name)
+static void make_identity(struct restoration *r, struct raft_pos last)
 {
+    const char *name = r->order->name;
     struct members *members = &r->position.members;
     struct member *self = &members->list[0];
 
@@ -51,7 +62,8 @@ static void make_identity(struct restoration *r, struct raft_pos last, const cha
         snprintf(r->identity.name, sizeof r->identity.name, "%s", name);
     else
         member_name_make_up(clock_random(), r->identity.name);
-    r->position.applied = (struct raft_pos){.index = last.index + KV_INDEX_LEAP, .term = last.term + 1};
+    r->position.applied =
+        (struct raft_pos){.index = new_cluster_first_index(last.index, r->order->above), .term = last.term + 1};
     r->position.config_index = r->position.applied.index;
     r->position.store_revision = r->position.applied.index;
     r->identity.joined = r->position.applied.index;
@@ -94,7 +106,7 @@ static int write_log(struct restoration *r, struct why *why)
 }
 
 /* *why describes all errors but those of the backup. */
-static int restore(struct restoration *r, const char *path, const char *name, struct why *why)
+static int restore(struct restoration *r, struct why *why)
 {
     struct raft_pos *last = &r->backup->header.position;
     int err = 0;
@@ -105,8 +117,8 @@ static int restore(struct restoration *r, const char *path, const char *name, st
         return r->backup->err;
     if (last->index == 0) /* lines need not have one */
         last->index = 1;
-    make_identity(r, *last, name);
-    err = datadir_create(path, "raftd restore", &r->datadir, why);
+    make_identity(r, *last);
+    err = datadir_create(r->order->path, "raftd restore", &r->datadir, why);
     if (err == 0)
         err = write_store(r, why);
     if (err == 0)
@@ -116,17 +128,17 @@ static int restore(struct restoration *r, const char *path, const char *name, st
     return err;
 }
 
-static int restore_from(FILE *file, const char *from, const char *path, const char *name)
+static int restore_from(FILE *file, const char *from, const struct order *order)
 {
-    struct restoration r = {.backup = dump_stream_reader(file)};
+    struct restoration r = {.order = order, .backup = dump_stream_reader(file)};
     struct why why = {""};
-    int err = restore(&r, path, name, &why);
+    int err = restore(&r, &why);
 
     if (err == 0)
         printf("%" PRIu64 " keys as of entry %" PRIu64 " of cluster %" PRIu64 " are now cluster %" PRIu64
                ", whose only member is %s.\nStart it: raftd %s; the others join it with an empty DATADIR and -join.\n",
                r.backup->count, r.backup->header.position.index, r.backup->header.cluster, r.identity.cluster,
-               r.identity.name, path);
+               r.identity.name, order->path);
     else if (r.backup->err != 0)
         fprintf(stderr, "raftd: %s: %s\n", from, r.backup->fault.text);
     else
@@ -141,13 +153,15 @@ static int restore_from(FILE *file, const char *from, const char *path, const ch
 
 int restore_main(int argc, char **argv)
 {
-    const char *name = NULL, *arguments[2] = {NULL, NULL};
+    struct order order = {0};
+    const char *above = NULL, *arguments[2] = {NULL, NULL};
     const struct subcommand command = {
         .name = "restore",
         .usage = "[options] FILE DATADIR",
         .about = "Makes a new cluster with one member in DATADIR, which must be missing or\n"
                  "empty, from a backup (GET /backup) in FILE, or - for standard input.",
-        .options = {{"name", "NAME", "name of the member (generated)", NULL, &name}},
+        .options = {{"name", "NAME", "name of the member (generated)", NULL, &order.name},
+                    {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above}},
         .operands = {"FILE", "DATADIR"},
     };
     int status = subcommand_parse(&command, argc, argv, arguments);
@@ -155,19 +169,22 @@ int restore_main(int argc, char **argv)
 
     if (status != SUBCOMMAND_RUNS)
         return status;
-    if (name != NULL && !member_name_valid(name)) {
-        fprintf(stderr, "raftd: \"%s\" is no name: 1 to %d letters, digits, \"-\", \"_\" and \".\"\n", name,
+    order.path = arguments[1];
+    if (!new_cluster_parse_above(above, &order.above))
+        return SUBCOMMAND_USAGE;
+    if (order.name != NULL && !member_name_valid(order.name)) {
+        fprintf(stderr, "raftd: \"%s\" is no name: 1 to %d letters, digits, \"-\", \"_\" and \".\"\n", order.name,
                 MEMBER_NAME_MAX - 1);
         return SUBCOMMAND_USAGE;
     }
     if (strcmp(arguments[0], "-") == 0)
-        return restore_from(stdin, "the standard input", arguments[1], name);
+        return restore_from(stdin, "the standard input", &order);
     file = fopen(arguments[0], "re");
     if (file == NULL) {
         fprintf(stderr, "raftd: cannot open %s: %s\n", arguments[0], strerror(errno));
         return EXIT_FAILURE;
     }
-    status = restore_from(file, arguments[0], arguments[1], name);
+    status = restore_from(file, arguments[0], &order);
     fclose(file);
     return status;
 }

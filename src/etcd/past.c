@@ -5,7 +5,7 @@
 #include "wire/changes.h"
 #include "wire/record.h"
 
-/* `raftd restore` brings old values back with their old revisions, and lets the log go on
+/* `raftd restore` brings old values back with their old revisions, and lets the log go on at least
  * SERVICE_INDEX_LEAP above them. A cluster never comes half as far by writing. */
 static bool may_have_been_restored_since(const struct rpc *r, uint64_t revision)
 {

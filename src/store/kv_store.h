@@ -23,9 +23,9 @@
 #define KV_STORE_FORMAT COMMAND_FORMAT_NEWEST
 #define KV_REASON_MAX   200
 
-/* A cluster that is made from a backup or from one member goes on so far above the last index that
- * it finds. The old cluster may have given out later revisions, which clients use as fencing
- * tokens. */
+/* A cluster that is made from a backup or from one member goes on at least so far above the last
+ * index that it finds. The old cluster may have given out later revisions, which clients use as
+ * fencing tokens. */
 #define KV_INDEX_LEAP UINT64_C(1000000000000)
 
 struct kv_store;

@@ -270,7 +270,7 @@ for form in octet-stream x-ndjson; do
     answers GET 7 /db/kept 200
     equals "a key keeps its ETag" "$old_etag" "$(etag)"
     answers PUT 7 /db/kept 204 -d 2 -H "If-Match: \"$old_etag\""
-    equals "ETags go on 10^12 higher" 1 $((($(etag) - index) / 10 ** 12))
+    check "ETags go on more than 10^12 higher" test $(($(etag) - index)) -gt $((10 ** 12))
     answers GET 7 "/db/?watch&since=$index" 410
     stop 7
 done

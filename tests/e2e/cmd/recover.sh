@@ -54,6 +54,7 @@ equals "the report changes nothing" "$before" "$(cksum <"$dir/node.3/raftd")"
 
 # ---- a new cluster ----
 
+began=$(date +%s%3N)
 recover -force-new-cluster "$dir/node.3"
 equals "a new cluster is made of it" 0 $?
 matches "and prints its name" 'm3 is the only member of the new cluster [0-9]+' "$(cat "$dir/recover.out")"
@@ -68,7 +69,7 @@ for n in 1 2 3 4 5; do check "k$n is there" test_value 3 "k$n" "v$n"; done
 check "in another cluster" [ "$(cluster_id 3)" != "$id" ]
 answers PUT 3 /db/new 201 -d cluster
 new_etag=$(etag)
-equals "ETags go on 10^12 higher" 1 $(((new_etag - old_etag) / 10 ** 12))
+check "ETags leap by 10^12 and the milliseconds since 1970" test $((new_etag - old_etag)) -gt $((10 ** 12 + began))
 answers GET 3 /db/k5 200
 equals "an old key keeps its ETag" "$old_etag" "$(etag)"
 answers GET 3 "/db/?watch&since=$old_etag" 410
@@ -102,9 +103,9 @@ eventually "and it leads alone again" 10 ready 3
 check "with one vote" has_voters "$(port 3)" 1
 check "and they are kept" test_value 3 uncommitted perhaps
 answers GET 3 /db/uncommitted 200
-equals "with the ETags of their entries" 1 $(($(etag) / 10 ** 12))
+equals "with the ETags of their entries" 0 $((($(etag) - new_etag) / 10 ** 6))
 answers PUT 3 /db/new 204 -d again
-equals "later ones are 10^12 higher again" 1 $((($(etag) - new_etag) / 10 ** 12))
+check "later ones leap again" test $(($(etag) - new_etag)) -gt $((10 ** 12 + began))
 answers PATCH 3 /db/timed 204
 stop 3
 check "the directory is sound" "$raftd" verify "$dir/node.3"

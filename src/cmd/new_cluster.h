@@ -1,0 +1,17 @@
+/* new_cluster.h -- what raftd restore and raftd recover share: the index at which the cluster that
+ * they make begins. */
+#ifndef CMD_NEW_CLUSTER_H
+#define CMD_NEW_CLUSTER_H
+
+#include <stdbool.h>
+
+#include "raft/raft.h"
+
+#define NEW_CLUSTER_ABOVE_HELP "go on far above this revision, if the data end below it"
+
+/* Takes the argument of -above; NULL gives 0. False: a line on stderr has the error. */
+bool new_cluster_parse_above(const char *text, raft_index *above);
+/* The index of the first entry, for data that end at `last`. It depends on the machine's clock. */
+raft_index new_cluster_first_index(raft_index last, raft_index above);
+
+#endif

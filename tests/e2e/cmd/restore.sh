@@ -1,0 +1,55 @@
+#!/usr/bin/env bash
+# raftd restore and raftd recover, used more than once on the same data: no revision is given out
+# twice (raftd-operations(7), REVISIONS OF A NEW CLUSTER).
+. "$(dirname "$0")/../lib.sh"
+begin 11
+use_memory
+
+# first_revision N: starts member N, sets $revision to the ETag of its first write, and stops it.
+first_revision() {
+    start "$1"
+    eventually "member $1 is ready" 10 ready "$1"
+    answers PUT "$1" /db/lock 201 -d 1
+    revision=$(etag)
+    stop "$1"
+}
+
+start 1
+eventually "a member is ready" 10 ready 1
+answers PUT 1 /db/kept 201 -d 1
+check "it gives a backup" curl -sf -m "$patience" -o "$dir/backup" "localhost:$(port 1)/backup"
+stop 1
+
+# make_cluster COMMAND N [OPTION...]: the directory of member N, from the data of member 1.
+make_cluster() {
+    rm -rf "$dir/node.$2"
+    if [ "$1" = restore ]; then
+        "$raftd" restore "${@:3}" "$dir/backup" "$dir/node.$2"
+    else
+        cp -a "$dir/node.1" "$dir/node.$2"
+        "$raftd" recover -force-new-cluster "${@:3}" "$dir/node.$2"
+    fi >"$dir/said" 2>&1
+}
+
+for command in restore recover; do
+    check "$command makes a cluster" make_cluster $command 2
+    first_revision 2
+    first=$revision
+    sleep 0.1 # more milliseconds than that cluster has entries
+    check "and another of the same data" make_cluster $command 2
+    first_revision 2
+    check "whose revisions are higher" test "$revision" -gt "$first"
+
+    above=$((10 ** 15))
+    check "$command takes -above" make_cluster $command 2 -above $above
+    first_revision 2
+    check "and leaps from there" test "$revision" -gt $((above + 10 ** 12))
+
+    for wrong in '' -1 1e3 '"7"' $((2 ** 52 + 1)); do
+        make_cluster $command 2 -above "$wrong"
+        matches "-above '$wrong' is refused" '^64 raftd: -above takes a revision' "$? $(cat "$dir/said")"
+    done
+done
+"$raftd" recover -above 7 "$dir/node.1" 2>"$dir/said"
+matches "-above alone is refused" '^64 .*-force-new-cluster' "$? $(cat "$dir/said")"
+finish
