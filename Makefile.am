@@ -97,7 +97,7 @@ libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
 	src/store/datadir.c src/store/datadir.h \
-	src/store/datadir_copy.c src/store/datadir_identity.c src/store/datadir_private.h \
+	src/store/datadir_copy.c src/store/datadir_identity.c src/store/datadir_owner.c src/store/datadir_private.h \
 	src/store/dump_file.c src/store/dump_file.h \
 	src/store/env.c src/store/env.h \
 	src/store/env_open.c src/store/env_private.h \

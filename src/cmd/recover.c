@@ -258,6 +258,9 @@ int recover_main(int argc, char **argv)
         fprintf(stderr, "raftd: %s\n", why.text);
     kv_store_close(r->kv);
     log_store_close(r->log);
+    /* Even a look or a failure may have made files, such as a store in place of a missing one. */
+    if (r->datadir != NULL && datadir_give_to_owner(r->datadir, &why) != 0)
+        fprintf(stderr, "raftd: %s\n", why.text);
     datadir_close(r->datadir);
     free(r);
     return err == 0 ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -128,6 +128,18 @@ static int restore(struct restoration *r, struct why *why)
     return err;
 }
 
+/* A failure here leaves a complete DATADIR, so it is only a warning. */
+static void settle_owner(const struct restoration *r)
+{
+    struct why why = {""};
+
+    if (datadir_belongs_to_root(r->datadir))
+        printf("The files belong to root. If the server runs as another user, first: chown -R USER: %s\n",
+               r->order->path);
+    else if (datadir_give_to_owner(r->datadir, &why) != 0)
+        fprintf(stderr, "raftd: %s\n", why.text);
+}
+
 static int restore_from(FILE *file, const char *from, const struct order *order)
 {
     struct restoration r = {.order = order, .backup = dump_stream_reader(file)};
@@ -143,10 +155,12 @@ static int restore_from(FILE *file, const char *from, const struct order *order)
         fprintf(stderr, "raftd: %s: %s\n", from, r.backup->fault.text);
     else
         fprintf(stderr, "raftd: %s\n", why.text);
-    if (err == 0)
+    if (err == 0) {
+        settle_owner(&r);
         datadir_close(r.datadir);
-    else
+    } else {
         datadir_discard(r.datadir);
+    }
     reader_free(r.backup);
     return err == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

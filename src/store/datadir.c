@@ -79,14 +79,14 @@ static int each_name(const char *path, int (*visit)(const char *path, const char
     return err;
 }
 
-static bool is_in_new_file_system(const char *name)
+bool datadir_is_name_of_file_system(const char *name)
 {
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0;
 }
 
 static int refuse_any(const char *path, const char *name, struct why *why)
 {
-    if (is_in_new_file_system(name))
+    if (datadir_is_name_of_file_system(name))
         return 0;
     return why_set(why, ERR_EXISTS, "%s is not empty, it holds \"%.60s\": choose a new or an empty directory", path,
                    name);
@@ -102,7 +102,7 @@ static int refuse_foreign(const char *path, const char *name, struct why *why)
             "\" with the identity of the member: restore that file, or remove the member from its cluster and join "
             "with another DATADIR; if this is not a data directory of raftd, choose a new or an empty one",
             path);
-    if (!is_in_new_file_system(name) && strcmp(name, LOCK_FILE) != 0 && strcmp(name, IDENTITY_FRESH) != 0)
+    if (!datadir_is_name_of_file_system(name) && strcmp(name, LOCK_FILE) != 0 && strcmp(name, IDENTITY_FRESH) != 0)
         return why_set(why, ERR_FORMAT,
                        "%s is not a data directory of raftd: it holds \"%.60s\" but no file \"" IDENTITY_FILE
                        "\"; choose a new or an empty directory",

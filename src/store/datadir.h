@@ -84,6 +84,10 @@ int datadir_save(struct datadir *d, const struct identity *identity, struct why 
  * `out`; the store only if it takes less than half of the free space. Nothing may write to them
  * meanwhile. ERR_NO_SPACE, ERR_IO. */
 int datadir_keep_copy(struct datadir *d, bool *has_store, char *out, size_t size, struct why *why);
+/* For a command that root may run in the directory of a service: what belongs to root there gets
+ * the user and group of the directory. It does nothing for any other user. *why names a remedy. */
+int datadir_give_to_owner(const struct datadir *d, struct why *why);
+bool datadir_belongs_to_root(const struct datadir *d);
 /* Removes log and store, before an unused member joins another cluster or a removed one joins
  * again. Both must be closed. The identity is saved first, with cluster 0, so the next open
  * finishes an interrupted call. */

@@ -21,6 +21,9 @@ struct datadir {
     bool made; /* datadir_create made the directory itself */
 };
 
+/* Whether even a new file system has this name in its top directory. */
+bool datadir_is_name_of_file_system(const char *name);
+
 /* Sets d->identity and d->wipe from the file. ERR_NOT_FOUND: there is none, and *why is not set. */
 int datadir_read_identity(struct datadir *d, struct why *why);
 
