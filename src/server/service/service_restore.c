@@ -30,6 +30,7 @@ struct upload {
     struct node *node;
     struct dump_file *file;
     uint64_t indexed; /* bytes that the index of leases and times to live takes */
+    uint64_t leased;  /* keys that have a lease */
     raft_index begin; /* the entry that began the restore */
     uint64_t count;   /* records proposed before the current part */
     struct bytes part;
@@ -80,6 +81,8 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     while (err == 0 && next_record(in, &record)) {
         if (record.lease != 0 || record.ttl_ms != 0 || record.key.size > COMMAND_KEY_MAX)
             u->indexed += record.key.size + INDEX_BYTES;
+        if (record.lease != 0)
+            u->leased++;
         record.revision = 1;
         record.version = 1;
         dump_encode_record(&e, &record);
@@ -166,6 +169,17 @@ static bool put_part(struct upload *u, uint64_t count, struct service_result *r)
     return true;
 }
 
+/* A part has no place for the revision at which a key was created, so the store gives each key that
+ * of its part. The locks and elections of etcd's clients go by that revision, and have leases. */
+static void log_restored(const struct upload *u, raft_index index)
+{
+    log_info("the store was replaced by a backup: index=%" PRIu64 " keys=%" PRIu64, index, u->count);
+    if (u->leased > 0)
+        log_warn("restored keys with leases have a new create_revision, so a lock or election of etcd's clients may "
+                 "have two holders; restart those programs (raftd-etcd(7), Restores): keys=%" PRIu64,
+                 u->leased);
+}
+
 /* The end is proposed only if the file's checksum shows that the disk gave back what it got. */
 static void put_all(struct upload *u, struct service_result *r)
 {
@@ -183,7 +197,7 @@ static void put_all(struct upload *u, struct service_result *r)
         good = false;
     }
     if (good && put_part(u, in->count, r) && put_entry(u, COMMAND_RESTORE_END, r))
-        log_info("the store was replaced by a backup: index=%" PRIu64 " keys=%" PRIu64, r->stamp.index, u->count);
+        log_restored(u, r->stamp.index);
     else
         log_warn("a backup was not restored: keys-gathered=%" PRIu64, u->count);
     reader_free(in);

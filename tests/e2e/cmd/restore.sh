@@ -54,6 +54,34 @@ done
 "$raftd" recover -above 7 "$dir/node.1" 2>"$dir/said"
 matches "-above alone is refused" '^64 .*-force-new-cluster' "$? $(cat "$dir/said")"
 
+# ---- keys with leases ----
+
+# candidates N: prints the keys of that member with their revisions and leases.
+candidates() {
+    http POST "$1" /v3/kv/range -d '{"key":"AA==","range_end":"AA=="}'
+    grep -o '"kvs":.*' "$dir/body"
+}
+
+start 4
+eventually "a member for leases is ready" 10 ready 4
+answers POST 4 /v3/lease/grant 200 -d '{"ID":7,"TTL":3600}'
+for key in Yg== YQ== Yg==; do answers POST 4 /v3/kv/put 200 -d "{\"key\":\"$key\",\"lease\":7}"; done
+before=$(candidates 4)
+for form in octet-stream x-ndjson; do
+    answers GET 4 /backup 200 -H "Accept: application/$form"
+    mv "$dir/body" "$dir/leased"
+    rm -rf "$dir/node.2"
+    check "raftd restore takes a backup with leases ($form)" "$raftd" restore "$dir/leased" "$dir/node.2"
+    start 2
+    eventually "the new cluster is ready" 10 ready 2
+    equals "the candidates of an election keep their order" "$before" "$(candidates 2)"
+    stop 2
+done
+put_backup 4 "$dir/leased"
+equals "PUT /backup takes it" 200 "$status"
+eventually "and warns that the order is lost" 5 grep -q 'new create_revision.*keys=2$' "$dir/node.4.log"
+stop 4
+
 # ---- as root ----
 
 # strangers N: the files of member N that do not belong to the user and group of the service.
