@@ -26,9 +26,9 @@
 #include "wire/protobuf.h"
 
 /* Longer than the leader's own deadline, so that its more exact error has the time to arrive. */
-#define DEADLINE_MS (SERVICE_DEADLINE_MS + 2000)
-#define REPEAT_MS   500  /* without an answer, until a request that writes nothing is sent again */
-#define DEPOSED_MS  1000 /* that a write waits for the answer of a member that has lost the lead */
+#define DEADLINE_MS     (SERVICE_DEADLINE_MS + 2000)
+#define FIRST_REPEAT_MS 500  /* without an answer, until a read or renewal is sent again */
+#define DEPOSED_MS      1000 /* that a write waits for a member that has lost the lead */
 
 /* ---- messages ---- */
 
@@ -108,19 +108,14 @@ static struct rpc_list *bucket_of(struct etcd *e, uint64_t id)
     return &e->unanswered[id % UNANSWERED_BUCKETS];
 }
 
-void forward_request(struct rpc *r, uint64_t leader)
+/* Sends the present request with the id and to the leader of this try. False as of send_message. */
+static bool send_request(struct rpc *r)
 {
     struct rpc_forwarding *f = &r->forwarding;
     struct bytes user = {.limit = BYTES_NO_LIMIT};
     struct etcd_envelope request;
+    bool is_sent;
 
-    CHECK(r->course.state == RPC_IDLE);
-    CHECK(r->caller.member == 0);
-    /* Each try has a new id, so a late answer to an earlier one is dropped. */
-    f->id = rpc_unique_number(r);
-    f->leader = leader;
-    f->sent_ms = r->api->loop->now_ms;
-    f->leader_seen_ms = f->sent_ms;
     encode_user(&r->caller, &user);
     request = (struct etcd_envelope){
         .id = (int64_t)f->id,
@@ -129,13 +124,29 @@ void forward_request(struct rpc *r, uint64_t leader)
         .user = bytes_view(&user),
         .message = bytes_view(&r->request_bytes),
     };
-    if (send_message(r, leader, &request)) {
+    is_sent = send_message(r, f->leader, &request);
+    bytes_clear(&user);
+    return is_sent;
+}
+
+void forward_request(struct rpc *r, uint64_t leader)
+{
+    struct rpc_forwarding *f = &r->forwarding;
+
+    CHECK(r->course.state == RPC_IDLE);
+    CHECK(r->caller.member == 0);
+    /* Each try has a new id, so a late answer of an earlier leader is dropped. */
+    f->id = rpc_unique_number(r);
+    f->leader = leader;
+    f->leader_seen_ms = r->api->loop->now_ms;
+    f->sent_ms = r->api->loop->now_ms;
+    f->repeat_ms = FIRST_REPEAT_MS;
+    if (send_request(r)) {
         r->course.state = RPC_FORWARDED;
         LIST_INSERT_HEAD(bucket_of(r->etcd, f->id), r, forwarding.same_bucket);
     } else {
         r->course.state = RPC_AWAITING_LEADER;
     }
-    bytes_clear(&user);
 }
 
 void forward_cancel(struct rpc *r)
@@ -166,16 +177,38 @@ static void try_again(struct rpc *r)
     rpc_handle(r);
 }
 
-/* For a read or a renewal. The request or its answer may have been lost with a link. */
+/* The request or its answer may have been lost with a link, but the leader may also be slow or far
+ * away. So the copy has the same id, and the first answer counts. The pauses double, so that copies
+ * do not add much to the work of a leader that is slow already. */
+static void repeat_if_overdue(struct rpc *r)
+{
+    struct rpc_forwarding *f = &r->forwarding;
+    const uint64_t now_ms = r->api->loop->now_ms;
+
+    CHECK(!r->course.writes);
+    if (now_ms < f->sent_ms + f->repeat_ms)
+        return;
+    if (!send_request(r)) /* the next tick may find a link */
+        return;
+    f->sent_ms = now_ms;
+    f->repeat_ms *= 2;
+}
+
+/* For a read or a renewal. */
 static void check_on_repeatable(struct rpc *r)
 {
-    const bool is_overdue = r->api->loop->now_ms >= r->forwarding.sent_ms + REPEAT_MS;
+    struct service_stamp present;
 
-    if (!is_overdue && !is_past_deadline(r))
-        return;
-    forward_cancel(r);
-    r->course.state = RPC_AWAITING_LEADER;
-    try_again(r);
+    service_stamp(r->api->node, &present);
+    if (present.leader_id != r->forwarding.leader) {
+        forward_cancel(r);
+        r->course.state = RPC_AWAITING_LEADER;
+        try_again(r);
+    } else if (is_past_deadline(r)) {
+        rpc_fail(r, GRPC_UNAVAILABLE, "request timed out");
+    } else {
+        repeat_if_overdue(r);
+    }
 }
 
 /* A write waits while its leader still leads, and a moment longer, in which a leader that has

@@ -162,9 +162,10 @@ struct rpc_forwarding {
     LIST_ENTRY(rpc) same_bucket; /* in etcd.unanswered, while RPC_FORWARDED */
     uint64_t id;                 /* of the message; its answer has the same */
     uint64_t leader;             /* the member that the message was sent to */
-    uint64_t sent_ms;
-    uint64_t leader_seen_ms; /* when that member was last known to lead */
-    bool has_met_non_leader; /* a member has answered GRPC_NOT_LEADER to this request */
+    uint64_t sent_ms;            /* when its last copy was sent */
+    uint64_t repeat_ms;          /* after that, until a request that writes nothing is sent again */
+    uint64_t leader_seen_ms;     /* when that member was last known to lead */
+    bool has_met_non_leader;     /* a member has answered GRPC_NOT_LEADER to this request */
 };
 
 struct rpc {

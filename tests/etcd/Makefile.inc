@@ -5,6 +5,8 @@ tests_etcd_libsupport_a_SOURCES = tests/etcd/etcd_test.c tests/etcd/etcd_test.h 
 etcd_test_libs = tests/etcd/libsupport.a tests/server/libsupport.a tests/store/libsupport.a \
 	$(raftd_LDADD) $(CHECK_LIBS)
 
+check_PROGRAMS += tests/etcd/test_forward
+tests_etcd_test_forward_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_kv
 tests_etcd_test_kv_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_lease

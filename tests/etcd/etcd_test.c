@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "cmd/apis.h"
 #include "etcd/message_json.h"
@@ -23,6 +24,7 @@
 #define GRPC_PREFIX   5 /* bytes before a message: 0, and its size, big-endian */
 
 struct server *const member = &servers[0];
+struct server *const leader = &servers[1];
 
 static struct apis *apis;
 static struct sockaddr_in address;
@@ -101,7 +103,7 @@ static void close_member(void)
     close_server(member);
 }
 
-void start_member(void)
+static void configure_member(void)
 {
     begin_test();
     reserve_port();
@@ -110,8 +112,27 @@ void start_member(void)
     member->options.max_db_size = 256u << 20;
     member->options.max_value_size = VALUE_MAX;
     snprintf(member->options.client, ADDRESS_MAX, "127.0.0.1:%u", ntohs(address.sin_port));
+}
+
+void start_member(void)
+{
+    configure_member();
     bootstrap(member);
     await_member();
+    start_http();
+}
+
+void start_follower(void)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+
+    configure_member();
+    bootstrap(new_server(1));
+    set_until_accepted(leader, "first", "1");
+    join(leader, member);
+    while (voters_of(member) < 2 && clock_now_ms() < until)
+        sleep_ms(5);
+    ck_assert_value(member, "first", "1");
     start_http();
 }
 
@@ -126,6 +147,8 @@ void restart_member(void)
 void stop_member(void)
 {
     close_member();
+    if (leader->node != NULL)
+        close_server(leader);
     close(reserved_port);
     token = NULL;
     json_decref(answer);

@@ -1,5 +1,5 @@
-/* etcd_test.h -- a real member that is alone in its cluster, in the process of the test, and a
- * client of etcd's API that talks to it through a socket.
+/* etcd_test.h -- a real member in the process of the test, and a client of etcd's API that talks to
+ * it through a socket.
  *
  * Requests and expected answers are formats of printf, in the JSON of etcd's gateway with two
  * abbreviations: 'text' stands for "text", and <text> for the base64 of that text, in quotes.
@@ -44,8 +44,12 @@ enum {
 /* ---- the member ---- */
 
 extern struct server *const member;
+extern struct server *const leader; /* after start_follower */
 
-void start_member(void);
+void start_member(void); /* alone in its cluster */
+/* As the second of two voters. Its leader has no event loop, so the test can take the requests that
+ * are forwarded there, and answer them. */
+void start_follower(void);
 /* Starts it again with its data and member->options. It then has no history of changes. */
 void restart_member(void);
 void stop_member(void);

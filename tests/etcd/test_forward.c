@@ -1,0 +1,164 @@
+/* A member that does not lead hands requests to its leader (forward.c). The member and its link are
+ * real. The test stands for the leader's event loop, and so chooses when an answer comes. */
+#include <string.h>
+
+#include "../suite.h"
+#include "base/clock.h"
+#include "etcd/messages.h"
+#include "etcd_test.h"
+#include "wire/protobuf.h"
+
+#define KEEP_ALIVE "/etcdserverpb.Lease/LeaseKeepAlive"
+#define TXN        "/etcdserverpb.KV/Txn"
+#define A_WRITE    "{'success':[{'request_put':{'key':<a>}}]}"
+#define NOT_LEADER (-1) /* as a status between members */
+
+/* ---- the leader's part ---- */
+
+static struct bytes inbox;
+static struct view unread; /* of the inbox */
+
+/* The next request that reaches the leader. Its views are valid until the next call. */
+static struct etcd_envelope take_request(void)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    struct etcd_envelope request;
+    struct view encoded;
+
+    while (unread.size == 0) {
+        ck_assert_msg(clock_now_ms() < until, "no request is forwarded");
+        sleep_ms(1);
+        bytes_clear(&inbox);
+        inbox = service_receive(leader->node);
+        unread = bytes_view(&inbox);
+    }
+    ck_assert(pb_take(&unread, &encoded));
+    ck_assert(pb_decode(etcd_envelope, encoded, &request));
+    return request;
+}
+
+static int64_t lease_of(const struct etcd_envelope *renewal)
+{
+    struct etcd_lease_request request;
+
+    ck_assert(view_equal(renewal->method, view_of_text(KEEP_ALIVE)));
+    ck_assert(pb_decode(etcd_lease_request, renewal->message, &request));
+    return request.ID;
+}
+
+/* The link back to the member may still be opening. */
+static void answer(const struct etcd_envelope *message)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    const uint64_t to = datadir_identity(member->datadir)->id;
+    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    bool is_sent = false;
+
+    while (!is_sent) {
+        ck_assert_uint_lt(clock_now_ms(), until);
+        pb_nest(&encoded, etcd_envelopes, message);
+        is_sent = service_send(leader->node, to, &encoded);
+        bytes_clear(&encoded);
+    }
+}
+
+static void answer_renewal(int64_t id, int64_t lease)
+{
+    struct bytes response = {.limit = BYTES_NO_LIMIT};
+
+    pb_encode(&response, etcd_lease_response, &(struct etcd_lease_response){.ID = lease, .TTL = 60});
+    answer(&(struct etcd_envelope){.id = id, .message = bytes_view(&response)});
+    bytes_clear(&response);
+}
+
+static void answer_error(int64_t id, int status, const char *error)
+{
+    answer(&(struct etcd_envelope){.id = id, .status = status, .error = view_of_text(error)});
+}
+
+static void stop(void)
+{
+    stop_member();
+    bytes_clear(&inbox);
+    unread = bytes_view(&inbox);
+}
+
+/* ---- single requests ---- */
+
+START_TEST(the_client_gets_the_answer_or_the_error_of_the_leader)
+{
+    struct etcd_envelope request;
+
+    start_follower();
+    open_stream(KEEP_ALIVE);
+    send_message("{'ID':7}");
+    request = take_request();
+    ck_assert_int_eq(request.from, 101);
+    ck_assert_int_eq(lease_of(&request), 7);
+    answer_renewal(request.id + 1000, 8); /* to no request */
+    answer_renewal(request.id, 7);
+    expect_message("{'ID':7, 'TTL':60}");
+
+    open_stream(TXN);
+    send_message(A_WRITE);
+    while (!view_equal(request.method, view_of_text(TXN)))
+        request = take_request();
+    answer_error(request.id, RESOURCE_EXHAUSTED, "etcdserver: too many requests");
+    receive_message();
+    expect_error(RESOURCE_EXHAUSTED, "too many requests");
+    stop();
+}
+END_TEST
+
+/* The leader is slow, and the member cannot tell that from a lost message. */
+START_TEST(a_renewal_is_repeated_and_the_answer_to_the_first_try_counts)
+{
+    struct etcd_envelope repeated;
+    int64_t first;
+
+    start_follower();
+    open_stream(KEEP_ALIVE);
+    send_message("{'ID':7}");
+    first = take_request().id;
+    repeated = take_request();
+    ck_assert_int_eq(lease_of(&repeated), 7);
+    answer_renewal(first, 7);
+    expect_message("{'ID':7, 'TTL':60}");
+    stop();
+}
+END_TEST
+
+START_TEST(a_write_is_sent_again_if_it_was_refused)
+{
+    struct etcd_envelope again;
+
+    start_follower();
+    open_stream(TXN);
+    send_message(A_WRITE);
+    answer_error(take_request().id, NOT_LEADER, "etcdserver: not leader");
+    again = take_request();
+    ck_assert(view_equal(again.method, view_of_text(TXN)));
+    answer_error(again.id, NOT_FOUND, "etcdserver: requested lease not found");
+    receive_message();
+    expect_error(NOT_FOUND, "requested lease not found");
+    stop();
+}
+END_TEST
+
+START_TEST(the_outcome_of_a_write_is_unknown_if_its_leader_is_lost)
+{
+    start_follower();
+    open_stream(TXN);
+    send_message(A_WRITE);
+    (void)take_request();
+    close_server(leader);
+    receive_message();
+    ck_assert_int_eq(number_at("code"), UNAVAILABLE);
+    ck_assert_ptr_nonnull(strstr(json_string_value(field_at("message")), "etcdserver: request timed out"));
+    stop();
+}
+END_TEST
+
+TEST_MAIN("etcd forward", the_client_gets_the_answer_or_the_error_of_the_leader,
+          a_renewal_is_repeated_and_the_answer_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
+          the_outcome_of_a_write_is_unknown_if_its_leader_is_lost)
