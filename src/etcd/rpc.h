@@ -49,7 +49,6 @@ enum grpc_status {
     GRPC_UNIMPLEMENTED = 12,
     GRPC_INTERNAL = 13,
     GRPC_UNAVAILABLE = 14,
-    GRPC_DATA_LOSS = 15,
     GRPC_UNAUTHENTICATED = 16,
     /* Not of gRPC, and only between members: the member that got a forwarded request does not
      * lead, and has done nothing. */

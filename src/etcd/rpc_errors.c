@@ -14,6 +14,8 @@
 #define HELD_MAX_BYTES   (1024u << 20)
 #define SMALL_RPC_BYTES  16384
 
+#define NOT_READY_TEXT_SIZE 200
+
 void rpc_fail(struct rpc *r, enum grpc_status status, const char *text)
 {
     CHECK(status != GRPC_OK);
@@ -45,7 +47,6 @@ int rpc_http_status(const struct rpc *r)
     case GRPC_UNAVAILABLE:
         return 503;
     case GRPC_INTERNAL:
-    case GRPC_DATA_LOSS:
     case GRPC_NOT_LEADER:
         break;
     }
@@ -67,9 +68,25 @@ static const struct {
     [SERVICE_BUSY] = {GRPC_EXHAUSTED, "too many requests"},
     [SERVICE_NO_SPACE] = {GRPC_EXHAUSTED, "mvcc: database space exceeded"},
     [SERVICE_STOPPING] = {GRPC_UNAVAILABLE, "server stopped"},
-    [SERVICE_QUARANTINED] = {GRPC_DATA_LOSS, "corrupt cluster"},
-    [SERVICE_OLD_FORMAT] = {GRPC_UNAVAILABLE, "raftd serves this API a minute after all members are upgraded"},
+    /* Not etcd's "corrupt cluster": the client for Go takes that text for DataLoss, whatever the
+     * status is, and asks no other member. */
+    [SERVICE_QUARANTINED] = {GRPC_UNAVAILABLE, "the store of this member is quarantined: ask another member"},
 };
+
+/* A member that joins has not applied the changeover either, however long ago its cluster has. Only
+ * one that keeps up with a leader knows that the cluster still waits for an upgrade. */
+static void refuse_before_changeover(struct rpc *r)
+{
+    char why[NOT_READY_TEXT_SIZE];
+    char text[RPC_ERROR_SIZE];
+
+    if (service_ready(r->api->node, why, sizeof why)) {
+        rpc_fail(r, GRPC_UNAVAILABLE, "raftd serves this API a minute after all members are upgraded");
+        return;
+    }
+    snprintf(text, sizeof text, "this member is not ready: %s", why);
+    rpc_fail(r, GRPC_UNAVAILABLE, text);
+}
 
 bool rpc_check_result(struct rpc *r)
 {
@@ -84,6 +101,8 @@ bool rpc_check_result(struct rpc *r)
         rpc_fail(r, GRPC_NOT_LEADER, "not leader");
     else if (code == SERVICE_NOT_LEADER)
         forward_request(r, r->result->stamp.leader_id);
+    else if (code == SERVICE_OLD_FORMAT)
+        refuse_before_changeover(r);
     else if (errors[code].text != NULL)
         rpc_fail(r, errors[code].status, errors[code].text);
     else

@@ -136,6 +136,13 @@ void start_follower(void)
     start_http();
 }
 
+void start_joiner(void)
+{
+    configure_member();
+    open_node(member);
+    start_http();
+}
+
 void restart_member(void)
 {
     close_member();

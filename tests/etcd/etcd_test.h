@@ -50,6 +50,7 @@ void start_member(void); /* alone in its cluster */
 /* As the second of two voters. Its leader has no event loop, so the test can take the requests that
  * are forwarded there, and answer them. */
 void start_follower(void);
+void start_joiner(void); /* no cluster has taken it yet */
 /* Starts it again with its data and member->options. It then has no history of changes. */
 void restart_member(void);
 void stop_member(void);

@@ -198,6 +198,33 @@ START_TEST(a_method_that_is_not_served_names_the_way_of_raftd)
 }
 END_TEST
 
+/* Only after UNAVAILABLE, and with a text that is not etcd's, does a client ask another member. */
+START_TEST(a_quarantined_member_sends_its_clients_to_another)
+{
+    start_follower();
+    close_server(leader); /* it would repair the store */
+    quarantine_store();
+    post("kv/range", "{'key':<a>, 'serializable':true}");
+    expect_error(UNAVAILABLE, "the store of this member is quarantined: ask another member");
+    post("watch", "{'create_request':{'key':<a>}}");
+    expect_error(UNAVAILABLE, "the store of this member is quarantined: ask another member");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_member_that_joins_says_so)
+{
+    start_joiner();
+    post("kv/range", "{'key':<a>, 'serializable':true}");
+    expect_error(UNAVAILABLE, "this member is not ready: not yet a member of a cluster");
+    post("watch", "{'create_request':{'key':<a>}}");
+    expect_error(UNAVAILABLE, "this member is not ready: not yet a member of a cluster");
+    post("kv/put", "{'key':<a>}");
+    expect_error(UNAVAILABLE, "no leader");
+    stop_member();
+}
+END_TEST
+
 /* The HTTP server goes on here, so each handler meets the node's refusal itself. */
 START_TEST(each_handler_passes_on_a_refusal_of_the_node)
 {
@@ -241,4 +268,5 @@ TEST_MAIN("etcd maintenance", the_list_of_members_has_their_urls, a_member_of_an
           the_status_tells_the_leader_and_the_log, a_client_cannot_set_alarms, a_quarantined_store_is_an_alarm,
           a_full_store_is_an_alarm, the_hash_is_that_of_the_present_content,
           snapshot_sends_a_backup_with_the_seal_that_etcdctl_checks, authenticate_fails_without_users,
-          a_method_that_is_not_served_names_the_way_of_raftd, each_handler_passes_on_a_refusal_of_the_node)
+          a_method_that_is_not_served_names_the_way_of_raftd, a_quarantined_member_sends_its_clients_to_another,
+          a_member_that_joins_says_so, each_handler_passes_on_a_refusal_of_the_node)
