@@ -271,6 +271,7 @@ libetcd_a_SOURCES = \
 	src/etcd/gateway.c \
 	src/etcd/grpc.c \
 	src/etcd/health.c src/etcd/health.h \
+	src/etcd/json_numbers.c src/etcd/json_numbers.h \
 	src/etcd/key_range.c src/etcd/key_range.h \
 	src/etcd/kv.c src/etcd/kv.h \
 	src/etcd/kv_check.c src/etcd/kv_check.h \

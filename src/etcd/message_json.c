@@ -1,19 +1,18 @@
 #include "etcd/message_json.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "base/check.h"
 #include "base/text.h"
+#include "etcd/json_numbers.h"
 #include "wire/base64.h"
 
 #define VALUES_MAX      50000 /* of a request; jansson needs some hundred bytes for each */
 #define DEPTH_MAX       400   /* enough for 128 nested transactions, of three levels each */
 #define FIELD_NAME_SIZE 32
+#define BLANKS          " \t\n\v\f\r"
 
 /* Empty if the field is no enum, or has no such value. */
 static struct view enum_name(const struct pb_field *f, uint64_t value)
@@ -52,10 +51,10 @@ static json_t *find_field(json_t *object, const char *name)
     return json_object_get(object, camel);
 }
 
-static bool parse_enum_name(const struct pb_field *f, const char *text, int64_t *out)
+static bool parse_enum_name(const struct pb_field *f, struct view text, int64_t *out)
 {
     for (uint64_t value = 0; enum_name(f, value).size > 0; value++) {
-        if (view_equal(enum_name(f, value), view_of_text(text))) {
+        if (view_equal(enum_name(f, value), text)) {
             *out = (int64_t)value;
             return true;
         }
@@ -63,13 +62,19 @@ static bool parse_enum_name(const struct pb_field *f, const char *text, int64_t 
     return false;
 }
 
-static bool parse_decimal(const char *text, int64_t *out)
+static struct view text_of(const json_t *string)
 {
-    char *end = NULL;
+    return view_of(json_string_value(string), json_string_length(string));
+}
 
-    errno = 0;
-    *out = strtoll(text, &end, 10);
-    return errno == 0 && end != text && *end == '\0';
+/* etcd reads the content of the string as JSON, in which null stands for the default. */
+static bool parse_quoted_number(struct view text, int64_t *out)
+{
+    text = text_trim(text, BLANKS);
+    if (!view_equal(text, view_of_text("null")))
+        return json_numbers_parse(text, out);
+    *out = 0;
+    return true;
 }
 
 /* False: the value is not of the field's type. */
@@ -85,28 +90,46 @@ static bool number_of_value(const struct pb_field *f, json_t *value, int64_t *ou
     }
     if (!json_is_string(value))
         return false;
-    if (parse_enum_name(f, json_string_value(value), out))
+    if (parse_enum_name(f, text_of(value), out))
         return true;
-    return parse_decimal(json_string_value(value), out);
+    return parse_quoted_number(text_of(value), out);
 }
 
-/* Many encoders break their lines, with LF or CR LF. */
+static bool append_array_of_bytes(const json_t *array, struct bytes *out)
+{
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        const json_t *item = json_array_get(array, i);
+        const json_int_t byte = json_integer_value(item);
+
+        if (!json_is_integer(item) || byte < 0 || byte > UINT8_MAX)
+            return false;
+        bytes_append_char(out, (char)byte);
+    }
+    return true;
+}
+
+/* OpenSSL decodes the usual form several times as fast, which counts for large values. */
 static bool append_base64(struct view text, struct bytes *out)
 {
-    struct bytes joined = {.limit = text.size};
-    bool valid = true;
+    const size_t size_before = out->size;
 
-    while (text.size > 0) {
-        struct view line = text_cut(&text, '\n');
+    if (base64_decode(out, text))
+        return true;
+    out->size = size_before;
+    return base64_decode_tolerantly(out, text);
+}
 
-        if (line.size > 0 && line.data[line.size - 1] == '\r')
-            line.size--;
-        bytes_append(&joined, line.data, line.size);
-    }
-    if (joined.size > 0)
-        valid = base64_decode(out, bytes_view(&joined));
-    bytes_clear(&joined);
-    return valid;
+/* False: the value is not of the field's type. */
+static bool append_string(const struct pb_field *f, const json_t *value, struct bytes *out)
+{
+    if (f->type == PB_BYTES && json_is_array(value))
+        return append_array_of_bytes(value, out);
+    if (!json_is_string(value))
+        return false;
+    if (f->type == PB_BYTES)
+        return append_base64(text_of(value), out);
+    bytes_append(out, json_string_value(value), json_string_length(value));
+    return true;
 }
 
 static int refuse_value(const struct pb_field *f, struct why *why)
@@ -130,15 +153,9 @@ static int read_number(const struct pb_field *f, json_t *value, struct bytes *ou
 
 static int read_string(const struct pb_field *f, json_t *value, struct bytes *out, struct why *why)
 {
-    const struct view text = view_of(json_string_value(value), json_string_length(value));
-    size_t opened = 0;
+    const size_t opened = pb_open(out, f);
 
-    if (!json_is_string(value))
-        return refuse_value(f, why);
-    opened = pb_open(out, f);
-    if (f->type == PB_TEXT)
-        bytes_append(out, text.data, text.size);
-    else if (!append_base64(text, out))
+    if (!append_string(f, value, out))
         return refuse_value(f, why);
     pb_close(out, opened);
     return 0;
@@ -220,24 +237,64 @@ static int refuse_body(const char *reason, struct why *why)
     return why_set(why, ERR_MALFORMED, "the body must be one JSON object in UTF-8: %s", reason);
 }
 
-int message_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why)
+/* Appends the body in the form that jansson is to get. */
+static int prepare_body(struct view json, struct bytes *out, struct why *why)
 {
-    json_auto_t *object = NULL;
-    json_error_t error;
-
     text_skip(&json, TEXT_BYTE_ORDER_MARK);
-    while (json.size > 0 && isspace(json.data[json.size - 1]))
-        json.size--;
-    if (json.size == 0)
-        return 0;
+    json = text_trim(json, BLANKS);
     if (is_too_complex(json))
         return refuse_body("it has too many values, or levels", why);
-    object = json_loadb((const char *)json.data, json.size, JSON_DECODE_ANY, &error);
-    if (json_is_null(object))
-        return 0;
-    if (!json_is_object(object))
+    if (json.size == 0)
+        bytes_append_text(out, "{}");
+    json_numbers_simplify(json, out);
+    return 0;
+}
+
+/* Reads the object at the front of *json, and moves past it. */
+static int take_message(const struct pb_field *fields, struct view *json, struct bytes *out, struct why *why)
+{
+    const size_t flags = JSON_DECODE_ANY | JSON_ALLOW_NUL | JSON_DISABLE_EOF_CHECK;
+    json_error_t error;
+    json_auto_t *object = json_loadb((const char *)json->data, json->size, flags, &error);
+
+    if (!json_is_object(object) && !json_is_null(object))
         return refuse_body(error.text, why);
-    return read_object(fields, object, out, why);
+    CHECK(error.position > 0);
+    CHECK((size_t)error.position <= json->size);
+    *json = view_of(json->data + error.position, json->size - (size_t)error.position);
+    return json_is_null(object) ? 0 : read_object(fields, object, out, why);
+}
+
+/* etcd ignores all after the first object. That would drop a second write without a word. */
+int message_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why)
+{
+    struct bytes prepared = {.limit = BYTES_NO_LIMIT};
+    int err = prepare_body(json, &prepared, why);
+    struct view rest = bytes_view(&prepared);
+
+    if (err == 0)
+        err = take_message(fields, &rest, out, why);
+    if (err == 0 && rest.size > 0)
+        err = refuse_body("more text follows it", why);
+    bytes_clear(&prepared);
+    return err;
+}
+
+int message_list_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why)
+{
+    static const struct pb_field item = {.number = 1, .type = PB_MESSAGE};
+    struct bytes prepared = {.limit = BYTES_NO_LIMIT};
+    int err = prepare_body(json, &prepared, why);
+    struct view rest = bytes_view(&prepared);
+
+    while (err == 0 && rest.size > 0) {
+        const size_t opened = pb_open(out, &item);
+
+        err = take_message(fields, &rest, out, why);
+        pb_close(out, opened);
+    }
+    bytes_clear(&prepared);
+    return err;
 }
 
 /* ---- to JSON ---- */

@@ -2,8 +2,9 @@
  * tables (messages.h).
  *
  * In that JSON bytes are base64, numbers of 64 bits are strings, and enums are names. A request may
- * also have plain numbers for the last two, and names of fields in lowerCamelCase. Unknown fields
- * are ignored. Any thread may call these functions. */
+ * also have plain numbers for the last two, any notation of a number (json_numbers.h) or of base64,
+ * bytes as an array of numbers, and names of fields in lowerCamelCase. Unknown fields are ignored.
+ * Any thread may call these functions. */
 #ifndef ETCD_MESSAGE_JSON_H
 #define ETCD_MESSAGE_JSON_H
 
@@ -13,6 +14,8 @@
 
 /* Appends the protobuf. An empty text is an empty message. ERR_MALFORMED, with *why. */
 int message_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why);
+/* The same for one or more objects in a row. Appends a list of their messages, for pb_take. */
+int message_list_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why);
 /* Appends one object, without a line break. */
 void message_to_json(const struct pb_field *fields, struct view message, struct bytes *out);
 

@@ -224,7 +224,6 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(10, BOOL, isLearner, )) \
     M(alarm_request, \
       F(1, ENUM, action, .values = "GET ACTIVATE DEACTIVATE") \
-      F(2, INT, memberID, ) \
       F(3, ENUM, alarm, .values = "NONE NOSPACE CORRUPT")) \
     M(alarm, \
       F(1, INT, memberID, ) \

@@ -1,11 +1,13 @@
 #include "wire/base64.h"
 
+#include <limits.h>
 #include <openssl/evp.h>
 #include <stdint.h>
 
 /* Each group of three bytes becomes four characters. */
 #define GROUP_BYTES      3
 #define GROUP_CHARACTERS 4
+#define CHARACTER_BITS   6
 
 void base64_encode(struct bytes *out, struct view in)
 {
@@ -42,4 +44,65 @@ bool base64_decode(struct bytes *out, struct view in)
      * again, into the room after it, and compared. */
     again = decoded + size;
     return view_equal(in, view_of(again, (size_t)EVP_EncodeBlock(again, decoded, size)));
+}
+
+/* -1: the character is of neither alphabet. */
+static int value_of(uint8_t c)
+{
+    if (c >= 'A' && c <= 'Z')
+        return c - 'A';
+    if (c >= 'a' && c <= 'z')
+        return c - 'a' + 26;
+    if (c >= '0' && c <= '9')
+        return c - '0' + 52;
+    if (c == '+' || c == '-')
+        return 62;
+    if (c == '/' || c == '_')
+        return 63;
+    return -1;
+}
+
+static bool has_valid_end(size_t characters, size_t padding)
+{
+    const size_t in_last_group = characters % GROUP_CHARACTERS;
+
+    if (in_last_group == 0)
+        return padding == 0;
+    if (in_last_group == 1) /* which is less than a byte */
+        return false;
+    return padding == 0 || in_last_group + padding == GROUP_CHARACTERS;
+}
+
+bool base64_decode_tolerantly(struct bytes *out, struct view in)
+{
+    uint8_t *decoded = bytes_reserve(out, in.size + 1);
+    size_t size = 0, characters = 0, padding = 0;
+    uint32_t bits = 0;
+    unsigned bit_count = 0;
+
+    if (decoded == NULL)
+        return false;
+    for (size_t i = 0; i < in.size; i++) {
+        const int value = value_of(in.data[i]);
+
+        if (in.data[i] == '\r' || in.data[i] == '\n')
+            continue;
+        if (in.data[i] == '=') {
+            padding++;
+            continue;
+        }
+        if (value < 0 || padding > 0)
+            return false;
+        characters++;
+        bits = (bits & UINT8_MAX) << CHARACTER_BITS | (uint32_t)value;
+        bit_count += CHARACTER_BITS;
+        if (bit_count >= CHAR_BIT) {
+            bit_count -= CHAR_BIT;
+            decoded[size++] = (uint8_t)(bits >> bit_count);
+        }
+    }
+    if (!has_valid_end(characters, padding))
+        return false;
+    out->size += size;
+    return true;
 }

@@ -84,8 +84,8 @@ static void check_json(const struct pb_field *fields, struct view message)
     if (message_from_json(fields, bytes_view(&json), &back, &why) == 0) {
         message_to_json(fields, bytes_view(&back), &again);
         CHECK(view_equal(bytes_view(&json), bytes_view(&again)));
-    } else { /* only for an enum without a name, or a text with a zero byte */
-        CHECK(memmem(json.data, json.size, ":\"\"", 3) != NULL || memmem(json.data, json.size, "\\u0000", 6) != NULL);
+    } else { /* only for an enum without a name */
+        CHECK(memmem(json.data, json.size, ":\"\"", 3) != NULL);
     }
     json_decref(parsed);
     bytes_clear(&json);
