@@ -180,6 +180,17 @@ static void send_gathered(struct range_watch *w, const struct feed *feed)
     watch_stream_note_response(w);
 }
 
+static bool is_due_a_notification(const struct range_watch *w)
+{
+    return w->stream->rpc->api->loop->now_ms >= w->notify_at_ms;
+}
+
+/* A watch with nothing to send stays out of the queue, so that it counts as current. */
+static bool needs_room(const struct range_watch *w)
+{
+    return w->is_queued || w->in_feed.index < w->in_feed.until || is_due_a_notification(w);
+}
+
 bool watch_events_send(struct range_watch *w)
 {
     struct watch_stream *s = w->stream;
@@ -193,9 +204,7 @@ bool watch_events_send(struct range_watch *w)
         watch_events_cancel(w, (struct etcd_watch_response){.cancel_reason = view_of_text(WATCH_DENIED)});
         return false;
     }
-    if (!rpc_may_send(r))
-        s->is_blocked = true;
-    if (s->is_blocked)
+    if (needs_room(w) && !watch_stream_take_turn(w))
         return false;
 
     gathered = gather_events(w);
@@ -204,7 +213,7 @@ bool watch_events_send(struct range_watch *w)
         return false;
     }
     is_current = gathered == GATHERED_ALL && may_be_told_progress(w, feed);
-    if (r->answer.size > 0 || (is_current && r->api->loop->now_ms >= w->notify_at_ms))
+    if (r->answer.size > 0 || (is_current && is_due_a_notification(w)))
         send_gathered(w, feed);
     if (gathered == GATHERED_SOME)
         feed_make_due(feed, &w->in_feed);

@@ -110,10 +110,41 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     return w;
 }
 
+static void wake_first_in_queue(struct watch_stream *s)
+{
+    if (!TAILQ_EMPTY(&s->queue))
+        feed_make_due(watch_stream_feed(s), &TAILQ_FIRST(&s->queue)->in_feed);
+}
+
+static void leave_queue(struct range_watch *w)
+{
+    if (!w->is_queued)
+        return;
+    TAILQ_REMOVE(&w->stream->queue, w, queue_link);
+    w->is_queued = false;
+    wake_first_in_queue(w->stream);
+}
+
+bool watch_stream_take_turn(struct range_watch *w)
+{
+    struct watch_stream *s = w->stream;
+    const bool is_next = TAILQ_EMPTY(&s->queue) || TAILQ_FIRST(&s->queue) == w;
+
+    if (is_next && rpc_may_send(s->rpc)) {
+        leave_queue(w);
+        return true;
+    }
+    if (!w->is_queued)
+        TAILQ_INSERT_TAIL(&s->queue, w, queue_link);
+    w->is_queued = true;
+    return false;
+}
+
 void watch_stream_remove(struct range_watch *w)
 {
     struct watch_stream *s = w->stream;
 
+    leave_queue(w);
     watches_remove(&s->rpc->api->watches, &w->in_feed);
     TAILQ_REMOVE(&s->watches, w, link);
     tdelete(w, &s->by_id, compare_ids);
@@ -122,19 +153,15 @@ void watch_stream_remove(struct range_watch *w)
 
 void watch_stream_note_response(struct range_watch *w)
 {
-    TAILQ_REMOVE(&w->stream->watches, w, link);
-    TAILQ_INSERT_TAIL(&w->stream->watches, w, link);
     schedule_notification(w);
 }
 
 /* ---- the hooks of the rpc ---- */
 
-/* The feed makes a watch due when a change for it comes, but knows none of these reasons. */
+/* The feed makes a watch due when a change for it comes, but knows neither of these reasons. */
 static bool needs_a_turn(const struct range_watch *w)
 {
-    if (w->in_feed.index < w->in_feed.until) /* it was blocked with changes left */
-        return true;
-    if (w->stream->rpc->api->loop->now_ms >= w->notify_at_ms)
+    if (!w->is_queued && w->stream->rpc->api->loop->now_ms >= w->notify_at_ms)
         return true;
     return !watch_stream_may_read(w->stream, &w->range);
 }
@@ -146,15 +173,12 @@ static void wake_watches(struct rpc *r)
     for (struct range_watch *w = TAILQ_FIRST(&s->watches); w != NULL; w = TAILQ_NEXT(w, link))
         if (needs_a_turn(w))
             feed_make_due(watch_stream_feed(s), &w->in_feed);
-    s->is_blocked = false;
+    wake_first_in_queue(s); /* it may have waited for memory */
 }
 
-static void wake_blocked_watches(struct rpc *r)
+static void wake_for_room(struct rpc *r)
 {
-    const struct watch_stream *s = r->kept;
-
-    if (s->is_blocked)
-        wake_watches(r);
+    wake_first_in_queue(r->kept);
 }
 
 static bool has_watches(const struct rpc *r)
@@ -184,7 +208,7 @@ static void free_stream(struct rpc *r)
 struct watch_stream *watch_stream_of(struct rpc *r)
 {
     static const struct rpc_hooks hooks = {
-        .tick = wake_watches, .drained = wake_blocked_watches, .goes_on = has_watches, .end = free_stream};
+        .tick = wake_watches, .drained = wake_for_room, .goes_on = has_watches, .end = free_stream};
     struct watch_stream *s = r->kept;
 
     CHECK(!rpc_is_offloaded(r));
@@ -193,6 +217,7 @@ struct watch_stream *watch_stream_of(struct rpc *r)
     s = xcalloc(1, sizeof *s);
     s->rpc = r;
     TAILQ_INIT(&s->watches);
+    TAILQ_INIT(&s->queue);
     rpc_keep(r, &hooks, s);
     return s;
 }

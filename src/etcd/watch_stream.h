@@ -18,6 +18,8 @@ struct range_watch {
     struct watch in_feed; /* its `owner` is this struct; its `index` says how far it has come */
     struct watch_stream *stream;
     TAILQ_ENTRY(range_watch) link;
+    TAILQ_ENTRY(range_watch) queue_link; /* while is_queued */
+    bool is_queued;
     uint64_t notify_at_ms; /* when it is due a progress notification; UINT64_MAX: never */
 
     /* From the request that created it. */
@@ -31,14 +33,13 @@ struct range_watch {
 
 struct watch_stream {
     struct rpc *rpc;
-    /* A watch that has sent moves to the end, so a busy one cannot keep the others from a slow
-     * client. */
     TAILQ_HEAD(range_watch_list, range_watch) watches;
     void *by_id;     /* the same watches, as a tree of tsearch */
     int64_t next_id; /* to try for a watch whose client leaves the choice to the server */
-    /* A watch has found no room for a response. None sends until the client has taken the output,
-     * or until the next tick. */
-    bool is_blocked;
+    /* The watches that wait for room in the output. Only the first is made due when there is room,
+     * and it wakes the next. So a busy watch cannot keep the others from a slow client, and a
+     * response costs the same however many wait. */
+    struct range_watch_list queue;
     bool wants_previous; /* it counts in changes_want_previous */
 };
 
@@ -54,7 +55,9 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us));
 void watch_stream_remove(struct range_watch *w); /* frees it */
-/* After a response to the watch: the others go first, and its next notification is due later. */
+/* Whether the watch may send now. If not, it joins the queue, and is made due in its turn. */
+bool watch_stream_take_turn(struct range_watch *w);
+/* After a response to the watch its next notification is due later. */
 void watch_stream_note_response(struct range_watch *w);
 
 /* Whether the stream's user may read the range. A reload of -users can change that at any time. */

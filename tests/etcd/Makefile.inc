@@ -21,3 +21,6 @@ check_PROGRAMS += tests/etcd/test_txn
 tests_etcd_test_txn_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_watch
 tests_etcd_test_watch_LDADD = $(etcd_test_libs)
+check_PROGRAMS += tests/etcd/test_watch_costs
+tests_etcd_test_watch_costs_LDADD = $(etcd_test_libs)
+tests_etcd_test_watch_costs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=feed_make_due
