@@ -33,7 +33,9 @@ static void tick(void *etcd)
     struct rpc *r = LIST_FIRST(&e->clientless);
 
     while (r != NULL) {
-        struct rpc *next = LIST_NEXT(r, course.link); /* the tick may close the rpc */
+        /* The tick may close the rpc, and with a part of a pipeline also the next ones. Those have
+         * ended, and keep their memory and their link for this turn. */
+        struct rpc *next = LIST_NEXT(r, course.link);
 
         (void)rpc_tick(r);
         r = next;

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "etcd/forward.h"
 #include "etcd/methods.h"
+#include "etcd/pipeline.h"
 #include "etcd/rpc_private.h"
 #include "etcd/transport.h"
 #include "wire/protobuf.h"
@@ -331,13 +332,20 @@ static void begin_request(struct rpc *r)
     r->course.began_us = clock_now_us();
     r->input.since_ms = now_ms(r);
     r->forwarding.has_met_non_leader = false;
-    if (rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request))
+    if (r->method->is_pipelined && has_client(r))
+        pipeline_add(r);
+    else if (rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request))
         rpc_handle(r);
 }
 
 static bool handler_goes_on(const struct rpc *r)
 {
     return r->hooks != NULL && r->hooks->goes_on != NULL && r->hooks->goes_on(r);
+}
+
+static bool handler_is_full(const struct rpc *r)
+{
+    return r->hooks != NULL && r->hooks->is_full != NULL && r->hooks->is_full(r);
 }
 
 /* The client sends no more, and no whole request is left. */
@@ -364,7 +372,7 @@ static bool proceed(struct rpc *r)
         end(r);
         return false;
     }
-    if (had_room && take_request(r)) {
+    if (had_room && !handler_is_full(r) && take_request(r)) {
         begin_request(r);
         return true;
     }

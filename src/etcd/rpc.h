@@ -74,6 +74,9 @@ struct rpc_method {
     bool needs_no_token; /* even with -users */
     bool is_local;       /* each member answers it itself: a forwarded one is refused */
     bool is_watch;       /* it waits without end, so the gateway ends it with its input */
+    /* Each request has one response and depends on no other, so they need not wait for each
+     * other (pipeline.h). */
+    bool is_pipelined;
 };
 
 /* The fields are views of rpc.request_bytes. */
@@ -98,7 +101,8 @@ struct rpc_hooks {
     rpc_step *drained; /* the transport has taken all output */
     /* Whether the rpc stays open although its client will send no more requests. */
     bool (*goes_on)(const struct rpc *r);
-    rpc_step *end; /* called once, when the rpc ends: frees r->kept */
+    bool (*is_full)(const struct rpc *r); /* the next request has to wait */
+    rpc_step *end;                        /* called once, when the rpc ends: frees r->kept */
 };
 
 /* The sender of an rpc. The transport sets it. */

@@ -1,6 +1,6 @@
 /* transport.h -- an rpc (rpc.h) as the code sees it that brings its requests and takes its
- * responses: grpc.c, gateway.c, forward.c and detached.c. Only the event loop's thread may call
- * these functions. */
+ * responses: grpc.c, gateway.c, forward.c, pipeline.c and detached.c. Only the event loop's thread
+ * may call these functions. */
 #ifndef ETCD_TRANSPORT_H
 #define ETCD_TRANSPORT_H
 
@@ -25,6 +25,7 @@ struct etcd {
     LIST_HEAD(rpc_list, rpc) clientless;
     struct rpc_list unanswered[UNANSWERED_BUCKETS]; /* those in RPC_FORWARDED, by their id */
     uint64_t last_number;                           /* of rpc_unique_number */
+    size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
     atomic_size_t held_bytes;                       /* of all rpcs; offloaded steps read it */
 };
 

@@ -159,6 +159,58 @@ START_TEST(the_outcome_of_a_write_is_unknown_if_its_leader_is_lost)
 }
 END_TEST
 
+/* ---- the renewals of a stream ---- */
+
+#define LEASES 600
+
+/* Sends renewals of the leases 1..count. ids[lease] becomes the id of its forwarded request. */
+static void forward_renewals(int64_t *ids, int count)
+{
+    open_stream(KEEP_ALIVE);
+    for (int lease = 1; lease <= count; lease++)
+        send_message("{'ID':%d}", lease);
+    for (int missing = count; missing > 0;) {
+        const struct etcd_envelope request = take_request();
+        const int64_t lease = lease_of(&request);
+
+        if (ids[lease] == 0) /* else it is a copy */
+            missing--;
+        ids[lease] = request.id;
+    }
+}
+
+START_TEST(renewals_do_not_wait_for_each_other_and_are_answered_in_order)
+{
+    int64_t ids[LEASES + 1] = {0};
+
+    start_follower();
+    forward_renewals(ids, LEASES);
+    for (int lease = LEASES; lease >= 1; lease--)
+        answer_renewal(ids[lease], lease);
+    for (int lease = 1; lease <= LEASES; lease++)
+        expect_message("{'ID':%d, 'TTL':60}", lease);
+    stop();
+}
+END_TEST
+
+START_TEST(a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)
+{
+    int64_t ids[5] = {0};
+
+    start_follower();
+    forward_renewals(ids, 4); /* the last gets no answer */
+    answer_renewal(ids[3], 3);
+    answer_error(ids[2], UNAVAILABLE, "etcdserver: no leader");
+    answer_renewal(ids[1], 1);
+    expect_message("{'ID':1, 'TTL':60}");
+    receive_message();
+    expect_error(UNAVAILABLE, "no leader");
+    stop();
+}
+END_TEST
+
 TEST_MAIN("etcd forward", the_client_gets_the_answer_or_the_error_of_the_leader,
           a_renewal_is_repeated_and_the_answer_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
-          the_outcome_of_a_write_is_unknown_if_its_leader_is_lost)
+          the_outcome_of_a_write_is_unknown_if_its_leader_is_lost,
+          renewals_do_not_wait_for_each_other_and_are_answered_in_order,
+          a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)
