@@ -241,12 +241,26 @@ bool feed_advance(struct feed *f)
 
 /* ---- the changes of one watch ---- */
 
-static bool is_for(const struct watch *w, const struct record *changed)
+static bool has_prefix(const void *watch, struct view key)
+{
+    const struct watch *w = watch;
+
+    return view_starts_with(key, w->prefix);
+}
+
+static struct key_interval keys_of(const struct watch *w)
+{
+    if (w->only.has != NULL)
+        return w->only;
+    return (struct key_interval){.least = w->prefix, .has = has_prefix, .context = w};
+}
+
+static bool is_for(const struct watch *w, const struct key_interval *keys, const struct record *changed)
 {
     const bool is_new = changed->revision > w->index || BROKEN(WATCH_REPEATS);
     const bool is_lease = changed->key.size > COMMAND_KEY_MAX;
 
-    return is_new && !is_lease && view_starts_with(changed->key, w->prefix);
+    return is_new && !is_lease && keys->has(keys->context, changed->key);
 }
 
 /* The list has no more changes, or none of the revision that is open. */
@@ -263,6 +277,9 @@ static enum feed_step end_run(const struct feed *f, struct watch *w)
 
 enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out)
 {
+    const struct key_interval keys = keys_of(w);
+    size_t first_offset = 0;
+
     if (catch_up(f, w))
         return FEED_IDLE;
     if (!load_changes(f, w->index))
@@ -271,6 +288,7 @@ enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out
         w->list = f->changes->first;
         w->offset = 0;
     }
+    first_offset = w->offset;
     for (unsigned skipped = 0; skipped < SKIPPED_MAX; skipped++) {
         size_t next_offset = w->offset;
 
@@ -279,12 +297,13 @@ enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out
         if (w->open != 0 && out->record.revision != w->open)
             return end_run(f, w);
         w->offset = next_offset;
-        if (!is_for(w, &out->record))
+        if (!is_for(w, &keys, &out->record))
             continue;
         w->open = out->record.revision;
         if (out->value_at != 0 && !load_value(f, out))
             return FEED_GONE;
         return FEED_CHANGE;
     }
+    w->offset = changes_skip(f->changes, first_offset, w->offset, &keys);
     return FEED_SKIPPED;
 }

@@ -1,8 +1,9 @@
 /* feed.h -- hands the changes of keys to watches: each change once, in order, none left out.
  *
  * A watch is a position in the member's history, so a slow one costs no memory. The feed looks at
- * each change once, and makes the watches of its prefixes due; the others cost nothing. One thread
- * uses a feed and its watches. It has no clock and no I/O, so the simulator runs it, too. */
+ * each change once, and makes the watches of its prefixes due; the others cost nothing. In a long
+ * list of changes a watch jumps over those of other keys (changes_skip). One thread uses a feed and
+ * its watches. It has no clock and no I/O, so the simulator runs it, too. */
 #ifndef API_COMMON_FEED_H
 #define API_COMMON_FEED_H
 
@@ -25,7 +26,8 @@ struct watch {
     /* For watches.c: sends what feed_next gives, until about that time by clock_now_us. */
     void (*serve)(struct watch *w, uint64_t until_us);
     struct view prefix;
-    raft_index index; /* it has had all changes up to this entry */
+    struct key_interval only; /* all zero, or those keys of the prefix that it is to get */
+    raft_index index;         /* it has had all changes up to this entry */
 
     raft_index until; /* no change after this entry, up to feed.index, is for it */
     raft_index open;  /* it has had some changes of this entry, but not all; 0: of none */

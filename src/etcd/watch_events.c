@@ -4,7 +4,6 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "etcd/key_range.h"
 #include "etcd/kv_response.h"
 #include "etcd/lease.h"
 #include "wire/changes.h"
@@ -19,9 +18,7 @@ static bool is_wanted(const struct range_watch *w, const struct key_change *chan
 {
     const enum etcd_watch_filter filter = change->kind == KEY_SET ? ETCD_FILTER_NOPUT : ETCD_FILTER_NODELETE;
 
-    if ((w->filters & INT64_C(1) << filter) != 0)
-        return false;
-    return key_range_has(&w->range, change->record.key);
+    return (w->filters & INT64_C(1) << filter) == 0;
 }
 
 static bool creates_key(const struct key_change *change)

@@ -86,6 +86,11 @@ static struct range_watch *new_watch(const struct txn_step *range)
     return w;
 }
 
+static bool range_has(const void *range, struct view key)
+{
+    return key_range_has(range, key);
+}
+
 struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_watch_create *q,
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us))
@@ -100,6 +105,7 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     w->wants_progress = q->progress_notify;
     w->takes_fragments = q->fragment;
     w->in_feed = (struct watch){.owner = w, .serve = serve, .prefix = key_range_prefix(&w->range), .index = index};
+    w->in_feed.only = (struct key_interval){.least = w->range.key, .has = range_has, .context = &w->range};
     schedule_notification(w);
 
     CHECK(watch_stream_find(s, w->id) == NULL);

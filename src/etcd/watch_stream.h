@@ -1,7 +1,7 @@
 /* watch_stream.h -- the watches of one rpc of the service Watch, and their place in the feed.
  *
- * The feed knows only prefixes. So each watch is one of the feed for a prefix of its whole range,
- * and leaves out the other keys itself. Only the event loop's thread may call these functions. */
+ * The feed wakes watches by prefixes. So each watch is one of the feed for a prefix of its whole
+ * range. Only the event loop's thread may call these functions. */
 #ifndef ETCD_WATCH_STREAM_H
 #define ETCD_WATCH_STREAM_H
 

@@ -3,6 +3,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -31,6 +32,7 @@ struct changes *changes_new(raft_index first)
 
     *c = (struct changes){.refs = 1, .first = first, .last = first - 1, .outputs.limit = CHANGES_OUTPUTS_MAX};
     bytes_init(&c->list, BYTES_NO_LIMIT);
+    bytes_init(&c->search.index, BYTES_NO_LIMIT);
     return c;
 }
 
@@ -90,6 +92,7 @@ void changes_unref(struct changes *c)
         return;
     bytes_clear(&c->list);
     bytes_clear(&c->outputs);
+    bytes_clear(&c->search.index);
     free(c);
 }
 
@@ -141,4 +144,115 @@ void changes_find_value(struct key_change *change, const struct entry *e)
         return;
     CHECK(change->value_at + change->record.value.size <= e->size);
     change->record.value.data = e->bytes + change->value_at;
+}
+
+/* ---- the search for some keys ---- */
+
+#define RUN_CHANGES      16384u /* sorting so many takes a few milliseconds */
+#define PASSES_UNINDEXED 4u     /* over the whole list; they cost about as much as the index */
+
+struct keyed_offset {
+    struct view key;
+    uint32_t offset;
+};
+
+static int compare_keys(const void *first, const void *second)
+{
+    const struct keyed_offset *a = first;
+    const struct keyed_offset *b = second;
+
+    return view_compare(a->key, b->key);
+}
+
+static void index_next_run(struct changes *c)
+{
+    struct keyed_offset *run = xmalloc(RUN_CHANGES * sizeof *run);
+    struct changes_search *search = &c->search;
+    size_t count = 0;
+
+    CHECK(c->list.size <= UINT32_MAX);
+    while (count < RUN_CHANGES && search->indexed_bytes < c->list.size) {
+        const uint32_t offset = (uint32_t)search->indexed_bytes;
+        struct key_change change;
+
+        CHECK(changes_next(c, &search->indexed_bytes, &change));
+        run[count++] = (struct keyed_offset){change.record.key, offset};
+    }
+    qsort(run, count, sizeof *run, compare_keys);
+    for (size_t i = 0; i < count; i++)
+        bytes_append(&search->index, &run[i].offset, sizeof run[i].offset);
+    free(run);
+}
+
+static struct view key_at(const struct changes *c, size_t offset)
+{
+    struct key_change change;
+
+    CHECK(changes_next(c, &offset, &change));
+    return change.record.key;
+}
+
+struct run {
+    const uint32_t *offsets;
+    size_t count;
+};
+
+/* Returns the part of the run that has the keys, by a binary search for each of its ends. */
+static struct run narrow_run(const struct changes *c, struct run run, const struct key_interval *keys)
+{
+    size_t begin = 0, end = run.count;
+
+    for (size_t bound = run.count; begin < bound;) {
+        const size_t middle = (begin + bound) / 2;
+
+        if (view_compare(key_at(c, run.offsets[middle]), keys->least) < 0)
+            begin = middle + 1;
+        else
+            bound = middle;
+    }
+    for (size_t bound = begin; bound < end;) {
+        const size_t middle = (bound + end) / 2;
+
+        if (keys->has(keys->context, key_at(c, run.offsets[middle])))
+            bound = middle + 1;
+        else
+            end = middle;
+    }
+    return (struct run){run.offsets + begin, end - begin};
+}
+
+/* The least offset from `from` on with one of the keys; if the index has none, its end. */
+static size_t search_index(const struct changes *c, size_t from, const struct key_interval *keys)
+{
+    const uint32_t *offsets = (const void *)c->search.index.data;
+    const size_t count = c->search.index.size / sizeof *offsets;
+    size_t found = c->search.indexed_bytes;
+
+    for (size_t begin = 0; begin < count && found == c->search.indexed_bytes; begin += RUN_CHANGES) {
+        const size_t end = MIN(begin + RUN_CHANGES, count);
+        struct run matches;
+
+        if (end < count && offsets[end] <= from) /* a later run begins before `from` */
+            continue;
+        matches = narrow_run(c, (struct run){offsets + begin, end - begin}, keys);
+        for (size_t i = 0; i < matches.count; i++)
+            if (matches.offsets[i] >= from)
+                found = MIN(found, matches.offsets[i]);
+    }
+    return found;
+}
+
+/* One call sorts at most one run, so it holds its thread up only briefly. */
+size_t changes_skip(struct changes *c, size_t begin, size_t end, const struct key_interval *keys)
+{
+    CHECK(begin <= end);
+    CHECK(end <= c->list.size);
+    c->search.skipped_bytes += end - begin;
+    if (c->search.skipped_bytes < PASSES_UNINDEXED * (uint64_t)c->list.size)
+        return end;
+    if (c->search.indexed_bytes <= end)
+        index_next_run(c);
+    if (c->search.indexed_bytes <= end)
+        return end;
+    return search_index(c, end, keys);
 }

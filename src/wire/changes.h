@@ -2,7 +2,7 @@
  * in order. Reads of uncommitted keys, waits, watches and countdowns all learn from it.
  *
  * A change takes its key and about 10 bytes: the value stays in the entry. One thread fills a list;
- * then only its reference count changes, atomically. */
+ * then only its reference count changes, atomically, and `search`, which one thread owns. */
 #ifndef WIRE_CHANGES_H
 #define WIRE_CHANGES_H
 
@@ -28,6 +28,14 @@ struct key_change {
     struct view previous; /* the record before the change (record_take); empty: none, or not kept */
 };
 
+/* The means to find the changes of a few keys in a long list (changes_skip). */
+struct changes_search {
+    uint64_t skipped_bytes; /* of the list, by all its readers together */
+    /* The offsets of the changes, as uint32_t, in runs of neighbours. Each run is sorted by key. */
+    struct bytes index;
+    size_t indexed_bytes; /* of the list; the index grows run by run */
+};
+
 struct changes {
     atomic_uint refs;
     bool has_ttl;              /* some key had or has a time to live */
@@ -39,6 +47,7 @@ struct changes {
     struct bytes list;
     size_t previous_bytes; /* of the list */
     struct bytes outputs;  /* of transactions (txn_output.h), until the applier has answered them */
+    struct changes_search search;
 };
 
 /* Watches of this process that need `previous`. Without one it is not kept. */
@@ -55,5 +64,15 @@ void changes_unref(struct changes *c); /* NULL is fine */
 bool changes_next(const struct changes *c, size_t *offset, struct key_change *out);
 /* Completes the value of a change from its entry. */
 void changes_find_value(struct key_change *change, const struct entry *e);
+
+/* Keys that are neighbours in the order of all keys, such as those of a prefix or a range. */
+struct key_interval {
+    struct view least; /* no key of the interval is less, and no other key lies in between */
+    bool (*has)(const void *context, struct view key);
+    const void *context;
+};
+/* A reader has looked at the changes at the offsets begin..end, and has wanted none. Returns the
+ * offset at which it goes on: no change from `end` up to there has one of the keys. */
+size_t changes_skip(struct changes *c, size_t begin, size_t end, const struct key_interval *keys);
 
 #endif
