@@ -117,9 +117,16 @@ static enum http2_body on_read(void *state, uint8_t *buffer, size_t size, size_t
 
 /* ---- the request ---- */
 
+static void ask_for_input(struct rpc *r)
+{
+    struct grpc_stream *s = r->caller.connection;
+
+    http2_ask_for_input(s->stream);
+}
+
 static void *on_open(void *etcd, struct http2_stream *stream)
 {
-    static const struct rpc_transport transport = {.encode = encode, .wake = wake};
+    static const struct rpc_transport transport = {.encode = encode, .wake = wake, .ask_for_input = ask_for_input};
     struct grpc_stream *s = xcalloc(1, sizeof *s);
 
     s->stream = stream;

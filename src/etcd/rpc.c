@@ -12,6 +12,7 @@
 #include "etcd/pipeline.h"
 #include "etcd/rpc_private.h"
 #include "etcd/transport.h"
+#include "front/http2.h"
 #include "wire/protobuf.h"
 #include "wire/txn_output.h"
 
@@ -45,6 +46,13 @@ size_t rpc_request_max(const struct etcd *e)
     return (size_t)e->api->options.max_value_size + REQUEST_MARGIN_BYTES;
 }
 
+/* Flow control lets one request and a window wait. Before them take_request leaves as many bytes
+ * that it has taken. */
+static size_t input_max(const struct etcd *e)
+{
+    return 2 * (FRAME_BYTES + rpc_request_max(e) + HTTP2_WINDOW_BYTES);
+}
+
 struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void *connection)
 {
     struct rpc *r = xcalloc(1, sizeof *r);
@@ -59,7 +67,7 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     bytes_init(&r->answer, BYTES_NO_LIMIT);
     r->course.call = call_new(&r->api->calls, rpc_call_ended, r, &r->fetched);
     r->course.began_us = clock_now_us();
-    bytes_init(&r->input.frames, 2 * rpc_request_max(e));
+    bytes_init(&r->input.frames, input_max(e));
     r->input.since_ms = now_ms(r);
     bytes_init(&r->output.queued, BYTES_NO_LIMIT);
     r->output.progress_ms = now_ms(r);
@@ -140,6 +148,7 @@ static void end(struct rpc *r)
     r->hooks = NULL;
     r->kept = NULL;
     bytes_clear(&r->input.frames);
+    r->input.taken = 0;
 }
 
 bool rpc_has_ended(const struct rpc *r)
@@ -207,19 +216,41 @@ static bool is_receiving(const struct rpc *r)
     return !r->course.has_request;
 }
 
+/* The size of the message in a frame, of which at least FRAME_BYTES have come. */
+static size_t message_size(const uint8_t *frame)
+{
+    uint32_t size = 0;
+
+    memcpy(&size, frame + FRAME_FLAG_BYTES, sizeof size);
+    return be32toh(size);
+}
+
+/* Whether a request has come whole, and waits for its turn. */
+static bool has_backlog(const struct rpc *r)
+{
+    const struct rpc_input *input = &r->input;
+    const size_t left = input->frames.size - input->taken;
+    size_t size;
+
+    if (left < FRAME_BYTES)
+        return false;
+    size = message_size(input->frames.data + input->taken);
+    /* One that is too large will be refused, so the rest of it is not asked for. */
+    return size > rpc_request_max(r->etcd) || left >= FRAME_BYTES + size;
+}
+
 /* Moves the next request to r->request_bytes. False: none has come whole, or the rpc has failed. */
 static bool take_request(struct rpc *r)
 {
     struct rpc_input *input = &r->input;
     const size_t left = input->frames.size - input->taken;
     const uint8_t *frame;
-    uint32_t size = 0;
+    size_t size;
 
     if (left < FRAME_BYTES)
         return false;
     frame = input->frames.data + input->taken;
-    memcpy(&size, frame + FRAME_FLAG_BYTES, sizeof size);
-    size = be32toh(size);
+    size = message_size(frame);
     if (frame[0] != NOT_COMPRESSED) {
         rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd takes no compressed messages");
         return false;
@@ -397,6 +428,8 @@ void rpc_advance(struct rpc *r)
     if (r->status != GRPC_OK || rpc_has_ended(r))
         end(r);
     rpc_count_bytes(r);
+    if (r->caller.transport->ask_for_input != NULL && !has_backlog(r))
+        r->caller.transport->ask_for_input(r);
     if (rpc_has_ended(r) || r->output.queued.size > 0)
         r->caller.transport->wake(r);
 }
@@ -406,8 +439,10 @@ void rpc_advance(struct rpc *r)
 static bool reads_too_slowly(struct rpc *r)
 {
     struct rpc_output *output = &r->output;
+    const size_t unread = output->queued.size + output->sending.size - output->sent;
+    const bool holds_up_input = has_backlog(r) && !output_has_room(r);
 
-    if (output->queued.size + output->sending.size - output->sent < UNREAD_BYTES)
+    if (unread < UNREAD_BYTES && !holds_up_input)
         output->progress_ms = now_ms(r);
     return now_ms(r) >= output->progress_ms + r->api->http->limits.stream_stall_ms;
 }
@@ -416,7 +451,7 @@ static bool sends_too_slowly(struct rpc *r)
 {
     const uint64_t allowed_ms = r->api->http->limits.body_ms + r->input.frames.size / HTTP_BYTES_A_MS;
 
-    if (!is_receiving(r))
+    if (!is_receiving(r) || has_backlog(r))
         r->input.since_ms = now_ms(r);
     return now_ms(r) >= r->input.since_ms + allowed_ms;
 }

@@ -35,6 +35,8 @@ struct rpc_transport {
     void (*encode)(const struct rpc *r, struct bytes *out);
     /* The rpc has output, or has ended. It may be closed from here. */
     rpc_step *wake;
+    /* No whole request waits, so the client may send more. NULL: all input comes at once. */
+    rpc_step *ask_for_input;
 };
 
 /* ---- the beginning ---- */

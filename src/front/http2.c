@@ -11,9 +11,8 @@
 
 #define UNUSED          __attribute__((unused))
 #define STREAMS_MAX     4096
-#define WINDOW_BYTES    (4 << 20) /* the protocol limits its input, so flow control need not */
-#define RESETS_A_SECOND 10000     /* programs cancel thousands of requests when they shut down */
-#define PIECES_MAX      4         /* of 64 KB each way; then other clients have their turn */
+#define RESETS_A_SECOND 10000 /* programs cancel thousands of requests when they shut down */
+#define PIECES_MAX      4     /* of 64 KB each way; then other clients have their turn */
 
 struct http2 {
     struct client *client;
@@ -29,6 +28,7 @@ struct http2_stream {
     int32_t id;
     void *state;
     bool has_responded;
+    size_t held_bytes; /* of the request's body: they count against the stream's window */
     LIST_ENTRY(http2_stream) link;
 };
 
@@ -107,10 +107,27 @@ void http2_resume(struct http2_stream *s)
     client_wake(s->connection->client);
 }
 
+static void release_input(struct http2_stream *s)
+{
+    (void)nghttp2_session_consume_stream(s->connection->session, s->id, s->held_bytes);
+    s->held_bytes = 0;
+}
+
+/* nghttp2 itself tells the client only of half a window at a time. So the client always has room
+ * for a quarter, and short requests cost nothing here. */
+void http2_ask_for_input(struct http2_stream *s)
+{
+    if (s->held_bytes < HTTP2_WINDOW_BYTES / 4)
+        return;
+    release_input(s);
+    client_wake(s->connection->client);
+}
+
 void http2_finish(struct http2_stream *s, const struct http2_field *fields, size_t count)
 {
     nghttp2_nv converted[HTTP2_FIELDS_MAX];
 
+    release_input(s); /* some clients send their whole request before they look at the answer */
     convert_fields(fields, count, converted);
     if (s->has_responded) {
         nghttp2_submit_trailer(s->connection->session, s->id, converted, count);
@@ -160,8 +177,14 @@ static int on_data(nghttp2_session *session, UNUSED uint8_t flags, int32_t id, c
 {
     struct http2_stream *s = stream_of(session, id);
 
-    if (s != NULL)
-        s->connection->protocol->data(s->state, view_of(data, size));
+    if (s == NULL) {
+        (void)nghttp2_session_consume(session, id, size);
+        return 0;
+    }
+    /* The window of the connection opens at once, so that one stream holds no other back. */
+    (void)nghttp2_session_consume_connection(session, size);
+    s->held_bytes += size;
+    s->connection->protocol->data(s->state, view_of(data, size));
     return 0;
 }
 
@@ -199,6 +222,7 @@ static nghttp2_session *session_new(struct http2 *h)
     nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_close);
+    nghttp2_option_set_no_auto_window_update(options, 1);
     nghttp2_option_set_no_closed_streams(options, 1);
     nghttp2_option_set_no_http_messaging(options, 1); /* etcdctl sends a URL as its :authority */
     nghttp2_option_set_stream_reset_rate_limit(options, RESETS_A_SECOND, RESETS_A_SECOND);
@@ -212,7 +236,7 @@ static nghttp2_session *session_new(struct http2 *h)
 bool http2_begin(struct client *c, struct view input)
 {
     const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX},
-                                               {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, WINDOW_BYTES}};
+                                               {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, HTTP2_WINDOW_BYTES}};
     const int32_t whole_connection = 0; /* in the place of a stream's id */
     struct http2 *h = xcalloc(1, sizeof *h);
 
@@ -222,7 +246,7 @@ bool http2_begin(struct client *c, struct view input)
     h->session = session_new(h);
     if (nghttp2_submit_settings(h->session, NGHTTP2_FLAG_NONE, settings, sizeof settings / sizeof settings[0]) != 0)
         return false;
-    if (nghttp2_session_set_local_window_size(h->session, NGHTTP2_FLAG_NONE, whole_connection, WINDOW_BYTES) != 0)
+    if (nghttp2_session_set_local_window_size(h->session, NGHTTP2_FLAG_NONE, whole_connection, HTTP2_WINDOW_BYTES) != 0)
         return false;
     return nghttp2_session_mem_recv(h->session, input.data, input.size) >= 0;
 }

@@ -12,6 +12,8 @@
 #include "base/bytes.h"
 
 #define HTTP2_FIELDS_MAX 4 /* in the head or the trailers of an answer */
+/* A client may send so much of a request's body beyond what http2_ask_for_input has accepted. */
+#define HTTP2_WINDOW_BYTES (4 << 20)
 
 struct http2_stream;
 
@@ -48,6 +50,10 @@ const char *http2_address(const struct http2_stream *s);
 void http2_respond(struct http2_stream *s, const struct http2_field *fields, size_t count);
 bool http2_has_responded(const struct http2_stream *s);
 void http2_resume(struct http2_stream *s);
+
+/* The protocol has use for more than the data that it has got. While it does not say so, flow
+ * control holds the client back. */
+void http2_ask_for_input(struct http2_stream *s);
 
 /* These two call `close` before they return. The first sends the fields as trailers, from within
  * `read`; or as the head of an answer without a body, if none has been sent. The second tells the

@@ -46,7 +46,7 @@ static struct {
     int32_t id;
     const struct pb_field *request, *response;
     struct bytes unsent, received;
-    bool ended;
+    bool is_held, ended;
     int status;
     char error[256];
 } stream = {.fd = -1, .unsent.limit = NO_LIMIT, .received.limit = NO_LIMIT};
@@ -431,6 +431,7 @@ void close_stream(void)
     nghttp2_session_del(stream.session);
     bytes_clear(&stream.unsent);
     bytes_clear(&stream.received);
+    stream.is_held = false;
     stream.ended = false;
     stream.error[0] = '\0';
 }
@@ -443,7 +444,13 @@ void send_protobuf(struct view message)
     bytes_append(&stream.unsent, &size, sizeof size);
     bytes_append(&stream.unsent, message.data, message.size);
     (void)nghttp2_session_resume_data(stream.session, stream.id);
-    send_frames();
+    if (!stream.is_held)
+        send_frames();
+}
+
+void hold_messages(void)
+{
+    stream.is_held = true;
 }
 
 void send_message(const char *format, ...)
@@ -479,6 +486,8 @@ void receive_message(void)
     struct bytes buffer = {.limit = NO_LIMIT};
     struct view message;
 
+    stream.is_held = false;
+    send_frames();
     while (!first_message(&message) && !stream.ended) {
         ck_assert(receive_more(stream.fd, &buffer));
         ck_assert_int_eq(nghttp2_session_mem_recv(stream.session, buffer.data, buffer.size), (ssize_t)buffer.size);

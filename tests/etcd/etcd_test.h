@@ -77,6 +77,8 @@ long put_with_ttl(const char *key, const char *value, unsigned ttl_ms);
 void open_stream(const char *grpc_path);
 void send_message(const char *format, ...) FORMAT(1);
 void send_protobuf(struct view message);
+/* Runs of messages that are to arrive together: they leave with the next receive_message. */
+void hold_messages(void);
 void close_stream(void);
 
 /* ---- answers ---- */

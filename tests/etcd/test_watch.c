@@ -411,6 +411,26 @@ START_TEST(the_gateway_ends_its_answer_with_the_watch)
 }
 END_TEST
 
+/* ---- bursts ---- */
+
+/* 6 MB, which is more than the member takes ahead. It has to stop, since the client reads late. */
+START_TEST(a_burst_of_creations_is_held_back_and_ends_no_stream)
+{
+    const int count = 6000;
+    const char *long_end = NULL;
+
+    start_member();
+    long_end = letters(1000);
+    open_stream(WATCH);
+    hold_messages();
+    for (int id = 1; id <= count; id++)
+        send_message("{'create_request':{'key':<a>, 'range_end':<%s>, 'watch_id':%d}}", long_end, id);
+    for (int id = 1; id <= count; id++)
+        expect_message("{'created':true, 'watch_id':%d}", id);
+    stop_member();
+}
+END_TEST
+
 TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_its_range_and_nothing_else,
           a_watch_of_all_keys_does_not_show_leases, an_expiry_is_a_deletion, a_filter_leaves_out_deletions,
           an_event_has_the_previous_record_if_asked, a_revision_is_split_only_if_the_client_takes_fragments,
@@ -423,4 +443,4 @@ TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_
           a_progress_request_is_answered_after_the_events,
           a_watch_in_the_future_holds_back_the_answer_to_a_progress_request,
           a_quiet_watch_is_notified_of_the_revision_if_it_asks, a_malformed_request_ends_the_stream,
-          the_gateway_ends_its_answer_with_the_watch)
+          a_burst_of_creations_is_held_back_and_ends_no_stream, the_gateway_ends_its_answer_with_the_watch)
