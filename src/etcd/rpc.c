@@ -264,12 +264,24 @@ static bool take_request(struct rpc *r)
     bytes_reset(&r->request_bytes);
     bytes_append(&r->request_bytes, frame + FRAME_BYTES, size);
     input->taken += FRAME_BYTES + size;
+    input->is_marked = input->marked >= FRAME_BYTES + size;
+    input->marked = input->is_marked ? input->marked - (FRAME_BYTES + size) : 0;
     /* Thousands of requests may wait, so the rest is not moved to the front each time. */
     if (input->taken >= input->frames.size - input->taken) {
         bytes_consume(&input->frames, input->taken);
         input->taken = 0;
     }
     return true;
+}
+
+void rpc_mark_input(struct rpc *r)
+{
+    r->input.marked = r->input.frames.size - r->input.taken;
+}
+
+bool rpc_request_is_marked(const struct rpc *r)
+{
+    return r->input.is_marked;
 }
 
 /* ---- output ---- */

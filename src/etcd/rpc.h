@@ -148,6 +148,8 @@ struct rpc_input {
     struct bytes frames;
     size_t taken;      /* bytes at their front that have reached it */
     uint64_t since_ms; /* from when on the present request has been arriving */
+    size_t marked;     /* bytes after `taken` that had come at the last rpc_mark_input */
+    bool is_marked;    /* the present request had come whole by then */
     bool has_ended;    /* the client sends no more */
 };
 
@@ -260,6 +262,10 @@ void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state);
 /* Whether the client has taken enough for another response, and memory allows one. If not, the
  * hook `drained` or the next tick is the time to ask again. */
 bool rpc_may_send(const struct rpc *r);
+/* Marks the requests that have come whole and wait for their turn. A wait that begins after this is
+ * late enough for all of them, so their handler need not make one for each. */
+void rpc_mark_input(struct rpc *r);
+bool rpc_request_is_marked(const struct rpc *r); /* the present one */
 /* Has the rpc go on as far as it can. After a step this happens by itself; call it after responses
  * or a failure that were made outside a step or hook. */
 void rpc_advance(struct rpc *r);

@@ -22,10 +22,13 @@ static struct txn_step range_of(const struct etcd_watch_create *q)
     return key_range_step(TXN_READ, q->key.size > 0 ? q->key : KEY_RANGE_FIRST_KEY, q->range_end);
 }
 
-/* Whether the watch is of a single key that can exist. The barrier then reads that key. */
-static bool names_one_key(const struct txn_step *range)
+/* Whether the watch has a start revision, and is of a single key that can exist. The barrier then
+ * reads that key, for pass_over_history. */
+static bool needs_record(const struct etcd_watch_create *q)
 {
-    return key_range_is_single(range) && range->key.size <= SERVICE_KEY_MAX;
+    const struct txn_step range = range_of(q);
+
+    return q->start_revision != 0 && key_range_is_single(&range) && range.key.size <= SERVICE_KEY_MAX;
 }
 
 /* The cancel_reason, in etcd's words. NULL: the watch can be created. */
@@ -104,7 +107,7 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
     w = watch_stream_add(s, q, &range, start_index(r, q->start_revision), watch_events_serve);
     watch_stream_respond(s, (uint64_t)r->header.revision,
                          &(struct etcd_watch_response){.watch_id = w->id, .created = true});
-    if (names_one_key(&range))
+    if (needs_record(q))
         pass_over_history(r, w);
 }
 
@@ -150,6 +153,11 @@ static bool is_create(const struct rpc *r)
     return r->request.watch.create_request.data != NULL;
 }
 
+static bool needs_barrier(const struct rpc *r)
+{
+    return is_create(r) || r->request.watch.progress_request.data != NULL;
+}
+
 /* All zero if the request is of another kind. */
 static struct etcd_watch_create create_request_of(const struct rpc *r)
 {
@@ -160,9 +168,20 @@ static struct etcd_watch_create create_request_of(const struct rpc *r)
     return q;
 }
 
+static void answer_as_of_barrier(struct watch_stream *s)
+{
+    struct rpc *r = s->rpc;
+    const struct etcd_watch_create q = create_request_of(r);
+
+    r->header.revision = (int64_t)s->barrier_revision; /* each response changes it */
+    if (is_create(r))
+        create(s, &q);
+    else
+        answer_progress(s);
+}
+
 static void after_barrier(struct rpc *r)
 {
-    const struct etcd_watch_create q = create_request_of(r);
     struct watch_stream *s = watch_stream_of(r);
     struct feed *feed = watch_stream_feed(s);
 
@@ -170,10 +189,9 @@ static void after_barrier(struct rpc *r)
         return;
     /* The feed does not follow the store's revision while it has no watches. */
     feed->store_revision = MAX(feed->store_revision, r->result->store_revision);
-    if (is_create(r))
-        create(s, &q);
-    else
-        answer_progress(s);
+    s->barrier_revision = r->result->store_revision;
+    s->barrier_ms = r->api->loop->now_ms;
+    answer_as_of_barrier(s);
     /* The stream may last for days, so it does not keep the value that the barrier has read. */
     bytes_clear(&r->fetched);
 }
@@ -181,10 +199,9 @@ static void after_barrier(struct rpc *r)
 static void begin_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
 {
     const struct etcd_watch_create q = create_request_of(r);
-    const struct txn_step range = range_of(&q);
 
-    if (is_create(r) && names_one_key(&range))
-        rpc_get(r, range.key, consistency, next);
+    if (needs_record(&q))
+        rpc_get(r, range_of(&q).key, consistency, next);
     else
         rpc_barrier(r, consistency, next);
 }
@@ -202,10 +219,24 @@ static void after_linearizable_barrier(struct rpc *r)
  * member without a quorum, which begins it where its own store is. */
 static void await_present(struct rpc *r)
 {
+    rpc_mark_input(r);
     if (service_follows(r->api->node))
         begin_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
     else
         begin_barrier(r, SERVICE_STALE, after_barrier);
+}
+
+/* The request came before the last round to the majority began, so it needs no other. It still has
+ * a stale barrier if it needs more than the last one has read, or if that is old: the history may
+ * have moved on while the client was slow. */
+static void share_round(struct watch_stream *s, const struct etcd_watch_create *q)
+{
+    const bool is_fresh = s->barrier_ms == s->rpc->api->loop->now_ms;
+
+    if (is_fresh && !needs_record(q))
+        answer_as_of_barrier(s);
+    else
+        begin_barrier(s->rpc, SERVICE_STALE, after_barrier);
 }
 
 void watch_handle_request(struct rpc *r)
@@ -219,11 +250,16 @@ void watch_handle_request(struct rpc *r)
         return;
     if (!rpc_decode(r, etcd_watch_cancel, q->cancel_request, &to_cancel))
         return;
-    /* This comes before the barrier, so that all entries after that keep their previous records. */
-    if (to_create.prev_kv)
+    /* This needs a barrier of its own, after which all entries keep their previous records. */
+    if (to_create.prev_kv && !s->wants_previous) {
         watch_stream_want_previous(s);
+        await_present(r);
+        return;
+    }
 
-    if (is_create(r) || q->progress_request.data != NULL)
+    if (needs_barrier(r) && rpc_request_is_marked(r))
+        share_round(s, &to_create);
+    else if (needs_barrier(r))
         await_present(r);
     else if (q->cancel_request.data != NULL)
         cancel(s, to_cancel.watch_id);

@@ -41,6 +41,9 @@ struct watch_stream {
      * response costs the same however many wait. */
     struct range_watch_list queue;
     bool wants_previous; /* it counts in changes_want_previous */
+    /* Of the last barrier, whose entry is the rpc's read_index. */
+    uint64_t barrier_revision; /* the store's */
+    uint64_t barrier_ms;       /* when it ended */
 };
 
 /* The stream of the rpc, which is made at the first call and freed when the rpc ends. */

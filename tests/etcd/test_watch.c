@@ -413,6 +413,44 @@ END_TEST
 
 /* ---- bursts ---- */
 
+static uint64_t linearizable_reads(void)
+{
+    struct service_status status;
+
+    service_status(member->node, &status);
+    return status.counters.reads;
+}
+
+/* The requests fit one frame of HTTP/2, so they come together. */
+START_TEST(creations_that_come_together_share_one_round)
+{
+    const int count = 600;
+    uint64_t reads;
+    long revision;
+
+    start_member();
+    (void)put("a", "");
+    revision = put("b", "");
+    reads = linearizable_reads();
+    open_stream(WATCH);
+    hold_messages();
+    for (int id = 1; id < count; id++)
+        send_message("{'create_request':{'key':<other>, 'watch_id':%d}}", id);
+    send_message("{'create_request':{'key':<b>, 'watch_id':%d, 'start_revision':%ld}}", count, revision);
+    for (int id = 1; id <= count; id++)
+        expect_message("{'header':{'revision':%ld}, 'created':true, 'watch_id':%d}", revision, id);
+    expect_message("{'watch_id':%d, 'events':[" EVENT("b") "]}", count);
+    ck_assert_uint_eq(linearizable_reads(), reads + 1);
+
+    /* That round is too early for a request that comes after it. */
+    revision = put("c", "");
+    create("'key':<c>");
+    expect("{'header':{'revision':%ld}, 'created':true}", revision);
+    ck_assert_uint_eq(linearizable_reads(), reads + 2);
+    stop_member();
+}
+END_TEST
+
 /* 6 MB, which is more than the member takes ahead. It has to stop, since the client reads late. */
 START_TEST(a_burst_of_creations_is_held_back_and_ends_no_stream)
 {
@@ -443,4 +481,5 @@ TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_
           a_progress_request_is_answered_after_the_events,
           a_watch_in_the_future_holds_back_the_answer_to_a_progress_request,
           a_quiet_watch_is_notified_of_the_revision_if_it_asks, a_malformed_request_ends_the_stream,
-          a_burst_of_creations_is_held_back_and_ends_no_stream, the_gateway_ends_its_answer_with_the_watch)
+          creations_that_come_together_share_one_round, a_burst_of_creations_is_held_back_and_ends_no_stream,
+          the_gateway_ends_its_answer_with_the_watch)
