@@ -77,8 +77,6 @@ static bool history_reaches(struct node *node, uint64_t since)
 
 static void begin_at_revision(struct exchange *x)
 {
-    if (!result_is_ok(x, OPERATION_READ))
-        return;
     if (!history_reaches(x->api->node, x->watch_since)) {
         answer_error(x->request, 410, "gone",
                      "this member does not know the changes after revision %" PRIu64
@@ -88,6 +86,41 @@ static void begin_at_revision(struct exchange *x)
     }
     begin_answer(x);
     continue_as_stream(x);
+}
+
+/* After a linearizable barrier this member has every revision that its cluster has given out. A
+ * higher one is of another cluster, and waiting for it would skip the changes on the way there. */
+static bool lacks_revision(const struct exchange *x)
+{
+    struct service_stamp present; /* the barrier's own stamp is from before it has waited */
+
+    service_stamp(x->api->node, &present);
+    return x->watch_since > present.index;
+}
+
+static void after_confirmation(struct exchange *x)
+{
+    if (!result_is_ok(x, OPERATION_READ))
+        return;
+    if (lacks_revision(x)) {
+        answer_error(x->request, 410, "gone",
+                     "this cluster has not reached revision %" PRIu64
+                     ", which may be that of an earlier cluster: ask again without since",
+                     x->watch_since);
+        return;
+    }
+    begin_at_revision(x);
+}
+
+/* Only the leader can tell whether a member that lacks the revision is merely behind. */
+static void after_stale_barrier(struct exchange *x)
+{
+    if (!result_is_ok(x, OPERATION_READ))
+        return;
+    if (lacks_revision(x))
+        exchange_barrier(x, SERVICE_LINEARIZABLE, after_confirmation);
+    else
+        begin_at_revision(x);
 }
 
 /* ---- the handler ---- */
@@ -118,8 +151,10 @@ void api_watch_get(struct exchange *x)
     }
     if (!take_since(x) || !exchange_prefix(x) || !access_may(x, RIGHT_READ, x->key))
         return;
-    if (query_has(x->head->query, "since"))
-        exchange_barrier(x, consistency, begin_at_revision);
-    else
+    if (!query_has(x->head->query, "since"))
         exchange_barrier(x, consistency, begin_with_listing);
+    else if (consistency == SERVICE_STALE)
+        exchange_barrier(x, consistency, after_stale_barrier);
+    else
+        exchange_barrier(x, consistency, after_confirmation);
 }

@@ -138,11 +138,13 @@ def kinds(*urls):
             Watch(url, "k/", since).expect([line for line in lines + expiry if line["etag"] > since])
 
 
-def future(url, other):
-    since = put(url, "future", b"")["etag"] + 3
-    watch = Watch(other, "future", since)
-    lines = [put(url, "future", b"%d" % i) for i in range(6)]
-    watch.expect([line for line in lines if line["etag"] > since])
+def newest(url, *others):
+    """A follower applies an entry later than the leader answers it, so it is behind here."""
+    for other in others * 5:
+        for stale in "", "&stale":
+            since = put(url, "newest", b"")["etag"]
+            watch = Watch(other, "newest" + stale, since)
+            watch.expect([put(url, "newest", b"1")])
 
 
 def under_load(*urls):

@@ -59,7 +59,13 @@ answers HEAD 2 '/db/?watch' 200
 # ---- lines ----
 
 check "each kind of change comes, also behind each revision at each member" "${clients[@]}" kinds "${all[@]}"
-check "a member that is not at the revision yet waits" "${clients[@]}" future "$(url 1)" "$(url 2)"
+check "a member that is not at the revision yet waits" "${clients[@]}" newest "${all[@]}"
+for n in 1 2; do
+    for stale in '' '&stale'; do
+        answers GET $n "/db/?watch&since=$((10 ** 9))$stale" 410
+        matches "a revision that the cluster has not reached is refused" 'has not reached' "$body"
+    done
+done
 check "streams that begin or move under load miss and repeat nothing" "${clients[@]}" under_load "${all[@]}"
 check "500 watches get their changes, and end when their clients leave" "${clients[@]}" many "$(url 3)"
 
