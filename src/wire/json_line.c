@@ -201,6 +201,11 @@ bool json_line_number(const struct json_line_field *field, uint64_t *out)
     return field->kind == LINE_NUMBER && text_u64((const char *)field->text.data, INT64_MAX, out) == 0;
 }
 
+bool json_line_u64(const struct json_line_field *field, uint64_t *out)
+{
+    return field->kind == LINE_NUMBER && text_u64((const char *)field->text.data, UINT64_MAX, out) == 0;
+}
+
 /* ---- the object ---- */
 
 static bool take_members(struct json_line *c, uint8_t closing, unsigned depth);

@@ -36,6 +36,8 @@ struct json_line {
 bool json_line_parse(struct json_line *c, struct view line);
 /* False: not an integer from 0 to 2^63 - 1. */
 bool json_line_number(const struct json_line_field *field, uint64_t *out);
+/* The same up to 2^64 - 1. */
+bool json_line_u64(const struct json_line_field *field, uint64_t *out);
 
 /* ---- after json_line_parse of an invalid line: the cause, and a command that repairs the file, as
  * the end of a sentence ---- */

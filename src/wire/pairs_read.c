@@ -280,11 +280,20 @@ static bool take_trailer(struct reader *r, struct line *l)
     return false;
 }
 
+/* An id has 64 bits. It is written without a sign, so one that etcd's API shows as negative is 2^63
+ * or more here. */
+static bool take_lease(const struct line *l, uint64_t *out)
+{
+    if (!has(l, LEASE) || json_line_u64(&l->fields[LEASE], out))
+        return true;
+    return fail(l, "\"lease\" is to be a whole number below 2^64, without a sign or quotation marks");
+}
+
 /* The numbers of a record that a backup has besides the time to live. */
 static bool take_attributes(const struct line *l, struct record *out)
 {
     return take_number(l, ETAG, &out->revision) && take_number(l, CREATED, &out->created) &&
-           take_number(l, KEY_VERSION, &out->version) && take_number(l, LEASE, &out->lease);
+           take_number(l, KEY_VERSION, &out->version) && take_lease(l, &out->lease);
 }
 
 bool pairs_read_record(struct reader *r, struct record *out)

@@ -64,22 +64,25 @@ candidates() {
 
 start 4
 eventually "a member for leases is ready" 10 ready 4
-answers POST 4 /v3/lease/grant 200 -d '{"ID":7,"TTL":3600}'
-for key in Yg== YQ== Yg==; do answers POST 4 /v3/kv/put 200 -d "{\"key\":\"$key\",\"lease\":7}"; done
+# A client may choose any id, also a negative one.
+leases=(7 -7 -9223372036854775808) keys=(Yw== Yg== YQ==)
+for i in 0 1 2; do answers POST 4 /v3/lease/grant 200 -d "{\"ID\":\"${leases[i]}\",\"TTL\":3600}"; done
+for i in 0 1 2 0; do answers POST 4 /v3/kv/put 200 -d "{\"key\":\"${keys[i]}\",\"lease\":\"${leases[i]}\"}"; done
 before=$(candidates 4)
 for form in octet-stream x-ndjson; do
     answers GET 4 /backup 200 -H "Accept: application/$form"
     mv "$dir/body" "$dir/leased"
+    check "a backup with leases is sound ($form)" "$raftd" verify "$dir/leased"
     rm -rf "$dir/node.2"
-    check "raftd restore takes a backup with leases ($form)" "$raftd" restore "$dir/leased" "$dir/node.2"
+    check "raftd restore takes it" "$raftd" restore "$dir/leased" "$dir/node.2"
     start 2
     eventually "the new cluster is ready" 10 ready 2
-    equals "the candidates of an election keep their order" "$before" "$(candidates 2)"
+    equals "the candidates of an election keep their order and their leases" "$before" "$(candidates 2)"
     stop 2
 done
 put_backup 4 "$dir/leased"
 equals "PUT /backup takes it" 200 "$status"
-eventually "and warns that the order is lost" 5 grep -q 'new create_revision.*keys=2$' "$dir/node.4.log"
+eventually "and warns that the order is lost" 5 grep -q 'new create_revision.*keys=3$' "$dir/node.4.log"
 stop 4
 
 # ---- as root ----
