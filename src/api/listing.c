@@ -28,6 +28,7 @@ struct listing {
     enum listing_form form;
     struct bytes *out;
     uint64_t count;
+    uint64_t lease_ttl_ms; /* of the present record */
 };
 
 struct service_scan *listing_open(struct exchange *x, struct view after, enum service_consistency consistency)
@@ -60,7 +61,11 @@ static bool next_record(struct listing *l, struct record *out)
 {
     if (l->out->size >= REPLY_PIECE_BYTES && !send_piece(l))
         return false;
-    return service_scan_next(l->scan, out);
+    if (!service_scan_next(l->scan, out))
+        return false;
+    if (l->form == FORM_TEXT) /* it shows only keys */
+        return true;
+    return service_scan_lease_ttl(l->scan, out, &l->lease_ttl_ms);
 }
 
 static void append_item(struct listing *l, const struct record *r)
@@ -74,10 +79,13 @@ static void append_item(struct listing *l, const struct record *r)
         if (l->count > 0)
             bytes_append_char(l->out, ',');
         pairs_append_head(l->out, r);
+        pairs_append_lease_ttl(l->out, l->lease_ttl_ms);
         bytes_append_char(l->out, '}');
         break;
     case FORM_PAIRS:
-        pairs_append(l->out, r);
+        pairs_append_head(l->out, r);
+        pairs_append_lease_ttl(l->out, l->lease_ttl_ms);
+        pairs_append_value(l->out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
         break;
     }
     l->count++;

@@ -127,14 +127,36 @@ static bool read_key(struct exchange *x, struct view key, enum service_consisten
     return result->code == SERVICE_OK || result->code == SERVICE_NOT_FOUND;
 }
 
-/* Sends the line of the key that was just read. False: the client has gone. */
+/* The full time to live of a lease; 0: there is none. False: the read has failed. */
+static bool read_lease_ttl(struct exchange *x, uint64_t lease, uint64_t *ttl_ms)
+{
+    uint8_t key_buffer[RECORD_KEY_MAX];
+    struct bytes owner = {.limit = BYTES_NO_LIMIT};
+    struct service_result result;
+
+    *ttl_ms = 0;
+    if (lease == 0)
+        return true;
+    service_get(x->api->node, record_lease_key(lease, key_buffer), SERVICE_STALE, SERVICE_DEADLINE_MS, &owner, &result);
+    bytes_clear(&owner);
+    if (result.code == SERVICE_OK)
+        *ttl_ms = result.found.ttl_ms;
+    return result.code == SERVICE_OK || result.code == SERVICE_NOT_FOUND;
+}
+
+/* Sends the line of the key that was just read. False: the client has gone, or a read has
+ * failed. */
 static bool send_key(struct exchange *x, struct view key)
 {
     const struct service_result *result = &x->scratch->result;
     struct bytes *line = &x->scratch->text;
+    uint64_t lease_ttl_ms = 0;
 
+    if (!read_lease_ttl(x, result->found.lease, &lease_ttl_ms))
+        return false;
     bytes_reset(line);
     pairs_append_head(line, &(struct record){.key = key, .revision = result->revision, .ttl_ms = result->found.ttl_ms});
+    pairs_append_lease_ttl(line, lease_ttl_ms);
     if (result->code == SERVICE_OK)
         pairs_append_value(line, &(struct pairs_value){.value = bytes_view(&x->scratch->value)}, SIZE_MAX);
     else

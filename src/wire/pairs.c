@@ -7,13 +7,24 @@
 #include "wire/base64.h"
 #include "wire/key.h"
 
+static uint64_t seconds_rounded_up(uint64_t ms)
+{
+    return (ms + 999) / 1000;
+}
+
 void pairs_append_head(struct bytes *out, const struct record *r)
 {
     bytes_append_text(out, "{\"key\":\"");
     key_encode(out, r->key);
     bytes_printf(out, "\",\"etag\":%" PRIu64, r->revision);
     if (r->ttl_ms != 0)
-        bytes_printf(out, ",\"ttl\":%" PRIu64, (r->ttl_ms + 999) / 1000);
+        bytes_printf(out, ",\"ttl\":%" PRIu64, seconds_rounded_up(r->ttl_ms));
+}
+
+void pairs_append_lease_ttl(struct bytes *out, uint64_t ttl_ms)
+{
+    if (ttl_ms != 0)
+        bytes_printf(out, ",\"lease_ttl\":%" PRIu64, seconds_rounded_up(ttl_ms));
 }
 
 /* A piece ends after a whole character, or after the three bytes of a group of base64. */

@@ -5,8 +5,9 @@
  *     {"key":"K","etag":N,"value":"V"}                    a pair; or "value_base64", if not UTF-8
  *     {"count":N,"xxh3":"16 hex digits"}                  the trailer: XXH3 of all lines before it
  *
- * Before its value a pair has "ttl", its time to live in seconds, if it has one. In a backup it may
- * also have "created", "version" and "lease" (record.h).
+ * Before its value a pair has "ttl", its time to live in seconds, if it has one. In a listing a key
+ * with a lease has "lease_ttl" instead, which a write takes as "ttl". In a backup a pair may also
+ * have "created", "version" and "lease" (record.h).
  *
  * Keys are percent-encoded, so that they can hold any byte, and sorted by their bytes. Files
  * created by other tools may omit "etag", "term", "cluster", "index" and "xxh3". Editors may add a
@@ -34,6 +35,8 @@ struct pairs_value {
     bool is_text;
 };
 void pairs_append_head(struct bytes *out, const struct record *r);
+/* May follow the head, with the full time of the key's lease; 0 appends nothing. */
+void pairs_append_lease_ttl(struct bytes *out, uint64_t ttl_ms);
 bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most);
 void pairs_append_header(struct bytes *out, uint64_t cluster, uint64_t index, uint64_t term);
 void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);

@@ -21,12 +21,13 @@
 #define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is cut off, so fetch it again"
 
 /* The fields of pairs, then those of backups, then those of the formats of etcd and Consul. */
-enum { KEY, ETAG, VALUE, VALUE_BASE64, TTL, DELETE, PAIR_FIELDS };
+enum { KEY, ETAG, VALUE, VALUE_BASE64, TTL, LEASE_TTL, DELETE, PAIR_FIELDS };
 enum { CREATED = PAIR_FIELDS, KEY_VERSION, LEASE, COUNT, XXH3, RAFTD_BACKUP, CLUSTER, INDEX, TERM, OWN_FIELDS };
 enum { KVS = OWN_FIELDS, REVISION, FLAGS, FIELDS };
-static const char *const field_names[FIELDS] = {
-    "key",   "etag", "value",        "value_base64", "ttl",   "delete", "created", "version",         "lease",
-    "count", "xxh3", "raftd_backup", "cluster",      "index", "term",   "kvs",     "create_revision", "flags"};
+static const char *const field_names[FIELDS] = {"key",       "etag",   "value",           "value_base64", "ttl",
+                                                "lease_ttl", "delete", "created",         "version",      "lease",
+                                                "count",     "xxh3",   "raftd_backup",    "cluster",      "index",
+                                                "term",      "kvs",    "create_revision", "flags"};
 
 struct line {
     struct reader *r;
@@ -215,22 +216,41 @@ static bool decode_key(const struct line *l, struct view *key)
     return record_key_is_valid(*key);
 }
 
+/* Sets *ttl_ms, unless the field is missing or null. */
+static bool take_seconds(const struct line *l, unsigned name, uint64_t *ttl_ms)
+{
+    uint64_t seconds = 0;
+    char fault[120];
+
+    if (!has(l, name) || has_literal(l, name, "null"))
+        return true;
+    if (json_line_number(&l->fields[name], &seconds) && seconds > 0 && seconds <= RECORD_TTL_MAX_MS / 1000) {
+        *ttl_ms = 1000 * seconds;
+        return true;
+    }
+    snprintf(fault, sizeof fault, "\"%s\" is to be a whole number of seconds, 1 to 9000000000, without quotation marks",
+             field_names[name]);
+    return fail(l, fault);
+}
+
+/* For a line that writes a key: the copy of a key with a lease gets the time of that lease, unless
+ * the line has a time of its own. */
+static bool take_lease_ttl(const struct line *l, struct record *out)
+{
+    if (out->ttl_ms != 0)
+        return true;
+    return take_seconds(l, LEASE_TTL, &out->ttl_ms);
+}
+
 /* Makes *out a record with only the key and the time to live. */
 static bool take_head(const struct line *l, struct record *out)
 {
-    uint64_t seconds = 0;
-
     *out = (struct record){0};
     if (!has(l, KEY))
         return fail(l, "there is no \"key\" (in small letters): a pair is {\"key\":\"K\",\"value\":\"V\"}");
     if (!decode_key(l, &out->key))
         return fail(l, "\"key\" is no percent-encoded key of 1 to 480 bytes (a % in it is written %25)");
-    if (!has(l, TTL) || has_literal(l, TTL, "null"))
-        return true;
-    if (!json_line_number(&l->fields[TTL], &seconds) || seconds == 0 || seconds > RECORD_TTL_MAX_MS / 1000)
-        return fail(l, "\"ttl\" is to be a whole number of seconds, 1 to 9000000000, without quotation marks");
-    out->ttl_ms = 1000 * seconds;
-    return true;
+    return take_seconds(l, TTL, &out->ttl_ms);
 }
 
 bool pairs_read_header(struct reader *r)
@@ -328,12 +348,27 @@ static bool check_no_backup(const struct line *l)
     return true;
 }
 
+/* A line of a backup names the lease of its key, but not its time. It is known by "etag" and the
+ * number in "lease"; in lines from elsewhere "lease" is ignored like any unknown field. */
+static bool check_no_lease_is_lost(const struct line *l, const struct record *r)
+{
+    uint64_t lease = 0;
+
+    if (r->ttl_ms != 0 || !has(l, ETAG))
+        return true;
+    if (!json_line_u64(&l->fields[LEASE], &lease) || lease == 0)
+        return true;
+    return fail(l, "its key has a lease, and the copy would never expire: add \"ttl\", or copy a listing");
+}
+
 bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out)
 {
     struct line l;
 
     if (!read_line(r, ESCAPED_MAX * value_max + LINE_REST, &l) || !check_no_backup(&l) || !take_head(&l, out) ||
         !take_value(&l, &out->value))
+        return false;
+    if (!take_lease_ttl(&l, out) || !check_no_lease_is_lost(&l, out))
         return false;
     r->count++;
     if (out->value.size > value_max)
@@ -349,7 +384,8 @@ static bool fail_at_unknown_field(const struct line *l)
     bytes_reset(name);
     text_json_escape(name, view_of(l->unknown.data, MIN(l->unknown.size, QUOTED_MAX)));
     bytes_append_char(name, '\0');
-    snprintf(fault, sizeof fault, "unknown field \"%.60s\": a line takes key, etag, value, value_base64, ttl, delete",
+    snprintf(fault, sizeof fault,
+             "unknown field \"%.60s\": a line takes key, etag, value, value_base64, ttl, lease_ttl, delete",
              (const char *)name->data);
     return fail(l, fault);
 }
@@ -381,6 +417,6 @@ bool pairs_read_step(struct reader *r, struct pairs_item *out)
     if (!out->sets && !out->deletes && !only_checks(out))
         return fail(&l, "a line has \"value\" (and \"ttl\") to set, \"delete\":true, or \"etag\" alone to check");
     if (out->sets)
-        return take_value(&l, &out->pair.value);
+        return take_lease_ttl(&l, &out->pair) && take_value(&l, &out->pair.value);
     return true;
 }

@@ -474,6 +474,15 @@ bool service_scan_next(struct service_scan *s, struct record *out)
     return true;
 }
 
+/* The fake has no leases. */
+bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint64_t *ttl_ms)
+{
+    (void)s;
+    (void)r;
+    *ttl_ms = 0;
+    return true;
+}
+
 void service_scan_close(struct service_scan *s, bool *complete)
 {
     if (s == NULL)

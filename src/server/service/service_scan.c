@@ -106,6 +106,30 @@ bool service_scan_next(struct service_scan *s, struct record *out)
     return false;
 }
 
+bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint64_t *ttl_ms)
+{
+    uint8_t key_buffer[RECORD_KEY_MAX];
+    struct service_result ignored;
+    struct record lease;
+    struct view key;
+    int err = 0;
+
+    *ttl_ms = 0;
+    if (r->lease == 0)
+        return true;
+    key = record_lease_key(r->lease, key_buffer);
+    err = kv_read_txn_get(s->txn, key, &lease);
+    if (err == ERR_NOT_FOUND) /* an edited backup may have had the key without its lease */
+        return true;
+    if (err != 0) {
+        s->ended = true;
+        (void)service_of_store(s->node, err, key, &ignored); /* this quarantines a damaged store */
+        return false;
+    }
+    *ttl_ms = lease.ttl_ms;
+    return true;
+}
+
 void service_scan_close(struct service_scan *s, bool *complete)
 {
     if (s == NULL)
