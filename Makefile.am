@@ -318,6 +318,7 @@ raftctl_SOURCES = \
 	src/ctl/command_line.c src/ctl/command_line.h \
 	src/ctl/ctl.h \
 	src/ctl/exit_status.h \
+	src/ctl/family.c src/ctl/family.h \
 	src/ctl/fields.c src/ctl/fields.h \
 	src/ctl/http.c src/ctl/http.h \
 	src/ctl/job.c src/ctl/job.h \

@@ -3,28 +3,53 @@
 
 #include <err.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
-/* Returns 0 or an errno. */
+#include "ctl/exit_status.h"
+
+/* Returns only if it fails. Unlike posix_spawnp, execvp hands a script without "#!" to sh. */
+static void execute(char **command, enum job_session session)
+{
+    sigset_t none;
+
+    if (session == JOB_IN_OWN_SESSION && setsid() < 0)
+        return;
+    if (session == JOB_IN_OUR_SESSION && prctl(PR_SET_PDEATHSIG, SIGTERM) != 0)
+        return;
+    /* libcurl ignores SIGPIPE while it receives a watch, and the job would inherit that. */
+    signal(SIGPIPE, SIG_DFL);
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, NULL);
+    execvp(command[0], command);
+}
+
+/* Returns 0 or an errno. The child sends its errno through a pipe, which an exec closes. */
 static int spawn(pid_t *job, char **command, enum job_session session)
 {
-    posix_spawnattr_t attributes;
-    sigset_t none;
-    short flags = POSIX_SPAWN_SETSIGMASK;
+    int ends[2];
+    int error = 0;
 
-    if (session == JOB_IN_OWN_SESSION)
-        flags |= POSIX_SPAWN_SETSID;
-    sigemptyset(&none);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setflags(&attributes, flags);
-    int error = posix_spawnp(job, command[0], NULL, &attributes, command, environ);
-    posix_spawnattr_destroy(&attributes);
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return errno;
+    *job = fork();
+    if (*job == 0) {
+        execute(command, session);
+        error = errno;
+        _exit(write(ends[1], &error, sizeof error) < 0 ? EXIT_LOCAL_ERROR : EXIT_NO_COMMAND);
+    }
+    if (*job < 0)
+        error = errno;
+    close(ends[1]);
+    if (*job > 0 && read(ends[0], &error, sizeof error) > 0)
+        waitpid(*job, NULL, 0);
+    close(ends[0]);
     return error;
 }
 
@@ -38,10 +63,7 @@ pid_t job_start(char **command, const char *key, uint64_t etag, enum job_session
     setenv("RAFTD_ETAG", digits, 1);
     /* If the parent of raftctl has left SIGCHLD ignored, waitpid would not get the job's status. */
     signal(SIGCHLD, SIG_DFL);
-    /* libcurl ignores SIGPIPE while it receives a watch, and the job would inherit that. */
-    sighandler_t on_sigpipe = signal(SIGPIPE, SIG_DFL);
     int error = spawn(&job, command, session);
-    signal(SIGPIPE, on_sigpipe);
     if (error != 0) {
         errno = error;
         warn("%s", command[0]);

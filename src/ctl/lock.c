@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "ctl/ctl.h"
 #include "ctl/exit_status.h"
+#include "ctl/family.h"
 #include "ctl/job.h"
 #include "ctl/lock_guard.h"
 #include "ctl/operand.h"
@@ -181,28 +182,28 @@ static bool renew_before_start(struct lock *lock)
     return clock_now_ms() <= time_of(lock, LATEST_START_AT);
 }
 
-static void tell_job_of_loss(const struct lock *lock, pid_t job)
+static void tell_job_of_loss(const struct lock *lock, struct family *family)
 {
-    kill(-job, SIGTERM);
+    family_signal(family, SIGTERM);
     warnx("%s is lost: %s", lock->key, lock->client->answer.why.text);
 }
 
 /* Renews the lock, and tells the guard when to kill the job. False: the lock is lost. */
-static bool keep(struct lock *lock, pid_t job, const struct lock_guard *guard)
+static bool keep(struct lock *lock, struct family *family, const struct lock_guard *guard)
 {
     if (renew(lock, time_of(lock, GIVE_UP_AT))) {
         if (!lock_guard_set(guard, time_of(lock, KILL_AT)))
-            tell_job_of_loss(lock, job);
+            tell_job_of_loss(lock, family);
         return true;
     }
     uint64_t end_of_grace_ms = clock_now_ms() + tenths_ms(lock, GRACE_TENTHS);
     lock_guard_set(guard, MIN(end_of_grace_ms, time_of(lock, KILL_AT)));
-    tell_job_of_loss(lock, job);
+    tell_job_of_loss(lock, family);
     return false;
 }
 
 /* Waits until `until_ms` or for one signal. SIGCHLD ends the wait; any other is for the job. */
-static void pass_on_signal(pid_t job, uint64_t until_ms)
+static void pass_on_signal(struct family *family, uint64_t until_ms)
 {
     uint64_t now_ms = clock_now_ms();
     uint64_t wait_ms = until_ms > now_ms ? until_ms - now_ms : 0;
@@ -212,28 +213,24 @@ static void pass_on_signal(pid_t job, uint64_t until_ms)
     sigfillset(&all);
     int caught = sigtimedwait(&all, NULL, &limit);
     if (caught > 0 && caught != SIGCHLD)
-        kill(-job, caught);
+        family_signal(family, caught);
 }
 
 /* Keeps the lock and passes signals on until the job has ended. Returns the job's exit status. */
-static int supervise(struct lock *lock, pid_t job)
+static int supervise(struct lock *lock, struct family *family, const struct lock_guard *guard)
 {
-    struct lock_guard guard;
     bool is_held = true;
     int status = 0;
 
-    lock_guard_open(&guard, job, time_of(lock, KILL_AT));
-    while (waitpid(job, &status, WNOHANG) == 0) {
+    while (waitpid(family->job, &status, WNOHANG) == 0) {
         if (!is_held) {
-            pass_on_signal(job, clock_now_ms() + tenths_ms(lock, GRACE_TENTHS));
+            pass_on_signal(family, clock_now_ms() + tenths_ms(lock, GRACE_TENTHS));
             continue;
         }
-        pass_on_signal(job, time_of(lock, RENEW_AT));
+        pass_on_signal(family, time_of(lock, RENEW_AT));
         if (clock_now_ms() >= time_of(lock, RENEW_AT))
-            is_held = keep(lock, job, &guard);
+            is_held = keep(lock, family, guard);
     }
-    kill(-job, SIGKILL); /* its children must not outlast the lock */
-    lock_guard_close(&guard);
     if (WIFEXITED(status))
         return WEXITSTATUS(status);
     return EXIT_SIGNAL_BASE + WTERMSIG(status);
@@ -263,7 +260,8 @@ static void block_signals(void)
 int run_lock(struct ctl *ctl)
 {
     struct lock lock;
-    int status = EXIT_NO_COMMAND;
+    struct family family;
+    struct lock_guard guard;
 
     lock_init(&lock, ctl);
     acquire(&lock);
@@ -271,8 +269,19 @@ int run_lock(struct ctl *ctl)
     if (!renew_before_start(&lock))
         errx(EXIT_NOT_APPLIED, "%s was lost before the command began: %s", lock.key, ctl->client.answer.why.text);
     pid_t job = job_start(ctl->args.command, lock.key, lock.etag, JOB_IN_OWN_SESSION);
-    if (job != JOB_NOT_STARTED)
-        status = supervise(&lock, job);
-    release(&lock);
+    if (job == JOB_NOT_STARTED) {
+        release(&lock);
+        return EXIT_NO_COMMAND;
+    }
+    lock_guard_open(&guard, job, time_of(&lock, KILL_AT));
+    family_init(&family, job);
+    int status = supervise(&lock, &family, &guard);
+    bool has_ended = family_kill(&family); /* the job's children must not outlast the lock */
+    family_clear(&family);
+    lock_guard_close(&guard);
+    if (has_ended)
+        release(&lock);
+    else
+        warnx("%s stays until it expires: a process of the command has not ended", lock.key);
     return status;
 }

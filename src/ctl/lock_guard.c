@@ -4,13 +4,23 @@
 #include <err.h>
 #include <limits.h>
 #include <poll.h>
-#include <signal.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "ctl/exit_status.h"
+#include "ctl/family.h"
+
+static void kill_family_of(pid_t job)
+{
+    struct family family;
+
+    family_init(&family, job);
+    family_kill(&family);
+    family_clear(&family);
+}
 
 /* The guard takes a session and a name of its own, so that a signal for raftctl's process group, or
  * for every process called raftctl, spares it. */
@@ -44,14 +54,15 @@ static _Noreturn void be_guard(const struct lock_guard *guard, pid_t job, uint64
 {
     if (detach(guard))
         await_kill_time(guard->read_end, kill_at_ms);
-    kill(-job, SIGKILL);
+    kill_family_of(job);
     _exit(EXIT_DONE);
 }
 
 static _Noreturn void fail_unguarded(pid_t job)
 {
-    kill(-job, SIGKILL);
-    err(EXIT_LOCAL_ERROR, "cannot guard the command");
+    warn("cannot guard the command");
+    kill_family_of(job);
+    exit(EXIT_LOCAL_ERROR);
 }
 
 /* raftctl keeps the reading end open, too, so that its writes succeed after the guard has ended. */

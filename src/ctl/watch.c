@@ -1,6 +1,7 @@
 /* The subcommand watch. A member sends lines of JSON: changes, and after each group of them a line
  * with their revision. When a stream breaks, the next server continues after the last revision. */
 #include <err.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 #include "base/text.h"
 #include "ctl/ctl.h"
 #include "ctl/exit_status.h"
+#include "ctl/family.h"
 #include "ctl/fields.h"
 #include "ctl/job.h"
 #include "ctl/operand.h"
@@ -17,6 +19,7 @@
 
 #define SILENCE_MAX_MS  15000 /* a member repeats the revision more often than this */
 #define RESUME_PAUSE_US 100000
+#define GRACE_MS        3000 /* for the command, between a signal that ends the watch and SIGKILL */
 
 struct watch {
     const struct arguments *args;
@@ -39,15 +42,60 @@ static const char *event_of(const json_t *change)
     return "put";
 }
 
+/* SIGCHLD, and the signals that ask raftctl to end, unless it ignores them, as under nohup. */
+static sigset_t signals_to_await(void)
+{
+    static const int ending[] = {SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+    sigset_t signals;
+
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGCHLD);
+    for (size_t i = 0; i < sizeof ending / sizeof ending[0]; i++) {
+        struct sigaction action;
+
+        if (sigaction(ending[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
+            sigaddset(&signals, ending[i]);
+    }
+    return signals;
+}
+
+static void end_family_of(pid_t job, int signal)
+{
+    struct family family;
+
+    family_init(&family, job);
+    family_signal(&family, signal);
+    if (!family_await_end(&family, GRACE_MS))
+        family_kill(&family);
+    family_clear(&family);
+}
+
+/* The signals are blocked. One that ends the job is raised again, to end raftctl afterwards. */
+static void await_job(pid_t job, const sigset_t *signals)
+{
+    while (waitpid(job, NULL, WNOHANG) == 0) {
+        int caught = sigwaitinfo(signals, NULL);
+
+        if (caught > 0 && caught != SIGCHLD) {
+            end_family_of(job, caught);
+            raise(caught);
+            return;
+        }
+    }
+}
+
 static void run_command(char **command, const json_t *change)
 {
+    const sigset_t signals = signals_to_await();
+
     setenv("RAFTD_EVENT", event_of(change), 1);
+    sigprocmask(SIG_BLOCK, &signals, NULL);
     pid_t job =
         job_start(command, field_text(change, "key"), (uint64_t)field_number(change, "etag"), JOB_IN_OUR_SESSION);
     if (job == JOB_NOT_STARTED)
         exit(EXIT_NO_COMMAND);
-    if (waitpid(job, NULL, 0) < 0)
-        exit(EXIT_NO_COMMAND);
+    await_job(job, &signals);
+    sigprocmask(SIG_UNBLOCK, &signals, NULL);
 }
 
 static void print_as_text(const json_t *change)

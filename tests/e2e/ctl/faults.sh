@@ -117,6 +117,40 @@ eventually "the guard is not called raftctl" 5 has_guard
 kill -KILL "$job"
 eventually "a command ends with raftctl" 5 is_gone "$child"
 
+# The work ignores SIGTERM, in the process group that timeout makes or in a session of its own.
+cat >work.sh <<'EOF'
+trap '' TERM
+echo $$
+exec sleep 600
+EOF
+# works NAME WRAPPER ARGUMENT...: `child` is that work, below the command of raftctl.
+works() {
+    behind "$1" "${@:3}" -- sh -c "$2 sh work.sh; :"
+    eventually "the work $1 runs" 10 [ -s "$1" ]
+    child=$(cat "$1")
+}
+for wrapper in 'timeout 600' 'setsid -w'; do
+    works "${wrapper% *}" "$wrapper" lock wrapped -ttl 600
+    kill -TERM "$job"
+    ends "a command that uses $wrapper is ended" 143
+    check "and its work before the lock is free" is_gone "$child"
+done
+works guarded 'timeout 600' lock guarded -ttl 600
+eventually "it has a guard" 5 has_guard
+kill -KILL "$job"
+eventually "which ends such work, too" 5 is_gone "$child"
+gives 0 '^[0-9]+$' lock left -- bash -c 'set -m; sleep 600 >/dev/null 2>&1 & echo $!'
+check "a job that a shell has left in another group is killed" is_gone "$said"
+
+works watching 'timeout 600' watch lock/deaf
+kill -TERM "$job"
+ends "a watch ends by a signal" 143
+check "after the work of its command" is_gone "$child"
+behind orphan watch lock/deaf -- sh -c 'echo $$; exec sleep 600'
+eventually "the command of a watch runs" 10 [ -s orphan ]
+kill -KILL "$job"
+eventually "and ends if raftctl is killed" 5 is_gone "$(cat orphan)"
+
 hold stopped $slow
 kill -STOP "$job"
 gives 0 '^$' lock stopped -- true

@@ -88,6 +88,10 @@ gives 127 'No such file' watch w/ -- ./none
 
 gives 7 '^lock/a [0-9]+ in$' lock a -- sh -c 'echo $RAFTD_KEY $RAFTD_ETAG $(cat); exit 7' <<<in
 gives 127 'No such file' lock a -- ./none
+echo 'echo "ran $1"' >bare
+gives 127 'Permission denied' lock a -- ./bare
+chmod +x bare
+gives 0 '^ran it$' lock a -- ./bare it
 gives 2 ttl lock a -ttl 10ms -- true
 gives 1 'no such key' get lock/a
 for n in 1 2 3 4; do
