@@ -2,10 +2,13 @@
 #include "ctl/command_line.h"
 
 #include <err.h>
+#include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/address.h"
 #include "base/check.h"
@@ -35,6 +38,7 @@ enum option_id {
     OPTION_STALE,
     OPTION_YES,
     OPTION_FORCE,
+    OPTION_OUT,
     OPTION_HELP,
     OPTION_COUNT
 };
@@ -56,6 +60,7 @@ static const struct {
     [OPTION_STALE] = {"stale", no_argument, TAKES_STALE, NULL},
     [OPTION_YES] = {"yes", no_argument, TAKES_YES, NULL},
     [OPTION_FORCE] = {"force", no_argument, TAKES_FORCE, NULL},
+    [OPTION_OUT] = {"out", required_argument, TAKES_OUT, NULL},
     [OPTION_HELP] = {"help", no_argument, 0, NULL},
 };
 
@@ -66,6 +71,8 @@ struct typed {
     const char *values[OPTION_COUNT];
     bool has_wrong_option; /* getopt has printed what is wrong */
     char **after_dashes;   /* the words after "--", which NULL ends */
+    /* A wrong or abbreviated option after the last operand, which may be meant as another one. */
+    const char *doubtful;
 };
 
 /* ---- reading ---- */
@@ -95,6 +102,14 @@ static void add_operand(struct arguments *args, char *word)
     args->operands[args->operand_count++] = word;
 }
 
+/* `word` is -NAME or --NAME, perhaps with =VALUE. */
+static bool is_abbreviated(const char *word, enum option_id id)
+{
+    const char *name = word + strspn(word, "-");
+
+    return strcspn(name, "=") < strlen(options[id].name);
+}
+
 /* Reads up to "--", the end, or a wrong option. */
 static void read_words(int argc, char **argv, struct typed *typed, struct arguments *args)
 {
@@ -103,11 +118,16 @@ static void read_words(int argc, char **argv, struct typed *typed, struct argume
     for (int i = 0; i < OPTION_COUNT; i++)
         known[i] = (struct option){.name = options[i].name, .has_arg = options[i].has_arg, .val = GOT_OPTION};
     while (!typed->has_wrong_option) {
+        const char *word = argv[optind];
         int id = 0;
         int got = getopt_long_only(argc, argv, GETOPT_IN_ORDER, known, &id);
 
         if (got == GOT_END)
             break;
+        if (got == GOT_OPERAND)
+            typed->doubtful = NULL;
+        else if (got != GOT_OPTION || is_abbreviated(word, (enum option_id)id))
+            typed->doubtful = word;
         if (got == GOT_OPTION)
             typed->values[id] = optarg != NULL ? optarg : "";
         else if (got == GOT_OPERAND && typed->name == NULL)
@@ -144,6 +164,24 @@ static bool runs_command(const struct subcommand *table, const char *name)
         if (strcmp(s->name, name) == 0)
             return (s->traits & (ALLOWS_COMMAND | NEEDS_COMMAND)) != 0;
     return false;
+}
+
+/* In `put key "$value"` a value such as -h or -j would pass for -help or -json, and the key would
+ * keep its old value or get an empty one. */
+static void refuse_doubtful_value(const struct subcommand *table, const struct typed *typed,
+                                  const struct arguments *args)
+{
+    if (typed->name == NULL || typed->doubtful == NULL)
+        return;
+    if (!typed->has_wrong_option && typed->after_dashes[0] != NULL) /* that is the value */
+        return;
+    for (const struct subcommand *s = table; s->name != NULL; s++) {
+        bool lacks_value = (s->traits & READS_INPUT) != 0 && args->operand_count == s->least_operands;
+
+        if (lacks_value && strcmp(s->name, typed->name) == 0)
+            errx(EXIT_USAGE, "write -- before a value that begins with a dash, or write the option in full: %s",
+                 typed->doubtful);
+    }
 }
 
 static void take_words_after_dashes(const struct subcommand *table, const struct typed *typed, struct arguments *args)
@@ -250,6 +288,17 @@ static void parse_servers(const char *list, struct client_options *client)
     } while (rest.size > 0);
 }
 
+/* libcurl opens the file only when a server has answered, and blames the connection for it. */
+static void check_ca_file(const char *path)
+{
+    struct stat file;
+
+    if (access(path, R_OK) != 0 || stat(path, &file) != 0)
+        err(EXIT_LOCAL_ERROR, "-ca %s", path);
+    if (S_ISDIR(file.st_mode))
+        errx(EXIT_LOCAL_ERROR, "-ca %s: %s", path, strerror(EISDIR));
+}
+
 static void parse_values(const struct subcommand *s, const struct typed *typed, struct arguments *args,
                          struct client_options *client)
 {
@@ -264,8 +313,11 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     parse_servers(typed->values[OPTION_SERVERS], client);
     if (is_given(typed, OPTION_TOKEN_FILE) && (s->traits & ASKS_NO_SERVER) == 0)
         token_read(typed->values[OPTION_TOKEN_FILE], client->token);
+    if (is_given(typed, OPTION_CA) && (s->traits & ASKS_NO_SERVER) == 0)
+        check_ca_file(typed->values[OPTION_CA]);
     if (is_given(typed, OPTION_IF_ETAG))
         args->if_etag = parse_etag(typed->values[OPTION_IF_ETAG]);
+    args->out = typed->values[OPTION_OUT];
     args->json = is_given(typed, OPTION_JSON);
     args->stale = is_given(typed, OPTION_STALE);
     args->if_absent = is_given(typed, OPTION_IF_ABSENT);
@@ -281,6 +333,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     *args = (struct arguments){.operands = xcalloc((size_t)argc + 1, sizeof *args->operands)};
     read_environment(&typed);
     read_words(argc, argv, &typed, args);
+    refuse_doubtful_value(table, &typed, args);
     if (is_given(&typed, OPTION_HELP)) {
         print_usage(stdout, table);
         exit(EXIT_DONE);

@@ -18,7 +18,8 @@ enum own_option {
     TAKES_IF_ABSENT = 1 << 2,
     TAKES_STALE = 1 << 3,
     TAKES_YES = 1 << 4,
-    TAKES_FORCE = 1 << 5
+    TAKES_FORCE = 1 << 5,
+    TAKES_OUT = 1 << 6
 };
 
 /* Without ALLOWS_COMMAND or NEEDS_COMMAND the words after "--" are further operands. */
@@ -26,7 +27,8 @@ enum trait {
     ALLOWS_COMMAND = 1 << 0,
     NEEDS_COMMAND = 1 << 1,
     ALLOWS_EMPTY_OPERAND = 1 << 2, /* the first one, which is a prefix */
-    ASKS_NO_SERVER = 1 << 3        /* so the file of -token-file need not exist */
+    ASKS_NO_SERVER = 1 << 3,       /* so the files of -token-file and -ca need not exist */
+    READS_INPUT = 1 << 4           /* in place of its last operand, the value, if that is missing */
 };
 
 struct subcommand {
@@ -44,6 +46,7 @@ struct arguments {
     int operand_count;
     char **command; /* the words after "--", which NULL ends; NULL: there is no command */
     bool json, stale, if_absent, yes, force;
+    const char *out;  /* the file of -out; NULL: not given */
     uint64_t if_etag; /* 0: not given */
     uint64_t ttl_ms;  /* 0: not given */
 };

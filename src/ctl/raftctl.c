@@ -10,7 +10,7 @@ static const struct subcommand subcommands[] = {
     /* name, function, least and most operands, its own options, traits, usage */
     {"status", run_status, 0, 0, 0, 0, ""},
     {"get", run_get, 1, 1, TAKES_STALE, 0, "KEY [-stale]"},
-    {"put", run_put, 1, 2, TAKES_TTL | TAKES_IF_ETAG | TAKES_IF_ABSENT, 0,
+    {"put", run_put, 1, 2, TAKES_TTL | TAKES_IF_ETAG | TAKES_IF_ABSENT, READS_INPUT,
      "KEY [VALUE | -] [-ttl TIME] [-if-etag N | -if-absent]"},
     {"del", run_del, 1, 1, TAKES_IF_ETAG, 0, "KEY [-if-etag N]"},
     {"ls", run_ls, 0, 1, TAKES_STALE, ALLOWS_EMPTY_OPERAND, "[PREFIX] [-stale]"},
@@ -21,7 +21,7 @@ static const struct subcommand subcommands[] = {
      "add HOST:PORT | remove|promote|demote|lead NAME [-yes] [-force]"},
     {"members", run_reconfigure, 3, 3, TAKES_YES | TAKES_FORCE, 0, "replace NAME HOST:PORT [-yes] [-force]"},
     {"backup", run_backup, 1, 1, TAKES_STALE, 0, "FILE [-stale]"},
-    {"token", run_token, 1, 1, 0, ASKS_NO_SERVER, "NAME"},
+    {"token", run_token, 1, 1, TAKES_OUT, ASKS_NO_SERVER, "NAME [-out FILE]"},
     {.name = NULL},
 };
 

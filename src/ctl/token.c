@@ -2,8 +2,10 @@
 #include "ctl/token.h"
 
 #include <err.h>
+#include <fcntl.h>
 #include <openssl/sha.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,6 +21,12 @@ static bool is_token(const char *word)
     return strlen(word) == TOKEN_DIGITS && strspn(word, "0123456789abcdefABCDEF") == TOKEN_DIGITS;
 }
 
+/* The ">" of Windows PowerShell writes UTF-16, after its byte-order mark. */
+static bool is_utf16(const char *word)
+{
+    return strncmp(word, "\xff\xfe", 2) == 0 || strncmp(word, "\xfe\xff", 2) == 0;
+}
+
 void token_read(const char *path, char token[TOKEN_SIZE])
 {
     char word[TOKEN_SIZE + 1] = ""; /* one more, so that a longer word does not pass for a token */
@@ -28,13 +36,33 @@ void token_read(const char *path, char token[TOKEN_SIZE])
     if (file == NULL && path_is_token) /* a token must not get into a log */
         err(EXIT_USAGE, "-token-file takes a file, not the token");
     if (file == NULL)
-        err(EXIT_USAGE, "-token-file %s", path);
+        err(EXIT_LOCAL_ERROR, "-token-file %s", path);
     /* The first fscanf skips the mark if an editor has written one. */
     bool has_word = fscanf(file, TEXT_BYTE_ORDER_MARK) != EOF && fscanf(file, "%65s", word) == 1;
+    if (ferror(file))
+        err(EXIT_LOCAL_ERROR, "-token-file %s", path);
     fclose(file);
+    if (is_utf16(word))
+        errx(EXIT_USAGE, "-token-file %s is UTF-16: save it as UTF-8, or make it with raftctl token -out", path);
     if (!has_word || !is_token(word))
         errx(EXIT_USAGE, "-token-file %s does not begin with a token of %d hexadecimal digits", path, TOKEN_DIGITS);
     memcpy(token, word, TOKEN_SIZE);
+}
+
+/* The file has no line end, since some programs put all of it into their header. An existing file
+ * stays, because it may have the only copy of a token that is in use. */
+static void save_token(const char *path, const char *token)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+
+    if (fd < 0)
+        err(EXIT_LOCAL_ERROR, "-out %s", path);
+    if (dprintf(fd, "%s", token) != TOKEN_DIGITS || fsync(fd) != 0) {
+        warn("-out %s", path);
+        unlink(path);
+        exit(EXIT_LOCAL_ERROR);
+    }
+    close(fd);
 }
 
 int run_token(struct ctl *ctl)
@@ -45,6 +73,8 @@ int run_token(struct ctl *ctl)
     char token[TOKEN_SIZE];
     char hash[2 * SHA256_DIGEST_LENGTH + 1];
 
+    if (ctl->args.out != NULL && strcmp(ctl->args.out, "-") == 0)
+        errx(EXIT_USAGE, "-out takes a file; without it the token is printed");
     if (strlen(name) > USER_NAME_MAX || strspn(name, USER_NAME_SIGNS) != strlen(name))
         errx(EXIT_USAGE, "a name has up to %d letters, digits and -_.@", USER_NAME_MAX);
     if (getentropy(random, sizeof random) != 0)
@@ -52,6 +82,11 @@ int run_token(struct ctl *ctl)
     text_hex(token, random, sizeof random);
     SHA256((const uint8_t *)token, TOKEN_DIGITS, digest);
     text_hex(hash, digest, sizeof digest);
+    if (ctl->args.out != NULL) {
+        save_token(ctl->args.out, token);
+        printf(ctl->args.json ? "{\"line\":\"%s - sha256:%s\"}\n" : "%s - sha256:%s\n", name, hash);
+        return EXIT_DONE;
+    }
     if (ctl->args.json)
         printf("{\"token\":\"%s\",\"line\":\"%s - sha256:%s\"}\n", token, name, hash);
     else

@@ -13,7 +13,17 @@ check "and is new" [ "$token" != "$(head -n 1 admin.token)" ]
 equals "its line has its hash" "web - sha256:$(printf %s "$token" | sha256sum | cut -c -64)" "$(tail -n 1 web.token)"
 gives 0 '^\{"token":"[0-9a-f]{64}","line":"a - sha256:[0-9a-f]{64}"\}$' token a -json
 gives 64 'a name has' token 'a b'
-gives 64 'No such file' ls -token-file none
+gives 0 '^bare - sha256:[0-9a-f]{64}$' token bare -out bare.token
+equals "-out writes the token alone, for its owner" "${said#*:} 600" \
+    "$(sha256sum <bare.token | cut -c -64) $(stat -c %a bare.token)"
+gives 74 'File exists' token bare -out bare.token
+gives 0 '^\{"line":"a - sha256:[0-9a-f]{64}"\}$' token a -json -out json.token
+for option in -token-file -ca; do
+    gives 74 "$option none: No such file" ls $option none
+    gives 74 'Is a directory' ls $option .
+done
+iconv -t UTF-16 web.token >wide.token
+gives 64 UTF-16 ls -token-file wide.token
 for text in '' "${token}0" "${token:1}" "sha256:$token"; do
     printf %s "$text" >wrong.token
     gives 64 'does not begin with a token' ls -token-file wrong.token
@@ -40,7 +50,6 @@ done
 gives 0 '^ran$' lock a -- echo ran
 gives 0 '^$' backup all.dump
 gives 2 certificate put web/key x -ca other.pem
-gives 2 none.pem put web/key x -ca none.pem
 gives 2 'subject name' put web/key x -servers "127.0.0.1:$(port 1)"
 RAFTCTL_CA='' gives 2 certificate put web/key x -servers "https://$(at 1)"
 RAFTCTL_CA='' gives 2 'use https://' put web/key x

@@ -46,7 +46,13 @@ RAFTCTL_JSON=0 http_proxy=http://$(at 9) gives 0 '^1$' get new
 gives 0 '^$' put new -if-etag "$tag" -- -2
 gives 1 'does not hold' put new 3 -if-etag "$tag"
 gives 1 'does not hold' del new -if-etag "$tag"
+for value in -h -j --js -1 -Xmx2g -if-a -tt=5; do gives 64 'write -- before a value' put new $value; done
+gives 64 'write -- before a value' put new -j -ttl 5
 gives 0 '^-2$' get new
+for words in '-j new' 'new -json' 'new -j 1' 'new 1 -j' 'new -j -- -h'; do
+    # shellcheck disable=SC2086 # a list of words
+    gives 0 etag put $words
+done
 gives 0 '^$' del new
 gives 1 'no such key' del new
 gives 1 'no such key' get new
