@@ -13,6 +13,7 @@
 #include "base/logger.h"
 #include "base/sd_notify.h"
 #include "cmd/apis.h"
+#include "cmd/file_watch.h"
 #include "front/http.h"
 #include "net/http_call.h"
 #include "net/secret.h"
@@ -51,6 +52,7 @@ struct run {
     struct tls_context *tls;   /* for the HTTP server, which takes it over; NULL: none */
     int64_t certificate_end_s; /* since 1970; 0: there is no certificate */
     uint64_t warn_at_ms;       /* no warning of that end before */
+    struct file_watch secret_file, tls_files, users_file;
     struct datadir *datadir;
     struct node *node;
     struct apis *apis;
@@ -131,23 +133,37 @@ static int load_tls(struct run *r, struct why *why)
     int64_t end_s = 0;
     int err = 0;
 
+    file_watch_note_read(&r->tls_files);
     if (o->tls_ca != NULL)
         err = tls_context_new(&(struct tls_files){.ca = o->tls_ca}, &trust, why);
     if (err == 0 && o->tls_cert != NULL) {
         err = tls_context_new(&(struct tls_files){.certificate = o->tls_cert, .key = o->tls_key}, &tls, why);
         end_s = err == 0 ? tls_context_expiry(tls) : 0;
         if (err == 0 && r->apis != NULL && end_s <= time(NULL))
-            err = why_set(why, ERR_INVALID, "the certificate %s has expired", o->tls_cert);
+            err = why_set(why, ERR_INVALID, "the certificate %s has expired, or one of its chain", o->tls_cert);
     }
     if (err != 0) {
         tls_context_free(trust);
         tls_context_free(tls);
         return err;
     }
+    start_check_certificate(o, tls);
     http_call_trust(trust);
     r->tls = tls;
     r->certificate_end_s = end_s;
     return 0;
+}
+
+static int load_secret(struct run *r, struct why *why)
+{
+    file_watch_note_read(&r->secret_file);
+    return secret_load(r->options->secret, &r->join.secret, why);
+}
+
+static int load_users(struct run *r, struct why *why)
+{
+    file_watch_note_read(&r->users_file);
+    return users_load(r->options->users, r->options->users_hash, why);
 }
 
 static int serve_clients(struct run *r, struct why *why)
@@ -181,7 +197,7 @@ static int open_member(struct run *r, struct why *why)
     const struct options *o = r->options;
     struct service_status status;
     bool first_start = false;
-    int err = o->secret != NULL ? secret_load(o->secret, &r->join.secret, why) : 0;
+    int err = o->secret != NULL ? load_secret(r, why) : 0;
 
     if (err == 0)
         err = load_tls(r, why);
@@ -240,14 +256,14 @@ static int join_cluster(struct run *r, struct why *why)
     return err;
 }
 
-/* SIGHUP: reads the file of -secret again. If it is invalid, the old secret stays in use. */
+/* Reads the file of -secret again. If it is invalid, the old secret stays in use. */
 static void reload_secret(struct run *r)
 {
     struct why why = {""};
 
     if (r->options->secret == NULL)
         return;
-    if (secret_load(r->options->secret, &r->join.secret, &why) != 0) {
+    if (load_secret(r, &why) != 0) {
         log_error("the old secret stays in use: error=\"%s\"", why.text);
         return;
     }
@@ -261,7 +277,7 @@ static void reload_users(struct run *r)
 
     if (r->options->users == NULL)
         return;
-    if (users_load(r->options->users, r->options->users_hash, &why) != 0) {
+    if (load_users(r, &why) != 0) {
         log_error("the users stay as they were: %s", why.text);
         return;
     }
@@ -269,7 +285,7 @@ static void reload_users(struct run *r)
     log_info("the users were read again: file=%s", r->options->users);
 }
 
-/* SIGHUP: open connections keep the certificate that they began with. */
+/* Open connections keep the certificate that they began with. */
 static void reload_tls(struct run *r)
 {
     struct why why = {""};
@@ -286,6 +302,18 @@ static void reload_tls(struct run *r)
     log_info("the certificates were read again");
 }
 
+static void reload_renewed_files(struct run *r)
+{
+    const uint64_t now_ms = clock_now_ms();
+
+    if (file_watch_is_renewed(&r->secret_file, now_ms))
+        reload_secret(r);
+    if (file_watch_is_renewed(&r->tls_files, now_ms))
+        reload_tls(r);
+    if (file_watch_is_renewed(&r->users_file, now_ms))
+        reload_users(r);
+}
+
 /* Logs once a day that the certificate ends. */
 static void watch_certificate(struct run *r)
 {
@@ -297,7 +325,7 @@ static void watch_certificate(struct run *r)
         return;
     r->warn_at_ms = clock_now_ms() + DAY_S * 1000;
     clock_text((uint64_t)r->certificate_end_s * 1000000000, end, sizeof end);
-    log_warn("clients refuse the certificate from its end on: file=%s end=%s to-do=\"replace it and send SIGHUP\"",
+    log_warn("clients refuse the certificate from its end on: file=%s end=%s to-do=\"renew it and its chain\"",
              r->options->tls_cert, end);
 }
 
@@ -337,6 +365,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
             reload_tls(r);
             reload_users(r);
         }
+        reload_renewed_files(r);
         news = node_news(r->node, why, &r->invitation);
     }
     return news;
@@ -441,13 +470,19 @@ bool run_server(struct options *o, struct why *why)
         .bootstraps = !o->joins && o->id == 1 && o->cluster_size > 1,
         .stop = stop_requested,
     };
-    struct run r = {.options = o, .join = join};
+    struct run r = {
+        .options = o,
+        .join = join,
+        .secret_file.paths = {o->secret},
+        .tls_files.paths = {o->tls_cert, o->tls_key, o->tls_ca},
+        .users_file.paths = {o->users},
+    };
     enum node_news ending = NODE_INVITED;
 
     /* First, since the error of some file would not tell how many descriptors are needed. */
     if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
         return false;
-    if (o->users != NULL && users_load(o->users, o->users_hash, why) != 0)
+    if (o->users != NULL && load_users(&r, why) != 0)
         return false;
     while (ending == NODE_INVITED) /* it starts anew, to join that cluster */
         ending = run_member(&r, why);

@@ -3,6 +3,7 @@
 #define CMD_RUN_H
 
 #include "cmd/options.h"
+#include "net/tls.h"
 #include "store/datadir.h"
 
 /* From opening DATADIR until the member stops or is removed. False: it failed, and *why has the
@@ -14,5 +15,8 @@ bool run_server(struct options *o, struct why *why);
 int start_check(const struct options *o);
 /* ERR_INVALID if the member was removed from its cluster and is not to join again. */
 int start_check_identity(const struct options *o, const struct identity *i, struct why *why);
+/* Logs a warning if the certificate of -tls-cert does not name -host. That is no error, since
+ * clients may come through a proxy, or by another name. */
+void start_check_certificate(const struct options *o, const struct tls_context *tls);
 
 #endif

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "api_common/users.h"
+#include "base/logger.h"
 #include "base/text.h"
 #include "net/secret.h"
 #include "net/socket.h"
@@ -110,6 +111,15 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
                    o->datadir, i->name);
 }
 
+void start_check_certificate(const struct options *o, const struct tls_context *tls)
+{
+    if (o->tls_cert == NULL || tls_context_is_for(tls, o->host))
+        return;
+    log_warn("the certificate is for another host, so clients that are redirected here refuse it: file=%s host=%s "
+             "to-do=\"make one that names -host, or set -host to a name in it\"",
+             o->tls_cert, o->host);
+}
+
 /* ---- the check ---- */
 
 static void check_port(const char *bind, uint64_t port, struct verify *v)
@@ -150,6 +160,8 @@ int start_check(const struct options *o)
         verify_fault(&v, "%s", why.text);
     if (tls_context_new(&files, &tls, &why) != 0)
         verify_fault(&v, "%s", why.text);
+    else
+        start_check_certificate(o, tls);
     tls_context_free(tls);
     if (o->record != NULL)
         check_record(o->record, o->datadir, &v);

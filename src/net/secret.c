@@ -72,7 +72,8 @@ static int read_text(int fd, const char *path, char text[FILE_MAX], struct why *
                        err_text(err_from_errno(errno)));
     if (!S_ISREG(stat.st_mode))
         return why_set(why, ERR_INVALID, "the secret %s is not a regular file", path);
-    if ((stat.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+    /* The group may read, since Kubernetes and systemd hand a secret over with mode 0440. */
+    if ((stat.st_mode & (S_IWGRP | S_IRWXO)) != 0)
         return why_set(why, ERR_PERMISSION, "other users can read or change the secret %s: chmod 600 %s", path, path);
     size = read(fd, text, FILE_MAX);
     if (size < 0 || size == FILE_MAX)

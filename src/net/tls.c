@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,7 +76,9 @@ static SSL_CTX *new_context(int lowest_version)
 
     if (ssl == NULL)
         DIE("libssl has no TLS: no memory, or a faulty configuration");
-    SSL_CTX_set_min_proto_version(ssl, lowest_version);
+    /* The configuration of the system may ask for more. */
+    if (SSL_CTX_get_min_proto_version(ssl) < lowest_version)
+        SSL_CTX_set_min_proto_version(ssl, lowest_version);
     SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
     SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_OFF); /* clients have them in tickets */
     SSL_CTX_set_mode(ssl,
@@ -93,6 +96,8 @@ int tls_context_new(const struct tls_files *f, struct tls_context **out, struct 
     ERR_clear_error();
     SSL_CTX_set_alpn_select_cb(ssl, choose_protocol, NULL);
     SSL_CTX_set_default_passwd_cb_userdata(ssl, no_password);
+    /* An authority is trusted without its root, as by curl and by Go. */
+    X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
     if (f->certificate != NULL)
         err = load_pair(ssl, f, why);
     if (err == 0 && f->ca == NULL)
@@ -112,14 +117,39 @@ void tls_context_free(struct tls_context *c)
     SSL_CTX_free((SSL_CTX *)c);
 }
 
-int64_t tls_context_expiry(const struct tls_context *c)
+static int64_t end_of(const X509 *certificate)
 {
-    const X509 *certificate = SSL_CTX_get0_certificate((const SSL_CTX *)c);
     struct tm end;
 
-    if (certificate == NULL || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1)
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1)
         return 0;
     return timegm(&end);
+}
+
+int64_t tls_context_expiry(struct tls_context *c)
+{
+    const X509 *certificate = SSL_CTX_get0_certificate((const SSL_CTX *)c);
+    STACK_OF(X509) *chain = NULL;
+    int64_t end_s = 0;
+
+    if (certificate == NULL)
+        return 0;
+    end_s = end_of(certificate);
+    SSL_CTX_get0_chain_certs((SSL_CTX *)c, &chain);
+    for (int i = 0; i < sk_X509_num(chain); i++)
+        end_s = MIN(end_s, end_of(sk_X509_value(chain, i)));
+    return end_s;
+}
+
+bool tls_context_is_for(const struct tls_context *c, const char *host)
+{
+    X509 *certificate = SSL_CTX_get0_certificate((const SSL_CTX *)c);
+
+    if (certificate == NULL)
+        return false;
+    if (X509_check_ip_asc(certificate, host, 0) == 1)
+        return true;
+    return X509_check_host(certificate, host, 0, 0, NULL) == 1;
 }
 
 /* ---- a shared key in place of certificates ---- */

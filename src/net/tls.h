@@ -12,14 +12,16 @@ struct tls_context;
 struct tls_files {
     const char *certificate; /* PEM, followed by its chain; NULL: this side has none */
     const char *key;         /* NULL: it is in `certificate` */
-    const char *ca;          /* tls_connect trusts these; NULL: the system's authorities */
+    const char *ca;          /* tls_connect trusts these, roots or not; NULL: the system's */
 };
 /* ERR_INVALID, ERR_PERMISSION (others can read the key): *why names the file and the reason. An
  * expired certificate is no error. */
 int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why);
 void tls_context_free(struct tls_context *c); /* NULL is fine */
-/* When the certificate ends, in seconds since 1970; 0: there is none. */
-int64_t tls_context_expiry(const struct tls_context *c);
+/* When the first certificate of the chain ends, in seconds since 1970; 0: there is none. */
+int64_t tls_context_expiry(struct tls_context *c);
+/* Whether there is a certificate, and it names `host`: a name or an address. */
+bool tls_context_is_for(const struct tls_context *c, const char *host);
 
 /* For members: both ends prove that they have `key`, and show no certificates. TLS 1.3 alone. */
 struct tls_psk {

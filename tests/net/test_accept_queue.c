@@ -655,7 +655,8 @@ START_TEST(a_secret_file_must_be_private)
     ck_assert_int_eq(memcmp(one.keys[0], two.keys[1], SECRET_KEY_SIZE), 0);
     ck_assert_int_ne(memcmp(one.keys[0], two.keys[0], SECRET_KEY_SIZE), 0);
 
-    ck_assert_int_eq(load("0123456789abcdef", 0640, &one, &why), ERR_PERMISSION);
+    ck_assert_int_eq(load("0123456789abcdef", 0440, &one, &why), 0); /* as Kubernetes mounts it */
+    ck_assert_int_eq(load("0123456789abcdef", 0660, &one, &why), ERR_PERMISSION);
     ck_assert_ptr_nonnull(strstr(why.text, "chmod 600"));
     ck_assert_int_eq(load("0123456789abcdef", 0604, &one, &why), ERR_PERMISSION);
     ck_assert_int_eq(load("0123456789abcde", 0600, &one, &why), ERR_INVALID);

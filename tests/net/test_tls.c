@@ -274,6 +274,19 @@ START_TEST(the_context_knows_when_its_certificate_ends)
 }
 END_TEST
 
+START_TEST(a_certificate_is_for_its_names_and_addresses)
+{
+    struct tls_context *c = context(certificate_make(NULL, "DNS:*.kv.example,IP:10.0.0.1,IP:::1", DAY_S), NULL);
+
+    ck_assert(tls_context_is_for(c, "A.kv.example"));
+    ck_assert(tls_context_is_for(c, "10.0.0.1"));
+    ck_assert(tls_context_is_for(c, "::1"));
+    ck_assert(!tls_context_is_for(c, "kv.example"));
+    ck_assert(!tls_context_is_for(c, "10.0.0.2"));
+    tls_context_free(c);
+}
+END_TEST
+
 static void expect_invalid(const char *certificate, const char *key, const char *ca, int err, const char *reason)
 {
     const struct tls_files files = {certificate, key, ca};
@@ -338,4 +351,5 @@ END_TEST
 TEST_MAIN("tls", much_data_passes_in_both_directions, a_shared_key_takes_the_place_of_certificates,
           an_end_differs_from_a_cut_connection, a_write_to_a_closed_connection_is_an_error,
           a_refused_certificate_has_a_reason, other_protocols_are_named, the_context_knows_when_its_certificate_ends,
-          a_key_that_is_missing_or_has_a_password_is_named, unusable_files_are_refused_with_their_name)
+          a_certificate_is_for_its_names_and_addresses, a_key_that_is_missing_or_has_a_password_is_named,
+          unusable_files_are_refused_with_their_name)

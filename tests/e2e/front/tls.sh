@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # TLS for clients, with the certificates that raftd-operations(7) makes: turned on in a running
-# cluster, member after member; a join over https; new files at SIGHUP.
+# cluster, member after member; a join over https; new files, with and without SIGHUP.
 . "$(dirname "$0")/../lib.sh"
 begin 26
 page=$top/man/raftd-operations.7
@@ -86,8 +86,12 @@ check "and logs what to do" logged 6 "-tls-ca"
 serial() { # N: of the certificate that it shows
     openssl s_client -connect "localhost:$(port "$1")" </dev/null 2>/dev/null | openssl x509 -noout -serial
 }
-reloaded() { # TIMES
-    [ "$(grep -cE 'certificates (were read again|stay in use)' node.1.log)" = "$1" ]
+# reloaded TEXT: sends SIGHUP, and waits for a new line with that text.
+reloaded() {
+    local lines
+    lines=$(wc -l <node.1.log)
+    kill -HUP "${pids[1]}"
+    wait_for "$patience" awk -v text="$1" "NR > $lines && index(\$0, text) { found = 1 } END { exit !found }" node.1.log
 }
 coproc session { openssl s_client -quiet -connect "localhost:$(port 1)" 2>/dev/null; }
 helpers+=("$session_PID")
@@ -102,8 +106,7 @@ check "a client opens a connection" say_to_session
 before=$(serial 1)
 cp localhost.pem old.pem
 bash make.sh 2>make.log # with a new authority
-kill -HUP "${pids[1]}"
-eventually "the files are read again" 10 reloaded 1
+check "the files are read again" reloaded "certificates were read again"
 check "another certificate is shown" [ "$before" != "$(serial 1)" ]
 check "which the new authority vouches for" secure_ready 1
 check "the connection stays" say_to_session
@@ -115,12 +118,9 @@ now=$(serial 1)
 openssl req -newkey rsa:2048 -noenc -subj /CN=localhost -keyout key.pem -out request.pem 2>/dev/null
 openssl x509 -req -in request.pem -CA ca.pem -CAkey ca.key -days -1 -out expired.pem 2>/dev/null
 (umask 077 && cat expired.pem key.pem >localhost.pem)
-kill -HUP "${pids[1]}"
-eventually "an expired certificate is noticed" 10 reloaded 2
-check "and named" logged 1 "localhost.pem has expired"
+check "an expired certificate is noticed, and named" reloaded "localhost.pem has expired"
 echo nonsense >localhost.pem
-kill -HUP "${pids[1]}"
-eventually "so is a file without one" 10 reloaded 3
+check "so is a file without one" reloaded "cannot be used"
 equals "the last good one stays in use" "$now" "$(serial 1)"
 
 # The certificate of a member that restarts may have expired meanwhile: the others need the member.
@@ -130,4 +130,51 @@ openssl x509 -req -in request.pem -CA ca.pem -CAkey ca.key -days 13 -out soon.pe
 stop 1
 start 1 "${with_tls[@]}"
 eventually "a certificate that ends in 13 days is reported" 10 logged 1 "clients refuse the certificate from its end on"
+
+# ---- files as Kubernetes mounts them, from an issuing authority that ends before its leaves ----
+
+for n in 1 2 3 4 5; do kill9 $n; done
+new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc)
+"${new[@]}" -days 10 -CA ca.pem -CAkey ca.key -subj /CN=issuer -keyout issuer.key -out issuer.pem 2>/dev/null
+# mount_files FOLDER HOST
+mount_files() {
+    mkdir "$1"
+    "${new[@]}" -days 365 -CA issuer.pem -CAkey issuer.key -subj /CN=member -keyout "$1/key" -out "$1/cert" \
+        -addext "subjectAltName=DNS:$2" -addext basicConstraints=critical,CA:FALSE 2>/dev/null
+    cat issuer.pem >>"$1/cert"
+    openssl rand -hex 32 >>secrets
+    cp secrets "$1/secret"
+    echo "$1 - sha256:$(printf token | sha256sum | cut -c -64)" >"$1/users"
+    chmod 440 "$1"/*
+    ln -s "$1" next && mv -T next mounted
+}
+mount_files first localhost
+mounted=(-tls-cert mounted/cert -tls-key mounted/key -tls-ca issuer.pem -secret mounted/secret -users mounted/users)
+cat >strict.cnf <<'EOF'
+openssl_conf = init
+[init]
+ssl_conf = ssl
+[ssl]
+system_default = strict
+[strict]
+MinProtocol = TLSv1.3
+EOF
+OPENSSL_CONF=$dir/strict.cnf start 7 "${mounted[@]}"
+eventually "a member starts with files of mode 0440" 10 secure_ready 7
+start 9 "${mounted[@]}" -join "https://localhost:$(port 7)"
+eventually "another joins, and trusts the issuer without its root" 10 secure_ready 9
+check "that one speaks TLS 1.2" secure -o /dev/null --tls-max 1.2 "$(url 9 /livez)"
+secure --tls-max 1.2 "$(url 7 /livez)"
+equals "one whose system forbids it does not" 35 $?
+equals "the metric has the end of the issuer" "$(date -d "$(openssl x509 -in issuer.pem -noout -enddate | cut -d= -f2)" +%s)" \
+    "$(secure -u :token "$(url 7 /metrics)" | sed -n 's/^raftd_tls_certificate_expiry_timestamp_seconds //p')"
+eventually "which is reported" 10 logged 7 "clients refuse the certificate from its end on"
+equals "the host is right" "" "$(grep 'for another host' node.7.log)"
+mount_files second other
+for what in 'secret was' 'certificates were' 'users were'; do
+    eventually "after a swap of links the $what read again" 10 logged 7 "the $what read again"
+done
+equals "the new certificate is shown" "$(openssl x509 -in second/cert -noout -serial)" "$(serial 7)"
+check "with a warning that it is for another host" logged 7 "for another host"
+matches "which -check has, too" "for another host" "$("$raftd" -check "${mounted[@]}" -p "$(port 6)" -peer-port "$(peer_port 6)" new 2>&1)"
 finish
