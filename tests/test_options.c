@@ -172,7 +172,10 @@ START_TEST(times_have_units)
     ck_assert_uint_eq(o.heartbeat_ms, 50);
     ck_assert_uint_eq(o.election_ms, 1000);
     ck_assert_uint_eq(o.join_timeout_ms, 300000);
-    ck_assert_wrong("500ms, 2s", "-election-timeout", "0.5s", "dir");
+    ck_assert_int_eq(PARSE("-election-timeout", "0.5s", "-join-timeout", "1h30m", "dir"), 0);
+    ck_assert_uint_eq(o.election_ms, 500);
+    ck_assert_uint_eq(o.join_timeout_ms, 5400000);
+    ck_assert_wrong("500ms, 1.5s", "-election-timeout", "0,5s", "dir");
     ck_assert_wrong("-election-timeout", "-election-timeout", "2m", "dir"); /* over its limit */
 }
 END_TEST

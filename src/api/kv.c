@@ -137,7 +137,7 @@ static bool take_ttl(struct exchange *x, uint64_t *ttl_ms)
         return true;
     if (query_time(ttl, RECORD_TTL_MAX_MS, ttl_ms) == 0 && *ttl_ms >= RECORD_TTL_MIN_MS)
         return true;
-    answer_invalid(x->request, "ttl takes a time of 1 s to 9000000000 s: digits and ms, s, m or h, such as ttl=30s");
+    answer_invalid(x->request, "ttl takes a time of 1 s to 9000000000 s, such as ttl=30s, 1.5s, 1h30m or 7d");
     return false;
 }
 

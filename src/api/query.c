@@ -1,13 +1,13 @@
 #include "api/query.h"
 
-#include <stdio.h>
 #include <sys/param.h>
 
 #include "base/text.h"
 #include "net/http_list.h"
 
-#define QUOTED_MAX 40 /* bytes of an unknown name in an error */
-#define A_LISTING  "GET /db/?prefix=KEY or DELETE /db/?prefix=KEY"
+#define QUOTED_MAX     40 /* bytes of an unknown name in an error */
+#define TIME_MAX_BYTES 64
+#define A_LISTING      "GET /db/?prefix=KEY or DELETE /db/?prefix=KEY"
 
 /* Parameters of other systems, and raftd's way to do the same. */
 static const struct {
@@ -104,14 +104,15 @@ int query_decode(struct view raw, uint8_t *out, size_t size, struct view *value)
 
 int query_time(struct view value, uint64_t max_ms, uint64_t *ms)
 {
-    char text[24];
-    bool has_unit;
+    uint8_t bytes[TIME_MAX_BYTES];
+    char text[TIME_MAX_BYTES + 1];
+    struct view decoded;
 
-    if (value.size == 0 || value.size + sizeof "s" > sizeof text)
+    if (query_decode(value, bytes, sizeof bytes, &decoded) != 0)
         return ERR_INVALID;
-    has_unit = value.data[value.size - 1] > '9';
-    snprintf(text, sizeof text, "%.*s%s", (int)value.size, (const char *)value.data, has_unit ? "" : "s");
-    return text_ms(text, max_ms, ms);
+    if (text_copy(text, sizeof text, decoded) != 0)
+        return ERR_INVALID;
+    return text_seconds_to_ms(text, max_ms, ms);
 }
 
 /* ---- names ---- */

@@ -12,6 +12,7 @@
 #include "base/err.h"
 
 #define DIGITS "0123456789"
+#define SPACES " \t\r\n"
 
 struct view text_cut(struct view *rest, char c)
 {
@@ -84,22 +85,22 @@ int text_u64(const char *text, uint64_t max, uint64_t *out)
 
 struct unit {
     uint64_t factor;      /* 0: the end of a list */
-    const char *names[5]; /* then NULL */
+    const char *names[6]; /* then NULL */
 };
 
-/* A number and one of the units, in any case, with optional spaces around both. */
-static int parse_quantity(const char *text, const struct unit *units, uint64_t max, uint64_t *out)
+/* Takes a word and the spaces around it off *text. Returns the unit of that name, in any case, or
+ * NULL. */
+static const struct unit *take_unit(const char **text, const struct unit *units)
 {
-    char unit[8] = "", more;
+    const char *begin = *text + strspn(*text, SPACES);
+    const size_t length = strcspn(begin, DIGITS SPACES);
 
-    text += strspn(text, " \t\r\n");
-    if (strspn(text, DIGITS) == 0 || sscanf(text, "%*[0-9] %7s %c", unit, &more) == 2)
-        return ERR_INVALID;
+    *text = begin + length + strspn(begin + length, SPACES);
     for (; units->factor != 0; units++)
         for (const char *const *name = units->names; *name != NULL; name++)
-            if (strcasecmp(*name, unit) == 0)
-                return scale(text, units->factor, max, out);
-    return ERR_INVALID;
+            if (text_equals_in_any_case(view_of(begin, length), *name))
+                return units;
+    return NULL;
 }
 
 int text_size(const char *text, uint64_t max, uint64_t *out)
@@ -110,15 +111,89 @@ int text_size(const char *text, uint64_t max, uint64_t *out)
                                         {1ULL << 30, {"G", "Gi", "GB", "GiB"}},
                                         {1ULL << 40, {"T", "Ti", "TB", "TiB"}},
                                         {0}};
+    const char *number = text + strspn(text, SPACES);
+    const char *rest = number + strspn(number, DIGITS);
+    const struct unit *unit = NULL;
 
-    return parse_quantity(text, units, max, out);
+    if (rest == number)
+        return ERR_INVALID;
+    unit = take_unit(&rest, units);
+    if (unit == NULL || *rest != '\0')
+        return ERR_INVALID;
+    return scale(number, unit->factor, max, out);
+}
+
+/* The length of the number at the start of `text`: 15, 1.5 or .5; 0: there is none. */
+static size_t decimal_length(const char *text)
+{
+    const size_t whole = strspn(text, DIGITS);
+    const size_t fraction = text[whole] == '.' ? strspn(text + whole + 1, DIGITS) : 0;
+
+    return fraction > 0 ? whole + 1 + fraction : whole;
+}
+
+/* Adds such a number times `factor`, rounded up, to *sum. The fraction is multiplied as on paper,
+ * from its last digit on, so that 1.1s is 1100 exactly. */
+static int add_decimal(const char *number, uint64_t factor, uint64_t max, uint64_t *sum)
+{
+    const size_t point = strspn(number, DIGITS);
+    uint64_t whole = 0, carry = 0;
+
+    if (scale(number, factor, max - *sum, &whole) != 0)
+        return ERR_TOO_LONG;
+    for (size_t end = decimal_length(number); end > point + 1; end--)
+        carry = ((uint64_t)(number[end - 1] - '0') * factor + carry + 9) / 10;
+    if (carry > max - *sum - whole)
+        return ERR_TOO_LONG;
+    *sum += whole + carry;
+    return 0;
+}
+
+static int parse_time(const char *text, uint64_t bare_factor, uint64_t max, uint64_t *out)
+{
+    static const struct unit units[] = {{604800000, {"w", "week", "weeks"}},
+                                        {86400000, {"d", "day", "days"}},
+                                        {3600000, {"h", "hr", "hrs", "hour", "hours"}},
+                                        {60000, {"m", "min", "mins", "minute", "minutes"}},
+                                        {1000, {"s", "sec", "secs", "second", "seconds"}},
+                                        {1, {"ms", "msec", "millisecond", "milliseconds"}},
+                                        {0}};
+    const struct unit *allowed = units; /* those after the last one that was used */
+    uint64_t sum = 0;
+
+    text += strspn(text, SPACES);
+    do {
+        const char *number = text;
+        uint64_t factor = bare_factor;
+
+        text += decimal_length(number);
+        if (text == number)
+            return ERR_INVALID;
+        text += strspn(text, SPACES);
+        /* Only a number alone needs no unit: the 30 of 1h30 could have any. */
+        if (*text != '\0' || allowed != units) {
+            const struct unit *unit = take_unit(&text, allowed);
+
+            if (unit == NULL)
+                return ERR_INVALID;
+            factor = unit->factor;
+            allowed = unit + 1;
+        }
+        if (add_decimal(number, factor, max, &sum) != 0)
+            return ERR_TOO_LONG;
+    } while (*text != '\0');
+    *out = sum;
+    return 0;
 }
 
 int text_ms(const char *text, uint64_t max, uint64_t *out)
 {
-    static const struct unit units[] = {{1, {"", "ms"}}, {1000, {"s"}}, {60000, {"m", "min"}}, {3600000, {"h"}}, {0}};
+    return parse_time(text, 1, max, out);
+}
 
-    return parse_quantity(text, units, max, out);
+int text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out)
+{
+    return parse_time(text, 1000, max, out);
 }
 
 int text_hex_value(uint8_t c)

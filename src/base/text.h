@@ -26,10 +26,14 @@ int text_copy(char *out, size_t size, struct view text);
  * 2^64. */
 int text_u64(const char *text, uint64_t max, uint64_t *out);
 /* A size in bytes: digits and optionally K, M, G or T (powers of 1024), with or without "i", "B" or
- * both: 10m, 64Mi, 10 GB. A time in milliseconds: digits and optionally ms, s, m or h. Capitals
- * make no difference, and spaces may surround the number. Errors as of text_u64. */
+ * both: 10m, 64Mi, 10 GB. Capitals make no difference, and spaces may surround the number. Errors
+ * as of text_u64. */
 int text_size(const char *text, uint64_t max, uint64_t *out);
+/* A time, to milliseconds: numbers with the units w, d, h, m, s and ms in this order, such as 7d,
+ * 1.5s or 1h30m. A part of a millisecond is rounded up. Capitals, spaces and errors as for a size.
+ * One number alone is in milliseconds for text_ms, and in seconds for text_seconds_to_ms. */
 int text_ms(const char *text, uint64_t max, uint64_t *out);
+int text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out);
 
 int text_hex_value(uint8_t c); /* of a hexadecimal digit; -1: it is none */
 /* Writes two lower-case hexadecimal digits for each byte, and a NUL. */

@@ -63,7 +63,7 @@ static int set_number(const struct option *o, uint64_t *out, const char *from, c
                        ", in bytes or with K, M, G or T after it",
                        {{1024 * GIB, "T"}, {GIB, "G"}, {MIB, "M"}, {1024, "K"}, {1, ""}}},
         [KIND_TIME] = {text_ms,
-                       ", in milliseconds or as 500ms, 2s",
+                       ", in milliseconds or as 500ms, 1.5s, 1h30m",
                        {{3600000, "h"}, {60000, "m"}, {1000, "s"}, {1, "ms"}}},
     };
     const struct number_kind *k = &kinds[o->kind];

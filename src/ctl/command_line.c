@@ -234,19 +234,14 @@ static void check_options(const struct subcommand *s, const struct typed *typed)
 
 /* ---- the values of options ---- */
 
-/* A time without a unit is in seconds, as in a request. text_ms would take it for milliseconds. */
 static uint64_t parse_time_ms(const struct typed *typed, enum option_id id)
 {
     const char *text = typed->values[id];
-    bool has_unit = strpbrk(text, "smh") != NULL;
-    uint64_t seconds = 0;
     uint64_t ms = 0;
 
-    if (text_u64(text, TIME_MAX_S, &seconds) == 0 && seconds > 0)
-        return seconds * 1000;
-    if (has_unit && text_ms(text, TIME_MAX_S * 1000, &ms) == 0 && ms > 0)
-        return ms;
-    errx(EXIT_USAGE, "-%s takes a time such as 30s, 5m or 2h, not \"%s\"", options[id].name, text);
+    if (text_seconds_to_ms(text, TIME_MAX_S * 1000, &ms) != 0 || ms == 0)
+        errx(EXIT_USAGE, "-%s takes a time such as 30s, 1.5s, 1h30m or 7d, not \"%s\"", options[id].name, text);
+    return ms;
 }
 
 static uint64_t parse_etag(const char *text)

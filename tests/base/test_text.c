@@ -116,9 +116,27 @@ START_TEST(times_have_units)
     static const struct {
         const char *text;
         uint64_t ms;
-    } cases[] = {{"300", 300},  {"500ms", 500},   {"1s", 1000},   {"2 S", 2000},
-                 {"1m", 60000}, {"5min", 300000}, {"1h", 3600000}};
-    static const char *const wrong[] = {"", "s", "1.5s", "1d", "1m30s", "-1s", "1K"};
+    } cases[] = {{"300", 300},
+                 {"500ms", 500},
+                 {"1s", 1000},
+                 {"2 S", 2000},
+                 {"1m", 60000},
+                 {"5min", 300000},
+                 {"1h", 3600000},
+                 {"1h30m", 5400000},
+                 {"1.5s", 1500},
+                 {"7d", 604800000},
+                 {"1.1s", 1100},
+                 {".25h", 900000},
+                 {"2w", 1209600000},
+                 {"1h0m0s", 3600000},
+                 {" 1 hour 30 min\r", 5400000},
+                 {"1m0.5s", 60500},
+                 {"1s1ms", 1001},
+                 {"29.9990001s", 30000},
+                 {"0.30000000000000000000000s", 300}};
+    static const char *const wrong[] = {"",    "s", "-1s",    "1K",  "1h30", "30m1h", "1s1s", "1,5s",
+                                        "1.s", ".", "1.2.3s", "1 2", "1e3",  "1:30",  "1mo",  "1h-1m"};
     uint64_t v = untouched;
 
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -128,6 +146,11 @@ START_TEST(times_have_units)
     for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
         ck_assert_int_eq(text_ms(wrong[i], UINT64_MAX, &v), ERR_INVALID);
     ck_assert_int_eq(text_ms("2s", 1999, &v), ERR_TOO_LONG);
+    ck_assert_int_eq(text_ms("1.5s", 1499, &v), ERR_TOO_LONG);
+    ck_assert_int_eq(text_ms("1s500ms", 1499, &v), ERR_TOO_LONG);
+    ck_assert_int_eq(text_ms("1s18446744073709551615ms", UINT64_MAX, &v), ERR_TOO_LONG);
+    ck_assert_int_eq(text_seconds_to_ms("1.5", 1500, &v), 0);
+    ck_assert_uint_eq(v, 1500);
 }
 END_TEST
 

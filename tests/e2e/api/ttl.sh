@@ -46,7 +46,7 @@ start_cluster 3
 
 # ---- times ----
 
-for time in 0 999ms '' -1 1.5s 1d s 9000000001 99999999999999999999h '5&ttl=6'; do
+for time in 0 999ms '' -1 1,5s 1h30 s 9000000001 99999999999999999999h '5&ttl=6'; do
     answers PUT 1 "/db/refused?ttl=$time" 400 -L -d 1
 done
 answers PUT 1 '/db/refused?TTL=5' 400 -L -d 1

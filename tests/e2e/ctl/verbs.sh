@@ -24,7 +24,7 @@ gives 64 usage: del ''
 gives 64 'unrecognized.*-if-absnet' put a b -if-absnet
 gives 64 'del does not take -ttl' del a -ttl 5
 gives 64 'takes a number' put a b -if-etag ''
-for time in 0 1.5s 5d -1 ''; do gives 64 'takes a time' put a b -ttl "$time"; done
+for time in 0 1,5s 1h30 -1 ''; do gives 64 'takes a time' put a b -ttl "$time"; done
 for list in '' 4001 localhost:x; do gives 64 '-servers takes' ls -servers "$list"; done
 gives 64 %25 put 100% b
 gives 64 '480 bytes' get "$(printf %0481d 0)"
@@ -59,6 +59,13 @@ gives 1 'no such key' get new
 gives 0 '^$' put empty '' -ttl 3600
 gives 0 '^$' get empty
 gives 0 '"key":"empty".*"ttl":3600' ls e -json
+
+for time in 1h30m 1.5h '90 min' 0.0625d; do
+    gives 0 '^$' put empty '' -ttl "$time" -timeout 60.5
+    gives 0 '"ttl":5400' ls e -json
+    check "a request takes $time, too" curl -sfL -X PUT "$(at 1)/db/empty?ttl=${time/ /%20}"
+    gives 0 '"ttl":5400' ls e -json
+done
 
 noise 1048576 >large
 follower=$(at "$(followers | head -n 1)")
