@@ -7,16 +7,41 @@
 #include "base/check.h"
 #include "base/clock.h"
 
-#define COLD_MS 1000
+#define COLD_MS    1000
+#define SPARES_MAX 256
 
 /* ---- the beginning ---- */
 
-struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner, struct bytes *value)
+static struct call *allocate(struct calls *all)
 {
     struct call *call = xmalloc(sizeof *call);
 
-    *call = (struct call){.all = all, .ended = ended, .owner = owner, .value = value};
-    call->service = service_call_new(call);
+    *call = (struct call){.all = all, .service = service_call_new(call)};
+    return call;
+}
+
+static void deallocate(struct call *call)
+{
+    service_call_free(call->service);
+    free(call);
+}
+
+static struct call *take_spare(struct calls *all)
+{
+    struct call *call = LIST_FIRST(&all->spares);
+
+    LIST_REMOVE(call, link);
+    all->spare_count--;
+    return call;
+}
+
+struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner, struct bytes *value)
+{
+    struct call *call = all->spare_count > 0 ? take_spare(all) : allocate(all);
+
+    call->ended = ended;
+    call->owner = owner;
+    call->value = value;
     return call;
 }
 
@@ -25,8 +50,18 @@ void call_free(struct call *call)
     if (call == NULL)
         return;
     CHECK(!call->is_open);
-    service_call_free(call->service);
-    free(call);
+    if (call->all->spare_count == SPARES_MAX) {
+        deallocate(call);
+        return;
+    }
+    LIST_INSERT_HEAD(&call->all->spares, call, link);
+    call->all->spare_count++;
+}
+
+void calls_free_spares(struct calls *all)
+{
+    while (all->spare_count > 0)
+        deallocate(take_spare(all));
 }
 
 static void note_due(struct calls *all, const struct service_call *call)

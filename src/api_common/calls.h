@@ -39,6 +39,8 @@ struct calls {
     uint64_t due_us;        /* when one of `open` has something to do, at the earliest */
     unsigned unbegun_count;
     struct service_call *unbegun[CALLS_BEGUN_TOGETHER];
+    struct call_list spares; /* most requests need a call, so freed ones are kept for the next */
+    unsigned spare_count;
 
     bool has_read;          /* in this turn */
     long disk_faults;       /* pages that this thread has waited for so far */
@@ -46,6 +48,7 @@ struct calls {
 };
 
 void calls_init(struct calls *all, struct node *node, struct loop *loop, struct service_result *result);
+void calls_free_spares(struct calls *all); /* after http_stop */
 
 struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner, struct bytes *value);
 void call_free(struct call *call); /* not while it is open; NULL is fine */

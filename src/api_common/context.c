@@ -40,6 +40,7 @@ void api_context_free(struct api_context *api)
         bytes_clear(&api->scratches[i].value);
         bytes_clear(&api->scratches[i].text);
     }
+    calls_free_spares(&api->calls);
     free(api->scratches);
     free(api);
 }

@@ -1,5 +1,6 @@
 #include "net/http_head.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -9,6 +10,7 @@
 #define CONTENT_LENGTH_MAX ((UINT64_C(1) << 53) - 1) /* leaves room for sums */
 #define ASCII_DELETE       0x7f
 
+/* Each begins with a capital, on which find_header relies. */
 static const char *const header_names[HEADERS] = {
     [HEADER_HOST] = "Host",
     [HEADER_CONTENT_LENGTH] = "Content-Length",
@@ -86,9 +88,14 @@ static bool has_control_character(struct view value)
     return false;
 }
 
+/* `name` is not empty. The first letter rules most headers out, for much less than a comparison. */
 static bool find_header(struct view name, enum http_header *out)
 {
+    const int initial = toupper(name.data[0]);
+
     for (unsigned header = 0; header < HEADERS; header++) {
+        if (header_names[header][0] != initial)
+            continue;
         if (text_equals_in_any_case(name, header_names[header])) {
             *out = (enum http_header)header;
             return true;
