@@ -144,7 +144,7 @@ static void abandon_work(struct client *c)
     case CLIENT_LENT:
     case CLIENT_CLOSED:
     case CLIENT_FREED:
-        CHECK(!"a client in this state cannot be closed");
+        check_failed("a client in this state cannot be closed", __FILE__, __LINE__);
     }
     atomic_fetch_sub(&c->loop->http->in_flight, 1);
 }
