@@ -278,7 +278,7 @@ libetcd_a_SOURCES = \
 	src/etcd/kv_op.c src/etcd/kv_op.h \
 	src/etcd/kv_plan.c src/etcd/kv_plan.h \
 	src/etcd/kv_response.c src/etcd/kv_response.h \
-	src/etcd/lease.c src/etcd/lease.h \
+	src/etcd/lease.c src/etcd/lease.h src/etcd/lease_rights.c src/etcd/lease_rights.h \
 	src/etcd/maintenance.c src/etcd/maintenance.h \
 	src/etcd/message_json.c src/etcd/message_json.h \
 	src/etcd/messages.c src/etcd/messages.h \

@@ -268,6 +268,8 @@ static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
     if (answer->error.size > 0)
         (void)text_copy(r->error, sizeof r->error, answer->error);
     bytes_append(&r->answer, answer->message.data, answer->message.size);
+    if (r->status == GRPC_DENIED) /* the leader's own line lacks the client's address */
+        rpc_log_refusal(r);
     /* The answer to a write waits until this member has applied it, too, so that even a stale read
      * here shows the client its own write. */
     if (r->course.writes && r->status == GRPC_OK)

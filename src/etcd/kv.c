@@ -10,6 +10,7 @@
 #include "etcd/kv_plan.h"
 #include "etcd/kv_response.h"
 #include "etcd/lease.h"
+#include "etcd/lease_rights.h"
 #include "etcd/past.h"
 #include "wire/command.h"
 #include "wire/record.h"
@@ -171,6 +172,11 @@ static void after_put(struct rpc *r)
         rpc_answer(r, NULL);
 }
 
+static void write_put(struct rpc *r)
+{
+    rpc_write_steps(r, after_put);
+}
+
 static bool has_options(const struct etcd_put_request *q)
 {
     return q->lease != 0 || q->prev_kv || q->ignore_value || q->ignore_lease;
@@ -200,7 +206,7 @@ void kv_handle_put(struct rpc *r)
     }
     if (!kv_plan_put(r, q))
         return;
-    rpc_write_steps(r, after_put);
+    lease_rights_require_for_steps(r, write_put);
 }
 
 /* ---- DeleteRange ---- */
@@ -228,6 +234,11 @@ static void after_txn_write(struct rpc *r)
     respond_to_write(r, kv_response_to_txn);
 }
 
+static void write_txn(struct rpc *r)
+{
+    rpc_write_steps(r, after_txn_write);
+}
+
 static void read_txn_steps(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
@@ -252,7 +263,7 @@ void kv_handle_txn(struct rpc *r)
     if (!kv_plan_txn(r, &r->request.txn, &needs))
         return;
     if (needs.writes)
-        rpc_write_steps(r, after_txn_write);
+        lease_rights_require_for_steps(r, write_txn);
     else
         rpc_barrier(r, needs.linearizable ? SERVICE_LINEARIZABLE : SERVICE_STALE, after_txn_barrier);
 }

@@ -14,6 +14,7 @@
 
 #include "api_common/users.h"
 #include "base/check.h"
+#include "etcd/lease_rights.h"
 #include "wire/entry.h"
 #include "wire/record.h"
 #include "wire/txn.h"
@@ -136,7 +137,7 @@ static void after_revoke(struct rpc *r)
         return;
     }
     if (command_failures_has(failed, COMPARISON_IS_OWNER)) {
-        rpc_fail(r, GRPC_DENIED, "permission denied");
+        rpc_deny(r);
         return;
     }
     rpc_answer(r, NULL);
@@ -202,7 +203,7 @@ static void after_renewal(struct rpc *r)
 
 /* A renewal starts the leader's countdown again. It needs the leader as a write does, but it adds
  * no entry to the log. */
-void lease_handle_keep_alive(struct rpc *r)
+static void renew(struct rpc *r)
 {
     uint8_t key_buffer[RECORD_KEY_MAX];
     const struct view key = record_lease_key((uint64_t)r->request.lease.ID, key_buffer);
@@ -211,9 +212,14 @@ void lease_handle_keep_alive(struct rpc *r)
     rpc_write(r, &renewal, after_renewal);
 }
 
+void lease_handle_keep_alive(struct rpc *r)
+{
+    lease_rights_require(r, (uint64_t)r->request.lease.ID, renew);
+}
+
 /* ---- LeaseTimeToLive ---- */
 
-/* Adds the keys of the lease to the response that after_lease_read has begun. A failure discards
+/* Adds the keys of the lease to the response that after_lease_read has begun. A refusal discards
  * that response, so a user who may not read one of the keys learns none of them. */
 static void append_leased_keys(struct rpc *r)
 {
@@ -226,7 +232,8 @@ static void append_leased_keys(struct rpc *r)
     output = bytes_view(&r->fetched);
     while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
         if (!users_may(&r->caller.user, RIGHT_READ, item.record.key)) {
-            rpc_fail(r, GRPC_DENIED, "permission denied");
+            bytes_clear(&r->answer);
+            rpc_continue_in_loop(r, rpc_deny);
             return;
         }
         /* In protobuf, a list grows by one item each time that its field is encoded. */
@@ -276,31 +283,49 @@ void lease_handle_time_to_live(struct rpc *r)
 static void build_list_txn(struct rpc *r)
 {
     uint8_t key_buffer[RECORD_KEY_MAX];
-    const struct txn_step read = {
-        .kind = TXN_READ, .key = record_lease_key(NO_ID, key_buffer), .end = TXN_END_OF_KEYS, .limit = TXN_NO_LIMIT};
+    const struct txn_step read = {.kind = TXN_READ,
+                                  .key = record_lease_key(NO_ID, key_buffer),
+                                  .end = TXN_END_OF_KEYS,
+                                  .limit = TXN_NO_LIMIT,
+                                  .with_values = true};
 
     txn_append(&r->txn_steps, &read);
 }
 
-static void list_leases(struct rpc *r)
+/* Appends those of the records that the user may use. False: as for lease_rights_read. */
+static bool append_leases(struct rpc *r, struct view records)
 {
     const struct pb_field *leases = pb_field(etcd_leases_response, "leases");
     struct txn_item item;
-    struct view output;
 
-    CHECK(rpc_is_offloaded(r));
-    build_list_txn(r);
-    if (!rpc_read_steps(r))
-        return;
-    output = bytes_view(&r->fetched);
-    while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
+    while (txn_output_take(&records, &item) && item.kind == TXN_ITEM_RECORD) {
         const uint64_t id = record_lease_id(item.record.key);
         const struct etcd_lease_request listed = {.ID = (int64_t)id};
+        bool may_use = false;
 
-        if (id != RECORD_RAISING_LEASE_ID) /* that lease is raftd's own */
+        if (id == RECORD_RAISING_LEASE_ID) /* that lease is raftd's own */
+            continue;
+        if (!lease_rights_read(r, &item.record, &may_use))
+            return false;
+        if (may_use)
             pb_nest(&r->answer, leases, &listed);
     }
-    rpc_answer(r, NULL); /* adds the header */
+    return true;
+}
+
+static void list_leases(struct rpc *r)
+{
+    struct bytes records;
+
+    CHECK(rpc_is_offloaded(r));
+    if (!rpc_read_steps(r))
+        return;
+    records = bytes_move(&r->fetched); /* the keys of a lease are read into the same buffer */
+    if (append_leases(r, bytes_view(&records)))
+        rpc_answer(r, NULL); /* adds the header */
+    else
+        bytes_clear(&r->answer);
+    bytes_clear(&records);
 }
 
 /* After the barrier this member's store has every lease that was granted before the request came.
@@ -309,6 +334,7 @@ static void after_list_barrier(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
+    build_list_txn(r);
     rpc_offload(r, list_leases);
 }
 

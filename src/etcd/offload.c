@@ -29,6 +29,15 @@ static void run_step(void *rpc)
     rpc_send(r);
 }
 
+static void run_next_in_loop(struct rpc *r)
+{
+    rpc_step *step = r->course.next_in_loop;
+
+    r->course.next_in_loop = NULL;
+    if (step != NULL && r->status == GRPC_OK)
+        step(r);
+}
+
 /* In the event loop. */
 static void take_back(void *rpc)
 {
@@ -37,10 +46,12 @@ static void take_back(void *rpc)
     CHECK(rpc_is_offloaded(r));
     r->course.state = RPC_IDLE;
     r->output.progress_ms = r->api->loop->now_ms;
-    if (atomic_load(&r->course.is_closed))
+    if (atomic_load(&r->course.is_closed)) {
         rpc_close(r);
-    else
-        rpc_advance(r);
+        return;
+    }
+    run_next_in_loop(r);
+    rpc_advance(r);
 }
 
 void rpc_offload(struct rpc *r, rpc_step *step)
@@ -61,6 +72,12 @@ void rpc_offload_when_sent(struct rpc *r, rpc_step *step)
 {
     CHECK(rpc_is_offloaded(r));
     r->course.next = step;
+}
+
+void rpc_continue_in_loop(struct rpc *r, rpc_step *step)
+{
+    CHECK(rpc_is_offloaded(r));
+    r->course.next_in_loop = step;
 }
 
 /* ---- reads of the store ---- */

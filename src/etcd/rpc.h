@@ -129,7 +129,8 @@ enum rpc_state {
 /* How far an rpc has come. rpc.c owns it. */
 struct rpc_course {
     enum rpc_state state;
-    rpc_step *next; /* after the wait; in RPC_IDLE: to offload when the output has room */
+    rpc_step *next;         /* after the wait; in RPC_IDLE: to offload when the output has room */
+    rpc_step *next_in_loop; /* after the step that is offloaded; mostly NULL */
     struct call *call;
     struct job job;
     LIST_ENTRY(rpc) link; /* in etcd.clientless */
@@ -173,6 +174,12 @@ struct rpc_forwarding {
     bool has_met_non_leader;     /* a member has answered GRPC_NOT_LEADER to this request */
 };
 
+/* The check of the user's right to a lease. lease_rights.c owns it. */
+struct rpc_lease_check {
+    uint64_t id;    /* of the lease that is being checked */
+    rpc_step *next; /* when all leases of the request have passed */
+};
+
 struct rpc {
     /* Set when the rpc begins. */
     struct api_context *api; /* with the node, the event loop and the feed of watches */
@@ -199,6 +206,7 @@ struct rpc {
     struct rpc_input input;
     struct rpc_output output;
     struct rpc_forwarding forwarding;
+    struct rpc_lease_check lease_check;
     struct garbage garbage;
 };
 
@@ -228,6 +236,8 @@ bool rpc_has_room(struct rpc *r, size_t bytes);
 bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end);
 /* The log line of rpc_may, for a handler that refuses a user in another way. */
 void rpc_log_refusal(const struct rpc *r);
+/* In the event loop: logs the refusal, and ends the rpc with "permission denied". */
+void rpc_deny(struct rpc *r);
 
 /* ---- waiting: `next` finds the outcome in r->result, ->header, ->read_index, ->fetched ---- */
 
@@ -249,6 +259,8 @@ void rpc_offload(struct rpc *r, rpc_step *step);
 bool rpc_is_offloaded(const struct rpc *r); /* for CHECKs of a step's thread */
 /* Within such a step: offloads `step` once the client has taken the responses so far. */
 void rpc_offload_when_sent(struct rpc *r, rpc_step *step);
+/* Within such a step: the event loop runs `step` next. It finds r->fetched empty. */
+void rpc_continue_in_loop(struct rpc *r, rpc_step *step);
 /* Within such a step, after a barrier: these read the store as of r->read_index or later, and set
  * the revision in r->header. False: the rpc has failed. */
 bool rpc_read_steps(struct rpc *r);                  /* r->fetched: the output of r->txn_steps */

@@ -146,6 +146,12 @@ void rpc_log_refusal(const struct rpc *r)
              r->method->grpc_path);
 }
 
+void rpc_deny(struct rpc *r)
+{
+    rpc_log_refusal(r);
+    rpc_fail(r, GRPC_DENIED, "permission denied");
+}
+
 static bool has_right(const struct user *user, enum right right, struct view key, struct view range_end)
 {
     if (range_end.size > 0)

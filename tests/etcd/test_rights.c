@@ -33,6 +33,7 @@ static void load_users(const char *rights_of_web)
     write_user(file, "writer", "write");
     write_user(file, "reader", "read");
     write_user(file, "monitor", "-");
+    write_user(file, "job", "write:w/job/");
     write_user(file, "web", rights_of_web);
     ck_assert_int_eq(fclose(file), 0);
     ck_assert_msg(users_load(temp_path("users"), hash, &why) == 0, "%s", why.text);
@@ -129,8 +130,6 @@ START_TEST(a_lease_is_revoked_by_its_owner_or_by_a_writer_of_all_keys)
     expect_error(PERMISSION_DENIED, DENIED);
     post("lease/revoke", "{'ID':9}");
     expect_error(NOT_FOUND, "requested lease not found");
-    post("lease/keepalive", "{'ID':7}");
-    expect("{'ID':7, 'TTL':600}");
 
     use_token("web");
     post("lease/revoke", "{'ID':7}");
@@ -140,6 +139,86 @@ START_TEST(a_lease_is_revoked_by_its_owner_or_by_a_writer_of_all_keys)
     expect("{}");
     post("lease/leases", "{}");
     expect("{}");
+    stop_member();
+}
+END_TEST
+
+/* Lease 1 has no key, lease 2 only keys that job may write, and lease 3 one more. */
+static void start_with_leases_of_web(void)
+{
+    start_as("web");
+    for (int id = 1; id <= 3; id++)
+        post("lease/grant", "{'ID':%d, 'TTL':600}", id);
+    post("kv/put", "{'key':<w/job/a>, 'lease':2}");
+    expect("{}");
+    post("kv/put", "{'key':<w/job/b>, 'lease':3}");
+    post("kv/put", "{'key':<w/lock>, 'lease':3}");
+}
+
+static const struct {
+    const char *user;
+    bool may_use[3]; /* each of those leases */
+    const char *listed;
+} lease_users[] = {
+    {"monitor", {false, false, false}, "{}"},
+    {"reader", {false, false, false}, "{}"},
+    {"job", {false, true, false}, "{'leases':[{'ID':2}]}"},
+    {"web", {true, true, true}, "{'leases':[{'ID':1}, {'ID':2}, {'ID':3}]}"},
+    {"writer", {true, true, true}, "{'leases':[{'ID':1}, {'ID':2}, {'ID':3}]}"},
+};
+
+START_TEST(a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys)
+{
+    start_with_leases_of_web();
+    for (size_t i = 0; i < sizeof lease_users / sizeof lease_users[0]; i++) {
+        use_token(lease_users[i].user);
+        post("lease/leases", "{}");
+        expect("%s", lease_users[i].listed);
+        for (int id = 1; id <= 3; id++) {
+            open_stream("/etcdserverpb.Lease/LeaseKeepAlive");
+            send_message("{'ID':9}");
+            expect_message("{'ID':9}"); /* no such lease */
+            send_message("{'ID':%d}", id);
+            receive_message();
+            if (lease_users[i].may_use[id - 1])
+                expect("{'ID':%d, 'TTL':600}", id);
+            else
+                expect_error(PERMISSION_DENIED, DENIED);
+            close_stream();
+        }
+    }
+    stop_member();
+}
+END_TEST
+
+#define PUT_C_WITH_4 "{'request_put':{'key':<w/job/c>, 'lease':4}}"
+
+START_TEST(a_key_is_attached_only_to_a_lease_that_its_user_may_renew)
+{
+    start_with_leases_of_web();
+    use_token("job");
+    post("lease/grant", "{'ID':4, 'TTL':600}");
+    for (int id = 1; id <= 3; id += 2) {
+        post("kv/put", "{'key':<w/job/c>, 'lease':%d}", id);
+        expect_error(PERMISSION_DENIED, DENIED);
+        post("kv/txn",
+             "{'success':[" PUT_C_WITH_4 ", {'request_put':{'key':<w/job/d>, 'lease':2}}],"
+             " 'failure':[{'request_txn':{'failure':[{'request_put':{'key':<w/job/d>, 'lease':%d}}]}}]}",
+             id);
+        expect_error(PERMISSION_DENIED, DENIED);
+    }
+    post("kv/range", "{'key':<w/job/c>}");
+    expect("{}");
+
+    post("kv/put", "{'key':<w/job/c>, 'lease':9}");
+    expect_error(NOT_FOUND, "requested lease not found");
+    post("kv/put", "{'key':<w/job/a>, 'lease':2, 'prev_kv':true}");
+    expect("{'prev_kv':{'key':<w/job/a>, 'lease':2}}");
+    post("kv/put", "{'key':<w/job/b>, 'ignore_lease':true}"); /* it attaches nothing */
+    expect("{}");
+    post("kv/txn", "{'success':[" PUT_C_WITH_4 ", {'request_put':{'key':<w/job/d>, 'lease':2}}],"
+                   " 'failure':[{'request_put':{'key':<w/job/d>, 'lease':9}}]}");
+    ck_assert_ptr_nonnull(field_at("succeeded"));
     stop_member();
 }
 END_TEST
@@ -194,5 +273,7 @@ END_TEST
 TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_members_and_the_health_need_no_token,
           a_request_needs_the_right_to_all_of_its_range, a_txn_needs_the_rights_of_its_comparisons_and_of_both_branches,
           a_lease_is_revoked_by_its_owner_or_by_a_writer_of_all_keys,
+          a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys,
+          a_key_is_attached_only_to_a_lease_that_its_user_may_renew,
           the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all,
           a_watch_needs_the_right_to_read_as_long_as_it_lasts, a_backup_needs_the_right_to_read_all_keys)

@@ -12,5 +12,9 @@ add_user monitor -
 form_cluster http -users "$dir/users"
 run_cases rights.py
 check "refusals are logged with the user" grep -q 'request refused: user=web .*KV/Txn' "$dir"/node.*.log
+for method in LeaseRevoke LeaseKeepAlive LeaseTimeToLive; do
+    check "that of $method with the client's address" \
+        grep -q "request refused: user=monitor address=[^-].*/$method" "$dir"/node.*.log
+done
 equals "no token is logged" "" "$(grep -l "$(token web)" "$dir"/node.*.log)"
 finish
