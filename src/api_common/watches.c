@@ -2,13 +2,13 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "front/http.h"
 #include "front/stream.h"
 
-#define LISTS_MAX     16   /* of changes that the feed looks at in one turn */
-#define TURN_US       200  /* for watches in one turn ... */
-#define EVENT_US      20   /* ... and for each event of the last turn, to keep up with writers */
-#define OVERRUN_US    200  /* by which the last watch of a turn may exceed that */
-#define LEADERLESS_MS 5000 /* until watches are cut off */
+#define LISTS_MAX  16  /* of changes that the feed looks at in one turn */
+#define TURN_US    200 /* for watches in one turn ... */
+#define EVENT_US   20  /* ... and for each event of the last turn, to keep up with writers */
+#define OVERRUN_US 200 /* by which the last watch of a turn may exceed that */
 
 void watches_add(struct watches *all, struct watch *w)
 {
@@ -27,7 +27,7 @@ void watches_remove(struct watches *all, struct watch *w)
 
 bool watches_are_cut_off(const struct watches *all)
 {
-    return all->loop->now_ms >= all->followed_ms + LEADERLESS_MS;
+    return all->loop->now_ms >= all->followed_ms + all->loop->http->limits.leaderless_ms;
 }
 
 /* ---- as a part of the event loop ---- */

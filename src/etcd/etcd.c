@@ -19,12 +19,23 @@ static void turn(void *etcd)
     forward_receive(e);
 }
 
-/* The event loop would sleep through its ticks if it had no clients. */
+/* The event loop would sleep through its ticks if it had no clients. It would then also miss that a
+ * leader has come, and take the next election for the same. */
 static uint64_t due_us(const void *etcd)
 {
     const struct etcd *e = etcd;
 
-    return LIST_EMPTY(&e->clientless) ? LOOP_NEVER : 1000 * e->api->loop->next_tick_ms;
+    if (LIST_EMPTY(&e->clientless) && e->leaderless_since_ms == 0)
+        return LOOP_NEVER;
+    return 1000 * e->api->loop->next_tick_ms;
+}
+
+static void look_for_leader(struct etcd *e)
+{
+    if (service_follows(e->api->node))
+        e->leaderless_since_ms = 0;
+    else if (e->leaderless_since_ms == 0)
+        e->leaderless_since_ms = e->api->loop->now_ms;
 }
 
 static void tick(void *etcd)
@@ -32,6 +43,7 @@ static void tick(void *etcd)
     struct etcd *e = etcd;
     struct rpc *r = LIST_FIRST(&e->clientless);
 
+    look_for_leader(e);
     while (r != NULL) {
         /* The tick may close the rpc, and with a part of a pipeline also the next ones. Those have
          * ended, and keep their memory and their link for this turn. */

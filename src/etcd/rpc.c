@@ -39,6 +39,19 @@ static enum http_stage server_stage(const struct rpc *r)
     return atomic_load(&r->api->http->stage);
 }
 
+static bool takes_many_requests(const struct rpc *r)
+{
+    return r->method != NULL && r->method->shape == RPC_BOTH_WAYS;
+}
+
+/* Whether this member has been without a leader for longer than an election takes. */
+static bool is_cut_off(const struct rpc *r)
+{
+    const uint64_t since_ms = r->etcd->leaderless_since_ms;
+
+    return since_ms != 0 && now_ms(r) >= since_ms + r->api->http->limits.leaderless_ms;
+}
+
 /* ---- the beginning ---- */
 
 size_t rpc_request_max(const struct etcd *e)
@@ -100,7 +113,11 @@ static void refuse_if_unavailable(struct rpc *r)
 {
     if (has_client(r) && server_stage(r) == HTTP_STOPPING)
         rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
-    if (r->caller.needs_leader && !service_follows(r->api->node))
+    if (!r->caller.needs_leader || service_follows(r->api->node))
+        return;
+    /* The clients of a leader that has died come here during the election, and "no leader" would
+     * end their watches for good. So a new stream has the time that an open one has. */
+    if (!takes_many_requests(r) || is_cut_off(r))
         rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
 }
 
@@ -187,11 +204,6 @@ void rpc_append_frame(struct bytes *out, struct view message)
     bytes_append_char(out, NOT_COMPRESSED);
     bytes_append(out, &size, sizeof size);
     bytes_append(out, message.data, message.size);
-}
-
-static bool takes_many_requests(const struct rpc *r)
-{
-    return r->method != NULL && r->method->shape == RPC_BOTH_WAYS;
 }
 
 void rpc_add_input(struct rpc *r, struct view frames)
@@ -477,7 +489,7 @@ static bool must_yield_to_stop(const struct rpc *r)
 /* A write is left to its own deadline, because "no leader" would say that it was not applied. */
 static bool has_lost_leader(const struct rpc *r)
 {
-    return r->caller.needs_leader && !r->course.writes && watches_are_cut_off(&r->api->watches);
+    return r->caller.needs_leader && !r->course.writes && is_cut_off(r);
 }
 
 static void tick_running(struct rpc *r)

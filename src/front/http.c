@@ -28,6 +28,7 @@ const struct http_limits http_limits_default = {
     .stream_stall_ms = 30000,
     .keep_alive_ms = 75000,
     .body_ms = 30000,
+    .leaderless_ms = 5000,
     .linger_ms = 1000,
     .tick_ms = 250,
 };

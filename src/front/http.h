@@ -32,6 +32,7 @@ struct http_limits {
     unsigned stream_stall_ms; /* replaces stall_ms for an answer without end */
     unsigned keep_alive_ms;   /* between two requests */
     unsigned body_ms;         /* for a whole request, plus 1 ms for each HTTP_BYTES_A_MS */
+    unsigned leaderless_ms;   /* a stream that needs a leader lasts so long without one */
     unsigned linger_ms;       /* without a byte after the last answer; in all, body_ms */
     unsigned tick_ms;         /* how often the event loop checks all these */
 };

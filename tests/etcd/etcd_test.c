@@ -30,6 +30,8 @@ static struct apis *apis;
 static struct sockaddr_in address;
 static int reserved_port = -1;
 static const char *token;
+static bool requires_leader;
+static unsigned leaderless_ms = TIMEOUT_MS;
 static json_t *answer;
 static struct bytes filler = {.limit = NO_LIMIT};
 
@@ -84,6 +86,7 @@ static void start_http(void)
     struct why why = {""};
 
     options.limits.tick_ms = 10;
+    options.limits.leaderless_ms = leaderless_ms;
     ck_assert_msg(apis_start(&options, member->node, &apis, &why) == 0, "%s", why.text);
 }
 
@@ -143,6 +146,11 @@ void start_joiner(void)
     start_http();
 }
 
+void allow_leaderless_ms(unsigned ms)
+{
+    leaderless_ms = ms;
+}
+
 void restart_member(void)
 {
     close_member();
@@ -158,6 +166,8 @@ void stop_member(void)
         close_server(leader);
     close(reserved_port);
     token = NULL;
+    requires_leader = false;
+    leaderless_ms = TIMEOUT_MS;
     json_decref(answer);
     answer = NULL;
     bytes_clear(&filler);
@@ -378,6 +388,11 @@ static void send_frames(void)
     ck_assert_int_eq(size, 0);
 }
 
+void require_leader(void)
+{
+    requires_leader = true;
+}
+
 static void choose_messages(const char *grpc_path)
 {
     if (strstr(grpc_path, "/Watch") != NULL) {
@@ -395,15 +410,17 @@ static void choose_messages(const char *grpc_path)
 
 void open_stream(const char *grpc_path)
 {
-    char lines[][2][80] = {
-        {":path", ""}, {":method", "POST"}, {":scheme", "http"}, {"content-type", "application/grpc"}, {"token", ""}};
-    enum { PATH_LINE = 0, TOKEN_LINE = 4, LINES };
+    char lines[][2][80] = {{":path", ""},       {":method", "POST"},
+                           {":scheme", "http"}, {"content-type", "application/grpc"},
+                           {"hasleader", ""},   {"token", ""}};
+    enum { PATH_LINE = 0, LEADER_LINE = 4, TOKEN_LINE, LINES };
     nghttp2_nv fields[LINES];
     nghttp2_session_callbacks *on = NULL;
 
     close_stream();
     choose_messages(grpc_path);
     snprintf(lines[PATH_LINE][1], sizeof lines[0][1], "%s", grpc_path);
+    snprintf(lines[LEADER_LINE][1], sizeof lines[0][1], "%s", requires_leader ? "true" : "false");
     if (token != NULL)
         snprintf(lines[TOKEN_LINE][1], sizeof lines[0][1], "%s", token);
     for (size_t i = 0; i < LINES; i++)
@@ -420,6 +437,7 @@ void open_stream(const char *grpc_path)
                                        &(nghttp2_data_provider){.read_callback = give_data}, NULL);
     stream.fd = connect_to_member();
     ck_assert_int_eq(setsockopt(stream.fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int)), 0);
+    send_frames();
 }
 
 void close_stream(void)

@@ -51,6 +51,8 @@ void start_member(void); /* alone in its cluster */
  * are forwarded there, and answer them. */
 void start_follower(void);
 void start_joiner(void); /* no cluster has taken it yet */
+/* For the next start: how long a stream that requires a leader lasts without one. */
+void allow_leaderless_ms(unsigned ms);
 /* Starts it again with its data and member->options. It then has no history of changes. */
 void restart_member(void);
 void stop_member(void);
@@ -61,6 +63,8 @@ void quarantine_store(void);
 
 /* The token that later requests carry; NULL: none. */
 void use_token(const char *text);
+/* Later streams say that they are to fail while there is no leader. */
+void require_leader(void);
 /* So many letters, valid until the next call. */
 const char *letters(size_t count);
 
