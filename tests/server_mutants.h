@@ -26,6 +26,7 @@
     X(LEADER_IS_RIGHT, "who differs from the leader is wrong, whatever the others say")                                \
     X(DOUBT_STAYS, "a member goes on doubting its map when a leader has sent another one")                             \
     X(DOUBT_READS, "a member goes on serving reads from a map that it knows to be wrong")                              \
+    X(STALL_UNNOTICED, "a member whose store hangs does not notice")                                                   \
     X(FORMAT_TOO_SOON, "the changeover is proposed without the wait")                                                  \
     X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
     X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \

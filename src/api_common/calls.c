@@ -178,6 +178,7 @@ static void turn(void *calls)
 {
     struct calls *all = calls;
 
+    service_note_turn(all->node);
     if (clock_now_us() >= all->due_us) {
         all->due_us = LOOP_NEVER;
         look_at_due(all, &all->open);

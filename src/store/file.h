@@ -54,6 +54,7 @@ int file_write_out(int fd, uint64_t offset, uint64_t size);
 extern _Thread_local struct file_flush {
     uint64_t size; /* 0: fdatasync only calls that of libc */
     uint64_t piece;
+    atomic_ullong *steps;      /* counts the pieces that are written; may be NULL */
     const atomic_bool *urgent; /* file_pace pauses while this is false; NULL: never */
     uint64_t resumed_us;       /* when its last pause ended */
 } file_flush;

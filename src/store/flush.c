@@ -41,6 +41,8 @@ int fdatasync(int fildes)
         /* The kernel reports a lost write only once, so the flush below would not fail again. */
         if (file_write_out(fildes, at, piece) != 0)
             return -1;
+        if (file_flush.steps != NULL)
+            atomic_fetch_add(file_flush.steps, 1);
     }
     return real_fdatasync(fildes);
 }

@@ -203,6 +203,7 @@ static int load_all(struct loading *l)
             return ERR_STOPPED;
         if (env_disk_free(l->fresh) < DUMP_FILE_RESERVE)
             return ERR_NO_SPACE;
+        kv_count_step(l->store);
         err = load_piece(l);
         if (err == 0) /* so that the sync at the end is short */
             err = file_write_out(l->fresh->file->fd, 0, 0);

@@ -61,8 +61,10 @@ struct kv_store {
         uint64_t found_hash;   /* of that record; 0: the key is absent */
         bool grows;            /* a set or a restore has added data */
         uint64_t bytes;        /* of the records that were set */
+        uint64_t changes;      /* records that were set or deleted */
     } open;                    /* the open transaction; for the applier only */
     struct kv_recent *recent;  /* its changes, for kv_store_get */
+    atomic_ullong steps;       /* kv_store_steps */
     atomic_ullong used;        /* bytes, including the open transaction */
     uint64_t committed;        /* the same without it; for the applier only */
     atomic_ullong disk_free;   /* bytes, at the time disk_looked_at (clock_now_ms) */
@@ -74,6 +76,11 @@ struct kv_store {
     atomic_ullong pending;         /* bytes that the open transaction may add to the file */
     struct kv_read_txn *read_txns; /* one for each reader of the environment */
 };
+
+static inline void kv_count_step(struct kv_store *s)
+{
+    atomic_fetch_add_explicit(&s->steps, 1, memory_order_relaxed);
+}
 
 /* ---- kv_record.c ---- */
 

@@ -167,6 +167,7 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
     MDB_val k = env_val(key), data;
     int err = env_error(s->env, mdb_cursor_get(s->open.cursor, &k, &data, cursor_op(key, flags)));
 
+    kv_count_step(s);
     s->open.found.lease = 0;
     s->open.found.ttl_ms = 0;
     s->open.found_hash = 0;
@@ -191,6 +192,7 @@ static int write_change(void *context, const struct key_change *change)
     const struct record *r = &change->record;
     int rc = 0;
 
+    s->open.changes++;
     s->open.state.records -= s->open.found_hash;
     if (change->kind == KEY_SET) {
         s->open.bytes += RECORD_HEAD + r->value.size;

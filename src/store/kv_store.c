@@ -33,7 +33,8 @@
 #define ADDRESS_MORE   ((uint64_t)256 << 30)
 /* bytes: a transaction that frees so much is followed by an empty one */
 #define EMPTY_COMMIT_MIN (16u << 20)
-#define OWN_READERS      7u /* for raftd itself: positions, statistics, tasks */
+#define LONG_FLUSH_PIECE (16u << 20) /* bytes: even a slow disk writes them in a few seconds */
+#define OWN_READERS      7u          /* for raftd itself: positions, statistics, tasks */
 
 /* The numbers of the records "position" and "restoring". Format 3 has no revision. */
 enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
@@ -312,6 +313,7 @@ static int apply_entry(struct kv_store *s, struct entry *e, struct changes *chan
     CHECK(pos.index == s->open.state.applied.index + 1);
     CHECK(pos.term >= s->open.state.applied.term);
     s->open.state.applied = pos;
+    kv_count_step(s);
     switch (entry_type(e)) {
     case RAFT_COMMAND:
         return apply_command(s, e, changes, result);
@@ -372,20 +374,26 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     return err;
 }
 
-/* Has the next flush of this thread write its pages in pieces (flush.c), if they are many. That
- * takes longer, which pays only if kv_store_decide can answer meanwhile. */
+/* Has the next flush of this thread write its pages in pieces (flush.c), if they are many. Small
+ * pieces take longer, which pays only if kv_store_decide can answer meanwhile. A long flush has at
+ * least large ones, so that its progress shows. */
 static void plan_flush(struct kv_store *s)
 {
     const uint64_t used = kv_store_used(s), pending = atomic_load(&s->pending);
-    const uint64_t dirty = MIN(pending, used);
+    const uint64_t dirty = MIN(pending, used), file_size = atomic_load(&s->file_size);
+    /* Each change may be on a page of its own. */
+    const uint64_t dirty_at_most = MIN(s->open.bytes + s->open.changes * s->env->page_size, used);
+    const bool may_decide = kv_store_readable(s) >= s->open.state.applied.index;
 
-    if (dirty <= 2 * FILE_FLUSH_BYTES)
-        return;
-    if (kv_store_readable(s) < s->open.state.applied.index)
-        return;
-    /* The dirty pages are spread over the file, so a piece is as much longer as they are rarer. */
-    file_flush =
-        (struct file_flush){.size = atomic_load(&s->file_size) + dirty, .piece = used / dirty * FILE_FLUSH_BYTES};
+    if (dirty > 2 * FILE_FLUSH_BYTES && may_decide) {
+        /* The dirty pages are spread over the file, so a piece is as much longer as they are
+         * rarer. */
+        file_flush = (struct file_flush){
+            .size = file_size + dirty, .piece = used / dirty * FILE_FLUSH_BYTES, .steps = &s->steps};
+    } else if (dirty_at_most > 2 * (uint64_t)LONG_FLUSH_PIECE) {
+        file_flush =
+            (struct file_flush){.size = file_size + dirty_at_most, .piece = LONG_FLUSH_PIECE, .steps = &s->steps};
+    }
 }
 
 int kv_store_commit(struct kv_store *s)
@@ -398,7 +406,7 @@ int kv_store_commit(struct kv_store *s)
     env_work_begin(s->env);
     plan_flush(s);
     err = commit(s);
-    file_flush.size = 0;
+    file_flush = (struct file_flush){.size = 0};
     if (err == 0 && (s->committed + EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
         (void)commit_empty(s); /* the commit is valid in any case */
     /* also after ERR_NO_SPACE: LMDB may next take free pages that are holes, not those that have
@@ -451,6 +459,11 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out)
                              .bytes_max = s->max_size,
                              .readers = s->env->open};
     return 0;
+}
+
+uint64_t kv_store_steps(const struct kv_store *s)
+{
+    return atomic_load(&s->steps);
 }
 
 uint64_t kv_store_used(const struct kv_store *s)

@@ -94,6 +94,10 @@ int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of);
  * entry has changed many keys; then it and later ones are shown after kv_store_commit. */
 raft_index kv_store_readable(const struct kv_store *s);
 
+/* Grows while the applier works: with each record that it looks for, and each piece of a long flush
+ * or of a snapshot. So it tells long work from a disk that hangs. Any thread. */
+uint64_t kv_store_steps(const struct kv_store *s);
+
 /* Flushes; everything up to *synced is then durable. */
 int kv_store_sync(struct kv_store *s, raft_index *synced);
 

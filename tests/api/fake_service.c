@@ -395,6 +395,11 @@ static bool waits(struct node *n, const struct service_call *c)
     return same && clock_now_ms() < c->wait_until;
 }
 
+void service_note_turn(struct node *n)
+{
+    (void)n;
+}
+
 struct service_call *service_calls_take(struct node *n)
 {
     for (struct service_call **at = &n->open, *c; (c = *at) != NULL; at = &c->next) {

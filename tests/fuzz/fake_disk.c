@@ -175,6 +175,12 @@ uint64_t kv_store_used(const struct kv_store *s)
     return 0;
 }
 
+uint64_t kv_store_steps(const struct kv_store *s)
+{
+    (void)s;
+    return 0;
+}
+
 raft_index kv_store_readable(const struct kv_store *s)
 {
     return s->committed.applied.index;

@@ -182,6 +182,50 @@ START_TEST(large_entries_are_written_a_few_at_a_time)
 END_TEST
 
 /* D4: an entry that replaces one in flight is not durable when that write ends. */
+static void let_timer_look(unsigned times)
+{
+    for (unsigned i = 0; i < times; i++) {
+        m.now += STALL_LOOK_MS;
+        ck_assert(run_task(&m, &timer_ops, 0, m.timer));
+    }
+}
+
+START_TEST(a_write_that_does_not_end_is_a_stall)
+{
+    member_open(&m, 1, 1, CLOSED_PORT);
+    run_all(&m);
+    propose_set(&m, "k", "v");
+    writer_ops.take(&m.s, m.now, m.writer);
+    m.now += 100 * (raft_time)STALL_MS; /* the whole process was paused, which does not count */
+    let_timer_look(STALL_MS / STALL_LOOK_MS);
+    ck_assert(!stall_is_noticed(&m.s));
+    let_timer_look(1);
+    ck_assert(stall_is_noticed(&m.s));
+    writer_ops.work(m.writer);
+    writer_ops.done(&m.s, m.now, m.writer);
+    let_timer_look(1);
+    ck_assert(!stall_is_noticed(&m.s));
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(an_event_loop_that_makes_no_turn_is_a_stall)
+{
+    member_open(&m, 1, 1, CLOSED_PORT);
+    run_all(&m);
+    for (unsigned i = 0; i < 2 * STALL_MS / STALL_LOOK_MS; i++) {
+        m.s.stall.loop_has_turned = true;
+        m.s.requests.finished = 0;
+        let_timer_look(1);
+        ck_assert_uint_eq(m.s.requests.finished, 1u << REQUEST_NOTIFIER); /* an idle one is woken */
+        ck_assert(!stall_is_noticed(&m.s));
+    }
+    let_timer_look(STALL_MS / STALL_LOOK_MS);
+    ck_assert(stall_is_noticed(&m.s));
+    member_destroy(&m);
+}
+END_TEST
+
 START_TEST(a_late_write_does_not_make_its_successor_durable)
 {
     struct entry *old = noop_at(2, 2), *new = noop_at(2, 3);
@@ -805,6 +849,7 @@ END_TEST
 TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_proposes_new_addresses,
           the_timer_promotes_learners, outdated_housekeeping_is_dropped,
           one_write_takes_all_entries_that_came_meanwhile, large_entries_are_written_a_few_at_a_time,
+          a_write_that_does_not_end_is_a_stall, an_event_loop_that_makes_no_turn_is_a_stall,
           a_late_write_does_not_make_its_successor_durable, a_full_disk_is_tried_again,
           the_applier_answers_with_results, the_applier_reads_what_left_memory, a_full_store_is_tried_again,
           a_small_store_has_space_for_all_accepted_writes, a_stop_leaves_the_backlog_in_the_log,

@@ -1,5 +1,5 @@
 /* check_bounds.c -- the memory that a member uses has a limit, whatever entries, peers and clients
- * send.
+ * send; and so has the time for which it overlooks a store that hangs.
  *
  * The core is one allocation, and raft_check checks its tables. Snapshots are files. Two things
  * could grow: the end of the log in memory, and the requests of waiting clients. */
@@ -39,4 +39,15 @@ void check_bounds(const struct machine *m)
 {
     check_tail(m);
     check_requests(m);
+}
+
+/* The timer may be late, so its looks are counted. The first two may see earlier progress. */
+void check_stall(struct machine *m)
+{
+    if (m->world->now >= m->hung_store.until || m->shared.stall.look_at == m->hung_store.look_at)
+        return;
+    m->hung_store.look_at = m->shared.stall.look_at;
+    m->hung_store.looks++;
+    if (m->hung_store.looks > STALL_MS / STALL_LOOK_MS + 2 && !stall_is_noticed(&m->shared))
+        sim_fail(m->world, "stall", "m%u has not noticed that its store hangs", m->slot + 1);
 }

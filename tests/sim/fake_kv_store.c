@@ -365,6 +365,13 @@ struct kv_recent *kv_store_recent(struct kv_store *s)
     return s->recent;
 }
 
+uint64_t kv_store_steps(const struct kv_store *s)
+{
+    const struct machine *m = s->machine;
+
+    return m->world->now < m->long_entry_until ? m->world->now : m->long_entry_until;
+}
+
 raft_index kv_store_readable(const struct kv_store *s)
 {
     return kv_recent_upto(s->recent);

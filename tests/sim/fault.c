@@ -279,7 +279,10 @@ static void fault_disk(struct world *w, enum sim_fault f)
     if (!m->up)
         return;
     if (f == FAULT_HUNG_DISK) {
-        m->disk_hangs = sim_between(w, 1000000, 60000000);
+        uint64_t *const delays[] = {&m->disk_hangs, &m->disk_hangs, &m->store_hangs, &m->long_entry};
+        const uint64_t time = sim_between(w, 1000000, 60000000);
+
+        *delays[time % (sizeof delays / sizeof *delays)] = time;
         begin(w, f, m->slot, 0, 0);
     } else if (f == FAULT_IO_ERROR) {
         m->disk_fails_in = (unsigned)sim_between(w, 1, 20);

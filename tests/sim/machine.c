@@ -193,9 +193,26 @@ static uint64_t sync_time(struct machine *m)
     if (m->disk_hangs != 0) {
         time = m->disk_hangs;
         m->disk_hangs = 0;
-        m->hangs_until = w->now + time;
+        if (w->now + time > m->hangs_until)
+            m->hangs_until = w->now + time;
     } else if (sim_chance(w, w->config.slow_sync))
         time = sim_below(w, 1000000);
+    return time;
+}
+
+/* The time that a fault adds to the applier's job. */
+static uint64_t store_delay(struct machine *m)
+{
+    const uint64_t time = m->store_hangs + m->long_entry;
+
+    m->hung_store.until = m->long_entry == 0 ? m->world->now + m->store_hangs : 0;
+    m->hung_store.looks = 0;
+    if (time != 0)
+        m->long_entry_until = m->world->now + m->long_entry;
+    if (time != 0 && m->world->now + time > m->hangs_until)
+        m->hangs_until = m->world->now + time;
+    m->store_hangs = 0;
+    m->long_entry = 0;
     return time;
 }
 
@@ -208,6 +225,8 @@ static uint64_t work_time(struct machine *m, unsigned task)
 
     if (task == TASK_WRITER)
         return time + sync_time(m);
+    if (task == TASK_APPLIER)
+        time += store_delay(m);
     if (task == TASK_APPLIER && m->shared.store.may_decide)
         time += sim_below(w, w->config.commit_max);
     /* In a large store, searching it and freeing its countdowns take long. */
@@ -364,6 +383,7 @@ void machine_touched(struct machine *m)
     check_machine(m);
     check_changeover(m);
     check_bounds(m);
+    check_stall(m);
     if (m->clients != 0)
         clients_poll(w, m);
     operator_poll(w, m);
@@ -438,6 +458,7 @@ void machine_start(struct machine *m)
     m->up = true;
     m->paused = false;
     m->leaves = false;
+    m->hung_store.until = 0;
     m->generation++;
     choose_format(m);
     tasks_init(m);

@@ -410,6 +410,8 @@ static void wake_machine(struct world *w, struct machine *m)
     m->disk_fails_in = 0;
     m->killed_in = 0;
     m->disk_hangs = 0;
+    m->store_hangs = 0;
+    m->long_entry = 0;
     machine_clock(m, 1000);
     if (!m->known || m->gone)
         return;

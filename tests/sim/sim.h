@@ -66,7 +66,7 @@ enum sim_fault {
     FAULT_FLAP,      /* a working link breaks and is cut for a moment */
     FAULT_CLOG,      /* one direction of a link has a long delay */
     FAULT_SLOW_DISK, /* syncs of up to a second */
-    FAULT_HUNG_DISK, /* one sync that takes up to a minute */
+    FAULT_HUNG_DISK, /* one sync of log or store, or one entry, that takes up to a minute */
     FAULT_NO_SPACE,  /* stores refuse writes for a while */
     FAULT_IO_ERROR,  /* a store fails: the member must stop */
     FAULT_CLOCK,     /* clocks run at other rates */
@@ -269,8 +269,16 @@ struct machine {
     unsigned killed_in;     /* store calls until the process is killed before one; 0: none */
     /* the process was killed in a store call: nothing reaches its disk until the next start */
     bool killed;
-    uint64_t disk_hangs; /* duration of the next log write; 0: as usual */
+    uint64_t disk_hangs;  /* duration of the next log write; 0: as usual */
+    uint64_t store_hangs; /* the same for the applier's next job */
     uint64_t hangs_until;
+    uint64_t long_entry; /* as store_hangs, but the applier makes progress all the time */
+    uint64_t long_entry_until;
+    struct {
+        uint64_t until;    /* the applier's job hangs until then */
+        unsigned looks;    /* of the timer, since it began */
+        raft_time look_at; /* shared.stall.look_at after the last of them */
+    } hung_store;
     uint64_t clock_us, clock_ms;
     unsigned clock_rate; /* per mille of normal speed */
     struct shared shared;
@@ -737,6 +745,7 @@ bool check_repeats_vote(const struct machine *m, const struct raft_message *in);
 void check_started(struct machine *m);
 void check_machine(struct machine *m);
 void check_bounds(const struct machine *m);
+void check_stall(struct machine *m);
 void check_leads(struct machine *m, const struct raft_status *now);
 void check_commit(struct machine *m, const struct raft_status *old, const struct raft_status *now);
 void check_read(struct world *w, struct op *op, raft_index applied, struct store_record found);

@@ -136,6 +136,70 @@ START_TEST(the_leaders_disk_hangs)
 }
 END_TEST
 
+static void delay_store(struct world *w, struct machine *m, uint64_t *delay)
+{
+    *delay = 60000000;
+    while (m->store_hangs != 0 || m->long_entry != 0)
+        ck_assert(world_step(w));
+}
+
+/* The log works, so the core notices nothing. The member recovers when its store does. */
+START_TEST(the_leaders_store_hangs)
+{
+    for (uint64_t seed = 1; seed <= 3; seed++) {
+        struct world *w = a_world(3, seed);
+        struct machine *m = machine_leader(w);
+        uint64_t took_ms = 0;
+
+        delay_store(w, m, &m->store_hangs);
+        took_ms = until_next_leader(w, m->seen.term, 20000);
+        ck_assert_uint_ge(took_ms, STALL_MS);
+        ck_assert_uint_le(took_ms, STALL_MS + 2 * STALL_LOOK_MS);
+        ck_assert(stall_is_noticed(&m->shared));
+        w->silent = true;
+        run_ms(w, 60000);
+        ck_assert(!stall_is_noticed(&m->shared));
+        world_free(w);
+    }
+}
+END_TEST
+
+/* Stalled members must not pass the lead around among themselves. */
+START_TEST(all_stores_but_one_hang)
+{
+    for (unsigned sound = 0; sound < 5; sound++) {
+        struct world *w = a_world(5, 1);
+        struct machine *leader = machine_leader(w);
+        const uint64_t leaders = w->checker.leaders;
+
+        for (unsigned i = 0; i < 5; i++)
+            if (i != sound && i != leader->slot)
+                delay_store(w, &w->machines[i], &w->machines[i].store_hangs);
+        run_ms(w, 1000);
+        if (sound != leader->slot) {
+            delay_store(w, leader, &leader->store_hangs);
+            until_next_leader(w, leader->seen.term, STALL_MS + 5000);
+            ck_assert_uint_eq(w->checker.leaders, leaders + 1);
+        }
+        ck_assert_ptr_eq(machine_leader(w), &w->machines[sound]);
+        world_free(w);
+    }
+}
+END_TEST
+
+START_TEST(a_long_entry_is_no_stall)
+{
+    struct world *w = a_world(3, 1);
+    struct machine *m = machine_leader(w);
+
+    delay_store(w, m, &m->long_entry);
+    run_ms(w, 3 * (uint64_t)STALL_MS);
+    ck_assert(!stall_is_noticed(&m->shared));
+    ck_assert_ptr_eq(machine_leader(w), m);
+    world_free(w);
+}
+END_TEST
+
 /* dqlite#589, etcd#14497: a leader without disk space transfers leadership to a member that has
  * some, and follows when it has space again. */
 START_TEST(the_leaders_disk_is_full)
@@ -468,6 +532,9 @@ int main(void)
     tcase_add_test(tests, one_direction_is_cut);
     tcase_add_test(tests, a_bridge_between_halves);
     tcase_add_test(tests, the_leaders_disk_hangs);
+    tcase_add_test(tests, the_leaders_store_hangs);
+    tcase_add_test(tests, all_stores_but_one_hang);
+    tcase_add_test(tests, a_long_entry_is_no_stall);
     tcase_add_test(tests, the_leaders_disk_is_full);
     tcase_add_test(tests, all_disks_are_full);
     tcase_add_test(tests, a_full_member_votes);

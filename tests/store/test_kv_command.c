@@ -606,6 +606,18 @@ START_TEST(a_lease_raises_the_revision_only_by_its_keys)
 }
 END_TEST
 
+START_TEST(each_key_of_a_long_entry_counts_as_progress)
+{
+    uint64_t before = 0;
+
+    change_over();
+    TXN(PUT("a", "1"), PUT("b", "2"), PUT("c", "3"), PUT("d", "4"));
+    before = kv_store_steps(s);
+    TXN((struct txn_step){.kind = TXN_DELETE, .key = T("a"), .end = T("z")});
+    ck_assert_uint_ge(kv_store_steps(s), before + 4);
+}
+END_TEST
+
 static void add(TCase *t)
 {
     tcase_add_test(t, attributes_begin_with_the_changeover);
@@ -624,6 +636,7 @@ static void add(TCase *t)
     tcase_add_test(t, the_decider_answers_as_the_applier_does);
     tcase_add_test(t, previous_records_are_listed_while_they_are_wanted);
     tcase_add_test(t, a_lease_raises_the_revision_only_by_its_keys);
+    tcase_add_test(t, each_key_of_a_long_entry_counts_as_progress);
 }
 
 int main(void)

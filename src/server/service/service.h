@@ -199,7 +199,8 @@ struct feed_source {
 };
 /* After a call of its `changes`, service_notifier tells of the next ones. */
 struct feed_source service_feed(struct node *n);
-/* Whether it can apply them: it knows a leader, and its store is neither quarantined nor full. */
+/* Whether it can apply them: it knows a leader, is not stalled, and its store is neither
+ * quarantined nor full. */
 bool service_follows(struct node *n);
 
 /* ---- messages between the event loops of members, after the changeover of formats ---- */
@@ -375,6 +376,9 @@ struct service_status {
     struct counters counters;
 };
 void service_status(struct node *n, struct service_status *out); /* at once */
+/* The event loop calls this in each turn. From the first call on it is woken through
+ * service_notifier now and then, and the member counts as stalled if it makes no turn. */
+void service_note_turn(struct node *n);
 /* Whether a load balancer should send clients here: there is a leader, and this member keeps up
  * with it; else false and why. */
 bool service_ready(struct node *n, char *why, unsigned size);

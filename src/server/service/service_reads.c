@@ -132,7 +132,8 @@ struct feed_source service_feed(struct node *n)
 bool service_follows(struct node *n)
 {
     struct shared *s = node_lock(n);
-    bool follows = raft_leader(s->raft) != 0 && !integrity_is_quarantined(s) && s->space.retry_apply_at == 0;
+    bool follows = raft_leader(s->raft) != 0 && !integrity_is_quarantined(s) && s->space.retry_apply_at == 0 &&
+                   !stall_is_noticed(s);
 
     node_unlock(n, &s);
     return follows;

@@ -1,4 +1,5 @@
 /* service_status.c -- the state of this server for its operators and for load balancers. */
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -77,6 +78,11 @@ static bool awaits_vote(const struct shared *s)
     return self == NULL || !self->stays_learner;
 }
 
+void service_note_turn(struct node *n)
+{
+    atomic_store_explicit(&n->shared.stall.loop_has_turned, true, memory_order_relaxed);
+}
+
 bool service_ready(struct node *n, char *why, unsigned size)
 {
     struct shared *s = node_lock(n);
@@ -92,6 +98,8 @@ bool service_ready(struct node *n, char *why, unsigned size)
         snprintf(why, size, "stopping");
     else if (s->integrity.quarantined)
         snprintf(why, size, "the store is quarantined: %s", s->integrity.reason);
+    else if (stall_is_noticed(s))
+        snprintf(why, size, "stalled: %s", s->stall.reason);
     else if (s->space.exhausted)
         snprintf(why, size, "no space on the disk or in the store");
     else if (status.leader == 0)

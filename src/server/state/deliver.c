@@ -192,6 +192,8 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
      * answer [thesis 4.1]. */
     peers_add_non_member(s, h->from, h->peer);
     s->counters.messages_received++;
+    if (m->type == RAFT_TIMEOUT_NOW && stall_is_noticed(s))
+        return 0; /* the leader's transfer fails, and it tries another member */
     raft_receive(s->raft, now, m, &taken);
     if (m->type == RAFT_APPEND && m->from == raft_leader(s->raft) && m->term == raft_current_term(s->raft)) {
         s->leader.heard_at = now;

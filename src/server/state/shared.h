@@ -22,6 +22,7 @@
 #include "server/state/peers.h"
 #include "server/state/request.h"
 #include "server/state/snapshot_transfer.h"
+#include "server/state/stall.h"
 #include "server/state/tail.h"
 #include "store/kv_store.h"
 #include "wire/frame.h"
@@ -156,6 +157,7 @@ struct shared {
     /* How often the store's hash is reported, and some records are checked. */
     raft_time report_ms, scrub_ms;
     struct integrity integrity; /* the applier, the scrubber, receivers */
+    struct stall stall;         /* the timer, and the threads that it watches */
     struct changeover changeover;
     struct countdowns countdowns;
     struct history history;

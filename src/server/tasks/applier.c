@@ -175,6 +175,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     unsigned wanted = 0;
 
     CHECK(!s->store.deciding);
+    stall_job_begins(s, STALL_APPLIER);
     if (commit_due(s) <= now) {
         j->step = APPLIER_COMMIT;
         s->store.may_decide = !is_short_of_space(s);
@@ -419,6 +420,7 @@ static void applier_done(struct shared *s, raft_time now, void *job)
 {
     struct applier_job *j = job;
 
+    stall_job_ends(s, STALL_APPLIER);
     s->store.bytes = j->store_bytes;
     s->space.commits_early = j->commits_early;
     s->store.may_decide = false;
@@ -464,6 +466,7 @@ static void decider_take(struct shared *s, raft_time now, void *job)
 
     (void)now;
     CHECK(s->store.may_decide);
+    stall_job_begins(s, STALL_DECIDER);
     s->store.deciding = true;
     j->format = s->changeover.done ? KV_STORE_FORMAT : KV_STORE_OLDEST;
     raft_next_apply(s->raft, &j->first, &j->last);
@@ -488,6 +491,7 @@ static void decider_done(struct shared *s, raft_time now, void *job)
     struct applier_job *j = job;
 
     CHECK(s->store.deciding);
+    stall_job_ends(s, STALL_DECIDER);
     s->store.deciding = false;
     if (j->count > 0) {
         announce(s, now, j);

@@ -12,6 +12,7 @@
 #include "server/state/peers.h"
 #include "server/state/reconfig.h"
 #include "server/state/shared.h"
+#include "server/state/stall.h"
 #include "store/kv_store.h"
 #include "wire/command.h"
 #include "wire/entry.h"
@@ -59,6 +60,8 @@ static enum duty most_urgent_duty(const struct shared *s)
     if (raft_wants_noop(s->raft))
         return DUTY_NOOP;
     if (integrity_is_quarantined(s) && raft_is_leader(s->raft))
+        return DUTY_HAND_OVER;
+    if (stall_is_noticed(s) && raft_is_leader(s->raft) && shared_has_other_voter(s))
         return DUTY_HAND_OVER;
     if (raft_target_with_room(s->raft) != 0)
         return DUTY_HAND_OVER;
@@ -174,29 +177,55 @@ static bool may_succeed(const struct shared *s, const struct member *m)
     return !is_being_replaced(s, m->id);
 }
 
-/* The active voter with the longest log among those that may succeed; 0: there is none. */
+struct successor {
+    raft_id id; /* 0: none */
+    raft_time asked_at;
+    raft_index match;
+};
+
+/* A stalled member refuses to take over, which the leader cannot know. So it asks each in turn, and
+ * of those that it has never asked first the one with the longest log. */
+static bool is_better(struct successor a, struct successor b)
+{
+    if (b.id == 0)
+        return true;
+    if (a.asked_at != b.asked_at)
+        return a.asked_at < b.asked_at;
+    return a.match > b.match;
+}
+
+/* The best of the active voters that may succeed; 0: there is none. */
 static raft_id best_successor(const struct shared *s, raft_time now)
 {
-    raft_index longest = 0;
-    raft_id best = 0;
+    struct successor best = {.id = 0};
 
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const struct member *m = &s->membership.latest.list[i];
+        const struct peer *p = peer_find(s, m->id);
         struct raft_progress progress;
+        struct successor next;
 
         if (!raft_progress(s->raft, now, m->id, &progress) || !progress.active)
             continue;
-        if (best != 0 && progress.match <= longest)
+        if (p == NULL || !may_succeed(s, m))
             continue;
-        if (!may_succeed(s, m))
-            continue;
-        best = m->id;
-        longest = progress.match;
+        next = (struct successor){.id = m->id, .asked_at = p->asked_to_lead_at, .match = progress.match};
+        if (is_better(next, best))
+            best = next;
     }
-    return best;
+    return best.id;
 }
 
 /* With the target 0 the core chooses the successor. */
+static void transfer(struct shared *s, raft_time now, raft_id target)
+{
+    struct peer *p = target != 0 ? peer_slot(s, target) : NULL;
+
+    if (p != NULL && !raft_is_transferring(s->raft))
+        p->asked_to_lead_at = now;
+    raft_transfer(s->raft, now, target);
+}
+
 static void hand_over(struct shared *s, raft_time now)
 {
     const raft_id best = best_successor(s, now);
@@ -204,11 +233,11 @@ static void hand_over(struct shared *s, raft_time now)
     s->leader.housekeeping_at = now + HAND_OVER_RETRY_MS;
     if (integrity_is_quarantined(s)) {
         if (best != 0) /* else it waits for one */
-            raft_transfer(s->raft, now, best);
-    } else if (raft_target_with_room(s->raft) != 0) {
-        raft_transfer(s->raft, now, 0); /* the core knows which voters have disk space */
+            transfer(s, now, best);
+    } else if (raft_target_with_room(s->raft) != 0 && !stall_is_noticed(s)) {
+        transfer(s, now, 0); /* the core knows which voters have disk space */
     } else {
-        raft_transfer(s->raft, now, best);
+        transfer(s, now, best);
     }
 }
 

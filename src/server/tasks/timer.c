@@ -1,12 +1,15 @@
 /* timer.c -- the task for what is due at a time: raft_tick, the leader's housekeeping
- * (housekeeping.h), and the warning that no other member answers. */
+ * (housekeeping.h), the looks for a stall (stall.h), and the warning that no other member
+ * answers. */
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/logger.h"
 #include "raft/raft.h"
 #include "server/state/deliver.h"
 #include "server/task.h"
 #include "server/tasks/housekeeping.h"
+#include "store/kv_store.h"
 #include "wire/entry.h"
 
 #define SILENCE_MS 5000 /* without a message from any member, before that is logged */
@@ -14,7 +17,8 @@
 struct timer_job {
     struct task_context c;
     struct housekeeping plan;
-    struct entry *entry; /* of the plan, from `work` to `done` */
+    struct entry *entry;  /* of the plan, from `work` to `done` */
+    uint64_t store_steps; /* likewise */
 };
 
 static void timer_clear(void *job)
@@ -29,7 +33,7 @@ static raft_time timer_due(const struct shared *s, unsigned which)
     (void)which;
     if (s->lifecycle.failure != 0 || deliver_is_removed(s))
         return RAFT_NEVER;
-    return housekeeping_due(s, raft_tick_due(s->raft));
+    return housekeeping_due(s, MIN(raft_tick_due(s->raft), stall_look_due(s)));
 }
 
 static bool hears_nobody(const struct shared *s, raft_time now)
@@ -85,12 +89,15 @@ static void timer_work(void *job)
     struct timer_job *j = job;
 
     j->entry = housekeeping_entry(&j->plan);
+    j->store_steps = kv_store_steps(j->c.kv);
 }
 
 static void timer_done(struct shared *s, raft_time now, void *job)
 {
     struct timer_job *j = job;
 
+    if (stall_look_due(s) <= now)
+        stall_look(s, now, j->store_steps);
     if (j->entry == NULL)
         return;
     housekeeping_propose(s, now, &j->plan, j->entry);

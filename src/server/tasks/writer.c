@@ -63,6 +63,7 @@ static void writer_take(struct shared *s, raft_time now, void *job)
     struct raft_write *w = &j->write;
     uint64_t bytes = 0;
 
+    stall_job_begins(s, STALL_WRITER);
     raft_next_write(s->raft, now, w);
     j->frees_space = s->space.full;
     j->paced = w->first <= w->last && paces_deletions(s);
@@ -109,6 +110,7 @@ static void writer_done(struct shared *s, raft_time now, void *job)
 {
     struct writer_job *j = job;
 
+    stall_job_ends(s, STALL_WRITER);
     s->counters.writes_to_disk++;
     histogram_count(&s->counters.log_syncs, j->took_us);
     s->log.checkpoint_wanted = j->wants_checkpoint;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # While the flush of the leader's store hangs, writes are decided, answered and read back from
 # memory. The store comes to the same results afterwards: when the flush ends, after kill -9, and
-# through raftd recover.
+# through raftd recover. A member whose flush hangs for long says so, and is not ready.
 . "$(dirname "$0")/../lib.sh"
 begin 18
 [ -z "$sanitized" ] || skip "a sanitizer's runtime and a preloaded library do not go together"
@@ -12,6 +12,10 @@ start_shimmed() {
     : >"$dir/rules"
     LD_PRELOAD=$shim IOF_PATH=$dir/node.1/kv IOF_RULES=$dir/rules start 1
     eventually "the member is ready" 10 ready 1
+}
+
+is_stalled() {
+    look 1 /status && [[ $body == *"stalled: a write to the store"* ]]
 }
 
 start_shimmed
@@ -48,7 +52,10 @@ for end in flush restart recover; do
     equals "the store has committed none of this" "$committed" "$body"
 
     if [ $end = flush ]; then
+        eventually "the member notices the stall" 30 is_stalled
+        answers GET 1 /readyz 503
         : >"$dir/rules"
+        eventually "the member is ready again" 30 ready 1
     else
         kill9 1
         [ $end = restart ] || matches "recover finds entries that the store lacks" 'Entries [0-9]+ to.*only member' \
