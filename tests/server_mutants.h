@@ -31,6 +31,7 @@
     X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
     X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \
     X(RENEWAL_IGNORED, "a renewal succeeds and leaves the countdown as it is")                                         \
+    X(RENEWAL_KEEPS_NOTHING, "a key expires while its renewal waits")                                                  \
     X(RECALL_ANY_COUNTDOWN, "a renewal trusts a countdown that may have outlived its key")                             \
     X(RENEW_WITHOUT_COUNTDOWN, "a renewal succeeds while the key's deletion is under way")                             \
     X(COUNTDOWNS_STAY, "countdowns are kept across terms")                                                             \

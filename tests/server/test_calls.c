@@ -154,6 +154,36 @@ START_TEST(a_barrier_gives_the_revision_and_the_index_for_further_reads)
 }
 END_TEST
 
+/* The event loop takes the renewal's result only after the key's time is over. */
+START_TEST(a_renewal_keeps_its_key_until_its_call_ends)
+{
+    const struct service_write set = {.op = SERVICE_SET, .key = view_of_text("k"), .ttl_ms = 500};
+    struct node *n = NULL;
+    bool came_in_time = false;
+
+    begin_test();
+    bootstrap(new_server(0));
+    n = servers[0].node;
+    set_until_accepted(&servers[0], "other", "v");
+    for (unsigned tries = 0; !came_in_time; tries++) {
+        const raft_time began = clock_now_ms();
+
+        ck_assert_uint_lt(tries, 100);
+        service_write(n, &set, TIMEOUT_MS, &result);
+        ck_assert_int_eq(result.code, SERVICE_OK);
+        calls[0] = service_call_new(&calls[0]);
+        service_call_write(calls[0], &(struct service_write){.op = SERVICE_RENEW, .key = set.key});
+        service_calls_begin(n, calls, 1, &result.stamp);
+        came_in_time = clock_now_ms() < began + set.ttl_ms;
+        sleep_ms(2 * (unsigned)set.ttl_ms);
+        await_open(n, 1);
+    }
+    ck_assert_int_eq(codes[0], SERVICE_OK);
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
 START_TEST(a_follower_refuses_calls_at_once)
 {
     start_three();
@@ -439,7 +469,8 @@ START_TEST(waits_cost_nothing_while_other_keys_change)
 END_TEST
 
 TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_index_for_further_reads,
-          a_follower_refuses_calls_at_once, calls_without_a_quorum_end, calls_wait_for_a_leader,
-          a_call_says_why_the_store_is_not_read, an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes,
-          a_wait_ends_like_a_read, a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
+          a_renewal_keeps_its_key_until_its_call_ends, a_follower_refuses_calls_at_once, calls_without_a_quorum_end,
+          calls_wait_for_a_leader, a_call_says_why_the_store_is_not_read, an_abandoned_write_goes_on,
+          a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
+          a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
           waits_cost_nothing_while_other_keys_change)

@@ -87,6 +87,47 @@ START_TEST(a_key_outlives_turns_of_the_wheel)
 }
 END_TEST
 
+static struct renewal renewal_of(struct view key, raft_index revision)
+{
+    return (struct renewal){.key = key,
+                            .command = {.op = COMMAND_SET, .condition = COMMAND_IF_REVISION, .expected = revision}};
+}
+
+START_TEST(a_renewal_that_waits_keeps_its_key)
+{
+    struct renewal waiting;
+    struct record r;
+
+    begin();
+    r = set(1000);
+    waiting = renewal_of(r.key, r.revision);
+    countdowns_renewal_begins(&m.s, &waiting);
+    ck_assert(!expires_at(m.now + 3000));
+    ck_assert(!expires_at(m.now + 3000));
+    /* The expirer does not run while it waits for the applier, but the client may try again. */
+    m.now += 3000;
+    countdowns_renewal_fails(&m.s, m.now, &waiting);
+    ck_assert(!expires_at(m.now + 1000));
+    ck_assert(expires_at(m.now + COUNTDOWNS_SLOT_MS));
+    end();
+}
+END_TEST
+
+START_TEST(a_renewal_of_another_revision_keeps_nothing)
+{
+    struct renewal waiting;
+    struct record r;
+
+    begin();
+    r = set(1000);
+    waiting = renewal_of(r.key, r.revision - 1);
+    countdowns_renewal_begins(&m.s, &waiting);
+    ck_assert(expires_at(m.now + 1000 + COUNTDOWNS_SLOT_MS));
+    countdowns_renewal_ends(&m.s, &waiting);
+    end();
+}
+END_TEST
+
 START_TEST(a_deposed_leader_renews_nothing_while_it_still_has_countdowns)
 {
     struct raft_status status;
@@ -225,8 +266,8 @@ START_TEST(the_history_forgets_its_oldest_changes)
 }
 END_TEST
 
-TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel,
-          a_deposed_leader_renews_nothing_while_it_still_has_countdowns,
+TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_keeps_its_key,
+          a_renewal_of_another_revision_keeps_nothing, a_deposed_leader_renews_nothing_while_it_still_has_countdowns,
           a_countdown_knows_its_key_as_of_the_applied_index,
           the_countdown_of_a_search_knows_its_key_after_a_current_read, a_countdown_that_outlives_its_key_knows_nothing,
           a_restored_key_gets_a_countdown_although_its_revision_is_lower, the_history_forgets_its_oldest_changes)

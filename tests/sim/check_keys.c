@@ -56,6 +56,21 @@ void check_renewal(struct world *w, unsigned key, raft_index revision, uint64_t 
     }
 }
 
+/* For a renewal that still waits, and came to the leader of `term` while the countdown ran. */
+void check_kept(struct world *w, unsigned key, raft_index revision, raft_term term)
+{
+    const struct key_fact *k = &w->checker.keys[key];
+
+    for (uint64_t i = k->count; i > 1 && k->versions[i - 1].since > revision; i--) {
+        const struct version *next = &k->versions[i - 1];
+
+        if (k->versions[i - 2].record.revision != revision || next->kind != KEY_EXPIRED)
+            continue;
+        if (w->checker.facts[next->since].term == term)
+            sim_fail(w, "never early", "k%u with revision %" PRIu64 " expires while its renewal waits", key, revision);
+    }
+}
+
 /* The countdowns of a later leader know nothing of it, whether or not the key lives to expire. */
 void check_renewer(struct world *w, raft_term term, uint64_t sent)
 {

@@ -141,6 +141,22 @@ static bool is_renewed(const struct world *w, unsigned key)
     return r->ttl_ms != 0 && sim_mix(r->revision, w->now / 1000 / r->ttl_ms) % 3 == 0;
 }
 
+static void begin_renewal(struct machine *m, struct pending *p, unsigned key)
+{
+    struct record counted;
+
+    p->renewal = (struct renewal){.key = key_name(key), .command.op = COMMAND_SET};
+    countdowns_renewal_begins(&m->shared, &p->renewal);
+    if (countdowns_recall(&m->shared, 0, p->renewal.key, &counted))
+        p->keeps = counted.revision;
+}
+
+static void check_waiting_renewal(struct world *w, const struct pending *p)
+{
+    if (p->keeps != 0)
+        check_kept(w, w->ops[p->op].key, p->keeps, p->request.term);
+}
+
 static bool begin_one(struct world *w, struct client *c, struct machine *m, struct pending *p)
 {
     bool again = c->unsure && c->again + 1 != w->quiet;
@@ -164,6 +180,8 @@ static bool begin_one(struct world *w, struct client *c, struct machine *m, stru
             w->op_count--;
             return false;
         }
+        if (p->request.renews)
+            begin_renewal(m, p, key);
     } else if (!begin_write(w, c, m, p, key))
         return false;
     begun(w, c, m, p);
@@ -235,8 +253,21 @@ static void client_begin(struct world *w, struct client *c)
 
 /* ---- ending ---- */
 
+static void give_up_renewals(struct world *w, struct client *c, struct machine *m)
+{
+    if (!m->up || m->generation != c->generation)
+        return;
+    for (unsigned i = 0; i < c->count; i++) {
+        if (!c->pending[i].renewal.waits)
+            continue;
+        check_waiting_renewal(w, &c->pending[i]);
+        countdowns_renewal_fails(&m->shared, machine_ms(m), &c->pending[i].renewal);
+    }
+}
+
 static void client_idles(struct world *w, struct client *c)
 {
+    give_up_renewals(w, c, &w->machines[c->machine]);
     c->state = CLIENT_IDLE;
     c->count = 0;
     w->machines[c->machine].clients &= ~(1u << c->number);
@@ -396,6 +427,8 @@ static void renew(struct world *w, const struct client *c, struct machine *m, st
     bool renewed = countdowns_renew(&m->shared, machine_ms(m), p->request.term, &found, p->renews_as_of);
 
     p->active = false;
+    check_waiting_renewal(w, p);
+    countdowns_renewal_ends(&m->shared, &p->renewal);
     trace(w, TRACE_RENEW, m, c->number, key, found.revision, renewed);
     w->tally.renewals += renewed;
     w->tally.renewals_refused += !renewed;

@@ -486,6 +486,8 @@ struct pending {
     uint64_t sent;              /* by fastest_clock */
     struct store_record renews; /* what a renewal has read; index 0: nothing yet */
     raft_index renews_as_of;
+    struct renewal renewal;
+    raft_index keeps; /* the revision whose countdown ran when the renewal came; 0: none */
 };
 /* A restore of a backup, entry by entry (client_many.c). */
 struct restore {
@@ -756,6 +758,7 @@ void check_result(struct world *w, raft_index index, const struct command_result
 void check_expiry(struct world *w, unsigned key, raft_term term);
 /* A renewal has succeeded that was sent at that time of fastest_clock. */
 void check_renewal(struct world *w, unsigned key, raft_index revision, uint64_t sent);
+void check_kept(struct world *w, unsigned key, raft_index revision, raft_term term);
 void check_renewer(struct world *w, raft_term term, uint64_t sent);    /* the leader of `term` */
 raft_index stream_next(const struct world *w, const struct stream *s); /* revision; 0: none yet */
 void check_change(struct world *w, struct stream *s, const struct key_change *change);

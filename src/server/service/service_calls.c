@@ -61,7 +61,7 @@ struct service_call {
 
     /* All other kinds. */
     enum service_consistency consistency;
-    struct command renewal; /* CALL_RENEW: has the condition */
+    struct renewal renewal; /* CALL_RENEW */
     raft_time wait_until;   /* CALL_GET: 0 unless it waits for a change ... */
     uint64_t wait_revision; /* ... of the key from this revision */
     size_t key_size;
@@ -98,6 +98,7 @@ static struct view key_of(const struct service_call *c)
 static void prepare(struct service_call *c, enum call_kind kind, enum service_consistency consistency)
 {
     CHECK(!c->request.queued); /* the call is not open */
+    CHECK(!c->renewal.waits);
     c->kind = kind;
     c->consistency = consistency;
     c->deadline_ms = SERVICE_DEADLINE_MS;
@@ -163,7 +164,8 @@ void service_call_write(struct service_call *c, const struct service_write *w)
     case SERVICE_RENEW:
         prepare(c, CALL_RENEW, SERVICE_LINEARIZABLE);
         copy_key(c, w->key);
-        c->renewal = (struct command){.op = COMMAND_SET, .condition = w->condition, .expected = w->expected};
+        c->renewal = (struct renewal){
+            .key = key_of(c), .command = {.op = COMMAND_SET, .condition = w->condition, .expected = w->expected}};
         break;
     }
 }
@@ -226,6 +228,8 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, u
 static enum service_code begin_read(struct shared *s, struct service_call *c)
 {
     c->request.term = raft_current_term(s->raft);
+    if (c->kind == CALL_RENEW)
+        countdowns_renewal_begins(s, &c->renewal);
     if (c->kind == CALL_RENEW && service_may_begin(s) != SERVICE_OK) /* only a leader renews */
         return service_may_begin(s);
     if (integrity_is_quarantined(s))
@@ -456,7 +460,7 @@ static enum service_code renew_found(struct shared *s, const struct service_call
 {
     struct command_result ignored;
 
-    if (!command_decide(&c->renewal, 0, r->found.revision, &ignored))
+    if (!command_decide(&c->renewal.command, 0, r->found.revision, &ignored))
         return SERVICE_CONDITION_FAILED;
     if (r->found.ttl_ms == 0) {
         snprintf(r->text, sizeof r->text, "this key has no time to renew: write it with ?ttl=30s to give it one");
@@ -470,7 +474,7 @@ static enum service_code renew_found(struct shared *s, const struct service_call
 
 /* A read of the store would be a fifth of a renewal's cost, so the key's countdown is asked first.
  * A lease is read all the same, since the answer about it has the store's revision. */
-static void renew(struct node *n, const struct service_call *c, struct service_result *r)
+static void renew(struct node *n, struct service_call *c, struct service_result *r)
 {
     const bool is_lease = record_lease_id(key_of(c)) != 0;
     struct shared *s = node_lock(n);
@@ -487,6 +491,15 @@ static void renew(struct node *n, const struct service_call *c, struct service_r
     r->revision = r->found.revision;
     if (r->code == SERVICE_OK)
         r->code = renew_found(s, c, r);
+    countdowns_renewal_ends(s, &c->renewal);
+    node_unlock_unchanged(n, &s); /* the countdown has only moved to a later slot */
+}
+
+static void give_up_renewal(struct node *n, struct service_call *c)
+{
+    struct shared *s = node_lock(n);
+
+    countdowns_renewal_fails(s, clock_now_ms(), &c->renewal);
     node_unlock_unchanged(n, &s); /* the countdown has only moved to a later slot */
 }
 
@@ -566,6 +579,8 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
         return false;
     if (request_waits_for_change(&c->request) && begin_sleep(n, c, r))
         return false;
+    if (c->renewal.waits)
+        give_up_renewal(n, c);
     entry_unref(c->entry);
     c->entry = NULL;
     return true;
@@ -577,6 +592,8 @@ void service_call_abandon(struct node *n, struct service_call *c)
 
     request_forget(s, &c->request, clock_now_ms());
     node_unlock(n, &s);
+    if (c->renewal.waits)
+        give_up_renewal(n, c);
     bytes_clear(&c->request.output);
     entry_unref(c->entry);
     c->entry = NULL;

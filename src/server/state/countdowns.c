@@ -39,7 +39,7 @@ void **countdowns_reset(struct shared *s, raft_term term)
 {
     void **old = s->countdowns.trees;
 
-    s->countdowns = (struct countdowns){.term = term};
+    s->countdowns = (struct countdowns){.term = term, .renewals = s->countdowns.renewals};
     if (term != 0 && !BROKEN(NO_SEARCH))
         s->countdowns.search_at = raft_applied_index(s->raft);
     return old;
@@ -101,6 +101,13 @@ static struct countdown *add(struct countdowns *c, raft_time now, struct view ke
     return k;
 }
 
+/* For a countdown that is not in the wheel. */
+static void wind_up(struct countdowns *c, struct countdown *k, raft_time now)
+{
+    k->end = now + k->ttl_ms;
+    LIST_INSERT_HEAD(slot_of(c, tick_after(k->end)), k, in_slot);
+}
+
 /* Gives the record its full time. `k`: the countdown that its key has, or NULL. */
 static void start(struct countdowns *c, struct countdown *k, raft_time now, const struct record *r,
                   raft_index holds_before)
@@ -112,8 +119,7 @@ static void start(struct countdowns *c, struct countdown *k, raft_time now, cons
     k->revision = r->revision;
     k->holds_before = holds_before;
     k->ttl_ms = r->ttl_ms;
-    k->end = now + r->ttl_ms;
-    LIST_INSERT_HEAD(slot_of(c, tick_after(k->end)), k, in_slot);
+    wind_up(c, k, now);
 }
 
 static void end(struct countdowns *c, struct countdown *k)
@@ -183,6 +189,42 @@ void countdowns_note(struct shared *s, raft_time now, const struct changes *chan
 
 /* ---- requests of clients ---- */
 
+/* More time is always safe, so this needs no majority. */
+static void keep_key(struct countdowns *c, raft_time now, const struct renewal *r)
+{
+    struct countdown *k = c->count > 0 ? find(c, r->key) : NULL;
+    struct command_result ignored;
+
+    if (k == NULL || BROKEN(RENEWAL_KEEPS_NOTHING))
+        return;
+    if (!command_decide(&r->command, 0, k->revision, &ignored))
+        return; /* a former holder of a lock must not keep that of the present one */
+    LIST_REMOVE(k, in_slot);
+    wind_up(c, k, now);
+}
+
+void countdowns_renewal_begins(struct shared *s, struct renewal *r)
+{
+    if (r->waits)
+        return;
+    r->waits = true;
+    LIST_INSERT_HEAD(&s->countdowns.renewals, r, link);
+}
+
+void countdowns_renewal_ends(struct shared *s, struct renewal *r)
+{
+    CHECK(r->waits);
+    CHECK(!LIST_EMPTY(&s->countdowns.renewals));
+    r->waits = false;
+    LIST_REMOVE(r, link);
+}
+
+void countdowns_renewal_fails(struct shared *s, raft_time now, struct renewal *r)
+{
+    keep_key(&s->countdowns, now, r);
+    countdowns_renewal_ends(s, r);
+}
+
 bool countdowns_recall(struct shared *s, raft_index index, struct view key, struct record *out)
 {
     struct countdowns *c = &s->countdowns;
@@ -242,6 +284,8 @@ void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct by
     struct countdown *next = NULL;
     unsigned ended = 0;
 
+    for (const struct renewal *r = LIST_FIRST(&c->renewals); r != NULL; r = LIST_NEXT(r, link))
+        keep_key(c, now, r);
     while (c->count > 0 && c->next_tick * COUNTDOWNS_SLOT_MS <= now) {
         for (struct countdown *k = LIST_FIRST(slot_of(c, c->next_tick)); k != NULL; k = next) {
             next = LIST_NEXT(k, in_slot);

@@ -8,7 +8,10 @@
  * - A countdown ends before the deletion of its key is proposed, and a key without a countdown
  *   cannot be renewed. The store is searched only when it shows that deletion, so the countdown
  *   does not come back.
- * - A deletion takes effect only on the revision that its countdown was for. */
+ * - A deletion takes effect only on the revision that its countdown was for.
+ *
+ * A renewal reads its key, and so waits for the applier, which may be busy for longer than the key
+ * has left. So no countdown ends while a renewal of it waits. */
 #ifndef SERVER_STATE_COUNTDOWNS_H
 #define SERVER_STATE_COUNTDOWNS_H
 
@@ -19,12 +22,21 @@
 #include "base/bytes.h"
 #include "raft/raft.h"
 #include "wire/changes.h"
+#include "wire/command.h"
 #include "wire/record.h"
 
 #define COUNTDOWNS_SLOTS   1024u
 #define COUNTDOWNS_SLOT_MS 100u
 
 struct shared;
+
+/* A renewal from its arrival until it has a result. It belongs to its caller. */
+struct renewal {
+    struct view key;
+    struct command command; /* has the condition */
+    bool waits;             /* it is in countdowns.renewals */
+    LIST_ENTRY(renewal) link;
+};
 
 struct countdowns {
     /* The term that they are for; 0: this member keeps none. The expirer drops them all when it
@@ -48,6 +60,8 @@ struct countdowns {
     /* The entries up to this one may have changed keys without ending their countdowns. */
     raft_index missed;
 
+    LIST_HEAD(renewal_list, renewal) renewals; /* that wait; they outlast a term */
+
     raft_index proposed; /* the expirer's last entry with deletions */
     raft_time retry_at;  /* its next try after a proposal or a search has failed; 0: none has */
 };
@@ -60,6 +74,13 @@ void countdowns_free(void **trees); /* NULL is fine */
 
 /* Starts and ends the countdowns of the keys that were changed, or found in the store. */
 void countdowns_note(struct shared *s, raft_time now, const struct changes *changes);
+/* From this call on the renewal keeps its key, if its condition holds. It may wait already. */
+void countdowns_renewal_begins(struct shared *s, struct renewal *r);
+/* It has its result, from the key's record or from countdowns_renew. */
+void countdowns_renewal_ends(struct shared *s, struct renewal *r);
+/* It has waited in vain, or its client has gone. The client was in time and may try again, so the
+ * key gets its full time. */
+void countdowns_renewal_fails(struct shared *s, raft_time now, struct renewal *r);
 /* Gives the key's revision and time to live as of the applied index, for a read that needs `index`.
  * False: the caller must read the store, since the key has no countdown, or one that may have
  * outlived it. */
