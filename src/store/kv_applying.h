@@ -17,7 +17,7 @@ struct kv_applying {
     const struct kv_tables *tables;
     raft_index store_revision; /* with the changes so far; 0: the store has format 3 */
     struct command_result *result;
-    struct bytes *output; /* of a transaction (wire/txn_output.h) */
+    struct bytes *output; /* of a transaction (wire/txn_output.h); NULL: no client waits */
 
     /* A transaction that only reads has no entry, and none of these. */
     const struct entry *entry;

@@ -96,13 +96,14 @@ static int apply(struct kv_applying *a, const struct command *c)
 }
 
 int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
-                     raft_index *store_revision, struct changes *changes, struct command_result *result)
+                     raft_index *store_revision, struct changes *changes, struct bytes *output,
+                     struct command_result *result)
 {
     struct kv_applying a = {
         .tables = tables,
         .store_revision = *store_revision,
         .result = result,
-        .output = &changes->outputs,
+        .output = output,
         .entry = e,
         .index = entry_pos(e).index,
         .deletion = c->op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED,

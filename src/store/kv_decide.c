@@ -86,7 +86,7 @@ static bool decide_next(struct deciding *d, const struct entry *e, struct comman
         return false;
     if (!is_about_single_keys(c.op))
         return false;
-    if (kv_command_apply(&tables, e, &c, &d->store_revision, d->changes, result) != 0)
+    if (kv_command_apply(&tables, e, &c, &d->store_revision, d->changes, &d->changes->outputs, result) != 0)
         return false;
     /* A client must not learn of a change that its next read would not show. */
     readable = kv_recent_add(kv_store_recent(d->store), d->entries, d->changes, offset);

@@ -195,7 +195,8 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
 
 /* A command that does not decode although all checksums are right stops the store: skipping it
  * would make this member differ from those that understand it. */
-static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
+static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                         struct command_result *result)
 {
     const struct kv_tables tables = kv_record_tables(s);
     struct command c;
@@ -213,7 +214,7 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
         err = env_put_format(s->env, s->open.txn, c.format);
     if (err != 0)
         return err;
-    return kv_command_apply(&tables, e, &c, &s->open.state.store_revision, changes, result);
+    return kv_command_apply(&tables, e, &c, &s->open.state.store_revision, changes, output, result);
 }
 
 static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
@@ -305,7 +306,8 @@ static int commit_empty(struct kv_store *s)
 }
 
 /* Sets *result only for a command. */
-static int apply_entry(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
+static int apply_entry(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                       struct command_result *result)
 {
     struct raft_pos pos = entry_pos(e);
 
@@ -316,7 +318,7 @@ static int apply_entry(struct kv_store *s, struct entry *e, struct changes *chan
     kv_count_step(s);
     switch (entry_type(e)) {
     case RAFT_COMMAND:
-        return apply_command(s, e, changes, result);
+        return apply_command(s, e, changes, output, result);
     case RAFT_CONFIG:
         return apply_config(s, e, pos.index);
     case RAFT_NOOP:
@@ -331,8 +333,8 @@ static bool has_grown_too_far(const struct kv_store *s, uint64_t used)
     return s->open.grows && used + s->reserve / 4 > s->max_size;
 }
 
-int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
-                   uint64_t *hashes, struct changes **changes)
+int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+                       struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct changes *list = NULL;
     uint64_t used = 0;
@@ -344,7 +346,9 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     env_work_begin(s->env);
     list = changes_new(s->open.state.applied.index + 1);
     for (unsigned i = 0; err == 0 && i < count; i++) {
-        err = apply_entry(s, entries[i], list, &results[i]);
+        struct bytes *output = awaited == NULL || awaited[i] ? &list->outputs : NULL;
+
+        err = apply_entry(s, entries[i], list, output, &results[i]);
         if (hashes != NULL)
             hashes[i] = s->open.state.records + s->open.state.config;
     }

@@ -62,14 +62,21 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  * results[i], set for commands only, is final: after a crash the log gives the same result again.
  * kv_store_get sees the change at once, read transactions only after kv_store_commit. hashes[i]
  * (`hashes` may be NULL) is the hash of the store after entry i (kv_position). *changes (may be
- * NULL, too) gets a reference to what they changed.
+ * NULL, too) gets a reference to what they changed. awaited[i] is false if no client of this member
+ * waits for entry i: then nothing is read that only its answer needs (kv_command.h).
  *
  * Any error undoes everything uncommitted, earlier calls included; those entries must be applied
  * again. ERR_NO_SPACE: try again when there is space. ERR_IO, ERR_CORRUPT (also if a condition
  * depends on a damaged record): the store cannot continue. Some pages are reserved for deletes,
  * which succeed when max_size already stops sets. */
-int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
-                   uint64_t *hashes, struct changes **changes);
+int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+                       struct command_result *results, uint64_t *hashes, struct changes **changes);
+/* The same, as if clients waited for all entries. */
+static inline int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count,
+                                 struct command_result *results, uint64_t *hashes, struct changes **changes)
+{
+    return kv_store_apply_for(s, entries, count, NULL, results, hashes, changes);
+}
 /* Commits what was applied, with position and configuration, so that read transactions show it; 0
  * if there is nothing to commit. Errors as for kv_store_apply; same thread. */
 int kv_store_commit(struct kv_store *s);

@@ -13,6 +13,11 @@
 #include "wire/txn.h"
 #include "wire/txn_output.h"
 
+static bool is_awaited(const struct kv_applying *a)
+{
+    return a->output != NULL;
+}
+
 /* ---- the records of a step's range ---- */
 
 static bool is_of_one_key(const struct txn_step *step)
@@ -149,7 +154,8 @@ static int choose_steps(struct kv_applying *a, struct view steps, struct chosen 
         /* A comparison is made even if it is skipped, so that the client learns of all that
          * fail. */
         if (step.kind == TXN_COMPARE) {
-            err = compare(a, &step, &holds);
+            if (to_skip == 0 || is_awaited(a))
+                err = compare(a, &step, &holds);
             if (err != 0)
                 return err;
             if (!holds)
@@ -276,7 +282,7 @@ static int run_step(struct kv_applying *a, const struct txn_step *step)
     case TXN_COMPARE:
         break; /* the first pass has made it */
     case TXN_SKIP:
-        if (step->branch != 0)
+        if (step->branch != 0 && is_awaited(a))
             txn_output_add(a->output, &(struct txn_item){.kind = TXN_ITEM_BRANCH, .branch = step->branch});
         break;
     case TXN_PUT:
@@ -284,7 +290,7 @@ static int run_step(struct kv_applying *a, const struct txn_step *step)
     case TXN_DELETE:
         return run_delete(a, step);
     case TXN_READ:
-        return run_read(a, step);
+        return is_awaited(a) ? run_read(a, step) : 0;
     }
     return 0;
 }
@@ -321,14 +327,16 @@ int kv_txn_apply(struct kv_applying *a, struct view steps)
     int err = 0;
 
     CHECK(a->result->outcome == COMMAND_DONE);
-    a->result->output_at = a->output->size;
+    if (is_awaited(a))
+        a->result->output_at = a->output->size;
     if (!txn_is_valid(steps))
         return ERR_CORRUPT;
     err = choose_steps(a, steps, &chosen);
     if (err != 0 || a->result->outcome == COMMAND_ABSENT)
         return err;
     err = run_steps(a, steps, &chosen);
-    close_output(a);
+    if (is_awaited(a))
+        close_output(a);
     return err;
 }
 

@@ -127,11 +127,12 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
     return 0;
 }
 
-int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
-                   uint64_t *hashes, struct changes **changes)
+int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+                       struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct command c;
 
+    (void)awaited;
     if (fake_faults.store != 0) {
         s->now = s->committed;
         return fake_faults.store;

@@ -20,6 +20,7 @@
 #include "server/state/space.h"
 #include "server_test.h"
 #include "wire/message.h"
+#include "wire/txn.h"
 
 static struct test_member m;
 
@@ -319,6 +320,52 @@ END_TEST
 
 /* After a crash the store lacks entries that the log has, and the tail is empty: they are read from
  * the log, one batch at a time. */
+/* Applies a transaction that puts a key, and counts and compares all keys. Returns the steps that
+ * the store took. `r` waits for it, unless it is NULL. */
+static uint64_t steps_of_counting(struct request *r)
+{
+    const struct view first = view_of_text("a");
+    const uint64_t before = kv_store_steps(m.kv);
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+    raft_index index = 0;
+
+    txn_append(&steps, &(struct txn_step){.kind = TXN_PUT, .key = first, .value = first});
+    txn_append(&steps, &(struct txn_step){.kind = TXN_READ, .key = first, .end = TXN_END_OF_KEYS});
+    txn_append(&steps, &(struct txn_step){.kind = TXN_SKIP, .skip = 1});
+    txn_append(&steps,
+               &(struct txn_step){.kind = TXN_COMPARE, .key = first, .end = TXN_END_OF_KEYS, .relation = TXN_GREATER});
+    index = shared_propose(&m.s, m.now,
+                           command_entry(&(struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)}), NULL);
+    if (r != NULL)
+        request_begin_write(&m.s, r, index, status_of(&m).term);
+    run_all(&m);
+    ck_assert_uint_eq(status_of(&m).applied, index);
+    bytes_clear(&steps);
+    return kv_store_steps(m.kv) - before;
+}
+
+START_TEST(ranges_are_read_only_for_a_client_that_waits)
+{
+    enum { KEYS = 20 };
+    struct request r = {.output.limit = BYTES_NO_LIMIT};
+    char key[16];
+
+    member_open(&m, 1, 1, CLOSED_PORT);
+    run_all(&m);
+    shared_propose(&m.s, m.now, command_entry(&(struct command){.op = COMMAND_FORMAT, .format = 4}), NULL);
+    for (unsigned i = 0; i < KEYS; i++) {
+        snprintf(key, sizeof key, "k%u", i);
+        propose_set(&m, key, "v");
+    }
+    run_all(&m);
+    ck_assert_uint_lt(steps_of_counting(NULL), KEYS);
+    ck_assert_uint_gt(steps_of_counting(&r), KEYS + KEYS);
+    ck_assert_uint_gt(r.output.size, 0);
+    bytes_clear(&r.output);
+    member_destroy(&m);
+}
+END_TEST
+
 START_TEST(the_applier_reads_what_left_memory)
 {
     raft_index last = 0;
@@ -851,7 +898,8 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           one_write_takes_all_entries_that_came_meanwhile, large_entries_are_written_a_few_at_a_time,
           a_write_that_does_not_end_is_a_stall, an_event_loop_that_makes_no_turn_is_a_stall,
           a_late_write_does_not_make_its_successor_durable, a_full_disk_is_tried_again,
-          the_applier_answers_with_results, the_applier_reads_what_left_memory, a_full_store_is_tried_again,
+          the_applier_answers_with_results, ranges_are_read_only_for_a_client_that_waits,
+          the_applier_reads_what_left_memory, a_full_store_is_tried_again,
           a_small_store_has_space_for_all_accepted_writes, a_stop_leaves_the_backlog_in_the_log,
           the_applier_notices_our_removal, an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,
           blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,

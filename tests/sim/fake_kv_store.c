@@ -208,7 +208,8 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
     *g = (struct staged_restore){.begin = c->op == COMMAND_RESTORE_BEGIN ? index : 0};
 }
 
-static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
+static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                         struct command_result *result)
 {
     const struct kv_tables tables = {.context = s, .find = find, .write = write_change};
     raft_index index = entry_pos(e).index;
@@ -216,14 +217,15 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
     if (!command_is_restore(&c))
-        return kv_command_apply(&tables, e, &c, &s->now.store_revision, changes, result);
+        return kv_command_apply(&tables, e, &c, &s->now.store_revision, changes, output, result);
     apply_restore(s, &c, index, result);
     if (result->outcome == COMMAND_RESTORED)
         changes->unlisted = index;
     return 0;
 }
 
-static int apply_one(struct kv_store *s, struct entry *e, struct changes *changes, struct command_result *result)
+static int apply_one(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                     struct command_result *result)
 {
     int err = 0;
 
@@ -231,7 +233,7 @@ static int apply_one(struct kv_store *s, struct entry *e, struct changes *change
     case RAFT_NOOP:
         break;
     case RAFT_COMMAND:
-        err = apply_command(s, e, changes, result);
+        err = apply_command(s, e, changes, output, result);
         break;
     case RAFT_CONFIG:
         entry_unref(s->now.config);
@@ -261,8 +263,8 @@ static int fails(struct kv_store *s)
     return err;
 }
 
-int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned count, struct command_result *results,
-                   uint64_t *hashes, struct changes **changes)
+int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+                       struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct machine *m = s->machine;
     int err = fails(s);
@@ -272,7 +274,9 @@ int kv_store_apply(struct kv_store *s, struct entry *const *entries, unsigned co
     check_apply(s, entries, count);
     *changes = changes_new(entry_pos(entries[0]).index);
     for (unsigned i = 0; i < count; i++) {
-        err = apply_one(s, entries[i], *changes, &results[i]);
+        struct bytes *output = awaited == NULL || awaited[i] ? &(*changes)->outputs : NULL;
+
+        err = apply_one(s, entries[i], *changes, output, &results[i]);
         if (err != 0) {
             state_replace(&s->now, &s->committed);
             return err;

@@ -435,6 +435,14 @@ void request_forget(struct shared *s, struct request *r, raft_time now)
         *at = r->next;
 }
 
+bool requests_await(const struct shared *s, raft_index index)
+{
+    for (const struct request *r = s->requests.writes[index % REQUEST_BUCKETS].first; r != NULL; r = r->next)
+        if (r->index == index)
+            return true;
+    return false;
+}
+
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,
                       const struct bytes *outputs)
 {

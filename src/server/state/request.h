@@ -133,6 +133,8 @@ struct request *requests_take(struct requests *q);
 /* Has the next unlock wake the event loop, although none of its requests has ended. */
 void requests_wake_loop(struct shared *s);
 
+/* Whether a request waits for the result of the entry at `index`. Later none begins to. */
+bool requests_await(const struct shared *s, raft_index index);
 /* Entry `index` of `term` is applied with this result (NULL: it is no command). `outputs` are those
  * of its batch (wire/changes.h). */
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,

@@ -55,6 +55,7 @@ struct applier_job {
     raft_index first, last; /* as requested; the entries applied end at first + count - 1 */
     unsigned count;
     struct entry *entries[APPLY_ENTRIES_MAX];
+    bool awaited[APPLY_ENTRIES_MAX]; /* by a client of this member */
     struct command_result results[APPLY_ENTRIES_MAX];
     uint64_t hashes[APPLY_ENTRIES_MAX];
     struct changes *changes;
@@ -203,6 +204,8 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     if (s->space.apply_most != 0 && s->space.apply_most < wanted)
         wanted = s->space.apply_most;
     j->last = j->first + wanted - 1;
+    for (unsigned i = 0; i < wanted; i++)
+        j->awaited[i] = requests_await(s, j->first + i);
     j->count = tail_borrow(&s->tail, j->first, wanted, APPLY_BYTES_MAX, j->entries, &bytes);
 }
 
@@ -242,7 +245,7 @@ static void applier_apply(struct applier_job *j)
         }
     }
     if (j->err == 0)
-        j->err = kv_store_apply(j->c.kv, j->entries, j->count, j->results, j->hashes, &j->changes);
+        j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
 }
 
 static void applier_work(void *job)
