@@ -11,6 +11,7 @@
     X(ANSWER_ANY_TERM, "a write is answered although another leader's entry took its place")                           \
     X(READ_UNCOMMITTED, "a read is served before the map shows what it waits for")                                     \
     X(SCAN_TOO_SOON, "a scan begins as soon as a single key could be read, before the store has committed")            \
+    X(LOCAL_READ_AT_ONCE, "a serializable read does not wait for the writes that its member has answered")             \
     X(DIRECTORY_STAYS, "truncation does not take back the addresses of its configuration")                             \
     X(IGNORE_NO_SPACE, "a log write that found no room counts as done")                                                \
     X(IO_ERROR_COUNTS, "a log write that failed counts as done")                                                       \

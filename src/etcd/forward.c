@@ -252,10 +252,26 @@ static void take_not_leader(struct rpc *r)
 
 /* ---- at the follower: the leader's answer ---- */
 
-/* The write has been applied, so its answer goes to the client even if the barrier has failed.
- * rpc_advance sends r->answer when this step returns; a large one is encoded in the pool. */
+/* Of the store after the write, from the header of the leader's answer; 0: that has none. */
+static uint64_t revision_of_answer(const struct rpc *r)
+{
+    struct etcd_empty response;
+    struct etcd_header header;
+
+    if (!pb_decode(etcd_empty, bytes_view(&r->answer), &response))
+        return 0;
+    if (!pb_decode(etcd_header, response.header, &header))
+        return 0;
+    return (uint64_t)header.revision;
+}
+
+/* The write has been applied, so its answer goes to the client even if the barrier has failed. Then
+ * serializable reads have to wait for the write. rpc_advance sends r->answer when this step
+ * returns; a large one is encoded in the pool. */
 static void after_barrier(struct rpc *r)
 {
+    if (r->result->code != SERVICE_OK)
+        service_note_answer(r->api->node, revision_of_answer(r));
     if (r->answer.size > RPC_LOOP_ANSWER_MAX_BYTES)
         rpc_offload(r, rpc_send);
 }

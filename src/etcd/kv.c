@@ -148,7 +148,7 @@ static void after_key_read(struct rpc *r)
 void kv_handle_range(struct rpc *r)
 {
     const struct etcd_range_request *q = &r->request.range;
-    const enum service_consistency consistency = q->serializable ? SERVICE_STALE : SERVICE_LINEARIZABLE;
+    const enum service_consistency consistency = q->serializable ? SERVICE_SERIALIZABLE : SERVICE_LINEARIZABLE;
     const bool is_single_key = q->range_end.size == 0;
 
     if (!kv_plan_range(r, q))
@@ -265,7 +265,7 @@ void kv_handle_txn(struct rpc *r)
     if (needs.writes)
         lease_rights_require_for_steps(r, write_txn);
     else
-        rpc_barrier(r, needs.linearizable ? SERVICE_LINEARIZABLE : SERVICE_STALE, after_txn_barrier);
+        rpc_barrier(r, needs.linearizable ? SERVICE_LINEARIZABLE : SERVICE_SERIALIZABLE, after_txn_barrier);
 }
 
 /* ---- Compact ---- */

@@ -159,6 +159,55 @@ START_TEST(the_outcome_of_a_write_is_unknown_if_its_leader_is_lost)
 }
 END_TEST
 
+static void set_phase(enum phase phase)
+{
+    struct shared *s = node_lock(member->node);
+
+    s->lifecycle.phase = phase;
+    node_unlock(member->node, &s);
+}
+
+static bool a_local_read_waits(void)
+{
+    struct shared *s = node_lock(member->node);
+    const bool waits = s->requests.local_reads.first != NULL;
+
+    node_unlock(member->node, &s);
+    return waits;
+}
+
+/* As on a disk that hangs, the member's barrier fails, and it gets the write only later. */
+START_TEST(a_serializable_read_waits_for_a_write_that_the_member_lacks)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    struct bytes response = {.limit = BYTES_NO_LIMIT};
+    int64_t id = 0;
+
+    start_follower();
+    set_until_accepted(leader, "a", "old");
+    pb_nest(&response, etcd_empty, &(struct etcd_header){.revision = (int64_t)result.stamp.index + 1});
+    open_stream(TXN);
+    send_message(A_WRITE);
+    id = take_request().id;
+    set_phase(PHASE_INVITED); /* refuses the barrier at once */
+    answer(&(struct etcd_envelope){.id = id, .message = bytes_view(&response)});
+    bytes_clear(&response);
+    expect_message("{}");
+    set_phase(PHASE_SERVING);
+
+    open_stream(TXN);
+    send_message("{'success':[{'request_range':{'key':<a>, 'serializable':true}}]}");
+    while (!a_local_read_waits()) {
+        ck_assert_uint_lt(clock_now_ms(), until);
+        sleep_ms(1);
+    }
+    set_until_accepted(leader, "a", "new");
+    receive_message();
+    ck_assert_int_eq(number_at("responses.0.response_range.kvs.0.version"), 2);
+    stop();
+}
+END_TEST
+
 /* ---- the renewals of a stream ---- */
 
 #define LEASES 600
@@ -212,5 +261,6 @@ END_TEST
 TEST_MAIN("etcd forward", the_client_gets_the_answer_or_the_error_of_the_leader,
           a_renewal_is_repeated_and_the_answer_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
           the_outcome_of_a_write_is_unknown_if_its_leader_is_lost,
+          a_serializable_read_waits_for_a_write_that_the_member_lacks,
           renewals_do_not_wait_for_each_other_and_are_answered_in_order,
           a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)

@@ -1,4 +1,6 @@
 /* The service KV without Txn: Range, Put, DeleteRange and Compact. */
+#include <stdio.h>
+
 #include "../suite.h"
 #include "etcd_test.h"
 
@@ -297,6 +299,30 @@ START_TEST(a_delete_counts_its_keys_and_returns_them_if_asked)
 }
 END_TEST
 
+/* Reads of one key see so many changes only when the store has committed them. */
+START_TEST(a_serializable_read_sees_a_long_deletion)
+{
+    enum { KEYS = 1152 };
+    struct service_bulk *bulk = NULL;
+    uint64_t written = 0;
+    char key[16];
+
+    start_member();
+    service_bulk_open(member->node, TIMEOUT_MS, &bulk, &result);
+    for (unsigned i = 0; i < KEYS; i++) {
+        snprintf(key, sizeof key, "k%u", i);
+        ck_assert(service_bulk_set(bulk, &(struct record){.key = view_of_text(key), .value = view_of_text("v")}, i));
+    }
+    service_bulk_close(bulk, &written, &result);
+    post("kv/range", "{'key':<k>, 'range_end':<l>, 'count_only':true, 'serializable':true}");
+    expect("{'count':%d}", KEYS);
+    post("kv/deleterange", "{'key':<k>, 'range_end':<l>}");
+    post("kv/range", "{'key':<k7>, 'serializable':true}");
+    expect("{}");
+    stop_member();
+}
+END_TEST
+
 /* The event loop leaves such an answer to a thread of the pool. */
 START_TEST(a_write_may_have_a_large_answer)
 {
@@ -351,5 +377,5 @@ TEST_MAIN("etcd kv", a_key_has_its_revisions_and_version, a_put_returns_the_prev
           a_wrong_range_is_refused, an_old_revision_can_be_read_while_the_range_has_not_changed,
           without_a_history_only_an_unchanged_key_can_be_read_at_an_old_revision,
           a_time_to_live_of_the_plain_api_shows_as_a_lease, a_delete_counts_its_keys_and_returns_them_if_asked,
-          a_write_may_have_a_large_answer, a_write_whose_answer_is_too_large_is_applied,
-          compact_is_answered_and_does_nothing)
+          a_serializable_read_sees_a_long_deletion, a_write_may_have_a_large_answer,
+          a_write_whose_answer_is_too_large_is_applied, compact_is_answered_and_does_nothing)

@@ -184,6 +184,56 @@ START_TEST(a_renewal_keeps_its_key_until_its_call_ends)
 }
 END_TEST
 
+/* Reads of one key see a bulk write only when the store has committed it. */
+START_TEST(a_serializable_read_sees_a_bulk_write)
+{
+    char value[16], found[16];
+
+    begin_test();
+    bootstrap(new_server(0));
+    set_until_accepted(&servers[0], "k", "v");
+    for (unsigned round = 0; round < 10; round++) {
+        struct service_bulk *bulk = NULL;
+        uint64_t written = 0;
+
+        snprintf(value, sizeof value, "%u", round);
+        service_bulk_open(servers[0].node, TIMEOUT_MS, &bulk, &result);
+        ck_assert(service_bulk_set(bulk, &(struct record){.key = view_of_text("k"), .value = view_of_text(value)}, 1));
+        service_bulk_close(bulk, &written, &result);
+        ck_assert_int_eq(result.code, SERVICE_OK);
+        ck_assert_int_eq(get(&servers[0], "k", SERVICE_SERIALIZABLE, found, sizeof found), SERVICE_OK);
+        ck_assert_str_eq(found, value);
+    }
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
+/* As at a follower whose disk hangs: it has passed on the answer to a write that it lacks. */
+START_TEST(a_serializable_read_waits_for_a_write_that_was_passed_on)
+{
+    struct node *n = NULL;
+    char found[16];
+
+    begin_test();
+    bootstrap(new_server(0));
+    n = servers[0].node;
+    set_until_accepted(&servers[0], "k", "old");
+    service_note_answer(n, result.stamp.index + 1);
+    ck_assert_int_eq(get(&servers[0], "k", SERVICE_STALE, found, sizeof found), SERVICE_OK);
+    calls[0] = service_call_new(&calls[0]);
+    service_call_get(calls[0], view_of_text("k"), SERVICE_SERIALIZABLE);
+    service_calls_begin(n, calls, 1, &result.stamp);
+    ck_assert_ptr_null(service_calls_take(n));
+    set_until_accepted(&servers[0], "k", "new");
+    await_open(n, 1);
+    ck_assert_int_eq(codes[0], SERVICE_OK);
+    ck_assert_str_eq(values[0], "new");
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
 START_TEST(a_follower_refuses_calls_at_once)
 {
     start_three();
@@ -469,8 +519,9 @@ START_TEST(waits_cost_nothing_while_other_keys_change)
 END_TEST
 
 TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_index_for_further_reads,
-          a_renewal_keeps_its_key_until_its_call_ends, a_follower_refuses_calls_at_once, calls_without_a_quorum_end,
-          calls_wait_for_a_leader, a_call_says_why_the_store_is_not_read, an_abandoned_write_goes_on,
-          a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
+          a_renewal_keeps_its_key_until_its_call_ends, a_serializable_read_sees_a_bulk_write,
+          a_serializable_read_waits_for_a_write_that_was_passed_on, a_follower_refuses_calls_at_once,
+          calls_without_a_quorum_end, calls_wait_for_a_leader, a_call_says_why_the_store_is_not_read,
+          an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
           a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
           waits_cost_nothing_while_other_keys_change)

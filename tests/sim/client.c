@@ -176,7 +176,11 @@ static bool begin_one(struct world *w, struct client *c, struct machine *m, stru
         p->request.renews = raft_is_leader(m->shared.raft) && is_renewed(w, key);
         p->request.term = raft_current_term(m->shared.raft);
         p->request.of_key = p->request.renews || w->op_count % 4 != 0;
-        if (!request_begin_read(&m->shared, &p->request)) {
+        p->is_serializable = !p->request.renews && !p->quarantined && w->op_count % 8 == 1;
+        p->must_see = m->answered;
+        if (p->is_serializable) {
+            request_begin_local_read(&m->shared, &p->request);
+        } else if (!request_begin_read(&m->shared, &p->request)) {
             w->op_count--;
             return false;
         }
@@ -338,8 +342,11 @@ static void write_done(struct world *w, struct client *c, struct pending *p)
     p->active = false;
     for (size_t i = p->op; i < p->op + p->ops; i++)
         op_done(w, c, &p->request, &w->ops[i]);
-    if (p->request.state == REQUEST_DONE)
-        check_result(w, p->request.index, &p->request.result);
+    if (p->request.state != REQUEST_DONE)
+        return;
+    check_result(w, p->request.index, &p->request.result);
+    if (p->request.index > w->machines[c->machine].answered)
+        w->machines[c->machine].answered = p->request.index;
 }
 
 static int read_key(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
@@ -402,6 +409,12 @@ static void read_store(struct world *w, struct client *c, struct machine *m, str
         if (err == ERR_CORRUPT)
             integrity_quarantine(&m->shared, "a record is damaged that was read");
         op->outcome = OP_NEVER;
+        return;
+    }
+    if (p->is_serializable) {
+        if (applied < p->must_see)
+            sim_fail(w, "serializable", "m%u serves a read without a write that it has answered", m->slot + 1);
+        op->outcome = OP_NEVER; /* it is no part of the linearizable history */
         return;
     }
     op->value = found.value;

@@ -272,6 +272,7 @@ struct machine {
     uint64_t disk_hangs;  /* duration of the next log write; 0: as usual */
     uint64_t store_hangs; /* the same for the applier's next job */
     uint64_t hangs_until;
+    raft_index answered; /* the last entry whose client it has answered since its start */
     uint64_t long_entry; /* as store_hangs, but the applier makes progress all the time */
     uint64_t long_entry_until;
     struct {
@@ -486,6 +487,8 @@ struct pending {
     uint64_t sent;              /* by fastest_clock */
     struct store_record renews; /* what a renewal has read; index 0: nothing yet */
     raft_index renews_as_of;
+    bool is_serializable;
+    raft_index must_see; /* by a serializable read: machine.answered when it began */
     struct renewal renewal;
     raft_index keeps; /* the revision whose countdown ran when the renewal came; 0: none */
 };

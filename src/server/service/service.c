@@ -156,6 +156,14 @@ void service_look_for_room(struct node *n, unsigned *tries)
     node_unlock(n, &s);
 }
 
+void service_note_answer(struct node *n, uint64_t store_revision)
+{
+    struct shared *s = node_lock(n);
+
+    requests_note_answer(s, store_revision); /* a revision is the index of an entry */
+    node_unlock_unchanged(n, &s);
+}
+
 bool service_send(struct node *n, uint64_t member, struct bytes *message)
 {
     struct shared *s = node_lock(n);

@@ -115,7 +115,16 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
  * *written may have taken effect. */
 void service_bulk_close(struct service_bulk *b, uint64_t *written, struct service_result *r);
 
-enum service_consistency { SERVICE_LINEARIZABLE, SERVICE_STALE };
+enum service_consistency {
+    SERVICE_LINEARIZABLE,
+    /* Without the leader, but it waits for the writes that this member has answered. Only for the
+     * read of a key, and for service_call_barrier. */
+    SERVICE_SERIALIZABLE,
+    SERVICE_STALE /* at once */
+};
+/* This member passes on the leader's answer to a write, after which the store has this revision.
+ * Serializable reads wait for it. */
+void service_note_answer(struct node *n, uint64_t store_revision);
 
 /* Copies the value to *value, which is reset first. Linearizable on every member (ReadIndex). The
  * key is not empty. */

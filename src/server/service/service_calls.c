@@ -238,6 +238,11 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
         request_end(s, &c->request, REQUEST_DONE);
         return SERVICE_OK;
     }
+    if (c->consistency == SERVICE_SERIALIZABLE) {
+        CHECK(c->request.of_key);
+        request_begin_local_read(s, &c->request);
+        return SERVICE_OK;
+    }
     if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.failure != 0)
         return SERVICE_STOPPING;
     if (c->wait_until != 0) /* before the read, so that no change falls between the two */

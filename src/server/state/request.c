@@ -149,7 +149,10 @@ static void dequeue(struct shared *s, struct request *r)
     struct requests *q = &s->requests;
 
     CHECK(r->queued);
-    if (is_in_batch(r)) {
+    if (r->is_local) {
+        take_out(&q->local_reads, r);
+        r->is_local = false;
+    } else if (is_in_batch(r)) {
         leave_batch(r->batch, r);
     } else {
         if (r->batch != NULL)
@@ -322,6 +325,45 @@ static void ask_batch(struct shared *s, struct request_batch *g, uint64_t now_us
         ask(&s->requests, g->list.first, ticket);
 }
 
+/* ---- local reads ---- */
+
+void requests_note_answer(struct shared *s, raft_index index)
+{
+    s->requests.answered = MAX(s->requests.answered, index);
+}
+
+void request_begin_local_read(struct shared *s, struct request *r)
+{
+    struct requests *q = &s->requests;
+
+    CHECK(!r->queued);
+    if (q->answered <= s->store.readable || BROKEN(LOCAL_READ_AT_ONCE)) {
+        request_end(s, r, REQUEST_DONE);
+        return;
+    }
+    r->state = REQUEST_WAITING;
+    r->eventcount = take_eventcount(q);
+    r->index = q->answered;
+    r->is_local = true;
+    append(&q->local_reads, r);
+    r->queued = true;
+    q->waiting++;
+}
+
+/* After advance_reads, which sets read_needs anew. */
+static void advance_local_reads(struct shared *s)
+{
+    struct requests *q = &s->requests;
+    struct request *r = q->local_reads.first;
+
+    while (r != NULL && r->index <= s->store.readable) {
+        request_end(s, r, REQUEST_DONE);
+        r = q->local_reads.first;
+    }
+    if (r != NULL && (q->read_needs == 0 || r->index < q->read_needs))
+        q->read_needs = r->index;
+}
+
 /* ---- reads that wait for a change ---- */
 
 /* The seed is a private address, so that clients cannot choose keys that share a bucket. */
@@ -461,6 +503,7 @@ void requests_applied(struct shared *s, raft_index index, raft_term term, const 
             r->result = *result;
         if (result != NULL && result->output_size > 0)
             bytes_append(&r->output, outputs->data + result->output_at, result->output_size);
+        requests_note_answer(s, index);
         request_end(s, r, REQUEST_DONE);
     }
 }
@@ -482,6 +525,7 @@ void requests_give_up(struct shared *s)
 {
     wake_all(s);
     end_all(s, &s->requests.reads, REQUEST_UNKNOWN);
+    end_all(s, &s->requests.local_reads, REQUEST_UNKNOWN);
     end_all(s, &s->requests.new_reads.list, REQUEST_UNKNOWN);
     end_all(s, &s->requests.new_renewals.list, REQUEST_UNKNOWN);
     end_all(s, &s->requests.new_writes.list, REQUEST_LOST);
@@ -544,4 +588,5 @@ void requests_advance(struct shared *s, uint64_t now_us)
     ask_batch(s, &s->requests.new_reads, now_us);
     ask_batch(s, &s->requests.new_renewals, now_us);
     advance_reads(s);
+    advance_local_reads(s);
 }

@@ -41,6 +41,7 @@ struct request {
     uint64_t ticket;     /* read */
     /* Read: of one key, so store.readable counts, not store.published. */
     bool of_key;
+    bool is_local;               /* read: asks no leader, and so has no ticket */
     bool renews;                 /* read: of a renewal, which may wait longer for others */
     struct request_batch *batch; /* the batch that it is in, or was sent with; NULL: none */
     struct entry *entry;         /* write: not proposed yet */
@@ -88,6 +89,9 @@ struct requests {
     struct request_list reads;   /* in the order of their tickets */
     struct request *unconfirmed; /* the first read that no quorum has confirmed yet; those before it
                                 * know their index */
+    /* The last entry whose client this member has answered, which local reads have to see. */
+    raft_index answered;
+    struct request_list local_reads; /* in the order of their indexes */
     /* Confirmed reads wait until the store has this index; 0: none does. */
     raft_index read_needs;
     /* A bit for each eventcount at which an ended request waited, and one for the notifier. The
@@ -110,6 +114,11 @@ void request_begin_batched_write(struct shared *s, struct request *r, struct ent
 void request_begin_write(struct shared *s, struct request *r, raft_index index, raft_term term);
 /* Begins a linearizable read. False: no leader is known; r is not queued. */
 bool request_begin_read(struct shared *s, struct request *r);
+/* Begins a local read of one key, which sees all writes that this member has answered. It ends at
+ * once unless one of them is not readable yet (store.readable). */
+void request_begin_local_read(struct shared *s, struct request *r);
+/* This member answers the write of entry `index`, which it may not have applied yet. */
+void requests_note_answer(struct shared *s, raft_index index);
 /* Ends it with LOST or UNKNOWN (time-out). No effect if it is finished. */
 void request_abandon(struct shared *s, struct request *r);
 /* Ends it, whether it has begun or not. */
