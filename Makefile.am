@@ -300,6 +300,7 @@ libetcd_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- raftd ----
 bin_PROGRAMS += raftd
 raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
+	src/cmd/env_file.c src/cmd/env_file.h \
 	src/cmd/file_watch.c src/cmd/file_watch.h \
 	src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
 	src/cmd/options_help.c src/cmd/options_table.c src/cmd/options_table.h src/cmd/subcommand_guess.c \

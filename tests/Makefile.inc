@@ -58,7 +58,7 @@ tests_test_linear_SOURCES = tests/test_linear.c tests/linear.c
 tests_test_linear_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/test_options
 tests_test_options_SOURCES = tests/test_options.c src/cmd/options.c src/cmd/options_complete.c \
-	src/cmd/options_help.c src/cmd/options_table.c
+	src/cmd/options_help.c src/cmd/options_table.c src/cmd/env_file.c
 tests_test_options_LDADD = libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 
 dist_check_SCRIPTS += tests/seeds.sh

@@ -5,7 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
+#include "cmd/env_file.h"
 #include "suite.h"
 
 static struct options o;
@@ -574,7 +577,74 @@ START_TEST(balsas_environment_counts_without_a_directory)
 }
 END_TEST
 
-TEST_MAIN("options", raftexamples_defaults_are_its_own, raftexamples_command_line_is_recognised, shaj13s_too,
+static int load_env_file(const char *text)
+{
+    const int fd = memfd_create("options", MFD_CLOEXEC);
+    char path[32];
+    int err;
+
+    ck_assert_int_eq(write(fd, text, strlen(text)), (ssize_t)strlen(text));
+    snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    unsetenv("A");
+    err = env_file_load(path, &why);
+    close(fd);
+    return err;
+}
+
+/* The rules are those of EnvironmentFile in systemd.exec(5). */
+START_TEST(a_file_of_variables_is_read_as_by_systemd)
+{
+    static const struct {
+        const char *text, *value;
+    } cases[] = {
+        {"A=b", "b"},
+        {" A = b c \r\n", "b c"},
+        {"A=a\nA=\n", ""},
+        {"A=b\n#A=c\n ;A=d\n# a \\\n# b\n", "b"},
+        {"\xef\xbb\xbf# a comment\nA=b\n", "b"},
+        {"A=b # c\n", "b # c"},
+        {"A=$HOME/$(hostname)\n", "$HOME/$(hostname)"},
+        {"A=b,\\\n c\\ \n", "b, c "},
+        {"A=b\"c\"\n", "b\"c\""},
+        {"A='b\\\n' \"c\" d\n", "b\\\ncd"},
+        {"A=\"\\\"\\$\\n\\\nb \"\n", "\"$\\nb "},
+        {"A=b\\", "b"},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        ck_assert_msg(load_env_file(cases[i].text) == 0, "%s", why.text);
+        ck_assert_pstr_eq(getenv("A"), cases[i].value);
+    }
+}
+END_TEST
+
+START_TEST(a_line_that_systemd_would_lose_is_an_error)
+{
+    static const struct {
+        const char *text, *said;
+    } cases[] = {
+        {"# a\n\nexport A=b\n", ":3: systemd ignores a line with \"export\""},
+        {"A: b\n", ":1: systemd ignores"},
+        {"A=b,\r\n  c\r\n", ":2: systemd ignores"},
+        {"A=b,\\\r\n  c\r\n", ":2: systemd ignores"},
+        {"1A=b\n", ":1: systemd ignores"},
+        {"\xef\xbb\xbf"
+         "A=b\n",
+         "byte-order mark"},
+        {"# a \\\nA=b\n", ":1: the comment ends with a backslash"},
+        {"A=\"b\nB=c\n", ":1: the quote is not closed"},
+        {"A=\xe9\n", "not UTF-8"},
+    };
+
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        ck_assert_int_eq(load_env_file(cases[i].text), ERR_INVALID);
+        ck_assert_msg(strstr(why.text, cases[i].said) != NULL, "%s", why.text);
+    }
+}
+END_TEST
+
+TEST_MAIN("options", a_file_of_variables_is_read_as_by_systemd, a_line_that_systemd_would_lose_is_an_error,
+          raftexamples_defaults_are_its_own, raftexamples_command_line_is_recognised, shaj13s_too,
           balsas_environment_counts_without_a_directory, the_defaults_are_those_of_the_manual,
           heartbeats_are_scaled_with_the_election_timeout, options_come_in_four_forms,
           flags_need_no_value_but_may_have_one, help_and_version_need_nothing_else, a_directory_is_required,

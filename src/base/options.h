@@ -31,6 +31,7 @@ struct options {
     uint64_t threads, idle_timeout_ms;
     bool verbose, debug, trace;
     const char *log_format_name;
+    const char *env_file; /* NULL: none */
     bool version, help, check;
     const char *datadir;
     /* With -cluster `join` has all members but this one. raftexample: in the given order, and `id`

@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/logger.h"
+#include "cmd/env_file.h"
 #include "cmd/options.h"
 #include "cmd/run.h"
 #include "cmd/subcommand.h"
@@ -76,9 +77,22 @@ static void occupy_standard_descriptors(void)
         close(fd);
 }
 
-static int parse(int argc, char **argv, struct options *options, struct why *why)
+/* With -env-file the first pass only finds that file, and may fail for lack of its variables. */
+static int parse_with_env_file(int argc, char **argv, struct options *options, struct why *why)
 {
     int err = options_parse(argc, argv, options, why);
+
+    if (options->env_file == NULL || options->help || options->version)
+        return err;
+    if (env_file_load(options->env_file, why) != 0)
+        return ERR_INVALID;
+    why->text[0] = '\0';
+    return options_parse(argc, argv, options, why);
+}
+
+static int parse(int argc, char **argv, struct options *options, struct why *why)
+{
+    int err = parse_with_env_file(argc, argv, options, why);
     const char *word = argc > 1 && argv[1][0] != '-' ? argv[1] : options->datadir;
 
     if (options->profile != PROFILE_RAFTD || word == NULL)

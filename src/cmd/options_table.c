@@ -89,6 +89,7 @@ static const struct option options[] = {
     {ALL, KIND_FLAG, "trace", AT(trace), .text = "log everything"},
     {ALL, KIND_TEXT, "log-format", AT(log_format_name), "text|json", .text = "how log lines are written to stderr",
      .default_text = "text"},
+    {RAFTD, KIND_TEXT, "env-file", AT(env_file), "FILE", .text = "take variables from this file, as systemd does"},
     {ALL, KIND_FLAG, "check", AT(check), .text = "check whether a start would succeed, and exit"},
     {ALL, KIND_FLAG, "version", AT(version), .text = "print the version and exit"},
     {ALL, KIND_FLAG, "help", AT(help), .text = "print this and exit"},

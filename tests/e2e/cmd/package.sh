@@ -180,12 +180,15 @@ fi
 
 # ---- a new cluster ----
 
-# The comment in /etc/default/raftd has this line.
-check_line=$(sed -n 's/^# *\((set -a; .*\)/\1/p' "$machines/1/etc/default/raftd")
+# The comment in /etc/default/raftd has this command.
+check_line=$(sed -n '/^# *runuser/,/-check/s/^#//p' "$machines/1/etc/default/raftd")
 check_start() {
     on 1 sh -c "$check_line" 2>&1
 }
 matches "raftd -check says what a start does" 'a start forms the cluster localhost:' "$(check_start)"
+echo 'export RAFTD_NAME=a' >>"$machines/1/etc/default/raftd"
+matches "and refuses a line that systemd ignores" 'ignores a line with "export"' "$(check_start)"
+sed -i '$d' "$machines/1/etc/default/raftd"
 equals "and leaves nothing behind" "" "$(ls -A "$machines/1/var/lib/raftd")"
 launch 1
 eventually "a service is ready before the others are there" 10 was_told 1 READY=1

@@ -1,0 +1,216 @@
+#include "cmd/env_file.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/text.h"
+
+#define FILE_MAX_BYTES (1 << 20)
+#define NAME_MAX_BYTES 255
+
+#define BLANKS     " \t"
+#define LINE_ENDS  "\r\n"
+#define NAME_BYTES "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
+
+/* ---- a line; each function takes what it reads off the text *at ---- */
+
+static bool is_one_of(char c, const char *set)
+{
+    return c != '\0' && strchr(set, c) != NULL;
+}
+
+static bool ends_line(char c)
+{
+    return c == '\0' || is_one_of(c, LINE_ENDS);
+}
+
+/* Before version 254 systemd continues a comment that ends with a backslash, and later it does not.
+ * That makes no difference if another comment or an empty line follows. */
+static int take_comment(const char **at, struct why *why)
+{
+    const char *end = *at + strcspn(*at, LINE_ENDS);
+
+    *at = end;
+    if (end[-1] != '\\' || *end != '\n')
+        return 0;
+    const char *next = end + 1 + strspn(end + 1, BLANKS);
+    if (ends_line(*next) || is_one_of(*next, "#;"))
+        return 0;
+    return why_set(why, ERR_INVALID, "the comment ends with a backslash, which hides the next line from systemd");
+}
+
+static int take_name(const char **at, char name[NAME_MAX_BYTES + 1], struct why *why)
+{
+    const struct view word = view_of(*at, strspn(*at, NAME_BYTES));
+    const char *next = *at + word.size + strspn(*at + word.size, BLANKS);
+
+    if (*next != '=' && view_equal(word, view_of_text("export")))
+        return why_set(why, ERR_INVALID, "systemd ignores a line with \"export\": write NAME=VALUE alone");
+    if (*next != '=' || word.size == 0 || isdigit(word.data[0]))
+        return why_set(why, ERR_INVALID, "systemd ignores this line: write NAME=VALUE, or # before a comment");
+    if (text_copy(name, NAME_MAX_BYTES + 1, word) != 0)
+        return why_set(why, ERR_INVALID, "a name has at most %d characters", NAME_MAX_BYTES);
+    *at = next + 1;
+    return 0;
+}
+
+/* A backslash is special only between double quotes, and there as in sh. */
+static int take_quoted(const char **at, struct bytes *value, struct why *why)
+{
+    const char quote = **at;
+    const char *c = *at + 1;
+
+    for (; *c != quote; c++) {
+        const bool escapes = quote == '"' && c[0] == '\\' && is_one_of(c[1], "\"\\`$\n");
+
+        if (*c == '\0')
+            return why_set(why, ERR_INVALID, "the quote is not closed, so it would take the rest of the file");
+        if (escapes)
+            c++;
+        if (!escapes || *c != '\n')
+            bytes_append_char(value, *c);
+    }
+    *at = c + 1;
+    return 0;
+}
+
+/* Takes the rest of the line, without its last blanks. A backslash keeps the next character, or
+ * continues the line. */
+static void take_unquoted(const char **at, struct bytes *value)
+{
+    const char *c = *at;
+    size_t kept = value->size;
+
+    for (; !ends_line(*c); c++) {
+        const bool escapes = c[0] == '\\';
+
+        if (escapes && c[1] != '\0')
+            c++;
+        else if (escapes)
+            continue;
+        if (!ends_line(*c))
+            bytes_append_char(value, *c);
+        if (escapes || !is_one_of(*c, BLANKS))
+            kept = value->size;
+    }
+    value->size = kept;
+    *at = c;
+}
+
+/* Quotes count only before the first character that has none. */
+static int take_value(const char **at, struct bytes *value, struct why *why)
+{
+    *at += strspn(*at, BLANKS);
+    while (is_one_of(**at, "\"'")) {
+        if (take_quoted(at, value, why) != 0)
+            return ERR_INVALID;
+        *at += strspn(*at, BLANKS);
+    }
+    take_unquoted(at, value);
+    if (value->size > 0 && !text_is_utf8(bytes_view(value)))
+        return why_set(why, ERR_INVALID, "systemd refuses a value that is not UTF-8");
+    bytes_append_char(value, '\0');
+    return 0;
+}
+
+static int take_line(const char **at, struct why *why)
+{
+    char name[NAME_MAX_BYTES + 1] = "";
+    struct bytes value;
+    int err = 0;
+
+    if (is_one_of(**at, "#;"))
+        return take_comment(at, why);
+    if (take_name(at, name, why) != 0)
+        return ERR_INVALID;
+    bytes_init(&value, BYTES_NO_LIMIT);
+    err = take_value(at, &value, why);
+    if (err == 0 && setenv(name, (const char *)value.data, 1) != 0)
+        DIE("no memory for a variable");
+    bytes_clear(&value);
+    return err;
+}
+
+/* ---- the file ---- */
+
+static unsigned line_of(const char *text, const char *place)
+{
+    unsigned line = 1;
+
+    for (const char *c = text; c < place; c++)
+        if (*c == '\n')
+            line++;
+    return line;
+}
+
+/* To systemd a byte-order mark is a part of the first name, so it skips that line. Only an empty
+ * line or a comment can be spared. */
+static int take_mark(const char **at, struct why *why)
+{
+    if (strncmp(*at, TEXT_BYTE_ORDER_MARK, strlen(TEXT_BYTE_ORDER_MARK)) != 0)
+        return 0;
+    *at += strlen(TEXT_BYTE_ORDER_MARK);
+    if (ends_line(**at) || is_one_of(**at, "#;"))
+        return 0;
+    return why_set(why, ERR_INVALID, "systemd ignores a line after a byte-order mark: save the file without it");
+}
+
+static int take_lines(const char *path, const char *text, struct why *why)
+{
+    const char *at = text, *line = text;
+    struct why fault = {""};
+    int err = take_mark(&at, &fault);
+
+    while (err == 0) {
+        at += strspn(at, BLANKS LINE_ENDS);
+        if (*at == '\0')
+            return 0;
+        line = at;
+        err = take_line(&at, &fault);
+    }
+    return why_set(why, err, "%s:%u: %s", path, line_of(text, line), fault.text);
+}
+
+/* `text` has room for FILE_MAX_BYTES and a NUL. */
+static int read_text(FILE *file, const char *path, char *text, struct why *why)
+{
+    const size_t size = fread(text, 1, FILE_MAX_BYTES, file);
+
+    text[size] = '\0';
+    if (ferror(file))
+        return why_set(why, ERR_INVALID, "-env-file %s cannot be read: %s", path, strerror(errno));
+    if (size == FILE_MAX_BYTES)
+        return why_set(why, ERR_INVALID, "-env-file %s is too long for a file of options", path);
+    if (strlen(text) != size)
+        return why_set(why, ERR_INVALID, "%s has a zero byte, which systemd refuses: save it as UTF-8, not UTF-16",
+                       path);
+    return 0;
+}
+
+static int load(FILE *file, const char *path, struct why *why)
+{
+    char *text = xmalloc(FILE_MAX_BYTES + 1);
+    int err = read_text(file, path, text, why);
+
+    if (err == 0)
+        err = take_lines(path, text, why);
+    free(text);
+    return err;
+}
+
+int env_file_load(const char *path, struct why *why)
+{
+    if (strcmp(path, "-") == 0)
+        return load(stdin, path, why);
+    FILE *file = fopen(path, "re");
+    if (file == NULL)
+        return why_set(why, ERR_INVALID, "-env-file %s cannot be read: %s", path, strerror(errno));
+    int err = load(file, path, why);
+    fclose(file);
+    return err;
+}
