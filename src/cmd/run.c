@@ -8,6 +8,7 @@
 
 #include "api_common/users.h"
 #include "base/address.h"
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/logger.h"
@@ -101,7 +102,8 @@ static bool stop_requested(void)
     return sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
 }
 
-/* Writes the first entry of a new cluster, unless this server is to join one. */
+/* Writes the first entry of a new cluster, unless this server is to join one. In the profile raftd
+ * the first member of -cluster listens before it asks the others (await_list). */
 static int bootstrap(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
@@ -110,7 +112,7 @@ static int bootstrap(struct run *r, struct why *why)
 
     if (o->joins && r->join.targets == NULL)
         return why_set(why, ERR_INVALID, "--join needs --cluster, too, with the URLs of the existing members");
-    if (r->join.bootstraps) {
+    if (r->join.bootstraps && r->join.forming == NULL) {
         sd_notify_send("READY=1\nSTATUS=waiting for the other members of -cluster");
         err = join_ask_others(&r->join, &taken, why);
         if (!taken)
@@ -118,10 +120,13 @@ static int bootstrap(struct run *r, struct why *why)
     }
     if (err != 0 || r->join.targets != NULL)
         return err;
-    log_info("Initializing new cluster: id=%llu", (unsigned long long)datadir_identity(r->datadir)->id);
     err = node_bootstrap(o, r->datadir, why);
-    r->new_cluster = err == 0;
-    return err;
+    if (err != 0)
+        return err;
+    r->new_cluster = true;
+    log_info("Initializing new cluster: id=%llu member=%llu", (unsigned long long)datadir_identity(r->datadir)->cluster,
+             (unsigned long long)datadir_identity(r->datadir)->id);
+    return 0;
 }
 
 /* Reads the files of -tls-cert, -tls-key and -tls-ca. If one is invalid, nothing changes. An
@@ -238,16 +243,11 @@ static int open_member(struct run *r, struct why *why)
 static int join_cluster(struct run *r, struct why *why)
 {
     struct joined joined = {0, 0};
-    bool taken = false;
     int err = 0;
-
-    if (r->join.forming != NULL && !r->join.bootstraps)
-        err = join_ask_others(&r->join, &taken, why);
 
     r->join.id = datadir_identity(r->datadir)->id;
     r->join.name = datadir_identity(r->datadir)->name;
-    if (err == 0)
-        err = join_run(&r->join, &joined, why);
+    err = join_run(&r->join, &joined, why);
     if (err == 0)
         err = node_joined(r->node, joined.cluster, joined.index, why);
     if (err == 0)
@@ -384,14 +384,10 @@ static void retire(struct run *r, enum node_news ending)
         http_retire(r->apis->http, QUIET_MS, RETIRE_MS);
 }
 
-static void close_member(struct run *r, enum node_news ending)
+static void close_member(struct run *r, uint64_t until)
 {
-    const uint64_t until = clock_now_ms() + DRAIN_MS;
-    uint64_t now;
+    const uint64_t now = clock_now_ms();
 
-    if (r->apis != NULL)
-        retire(r, ending);
-    now = clock_now_ms();
     if (r->node != NULL)
         node_drain(r->node, until > now ? (unsigned)(until - now) : 0);
     if (r->apis != NULL)
@@ -404,11 +400,32 @@ static void close_member(struct run *r, enum node_news ending)
     r->tls = NULL;
 }
 
+/* Waits for the other members of -cluster, with open ports, so that /livez is answered. If none of
+ * them has a cluster, the first of the list starts anew, without targets, and so creates it. */
+static int await_list(struct run *r, struct why *why)
+{
+    bool taken = false;
+    int err = 0;
+
+    sd_notify_send("STATUS=waiting for the other members of -cluster");
+    err = join_ask_others(&r->join, &taken, why);
+    if (err != 0 || taken)
+        return err;
+    CHECK(r->join.bootstraps);
+    close_member(r, clock_now_ms() + DRAIN_MS);
+    datadir_close(r->datadir);
+    r->datadir = NULL;
+    r->join.targets = NULL;
+    return open_member(r, why);
+}
+
 /* Starts the member, and returns why it has to stop. NODE_NOTHING: a signal asks for that. */
 static enum node_news serve(struct run *r, struct why *why)
 {
     int err = open_member(r, why);
 
+    if (err == 0 && r->join.targets != NULL && r->join.forming != NULL)
+        err = await_list(r, why);
     if (err == 0 && r->join.targets != NULL)
         err = join_cluster(r, why);
     if (err == ERR_STOPPED)
@@ -433,6 +450,7 @@ static enum node_news run_member(struct run *r, struct why *why)
 {
     struct why cause = {""};
     enum node_news ending = serve(r, why);
+    uint64_t until = 0;
 
     if (ending == NODE_REMOVED)
         record_removal(r);
@@ -444,7 +462,10 @@ static enum node_news run_member(struct run *r, struct why *why)
     } else {
         sd_notify_send("STOPPING=1");
     }
-    close_member(r, ending);
+    until = clock_now_ms() + DRAIN_MS;
+    if (r->apis != NULL)
+        retire(r, ending);
+    close_member(r, until);
     /* If the only member of a new cluster could not even listen, no client has used the cluster. So
      * it is undone, and the next start of this DATADIR may join another one. */
     if (r->new_cluster && initialise_member(r, datadir_identity(r->datadir)->id, &cause) != 0)

@@ -62,6 +62,7 @@ sleep 0.5
 equals "without the first there is no cluster" '"cluster":0' "$(cluster_id 2)"
 start 1 -cluster "$(list 2 1 3)" -name a
 eventually "three form one cluster" 10 are_one 1 2 3
+check "whose id is logged" grep -q "Initializing new cluster: id=$(cluster_id 1 | cut -d : -f 2) " "$dir/node.1.log"
 answers PUT 2 /db/x 201 -L -d y
 stop 1
 start 1 -cluster "$(list 1 2 3)"
@@ -88,6 +89,8 @@ rm -rf "$dir/node.1"
 start 4 -cluster "$(list 1 4)" -name d
 start 1 -cluster "$(list 1 2 3 4)" -name a
 eventually "one that was given another list is logged" 10 grep -q 'not started with the same -cluster' "$dir/node.1.log"
+check "the first member is alive while it waits" look 1 /livez
+answers GET 1 /readyz 503
 equals "and no cluster is formed with it" '"cluster":0' "$(cluster_id 4)"
 kill9 1
 kill9 4
