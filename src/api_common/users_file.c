@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 
 #include "base/check.h"
+#include "base/logger.h"
 #include "base/text.h"
 
 #define PERMISSIONS_MAX 10000
@@ -134,6 +135,16 @@ static int add_permissions(const struct user *user, struct view rights, struct b
     return 0;
 }
 
+/* A star is a byte of a key like any other, so the right is valid, but hardly what was meant. */
+static void warn_of_wildcards(const struct user *user, const char *rights)
+{
+    if (strchr(rights, '*') == NULL)
+        return;
+    log_warn("a right has a prefix, in which * is no wildcard: user=%s rights=%s "
+             "to-do=\"write read:config/ for the keys below config/, read for all keys, or %%2A for a star\"",
+             user->name, rights);
+}
+
 /* Whether the line has no more words but those of a comment. */
 static bool ends_line(const char *word)
 {
@@ -169,6 +180,7 @@ static int parse_words(char *line, struct bytes *all, struct why *why)
     } while (!ends_line(hash));
     if (all->overflow)
         return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", PERMISSIONS_MAX);
+    warn_of_wildcards(&user, rights);
     return 0;
 }
 

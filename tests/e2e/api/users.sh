@@ -41,6 +41,9 @@ checked() {
 }
 matches "-check takes a valid file" 'status 0' "$(checked -users "$dir/users")"
 matches "-check names the line" 'bad:1: unknown right raed:config/.status 1' "$(checked -users "$dir/bad")"
+printf 'web read:a%%2A,read:config/* sha256:%064d\napp read:a%%2A sha256:%064d\n' 1 2 >"$dir/stars"
+matches "a star gets a warning" '^[^'$'\n'']*no wildcard: user=web .*status 0' "$(checked -users "$dir/stars")"
+equals "unless it is encoded" "" "$(checked -users "$dir/stars" | grep user=app)"
 matches "an open peer port needs a secret" 'needs -secret.*status [1-9]' "$(checked -users "$dir/users" -bind '*')"
 matches "so does joining" 'needs -secret.*status 64' "$(checked -users "$dir/users" -join "localhost:$(port 9)")"
 start 1 -users "$dir/missing"
