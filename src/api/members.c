@@ -14,8 +14,9 @@
  * - Members other than the leader answer changes with 307.
  * - POST /join {"name":..,"connectionString":..}: 200 without a body; members other than the leader
  *   answer 307. Without "name" the server at that address is asked for it.
- * - GET /cluster/identity: {"cluster":ID,"id":ID,"name":NAME,"peer":HOST:PORT,"forming":LIST}.
- *   Cluster 0: it is in none yet. LIST: its -cluster.
+ * - GET /cluster/identity: {"cluster":ID,"id":ID,"name":NAME,"peer":HOST:PORT,"forming":LIST,
+ *   "pristine":bool}. Cluster 0: it is in none yet. LIST: its -cluster. Pristine: it is alone and
+ *   has no keys, so it would take an invitation.
  * - POST /cluster/invitation {"cluster":ID,"leader":HOST:PORT}: 200 with
  *   {"cluster":ID,"id":ID,"name":NAME}, or 409 if the server has data or is in a cluster with
  *   others. */

@@ -12,6 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "api_common/users.h"
@@ -37,38 +39,84 @@ static bool is_writable(const char *path)
     return faccessat(AT_FDCWD, path, W_OK, AT_EACCESS) == 0;
 }
 
+/* Returns 0 if a file can be made in the directory, or an errno. The permissions alone do not tell:
+ * they let root write to /proc. A file without a name does, and leaves nothing behind. */
+static int try_directory(const char *path)
+{
+    struct statvfs disk;
+    int fd = -1;
+
+    if (faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) != 0)
+        return errno;
+    fd = open(path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    if (fd >= 0) {
+        close(fd);
+        return 0;
+    }
+    if (errno != EOPNOTSUPP)
+        return errno;
+    /* NFS has no such files either, but unlike the kernel's own file systems it has a size. */
+    if (statvfs(path, &disk) == 0 && disk.f_blocks == 0)
+        return EOPNOTSUPP;
+    return 0;
+}
+
 /* Whether the file can be written, or created in an existing directory or in DATADIR, which the
  * start makes. */
 static void check_record(const char *path, const char *datadir, struct verify *v)
 {
     const struct path directory = path_parent(path);
+    int error = 0;
 
     if (is_writable(path))
         return;
-    if (errno == ENOENT && is_writable(directory.text))
-        return;
+    error = errno == ENOENT ? try_directory(directory.text) : errno;
     /* The name "file" only serves to spell DATADIR in the way of path_parent. */
-    if (errno == ENOENT && strcmp(directory.text, path_parent(path_add(datadir, "/file").text).text) == 0)
+    if (error == ENOENT && strcmp(directory.text, path_parent(path_add(datadir, "/file").text).text) == 0)
         return;
-    verify_fault(v, "cannot write the recording %s: %s", path, strerror(errno));
+    if (error != 0)
+        verify_fault(v, "cannot write the recording %s: %s", path, strerror(error));
+}
+
+/* A link that leads nowhere is not missing: mkdir does not follow it. */
+static bool is_missing(const char *path)
+{
+    char name[PATH_MAX + 1];
+    struct stat st;
+    size_t length = (size_t)snprintf(name, sizeof name, "%.*s", PATH_MAX, path);
+
+    while (length > 1 && name[length - 1] == '/') /* lstat would follow a link before a slash */
+        name[--length] = '\0';
+    return lstat(name, &st) != 0 && errno == ENOENT;
+}
+
+static bool has_overlong_name(const char *path)
+{
+    struct view rest = view_of_text(path);
+
+    while (rest.size > 0)
+        if (text_cut(&rest, '/').size > NAME_MAX)
+            return true;
+    return false;
 }
 
 static void check_new(const char *path, struct verify *v)
 {
-    struct path parent = path_add(path, "");
+    struct path nearest = path_add(path, "");
     struct why why = {""};
+    int error = 0;
 
-    if (is_writable(path)) {
-        if (datadir_check_foreign(path, &why) != 0)
-            verify_fault(v, "%s", why.text);
-    } else if (errno != ENOENT) {
-        verify_fault(v, "cannot write to %s: %s", path, strerror(errno));
-    } else {
-        while (!is_writable(parent.text) && errno == ENOENT) /* a start makes missing parents */
-            parent = path_parent(parent.text);
-        if (!is_writable(parent.text))
-            verify_fault(v, "cannot make %s: %s: %s", path, parent.text, strerror(errno));
-    }
+    while (is_missing(nearest.text)) /* a start makes missing parents */
+        nearest = path_parent(nearest.text);
+    error = has_overlong_name(path) ? ENAMETOOLONG : try_directory(nearest.text);
+    if (error == ENOENT)
+        verify_fault(v, "cannot make %s: %s is a link that leads nowhere, or was removed", path, nearest.text);
+    else if (error != 0 && is_missing(path))
+        verify_fault(v, "cannot make %s: %s: %s", path, nearest.text, strerror(error));
+    else if (error != 0)
+        verify_fault(v, "cannot write to %s: %s", path, strerror(error));
+    else if (!is_missing(path) && datadir_check_foreign(path, &why) != 0)
+        verify_fault(v, "%s", why.text);
 }
 
 /* A start as root leaves files that belong to root. */

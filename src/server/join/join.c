@@ -176,6 +176,7 @@ void join_identify(struct address to, raft_time until, const char *forming, stru
 
     *out = (struct join_self){.cluster = json_number(answer, "cluster"), .id = json_number(answer, "id"), .at = c.to};
     out->protocol = json_number(answer, "protocol");
+    out->refuses = json_is_false(json_object_get(answer, "pristine"));
     if (member_name_valid(name))
         snprintf(out->name, sizeof out->name, "%s", name);
     (void)address_normalise(json_text(answer, "peer"), 0, out->peer);

@@ -48,6 +48,7 @@ struct join_self {
     char name[MEMBER_NAME_MAX], peer[ADDRESS_MAX];
     struct address at; /* that answered */
     bool free;         /* in no cluster, and has the -cluster `forming` (NULL: any); or *why */
+    bool refuses;      /* it says that it would take no invitation; earlier versions do not say */
 };
 void join_identify(struct address to, raft_time until, const char *forming, struct join_self *out, struct why *why);
 

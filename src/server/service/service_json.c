@@ -1,9 +1,11 @@
 #include "server/service/service_json.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/address.h"
+#include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
 #include "wire/members.h"
@@ -151,13 +153,25 @@ json_t *service_json_invited(struct node *n, const struct service_invitation *i,
     return json_pack("{s:I, s:I, s:s}", "cluster", (json_int_t)i->cluster, "id", id, "name", r->stamp.node);
 }
 
+/* Whether service_invited would agree at this moment. */
+static bool is_pristine(struct node *n, const struct service_status *status)
+{
+    struct service_cluster *cluster = xmalloc(sizeof *cluster);
+    bool is_alone = false;
+
+    service_cluster(n, cluster);
+    is_alone = status->cluster != 0 && cluster->count == 1;
+    free(cluster);
+    return is_alone && status->keys == 0;
+}
+
 json_t *service_json_identity(struct node *n, struct service_stamp *stamp)
 {
     struct service_status status;
 
     service_status(n, &status);
     service_stamp(n, stamp);
-    return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i}", "cluster", (json_int_t)status.cluster, "id",
+    return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i, s:b}", "cluster", (json_int_t)status.cluster, "id",
                      (json_int_t)status.id, "name", stamp->node, "peer", status.peer, "forming", status.forming,
-                     "protocol", SERVICE_PROTOCOL);
+                     "protocol", SERVICE_PROTOCOL, "pristine", (int)is_pristine(n, &status));
 }

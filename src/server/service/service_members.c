@@ -258,18 +258,35 @@ static enum service_code invite(struct attempt *a, struct service_reconfig *c, s
     return await_configuration(a);
 }
 
+/* A dry run sends no invitation, so the identity of the server has to tell how that would end. */
+static enum service_code foresee_invitation(struct attempt *a, const struct join_self *self, const struct why *unknown)
+{
+    char at[ADDRESS_MAX];
+
+    if (self->id == 0)
+        return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT, "%s", unknown->text);
+    if (self->refuses)
+        return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT,
+                               "the server at %s holds data, has other members or is joining a cluster, so it would "
+                               "not join this one: start one with a new DATADIR",
+                               address_format(&self->at, at, sizeof at));
+    return SERVICE_OK;
+}
+
 /* Adds a server of which only an address is known. If no active member has that, the server itself
  * is asked: it may have been added just now, or the address may be spelt in another way. */
 static enum service_code add_by_address(struct attempt *a, struct service_reconfig *c)
 {
     struct join_self self;
     struct address to;
+    struct why unknown = {""};
+    enum service_code code = SERVICE_OK;
 
     if (complete_from(c, active_member_at(a->s, c)))
         return reconfigure(a);
     CHECK(address_parse(c->client[0] != '\0' ? c->client : c->peer, &to) == 0);
     node_unlock(a->n, &a->s);
-    join_identify(to, clock_now_ms() + IDENTITY_MS, NULL, &self, NULL);
+    join_identify(to, clock_now_ms() + IDENTITY_MS, NULL, &self, &unknown);
     a->s = node_lock(a->n);
     if (self.id != 0 && complete_from(c, membership_find(&a->s->membership, self.id)))
         return reconfigure(a);
@@ -280,7 +297,10 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
         memcpy(c->peer, self.peer, sizeof c->peer);
     }
     c->outdated = self.id != 0 && self.protocol < SERVICE_PROTOCOL;
-    return invite(a, c, to);
+    code = invite(a, c, to);
+    if (code == SERVICE_OK && c->dry_run)
+        return foresee_invitation(a, &self, &unknown);
+    return code;
 }
 
 /* ---- all kinds ---- */

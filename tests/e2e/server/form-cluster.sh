@@ -53,6 +53,16 @@ refused 64 'does not name this member' -cluster "$(list 1 2)"
 refused 64 'twice' -cluster "$(list 1 1)"
 refused 64 'exclude each other' -cluster "$(list 1 2)" -join "localhost:$(port 1)"
 
+# ---- data directories that cannot be made ----
+
+ln -s "$dir/none/data" "$dir/link"
+for datadir in /proc/raftd/data "$dir/link" "$dir/link/" "$dir/link/data" "$dir/new/$(printf %0300d 0)"; do
+    for mode in -check -v; do
+        timeout "$patience" "$raftd" $mode -p "$(port 19)" -peer-port "$(peer_port 19)" "$datadir" >"$dir/refused.log" 2>&1
+        equals "raftd $mode fails for ${datadir:0:60}" 1 $?
+    done
+done
+
 # ---- in any order, with a founder that comes last ----
 
 start 3 -cluster "$(list 1 2 3)" -name c

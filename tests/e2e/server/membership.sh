@@ -57,10 +57,25 @@ answers PUT 1 '/cluster/members/m3?dry-run=1' 200 -d '{"role":"learner"}'
 matches "a demotion" 'after this: 2 voters and 1 learner, can lose 0' "$body"
 answers PUT 1 '/cluster/members/m3?dry-run=1' 200 -d '{"role":"voter"}'
 matches "what is so already changes nothing" '"changes":false' "$body"
+for query in '?dry-run=1' ''; do
+    answers POST 1 "/cluster/members$query" 409 -d "$(client 4)"
+    matches "a server that does not listen is not added" "$(port 4)" "$body"
+done
+start 4 -name m4
+eventually "a server of its own is ready" 5 ready 4
+answers PUT 4 /db/own 201 -d 1
+check "its store has a key" look 4 /db/
+for query in '?dry-run=1' ''; do
+    answers POST 1 "/cluster/members$query" 409 -d "$(client 4)"
+    matches "nor one with data" "holds data" "$body"
+done
+answers DELETE 4 /db/own 204
+check "and none again" look 4 /db/
 answers POST 1 '/cluster/members?dry-run=1' 200 -d "$(client 4)"
 matches "an addition" 'after this: 3 voters and 1 learner, can lose 1; .*4 voters, can lose 1' "$body"
 answers POST 1 '/cluster/members?dry-run=1' 200 -d "$(client 4 '"replaces":"m2"')"
 matches "a replacement" 'takes the place of m2' "$body"
+stop 4
 answers DELETE 2 '/cluster/members/m1?dry-run=1' 200 -L
 answers DELETE 1 '/cluster/members/nobody?dry-run=1' 404
 answers POST 1 '/cluster/members?dry-run=1' 409 -d "{\"client\":\"elsewhere.example:4001\"}"
