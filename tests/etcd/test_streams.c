@@ -1,4 +1,4 @@
-/* What holds for both kinds of streams with many requests: those of watches and of renewals. */
+/* The rules that both kinds of streams with many requests share: watches and renewals. */
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "base/clock.h"
