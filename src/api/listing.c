@@ -111,6 +111,7 @@ bool listing_write(struct exchange *x, struct service_scan *scan, enum listing_f
     struct record r;
     bool has_more = false, scan_has_ended = false;
 
+    CHECK(limit > 0);
     bytes_reset(l.out);
     if (form == FORM_JSON)
         bytes_append_text(l.out, "{\"items\":[");
