@@ -141,9 +141,26 @@ static int apply_log(struct recovery *r)
     return err;
 }
 
-/* Moves the store to entry `index`, which is that configuration, and then the log, as for a
+/* Makes r->members the configuration of the new cluster, with this member as its only voter. */
+static void keep_only_self(struct recovery *r, const struct identity *identity)
+{
+    const struct member *known = members_by_id(&r->members, identity->id);
+    struct member self = {.id = identity->id, .client = "localhost:4001", .peer = "localhost:14001"};
+
+    if (known != NULL) /* else the next start sets its addresses */
+        self = *known;
+    self.role = RAFT_VOTER;
+    self.stays_learner = false;
+    self.replaces = 0;
+    memcpy(self.name, identity->name, sizeof self.name);
+    memset(&r->members, 0, sizeof r->members);
+    r->members.count = 1;
+    r->members.list[0] = self;
+}
+
+/* Moves the store to entry `index`, which is r->members, and then the log, as for a
  * snapshot: a start finishes what a crash interrupts between the two. The term is saved before. */
-static int leap(struct recovery *r, const struct members *members, raft_index index, struct why *why)
+static int leap(struct recovery *r, raft_index index, struct why *why)
 {
     raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
     struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
@@ -160,7 +177,7 @@ static int leap(struct recovery *r, const struct members *members, raft_index in
     p->config_index = index;
     if (p->store_revision != 0)
         p->store_revision = index;
-    p->members = *members;
+    p->members = r->members;
     if (err == 0)
         err = log_store_write(r->log, &w);
     if (err == 0)
@@ -179,8 +196,6 @@ static int leap(struct recovery *r, const struct members *members, raft_index in
 static int force_new_cluster(struct recovery *r, raft_index above, struct why *why)
 {
     struct identity identity = *datadir_identity(r->datadir);
-    struct members next = {.count = 1};
-    const struct member *self = members_by_id(&r->members, identity.id);
     char copy[4096];
     bool has_store = false;
     int err = 0;
@@ -193,13 +208,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
                        r->position.applied.index);
     if (r->position.applied.index < r->state.base.index)
         return why_set(why, ERR_INVALID, "the store is gone, and the log cannot rebuild it: recover another member");
-    next.list[0] = (struct member){.id = identity.id, .client = "localhost:4001", .peer = "localhost:14001"};
-    if (self != NULL) /* else the next start sets its addresses */
-        next.list[0] = *self;
-    next.list[0].role = RAFT_VOTER;
-    next.list[0].stays_learner = false;
-    next.list[0].replaces = 0;
-    memcpy(next.list[0].name, identity.name, sizeof next.list[0].name);
+    keep_only_self(r, &identity);
     err = datadir_keep_copy(r->datadir, &has_store, copy, sizeof copy, why);
     if (err != 0)
         return err;
@@ -208,7 +217,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     identity.removed = false;
     err = datadir_save(r->datadir, &identity, why);
     if (err == 0)
-        err = leap(r, &next, identity.joined, why);
+        err = leap(r, identity.joined, why);
     if (err != 0)
         return err;
     printf("\n%s is the only member of the new cluster %" PRIu64 " by entry %" PRIu64
