@@ -9,34 +9,14 @@
 
 #define CAPACITY_MIN 64
 
-struct view view_of_text(const char *text)
-{
-    return view_of(text, strlen(text));
-}
-
-/* memcmp that may be given NULL for no bytes. */
-static int compare(const void *a, const void *b, size_t size)
-{
-    return size == 0 ? 0 : memcmp(a, b, size);
-}
-
-bool view_equal(struct view a, struct view b)
-{
-    return a.size == b.size && compare(a.data, b.data, a.size) == 0;
-}
-
 int view_compare(struct view a, struct view b)
 {
-    int order = compare(a.data, b.data, a.size < b.size ? a.size : b.size);
+    const size_t common = a.size < b.size ? a.size : b.size;
+    const int order = common == 0 ? 0 : memcmp(a.data, b.data, common); /* `data` may be NULL */
 
     if (order != 0)
         return order;
     return (a.size > b.size) - (a.size < b.size);
-}
-
-bool view_starts_with(struct view v, struct view prefix)
-{
-    return v.size >= prefix.size && compare(v.data, prefix.data, prefix.size) == 0;
 }
 
 void bytes_init(struct bytes *b, size_t limit)
@@ -75,7 +55,7 @@ void bytes_trim(struct bytes *b, size_t most)
         bytes_clear(b);
 }
 
-uint8_t *bytes_reserve(struct bytes *b, size_t size)
+uint8_t *bytes_grow(struct bytes *b, size_t size)
 {
     if (b->overflow || size > b->limit - b->size) {
         b->overflow = true;
@@ -84,26 +64,6 @@ uint8_t *bytes_reserve(struct bytes *b, size_t size)
     if (size > b->capacity - b->size || b->data == NULL)
         grow(b, b->size + size);
     return b->data + b->size;
-}
-
-void bytes_append(struct bytes *b, const void *data, size_t size)
-{
-    uint8_t *room = bytes_reserve(b, size);
-
-    if (room == NULL || size == 0)
-        return;
-    memcpy(room, data, size);
-    b->size += size;
-}
-
-void bytes_append_text(struct bytes *b, const char *text)
-{
-    bytes_append(b, text, strlen(text));
-}
-
-void bytes_append_char(struct bytes *b, char c)
-{
-    bytes_append(b, &c, 1);
 }
 
 /* Formats into a buffer on the stack, which is enough for nearly all texts; longer ones are
@@ -139,11 +99,6 @@ void bytes_consume(struct bytes *b, size_t size)
     b->size -= size;
     if (b->size > 0 && size > 0)
         memmove(b->data, b->data + size, b->size);
-}
-
-struct view bytes_view(const struct bytes *b)
-{
-    return view_of(b->data, b->size);
 }
 
 struct bytes bytes_move(struct bytes *b)

@@ -1,10 +1,14 @@
-/* bytes.h -- views of bytes owned by others, and a growable buffer with a limit. */
+/* bytes.h -- views of bytes owned by others, and a growable buffer with a limit.
+ *
+ * The smallest functions are inline: a request calls them dozens of times, mostly with literals,
+ * whose length the compiler then knows. */
 #ifndef BASE_BYTES_H
 #define BASE_BYTES_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 struct view {
     const uint8_t *data; /* not owned; may be NULL if size is 0 */
@@ -16,10 +20,25 @@ static inline struct view view_of(const void *data, size_t size)
     return (struct view){.data = data, .size = size};
 }
 
-struct view view_of_text(const char *text); /* without its NUL */
-bool view_equal(struct view a, struct view b);
+/* Without its NUL. */
+static inline struct view view_of_text(const char *text)
+{
+    return view_of(text, strlen(text));
+}
+
+static inline bool view_starts_with(struct view v, struct view prefix)
+{
+    if (prefix.size == 0) /* memcmp must not be given NULL */
+        return true;
+    return v.size >= prefix.size && memcmp(v.data, prefix.data, prefix.size) == 0;
+}
+
+static inline bool view_equal(struct view a, struct view b)
+{
+    return a.size == b.size && view_starts_with(a, b);
+}
+
 int view_compare(struct view a, struct view b); /* memcmp order; a prefix comes first */
-bool view_starts_with(struct view v, struct view prefix);
 
 /* A buffer that grows up to `limit`. `overflow` is sticky: append as often as you like, check it
  * once. Data that does not fit is not appended, nor is anything after it. */
@@ -35,15 +54,43 @@ void bytes_init(struct bytes *b, size_t limit); /* allocates nothing yet */
 void bytes_clear(struct bytes *b);              /* frees; usable again with the same limit */
 void bytes_reset(struct bytes *b);              /* empty, without overflow, keeps its memory */
 void bytes_trim(struct bytes *b, size_t most);  /* clears it if it has more memory than that */
-void bytes_append(struct bytes *b, const void *data, size_t size);
-void bytes_append_text(struct bytes *b, const char *text);
-void bytes_append_char(struct bytes *b, char c);
 void bytes_printf(struct bytes *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void bytes_consume(struct bytes *b, size_t size);  /* removes bytes from the front */
+struct bytes bytes_move(struct bytes *b);          /* returns its memory, and leaves it empty */
+uint8_t *bytes_grow(struct bytes *b, size_t size); /* the slow path of bytes_reserve */
+
 /* Space for `size` more bytes at the end; NULL on overflow. Add what you filled of it to
  * b->size. */
-uint8_t *bytes_reserve(struct bytes *b, size_t size);
-void bytes_consume(struct bytes *b, size_t size); /* removes bytes from the front */
-struct bytes bytes_move(struct bytes *b);         /* returns its memory, and leaves it empty */
-struct view bytes_view(const struct bytes *b);
+static inline uint8_t *bytes_reserve(struct bytes *b, size_t size)
+{
+    if (b->overflow || size >= b->capacity - b->size)
+        return bytes_grow(b, size);
+    return b->data + b->size;
+}
+
+static inline void bytes_append(struct bytes *b, const void *data, size_t size)
+{
+    uint8_t *room = bytes_reserve(b, size);
+
+    if (room == NULL || size == 0)
+        return;
+    memcpy(room, data, size);
+    b->size += size;
+}
+
+static inline void bytes_append_text(struct bytes *b, const char *text)
+{
+    bytes_append(b, text, strlen(text));
+}
+
+static inline void bytes_append_char(struct bytes *b, char c)
+{
+    bytes_append(b, &c, 1);
+}
+
+static inline struct view bytes_view(const struct bytes *b)
+{
+    return view_of(b->data, b->size);
+}
 
 #endif
