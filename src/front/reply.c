@@ -58,14 +58,15 @@ int http_reply_status(const struct http_request *r)
 /* Returns the first digit, which is somewhere in `digits`. */
 static const char *format_number(char digits[DIGITS_SIZE], uint64_t number)
 {
-    char *first = digits + DIGITS_SIZE - 1;
+    size_t first = DIGITS_SIZE - 1;
 
-    *first = '\0';
+    digits[first] = '\0';
     do {
-        *--first = (char)('0' + number % 10);
+        first--;
+        digits[first] = (char)('0' + number % 10);
         number /= 10;
     } while (number > 0);
-    return first;
+    return &digits[first];
 }
 
 static void append_line(struct bytes *out, const char *name, const char *value)

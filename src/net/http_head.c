@@ -72,10 +72,19 @@ static bool is_visible(uint8_t c)
 }
 
 /* [RFC 9110 5.6.2] */
+static bool is_token_character(uint8_t c)
+{
+    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+
+    if (is_letter || c == '-') /* nearly all are, which saves the search */
+        return true;
+    return is_visible(c) && strchr("\"(),/:;<=>?@[\\]{}", c) == NULL;
+}
+
 static bool is_token(struct view name)
 {
     for (size_t i = 0; i < name.size; i++)
-        if (!is_visible(name.data[i]) || strchr("\"(),/:;<=>?@[\\]{}", name.data[i]) != NULL)
+        if (!is_token_character(name.data[i]))
             return false;
     return name.size > 0;
 }
