@@ -373,7 +373,7 @@ START_TEST(keys_are_bytes_decoded_once)
 }
 END_TEST
 
-START_TEST(a_listed_key_can_be_put_behind_db)
+START_TEST(a_listed_key_can_be_put_after_db)
 {
     struct world *w = start_world(4, &patient);
     uint8_t every[256];
@@ -719,7 +719,7 @@ TEST_MAIN("http_kv", statuses_of_writes_and_their_etags, a_read_has_the_raw_valu
           unknown_parameters_are_refused_with_a_suggestion, known_and_harmless_parameters_are_accepted,
           the_leader_refuses_parameters_and_others_redirect, a_part_of_a_value_is_refused, conditional_writes,
           malformed_conditions_change_nothing, a_write_takes_lists_and_tags_of_others, conditional_reads,
-          keys_are_bytes_decoded_once, a_listed_key_can_be_put_behind_db, listed_keys_have_no_segments_of_dots,
+          keys_are_bytes_decoded_once, a_listed_key_can_be_put_after_db, listed_keys_have_no_segments_of_dots,
           the_limits_of_a_key, bad_percent_encoding_is_refused, another_member_redirects_to_the_leader,
           each_refusal_has_its_status, without_leader_or_quorum_requests_fail_with_the_reason, listings_as_text,
           listings_as_json_and_pairs, base64_pads, bad_queries_of_listings, a_long_listing_is_streamed,

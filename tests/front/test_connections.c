@@ -211,7 +211,7 @@ START_TEST(requests_may_come_in_any_pieces)
 END_TEST
 
 /* It arrived with the end of a body that a worker receives, so epoll does not report it again. */
-START_TEST(a_request_behind_a_long_one_is_answered)
+START_TEST(a_request_after_a_long_one_is_answered)
 {
     static const char head[] = "PUT /db/k HTTP/1.1\r\n" HOST "Content-Length: 200000\r\n\r\n";
     static const char next[] = "GET /db/k HTTP/1.1\r\n" HOST "\r\n";
@@ -553,7 +553,7 @@ START_TEST(a_client_that_never_pauses_delays_no_other)
 }
 END_TEST
 
-/* Some clients send one behind a body [RFC 9112 2.2]. It begins no request that could be late. */
+/* Some clients send one after a body [RFC 9112 2.2]. It begins no request that could be late. */
 START_TEST(an_empty_line_begins_no_request)
 {
     struct world *w = start_world(1, &patient);
@@ -732,7 +732,7 @@ END_TEST
 
 TEST_MAIN("http_connections", the_event_loop_answers_as_a_worker_does, requests_of_all_kinds_share_a_connection,
           a_value_may_look_like_a_request, a_content_length_may_have_trailing_blanks,
-          a_request_behind_a_long_one_is_answered, the_body_of_a_delete_is_ignored, too_long_a_value_is_refused,
+          a_request_after_a_long_one_is_answered, the_body_of_a_delete_is_ignored, too_long_a_value_is_refused,
           requests_may_come_in_any_pieces, a_client_that_does_not_read_delays_no_other, a_connection_outlives_errors,
           a_write_with_an_unknown_outcome_is_not_repeated, a_slow_answer_delays_no_other_connection,
           a_client_may_end_its_side_first, an_idle_connection_ends, a_wait_is_answered_when_the_key_changes,

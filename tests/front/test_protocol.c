@@ -138,7 +138,7 @@ START_TEST(too_many_headers_are_refused)
 }
 END_TEST
 
-/* Behind empty lines nothing is read that an earlier request has left in a buffer. */
+/* After empty lines nothing is read that an earlier request has left in a buffer. */
 START_TEST(a_stale_request_is_not_answered_again)
 {
     struct world *w = start_world(1, &patient);

@@ -20,7 +20,7 @@ Write = collections.namedtuple("Write", "sets deletes prefix conditions outcome 
 Probe = collections.namedtuple("Probe", "key etag renewed invoked returned")
 # lines: the objects as they came.
 Listing = collections.namedtuple("Listing", "prefix member revision lines invoked returned")
-# The changes behind a listing. streams: [member, status, [[time, line]...]] of each connection;
+# The changes after a listing. streams: [member, status, [[time, line]...]] of each connection;
 # each asked for what follows the last {"revision":N} before it.
 Watch = collections.namedtuple("Watch", "listing streams")
 # A time in which a member's clock ran `rate` times as fast as the true one.
@@ -214,7 +214,7 @@ class Check:
             if status == 200:
                 self.counts["resumed at another member"] += member != before
                 before = member
-            lines = []  # those behind the last revision of a stream come again
+            lines = []  # those after the last revision of a stream come again
             for number, (seen, line) in enumerate(timed, 1):
                 if line == {"gone": True} and number == len(timed):
                     self.counts["gone"] += 1

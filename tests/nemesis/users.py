@@ -12,7 +12,7 @@ from clients import Answer, Caller, Connection, NEVER_APPLIED, NotSent
 from revisions import Listing, Probe, Watch, Write, etags
 
 ALL, LOCKS, RECEIPTS = "x/", "x/lock/", "done/"
-TABLES = ("x/a/", "x/a0", "x/b/")  # the second is the first key behind the range of the first
+TABLES = ("x/a/", "x/a0", "x/b/")  # the second is the first key after the range of the first
 ROWS = ("", "1", "2", "3", "4")
 WATCHED = (ALL, ALL, LOCKS, "x/a")
 FAILED = (NotSent, OSError, ValueError)
@@ -218,7 +218,7 @@ class Watcher(User):
         return len(marks) == 2 and all(0 < mark <= self.revision for mark in marks)
 
     def follow(self, member, seconds, most, opened=lambda: None):
-        """Reads one stream for so long, or for so many lines behind its listing."""
+        """Reads one stream for so long, or for so many lines after its listing."""
         path = f"/db/?prefix={self.prefix}&watch" + (f"&since={self.revision}" if self.watch else "")
         invoked, listed, timed = time.monotonic(), [], []
         try:

@@ -39,7 +39,7 @@ MESSAGES = {
     "Alarm": "memberID alarm:NONE|NOSPACE|CORRUPT",
     "Login": "name:text password:text",
 }
-# The path in gRPC and in the gateway, the request, and the fields of the answer behind its header.
+# The path in gRPC and in the gateway, the request, and the fields of the answer after its header.
 METHODS = {
     "range": ("KV/Range", "kv/range", "Range", "kvs:KeyValue* more:bool count"),
     "put": ("KV/Put", "kv/put", "Put", "prev_kv:KeyValue"),

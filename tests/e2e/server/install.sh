@@ -75,7 +75,7 @@ eventually "it has all that the leader has" 10 has_all 4 away $many
 kill_until_missed 4
 noise 1040000 >"$dir/large"
 equals "values of up to 1 MiB" $large "$(put_many 1 large 1 $large "$dir/large")"
-equals "and many small ones behind them" 3000 "$(put_many 1 behind 1 3000)"
+equals "and many small ones after them" 3000 "$(put_many 1 behind 1 3000)"
 start 4 "${limits[@]}"
 wait_for 10 receives 4 || echo "# the transfer was too fast to be seen"
 kill9 4
