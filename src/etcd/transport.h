@@ -26,7 +26,7 @@ struct etcd {
     struct rpc_list unanswered[UNANSWERED_BUCKETS]; /* those in RPC_FORWARDED, by their id */
     uint64_t last_number;                           /* of rpc_unique_number */
     size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
-    uint64_t leaderless_since_ms;                   /* as far as ticks have seen; 0: it has a leader */
+    uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
     atomic_size_t held_bytes;                       /* of all rpcs; offloaded steps read it */
 };
 
