@@ -62,8 +62,8 @@ static int64_t choose_id(struct rpc *r)
 
 static int64_t choose_ttl_s(const struct etcd_grant_request *q)
 {
-    /* While this lease exists, lease_raise_revision cannot grant it again. So it must end soon,
-     * even if a client asks for its id. */
+    /* While this lease exists, lease_raise_revision cannot grant it again. So it gets the
+     * shortest time, even if a client asks for its id. */
     if ((uint64_t)q->ID == RECORD_RAISING_LEASE_ID)
         return TTL_MIN_S;
     return MAX(q->TTL, TTL_MIN_S);
@@ -181,7 +181,7 @@ void lease_handle_revoke(struct rpc *r)
 {
     const uint64_t id = (uint64_t)r->request.lease.ID;
 
-    /* This id makes no valid key, so no transaction can name it. */
+    /* No lease has this id, and the store refuses its key in a step for one key. */
     if (id == NO_ID) {
         rpc_fail(r, GRPC_NOT_FOUND, LEASE_NOT_FOUND);
         return;
@@ -279,7 +279,8 @@ void lease_handle_time_to_live(struct rpc *r)
 /* ---- LeaseLeases ---- */
 
 /* The keys of leases sort after all keys of clients, and that of NO_ID before those of all leases.
- * So the range from there to the end has the leases and nothing else. */
+ * So the range from there to the end has the leases and nothing else. The store shows leases only
+ * to a range that begins with the key of one (wire/txn.h). */
 static void build_list_txn(struct rpc *r)
 {
     uint8_t key_buffer[RECORD_KEY_MAX];
