@@ -608,7 +608,7 @@ START_TEST(a_file_of_variables_is_read_as_by_systemd)
         {"A=b\"c\"\n", "b\"c\""},
         {"A='b\\\n' \"c\" d\n", "b\\\ncd"},
         {"A=\"\\\"\\$\\n\\\nb \"\n", "\"$\\nb "},
-        {"A=b\\", "b"},
+        {"A=b \\", "b "},
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -631,6 +631,7 @@ START_TEST(a_line_that_systemd_would_lose_is_an_error)
         {"\xef\xbb\xbf"
          "A=b\n",
          "byte-order mark"},
+        {"\xef\xbb\xbf#A='\nA=b\n", "byte-order mark"},
         {"# a \\\nA=b\n", ":1: the comment ends with a backslash"},
         {"A=\"b\nB=c\n", ":1: the quote is not closed"},
         {"A=\xe9\n", "not UTF-8"},

@@ -36,7 +36,7 @@ static int take_comment(const char **at, struct why *why)
     const char *end = *at + strcspn(*at, LINE_ENDS);
 
     *at = end;
-    if (end[-1] != '\\' || *end != '\n')
+    if (end[-1] != '\\' || *end == '\0')
         return 0;
     const char *next = end + 1 + strspn(end + 1, BLANKS);
     if (ends_line(*next) || is_one_of(*next, "#;"))
@@ -86,17 +86,17 @@ static void take_unquoted(const char **at, struct bytes *value)
     const char *c = *at;
     size_t kept = value->size;
 
-    for (; !ends_line(*c); c++) {
+    while (!ends_line(*c)) {
         const bool escapes = c[0] == '\\';
 
-        if (escapes && c[1] != '\0')
+        if (escapes)
             c++;
-        else if (escapes)
-            continue;
         if (!ends_line(*c))
             bytes_append_char(value, *c);
         if (escapes || !is_one_of(*c, BLANKS))
             kept = value->size;
+        if (*c != '\0')
+            c++;
     }
     value->size = kept;
     *at = c;
@@ -149,13 +149,15 @@ static unsigned line_of(const char *text, const char *place)
 }
 
 /* To systemd a byte-order mark is a part of the first name, so it skips that line. Only an empty
- * line or a comment can be spared. */
+ * line can be spared, or a comment without "=", after which systemd would read a value. */
 static int take_mark(const char **at, struct why *why)
 {
     if (strncmp(*at, TEXT_BYTE_ORDER_MARK, strlen(TEXT_BYTE_ORDER_MARK)) != 0)
         return 0;
     *at += strlen(TEXT_BYTE_ORDER_MARK);
-    if (ends_line(**at) || is_one_of(**at, "#;"))
+    if (ends_line(**at))
+        return 0;
+    if (is_one_of(**at, "#;") && (*at)[strcspn(*at, "=" LINE_ENDS)] != '=')
         return 0;
     return why_set(why, ERR_INVALID, "systemd ignores a line after a byte-order mark: save the file without it");
 }
