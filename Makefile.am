@@ -21,6 +21,7 @@ CLEANFILES = $(EXTRA_PROGRAMS)
 noinst_LIBRARIES += libbase.a
 libbase_a_SOURCES = \
 	src/base/address.c src/base/address.h \
+	src/base/budget.c src/base/budget.h \
 	src/base/bytes.c src/base/bytes.h \
 	src/base/check.c src/base/check.h \
 	src/base/chunks.c src/base/chunks.h \
@@ -288,6 +289,7 @@ libetcd_a_SOURCES = \
 	src/etcd/past.c src/etcd/past.h \
 	src/etcd/pipeline.c src/etcd/pipeline.h \
 	src/etcd/rpc.c src/etcd/rpc.h \
+	src/etcd/rpc_deadline.c \
 	src/etcd/rpc_errors.c \
 	src/etcd/rpc_private.h \
 	src/etcd/rpc_waits.c \

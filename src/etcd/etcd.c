@@ -5,17 +5,15 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "etcd/forward.h"
+#include "etcd/rpc_private.h"
 #include "etcd/transport.h"
 #include "front/loop.h"
-#include "front/pool.h"
-
-#define POOL_THREADS 3 /* backups take at most two, so one is left for reads */
 
 static void turn(void *etcd)
 {
     struct etcd *e = etcd;
 
-    pool_serve(&e->pool);
+    offload_serve(e);
     forward_receive(e);
 }
 
@@ -60,7 +58,7 @@ static void stop(void *etcd)
 
     while (!LIST_EMPTY(&e->clientless))
         rpc_close(LIST_FIRST(&e->clientless));
-    pool_stop(&e->pool);
+    offload_stop(e);
 }
 
 struct etcd *etcd_new(struct api_context *api)
@@ -71,7 +69,7 @@ struct etcd *etcd_new(struct api_context *api)
     e->api = api;
     /* The leader may still answer requests that the last process of this member has forwarded. */
     e->last_number = clock_random();
-    pool_init(&e->pool, "etcd-offload", POOL_THREADS, api->loop->notifier);
+    offload_init(e);
     loop_add_part(api->loop, &part, e);
     return e;
 }

@@ -160,7 +160,11 @@ static bool advance(struct http_request *request)
 
 static bool tick(struct http_request *request)
 {
-    return rpc_tick(request->state);
+    struct rpc *r = request->state;
+
+    if (rpc_is_offloaded(r) && !has_begun(request)) /* a long read ends if its client has gone */
+        http_reply_probe(request);
+    return rpc_tick(r);
 }
 
 /* ---- the request ---- */
@@ -212,6 +216,7 @@ static void start_rpc(struct http_request *request, struct view method_path)
     rpc_set_method(r, method_of_gateway_path(method_path), method_path);
     if (http_request_header(request, HEADER_AUTHORIZATION) != NULL)
         rpc_set_credentials(r, request->head.fields.headers[HEADER_AUTHORIZATION]);
+    rpc_set_timeout(r, request->head.fields.headers[HEADER_GRPC_TIMEOUT]);
     convert_body(request, r, &message);
     is_watch = r->method != NULL && r->method->is_watch;
     if (is_watch && http_request_is_half_closed(request))

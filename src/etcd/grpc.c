@@ -154,6 +154,8 @@ static void on_header(void *state, const char *name, struct view value)
         s->has_content_type = view_starts_with(value, view_of_text(CONTENT_TYPE));
     else if (names_token && !r->caller.has_token)
         rpc_set_credentials(r, value);
+    else if (strcmp(name, "grpc-timeout") == 0)
+        rpc_set_timeout(r, value);
     else if (strcmp(name, "hasleader") == 0)
         r->caller.needs_leader = view_equal(value, view_of_text("true"));
 }

@@ -206,7 +206,7 @@ static void after_backup_barrier(struct rpc *r)
     if (!rpc_check_result(r))
         return;
     rpc_keep(r, &hooks, xcalloc(1, sizeof(struct backup_stream)));
-    rpc_offload(r, open_backup);
+    rpc_offload_backup(r, open_backup);
 }
 
 void maintenance_handle_snapshot(struct rpc *r)

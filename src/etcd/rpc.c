@@ -111,6 +111,8 @@ void rpc_set_credentials(struct rpc *r, struct view credentials)
 /* These checks are made once. An rpc that has begun is ended by rpc_tick, if at all. */
 static void refuse_if_unavailable(struct rpc *r)
 {
+    if (!rpc_check_deadline(r))
+        return;
     if (has_client(r) && server_stage(r) == HTTP_STOPPING)
         rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
     if (!r->caller.needs_leader || service_follows(r->api->node))
@@ -494,6 +496,10 @@ static bool has_lost_leader(const struct rpc *r)
 
 static void tick_running(struct rpc *r)
 {
+    if (!rpc_check_deadline(r)) {
+        rpc_advance(r);
+        return;
+    }
     if (must_yield_to_stop(r))
         rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
     else if (has_lost_leader(r))
@@ -510,8 +516,10 @@ bool rpc_tick(struct rpc *r)
 {
     bool is_slow_reader, is_slow_sender;
 
-    if (rpc_is_offloaded(r))
+    if (rpc_is_offloaded(r)) {
+        offload_tick(r);
         return true;
+    }
     is_slow_reader = reads_too_slowly(r);
     is_slow_sender = sends_too_slowly(r);
     if (r->method != NULL && !rpc_has_ended(r))

@@ -23,6 +23,7 @@
 
 #include "api_common/context.h"
 #include "api_common/users.h"
+#include "base/budget.h"
 #include "base/bytes.h"
 #include "etcd/messages.h"
 #include "front/loop.h"
@@ -41,6 +42,7 @@
 enum grpc_status {
     GRPC_OK = 0,
     GRPC_INVALID = 3,
+    GRPC_DEADLINE = 4,
     GRPC_NOT_FOUND = 5,
     GRPC_DENIED = 7,
     GRPC_EXHAUSTED = 8,
@@ -108,10 +110,11 @@ struct rpc_hooks {
 /* The sender of an rpc. The transport sets it. */
 struct rpc_caller {
     const struct rpc_transport *transport;
-    void *connection;    /* the transport's own state */
-    const char *address; /* of the client, for the log; only with -users */
-    uint64_t member;     /* the member that has forwarded the rpc; 0: none has */
-    int64_t message_id;  /* that this member has given it */
+    void *connection;     /* the transport's own state */
+    const char *address;  /* of the client, for the log; only with -users */
+    uint64_t member;      /* the member that has forwarded the rpc; 0: none has */
+    int64_t message_id;   /* that this member has given it */
+    uint64_t deadline_us; /* by clock_now_us; 0: the client has named none */
     struct user user;
     bool has_token;    /* it has sent one, valid or not */
     bool needs_leader; /* etcd's "hasleader": the rpc is to fail while there is no leader */
@@ -126,6 +129,10 @@ enum rpc_state {
     RPC_ENDED            /* only its output is left to send */
 };
 
+/* The pools for offloaded steps. A read that is too long for one begins again in the next. */
+enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_BACKUPS };
+#define RPC_POOLS (RPC_POOL_BACKUPS + 1)
+
 /* How far an rpc has come. rpc.c owns it. */
 struct rpc_course {
     enum rpc_state state;
@@ -133,6 +140,9 @@ struct rpc_course {
     rpc_step *next_in_loop; /* after the step that is offloaded; mostly NULL */
     struct call *call;
     struct job job;
+    enum rpc_pool pool;   /* of the offloaded step, or of the next one */
+    struct budget budget; /* for all reads of that step together */
+    bool outgrows_pool;   /* the offloaded step is to run again, in the next pool */
     LIST_ENTRY(rpc) link; /* in etcd.clientless */
     uint64_t began_us;    /* of the present request */
     size_t held_bytes;    /* its share of etcd.held_bytes */
@@ -256,13 +266,16 @@ bool rpc_has_old_format(const struct rpc *r);
 /* Runs `step` in a thread of the pool. It may answer and fail, but must not wait by
  * rpc_get, rpc_barrier or rpc_write. */
 void rpc_offload(struct rpc *r, rpc_step *step);
+/* The same in the pool for backups, where the later steps of the request run, too. */
+void rpc_offload_backup(struct rpc *r, rpc_step *step);
 bool rpc_is_offloaded(const struct rpc *r); /* for CHECKs of a step's thread */
 /* Within such a step: offloads `step` once the client has taken the responses so far. */
 void rpc_offload_when_sent(struct rpc *r, rpc_step *step);
 /* Within such a step: the event loop runs `step` next. It finds r->fetched empty. */
 void rpc_continue_in_loop(struct rpc *r, rpc_step *step);
 /* Within such a step, after a barrier: these read the store as of r->read_index or later, and set
- * the revision in r->header. False: the rpc has failed. */
+ * the revision in r->header. False: the rpc has failed, or the read is too long for this pool.
+ * The step then runs again from its start in another, so it must change nothing before its read. */
 bool rpc_read_steps(struct rpc *r);                  /* r->fetched: the output of r->txn_steps */
 bool rpc_read_leased(struct rpc *r, uint64_t lease); /* r->fetched: the keys that have the lease */
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);

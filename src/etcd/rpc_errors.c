@@ -46,6 +46,8 @@ int rpc_http_status(const struct rpc *r)
         return 501;
     case GRPC_UNAVAILABLE:
         return 503;
+    case GRPC_DEADLINE:
+        return 504;
     case GRPC_INTERNAL:
     case GRPC_NOT_LEADER:
         break;

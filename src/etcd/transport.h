@@ -20,7 +20,7 @@
 /* The state that all rpcs share. */
 struct etcd {
     struct api_context *api;
-    struct pool pool; /* for rpc_offload */
+    struct pool pools[RPC_POOLS]; /* for rpc_offload */
     /* Those that no client's connection owns. etcd.c gives them their ticks. */
     LIST_HEAD(rpc_list, rpc) clientless;
     struct rpc_list unanswered[UNANSWERED_BUCKETS]; /* those in RPC_FORWARDED, by their id */
@@ -47,6 +47,8 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
 void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path);
 /* Finds the user of a token. An unknown one fails the rpc later, if its method needs a user. */
 void rpc_set_credentials(struct rpc *r, struct view credentials);
+/* Sets the deadline by a value of grpc-timeout. One that is empty or malformed sets none. */
+void rpc_set_timeout(struct rpc *r, struct view text);
 /* Checks whether the rpc may take input: for the server's state, its user, and memory. False: it
  * has failed. rpc_advance does this, too. */
 bool rpc_admit(struct rpc *r);

@@ -70,6 +70,22 @@ void pool_serve(struct pool *p)
     }
 }
 
+bool pool_withdraw(struct pool *p, struct job *job)
+{
+    struct job *waiting = NULL;
+
+    pthread_mutex_lock(&p->lock);
+    waiting = STAILQ_FIRST(&p->jobs);
+    while (waiting != NULL && waiting != job)
+        waiting = STAILQ_NEXT(waiting, link);
+    if (waiting != NULL) {
+        STAILQ_REMOVE(&p->jobs, waiting, job, link);
+        p->pending--;
+    }
+    pthread_mutex_unlock(&p->lock);
+    return waiting != NULL;
+}
+
 void pool_stop(struct pool *p)
 {
     pthread_mutex_lock(&p->lock);

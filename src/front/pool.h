@@ -34,6 +34,8 @@ struct pool {
 void pool_init(struct pool *p, const char *name, unsigned threads, struct notifier *notifier);
 bool pool_add(struct pool *p, struct job *job); /* false: no thread can be started */
 void pool_serve(struct pool *p);                /* calls `done` of the jobs that have had `work` */
+/* Takes back a job that has been added, without a call of `done`. False: its work has begun. */
+bool pool_withdraw(struct pool *p, struct job *job);
 /* Waits for the work under way, and calls `done` of all jobs, also of those without `work`. */
 void pool_stop(struct pool *p);
 

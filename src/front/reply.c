@@ -10,6 +10,7 @@
 
 #define BUFFERED_MAX_BYTES (32U << 20) /* of answers that the event loop keeps for slow readers */
 #define DIGITS_SIZE        21          /* of a uint64_t, with the NUL */
+#define STATUS_LINE_START  "HTTP/1.1 "
 
 static const char *const reasons[] = {
     [200] = "OK",
@@ -124,11 +125,10 @@ static const char *date_of(struct http_thread *thread)
     return thread->date;
 }
 
-static void append_status_line(struct bytes *out, int status)
+static void append_status(struct bytes *out, int status)
 {
     char digits[DIGITS_SIZE];
 
-    bytes_append_text(out, "HTTP/1.1 ");
     bytes_append_text(out, format_number(digits, (uint64_t)status));
     bytes_append_char(out, ' ');
     bytes_append_text(out, http_status_reason(status));
@@ -146,7 +146,9 @@ static void make_head(struct http_request *r, int status, enum reply_framing fra
     if (!r->body.is_whole || framing == FRAMING_UNTIL_CLOSE)
         r->reply.closes = true;
     bytes_reset(out);
-    append_status_line(out, status);
+    if (!r->reply.is_probed)
+        bytes_append_text(out, STATUS_LINE_START);
+    append_status(out, status);
     append_line(out, "Date", date_of(r->thread));
     if (r->reply.closes)
         append_line(out, "Connection", "close");
@@ -230,6 +232,17 @@ void http_reply_end(struct http_request *r)
 void http_reply_break_off(struct http_request *r)
 {
     r->reply.closes = true;
+}
+
+void http_reply_probe(struct http_request *r)
+{
+    CHECK(r->deferral != NULL);
+    CHECK(http_reply_status(r) == 0);
+    if (r->reply.is_probed || !http_request_is_half_closed(r))
+        return;
+    r->reply.is_probed = true;
+    client_write(r->client, view_of_text(STATUS_LINE_START));
+    http_request_wake(r);
 }
 
 bool http_reply_flush(struct http_request *r)

@@ -40,6 +40,11 @@ void http_reply_end(struct http_request *r);
 /* Closes the connection without the last chunk, so that the client sees that a part is missing. */
 void http_reply_break_off(struct http_request *r);
 
+/* In the event loop, while a deferred request has no answer. A client that has closed its side may
+ * still read, or may have gone. This sends it the bytes with which every answer begins. If it has
+ * gone, its reset then abandons the request. */
+void http_reply_probe(struct http_request *r);
+
 /* ---- questions ---- */
 
 /* The status of the answer; 0: it has not begun. */

@@ -26,6 +26,7 @@ static const char *const header_names[HEADERS] = {
     [HEADER_ORIGIN] = "Origin",
     [HEADER_AUTHORIZATION] = "Authorization",
     [HEADER_SEC_FETCH_SITE] = "Sec-Fetch-Site",
+    [HEADER_GRPC_TIMEOUT] = "Grpc-Timeout",
     [HEADER_LOCATION] = "Location",
     [HEADER_WWW_AUTHENTICATE] = "WWW-Authenticate",
 };

@@ -29,6 +29,7 @@ enum http_header {
     HEADER_ORIGIN,
     HEADER_AUTHORIZATION,
     HEADER_SEC_FETCH_SITE,
+    HEADER_GRPC_TIMEOUT,
     HEADER_LOCATION,
     HEADER_WWW_AUTHENTICATE /* of these only the one with the scheme "Raftd" (secret.h) */
 };

@@ -2,14 +2,12 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "base/err.h"
 #include "store/kv_private.h"
 #include "store/kv_txn.h"
 #include "wire/txn.h"
 
 #define LMDB_KEY_MAX 511u
-#define READ_MS      30000 /* a read transaction keeps old pages from reuse */
 
 static_assert(RECORD_KEY_MAX + 8 <= LMDB_KEY_MAX, "a key must fit into LMDB's");
 
@@ -199,21 +197,16 @@ int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record 
 
 /* ---- struct kv_tables, for transactions that only read ---- */
 
-#define FINDS_PER_LOOK 1024u /* between two looks at the clock */
+#define FIND_WORK 512u /* finding a record takes as long as checking some hundred bytes of it */
 
 struct reading {
     struct kv_read_txn *txn;
     uint64_t lease; /* ranges have only the keys of this lease; 0: they have all keys */
-    uint64_t until_ms, finds;
+    struct budget *budget;
 };
 
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static int find_record(const struct reading *r, struct view key, unsigned flags, struct record *out)
 {
-    struct reading *r = context;
-
-    r->finds++;
-    if (r->finds % FINDS_PER_LOOK == 0 && clock_now_ms() > r->until_ms)
-        return ERR_TIMEOUT;
     if ((flags & KV_FIND_FROM) == 0)
         return kv_read_txn_get(r->txn, key, out);
     if (r->lease != 0)
@@ -227,28 +220,40 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
     return kv_read_txn_next(r->txn, out);
 }
 
-static int run_steps(struct kv_read_txn *t, struct view steps, uint64_t lease, struct bytes *output,
-                     struct command_result *result)
+static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
-    struct reading reading = {.txn = t, .lease = lease, .until_ms = clock_now_ms() + READ_MS};
+    const struct reading *r = context;
+    const int err = find_record(r, key, flags, out);
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    if (!budget_spend(r->budget, FIND_WORK + (err == 0 ? out->value.size : 0)))
+        return ERR_TIMEOUT;
+    return err;
+}
+
+static int run_steps(struct reading reading, struct view steps, struct bytes *output, struct command_result *result)
+{
     const struct kv_tables tables = {.context = &reading, .find = find};
 
-    return kv_txn_read(&tables, steps, t->state.store_revision, output, result);
+    return kv_txn_read(&tables, steps, reading.txn->state.store_revision, output, result);
 }
 
-int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct bytes *output, struct command_result *result)
+int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
+                    struct command_result *result)
 {
-    return run_steps(t, steps, 0, output, result);
+    return run_steps((struct reading){.txn = t, .budget = budget}, steps, output, result);
 }
 
-int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct bytes *output, struct command_result *result)
+int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
+                       struct command_result *result)
 {
     struct bytes steps = {.limit = ENTRY_PAYLOAD_MAX};
     int err = 0;
 
     CHECK(lease != 0);
     txn_append(&steps, &(struct txn_step){.kind = TXN_READ, .end = TXN_END_OF_KEYS, .limit = TXN_NO_LIMIT});
-    err = run_steps(t, bytes_view(&steps), lease, output, result);
+    err = run_steps((struct reading){.txn = t, .lease = lease, .budget = budget}, bytes_view(&steps), output, result);
     bytes_clear(&steps);
     return err;
 }

@@ -10,6 +10,7 @@
 
 #include <stdatomic.h>
 
+#include "base/budget.h"
 #include "base/bytes.h"
 #include "base/err.h"
 #include "raft/raft.h"
@@ -208,9 +209,12 @@ int kv_read_txn_next(struct kv_read_txn *t, struct record *out);
 /* The first record with a time to live whose key is not less than `from`; errors as above. */
 int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out);
 
-/* Runs a client's transaction that only reads (kv_txn_read). ERR_TIMEOUT after 30 s. */
-int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct bytes *output, struct command_result *result);
+/* Runs a client's transaction that only reads (kv_txn_read). Each record costs its
+ * size and a little more. ERR_TIMEOUT: the budget allows no more. */
+int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
+                    struct command_result *result);
 /* The same for one READ, without values, of all keys that have this lease (not 0). */
-int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct bytes *output, struct command_result *result);
+int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
+                       struct command_result *result);
 
 #endif

@@ -524,22 +524,24 @@ bool service_follows(struct node *n)
 
 /* ---- for etcd's API: no other members, no leases, no read transactions ---- */
 
-void service_read_steps(struct node *n, uint64_t index, struct view steps, struct bytes *output,
+void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
                         struct service_result *r)
 {
-    (void)n, (void)index, (void)steps, (void)output;
+    (void)n, (void)index, (void)steps, (void)budget, (void)output;
     r->code = SERVICE_BUSY;
 }
 
-void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct bytes *output, struct service_result *r)
+void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
+                         struct service_result *r)
 {
-    (void)n, (void)index, (void)lease, (void)output;
+    (void)n, (void)index, (void)lease, (void)budget, (void)output;
     r->code = SERVICE_BUSY;
 }
 
-void service_read_hash(struct node *n, uint64_t index, uint64_t *hash, struct service_result *r)
+void service_read_hash(struct node *n, uint64_t index, const struct budget *budget, uint64_t *hash,
+                       struct service_result *r)
 {
-    (void)n, (void)index;
+    (void)n, (void)index, (void)budget;
     *hash = 0;
     r->code = SERVICE_BUSY;
 }

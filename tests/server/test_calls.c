@@ -127,6 +127,7 @@ START_TEST(a_barrier_gives_the_revision_and_the_index_for_further_reads)
 {
     struct node *follower = NULL;
     uint64_t revision = 0, hash = 0, hash_of_leader = 0;
+    struct budget budget;
 
     start_three();
     follower = servers[1].node;
@@ -142,10 +143,11 @@ START_TEST(a_barrier_gives_the_revision_and_the_index_for_further_reads)
     ck_assert(!record_exists(&result.found));
 
     result.store_revision = 0;
-    service_read_hash(follower, result.stamp.index, &hash, &result);
+    budget = budget_unlimited();
+    service_read_hash(follower, result.stamp.index, &budget, &hash, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     ck_assert_uint_eq(result.store_revision, revision);
-    service_read_hash(servers[0].node, revision, &hash_of_leader, &result);
+    service_read_hash(servers[0].node, revision, &budget, &hash_of_leader, &result);
     ck_assert_uint_ne(hash, 0);
     ck_assert_uint_eq(hash, hash_of_leader);
     for (unsigned i = 0; i < 3; i++)

@@ -415,15 +415,19 @@ static const char *output_of(const struct changes *changes, const struct command
 
 static const char *read_leased(struct kv_read_txn *v, uint64_t lease)
 {
+    struct budget budget = budget_unlimited();
+
     bytes_reset(&output);
-    ck_assert_int_eq(kv_read_txn_leased(v, lease, &output, &result), 0);
+    ck_assert_int_eq(kv_read_txn_leased(v, lease, &budget, &output, &result), 0);
     return as_text(bytes_view(&output));
 }
 
 static const char *read_steps(struct kv_read_txn *v, const struct txn_step *steps, size_t count)
 {
+    struct budget budget = budget_unlimited();
+
     bytes_reset(&output);
-    ck_assert_int_eq(kv_read_txn_run(v, encode(steps, count), &output, &result), 0);
+    ck_assert_int_eq(kv_read_txn_run(v, encode(steps, count), &budget, &output, &result), 0);
     return as_text(bytes_view(&output));
 }
 

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/address.h"
+#include "base/budget.h"
 #include "base/bytes.h"
 #include "base/histogram.h"
 #include "base/profile.h"
@@ -185,16 +186,18 @@ bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint
 void service_scan_close(struct service_scan *s, bool *complete);
 
 /* These three wait until the store has published the applied entry `index`, and then read it in one
- * read transaction. They set code, text and store_revision of *r; UNKNOWN: it took too long. The
- * first two also set r->applied, and append to *output (wire/txn_output.h). */
+ * read transaction. They set code, text and store_revision of *r; UNKNOWN: the budget allows no
+ * more, or the wait has lasted until SERVICE_DEADLINE_MS after the request. The first two also set
+ * r->applied, and append to *output (wire/txn_output.h). */
 /* Runs steps (wire/txn.h) that have no PUT and no DELETE. */
-void service_read_steps(struct node *n, uint64_t index, struct view steps, struct bytes *output,
+void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
                         struct service_result *r);
 /* Reads the keys that have this lease (not 0), as one range without values. */
-void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct bytes *output,
+void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
                          struct service_result *r);
 /* Reads the sum of the hashes of all records. */
-void service_read_hash(struct node *n, uint64_t index, uint64_t *hash, struct service_result *r);
+void service_read_hash(struct node *n, uint64_t index, const struct budget *budget, uint64_t *hash,
+                       struct service_result *r);
 
 /* Until a key that was read expires, at once. Errors as of a write: only a leader knows it. */
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);

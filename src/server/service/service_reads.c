@@ -33,14 +33,14 @@ enum service_code service_of_store(struct node *n, int err, struct view key, str
 
 /* Opens a read transaction that shows the applied entry `index`. ERR_TIMEOUT: the applier has not
  * published it in time. */
-static int open_at(struct node *n, raft_index index, struct kv_read_txn **out)
+static int open_at(struct node *n, raft_index index, const struct budget *budget, struct kv_read_txn **out)
 {
-    raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
+    raft_time until = budget->asked_ms + SERVICE_DEADLINE_MS;
     struct shared *s = node_lock(n);
     bool is_published = false;
 
     s->store.wanted = MAX(s->store.wanted, index); /* has the applier commit soon */
-    while (s->store.published < index && clock_now_ms() < until)
+    while (s->store.published < index && clock_now_ms() < until && !budget_has_ended(budget))
         node_pause(n, s, clock_now_ms() + 1);
     is_published = s->store.published >= index;
     node_unlock(n, &s);
@@ -61,31 +61,33 @@ static void end_read(struct node *n, struct kv_read_txn *t, int err, struct serv
         r->code = service_of_store(n, err, view_of(NULL, 0), r);
 }
 
-void service_read_steps(struct node *n, uint64_t index, struct view steps, struct bytes *output,
+void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
                         struct service_result *r)
 {
     struct kv_read_txn *t = NULL;
-    int err = open_at(n, index, &t);
+    int err = open_at(n, index, budget, &t);
 
     if (err == 0)
-        err = kv_read_txn_run(t, steps, output, &r->applied);
+        err = kv_read_txn_run(t, steps, budget, output, &r->applied);
     end_read(n, t, err, r);
 }
 
-void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct bytes *output, struct service_result *r)
+void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
+                         struct service_result *r)
 {
     struct kv_read_txn *t = NULL;
-    int err = open_at(n, index, &t);
+    int err = open_at(n, index, budget, &t);
 
     if (err == 0)
-        err = kv_read_txn_leased(t, lease, output, &r->applied);
+        err = kv_read_txn_leased(t, lease, budget, output, &r->applied);
     end_read(n, t, err, r);
 }
 
-void service_read_hash(struct node *n, uint64_t index, uint64_t *hash, struct service_result *r)
+void service_read_hash(struct node *n, uint64_t index, const struct budget *budget, uint64_t *hash,
+                       struct service_result *r)
 {
     struct kv_read_txn *t = NULL;
-    int err = open_at(n, index, &t);
+    int err = open_at(n, index, budget, &t);
 
     if (err == 0)
         *hash = kv_read_txn_records_hash(t);
