@@ -271,7 +271,7 @@ libetcd_a_SOURCES = \
 	src/etcd/etcd.c src/etcd/etcd.h \
 	src/etcd/forward.c src/etcd/forward.h \
 	src/etcd/gateway.c \
-	src/etcd/grpc.c \
+	src/etcd/grpc.c src/etcd/grpc.h \
 	src/etcd/health.c src/etcd/health.h \
 	src/etcd/json_numbers.c src/etcd/json_numbers.h \
 	src/etcd/key_range.c src/etcd/key_range.h \

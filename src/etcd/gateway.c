@@ -1,7 +1,7 @@
-/* etcd's JSON gateway, in HTTP/1.1: POST /v3/SERVICE/METHOD is one rpc with one request. A stream
- * of responses is a line of JSON for each. All of it runs in the event loop.
+/* etcd's JSON gateway, in HTTP/1.1: POST /v3/SERVICE/METHOD is one rpc, with all its requests in
+ * the body. A stream of responses is a line of JSON for each. All of it runs in the event loop.
  *
- * /version and /health are here, too. */
+ * /version and /health are here, too, and the refusal of gRPC's own paths. */
 #include <sys/param.h>
 
 #include "api_common/answer.h"
@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "etcd/etcd.h"
+#include "etcd/grpc.h"
 #include "etcd/message_json.h"
 #include "etcd/methods.h"
 #include "etcd/transport.h"
@@ -172,6 +173,8 @@ static bool tick(struct http_request *request)
 /* Values are in base64, and names and quotes take more than the tags of protobuf. */
 static uint64_t body_max(const struct http_request *request)
 {
+    if (grpc_is_path(request->head.path)) /* it is refused, and the body of a stream has no end */
+        return 0;
     return 2 * rpc_request_max(request->context);
 }
 
@@ -185,10 +188,34 @@ static void refuse_partial_body(struct http_request *request, struct rpc *r)
         rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
 }
 
-/* Appends the request in protobuf, or fails the rpc. */
-static void convert_body(struct http_request *request, struct rpc *r, struct bytes *out)
+static int add_one_request(struct rpc *r, struct view json, struct why *why)
+{
+    struct bytes message = {.limit = BYTES_NO_LIMIT};
+    const int err = message_from_json(r->method->request, json, &message, why);
+
+    if (err == 0)
+        rpc_add_request(r, bytes_view(&message));
+    bytes_clear(&message);
+    return err;
+}
+
+static int add_many_requests(struct rpc *r, struct view json, struct why *why)
+{
+    struct bytes list = {.limit = BYTES_NO_LIMIT};
+    const int err = message_list_from_json(r->method->request, json, &list, why);
+    struct view rest = bytes_view(&list), message;
+
+    while (err == 0 && pb_take(&rest, &message))
+        rpc_add_request(r, message);
+    bytes_clear(&list);
+    return err;
+}
+
+/* Gives the rpc its requests, or fails it. */
+static void convert_body(struct http_request *request, struct rpc *r)
 {
     struct why why;
+    int err = 0;
 
     if (!request->body.is_whole) {
         refuse_partial_body(request, r);
@@ -196,8 +223,25 @@ static void convert_body(struct http_request *request, struct rpc *r, struct byt
     }
     if (!rpc_admit(r)) /* before the work of parsing */
         return;
-    if (message_from_json(r->method->request, request->body.received, out, &why) != 0)
+    if (r->method->shape == RPC_BOTH_WAYS)
+        err = add_many_requests(r, request->body.received, &why);
+    else
+        err = add_one_request(r, request->body.received, &why);
+    if (err != 0)
         rpc_fail(r, GRPC_INVALID, why.text);
+}
+
+static void read_metadata(const struct http_request *request, struct rpc *r)
+{
+    static const enum http_header with_token[] = {HEADER_AUTHORIZATION, HEADER_METADATA_TOKEN,
+                                                  HEADER_METADATA_AUTHORIZATION};
+    const struct view *headers = request->head.fields.headers;
+
+    for (size_t i = 0; i < sizeof with_token / sizeof with_token[0] && !r->caller.has_token; i++)
+        if (headers[with_token[i]].data != NULL)
+            rpc_set_credentials(r, headers[with_token[i]]);
+    r->caller.needs_leader = view_equal(headers[HEADER_METADATA_HASLEADER], view_of_text("true"));
+    rpc_set_timeout(r, headers[HEADER_GRPC_TIMEOUT]);
 }
 
 static void start_rpc(struct http_request *request, struct view method_path)
@@ -208,22 +252,19 @@ static void start_rpc(struct http_request *request, struct view method_path)
     static const struct http_deferral for_watch = {
         .abandon = close_rpc, .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};
     struct rpc *r = rpc_new(request->context, &transport, request);
-    struct bytes message = {.limit = BYTES_NO_LIMIT};
     bool is_watch;
 
     request->state = r;
     r->caller.address = http_request_address(request);
     rpc_set_method(r, method_of_gateway_path(method_path), method_path);
-    if (http_request_header(request, HEADER_AUTHORIZATION) != NULL)
-        rpc_set_credentials(r, request->head.fields.headers[HEADER_AUTHORIZATION]);
-    rpc_set_timeout(r, request->head.fields.headers[HEADER_GRPC_TIMEOUT]);
-    convert_body(request, r, &message);
+    read_metadata(request, r);
+    convert_body(request, r);
     is_watch = r->method != NULL && r->method->is_watch;
     if (is_watch && http_request_is_half_closed(request))
         rpc_fail(r, GRPC_INVALID, "a watch needs a connection that is open both ways");
     http_request_defer(request, is_watch ? &for_watch : &for_rpc);
-    rpc_submit(r, bytes_view(&message));
-    bytes_clear(&message);
+    r->input.has_ended = true;
+    rpc_advance(r);
 }
 
 /* ---- paths ---- */
@@ -253,7 +294,9 @@ static bool claims(struct view path)
 {
     struct view rest;
 
-    return split_method_path(path, &rest) || is_version_path(path) || view_equal(path, view_of_text("/health"));
+    if (split_method_path(path, &rest) || grpc_is_path(path))
+        return true;
+    return is_version_path(path) || view_equal(path, view_of_text("/health"));
 }
 
 static void answer_version(struct http_request *request)
@@ -301,6 +344,8 @@ static void serve(struct http_request *request)
         return;
     if (split_method_path(request->head.path, &method_path))
         serve_method(request, method_path);
+    else if (grpc_is_path(request->head.path))
+        grpc_refuse_http1(request);
     else
         serve_probe(request);
 }

@@ -1,18 +1,23 @@
 /* gRPC: each stream of HTTP/2 is one rpc. Its path names the method, its body has the messages in
  * frames, and its trailers have the status. A request that is not of gRPC is told to use HTTP/1.1,
  * where the plain API is. */
+#include "etcd/grpc.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "api_common/answer.h"
 #include "api_common/request_end.h"
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "etcd/etcd.h"
 #include "etcd/methods.h"
 #include "etcd/transport.h"
 #include "front/http2.h"
+#include "front/reply.h"
 
 #define CONTENT_TYPE "application/grpc"
 #define HEAD_FIELDS  2
@@ -20,8 +25,17 @@
 struct grpc_stream {
     struct http2_stream *stream;
     struct rpc *rpc;
+    bool is_post;
     bool has_content_type; /* that of gRPC */
 };
+
+/* Other subtypes, such as +json and -web, have other bytes in their bodies. */
+static bool is_content_type(struct view value)
+{
+    const struct view type = text_trim(text_cut(&value, ';'), " \t");
+
+    return text_equals_in_any_case(type, CONTENT_TYPE) || text_equals_in_any_case(type, CONTENT_TYPE "+proto");
+}
 
 /* ---- the answer ---- */
 
@@ -150,8 +164,10 @@ static void on_header(void *state, const char *name, struct view value)
 
     if (strcmp(name, ":path") == 0 && !has_path(r))
         rpc_set_method(r, method_of_grpc_path(value), value);
+    else if (strcmp(name, ":method") == 0)
+        s->is_post = view_equal(value, view_of_text("POST"));
     else if (strcmp(name, "content-type") == 0)
-        s->has_content_type = view_starts_with(value, view_of_text(CONTENT_TYPE));
+        s->has_content_type = is_content_type(value);
     else if (names_token && !r->caller.has_token)
         rpc_set_credentials(r, value);
     else if (strcmp(name, "grpc-timeout") == 0)
@@ -171,7 +187,7 @@ static void on_received(void *state, bool request_has_ended)
 {
     struct grpc_stream *s = state;
 
-    if (!s->has_content_type || !has_path(s->rpc)) {
+    if (!s->is_post || !s->has_content_type || !has_path(s->rpc)) {
         http2_refuse(s->stream);
         return;
     }
@@ -203,3 +219,37 @@ const struct http2_protocol etcd_grpc_protocol = {
     .tick = on_tick,
     .close = on_close,
 };
+
+/* ---- in HTTP/1.1 ---- */
+
+#define NEEDS_HTTP2 "gRPC needs HTTP/2, but this call came in HTTP/1.1: have the proxy offer h2 alone (ALPN)"
+
+bool grpc_is_path(struct view path)
+{
+    static const char *const packages[] = {"/etcdserverpb.", "/grpc.health.", "/v3lockpb.", "/v3electionpb."};
+
+    for (size_t i = 0; i < sizeof packages / sizeof packages[0]; i++)
+        if (view_starts_with(path, view_of_text(packages[i])))
+            return true;
+    return false;
+}
+
+/* With TLS raftd chooses HTTP/1.1 if it is offered, because the plain API needs that. So a proxy
+ * that offers both protocols sends its calls here. */
+void grpc_refuse_http1(struct http_request *request)
+{
+    const struct view *headers = request->head.fields.headers;
+
+    if (request->head.method != METHOD_POST || !is_content_type(headers[HEADER_CONTENT_TYPE])) {
+        answer_error(request, 404, "no_such_path",
+                     "no such path: those of gRPC take only a POST of " CONTENT_TYPE " in HTTP/2");
+        return;
+    }
+    http_reply_number(request, "grpc-status", GRPC_UNIMPLEMENTED);
+    http_reply_header(request, "grpc-message", "raftd: " NEEDS_HTTP2);
+    /* Libraries of gRPC send this header. They show the message only for 200 without a body. */
+    if (headers[HEADER_TE].data != NULL)
+        answer_send(request, &(struct answer){.status = 200, .type = CONTENT_TYPE});
+    else
+        answer_error(request, 505, "bad_request", NEEDS_HTTP2);
+}

@@ -215,9 +215,14 @@ void rpc_add_input(struct rpc *r, struct view frames)
     bytes_append(&r->input.frames, frames.data, frames.size);
 }
 
-void rpc_submit(struct rpc *r, struct view request)
+void rpc_add_request(struct rpc *r, struct view request)
 {
     rpc_append_frame(&r->input.frames, request);
+}
+
+void rpc_submit(struct rpc *r, struct view request)
+{
+    rpc_add_request(r, request);
     r->input.has_ended = true;
     rpc_advance(r);
 }

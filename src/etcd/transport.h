@@ -58,6 +58,8 @@ bool rpc_admit(struct rpc *r);
 size_t rpc_request_max(const struct etcd *e); /* bytes of one request in protobuf */
 /* Adds bytes of requests in the frames of gRPC. */
 void rpc_add_input(struct rpc *r, struct view frames);
+/* Adds one request, without a frame. */
+void rpc_add_request(struct rpc *r, struct view request);
 /* Adds the only request, without a frame, and advances. */
 void rpc_submit(struct rpc *r, struct view request);
 /* Appends a message with the five bytes that gRPC puts before it. */

@@ -124,7 +124,7 @@ static void answer_progress(struct watch_stream *s)
     while (feed_has_more)
         feed_has_more = feed_advance(feed);
 
-    /* A turn may free its watch, or move it to the end of the list, where it gets another turn. */
+    /* A turn may free its watch. */
     w = TAILQ_FIRST(&s->watches);
     while (w != NULL) {
         struct range_watch *next = TAILQ_NEXT(w, link);

@@ -26,7 +26,11 @@ static const char *const header_names[HEADERS] = {
     [HEADER_ORIGIN] = "Origin",
     [HEADER_AUTHORIZATION] = "Authorization",
     [HEADER_SEC_FETCH_SITE] = "Sec-Fetch-Site",
+    [HEADER_TE] = "TE",
     [HEADER_GRPC_TIMEOUT] = "Grpc-Timeout",
+    [HEADER_METADATA_TOKEN] = "Grpc-Metadata-Token",
+    [HEADER_METADATA_AUTHORIZATION] = "Grpc-Metadata-Authorization",
+    [HEADER_METADATA_HASLEADER] = "Grpc-Metadata-Hasleader",
     [HEADER_LOCATION] = "Location",
     [HEADER_WWW_AUTHENTICATE] = "WWW-Authenticate",
 };

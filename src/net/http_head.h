@@ -29,7 +29,11 @@ enum http_header {
     HEADER_ORIGIN,
     HEADER_AUTHORIZATION,
     HEADER_SEC_FETCH_SITE,
+    HEADER_TE,
     HEADER_GRPC_TIMEOUT,
+    HEADER_METADATA_TOKEN, /* these three have the metadata of gRPC, for etcd's gateway */
+    HEADER_METADATA_AUTHORIZATION,
+    HEADER_METADATA_HASLEADER,
     HEADER_LOCATION,
     HEADER_WWW_AUTHENTICATE /* of these only the one with the scheme "Raftd" (secret.h) */
 };

@@ -74,6 +74,8 @@ def a_member_without_a_leader_serves_only_what_needs_none():
             fails(14, "no leader", next, impatient)
             fails(14, "no leader", strict.get, key, serializable=True)
             fails(14, "no leader", strict.watch, key=key)
+            same([plain(port, "POST", "/v3/maintenance/status", b"{}", {"Grpc-Metadata-Hasleader": value}).status
+                  for value in ["true", "false"]], [503, 200])
             same(c.get(key, serializable=True).value, b"before")
             same(len(c.members().members), 3)
             same(c.raw("/grpc.health.v1.Health/Check", b""), b"\x08\x02")

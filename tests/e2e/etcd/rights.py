@@ -38,6 +38,13 @@ def calls_need_a_token(client):
     assert client(follower(), token="Bearer " + token("monitor")).status().leader
 
 
+@case()
+def the_gateway_takes_a_token_as_metadata():
+    for name in ["Grpc-Metadata-Token", "grpc-metadata-authorization"]:
+        same([plain(follower(), "POST", "/v3/maintenance/status", b"{}", {name: token(user)}).status
+              for user in ["monitor", "stranger"]], [200, 401])
+
+
 @case(Grpc, Gateway)
 def rights_cover_each_key_and_range(client):
     admin, web, reader, monitor = login(client, "admin", "web", "reader", "monitor")

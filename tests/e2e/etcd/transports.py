@@ -24,9 +24,9 @@ def frame(kind, flags, stream, payload=b""):
     return struct.pack(">IBBI", len(payload), kind, flags, stream)[1:] + payload
 
 
-def head(stream, path, content_type="application/grpc"):
-    fields = {":method": "POST", ":scheme": "http", ":authority": "localhost", ":path": path,
-              "content-type": content_type}
+def head(stream, path, content_type="application/grpc", method="POST", **more):
+    fields = {":method": method, ":scheme": "http", ":authority": "localhost", ":path": path,
+              "content-type": content_type, **more}
     return frame(HEADERS, END_HEADERS, stream,
                  "".join(f"\0{len(name):c}{name}{len(value):c}{value}" for name, value in fields.items()).encode())
 
@@ -80,6 +80,19 @@ def the_gateway_takes_each_prefix_and_spelling():
     for line_end in ["\n", "\r\n"]:
         c.set(p, base64.encodebytes(bytes(range(256))).decode().replace("\n", line_end))
         same(c.get(p).value, bytes(range(256)))
+
+
+@case()
+def the_body_of_a_stream_may_have_several_requests():
+    def results(path, *requests):
+        body = b"\n".join(to_json(request) for request in requests)
+        return [json.loads(line)["result"] for line in plain(follower(), "POST", path, body).body.splitlines()]
+
+    lease = Gateway(follower()).grant(TTL=600).ID
+    same([r.get("TTL") for r in results("/v3/lease/keepalive", dict(ID=lease), dict(ID=404))], ["600", None])
+    watches = results("/v3/watch", *[dict(create_request=dict(key=fresh(), watch_id=i)) for i in [1, 2]],
+                      *[dict(cancel_request=dict(watch_id=i)) for i in [2, 1]])
+    same([(r["watch_id"], "canceled" in r) for r in watches], [("1", False), ("2", False), ("2", True), ("1", True)])
 
 
 @case()
@@ -201,6 +214,42 @@ def http2_carries_only_grpc_in_frames_of_any_size():
     h.send(frame(DATA, 0, 0, b"no stream"))
     h.await_frame(GOAWAY, 0)
     same(h.input.read(), b"")
+
+
+@case()
+def only_a_post_of_grpc_within_its_timeout_writes():
+    h, key, streams = Http2(leader()), fresh(), iter(range(1, 100, 2))
+
+    def put(**how):
+        stream = next(streams)
+        h.send(head(stream, "/etcdserverpb.KV/Put", **how) + frame(DATA, END_STREAM, stream, message("Put", key=key)))
+        return stream
+
+    for method in ["GET", "HEAD", "PUT"]:
+        put(method=method)
+    for end in ["+json", "-web", "x"]:
+        put(content_type="application/grpc" + end)
+    put(**{"grpc-timeout": "1n"})
+    for end in ["", "+proto", "; charset=utf-8"]:
+        h.await_frame(DATA, put(content_type="application/grpc" + end))
+    same(Grpc(leader()).get(key).version, 3)
+
+
+@case()
+def a_grpc_call_in_http1_is_told_to_offer_h2_alone():
+    key, headers = fresh(), {"Content-Type": "application/grpc"}
+    call = follower(), "POST", "/etcdserverpb.KV/Put", message("Put", key=key)
+    answer = plain(*call, headers)
+    assert answer.status == 505 and b"offer h2 alone" in answer.body, answer.body
+    same(plain(*call).status, 404)
+    with dial(follower()) as s:  # The body of a stream has no end.
+        s.sendall(b"POST /etcdserverpb.Watch/Watch HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/grpc\r\n"
+                  b"TE: trailers\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n\0\0\0\0\0\r\n")
+        answer = http.client.HTTPResponse(s)
+        answer.begin()
+        same((answer.status, answer.headers["grpc-status"], answer.read()), (200, "12", b""))
+        assert "offer h2 alone" in answer.headers["grpc-message"]
+    same(Grpc(leader()).get(key), None)
 
 
 @case()
