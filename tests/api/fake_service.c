@@ -349,10 +349,10 @@ void service_call_scan_barrier(struct service_call *c, enum service_consistency 
     service_call_barrier(c, consistency);
 }
 
-void service_call_wait(struct service_call *c, struct view key, uint64_t etag, unsigned ms)
+void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms)
 {
     service_call_get(c, key, SERVICE_LINEARIZABLE);
-    c->etag = etag;
+    c->etag = revision;
     c->wait_until = clock_now_ms() + ms;
 }
 
