@@ -442,11 +442,11 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
 /* The index of the first pair of a scan. */
 static size_t first_position(const struct node *n, struct view prefix, struct view after)
 {
-    size_t at = position_of(n, prefix), behind = position_of(n, after);
+    size_t at = position_of(n, prefix), past = position_of(n, after);
 
-    if (after.size > 0 && behind < n->count && view_equal(key_of(&n->pairs[behind]), after))
-        behind++;
-    return behind > at ? behind : at;
+    if (after.size > 0 && past < n->count && view_equal(key_of(&n->pairs[past]), after))
+        past++;
+    return past > at ? past : at;
 }
 
 void service_scan_open(struct node *n, struct view prefix, struct view after, enum service_consistency c,
