@@ -50,6 +50,8 @@ void repeated_read_steps(struct node *n, uint64_t index, struct view steps, stru
 
 static void start_with_endless_range(void)
 {
+    has_end = false;
+    timed_out = 0;
     start_member();
     put(ENDLESS, letters(VALUE_MAX));
 }
