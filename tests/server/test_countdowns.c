@@ -246,6 +246,8 @@ END_TEST
 START_TEST(the_history_forgets_its_oldest_changes)
 {
     static const uint8_t key[COMMAND_KEY_MAX];
+    /* A list takes its struct, its key, and less than 64 bytes more. */
+    const raft_index kept_after = 30000 - HISTORY_BYTES_MAX / (sizeof(struct changes) + sizeof key + 64);
     struct changes *c;
 
     member_open(&m, 1, 3, CLOSED_PORT);
@@ -259,8 +261,9 @@ START_TEST(the_history_forgets_its_oldest_changes)
     }
     ck_assert_ptr_null(history_after(&m.s, 30000 - HISTORY_BYTES_MAX / sizeof key));
     ck_assert_ptr_null(history_after(&m.s, 30000));
-    c = history_after(&m.s, 24000);
-    ck_assert_uint_eq(c->first, 24001);
+    c = history_after(&m.s, kept_after);
+    ck_assert_ptr_nonnull(c);
+    ck_assert_uint_eq(c->first, kept_after + 1);
     changes_unref(c);
     member_destroy(&m);
 }
