@@ -133,7 +133,7 @@ enum rpc_state {
 enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_BACKUPS };
 #define RPC_POOLS (RPC_POOL_BACKUPS + 1)
 
-/* How far an rpc has come. rpc.c owns it. */
+/* How far an rpc has come. rpc.c and the files that make it wait change it. */
 struct rpc_course {
     enum rpc_state state;
     rpc_step *next;         /* after the wait; in RPC_IDLE: to offload when the output has room */

@@ -66,7 +66,7 @@ for verb in 'get a' 'put a b' 'del a' ls 'watch a' 'lock a -- true' 'backup web.
     # shellcheck disable=SC2086 # a list of words
     gives 2 'web may not' -token-file web.token $verb
 done
-behind changes watch web/ -token-file web.token
+in_background changes watch web/ -token-file web.token
 eventually "a watch runs" 10 grep -q web/key changes
 sed -i /^web/d users
 kill -HUP "${pids[@]}"

@@ -83,7 +83,7 @@ stop_writers
 
 # hold NAME SECONDS [SHELL-COMMAND]: `child` is a child of the command that runs under the lock.
 hold() {
-    behind "$1" lock "$1" -ttl "$2" -- sh -c "${3:-:}"'; sleep 600 & echo $!; wait'
+    in_background "$1" lock "$1" -ttl "$2" -- sh -c "${3:-:}"'; sleep 600 & echo $!; wait'
     eventually "the lock $1 is held" 10 [ -s "$1" ]
     child=$(cat "$1")
 }
@@ -125,7 +125,7 @@ exec sleep 600
 EOF
 # works NAME WRAPPER ARGUMENT...: `child` is that work, below the command of raftctl.
 works() {
-    behind "$1" "${@:3}" -- sh -c "$2 sh work.sh; :"
+    in_background "$1" "${@:3}" -- sh -c "$2 sh work.sh; :"
     eventually "the work $1 runs" 10 [ -s "$1" ]
     child=$(cat "$1")
 }
@@ -146,7 +146,7 @@ works watching 'timeout 600' watch lock/deaf
 kill -TERM "$job"
 ends "a watch ends by a signal" 143
 check "after the work of its command" is_gone "$child"
-behind orphan watch lock/deaf -- sh -c 'echo $$; exec sleep 600'
+in_background orphan watch lock/deaf -- sh -c 'echo $$; exec sleep 600'
 eventually "the command of a watch runs" 10 [ -s orphan ]
 kill -KILL "$job"
 eventually "and ends if raftctl is killed" 5 is_gone "$(cat orphan)"
@@ -168,7 +168,7 @@ eventually "the cluster is whole" 10 is_whole
 
 first=$(leader)
 RAFTCTL_SERVERS=$(at "$first"),$RAFTCTL_SERVERS
-behind changes watch w/
+in_background changes watch w/
 eventually "a watch runs at the leader" 10 grep -q w/0 changes
 hold kept $((2 * slow))
 for n in 1 2 3 4; do
@@ -195,9 +195,9 @@ kill9 "$second"
 ends "a lock is lost without a majority" 143
 gives 3 "nothing can be written: no majority.*kv$second for [0-9]+ s.*raftd recover" status
 echo "$said"
-behind read get never -timeout 8
+in_background read get never -timeout 8
 reader=$job
-behind watched watch never -timeout 8
+in_background watched watch never -timeout 8
 gives 3 '^raftctl: no (leader|quorum).*1 of 3 voters' put never x -timeout 4
 ends "a read is given up" 3 "$reader"
 matches "with the option that helps" '^[^?]*-stale reads.*1 of 3 voters' "$(<read.log)"

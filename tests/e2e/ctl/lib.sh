@@ -30,8 +30,8 @@ says() {
     [[ $(ctl "${@:2}" 2>&1) =~ $1 ]]
 }
 
-# behind NAME ARGUMENT...: starts raftctl as process `job`, with its output in NAME and NAME.log.
-behind() {
+# in_background NAME ARGUMENT...: starts raftctl as `job`, with its output in NAME and NAME.log.
+in_background() {
     "$raftctl" "${@:2}" >"$1" 2>"$1.log" &
     job=$!
     helpers+=("$job")

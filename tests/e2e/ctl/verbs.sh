@@ -82,9 +82,9 @@ equals "output that is lost is an error" 74 $?
 # ---- watch ----
 
 ctl put w/old 0
-behind text watch w/
-behind json watch w/ -json
-behind runs watch w/ -- sh -c 'echo "$RAFTD_EVENT $RAFTD_KEY $RAFTD_ETAG"; false'
+in_background text watch w/
+in_background json watch w/ -json
+in_background runs watch w/ -- sh -c 'echo "$RAFTD_EVENT $RAFTD_KEY $RAFTD_ETAG"; false'
 for file in text json runs; do eventually "a watch begins with what exists" 10 grep -q w/old $file; done
 printf 'a\n\0' | ctl put 'w/a b'
 ctl put w/large <large
@@ -108,7 +108,7 @@ gives 0 '^ran it$' lock a -- ./bare it
 gives 2 ttl lock a -ttl 10ms -- true
 gives 1 'no such key' get lock/a
 for n in 1 2 3 4; do
-    behind turn.$n lock a -- sh -c 'mkdir inside && echo $RAFTD_ETAG >>tokens && sleep 0.2 && rmdir inside'
+    in_background turn.$n lock a -- sh -c 'mkdir inside && echo $RAFTD_ETAG >>tokens && sleep 0.2 && rmdir inside'
 done
 for job in "${helpers[@]}"; do ends "each holder is alone" 0; done
 helpers=()
