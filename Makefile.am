@@ -151,6 +151,7 @@ libserver_a_SOURCES = \
 	src/server/state/countdowns.c src/server/state/countdowns.h src/server/tasks/expirer.c \
 	src/server/state/history.c src/server/state/history.h \
 	src/server/state/stall.c src/server/state/stall.h \
+	src/server/state/successor.c src/server/state/successor.h \
 	src/server/state/deliver.c src/server/state/deliver.h \
 	src/server/state/membership.c src/server/state/membership.h \
 	src/server/event.c src/server/event.h \

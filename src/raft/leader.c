@@ -290,6 +290,7 @@ bool raft_progress(const struct raft *r, raft_time now, raft_id peer, struct raf
         .next = p->next,
         .heard = p->heard,
         .active = p->heard != 0 && now < p->heard + r->election_ms,
+        .full = p->full,
     };
     if (p->state == RAFT_NEEDS_SNAPSHOT)
         out->snapshot = p->snapshot.index > r->terms.base.index ? p->snapshot : r->terms.base;

@@ -303,6 +303,7 @@ struct raft_status raft_status(const struct raft *r);
 /* Single fields of it. */
 bool raft_is_leader(const struct raft *r);
 bool raft_is_transferring(const struct raft *r);
+raft_id raft_transfer_target(const struct raft *r); /* 0: it is not transferring */
 raft_id raft_leader(const struct raft *r);
 raft_term raft_current_term(const struct raft *r);
 raft_index raft_last_index(const struct raft *r);
@@ -319,6 +320,7 @@ struct raft_progress {
     raft_index match, next;
     raft_time heard; /* when it last answered; 0: never in this term */
     bool active;     /* within the last election timeout */
+    bool full;       /* its disk has no space, by its last response */
     /* RAFT_NEEDS_SNAPSHOT: it needs a snapshot at this position or later. */
     struct raft_pos snapshot;
 };

@@ -26,6 +26,11 @@ bool raft_is_leader(const struct raft *r)
     return r->role == RAFT_LEADER;
 }
 
+raft_id raft_transfer_target(const struct raft *r)
+{
+    return r->transfer_to;
+}
+
 bool raft_is_transferring(const struct raft *r)
 {
     return r->transfer_to != 0;

@@ -19,6 +19,7 @@
 #include "server/incoming.h"
 #include "server/join/join.h"
 #include "server/start.h"
+#include "server/state/successor.h"
 #include "server/tasks/recorder.h"
 #include "store/kv_store.h"
 #include "store/log_store.h"
@@ -237,8 +238,7 @@ bool node_hand_over(struct node *n, unsigned timeout_ms)
     while (led && has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
     while (led && !has_successor(s) && s->lifecycle.failure == 0 && clock_now_ms() < began + timeout_ms) {
-        if (!raft_is_transferring(s->raft))
-            raft_transfer(s->raft, clock_now_ms(), 0);
+        successor_ask_any(s, clock_now_ms());
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
         led = hears_members(n, s);
     }
@@ -259,7 +259,7 @@ void node_drain(struct node *n, unsigned timeout_ms)
     while (s->requests.waiting > 0 && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
     requests_give_up(s);
-    raft_transfer(s->raft, clock_now_ms(), 0);
+    successor_ask_any(s, clock_now_ms());
     while (raft_is_transferring(s->raft) && s->lifecycle.failure == 0 && clock_now_ms() < until)
         node_pause(n, s, clock_now_ms() + DRAIN_LOOK_MS);
     node_unlock(n, &s);

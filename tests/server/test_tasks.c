@@ -18,6 +18,7 @@
 #include "net/socket.h"
 #include "server/start.h"
 #include "server/state/space.h"
+#include "server/state/successor.h"
 #include "server_test.h"
 #include "wire/message.h"
 #include "wire/txn.h"
@@ -223,6 +224,32 @@ START_TEST(an_event_loop_that_makes_no_turn_is_a_stall)
     }
     let_timer_look(STALL_MS / STALL_LOOK_MS);
     ck_assert(stall_is_noticed(&m.s));
+    member_destroy(&m);
+}
+END_TEST
+
+/* Neither follower takes over, as if both were stalled. Returns the one that was asked. */
+static raft_id ask_in_vain(void)
+{
+    raft_id asked;
+
+    deliver_ack(&m, 2, status_of(&m).last);
+    deliver_ack(&m, 3, status_of(&m).last);
+    successor_ask_any(&m.s, m.now);
+    asked = raft_transfer_target(m.s.raft);
+    m.now += ELECTION_MS;
+    deliver_ack(&m, 2, status_of(&m).last);
+    raft_tick(m.s.raft, m.now);
+    ck_assert(!raft_is_transferring(m.s.raft));
+    return asked;
+}
+
+START_TEST(a_leader_that_has_asked_in_vain_asks_the_others_in_turn)
+{
+    lead_with_entries(&m, 1);
+    ck_assert_uint_eq(ask_in_vain(), 2);
+    ck_assert_uint_eq(ask_in_vain(), 3);
+    ck_assert_uint_eq(ask_in_vain(), 2);
     member_destroy(&m);
 }
 END_TEST
@@ -897,8 +924,8 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           the_timer_promotes_learners, outdated_housekeeping_is_dropped,
           one_write_takes_all_entries_that_came_meanwhile, large_entries_are_written_a_few_at_a_time,
           a_write_that_does_not_end_is_a_stall, an_event_loop_that_makes_no_turn_is_a_stall,
-          a_late_write_does_not_make_its_successor_durable, a_full_disk_is_tried_again,
-          the_applier_answers_with_results, ranges_are_read_only_for_a_client_that_waits,
+          a_leader_that_has_asked_in_vain_asks_the_others_in_turn, a_late_write_does_not_make_its_successor_durable,
+          a_full_disk_is_tried_again, the_applier_answers_with_results, ranges_are_read_only_for_a_client_that_waits,
           the_applier_reads_what_left_memory, a_full_store_is_tried_again,
           a_small_store_has_space_for_all_accepted_writes, a_stop_leaves_the_backlog_in_the_log,
           the_applier_notices_our_removal, an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,

@@ -59,6 +59,7 @@ SIM_TASKS = \
 	src/server/state/request.c src/server/state/changeover.c \
 	src/server/state/countdowns.c src/server/state/history.c src/server/tasks/expirer.c \
 	src/server/state/stall.c \
+	src/server/state/successor.c \
 	src/server/tasks/sender.c \
 	src/server/incoming.c \
 	src/server/start.c \

@@ -17,6 +17,7 @@
 #include "server/service/service_private.h"
 #include "server/state/deliver.h"
 #include "server/state/reconfig.h"
+#include "server/state/successor.h"
 
 #define RETRY_MS    5    /* between two attempts of a reconfiguration that has to wait */
 #define IDENTITY_MS 1000 /* for a server to tell its identity */
@@ -46,7 +47,10 @@ static enum service_code transfer(struct node *n, struct shared *s, const char *
         return SERVICE_OK;
     if (!shared_has_other_voter(s))
         return reconfig_refuse(r, SERVICE_CONFLICT, "there is no other voter");
-    raft_transfer(s->raft, clock_now_ms(), m != NULL ? m->id : 0);
+    if (m != NULL)
+        successor_ask(s, clock_now_ms(), m->id);
+    else
+        successor_ask_any(s, clock_now_ms());
     while (wait_a_little(n, s, until)) {
         if (!raft_is_leader(s->raft) && raft_leader(s->raft) != 0)
             return SERVICE_OK;

@@ -36,7 +36,7 @@ struct peer {
     /* When the sender looks for something to send, even if not woken; 0: never; it alone. */
     raft_time look_at;
     raft_time heard_at; /* when its last message came; 0: none yet; receivers */
-    /* When this member last began to hand leadership to it; 0: never; the timer. */
+    /* When this member last began to hand leadership to it; 0: never (successor.h). */
     raft_time asked_to_lead_at;
     /* The address was found by an option (join.c); cleared when it does not answer there. */
     bool found;

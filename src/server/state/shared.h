@@ -130,6 +130,7 @@ struct shared {
         raft_time silence_logged;
         /* This leader's housekeeping waits until then after a failed proposal; 0: now. */
         raft_time housekeeping_at;
+        raft_term transfer_term; /* in which this member last began a transfer (successor.h) */
         /* Grows with each voter that a greeted member is told of (deliver.c). */
         unsigned named;
         raft_time absurd_logged_at; /* no line about a peer's absurd term before that; receivers */

@@ -13,6 +13,7 @@
 #include "server/state/reconfig.h"
 #include "server/state/shared.h"
 #include "server/state/stall.h"
+#include "server/state/successor.h"
 #include "store/kv_store.h"
 #include "wire/command.h"
 #include "wire/entry.h"
@@ -158,86 +159,18 @@ static void plan_config(struct shared *s, raft_time now, struct housekeeping *ou
 
 /* ---- handing leadership over ---- */
 
-static bool is_being_replaced(const struct shared *s, raft_id id)
-{
-    for (unsigned i = 0; i < s->membership.latest.count; i++)
-        if (s->membership.latest.list[i].replaces == id)
-            return true; /* at once, or when the other one has caught up */
-    return false;
-}
-
-/* A leader whose store is quarantined needs a successor whose store is not. Any other leader passes
- * over members that are about to be replaced, which would only hand over again. */
-static bool may_succeed(const struct shared *s, const struct member *m)
-{
-    if (m->id == s->self.id || m->role != RAFT_VOTER)
-        return false;
-    if (integrity_is_quarantined(s))
-        return !integrity_needs_snapshot(s, peer_find(s, m->id));
-    return !is_being_replaced(s, m->id);
-}
-
-struct successor {
-    raft_id id; /* 0: none */
-    raft_time asked_at;
-    raft_index match;
-};
-
-/* A stalled member refuses to take over, which the leader cannot know. So it asks each in turn, and
- * of those that it has never asked first the one with the longest log. */
-static bool is_better(struct successor a, struct successor b)
-{
-    if (b.id == 0)
-        return true;
-    if (a.asked_at != b.asked_at)
-        return a.asked_at < b.asked_at;
-    return a.match > b.match;
-}
-
-/* The best of the active voters that may succeed; 0: there is none. */
-static raft_id best_successor(const struct shared *s, raft_time now)
-{
-    struct successor best = {.id = 0};
-
-    for (unsigned i = 0; i < s->membership.latest.count; i++) {
-        const struct member *m = &s->membership.latest.list[i];
-        const struct peer *p = peer_find(s, m->id);
-        struct raft_progress progress;
-        struct successor next;
-
-        if (!raft_progress(s->raft, now, m->id, &progress) || !progress.active)
-            continue;
-        if (p == NULL || !may_succeed(s, m))
-            continue;
-        next = (struct successor){.id = m->id, .asked_at = p->asked_to_lead_at, .match = progress.match};
-        if (is_better(next, best))
-            best = next;
-    }
-    return best.id;
-}
-
-/* With the target 0 the core chooses the successor. */
-static void transfer(struct shared *s, raft_time now, raft_id target)
-{
-    struct peer *p = target != 0 ? peer_slot(s, target) : NULL;
-
-    if (p != NULL && !raft_is_transferring(s->raft))
-        p->asked_to_lead_at = now;
-    raft_transfer(s->raft, now, target);
-}
-
 static void hand_over(struct shared *s, raft_time now)
 {
-    const raft_id best = best_successor(s, now);
+    const raft_id best = successor_best(s, now);
 
     s->leader.housekeeping_at = now + HAND_OVER_RETRY_MS;
     if (integrity_is_quarantined(s)) {
         if (best != 0) /* else it waits for one */
-            transfer(s, now, best);
+            successor_ask(s, now, best);
     } else if (raft_target_with_room(s->raft) != 0 && !stall_is_noticed(s)) {
-        transfer(s, now, 0); /* the core knows which voters have disk space */
+        successor_ask_any(s, now);
     } else {
-        transfer(s, now, best);
+        successor_ask(s, now, best);
     }
 }
 

@@ -1,0 +1,90 @@
+#include "server/state/successor.h"
+
+#include "server/state/integrity.h"
+#include "server/state/peers.h"
+#include "server/state/shared.h"
+#include "wire/members.h"
+
+static bool is_being_replaced(const struct shared *s, raft_id id)
+{
+    for (unsigned i = 0; i < s->membership.latest.count; i++)
+        if (s->membership.latest.list[i].replaces == id)
+            return true; /* at once, or when the other one has caught up */
+    return false;
+}
+
+/* A leader whose store is quarantined needs a successor whose store is not. Any other leader passes
+ * over members that are about to be replaced, which would only hand over again. */
+static bool may_succeed(const struct shared *s, const struct member *m)
+{
+    if (m->id == s->self.id || m->role != RAFT_VOTER)
+        return false;
+    if (integrity_is_quarantined(s))
+        return !integrity_needs_snapshot(s, peer_find(s, m->id));
+    return !is_being_replaced(s, m->id);
+}
+
+struct successor {
+    raft_id id; /* 0: none */
+    bool is_full;
+    raft_time asked_at;
+    raft_index match;
+};
+
+/* A member with a full disk would hand over again. Of the others the one that was asked longest ago
+ * is next, and of those that were never asked the one with the longest log. */
+static bool is_better(struct successor a, struct successor b)
+{
+    if (b.id == 0)
+        return true;
+    if (a.is_full != b.is_full)
+        return b.is_full;
+    if (a.asked_at != b.asked_at)
+        return a.asked_at < b.asked_at;
+    return a.match > b.match;
+}
+
+raft_id successor_best(const struct shared *s, raft_time now)
+{
+    struct successor best = {.id = 0};
+
+    for (unsigned i = 0; i < s->membership.latest.count; i++) {
+        const struct member *m = &s->membership.latest.list[i];
+        const struct peer *p = peer_find(s, m->id);
+        struct raft_progress progress;
+        struct successor next;
+
+        if (!raft_progress(s->raft, now, m->id, &progress) || !progress.active)
+            continue;
+        if (p == NULL || !may_succeed(s, m))
+            continue;
+        next = (struct successor){
+            .id = m->id, .is_full = progress.full, .asked_at = p->asked_to_lead_at, .match = progress.match};
+        if (is_better(next, best))
+            best = next;
+    }
+    return best.id;
+}
+
+void successor_ask(struct shared *s, raft_time now, raft_id voter)
+{
+    struct peer *asked;
+
+    if (raft_is_transferring(s->raft))
+        return;
+    raft_transfer(s->raft, now, voter);
+    if (!raft_is_transferring(s->raft))
+        return;
+    s->leader.transfer_term = raft_current_term(s->raft);
+    asked = peer_slot(s, raft_transfer_target(s->raft));
+    if (asked != NULL)
+        asked->asked_to_lead_at = now;
+}
+
+void successor_ask_any(struct shared *s, raft_time now)
+{
+    /* A transfer that succeeds ends the term. */
+    const bool has_asked_in_vain = s->leader.transfer_term == raft_current_term(s->raft);
+
+    successor_ask(s, now, has_asked_in_vain ? successor_best(s, now) : 0);
+}

@@ -1,0 +1,21 @@
+/* successor.h -- the member that a leader asks to take over [thesis 3.10].
+ *
+ * A stalled member (stall.h) refuses, which the leader cannot know beforehand. So a leader that has
+ * asked in vain asks the others in turn. All transfers begin here, so that it knows whom it has
+ * asked. None of these functions does anything while a transfer is under way. */
+#ifndef SERVER_STATE_SUCCESSOR_H
+#define SERVER_STATE_SUCCESSOR_H
+
+#include "raft/raft.h"
+
+struct shared;
+
+/* The active voter whose turn it is; 0: there is none that may succeed. */
+raft_id successor_best(const struct shared *s, raft_time now);
+
+/* Asks that voter; with 0 the core chooses one. */
+void successor_ask(struct shared *s, raft_time now, raft_id voter);
+/* Asks the core's choice, which takes over soonest. After a failed transfer it asks the best. */
+void successor_ask_any(struct shared *s, raft_time now);
+
+#endif
