@@ -228,12 +228,13 @@ static void await_present(struct rpc *r)
 
 /* The request came before the last round to the majority began, so it needs no other. It still has
  * a stale barrier if it needs more than the last one has read, or if that is old: the history may
- * have moved on while the client was slow. */
+ * have moved on while the client was slow. A request for progress always has one. It visits every
+ * watch of the stream, and the barrier lets other clients come between two such requests. */
 static void share_round(struct watch_stream *s, const struct etcd_watch_create *q)
 {
     const bool is_fresh = s->barrier_ms == s->rpc->api->loop->now_ms;
 
-    if (is_fresh && !needs_record(q))
+    if (is_fresh && is_create(s->rpc) && !needs_record(q))
         answer_as_of_barrier(s);
     else
         begin_barrier(s->rpc, SERVICE_STALE, after_barrier);
