@@ -214,7 +214,7 @@ static void renew(struct rpc *r)
 
 void lease_handle_keep_alive(struct rpc *r)
 {
-    lease_rights_require(r, (uint64_t)r->request.lease.ID, renew);
+    lease_rights_require_for_renewal(r, (uint64_t)r->request.lease.ID, renew);
 }
 
 /* ---- LeaseTimeToLive ---- */

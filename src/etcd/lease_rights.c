@@ -4,6 +4,8 @@
  *     2. its record, linearizable    this member may not have had the grant before
  *     3. its keys, offloaded         there may be any number of them
  *
+ * A renewal tries the keys that are published between the first two.
+ *
  * Read the functions from the end upwards. */
 #include "etcd/lease_rights.h"
 
@@ -73,10 +75,13 @@ static uint64_t next_lease(struct view steps, uint64_t after)
     return least;
 }
 
+static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *next);
+static rpc_step after_stale_read;
+
 static void allow(struct rpc *r)
 {
     bytes_reset(&r->fetched);
-    lease_rights_require(r, next_lease(bytes_view(&r->txn_steps), r->lease_check.id), r->lease_check.next);
+    require(r, next_lease(bytes_view(&r->txn_steps), r->lease_check.id), after_stale_read, r->lease_check.next);
 }
 
 static void check_keys(struct rpc *r)
@@ -108,6 +113,33 @@ static void after_linearizable_read(struct rpc *r)
         rpc_offload(r, check_keys); /* the read has served as the barrier */
 }
 
+static void read_linearizably(struct rpc *r)
+{
+    read_record(r, SERVICE_LINEARIZABLE, after_linearizable_read);
+}
+
+/* It can only allow: a refusal needs the present. */
+static void check_published_keys(struct rpc *r)
+{
+    bool may_write = false;
+
+    if (!read_keys(r, r->lease_check.id, &may_write))
+        return;
+    rpc_continue_in_loop(r, may_write ? allow : read_linearizably);
+}
+
+static void after_stale_read_for_renewal(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    if (owns(r, &r->result->found)) {
+        allow(r);
+        return;
+    }
+    r->read_index = 0; /* no entry has to be published first */
+    rpc_offload(r, check_published_keys);
+}
+
 static void after_stale_read(struct rpc *r)
 {
     if (!rpc_check_result(r))
@@ -115,10 +147,10 @@ static void after_stale_read(struct rpc *r)
     if (owns(r, &r->result->found))
         allow(r);
     else
-        read_record(r, SERVICE_LINEARIZABLE, after_linearizable_read);
+        read_linearizably(r);
 }
 
-void lease_rights_require(struct rpc *r, uint64_t id, rpc_step *next)
+static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *next)
 {
     CHECK(!rpc_is_offloaded(r));
     if (id == NO_LEASE || may_use_any_lease(r)) {
@@ -126,10 +158,15 @@ void lease_rights_require(struct rpc *r, uint64_t id, rpc_step *next)
         return;
     }
     r->lease_check = (struct rpc_lease_check){.id = id, .next = next};
-    read_record(r, SERVICE_STALE, after_stale_read);
+    read_record(r, SERVICE_STALE, after_read);
+}
+
+void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next)
+{
+    require(r, id, after_stale_read_for_renewal, next);
 }
 
 void lease_rights_require_for_steps(struct rpc *r, rpc_step *next)
 {
-    lease_rights_require(r, next_lease(bytes_view(&r->txn_steps), NO_LEASE), next);
+    require(r, next_lease(bytes_view(&r->txn_steps), NO_LEASE), after_stale_read, next);
 }

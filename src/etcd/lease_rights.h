@@ -11,10 +11,14 @@
 #include "etcd/rpc.h"
 #include "wire/record.h"
 
-/* In the event loop. They run `next`, at once or after waits, if the user may use the lease or it
- * does not exist. Otherwise the rpc fails. */
-void lease_rights_require(struct rpc *r, uint64_t id, rpc_step *next);
-/* The same for each lease that a PUT in r->txn_steps names, in whichever branch. */
+/* In the event loop. These two run `next`, at once or after waits, if the user may use the lease or
+ * it does not exist. Otherwise the rpc fails. */
+
+/* A renewal keeps its lease only once it has reached the service. So this first tries the keys that
+ * the store has published, for which it need not wait however busy the applier is. A key that got
+ * the lease a moment ago may then not count. */
+void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next);
+/* For each lease that a PUT in r->txn_steps names, in whichever branch. */
 void lease_rights_require_for_steps(struct rpc *r, rpc_step *next);
 
 /* In an offloaded step: sets *may_use for the record of a lease, which must not be a view of

@@ -7,6 +7,7 @@
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "api_common/users.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "etcd_test.h"
 
@@ -191,6 +192,61 @@ START_TEST(a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys
 }
 END_TEST
 
+/* The applier waits for the decider, so this holds it up as a long entry would. */
+static void hold_applier(bool holds)
+{
+    struct shared *s = node_lock(member->node);
+
+    s->store.deciding = holds;
+    node_unlock(member->node, &s);
+}
+
+static void await_state(bool (*has_come)(const struct shared *s))
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    struct shared *s = node_lock(member->node);
+
+    while (!has_come(s) && clock_now_ms() < until)
+        node_pause(member->node, s, clock_now_ms() + 1);
+    ck_assert(has_come(s));
+    node_unlock(member->node, &s);
+}
+
+static bool all_is_published(const struct shared *s)
+{
+    return s->store.published == raft_last_index(s->raft);
+}
+
+static bool an_entry_awaits_the_applier(const struct shared *s)
+{
+    return raft_status(s->raft).commit > s->store.applied;
+}
+
+static bool a_renewal_keeps_its_lease(const struct shared *s)
+{
+    return !LIST_EMPTY(&s->countdowns.renewals);
+}
+
+START_TEST(the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy)
+{
+    const struct service_write other = {.op = SERVICE_SET, .key = view_of_text("other")};
+    struct service_result written;
+
+    start_with_leases_of_web();
+    await_state(all_is_published);
+    hold_applier(true);
+    service_write(member->node, &other, 100, &written);
+    await_state(an_entry_awaits_the_applier);
+    use_token("job");
+    open_stream("/etcdserverpb.Lease/LeaseKeepAlive");
+    send_message("{'ID':2}");
+    await_state(a_renewal_keeps_its_lease);
+    hold_applier(false);
+    expect_message("{'ID':2, 'TTL':600}");
+    stop_member();
+}
+END_TEST
+
 #define PUT_C_WITH_4 "{'request_put':{'key':<w/job/c>, 'lease':4}}"
 
 START_TEST(a_key_is_attached_only_to_a_lease_that_its_user_may_renew)
@@ -274,6 +330,7 @@ TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_m
           a_request_needs_the_right_to_all_of_its_range, a_txn_needs_the_rights_of_its_comparisons_and_of_both_branches,
           a_lease_is_revoked_by_its_owner_or_by_a_writer_of_all_keys,
           a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys,
+          the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy,
           a_key_is_attached_only_to_a_lease_that_its_user_may_renew,
           the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all,
           a_watch_needs_the_right_to_read_as_long_as_it_lasts, a_backup_needs_the_right_to_read_all_keys)
