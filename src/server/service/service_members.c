@@ -278,15 +278,18 @@ static enum service_code foresee_invitation(struct attempt *a, const struct join
 }
 
 /* Adds a server of which only an address is known. If no active member has that, the server itself
- * is asked: it may have been added just now, or the address may be spelt in another way. */
+ * is asked: it may have been added just now, or the address may be spelt in another way. It is also
+ * asked if that member is to be replaced, which counts as active for a moment after its end. */
 static enum service_code add_by_address(struct attempt *a, struct service_reconfig *c)
 {
+    const struct member *there = active_member_at(a->s, c);
+    const struct member *replaced = members_by_name_or_id(&a->s->membership.latest, c->replaces);
     struct join_self self;
     struct address to;
     struct why unknown = {""};
     enum service_code code = SERVICE_OK;
 
-    if (complete_from(c, active_member_at(a->s, c)))
+    if (there != replaced && complete_from(c, there))
         return reconfigure(a);
     CHECK(address_parse(c->client[0] != '\0' ? c->client : c->peer, &to) == 0);
     node_unlock(a->n, &a->s);

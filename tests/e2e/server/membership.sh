@@ -273,4 +273,22 @@ answers DELETE 7 /cluster/members/m6 204 -L
 eventually "the one removed ends" 10 ended 6
 equals "with status 0" 0 "$exit_status"
 eventually "a member reports its own address" 5 cluster_has 5 "localhost:$(port 7)"
+
+# ---- a replacement at the same address, while the lost member still counts as active ----
+
+stop 5
+stop 7
+rm -rf "$dir/node.5" "$dir/node.7"
+start 5 -election-timeout 60000
+eventually "a leader with a long election timeout" 10 ready 5
+start 7 -name lost -learner -join "localhost:$(port 5)" -election-timeout 60000
+eventually "has a learner" 10 ready 7
+answers POST 5 /cluster/members 400 -d "$(client 7 '"replaces":"lost"')"
+matches "which cannot replace itself" itself "$body"
+kill9 7
+rm -rf "$dir/node.7"
+start 7 -name found -election-timeout 60000
+eventually "a new server is at its address" 10 ready 7
+answers POST 5 /cluster/members 201 -d "$(client 7 '"replaces":"lost"')"
+eventually "and takes its place" 10 cluster_has_not 5 '"lost"'
 finish
