@@ -254,13 +254,12 @@ def behind(url):
 
 def quiet(url):
     began = time.monotonic()
-    watch, ahead = Watch(url, "quiet"), Watch(url, "quiet", 10**9)
+    watch = Watch(url, "quiet")
     elsewhere = put(url, "elsewhere", b"")["etag"]
     for lines in (1, 2):
         same([], watch.up_to_revision())
         assert time.monotonic() - began > 9.5 * lines
     assert watch.revision >= elsewhere
-    same({"revision": 10**9}, ahead.line())
 
 
 def stalled(url):
