@@ -32,6 +32,13 @@ no_dumps() {
 size_of() {
     du -sk "$dir/node.$1" | cut -f1
 }
+first_of() {
+    look "$1" /status
+    number log_first
+}
+begins_behind() {
+    [ "$(first_of "$1")" -gt "$2" ] 2>/dev/null
+}
 # receives N: whether a snapshot is being sent to it.
 receives() {
     [ -s "$dir/node.$1/incoming" ]
@@ -46,7 +53,9 @@ eventually "all have a vote" 10 has_voters "$(port 1)" 3
 
 # A member is stopped during many writes.
 kill_until_missed 3
+last=$(applied_of "$(leader)")
 equals "all writes succeed" $many "$(put_many 1 away 1 $many)"
+eventually "the leader has compacted what it misses" 10 begins_behind "$(leader)" $((last + 1))
 last=$(applied_of "$(leader)")
 start 3 "${limits[@]}"
 eventually "the member that was away has caught up" 30 caught_up 3 "$last"
@@ -109,16 +118,8 @@ last=$(applied_of "$(leader)")
 eventually "it continues and catches up" 60 caught_up 4 "$last"
 eventually "the files go when it is done" 20 no_dumps 4
 
-
 # A member also compacts a long log if it gets no writes, in memory and on disk. It is a follower,
 # so its peers do not need the deleted entries.
-first_of() {
-    look "$1" /status
-    number log_first
-}
-begins_behind() {
-    [ "$(first_of "$1")" -gt "$2" ] 2>/dev/null
-}
 idle=$(followers | head -n 1)
 last=$(applied_of "$idle")
 # No status tells when the disk has followed the memory, so the kill comes later and later.
