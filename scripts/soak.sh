@@ -97,7 +97,7 @@ soak_explore() {
 
 # The tests of the thread sanitizer, with threads that give way at other places (tests/yield.h).
 soak_yields() {
-    RAFTD_YIELD_SEED=$(new_seed) "$top/scripts/test" tsan
+    YIELD_SEED=$(new_seed) "$top/scripts/test" tsan
 }
 
 # The tests that tests/RUNS gives to "soak", with a new seed.

@@ -24,8 +24,8 @@ AM_TESTS_ENVIRONMENT = \
 # Threads that give way by chance (tests/yield.h): a test's log says by which.
 if YIELDS
 YIELD_ENVIRONMENT = \
-	RAFTD_YIELD_SEED=$${RAFTD_YIELD_SEED:-1}; export RAFTD_YIELD_SEED; \
-	echo "yields: RAFTD_YIELD_SEED=$$RAFTD_YIELD_SEED";
+	YIELD_SEED=$${YIELD_SEED:-1}; export YIELD_SEED; \
+	echo "yields: YIELD_SEED=$$YIELD_SEED";
 endif
 
 # make check-some SOME='TEST...': builds only what these tests need, where make check builds all.

@@ -17,7 +17,7 @@ static uint64_t next_state(void)
     static atomic_uint threads;
 
     if (state == 0) {
-        const char *seed = getenv("RAFTD_YIELD_SEED");
+        const char *seed = getenv("YIELD_SEED");
 
         state = (seed == NULL ? 0 : strtoull(seed, NULL, 10)) * 1000003 + 2 * atomic_fetch_add(&threads, 1) + 1;
     }
