@@ -16,7 +16,8 @@ struct fake {
     char text[240];            /* returned with `answer` */
     _Atomic unsigned delay_ms; /* before a call ends */
     unsigned scan_breaks;      /* a scan or backup is interrupted after so many items; 0: never */
-    bool not_ready, no_leader, leader_tls;
+    bool not_ready, leader_tls;
+    _Atomic bool no_leader;                                         /* the tick of the event loop reads it */
     bool known_member;                                              /* an added member existed */
     enum service_consistency consistency;                           /* of the last read */
     struct fake_call added, updated, removed, transferred, invited; /* the last call of each */
