@@ -17,7 +17,8 @@ struct fake {
     _Atomic unsigned delay_ms; /* before a call ends */
     unsigned scan_breaks;      /* a scan or backup is interrupted after so many items; 0: never */
     bool not_ready, leader_tls;
-    _Atomic bool no_leader;                                         /* the tick of the event loop reads it */
+    /* The tick of the event loop reads it, too. */
+    _Atomic bool no_leader;
     bool known_member;                                              /* an added member existed */
     enum service_consistency consistency;                           /* of the last read */
     struct fake_call added, updated, removed, transferred, invited; /* the last call of each */
