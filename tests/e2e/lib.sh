@@ -497,6 +497,11 @@ put_many() {
 
 # applied_of N: the index of the last entry that member N has applied.
 applied_of() {
+    number_of "$1" applied
+}
+
+# number_of N FIELD: that number in the member's /status.
+number_of() {
     look "$1" /status
-    number applied
+    number "$2"
 }

@@ -32,12 +32,8 @@ no_dumps() {
 size_of() {
     du -sk "$dir/node.$1" | cut -f1
 }
-first_of() {
-    look "$1" /status
-    number log_first
-}
 begins_behind() {
-    [ "$(first_of "$1")" -gt "$2" ] 2>/dev/null
+    [ "$(number_of "$1" log_first)" -gt "$2" ] 2>/dev/null
 }
 # receives N: whether a snapshot is being sent to it.
 receives() {

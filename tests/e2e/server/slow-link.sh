@@ -13,10 +13,6 @@ link_to() {
     "$build/tests/e2e/tools/slow_link" 127.0.0.1 "$1" 127.0.0.3 "$1" "$2" &
     helpers+=($!)
 }
-number_of() {
-    look "$1" /status
-    number "$2"
-}
 caught_up() {
     [ "$(number_of 3 applied)" -ge "$1" ] 2>/dev/null
 }
