@@ -38,6 +38,7 @@ libbase_a_SOURCES = \
 	src/base/sd_notify.c src/base/sd_notify.h \
 	src/base/profile.c src/base/profile.h src/base/options.h \
 	src/base/text.c src/base/text.h \
+	src/base/timestamp.c src/base/timestamp.h \
 	src/base/thread.c src/base/thread.h
 if YIELDS
 libbase_a_SOURCES += tests/yield.c tests/yield.h

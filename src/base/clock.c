@@ -1,7 +1,6 @@
 #include "base/clock.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
@@ -51,16 +50,4 @@ uint64_t clock_random_id(void)
 uint64_t clock_wall_ns(void)
 {
     return now_ns(CLOCK_REALTIME);
-}
-
-void clock_text(uint64_t wall_ns, char *out, size_t size)
-{
-    time_t now = (time_t)(wall_ns / 1000000000);
-    struct tm tm;
-    char seconds[32] = "";
-
-    CHECK(size >= sizeof "2026-11-21T02:07:00.123Z");
-    if (gmtime_r(&now, &tm) != NULL)
-        strftime(seconds, sizeof seconds, "%Y-%m-%dT%H:%M:%S", &tm);
-    snprintf(out, size, "%s.%03uZ", seconds, (unsigned)(wall_ns / 1000000 % 1000));
 }

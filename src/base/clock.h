@@ -3,7 +3,6 @@
 #ifndef BASE_CLOCK_H
 #define BASE_CLOCK_H
 
-#include <stddef.h>
 #include <stdint.h>
 #include <time.h>
 
@@ -14,8 +13,6 @@ uint64_t clock_wall_ns(void); /* nanoseconds since 1970 */
 uint64_t clock_random(void);
 /* A new id of a member or a cluster: never 0, and below 2^53, so that JSON can hold it. */
 uint64_t clock_random_id(void);
-/* "2026-11-21T02:07:00.123Z"; size at least 25. */
-void clock_text(uint64_t wall_ns, char *out, size_t size);
 
 static inline struct timespec clock_timespec(uint64_t us)
 {

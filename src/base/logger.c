@@ -17,6 +17,7 @@
 #include "base/logger_message.h"
 #include "base/text.h"
 #include "base/thread.h"
+#include "base/timestamp.h"
 
 #define QUEUE_SIZE   (64 * 1024) /* bytes of lines that wait */
 #define MESSAGE_SIZE 1024        /* bytes of one message before escaping; longer ones are cut */
@@ -79,9 +80,9 @@ static bool is_journal(int fd)
 /* Needs the lock. */
 static void make_line(struct bytes *out, enum log_level level, const char *message)
 {
-    char time[32];
+    const struct timestamp now = timestamp_of(clock_wall_ns() / 1000000);
+    const char *time = now.text;
 
-    clock_text(clock_wall_ns(), time, sizeof time);
     if (logger.journal)
         bytes_append_text(out, levels[level].priority);
     switch (logger.format) {

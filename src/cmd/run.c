@@ -13,6 +13,7 @@
 #include "base/err.h"
 #include "base/logger.h"
 #include "base/sd_notify.h"
+#include "base/timestamp.h"
 #include "cmd/apis.h"
 #include "cmd/file_watch.h"
 #include "front/http.h"
@@ -317,16 +318,13 @@ static void reload_renewed_files(struct run *r)
 /* Logs once a day that the certificate ends. */
 static void watch_certificate(struct run *r)
 {
-    char end[32];
-
     if (r->certificate_end_s == 0 || r->certificate_end_s > time(NULL) + EXPIRY_WARN_S)
         return;
     if (clock_now_ms() < r->warn_at_ms)
         return;
     r->warn_at_ms = clock_now_ms() + DAY_S * 1000;
-    clock_text((uint64_t)r->certificate_end_s * 1000000000, end, sizeof end);
     log_warn("clients refuse the certificate from its end on: file=%s end=%s to-do=\"renew it and its chain\"",
-             r->options->tls_cert, end);
+             r->options->tls_cert, timestamp_of(1000 * (uint64_t)r->certificate_end_s).text);
 }
 
 /* Reports the member's role to the service manager, if it has changed. */

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/clock.h"
 #include "base/err.h"
+#include "base/timestamp.h"
 #include "server/event.h"
 #include "wire/recording.h"
 
@@ -37,11 +37,9 @@ uint64_t replay_hash(const struct replay *p)
  * recorded state. */
 __attribute__((format(printf, 2, 3))) static void fault(struct replay *p, const char *format, ...)
 {
-    char time[TIME_SIZE];
     va_list args;
 
-    clock_text(p->wall_ns, time, sizeof time);
-    printf("%s WRONG: ", time);
+    printf("%s WRONG: ", timestamp_of(p->wall_ns / 1000000).text);
     va_start(args, format);
     vprintf(format, args);
     va_end(args);
@@ -53,7 +51,7 @@ __attribute__((format(printf, 2, 3))) static void fault(struct replay *p, const 
 /* Whether this moment is to be printed; `time` gets its text. */
 static bool is_in_range(const struct replay *p, char time[TIME_SIZE])
 {
-    clock_text(p->wall_ns, time, TIME_SIZE);
+    snprintf(time, TIME_SIZE, "%s", timestamp_of(p->wall_ns / 1000000).text);
     if (p->from != NULL && strcmp(time, p->from) < 0)
         return false;
     return p->to == NULL || strncmp(time, p->to, strlen(p->to)) <= 0;

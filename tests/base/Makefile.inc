@@ -24,3 +24,5 @@ check_PROGRAMS += tests/base/test_text
 tests_base_test_text_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/base/test_thread
 tests_base_test_thread_LDADD = $(base_test_libs)
+check_PROGRAMS += tests/base/test_timestamp
+tests_base_test_timestamp_LDADD = $(base_test_libs)

@@ -1,6 +1,5 @@
 #include "base/clock.h"
 
-#include <string.h>
 
 #include "../suite.h"
 
@@ -42,22 +41,4 @@ START_TEST(random_numbers_differ)
 }
 END_TEST
 
-START_TEST(wall_time_is_written_as_rfc_3339_in_utc)
-{
-    static const char shape[] = "dddd-dd-ddTdd:dd:dd.dddZ";
-    char text[25];
-
-    memset(text, 'x', sizeof text);
-    clock_text(clock_wall_ns(), text, sizeof text);
-    ck_assert_uint_eq(strlen(text), 24);
-    for (int i = 0; i < 24; i++) {
-        if (shape[i] == 'd')
-            ck_assert(text[i] >= '0' && text[i] <= '9');
-        else
-            ck_assert_int_eq(text[i], shape[i]);
-    }
-}
-END_TEST
-
-TEST_MAIN("clock", the_clock_never_says_zero_and_never_goes_back, both_units_are_of_one_clock, random_numbers_differ,
-          wall_time_is_written_as_rfc_3339_in_utc)
+TEST_MAIN("clock", the_clock_never_says_zero_and_never_goes_back, both_units_are_of_one_clock, random_numbers_differ)
