@@ -7,7 +7,8 @@
 #include <stdint.h>
 
 /* The address of a member: a host (DNS name, IPv4, or IPv6 in brackets) and a port. */
-#define ADDRESS_MAX 270 /* with the NUL: "https://", a DNS name of 255, colon, port */
+#define ADDRESS_MAX    270 /* with the NUL: "https://", a DNS name of 255, colon, port */
+#define ADDRESS_IP_MAX 46  /* an IP address in numbers, with the NUL */
 struct address {
     char host[256]; /* without brackets */
     uint16_t port;

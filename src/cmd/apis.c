@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "api_common/users.h"
 #include "base/check.h"
 #include "etcd/etcd.h"
 
@@ -44,7 +43,6 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
         .limits = o->limits,
         .tls = o->tls,
         .notifier = service_notifier(node),
-        .wants_addresses = users_in_use, /* only the log lines about users have them */
     };
     struct apis *a = xcalloc(1, sizeof *a);
     int err;

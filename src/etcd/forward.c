@@ -95,6 +95,7 @@ static void serve_request(struct etcd *e, const struct etcd_envelope *request)
     r->caller.member = (uint64_t)request->from;
     r->caller.message_id = request->id;
     decode_user(request->user, &r->caller);
+    (void)text_copy(r->caller.ip, sizeof r->caller.ip, request->client); /* else it stays empty */
     rpc_set_method(r, method_of_grpc_path(request->method), request->method);
     if (r->method != NULL && r->method->is_local) /* its many responses would not fit one answer */
         rpc_fail(r, GRPC_UNIMPLEMENTED, "each member answers this itself");
@@ -122,6 +123,7 @@ static bool send_request(struct rpc *r)
         .from = r->header.member_id, /* this member's id, from the wait that has led here */
         .method = view_of_text(r->method->grpc_path),
         .user = bytes_view(&user),
+        .client = view_of_text(r->caller.ip),
         .message = bytes_view(&r->request_bytes),
     };
     is_sent = send_message(r, f->leader, &request);

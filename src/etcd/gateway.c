@@ -255,7 +255,7 @@ static void start_rpc(struct http_request *request, struct view method_path)
     bool is_watch;
 
     request->state = r;
-    r->caller.address = http_request_address(request);
+    rpc_set_client(r, http_request_address(request), http_request_ip(request));
     rpc_set_method(r, method_of_gateway_path(method_path), method_path);
     read_metadata(request, r);
     convert_body(request, r);

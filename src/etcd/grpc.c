@@ -145,7 +145,7 @@ static void *on_open(void *etcd, struct http2_stream *stream)
 
     s->stream = stream;
     s->rpc = rpc_new(etcd, &transport, s);
-    s->rpc->caller.address = http2_address(stream);
+    rpc_set_client(s->rpc, http2_address(stream), http2_ip(stream));
     return s;
 }
 

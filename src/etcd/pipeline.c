@@ -125,7 +125,7 @@ void pipeline_add(struct rpc *stream)
 
     CHECK(stream->course.state == RPC_IDLE);
     r->method = stream->method;
-    r->caller.address = stream->caller.address;
+    rpc_set_client(r, stream->caller.address, stream->caller.ip);
     r->caller.user = stream->caller.user;
     r->caller.has_token = stream->caller.has_token;
 

@@ -102,6 +102,15 @@ void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view 
     rpc_fail(r, GRPC_UNIMPLEMENTED, text);
 }
 
+void rpc_set_client(struct rpc *r, const char *address, const char *ip)
+{
+    const size_t size = strlen(ip) + 1;
+
+    CHECK(size <= sizeof r->caller.ip);
+    memcpy(r->caller.ip, ip, size);
+    r->caller.address = address;
+}
+
 void rpc_set_credentials(struct rpc *r, struct view credentials)
 {
     r->caller.has_token = credentials.size > 0;

@@ -23,6 +23,7 @@
 
 #include "api_common/context.h"
 #include "api_common/users.h"
+#include "base/address.h"
 #include "base/budget.h"
 #include "base/bytes.h"
 #include "etcd/messages.h"
@@ -111,13 +112,14 @@ struct rpc_hooks {
 struct rpc_caller {
     const struct rpc_transport *transport;
     void *connection;     /* the transport's own state */
-    const char *address;  /* of the client, for the log; only with -users */
+    const char *address;  /* of the client, for the log */
     uint64_t member;      /* the member that has forwarded the rpc; 0: none has */
     int64_t message_id;   /* that this member has given it */
     uint64_t deadline_us; /* by clock_now_us; 0: the client has named none */
     struct user user;
-    bool has_token;    /* it has sent one, valid or not */
-    bool needs_leader; /* etcd's "hasleader": the rpc is to fail while there is no leader */
+    char ip[ADDRESS_IP_MAX]; /* of the client, for the history; also of a forwarded rpc */
+    bool has_token;          /* it has sent one, valid or not */
+    bool needs_leader;       /* etcd's "hasleader": the rpc is to fail while there is no leader */
 };
 
 enum rpc_state {

@@ -45,6 +45,8 @@ struct rpc_transport {
 struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void *connection);
 /* `method`: the one that methods.h has found for the path. If it is NULL, the rpc fails. */
 void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path);
+/* `address`, IP:PORT, has to last while the rpc has its client; `ip` is copied. */
+void rpc_set_client(struct rpc *r, const char *address, const char *ip);
 /* Finds the user of a token. An unknown one fails the rpc later, if its method needs a user. */
 void rpc_set_credentials(struct rpc *r, struct view credentials);
 /* Sets the deadline by a value of grpc-timeout. One that is empty or malformed sets none. */

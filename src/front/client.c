@@ -73,11 +73,9 @@ static void on_event(void *client, uint32_t events)
 
 void client_open(struct loop *l, const struct listener *listener, int fd)
 {
-    const bool has_address = l->http->wants_addresses();
-    struct client *c = xcalloc(1, sizeof *c + (has_address ? ADDRESS_MAX : 1));
+    struct client *c = xcalloc(1, sizeof *c);
 
-    if (has_address)
-        socket_peer(fd, c->address);
+    socket_find_peer(fd, &c->peer);
     c->loop = l;
     c->listener = listener;
     c->state = CLIENT_RECEIVING;

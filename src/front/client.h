@@ -23,6 +23,7 @@
 #include "front/http.h"
 #include "front/loop.h"
 #include "front/request.h"
+#include "net/socket.h"
 
 enum client_state {
     CLIENT_RECEIVING, /* a request is arriving, or the connection is idle (http1_input.c) */
@@ -81,7 +82,7 @@ struct client {
     STAILQ_ENTRY(client) queued; /* in the queue for workers, while QUEUED */
     LIST_ENTRY(client) woken;    /* in clients.woken, while `is_woken` */
     bool is_woken;
-    char address[]; /* never changes, so workers may read it */
+    struct socket_peer peer; /* never changes, so workers may read it */
 };
 
 /* The event loop's state for all of them. */

@@ -55,7 +55,6 @@ struct http *http_new(const struct http_options *o)
     struct http *h = xcalloc(1, sizeof *h);
 
     h->limits = o->limits;
-    h->wants_addresses = o->wants_addresses;
     h->worker_count = MAX(o->workers, 1);
     h->threads = xcalloc(1 + h->worker_count, sizeof *h->threads);
     for (unsigned i = 0; i <= h->worker_count; i++) {

@@ -44,9 +44,6 @@ struct http_options {
     struct http_limits limits;
     struct tls_context *tls;   /* the server takes it over; NULL: plain HTTP */
     struct notifier *notifier; /* other threads wake the event loop with it */
-    /* Asked for each new connection: whether to find out the client's address, which costs a
-     * system call and memory. */
-    bool (*wants_addresses)(void);
 };
 
 /* A port, and the protocols that are spoken on it. Each `context` is handed to their callbacks. */
@@ -87,7 +84,6 @@ struct http {
     unsigned listener_count;
     unsigned clients_max; /* connections at a time, by the limit of descriptors */
     bool speaks_tls;
-    bool (*wants_addresses)(void);
     struct loop *loop;
     struct workers *workers;
     unsigned worker_count;

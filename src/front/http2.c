@@ -50,7 +50,12 @@ static void close_stream(struct http2_stream *s)
 
 const char *http2_address(const struct http2_stream *s)
 {
-    return s->connection->client->address;
+    return s->connection->client->peer.address;
+}
+
+const char *http2_ip(const struct http2_stream *s)
+{
+    return s->connection->client->peer.ip;
 }
 
 /* nghttp2 copies names and values, but its pointers are not const. memcpy drops the qualifier

@@ -43,8 +43,9 @@ struct http2_protocol {
     void (*close)(void *state);
 };
 
-/* As http_request_address. It lasts until the end of the turn in which the stream is closed. */
+/* As http_request_address and _ip. They last until the end of the turn that closes the stream. */
 const char *http2_address(const struct http2_stream *s);
+const char *http2_ip(const struct http2_stream *s);
 
 /* Sends the head of the answer. Its body comes from `read`. */
 void http2_respond(struct http2_stream *s, const struct http2_field *fields, size_t count);

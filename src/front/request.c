@@ -26,7 +26,12 @@ bool http_request_reads(const struct http_request *r)
 
 const char *http_request_address(const struct http_request *r)
 {
-    return r->client->address;
+    return r->client->peer.address;
+}
+
+const char *http_request_ip(const struct http_request *r)
+{
+    return r->client->peer.ip;
 }
 
 bool http_request_is_in_worker(const struct http_request *r)

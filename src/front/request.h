@@ -134,8 +134,9 @@ struct http_request {
 /* The value of a header, with a NUL after it; NULL: the client has not sent it. */
 const char *http_request_header(const struct http_request *r, enum http_header header);
 bool http_request_reads(const struct http_request *r); /* its method is GET or HEAD */
-/* HOST:PORT of the client, or "" (http_options.wants_addresses). It lasts as the request does. */
+/* IP:PORT of the client, and its IP alone. They last as the request does. */
 const char *http_request_address(const struct http_request *r);
+const char *http_request_ip(const struct http_request *r);
 bool http_request_is_in_worker(const struct http_request *r);
 
 /* ---- in the event loop ---- */

@@ -1,5 +1,6 @@
 #include "net/socket.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <limits.h>
 #include <netdb.h>
@@ -330,21 +331,38 @@ int socket_write_now(int fd, struct iovec **parts, int *count)
     return 0;
 }
 
-void socket_peer(int fd, char out[ADDRESS_MAX])
+static void describe_ipv4(const void *ip, uint16_t port, struct socket_peer *out)
 {
-    struct sockaddr_storage peer = {0};
-    socklen_t size = sizeof peer;
-    char service[8];
-    struct address a = {.host = ""};
+    inet_ntop(AF_INET, ip, out->ip, sizeof out->ip);
+    snprintf(out->address, sizeof out->address, "%s:%u", out->ip, port);
+}
 
-    snprintf(out, ADDRESS_MAX, "?");
-    if (getpeername(fd, (struct sockaddr *)&peer, &size) != 0)
+static void describe_ipv6(const struct in6_addr *ip, uint16_t port, struct socket_peer *out)
+{
+    if (IN6_IS_ADDR_V4MAPPED(ip)) {
+        describe_ipv4(&ip->s6_addr[sizeof *ip - sizeof(struct in_addr)], port, out);
         return;
-    if (getnameinfo((struct sockaddr *)&peer, size, a.host, sizeof a.host, service, sizeof service,
-                    NI_NUMERICHOST | NI_NUMERICSERV) != 0)
+    }
+    inet_ntop(AF_INET6, ip, out->ip, sizeof out->ip);
+    snprintf(out->address, sizeof out->address, "[%s]:%u", out->ip, port);
+}
+
+void socket_find_peer(int fd, struct socket_peer *out)
+{
+    union {
+        struct sockaddr_in6 v6;
+        struct sockaddr_in v4;
+        struct sockaddr any;
+    } peer = {.v6.sin6_family = AF_UNSPEC};
+    socklen_t size = sizeof peer;
+
+    *out = (struct socket_peer){.ip = "?", .address = "?"};
+    if (getpeername(fd, &peer.any, &size) != 0)
         return;
-    a.port = (uint16_t)strtoul(service, NULL, 10);
-    address_format(&a, out, ADDRESS_MAX);
+    if (peer.any.sa_family == AF_INET)
+        describe_ipv4(&peer.v4.sin_addr, ntohs(peer.v4.sin_port), out);
+    else if (peer.any.sa_family == AF_INET6)
+        describe_ipv6(&peer.v6.sin6_addr, ntohs(peer.v6.sin6_port), out);
 }
 
 void socket_drain(int fd, int wake)

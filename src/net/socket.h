@@ -47,8 +47,13 @@ void socket_skip(struct iovec **parts, int *count, size_t size); /* these bytes,
 /* For POLLIN or POLLOUT. 0: it is ready, at its end, or has an error: the next call on it says. */
 int socket_await(int fd, short events, struct socket_wait w);
 
-/* The address of the other end, in numbers; "?": unknown. */
-void socket_peer(int fd, char out[ADDRESS_MAX]);
+/* The other end of a connection, in numbers; "?": unknown. An address of IPv4 has its own form,
+ * also on a socket of IPv6. */
+struct socket_peer {
+    char ip[ADDRESS_IP_MAX];
+    char address[ADDRESS_IP_MAX + sizeof "[]:65535"]; /* with the port */
+};
+void socket_find_peer(int fd, struct socket_peer *out);
 /* Ends the output and reads on for a moment. Closing a socket with unread input sends a reset,
  * which can destroy data that the other end has not read yet. */
 void socket_drain(int fd, int wake);

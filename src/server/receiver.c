@@ -227,13 +227,13 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
     struct shared *s = node_lock(n);
     /* Clients that speak HTTP here are joining servers, or clients that have the wrong port. */
     bool admitted = !s->lifecycle.stopping && (!c->speaks_http || admit_non_member(r, s));
-    char from[ADDRESS_MAX];
+    struct socket_peer from;
     int err = 0;
 
     r->link = link;
     link_set_secret(link, &s->self.secret);
     node_unlock(n, &s);
-    socket_peer(c->fd, from);
+    socket_find_peer(c->fd, &from);
     if (admitted)
         err = serve(r, c);
     else
@@ -244,7 +244,7 @@ static void take_connection(struct receiver *r, struct link *link, const struct 
         raft_link_lost(s->raft, clock_now_ms(), r->peer);
     s->counters.peers_refused += err == ERR_PERMISSION;
     if (err == ERR_PERMISSION && clock_now_ms() >= n->unauthenticated_logged_at) {
-        log_warn("refused a server that does not have the same secret (-secret): from=%s", from);
+        log_warn("refused a server that does not have the same secret (-secret): from=%s", from.address);
         n->unauthenticated_logged_at = clock_now_ms() + UNAUTHENTICATED_LOG_MS;
     }
     r->peer = 0;
