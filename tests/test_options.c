@@ -152,6 +152,23 @@ START_TEST(numbers_have_limits)
 }
 END_TEST
 
+START_TEST(the_history_takes_a_quarter_of_the_store_at_most)
+{
+    ck_assert_int_eq(PARSE("dir"), 0);
+    ck_assert_uint_eq(o.history_ms, 24 * 3600000);
+    ck_assert_uint_eq(o.history_size, 1 << 30);
+    ck_assert_int_eq(PARSE("-max-db-size", "16M", "dir"), 0);
+    ck_assert_uint_eq(o.history_size, 4 << 20);
+    ck_assert_int_eq(PARSE("-history-size", "16G", "-history-time", "7d", "dir"), 0);
+    ck_assert_uint_eq(o.history_size, (uint64_t)16 << 30);
+    ck_assert_uint_eq(o.history_ms, 7 * 24 * 3600000);
+    ck_assert_wrong("at most 256M, a quarter of -max-db-size", "-history-size", "1G", "-max-db-size", "1G", "dir");
+    ck_assert_wrong("-history-size must be a number from 64K", "-history-size", "0", "dir");
+    ck_assert_wrong("-history-time must be a number from 1m", "-history-time", "59s", "dir");
+    ck_assert_wrong("did you mean -history-time?", "-history_time", "1h", "dir");
+}
+END_TEST
+
 START_TEST(sizes_have_units)
 {
     ck_assert_int_eq(PARSE("-max-value-size", "64KiB", "-max-db-size=2G", "dir"), 0);
@@ -649,11 +666,12 @@ TEST_MAIN("options", a_file_of_variables_is_read_as_by_systemd, a_line_that_syst
           balsas_environment_counts_without_a_directory, the_defaults_are_those_of_the_manual,
           heartbeats_are_scaled_with_the_election_timeout, options_come_in_four_forms,
           flags_need_no_value_but_may_have_one, help_and_version_need_nothing_else, a_directory_is_required,
-          unknown_options_are_refused, numbers_have_limits, sizes_have_units, times_have_units,
-          contradictory_options_are_refused, texts_are_validated, each_target_of_join_is_an_address,
-          a_target_without_a_port_has_the_default_one, a_list_may_have_blanks_and_a_last_comma,
-          a_list_of_targets_has_a_limit, a_host_is_one_that_others_can_reach, a_list_names_this_member_and_is_sorted,
-          a_list_may_name_ports_that_speak_tls, a_host_of_another_profile_is_one_that_others_can_reach, a_learner_joins,
+          unknown_options_are_refused, numbers_have_limits, the_history_takes_a_quarter_of_the_store_at_most,
+          sizes_have_units, times_have_units, contradictory_options_are_refused, texts_are_validated,
+          each_target_of_join_is_an_address, a_target_without_a_port_has_the_default_one,
+          a_list_may_have_blanks_and_a_last_comma, a_list_of_targets_has_a_limit, a_host_is_one_that_others_can_reach,
+          a_list_names_this_member_and_is_sorted, a_list_may_name_ports_that_speak_tls,
+          a_host_of_another_profile_is_one_that_others_can_reach, a_learner_joins,
           the_environment_comes_before_the_command_line, windows_line_ends_are_no_part_of_a_variable,
           an_empty_variable_is_not_set, the_variables_of_a_service_are_no_options,
           the_directory_may_come_from_the_environment, errors_name_the_variables,

@@ -22,6 +22,7 @@ struct options {
     const char *name; /* NULL: the name in DATADIR, or a generated one */
     uint64_t heartbeat_ms, election_ms;
     uint64_t max_value_size, max_db_size;
+    uint64_t history_ms, history_size;
     uint64_t log_max_entries, log_max_size;
     const char *record; /* NULL: no recording */
     uint64_t record_size;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 
 #include "base/address.h"
 #include "base/err.h"
@@ -14,7 +15,9 @@
 #include "wire/members.h"
 
 #define BLANKS                " \t\r\n"
-#define HEARTBEAT_MS          100 /* the default's maximum */
+#define HEARTBEAT_MS          100                 /* the default's maximum */
+#define HISTORY_SIZE          ((uint64_t)1 << 30) /* likewise */
+#define HISTORY_PART          4                   /* of -max-db-size: the most for -history-size */
 #define RAFTEXAMPLE_PEER_PORT 9021
 #define SHAJ13_PEER_PORT      8080
 #define NO_TIMEOUT_MS         ((uint64_t)1 << 50) /* milliseconds */
@@ -175,6 +178,10 @@ static int check_combinations(const struct options *o, struct why *why)
         return why_set(why, ERR_INVALID, "-users needs -secret in a cluster: servers prove it to join");
     if (o->heartbeat_ms * 2 > o->election_ms)
         return why_set(why, ERR_INVALID, "-heartbeat must be at most half of -election-timeout");
+    if (o->history_size > o->max_db_size / HISTORY_PART)
+        return why_set(why, ERR_INVALID,
+                       "-history-size may be at most %lluM, a quarter of -max-db-size: lower it, or raise -max-db-size",
+                       (unsigned long long)(o->max_db_size / HISTORY_PART >> 20));
     if (o->name != NULL && !member_name_valid(o->name))
         return why_set(why, ERR_INVALID, "-name must be 1 to %d letters, digits, \"-\", \"_\" and \".\", not \"%s\"",
                        MEMBER_NAME_MAX - 1, o->name);
@@ -334,6 +341,8 @@ int options_complete(struct options *o, struct why *why)
     /* A follower must miss at least two heartbeats before it starts an election. */
     if (o->heartbeat_ms == 0)
         o->heartbeat_ms = o->election_ms / 3 < HEARTBEAT_MS ? o->election_ms / 3 : HEARTBEAT_MS;
+    if (o->history_size == 0)
+        o->history_size = MIN(HISTORY_SIZE, o->max_db_size / HISTORY_PART);
     err = complete[o->profile](o, why);
     if (err != 0)
         return err;

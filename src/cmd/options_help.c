@@ -32,14 +32,14 @@ static void print_option(const struct option *o)
     snprintf(left, sizeof left, "  -%s%s%s%s%s", o->alias != NULL ? o->alias : "", o->alias != NULL ? ", -" : "",
              o->name, o->argument != NULL ? " " : "", o->argument != NULL ? o->argument : "");
     printf("%-28s %s", left, o->text);
-    if (o->kind == KIND_SIZE && o->default_value % GIB == 0)
+    if (o->default_text != NULL)
+        printf(" (%s)", o->default_text);
+    else if (o->kind == KIND_SIZE && o->default_value % GIB == 0)
         printf(" (%llu GiB)", (unsigned long long)(o->default_value / GIB));
     else if (o->kind == KIND_SIZE)
         printf(" (%llu MiB)", (unsigned long long)(o->default_value / MIB));
     else if (o->default_value != 0)
         printf(" (%llu)", (unsigned long long)o->default_value);
-    else if (o->default_text != NULL)
-        printf(" (%s)", o->default_text);
     printf("\n");
 }
 

@@ -4,6 +4,8 @@
 #include "raft/raft.h"
 
 #define AT(field)        offsetof(struct options, field)
+#define MINUTE_MS        UINT64_C(60000)
+#define DAY_MS           (MINUTE_MS * 60 * 24)
 #define LOG_MAX_ENTRIES  200000
 #define SNAPSHOT_ENTRIES 10000 /* of raftexample: between two snapshots, and kept after one */
 
@@ -70,6 +72,10 @@ static const struct option options[] = {
      .text = "largest value that a client may write"},
     {ALL, KIND_SIZE, "max-db-size", AT(max_db_size), "BYTES", 16 * MIB, 16384 * GIB, 64 * GIB,
      .text = "largest size of the store on disk"},
+    {ALL, KIND_TIME, "history-time", AT(history_ms), "TIME", MINUTE_MS, 3650 * DAY_MS, DAY_MS,
+     .text = "keep the changes of keys for so long", .default_text = "24h"},
+    {ALL, KIND_SIZE, "history-size", AT(history_size), "BYTES", MIB / 16, 4096 * GIB,
+     .text = "keep so many bytes of them, at most a quarter of -max-db-size", .default_text = "1 GiB"},
     {ALL & ~ETCD, KIND_NUMBER, "log-max-entries", AT(log_max_entries), "N", 100, 1000000000, LOG_MAX_ENTRIES,
      .text = "entries in the log before its older half is compacted"},
     {ETCD, KIND_NUMBER, "log-max-entries", AT(log_max_entries), "N", 100, 1000000000, 2 * SNAPSHOT_ENTRIES,

@@ -21,7 +21,8 @@ struct option {
     size_t offset;        /* in struct options */
     const char *argument; /* for -help; NULL: a flag */
     uint64_t min, max, default_value;
-    const char *text, *alias, *default_text; /* the last two may be NULL */
+    const char *text, *alias; /* the alias may be NULL */
+    const char *default_text; /* the default of a text, or how -help shows that of a number */
 };
 
 /* The options of a profile in the order of -help; NULL: there is no further one. */
