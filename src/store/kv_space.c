@@ -87,18 +87,16 @@ static uint64_t disk_left(struct kv_store *s)
 
 /* A value is written to the log and to the store. A committed entry must be applied, or reads would
  * wait for it for ever, so the disk counts as full while some space is left. */
-uint64_t kv_store_space(struct kv_store *s, uint64_t *used)
+struct kv_space kv_store_space(struct kv_store *s)
 {
     const uint64_t fixed = SET_PAGES * s->env->page_size;
     const uint64_t taken = kv_store_used(s);
     const uint64_t in_map = minus(s->max_size - s->reserve, taken + fixed);
     const uint64_t free = minus(disk_left(s), atomic_load(&s->pending));
-    const uint64_t on_disk = minus(free / 2, DISK_RESERVE / 2 + fixed);
     const uint64_t in_file = space_in_file(s);
+    const uint64_t on_disk = MIN(minus(free / 2, DISK_RESERVE / 2 + fixed), in_file);
 
-    if (used != NULL)
-        *used = taken;
-    return MIN(MIN(in_map, on_disk), in_file);
+    return (struct kv_space){.for_set = MIN(in_map, on_disk), .on_disk = on_disk, .used = taken};
 }
 
 uint64_t kv_store_disk_left(struct kv_store *s)
@@ -119,5 +117,5 @@ bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full)
     const uint64_t wanted = MAX(MIN(largest, (s->max_size - s->reserve) / 8), SPACE_LEAST);
 
     kv_update_free_space(s);
-    return kv_store_space(s, NULL) < (was_full ? wanted + wanted / 2 : wanted);
+    return kv_store_space(s).for_set < (was_full ? wanted + wanted / 2 : wanted);
 }

@@ -171,10 +171,16 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out);
 /* Only bytes_used, with what is applied but not committed. Any thread. */
 uint64_t kv_store_used(const struct kv_store *s);
 bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key */
-/* How many bytes of key and value a set may have to fit, in the store and on the disk, without the
- * reserve for deletes and entries in flight. To be asked before a command is proposed. *used (may
- * be NULL): the bytes used at that time. Any thread; may ask the file system. */
-uint64_t kv_store_space(struct kv_store *s, uint64_t *used);
+/* What the store can still take, in bytes. */
+struct kv_space {
+    /* Key and value of a set that fits, in the store and on the disk, without the reserve for
+     * deletes and entries in flight. */
+    uint64_t for_set;
+    uint64_t on_disk; /* the same if there were no -max-db-size */
+    uint64_t used;    /* kv_store_used at that time */
+};
+/* To be asked before a command is proposed. Any thread; may ask the file system. */
+struct kv_space kv_store_space(struct kv_store *s);
 /* How many sets in one entry fit into that space, wherever their keys belong, not counting their
  * values. */
 uint64_t kv_store_sets_in_space(struct kv_store *s, uint64_t space);

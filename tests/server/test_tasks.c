@@ -450,7 +450,7 @@ START_TEST(a_small_store_has_space_for_all_accepted_writes)
     for (unsigned i = 0; i < sizeof loads / sizeof *loads; i++) {
         char *value = calloc(1, loads[i].size + 1), key[16];
         unsigned count = 0, refused = 0;
-        uint64_t room = 0, used = 0;
+        struct kv_space space;
 
         memset(value, 'v', loads[i].size);
         member_open_small(&m, 1u << 30, 16u << 20);
@@ -459,8 +459,8 @@ START_TEST(a_small_store_has_space_for_all_accepted_writes)
             m.now += loads[i].every_ms;
             for (unsigned j = 0; j < loads[i].at_once; j++) {
                 snprintf(key, sizeof key, "k%u", count);
-                room = kv_store_space(m.kv, &used);
-                if (m.s.space.full || !space_has(&m.s, loads[i].size + strlen(key), room, used))
+                space = kv_store_space(m.kv);
+                if (m.s.space.full || !space_has(&m.s, loads[i].size + strlen(key), &space))
                     refused++;
                 else if (propose_set(&m, key, value) != 0)
                     count++;

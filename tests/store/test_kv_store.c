@@ -462,7 +462,7 @@ START_TEST(free_space_includes_uncommitted_entries)
 
     kv_store_close(s);
     ck_assert_int_eq(kv_store_open(temp_path("small"), 2 << 20, READERS, &s, NULL), 0);
-    while (kv_store_space(s, NULL) > 0) {
+    while (kv_store_space(s).for_set > 0) {
         snprintf(key, sizeof key, "key %u", ++sets);
         e = set_at(applied + 1, 1, key, "v", 1);
         ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, NULL), 0);
@@ -489,12 +489,12 @@ START_TEST(a_full_store_still_accepts_deletes)
 
     kv_store_close(s);
     ck_assert_int_eq(kv_store_open(temp_path("small"), 2 << 20, READERS, &s, NULL), 0);
-    ck_assert_uint_ge(kv_store_space(s, NULL), 100000);
-    ck_assert_uint_lt(kv_store_space(s, NULL), 2 << 20);
+    ck_assert_uint_ge(kv_store_space(s).for_set, 100000);
+    ck_assert_uint_lt(kv_store_space(s).for_set, 2 << 20);
     /* only smaller values are promised to fit here */
     ck_assert(!kv_store_is_full(s, 2 << 20, true));
     for (unsigned i = 0; err == 0; i++) {
-        bool space = kv_store_space(s, NULL) >= sizeof value;
+        bool space = kv_store_space(s).for_set >= sizeof value;
 
         ck_assert(had_space || !space);
         had_space = space;
@@ -510,7 +510,7 @@ START_TEST(a_full_store_still_accepts_deletes)
     ck_assert_int_eq(err, ERR_NO_SPACE);
     ck_assert_uint_eq(position().applied.index, applied);
     expect_now(key, NULL, 0);
-    ck_assert_uint_eq(kv_store_space(s, NULL), 0);
+    ck_assert_uint_eq(kv_store_space(s).for_set, 0);
     ck_assert(kv_store_is_full(s, 0, false));
 
     ck_assert_int_eq(do_command(gone).outcome, COMMAND_DELETED);
@@ -520,7 +520,7 @@ START_TEST(a_full_store_still_accepts_deletes)
     }
     ck_assert_int_eq(kv_store_stats(s, &stats), 0);
     ck_assert_uint_le(stats.bytes_file, (2 << 20) + (32 << 20));
-    ck_assert_uint_ge(kv_store_space(s, NULL), sizeof value);
+    ck_assert_uint_ge(kv_store_space(s).for_set, sizeof value);
     ck_assert(!kv_store_is_full(s, sizeof value, true));
     set("key 5", "back");
 }
@@ -546,7 +546,7 @@ START_TEST(a_higher_limit_lets_a_full_store_continue)
     /* a limit below the present size: no more sets, but everything can be read */
     kv_store_close(s);
     ck_assert_int_eq(kv_store_open(temp_path("small"), 1 << 20, READERS, &s, NULL), 0);
-    ck_assert_uint_eq(kv_store_space(s, NULL), 0);
+    ck_assert_uint_eq(kv_store_space(s).for_set, 0);
     ck_assert(kv_store_is_full(s, 0, false));
     ck_assert(kv_store_has_client_data(s));
     ck_assert_uint_eq(position().applied.index, 2);

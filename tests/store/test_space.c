@@ -92,7 +92,7 @@ static void fill(uint32_t size)
     for (unsigned tries = 0; tries < KEYS; tries++) {
         uint32_t wanted = size - random_below(size / 4 + 1);
 
-        if (kv_store_space(s, NULL) < in_flight + wanted + 100)
+        if (kv_store_space(s).for_set < in_flight + wanted + 100)
             break;
         propose(random_below(KEYS), wanted);
     }
@@ -166,7 +166,7 @@ START_TEST(a_fragmented_store_takes_the_space_of_its_content)
     unsigned key = 0;
 
     for (uint32_t size = 3000; size < VALUE_MAX; size = size * 2 + 4096) {
-        for (; key < KEYS && kv_store_space(s, NULL) > in_flight + size + 100; key++)
+        for (; key < KEYS && kv_store_space(s).for_set > in_flight + size + 100; key++)
             propose(key, size);
         apply_batch();
         for (unsigned i = 0, n = 0; i < key; i++)
@@ -202,7 +202,7 @@ START_TEST(a_file_size_limit_leaves_space_for_deletes)
         uint64_t taken = 0, uncommitted = 0;
         unsigned key = 0;
 
-        for (; kv_store_space(s, NULL) >= values[i] + 100; key++) {
+        for (; kv_store_space(s).for_set >= values[i] + 100; key++) {
             ck_assert_uint_lt(key, KEYS);
             propose(key, values[i]);
             apply_at_once(&uncommitted);

@@ -208,8 +208,7 @@ static enum service_code may_begin_in_format(const struct shared *s)
     return code;
 }
 
-/* `room` and `used` are as for space_allows. */
-static enum service_code begin_write(struct shared *s, struct service_call *c, uint64_t room, uint64_t used)
+static enum service_code begin_write(struct shared *s, struct service_call *c, const struct kv_space *space)
 {
     enum service_code code = SERVICE_OK;
 
@@ -219,7 +218,7 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, u
     code = command_needs_format(c->entry) ? may_begin_in_format(s) : service_may_begin(s);
     if (code != SERVICE_OK)
         return code;
-    if (!space_allows(s, c->space, room, used))
+    if (!space_allows(s, c->space, space))
         return SERVICE_NO_SPACE;
     request_begin_batched_write(s, &c->request, entry_ref(c->entry));
     return SERVICE_OK;
@@ -252,7 +251,7 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
     return request_begin_read(s, &c->request) ? SERVICE_OK : SERVICE_NO_QUORUM;
 }
 
-static void begin_try(struct shared *s, struct service_call *c, raft_time now, uint64_t room, uint64_t used)
+static void begin_try(struct shared *s, struct service_call *c, raft_time now, const struct kv_space *space)
 {
     CHECK(c->phase != CALL_ASLEEP);
     c->retried = c->phase == CALL_PAUSED;
@@ -263,7 +262,7 @@ static void begin_try(struct shared *s, struct service_call *c, raft_time now, u
         c->room_tries = SERVICE_ROOM_TRIES;
     }
     if (c->kind == CALL_WRITE)
-        c->code = begin_write(s, c, room, used);
+        c->code = begin_write(s, c, space);
     else
         c->code = begin_read(s, c);
     if (c->code != SERVICE_OK) /* the owner learns of this end as of any other */
@@ -272,13 +271,12 @@ static void begin_try(struct shared *s, struct service_call *c, raft_time now, u
 
 void service_calls_begin(struct node *n, struct service_call *const *calls, unsigned count, struct service_stamp *stamp)
 {
-    uint64_t used = 0;
-    const uint64_t room = kv_store_space(n->kv, &used); /* may ask the disk, so before the lock */
+    const struct kv_space space = kv_store_space(n->kv); /* may ask the disk, so before the lock */
     const raft_time now = clock_now_ms();
     struct shared *s = node_lock(n);
 
     for (unsigned i = 0; i < count; i++)
-        begin_try(s, calls[i], now, room, used);
+        begin_try(s, calls[i], now, &space);
     service_fill_stamp(s, stamp);
     node_unlock(n, &s); /* proposes the batch, if its time has come */
 }

@@ -113,7 +113,7 @@ static bool store_takes(struct upload *u, const struct dump_header *h, struct se
     if (h->store_revision != 0 || u->indexed > 0)
         r->code = service_await_format(u->node);
     /* All records must fit beside the present store, in pages that they do not fill. */
-    if (r->code == SERVICE_OK && (dump_file_size(u->file) + u->indexed) * 3 / 2 > kv_store_space(u->node->kv, NULL))
+    if (r->code == SERVICE_OK && (dump_file_size(u->file) + u->indexed) * 3 / 2 > kv_store_space(u->node->kv).for_set)
         r->code = SERVICE_NO_SPACE;
     return r->code == SERVICE_OK;
 }

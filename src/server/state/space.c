@@ -12,11 +12,13 @@ void space_changed(struct shared *s)
     raft_set_full(s->raft, s->space.full || s->space.exhausted);
 }
 
-bool space_has(const struct shared *s, uint64_t size, uint64_t room, uint64_t used)
+bool space_has(const struct shared *s, uint64_t size, const struct kv_space *space)
 {
+    const uint64_t room = space->for_set;
+
     size += s->requests.batched_bytes; /* not in the tail yet */
-    if (s->store.bytes > used)
-        size += s->store.bytes - used; /* applied since */
+    if (s->store.bytes > space->used)
+        size += s->store.bytes - space->used; /* applied since */
     if (!raft_quorum_has_room(s->raft))
         return false;
     /* The log grows faster than its old entries are deleted. It must leave space for deletes. */
@@ -27,9 +29,9 @@ bool space_has(const struct shared *s, uint64_t size, uint64_t room, uint64_t us
     return size + s->tail.bytes <= room || size + tail_bytes_from(&s->tail, s->store.applied + 1) <= room;
 }
 
-bool space_allows(struct shared *s, uint64_t size, uint64_t room, uint64_t used)
+bool space_allows(struct shared *s, uint64_t size, const struct kv_space *space)
 {
-    if (!s->space.exhausted && (size == 0 || space_has(s, size, room, used)))
+    if (!s->space.exhausted && (size == 0 || space_has(s, size, space)))
         return true;
     if (!s->space.full)
         s->space.look_at = 0;

@@ -19,14 +19,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct kv_space;
 struct shared;
 
 /* Whether a write of `size` bytes may begin; 0: a delete. False means 507, and that the snapshotter
- * looks at once. kv_store_space returned `room` when the store took `used` bytes. */
-bool space_allows(struct shared *s, uint64_t size, uint64_t room, uint64_t used);
+ * looks at once. *space is from kv_store_space, a moment ago. */
+bool space_allows(struct shared *s, uint64_t size, const struct kv_space *space);
 /* Whether there is space for `size` bytes more at a quorum, and here after all that is on its way
  * to the store. */
-bool space_has(const struct shared *s, uint64_t size, uint64_t room, uint64_t used);
+bool space_has(const struct shared *s, uint64_t size, const struct kv_space *space);
 /* Tells the core whether this member is full, after any change of the fields of s->space. */
 void space_changed(struct shared *s);
 
