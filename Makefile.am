@@ -86,6 +86,7 @@ libwire_a_SOURCES = \
 	src/wire/key.c src/wire/key.h \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \
+	src/wire/old_lease.c src/wire/old_lease.h \
 	src/wire/pairs.c src/wire/pairs.h src/wire/pairs_read.c \
 	src/wire/protobuf.c src/wire/protobuf.h \
 	src/wire/reader.c src/wire/reader.h \
@@ -114,6 +115,7 @@ libstore_a_SOURCES = \
 	src/store/kv_command.c src/store/kv_command.h \
 	src/store/kv_applying.c src/store/kv_applying.h src/store/kv_tables.h src/store/kv_txn.c src/store/kv_txn.h \
 	src/store/kv_decide.c \
+	src/store/kv_leases.c src/store/kv_leases.h \
 	src/store/kv_recent.c src/store/kv_recent.h \
 	src/store/kv_record.c \
 	src/store/kv_restore.c \

@@ -130,14 +130,13 @@ static bool read_key(struct exchange *x, struct view key, enum service_consisten
 /* The full time to live of a lease; 0: there is none. False: the read has failed. */
 static bool read_lease_ttl(struct exchange *x, uint64_t lease, uint64_t *ttl_ms)
 {
-    uint8_t key_buffer[RECORD_KEY_MAX];
     struct bytes owner = {.limit = BYTES_NO_LIMIT};
     struct service_result result;
 
     *ttl_ms = 0;
     if (lease == 0)
         return true;
-    service_get(x->api->node, record_lease_key(lease, key_buffer), SERVICE_STALE, SERVICE_DEADLINE_MS, &owner, &result);
+    service_get_lease(x->api->node, lease, SERVICE_STALE, SERVICE_DEADLINE_MS, &owner, &result);
     bytes_clear(&owner);
     if (result.code == SERVICE_OK)
         *ttl_ms = result.found.ttl_ms;

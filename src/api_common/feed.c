@@ -198,9 +198,9 @@ static void wake_for_list(struct feed *f, const struct changes *list)
     while (changes_next(list, &next_offset, &change)) {
         const struct view key = change.record.key;
 
-        if (record_raises_revision(key))
+        if (!change.keeps_revision)
             f->store_revision = MAX(f->store_revision, change.record.revision);
-        for (size_t size = 0; size <= MIN(key.size, COMMAND_KEY_MAX); size++)
+        for (size_t size = 0; !change.record.is_lease && size <= key.size; size++)
             if (f->count_by_prefix_size[size] > 0)
                 wake_prefix(f, view_of(key.data, size), list, offset);
         offset = next_offset;
@@ -258,9 +258,8 @@ static struct key_interval keys_of(const struct watch *w)
 static bool is_for(const struct watch *w, const struct key_interval *keys, const struct record *changed)
 {
     const bool is_new = changed->revision > w->index || BROKEN(WATCH_REPEATS);
-    const bool is_lease = changed->key.size > COMMAND_KEY_MAX;
 
-    return is_new && !is_lease && keys->has(keys->context, changed->key);
+    return is_new && !changed->is_lease && keys->has(keys->context, changed->key);
 }
 
 /* The list has no more changes, or none of the revision that is open. */

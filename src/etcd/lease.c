@@ -1,4 +1,4 @@
-/* A lease is a record in the store, under a reserved key that is made of its id (record_lease_key).
+/* A lease is a record in the store, apart from the keys of clients (wire/record.h).
  * The record has a time to live, so the leader keeps a countdown for it as for any such key. Its
  * value is the name of the user who asked for the lease.
  *
@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "etcd/lease_rights.h"
 #include "wire/entry.h"
+#include "wire/old_lease.h"
 #include "wire/record.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
@@ -64,7 +65,7 @@ static int64_t choose_ttl_s(const struct etcd_grant_request *q)
 {
     /* While this lease exists, lease_raise_revision cannot grant it again. So it gets the
      * shortest time, even if a client asks for its id. */
-    if ((uint64_t)q->ID == RECORD_RAISING_LEASE_ID)
+    if ((uint64_t)q->ID == OLD_LEASE_RAISING_ID)
         return TTL_MIN_S;
     return MAX(q->TTL, TTL_MIN_S);
 }
@@ -72,16 +73,20 @@ static int64_t choose_ttl_s(const struct etcd_grant_request *q)
 /* The transaction: if the lease has no record, then put one. An absent key has the revision 0. */
 static void build_grant_txn(struct rpc *r, const struct etcd_grant_request *q)
 {
-    uint8_t key_buffer[RECORD_KEY_MAX];
+    uint8_t key_buffer[RECORD_LEASE_KEY_SIZE];
     const struct view key = record_lease_key((uint64_t)q->ID, key_buffer);
     const struct txn_step if_absent = {.kind = TXN_COMPARE,
                                        .key = key,
+                                       .is_lease = true,
                                        .target = TXN_REVISION,
                                        .relation = TXN_EQUAL,
                                        .operand = 0,
                                        .skip = TXN_SKIP_REST};
-    const struct txn_step put = {
-        .kind = TXN_PUT, .key = key, .value = view_of_text(r->caller.user.name), .ttl_ms = (uint64_t)q->TTL * MS_PER_S};
+    const struct txn_step put = {.kind = TXN_PUT,
+                                 .key = key,
+                                 .is_lease = true,
+                                 .value = view_of_text(r->caller.user.name),
+                                 .ttl_ms = (uint64_t)q->TTL * MS_PER_S};
 
     CHECK(q->ID != NO_ID);
     CHECK(q->TTL >= TTL_MIN_S);
@@ -108,11 +113,11 @@ void lease_handle_grant(struct rpc *r)
 }
 
 /* A watch that cannot begin at the present revision needs a newer one (watch_events.c). The store
- * counts the grant of this one lease as a change (record.h). The member sends the request to itself
+ * counts the grant of this one lease as a change (old_lease.h). The member sends the request to itself
  * as a client would, so that it is forwarded to the leader like any other. */
 void lease_raise_revision(const struct rpc *cause)
 {
-    const struct etcd_grant_request grant = {.ID = (int64_t)RECORD_RAISING_LEASE_ID};
+    const struct etcd_grant_request grant = {.ID = (int64_t)OLD_LEASE_RAISING_ID};
     struct bytes encoded = {.limit = GRANT_REQUEST_MAX};
 
     pb_encode(&encoded, etcd_grant_request, &grant);
@@ -154,21 +159,23 @@ static bool may_revoke_any_lease(const struct user *user)
  * store deletes the keys of a lease together with its record. */
 static void build_revoke_txn(struct rpc *r, uint64_t id)
 {
-    uint8_t key_buffer[RECORD_KEY_MAX];
+    uint8_t key_buffer[RECORD_LEASE_KEY_SIZE];
     const struct view key = record_lease_key(id, key_buffer);
     const struct txn_step if_exists = {.kind = TXN_COMPARE,
                                        .key = key,
+                                       .is_lease = true,
                                        .target = TXN_REVISION,
                                        .relation = TXN_GREATER,
                                        .operand = 0,
                                        .skip = TXN_SKIP_REST};
     const struct txn_step if_owner = {.kind = TXN_COMPARE,
                                       .key = key,
+                                      .is_lease = true,
                                       .target = TXN_VALUE,
                                       .relation = TXN_EQUAL,
                                       .value = view_of_text(r->caller.user.name),
                                       .skip = TXN_SKIP_REST};
-    const struct txn_step erase = {.kind = TXN_DELETE, .key = key};
+    const struct txn_step erase = {.kind = TXN_DELETE, .key = key, .is_lease = true};
 
     CHECK(id != NO_ID);
     txn_append(&r->txn_steps, &if_exists);
@@ -205,9 +212,9 @@ static void after_renewal(struct rpc *r)
  * no entry to the log. */
 static void renew(struct rpc *r)
 {
-    uint8_t key_buffer[RECORD_KEY_MAX];
+    uint8_t key_buffer[RECORD_LEASE_KEY_SIZE];
     const struct view key = record_lease_key((uint64_t)r->request.lease.ID, key_buffer);
-    const struct service_write renewal = {.op = SERVICE_RENEW, .key = key};
+    const struct service_write renewal = {.op = SERVICE_RENEW, .key = key, .is_lease = true};
 
     rpc_write(r, &renewal, after_renewal);
 }
@@ -270,22 +277,18 @@ static void after_lease_read(struct rpc *r)
 
 void lease_handle_time_to_live(struct rpc *r)
 {
-    uint8_t key_buffer[RECORD_KEY_MAX];
-    const struct view key = record_lease_key((uint64_t)r->request.lease.ID, key_buffer);
-
-    rpc_get(r, key, SERVICE_LINEARIZABLE, after_lease_read);
+    rpc_get_lease(r, (uint64_t)r->request.lease.ID, SERVICE_LINEARIZABLE, after_lease_read);
 }
 
 /* ---- LeaseLeases ---- */
 
-/* The keys of leases sort after all keys of clients, and that of NO_ID before those of all leases.
- * So the range from there to the end has the leases and nothing else. The store shows leases only
- * to a range that begins with the key of one (wire/txn.h). */
+/* The key of NO_ID sorts before those of all leases. */
 static void build_list_txn(struct rpc *r)
 {
-    uint8_t key_buffer[RECORD_KEY_MAX];
+    uint8_t key_buffer[RECORD_LEASE_KEY_SIZE];
     const struct txn_step read = {.kind = TXN_READ,
                                   .key = record_lease_key(NO_ID, key_buffer),
+                                  .is_lease = true,
                                   .end = TXN_END_OF_KEYS,
                                   .limit = TXN_NO_LIMIT,
                                   .with_values = true};
@@ -304,7 +307,7 @@ static bool append_leases(struct rpc *r, struct view records)
         const struct etcd_lease_request listed = {.ID = (int64_t)id};
         bool may_use = false;
 
-        if (id == RECORD_RAISING_LEASE_ID) /* that lease is raftd's own */
+        if (id == OLD_LEASE_RAISING_ID) /* that lease is raftd's own */
             continue;
         if (!lease_rights_read(r, &item.record, &may_use))
             return false;

@@ -93,13 +93,6 @@ static void check_keys(struct rpc *r)
     rpc_continue_in_loop(r, may_write ? allow : rpc_deny);
 }
 
-static void read_record(struct rpc *r, enum service_consistency consistency, rpc_step *next)
-{
-    uint8_t key_buffer[RECORD_KEY_MAX];
-
-    rpc_get(r, record_lease_key(r->lease_check.id, key_buffer), consistency, next);
-}
-
 static void after_linearizable_read(struct rpc *r)
 {
     const struct record *lease = &r->result->found;
@@ -115,7 +108,7 @@ static void after_linearizable_read(struct rpc *r)
 
 static void read_linearizably(struct rpc *r)
 {
-    read_record(r, SERVICE_LINEARIZABLE, after_linearizable_read);
+    rpc_get_lease(r, r->lease_check.id, SERVICE_LINEARIZABLE, after_linearizable_read);
 }
 
 /* It can only allow: a refusal needs the present. */
@@ -158,7 +151,7 @@ static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *
         return;
     }
     r->lease_check = (struct rpc_lease_check){.id = id, .next = next};
-    read_record(r, SERVICE_STALE, after_read);
+    rpc_get_lease(r, r->lease_check.id, SERVICE_STALE, after_read);
 }
 
 void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next)

@@ -33,6 +33,8 @@ static bool has_change(const struct changes *list, const struct txn_step *range,
     while (changes_next(list, &offset, &change)) {
         const struct record *changed = &change.record;
 
+        if (changed->is_lease)
+            continue;
         if (changed->revision >= first && changed->revision <= last && key_range_has(range, changed->key))
             return true;
     }

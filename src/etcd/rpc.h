@@ -254,6 +254,7 @@ void rpc_deny(struct rpc *r);
 /* ---- waiting: `next` finds the outcome in r->result, ->header, ->read_index, ->fetched ---- */
 
 void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_step *next);
+void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consistency, rpc_step *next);
 /* Waits as a read does, but reads no key: after it the store is as new as `consistency` demands. */
 void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);

@@ -19,6 +19,13 @@ void rpc_get(struct rpc *r, struct view key, enum service_consistency consistenc
     await_call(r, next);
 }
 
+void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consistency, rpc_step *next)
+{
+    calls_note_read(&r->api->calls);
+    service_call_get_lease(r->course.call->service, id, consistency);
+    await_call(r, next);
+}
+
 void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
 {
     service_call_barrier(r->course.call->service, consistency);

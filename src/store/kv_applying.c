@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "wire/old_lease.h"
 
 /* Previous records take the first part of a list of changes at most, so that the rest is left for
  * the changes themselves. */
@@ -28,13 +29,19 @@ static bool keeps_previous(const struct kv_applying *a, const struct record *old
     return changes_want_previous > 0 && record_exists(old) && a->changes->list.size < PREVIOUS_BYTES_MAX;
 }
 
+static bool raises_revision(const struct record *changed)
+{
+    return !changed->is_lease || record_lease_id(changed->key) == OLD_LEASE_RAISING_ID;
+}
+
 static int write_change(struct kv_applying *a, enum key_event kind, const struct record *old, const struct record *next)
 {
     struct key_change change = {.kind = kind, .had_ttl = old->ttl_ms != 0, .record = *next};
     struct bytes previous = {.limit = PREVIOUS_BYTES_MAX};
 
     CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
-    if (kv_applying_is_changed_over(a) && record_raises_revision(next->key))
+    change.keeps_revision = !raises_revision(next);
+    if (kv_applying_is_changed_over(a) && !change.keeps_revision)
         a->store_revision = a->index;
 
     /* The change is listed first, because the write may overwrite the value of `old`. */
@@ -81,7 +88,7 @@ int kv_applying_set(struct kv_applying *a, const struct record *old, struct reco
 int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old)
 {
     uint8_t copy[RECORD_KEY_MAX]; /* the write may move the original */
-    const struct record gone = {.key = view_of(copy, key.size), .revision = a->index};
+    const struct record gone = {.key = view_of(copy, key.size), .revision = a->index, .is_lease = old->is_lease};
 
     CHECK(key.size <= sizeof copy);
     memcpy(copy, key.data, key.size);

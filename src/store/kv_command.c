@@ -25,7 +25,7 @@ static int apply_one(struct kv_applying *a, const struct command *c)
 static int set_record(struct kv_applying *a, const struct record *r)
 {
     struct record old;
-    int err = kv_applying_find(a, r->key, 0, &old);
+    int err = kv_applying_find(a, r->key, r->is_lease ? KV_FIND_LEASE : 0, &old);
 
     if (err != 0)
         return err;

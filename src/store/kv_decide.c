@@ -28,7 +28,7 @@ struct deciding {
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct deciding *d = context;
-    bool is_range = (flags & KV_FIND_FROM) != 0, is_lease = key.size > COMMAND_KEY_MAX;
+    bool is_range = (flags & KV_FIND_FROM) != 0, is_lease = (flags & KV_FIND_LEASE) != 0;
     struct kv_as_of ignored;
 
     if (is_range || is_lease)

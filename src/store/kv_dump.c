@@ -23,15 +23,27 @@ void kv_dump_rest(uint64_t began, const atomic_bool *cancel)
 
 /* ---- to a file ---- */
 
+/* Replaces *r, which is all zero at first, by the record that follows it: the keys, then the
+ * leases. */
+static int next_record(struct kv_read_txn *t, struct record *r)
+{
+    int err = 0;
+
+    if (r->is_lease)
+        return kv_read_txn_next_lease(t, r->key, r);
+    err = kv_read_txn_next(t, r);
+    return err == ERR_NOT_FOUND ? kv_read_txn_next_lease(t, view_of(NULL, 0), r) : err;
+}
+
 static int write_records(struct dump_encoder *e, struct kv_read_txn *t, struct dump_file *file,
                          const atomic_bool *cancel)
 {
     uint64_t began = clock_now_ms();
-    struct record record;
+    struct record record = {.revision = 0};
     int err = kv_read_txn_seek(t, view_of(NULL, 0), false);
 
     while (err == 0) {
-        err = kv_read_txn_next(t, &record);
+        err = next_record(t, &record);
         if (err != 0)
             break;
         dump_encode_record(e, &record);
@@ -156,10 +168,15 @@ struct loading {
 
 static int load_record(struct loading *l, MDB_cursor *live, MDB_cursor *partial, const struct record *r)
 {
-    if (!r->staged)
-        return env_error(l->fresh, kv_record_append(live, r, &l->state.records));
-    l->state.restoring.count++;
-    return env_error(l->fresh, kv_record_append(partial, r, &l->state.restoring.sum));
+    const struct kv_leases leases = {
+        .env = l->fresh, .txn = mdb_cursor_txn(live), .table = r->staged ? TABLE_2 : TABLE_1};
+    uint64_t *sum = r->staged ? &l->state.restoring.sum : &l->state.records;
+
+    if (r->staged)
+        l->state.restoring.count++;
+    if (r->is_lease)
+        return env_error(l->fresh, kv_leases_append(&leases, r, sum));
+    return env_error(l->fresh, kv_record_append(r->staged ? partial : live, r, sum));
 }
 
 /* Loads records up to the end of a piece of the file, in one transaction. The last transaction also

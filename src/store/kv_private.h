@@ -3,6 +3,7 @@
 #define STORE_KV_PRIVATE_H
 
 #include "store/env.h"
+#include "store/kv_leases.h"
 #include "store/kv_recent.h"
 #include "store/kv_store.h"
 #include "store/kv_tables.h"
@@ -82,14 +83,25 @@ static inline void kv_count_step(struct kv_store *s)
     atomic_fetch_add_explicit(&s->steps, 1, memory_order_relaxed);
 }
 
+/* The leases that belong to that table of keys, in the open transaction. */
+static inline struct kv_leases kv_open_leases(const struct kv_store *s, unsigned table)
+{
+    return (struct kv_leases){.env = s->env, .txn = s->open.txn, .table = table};
+}
+
 /* ---- kv_record.c ---- */
 
 /* Writes a record to the table of the cursor, and adds its hash to *sum. Its key must be greater
  * than all that are there: MDB_KEYEXIST. Returns LMDB's code. */
 int kv_record_append(MDB_cursor *c, const struct record *r, uint64_t *sum);
+/* Writes the value of a record under that key of LMDB, with flags of mdb_cursor_put, and adds its
+ * hash to *sum. Returns LMDB's code. */
+int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum);
 /* Reads a record without verifying its hash. ERR_CORRUPT: too short. */
 int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
-/* The same; ERR_CORRUPT also if the hash is wrong. */
+/* ERR_CORRUPT if a record that was read so is damaged. */
+int kv_record_verify(const struct record *r, uint64_t hash);
+/* Both in one. */
 int kv_record_split(struct view key, const MDB_val *data, struct record *out);
 /* The least key from `from` on that has this lease in that table; 0: a time of its own. */
 int kv_record_find_leased(struct kv_store *s, MDB_txn *txn, unsigned table, uint64_t lease, struct view from,

@@ -1,10 +1,12 @@
 /* kv_read_txn.c -- reads of the store: read transactions, and the newest value of one key. */
+#include <string.h>
 #include <sys/param.h>
 
 #include "base/check.h"
 #include "base/err.h"
 #include "store/kv_private.h"
 #include "store/kv_txn.h"
+#include "wire/old_lease.h"
 #include "wire/txn.h"
 
 #define LMDB_KEY_MAX 511u
@@ -105,7 +107,7 @@ int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
     MDB_val data;
     int err;
 
-    if (key.size == 0 || key.size > LMDB_KEY_MAX)
+    if (key.size == 0 || key.size > COMMAND_KEY_MAX)
         return ERR_NOT_FOUND;
     env_work_begin(env);
     err = env_error(env, mdb_get(t->reader->txn, env_table(env, t->table), &k, &data));
@@ -162,6 +164,8 @@ int kv_read_txn_next(struct kv_read_txn *t, struct record *out)
         return ERR_NOT_FOUND;
     env_work_begin(env);
     err = env_error(env, mdb_cursor_get(t->cursor, &k, &data, t->waiting ? MDB_GET_CURRENT : MDB_NEXT));
+    if (err == 0 && old_lease_is_key(view_of(k.mv_data, k.mv_size)))
+        err = ERR_NOT_FOUND;
     t->waiting = false;
     t->at_end = err == ERR_NOT_FOUND;
     if (err == 0) {
@@ -195,6 +199,35 @@ int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record 
     return find_leased(t, 0, from, out);
 }
 
+/* ---- leases ---- */
+
+static int find_lease(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
+{
+    const struct kv_leases leases = {
+        .env = t->store->env, .txn = t->reader->txn, .reader = t->reader, .table = t->table};
+    int err = 0;
+
+    env_work_begin(leases.env);
+    err = kv_leases_find(&leases, key, flags | KV_FIND_VERIFIED, out);
+    env_work_end(leases.env);
+    return err;
+}
+
+int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out)
+{
+    return find_lease(t, key, 0, out);
+}
+
+int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out)
+{
+    uint8_t from[RECORD_LEASE_KEY_SIZE + 1] = {0};
+
+    CHECK(after.size < sizeof from);
+    if (after.size > 0)
+        memcpy(from, after.data, after.size);
+    return find_lease(t, view_of(from, after.size + 1), KV_FIND_FROM, out);
+}
+
 /* ---- struct kv_tables, for transactions that only read ---- */
 
 #define FIND_WORK 512u /* finding a record takes as long as checking some hundred bytes of it */
@@ -207,6 +240,8 @@ struct reading {
 
 static int find_record(const struct reading *r, struct view key, unsigned flags, struct record *out)
 {
+    if ((flags & KV_FIND_LEASE) != 0)
+        return find_lease(r->txn, key, flags, out);
     if ((flags & KV_FIND_FROM) == 0)
         return kv_read_txn_get(r->txn, key, out);
     if (r->lease != 0)
@@ -291,37 +326,50 @@ int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
     return 0;
 }
 
-static int copy_committed(struct kv_read_txn *t, struct view key, struct bytes *value, struct record *out)
+static int copy_committed(struct kv_read_txn *t, struct record_name name, struct bytes *value, struct record *out)
 {
-    int err = kv_read_txn_get(t, key, out);
+    int err = name.is_lease ? kv_read_txn_get_lease(t, name.key, out) : kv_read_txn_get(t, name.key, out);
 
     if (err != 0)
         return err;
     bytes_append(value, out->value.data, out->value.size);
+    out->key = name.key;
     out->value = bytes_view(value);
     return 0;
 }
 
 /* The recent changes are asked first. A commit makes them visible to read transactions before it
  * removes them from that list, so in this order no change is missed. */
-int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
+static int get_newest(struct kv_store *s, struct record_name name, struct bytes *value, struct record *out,
+                      struct kv_as_of *as_of)
 {
-    bool is_recent = kv_recent_find(s->recent, key, value, out, as_of);
+    bool is_recent = kv_recent_find(s->recent, name, value, out, as_of);
     struct kv_read_txn *t = NULL;
     int err = 0;
 
     /* A recent change of a key is later than all committed ones, so the list knows the store's
      * revision. With the change of a lease alone, that revision may be a committed one. */
-    if (is_recent && record_raises_revision(key))
+    if (is_recent && !name.is_lease)
         return record_exists(out) ? 0 : ERR_NOT_FOUND;
     err = kv_read_txn_open(s, &t);
     if (err != 0)
         return err;
     if (!is_recent)
-        err = copy_committed(t, key, value, out);
+        err = copy_committed(t, name, value, out);
     else if (!record_exists(out))
         err = ERR_NOT_FOUND;
     include_committed(t, as_of);
     kv_read_txn_close(t);
     return err;
+}
+
+int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
+{
+    return get_newest(s, (struct record_name){.key = key}, value, out, as_of);
+}
+
+int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                       struct kv_as_of *as_of)
+{
+    return get_newest(s, (struct record_name){.key = key, .is_lease = true}, value, out, as_of);
 }

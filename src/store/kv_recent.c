@@ -30,11 +30,11 @@ struct kv_recent {
 
 /* The link to the key's item, or to where it belongs. The hash seed is a private address, so that
  * clients cannot choose keys that share a bucket. */
-static struct item **place_of(struct kv_recent *r, struct view key)
+static struct item **place_of(struct kv_recent *r, struct record_name name)
 {
-    struct item **at = &r->buckets[checksum(key.data, key.size, (uintptr_t)r) % BUCKETS];
+    struct item **at = &r->buckets[checksum(name.key.data, name.key.size, (uintptr_t)r) % BUCKETS];
 
-    while (*at != NULL && !view_equal((*at)->record.key, key))
+    while (*at != NULL && record_name_compare(record_name_of(&(*at)->record), name) != 0)
         at = &(*at)->next;
     return at;
 }
@@ -47,7 +47,7 @@ static size_t size_of(const struct record *record)
 static void put(struct kv_recent *r, const struct key_change *change)
 {
     const struct record *from = &change->record;
-    struct item **at = place_of(r, from->key);
+    struct item **at = place_of(r, record_name_of(from));
     struct item *item = *at, *next = NULL;
     size_t had = 0;
 
@@ -63,7 +63,7 @@ static void put(struct kv_recent *r, const struct key_change *change)
     item->record.key.data = memcpy(item->bytes, from->key.data, from->key.size);
     item->record.value.data = memcpy(item->bytes + from->key.size, from->value.data, from->value.size);
     *at = item;
-    if (record_raises_revision(from->key))
+    if (!change->keeps_revision)
         r->store_revision = from->revision;
     r->bytes += size_of(from) - had;
 }
@@ -188,19 +188,19 @@ raft_index kv_recent_upto(struct kv_recent *r)
     return kv_recent_as_of(r).applied;
 }
 
-bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, struct record *out,
+bool kv_recent_find(struct kv_recent *r, struct record_name name, struct bytes *value, struct record *out,
                     struct kv_as_of *as_of)
 {
     const struct item *item = NULL;
 
     pthread_mutex_lock(&r->lock);
-    item = *place_of(r, key);
+    item = *place_of(r, name);
     if (item != NULL) {
         *out = item->record;
         if (item->deleted)
             out->revision = 0;
         bytes_append(value, out->value.data, out->value.size);
-        out->key = key;
+        out->key = name.key;
         out->value = bytes_view(value);
     }
     *as_of = (struct kv_as_of){r->upto, r->store_revision};

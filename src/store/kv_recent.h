@@ -42,7 +42,7 @@ struct kv_as_of kv_recent_as_of(struct kv_recent *r);
 
 /* Finds the key, and appends its value to *value; out->revision is 0 if it was deleted. False: a
  * read transaction that begins after this call shows the current value. Sets *as_of in any case. */
-bool kv_recent_find(struct kv_recent *r, struct view key, struct bytes *value, struct record *out,
+bool kv_recent_find(struct kv_recent *r, struct record_name name, struct bytes *value, struct record *out,
                     struct kv_as_of *as_of);
 
 #endif

@@ -15,6 +15,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "store/kv_private.h"
+#include "wire/old_lease.h"
 
 #define LEASE_SIZE 8u
 #define HASH_AT    8u /* in a stored value, after the revision */
@@ -81,17 +82,19 @@ int kv_record_find_leased(struct kv_store *s, MDB_txn *txn, unsigned table, uint
     if (k.mv_size <= LEASE_SIZE || k.mv_size > LEASE_SIZE + RECORD_KEY_MAX)
         return ERR_CORRUPT;
     *key = view_of((const uint8_t *)k.mv_data + LEASE_SIZE, k.mv_size - LEASE_SIZE);
+    if (old_lease_is_key(*key))
+        return ERR_NOT_FOUND;
     return codec_get_u64(k.mv_data) == lease ? 0 : ERR_NOT_FOUND;
 }
 
 /* ---- records ---- */
 
-static int put(MDB_cursor *c, const struct record *r, unsigned flags, uint64_t *sum)
+int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum)
 {
     uint8_t head[RECORD_HEAD + RECORD_EXTENSION_SIZE];
     uint64_t hash = content_record_hash(r), encoded = record_encode(r, head + RECORD_HEAD);
     size_t size = RECORD_HEAD + record_extension_size(encoded);
-    MDB_val key = env_val(r->key), data = {.mv_size = size + r->value.size, .mv_data = NULL};
+    MDB_val data = {.mv_size = size + r->value.size, .mv_data = NULL};
     int rc = mdb_cursor_put(c, &key, &data, flags | MDB_RESERVE);
 
     if (rc != 0)
@@ -107,7 +110,7 @@ static int put(MDB_cursor *c, const struct record *r, unsigned flags, uint64_t *
 
 int kv_record_append(MDB_cursor *c, const struct record *r, uint64_t *sum)
 {
-    int rc = put(c, r, MDB_APPEND, sum);
+    int rc = kv_record_put(c, env_val(r->key), r, MDB_APPEND, sum);
 
     return rc == 0 ? update_index(c, &(struct record){.revision = 0}, r) : rc;
 }
@@ -128,10 +131,22 @@ int kv_record_head(struct view key, const MDB_val *data, struct record *out, uin
     }
     out->key = key;
     out->value = view_of(bytes + size, data->mv_size - size);
+    out->is_lease = false;
     out->staged = false;
     record_decode(encoded, bytes + RECORD_HEAD, out);
     *hash = codec_get_u64(bytes + HASH_AT);
     return 0;
+}
+
+int kv_record_verify(const struct record *r, uint64_t hash)
+{
+    /* The hash of a first version does not cover `version` and `created`, since they follow from
+     * the revision (record_encode). Damage to them is found here. */
+    if (r->version == 0)
+        return ERR_CORRUPT;
+    if (r->version == 1 && r->created != r->revision)
+        return ERR_CORRUPT;
+    return content_record_hash(r) == hash ? 0 : ERR_CORRUPT;
 }
 
 int kv_record_split(struct view key, const MDB_val *data, struct record *out)
@@ -139,15 +154,7 @@ int kv_record_split(struct view key, const MDB_val *data, struct record *out)
     uint64_t hash = 0;
     int err = kv_record_head(key, data, out, &hash);
 
-    if (err != 0)
-        return err;
-    /* The hash of a first version does not cover `version` and `created`, since they follow from
-     * the revision (record_encode). Damage to them is found here. */
-    if (out->version == 0)
-        return ERR_CORRUPT;
-    if (out->version == 1 && out->created != out->revision)
-        return ERR_CORRUPT;
-    return content_record_hash(out) == hash ? 0 : ERR_CORRUPT;
+    return err == 0 ? kv_record_verify(out, hash) : err;
 }
 
 /* ---- struct kv_tables ---- */
@@ -161,13 +168,13 @@ static MDB_cursor_op cursor_op(struct view key, unsigned flags)
 
 /* The cursor stays at the record, and write_change needs its hash and its place in the index of
  * leases. An absent key has neither. */
-static int find(void *context, struct view key, unsigned flags, struct record *out)
+static int find_key(struct kv_store *s, struct view key, unsigned flags, struct record *out)
 {
-    struct kv_store *s = context;
     MDB_val k = env_val(key), data;
     int err = env_error(s->env, mdb_cursor_get(s->open.cursor, &k, &data, cursor_op(key, flags)));
 
-    kv_count_step(s);
+    if (err == 0 && old_lease_is_key(view_of(k.mv_data, k.mv_size)))
+        err = ERR_NOT_FOUND;
     s->open.found.lease = 0;
     s->open.found.ttl_ms = 0;
     s->open.found_hash = 0;
@@ -179,6 +186,17 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
     return kv_record_split(out->key, &data, out);
 }
 
+static int find(void *context, struct view key, unsigned flags, struct record *out)
+{
+    struct kv_store *s = context;
+    const struct kv_leases leases = kv_open_leases(s, s->open.state.restoring.live);
+
+    kv_count_step(s);
+    if ((flags & KV_FIND_LEASE) != 0)
+        return kv_leases_find(&leases, key, flags, out);
+    return find_key(s, key, flags, out);
+}
+
 static int find_leased(void *context, uint64_t lease, struct view *key)
 {
     struct kv_store *s = context;
@@ -186,24 +204,34 @@ static int find_leased(void *context, uint64_t lease, struct view *key)
     return kv_record_find_leased(s, s->open.txn, s->open.state.restoring.live, lease, view_of(NULL, 0), key);
 }
 
-static int write_change(void *context, const struct key_change *change)
+static int write_key(struct kv_store *s, const struct key_change *change)
 {
-    struct kv_store *s = context;
     const struct record *r = &change->record;
     int rc = 0;
 
-    s->open.changes++;
     s->open.state.records -= s->open.found_hash;
-    if (change->kind == KEY_SET) {
-        s->open.bytes += RECORD_HEAD + r->value.size;
-        s->open.grows = true;
-        rc = put(s->open.cursor, r, 0, &s->open.state.records);
-    } else {
+    if (change->kind == KEY_SET)
+        rc = kv_record_put(s->open.cursor, env_val(r->key), r, 0, &s->open.state.records);
+    else
         rc = mdb_cursor_del(s->open.cursor, 0);
-    }
     if (rc == 0 && kv_is_changed_over(&s->open.state)) /* format 3 has no index of leases */
         rc = update_index(s->open.cursor, &s->open.found, r);
     return env_error(s->env, rc);
+}
+
+static int write_change(void *context, const struct key_change *change)
+{
+    struct kv_store *s = context;
+    const struct kv_leases leases = kv_open_leases(s, s->open.state.restoring.live);
+
+    s->open.changes++;
+    if (change->kind == KEY_SET) {
+        s->open.bytes += RECORD_HEAD + change->record.value.size;
+        s->open.grows = true;
+    }
+    if (change->record.is_lease)
+        return kv_leases_write(&leases, change, &s->open.state.records);
+    return write_key(s, change);
 }
 
 struct kv_tables kv_record_tables(struct kv_store *s)

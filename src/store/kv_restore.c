@@ -33,6 +33,7 @@ static int discard_partial(struct kv_store *s)
 static int append_part(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
 {
     struct kv_restoring *r = &s->open.state.restoring;
+    const struct kv_leases leases = kv_open_leases(s, kv_staging_table(r));
     struct view rest = c->value;
     struct record record;
     MDB_cursor *cursor = NULL;
@@ -47,7 +48,10 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
             record.lease = 0;
             record.ttl_ms = 0;
         }
-        rc = kv_record_append(cursor, &record, &r->sum);
+        if (record.is_lease)
+            rc = kv_leases_append(&leases, &record, &r->sum);
+        else
+            rc = kv_record_append(cursor, &record, &r->sum);
         if (rc == 0)
             r->count++;
     }

@@ -96,6 +96,9 @@ struct kv_as_of {
  * which out->value shows. ERR_NOT_FOUND (*as_of is set); ERR_NO_RESOURCES and ERR_CORRUPT
  * as for read transactions (below). Any thread. */
 int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of);
+/* The same for the lease with that key (wire/record.h). */
+int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                       struct kv_as_of *as_of);
 /* Gives only *as_of of such a read. ERR_NO_RESOURCES, ERR_CORRUPT. */
 int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of);
 /* kv_store_get shows at least everything up to this entry. That is the last one applied, unless an
@@ -212,7 +215,11 @@ int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out);
  * key is set, and the next call continues after it. */
 int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after);
 int kv_read_txn_next(struct kv_read_txn *t, struct record *out);
-/* The first record with a time to live whose key is not less than `from`; errors as above. */
+/* Reads the lease with that key (wire/record.h), or the first one after it; empty: the first of
+ * all. Errors as above. */
+int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out);
+int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out);
+/* The first key with a time to live that is not less than `from`; errors as above. */
 int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out);
 
 /* Runs a client's transaction that only reads (kv_txn_read). Each record costs its

@@ -15,6 +15,7 @@
 #define KV_FIND_FROM     1u /* the first record whose key is not less */
 #define KV_FIND_VERIFIED 2u /* a decision depends on it: ERR_CORRUPT if it is damaged */
 #define KV_FIND_NEXT     4u /* a hint with FROM: it follows the one that was found last */
+#define KV_FIND_LEASE    8u /* among the leases; without it, among the keys of clients */
 
 /* Views that the functions return are valid until the next call. Both that find something may
  * return ERR_NOT_FOUND. */

@@ -25,12 +25,18 @@ static bool is_of_one_key(const struct txn_step *step)
     return step->end.size == 0;
 }
 
+/* The flag of `find` that says where the step's records are. */
+static unsigned among(const struct txn_step *step)
+{
+    return step->is_lease ? KV_FIND_LEASE : 0;
+}
+
 /* As kv_applying_find, for the first record of the step's range whose key is not less than
  * `from`. */
 static int find_from(struct kv_applying *a, const struct txn_step *step, struct view from, unsigned flags,
                      struct record *out)
 {
-    int err = kv_applying_find(a, from, flags | KV_FIND_FROM, out);
+    int err = kv_applying_find(a, from, flags | among(step) | KV_FIND_FROM, out);
 
     if (!txn_range_has(step, out->key))
         *out = (struct record){.revision = 0};
@@ -40,7 +46,7 @@ static int find_from(struct kv_applying *a, const struct txn_step *step, struct 
 static int find_first(struct kv_applying *a, const struct txn_step *step, unsigned flags, struct record *out)
 {
     if (is_of_one_key(step))
-        return kv_applying_find(a, step->key, flags, out);
+        return kv_applying_find(a, step->key, flags | among(step), out);
     return find_from(a, step, step->key, flags, out);
 }
 
@@ -113,12 +119,12 @@ static int check_read(struct kv_applying *a, const struct txn_step *step)
 static int check_put(struct kv_applying *a, const struct txn_step *step)
 {
     const struct kv_tables *t = a->tables;
-    uint8_t buffer[RECORD_KEY_MAX];
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
     struct record r;
     int err = 0;
 
     if (step->keeps_value || step->keeps_lease) {
-        err = t->find(t->context, step->key, KV_FIND_VERIFIED, &r);
+        err = t->find(t->context, step->key, KV_FIND_VERIFIED | among(step), &r);
         if (err == ERR_NOT_FOUND)
             return lacks(a, COMMAND_NO_KEY);
         if (err != 0)
@@ -126,7 +132,7 @@ static int check_put(struct kv_applying *a, const struct txn_step *step)
     }
     if (step->lease == 0)
         return 0;
-    err = t->find(t->context, record_lease_key(step->lease, buffer), 0, &r);
+    err = t->find(t->context, record_lease_key(step->lease, buffer), KV_FIND_LEASE, &r);
     if (err == ERR_NOT_FOUND)
         return lacks(a, COMMAND_NO_LEASE);
     return err;
@@ -182,10 +188,14 @@ static int choose_steps(struct kv_applying *a, struct view steps, struct chosen 
 
 static int run_put(struct kv_applying *a, const struct txn_step *step)
 {
-    struct record next = {.key = step->key, .value = step->value, .lease = step->lease, .ttl_ms = step->ttl_ms};
+    struct record next = {.key = step->key,
+                          .value = step->value,
+                          .lease = step->lease,
+                          .ttl_ms = step->ttl_ms,
+                          .is_lease = step->is_lease};
     struct bytes kept = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
     struct record old;
-    int err = kv_applying_find(a, step->key, 0, &old);
+    int err = kv_applying_find(a, step->key, among(step), &old);
 
     if (err != 0)
         return err;
@@ -241,12 +251,11 @@ static int erase_keys_of_lease(struct kv_applying *a, uint64_t lease)
 
 static int run_delete(struct kv_applying *a, const struct txn_step *step)
 {
-    uint64_t lease = is_of_one_key(step) ? record_lease_id(step->key) : 0;
     int err = erase_range(a, step);
 
-    if (err != 0 || lease == 0)
+    if (err != 0 || !step->is_lease || !is_of_one_key(step))
         return err;
-    return erase_keys_of_lease(a, lease);
+    return erase_keys_of_lease(a, record_lease_id(step->key));
 }
 
 /* Whether an earlier step has changed a key in tables that only list their changes. */

@@ -15,6 +15,7 @@
 #include "wire/command.h"
 #include "wire/entry.h"
 #include "wire/members.h"
+#include "wire/old_lease.h"
 #include "wire/record.h"
 
 #define READERS 2u
@@ -107,7 +108,7 @@ static void look_at_record(struct walk *w, const MDB_val *k, const MDB_val *data
     struct record r;
     uint64_t hash = 0;
 
-    if (!record_key_is_valid(key)) {
+    if (!record_name_is_valid(old_lease_decode(key))) {
         verify_fault(w->v, "record %" PRIu64 ": its key has %zu bytes", w->count, key.size);
         return;
     }
@@ -122,6 +123,8 @@ static void look_at_record(struct walk *w, const MDB_val *k, const MDB_val *data
     if (r.revision == 0 || r.revision > w->kv.state.applied.index)
         verify_fault(w->v, "record %" PRIu64 ": it was changed by entry %" PRIu64 ", but the store is at %" PRIu64,
                      w->count, r.revision, w->kv.state.applied.index);
+    if (old_lease_is_key(key))
+        return;
     if ((r.lease != 0 || r.ttl_ms != 0) && !is_indexed(w, r.lease, key))
         verify_fault(w->v, "record %" PRIu64 ": the index of leases and times to live does not have it", w->count);
 }

@@ -11,9 +11,9 @@
 /* A change is these numbers, with seven bits in a byte, then the key, the previous record, and a
  * value that its entry does not have. The list never leaves the process. */
 enum {
-    KIND_AND_TTL, /* twice the kind, and 1 if the key had a time to live */
-    PLACE,        /* of its entry among those of the list */
-    AGE,          /* the revision less that of the key's creation */
+    KIND_AND_FLAGS,
+    PLACE, /* of its entry among those of the list */
+    AGE,   /* the revision less that of the key's creation */
     KEY_VERSION,
     LEASE,
     TTL,
@@ -23,6 +23,7 @@ enum {
     PREVIOUS_SIZE,
     NUMBERS
 };
+enum { HAD_TTL = 1, IS_LEASE = 2, KEEPS_REVISION = 4, KIND_FACTOR = 8 };
 
 atomic_uint changes_want_previous;
 
@@ -36,13 +37,23 @@ struct changes *changes_new(raft_index first)
     return c;
 }
 
+static unsigned kind_and_flags(const struct key_change *change)
+{
+    unsigned number = KIND_FACTOR * change->kind;
+
+    number |= change->had_ttl ? HAD_TTL : 0;
+    number |= change->record.is_lease ? IS_LEASE : 0;
+    number |= change->keeps_revision ? KEEPS_REVISION : 0;
+    return number;
+}
+
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e)
 {
     const struct record *r = &change->record;
     /* A value that lies before the entry gives a very large offset. */
     uintptr_t at = e != NULL ? (uintptr_t)r->value.data - (uintptr_t)e->bytes : 0;
     bool in_entry = e != NULL && at < e->size;
-    uint64_t n[NUMBERS] = {[KIND_AND_TTL] = 2u * change->kind + change->had_ttl,
+    uint64_t n[NUMBERS] = {[KIND_AND_FLAGS] = kind_and_flags(change),
                            [PLACE] = r->revision - c->first,
                            [AGE] = change->kind == KEY_SET ? r->revision - r->created : 0,
                            [KEY_VERSION] = r->version,
@@ -121,8 +132,9 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
     p = c->list.data + *offset;
     for (unsigned i = 0; i < NUMBERS; i++)
         n[i] = take_number(&p);
-    out->kind = (enum key_event)(n[KIND_AND_TTL] / 2);
-    out->had_ttl = n[KIND_AND_TTL] % 2 != 0;
+    out->kind = (enum key_event)(n[KIND_AND_FLAGS] / KIND_FACTOR);
+    out->had_ttl = (n[KIND_AND_FLAGS] & HAD_TTL) != 0;
+    out->keeps_revision = (n[KIND_AND_FLAGS] & KEEPS_REVISION) != 0;
     out->value_at = n[VALUE_AT];
     out->previous = view_of(p + n[KEY_SIZE], n[PREVIOUS_SIZE]);
     out->record = (struct record){.key = {p, n[KEY_SIZE]},
@@ -131,7 +143,8 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
                                   .created = c->first + n[PLACE] - n[AGE],
                                   .version = n[KEY_VERSION],
                                   .lease = n[LEASE],
-                                  .ttl_ms = n[TTL]};
+                                  .ttl_ms = n[TTL],
+                                  .is_lease = (n[KIND_AND_FLAGS] & IS_LEASE) != 0};
     *offset = (size_t)(out->record.value.data - c->list.data);
     if (n[VALUE_AT] == 0) /* the value is in the list, not in the entry */
         *offset += n[VALUE_SIZE];

@@ -21,7 +21,8 @@ enum key_event { KEY_SET, KEY_DELETED, KEY_EXPIRED };
 
 struct key_change {
     enum key_event kind;
-    bool had_ttl; /* before the change */
+    bool had_ttl;        /* before the change */
+    bool keeps_revision; /* the store's revision stays as it is: the change is a lease's */
     /* Of a deletion only key and revision. From changes_next, `value` has only its size. */
     struct record record;
     uint64_t value_at;    /* in the bytes of the entry; 0: not there, and `value` is whole */

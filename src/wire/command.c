@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/old_lease.h"
 #include "wire/txn.h"
 
 /* An encoded command without the bytes of key and value: op, condition, reference, two lengths. */
@@ -107,7 +108,7 @@ static void walk_command(struct codec *c, struct command *command)
         codec_require(c, command->ttl_ms <= RECORD_TTL_MAX_MS);
 }
 
-struct entry *command_entry(const struct command *c)
+static struct entry *encode_entry(const struct command *c)
 {
     CHECK(c->key.size <= COMMAND_KEY_MAX);
     CHECK(c->value.size <= VALUE_MAX);
@@ -123,6 +124,21 @@ struct entry *command_entry(const struct command *c)
     CHECK(room.data == entry_room(e));
     CHECK(room.size == size);
     entry_finish(e);
+    return e;
+}
+
+struct entry *command_entry(const struct command *c)
+{
+    struct bytes old_steps = {.limit = BYTES_NO_LIMIT};
+    struct command copy = *c;
+    struct entry *e = NULL;
+
+    if (has_steps(c->op) && !txn_has_old_form(c->value)) {
+        txn_append_old(&old_steps, c->value);
+        copy.value = bytes_view(&old_steps);
+    }
+    e = encode_entry(&copy);
+    bytes_clear(&old_steps);
     return e;
 }
 
@@ -208,12 +224,16 @@ void command_decide_restore(const struct command *c, raft_index index, raft_inde
 static void walk_record(struct codec *c, struct record *r)
 {
     bool expires = r->lease != 0 || r->ttl_ms != 0;
-    uint16_t key_size = (uint16_t)(r->key.size | (expires ? LEASED : 0));
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    struct view key = old_lease_encode(record_name_of(r), buffer);
+    uint16_t key_size = (uint16_t)(key.size | (expires ? LEASED : 0));
     uint32_t value_size = (uint32_t)r->value.size;
 
     codec_u16(c, &key_size);
     codec_u32(c, &value_size);
-    codec_bytes(c, &r->key, key_size & ~LEASED);
+    codec_bytes(c, &key, key_size & ~LEASED);
+    if (c->decoding)
+        record_set_name(r, old_lease_decode(key));
     codec_bytes(c, &r->value, value_size);
     if ((key_size & LEASED) != 0) {
         codec_u64(c, &r->lease);
@@ -221,7 +241,7 @@ static void walk_record(struct codec *c, struct record *r)
         codec_require(c, (r->lease == 0) != (r->ttl_ms == 0)); /* it has one of the two */
         codec_require(c, r->ttl_ms <= RECORD_TTL_MAX_MS);
     }
-    codec_require(c, record_key_is_valid(r->key));
+    codec_require(c, record_name_is_valid(record_name_of(r)));
 }
 
 void command_part_append(struct bytes *out, const struct record *r)
@@ -254,6 +274,8 @@ int command_verify(struct view payload)
 
     if (err != 0)
         return err;
+    if (has_steps(c.op) && !txn_has_old_form(c.value))
+        return ERR_MALFORMED;
     if (has_steps(c.op))
         return txn_is_valid(c.value) ? 0 : ERR_MALFORMED;
     if (!has_records(c.op))

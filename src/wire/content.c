@@ -1,16 +1,19 @@
 #include "wire/content.h"
 
 #include "base/checksum.h"
+#include "wire/old_lease.h"
 
 uint64_t content_record_hash(const struct record *r)
 {
-    uint8_t extension[RECORD_EXTENSION_SIZE];
+    uint8_t extension[RECORD_EXTENSION_SIZE], buffer[OLD_LEASE_KEY_SIZE];
+    /* A lease has the same hash in all formats, so a changeover need not change the sum. */
+    const struct view key = old_lease_encode(record_name_of(r), buffer);
     uint64_t seed = r->revision;
 
     /* A record without attributes has the hash that it has in store format 3. */
     if (record_encode(r, extension) != r->revision)
         seed = checksum(extension, sizeof extension, r->revision);
-    return checksum(r->value.data, r->value.size, checksum(r->key.data, r->key.size, seed));
+    return checksum(r->value.data, r->value.size, checksum(key.data, key.size, seed));
 }
 
 uint64_t content_config_hash(raft_index index, const struct members *members)

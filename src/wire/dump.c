@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "wire/content.h"
 #include "wire/entry.h"
+#include "wire/old_lease.h"
 #include "wire/reader.h"
 
 #define PREFIX_SIZE   16u
@@ -98,15 +99,16 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
 
 void dump_encode_record(struct dump_encoder *e, const struct record *r)
 {
-    uint8_t extension[RECORD_EXTENSION_SIZE];
-    struct head head = {(uint16_t)r->key.size, (uint32_t)r->value.size, .revision = record_encode(r, extension)};
+    uint8_t extension[RECORD_EXTENSION_SIZE], buffer[OLD_LEASE_KEY_SIZE];
+    const struct view key = old_lease_encode(record_name_of(r), buffer);
+    struct head head = {(uint16_t)key.size, (uint32_t)r->value.size, .revision = record_encode(r, extension)};
     struct codec c = codec_encoder(e->out);
     size_t before = e->out->size;
 
     CHECK(r->key.size > 0);
     walk_head(&c, &head);
     bytes_append(e->out, extension, record_extension_size(head.revision));
-    bytes_append(e->out, r->key.data, r->key.size);
+    bytes_append(e->out, key.data, key.size);
     bytes_append(e->out, r->value.data, r->value.size);
     sum_from(e, before);
     if (!e->in_staged)
@@ -239,7 +241,7 @@ static bool is_extension(const struct record *r)
 
 static bool is_possible(const struct reader *r, const struct head *head, const struct record *record)
 {
-    if (!record_key_is_valid(record->key))
+    if (!old_lease_allows(record_name_of(record)))
         return false;
     if (record_extension_size(head->revision) == 0)
         return true;
@@ -254,7 +256,7 @@ static bool take_record(struct reader *r, const struct head *head, struct record
     if (!need(r, value_at + head->value_size))
         return false;
     bytes = take(r, value_at + head->value_size).data;
-    out->key = view_of(bytes + key_at, head->key_size);
+    record_set_name(out, old_lease_decode(view_of(bytes + key_at, head->key_size)));
     out->value = view_of(bytes + value_at, head->value_size);
     out->staged = r->staged;
     record_decode(head->revision, bytes + HEAD_SIZE, out);
@@ -262,7 +264,7 @@ static bool take_record(struct reader *r, const struct head *head, struct record
         return corrupt(r, "the index of a record is 0 or above that of the dump");
     if (!is_possible(r, head, out))
         return corrupt(r, "the key or the attributes of a record are impossible");
-    if (!reader_ascends(r, out->key))
+    if (!reader_ascends(r, record_name_of(out)))
         return corrupt(r, "a key is not greater than the one before it");
     if (!out->staged)
         r->hash += content_record_hash(out);
@@ -289,7 +291,7 @@ bool dump_read_record(struct reader *r, struct record *out)
             r->ended = take_trailer(r);
         r->staged = true;
         r->before_staged = r->count;
-        r->last_size = 0;
+        r->last = (struct record_name){.is_lease = false};
     }
     return false;
 }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "wire/base64.h"
 #include "wire/key.h"
+#include "wire/old_lease.h"
 
 static uint64_t seconds_rounded_up(uint64_t ms)
 {
@@ -73,7 +74,11 @@ void pairs_append(struct bytes *out, const struct record *r)
 
 void pairs_append_backup(struct bytes *out, const struct record *r)
 {
-    pairs_append_head(out, r);
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    struct record head = *r;
+
+    head.key = old_lease_encode(record_name_of(r), buffer);
+    pairs_append_head(out, &head);
     if (r->version > 1)
         bytes_printf(out, ",\"created\":%" PRIu64 ",\"version\":%" PRIu64, r->created, r->version);
     if (r->lease != 0)

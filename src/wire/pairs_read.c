@@ -10,6 +10,7 @@
 #include "wire/base64.h"
 #include "wire/entry.h"
 #include "wire/json_line.h"
+#include "wire/old_lease.h"
 #include "wire/pairs.h"
 
 #define LINE_MAX_BYTES (256u << 20) /* in a backup: the largest value, with each byte escaped */
@@ -203,17 +204,19 @@ static bool take_value(const struct line *l, struct view *value)
     return true;
 }
 
-/* Only a backup has the keys of leases, which are longer than those of clients. */
-static bool decode_key(const struct line *l, struct view *key)
+/* Sets the name of *out. Only a backup has leases. */
+static bool decode_key(const struct line *l, struct record *out)
 {
-    const size_t most = l->r->in_lines ? RECORD_KEY_MAX : COMMAND_KEY_MAX;
+    size_t size = 0;
 
     if (l->fields[KEY].kind != LINE_STRING)
         return false;
-    key->data = l->r->key;
-    if (text_percent_decode(l->fields[KEY].text, l->r->key, most, &key->size) != 0)
+    if (text_percent_decode(l->fields[KEY].text, l->r->key, sizeof l->r->key, &size) != 0)
         return false;
-    return record_key_is_valid(*key);
+    out->key = view_of(l->r->key, size);
+    if (l->r->in_lines)
+        record_set_name(out, old_lease_decode(out->key));
+    return record_name_is_valid(record_name_of(out));
 }
 
 /* Sets *ttl_ms, unless the field is missing or null. */
@@ -248,7 +251,7 @@ static bool take_head(const struct line *l, struct record *out)
     *out = (struct record){0};
     if (!has(l, KEY))
         return fail(l, "there is no \"key\" (in small letters): a pair is {\"key\":\"K\",\"value\":\"V\"}");
-    if (!decode_key(l, &out->key))
+    if (!decode_key(l, out))
         return fail(l, "\"key\" is no percent-encoded key of 1 to 480 bytes (a % in it is written %25)");
     return take_seconds(l, TTL, &out->ttl_ms);
 }
@@ -327,7 +330,7 @@ bool pairs_read_record(struct reader *r, struct record *out)
     if (!take_head(&l, out) || !take_attributes(&l, out) || !take_value(&l, &out->value))
         return false;
     /* A backup is loaded as it is read, so its keys must be sorted and unique. */
-    if (!reader_ascends(r, out->key))
+    if (!reader_ascends(r, record_name_of(out)))
         return fail(&l, "the key is not greater than the one before it: keys ascend in the order of their bytes");
     if (out->value.size > ENTRY_PAYLOAD_MAX || !record_expiry_is_valid(out))
         return fail(&l, "the size of the value or the attributes of the record are impossible");

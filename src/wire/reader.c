@@ -96,12 +96,12 @@ struct view reader_take(struct reader *r, size_t size)
     return taken;
 }
 
-bool reader_ascends(struct reader *r, struct view key)
+bool reader_ascends(struct reader *r, struct record_name name)
 {
-    bool ascends = view_compare(view_of(r->last, r->last_size), key) < 0;
+    bool ascends = record_name_compare(r->last, name) < 0;
 
-    memcpy(r->last, key.data, key.size);
-    r->last_size = key.size;
+    r->last = name;
+    r->last.key.data = memcpy(r->last_key, name.key.data, name.key.size);
     return ascends;
 }
 

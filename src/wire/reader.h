@@ -28,8 +28,9 @@ struct reader {
     bool ended;                /* the trailer was read */
 
     /* For dump.c and pairs_read.c: */
-    uint8_t key[RECORD_KEY_MAX], last[RECORD_KEY_MAX]; /* of this line, and of the last record */
-    size_t last_size;
+    uint8_t key[RECORD_KEY_MAX]; /* of this line */
+    struct record_name last;     /* of the last record; a view of `last_key` */
+    uint8_t last_key[RECORD_KEY_MAX];
     struct checksum_stream *sum, *trimmed_sum;
     struct evp_md_ctx_st *seal; /* SHA-256 of the bytes taken; NULL: the dump may not be sealed */
     uint64_t hash;              /* of the content so far */
@@ -51,8 +52,8 @@ bool reader_next(struct reader *r, struct record *out);
 /* Receives until `rest` has `size` bytes, which moves it. False: there are fewer. */
 bool reader_has(struct reader *r, size_t size);
 struct view reader_take(struct reader *r, size_t size); /* from `rest` */
-/* Makes `key` the last one. False: it is not greater than the one before. */
-bool reader_ascends(struct reader *r, struct view key);
+/* Makes `name` the last one. False: it is not greater than the one before. */
+bool reader_ascends(struct reader *r, struct record_name name);
 /* Sets the error, at the present line or byte. Returns false. */
 bool reader_fail(struct reader *r, int err, const char *fault);
 

@@ -2,7 +2,34 @@
 
 #include <string.h>
 
+#include "base/check.h"
 #include "base/codec.h"
+
+int record_name_compare(struct record_name a, struct record_name b)
+{
+    if (a.is_lease != b.is_lease)
+        return a.is_lease ? 1 : -1;
+    return view_compare(a.key, b.key);
+}
+
+bool record_name_is_valid(struct record_name name)
+{
+    if (name.is_lease)
+        return name.key.size == RECORD_LEASE_KEY_SIZE && record_lease_id(name.key) != 0;
+    return name.key.size > 0 && name.key.size <= COMMAND_KEY_MAX;
+}
+
+struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_LEASE_KEY_SIZE])
+{
+    codec_put_u64(buffer, id);
+    return view_of(buffer, RECORD_LEASE_KEY_SIZE);
+}
+
+uint64_t record_lease_id(struct view key)
+{
+    CHECK(key.size == RECORD_LEASE_KEY_SIZE);
+    return codec_get_u64(key.data);
+}
 
 uint64_t record_shown_lease(const struct record *r)
 {
@@ -13,7 +40,7 @@ bool record_expiry_is_valid(const struct record *r)
 {
     if (r->lease == 0)
         return r->ttl_ms <= RECORD_TTL_MAX_MS;
-    return r->ttl_ms == 0 && r->key.size <= COMMAND_KEY_MAX;
+    return r->ttl_ms == 0 && !r->is_lease;
 }
 
 uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSION_SIZE])
@@ -48,34 +75,6 @@ void record_decode(uint64_t encoded_revision, const uint8_t *extension, struct r
     r->version = codec_get_u64(extension + 8);
     r->lease = codec_get_u64(extension + 16);
     r->ttl_ms = codec_get_u64(extension + 24);
-}
-
-struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_KEY_MAX])
-{
-    memset(buffer, 0xff, COMMAND_KEY_MAX);
-    codec_put_u64(buffer + COMMAND_KEY_MAX, id);
-    return view_of(buffer, RECORD_KEY_MAX);
-}
-
-uint64_t record_lease_id(struct view key)
-{
-    uint8_t buffer[RECORD_KEY_MAX];
-    uint64_t id = 0;
-
-    if (key.size != RECORD_KEY_MAX)
-        return 0;
-    id = codec_get_u64(key.data + COMMAND_KEY_MAX);
-    return view_equal(key, record_lease_key(id, buffer)) ? id : 0;
-}
-
-bool record_key_is_valid(struct view key)
-{
-    return (key.size > 0 && key.size <= COMMAND_KEY_MAX) || record_lease_id(key) != 0;
-}
-
-bool record_raises_revision(struct view key)
-{
-    return key.size <= COMMAND_KEY_MAX || record_lease_id(key) == RECORD_RAISING_LEASE_ID;
 }
 
 void record_append(struct bytes *list, const struct record *r)

@@ -1,9 +1,8 @@
 /* record.h -- a key with its value and attributes, and the bytes of the attributes, which are the
  * same in the store and in dumps.
  *
- * A lease over many keys is a record, too, under a key that is longer than any of a client and
- * sorts after them all. Its value names the user who made it. So hashes, dumps, backups and
- * countdowns treat it as any key with a time to live. */
+ * A lease over many keys is a record, too, but apart from the keys: it has `is_lease`, its `key` is
+ * its id, and its value names the user who made it. In dumps the leases follow all keys. */
 #ifndef WIRE_RECORD_H
 #define WIRE_RECORD_H
 
@@ -13,10 +12,11 @@
 
 #include "base/bytes.h"
 
-#define COMMAND_KEY_MAX   480                     /* of clients; LMDB allows 511 */
-#define RECORD_KEY_MAX    (COMMAND_KEY_MAX + 8)   /* the size of a lease's key */
-#define RECORD_TTL_MIN_MS 1000                    /* that a client may ask for */
-#define RECORD_TTL_MAX_MS UINT64_C(9000000000000) /* as in etcd */
+#define COMMAND_KEY_MAX       480                   /* of clients; LMDB allows 511 */
+#define RECORD_KEY_MAX        (COMMAND_KEY_MAX + 8) /* room for any key, and any bound of a range */
+#define RECORD_LEASE_KEY_SIZE 8u
+#define RECORD_TTL_MIN_MS     1000                    /* that a client may ask for */
+#define RECORD_TTL_MAX_MS     UINT64_C(9000000000000) /* as in etcd */
 
 struct record {
     struct view key, value;
@@ -25,6 +25,7 @@ struct record {
     uint64_t version;  /* 1 at its creation, and one more with each set; 0 counts as 1 */
     uint64_t lease;    /* it is deleted with the lease of this id; 0: none */
     uint64_t ttl_ms;   /* its own time to live; 0: none */
+    bool is_lease;     /* it is a lease, not a key of clients */
     bool staged;       /* in a dump: of an unfinished restore, not of the store */
 };
 
@@ -32,6 +33,35 @@ static inline bool record_exists(const struct record *r)
 {
     return r->revision != 0;
 }
+
+static inline bool record_is_lease(const struct record *r)
+{
+    return r->is_lease;
+}
+
+/* What tells one record from all others, where keys and leases stand together. */
+struct record_name {
+    struct view key;
+    bool is_lease;
+};
+
+static inline struct record_name record_name_of(const struct record *r)
+{
+    return (struct record_name){r->key, r->is_lease};
+}
+
+static inline void record_set_name(struct record *r, struct record_name name)
+{
+    r->key = name.key;
+    r->is_lease = name.is_lease;
+}
+
+/* As view_compare; all keys are less than all leases. */
+int record_name_compare(struct record_name a, struct record_name b);
+bool record_name_is_valid(struct record_name name);
+/* The `key` of the lease with this id, and the reverse. */
+struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_LEASE_KEY_SIZE]);
+uint64_t record_lease_id(struct view key);
 
 /* Its lease as etcd's API and comparisons show it: a key's own time to live counts as a lease whose
  * id is the key's revision. 0: it has neither. */
@@ -50,15 +80,6 @@ bool record_expiry_is_valid(const struct record *r);
 uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSION_SIZE]);
 size_t record_extension_size(uint64_t encoded_revision);
 void record_decode(uint64_t encoded_revision, const uint8_t *extension, struct record *r);
-
-/* Leases are not changes of keys, so they leave the store's revision as it is, except for the one
- * with this id: a member grants it to get a new revision. */
-#define RECORD_RAISING_LEASE_ID UINT64_MAX
-
-struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_KEY_MAX]);
-uint64_t record_lease_id(struct view key);    /* 0: it is no key of a lease */
-bool record_key_is_valid(struct view key);    /* of a client or of a lease */
-bool record_raises_revision(struct view key); /* whether its change moves the store's revision */
 
 /* A list of records that stays in this process, with copies of keys and values. record_take gives
  * views into *rest, which moves on; false: it is empty. */

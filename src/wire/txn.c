@@ -5,6 +5,12 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "wire/entry.h"
+#include "wire/old_lease.h"
+
+/* Bits beside the kind of an encoded step. Without them it is as release 0.2.0 has it. */
+#define OF_LEASE  0x80u /* its key is the id of a lease */
+#define LONG_KEY  0x40u /* its key is a client's, whatever its size and bytes */
+#define FORM_BITS (OF_LEASE | LONG_KEY)
 
 /* All kinds of steps have one layout in an entry, with a flag and two numbers whose meaning depends
  * on the kind. These are the fields of a step that are encoded in those places. */
@@ -31,20 +37,63 @@ static struct slots slots_of(struct txn_step *s)
     return (struct slots){&s->keeps_value, &s->operand, &s->ttl_ms};
 }
 
+static struct record_name name_of(const struct txn_step *s)
+{
+    return (struct record_name){s->key, s->is_lease};
+}
+
 static bool has_valid_keys(const struct txn_step *s)
 {
     if (s->kind == TXN_SKIP)
         return true;
-    if (s->end.size > 0)
-        return s->kind != TXN_PUT;
-    return record_key_is_valid(s->key);
+    if (s->end.size == 0)
+        return record_name_is_valid(name_of(s));
+    if (s->kind == TXN_PUT)
+        return false;
+    return !s->is_lease || (s->key.size == RECORD_LEASE_KEY_SIZE && view_equal(s->end, TXN_END_OF_KEYS));
 }
 
-static void walk_step(struct codec *c, struct txn_step *s)
+static bool has_long_key(const struct txn_step *s)
 {
+    if (s->end.size == 0)
+        return s->key.size > OLD_KEY_MAX;
+    return s->key.size >= OLD_LEASE_KEY_SIZE || s->end.size > OLD_LEASE_KEY_SIZE;
+}
+
+static uint8_t form_of(const struct txn_step *s)
+{
+    if (s->is_lease)
+        return OF_LEASE;
+    return has_long_key(s) ? LONG_KEY : 0;
+}
+
+/* Without bits in `form`, a lease has its old key. */
+static void walk_keys(struct codec *c, struct txn_step *s, uint8_t form)
+{
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    struct record_name name = name_of(s);
+
+    if (form == 0)
+        name.key = old_lease_encode(name, buffer);
+    codec_view(c, &name.key, RECORD_KEY_MAX);
+    codec_view(c, &s->end, RECORD_KEY_MAX);
+    if (c->decoding) {
+        name = form == 0 ? old_lease_decode(name.key) : (struct record_name){name.key, form == OF_LEASE};
+        s->key = name.key;
+        s->is_lease = name.is_lease;
+    }
+    codec_require(c, form == form_of(s) || (form == 0 && s->is_lease));
+    codec_require(c, has_valid_keys(s));
+}
+
+/* `form` is for encoding. */
+static void walk_step(struct codec *c, struct txn_step *s, uint8_t form)
+{
+    uint8_t kind_and_form = s->kind | form;
     struct slots slots;
 
-    codec_u8(c, &s->kind);
+    codec_u8(c, &kind_and_form);
+    s->kind = kind_and_form & (uint8_t)~FORM_BITS;
     slots = slots_of(s);
     codec_u8(c, &s->target);
     codec_u8(c, &s->relation);
@@ -53,19 +102,17 @@ static void walk_step(struct codec *c, struct txn_step *s)
     codec_u16(c, &s->skip);
     codec_u64(c, slots.number);
     codec_u64(c, slots.amount);
-    codec_view(c, &s->key, RECORD_KEY_MAX);
-    codec_view(c, &s->end, RECORD_KEY_MAX);
+    walk_keys(c, s, kind_and_form & FORM_BITS);
     codec_view(c, &s->value, ENTRY_PAYLOAD_MAX);
 
     codec_require(c, s->kind <= TXN_READ);
     codec_require(c, s->target <= TXN_VALUE);
     codec_require(c, s->relation <= TXN_NOT_EQUAL);
-    codec_require(c, has_valid_keys(s));
     codec_require(c, s->ttl_ms <= RECORD_TTL_MAX_MS);
     codec_require(c, s->limit <= TXN_NO_LIMIT);
     if (s->kind == TXN_PUT && s->lease != 0) {
         codec_require(c, s->ttl_ms == 0);
-        codec_require(c, s->key.size <= COMMAND_KEY_MAX); /* a lease cannot have a lease */
+        codec_require(c, !s->is_lease); /* a lease cannot have a lease */
     }
 }
 
@@ -75,7 +122,7 @@ void txn_append(struct bytes *out, const struct txn_step *step)
     struct txn_step copy = *step;
 
     CHECK(step->kind != TXN_READ || !step->keeps_value); /* a READ has `with_values` */
-    walk_step(&c, &copy);
+    walk_step(&c, &copy, form_of(step));
 }
 
 bool txn_take(struct view *rest, struct txn_step *step)
@@ -83,7 +130,7 @@ bool txn_take(struct view *rest, struct txn_step *step)
     struct codec c = codec_decoder(*rest);
 
     *step = (struct txn_step){0};
-    walk_step(&c, step);
+    walk_step(&c, step, 0);
     if (c.err != 0)
         return false;
     *rest = c.in;
@@ -101,6 +148,36 @@ bool txn_is_valid(struct view steps)
     return true;
 }
 
+/* The bits of all steps together. */
+static unsigned forms_in(struct view steps)
+{
+    struct txn_step step;
+    unsigned forms = 0;
+
+    for (struct view rest = steps; txn_take(&rest, &step); steps = rest)
+        forms |= steps.data[0] & FORM_BITS;
+    return forms;
+}
+
+bool txn_has_old_form(struct view steps)
+{
+    return forms_in(steps) == 0;
+}
+
+bool txn_has_long_key(struct view steps)
+{
+    return (forms_in(steps) & LONG_KEY) != 0;
+}
+
+void txn_append_old(struct bytes *out, struct view steps)
+{
+    struct codec c = codec_encoder(out);
+    struct txn_step step;
+
+    while (txn_take(&steps, &step))
+        walk_step(&c, &step, 0);
+}
+
 struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX])
 {
     /* The end is the prefix with its last byte raised by one, and a byte 0xff cannot be raised. */
@@ -115,11 +192,6 @@ struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX])
 
 bool txn_range_has(const struct txn_step *step, struct view key)
 {
-    bool is_lease = key.size > COMMAND_KEY_MAX;
-    bool range_has_leases = step->key.size == RECORD_KEY_MAX;
-
-    if (is_lease && !range_has_leases)
-        return false;
     return view_equal(step->end, TXN_END_OF_KEYS) || view_compare(key, step->end) < 0;
 }
 

@@ -23,8 +23,8 @@
 enum txn_kind {
     TXN_COMPARE, /* must hold for each key of the range; an empty range is one absent key */
     TXN_SKIP,
-    TXN_PUT,    /* with the key of a lease (record.h), it grants that lease */
-    TXN_DELETE, /* with the key of a lease, it also deletes the keys that have that lease */
+    TXN_PUT,    /* of a lease, it grants that lease */
+    TXN_DELETE, /* of one lease, it also deletes the keys that have that lease */
     TXN_READ    /* sees what the steps before it have done */
 };
 /* The numbers of an absent key are 0; no comparison of its value holds. */
@@ -35,6 +35,7 @@ enum txn_relation { TXN_EQUAL, TXN_GREATER, TXN_LESS, TXN_NOT_EQUAL };
 struct txn_step {
     uint8_t kind;         /* enum txn_kind */
     struct view key, end; /* the range key..end; without `end`, the key alone. A SKIP has neither */
+    bool is_lease;        /* these are keys of leases (record.h); a range ends at TXN_END_OF_KEYS */
     struct view value;    /* that a PUT sets, or that a COMPARE of TXN_VALUE compares with */
     uint16_t skip;        /* how many steps are left out after a SKIP, or a COMPARE that fails */
 
@@ -61,11 +62,15 @@ void txn_append(struct bytes *out, const struct txn_step *step);
 bool txn_take(struct view *rest, struct txn_step *step);
 /* Whether all steps decode, and are not too many. */
 bool txn_is_valid(struct view steps);
+/* Whether all steps have a form that release 0.2.0 reads. Those with a long key have none. Those of
+ * leases get it from txn_append_old, which appends valid steps that have no long key. */
+bool txn_has_old_form(struct view steps);
+bool txn_has_long_key(struct view steps);
+void txn_append_old(struct bytes *out, struct view steps);
 
 /* The `end` of the range of all keys with that prefix. */
 struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX]);
-/* For a step with an `end`: whether a key that is not less than step->key is in its range. Only a
- * range that begins with the key of a lease has leases. */
+/* For a step with an `end`: whether a key that is not less than step->key is in its range. */
 bool txn_range_has(const struct txn_step *step, struct view key);
 /* Whether a COMPARE holds for the record; all zero: an absent key. */
 bool txn_holds(const struct txn_step *step, const struct record *r);

@@ -273,6 +273,16 @@ void service_get(struct node *n, struct view key, enum service_consistency c, un
     do_get(n, key, c, value, r);
 }
 
+/* The fake has no leases, so it looks for a key that no test sets. */
+#define NO_SUCH_KEY "\xff lease"
+
+void service_get_lease(struct node *n, uint64_t id, enum service_consistency c, unsigned deadline_ms,
+                       struct bytes *value, struct service_result *r)
+{
+    (void)id;
+    service_get(n, view_of_text(NO_SUCH_KEY), c, deadline_ms, value, r);
+}
+
 void service_scan_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r)
 {
     struct bytes none = {.limit = 0};
@@ -337,6 +347,12 @@ void service_call_get(struct service_call *c, struct view key, enum service_cons
     c->consistency = consistency;
     c->write.key = view_of(memcpy(c->key, key.data, key.size), key.size);
     c->wait_until = 0;
+}
+
+void service_call_get_lease(struct service_call *c, uint64_t id, enum service_consistency consistency)
+{
+    (void)id;
+    service_call_get(c, view_of_text(NO_SUCH_KEY), consistency);
 }
 
 void service_call_barrier(struct service_call *c, enum service_consistency consistency)

@@ -62,15 +62,21 @@ static bool check_steps(struct view value)
     unsigned count = 0;
 
     bytes_init(&again, value.size + 1);
-    for (; txn_take(&rest, &step); count++) {
-        CHECK(step.kind != TXN_PUT || (record_key_is_valid(step.key) && step.end.size == 0));
+    for (struct view before = rest; txn_take(&rest, &step); before = rest, count++) {
+        const struct view encoded = view_of(before.data, before.size - rest.size);
+
+        CHECK(step.kind != TXN_PUT ||
+              (record_name_is_valid((struct record_name){step.key, step.is_lease}) && step.end.size == 0));
         CHECK(step.ttl_ms <= RECORD_TTL_MAX_MS);
         CHECK(step.limit <= TXN_NO_LIMIT);
         check_comparison(step, &(struct record){.revision = 0});
         check_comparison(step, &(struct record){.value = step.key, .revision = 7, .created = 3, .version = 2});
         check_prefix(step.key, step.key);
         check_prefix(step.key, step.end);
-        txn_append(&again, &step);
+        if (txn_has_old_form(encoded))
+            txn_append_old(&again, encoded);
+        else
+            txn_append(&again, &step);
     }
     CHECK(view_starts_with(value, bytes_view(&again)));
     CHECK(again.size + rest.size == value.size);
@@ -89,7 +95,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (command_is_restore(&c) || c.op == COMMAND_SET_MANY) {
         check_part(c.value);
     } else if (c.op == COMMAND_TXN || c.op == COMMAND_EXPIRE) {
-        CHECK(check_steps(c.value) == (command_verify(view_of(data, size)) == 0));
+        const bool has_its_form = txn_has_old_form(c.value);
+
+        CHECK((check_steps(c.value) && has_its_form) == (command_verify(view_of(data, size)) == 0));
+        if (!has_its_form)
+            return 0; /* command_entry would give other bytes */
     } else if (c.op == COMMAND_FORMAT) {
         CHECK(c.format == COMMAND_FORMAT_NEWEST);
     } else {

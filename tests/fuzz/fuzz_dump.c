@@ -19,7 +19,7 @@ struct outcome {
 /* Attributes are possible ones, and format 2 has none. */
 static void check_record(const struct dump_header *h, const struct record *r)
 {
-    CHECK(record_key_is_valid(r->key));
+    CHECK(record_name_is_valid(record_name_of(r)));
     CHECK(r->version >= 1 && r->created <= r->revision);
     CHECK(r->version > 1 || r->created == r->revision);
     CHECK(r->ttl_ms <= RECORD_TTL_MAX_MS);

@@ -127,12 +127,13 @@ static void start_member(void)
 static void empty_store(void)
 {
     struct bytes steps = {.limit = MESSAGE_MAX};
-    uint8_t buffer[RECORD_KEY_MAX];
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
     struct txn_step all = {.kind = TXN_DELETE, .end = TXN_END_OF_KEYS};
     struct service_result result;
 
     txn_append(&steps, &all);
     all.key = record_lease_key(0, buffer);
+    all.is_lease = true;
     txn_append(&steps, &all);
     service_write(node, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&steps)}, PATIENCE_MS, &result);
     CHECK(result.code == SERVICE_OK);

@@ -89,7 +89,7 @@ END_TEST
 
 static struct renewal renewal_of(struct view key, raft_index revision)
 {
-    return (struct renewal){.key = key,
+    return (struct renewal){.name.key = key,
                             .command = {.op = COMMAND_SET, .condition = COMMAND_IF_REVISION, .expected = revision}};
 }
 

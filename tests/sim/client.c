@@ -145,9 +145,9 @@ static void begin_renewal(struct machine *m, struct pending *p, unsigned key)
 {
     struct record counted;
 
-    p->renewal = (struct renewal){.key = key_name(key), .command.op = COMMAND_SET};
+    p->renewal = (struct renewal){.name.key = key_name(key), .command.op = COMMAND_SET};
     countdowns_renewal_begins(&m->shared, &p->renewal);
-    if (countdowns_recall(&m->shared, 0, p->renewal.key, &counted))
+    if (countdowns_recall(&m->shared, 0, p->renewal.name.key, &counted))
         p->keeps = counted.revision;
 }
 

@@ -381,6 +381,15 @@ raft_index kv_store_readable(const struct kv_store *s)
     return kv_recent_upto(s->recent);
 }
 
+/* The simulator's clients use no leases. */
+int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out)
+{
+    (void)t;
+    (void)after;
+    (void)out;
+    return ERR_NOT_FOUND;
+}
+
 int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
 {
     *as_of = kv_recent_as_of(s->recent);
@@ -394,7 +403,7 @@ int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struc
     struct kv_read_txn *v = NULL;
     int err = 0;
 
-    if (kv_recent_find(s->recent, key, value, out, as_of))
+    if (kv_recent_find(s->recent, (struct record_name){.key = key}, value, out, as_of))
         return out->revision != 0 ? 0 : ERR_NOT_FOUND;
     kv_store_as_of(s, as_of);
     CHECK(kv_read_txn_open(s, &v) == 0);

@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "store/verify.h"
 #include "store_test.h"
+#include "wire/old_lease.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
 
@@ -98,7 +99,7 @@ static const char *apply(struct command c)
     ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, &changes), 0);
     bytes_reset(&told);
     for (size_t at = 0; changes->unlisted == 0 && changes_next(changes, &at, &change);) {
-        struct view key = record_lease_id(change.record.key) != 0 ? T("lease") : change.record.key;
+        struct view key = change.record.is_lease ? T("lease") : change.record.key;
 
         changes_find_value(&change, e);
         bytes_printf(&told, change.kind == KEY_SET ? "%.*s=%.*s " : "-%.*s%.*s ", (int)key.size, (const char *)key.data,
@@ -369,7 +370,7 @@ END_TEST
 
 START_TEST(a_lease_takes_its_keys_with_it)
 {
-    uint8_t buffer[RECORD_KEY_MAX];
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
     struct view lease = record_lease_key(77, buffer);
     struct txn_step attach = {.kind = TXN_PUT, .key = T("b"), .lease = 77, .keeps_value = true};
 
@@ -377,14 +378,14 @@ START_TEST(a_lease_takes_its_keys_with_it)
     TXN(PUT("b", "kept"));
     ck_assert_str_eq(TXN(PUT("z", ""), attach), "");
     ck_assert_int_eq(result.outcome, COMMAND_ABSENT);
-    TXN({.kind = TXN_PUT, .key = lease, .value = T("user"), .ttl_ms = 5000});
+    TXN({.kind = TXN_PUT, .key = lease, .is_lease = true, .value = T("user"), .ttl_ms = 5000});
     ck_assert_str_eq(TXN(attach), "b=kept ");
     TXN({.kind = TXN_PUT, .key = T("a"), .lease = 77}, {.kind = TXN_PUT, .key = T("c"), .lease = 77});
     TXN({.kind = TXN_PUT, .key = T("b"), .keeps_lease = true}, PUT("c", "free"));
     expect("b", (struct record){.revision = 7, .created = 2, .version = 3, .lease = 77});
     ck_assert_str_eq(delete_prefix("\xff"), "");
     transfer();
-    ck_assert_str_eq(TXN({.kind = TXN_DELETE, .key = lease}), "-lease -a -b ");
+    ck_assert_str_eq(TXN({.kind = TXN_DELETE, .key = lease, .is_lease = true}), "-lease -a -b ");
 }
 END_TEST
 
@@ -392,14 +393,14 @@ END_TEST
 
 static struct txn_step grant(uint64_t id)
 {
-    static uint8_t buffer[RECORD_KEY_MAX];
+    static uint8_t buffer[RECORD_LEASE_KEY_SIZE];
 
-    return (struct txn_step){.kind = TXN_PUT, .key = record_lease_key(id, buffer), .ttl_ms = 5000};
+    return (struct txn_step){.kind = TXN_PUT, .key = record_lease_key(id, buffer), .is_lease = true, .ttl_ms = 5000};
 }
 
 static const char *revoke_lease(uint64_t id)
 {
-    return TXN({.kind = TXN_DELETE, .key = grant(id).key});
+    return TXN({.kind = TXN_DELETE, .key = grant(id).key, .is_lease = true});
 }
 
 static struct entry *txn_entry(const struct txn_step *steps, size_t count)
@@ -454,7 +455,7 @@ END_TEST
 
 START_TEST(entries_and_read_transactions_give_the_same_ranges)
 {
-    uint8_t first_lease[RECORD_KEY_MAX];
+    uint8_t first_lease[RECORD_LEASE_KEY_SIZE];
     const struct {
         struct txn_step step;
         const char *output;
@@ -465,7 +466,7 @@ START_TEST(entries_and_read_transactions_give_the_same_ranges)
         {READ("c", "a", 9), "0@2 "},
         {READ("aa", "", 9), "0@2 "},
         {{.kind = TXN_READ, .key = T("bb"), .end = view_of("", 1), .limit = 9}, "c=@2 1@2 "},
-        {{.kind = TXN_READ, .key = record_lease_key(0, first_lease), .end = view_of("", 1)}, "1@2 "},
+        {{.kind = TXN_READ, .key = record_lease_key(0, first_lease), .is_lease = true, .end = view_of("", 1)}, "1@2 "},
     };
     struct kv_read_txn *v;
 
@@ -585,7 +586,10 @@ static void expect_revision(raft_index revision)
 
         if (i == 2)
             ck_assert_uint_eq(position()->store_revision, revision);
-        (void)kv_store_get(s, i % 2 == 0 ? T("a") : grant(77).key, &value, &r, &as_of);
+        if (i % 2 == 0)
+            (void)kv_store_get(s, T("a"), &value, &r, &as_of);
+        else
+            (void)kv_store_get_lease(s, grant(77).key, &value, &r, &as_of);
         ck_assert_uint_eq(as_of.store_revision, revision);
         ck_assert_uint_eq(as_of.applied, last);
     }
@@ -605,7 +609,7 @@ START_TEST(a_lease_raises_the_revision_only_by_its_keys)
     expect_revision(last);
     ck_assert_str_eq(revoke_lease(77), "-lease -a ");
     expect_revision(last);
-    TXN(grant(RECORD_RAISING_LEASE_ID));
+    TXN(grant(OLD_LEASE_RAISING_ID));
     expect_revision(last);
 }
 END_TEST

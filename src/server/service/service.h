@@ -95,7 +95,8 @@ struct service_write {
     enum service_op op;
     enum command_condition condition;
     uint64_t expected; /* the revision that the condition names */
-    struct view key;   /* 1 .. SERVICE_KEY_MAX bytes; to renew a lease, its key (wire/record.h) */
+    struct view key;   /* 1 .. SERVICE_KEY_MAX bytes */
+    bool is_lease;     /* of a renewal: `key` is that of a lease (wire/record.h) */
     struct view value;
     uint64_t ttl_ms;   /* of a set; 0: the key stays */
     struct view steps; /* of a transaction (wire/txn.h) */
@@ -131,6 +132,9 @@ void service_note_answer(struct node *n, uint64_t store_revision);
  * key is not empty. */
 void service_get(struct node *n, struct view key, enum service_consistency c, unsigned deadline_ms, struct bytes *value,
                  struct service_result *r);
+/* The same for the record of a lease. */
+void service_get_lease(struct node *n, uint64_t id, enum service_consistency c, unsigned deadline_ms,
+                       struct bytes *value, struct service_result *r);
 /* Reads nothing. OK once the store has published all that `c` demands, so that a scan or a backup
  * which begins afterwards shows it. A single key can be read earlier than that. */
 void service_scan_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r);
@@ -144,6 +148,7 @@ void service_call_free(struct service_call *c); /* NULL is fine; not while it is
 /* Set what the call does; key and value are copied. */
 void service_call_write(struct service_call *c, const struct service_write *w);
 void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency);
+void service_call_get_lease(struct service_call *c, uint64_t id, enum service_consistency consistency);
 /* A read without a key, which waits as that of a key does. Its result is OK, with the store's
  * revision, and with the index for service_read_steps in its stamp. */
 void service_call_barrier(struct service_call *c, enum service_consistency consistency);

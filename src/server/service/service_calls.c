@@ -64,6 +64,7 @@ struct service_call {
     struct renewal renewal; /* CALL_RENEW */
     raft_time wait_until;   /* CALL_GET: 0 unless it waits for a change ... */
     uint64_t wait_revision; /* ... of the key from this revision */
+    bool is_lease;          /* `key` is that of a lease */
     size_t key_size;
     uint8_t key[RECORD_KEY_MAX];
 };
@@ -103,6 +104,7 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
     c->consistency = consistency;
     c->deadline_ms = SERVICE_DEADLINE_MS;
     c->wait_until = 0;
+    c->is_lease = false;
     c->key_size = 0;
     c->request.renews = kind == CALL_RENEW;
     c->request.of_key = kind != CALL_SCAN_BARRIER;
@@ -164,8 +166,10 @@ void service_call_write(struct service_call *c, const struct service_write *w)
     case SERVICE_RENEW:
         prepare(c, CALL_RENEW, SERVICE_LINEARIZABLE);
         copy_key(c, w->key);
-        c->renewal = (struct renewal){
-            .key = key_of(c), .command = {.op = COMMAND_SET, .condition = w->condition, .expected = w->expected}};
+        c->is_lease = w->is_lease;
+        c->renewal =
+            (struct renewal){.name = {key_of(c), c->is_lease},
+                             .command = {.op = COMMAND_SET, .condition = w->condition, .expected = w->expected}};
         break;
     }
 }
@@ -174,6 +178,14 @@ void service_call_get(struct service_call *c, struct view key, enum service_cons
 {
     prepare(c, CALL_GET, consistency);
     copy_key(c, key);
+}
+
+void service_call_get_lease(struct service_call *c, uint64_t id, enum service_consistency consistency)
+{
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
+
+    service_call_get(c, record_lease_key(id, buffer), consistency);
+    c->is_lease = true;
 }
 
 void service_call_barrier(struct service_call *c, enum service_consistency consistency)
@@ -440,7 +452,10 @@ static void read_key(struct node *n, const struct service_call *c, struct bytes 
 
     bytes_reset(value);
     r->found = (struct record){.revision = 0};
-    err = kv_store_get(n->kv, key_of(c), value, &r->found, &as_of);
+    if (c->is_lease)
+        err = kv_store_get_lease(n->kv, key_of(c), value, &r->found, &as_of);
+    else
+        err = kv_store_get(n->kv, key_of(c), value, &r->found, &as_of);
     r->code = service_of_store(n, err, key_of(c), r);
     r->revision = r->found.revision;
     note_as_of(r, as_of);
@@ -479,11 +494,10 @@ static enum service_code renew_found(struct shared *s, const struct service_call
  * A lease is read all the same, since the answer about it has the store's revision. */
 static void renew(struct node *n, struct service_call *c, struct service_result *r)
 {
-    const bool is_lease = record_lease_id(key_of(c)) != 0;
     struct shared *s = node_lock(n);
 
     r->stamp.index = raft_applied_index(s->raft);
-    if (is_lease || !countdowns_recall(s, c->request.index, key_of(c), &r->found)) {
+    if (c->is_lease || !countdowns_recall(s, c->request.index, key_of(c), &r->found)) {
         struct bytes no_value = {.limit = 0};
 
         node_unlock_unchanged(n, &s);
@@ -634,6 +648,15 @@ void service_get(struct node *n, struct view key, enum service_consistency consi
     struct service_call c = {.owner = NULL};
 
     service_call_get(&c, key, consistency);
+    run(n, &c, deadline_ms, value, r);
+}
+
+void service_get_lease(struct node *n, uint64_t id, enum service_consistency consistency, unsigned deadline_ms,
+                       struct bytes *value, struct service_result *r)
+{
+    struct service_call c = {.owner = NULL};
+
+    service_call_get_lease(&c, id, consistency);
     run(n, &c, deadline_ms, value, r);
 }
 

@@ -19,6 +19,7 @@
 #include "store/dump_file.h"
 #include "store/kv_store.h"
 #include "wire/dump.h"
+#include "wire/old_lease.h"
 #include "wire/reader.h"
 
 #define PART_BYTES    (1u << 20) /* bytes of records in one entry, unless one record is larger */
@@ -79,8 +80,8 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     if (err == 0 && reader_begin_backup(in) && in->header.restoring != 0)
         reader_fail(in, ERR_FORMAT, DUMP_NO_BACKUP);
     while (err == 0 && next_record(in, &record)) {
-        if (record.lease != 0 || record.ttl_ms != 0 || record.key.size > COMMAND_KEY_MAX)
-            u->indexed += record.key.size + INDEX_BYTES;
+        if (record.lease != 0 || record.ttl_ms != 0 || record.is_lease)
+            u->indexed += (record.is_lease ? OLD_LEASE_KEY_SIZE : record.key.size) + INDEX_BYTES;
         if (record.lease != 0)
             u->leased++;
         record.revision = 1;

@@ -96,8 +96,7 @@ bool service_scan_next(struct service_scan *s, struct record *out)
     }
     out->key = view_of(NULL, 0);
     err = kv_read_txn_next(s->txn, out);
-    /* The records of leases come after all keys, and have longer keys than any client. */
-    if (err == 0 && out->key.size <= SERVICE_KEY_MAX && view_starts_with(out->key, bytes_view(&s->prefix)))
+    if (err == 0 && view_starts_with(out->key, bytes_view(&s->prefix)))
         return true;
     s->ended = true;
     s->complete = err == 0 || err == ERR_NOT_FOUND;
@@ -108,7 +107,7 @@ bool service_scan_next(struct service_scan *s, struct record *out)
 
 bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint64_t *ttl_ms)
 {
-    uint8_t key_buffer[RECORD_KEY_MAX];
+    uint8_t key_buffer[RECORD_LEASE_KEY_SIZE];
     struct service_result ignored;
     struct record lease;
     struct view key;
@@ -118,7 +117,7 @@ bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint
     if (r->lease == 0)
         return true;
     key = record_lease_key(r->lease, key_buffer);
-    err = kv_read_txn_get(s->txn, key, &lease);
+    err = kv_read_txn_get_lease(s->txn, key, &lease);
     if (err == ERR_NOT_FOUND) /* an edited backup may have had the key without its lease */
         return true;
     if (err != 0) {

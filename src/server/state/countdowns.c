@@ -18,7 +18,7 @@
 #define TREES     65536u /* so many that the table need not grow under the lock */
 
 struct countdown {
-    struct view key; /* first, so that a tree can compare countdowns and keys as views */
+    struct record_name name; /* first, so that a tree can compare countdowns with names */
     raft_index revision;
     /* None of the entries before this one has replaced or deleted that revision. 0: this is not
      * known, since a search has found the key. */
@@ -64,14 +64,14 @@ static void **tree_of(struct countdowns *c, struct view key)
     return &c->trees[checksum(key.data, key.size, 0) % TREES];
 }
 
-static int compare_keys(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
-    return view_compare(*(const struct view *)a, *(const struct view *)b);
+    return record_name_compare(*(const struct record_name *)a, *(const struct record_name *)b);
 }
 
-static struct countdown *find(struct countdowns *c, struct view key)
+static struct countdown *find(struct countdowns *c, struct record_name name)
 {
-    struct countdown **found = tfind(&key, tree_of(c, key), compare_keys);
+    struct countdown **found = tfind(&name, tree_of(c, name.key), compare_names);
 
     return found != NULL ? *found : NULL;
 }
@@ -87,13 +87,13 @@ static struct countdown_list *slot_of(struct countdowns *c, uint64_t tick)
 }
 
 /* A countdown for a key that has none. It is in the table, but not in the wheel. */
-static struct countdown *add(struct countdowns *c, raft_time now, struct view key)
+static struct countdown *add(struct countdowns *c, raft_time now, struct record_name name)
 {
-    struct countdown *k = xmalloc(sizeof *k + key.size);
+    struct countdown *k = xmalloc(sizeof *k + name.key.size);
 
-    memcpy(k->bytes, key.data, key.size);
-    k->key = view_of(k->bytes, key.size);
-    if (tsearch(k, tree_of(c, k->key), compare_keys) == NULL)
+    k->name = name;
+    k->name.key.data = memcpy(k->bytes, name.key.data, name.key.size);
+    if (tsearch(k, tree_of(c, k->name.key), compare_names) == NULL)
         DIE("out of memory");
     if (c->count == 0) /* an empty wheel has stood still */
         c->next_tick = tick_after(now);
@@ -115,7 +115,7 @@ static void start(struct countdowns *c, struct countdown *k, raft_time now, cons
     if (k != NULL)
         LIST_REMOVE(k, in_slot);
     else
-        k = add(c, now, r->key);
+        k = add(c, now, record_name_of(r));
     k->revision = r->revision;
     k->holds_before = holds_before;
     k->ttl_ms = r->ttl_ms;
@@ -126,7 +126,7 @@ static void end(struct countdowns *c, struct countdown *k)
 {
     CHECK(c->count > 0);
     LIST_REMOVE(k, in_slot);
-    tdelete(k, tree_of(c, k->key), compare_keys);
+    tdelete(k, tree_of(c, k->name.key), compare_names);
     c->count--;
     free(k);
 }
@@ -146,16 +146,16 @@ static bool supersedes(const struct countdowns *c, const struct record *r, const
 
 static void note_set(struct countdowns *c, raft_time now, const struct record *r, raft_index holds_before)
 {
-    struct countdown *k = find(c, r->key);
+    struct countdown *k = find(c, record_name_of(r));
 
     if (k == NULL || supersedes(c, r, k))
         start(c, k, now, r, holds_before);
 }
 
 /* The key was deleted, or set without a time to live. */
-static void note_end(struct countdowns *c, struct view key)
+static void note_end(struct countdowns *c, struct record_name name)
 {
-    struct countdown *k = find(c, key);
+    struct countdown *k = find(c, name);
 
     if (k != NULL)
         end(c, k);
@@ -180,7 +180,7 @@ void countdowns_note(struct shared *s, raft_time now, const struct changes *chan
         } else if (change.had_ttl) {
             ends++;
             if (ends <= ENDED_MAX)
-                note_end(c, change.record.key);
+                note_end(c, record_name_of(&change.record));
         }
     }
     if (changes->unlisted != 0 || ends > ENDED_MAX)
@@ -192,7 +192,7 @@ void countdowns_note(struct shared *s, raft_time now, const struct changes *chan
 /* More time is always safe, so this needs no majority. */
 static void keep_key(struct countdowns *c, raft_time now, const struct renewal *r)
 {
-    struct countdown *k = c->count > 0 ? find(c, r->key) : NULL;
+    struct countdown *k = c->count > 0 ? find(c, r->name) : NULL;
     struct command_result ignored;
 
     if (k == NULL || BROKEN(RENEWAL_KEEPS_NOTHING))
@@ -232,7 +232,7 @@ bool countdowns_recall(struct shared *s, raft_index index, struct view key, stru
 
     if (c->term != countdowns_term(s) || raft_applied_index(s->raft) < index)
         return false;
-    k = find(c, key);
+    k = find(c, (struct record_name){.key = key});
     if (k == NULL)
         return false;
     if (k->holds_before <= c->missed && !BROKEN(RECALL_ANY_COUNTDOWN))
@@ -247,7 +247,7 @@ bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const str
     const bool still_leads = countdowns_term(s) == term && s->countdowns.term == term;
     /* No entry was applied since the read, so the key is still as it was read. */
     const bool is_current = as_of >= raft_applied_index(s->raft);
-    struct countdown *k = still_leads ? find(&s->countdowns, r->key) : NULL;
+    struct countdown *k = still_leads ? find(&s->countdowns, record_name_of(r)) : NULL;
 
     if (k == NULL || k->revision != r->revision)
         return BROKEN(RENEW_WITHOUT_COUNTDOWN);
@@ -258,7 +258,7 @@ bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const str
 
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r)
 {
-    const struct countdown *k = find(&s->countdowns, r->key);
+    const struct countdown *k = find(&s->countdowns, record_name_of(r));
 
     if (s->countdowns.term != countdowns_term(s))
         return r->ttl_ms; /* the countdowns of this term are about to begin */
@@ -274,8 +274,12 @@ static void append_deletion(struct bytes *steps, const struct countdown *k)
 {
     const uint16_t skip = BROKEN(EXPIRE_ANY_REVISION) ? 0 : 1;
 
-    txn_append(steps, &(struct txn_step){.kind = TXN_COMPARE, .key = k->key, .operand = k->revision, .skip = skip});
-    txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->key});
+    txn_append(steps, &(struct txn_step){.kind = TXN_COMPARE,
+                                         .key = k->name.key,
+                                         .is_lease = k->name.is_lease,
+                                         .operand = k->revision,
+                                         .skip = skip});
+    txn_append(steps, &(struct txn_step){.kind = TXN_DELETE, .key = k->name.key, .is_lease = k->name.is_lease});
 }
 
 void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps)

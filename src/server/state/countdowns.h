@@ -32,7 +32,7 @@ struct shared;
 
 /* A renewal from its arrival until it has a result. It belongs to its caller. */
 struct renewal {
-    struct view key;
+    struct record_name name;
     struct command command; /* has the condition */
     bool waits;             /* it is in countdowns.renewals */
     LIST_ENTRY(renewal) link;

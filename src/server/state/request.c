@@ -448,8 +448,10 @@ void requests_changed(struct shared *s, const struct changes *changes)
         wake_all(s);
         return;
     }
-    while (changes_next(changes, &at, &change))
-        wake_key(s, change.record.key);
+    while (changes_next(changes, &at, &change)) {
+        if (!change.record.is_lease)
+            wake_key(s, change.record.key);
+    }
 }
 
 /* ---- how requests end ---- */

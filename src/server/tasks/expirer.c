@@ -16,7 +16,8 @@ struct expirer_job {
     struct task_context c;
     void **old_trees;      /* of the countdowns of the last term, to be freed */
     raft_index search;     /* countdowns.search_at of the search under way */
-    struct bytes from;     /* the key at which it goes on */
+    struct bytes from;     /* the key at which it goes on, or the lease after which */
+    bool among_leases;     /* it has found all keys */
     struct changes *found; /* NULL: this round does not search */
     int err;
     struct bytes steps; /* deletions that are not proposed yet */
@@ -82,13 +83,29 @@ static void expirer_take(struct shared *s, raft_time now, void *job)
         countdowns_expire(s, now, KEYS_MAX, &j->steps);
         return;
     }
-    if (j->search != s->countdowns.search_at) /* a new search begins with the first key */
+    if (j->search != s->countdowns.search_at) { /* a new search begins with the first key */
         bytes_reset(&j->from);
+        j->among_leases = false;
+    }
     j->search = s->countdowns.search_at;
     j->found = changes_new(1); /* these are the changes of no entry, so `last` is 0 */
 }
 
-/* Lists the next keys with a time to live, as if they had been set. ERR_NOT_FOUND at the end.
+/* The next key with a time to live, and after these the leases. */
+static int find_next(struct expirer_job *j, struct kv_read_txn *t, struct record *out)
+{
+    if (!j->among_leases) {
+        int err = kv_read_txn_find_ttl(t, bytes_view(&j->from), out);
+
+        if (err != ERR_NOT_FOUND)
+            return err;
+        bytes_reset(&j->from);
+        j->among_leases = true;
+    }
+    return kv_read_txn_next_lease(t, bytes_view(&j->from), out);
+}
+
+/* Lists the next records with a time to live, as if they had been set. ERR_NOT_FOUND at the end.
  * ERR_CORRUPT: the next search goes on after the damaged record. */
 static int search(struct expirer_job *j)
 {
@@ -98,14 +115,15 @@ static int search(struct expirer_job *j)
     for (unsigned i = 0; err == 0 && i < KEYS_MAX; i++) {
         struct key_change set = {.kind = KEY_SET};
 
-        err = kv_read_txn_find_ttl(t, bytes_view(&j->from), &set.record);
+        err = find_next(j, t, &set.record);
         set.record.value.size = 0;
         if (err == 0)
             changes_add(j->found, &set, NULL);
         if (set.record.key.size > 0 && (err == 0 || err == ERR_CORRUPT)) {
             bytes_reset(&j->from);
             bytes_append(&j->from, set.record.key.data, set.record.key.size);
-            bytes_append_char(&j->from, '\0');
+            if (!j->among_leases)
+                bytes_append_char(&j->from, '\0');
         }
     }
     kv_read_txn_close(t);

@@ -1,0 +1,176 @@
+#include "store/kv_leases.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/err.h"
+#include "store/kv_private.h"
+#include "wire/old_lease.h"
+
+#define OWN_TIME_SIZE 8u /* in the index of leases, so many bytes 0 stand for a time to live */
+
+/* ---- the place of a lease ---- */
+
+/* Returns LMDB's code. */
+static int open_cursor(const struct kv_leases *l, MDB_cursor **out)
+{
+    return mdb_cursor_open(l->txn, env_table(l->env, l->table), out);
+}
+
+static MDB_val stored_key(struct view key, uint8_t buffer[OLD_LEASE_KEY_SIZE])
+{
+    return env_val(old_lease_encode((struct record_name){.key = key, .is_lease = true}, buffer));
+}
+
+/* Moves the cursor, and reads the lease there. ERR_NOT_FOUND: there is none, or a client's key. */
+static int move(const struct kv_leases *l, MDB_cursor *c, MDB_val key, MDB_cursor_op op, struct record *out,
+                uint64_t *hash)
+{
+    struct record_name name;
+    MDB_val data;
+    int err = env_error(l->env, mdb_cursor_get(c, &key, &data, op));
+
+    if (err != 0)
+        return err;
+    if (key.mv_size <= OLD_KEY_MAX)
+        return ERR_NOT_FOUND;
+    name = old_lease_decode(view_of(key.mv_data, key.mv_size));
+    if (!name.is_lease)
+        return ERR_CORRUPT;
+    out->key = name.key;
+    if (l->reader != NULL && !env_holds(l->reader, data.mv_data, data.mv_size))
+        return ERR_CORRUPT;
+    err = kv_record_head(name.key, &data, out, hash);
+    out->is_lease = true;
+    return err;
+}
+
+/* ---- finding ---- */
+
+static int move_verified(const struct kv_leases *l, MDB_cursor *c, MDB_val key, MDB_cursor_op op, struct record *out)
+{
+    uint64_t hash = 0;
+    int err = move(l, c, key, op, out, &hash);
+
+    return err == 0 ? kv_record_verify(out, hash) : err;
+}
+
+/* LMDB has no checksums, so with a flipped bit in a key it looks in the wrong place. Then one of
+ * the two neighbours of that place is damaged or out of order. */
+static int confirm_absent(const struct kv_leases *l, MDB_cursor *c, struct view key)
+{
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    const MDB_val stored = stored_key(key, buffer);
+    struct record neighbour;
+    int err = move_verified(l, c, stored, MDB_SET_RANGE, &neighbour);
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    if (err == 0 && view_compare(neighbour.key, key) <= 0)
+        return ERR_CORRUPT;
+    err = move_verified(l, c, stored, err == 0 ? MDB_PREV : MDB_LAST, &neighbour);
+    if (err != 0)
+        return err;
+    return view_compare(neighbour.key, key) < 0 ? ERR_NOT_FOUND : ERR_CORRUPT;
+}
+
+static int find_from(const struct kv_leases *l, MDB_cursor *c, struct view from, struct record *out, uint64_t *hash)
+{
+    uint8_t least[RECORD_LEASE_KEY_SIZE] = {0}, buffer[OLD_LEASE_KEY_SIZE];
+    MDB_val stored;
+    int err = 0;
+
+    if (from.size > 0)
+        memcpy(least, from.data, MIN(from.size, sizeof least));
+    stored = stored_key(view_of(least, sizeof least), buffer);
+    out->key = view_of(NULL, 0);
+    err = move(l, c, stored, MDB_SET_RANGE, out, hash);
+    if (out->key.size > 0 && view_compare(out->key, from) < 0) /* `from` is that key and more */
+        return move(l, c, stored, MDB_NEXT, out, hash);
+    return err;
+}
+
+int kv_leases_find(const struct kv_leases *l, struct view key, unsigned flags, struct record *out)
+{
+    const bool is_range = (flags & KV_FIND_FROM) != 0;
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    MDB_cursor *c = NULL;
+    uint64_t hash = 0;
+    int err = env_error(l->env, open_cursor(l, &c));
+
+    if (err != 0)
+        return err;
+    if (is_range)
+        err = find_from(l, c, key, out, &hash);
+    else
+        err = move(l, c, stored_key(key, buffer), MDB_SET_KEY, out, &hash);
+    if (err == 0 && (flags & KV_FIND_VERIFIED) != 0)
+        err = kv_record_verify(out, hash);
+    if (err == ERR_NOT_FOUND && !is_range && l->reader != NULL)
+        err = confirm_absent(l, c, key);
+    mdb_cursor_close(c);
+    return err;
+}
+
+/* ---- writing ---- */
+
+/* Release 0.2.0 finds the leases that need a countdown in the index of leases. Returns LMDB's
+ * code. */
+static int update_index(const struct kv_leases *l, const struct record *old, const struct record *next)
+{
+    uint8_t buffer[OWN_TIME_SIZE + OLD_LEASE_KEY_SIZE] = {0};
+    MDB_val key = {sizeof buffer, buffer}, none = {0, buffer};
+    int rc = 0;
+
+    if ((old->ttl_ms != 0) == (next->ttl_ms != 0))
+        return 0;
+    old_lease_encode(record_name_of(next), buffer + OWN_TIME_SIZE);
+    if (next->ttl_ms != 0)
+        return mdb_put(l->txn, env_table(l->env, LEASES + l->table), &key, &none, 0);
+    rc = mdb_del(l->txn, env_table(l->env, LEASES + l->table), &key, NULL);
+    return rc == MDB_NOTFOUND ? 0 : rc; /* a damaged record may show a time that it never had */
+}
+
+static int write_at(const struct kv_leases *l, MDB_cursor *c, const struct key_change *change, uint64_t *sum)
+{
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    const MDB_val key = stored_key(change->record.key, buffer);
+    struct record old = {.revision = 0};
+    uint64_t old_hash = 0;
+    const int err = move(l, c, key, MDB_SET_KEY, &old, &old_hash);
+    int rc = 0;
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    *sum -= old_hash;
+    if (change->kind == KEY_SET)
+        rc = kv_record_put(c, key, &change->record, 0, sum);
+    else if (err == 0)
+        rc = mdb_cursor_del(c, 0);
+    if (rc == 0)
+        rc = update_index(l, &old, &change->record);
+    return env_error(l->env, rc);
+}
+
+int kv_leases_write(const struct kv_leases *l, const struct key_change *change, uint64_t *sum)
+{
+    MDB_cursor *c = NULL;
+    int err = env_error(l->env, open_cursor(l, &c));
+
+    if (err == 0)
+        err = write_at(l, c, change, sum);
+    mdb_cursor_close(c);
+    return err;
+}
+
+int kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t *sum)
+{
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    MDB_cursor *c = NULL;
+    int rc = open_cursor(l, &c);
+
+    if (rc == 0)
+        rc = kv_record_put(c, stored_key(r->key, buffer), r, MDB_APPEND, sum);
+    mdb_cursor_close(c);
+    return rc == 0 ? update_index(l, &(struct record){.revision = 0}, r) : rc;
+}
