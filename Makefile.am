@@ -152,7 +152,7 @@ libserver_a_SOURCES = \
 	src/server/state/reconfig.c src/server/state/reconfig.h \
 	src/server/state/changeover.c src/server/state/changeover.h \
 	src/server/state/countdowns.c src/server/state/countdowns.h src/server/tasks/expirer.c \
-	src/server/state/history.c src/server/state/history.h \
+	src/server/state/change_lists.c src/server/state/change_lists.h \
 	src/server/state/stall.c src/server/state/stall.h \
 	src/server/state/successor.c src/server/state/successor.h \
 	src/server/state/deliver.c src/server/state/deliver.h \

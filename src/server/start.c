@@ -125,7 +125,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     s->store.restoring = position->restoring;
     s->changeover = (struct changeover){.done = position->store_revision != 0, .wait_ms = CHANGEOVER_WAIT_MS};
     s->log.last_snapshot = state.base.index;
-    history_reset(s, position->applied.index);
+    change_lists_reset(s, position->applied.index);
     integrity_begin(s, position);
     peers_assign(s);
     raft_start(s->raft, now, state.last, position->applied.index);

@@ -243,11 +243,11 @@ START_TEST(a_restored_key_gets_a_countdown_although_its_revision_is_lower)
 }
 END_TEST
 
-START_TEST(the_history_forgets_its_oldest_changes)
+START_TEST(the_oldest_lists_of_changes_are_forgotten)
 {
     static const uint8_t key[COMMAND_KEY_MAX];
     /* A list takes its struct, its key, and less than 64 bytes more. */
-    const raft_index kept_after = 30000 - HISTORY_BYTES_MAX / (sizeof(struct changes) + sizeof key + 64);
+    const raft_index kept_after = 30000 - CHANGE_LISTS_BYTES_MAX / (sizeof(struct changes) + sizeof key + 64);
     struct changes *c;
 
     member_open(&m, 1, 3, CLOSED_PORT);
@@ -256,12 +256,12 @@ START_TEST(the_history_forgets_its_oldest_changes)
         c->last = i;
         changes_add(c, &(struct key_change){.kind = KEY_DELETED, .record = {.key = {key, sizeof key}, .revision = i}},
                     NULL);
-        history_add(&m.s, changes_finish(c));
+        change_lists_add(&m.s, changes_finish(c));
         changes_unref(c);
     }
-    ck_assert_ptr_null(history_after(&m.s, 30000 - HISTORY_BYTES_MAX / sizeof key));
-    ck_assert_ptr_null(history_after(&m.s, 30000));
-    c = history_after(&m.s, kept_after);
+    ck_assert_ptr_null(change_lists_after(&m.s, 30000 - CHANGE_LISTS_BYTES_MAX / sizeof key));
+    ck_assert_ptr_null(change_lists_after(&m.s, 30000));
+    c = change_lists_after(&m.s, kept_after);
     ck_assert_ptr_nonnull(c);
     ck_assert_uint_eq(c->first, kept_after + 1);
     changes_unref(c);
@@ -273,4 +273,4 @@ TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_
           a_renewal_of_another_revision_keeps_nothing, a_deposed_leader_renews_nothing_while_it_still_has_countdowns,
           a_countdown_knows_its_key_as_of_the_applied_index,
           the_countdown_of_a_search_knows_its_key_after_a_current_read, a_countdown_that_outlives_its_key_knows_nothing,
-          a_restored_key_gets_a_countdown_although_its_revision_is_lower, the_history_forgets_its_oldest_changes)
+          a_restored_key_gets_a_countdown_although_its_revision_is_lower, the_oldest_lists_of_changes_are_forgotten)

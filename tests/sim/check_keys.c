@@ -147,7 +147,7 @@ void check_revision(struct world *w, struct stream *s, raft_index revision)
 /* A member may call changes unknown only if it has lost them. */
 void check_gone(const struct machine *m, raft_index revision)
 {
-    if (revision >= m->shared.history.base && revision >= m->log.base.index)
+    if (revision >= m->shared.change_lists.base && revision >= m->log.base.index)
         sim_fail(m->world, "changes", "m%u ends a watch at %" PRIu64 ", though it knows what follows", m->slot + 1,
                  revision);
 }

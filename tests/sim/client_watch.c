@@ -12,8 +12,8 @@ static struct changes *read_changes(void *machine, raft_index index, raft_index 
 {
     struct machine *m = machine;
 
-    *last = m->shared.history.last;
-    return history_after(&m->shared, index);
+    *last = m->shared.change_lists.last;
+    return change_lists_after(&m->shared, index);
 }
 
 static struct entry *read_entry(void *machine, raft_index index)

@@ -264,7 +264,7 @@ static bool do_work(struct machine *m, struct sim_task *r)
 
 static void do_done(struct machine *m, struct sim_task *r)
 {
-    const struct history *h = &m->shared.history;
+    const struct change_lists *h = &m->shared.change_lists;
     raft_index before = h->last;
 
     trace(m->world, TRACE_DONE, m, (uint64_t)(r - m->tasks), 0, 0, 0);

@@ -826,7 +826,7 @@ START_TEST(a_watch_that_lags_or_ends_without_need)
     w->watchers[0].stream.revision--;
     ck_assert(watchers_lag(m));
     w->watchers[0].machine = NULL;
-    history_reset(&m->shared, index);
+    change_lists_reset(&m->shared, index);
     check_gone(m, index - 1);
     ck_assert(!w->failed);
     check_gone(m, index);
@@ -838,7 +838,7 @@ START_TEST(a_decider_that_leaves_out_changes)
 {
     struct world *w = a_silent_world(1);
     struct machine *m = machine_leader(w);
-    struct changes *list = history_after(&m->shared, set_two(w, 0) - 1);
+    struct changes *list = change_lists_after(&m->shared, set_two(w, 0) - 1);
 
     check_decided(m, list);
     ck_assert(!w->failed);

@@ -110,9 +110,9 @@ enum service_code service_time_left(struct node *n, const struct record *found, 
 static struct changes *read_changes(void *node, raft_index index, raft_index *last)
 {
     struct shared *s = node_lock(node);
-    struct changes *changes = history_after(s, index);
+    struct changes *changes = change_lists_after(s, index);
 
-    *last = s->history.last;
+    *last = s->change_lists.last;
     node_unlock_unchanged(node, &s);
     return changes;
 }

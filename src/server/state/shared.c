@@ -77,7 +77,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
     s->changeover.done = p->store_revision != 0;
-    history_reset(s, p->applied.index);
+    change_lists_reset(s, p->applied.index);
     requests_superseded(s, p->applied.index);
     if (p->config_index > s->self.joined && membership_find(&s->membership, s->self.id) == NULL)
         s->lifecycle.removed = true; /* for good: ids are never reused */
@@ -88,7 +88,7 @@ void shared_close(struct shared *s)
     requests_give_up(s);
     if (s->tail.ring != NULL)
         tail_clear(&s->tail);
-    history_reset(s, 0);
+    change_lists_reset(s, 0);
     countdowns_free(countdowns_reset(s, 0));
     bytes_clear(&s->inbox);
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)

@@ -14,9 +14,9 @@
 #include "net/secret.h"
 #include "raft/raft.h"
 #include "server/service/service.h"
+#include "server/state/change_lists.h"
 #include "server/state/changeover.h"
 #include "server/state/countdowns.h"
-#include "server/state/history.h"
 #include "server/state/integrity.h"
 #include "server/state/membership.h"
 #include "server/state/peers.h"
@@ -161,7 +161,7 @@ struct shared {
     struct stall stall;         /* the timer, and the threads that it watches */
     struct changeover changeover;
     struct countdowns countdowns;
-    struct history history;
+    struct change_lists change_lists;
     struct tail tail;
     struct requests requests;
     struct bytes inbox; /* for service_receive; receivers */

@@ -318,7 +318,7 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
     bytes_clear(&j->changes->outputs);
     requests_changed(s, j->changes);
     countdowns_note(s, now, j->changes);
-    history_add(s, j->changes);
+    change_lists_add(s, j->changes);
 }
 
 static void applier_applied(struct shared *s, raft_time now, struct applier_job *j)

@@ -1,4 +1,4 @@
-#include "server/state/history.h"
+#include "server/state/change_lists.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,7 @@ static uint64_t size_of(const struct changes *c)
     return sizeof *c + c->list.size - MIN(c->previous_bytes, c->list.size) / 16 * 15 + ALLOCATOR_BYTES;
 }
 
-static void forget_up_to(struct history *h, raft_index index)
+static void forget_up_to(struct change_lists *h, raft_index index)
 {
     h->base = MAX(h->base, index);
     while (h->begin < h->end && h->lists[h->begin]->last <= index) {
@@ -29,26 +29,26 @@ static void forget_up_to(struct history *h, raft_index index)
 
 static void forget_compacted(struct shared *s)
 {
-    forget_up_to(&s->history, raft_status(s->raft).base.index);
+    forget_up_to(&s->change_lists, raft_status(s->raft).base.index);
 }
 
 static void notify(struct shared *s)
 {
-    if (s->history.awaited)
+    if (s->change_lists.awaited)
         requests_wake_loop(s);
-    s->history.awaited = false;
+    s->change_lists.awaited = false;
 }
 
-void history_reset(struct shared *s, raft_index index)
+void change_lists_reset(struct shared *s, raft_index index)
 {
     notify(s);
-    forget_up_to(&s->history, s->history.last);
-    free(s->history.lists);
-    s->history = (struct history){.base = index, .last = index};
+    forget_up_to(&s->change_lists, s->change_lists.last);
+    free(s->change_lists.lists);
+    s->change_lists = (struct change_lists){.base = index, .last = index};
 }
 
 /* Makes room for one more list at the end. */
-static void grow(struct history *h)
+static void grow(struct change_lists *h)
 {
     if (h->begin > 0)
         memmove(h->lists, h->lists + h->begin, (h->end - h->begin) * sizeof(struct changes *));
@@ -58,9 +58,9 @@ static void grow(struct history *h)
     h->lists = xrealloc(h->lists, h->capacity * sizeof(struct changes *));
 }
 
-void history_add(struct shared *s, struct changes *changes)
+void change_lists_add(struct shared *s, struct changes *changes)
 {
-    struct history *h = &s->history;
+    struct change_lists *h = &s->change_lists;
 
     CHECK(changes->first == h->last + 1);
     if (h->end == h->capacity)
@@ -70,7 +70,7 @@ void history_add(struct shared *s, struct changes *changes)
     h->last = changes->last;
     /* The newest and the oldest list do not count, so that one large list does not end the
      * history. */
-    while (h->bytes - size_of(h->lists[h->begin]) > HISTORY_BYTES_MAX + size_of(changes))
+    while (h->bytes - size_of(h->lists[h->begin]) > CHANGE_LISTS_BYTES_MAX + size_of(changes))
         forget_up_to(h, h->lists[h->begin]->last);
     if (!BROKEN(WATCH_OVER_RESTORE)) /* no watch may pass an entry whose changes are not known */
         forget_up_to(h, changes->unlisted);
@@ -85,9 +85,9 @@ static int compare_with_list(const void *index, const void *list)
     return (*(const raft_index *)index > c->last) - (*(const raft_index *)index < c->first);
 }
 
-struct changes *history_after(struct shared *s, raft_index index)
+struct changes *change_lists_after(struct shared *s, raft_index index)
 {
-    struct history *h = &s->history;
+    struct change_lists *h = &s->change_lists;
     struct changes **found = NULL;
     raft_index next = index + 1;
 
