@@ -17,6 +17,7 @@ enum {
     KEY_VERSION,
     LEASE,
     TTL,
+    STARTED,
     KEY_SIZE,
     VALUE_SIZE,
     VALUE_AT,
@@ -59,6 +60,7 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
                            [KEY_VERSION] = r->version,
                            [LEASE] = r->lease,
                            [TTL] = r->ttl_ms,
+                           [STARTED] = r->started_ms,
                            [KEY_SIZE] = r->key.size,
                            [VALUE_SIZE] = r->value.size,
                            [VALUE_AT] = in_entry ? at : 0,
@@ -144,6 +146,7 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
                                   .version = n[KEY_VERSION],
                                   .lease = n[LEASE],
                                   .ttl_ms = n[TTL],
+                                  .started_ms = n[STARTED],
                                   .is_lease = (n[KIND_AND_FLAGS] & IS_LEASE) != 0};
     *offset = (size_t)(out->record.value.data - c->list.data);
     if (n[VALUE_AT] == 0) /* the value is in the list, not in the entry */

@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "base/codec.h"
 
+#define ATTRIBUTES_SIZE 32u /* of an extension, before started_ms */
+
 int record_name_compare(struct record_name a, struct record_name b)
 {
     if (a.is_lease != b.is_lease)
@@ -38,6 +40,8 @@ uint64_t record_shown_lease(const struct record *r)
 
 bool record_expiry_is_valid(const struct record *r)
 {
+    if (r->ttl_ms == 0 && r->started_ms != 0)
+        return false;
     if (r->lease == 0)
         return r->ttl_ms <= RECORD_TTL_MAX_MS;
     return r->ttl_ms == 0 && !r->is_lease;
@@ -53,17 +57,23 @@ uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSIO
     codec_put_u64(extension + 8, is_first_version ? 1 : r->version);
     codec_put_u64(extension + 16, r->lease);
     codec_put_u64(extension + 24, r->ttl_ms);
-    return r->revision | RECORD_EXTENDED;
+    if (r->started_ms == 0)
+        return r->revision | RECORD_EXTENDED;
+    codec_put_u64(extension + ATTRIBUTES_SIZE, r->started_ms);
+    return r->revision | RECORD_EXTENDED | RECORD_STARTED;
 }
 
 size_t record_extension_size(uint64_t encoded_revision)
 {
-    return (encoded_revision & RECORD_EXTENDED) != 0 ? RECORD_EXTENSION_SIZE : 0;
+    if ((encoded_revision & RECORD_EXTENDED) == 0)
+        return 0;
+    return (encoded_revision & RECORD_STARTED) != 0 ? RECORD_EXTENSION_SIZE : ATTRIBUTES_SIZE;
 }
 
 void record_decode(uint64_t encoded_revision, const uint8_t *extension, struct record *r)
 {
     r->revision = encoded_revision & ~RECORD_EXTENDED;
+    r->started_ms = 0;
     if ((encoded_revision & RECORD_EXTENDED) == 0) {
         r->created = r->revision;
         r->version = 1;
@@ -75,6 +85,10 @@ void record_decode(uint64_t encoded_revision, const uint8_t *extension, struct r
     r->version = codec_get_u64(extension + 8);
     r->lease = codec_get_u64(extension + 16);
     r->ttl_ms = codec_get_u64(extension + 24);
+    if ((encoded_revision & RECORD_STARTED) != 0) {
+        r->revision &= ~RECORD_STARTED;
+        r->started_ms = codec_get_u64(extension + ATTRIBUTES_SIZE);
+    }
 }
 
 void record_append(struct bytes *list, const struct record *r)

@@ -25,8 +25,10 @@ struct record {
     uint64_t version;  /* 1 at its creation, and one more with each set; 0 counts as 1 */
     uint64_t lease;    /* it is deleted with the lease of this id; 0: none */
     uint64_t ttl_ms;   /* its own time to live; 0: none */
-    bool is_lease;     /* it is a lease, not a key of clients */
-    bool staged;       /* in a dump: of an unfinished restore, not of the store */
+    /* With a time to live: marks.elapsed_ms at its set or its last logged renewal. */
+    uint64_t started_ms;
+    bool is_lease; /* it is a lease, not a key of clients */
+    bool staged;   /* in a dump: of an unfinished restore, not of the store */
 };
 
 static inline bool record_exists(const struct record *r)
@@ -68,13 +70,16 @@ uint64_t record_lease_id(struct view key);
 uint64_t record_shown_lease(const struct record *r);
 
 /* Whether it has at most one of lease and time to live, the latter within its limit. The record of
- * a lease has no lease. */
+ * a lease has no lease, and only a time to live has a start. */
 bool record_expiry_is_valid(const struct record *r);
 
 /* This bit of an encoded revision says that the attributes follow: u64 created, version, lease and
  * ttl_ms. Without it they are the revision, 1, 0 and 0, as for all records of store format 3. */
-#define RECORD_EXTENDED       (UINT64_C(1) << 63)
-#define RECORD_EXTENSION_SIZE 32u
+#define RECORD_EXTENDED (UINT64_C(1) << 63)
+/* This one beside it says that u64 started_ms follows them, which is never 0 then. Only store
+ * format 5 has it. */
+#define RECORD_STARTED        (UINT64_C(1) << 62)
+#define RECORD_EXTENSION_SIZE 40u /* at most */
 
 /* Returns the encoded revision; `extension` gets what follows it. */
 uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSION_SIZE]);
