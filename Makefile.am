@@ -35,6 +35,7 @@ libbase_a_SOURCES = \
 	src/base/eventcount.c src/base/eventcount.h \
 	src/base/logger.c src/base/logger.h \
 	src/base/logger_message.c src/base/logger_message.h \
+	src/base/prefix_table.c src/base/prefix_table.h \
 	src/base/sd_notify.c src/base/sd_notify.h \
 	src/base/profile.c src/base/profile.h src/base/options.h \
 	src/base/text.c src/base/text.h \

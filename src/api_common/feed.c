@@ -3,7 +3,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/checksum.h"
 #include "base/mutants.h"
 #include "wire/record.h"
 
@@ -107,12 +106,6 @@ static bool load_value(struct feed *f, struct key_change *change)
 
 /* ---- the watches ---- */
 
-/* The seed is a private address, so that clients cannot choose prefixes that share a bucket. */
-static struct watch_list *bucket_of(struct feed *f, struct view prefix)
-{
-    return &f->buckets[checksum(prefix.data, prefix.size, (uintptr_t)f) % FEED_BUCKETS];
-}
-
 void feed_add(struct feed *f, struct watch *w)
 {
     /* Without watches the feed does not follow the history. No list comes after UINT64_MAX, so this
@@ -120,8 +113,9 @@ void feed_add(struct feed *f, struct watch *w)
     if (f->count == 0)
         (void)f->source.changes(f->source.context, UINT64_MAX, &f->index);
     f->count++;
-    f->count_by_prefix_size[w->prefix.size]++;
-    LIST_INSERT_HEAD(bucket_of(f, w->prefix), w, same_hash);
+    LIST_INSERT_HEAD(&f->watches, w, link);
+    w->by_prefix = (struct prefix_item){.prefix = w->prefix, .owner = w};
+    prefix_table_add(&f->by_prefix, &w->by_prefix);
     w->until = f->index;
     feed_make_due(f, w);
 }
@@ -129,8 +123,8 @@ void feed_add(struct feed *f, struct watch *w)
 void feed_remove(struct feed *f, struct watch *w)
 {
     f->count--;
-    f->count_by_prefix_size[w->prefix.size]--;
-    LIST_REMOVE(w, same_hash);
+    LIST_REMOVE(w, link);
+    prefix_table_remove(&f->by_prefix, &w->by_prefix);
     if (w->is_due)
         TAILQ_REMOVE(&f->due, w, due);
     if (f->count == 0)
@@ -173,12 +167,12 @@ static bool catch_up(const struct feed *f, struct watch *w)
 
 /* ---- new changes ---- */
 
-/* The change at `offset` of the list has this prefix. */
-static void wake_prefix(struct feed *f, struct view prefix, const struct changes *list, size_t offset)
+/* The change at `offset` of the list has the prefix of this item, and of those that follow it. */
+static void wake_prefix(struct feed *f, const struct prefix_item *first, const struct changes *list, size_t offset)
 {
-    for (struct watch *w = LIST_FIRST(bucket_of(f, prefix)); w != NULL; w = LIST_NEXT(w, same_hash)) {
-        if (!view_equal(w->prefix, prefix))
-            continue;
+    for (const struct prefix_item *item = first; item != NULL; item = prefix_table_next(item)) {
+        struct watch *w = item->owner;
+
         if (w->until == list->last)
             return; /* an earlier change of the list has woken them all */
         if (catch_up(f, w) || BROKEN(WATCH_SKIPS)) {
@@ -190,19 +184,26 @@ static void wake_prefix(struct feed *f, struct view prefix, const struct changes
     }
 }
 
+static void wake_for_key(struct feed *f, struct view key, const struct changes *list, size_t offset)
+{
+    const struct prefix_item *item = prefix_table_find(&f->by_prefix, key, 0);
+
+    while (item != NULL) {
+        wake_prefix(f, item, list, offset);
+        item = prefix_table_find(&f->by_prefix, key, item->prefix.size + 1);
+    }
+}
+
 static void wake_for_list(struct feed *f, const struct changes *list)
 {
     struct key_change change;
     size_t offset = 0, next_offset = 0;
 
     while (changes_next(list, &next_offset, &change)) {
-        const struct view key = change.record.key;
-
         if (!change.keeps_revision)
             f->store_revision = MAX(f->store_revision, change.record.revision);
-        for (size_t size = 0; !change.record.is_lease && size <= key.size; size++)
-            if (f->count_by_prefix_size[size] > 0)
-                wake_prefix(f, view_of(key.data, size), list, offset);
+        if (!change.record.is_lease)
+            wake_for_key(f, change.record.key, list, offset);
         offset = next_offset;
     }
 }
@@ -210,12 +211,10 @@ static void wake_for_list(struct feed *f, const struct changes *list)
 /* The history lacks the changes up to `last`, so each watch has to see whether it needs them. */
 static void wake_for_gap(struct feed *f, raft_index last)
 {
-    for (unsigned i = 0; i < FEED_BUCKETS; i++) {
-        for (struct watch *w = LIST_FIRST(&f->buckets[i]); w != NULL; w = LIST_NEXT(w, same_hash)) {
-            (void)catch_up(f, w);
-            w->until = last;
-            feed_make_due(f, w);
-        }
+    for (struct watch *w = LIST_FIRST(&f->watches); w != NULL; w = LIST_NEXT(w, link)) {
+        (void)catch_up(f, w);
+        w->until = last;
+        feed_make_due(f, w);
     }
 }
 

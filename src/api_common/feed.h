@@ -13,11 +13,11 @@
 #include <sys/queue.h>
 
 #include "base/bytes.h"
+#include "base/prefix_table.h"
 #include "server/service/service.h"
 #include "wire/changes.h"
 #include "wire/entry.h"
 
-#define FEED_BUCKETS 4096u
 #define FEED_ENTRIES 16u
 
 struct watch {
@@ -34,7 +34,8 @@ struct watch {
     raft_index list;  /* the first entry of the list of changes that `offset` is in */
     size_t offset;    /* of the next change to look at */
     bool is_due;
-    LIST_ENTRY(watch) same_hash;
+    struct prefix_item by_prefix;
+    LIST_ENTRY(watch) link;
     TAILQ_ENTRY(watch) due;
 };
 
@@ -43,8 +44,8 @@ struct feed {
     raft_index index;          /* the last entry that it has looked at */
     raft_index store_revision; /* as of that entry */
     unsigned count;            /* of watches */
-    unsigned count_by_prefix_size[COMMAND_KEY_MAX + 1];
-    LIST_HEAD(watch_list, watch) buckets[FEED_BUCKETS]; /* by the hash of the prefix */
+    LIST_HEAD(watch_list, watch) watches;
+    struct prefix_table by_prefix;
     TAILQ_HEAD(watch_queue, watch) due;
 
     /* The last list and the last entries from the source, which many watches need in turn. The

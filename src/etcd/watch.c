@@ -251,12 +251,6 @@ void watch_handle_request(struct rpc *r)
         return;
     if (!rpc_decode(r, etcd_watch_cancel, q->cancel_request, &to_cancel))
         return;
-    /* This needs a barrier of its own, after which all entries keep their previous records. */
-    if (to_create.prev_kv && !s->wants_previous) {
-        watch_stream_want_previous(s);
-        await_present(r);
-        return;
-    }
 
     if (needs_barrier(r) && rpc_request_is_marked(r))
         share_round(s, &to_create);

@@ -21,11 +21,6 @@ static bool is_wanted(const struct range_watch *w, const struct key_change *chan
     return (w->filters & INT64_C(1) << filter) == 0;
 }
 
-static bool creates_key(const struct key_change *change)
-{
-    return change->kind == KEY_SET && change->record.version == 1;
-}
-
 /* A revision can be larger than a client takes in one message. If the client allows it, the events
  * so far leave before one that would make the response too large. */
 static void send_fragment_if_full(struct range_watch *w, const struct key_change *next, const struct record *previous)
@@ -60,15 +55,12 @@ static void append_event(struct bytes *out, const struct key_change *change, con
 /* False: the event needs the record before the change, which the applier has not kept. */
 static bool gather_event(struct range_watch *w, const struct key_change *change)
 {
-    struct view kept = change->previous;
-    struct record previous = {.revision = 0};
+    const struct record previous = w->wants_previous ? change->previous : (struct record){.revision = 0};
 
     if (!is_wanted(w, change))
         return true;
-    if (w->wants_previous && !creates_key(change)) {
-        if (!record_take(&kept, &previous))
-            return false;
-    }
+    if (w->wants_previous && change->lacks_previous)
+        return false;
     send_fragment_if_full(w, change, &previous);
     append_event(&w->stream->rpc->answer, change, &previous);
     return true;
@@ -76,7 +68,7 @@ static bool gather_event(struct range_watch *w, const struct key_change *change)
 
 bool watch_events_send_put(struct range_watch *w, const struct record *record)
 {
-    const struct key_change put = {.kind = KEY_SET, .record = *record};
+    const struct key_change put = {.kind = KEY_SET, .record = *record, .lacks_previous = record->version > 1};
 
     if (!gather_event(w, &put))
         return false;

@@ -11,7 +11,6 @@
 #include "api_common/watches.h"
 #include "base/check.h"
 #include "etcd/key_range.h"
-#include "wire/changes.h"
 
 #define NEVER UINT64_MAX
 
@@ -206,8 +205,6 @@ static void free_stream(struct rpc *r)
         w = next;
     }
     CHECK(s->by_id == NULL);
-    if (s->wants_previous)
-        changes_want_previous--;
     free(s);
 }
 
@@ -226,12 +223,4 @@ struct watch_stream *watch_stream_of(struct rpc *r)
     TAILQ_INIT(&s->queue);
     rpc_keep(r, &hooks, s);
     return s;
-}
-
-void watch_stream_want_previous(struct watch_stream *s)
-{
-    if (s->wants_previous)
-        return;
-    s->wants_previous = true;
-    changes_want_previous++;
 }

@@ -40,7 +40,6 @@ struct watch_stream {
      * and it wakes the next. So a busy watch cannot keep the others from a slow client, and a
      * response costs the same however many wait. */
     struct range_watch_list queue;
-    bool wants_previous; /* it counts in changes_want_previous */
     /* Of the last barrier, whose entry is the rpc's read_index. */
     uint64_t barrier_revision; /* the store's */
     uint64_t barrier_ms;       /* when it ended */
@@ -48,8 +47,6 @@ struct watch_stream {
 
 /* The stream of the rpc, which is made at the first call and freed when the rpc ends. */
 struct watch_stream *watch_stream_of(struct rpc *r);
-/* From here on, while the stream lasts, the applier keeps the record before each change. */
-void watch_stream_want_previous(struct watch_stream *s);
 
 struct range_watch *watch_stream_find(const struct watch_stream *s, int64_t id); /* NULL: none */
 /* Adds a watch that has had all changes up to `index`. It copies the range. The id of the request

@@ -24,9 +24,15 @@ int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, str
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static bool keeps_previous(const struct kv_applying *a, const struct record *old)
+/* Only watches of etcd's API ask for the previous record, and format 3 does not have that API. */
+static void note_previous(const struct kv_applying *a, const struct record *old, struct key_change *change)
 {
-    return changes_want_previous > 0 && record_exists(old) && a->changes->list.size < PREVIOUS_BYTES_MAX;
+    if (!record_exists(old) || old->is_lease)
+        return;
+    if (kv_applying_is_changed_over(a) && a->changes->list.size + old->value.size <= PREVIOUS_BYTES_MAX)
+        change->previous = *old;
+    else
+        change->lacks_previous = true;
 }
 
 static bool raises_revision(const struct record *changed)
@@ -37,20 +43,18 @@ static bool raises_revision(const struct record *changed)
 static int write_change(struct kv_applying *a, enum key_event kind, const struct record *old, const struct record *next)
 {
     struct key_change change = {.kind = kind, .had_ttl = old->ttl_ms != 0, .record = *next};
-    struct bytes previous = {.limit = PREVIOUS_BYTES_MAX};
 
     CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
     change.keeps_revision = !raises_revision(next);
     if (kv_applying_is_changed_over(a) && !change.keeps_revision)
         a->store_revision = a->index;
 
+    if (!next->is_lease)
+        change.number = a->changed_keys++;
+    note_previous(a, old, &change);
+
     /* The change is listed first, because the write may overwrite the value of `old`. */
-    if (keeps_previous(a, old))
-        record_append(&previous, old);
-    if (!previous.overflow)
-        change.previous = view_of(previous.data, previous.size);
     changes_add(a->changes, &change, a->entry);
-    bytes_clear(&previous);
 
     if (a->tables->write == NULL)
         return 0;

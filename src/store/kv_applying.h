@@ -24,6 +24,7 @@ struct kv_applying {
     raft_index index;        /* of the entry: the revision of the keys that it changes */
     enum key_event deletion; /* KEY_DELETED, or KEY_EXPIRED */
     struct changes *changes;
+    uint64_t changed_keys; /* by this entry so far, without leases */
 };
 
 /* Whether the store has format 4, in which records have attributes and the store a revision. */

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 
-/* A change is these numbers, with seven bits in a byte, then the key, the previous record, and a
+/* A change is these numbers, with seven bits in a byte, then the key, the previous value, and a
  * value that its entry does not have. The list never leaves the process. */
 enum {
     KIND_AND_FLAGS,
@@ -21,12 +21,23 @@ enum {
     KEY_SIZE,
     VALUE_SIZE,
     VALUE_AT,
+    NUMBER,
+
+    /* Only with HAS_PREVIOUS. */
+    PREVIOUS_AGE,         /* the revision less that of the previous record */
+    PREVIOUS_CREATED_AGE, /* the previous revision less that of the key's creation */
+    PREVIOUS_VERSION,
+    PREVIOUS_LEASE,
+    PREVIOUS_TTL,
     PREVIOUS_SIZE,
     NUMBERS
 };
-enum { HAD_TTL = 1, IS_LEASE = 2, KEEPS_REVISION = 4, KIND_FACTOR = 8 };
+enum { HAD_TTL = 1, IS_LEASE = 2, KEEPS_REVISION = 4, HAS_PREVIOUS = 8, LACKS_PREVIOUS = 16, KIND_FACTOR = 32 };
 
-atomic_uint changes_want_previous;
+static unsigned count_of_numbers(uint64_t flags)
+{
+    return (flags & HAS_PREVIOUS) != 0 ? NUMBERS : PREVIOUS_AGE;
+}
 
 struct changes *changes_new(raft_index first)
 {
@@ -45,12 +56,14 @@ static unsigned kind_and_flags(const struct key_change *change)
     number |= change->had_ttl ? HAD_TTL : 0;
     number |= change->record.is_lease ? IS_LEASE : 0;
     number |= change->keeps_revision ? KEEPS_REVISION : 0;
+    number |= record_exists(&change->previous) ? HAS_PREVIOUS : 0;
+    number |= change->lacks_previous ? LACKS_PREVIOUS : 0;
     return number;
 }
 
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e)
 {
-    const struct record *r = &change->record;
+    const struct record *r = &change->record, *previous = &change->previous;
     /* A value that lies before the entry gives a very large offset. */
     uintptr_t at = e != NULL ? (uintptr_t)r->value.data - (uintptr_t)e->bytes : 0;
     bool in_entry = e != NULL && at < e->size;
@@ -64,7 +77,14 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
                            [KEY_SIZE] = r->key.size,
                            [VALUE_SIZE] = r->value.size,
                            [VALUE_AT] = in_entry ? at : 0,
-                           [PREVIOUS_SIZE] = change->previous.size};
+                           [NUMBER] = change->number,
+                           [PREVIOUS_AGE] = r->revision - previous->revision,
+                           [PREVIOUS_CREATED_AGE] = previous->revision - previous->created,
+                           [PREVIOUS_VERSION] = previous->version,
+                           [PREVIOUS_LEASE] = previous->lease,
+                           [PREVIOUS_TTL] = previous->ttl_ms,
+                           [PREVIOUS_SIZE] = record_exists(previous) ? previous->value.size : 0};
+    const unsigned count = count_of_numbers(n[KIND_AND_FLAGS]);
     uint8_t *p = NULL;
 
     if (c->list.size > CHANGES_BYTES_MAX) {
@@ -72,12 +92,12 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
         return;
     }
     p = bytes_reserve(&c->list, VARINT_MAX * NUMBERS + r->key.size);
-    for (unsigned i = 0; i < NUMBERS; i++)
+    for (unsigned i = 0; i < count; i++)
         p += codec_put_varint(p, n[i]);
     p = mempcpy(p, r->key.data, r->key.size);
     c->list.size = (size_t)(p - c->list.data);
-    bytes_append(&c->list, change->previous.data, change->previous.size);
-    c->previous_bytes += change->previous.size;
+    bytes_append(&c->list, previous->value.data, n[PREVIOUS_SIZE]);
+    c->previous_bytes += n[PREVIOUS_SIZE];
     if (!in_entry)
         bytes_append(&c->list, r->value.data, r->value.size);
     if (change->had_ttl || r->ttl_ms != 0)
@@ -123,22 +143,38 @@ static uint64_t take_number(const uint8_t **at)
     }
 }
 
+/* Its value follows the key of the change. */
+static struct record previous_of(const uint64_t n[NUMBERS], const struct record *changed)
+{
+    if ((n[KIND_AND_FLAGS] & HAS_PREVIOUS) == 0)
+        return (struct record){.revision = 0};
+    return (struct record){.key = changed->key,
+                           .value = {changed->key.data + changed->key.size, n[PREVIOUS_SIZE]},
+                           .revision = changed->revision - n[PREVIOUS_AGE],
+                           .created = changed->revision - n[PREVIOUS_AGE] - n[PREVIOUS_CREATED_AGE],
+                           .version = n[PREVIOUS_VERSION],
+                           .lease = n[PREVIOUS_LEASE],
+                           .ttl_ms = n[PREVIOUS_TTL]};
+}
+
 bool changes_next(const struct changes *c, size_t *offset, struct key_change *out)
 {
-    uint64_t n[NUMBERS];
+    uint64_t n[NUMBERS] = {0};
     const uint8_t *p = NULL;
 
     CHECK(*offset <= c->list.size);
     if (*offset == c->list.size)
         return false;
     p = c->list.data + *offset;
-    for (unsigned i = 0; i < NUMBERS; i++)
+    n[KIND_AND_FLAGS] = take_number(&p);
+    for (unsigned i = KIND_AND_FLAGS + 1; i < count_of_numbers(n[KIND_AND_FLAGS]); i++)
         n[i] = take_number(&p);
     out->kind = (enum key_event)(n[KIND_AND_FLAGS] / KIND_FACTOR);
     out->had_ttl = (n[KIND_AND_FLAGS] & HAD_TTL) != 0;
     out->keeps_revision = (n[KIND_AND_FLAGS] & KEEPS_REVISION) != 0;
     out->value_at = n[VALUE_AT];
-    out->previous = view_of(p + n[KEY_SIZE], n[PREVIOUS_SIZE]);
+    out->number = n[NUMBER];
+    out->lacks_previous = (n[KIND_AND_FLAGS] & LACKS_PREVIOUS) != 0;
     out->record = (struct record){.key = {p, n[KEY_SIZE]},
                                   .value = {p + n[KEY_SIZE] + n[PREVIOUS_SIZE], n[VALUE_SIZE]},
                                   .revision = c->first + n[PLACE],
@@ -148,6 +184,7 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
                                   .ttl_ms = n[TTL],
                                   .started_ms = n[STARTED],
                                   .is_lease = (n[KIND_AND_FLAGS] & IS_LEASE) != 0};
+    out->previous = previous_of(n, &out->record);
     *offset = (size_t)(out->record.value.data - c->list.data);
     if (n[VALUE_AT] == 0) /* the value is in the list, not in the entry */
         *offset += n[VALUE_SIZE];

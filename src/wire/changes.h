@@ -1,8 +1,9 @@
 /* changes.h -- the effect of consecutive entries on the store: each key that they set or deleted,
  * in order. Reads of uncommitted keys, waits, watches and countdowns all learn from it.
  *
- * A change takes its key and about 10 bytes: the value stays in the entry. One thread fills a list;
- * then only its reference count changes, atomically, and `search`, which one thread owns. */
+ * A change takes its key, the previous value and about 20 bytes: the new value stays in the entry.
+ * One thread fills a list; then only its reference count changes, atomically, and `search`, which
+ * one thread owns. */
 #ifndef WIRE_CHANGES_H
 #define WIRE_CHANGES_H
 
@@ -25,8 +26,11 @@ struct key_change {
     bool keeps_revision; /* the store's revision stays as it is: the change is a lease's */
     /* Of a deletion only key and revision. From changes_next, `value` has only its size. */
     struct record record;
-    uint64_t value_at;    /* in the bytes of the entry; 0: not there, and `value` is whole */
-    struct view previous; /* the record before the change (record_take); empty: none, or not kept */
+    uint64_t value_at; /* in the bytes of the entry; 0: not there, and `value` is whole */
+    uint64_t number;   /* among the changes of keys in its revision, from 0; leases do not count */
+    /* The record before the change. Its revision is 0 if there was none, or if it is left out. */
+    struct record previous;
+    bool lacks_previous; /* there was one, but it is left out */
 };
 
 /* The means to find the changes of a few keys in a long list (changes_skip). */
@@ -46,13 +50,10 @@ struct changes {
      * many keys; 0: none. */
     raft_index unlisted;
     struct bytes list;
-    size_t previous_bytes; /* of the list */
+    size_t previous_bytes; /* of the previous values in the list */
     struct bytes outputs;  /* of transactions (txn_output.h), until the applier has answered them */
     struct changes_search search;
 };
-
-/* Watches of this process that need `previous`. Without one it is not kept. */
-extern atomic_uint changes_want_previous;
 
 struct changes *changes_new(raft_index first); /* with one reference */
 /* The value is copied unless it is a view of `e`, which may be NULL. */

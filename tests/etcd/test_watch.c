@@ -274,17 +274,15 @@ START_TEST(a_key_that_has_not_changed_since_the_start_needs_no_history)
 }
 END_TEST
 
-START_TEST(a_watch_is_cancelled_if_a_previous_record_was_not_kept)
+START_TEST(a_previous_record_is_known_although_no_watch_has_asked_for_it)
 {
     long start = 0;
 
     start_member();
-    start = put("a", "1");
-    put("a", "2");
+    put("a", "1");
+    start = put("a", "2");
     watch(A_TO_Z ", 'prev_kv':true, 'start_revision':%ld", start);
-    receive_message();
-    ck_assert_int_gt(number_at("compact_revision"), start);
-    expect("{'canceled':true, 'compact_revision':%ld}", number_at("compact_revision"));
+    expect_message("{'events':[{'kv':{'key':<a>, 'value':<2>}, 'prev_kv':{'key':<a>, 'value':<1>}}]}");
     stop_member();
 }
 END_TEST
@@ -476,7 +474,7 @@ TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_
           a_watch_can_begin_in_the_future, a_watch_from_before_the_history_is_cancelled_as_compacted,
           a_member_that_does_not_know_the_latest_change_raises_the_revision,
           a_key_that_has_not_changed_since_the_start_needs_no_history,
-          a_watch_is_cancelled_if_a_previous_record_was_not_kept, a_watch_has_the_given_id_or_the_next_free_one,
+          a_previous_record_is_known_although_no_watch_has_asked_for_it, a_watch_has_the_given_id_or_the_next_free_one,
           a_wrong_watch_is_refused_and_its_stream_goes_on, a_cancelled_watch_gets_no_more_events,
           a_progress_request_is_answered_after_the_events,
           a_watch_in_the_future_holds_back_the_answer_to_a_progress_request,

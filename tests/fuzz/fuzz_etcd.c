@@ -423,6 +423,5 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         CHECK(clock_now_ms() < until);
     CHECK(apis->etcd->held_bytes == 0);
     CHECK(apis->context->watches.count == 0);
-    CHECK(changes_want_previous == 0);
     return 0;
 }

@@ -83,22 +83,6 @@ static void serve(struct machine *m, struct watcher *c)
         feed_make_due(m->feed, &c->watch);
 }
 
-/* A gap makes watches due in the order of the feed's buckets, which depends on its address. A run
- * must depend on the seed alone. */
-static void order_due(struct machine *m)
-{
-    unsigned first = (unsigned)sim_below(m->world, SIM_WATCHERS_MAX);
-
-    for (unsigned i = 0; i < SIM_WATCHERS_MAX; i++) {
-        struct watcher *c = &m->world->watchers[(first + i) % SIM_WATCHERS_MAX];
-
-        if (c->machine != m || !c->watch.is_due)
-            continue;
-        TAILQ_REMOVE(&m->feed->due, &c->watch, due);
-        TAILQ_INSERT_TAIL(&m->feed->due, &c->watch, due);
-    }
-}
-
 void watchers_serve(struct machine *m)
 {
     struct watcher *c = NULL;
@@ -106,7 +90,6 @@ void watchers_serve(struct machine *m)
     m->turn_due = false;
     for (uint64_t left = sim_between(m->world, 1, 4); left > 0 && m->notified; left--)
         m->notified = feed_advance(m->feed);
-    order_due(m);
     for (uint64_t left = sim_between(m->world, 1, 8); left > 0; left--) {
         c = (struct watcher *)feed_take_due(m->feed);
         if (c != NULL && !c->blocked)

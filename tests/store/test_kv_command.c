@@ -88,6 +88,20 @@ static const char *as_text(struct view items)
     return text;
 }
 
+static bool tells_previous;
+
+static void tell_previous(const struct key_change *change)
+{
+    const struct record *was = &change->previous;
+
+    bytes_printf(&told, "#%d ", (int)change->number);
+    if (change->lacks_previous)
+        bytes_append_text(&told, "was ? ");
+    if (record_exists(was))
+        bytes_printf(&told, "was %.*s@%d since %d version %d ", (int)was->value.size, (const char *)was->value.data,
+                     (int)was->revision, (int)was->created, (int)was->version);
+}
+
 /* Returns its changes: "KEY=VALUE " for a set, "-KEY " for a deletion; "?" if they are unlisted. */
 static const char *apply(struct command c)
 {
@@ -104,8 +118,8 @@ static const char *apply(struct command c)
         changes_find_value(&change, e);
         bytes_printf(&told, change.kind == KEY_SET ? "%.*s=%.*s " : "-%.*s%.*s ", (int)key.size, (const char *)key.data,
                      (int)change.record.value.size, (const char *)change.record.value.data);
-        if (change.previous.size > 0)
-            bytes_printf(&told, "was %s", as_text(change.previous));
+        if (tells_previous)
+            tell_previous(&change);
     }
     bytes_reset(&output);
     bytes_append(&output, changes->outputs.data, changes->outputs.size);
@@ -563,16 +577,16 @@ START_TEST(the_decider_answers_as_the_applier_does)
 }
 END_TEST
 
-START_TEST(previous_records_are_listed_while_they_are_wanted)
+START_TEST(a_change_is_listed_with_its_number_and_the_previous_record)
 {
     change_over();
     TXN(PUT("a", "1"), PUT("b", "2"));
-    changes_want_previous++;
-    ck_assert_str_eq(set("a", 0), "a=v was a=1@2 ");
-    ck_assert_str_eq(TXN({.kind = TXN_PUT, .key = T("b"), .keeps_value = true}, PUT("bb", "3")), "b=2 was b=2@2 bb=3 ");
-    ck_assert_str_eq(delete_prefix("b"), "-b was b=2@4 -bb was bb=3@4 ");
-    changes_want_previous--;
-    ck_assert_str_eq(set("a", 0), "a=v ");
+    tells_previous = true;
+    ck_assert_str_eq(set("a", 0), "a=v #0 was 1@2 since 2 version 1 ");
+    ck_assert_str_eq(TXN({.kind = TXN_PUT, .key = T("b"), .keeps_value = true}, PUT("bb", "3")),
+                     "b=2 #0 was 2@2 since 2 version 1 bb=3 #1 ");
+    ck_assert_str_eq(delete_prefix("b"), "-b #0 was 2@4 since 2 version 2 -bb #1 was 3@4 since 4 version 1 ");
+    tells_previous = false;
 }
 END_TEST
 
@@ -642,7 +656,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_transaction_that_lacks_something_says_what_and_does_nothing);
     tcase_add_test(t, a_read_transaction_has_its_own_revision_and_the_keys_of_a_lease);
     tcase_add_test(t, the_decider_answers_as_the_applier_does);
-    tcase_add_test(t, previous_records_are_listed_while_they_are_wanted);
+    tcase_add_test(t, a_change_is_listed_with_its_number_and_the_previous_record);
     tcase_add_test(t, a_lease_raises_the_revision_only_by_its_keys);
     tcase_add_test(t, each_key_of_a_long_entry_counts_as_progress);
 }

@@ -220,7 +220,7 @@ def a_watch_before_the_history_is_cancelled(client):
     with c.watch(key=key, start_revision=answer.compact_revision) as watch:
         same(next(watch).events[0].kv.mod_revision, answer.compact_revision)
     with c.watch(key=key, start_revision=c.set(key), prev_kv=True) as watch:
-        assert next(watch).compact_revision
+        assert next(watch).events[0].prev_kv.key == key
 
 
 @case()
