@@ -326,10 +326,14 @@ raftctl_SOURCES = \
 	src/ctl/backup.c \
 	src/ctl/client.c src/ctl/client.h \
 	src/ctl/command_line.c src/ctl/command_line.h \
+	src/ctl/confirm.c src/ctl/confirm.h \
 	src/ctl/ctl.h \
+	src/ctl/diff.c src/ctl/diff.h \
 	src/ctl/exit_status.h \
 	src/ctl/family.c src/ctl/family.h \
 	src/ctl/fields.c src/ctl/fields.h \
+	src/ctl/history.c \
+	src/ctl/history_table.c src/ctl/history_table.h \
 	src/ctl/http.c src/ctl/http.h \
 	src/ctl/job.c src/ctl/job.h \
 	src/ctl/keys.c \
@@ -342,7 +346,10 @@ raftctl_SOURCES = \
 	src/ctl/status.c \
 	src/ctl/status_table.c src/ctl/status_table.h \
 	src/ctl/token.c src/ctl/token.h \
-	src/ctl/watch.c
+	src/ctl/undo.c \
+	src/ctl/visible.c src/ctl/visible.h \
+	src/ctl/watch.c \
+	src/ctl/when.c src/ctl/when.h
 raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftctl_LDADD = libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 dist_man1_MANS = man/raftctl.1

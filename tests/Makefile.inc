@@ -47,6 +47,7 @@ include tests/server/Makefile.inc
 include tests/api/Makefile.inc
 include tests/front/Makefile.inc
 include tests/etcd/Makefile.inc
+include tests/ctl/Makefile.inc
 include tests/sim/Makefile.inc
 include tests/fuzz/Makefile.inc
 include tests/e2e/Makefile.inc

@@ -101,6 +101,10 @@ struct why advice_for(const struct http_answer *answer, struct advice_context co
         why_set(&why, 0, "a server that joins needs the members' -secret, a client a valid token in -token-file");
     } else if (has_code(answer, "unauthorized")) {
         why_set(&why, 0, "this needs a valid token in -token-file");
+    } else if (has_code(answer, "gone")) {
+        append(&why, "; ", "older keys and values are only in backups");
+    } else if (has_code(answer, "old_format")) {
+        append(&why, "; ", "raftctl status shows the version of each member");
     } else if (hint != NULL) {
         append(&why, "; ", hint);
     }

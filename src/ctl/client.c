@@ -87,9 +87,24 @@ static uint64_t limit_of_attempt_ms(const struct request *r, uint64_t deadline_m
         return r->http.limit_ms;
     if (r->at_most_once) /* giving up early would leave the outcome unknown */
         limit_ms = MAX(limit_ms, CLIENT_ANSWER_MS);
+    limit_ms = MAX(limit_ms, r->answer_ms);
     if (r->http.limit_ms != 0)
         limit_ms = MIN(limit_ms, r->http.limit_ms);
     return limit_ms;
+}
+
+static bool is_about_keys(const struct request *r)
+{
+    return view_starts_with(view_of_text(r->http.path), view_of_text("/db/"));
+}
+
+/* A server of 0.2.0 lacks the paths of the history. It also ignores the parameter "at", so that its
+ * answer for a key is about the present. */
+static bool shows_lack_of_history(const struct request *r, const struct http_answer *answer)
+{
+    if (!is_about_keys(r))
+        return answer->status == HTTP_NOT_FOUND;
+    return answer->at == 0 && (answer->status == HTTP_OK || answer->status == HTTP_NOT_FOUND);
 }
 
 /* The probe comes first, because a member that hangs would take all the time, and would leave the
@@ -99,8 +114,12 @@ static void attempt(struct client *c, struct member_address member, const struct
     struct http_request http = r->http;
 
     http.limit_ms = limit_of_attempt_ms(r, deadline_ms);
-    if (probe(c, member, http.limit_ms))
-        client_ask_member(c, member, &http);
+    if (!probe(c, member, http.limit_ms))
+        return;
+    client_ask_member(c, member, &http);
+    if (r->needs_history && shows_lack_of_history(r, &c->answer))
+        http_fail(&c->answer, CONTACT_UNFIT, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
+                  member.address);
 }
 
 /* ---- the round of the servers ---- */
@@ -117,9 +136,13 @@ static void attempt_via_server(struct client *c, const struct request *r, uint64
 
 static bool is_unmet(const struct request *r, const struct http_answer *answer)
 {
-    bool is_about_keys = view_starts_with(view_of_text(r->http.path), view_of_text("/db/"));
+    return answer->status == HTTP_PRECONDITION_FAILED || (answer->status == HTTP_NOT_FOUND && is_about_keys(r));
+}
 
-    return answer->status == HTTP_PRECONDITION_FAILED || (answer->status == HTTP_NOT_FOUND && is_about_keys);
+/* The history begins with the changeover, so waiting for that would not help. */
+static bool precedes_history(const struct request *r, const struct http_answer *answer)
+{
+    return r->needs_history && strcmp(answer->code, "old_format") == 0;
 }
 
 /* With 503 and 507 a member promises that it has written nothing. */
@@ -156,6 +179,8 @@ enum outcome client_ask(struct client *c, const struct request *r)
         if (unfit_in_a_row == c->options.server_count)
             return OUTCOME_REFUSED;
         if (http_is_client_error(answer) && answer->status != HTTP_TOO_MANY_REQUESTS)
+            return OUTCOME_REFUSED;
+        if (precedes_history(r, answer))
             return OUTCOME_REFUSED;
         if (answer->status == HTTP_INSUFFICIENT_STORAGE)
             return OUTCOME_NOT_APPLIED;

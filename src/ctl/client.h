@@ -37,6 +37,8 @@ struct client {
 struct request {
     struct http_request http; /* its limit_ms is that of one attempt */
     bool at_most_once;        /* it is not sent again if it may have been applied */
+    bool needs_history;       /* a server of 0.2.0 or before is unfit for it */
+    uint64_t answer_ms;       /* an attempt gets at least so long, despite the deadline */
     uint64_t deadline_ms;     /* of clock_now_ms, for all attempts; 0: -timeout from now */
 };
 

@@ -39,6 +39,14 @@ enum option_id {
     OPTION_YES,
     OPTION_FORCE,
     OPTION_OUT,
+    OPTION_AT,
+    OPTION_PREFIX,
+    OPTION_ALL,
+    OPTION_TO,
+    OPTION_DIFF,
+    OPTION_LIMIT,
+    OPTION_BEFORE,
+    OPTION_REVISION,
     OPTION_HELP,
     OPTION_COUNT
 };
@@ -61,6 +69,14 @@ static const struct {
     [OPTION_YES] = {"yes", no_argument, TAKES_YES, NULL},
     [OPTION_FORCE] = {"force", no_argument, TAKES_FORCE, NULL},
     [OPTION_OUT] = {"out", required_argument, TAKES_OUT, NULL},
+    [OPTION_AT] = {"at", required_argument, TAKES_AT, NULL},
+    [OPTION_PREFIX] = {"prefix", required_argument, TAKES_PREFIX, NULL},
+    [OPTION_ALL] = {"all", no_argument, TAKES_ALL, NULL},
+    [OPTION_TO] = {"to", required_argument, TAKES_TO, NULL},
+    [OPTION_DIFF] = {"diff", no_argument, TAKES_DIFF, NULL},
+    [OPTION_LIMIT] = {"limit", required_argument, TAKES_LIMIT, NULL},
+    [OPTION_BEFORE] = {"before", required_argument, TAKES_BEFORE, NULL},
+    [OPTION_REVISION] = {"revision", required_argument, TAKES_REVISION, NULL},
     [OPTION_HELP] = {"help", no_argument, 0, NULL},
 };
 
@@ -156,6 +172,7 @@ static void print_usage(FILE *out, const struct subcommand *table)
         fputc('\n', out);
     }
     fputs("each with [-servers HOST:PORT,...] [-token-file FILE] [-ca FILE] [-timeout TIME] [-json]\n", out);
+    fputs("WHEN is a revision (4711), a time ago (10m) or a time (14:30, \"2026-12-26 14:30:05\")\n", out);
 }
 
 static bool runs_command(const struct subcommand *table, const char *name)
@@ -222,13 +239,16 @@ static const struct subcommand *choose(const struct subcommand *table, const str
     exit(EXIT_USAGE);
 }
 
-static void check_options(const struct subcommand *s, const struct typed *typed)
+static void check_options(const struct subcommand *table, const struct subcommand *s, const struct typed *typed)
 {
     for (enum option_id id = 0; id < OPTION_COUNT; id++) {
         bool is_taken = options[id].own == 0 || (s->own_options & options[id].own) != 0;
 
-        if (is_given(typed, id) && !is_taken)
-            errx(EXIT_USAGE, "%s does not take -%s", s->name, options[id].name);
+        if (is_given(typed, id) && !is_taken) {
+            warnx("%s does not take -%s with these arguments", s->name, options[id].name);
+            print_usage(stderr, table);
+            exit(EXIT_USAGE);
+        }
     }
 }
 
@@ -244,13 +264,39 @@ static uint64_t parse_time_ms(const struct typed *typed, enum option_id id)
     return ms;
 }
 
-static uint64_t parse_etag(const char *text)
+/* 0: the option is not given. */
+static uint64_t parse_number(const struct typed *typed, enum option_id id)
 {
-    uint64_t etag = 0;
+    const char *text = typed->values[id];
+    uint64_t number = 0;
 
-    if (text_u64(text, INT64_MAX, &etag) != 0 || etag == 0)
-        errx(EXIT_USAGE, "-if-etag takes a number above 0, not \"%s\"", text);
-    return etag;
+    if (!is_given(typed, id))
+        return 0;
+    if (text_u64(text, INT64_MAX, &number) != 0 || number == 0)
+        errx(EXIT_USAGE, "-%s takes a number above 0, not \"%s\"", options[id].name, text);
+    return number;
+}
+
+static struct when parse_when(const struct typed *typed, enum option_id id)
+{
+    struct when when = {""};
+    struct why why;
+
+    if (is_given(typed, id) && when_parse(typed->values[id], &when, &why) != 0)
+        errx(EXIT_USAGE, "-%s %s, not \"%s\"", options[id].name, why.text, typed->values[id]);
+    return when;
+}
+
+/* The member checks the rest. */
+static const char *parse_before(const struct typed *typed)
+{
+    const char *text = typed->values[OPTION_BEFORE];
+
+    if (text == NULL)
+        return NULL;
+    if (!text_consists_of(text, "0123456789.") || strlen(text) >= ARGUMENT_BEFORE_SIZE)
+        errx(EXIT_USAGE, "-before takes a revision, or what history has printed for it, not \"%s\"", text);
+    return text;
 }
 
 /* False: `item` is no address, or there are too many. */
@@ -310,14 +356,21 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
         token_read(typed->values[OPTION_TOKEN_FILE], client->token);
     if (is_given(typed, OPTION_CA) && (s->traits & ASKS_NO_SERVER) == 0)
         check_ca_file(typed->values[OPTION_CA]);
-    if (is_given(typed, OPTION_IF_ETAG))
-        args->if_etag = parse_etag(typed->values[OPTION_IF_ETAG]);
+    args->if_etag = parse_number(typed, OPTION_IF_ETAG);
+    args->limit = parse_number(typed, OPTION_LIMIT);
+    args->revision = parse_number(typed, OPTION_REVISION);
+    args->at = parse_when(typed, OPTION_AT);
+    args->to = parse_when(typed, OPTION_TO);
+    args->before = parse_before(typed);
+    args->prefix = typed->values[OPTION_PREFIX];
     args->out = typed->values[OPTION_OUT];
     args->json = is_given(typed, OPTION_JSON);
     args->stale = is_given(typed, OPTION_STALE);
     args->if_absent = is_given(typed, OPTION_IF_ABSENT);
     args->yes = is_given(typed, OPTION_YES);
     args->force = is_given(typed, OPTION_FORCE);
+    args->all = is_given(typed, OPTION_ALL);
+    args->diff = is_given(typed, OPTION_DIFF);
 }
 
 const struct subcommand *command_line_parse(int argc, char **argv, const struct subcommand *table,
@@ -339,7 +392,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     }
     take_words_after_dashes(table, &typed, args);
     const struct subcommand *subcommand = choose(table, &typed, args);
-    check_options(subcommand, &typed);
+    check_options(table, subcommand, &typed);
     parse_values(subcommand, &typed, args, client);
     return subcommand;
 }

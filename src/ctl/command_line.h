@@ -7,6 +7,9 @@
 #include <stdint.h>
 
 #include "ctl/client.h"
+#include "ctl/when.h"
+
+#define ARGUMENT_BEFORE_SIZE 48 /* two numbers of 64 bits, a full stop and a NUL */
 
 struct ctl;
 
@@ -19,7 +22,15 @@ enum own_option {
     TAKES_STALE = 1 << 3,
     TAKES_YES = 1 << 4,
     TAKES_FORCE = 1 << 5,
-    TAKES_OUT = 1 << 6
+    TAKES_OUT = 1 << 6,
+    TAKES_AT = 1 << 7,
+    TAKES_PREFIX = 1 << 8,
+    TAKES_ALL = 1 << 9,
+    TAKES_TO = 1 << 10,
+    TAKES_DIFF = 1 << 11,
+    TAKES_LIMIT = 1 << 12,
+    TAKES_BEFORE = 1 << 13,
+    TAKES_REVISION = 1 << 14
 };
 
 /* Without ALLOWS_COMMAND or NEEDS_COMMAND the words after "--" are further operands. */
@@ -45,10 +56,14 @@ struct arguments {
     char **operands; /* after the name of the subcommand; NULL ends them */
     int operand_count;
     char **command; /* the words after "--", which NULL ends; NULL: there is no command */
-    bool json, stale, if_absent, yes, force;
-    const char *out;  /* the file of -out; NULL: not given */
-    uint64_t if_etag; /* 0: not given */
-    uint64_t ttl_ms;  /* 0: not given */
+    bool json, stale, if_absent, yes, force, all, diff;
+    const char *out;          /* the file of -out; NULL: not given */
+    uint64_t if_etag;         /* 0: not given */
+    uint64_t ttl_ms;          /* 0: not given */
+    const char *prefix;       /* NULL: not given */
+    const char *before;       /* REVISION or REVISION.NUMBER; NULL: not given */
+    uint64_t limit, revision; /* 0: not given */
+    struct when at, to;       /* "": not given */
 };
 
 /* Returns the line of `table` that fits. A line without a name ends the table. For -help it prints

@@ -32,6 +32,16 @@ void http_set_path(struct http_request *r, const char *format, ...)
     va_end(args);
 }
 
+void http_add_to_path(struct http_request *r, const char *format, ...)
+{
+    const size_t length = strlen(r->path);
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(r->path + length, sizeof r->path - length, format, args);
+    va_end(args);
+}
+
 void http_set_if_match(struct http_request *r, uint64_t etag)
 {
     snprintf(r->condition, sizeof r->condition, "If-Match: \"%" PRIu64 "\"", etag);
@@ -158,6 +168,7 @@ static void read_answer(const struct transfer *t, const char *address, struct ht
         /* The first of these headers asks for a token. */
         .offers_secret = nth_header(t->curl, "WWW-Authenticate", 1)[0] != '\0',
     };
+    (void)text_u64(header(t->curl, "Raftd-At"), INT64_MAX, &answer->at);
     why_set(&answer->reason, 0, "%s", header(t->curl, "Raftd-Reason"));
     read_location(header(t->curl, "Location"), answer);
     if (!http_is_success(answer))

@@ -9,8 +9,10 @@
 #include "base/address.h"
 #include "base/bytes.h"
 #include "base/err.h"
+#include "wire/command.h"
 
-#define HTTP_PATH_MAX   2000 /* with a query and a key of which every byte is percent-encoded */
+/* Two keys of which every byte is percent-encoded, and the rest of a query. */
+#define HTTP_PATH_MAX   (2 * 3 * COMMAND_KEY_MAX + 200)
 #define HTTP_HEADER_MAX 64
 #define HTTP_CODE_MAX   32
 
@@ -21,6 +23,7 @@ enum http_status {
     HTTP_BAD_REQUEST = 400,
     HTTP_UNAUTHORIZED = 401,
     HTTP_NOT_FOUND = 404,
+    HTTP_CONFLICT = 409,
     HTTP_GONE = 410,
     HTTP_PRECONDITION_FAILED = 412,
     HTTP_TOO_MANY_REQUESTS = 429,
@@ -67,6 +70,7 @@ struct http_answer {
     /* The rest is zero unless the contact is CONTACT_ANSWERED. */
     long status;
     uint64_t etag;
+    uint64_t at;              /* Raftd-At: the revision of a read of the past */
     char code[HTTP_CODE_MAX]; /* of an error in JSON, such as "no_leader" */
     bool has_own_message;     /* `why` began with "raftd: ", which has been removed */
     struct why reason;        /* Raftd-Reason: which voters cannot be reached */
@@ -76,6 +80,7 @@ struct http_answer {
 };
 
 void http_set_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void http_add_to_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The condition that the key has this ETag, or that it has not. */
 void http_set_if_match(struct http_request *r, uint64_t etag);
 void http_set_if_none_match(struct http_request *r, uint64_t etag);

@@ -7,6 +7,7 @@
 
 #include "ctl/ctl.h"
 #include "ctl/exit_status.h"
+#include "ctl/fields.h"
 #include "ctl/operand.h"
 #include "ctl/output.h"
 #include "wire/pairs.h"
@@ -14,6 +15,15 @@
 
 /* This is more than any -max-value-size, so the server refuses an input that is cut off here. */
 #define INPUT_MAX_BYTES (33 << 20)
+
+/* For each page of the past a member reads all changes since then, so the pages are large. */
+#define PAGE_KEYS       100000
+#define JSON_LIST_BEGIN "{\"items\":["
+
+static bool asks_for_past(const struct arguments *args)
+{
+    return args->at.text[0] != '\0';
+}
 
 static void print_pair(const struct operand *key, const struct client *client)
 {
@@ -33,9 +43,11 @@ static void print_pair(const struct operand *key, const struct client *client)
 int run_get(struct ctl *ctl)
 {
     const struct operand key = operand_parse(ctl->args.operands[0]);
-    struct request get = {0};
+    struct request get = {.needs_history = asks_for_past(&ctl->args)};
 
     http_set_path(&get.http, "/db/%s?stale=%d", key.encoded, ctl->args.stale);
+    if (get.needs_history)
+        http_add_to_path(&get.http, "&at=%s", ctl->args.at.text);
     client_ask_or_exit(&ctl->client, &get);
     if (ctl->args.json) {
         print_pair(&key, &ctl->client);
@@ -47,11 +59,54 @@ int run_get(struct ctl *ctl)
     return EXIT_DONE;
 }
 
+/* `count` items have been printed before it. */
+static void print_item(const struct arguments *args, const json_t *item, size_t count)
+{
+    if (!args->json) {
+        puts(field_text(item, "key"));
+        return;
+    }
+    fputs(count == 0 ? JSON_LIST_BEGIN : ",", stdout);
+    json_dumpf(item, stdout, JSON_COMPACT);
+}
+
+/* The first answer tells which revision -at means, and all other pages are asked for at that. */
+static void list_past(struct ctl *ctl, const struct operand *prefix)
+{
+    struct when at = ctl->args.at;
+    struct operand after = operand_parse("");
+    size_t count = 0;
+
+    do {
+        struct request list = {.needs_history = true};
+
+        http_set_path(&list.http, "/db/?prefix=%s&stale=%d&at=%s&limit=%d&after=%s", prefix->encoded, ctl->args.stale,
+                      at.text, PAGE_KEYS, after.encoded);
+        client_ask_or_exit(&ctl->client, &list);
+        snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.answer.at);
+
+        json_auto_t *page = fields_parse(&ctl->client.body);
+        const json_t *items = json_object_get(page, "items");
+        if (items == NULL)
+            errx(EXIT_NOT_APPLIED, "the listing is damaged: try again");
+        for (size_t i = 0; i < json_array_size(items); i++)
+            print_item(&ctl->args, json_array_get(items, i), count++);
+        output_flush();
+        after = operand_parse(field_has_text(page, "next") ? field_text(page, "next") : "");
+    } while (after.decoded_size > 0);
+    if (ctl->args.json)
+        printf("%s]}\n", count == 0 ? JSON_LIST_BEGIN : "");
+}
+
 int run_ls(struct ctl *ctl)
 {
     const struct operand prefix = operand_parse(ctl->args.operand_count > 0 ? ctl->args.operands[0] : "");
     struct request list = {.http.wants_text = !ctl->args.json};
 
+    if (asks_for_past(&ctl->args)) {
+        list_past(ctl, &prefix);
+        return EXIT_DONE;
+    }
     http_set_path(&list.http, "/db/?prefix=%s&stale=%d", prefix.encoded, ctl->args.stale);
     client_ask_or_exit(&ctl->client, &list);
     output_write(&ctl->client.body);

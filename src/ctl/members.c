@@ -1,10 +1,9 @@
 /* The subcommand members: their list, and reconfigurations. */
 #include <err.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "ctl/confirm.h"
 #include "ctl/ctl.h"
 #include "ctl/exit_status.h"
 #include "ctl/fields.h"
@@ -138,20 +137,6 @@ static void show_dry_run(struct ctl *ctl, const struct reconfig *r)
     }
     json_auto_t *outlook = fields_parse(&ctl->client.body);
     puts(field_text(outlook, "message"));
-    output_flush();
-}
-
-static bool user_agrees(const struct reconfig *r)
-{
-    char reply[8];
-
-    if (!isatty(STDIN_FILENO))
-        return false;
-    if (fprintf(stderr, "%s %s? [y/N] ", r->action->name, r->subject) < 0)
-        return false;
-    if (fgets(reply, sizeof reply, stdin) == NULL)
-        return false;
-    return rpmatch(reply) == 1;
 }
 
 int run_reconfigure(struct ctl *ctl)
@@ -161,8 +146,7 @@ int run_reconfigure(struct ctl *ctl)
     parse_reconfig(&ctl->args, &r);
     if (!r.action->lacks_dry_run)
         show_dry_run(ctl, &r);
-    if (!ctl->args.yes && !user_agrees(&r))
-        errx(EXIT_NOT_APPLIED, "nothing was changed: answer y on a terminal, or give -yes");
+    confirm_or_exit(&ctl->args, "%s %s", r.action->name, r.subject);
 
     bool forces = ctl->args.force && !r.action->lacks_dry_run;
     struct request request = request_of(&r, forces ? "?force" : "");

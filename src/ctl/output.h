@@ -9,4 +9,9 @@ void output_write(const struct bytes *data); /* and flushes */
 /* It notices the failure of an earlier printf, too. main calls it after the subcommand. */
 void output_flush(void);
 
+static inline const char *output_keys_word(long count)
+{
+    return count == 1 ? "key" : "keys";
+}
+
 #endif

@@ -30,6 +30,11 @@ says() {
     [[ $(ctl "${@:2}" 2>&1) =~ $1 ]]
 }
 
+# on_terminal INPUT COMMAND
+on_terminal() {
+    timeout $((30 * slow)) script -qec "$2" /dev/null <<<"$1"
+}
+
 # in_background NAME ARGUMENT...: starts raftctl as `job`, with its output in NAME and NAME.log.
 in_background() {
     "$raftctl" "${@:2}" >"$1" 2>"$1.log" &

@@ -125,11 +125,6 @@ gives 64 'not a regular file' backup fifo
 
 # ---- status, members ----
 
-# on_terminal INPUT COMMAND
-on_terminal() {
-    timeout $((30 * slow)) script -qec "$2" /dev/null <<<"$1"
-}
-
 gives 0 '^MEMBER +ROLE +ADDRESS +VERSION +TERM +APPLIED +BEHIND +KEYS +STORE +NOTE.*can lose 1 more member$' status
 matches "a row" "kv2 +(leader|follower) +$(at 2) +[0-9.]+( +[0-9]+){5} [KM]iB" "$said"
 gives 0 '^\{"members":' members -json
@@ -169,7 +164,7 @@ completed() {
 }
 
 for line in 'sta|tus' '-servers localhost:1 members pro|mote' 'put a -if-a|bsent' 'backup all.d|ump' \
-    'ls -ca all.d|ump' 'lock a -- sha256s|um'; do
+    'ls -ca all.d|ump' 'history -prefix a -di|ff' 'und|o' 'lock a -- sha256s|um'; do
     equals "bash completes $line" "${line/|/}" "$(completed 'bash --norc' ". '$top/scripts/completion/raftctl'" "${line%|*}")"
     command -v zsh >/dev/null || { echo "# zsh is not installed" && continue; }
     equals "so does zsh" "${line/|/}" \

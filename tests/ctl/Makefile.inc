@@ -1,0 +1,8 @@
+# Unit tests of src/ctl. All that needs a server is in tests/e2e/ctl.
+
+check_PROGRAMS += tests/ctl/test_diff
+tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/diff.c src/ctl/visible.c
+tests_ctl_test_diff_LDADD = $(base_test_libs)
+check_PROGRAMS += tests/ctl/test_when
+tests_ctl_test_when_SOURCES = tests/ctl/test_when.c src/ctl/when.c
+tests_ctl_test_when_LDADD = $(base_test_libs)
