@@ -110,6 +110,7 @@ libstore_a_SOURCES = \
 	src/store/file.c src/store/file.h \
 	src/store/flush.c \
 	src/store/guard.c src/store/guard.h \
+	src/store/key_table.c src/store/key_table.h \
 	src/store/kv_quarantine.c \
 	src/store/kv_dump.c \
 	src/store/kv_private.h \

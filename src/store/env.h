@@ -32,7 +32,7 @@
 #include "store/file.h"
 #include "store/guard.h"
 
-#define ENV_TABLES_MAX  4
+#define ENV_TABLES_MAX  16
 #define ENV_NUMBERS_MAX 4              /* in a record of env_numbers_put */
 #define ENV_FREE_PAGES  ENV_TABLES_MAX /* as a table: LMDB's list of free pages */
 #define ENV_DATA        "/data.mdb"

@@ -96,8 +96,10 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
         struct kv_read_txn staged = {
             .store = t->store, .reader = t->reader, .table = kv_staging_table(&t->state.restoring)};
 
+        kv_cursors_open(&staged.cursors, s->env, t->reader->txn, staged.table);
         dump_encode_staged(&e);
         err = write_records(&e, &staged, file, cancel);
+        kv_cursors_close(&staged.cursors);
     }
     kv_read_txn_close(t);
     sum = dump_encode_end(&e);
@@ -166,17 +168,17 @@ struct loading {
     uint64_t used; /* bytes, once all is loaded */
 };
 
-static int load_record(struct loading *l, MDB_cursor *live, MDB_cursor *partial, const struct record *r)
+static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cursors *partial, const struct record *r)
 {
     const struct kv_leases leases = {
-        .env = l->fresh, .txn = mdb_cursor_txn(live), .table = r->staged ? TABLE_2 : TABLE_1};
+        .env = l->fresh, .txn = live->records.table.txn, .table = r->staged ? TABLE_2 : TABLE_1};
     uint64_t *sum = r->staged ? &l->state.restoring.sum : &l->state.records;
 
     if (r->staged)
         l->state.restoring.count++;
     if (r->is_lease)
         return env_error(l->fresh, kv_leases_append(&leases, r, sum));
-    return env_error(l->fresh, kv_record_append(r->staged ? partial : live, r, sum));
+    return kv_record_append(r->staged ? partial : live, r, sum);
 }
 
 /* Loads records up to the end of a piece of the file, in one transaction. The last transaction also
@@ -185,23 +187,24 @@ static int load_piece(struct loading *l)
 {
     uint64_t end = l->r->offset + DUMP_FILE_PIECE;
     struct record record;
-    MDB_cursor *live = NULL, *partial = NULL; /* they end with the transaction */
+    struct kv_cursors live, partial;
     MDB_txn *txn;
     int err = env_write_begin(l->fresh, &txn);
 
     if (err != 0)
         return err;
-    err = env_error(l->fresh, mdb_cursor_open(txn, env_table(l->fresh, TABLE_1), &live));
-    if (err == 0)
-        err = env_error(l->fresh, mdb_cursor_open(txn, env_table(l->fresh, TABLE_2), &partial));
-    if (err == 0 && l->r->count == 0 && l->as->store_revision != 0)
+    kv_cursors_open(&live, l->fresh, txn, TABLE_1);
+    kv_cursors_open(&partial, l->fresh, txn, TABLE_2);
+    if (l->r->count == 0 && l->as->store_revision != 0)
         err = env_put_format(l->fresh, txn, KV_STORE_FORMAT);
     while (err == 0 && !l->r->ended && l->r->offset < end) {
         if (reader_next(l->r, &record))
-            err = load_record(l, live, partial, &record);
+            err = load_record(l, &live, &partial, &record);
         else
             err = l->r->err;
     }
+    kv_cursors_close(&live);
+    kv_cursors_close(&partial);
     if (err == 0 && l->r->ended)
         err = put_installed(l->store, txn, l->as, &l->state);
     l->used = env_used(l->fresh, txn);

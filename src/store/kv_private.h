@@ -3,14 +3,16 @@
 #define STORE_KV_PRIVATE_H
 
 #include "store/env.h"
+#include "store/key_table.h"
 #include "store/kv_leases.h"
 #include "store/kv_recent.h"
 #include "store/kv_store.h"
 #include "store/kv_tables.h"
 #include "wire/content.h"
 
-/* Which table is live is in struct kv_restoring. Table T has the index LEASES + T (kv_record.c). */
-enum { TABLE_1, TABLE_2, LEASES };
+/* Which table is live is in struct kv_restoring. Table T has the index LEASES + T (kv_record.c).
+ * Each of these four has the tails of its long keys in the table that is TAILS further on. */
+enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2 };
 extern const struct env_options kv_env_options; /* sizes excepted */
 
 #define INDEX_SIZE  8u
@@ -38,10 +40,15 @@ static inline bool kv_is_changed_over(const struct kv_state *state)
     return state->store_revision != 0;
 }
 
+/* A table of keys and its index of leases, in one transaction. */
+struct kv_cursors {
+    struct key_cursor records, index;
+};
+
 struct kv_read_txn {
     struct kv_store *store;
     struct env_reader *reader;
-    MDB_cursor *cursor; /* NULL: before kv_read_txn_seek */
+    struct kv_cursors cursors;
     struct kv_state state;
     unsigned table; /* the table that it reads */
     bool waiting;   /* the cursor is at the pair that kv_read_txn_next returns next */
@@ -56,7 +63,7 @@ struct kv_store {
     struct kv_state state; /* as of the last commit; for the applier only */
     struct {
         MDB_txn *txn; /* NULL: everything applied is committed */
-        MDB_cursor *cursor;
+        struct kv_cursors cursors;
         struct kv_state state; /* after the last entry applied */
         struct record found;   /* at the cursor, for a write of that key */
         uint64_t found_hash;   /* of that record; 0: the key is absent */
@@ -91,9 +98,12 @@ static inline struct kv_leases kv_open_leases(const struct kv_store *s, unsigned
 
 /* ---- kv_record.c ---- */
 
-/* Writes a record to the table of the cursor, and adds its hash to *sum. Its key must be greater
- * than all that are there: MDB_KEYEXIST. Returns LMDB's code. */
-int kv_record_append(MDB_cursor *c, const struct record *r, uint64_t *sum);
+/* For TABLE_1 or TABLE_2. They must be closed before the transaction ends. */
+void kv_cursors_open(struct kv_cursors *c, struct env *env, MDB_txn *txn, unsigned table);
+void kv_cursors_close(struct kv_cursors *c);
+/* Writes a record, and adds its hash to *sum. Its key must be greater than all that are there:
+ * ERR_EXISTS. */
+int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum);
 /* Writes the value of a record under that key of LMDB, with flags of mdb_cursor_put, and adds its
  * hash to *sum. Returns LMDB's code. */
 int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum);
@@ -103,9 +113,9 @@ int kv_record_head(struct view key, const MDB_val *data, struct record *out, uin
 int kv_record_verify(const struct record *r, uint64_t hash);
 /* Both in one. */
 int kv_record_split(struct view key, const MDB_val *data, struct record *out);
-/* The least key from `from` on that has this lease in that table; 0: a time of its own. */
-int kv_record_find_leased(struct kv_store *s, MDB_txn *txn, unsigned table, uint64_t lease, struct view from,
-                          struct view *key);
+/* The least key from `from` on that has this lease; 0: a time of its own. It is valid until the
+ * next use of the index. */
+int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key);
 struct kv_tables kv_record_tables(struct kv_store *s); /* of the open transaction */
 
 /* ---- kv_restore.c ---- */

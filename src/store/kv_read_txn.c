@@ -6,12 +6,7 @@
 #include "base/err.h"
 #include "store/kv_private.h"
 #include "store/kv_txn.h"
-#include "wire/old_lease.h"
 #include "wire/txn.h"
-
-#define LMDB_KEY_MAX 511u
-
-static_assert(RECORD_KEY_MAX + 8 <= LMDB_KEY_MAX, "a key must fit into LMDB's");
 
 int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
@@ -29,14 +24,17 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
     }
     t = &s->read_txns[r->id];
     *t = (struct kv_read_txn){.store = s, .reader = r, .state = state, .table = state.restoring.live};
+    kv_cursors_open(&t->cursors, s->env, r->txn, t->table);
     *out = t;
     return 0;
 }
 
 void kv_read_txn_close(struct kv_read_txn *t)
 {
-    if (t != NULL)
-        env_read_end(t->store->env, t->reader);
+    if (t == NULL)
+        return;
+    kv_cursors_close(&t->cursors);
+    env_read_end(t->store->env, t->reader);
 }
 
 raft_index kv_read_txn_applied(const struct kv_read_txn *t)
@@ -59,58 +57,26 @@ static int split(struct kv_read_txn *t, struct view key, const MDB_val *data, st
     return env_holds(t->reader, data->mv_data, data->mv_size) ? kv_record_split(key, data, out) : ERR_CORRUPT;
 }
 
-/* Checks that a record next to the place of an absent key is valid, and on the right side of it:
- * MDB_SET_RANGE finds the one after it, and any other `op` the one before it. */
-static int check_neighbour(struct kv_read_txn *t, MDB_cursor *c, struct view key, MDB_cursor_op op)
+static int check_neighbour(void *context, struct view key, const MDB_val *data)
 {
-    MDB_val k = env_val(key), data;
     struct record record;
-    int err = env_error(t->store->env, mdb_cursor_get(c, &k, &data, op));
-    struct view neighbour;
 
-    if (err != 0)
-        return err;
-    if (k.mv_size > LMDB_KEY_MAX)
-        return ERR_CORRUPT;
-    neighbour = view_of(k.mv_data, k.mv_size);
-    if (op == MDB_SET_RANGE && view_compare(neighbour, key) <= 0)
-        return ERR_CORRUPT;
-    if (op != MDB_SET_RANGE && view_compare(neighbour, key) >= 0)
-        return ERR_CORRUPT;
-    return split(t, neighbour, &data, &record);
+    return split(context, key, data, &record);
 }
 
-/* Confirms ERR_NOT_FOUND. LMDB has no checksums, so with a flipped bit in a key on the search path
- * it looks in the wrong place. Then one of the two neighbours of that place is damaged or out of
- * order. */
 static int confirm_absent(struct kv_read_txn *t, struct view key)
 {
-    struct env *env = t->store->env;
-    MDB_cursor *c = NULL;
-    int err = env_error(env, mdb_cursor_open(t->reader->txn, env_table(env, t->table), &c));
-
-    if (err != 0)
-        return err;
-    err = check_neighbour(t, c, key, MDB_SET_RANGE);
-    if (err == 0)
-        err = check_neighbour(t, c, key, MDB_PREV);
-    else if (err == ERR_NOT_FOUND) /* no key is greater */
-        err = check_neighbour(t, c, key, MDB_LAST);
-    mdb_cursor_close(c);
-    return err == 0 ? ERR_NOT_FOUND : err;
+    return key_table_confirm_absent(&t->cursors.records.table, key, check_neighbour, t);
 }
 
 int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 {
     struct env *env = t->store->env;
-    MDB_val k = env_val(key);
     MDB_val data;
     int err;
 
-    if (key.size == 0 || key.size > COMMAND_KEY_MAX)
-        return ERR_NOT_FOUND;
     env_work_begin(env);
-    err = env_error(env, mdb_get(t->reader->txn, env_table(env, t->table), &k, &data));
+    err = key_table_get(&t->cursors.records.table, key, &data);
     if (err == 0)
         err = split(t, key, &data, out);
     else if (err == ERR_NOT_FOUND)
@@ -122,32 +88,25 @@ int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 /* Moves the cursor as kv_read_txn_seek does. ERR_NOT_FOUND: there is no such key. */
 static int move_cursor(struct kv_read_txn *t, struct view from, bool after)
 {
-    struct env *env = t->store->env;
-    MDB_val key = env_val(from), data;
-    int err = 0, confirmed = 0;
+    struct key_cursor *c = &t->cursors.records;
+    const int err = key_cursor_seek(c, from);
+    int confirmed = 0;
 
-    if (from.size == 0) /* LMDB has no empty key */
-        return env_error(env, mdb_cursor_get(t->cursor, &key, &data, MDB_FIRST));
-    err = env_error(env, mdb_cursor_get(t->cursor, &key, &data, MDB_SET_RANGE));
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
-    if (err == 0 && view_equal(view_of(key.mv_data, key.mv_size), from))
-        return after ? env_error(env, mdb_cursor_get(t->cursor, &key, &data, MDB_NEXT)) : 0;
+    if (err == 0 && view_equal(c->key, from))
+        return after ? key_cursor_next(c) : 0;
     confirmed = confirm_absent(t, from);
     return confirmed == ERR_NOT_FOUND ? err : confirmed;
 }
 
 int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
 {
-    struct env *env = t->store->env;
     int err = 0;
 
-    env_work_begin(env);
-    if (t->cursor == NULL)
-        err = env_reader_cursor(env, t->reader, t->table, &t->cursor);
-    if (err == 0)
-        err = move_cursor(t, from, after);
-    env_work_end(env);
+    env_work_begin(t->store->env);
+    err = move_cursor(t, from, after);
+    env_work_end(t->store->env);
     t->at_end = err == ERR_NOT_FOUND;
     t->waiting = err == 0;
     return t->at_end ? 0 : err;
@@ -155,24 +114,21 @@ int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
 
 int kv_read_txn_next(struct kv_read_txn *t, struct record *out)
 {
-    struct env *env = t->store->env;
-    MDB_val k, data;
-    int err;
+    struct key_cursor *c = &t->cursors.records;
+    int err = 0;
 
-    CHECK(t->cursor != NULL); /* kv_read_txn_seek must come first */
     if (t->at_end)
         return ERR_NOT_FOUND;
-    env_work_begin(env);
-    err = env_error(env, mdb_cursor_get(t->cursor, &k, &data, t->waiting ? MDB_GET_CURRENT : MDB_NEXT));
-    if (err == 0 && old_lease_is_key(view_of(k.mv_data, k.mv_size)))
-        err = ERR_NOT_FOUND;
+    env_work_begin(t->store->env);
+    if (!t->waiting)
+        err = key_cursor_next(c);
     t->waiting = false;
     t->at_end = err == ERR_NOT_FOUND;
-    if (err == 0) {
-        out->key = view_of(k.mv_data, k.mv_size);
-        err = k.mv_size <= LMDB_KEY_MAX ? split(t, out->key, &data, out) : ERR_CORRUPT;
-    }
-    env_work_end(env);
+    if (!t->at_end)
+        out->key = c->key;
+    if (err == 0)
+        err = split(t, c->key, &c->value, out);
+    env_work_end(t->store->env);
     return err;
 }
 
@@ -182,7 +138,7 @@ static int find_leased(struct kv_read_txn *t, uint64_t lease, struct view from, 
     int err;
 
     env_work_begin(t->store->env);
-    err = kv_record_find_leased(t->store, t->reader->txn, t->table, lease, from, &out->key);
+    err = kv_record_find_leased(&t->cursors, lease, from, &out->key);
     env_work_end(t->store->env);
     if (err != 0)
         return err;

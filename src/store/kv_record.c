@@ -12,24 +12,45 @@
  * neither the hash nor a dump has it. */
 #include <string.h>
 
+#include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
 #include "store/kv_private.h"
-#include "wire/old_lease.h"
 
 #define LEASE_SIZE 8u
 #define HASH_AT    8u /* in a stored value, after the revision */
 /* For a record whose own cannot be read. It is not 0, so the key exists and can be replaced. */
 #define REVISION_UNKNOWN (~RECORD_EXTENDED)
 
+static_assert(LEASE_SIZE <= KEY_TABLE_PREFIX_MAX, "the index has a lease before each key");
+
+void kv_cursors_open(struct kv_cursors *c, struct env *env, MDB_txn *txn, unsigned table)
+{
+    const unsigned index = LEASES + table;
+
+    c->records = (struct key_cursor){.table = {env, txn, table, TAILS + table, 0}};
+    c->index = (struct key_cursor){.table = {env, txn, index, TAILS + index, LEASE_SIZE}};
+}
+
+void kv_cursors_close(struct kv_cursors *c)
+{
+    key_cursor_close(&c->records);
+    key_cursor_close(&c->index);
+}
+
 /* ---- the index of leases ---- */
 
-static MDB_val index_key(uint64_t lease, struct view key, uint8_t *buffer)
+struct index_key {
+    uint8_t bytes[LEASE_SIZE + RECORD_KEY_MAX + 1]; /* a search may begin just after a key */
+};
+
+static struct view index_key(uint64_t lease, struct view key, struct index_key *buffer)
 {
-    codec_put_u64(buffer, lease);
+    CHECK(LEASE_SIZE + key.size <= sizeof buffer->bytes);
+    codec_put_u64(buffer->bytes, lease);
     if (key.size > 0)
-        memcpy(buffer + LEASE_SIZE, key.data, key.size);
-    return env_val(view_of(buffer, LEASE_SIZE + key.size));
+        memcpy(buffer->bytes + LEASE_SIZE, key.data, key.size);
+    return view_of(buffer->bytes, LEASE_SIZE + key.size);
 }
 
 static bool is_indexed(const struct record *r)
@@ -37,82 +58,112 @@ static bool is_indexed(const struct record *r)
     return r->lease != 0 || r->ttl_ms != 0;
 }
 
-/* The index for the table of the cursor. This relies on LMDB, which numbers the tables of an
- * environment in the order in which they were opened: that of kv_env_options. */
-static MDB_dbi index_of(MDB_cursor *c)
+static int remove_from_index(struct key_cursor *index, uint64_t lease, struct view key)
 {
-    return mdb_cursor_dbi(c) + LEASES;
+    struct index_key buffer;
+    const int err = key_cursor_find(index, index_key(lease, key, &buffer));
+
+    if (err == ERR_NOT_FOUND) /* a damaged record may name a lease that it never had */
+        return 0;
+    return err == 0 ? key_cursor_delete(index) : err;
 }
 
-/* For a key whose record changes from `old` to `next`. Returns LMDB's code. */
-static int update_index(MDB_cursor *c, const struct record *old, const struct record *next)
+static int add_to_index(struct key_cursor *index, uint64_t lease, struct view key)
 {
-    uint8_t buffer[LEASE_SIZE + RECORD_KEY_MAX];
-    MDB_val key, none = {0, buffer};
+    struct index_key buffer;
+    uint8_t *no_value = NULL;
+
+    return key_cursor_put(index, index_key(lease, key, &buffer), 0, &no_value);
+}
+
+/* For a key whose record changes from `old` to `next`. */
+static int update_index(struct key_cursor *index, const struct record *old, const struct record *next)
+{
+    int err = 0;
 
     if (is_indexed(old) == is_indexed(next) && old->lease == next->lease)
         return 0;
-    if (is_indexed(old)) {
-        int rc = 0;
-
-        key = index_key(old->lease, next->key, buffer);
-        rc = mdb_del(mdb_cursor_txn(c), index_of(c), &key, NULL);
-        if (rc != 0 && rc != MDB_NOTFOUND) /* a damaged record may name a lease that it never had */
-            return rc;
-    }
-    if (!is_indexed(next))
-        return 0;
-    key = index_key(next->lease, next->key, buffer);
-    return mdb_put(mdb_cursor_txn(c), index_of(c), &key, &none, 0);
+    if (is_indexed(old))
+        err = remove_from_index(index, old->lease, next->key);
+    if (err == 0 && is_indexed(next))
+        err = add_to_index(index, next->lease, next->key);
+    return err;
 }
 
-int kv_record_find_leased(struct kv_store *s, MDB_txn *txn, unsigned table, uint64_t lease, struct view from,
-                          struct view *key)
+int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key)
 {
-    uint8_t buffer[LEASE_SIZE + RECORD_KEY_MAX + 1];
-    MDB_val k = index_key(lease, from, buffer), data;
-    MDB_cursor *c = NULL;
-    int rc = mdb_cursor_open(txn, env_table(s->env, LEASES + table), &c);
+    struct index_key buffer;
+    const int err = key_cursor_seek(&c->index, index_key(lease, from, &buffer));
+    const struct view found = c->index.key;
 
-    if (rc == 0)
-        rc = mdb_cursor_get(c, &k, &data, MDB_SET_RANGE);
-    mdb_cursor_close(c);
-    if (rc != 0)
-        return env_error(s->env, rc);
-    if (k.mv_size <= LEASE_SIZE || k.mv_size > LEASE_SIZE + RECORD_KEY_MAX)
+    if (err != 0)
+        return err;
+    if (found.size <= LEASE_SIZE || found.size > LEASE_SIZE + COMMAND_KEY_MAX)
         return ERR_CORRUPT;
-    *key = view_of((const uint8_t *)k.mv_data + LEASE_SIZE, k.mv_size - LEASE_SIZE);
-    if (old_lease_is_key(*key))
-        return ERR_NOT_FOUND;
-    return codec_get_u64(k.mv_data) == lease ? 0 : ERR_NOT_FOUND;
+    *key = view_of(found.data + LEASE_SIZE, found.size - LEASE_SIZE);
+    return codec_get_u64(found.data) == lease ? 0 : ERR_NOT_FOUND;
 }
 
 /* ---- records ---- */
 
-int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum)
-{
-    uint8_t head[RECORD_HEAD + RECORD_EXTENSION_SIZE];
-    uint64_t hash = content_record_hash(r), encoded = record_encode(r, head + RECORD_HEAD);
-    size_t size = RECORD_HEAD + record_extension_size(encoded);
-    MDB_val data = {.mv_size = size + r->value.size, .mv_data = NULL};
-    int rc = mdb_cursor_put(c, &key, &data, flags | MDB_RESERVE);
+/* The bytes of a stored value before those of the client. */
+struct head {
+    uint8_t bytes[RECORD_HEAD + RECORD_EXTENSION_SIZE];
+    size_t size;
+};
 
-    if (rc != 0)
-        return rc;
-    codec_put_u64(head, encoded);
-    codec_put_u64(head + HASH_AT, hash);
-    memcpy(data.mv_data, head, size);
-    if (r->value.size > 0)
-        memcpy((uint8_t *)data.mv_data + size, r->value.data, r->value.size);
-    *sum += hash;
-    return 0;
+static void encode_head(const struct record *r, struct head *out)
+{
+    const uint64_t encoded = record_encode(r, out->bytes + RECORD_HEAD);
+
+    codec_put_u64(out->bytes, encoded);
+    codec_put_u64(out->bytes + HASH_AT, content_record_hash(r));
+    out->size = RECORD_HEAD + record_extension_size(encoded);
 }
 
-int kv_record_append(MDB_cursor *c, const struct record *r, uint64_t *sum)
+/* Returns the hash of the record. */
+static uint64_t fill(uint8_t *room, const struct head *head, struct view value)
 {
-    int rc = kv_record_put(c, env_val(r->key), r, MDB_APPEND, sum);
+    memcpy(room, head->bytes, head->size);
+    if (value.size > 0)
+        memcpy(room + head->size, value.data, value.size);
+    return codec_get_u64(head->bytes + HASH_AT);
+}
 
-    return rc == 0 ? update_index(c, &(struct record){.revision = 0}, r) : rc;
+int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum)
+{
+    struct head head;
+    MDB_val data;
+    int rc = 0;
+
+    encode_head(r, &head);
+    data = (MDB_val){.mv_size = head.size + r->value.size};
+    rc = mdb_cursor_put(c, &key, &data, flags | MDB_RESERVE);
+    if (rc == 0)
+        *sum += fill(data.mv_data, &head, r->value);
+    return rc;
+}
+
+/* `reserve` is key_cursor_put or key_cursor_append. */
+static int put_key(struct key_cursor *c, int (*reserve)(struct key_cursor *, struct view, size_t, uint8_t **),
+                   const struct record *r, uint64_t *sum)
+{
+    uint8_t *room = NULL;
+    struct head head;
+    int err = 0;
+
+    encode_head(r, &head);
+    err = reserve(c, r->key, head.size + r->value.size, &room);
+    if (err == 0)
+        *sum += fill(room, &head, r->value);
+    return err;
+}
+
+int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum)
+{
+    const int err = put_key(&c->records, key_cursor_append, r, sum);
+
+    return err == 0 && is_indexed(r) ? add_to_index(&c->index, r->lease, r->key) : err;
 }
 
 int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash)
@@ -159,31 +210,22 @@ int kv_record_split(struct view key, const MDB_val *data, struct record *out)
 
 /* ---- struct kv_tables ---- */
 
-static MDB_cursor_op cursor_op(struct view key, unsigned flags)
-{
-    if ((flags & KV_FIND_FROM) == 0)
-        return MDB_SET;
-    return key.size > 0 ? MDB_SET_RANGE : MDB_FIRST; /* LMDB has no empty key */
-}
-
 /* The cursor stays at the record, and write_change needs its hash and its place in the index of
  * leases. An absent key has neither. */
 static int find_key(struct kv_store *s, struct view key, unsigned flags, struct record *out)
 {
-    MDB_val k = env_val(key), data;
-    int err = env_error(s->env, mdb_cursor_get(s->open.cursor, &k, &data, cursor_op(key, flags)));
+    struct key_cursor *c = &s->open.cursors.records;
+    int err = (flags & KV_FIND_FROM) != 0 ? key_cursor_seek(c, key) : key_cursor_find(c, key);
 
-    if (err == 0 && old_lease_is_key(view_of(k.mv_data, k.mv_size)))
-        err = ERR_NOT_FOUND;
     s->open.found.lease = 0;
     s->open.found.ttl_ms = 0;
     s->open.found_hash = 0;
     if (err == 0)
-        err = kv_record_head(view_of(k.mv_data, k.mv_size), &data, &s->open.found, &s->open.found_hash);
+        err = kv_record_head(c->key, &c->value, &s->open.found, &s->open.found_hash);
     *out = s->open.found;
     if (err != 0 || (flags & KV_FIND_VERIFIED) == 0)
         return err;
-    return kv_record_split(out->key, &data, out);
+    return kv_record_verify(out, s->open.found_hash);
 }
 
 static int find(void *context, struct view key, unsigned flags, struct record *out)
@@ -201,22 +243,23 @@ static int find_leased(void *context, uint64_t lease, struct view *key)
 {
     struct kv_store *s = context;
 
-    return kv_record_find_leased(s, s->open.txn, s->open.state.restoring.live, lease, view_of(NULL, 0), key);
+    return kv_record_find_leased(&s->open.cursors, lease, view_of(NULL, 0), key);
 }
 
 static int write_key(struct kv_store *s, const struct key_change *change)
 {
     const struct record *r = &change->record;
-    int rc = 0;
+    struct kv_cursors *c = &s->open.cursors;
+    int err = 0;
 
     s->open.state.records -= s->open.found_hash;
     if (change->kind == KEY_SET)
-        rc = kv_record_put(s->open.cursor, env_val(r->key), r, 0, &s->open.state.records);
+        err = put_key(&c->records, key_cursor_put, r, &s->open.state.records);
     else
-        rc = mdb_cursor_del(s->open.cursor, 0);
-    if (rc == 0 && kv_is_changed_over(&s->open.state)) /* format 3 has no index of leases */
-        rc = update_index(s->open.cursor, &s->open.found, r);
-    return env_error(s->env, rc);
+        err = key_cursor_delete(&c->records);
+    if (err == 0 && kv_is_changed_over(&s->open.state)) /* format 3 has no index of leases */
+        err = update_index(&c->index, &s->open.found, r);
+    return err;
 }
 
 static int write_change(void *context, const struct key_change *change)

@@ -22,42 +22,58 @@ unsigned kv_staging_table(const struct kv_restoring *r)
 static int discard_partial(struct kv_store *s)
 {
     struct kv_restoring *r = &s->open.state.restoring;
-    int rc = mdb_drop(s->open.txn, env_table(s->env, kv_staging_table(r)), 0);
+    struct kv_cursors staged;
+    int err = 0;
 
-    if (rc == 0 && kv_is_changed_over(&s->open.state))
-        rc = mdb_drop(s->open.txn, env_table(s->env, LEASES + kv_staging_table(r)), 0);
+    kv_cursors_open(&staged, s->env, s->open.txn, kv_staging_table(r));
+    err = key_table_clear(&staged.records.table);
+    if (err == 0 && kv_is_changed_over(&s->open.state))
+        err = key_table_clear(&staged.index.table);
+    kv_cursors_close(&staged);
     *r = (struct kv_restoring){.live = r->live};
-    return env_error(s->env, rc);
+    return err;
+}
+
+/* ERR_EXISTS: it is not greater than the record before it. */
+static int append_record(struct kv_store *s, struct kv_cursors *staged, const struct record *record)
+{
+    struct kv_restoring *r = &s->open.state.restoring;
+    const struct kv_leases leases = kv_open_leases(s, kv_staging_table(r));
+    int rc = 0;
+
+    if (!record->is_lease)
+        return kv_record_append(staged, record, &r->sum);
+    rc = kv_leases_append(&leases, record, &r->sum);
+    return rc == MDB_KEYEXIST ? ERR_EXISTS : env_error(s->env, rc);
 }
 
 static int append_part(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
 {
     struct kv_restoring *r = &s->open.state.restoring;
-    const struct kv_leases leases = kv_open_leases(s, kv_staging_table(r));
     struct view rest = c->value;
+    struct kv_cursors staged;
     struct record record;
-    MDB_cursor *cursor = NULL;
-    int rc = mdb_cursor_open(s->open.txn, env_table(s->env, kv_staging_table(r)), &cursor);
+    int err = 0;
 
+    kv_cursors_open(&staged, s->env, s->open.txn, kv_staging_table(r));
     s->open.grows = true;
-    while (rc == 0 && rest.size > 0) {
-        if (command_part_take(&rest, &record) != 0) /* as for any command that does not decode */
-            return ERR_CORRUPT;                     /* the cursor ends with the transaction */
+    while (err == 0 && rest.size > 0) {
+        if (command_part_take(&rest, &record) != 0) {
+            err = ERR_CORRUPT; /* as for any command that does not decode */
+            break;
+        }
         record.revision = index;
         if (!kv_is_changed_over(&s->open.state)) {
             record.lease = 0;
             record.ttl_ms = 0;
         }
-        if (record.is_lease)
-            rc = kv_leases_append(&leases, &record, &r->sum);
-        else
-            rc = kv_record_append(cursor, &record, &r->sum);
-        if (rc == 0)
+        err = append_record(s, &staged, &record);
+        if (err == 0)
             r->count++;
     }
-    mdb_cursor_close(cursor);
-    if (rc != MDB_KEYEXIST)
-        return env_error(s->env, rc);
+    kv_cursors_close(&staged);
+    if (err != ERR_EXISTS)
+        return err;
     /* A key is not greater than the one before it. All members find that, and abandon the
      * restore. */
     *result = (struct command_result){.outcome = COMMAND_ABANDONED};
@@ -68,17 +84,14 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
 static int switch_tables(struct kv_store *s)
 {
     struct kv_restoring *r = &s->open.state.restoring;
-    int err;
 
-    mdb_cursor_close(s->open.cursor);
+    kv_cursors_close(&s->open.cursors);
     s->open.state.records = r->sum;
     if (kv_is_changed_over(&s->open.state))
         s->open.state.store_revision = s->open.state.applied.index;
     r->live = kv_staging_table(r);
-    err = discard_partial(s); /* the records that were live */
-    if (err != 0)
-        return err;
-    return env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, r->live), &s->open.cursor));
+    kv_cursors_open(&s->open.cursors, s->env, s->open.txn, r->live);
+    return discard_partial(s); /* the records that were live */
 }
 
 int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)

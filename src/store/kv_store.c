@@ -2,7 +2,9 @@
  *
  * Tables "map" and "map.2", one of which is live (kv_restore.c): key -> u64 revision,
  * u64 hash, extension (wire/record.h), value. From format 4 on each has an index, "leases"
- * and "leases.2" (kv_record.c). Records: "position" u64 index and u64 term of the last entry
+ * and "leases.2" (kv_record.c). From format 5 on each of these has a table NAME.tails and may have
+ * a record NAME.links, for long keys (key_table.c).
+ * Records: "position" u64 index and u64 term of the last entry
  * applied, u64 sum of the hashes of all records, from format 4 on u64 revision of the store;
  * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
  * u64 index of the snapshot loaded last; "restoring" see kv_restore.c.
@@ -49,8 +51,19 @@ const struct env_options kv_env_options = {
     .oldest = KV_STORE_OLDEST,
     .newest = KV_STORE_FORMAT,
     .flags = MDB_NOMETASYNC, /* after a power cut the log is applied again */
-    .table_count = 4,
-    .tables = {{"map", 0, 3}, {"map.2", 0, 3}, {"leases", 0, 4}, {"leases.2", 0, 4}}};
+    .table_count = 8,
+    .tables =
+        {
+            {"map", 0, 3},
+            {"map.2", 0, 3},
+            {"leases", 0, 4},
+            {"leases.2", 0, 4},
+            {"map.tails", 0, 5},
+            {"map.2.tails", 0, 5},
+            {"leases.tails", 0, 5},
+            {"leases.2.tails", 0, 5},
+        },
+};
 
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 {
@@ -256,9 +269,10 @@ int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct vi
     return err;
 }
 
-/* Ends the open transaction, and with it its cursor: commits if err is 0, else aborts. */
+/* Ends the open transaction, and with it its cursors: commits if err is 0, else aborts. */
 static int open_end(struct kv_store *s, int err)
 {
+    kv_cursors_close(&s->open.cursors);
     err = env_write_end(s->env, s->open.txn, err);
     if (err == 0)
         s->state = s->open.state;
@@ -275,8 +289,8 @@ static int open_begin(struct kv_store *s)
     if (err != 0)
         return err;
     s->open.state = s->state;
-    err = env_error(s->env, mdb_cursor_open(s->open.txn, env_table(s->env, s->state.restoring.live), &s->open.cursor));
-    return err == 0 ? 0 : open_end(s, err);
+    kv_cursors_open(&s->open.cursors, s->env, s->open.txn, s->state.restoring.live);
+    return 0;
 }
 
 static int commit(struct kv_store *s)
@@ -453,7 +467,7 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out)
     int err = kv_read_txn_open(s, &t);
 
     if (err == 0)
-        err = env_count(s->env, t->reader->txn, t->table, &keys);
+        err = key_table_count(&t->cursors.records.table, &keys);
     kv_read_txn_close(t);
     if (err != 0)
         return err;

@@ -212,14 +212,16 @@ uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t);
 int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out);
 /* kv_read_txn_seek goes to the first key >= from, or > from if `after`. kv_read_txn_next then
  * returns key after key in the order of memcmp; ERR_NOT_FOUND at the end. ERR_CORRUPT as above: the
- * key is set, and the next call continues after it. */
+ * key is set, and the next call continues after it. A record's key is valid only until the next
+ * seek or next, or transaction that runs. */
 int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after);
 int kv_read_txn_next(struct kv_read_txn *t, struct record *out);
 /* Reads the lease with that key (wire/record.h), or the first one after it; empty: the first of
  * all. Errors as above. */
 int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out);
 int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out);
-/* The first key with a time to live that is not less than `from`; errors as above. */
+/* The first key with a time to live that is not less than `from`; errors as above.
+ * Its key is valid until the next call. */
 int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out);
 
 /* Runs a client's transaction that only reads (kv_txn_read). Each record costs its

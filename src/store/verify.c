@@ -15,7 +15,6 @@
 #include "wire/command.h"
 #include "wire/entry.h"
 #include "wire/members.h"
-#include "wire/old_lease.h"
 #include "wire/record.h"
 
 #define READERS 2u
@@ -40,13 +39,13 @@ struct walk {
     struct verify *v;
     struct env *env;
     struct env_reader *r;
-    unsigned table;
-    uint64_t count, listed; /* records of that table: seen so far, and as LMDB counts them */
+    uint64_t count, listed; /* records of one table: seen so far, and as LMDB counts them */
     struct kv_store kv;     /* has its environment and its state only */
-    struct view last;       /* the key before; valid as long as the transaction */
-    uint64_t sum;           /* of the hashes */
-    struct log_state log;   /* built from the entries read so far */
-    unsigned runs;          /* terms that began in them */
+    struct kv_cursors cursors;
+    struct bytes last;    /* the key before */
+    uint64_t sum;         /* of the hashes */
+    struct log_state log; /* built from the entries read so far */
+    unsigned runs;        /* terms that began in them */
 };
 
 static bool open_env(struct walk *w, const char *path, struct env_options o)
@@ -75,10 +74,7 @@ static int walk(struct walk *w, unsigned table, void (*look)(struct walk *, cons
     MDB_val key, data;
     int err = env_count(w->env, w->r->txn, table, &w->listed);
 
-    w->table = table;
     w->count = 0;
-    w->sum = 0;
-    w->last.size = 0;
     /* The count ends the walk, because a damaged tree may have cycles. */
     while (err == 0 && w->count <= w->listed) {
         err = env_step(w->env, w->r, table, MDB_NEXT, &key, &data);
@@ -95,45 +91,94 @@ static bool is_indexed(struct walk *w, uint64_t lease, struct view key)
 {
     struct view found;
 
-    if (kv_record_find_leased(&w->kv, w->r->txn, w->table, lease, key, &found) != 0)
+    if (kv_record_find_leased(&w->cursors, lease, key, &found) != 0)
         return false;
     return view_equal(found, key);
 }
 
 /* ---- the key-value store ---- */
 
-static void look_at_record(struct walk *w, const MDB_val *k, const MDB_val *data)
+static void check_revision(struct walk *w, const struct record *r)
 {
-    struct view key = view_of(k->mv_data, k->mv_size);
+    if (r->revision == 0 || r->revision > w->kv.state.applied.index)
+        verify_fault(w->v, "record %" PRIu64 ": it was changed by entry %" PRIu64 ", but the store is at %" PRIu64,
+                     w->count, r->revision, w->kv.state.applied.index);
+}
+
+static void look_at_record(struct walk *w, struct view key, const MDB_val *data)
+{
     struct record r;
     uint64_t hash = 0;
 
-    if (!record_name_is_valid(old_lease_decode(key))) {
+    if (!record_name_is_valid((struct record_name){.key = key})) {
         verify_fault(w->v, "record %" PRIu64 ": its key has %zu bytes", w->count, key.size);
         return;
     }
-    if (w->last.size > 0 && view_compare(w->last, key) >= 0)
+    if (w->last.size > 0 && view_compare(bytes_view(&w->last), key) >= 0)
         verify_fault(w->v, "record %" PRIu64 ": its key is not greater than the one before it", w->count);
-    w->last = key;
+    bytes_reset(&w->last);
+    bytes_append(&w->last, key.data, key.size);
     if (kv_record_split(key, data, &r) != 0)
         verify_fault(w->v, "record %" PRIu64 ": its hash is not that of its key, index and value", w->count);
     if (kv_record_head(key, data, &r, &hash) != 0)
         return;
     w->sum += hash;
-    if (r.revision == 0 || r.revision > w->kv.state.applied.index)
-        verify_fault(w->v, "record %" PRIu64 ": it was changed by entry %" PRIu64 ", but the store is at %" PRIu64,
-                     w->count, r.revision, w->kv.state.applied.index);
-    if (old_lease_is_key(key))
-        return;
+    check_revision(w, &r);
     if ((r.lease != 0 || r.ttl_ms != 0) && !is_indexed(w, r.lease, key))
         verify_fault(w->v, "record %" PRIu64 ": the index of leases and times to live does not have it", w->count);
+}
+
+static int walk_keys(struct walk *w)
+{
+    struct key_cursor *c = &w->cursors.records;
+    int err = key_cursor_seek(c, view_of(NULL, 0));
+
+    /* The count ends the walk, because a damaged tree may have cycles. */
+    while (err == 0 && w->count <= w->listed) {
+        w->count++;
+        look_at_record(w, c->key, &c->value);
+        err = key_cursor_next(c);
+    }
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+static int walk_leases(struct walk *w, unsigned table)
+{
+    struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .table = table};
+    struct record r = {.revision = 0};
+    int err = kv_read_txn_next_lease(&t, r.key, &r);
+
+    while (err == 0 && w->count <= w->listed) {
+        w->count++;
+        w->sum += content_record_hash(&r);
+        check_revision(w, &r);
+        err = kv_read_txn_next_lease(&t, r.key, &r);
+    }
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+/* Of TABLE_1 or TABLE_2; 0 at their end. */
+static int walk_records(struct walk *w, unsigned table)
+{
+    int err = 0;
+
+    w->count = 0;
+    w->sum = 0;
+    bytes_init(&w->last, COMMAND_KEY_MAX);
+    kv_cursors_open(&w->cursors, w->env, w->r->txn, table);
+    err = key_table_count(&w->cursors.records.table, &w->listed);
+    if (err == 0)
+        err = walk_keys(w);
+    kv_cursors_close(&w->cursors);
+    bytes_clear(&w->last);
+    return err == 0 ? walk_leases(w, table) : err;
 }
 
 /* Checks the live records, whose number it returns, and those of a restore in progress. */
 static uint64_t walk_store(struct walk *w)
 {
     const struct kv_state *s = &w->kv.state;
-    int err = walk(w, s->restoring.live, look_at_record);
+    int err = walk_records(w, s->restoring.live);
     const uint64_t keys = w->count;
 
     if (err != 0)
@@ -143,7 +188,7 @@ static uint64_t walk_store(struct walk *w)
     if (w->sum != s->records)
         verify_fault(w->v, "the hash of its content is not the one that was stored with entry %" PRIu64,
                      s->applied.index);
-    err = walk(w, kv_staging_table(&s->restoring), look_at_record);
+    err = walk_records(w, kv_staging_table(&s->restoring));
     if (err != 0)
         verify_fault(w->v, "the records of a restore in progress cannot be read beyond number %" PRIu64 ": %s",
                      w->count, err_text(err));
