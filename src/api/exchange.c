@@ -1,17 +1,20 @@
 #include "api/exchange.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "api/query.h"
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "wire/key.h"
 
 struct exchange *exchange_new(struct http_request *request)
 {
-    struct exchange *x = xcalloc(1, sizeof *x);
+    /* No key is longer than its encoding. */
+    const size_t key_room = MIN(request->head.path.size + request->head.query.size, SERVICE_KEY_MAX);
+    struct exchange *x = xcalloc(1, sizeof *x + key_room);
 
+    x->key_room = key_room;
     x->request = request;
     x->head = &request->head;
     x->port = request->context;
@@ -82,10 +85,16 @@ static bool key_has_decoded(struct exchange *x, int err, const char *name)
 
 bool exchange_key_of_path(struct exchange *x)
 {
-    return key_has_decoded(x, key_decode(x->rest, x->key_bytes, &x->key), "the key");
+    size_t size = 0;
+    const int err = text_percent_decode(x->rest, x->key_bytes, x->key_room, &size);
+
+    if (err == 0)
+        x->key = view_of(x->key_bytes, size);
+    return key_has_decoded(x, err, "the key");
 }
 
-bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer[SERVICE_KEY_MAX], struct view *out)
+/* `buffer` has at least x->key_room bytes. */
+static bool decode_parameter(struct exchange *x, const char *name, uint8_t *buffer, struct view *out)
 {
     struct view raw;
 
@@ -93,10 +102,15 @@ bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer
         *out = NO_KEY;
         return true;
     }
-    return key_has_decoded(x, query_decode(raw, buffer, SERVICE_KEY_MAX, out), name);
+    return key_has_decoded(x, query_decode(raw, buffer, x->key_room, out), name);
+}
+
+bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer[SERVICE_KEY_MAX], struct view *out)
+{
+    return decode_parameter(x, name, buffer, out);
 }
 
 bool exchange_prefix(struct exchange *x)
 {
-    return exchange_key_parameter(x, "prefix", x->key_bytes, &x->key);
+    return decode_parameter(x, "prefix", x->key_bytes, &x->key);
 }

@@ -45,7 +45,6 @@ struct exchange {
 
     /* Set by the handler: the key or prefix that the request is about. */
     struct view key;
-    uint8_t key_bytes[SERVICE_KEY_MAX];
 
     /* Kept by a handler between its steps. */
     unsigned write_tries;               /* kv.c */
@@ -59,6 +58,10 @@ struct exchange {
     http_step *on_resume;                 /* of key_calls.c, when the call has ended ... */
     exchange_step *after_call;            /* ... and the handler's step after that */
     enum service_consistency consistency; /* of the last read */
+
+    /* For `key`: room for any key that the head of this request can have. */
+    size_t key_room;
+    uint8_t key_bytes[];
 };
 
 /* ---- exchange.c ---- */

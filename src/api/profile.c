@@ -4,21 +4,16 @@
 #include "api/refusal.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "wire/key.h"
 
 bool profile_take_key(struct exchange *x, enum right right)
 {
-    const int err = key_decode(x->rest, x->key_bytes, &x->key);
-
-    if (err == ERR_TOO_LONG)
-        answer_error(x->request, 414, "key_too_long", "the key is longer than %d bytes, the limit", SERVICE_KEY_MAX);
-    else if (err != 0)
-        answer_invalid(x->request, "the key has a %% without two hexadecimal digits");
-    else if (x->key.size == 0)
+    if (!exchange_key_of_path(x))
+        return false;
+    if (x->key.size == 0) {
         answer_invalid(x->request, "a key has 1 to %d bytes", SERVICE_KEY_MAX);
-    else
-        return access_may(x, right, x->key);
-    return false;
+        return false;
+    }
+    return access_may(x, right, x->key);
 }
 
 void profile_get(struct exchange *x, exchange_step *next)

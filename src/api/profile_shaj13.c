@@ -25,8 +25,9 @@
 #include "base/check.h"
 #include "base/text.h"
 
-#define JSON_GROWTH   6    /* a byte can be written as \u00xx */
-#define JSON_OVERHEAD 4096 /* the key, the field names, and fields that are ignored */
+#define JSON_GROWTH 6 /* a byte can be written as \u00xx */
+/* the key, and the field names and fields that are ignored */
+#define JSON_OVERHEAD (JSON_GROWTH * SERVICE_KEY_MAX + 4096)
 #define NS_PER_S      1000000000
 
 /* Values of raftpb.MemberType. Its staging member, 3, is a learner here. */

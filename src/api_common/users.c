@@ -3,8 +3,8 @@
 
 #include <openssl/evp.h>
 #include <pthread.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "api_common/users_file.h"
 #include "base/check.h"
@@ -12,7 +12,8 @@
 #include "wire/key.h"
 #include "wire/txn.h"
 
-#define BASIC_MAX_BYTES 384 /* of the base64 of "NAME:TOKEN", with a NUL */
+#define BASIC_MAX_BYTES 384  /* of the base64 of "NAME:TOKEN", with a NUL */
+#define KEY_SHOWN_MAX   100u /* bytes of a key in an explanation, so that its end is not cut off */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct permissions loaded; /* guarded by `lock` */
@@ -25,14 +26,17 @@ static void sha256(struct view in, uint8_t out[USERS_HASH_SIZE])
 
 int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
 {
+    struct bytes meaning = {.limit = BYTES_NO_LIMIT};
     struct permissions fresh;
     int err = users_file_read(path, &fresh, why);
 
     if (err != 0)
         return err;
-    sha256(view_of(fresh.items, fresh.count * sizeof *fresh.items), hash);
+    users_file_encode(&fresh, &meaning);
+    sha256(bytes_view(&meaning), hash);
+    bytes_clear(&meaning);
     pthread_mutex_lock(&lock);
-    free(loaded.items);
+    users_file_clear(&loaded);
     loaded = fresh;
     in_use = true;
     pthread_mutex_unlock(&lock);
@@ -223,8 +227,8 @@ static void append_keys(struct bytes *out, const char *before, struct view prefi
         return;
     }
     bytes_printf(out, "%s \"", before);
-    key_encode(out, prefix);
-    bytes_append_char(out, '"');
+    key_encode(out, view_of(prefix.data, MIN(prefix.size, KEY_SHOWN_MAX)));
+    bytes_append_text(out, prefix.size > KEY_SHOWN_MAX ? "\"..." : "\"");
 }
 
 static void append_permissioned(struct bytes *out, const struct user *u, enum right right)

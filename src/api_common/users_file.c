@@ -14,6 +14,8 @@
 #include "base/check.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "wire/old_lease.h"
+#include "wire/record.h"
 
 #define PERMISSIONS_MAX 10000
 #define FILE_MAX_MIB    4
@@ -63,7 +65,7 @@ static bool parse_right_name(struct view name, struct permission *g)
 {
     for (unsigned right = RIGHT_STATUS; right <= RIGHT_ADMIN; right++) {
         if (view_equal(name, view_of_text(right_names[right]))) {
-            g->right = (uint8_t)right;
+            g->right = (enum right)right;
             return true;
         }
     }
@@ -72,15 +74,16 @@ static bool parse_right_name(struct view name, struct permission *g)
 
 static bool parse_prefix(struct view encoded, struct permission *g)
 {
+    uint8_t prefix[COMMAND_KEY_MAX];
     size_t size = 0;
 
     /* "read:" is refused, so that a template with an unset variable does not allow all keys. */
     if (encoded.size == 0)
         return false;
-    if (text_percent_decode(encoded, g->prefix, sizeof g->prefix, &size) != 0)
+    if (text_percent_decode(encoded, prefix, sizeof prefix, &size) != 0)
         return false;
-    g->prefix_size_high = (uint8_t)(size >> 8);
-    g->prefix_size_low = (uint8_t)size;
+    g->prefix = memcpy(xmalloc(size), prefix, size);
+    g->prefix_size = size;
     return true;
 }
 
@@ -121,6 +124,14 @@ static int check_unique(const struct user *user, const struct bytes *all, size_t
     return 0;
 }
 
+static int refuse_right(struct view right, struct why *why)
+{
+    if (right.size > COMMAND_KEY_MAX)
+        return why_set(why, ERR_INVALID, "unknown right, or a prefix of more than %d bytes: %.*s", COMMAND_KEY_MAX,
+                       (int)right.size, (const char *)right.data);
+    return why_set(why, ERR_INVALID, "unknown right %.*s", (int)right.size, (const char *)right.data);
+}
+
 /* Appends a permission for each right of "RIGHT[,RIGHT...]", until `all` overflows. */
 static int add_permissions(const struct user *user, struct view rights, struct bytes *all, struct why *why)
 {
@@ -129,8 +140,10 @@ static int add_permissions(const struct user *user, struct view rights, struct b
         struct permission g = {.user = *user};
 
         if (!parse_right(right, &g))
-            return why_set(why, ERR_INVALID, "unknown right %.*s", (int)right.size, (const char *)right.data);
+            return refuse_right(right, why);
         bytes_append(all, &g, sizeof g);
+        if (all->overflow)
+            free(g.prefix);
     }
     return 0;
 }
@@ -241,12 +254,44 @@ static bool is_unfit(const char *path)
 
 static int compare_permissions(const void *a, const void *b)
 {
-    return memcmp(a, b, sizeof(struct permission));
+    const struct permission *x = a, *y = b;
+    int order = memcmp(&x->user, &y->user, sizeof x->user);
+
+    if (order == 0)
+        order = view_compare(permission_prefix(x), permission_prefix(y));
+    return order != 0 ? order : (int)x->right - (int)y->right;
+}
+
+void users_file_clear(struct permissions *p)
+{
+    for (size_t i = 0; i < p->count; i++)
+        free(p->items[i].prefix);
+    free(p->items);
+    *p = (struct permissions){.count = 0};
+}
+
+_Static_assert(sizeof(struct user) == 96, "members of all releases hash the same bytes");
+
+/* Release 0.2.0 fills each prefix up with zeros, to the size of its longest key. */
+void users_file_encode(const struct permissions *p, struct bytes *out)
+{
+    static const uint8_t zeros[OLD_KEY_MAX];
+
+    for (const struct permission *g = p->items; g < p->items + p->count; g++) {
+        const uint8_t size_and_right[] = {(uint8_t)(g->prefix_size >> 8), (uint8_t)g->prefix_size, (uint8_t)g->right};
+
+        bytes_append(out, &g->user, sizeof g->user);
+        bytes_append(out, g->prefix, g->prefix_size);
+        if (g->prefix_size < sizeof zeros)
+            bytes_append(out, zeros, sizeof zeros - g->prefix_size);
+        bytes_append(out, size_and_right, sizeof size_and_right);
+    }
 }
 
 int users_file_read(const char *path, struct permissions *out, struct why *why)
 {
     struct bytes all = {.limit = PERMISSIONS_MAX * sizeof(struct permission)};
+    struct permissions read;
     FILE *file = NULL;
     int err = 0;
 
@@ -257,12 +302,13 @@ int users_file_read(const char *path, struct permissions *out, struct why *why)
         return why_set(why, err_from_errno(errno), "-users %s cannot be read: %s", path, strerror(errno));
     err = parse_lines(file, path, &all, why);
     fclose(file);
+    read = (struct permissions){.items = (struct permission *)all.data, .count = count_of(&all)};
     if (err != 0) {
-        bytes_clear(&all);
+        users_file_clear(&read);
         return err;
     }
-    CHECK(all.data != NULL);
-    qsort(all.data, count_of(&all), sizeof(struct permission), compare_permissions);
-    *out = (struct permissions){.items = (struct permission *)all.data, .count = count_of(&all)};
+    CHECK(read.items != NULL);
+    qsort(read.items, read.count, sizeof *read.items, compare_permissions);
+    *out = read;
     return 0;
 }

@@ -9,22 +9,16 @@
 #include "api_common/users.h"
 #include "base/bytes.h"
 #include "base/err.h"
-#include "wire/record.h"
 
-/* One right of one token.
- *
- * The layout is a format: members compare the hash of their sorted permissions, also with members
- * of other releases. So a permission consists of single bytes, and those that it does not use are
- * zero. */
+/* One right of one token. */
 struct permission {
     struct user user;
-    uint8_t prefix[COMMAND_KEY_MAX];
-    uint8_t prefix_size_high, prefix_size_low;
-    uint8_t right; /* enum right */
+    enum right right;
+    uint8_t *prefix; /* its own */
+    size_t prefix_size;
 };
-_Static_assert(sizeof(struct permission) == 579, "members of all releases hash the same bytes");
 
-/* Grants in the order of memcmp: by token, and those of one token by prefix. */
+/* By user, and those of one token by prefix. */
 struct permissions {
     struct permission *items;
     size_t count;
@@ -33,12 +27,16 @@ struct permissions {
 /* Empty: the permission is for all keys. */
 static inline struct view permission_prefix(const struct permission *g)
 {
-    return view_of(g->prefix, (size_t)g->prefix_size_high << 8 | g->prefix_size_low);
+    return view_of(g->prefix, g->prefix_size);
 }
 
-/* *out gets at least one permission; the caller frees its items. ERR_INVALID, or the error of
+/* *out gets at least one permission; the caller clears it. ERR_INVALID, or the error of
  * fopen. */
 int users_file_read(const char *path, struct permissions *out, struct why *why);
+void users_file_clear(struct permissions *p);
+/* Appends what they mean. The bytes are a format: members compare their hash, also with members of
+ * other releases. */
+void users_file_encode(const struct permissions *p, struct bytes *out);
 /* The word that the file has for a right. */
 const char *users_file_right_name(enum right right);
 

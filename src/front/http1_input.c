@@ -18,6 +18,8 @@
 #define HTTP2_PREFACE      "PRI * HTTP/2.0\r\n"
 #define EMPTY_LINE         "\r\n"
 
+_Static_assert(HTTP_HEAD_MAX_BYTES == 40960, "the error of take_head names the limit");
+
 /* ---- the head ---- */
 
 static void begin_request(struct client *c)
@@ -85,7 +87,7 @@ static void take_head(struct client *c)
     if (r->input.data[0] < 'A' || r->input.data[0] > 'Z') {
         refuse_head(c, 400, "a request begins with a method, such as GET");
     } else if (least_size > HTTP_HEAD_MAX_BYTES) {
-        refuse_head(c, 431, "the request line and headers are longer than 16384 bytes");
+        refuse_head(c, 431, "the request line and headers are longer than 40960 bytes");
     } else if (size != 0) {
         bytes_append(&r->head.text, r->input.data, size);
         bytes_consume(&r->input, size);

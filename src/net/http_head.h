@@ -11,7 +11,8 @@
 
 #include "base/bytes.h"
 
-#define HTTP_HEAD_MAX_BYTES 16384
+/* Room for two keys of which each byte is percent-encoded, and 16 KiB for the rest. */
+#define HTTP_HEAD_MAX_BYTES 40960
 
 /* The headers that raftd reads. It ignores all others. */
 enum http_header {

@@ -15,8 +15,9 @@
 
 #define LINE_MAX_BYTES (256u << 20) /* in a backup: the largest value, with each byte escaped */
 #define ESCAPED_MAX    6            /* bytes that a byte of a value takes */
-#define LINE_REST      4096         /* bytes of a line without its value */
 #define QUOTED_MAX     40           /* bytes of an unknown name that an error repeats */
+/* Bytes of a line without its value: the key, and all else. */
+#define LINE_REST (ESCAPED_MAX * COMMAND_KEY_MAX + 4096)
 
 #define NO_HEADER "it does not begin with {\"raftd_backup\":1}, as a backup does"
 #define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is cut off, so fetch it again"

@@ -129,7 +129,7 @@ START_TEST(too_many_headers_are_refused)
     close_client(c);
     c = connect_client(w);
     send_text(c, "GET /livez HTTP/1.1\r\nHost: x\r\nX: ");
-    for (unsigned i = 0; i < 2500; i++)
+    for (unsigned i = 0; i < 40960 / 8; i++)
         send_text(c, "yyyyyyyy");
     ck_assert_int_eq(receive(c, false)->status, 431);
     ck_assert(is_closed(c));

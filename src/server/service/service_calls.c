@@ -22,6 +22,7 @@
 #include "wire/txn.h"
 
 #define ROOM_PAUSE_US       2000u /* before another look whether there is space */
+#define SHORT_KEY_MAX       480u  /* a call has room for such a key, and allocates for a longer one */
 #define TXN_KEY_BYTES       4096u /* each key of a transaction may split a page */
 #define LEADERLESS_PAUSE_US (1000u * LEADERLESS_PAUSE_MS)
 #define READ_ELECTIONS      4u /* a read waits so many election timeouts for a leader */
@@ -66,7 +67,8 @@ struct service_call {
     uint64_t wait_revision; /* ... of the key from this revision */
     bool is_lease;          /* `key` is that of a lease */
     size_t key_size;
-    uint8_t key[RECORD_KEY_MAX];
+    uint8_t *long_key; /* NULL: the key is in `short_key` */
+    uint8_t short_key[SHORT_KEY_MAX];
 };
 
 struct service_call *service_call_new(void *owner)
@@ -84,8 +86,17 @@ void *service_call_owner(const struct service_call *c)
     return c->owner;
 }
 
+static void forget_key(struct service_call *c)
+{
+    free(c->long_key);
+    c->long_key = NULL;
+    c->key_size = 0;
+}
+
 void service_call_free(struct service_call *c)
 {
+    if (c != NULL)
+        forget_key(c);
     free(c);
 }
 
@@ -93,7 +104,7 @@ void service_call_free(struct service_call *c)
 
 static struct view key_of(const struct service_call *c)
 {
-    return view_of(c->key, c->key_size);
+    return view_of(c->long_key != NULL ? c->long_key : c->short_key, c->key_size);
 }
 
 static void prepare(struct service_call *c, enum call_kind kind, enum service_consistency consistency)
@@ -105,7 +116,7 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
     c->deadline_ms = SERVICE_DEADLINE_MS;
     c->wait_until = 0;
     c->is_lease = false;
-    c->key_size = 0;
+    forget_key(c);
     c->request.renews = kind == CALL_RENEW;
     c->request.of_key = kind != CALL_SCAN_BARRIER;
 }
@@ -113,8 +124,11 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
 static void copy_key(struct service_call *c, struct view key)
 {
     CHECK(key.size > 0);
-    CHECK(key.size <= sizeof c->key);
-    memcpy(c->key, key.data, key.size);
+    CHECK(key.size <= SERVICE_KEY_MAX);
+    if (key.size <= sizeof c->short_key)
+        memcpy(c->short_key, key.data, key.size);
+    else
+        c->long_key = memcpy(xmalloc(key.size), key.data, key.size);
     c->key_size = key.size;
 }
 
@@ -632,6 +646,7 @@ static void run(struct node *n, struct service_call *c, unsigned deadline_ms, st
         nanosleep(&(struct timespec){.tv_nsec = 1000 * (long)(c->resume_at_us - clock_now_us())}, NULL);
         try_again(n, c);
     }
+    forget_key(c);
 }
 
 void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r)
