@@ -82,9 +82,11 @@ libwire_a_SOURCES = \
 	src/wire/dump.c src/wire/dump.h \
 	src/wire/entry.c src/wire/entry.h \
 	src/wire/frame.c src/wire/frame.h \
+	src/wire/history.c src/wire/history.h \
 	src/wire/integrity.c src/wire/integrity.h \
 	src/wire/json_line.c src/wire/json_line.h \
 	src/wire/key.c src/wire/key.h \
+	src/wire/marks.c src/wire/marks.h \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \
 	src/wire/old_lease.c src/wire/old_lease.h \
@@ -118,6 +120,9 @@ libstore_a_SOURCES = \
 	src/store/kv_applying.c src/store/kv_applying.h src/store/kv_tables.h src/store/kv_txn.c src/store/kv_txn.h \
 	src/store/kv_decide.c \
 	src/store/kv_leases.c src/store/kv_leases.h \
+	src/store/kv_floor.c src/store/kv_floor.h src/store/kv_history.h src/store/kv_past.c src/store/kv_past.h \
+	src/store/kv_replay.c src/store/kv_undo.c src/store/kv_undo.h \
+	src/store/kv_rows.c \
 	src/store/kv_recent.c src/store/kv_recent.h \
 	src/store/kv_record.c \
 	src/store/kv_restore.c \

@@ -29,7 +29,7 @@ static inline int store_get(struct kv_store *s, struct view key, struct bytes *v
                             raft_index *applied)
 {
     struct record r = {.revision = 0};
-    struct kv_as_of as_of = {0, 0};
+    struct kv_as_of as_of = {0};
     int err = kv_store_get(s, key, value, &r, &as_of);
 
     *applied = as_of.applied;

@@ -175,8 +175,10 @@ static int leap(struct recovery *r, raft_index index, struct why *why)
         err = apply_log(r);
     p->applied = w.base;
     p->config_index = index;
-    if (p->store_revision != 0)
-        p->store_revision = index;
+    /* Clients may have seen changes that this member lacks, so no watch may go on from before. */
+    p->marks = kv_store_marks(r->kv);
+    marks_note_time(&p->marks, marks_have_history(&p->marks) ? clock_wall_ns() / 1000000 : 0, 0);
+    marks_note_restore(&p->marks, index);
     p->members = r->members;
     if (err == 0)
         err = log_store_write(r->log, &w);

@@ -65,7 +65,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->position.applied =
         (struct raft_pos){.index = new_cluster_first_index(last.index, r->order->above), .term = last.term + 1};
     r->position.config_index = r->position.applied.index;
-    r->position.store_revision = r->position.applied.index;
+    marks_restart(&r->position.marks, r->position.applied.index, clock_wall_ns() / 1000000);
     r->identity.joined = r->position.applied.index;
     members->count = 1;
     /* The first start sets its addresses. */

@@ -37,6 +37,8 @@ static bool steps_have_run(struct rpc *r)
     case COMMAND_FUTURE_REVISION:
         rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
         break;
+    case COMMAND_NO_ROOM: /* only an undo has this reason */
+        CHECK(false);
     }
     return false;
 }

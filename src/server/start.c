@@ -123,7 +123,9 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     s->store.published = position->applied.index;
     s->store.readable = position->applied.index;
     s->store.restoring = position->restoring;
-    s->changeover = (struct changeover){.done = position->store_revision != 0, .wait_ms = CHANGEOVER_WAIT_MS};
+    s->store.marks = position->marks;
+    s->store.trim_at = position->marks.dropped.bytes > 0 ? 0 : RAFT_NEVER;
+    s->changeover = (struct changeover){.done = position->marks.store_revision != 0, .wait_ms = CHANGEOVER_WAIT_MS};
     s->log.last_snapshot = state.base.index;
     change_lists_reset(s, position->applied.index);
     integrity_begin(s, position);

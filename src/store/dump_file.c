@@ -238,8 +238,9 @@ int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole
     struct dump_file *f = dump_file_new(path);
     int err = dump_file_open(f, NULL);
     struct reader *r = dump_file_reader(f);
+    struct history_row row;
     struct record record;
-    uint64_t size = 0; /* up to the end of the last valid record */
+    uint64_t size = 0; /* up to the end of the last valid row or record */
     bool valid = dump_read_header(r);
 
     while (valid && err == 0) {
@@ -247,7 +248,7 @@ int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole
         if (atomic_load(cancel))
             err = ERR_STOPPED;
         else
-            valid = reader_next(r, &record);
+            valid = dump_read_row(r, &row, &record) || reader_next(r, &record);
     }
     /* A file that ends early or in damage is no error: its transfer continues from there. */
     if (err == 0 && r->err != ERR_CORRUPT)

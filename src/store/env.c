@@ -349,15 +349,27 @@ int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_
 
 /* ---- sizes ---- */
 
+static uint64_t pages_of(MDB_txn *txn, MDB_dbi dbi)
+{
+    MDB_stat st;
+
+    if (mdb_stat(txn, dbi, &st) != 0)
+        return 0; /* the format lacks the table */
+    return st.ms_branch_pages + st.ms_leaf_pages + st.ms_overflow_pages;
+}
+
 uint64_t env_used(struct env *e, MDB_txn *txn)
 {
     uint64_t pages = META_PAGES;
-    MDB_stat st;
 
     for (MDB_dbi dbi = FREE_DBI; dbi < FIRST_DBI + e->options.table_count; dbi++)
-        if (mdb_stat(txn, dbi, &st) == 0) /* else the format lacks the table */
-            pages += st.ms_branch_pages + st.ms_leaf_pages + st.ms_overflow_pages;
+        pages += pages_of(txn, dbi);
     return pages * e->page_size;
+}
+
+uint64_t env_table_used(struct env *e, MDB_txn *txn, unsigned table)
+{
+    return pages_of(txn, env_table(e, table)) * e->page_size;
 }
 
 int env_sync(struct env *e)

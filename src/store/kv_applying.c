@@ -12,7 +12,14 @@
 
 bool kv_applying_is_changed_over(const struct kv_applying *a)
 {
-    return a->store_revision != 0;
+    return marks_format(a->marks) >= FORMAT_ATTRIBUTES;
+}
+
+int kv_applying_lacks(struct kv_applying *a, enum command_absence what)
+{
+    a->result->outcome = COMMAND_ABSENT;
+    a->result->absent = what;
+    return 0;
 }
 
 int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out)
@@ -40,18 +47,49 @@ static bool raises_revision(const struct record *changed)
     return !changed->is_lease || record_lease_id(changed->key) == OLD_LEASE_RAISING_ID;
 }
 
+static bool keeps_history(const struct kv_applying *a, const struct record *changed)
+{
+    if (!marks_have_history(a->marks) || a->tables->rows.append == NULL)
+        return false;
+    if (a->index < a->marks->first)
+        return false; /* an earlier change of this entry has found no room */
+    return !record_is_lease(changed);
+}
+
+static int append_row(struct kv_applying *a, const struct key_change *change, const struct record *old)
+{
+    const struct kv_rows *rows = &a->tables->rows;
+    struct history_row row = {.place = {a->index, change->number},
+                              .kind = change->kind,
+                              .key = change->record.key,
+                              .old.revision = old->revision,
+                              .origin = a->origin};
+
+    if (a->marks->kept.bytes + history_row_bytes(&row, old) > a->history_room) {
+        marks_restart(a->marks, a->index, a->origin.time_ms);
+        return 0;
+    }
+    history_count_row(a->marks, &row, old);
+    return rows->append(rows->context, &row, old);
+}
+
 static int write_change(struct kv_applying *a, enum key_event kind, const struct record *old, const struct record *next)
 {
     struct key_change change = {.kind = kind, .had_ttl = old->ttl_ms != 0, .record = *next};
+    int err = 0;
 
     CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
     change.keeps_revision = !raises_revision(next);
     if (kv_applying_is_changed_over(a) && !change.keeps_revision)
-        a->store_revision = a->index;
+        a->marks->store_revision = a->index;
 
     if (!next->is_lease)
         change.number = a->changed_keys++;
     note_previous(a, old, &change);
+    if (keeps_history(a, next))
+        err = append_row(a, &change, old);
+    if (err != 0)
+        return err;
 
     /* The change is listed first, because the write may overwrite the value of `old`. */
     changes_add(a->changes, &change, a->entry);

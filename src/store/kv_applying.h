@@ -15,7 +15,7 @@
 
 struct kv_applying {
     const struct kv_tables *tables;
-    raft_index store_revision; /* with the changes so far; 0: the store has format 3 */
+    struct marks *marks; /* with the changes so far */
     struct command_result *result;
     struct bytes *output; /* of a transaction (wire/txn_output.h); NULL: no client waits */
 
@@ -25,10 +25,15 @@ struct kv_applying {
     enum key_event deletion; /* KEY_DELETED, or KEY_EXPIRED */
     struct changes *changes;
     uint64_t changed_keys; /* by this entry so far, without leases */
+    struct origin origin;
+    uint64_t history_room; /* as in struct envelope */
 };
 
 /* Whether the store has format 4, in which records have attributes and the store a revision. */
 bool kv_applying_is_changed_over(const struct kv_applying *a);
+
+/* Makes the outcome COMMAND_ABSENT for that reason. That is no error, so it returns 0. */
+int kv_applying_lacks(struct kv_applying *a, enum command_absence what);
 
 /* As `find` of the tables, but an absent key is no error. *out is all zero then, and after an
  * error. */

@@ -3,7 +3,9 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "store/kv_applying.h"
+#include "store/kv_floor.h"
 #include "store/kv_txn.h"
+#include "store/kv_undo.h"
 
 /* A SET, SET_TTL or DELETE. */
 static int apply_one(struct kv_applying *a, const struct command *c)
@@ -57,35 +59,28 @@ static int apply_many(struct kv_applying *a, struct view records)
     return set_record(a, &pending);
 }
 
-/* Before the changeover no leader proposes a command of format 4. If one is in the log all the
- * same, it has no effect. */
-static int refuse_before_changeover(struct kv_applying *a)
-{
-    a->result->outcome = COMMAND_FAILED_CONDITION;
-    return 0;
-}
-
 static int apply(struct kv_applying *a, const struct command *c)
 {
     switch (c->op) {
     case COMMAND_SET:
+    case COMMAND_SET_TTL:
     case COMMAND_DELETE:
         return apply_one(a, c);
     case COMMAND_SET_MANY:
         return apply_many(a, c->value);
     case COMMAND_FORMAT:
-        if (!kv_applying_is_changed_over(a)) /* a second changeover has no effect */
-            a->store_revision = a->index;
+        if (c->format > marks_format(a->marks)) /* a second changeover has no effect */
+            marks_change_over(a->marks, (unsigned)c->format, a->index, c->envelope.origin.time_ms);
         return 0;
-    case COMMAND_SET_TTL:
-        if (!kv_applying_is_changed_over(a))
-            return refuse_before_changeover(a);
-        return apply_one(a, c);
     case COMMAND_TXN:
     case COMMAND_EXPIRE:
-        if (!kv_applying_is_changed_over(a))
-            return refuse_before_changeover(a);
         return kv_txn_apply(a, c->value);
+    case COMMAND_FLOOR:
+        return kv_floor_apply(a, c->floor);
+    case COMMAND_COMPACT:
+        return kv_floor_compact(a, c->floor);
+    case COMMAND_UNDO:
+        return kv_undo_apply(a, &c->undo);
     case COMMAND_RESTORE_BEGIN:
     case COMMAND_RESTORE_PART:
     case COMMAND_RESTORE_END:
@@ -95,27 +90,39 @@ static int apply(struct kv_applying *a, const struct command *c)
     return ERR_CORRUPT;
 }
 
+/* No leader proposes a command before the changeover to its format. If one is in the log all the
+ * same, it has no effect. */
+static bool comes_too_early(const struct kv_applying *a, const struct command *c)
+{
+    return c->op != COMMAND_FORMAT && command_format(a->entry) > marks_format(a->marks);
+}
+
 int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
-                     raft_index *store_revision, struct changes *changes, struct bytes *output,
-                     struct command_result *result)
+                     struct marks *marks, struct changes *changes, struct bytes *output, struct command_result *result)
 {
     struct kv_applying a = {
         .tables = tables,
-        .store_revision = *store_revision,
+        .marks = marks,
         .result = result,
         .output = output,
         .entry = e,
         .index = entry_pos(e).index,
         .deletion = c->op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED,
         .changes = changes,
+        .origin = c->envelope.origin,
+        .history_room = c->has_envelope ? c->envelope.history_room : UINT64_MAX,
     };
     int err = 0;
 
     CHECK(!command_is_restore(c));
     *result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = a.index};
-    err = apply(&a, c);
-    *store_revision = a.store_revision;
-    changes->store_revision = a.store_revision;
-    result->store_revision = a.store_revision;
+    command_note_time(c, marks);
+    a.origin.time_ms = marks->latest_ms;
+    if (comes_too_early(&a, c))
+        result->outcome = COMMAND_FAILED_CONDITION;
+    else
+        err = apply(&a, c);
+    changes->store_revision = marks->store_revision;
+    result->store_revision = marks->store_revision;
     return err;
 }

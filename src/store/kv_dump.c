@@ -23,6 +23,34 @@ void kv_dump_rest(uint64_t began, const atomic_bool *cancel)
 
 /* ---- to a file ---- */
 
+struct dumping {
+    struct dump_encoder encoder;
+    struct dump_file *file;
+    const atomic_bool *cancel;
+    uint64_t piece_began; /* ms */
+};
+
+static int write_full_piece(struct dumping *d)
+{
+    int err = 0;
+
+    if (d->encoder.out->size < DUMP_FILE_PIECE)
+        return 0;
+    err = dump_file_append(d->file, d->encoder.out, d->cancel);
+    if (err == 0)
+        kv_dump_rest(d->piece_began, d->cancel);
+    d->piece_began = clock_now_ms();
+    return err;
+}
+
+static int write_row(void *context, const struct history_row *row, const struct record *old)
+{
+    struct dumping *d = context;
+
+    dump_encode_row(&d->encoder, row, old);
+    return write_full_piece(d);
+}
+
 /* Replaces *r, which is all zero at first, by the record that follows it: the keys, then the
  * leases. */
 static int next_record(struct kv_read_txn *t, struct record *r)
@@ -35,30 +63,24 @@ static int next_record(struct kv_read_txn *t, struct record *r)
     return err == ERR_NOT_FOUND ? kv_read_txn_next_lease(t, view_of(NULL, 0), r) : err;
 }
 
-static int write_records(struct dump_encoder *e, struct kv_read_txn *t, struct dump_file *file,
-                         const atomic_bool *cancel)
+static int write_records(struct dumping *d, struct kv_read_txn *t)
 {
-    uint64_t began = clock_now_ms();
     struct record record = {.revision = 0};
     int err = kv_read_txn_seek(t, view_of(NULL, 0), false);
 
     while (err == 0) {
         err = next_record(t, &record);
-        if (err != 0)
-            break;
-        dump_encode_record(e, &record);
-        if (e->out->size < DUMP_FILE_PIECE)
-            continue;
-        err = dump_file_append(file, e->out, cancel);
+        if (err == ERR_NOT_FOUND)
+            return 0;
         if (err != 0)
             return err;
-        kv_dump_rest(began, cancel);
-        began = clock_now_ms();
+        dump_encode_record(&d->encoder, &record);
+        err = write_full_piece(d);
     }
-    return err == ERR_NOT_FOUND ? 0 : err;
+    return err;
 }
 
-/* A snapshot has the records of a restore in progress, and a backup has not. */
+/* A snapshot has the history and the records of a restore in progress, and a backup has not. */
 enum dump_kind { DUMP_OF_SNAPSHOT, DUMP_OF_BACKUP };
 
 /* Closes the read transaction as soon as the last record is encoded. */
@@ -69,7 +91,7 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     struct kv_read_txn *t = NULL;
     struct kv_position p = {0};
     struct dump_header *h = NULL;
-    struct dump_encoder e;
+    struct dumping d = {.file = file, .cancel = cancel, .piece_began = clock_now_ms()};
     uint64_t sum = 0;
     int err = kv_read_txn_open(s, &t);
 
@@ -83,13 +105,18 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     h->cluster = cluster;
     h->position = p.applied;
     h->config_index = p.config_index;
-    h->store_revision = p.store_revision;
+    h->marks = p.marks;
+    if (kind == DUMP_OF_BACKUP)
+        marks_note_restore(&h->marks, p.marks.store_revision);
     h->members = p.members;
     h->restoring = kind == DUMP_OF_SNAPSHOT ? t->state.restoring.begin : 0;
-    e = dump_encode_header(h, &piece);
-    err = write_records(&e, t, file, cancel);
+    d.encoder = dump_encode_header(h, &piece);
+    if (kind == DUMP_OF_SNAPSHOT)
+        err = kv_rows_visit_all(t, write_row, &d);
+    if (err == 0)
+        err = write_records(&d, t);
     /* A store whose content does not match its hash is not given to other members. */
-    if (err == 0 && e.hash != p.hash)
+    if (err == 0 && d.encoder.hash + content_marks_hash(&p.marks) != p.hash)
         err = ERR_CORRUPT;
     /* With the records of a restore in progress, a member that gets the snapshot continues it. */
     if (err == 0 && h->restoring != 0) {
@@ -97,12 +124,12 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
             .store = t->store, .reader = t->reader, .table = kv_staging_table(&t->state.restoring)};
 
         kv_cursors_open(&staged.cursors, s->env, t->reader->txn, staged.table);
-        dump_encode_staged(&e);
-        err = write_records(&e, &staged, file, cancel);
+        dump_encode_staged(&d.encoder);
+        err = write_records(&d, &staged);
         kv_cursors_close(&staged.cursors);
     }
     kv_read_txn_close(t);
-    sum = dump_encode_end(&e);
+    sum = dump_encode_end(&d.encoder);
     if (err == 0)
         err = dump_file_append(file, &piece, cancel);
     if (err == 0)
@@ -146,7 +173,7 @@ static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_posit
     int err = 0;
 
     state->applied = p->applied;
-    state->store_revision = p->store_revision;
+    state->marks = p->marks;
     state->config = content_config_hash(p->config_index, &p->members);
     err = kv_put_state(s, txn, state);
     members_encode(&p->members, &members);
@@ -165,7 +192,7 @@ struct loading {
     const struct kv_position *as; /* position and members that the store will have */
     struct env *fresh;            /* the shadow environment being filled */
     struct kv_state state;
-    uint64_t used; /* bytes, once all is loaded */
+    struct kv_usage usage; /* once all is loaded */
 };
 
 static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cursors *partial, const struct record *r)
@@ -179,6 +206,25 @@ static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cur
     if (r->is_lease)
         return env_error(l->fresh, kv_leases_append(&leases, r, sum));
     return kv_record_append(r->staged ? partial : live, r, sum);
+}
+
+/* Loads the rows of the history up to the offset `end` of the file. A store that is made from a
+ * backup begins without history, so it passes over those of a snapshot. */
+static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
+{
+    struct kv_row_writer writer = {.cursor = NULL};
+    const struct kv_row_sink sink = {l->fresh, txn, &writer, &l->state.stream_end};
+    struct history_row row;
+    struct record old;
+    int err = 0;
+
+    if (l->as->marks.kept.bytes == 0)
+        return 0;
+    while (err == 0 && l->r->offset < end && dump_read_row(l->r, &row, &old))
+        err = kv_rows_append(sink, &row, &old, content_record_hash(&old));
+    if (err == 0)
+        err = l->r->err;
+    return err == 0 ? kv_rows_flush(sink) : err;
 }
 
 /* Loads records up to the end of a piece of the file, in one transaction. The last transaction also
@@ -195,8 +241,10 @@ static int load_piece(struct loading *l)
         return err;
     kv_cursors_open(&live, l->fresh, txn, TABLE_1);
     kv_cursors_open(&partial, l->fresh, txn, TABLE_2);
-    if (l->r->count == 0 && l->as->store_revision != 0)
-        err = env_put_format(l->fresh, txn, KV_STORE_FORMAT);
+    if (l->r->count == 0)
+        err = env_put_format(l->fresh, txn, marks_format(&l->as->marks));
+    if (err == 0)
+        err = load_rows(l, txn, end);
     while (err == 0 && !l->r->ended && l->r->offset < end) {
         if (reader_next(l->r, &record))
             err = load_record(l, &live, &partial, &record);
@@ -207,7 +255,7 @@ static int load_piece(struct loading *l)
     kv_cursors_close(&partial);
     if (err == 0 && l->r->ended)
         err = put_installed(l->store, txn, l->as, &l->state);
-    l->used = env_used(l->fresh, txn);
+    l->usage = kv_usage_of(l->fresh, txn);
     return env_write_end(l->fresh, txn, err);
 }
 
@@ -242,14 +290,16 @@ static int replace(struct loading *l)
     l->state.restoring = (struct kv_restoring){.live = TABLE_1, .begin = l->r->header.restoring};
     if (err == 0)
         err = load_all(l);
-    if (err == 0)
+    if (err == 0) {
+        kv_note_floor(s, l->state.marks.floor);
         err = env_swap(s->env, l->fresh);
+    }
     env_discard_shadow(s->env, l->fresh);
     if (err != 0)
         return err;
     s->state = l->state;
-    s->committed = l->used;
-    atomic_store(&s->used, l->used);
+    s->has_trash = false;
+    kv_note_committed(s, l->usage);
     kv_recent_restart(s->recent, s->state.applied.index);
     kv_update_free_space(s);
     return atomic_load(&s->quarantined) ? kv_store_end_quarantine(s) : 0;
@@ -267,10 +317,8 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
     if (err == 0 && h->cluster != cluster)
         err = ERR_INVALID;
     if (err == 0) {
-        const struct kv_position as = {.applied = h->position,
-                                       .config_index = h->config_index,
-                                       .members = h->members,
-                                       .store_revision = h->store_revision};
+        const struct kv_position as = {
+            .applied = h->position, .config_index = h->config_index, .members = h->members, .marks = h->marks};
 
         err = replace(&(struct loading){.store = s, .r = r, .cancel = cancel, .as = &as});
     }
@@ -295,5 +343,6 @@ int kv_store_move(struct kv_store *s, const struct kv_position *as)
 
     if (err == 0)
         err = env_write_end(s->env, txn, put_installed(s, txn, as, &s->state));
+    s->has_trash = marks_have_history(&as->marks);
     return err == 0 ? env_sync(s->env) : err;
 }

@@ -12,7 +12,7 @@
 
 /* Which table is live is in struct kv_restoring. Table T has the index LEASES + T (kv_record.c).
  * Each of these four has the tails of its long keys in the table that is TAILS further on. */
-enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2 };
+enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2, HISTORY_ROWS = TAILS + 4, HISTORY_RECORDS };
 extern const struct env_options kv_env_options; /* sizes excepted */
 
 #define INDEX_SIZE  8u
@@ -29,15 +29,38 @@ struct kv_restoring {
 /* The store as of one entry, besides its records and members. */
 struct kv_state {
     struct raft_pos applied;
-    uint64_t records, config;  /* its hash is the sum of these two (kv_record.c) */
-    raft_index store_revision; /* as in struct kv_position */
+    uint64_t records, config; /* its hash is the sum of these two and that of the marks */
+    struct marks marks;
     struct kv_restoring restoring;
+    uint64_t stream_end; /* of the history's old records (kv_rows.c) */
+};
+
+static inline uint64_t kv_state_hash(const struct kv_state *state)
+{
+    return state->records + state->config + content_marks_hash(&state->marks);
+}
+
+/* Reads the rows of the history in one transaction (kv_rows.c). All zero: it has not begun. */
+struct kv_row_reader {
+    MDB_cursor *cursor;
+    bool is_at_row;
+    struct history_place at; /* the place of that row */
+};
+
+/* Appends them in a write transaction. All zero: it has not begun. */
+#define KV_PIECE_BYTES 4080u /* of the stream of old records; a page has room for that many */
+struct kv_row_writer {
+    MDB_cursor *cursor;
+    uint64_t rows, pieces; /* that it has added */
+    /* The last piece of the stream, while it is not full. */
+    bool has_piece;
+    uint8_t piece[KV_PIECE_BYTES];
 };
 
 /* Whether the store has format 4, in which records have attributes and each table has an index. */
 static inline bool kv_is_changed_over(const struct kv_state *state)
 {
-    return state->store_revision != 0;
+    return marks_format(&state->marks) >= FORMAT_ATTRIBUTES;
 }
 
 /* A table of keys and its index of leases, in one transaction. */
@@ -53,6 +76,12 @@ struct kv_read_txn {
     unsigned table; /* the table that it reads */
     bool waiting;   /* the cursor is at the pair that kv_read_txn_next returns next */
     bool at_end;
+
+    /* kv_read_txn_tables */
+    struct kv_tables tables;
+    struct kv_row_reader rows;
+    struct budget *budget;
+    uint64_t only_lease; /* ranges have only the keys of this lease; 0: they have all keys */
 };
 
 struct kv_store {
@@ -70,12 +99,19 @@ struct kv_store {
         bool grows;            /* a set or a restore has added data */
         uint64_t bytes;        /* of the records that were set */
         uint64_t changes;      /* records that were set or deleted */
-    } open;                    /* the open transaction; for the applier only */
-    struct kv_recent *recent;  /* its changes, for kv_store_get */
-    atomic_ullong steps;       /* kv_store_steps */
-    atomic_ullong used;        /* bytes, including the open transaction */
-    uint64_t committed;        /* the same without it; for the applier only */
-    atomic_ullong disk_free;   /* bytes, at the time disk_looked_at (clock_now_ms) */
+        struct kv_row_reader row_reader;
+        struct kv_row_writer row_writer;
+    } open;                   /* the open transaction; for the applier only */
+    struct kv_recent *recent; /* its changes, for kv_store_get */
+    atomic_ullong steps;      /* kv_store_steps */
+    atomic_ullong used;       /* bytes, including the open transaction */
+    uint64_t committed;       /* the same without it; for the applier only */
+    /* The same two for the history, which those leave out. */
+    atomic_ullong history_used;
+    uint64_t history_committed;
+    bool has_trash;          /* kv_store_has_trash */
+    atomic_ullong floor;     /* the highest that an applied entry has set, for struct kv_as_of */
+    atomic_ullong disk_free; /* bytes, at the time disk_looked_at (clock_now_ms) */
     atomic_ullong disk_looked_at;
     /* As of the last commit: bytes of the file that LMDB uses, by how many more it may grow under
      * the limit on the size of files (UINT64_MAX: no limit), and, where these are few, its longest
@@ -88,6 +124,13 @@ struct kv_store {
 static inline void kv_count_step(struct kv_store *s)
 {
     atomic_fetch_add_explicit(&s->steps, 1, memory_order_relaxed);
+}
+
+/* For the applier, before readers can see the store with that floor. */
+static inline void kv_note_floor(struct kv_store *s, raft_index floor)
+{
+    if (floor > atomic_load(&s->floor))
+        atomic_store(&s->floor, floor);
 }
 
 /* The leases that belong to that table of keys, in the open transaction. */
@@ -107,6 +150,12 @@ int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum
 /* Writes the value of a record under that key of LMDB, with flags of mdb_cursor_put, and adds its
  * hash to *sum. Returns LMDB's code. */
 int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum);
+/* The bytes of a stored value before those of the client. */
+struct kv_head {
+    uint8_t bytes[RECORD_HEAD + RECORD_EXTENSION_SIZE];
+    size_t size;
+};
+void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out);
 /* Reads a record without verifying its hash. ERR_CORRUPT: too short. */
 int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
 /* ERR_CORRUPT if a record that was read so is damaged. */
@@ -117,6 +166,29 @@ int kv_record_split(struct view key, const MDB_val *data, struct record *out);
  * next use of the index. */
 int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key);
 struct kv_tables kv_record_tables(struct kv_store *s); /* of the open transaction */
+
+/* ---- kv_rows.c ---- */
+
+struct kv_rows kv_rows_of_store(struct kv_store *s); /* of the open transaction */
+struct kv_rows kv_rows_of_read_txn(struct kv_read_txn *t);
+/* A write transaction that appends rows, of the store or of its shadow. */
+struct kv_row_sink {
+    struct env *env;
+    MDB_txn *txn;
+    struct kv_row_writer *writer;
+    uint64_t *stream_end;
+};
+/* As `append` of struct kv_rows. `old_hash` is the one that is stored with the old record. */
+int kv_rows_append(struct kv_row_sink sink, const struct history_row *row, const struct record *old, uint64_t old_hash);
+int kv_rows_flush(struct kv_row_sink sink); /* before the transaction commits */
+/* Flushes the rows of the open transaction, and deletes some of those below the floor. *has_more:
+ * others are left. */
+int kv_rows_finish(struct kv_store *s, bool *has_more);
+/* Shows each row from the floor on, with its old record, until `visit` returns an error.
+ * ERR_CORRUPT: one is damaged, or they do not add up to the marks. */
+typedef int kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
+int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);
+uint64_t kv_rows_used(struct env *e, MDB_txn *txn); /* bytes of both tables */
 
 /* ---- kv_restore.c ---- */
 
@@ -142,6 +214,13 @@ struct kv_quarantine {
 int kv_quarantine_read(const char *path, struct kv_quarantine *out);
 
 /* ---- kv_store.c: records besides the key-value pairs, as of a transaction ---- */
+
+/* Bytes of the pages in use. */
+struct kv_usage {
+    uint64_t data, history;
+};
+struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn);
+void kv_note_committed(struct kv_store *s, struct kv_usage usage); /* for the applier only */
 
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out); /* without `config` */
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out);

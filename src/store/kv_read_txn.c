@@ -34,6 +34,7 @@ void kv_read_txn_close(struct kv_read_txn *t)
     if (t == NULL)
         return;
     kv_cursors_close(&t->cursors);
+    mdb_cursor_close(t->rows.cursor); /* NULL is fine */
     env_read_end(t->store->env, t->reader);
 }
 
@@ -44,7 +45,12 @@ raft_index kv_read_txn_applied(const struct kv_read_txn *t)
 
 raft_index kv_read_txn_store_revision(const struct kv_read_txn *t)
 {
-    return t->state.store_revision;
+    return t->state.marks.store_revision;
+}
+
+const struct marks *kv_read_txn_marks(const struct kv_read_txn *t)
+{
+    return &t->state.marks;
 }
 
 uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t)
@@ -188,52 +194,46 @@ int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct reco
 
 #define FIND_WORK 512u /* finding a record takes as long as checking some hundred bytes of it */
 
-struct reading {
-    struct kv_read_txn *txn;
-    uint64_t lease; /* ranges have only the keys of this lease; 0: they have all keys */
-    struct budget *budget;
-};
-
-static int find_record(const struct reading *r, struct view key, unsigned flags, struct record *out)
+static int find_record(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
 {
     if ((flags & KV_FIND_LEASE) != 0)
-        return find_lease(r->txn, key, flags, out);
+        return find_lease(t, key, flags, out);
     if ((flags & KV_FIND_FROM) == 0)
-        return kv_read_txn_get(r->txn, key, out);
-    if (r->lease != 0)
-        return find_leased(r->txn, r->lease, key, out);
+        return kv_read_txn_get(t, key, out);
+    if (t->only_lease != 0)
+        return find_leased(t, t->only_lease, key, out);
     if ((flags & KV_FIND_NEXT) == 0) {
-        int err = kv_read_txn_seek(r->txn, key, false);
+        int err = kv_read_txn_seek(t, key, false);
 
         if (err != 0)
             return err;
     }
-    return kv_read_txn_next(r->txn, out);
+    return kv_read_txn_next(t, out);
 }
 
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
-    const struct reading *r = context;
-    const int err = find_record(r, key, flags, out);
+    struct kv_read_txn *t = context;
+    const int err = find_record(t, key, flags, out);
 
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
-    if (!budget_spend(r->budget, FIND_WORK + (err == 0 ? out->value.size : 0)))
+    if (t->budget != NULL && !budget_spend(t->budget, FIND_WORK + (err == 0 ? out->value.size : 0)))
         return ERR_TIMEOUT;
     return err;
 }
 
-static int run_steps(struct reading reading, struct view steps, struct bytes *output, struct command_result *result)
+const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget *budget)
 {
-    const struct kv_tables tables = {.context = &reading, .find = find};
-
-    return kv_txn_read(&tables, steps, reading.txn->state.store_revision, output, result);
+    t->budget = budget;
+    t->tables = (struct kv_tables){.context = t, .find = find, .rows = kv_rows_of_read_txn(t)};
+    return &t->tables;
 }
 
 int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
                     struct command_result *result)
 {
-    return run_steps((struct reading){.txn = t, .budget = budget}, steps, output, result);
+    return kv_txn_read(kv_read_txn_tables(t, budget), steps, &t->state.marks, output, result);
 }
 
 int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
@@ -244,7 +244,9 @@ int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *bud
 
     CHECK(lease != 0);
     txn_append(&steps, &(struct txn_step){.kind = TXN_READ, .end = TXN_END_OF_KEYS, .limit = TXN_NO_LIMIT});
-    err = run_steps((struct reading){.txn = t, .lease = lease, .budget = budget}, bytes_view(&steps), output, result);
+    t->only_lease = lease;
+    err = kv_read_txn_run(t, bytes_view(&steps), budget, output, result);
+    t->only_lease = 0;
     bytes_clear(&steps);
     return err;
 }
@@ -265,7 +267,8 @@ raft_index kv_store_readable(const struct kv_store *s)
 static void include_committed(const struct kv_read_txn *t, struct kv_as_of *as_of)
 {
     as_of->applied = MAX(as_of->applied, t->state.applied.index);
-    as_of->store_revision = MAX(as_of->store_revision, t->state.store_revision);
+    as_of->store_revision = MAX(as_of->store_revision, t->state.marks.store_revision);
+    as_of->floor = atomic_load(&t->store->floor);
 }
 
 int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
@@ -305,8 +308,10 @@ static int get_newest(struct kv_store *s, struct record_name name, struct bytes 
 
     /* A recent change of a key is later than all committed ones, so the list knows the store's
      * revision. With the change of a lease alone, that revision may be a committed one. */
-    if (is_recent && !name.is_lease)
+    if (is_recent && !name.is_lease) {
+        as_of->floor = atomic_load(&s->floor);
         return record_exists(out) ? 0 : ERR_NOT_FOUND;
+    }
     err = kv_read_txn_open(s, &t);
     if (err != 0)
         return err;

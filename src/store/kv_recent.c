@@ -178,7 +178,7 @@ struct kv_as_of kv_recent_as_of(struct kv_recent *r)
     struct kv_as_of as_of;
 
     pthread_mutex_lock(&r->lock);
-    as_of = (struct kv_as_of){r->upto, r->store_revision};
+    as_of = (struct kv_as_of){.applied = r->upto, .store_revision = r->store_revision};
     pthread_mutex_unlock(&r->lock);
     return as_of;
 }
@@ -203,7 +203,7 @@ bool kv_recent_find(struct kv_recent *r, struct record_name name, struct bytes *
         out->key = name.key;
         out->value = bytes_view(value);
     }
-    *as_of = (struct kv_as_of){r->upto, r->store_revision};
+    *as_of = (struct kv_as_of){.applied = r->upto, .store_revision = r->store_revision};
     pthread_mutex_unlock(&r->lock);
     return item != NULL;
 }

@@ -106,23 +106,17 @@ int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from
 
 /* ---- records ---- */
 
-/* The bytes of a stored value before those of the client. */
-struct head {
-    uint8_t bytes[RECORD_HEAD + RECORD_EXTENSION_SIZE];
-    size_t size;
-};
-
-static void encode_head(const struct record *r, struct head *out)
+void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out)
 {
     const uint64_t encoded = record_encode(r, out->bytes + RECORD_HEAD);
 
     codec_put_u64(out->bytes, encoded);
-    codec_put_u64(out->bytes + HASH_AT, content_record_hash(r));
+    codec_put_u64(out->bytes + HASH_AT, hash);
     out->size = RECORD_HEAD + record_extension_size(encoded);
 }
 
 /* Returns the hash of the record. */
-static uint64_t fill(uint8_t *room, const struct head *head, struct view value)
+static uint64_t fill(uint8_t *room, const struct kv_head *head, struct view value)
 {
     memcpy(room, head->bytes, head->size);
     if (value.size > 0)
@@ -132,11 +126,11 @@ static uint64_t fill(uint8_t *room, const struct head *head, struct view value)
 
 int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum)
 {
-    struct head head;
+    struct kv_head head;
     MDB_val data;
     int rc = 0;
 
-    encode_head(r, &head);
+    kv_record_encode_head(r, content_record_hash(r), &head);
     data = (MDB_val){.mv_size = head.size + r->value.size};
     rc = mdb_cursor_put(c, &key, &data, flags | MDB_RESERVE);
     if (rc == 0)
@@ -149,10 +143,10 @@ static int put_key(struct key_cursor *c, int (*reserve)(struct key_cursor *, str
                    const struct record *r, uint64_t *sum)
 {
     uint8_t *room = NULL;
-    struct head head;
+    struct kv_head head;
     int err = 0;
 
-    encode_head(r, &head);
+    kv_record_encode_head(r, content_record_hash(r), &head);
     err = reserve(c, r->key, head.size + r->value.size, &room);
     if (err == 0)
         *sum += fill(room, &head, r->value);
@@ -279,5 +273,5 @@ static int write_change(void *context, const struct key_change *change)
 
 struct kv_tables kv_record_tables(struct kv_store *s)
 {
-    return (struct kv_tables){s, find, find_leased, write_change};
+    return (struct kv_tables){s, find, find_leased, write_change, kv_rows_of_store(s)};
 }

@@ -7,7 +7,9 @@
  * Records: "position" u64 index and u64 term of the last entry
  * applied, u64 sum of the hashes of all records, from format 4 on u64 revision of the store;
  * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
- * u64 index of the snapshot loaded last; "restoring" see kv_restore.c.
+ * u64 index of the snapshot loaded last; "restoring" see kv_restore.c. Format 5 adds the tables of
+ * the history (kv_rows.c), and the record "history": the marks (wire/marks.h), u64 bytes and u64
+ * sum of the dropped rows, u64 end of the stream of old records.
  *
  * The address space is many times larger. A value of several pages needs adjacent pages; the end of
  * the file has some even if the free pages are scattered, so a committed entry can always be
@@ -51,7 +53,7 @@ const struct env_options kv_env_options = {
     .oldest = KV_STORE_OLDEST,
     .newest = KV_STORE_FORMAT,
     .flags = MDB_NOMETASYNC, /* after a power cut the log is applied again */
-    .table_count = 8,
+    .table_count = 10,
     .tables =
         {
             {"map", 0, 3},
@@ -62,8 +64,46 @@ const struct env_options kv_env_options = {
             {"map.2.tails", 0, 5},
             {"leases.tails", 0, 5},
             {"leases.2.tails", 0, 5},
+            {"history.rows", 0, 5},
+            {"history.records", 0, 5},
         },
 };
+
+#define HISTORY_STATE_SIZE (MARKS_HISTORY_SIZE + 3 * 8)
+
+static void walk_history_state(struct codec *c, struct kv_state *state)
+{
+    marks_walk_history(c, &state->marks);
+    codec_u64(c, &state->marks.dropped.bytes);
+    codec_u64(c, &state->marks.dropped.sum);
+    codec_u64(c, &state->stream_end);
+}
+
+static int read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state *state)
+{
+    struct view value;
+    struct codec c;
+    int err = env_meta_get(s->env, txn, "history", &value);
+
+    if (err != 0)
+        return err == ERR_NOT_FOUND ? 0 : err; /* an older format has none */
+    c = codec_decoder(value);
+    walk_history_state(&c, state);
+    return codec_finish(&c) == 0 ? 0 : ERR_CORRUPT;
+}
+
+static int put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state state)
+{
+    struct bytes value = {.limit = HISTORY_STATE_SIZE};
+    struct codec c = codec_encoder(&value);
+    int err = 0;
+
+    walk_history_state(&c, &state);
+    CHECK(!value.overflow);
+    err = env_meta_put(s->env, txn, "history", bytes_view(&value));
+    bytes_clear(&value);
+    return err;
+}
 
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 {
@@ -77,10 +117,32 @@ int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
     *out = (struct kv_state){
         .applied = {p[APPLIED_INDEX], p[APPLIED_TERM]},
         .records = p[RECORDS_HASH],
-        .store_revision = p[STORE_REVISION],
+        .marks.store_revision = p[STORE_REVISION],
         .restoring = {(unsigned)r[LIVE_TABLE], r[RESTORE_BEGIN], r[STAGED_COUNT], r[STAGED_HASH]},
     };
+    if (err == 0)
+        err = read_history_state(s, txn, out);
     return r[LIVE_TABLE] > TABLE_2 ? ERR_CORRUPT : err;
+}
+
+struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn)
+{
+    const uint64_t history = kv_rows_used(e, txn);
+
+    return (struct kv_usage){.data = env_used(e, txn) - history, .history = history};
+}
+
+static void note_used(struct kv_store *s, struct kv_usage usage)
+{
+    atomic_store(&s->used, usage.data);
+    atomic_store(&s->history_used, usage.history);
+}
+
+void kv_note_committed(struct kv_store *s, struct kv_usage usage)
+{
+    s->committed = usage.data;
+    s->history_committed = usage.history;
+    note_used(s, usage);
 }
 
 static int load(struct kv_store *s)
@@ -93,9 +155,10 @@ static int load(struct kv_store *s)
         err = kv_read_position(s, t->reader->txn, &position);
     if (err == 0) {
         s->state = t->state;
-        s->state.config = position.hash - s->state.records;
-        s->committed = env_used(s->env, t->reader->txn);
-        atomic_store(&s->used, s->committed);
+        s->state.config = content_config_hash(position.config_index, &position.members);
+        kv_note_committed(s, kv_usage_of(s->env, t->reader->txn));
+        kv_note_floor(s, s->state.marks.floor);
+        s->has_trash = s->state.marks.dropped.bytes > 0; /* the first commit finds out */
     }
     kv_read_txn_close(t);
     kv_update_free_space(s);
@@ -166,8 +229,7 @@ int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
     raft_index installed = 0;
     int err = kv_read_state(s, txn, &state);
 
-    *out = (struct kv_position){
-        .applied = state.applied, .store_revision = state.store_revision, .restoring = state.restoring.begin};
+    *out = (struct kv_position){.applied = state.applied, .marks = state.marks, .restoring = state.restoring.begin};
     if (err == 0)
         err = env_numbers_get(s->env, txn, "installed", &installed, 1);
     if (err == 0)
@@ -180,7 +242,8 @@ int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
             return ERR_CORRUPT;
     }
     out->installed = installed != 0 && installed == out->applied.index;
-    out->hash = state.records + content_config_hash(out->config_index, &out->members);
+    state.config = content_config_hash(out->config_index, &out->members);
+    out->hash = kv_state_hash(&state);
     return err == ERR_NOT_FOUND ? 0 : err; /* there is no configuration yet */
 }
 
@@ -223,11 +286,11 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
             changes->unlisted = entry_pos(e).index;
         return err;
     }
-    if (c.op == COMMAND_FORMAT)
+    if (c.op == COMMAND_FORMAT && c.format > marks_format(&s->open.state.marks))
         err = env_put_format(s->env, s->open.txn, c.format);
     if (err != 0)
         return err;
-    return kv_command_apply(&tables, e, &c, &s->open.state.store_revision, changes, output, result);
+    return kv_command_apply(&tables, e, &c, &s->open.state.marks, changes, output, result);
 }
 
 static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
@@ -244,7 +307,7 @@ int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
     const struct kv_restoring *r = &state->restoring, *was = &s->state.restoring;
     const uint64_t position[POSITION_NUMBERS] = {state->applied.index, state->applied.term, state->records,
-                                                 state->store_revision};
+                                                 state->marks.store_revision};
     const uint64_t restoring[RESTORING_NUMBERS] = {r->live, r->begin, r->count, r->sum};
     /* Outside a restore the record "restoring" stays as it is, and need not be written. */
     const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
@@ -253,6 +316,8 @@ int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 
     if (err == 0 && restores)
         err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);
+    if (err == 0 && marks_have_history(&state->marks))
+        err = put_history_state(s, txn, *state);
     return err;
 }
 
@@ -295,16 +360,20 @@ static int open_begin(struct kv_store *s)
 
 static int commit(struct kv_store *s)
 {
-    int err = kv_put_state(s, s->open.txn, &s->open.state);
-    const uint64_t used = env_used(s->env, s->open.txn);
+    bool has_trash = false;
+    int err = kv_rows_finish(s, &has_trash);
+    struct kv_usage usage;
 
+    if (err == 0)
+        err = kv_put_state(s, s->open.txn, &s->open.state);
+    usage = kv_usage_of(s->env, s->open.txn);
     FAILPOINT("store-ready");
     err = open_end(s, err);
     FAILPOINT("store-committed");
     if (err != 0)
         return err;
-    s->committed = used;
-    atomic_store(&s->used, used);
+    s->has_trash = has_trash;
+    kv_note_committed(s, usage);
     kv_recent_committed(s->recent, s->state.applied.index);
     return 0;
 }
@@ -351,7 +420,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
                        struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct changes *list = NULL;
-    uint64_t used = 0;
+    struct kv_usage usage = {0, 0};
     int err = s->open.txn == NULL ? open_begin(s) : 0;
 
     CHECK(count > 0);
@@ -364,15 +433,16 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
 
         err = apply_entry(s, entries[i], list, output, &results[i]);
         if (hashes != NULL)
-            hashes[i] = s->open.state.records + s->open.state.config;
+            hashes[i] = kv_state_hash(&s->open.state);
     }
     if (err == 0) {
-        used = env_used(s->env, s->open.txn); /* small records take far more than their entries */
-        if (has_grown_too_far(s, used))
+        usage = kv_usage_of(s->env, s->open.txn); /* small records take far more than entries */
+        if (has_grown_too_far(s, usage.data))
             err = ERR_NO_SPACE;
     }
     if (err == 0) {
-        atomic_store(&s->used, used);
+        note_used(s, usage);
+        kv_note_floor(s, s->open.state.marks.floor);
         list->last = s->open.state.applied.index;
         kv_recent_add(s->recent, entries, list, 0);
         if (changes != NULL)
@@ -414,23 +484,40 @@ static void plan_flush(struct kv_store *s)
     }
 }
 
+struct marks kv_store_marks(const struct kv_store *s)
+{
+    return s->open.txn != NULL ? s->open.state.marks : s->state.marks;
+}
+
+bool kv_store_has_trash(const struct kv_store *s)
+{
+    return s->has_trash;
+}
+
+static uint64_t all_committed(const struct kv_store *s)
+{
+    return s->committed + s->history_committed;
+}
+
 int kv_store_commit(struct kv_store *s)
 {
-    const uint64_t before = s->committed;
+    const uint64_t before = all_committed(s);
     int err = 0;
 
+    if (s->open.txn == NULL && s->has_trash)
+        err = open_begin(s);
     if (s->open.txn == NULL)
-        return 0;
+        return err;
     env_work_begin(s->env);
     plan_flush(s);
     err = commit(s);
     file_flush = (struct file_flush){.size = 0};
-    if (err == 0 && (s->committed + EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
+    if (err == 0 && (all_committed(s) + EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
         (void)commit_empty(s); /* the commit is valid in any case */
     /* also after ERR_NO_SPACE: LMDB may next take free pages that are holes, not those that have
      * blocks */
     if (err == 0 || err == ERR_NO_SPACE)
-        env_trim(s->env, s->committed, s->max_size);
+        env_trim(s->env, all_committed(s), s->max_size);
     env_work_end(s->env);
     kv_update_free_space(s);
     kv_note_pending(s); /* none: now the file shows it */
@@ -487,6 +574,11 @@ uint64_t kv_store_steps(const struct kv_store *s)
 uint64_t kv_store_used(const struct kv_store *s)
 {
     return atomic_load(&s->used);
+}
+
+uint64_t kv_store_history_used(const struct kv_store *s)
+{
+    return atomic_load(&s->history_used);
 }
 
 bool kv_store_has_client_data(struct kv_store *s)

@@ -17,10 +17,11 @@
 #include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/entry.h"
+#include "wire/marks.h"
 #include "wire/members.h"
 #include "wire/snapshot_transfer.h"
 
-#define KV_STORE_OLDEST 3u /* the format of a new store, until it applies COMMAND_FORMAT */
+#define KV_STORE_OLDEST FORMAT_OLDEST /* the format of a new store, until it applies COMMAND_FORMAT */
 #define KV_STORE_FORMAT COMMAND_FORMAT_NEWEST
 #define KV_REASON_MAX   200
 
@@ -45,8 +46,8 @@ struct kv_position {
     struct raft_pos applied;
     raft_index config_index; /* 0: no configuration yet */
     struct members members;
-    raft_index store_revision; /* of the last change of any key; 0: the store has format 3 */
-    raft_index restoring;      /* index at which a restore in progress began; 0: none */
+    struct marks marks;
+    raft_index restoring; /* index at which a restore in progress began; 0: none */
     /* loaded from a snapshot, and nothing applied since: the log may not include that position
      * yet */
     bool installed;
@@ -78,9 +79,12 @@ static inline int kv_store_apply(struct kv_store *s, struct entry *const *entrie
 {
     return kv_store_apply_for(s, entries, count, NULL, results, hashes, changes);
 }
+struct marks kv_store_marks(const struct kv_store *s); /* after the last entry; same thread */
 /* Commits what was applied, with position and configuration, so that read transactions show it; 0
- * if there is nothing to commit. Errors as for kv_store_apply; same thread. */
+ * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
+ * if nothing was applied. Errors as for kv_store_apply; same thread. */
 int kv_store_commit(struct kv_store *s);
+bool kv_store_has_trash(const struct kv_store *s); /* whether such rows are left; same thread */
 /* For another thread, during kv_store_commit: gives results and changes as kv_store_apply will for
  * a store of that format, and shows them to kv_store_get. Returns for how many entries: it stops at
  * the first that is not about single keys, and at any error. */
@@ -90,6 +94,7 @@ unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *cons
 struct kv_as_of {
     raft_index applied;        /* the entry as of which a read holds */
     raft_index store_revision; /* after that entry */
+    raft_index floor;          /* of the history then, or a little later; 0: the store has none */
 };
 
 /* Reads the newest record of one key without waiting for a commit. Its value is appended to *value,
@@ -173,6 +178,8 @@ struct kv_stats {
 int kv_store_stats(struct kv_store *s, struct kv_stats *out);
 /* Only bytes_used, with what is applied but not committed. Any thread. */
 uint64_t kv_store_used(const struct kv_store *s);
+/* The same for the history, which bytes_used leaves out, with the rows below its floor. */
+uint64_t kv_store_history_used(const struct kv_store *s);
 bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key */
 /* What the store can still take, in bytes. */
 struct kv_space {
@@ -205,6 +212,7 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out);
 void kv_read_txn_close(struct kv_read_txn *t); /* NULL is fine */
 raft_index kv_read_txn_applied(const struct kv_read_txn *t);
 raft_index kv_read_txn_store_revision(const struct kv_read_txn *t);
+const struct marks *kv_read_txn_marks(const struct kv_read_txn *t); /* kv_history.h has the past */
 /* The sum of the hashes of all records. */
 uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t);
 /* Reads one key; its value is valid until kv_read_txn_close. ERR_NOT_FOUND; ERR_CORRUPT: the record

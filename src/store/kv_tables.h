@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "wire/changes.h"
+#include "wire/history.h"
 #include "wire/record.h"
 
 /* Flags of `find`. */
@@ -17,8 +18,43 @@
 #define KV_FIND_NEXT     4u /* a hint with FROM: it follows the one that was found last */
 #define KV_FIND_LEASE    8u /* among the leases; without it, among the keys of clients */
 
-/* Views that the functions return are valid until the next call. Both that find something may
- * return ERR_NOT_FOUND. */
+enum row_side {
+    ROW_FROM,  /* the first row whose place is not less */
+    ROW_BEFORE /* the last one whose place is less */
+};
+
+/* The rows of the history (wire/history.h), which may include some below the floor. A row's views
+ * are valid until the next `find` or `append`. To go from a row to its neighbour is fast. */
+struct kv_rows {
+    void *context;
+    int (*find)(void *context, struct history_place place, enum row_side side, struct history_row *out);
+    /* Replaces the content of *buffer by the old record of a row with this key. */
+    int (*read_old)(void *context, struct view key, struct history_old old, struct bytes *buffer, struct record *out);
+    /* Adds the row for the next `write`, with the record of the last `find` (all zero: none). It
+     * needs of row->old only the revision. NULL in tables that are only read. */
+    int (*append)(void *context, const struct history_row *row, const struct record *old);
+};
+
+/* One step of a walk: finds the row from *next on, which moves on to the place after that row. */
+static inline int kv_rows_take(const struct kv_rows *rows, struct history_place *next, struct history_row *out)
+{
+    int err = rows->find(rows->context, *next, ROW_FROM, out);
+
+    if (err == 0)
+        *next = (struct history_place){out->place.revision, out->place.number + 1};
+    return err;
+}
+
+/* As `read_old`, but for a row without an old record *out is all zero. */
+static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struct history_old old, struct bytes *buffer,
+                              struct record *out)
+{
+    *out = (struct record){.revision = 0};
+    return old.revision != 0 ? rows->read_old(rows->context, key, old, buffer, out) : 0;
+}
+
+/* Views that the functions return are valid until the next call, whatever `rows` does meanwhile,
+ * and the other way round. All that find something may return ERR_NOT_FOUND. */
 struct kv_tables {
     void *context;
     int (*find)(void *context, struct view key, unsigned flags, struct record *out);
@@ -27,6 +63,12 @@ struct kv_tables {
     /* Changes the key that the last `find` was for, or has found. NULL: changes are only listed, so
      * `find` does not show them. */
     int (*write)(void *context, const struct key_change *change);
+    struct kv_rows rows; /* all zero: these tables have no history */
 };
+
+/* The tables of a read transaction, which spend the budget (NULL: none) until the next call. */
+struct budget;
+struct kv_read_txn;
+const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget *budget);
 
 #endif

@@ -10,6 +10,7 @@
 #include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv_applying.h"
+#include "store/kv_past.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
 
@@ -97,22 +98,16 @@ static int compare(struct kv_applying *a, const struct txn_step *step, bool *hol
     return err;
 }
 
-static int lacks(struct kv_applying *a, enum command_absence what)
-{
-    a->result->outcome = COMMAND_ABSENT;
-    a->result->absent = what;
-    return 0;
-}
-
-/* The store keeps no old values, so a READ can have only the present revision. */
 static int check_read(struct kv_applying *a, const struct txn_step *step)
 {
     if (step->store_revision == 0)
         return 0;
-    if (step->store_revision < a->store_revision)
-        return lacks(a, COMMAND_PAST_REVISION);
-    if (step->store_revision > a->store_revision)
-        return lacks(a, COMMAND_FUTURE_REVISION);
+    if (marks_have_history(a->marks) && a->tables->rows.find == NULL)
+        return ERR_INVALID;
+    if (!marks_can_read(a->marks, step->store_revision))
+        return kv_applying_lacks(a, COMMAND_PAST_REVISION);
+    if (step->store_revision > a->marks->store_revision)
+        return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
     return 0;
 }
 
@@ -126,7 +121,7 @@ static int check_put(struct kv_applying *a, const struct txn_step *step)
     if (step->keeps_value || step->keeps_lease) {
         err = t->find(t->context, step->key, KV_FIND_VERIFIED | among(step), &r);
         if (err == ERR_NOT_FOUND)
-            return lacks(a, COMMAND_NO_KEY);
+            return kv_applying_lacks(a, COMMAND_NO_KEY);
         if (err != 0)
             return err;
     }
@@ -134,7 +129,7 @@ static int check_put(struct kv_applying *a, const struct txn_step *step)
         return 0;
     err = t->find(t->context, record_lease_key(step->lease, buffer), KV_FIND_LEASE, &r);
     if (err == ERR_NOT_FOUND)
-        return lacks(a, COMMAND_NO_LEASE);
+        return kv_applying_lacks(a, COMMAND_NO_LEASE);
     return err;
 }
 
@@ -261,26 +256,73 @@ static int run_delete(struct kv_applying *a, const struct txn_step *step)
 /* Whether an earlier step has changed a key in tables that only list their changes. */
 static bool tables_are_outdated(const struct kv_applying *a)
 {
-    return a->entry != NULL && a->tables->write == NULL && a->store_revision == a->index;
+    return a->entry != NULL && a->tables->write == NULL && a->marks->store_revision == a->index;
+}
+
+/* Counts a record of a READ in *count, and adds it to the output up to the step's limit. */
+static void take_record(struct kv_applying *a, const struct txn_step *step, struct record r, uint64_t *count)
+{
+    if (!step->with_values)
+        r.value.size = 0;
+    if (*count < step->limit)
+        txn_output_add_record(a->output, &r);
+    (*count)++;
+}
+
+static int read_present(struct kv_applying *a, const struct txn_step *step, uint64_t *count)
+{
+    struct record r;
+    int err = find_first(a, step, KV_FIND_VERIFIED, &r);
+
+    while (record_exists(&r) && !a->output->overflow) {
+        take_record(a, step, r, count);
+        err = find_next(a, step, &r);
+    }
+    return err;
+}
+
+static int read_past(struct kv_applying *a, const struct txn_step *step, uint64_t *count)
+{
+    struct kv_past *past = NULL;
+    int err = 0;
+
+    /* An earlier step has found no room for its history. The transaction stands, without an
+     * answer. */
+    if (!marks_can_read(a->marks, step->store_revision)) {
+        a->output->overflow = true;
+        return 0;
+    }
+    past = kv_past_new(a->tables, step->store_revision, (struct key_span){step->key, step->end});
+    while (err == 0 && !a->output->overflow) {
+        struct record r;
+
+        err = kv_past_next(past, &r);
+        if (err == 0)
+            take_record(a, step, r, count);
+    }
+    kv_past_close(past);
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+/* In format 4 a READ can name only the revision before its entry, and sees the earlier steps. */
+static bool reads_past(const struct kv_applying *a, const struct txn_step *step)
+{
+    if (step->store_revision == 0 || !marks_have_history(a->marks))
+        return false;
+    return step->store_revision < a->marks->store_revision;
 }
 
 static int run_read(struct kv_applying *a, const struct txn_step *step)
 {
-    struct txn_item end = {.kind = TXN_ITEM_RANGE_END, .store_revision = a->store_revision};
-    struct record r;
+    struct txn_item end = {.kind = TXN_ITEM_RANGE_END, .store_revision = a->marks->store_revision};
     int err = 0;
 
     if (tables_are_outdated(a))
         return ERR_INVALID;
-    err = find_first(a, step, KV_FIND_VERIFIED, &r);
-    while (record_exists(&r) && !a->output->overflow) {
-        if (!step->with_values)
-            r.value.size = 0;
-        if (end.count < step->limit)
-            txn_output_add_record(a->output, &r);
-        end.count++;
-        err = find_next(a, step, &r);
-    }
+    if (reads_past(a, step))
+        err = read_past(a, step, &end.count);
+    else
+        err = read_present(a, step, &end.count);
     txn_output_add(a->output, &end);
     return err;
 }
@@ -349,11 +391,12 @@ int kv_txn_apply(struct kv_applying *a, struct view steps)
     return err;
 }
 
-int kv_txn_read(const struct kv_tables *tables, struct view steps, raft_index store_revision, struct bytes *output,
+int kv_txn_read(const struct kv_tables *tables, struct view steps, const struct marks *marks, struct bytes *output,
                 struct command_result *result)
 {
-    struct kv_applying a = {.tables = tables, .store_revision = store_revision, .result = result, .output = output};
+    struct marks unchanged = *marks;
+    struct kv_applying a = {.tables = tables, .marks = &unchanged, .result = result, .output = output};
 
-    *result = (struct command_result){.outcome = COMMAND_DONE, .store_revision = store_revision};
+    *result = (struct command_result){.outcome = COMMAND_DONE, .store_revision = marks->store_revision};
     return kv_txn_apply(&a, steps);
 }

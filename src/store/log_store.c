@@ -468,7 +468,7 @@ static int raise_format_for(struct log_store *s, const struct log_write *w)
     if (s->table.raised)
         return 0;
     for (raft_index i = w->first; i <= w->last; i++)
-        if (command_needs_format(w->entries[i - w->first]))
+        if (command_format(w->entries[i - w->first]) > FORMAT_OLDEST)
             return with_table_lock(s, raise_format);
     return 0;
 }

@@ -11,6 +11,10 @@
 #define AMOUNT_SIZE 8u /* which only some commands have */
 #define VALUE_MAX   (ENTRY_PAYLOAD_MAX - FIXED_SIZE - COMMAND_KEY_MAX)
 
+#define ENVELOPED     0x80u           /* in the byte of the op: an envelope follows it */
+#define ENVELOPE_SIZE (8 + 8)         /* without its origin */
+#define UNDO_SIZE     (1 + 8 + 8 + 4) /* without its prefix */
+
 _Static_assert(COMMAND_PART_MAX <= VALUE_MAX, "a part must fit into an entry");
 
 bool command_is_restore(const struct command *c)
@@ -24,14 +28,21 @@ enum command_op command_op_of(const struct entry *e)
 
     CHECK(entry_type(e) == RAFT_COMMAND);
     CHECK(payload.size > 0);
-    return (enum command_op)payload.data[0];
+    return (enum command_op)(payload.data[0] & ~ENVELOPED);
 }
 
-bool command_needs_format(const struct entry *e)
+unsigned command_format(const struct entry *e)
 {
-    if (entry_type(e) != RAFT_COMMAND || entry_payload(e).size == 0)
-        return false;
-    return command_op_of(e) >= COMMAND_FORMAT;
+    const struct view payload = entry_payload(e);
+    struct command c;
+
+    if (entry_type(e) != RAFT_COMMAND || payload.size == 0)
+        return FORMAT_OLDEST;
+    if ((payload.data[0] & ENVELOPED) != 0)
+        return FORMAT_HISTORY;
+    if (command_op_of(e) == COMMAND_FORMAT && command_decode(payload, &c) == 0)
+        return (unsigned)c.format;
+    return command_op_of(e) >= COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
 }
 
 /* ---- the bytes of a command ---- */
@@ -63,6 +74,10 @@ static uint64_t *reference_of(struct command *c)
         return &c->restore_begin;
     if (c->op == COMMAND_FORMAT)
         return &c->format;
+    if (c->op == COMMAND_FLOOR || c->op == COMMAND_COMPACT)
+        return &c->floor;
+    if (c->op == COMMAND_UNDO)
+        return &c->undo.revision;
     return &c->expected;
 }
 
@@ -76,13 +91,39 @@ static uint64_t *amount_of(struct command *c)
     return NULL;
 }
 
+static void walk_envelope(struct codec *c, struct envelope *e)
+{
+    origin_walk(c, &e->origin);
+    codec_u64(c, &e->history_room);
+    codec_u64(c, &e->elapsed_ms);
+}
+
+static void walk_undo(struct codec *c, struct undo *u)
+{
+    uint8_t scope = (uint8_t)u->scope;
+
+    codec_u8(c, &scope);
+    u->scope = (enum undo_scope)scope;
+    codec_u64(c, &u->seen);
+    codec_u64(c, &u->bytes_max);
+    codec_view(c, &u->prefix, COMMAND_KEY_MAX);
+
+    codec_require(c, scope <= UNDO_PREFIX);
+    if (scope == UNDO_REVISION)
+        codec_require(c, u->prefix.size == 0 && u->seen == 0);
+}
+
 static void walk_command(struct codec *c, struct command *command)
 {
-    uint8_t op = (uint8_t)command->op;
+    uint8_t op = (uint8_t)(command->op | (command->has_envelope ? ENVELOPED : 0));
     uint8_t condition = (uint8_t)command->condition;
     uint64_t *amount = NULL;
 
     codec_u8(c, &op);
+    command->has_envelope = (op & ENVELOPED) != 0;
+    op &= (uint8_t)~ENVELOPED;
+    if (command->has_envelope)
+        walk_envelope(c, &command->envelope);
     codec_u8(c, &condition);
     command->op = (enum command_op)op;
     command->condition = (enum command_condition)condition;
@@ -92,8 +133,11 @@ static void walk_command(struct codec *c, struct command *command)
         codec_u64(c, amount);
     codec_view(c, &command->key, COMMAND_KEY_MAX);
     codec_view(c, &command->value, VALUE_MAX);
+    if (op == COMMAND_UNDO)
+        walk_undo(c, &command->undo);
 
-    codec_require(c, op >= COMMAND_SET && op <= COMMAND_EXPIRE);
+    codec_require(c, op >= COMMAND_SET && op <= COMMAND_OP_LAST);
+    codec_require(c, op <= COMMAND_EXPIRE || command->has_envelope);
     codec_require(c, condition <= COMMAND_IF_NOT_REVISION);
     codec_require(c, (command->key.size > 0) == has_key(command->op));
     if (!may_have_value(command->op))
@@ -103,9 +147,22 @@ static void walk_command(struct codec *c, struct command *command)
     if (!has_key(command->op) && !command_is_restore(command))
         codec_require(c, condition == COMMAND_ALWAYS);
     if (op == COMMAND_FORMAT)
-        codec_require(c, command->format == COMMAND_FORMAT_NEWEST);
+        codec_require(c, command->format > FORMAT_OLDEST && command->format <= COMMAND_FORMAT_NEWEST);
     if (op == COMMAND_SET_TTL)
         codec_require(c, command->ttl_ms <= RECORD_TTL_MAX_MS);
+}
+
+static uint32_t encoded_size(struct command *c)
+{
+    size_t size = FIXED_SIZE + c->key.size + c->value.size;
+
+    if (amount_of(c) != NULL)
+        size += AMOUNT_SIZE;
+    if (c->has_envelope)
+        size += ENVELOPE_SIZE + origin_size(&c->envelope.origin);
+    if (c->op == COMMAND_UNDO)
+        size += UNDO_SIZE + c->undo.prefix.size;
+    return (uint32_t)size;
 }
 
 static struct entry *encode_entry(const struct command *c)
@@ -114,8 +171,7 @@ static struct entry *encode_entry(const struct command *c)
     CHECK(c->value.size <= VALUE_MAX);
 
     struct command copy = *c;
-    uint32_t amount_size = amount_of(&copy) != NULL ? AMOUNT_SIZE : 0;
-    uint32_t size = FIXED_SIZE + amount_size + (uint32_t)c->key.size + (uint32_t)c->value.size;
+    uint32_t size = encoded_size(&copy);
     struct entry *e = entry_new(RAFT_COMMAND, size);
     struct bytes room = {.data = entry_room(e), .capacity = size, .limit = size};
     struct codec encoder = codec_encoder(&room);
@@ -133,7 +189,7 @@ struct entry *command_entry(const struct command *c)
     struct command copy = *c;
     struct entry *e = NULL;
 
-    if (has_steps(c->op) && !txn_has_old_form(c->value)) {
+    if (has_steps(c->op) && !c->has_envelope && !txn_has_old_form(c->value)) {
         txn_append_old(&old_steps, c->value);
         copy.value = bytes_view(&old_steps);
     }
@@ -164,6 +220,12 @@ bool command_failures_any(const struct command_failures *f)
             return true;
     }
     return false;
+}
+
+void command_note_time(const struct command *c, struct marks *marks)
+{
+    if (c->has_envelope && marks_have_history(marks))
+        marks_note_time(marks, c->envelope.origin.time_ms, c->envelope.elapsed_ms);
 }
 
 static bool condition_holds(const struct command *c, raft_index current)
@@ -274,7 +336,7 @@ int command_verify(struct view payload)
 
     if (err != 0)
         return err;
-    if (has_steps(c.op) && !txn_has_old_form(c.value))
+    if (has_steps(c.op) && !c.has_envelope && !txn_has_old_form(c.value))
         return ERR_MALFORMED;
     if (has_steps(c.op))
         return txn_is_valid(c.value) ? 0 : ERR_MALFORMED;

@@ -13,10 +13,12 @@
 #include "base/bytes.h"
 #include "raft/raft.h"
 #include "wire/entry.h"
+#include "wire/history.h"
+#include "wire/marks.h"
 #include "wire/record.h"
 
-#define COMMAND_FORMAT_NEWEST 4u   /* of the store */
-#define COMMAND_COMPARES_TOLD 128u /* a result tells of so many comparisons whether they held */
+#define COMMAND_FORMAT_NEWEST FORMAT_HISTORY /* of the store */
+#define COMMAND_COMPARES_TOLD 128u           /* a result tells of so many comparisons whether they held */
 
 enum command_op {
     COMMAND_SET = 1,
@@ -29,12 +31,46 @@ enum command_op {
     COMMAND_RESTORE_ABANDON = 6, /* the leader that handled the restore has failed */
     /* `value`: command_part_append; in one transaction, the last record of a key counts. */
     COMMAND_SET_MANY = 7,
-    /* The changeover to the store format `format`. Before it, the commands below have no effect,
+    /* The changeover to the store format `format`. Before one, the commands below have no effect,
      * and records have no attributes. */
     COMMAND_FORMAT = 8,
     COMMAND_SET_TTL = 9, /* a SET of a key that lives `ttl_ms` */
     COMMAND_TXN = 10,    /* `value`: txn.h */
-    COMMAND_EXPIRE = 11  /* the same, by which a leader deletes keys whose time is over */
+    COMMAND_EXPIRE = 11, /* the same, by which a leader deletes keys whose time is over */
+
+    /* These need FORMAT_HISTORY, and always have an envelope. */
+    /* A leader raises the floor of the history to `floor`, at most to the store's revision plus 1.
+     * If the changes of the store's revision are not kept afterwards, the entry becomes an empty
+     * revision, so that a watch can begin at the revision of a read. */
+    COMMAND_FLOOR = 12,
+    /* A client raises it. ABSENT: `floor` is above the store's revision, or not above that of an
+     * earlier COMPACT. */
+    COMMAND_COMPACT = 13,
+    /* `undo`. FAILED_CONDITION: a key has changed. ABSENT: see enum command_absence. */
+    COMMAND_UNDO = 14
+};
+#define COMMAND_OP_LAST COMMAND_UNDO
+
+/* What the leader adds to a command once it has applied the changeover to FORMAT_HISTORY. An entry
+ * is made before it is proposed, so one without an envelope may follow the changeover. */
+struct envelope {
+    struct origin origin;
+    /* If a change of the entry would make marks.kept.bytes more than this, the entry keeps no
+     * history, and the floor moves to it. So a deletion succeeds on a full disk. */
+    uint64_t history_room;
+    uint64_t elapsed_ms; /* the leaders' counter of monotonic time; 0: not known */
+};
+
+enum undo_scope {
+    UNDO_REVISION, /* the keys that `revision` changed become as they were before it */
+    UNDO_PREFIX    /* the keys of `prefix` become as they were at `revision` */
+};
+struct undo {
+    enum undo_scope scope;
+    raft_index revision;
+    struct view prefix; /* UNDO_PREFIX; empty: all keys */
+    raft_index seen;    /* UNDO_PREFIX: no key that it sets or deletes may be newer; 0: any may */
+    uint64_t bytes_max; /* it fails if it needs more of the store (struct undo_plan) */
 };
 
 /* If-Match and If-None-Match [RFC 9110 13.1], by the key's revision. */
@@ -56,6 +92,10 @@ struct command {
     uint64_t format;          /* FORMAT */
     raft_index restore_begin; /* RESTORE_PART, _END, _ABANDON: the index of their _BEGIN */
     uint64_t records;         /* RESTORE_PART: how many came before it; RESTORE_END: all */
+    raft_index floor;         /* FLOOR, COMPACT */
+    struct undo undo;         /* UNDO */
+    bool has_envelope;
+    struct envelope envelope;
 };
 
 enum command_outcome {
@@ -68,15 +108,16 @@ enum command_outcome {
     COMMAND_RESTORED,         /* RESTORE_END: the staged records are the store */
     COMMAND_ABANDONED,        /* the staged records are deleted; the store is unchanged */
     COMMAND_ALL_SET,          /* SET_MANY */
-    COMMAND_DONE              /* FORMAT; a transaction in which no comparison that ran failed */
+    COMMAND_DONE              /* all others; a transaction in which no comparison that ran failed */
 };
 
-/* The reason for the outcome COMMAND_ABSENT of a transaction. */
+/* The reason for the outcome COMMAND_ABSENT of a transaction, an UNDO or a COMPACT. */
 enum command_absence {
     COMMAND_NO_KEY,        /* of which a PUT keeps the value or the lease */
     COMMAND_NO_LEASE,      /* that a PUT names */
-    COMMAND_PAST_REVISION, /* a READ names a revision that the store has left */
-    COMMAND_FUTURE_REVISION
+    COMMAND_PAST_REVISION, /* it names a revision that is below the floor */
+    COMMAND_FUTURE_REVISION,
+    COMMAND_NO_ROOM /* an UNDO needs more than its bytes_max */
 };
 
 /* The comparisons of a transaction that do not hold, also those that were skipped. They are counted
@@ -93,9 +134,10 @@ struct command_result {
     /* The revision of the command's key after it; 0: the key does not exist. A command that may set
      * many keys has the index of its entry here. */
     raft_index key_revision;
-    raft_index store_revision; /* after it; 0 in format 3, and of a restore */
-    uint64_t deleted;          /* how many keys */
-    raft_index restore_begin;  /* STAGED: the index of the RESTORE_BEGIN */
+    raft_index store_revision;  /* after it; 0 in format 3, and of a restore */
+    uint64_t deleted;           /* how many keys */
+    uint64_t restored, skipped; /* keys of an UNDO */
+    raft_index restore_begin;   /* STAGED: the index of the RESTORE_BEGIN */
 
     /* Of a transaction. */
     struct command_failures failed;
@@ -122,9 +164,11 @@ int command_part_take(struct view *rest, struct record *out);
 bool command_is_restore(const struct command *c);
 /* The op of an entry of type RAFT_COMMAND whose payload is not empty, without decoding the rest. */
 enum command_op command_op_of(const struct entry *e);
-/* Whether the entry is a COMMAND_FORMAT, or a command that needs one before it. */
-bool command_needs_format(const struct entry *e);
+/* The least store format that has this entry; of a COMMAND_FORMAT the one that it brings. */
+unsigned command_format(const struct entry *e);
 
+/* Notes the times of its envelope, if it has one and the store has the format for it. */
+void command_note_time(const struct command *c, struct marks *marks);
 /* Decides a SET or DELETE: whether `c`, as entry `index`, changes a key whose revision is
  * `current` (0: no such key), and its result. */
 bool command_decide(const struct command *c, raft_index index, raft_index current, struct command_result *out);

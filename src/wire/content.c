@@ -1,6 +1,8 @@
 #include "wire/content.h"
 
+#include "base/check.h"
 #include "base/checksum.h"
+#include "base/codec.h"
 #include "wire/old_lease.h"
 
 uint64_t content_record_hash(const struct record *r)
@@ -15,6 +17,35 @@ uint64_t content_record_hash(const struct record *r)
     if (extension_size > 0)
         seed = checksum(extension, extension_size, r->revision);
     return checksum(r->value.data, r->value.size, checksum(key.data, key.size, seed));
+}
+
+static uint64_t hash_numbers(const uint64_t *numbers, size_t count, uint64_t seed)
+{
+    uint8_t encoded[8 * 8];
+
+    CHECK(8 * count <= sizeof encoded);
+    for (size_t i = 0; i < count; i++)
+        codec_put_u64(encoded + 8 * i, numbers[i]);
+    return checksum(encoded, 8 * count, seed);
+}
+
+uint64_t content_row_hash(const struct history_row *row, const struct record *old)
+{
+    const struct origin *o = &row->origin;
+    const bool is_first = row->place.number == 0;
+    const uint64_t numbers[] = {row->place.revision, row->place.number, row->kind, is_first ? o->time_ms : 0};
+    uint64_t hash = record_exists(old) ? content_record_hash(old) : checksum(row->key.data, row->key.size, 0);
+
+    if (is_first)
+        hash = checksum(o->client.data, o->client.size, checksum(o->user.data, o->user.size, hash));
+    return hash_numbers(numbers, sizeof numbers / sizeof *numbers, hash);
+}
+
+uint64_t content_marks_hash(const struct marks *m)
+{
+    const uint64_t numbers[] = {m->floor, m->first, m->compacted, m->elapsed_ms, m->kept.sum};
+
+    return marks_have_history(m) ? hash_numbers(numbers, sizeof numbers / sizeof *numbers, 0) : 0;
 }
 
 uint64_t content_config_hash(raft_index index, const struct members *members)

@@ -5,6 +5,8 @@
 #define WIRE_CONTENT_H
 
 #include "raft/raft.h"
+#include "wire/history.h"
+#include "wire/marks.h"
 #include "wire/members.h"
 #include "wire/record.h"
 
@@ -13,5 +15,10 @@
 uint64_t content_record_hash(const struct record *r);
 /* XXH3 of the configuration, seeded with its index; 0 without a configuration (index 0). */
 uint64_t content_config_hash(raft_index index, const struct members *members);
+/* Of a row of the history with its old record (all zero: none). marks.kept has their sum. */
+uint64_t content_row_hash(const struct history_row *row, const struct record *old);
+/* Covers the floor and the history from there on, however far a member has deleted older rows. 0
+ * before FORMAT_HISTORY. */
+uint64_t content_marks_hash(const struct marks *m);
 
 #endif

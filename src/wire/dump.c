@@ -13,8 +13,10 @@
 
 #define PREFIX_SIZE   16u
 #define FORMAT_MAX    0xffffu /* the high bytes are 0 in all formats */
-#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX)
-#define HEAD_SIZE     14u /* of a record, and of the trailer up to its checksum */
+#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX + MARKS_HISTORY_SIZE)
+#define ROW_SIZE_SIZE 4u
+#define ROW_MAX       (ENTRY_PAYLOAD_MAX + (64u << 10)) /* a value, and all else of a row */
+#define HEAD_SIZE     14u                               /* of a record, and of the trailer up to its checksum */
 #define HASH_SIZE     8u
 #define CHECKSUM_SIZE 8u
 #define SEED          0
@@ -33,6 +35,12 @@ static void walk_prefix(struct codec *c, struct prefix *p)
     codec_u32(c, &p->size);
 }
 
+/* The number of a dump's format is one less than that of its store's. */
+static uint32_t format_of(const struct marks *m)
+{
+    return marks_format(m) - 1;
+}
+
 static void walk_header(struct codec *c, uint32_t format, struct dump_header *h, struct view *members)
 {
     codec_u64(c, &h->cluster);
@@ -41,11 +49,49 @@ static void walk_header(struct codec *c, uint32_t format, struct dump_header *h,
     codec_u64(c, &h->config_index);
     codec_u64(c, &h->restoring);
     codec_view(c, members, MEMBERS_SIZE_MAX);
+    if (format > DUMP_FORMAT_OLDEST)
+        codec_u64(c, &h->marks.store_revision);
     if (format == DUMP_FORMAT)
-        codec_u64(c, &h->store_revision);
+        marks_walk_history(c, &h->marks);
 
     codec_require(c, h->config_index <= h->position.index && h->restoring <= h->position.index);
-    codec_require(c, h->store_revision <= h->position.index && (h->store_revision != 0) == (format == DUMP_FORMAT));
+    codec_require(c, h->marks.store_revision <= h->position.index);
+    codec_require(c, format_of(&h->marks) == format);
+}
+
+static void walk_old_record(struct codec *c, struct view key, struct record *old)
+{
+    uint8_t buffer[RECORD_EXTENSION_SIZE];
+    uint64_t encoded = record_encode(old, buffer);
+    struct view extension = view_of(buffer, record_extension_size(encoded));
+
+    codec_u64(c, &encoded);
+    if (encoded == 0)
+        return;
+    codec_bytes(c, &extension, record_extension_size(encoded));
+    codec_view(c, &old->value, ENTRY_PAYLOAD_MAX);
+    if (c->err != 0)
+        return;
+    old->key = key;
+    record_decode(encoded, extension.data, old);
+}
+
+static void walk_row(struct codec *c, struct history_row *row, struct record *old)
+{
+    uint8_t kind = (uint8_t)row->kind;
+
+    codec_u64(c, &row->place.revision);
+    codec_u64(c, &row->place.number);
+    codec_u8(c, &kind);
+    row->kind = (enum key_event)kind;
+    codec_view(c, &row->key, COMMAND_KEY_MAX);
+    if (row->place.number == 0)
+        origin_walk(c, &row->origin);
+    walk_old_record(c, row->key, old);
+    row->old.revision = old->revision;
+
+    codec_require(c, kind <= KEY_EXPIRED && row->key.size > 0);
+    codec_require(c, kind == KEY_SET || record_exists(old));
 }
 
 /* The beginning of each record, and of the trailer: there the key size is 0. */
@@ -80,7 +126,7 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
 {
     struct dump_encoder e = {.out = out, .sum = checksum_stream_new(SEED)};
     struct dump_header copy = *h;
-    struct prefix prefix = {codec_get_u64(DUMP_MAGIC), h->store_revision != 0 ? DUMP_FORMAT : DUMP_FORMAT_OLDEST, 0};
+    struct prefix prefix = {codec_get_u64(DUMP_MAGIC), format_of(&h->marks), 0};
     struct codec c = codec_encoder(out);
     size_t before = out->size;
     struct bytes members = {.limit = MEMBERS_SIZE_MAX};
@@ -95,6 +141,20 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
     e.hash = content_config_hash(h->config_index, &h->members);
     sum_from(&e, before);
     return e;
+}
+
+void dump_encode_row(struct dump_encoder *e, const struct history_row *row, const struct record *old)
+{
+    struct history_row row_copy = *row;
+    struct record old_copy = *old;
+    struct codec c = codec_encoder(e->out);
+    const size_t before = e->out->size;
+
+    codec_u32(&c, &(uint32_t){0});
+    walk_row(&c, &row_copy, &old_copy);
+    CHECK(!e->out->overflow);
+    codec_put_u32(e->out->data + before, (uint32_t)(e->out->size - before - ROW_SIZE_SIZE));
+    sum_from(e, before);
 }
 
 void dump_encode_record(struct dump_encoder *e, const struct record *r)
@@ -245,7 +305,7 @@ static bool is_possible(const struct reader *r, const struct head *head, const s
         return false;
     if (record_extension_size(head->revision) == 0)
         return true;
-    return r->header.store_revision != 0 && is_extension(record); /* format 2 has no attributes */
+    return r->header.marks.store_revision != 0 && is_extension(record); /* format 2 has no attributes */
 }
 
 static bool take_record(struct reader *r, const struct head *head, struct record *out)
@@ -272,8 +332,70 @@ static bool take_record(struct reader *r, const struct head *head, struct record
     return true;
 }
 
+static bool has_more_rows(const struct reader *r)
+{
+    return r->rows_read.kept.bytes < r->header.marks.kept.bytes;
+}
+
+static bool follows_last_row(const struct reader *r, struct history_place place)
+{
+    if (place.revision < r->header.marks.first || place.revision > r->header.marks.store_revision)
+        return false;
+    if (place.number == 0)
+        return place.revision > r->next_row.revision;
+    return history_place_compare(place, r->next_row) == 0;
+}
+
+static bool count_row(struct reader *r, struct history_row *row, const struct record *old)
+{
+    const struct history_totals *read = &r->rows_read.kept, *named = &r->header.marks.kept;
+
+    if (!follows_last_row(r, row->place) || old->revision > row->place.revision)
+        return corrupt(r, "the rows of the history are out of order");
+    r->next_row = (struct history_place){row->place.revision, row->place.number + 1};
+    history_count_row(&r->rows_read, row, old);
+    if (!has_more_rows(r) && (read->bytes != named->bytes || read->sum != named->sum))
+        return corrupt(r, "the hash of its history is not the one in its header");
+    return true;
+}
+
+bool dump_read_row(struct reader *r, struct history_row *row, struct record *old)
+{
+    size_t size = 0;
+    struct codec c;
+
+    if (r->err != 0 || !has_more_rows(r) || !need(r, ROW_SIZE_SIZE))
+        return false;
+    size = codec_get_u32(r->rest.data);
+    if (size > ROW_MAX)
+        return corrupt(r, "the size of a row of the history is over its limit");
+    if (!need(r, ROW_SIZE_SIZE + size))
+        return false;
+    c = codec_decoder(view_of(take(r, ROW_SIZE_SIZE + size).data + ROW_SIZE_SIZE, size));
+    *row = (struct history_row){.kind = KEY_SET};
+    *old = (struct record){.revision = 0};
+    walk_row(&c, row, old);
+    if (codec_finish(&c) != 0)
+        return corrupt(r, "a row of the history does not decode");
+    return count_row(r, row, old);
+}
+
+static bool pass_over_rows(struct reader *r)
+{
+    struct history_row row;
+    struct record old;
+
+    while (has_more_rows(r)) {
+        if (!dump_read_row(r, &row, &old))
+            return false;
+    }
+    return true;
+}
+
 bool dump_read_record(struct reader *r, struct record *out)
 {
+    if (!pass_over_rows(r))
+        return false;
     while (!r->ended && need(r, HEAD_SIZE)) {
         struct codec c = codec_decoder(r->rest);
         struct head head = {0};

@@ -3,13 +3,18 @@
  *     header   u64 magic "RFDDUMP1", u32 format, u32 size of the rest of it; u64 cluster, u64 index
  *              and u64 term of the last entry applied, u64 index of the configuration entry, u64
  *              index of the begin of an unfinished restore (0: none), and the configuration (u32
- *              size, members.h); in format 3 then u64 revision of the store
- *     records  u16 key size (not 0), u32 value size, u64 revision of the key, in format
- *              3 its extension (record.h), key, value; keys in memcmp order
+ *              size, members.h); from format 3 on then u64 revision of the store, and in format 4
+ *              the other marks (marks.h)
+ *     history  rows (history.h), until they have the bytes that the marks name; a backup has none.
+ *              u32 size of the rest; u64 revision, u64 number, u8 kind, the key (u32 size), the
+ *              origin if the number is 0, u64 revision of the old record; unless that is 0, its
+ *              extension and its value (u32 size)
+ *     records  u16 key size (not 0), u32 value size, u64 revision of the key, from format
+ *              3 on its extension (record.h), key, value; keys in memcmp order
  *     staged   only with an unfinished restore: u16 0, u32 0, u64 count of records so far; then the
  *              staged records (command.h) in the same form, with an order of their own
  *     trailer  u16 0, u32 0, u64 count of records (of the staged ones, if there is a restore), u64
- *              hash of the store's content (content.h), u64 XXH3 of all before it
+ *              hash of records and configuration (content.h), u64 XXH3 of all before it
  *     seal     only of a backup, and optional: zero bytes up to a multiple of 512, and the SHA-256
  *              of all before it, as etcd's clients expect of a snapshot
  *
@@ -18,11 +23,13 @@
 #ifndef WIRE_DUMP_H
 #define WIRE_DUMP_H
 
+#include "wire/history.h"
+#include "wire/marks.h"
 #include "wire/members.h"
 #include "wire/record.h"
 
 #define DUMP_MAGIC         "RFDDUMP1"
-#define DUMP_FORMAT        3                      /* of a store of format 4 */
+#define DUMP_FORMAT        4                      /* of a store of format 5 */
 #define DUMP_FORMAT_OLDEST 2                      /* of one of format 3 */
 #define DUMP_LEAST_BYTES   (16 + 40 + 4 + 1 + 30) /* the shortest dump */
 #define DUMP_MOST_BYTES    (UINT64_C(1) << 62)
@@ -33,13 +40,13 @@
 struct dump_header {
     uint64_t cluster;
     struct raft_pos position;
-    raft_index config_index;   /* 0: no configuration yet */
-    raft_index restoring;      /* index of the begin of an unfinished restore; 0: none */
-    raft_index store_revision; /* 0: the dump has format 2 */
+    raft_index config_index; /* 0: no configuration yet */
+    raft_index restoring;    /* index of the begin of an unfinished restore; 0: none */
+    struct marks marks;      /* without `dropped`; they tell the format */
     struct members members;
 };
 
-/* ---- encoding: header, records, (dump_encode_staged, its records,) end, appended to `out` ---- */
+/* ---- encoding: header, rows, records, (dump_encode_staged, its records,) end, to `out` ---- */
 struct dump_encoder {
     struct bytes *out; /* the caller may empty it between calls; it must not overflow */
     struct checksum_stream *sum;
@@ -48,6 +55,8 @@ struct dump_encoder {
     bool in_staged; /* the records that follow are staged */
 };
 struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes *out);
+/* `old` is all zero if the row has no old record. */
+void dump_encode_row(struct dump_encoder *e, const struct history_row *row, const struct record *old);
 void dump_encode_record(struct dump_encoder *e, const struct record *r);
 void dump_encode_staged(struct dump_encoder *e); /* if header.restoring is not 0 */
 /* Returns the checksum. It frees what the encoder holds, so a dump that fails needs it, too. */
@@ -57,6 +66,10 @@ uint64_t dump_encode_end(struct dump_encoder *e);
  * many. ERR_FORMAT: not a dump, or a newer format ---- */
 struct reader;
 bool dump_read_header(struct reader *r);
-bool dump_read_record(struct reader *r, struct record *out); /* for reader_next */
+/* The next row of the history, with row->before counted from the first. False also if the records
+ * come next. */
+bool dump_read_row(struct reader *r, struct history_row *row, struct record *old);
+/* For reader_next. It passes over the rows that are left. */
+bool dump_read_record(struct reader *r, struct record *out);
 
 #endif

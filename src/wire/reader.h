@@ -32,11 +32,13 @@ struct reader {
     struct record_name last;     /* of the last record; a view of `last_key` */
     uint8_t last_key[RECORD_KEY_MAX];
     struct checksum_stream *sum, *trimmed_sum;
-    struct evp_md_ctx_st *seal; /* SHA-256 of the bytes taken; NULL: the dump may not be sealed */
-    uint64_t hash;              /* of the content so far */
-    bool staged;                /* the records that follow are staged ... */
-    uint64_t before_staged;     /* ... and so many were not */
-    struct bytes texts, value;  /* decoded from a line, and from base64 */
+    struct evp_md_ctx_st *seal;    /* SHA-256 of the bytes taken; NULL: the dump may not be sealed */
+    uint64_t hash;                 /* of the content so far */
+    struct marks rows_read;        /* only `kept` */
+    struct history_place next_row; /* if the revision of the last row has another */
+    bool staged;                   /* the records that follow are staged ... */
+    uint64_t before_staged;        /* ... and so many were not */
+    struct bytes texts, value;     /* decoded from a line, and from base64 */
 };
 
 struct reader *reader_new(reader_source *source, void *context, uint64_t size);

@@ -52,7 +52,7 @@ struct txn_step {
     bool keeps_value, keeps_lease; /* of the key, which must exist then */
 
     /* READ */
-    uint64_t store_revision; /* which the store must have before the transaction; 0: any */
+    uint64_t store_revision; /* as of which it reads, from the floor on; 0: the present */
     uint64_t limit;          /* of the records in the output; the others are only counted */
     bool with_values;        /* false: the records in the output have empty values */
 };

@@ -176,6 +176,18 @@ uint64_t kv_store_used(const struct kv_store *s)
     return 0;
 }
 
+struct marks kv_store_marks(const struct kv_store *s)
+{
+    (void)s;
+    return (struct marks){.store_revision = 0};
+}
+
+bool kv_store_has_trash(const struct kv_store *s)
+{
+    (void)s;
+    return false;
+}
+
 uint64_t kv_store_steps(const struct kv_store *s)
 {
     (void)s;

@@ -24,8 +24,8 @@ static void check_record(const struct dump_header *h, const struct record *r)
     CHECK(r->version > 1 || r->created == r->revision);
     CHECK(r->ttl_ms <= RECORD_TTL_MAX_MS);
     CHECK(r->lease == 0 || r->ttl_ms == 0);
-    CHECK(h->store_revision != 0 || (r->version == 1 && r->lease == 0 && r->ttl_ms == 0));
-    CHECK(h->store_revision <= h->position.index);
+    CHECK(h->marks.store_revision != 0 || (r->version == 1 && r->lease == 0 && r->ttl_ms == 0));
+    CHECK(h->marks.store_revision <= h->position.index);
 }
 
 static struct outcome read_dump(struct view in, size_t piece)

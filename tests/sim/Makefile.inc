@@ -9,6 +9,7 @@ libsim_a_SOURCES = \
 	tests/sim/check_safety.c \
 	tests/sim/client.c tests/sim/client_many.c tests/sim/client_txn.c tests/sim/client_watch.c \
 	tests/sim/fake_dump.c \
+	tests/sim/fake_history.c \
 	tests/sim/fake_kv_store.c \
 	tests/sim/fake_link.c \
 	tests/sim/fake_log_store.c \
@@ -27,6 +28,8 @@ libsim_a_SOURCES = \
 	src/store/kv_command.c src/store/kv_command.h \
 	src/store/kv_applying.c src/store/kv_applying.h src/store/kv_tables.h src/store/kv_txn.c src/store/kv_txn.h \
 	src/store/kv_decide.c \
+	src/store/kv_floor.c src/store/kv_floor.h src/store/kv_history.h src/store/kv_past.c src/store/kv_past.h \
+	src/store/kv_replay.c src/store/kv_undo.c src/store/kv_undo.h \
 	src/store/kv_recent.c src/store/kv_recent.h \
 	src/api_common/feed.c src/api_common/feed.h
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
@@ -73,6 +76,7 @@ SIM_TASKS = \
 	src/server/state/snapshot_transfer.c \
 	src/server/tasks/writer.c
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
+	src/store/kv_floor.c src/store/kv_past.c src/store/kv_replay.c src/store/kv_undo.c \
 	src/store/kv_applying.c src/store/kv_command.c src/store/kv_decide.c src/store/kv_txn.c src/api_common/feed.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT) $(SERVER_MUTANT)
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)

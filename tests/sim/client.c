@@ -352,7 +352,7 @@ static void write_done(struct world *w, struct client *c, struct pending *p)
 static int read_key(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
 {
     struct bytes value;
-    struct kv_as_of as_of = {0, 0};
+    struct kv_as_of as_of = {0};
     struct record r;
     int err = 0;
 

@@ -83,11 +83,15 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
 int dump_file_whole(const char *path, const atomic_bool *cancel, uint64_t *whole)
 {
     struct reader *r = reader_of_view(bytes_view(file_at(path)));
+    bool valid = dump_read_header(r);
+    struct history_row row;
     struct record record;
 
     (void)cancel;
-    for (bool valid = dump_read_header(r); valid; valid = reader_next(r, &record))
+    while (valid) {
         *whole = r->offset;
+        valid = dump_read_row(r, &row, &record) || reader_next(r, &record);
+    }
     if (r->ended)
         *whole = r->offset;
     CHECK(r->ended || strstr(r->fault.text, "it ends before") != NULL); /* nothing damages it */
@@ -171,19 +175,33 @@ static void encode_slot(struct dump_encoder *e, unsigned key, struct store_recor
         dump_encode_record(e, &r);
 }
 
-static void encode(const struct store_state *state, uint64_t cluster, struct bytes *out)
+static void encode_rows(struct dump_encoder *e, const struct kv_store *s)
 {
+    for (uint64_t i = 0; i < s->committed.row_count; i++) {
+        uint8_t value[8];
+        const struct history_row row = sim_row_show(s, i);
+        const struct record old = store_record_show(s->rows[i].key, &s->rows[i].old, value);
+
+        if (row.place.revision >= s->committed.marks.first)
+            dump_encode_row(e, &row, &old);
+    }
+}
+
+static void encode(const struct kv_store *s, uint64_t cluster, struct bytes *out)
+{
+    const struct store_state *state = &s->committed;
     struct dump_encoder e;
     struct dump_header *h = xcalloc(1, sizeof *h);
 
     h->cluster = cluster;
     h->position = state->applied;
     h->config_index = state->config_index;
-    h->store_revision = state->store_revision;
+    h->marks = state->marks;
     h->restoring = state->staged.begin;
     if (state->config != NULL)
         CHECK(members_decode(entry_payload(state->config), &h->members) == 0);
     e = dump_encode_header(h, out);
+    encode_rows(&e, s);
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++)
         encode_slot(&e, key, store_true_record(state, key));
     if (state->staged.begin != 0) {
@@ -208,7 +226,7 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
     if (s->committed.damaged != 0)
         return ERR_CORRUPT;
     bytes_reset(&m->dump);
-    encode(&s->committed, cluster, &m->dump);
+    encode(s, cluster, &m->dump);
     f = dump_file_new(path);
     CHECK(dump_file_open(f, out) == 0);
     dump_file_free(f);
@@ -231,13 +249,17 @@ static void take_record(struct store_state *state, const struct record *r)
     state->hash += store_record_hash(key, &slot);
 }
 
-static int decode(struct view in, struct store_state *state)
+/* The rows replace those of the store at once, since the caller does not survive an error. */
+static int decode(struct kv_store *s, struct view in, struct store_state *state)
 {
     struct reader *r = reader_of_view(in);
+    struct history_row row;
     struct record record;
     int err = 0;
 
     dump_read_header(r);
+    while (dump_read_row(r, &row, &record))
+        sim_row_append(s, state, &row, &record);
     while (reader_next(r, &record))
         take_record(state, &record);
     err = r->err;
@@ -247,7 +269,7 @@ static int decode(struct view in, struct store_state *state)
         state->applied = h->position;
         state->installed = h->position.index;
         state->config_index = h->config_index;
-        state->store_revision = h->store_revision;
+        state->marks = h->marks;
         state->staged.begin = h->restoring;
         state->config = members_entry(&h->members);
     }
@@ -269,7 +291,7 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
         return ERR_NO_SPACE;
     if (disk_fails(m))
         return ERR_IO;
-    err = decode(bytes_view(&m->incoming), &state);
+    err = decode(s, bytes_view(&m->incoming), &state);
     if (err != 0) {
         sim_fail(m->world, "dump", "m%u received an invalid snapshot: %s", m->slot + 1, err_text(err));
         return err;

@@ -15,6 +15,8 @@ struct kv_read_txn {
     uint32_t damaged;
     raft_index applied;
     uint8_t value[8];
+    struct kv_store *store; /* which does not change while it is open */
+    struct kv_tables tables;
 };
 
 static void state_copy(struct store_state *to, const struct store_state *from)
@@ -80,7 +82,7 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
     out->quarantined = s->quarantined;
     memcpy(out->quarantine_reason, s->quarantine_reason, sizeof out->quarantine_reason);
     out->config_index = s->committed.config_index;
-    out->store_revision = s->committed.store_revision;
+    out->marks = s->committed.marks;
     out->restoring = s->committed.staged.begin;
     out->installed = s->committed.installed != 0 && s->committed.installed == s->committed.applied.index;
     if (s->committed.config != NULL)
@@ -140,6 +142,21 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
     return out->revision != 0 ? 0 : ERR_NOT_FOUND;
 }
 
+/* An undo compares values, so with a wrong one it would decide otherwise than the model. */
+static int find_true(void *context, struct view key, unsigned flags, struct record *out)
+{
+    static uint8_t value[8];
+    const struct kv_store *s = context;
+    int err = find(context, key, flags, out);
+
+    if (err == 0) {
+        const struct store_record truth = store_true_record(&s->now, key_number(out->key));
+
+        *out = store_record_show(key_number(out->key), &truth, value);
+    }
+    return err;
+}
+
 static int write_change(void *context, const struct key_change *change)
 {
     struct kv_store *s = context;
@@ -184,7 +201,7 @@ static void stage(struct staged_restore *g, struct view records, raft_index inde
 
 static void install_staged(struct store_state *s, raft_index index)
 {
-    s->store_revision = s->store_revision != 0 ? index : 0;
+    marks_note_restore(&s->marks, index);
     memcpy(s->records, s->staged.records, sizeof s->records);
     s->damaged = s->wrong = 0;
     s->hash = 0;
@@ -196,6 +213,7 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
 {
     struct staged_restore *g = &s->now.staged;
 
+    command_note_time(c, &s->now.marks);
     command_decide_restore(c, index, g->begin, g->count, result);
     if (result->outcome == COMMAND_FAILED_CONDITION)
         return;
@@ -211,13 +229,15 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
 static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
                          struct command_result *result)
 {
-    const struct kv_tables tables = {.context = s, .find = find, .write = write_change};
+    struct kv_tables tables = {.context = s, .find = find, .write = write_change, .rows = sim_rows_open(s)};
     raft_index index = entry_pos(e).index;
     struct command c;
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
+    if (c.op == COMMAND_UNDO)
+        tables.find = find_true;
     if (!command_is_restore(&c))
-        return kv_command_apply(&tables, e, &c, &s->now.store_revision, changes, output, result);
+        return kv_command_apply(&tables, e, &c, &s->now.marks, changes, output, result);
     apply_restore(s, &c, index, result);
     if (result->outcome == COMMAND_RESTORED)
         changes->unlisted = index;
@@ -333,6 +353,7 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
     memcpy((*out)->records, s->committed.records, sizeof(*out)->records);
     (*out)->damaged = s->committed.damaged;
     (*out)->applied = s->committed.applied.index;
+    (*out)->store = s;
     return 0;
 }
 
@@ -354,6 +375,29 @@ int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
         return ERR_NOT_FOUND;
     *out = store_record_show(number, &t->records[number], t->value);
     return (t->damaged & 1u << number) != 0 ? ERR_CORRUPT : 0;
+}
+
+const struct marks *kv_read_txn_marks(const struct kv_read_txn *t)
+{
+    return &t->store->committed.marks;
+}
+
+static int find_committed(void *context, struct view key, unsigned flags, struct record *out)
+{
+    struct kv_read_txn *t = context;
+
+    if ((flags & KV_FIND_FROM) == 0)
+        return kv_read_txn_get(t, key, out);
+    if (first_from(t->records, key) == SIM_KEYS_MAX)
+        return ERR_NOT_FOUND;
+    return kv_read_txn_get(t, key_name(first_from(t->records, key)), out);
+}
+
+const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget *budget)
+{
+    (void)budget;
+    t->tables = (struct kv_tables){.context = t, .find = find_committed, .rows = sim_rows_committed(t->store)};
+    return &t->tables;
 }
 
 int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out)
@@ -393,8 +437,8 @@ int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct reco
 int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
 {
     *as_of = kv_recent_as_of(s->recent);
-    if (s->committed.store_revision > as_of->store_revision)
-        as_of->store_revision = s->committed.store_revision;
+    if (s->committed.marks.store_revision > as_of->store_revision)
+        as_of->store_revision = s->committed.marks.store_revision;
     return 0;
 }
 
@@ -477,7 +521,9 @@ uint64_t store_right_hash(const struct store_state *s)
 
 uint64_t store_true_hash(const struct store_state *s)
 {
-    uint64_t hash = store_right_hash(s) + 2 * s->store_revision;
+    const struct marks *m = &s->marks;
+    const uint64_t of_history = sim_mix(sim_mix(m->floor, m->first), sim_mix(m->compacted, m->kept.bytes));
+    uint64_t hash = store_right_hash(s) + 2 * m->store_revision + 2 * of_history;
 
     if (s->staged.begin == 0)
         return hash;

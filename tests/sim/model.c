@@ -46,7 +46,7 @@ static void set(struct turn *t, const struct record *r)
     const struct store_record *old = &t->model->records[key];
 
     t->next[key] = first_version(t, r);
-    if (old->revision != 0 && t->model->store_revision != 0) {
+    if (old->revision != 0 && t->model->marks.store_revision != 0) {
         t->next[key].created = old->created;
         t->next[key].version = old->version + 1;
     }
@@ -146,6 +146,151 @@ static void apply_txn(struct turn *t, struct view steps)
     }
 }
 
+/* ---- the history ---- */
+
+struct store_record model_record(const struct world *w, unsigned key, raft_index revision)
+{
+    const struct version *v = model_version(&w->checker.keys[key], revision);
+
+    return v != NULL ? v->record : (struct store_record){.revision = 0};
+}
+
+static void refuse(struct turn *t, enum command_absence why)
+{
+    t->result.outcome = COMMAND_ABSENT;
+    t->result.absent = why;
+}
+
+static void move_floor(struct turn *t, raft_index floor, raft_index first)
+{
+    struct marks *m = &t->model->marks;
+
+    m->floor = floor;
+    m->first = first;
+    m->kept.bytes = 0;
+    for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
+        const struct key_fact *k = &t->world->checker.keys[key];
+
+        for (uint64_t i = k->count; i > 0 && k->versions[i - 1].since >= first; i--)
+            m->kept.bytes += k->versions[i - 1].history_bytes;
+    }
+}
+
+static void change_over(struct turn *t, uint64_t format)
+{
+    struct marks *m = &t->model->marks;
+    const raft_index last_change = m->store_revision != 0 ? m->store_revision : t->index - 1;
+
+    if (format <= marks_format(m))
+        return;
+    if (format == FORMAT_HISTORY)
+        move_floor(t, last_change, last_change == 1 ? 1 : last_change + 1);
+    m->store_revision = t->index;
+}
+
+static void apply_floor(struct turn *t, raft_index floor)
+{
+    struct marks *m = &t->model->marks;
+
+    if (floor > m->store_revision + 1)
+        sim_fail(t->world, "floor", "entry %llu raises it beyond the store", (unsigned long long)t->index);
+    if (floor > m->floor)
+        move_floor(t, floor, floor);
+    if (m->first > m->store_revision)
+        m->store_revision = t->index;
+}
+
+static void apply_compact(struct turn *t, raft_index floor)
+{
+    struct marks *m = &t->model->marks;
+
+    if (floor <= m->compacted) {
+        refuse(t, COMMAND_PAST_REVISION);
+    } else if (floor > m->store_revision) {
+        refuse(t, COMMAND_FUTURE_REVISION);
+    } else {
+        m->compacted = floor;
+        if (floor > m->floor)
+            move_floor(t, floor, floor);
+    }
+}
+
+static raft_index last_change_of(const struct turn *t, unsigned key)
+{
+    const struct version *v = model_version(&t->world->checker.keys[key], t->index);
+
+    return v != NULL ? v->since : 0;
+}
+
+static bool is_undone(const struct turn *t, const struct undo *u, unsigned key, const struct store_record *then)
+{
+    const struct version *v = model_version(&t->world->checker.keys[key], u->revision);
+
+    if (u->scope == UNDO_REVISION)
+        return v != NULL && v->since == u->revision;
+    return view_starts_with(key_name(key), u->prefix) && then->revision != t->model->records[key].revision;
+}
+
+/* An undo makes the keys what a read of then shows, but for those that have or had a time. */
+static void undo_keys(struct turn *t, const struct undo *u)
+{
+    const bool of_revision = u->scope == UNDO_REVISION;
+    const raft_index unchanged_since = of_revision ? u->revision : u->seen;
+
+    for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
+        const struct store_record then = model_record(t->world, key, of_revision ? u->revision - 1 : u->revision);
+        const struct store_record *now = &t->model->records[key];
+        uint8_t value[8];
+
+        if (!is_undone(t, u, key, &then))
+            continue;
+        if (then.ttl_ms != 0 || now->ttl_ms != 0) {
+            t->result.skipped++;
+        } else if (unchanged_since != 0 && last_change_of(t, key) > unchanged_since) {
+            t->result.outcome = COMMAND_FAILED_CONDITION;
+        } else if (then.revision == 0) {
+            drop(t, key);
+        } else if (now->revision == 0 || now->value != then.value) {
+            const struct record r = store_record_show(key, &then, value);
+
+            set(t, &r);
+            t->result.restored++;
+        }
+    }
+}
+
+/* The clients give an undo all room, or none. */
+static void apply_undo(struct turn *t, const struct undo *u)
+{
+    const struct marks *m = &t->model->marks;
+    const raft_index least = u->scope == UNDO_REVISION ? m->first : m->floor;
+
+    if (u->revision > m->store_revision || u->seen > m->store_revision)
+        refuse(t, COMMAND_FUTURE_REVISION);
+    else if (u->revision < least || (u->seen != 0 && u->seen + 1 < m->first))
+        refuse(t, COMMAND_PAST_REVISION);
+    else
+        undo_keys(t, u);
+    if (t->result.outcome == COMMAND_DONE && t->result.restored > 0 && u->bytes_max == 0)
+        refuse(t, COMMAND_NO_ROOM);
+    if (t->result.outcome == COMMAND_DONE)
+        return;
+    memcpy(t->next, t->model->records, sizeof t->next);
+    t->result.restored = t->result.deleted = t->result.skipped = 0;
+}
+
+/* Counts the row for the last version of that key, which has replaced `old`. */
+static void count_row(struct turn *t, const struct command *c, unsigned key, struct store_record old, uint64_t number)
+{
+    struct key_fact *k = &t->world->checker.keys[key];
+    const struct history_row row = {.place = {t->index, number}, .key = key_name(key), .origin = c->envelope.origin};
+    uint8_t value[8];
+    const struct record shown = store_record_show(key, &old, value);
+
+    k->versions[k->count - 1].history_bytes = history_row_bytes(&row, &shown);
+    t->model->marks.kept.bytes += history_row_bytes(&row, &shown);
+}
+
 /* ---- entries ---- */
 
 /* No checker looks at the results of a restore before its end. */
@@ -174,7 +319,7 @@ static void apply_command(struct turn *t, const struct command *c)
     struct record r;
 
     t->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = t->index};
-    if (c->op > COMMAND_FORMAT && t->model->store_revision == 0)
+    if (c->op > COMMAND_FORMAT && t->model->marks.store_revision == 0)
         sim_fail(t->world, "changeover", "entry %llu needs a format that comes later", (unsigned long long)t->index);
     switch (c->op) {
     case COMMAND_SET:
@@ -195,8 +340,16 @@ static void apply_command(struct turn *t, const struct command *c)
         break;
     case COMMAND_FORMAT:
         tally->changeovers += t->world->checker.format_proposed;
-        if (t->model->store_revision == 0)
-            t->model->store_revision = t->index;
+        change_over(t, c->format);
+        break;
+    case COMMAND_FLOOR:
+        apply_floor(t, c->floor);
+        break;
+    case COMMAND_COMPACT:
+        apply_compact(t, c->floor);
+        break;
+    case COMMAND_UNDO:
+        apply_undo(t, &c->undo);
         break;
     case COMMAND_TXN:
         apply_txn(t, c->value);
@@ -219,11 +372,18 @@ static void note_version(struct turn *t, unsigned key, enum key_event kind)
         k->capacity = 2 * k->capacity + 64;
         k->versions = xrealloc(k->versions, k->capacity * sizeof *k->versions);
     }
-    k->versions[k->count++] = (struct version){t->index, t->next[key], kind, w->now, fastest_clock(w)};
+    k->versions[k->count++] = (struct version){t->index, t->next[key], kind, w->now, fastest_clock(w), 0};
     t->model->hash += store_record_hash(key, &t->next[key]) - store_record_hash(key, &t->model->records[key]);
     t->model->records[key] = t->next[key];
     w->tally.ttl_sets += t->next[key].ttl_ms != 0;
     w->tally.expiries += kind == KEY_EXPIRED;
+}
+
+static bool keeps_no_history(const struct turn *t, const struct command *c, const struct fact *f)
+{
+    if (t->result.outcome == COMMAND_RESTORED)
+        return true;
+    return f->changed != 0 && c->has_envelope && t->model->marks.kept.bytes > c->envelope.history_room;
 }
 
 void model_apply(struct world *w, const struct entry *e, struct fact *f)
@@ -238,19 +398,25 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
         apply_command(&t, &c);
     }
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {
-        if (t.next[key].revision == model->records[key].revision)
+        const struct store_record old = model->records[key];
+
+        if (t.next[key].revision == old.revision)
             continue;
         if (c.op == COMMAND_EXPIRE) {
             trace(w, TRACE_EXPIRE, NULL, key, model->records[key].revision, t.index, 0);
             check_expiry(w, key, entry_pos(e).term);
         }
         note_version(&t, key, t.next[key].revision != 0 ? KEY_SET : c.op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED);
+        if (marks_have_history(&model->marks))
+            count_row(&t, &c, key, old, (uint64_t)__builtin_popcount(f->changed));
         f->changed |= 1u << key;
     }
-    if (model->store_revision != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
-        model->store_revision = t.index;
+    if (marks_have_history(&model->marks) && keeps_no_history(&t, &c, f))
+        move_floor(&t, t.index, t.index + 1);
+    if (model->marks.store_revision != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
+        model->marks.store_revision = t.index;
     f->result = t.result;
-    f->result.store_revision = command_is_restore(&c) ? 0 : model->store_revision;
+    f->result.store_revision = command_is_restore(&c) ? 0 : model->marks.store_revision;
     f->is_txn = c.op == COMMAND_TXN;
     f->store_hash = store_true_hash(model) | 1;
     f->reported = model->hash;

@@ -193,6 +193,7 @@ void world_free(struct world *w)
         disk_log_clear(&m->log);
         disk_store_clear(&m->kv);
         kv_recent_free(m->kv.recent);
+        free(m->kv.rows);
         disk_files_clear(m);
         free(m->log.entries);
         free(m->log.runs);

@@ -20,6 +20,7 @@
 #include "server/state/shared.h"
 #include "server/task.h"
 #include "store/kv_recent.h"
+#include "store/kv_tables.h"
 #include "store/log_store.h"
 
 #define SIM_NEVER        UINT64_MAX
@@ -196,14 +197,26 @@ struct staged_restore {
 struct store_state {
     struct raft_pos applied;
     raft_index config_index;
-    raft_index store_revision; /* 0: store format 3 */
-    struct entry *config;      /* a reference; NULL: none yet */
+    struct marks marks;
+    uint64_t row_count;   /* of kv_store.rows */
+    struct entry *config; /* a reference; NULL: none yet */
     struct store_record records[SIM_KEYS_MAX];
     uint64_t hash;
     /* bits of keys: the checksum is wrong; the checksum is right, but not the value */
     uint32_t damaged, wrong;
     raft_index installed; /* the index of the installed snapshot; 0: none */
     struct staged_restore staged;
+};
+#define SIM_ORIGIN_MAX 16
+struct sim_row { /* as struct history_row */
+    struct history_place place;
+    enum key_event kind;
+    unsigned key;
+    struct store_record old;
+    uint64_t time_ms;
+    uint8_t user[SIM_ORIGIN_MAX], client[SIM_ORIGIN_MAX];
+    size_t user_size, client_size;
+    struct history_totals before;
 };
 #define STORE_UNDO 3
 struct kv_store {
@@ -213,10 +226,17 @@ struct kv_store {
     struct store_state committed;        /* what views see */
     struct store_state undo[STORE_UNDO]; /* before the last commits, the newest first */
     unsigned undo_count;
+    struct sim_row *rows; /* fake_history.c */
+    uint64_t row_capacity;
     bool quarantined; /* stored on disk */
     char quarantine_reason[KV_REASON_MAX];
 };
 void disk_store_clear(struct kv_store *s);
+struct history_row sim_row_show(const struct kv_store *s, uint64_t position);
+void sim_row_append(struct kv_store *s, struct store_state *state, const struct history_row *row,
+                    const struct record *old);
+struct kv_rows sim_rows_open(struct kv_store *s); /* of the open transaction */
+struct kv_rows sim_rows_committed(struct kv_store *s);
 /* makes the store unreadable, so that it is set aside; the member must be down */
 void disk_store_lose(struct kv_store *s);
 /* false: there is no such record on disk */
@@ -431,6 +451,7 @@ struct version {
     uint64_t at; /* when it was committed */
     /* By fastest_clock: the same, or when the last successful renewal was sent. */
     uint64_t fresh;
+    uint64_t history_bytes; /* of its row; the model */
 };
 struct key_fact {
     uint64_t count, capacity;
@@ -733,6 +754,7 @@ bool watchers_lag(const struct machine *m); /* whether one lacks a committed cha
 void model_apply(struct world *w, const struct entry *e, struct fact *f);
 /* The newest version of a key as of entry `index`; NULL: none. */
 struct version *model_version(const struct key_fact *k, raft_index index);
+struct store_record model_record(const struct world *w, unsigned key, raft_index revision);
 
 /* ---- checks: each calls sim_fail if a rule is broken ---- */
 void sim_fail(struct world *w, const char *check, const char *format, ...) __attribute__((format(printf, 3, 4)));

@@ -241,7 +241,7 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, c
     CHECK(c->entry != NULL);
     if (s->lifecycle.phase == PHASE_JOINING)
         c->may_pause = false; /* it may take long until this server has a leader */
-    code = command_needs_format(c->entry) ? may_begin_in_format(s) : service_may_begin(s);
+    code = command_format(c->entry) > FORMAT_OLDEST ? may_begin_in_format(s) : service_may_begin(s);
     if (code != SERVICE_OK)
         return code;
     if (!space_allows(s, c->space, space))
@@ -461,7 +461,7 @@ static void note_as_of(struct service_result *r, struct kv_as_of as_of)
 
 static void read_key(struct node *n, const struct service_call *c, struct bytes *value, struct service_result *r)
 {
-    struct kv_as_of as_of = {0, 0};
+    struct kv_as_of as_of = {0};
     int err = 0;
 
     bytes_reset(value);
@@ -477,7 +477,7 @@ static void read_key(struct node *n, const struct service_call *c, struct bytes 
 
 static void read_revision(struct node *n, struct bytes *value, struct service_result *r)
 {
-    struct kv_as_of as_of = {0, 0};
+    struct kv_as_of as_of = {0};
     int err = kv_store_as_of(n->kv, &as_of);
 
     if (value != NULL)

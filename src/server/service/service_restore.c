@@ -72,7 +72,7 @@ static bool next_record(struct reader *in, struct record *out)
 /* Writes the file. Of the attributes, a restore keeps only lease and time to live. */
 static bool receive(struct upload *u, struct reader *in, struct service_result *r)
 {
-    static const struct dump_header header = {.position = {1, 1}, .store_revision = 1};
+    static const struct dump_header header = {.position = {1, 1}, .marks.store_revision = 1};
     struct dump_encoder e = dump_encode_header(&header, &u->part);
     struct record record;
     int err = dump_file_create_nameless(u->file);
@@ -111,7 +111,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
 static bool store_takes(struct upload *u, const struct dump_header *h, struct service_result *r)
 {
     service_stamp(u->node, &r->stamp);
-    if (h->store_revision != 0 || u->indexed > 0)
+    if (h->marks.store_revision != 0 || u->indexed > 0)
         r->code = service_await_format(u->node);
     /* All records must fit beside the present store, in pages that they do not fill. */
     if (r->code == SERVICE_OK && (dump_file_size(u->file) + u->indexed) * 3 / 2 > kv_store_space(u->node->kv).for_set)

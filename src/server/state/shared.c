@@ -76,7 +76,8 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     s->store.readable = p->applied.index;
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
-    s->changeover.done = p->store_revision != 0;
+    s->store.marks = p->marks;
+    s->changeover.done = p->marks.store_revision != 0;
     change_lists_reset(s, p->applied.index);
     requests_superseded(s, p->applied.index);
     if (p->config_index > s->self.joined && membership_find(&s->membership, s->self.id) == NULL)

@@ -103,6 +103,9 @@ struct shared {
     /* How far the store is. The applier, but for the last two. */
     struct {
         raft_index applied; /* in the open transaction, or published */
+        struct marks marks; /* as of that entry */
+        /* When the applier next deletes rows below the history's floor; RAFT_NEVER: none are left. */
+        raft_time trim_at;
         /* Found by reads of one key (kv_store_readable). */
         raft_index readable;
         /* The applier has committed its LMDB transaction, so scans and backups show it. */

@@ -37,13 +37,15 @@
 #define IDLE_MS           20
 #define COMMIT_MS         500
 /* a store of ten thousand small values fits: then COMMIT_MS ends a transaction */
-#define COMMIT_BYTES (6u << 20)
-#define PAGE_BYTES   4096u
-#define FOLLOWER_MS  10 /* between two batches of a member for which no client waits */
+#define COMMIT_BYTES  (6u << 20)
+#define PAGE_BYTES    4096u
+#define TRIM_PAUSE_MS 10 /* between two commits that only delete rows below the floor */
+#define FOLLOWER_MS   10 /* between two batches of a member for which no client waits */
 
 enum applier_step {
     APPLIER_APPLY,
     APPLIER_COMMIT,
+    APPLIER_TRIM, /* a commit without entries */
     APPLIER_LOAD, /* a complete snapshot from a leader */
     APPLIER_DROP  /* a snapshot that is not needed any more */
 };
@@ -60,6 +62,8 @@ struct applier_job {
     uint64_t hashes[APPLY_ENTRIES_MAX];
     struct changes *changes;
     uint64_t store_bytes;
+    struct marks marks;
+    bool has_trash;
     bool commits_early;
     unsigned format; /* of the store, for the decider */
     raft_index store_readable;
@@ -160,9 +164,18 @@ static raft_time apply_due(const struct shared *s)
     return MAX(due, s->space.retry_apply_at);
 }
 
+/* Each commit deletes some rows below the history's floor. If no entry brings one, or the store
+ * has no space for the next entry, a commit does only that. */
+static raft_time trim_due(const struct shared *s)
+{
+    if (shared_is_ending(s) || integrity_is_quarantined(s) || s->store.applied != s->store.published)
+        return RAFT_NEVER;
+    return s->store.trim_at;
+}
+
 static raft_time applier_due(const struct shared *s, unsigned which)
 {
-    raft_time commit = commit_due(s), apply = apply_due(s);
+    raft_time commit = MIN(commit_due(s), trim_due(s)), apply = apply_due(s);
 
     (void)which;
     return s->store.deciding ? RAFT_NEVER : MIN(commit, apply);
@@ -180,6 +193,10 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     if (commit_due(s) <= now) {
         j->step = APPLIER_COMMIT;
         s->store.may_decide = !is_short_of_space(s);
+        return;
+    }
+    if (apply_due(s) > now) {
+        j->step = APPLIER_TRIM;
         return;
     }
     status = raft_status(s->raft);
@@ -260,6 +277,7 @@ static void applier_work(void *job)
         applier_apply(j);
         break;
     case APPLIER_COMMIT:
+    case APPLIER_TRIM:
         j->err = kv_store_commit(j->c.kv);
         break;
     case APPLIER_LOAD:
@@ -270,6 +288,8 @@ static void applier_work(void *job)
         break;
     }
     j->store_bytes = kv_store_used(j->c.kv);
+    j->marks = kv_store_marks(j->c.kv);
+    j->has_trash = kv_store_has_trash(j->c.kv);
     j->commits_early = kv_store_commits_early(j->c.kv);
     j->store_readable = kv_store_readable(j->c.kv);
 }
@@ -373,6 +393,17 @@ static void applier_published(struct shared *s)
     space_changed(s);
 }
 
+/* No entry depends on this commit, so a lack of space only puts it off. */
+static void applier_trimmed(struct shared *s, raft_time now, const struct applier_job *j)
+{
+    if (j->err == ERR_NO_SPACE)
+        s->store.trim_at = now + NO_SPACE_RETRY_MS;
+    else if (j->err != 0)
+        applier_failed(s, now, j);
+    else if (s->space.full)
+        s->space.look_at = 0; /* it has freed pages */
+}
+
 /* Without space the snapshot is loaded again later; a file that is of no use is replaced by another
  * transfer. */
 static void applier_loaded(struct shared *s, raft_time now, const struct applier_job *j)
@@ -427,8 +458,12 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     s->store.bytes = j->store_bytes;
     s->space.commits_early = j->commits_early;
     s->store.may_decide = false;
+    s->store.marks = j->marks;
+    s->store.trim_at = j->has_trash ? now + TRIM_PAUSE_MS : RAFT_NEVER;
     if (j->step == APPLIER_LOAD || j->step == APPLIER_DROP) {
         applier_loaded(s, now, j);
+    } else if (j->step == APPLIER_TRIM) {
+        applier_trimmed(s, now, j);
     } else if (j->err != 0) {
         applier_failed(s, now, j);
     } else if (j->step == APPLIER_COMMIT) {
@@ -471,7 +506,7 @@ static void decider_take(struct shared *s, raft_time now, void *job)
     CHECK(s->store.may_decide);
     stall_job_begins(s, STALL_DECIDER);
     s->store.deciding = true;
-    j->format = s->changeover.done ? KV_STORE_FORMAT : KV_STORE_OLDEST;
+    j->format = marks_format(&s->store.marks);
     raft_next_apply(s->raft, &j->first, &j->last);
     j->last = MIN(j->last, j->first + APPLY_ENTRIES_MAX - 1);
     j->count = tail_borrow(&s->tail, j->first, (unsigned)(j->last - j->first + 1), APPLY_BYTES_MAX, j->entries, &bytes);

@@ -1,0 +1,71 @@
+#include "wire/history.h"
+
+#include "wire/content.h"
+#include "wire/txn.h"
+
+/* What the store takes besides keys, values and texts. Entries name bounds in these bytes, so the
+ * numbers belong to the format. */
+#define ROW_BYTES       56u
+#define FIRST_ROW_BYTES 32u
+#define OLD_BYTES       48u
+
+void origin_walk(struct codec *c, struct origin *o)
+{
+    uint8_t user_size = (uint8_t)o->user.size, client_size = (uint8_t)o->client.size;
+
+    codec_require(c, o->user.size <= ORIGIN_TEXT_MAX && o->client.size <= ORIGIN_TEXT_MAX);
+    codec_u64(c, &o->time_ms);
+    codec_u8(c, &user_size);
+    codec_u8(c, &client_size);
+    codec_bytes(c, &o->user, user_size);
+    codec_bytes(c, &o->client, client_size);
+}
+
+size_t origin_size(const struct origin *o)
+{
+    return 8 + 1 + 1 + o->user.size + o->client.size;
+}
+
+int history_place_compare(struct history_place a, struct history_place b)
+{
+    if (a.revision != b.revision)
+        return a.revision < b.revision ? -1 : 1;
+    return (a.number > b.number) - (a.number < b.number);
+}
+
+uint64_t history_row_bytes(const struct history_row *row, const struct record *old)
+{
+    uint64_t bytes = ROW_BYTES + row->key.size;
+
+    if (row->place.number == 0)
+        bytes += FIRST_ROW_BYTES + row->origin.user.size + row->origin.client.size;
+    if (record_exists(old))
+        bytes += OLD_BYTES + old->value.size;
+    return bytes;
+}
+
+struct history_totals history_totals_of_all(const struct marks *m)
+{
+    return (struct history_totals){m->dropped.bytes + m->kept.bytes, m->dropped.sum + m->kept.sum};
+}
+
+void history_count_row(struct marks *m, struct history_row *row, const struct record *old)
+{
+    row->before = history_totals_of_all(m);
+    m->kept.bytes += history_row_bytes(row, old);
+    m->kept.sum += content_row_hash(row, old);
+}
+
+bool key_span_is_single(struct key_span span)
+{
+    return span.end.size == 0;
+}
+
+bool key_span_has(struct key_span span, struct view key)
+{
+    if (key_span_is_single(span))
+        return view_equal(key, span.key);
+    if (view_compare(key, span.key) < 0)
+        return false;
+    return view_equal(span.end, TXN_END_OF_KEYS) || view_compare(key, span.end) < 0;
+}

@@ -1,0 +1,69 @@
+/* history.h -- one row of the store's history: a change of a key, and the record that it replaced.
+ *
+ * A row does not have the new record. That is the live one, or the old record of the key's next
+ * row. */
+#ifndef WIRE_HISTORY_H
+#define WIRE_HISTORY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/codec.h"
+#include "raft/raft.h"
+#include "wire/changes.h"
+#include "wire/marks.h"
+#include "wire/record.h"
+
+#define ORIGIN_TEXT_MAX 255u /* bytes of a user, and of a client */
+
+/* When a revision was made, and by whom. */
+struct origin {
+    uint64_t time_ms;   /* by the leader's wall clock, since 1970; 0: not known */
+    struct view user;   /* empty: there are no users, or raftd itself made the change */
+    struct view client; /* its address, without the port; empty: raftd itself */
+};
+void origin_walk(struct codec *c, struct origin *o);
+size_t origin_size(const struct origin *o); /* of its bytes */
+
+/* Rows are in the order of their places. Any place may be named, also one without a row. */
+struct history_place {
+    raft_index revision;
+    uint64_t number; /* among the changes of that revision, from 0 */
+};
+int history_place_compare(struct history_place a, struct history_place b);
+
+/* The record before a change, and where this member keeps it. */
+struct history_old {
+    raft_index revision; /* 0: the change has created the key */
+    uint64_t at;
+    uint32_t size;
+};
+
+struct history_row {
+    struct history_place place;
+    enum key_event kind;
+    struct view key;
+    struct history_old old;
+
+    /* Only in the first row of a revision. */
+    struct origin origin;
+    struct history_totals before; /* of all earlier rows: marks.dropped and marks.kept by then */
+};
+
+struct history_totals history_totals_of_all(const struct marks *m); /* dropped and kept */
+/* Counts a row, whose old record is `old` (all zero: none), as kept, and sets row->before. */
+void history_count_row(struct marks *m, struct history_row *row, const struct record *old);
+/* What a row costs: about its bytes in the store, but equal on all members. */
+uint64_t history_row_bytes(const struct history_row *row, const struct record *old);
+
+/* The keys key..end, as in a txn step: without `end` the key alone, with TXN_END_OF_KEYS all keys
+ * from it on. */
+struct key_span {
+    struct view key, end;
+};
+#define KEY_SPAN_ALL ((struct key_span){.end = {(const uint8_t *)"", 1}})
+bool key_span_is_single(struct key_span span);
+bool key_span_has(struct key_span span, struct view key);
+
+#endif

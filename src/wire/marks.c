@@ -1,0 +1,91 @@
+#include "wire/marks.h"
+
+#include <sys/param.h>
+
+#include "base/check.h"
+
+/* Entries get their time before their place in the log, and the clocks of leaders differ a little.
+ * Within this limit an earlier time counts as the latest one, so that times ascend with revisions.
+ * Beyond it the clock was wrong, and must not mislabel all that follows. */
+#define DISORDER_MAX_MS 60000u
+
+unsigned marks_format(const struct marks *m)
+{
+    if (marks_have_history(m))
+        return FORMAT_HISTORY;
+    return m->store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
+}
+
+bool marks_have_history(const struct marks *m)
+{
+    return m->first != 0;
+}
+
+bool marks_can_read(const struct marks *m, raft_index revision)
+{
+    return revision >= (marks_have_history(m) ? m->floor : m->store_revision);
+}
+
+bool marks_can_follow(const struct marks *m, raft_index index)
+{
+    return marks_have_history(m) && index >= m->first - 1;
+}
+
+void marks_restart(struct marks *m, raft_index revision, uint64_t time_ms)
+{
+    m->store_revision = revision;
+    m->floor = revision;
+    m->first = revision + 1;
+    m->floor_ms = time_ms;
+    m->latest_ms = time_ms;
+    m->dropped.bytes += m->kept.bytes;
+    m->dropped.sum += m->kept.sum;
+    m->kept = (struct history_totals){0, 0};
+}
+
+void marks_note_restore(struct marks *m, raft_index index)
+{
+    if (marks_have_history(m))
+        marks_restart(m, index, m->latest_ms);
+    else if (marks_format(m) == FORMAT_ATTRIBUTES)
+        m->store_revision = index;
+}
+
+void marks_change_over(struct marks *m, unsigned format, raft_index index, uint64_t time_ms)
+{
+    /* Format 3 does not know when a key was last changed, so that may be the entry before. */
+    const raft_index last_change = m->store_revision != 0 ? m->store_revision : MAX(index, 2) - 1;
+
+    CHECK(format > marks_format(m));
+    if (format == FORMAT_HISTORY) {
+        marks_restart(m, last_change, time_ms);
+        if (last_change == 1) /* a new cluster, whose first entry changes no key */
+            m->first = 1;
+    }
+    m->store_revision = index;
+}
+
+void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms)
+{
+    const bool is_out_of_order = time_ms < m->latest_ms && m->latest_ms - time_ms <= DISORDER_MAX_MS;
+
+    if (time_ms != 0 && !is_out_of_order)
+        m->latest_ms = time_ms;
+    m->elapsed_ms = MAX(m->elapsed_ms, elapsed_ms);
+}
+
+void marks_walk_history(struct codec *c, struct marks *m)
+{
+    codec_u64(c, &m->elapsed_ms);
+    codec_u64(c, &m->floor);
+    codec_u64(c, &m->first);
+    codec_u64(c, &m->compacted);
+    codec_u64(c, &m->floor_ms);
+    codec_u64(c, &m->latest_ms);
+    codec_u64(c, &m->kept.bytes);
+    codec_u64(c, &m->kept.sum);
+
+    codec_require(c, m->floor > 0 && m->floor <= m->store_revision);
+    codec_require(c, m->first == m->floor || m->first == m->floor + 1);
+    codec_require(c, m->compacted <= m->floor);
+}

@@ -1,0 +1,64 @@
+/* marks.h -- the numbers that a store has besides its records: its revision, the extent of its
+ * history, and the leaders' counter of time. All are 0 in store format 3, and all but the revision
+ * in format 4. Entries move them, so they are equal on all members at each index. */
+#ifndef WIRE_MARKS_H
+#define WIRE_MARKS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/codec.h"
+#include "raft/raft.h"
+
+/* Formats of the store, by what they brought. */
+#define FORMAT_OLDEST     3u
+#define FORMAT_ATTRIBUTES 4u /* versions, times to live, leases, transactions */
+#define FORMAT_HISTORY    5u /* the history, long keys, the envelope of commands */
+
+/* Of some rows of the history (history.h). */
+struct history_totals {
+    uint64_t bytes; /* history_row_bytes */
+    uint64_t sum;   /* content_row_hash, modulo 2^64 */
+};
+
+struct marks {
+    raft_index store_revision; /* of the last change of any key, or a later empty revision */
+    uint64_t elapsed_ms;       /* the greatest that an envelope had (command.h) */
+
+    raft_index floor; /* the least revision that can be read */
+    /* The least revision whose changes are kept: the floor, or the one after it if the floor is a
+     * restore, an entry without history, or the last change before the changeover. */
+    raft_index first;
+    raft_index compacted; /* the revision of the last COMMAND_COMPACT; 0: there was none */
+    /* By the leaders' wall clocks, since 1970. */
+    uint64_t floor_ms;          /* the store was as of the floor from then on; 0: always */
+    uint64_t latest_ms;         /* of the last envelope */
+    struct history_totals kept; /* of the rows from `first` on */
+
+    /* Of the rows before `first`. It counts from the last snapshot that this member has loaded, so
+     * unlike the others it differs between members, and is in no dump. */
+    struct history_totals dropped;
+};
+
+unsigned marks_format(const struct marks *m);
+bool marks_have_history(const struct marks *m);
+/* Whether the keys can be read as of that revision, which is not above the store's. */
+bool marks_can_read(const struct marks *m, raft_index revision);
+/* Whether the history has all changes after that index, so that a watch can go on from there. */
+bool marks_can_follow(const struct marks *m, raft_index index);
+
+/* Empties the history, and makes `revision` the floor and the store's revision. Its own changes are
+ * not known. This makes a store one of FORMAT_HISTORY. */
+void marks_restart(struct marks *m, raft_index revision, uint64_t time_ms);
+/* All keys have been replaced at this index, in a store of any format. */
+void marks_note_restore(struct marks *m, raft_index index);
+/* The changeover to a higher format is the entry `index`, which becomes an empty revision. */
+void marks_change_over(struct marks *m, unsigned format, raft_index index, uint64_t time_ms);
+/* Notes what the envelope of an entry says about the time; 0: it does not say. */
+void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms);
+
+/* Encodes or decodes the numbers that format 5 has added, but `dropped`. */
+#define MARKS_HISTORY_SIZE 64u
+void marks_walk_history(struct codec *c, struct marks *m);
+
+#endif
