@@ -255,6 +255,7 @@ libapi_a_SOURCES = \
 	src/api/members.c \
 	src/api/metrics.c \
 	src/api/page.c src/api/page.h \
+	src/api/pieces.c src/api/pieces.h \
 	src/api/profile.c src/api/profile.h \
 	src/api/profile_balsa.c \
 	src/api/profile_raftexample.c \

@@ -5,18 +5,18 @@
  *   prefix= or after= as they are. JSON: {"items":[{"key":..,"etag":N},..],"next":KEY}, with "next"
  *   only if the limit ended the listing: after=KEY continues it. NDJSON: a line
  *   {"key":..,"etag":N,"value":..} for each key, with "value_base64" if the value is not UTF-8.
- * - A listing up to 64 KiB has a Content-Length, a longer one is chunked. If it cannot be completed
- *   (after 30 s, or because the server stops), the connection ends without the last chunk. */
+ * - A listing is sent in pieces (pieces.h). It ends incomplete after 30 s, or because the server
+ *   stops. */
 #include "api/listing.h"
 
 #include <string.h>
 
 #include "api/access.h"
 #include "api/handlers.h"
+#include "api/pieces.h"
 #include "api/query.h"
 #include "api/refusal.h"
 #include "base/check.h"
-#include "front/reply.h"
 #include "wire/key.h"
 #include "wire/pairs.h"
 
@@ -42,24 +42,9 @@ struct service_scan *listing_open(struct exchange *x, struct view after, enum se
     return result_is_ok(x, OPERATION_READ) ? scan : NULL;
 }
 
-/* Returns whether the client wants more: it has not gone, and has not just asked for the head. */
-static bool send_piece(struct listing *l)
-{
-    struct http_request *request = l->x->request;
-    bool is_connected;
-
-    if (http_reply_status(request) == 0) {
-        answer_add_headers(request, form_types[l->form], &l->x->scratch->result.stamp);
-        http_reply_begin(request, 200);
-    }
-    is_connected = http_reply_write(request, bytes_view(l->out));
-    bytes_reset(l->out);
-    return is_connected && request->head.method != METHOD_HEAD;
-}
-
 static bool next_record(struct listing *l, struct record *out)
 {
-    if (l->out->size >= REPLY_PIECE_BYTES && !send_piece(l))
+    if (!pieces_send_if_full(l->x, form_types[l->form]))
         return false;
     if (!service_scan_next(l->scan, out))
         return false;
@@ -142,22 +127,11 @@ static enum listing_form form_of(const struct http_request *request)
 static void send_listing(struct exchange *x, struct service_scan *scan, uint64_t limit)
 {
     const enum listing_form form = form_of(x->request);
-    const bool is_complete = listing_write(x, scan, form, limit);
-    const struct view rest = bytes_view(&x->scratch->text);
 
-    if (http_reply_status(x->request) != 0) {
-        if (http_reply_write(x->request, rest) && is_complete)
-            http_reply_end(x->request);
-        else
-            http_reply_break_off(x->request);
-    } else if (is_complete) {
-        answer_send(x->request,
-                    &(struct answer){
-                        .status = 200, .type = form_types[form], .body = rest, .stamp = &x->scratch->result.stamp});
-    } else {
-        answer_error(x->request, 503, "interrupted",
-                     "the listing took too long: read it in parts with limit= and after=");
-    }
+    if (listing_write(x, scan, form, limit))
+        pieces_end(x, form_types[form]);
+    else
+        pieces_break_off(x, "the listing took too long: read it in parts with limit= and after=");
 }
 
 void api_listing_get(struct exchange *x)
