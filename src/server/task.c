@@ -196,11 +196,13 @@ void node_await(struct node *n, struct request *r, raft_time until)
         s = node_lock(n);
         node_unlock(n, &s); /* advances the requests */
     }
-    if (await_end(n, r, time_of(until)))
-        return;
-    s = node_lock(n);
-    request_abandon(s, r);
-    node_unlock(n, &s);
+    while (!await_end(n, r, time_of(until))) {
+        s = node_lock(n);
+        if (!request_awaits_applier(s, r))
+            request_abandon(s, r);
+        node_unlock(n, &s);
+        until = clock_now_ms() + STALL_LOOK_MS;
+    }
 }
 
 void node_pause(struct node *n, struct shared *s, raft_time until)

@@ -100,6 +100,34 @@ START_TEST(an_abandoned_write_is_forgotten)
 }
 END_TEST
 
+/* A long entry is not given up at the deadline, unless its result may never come. */
+START_TEST(a_committed_write_awaits_an_applier_that_works)
+{
+    struct request r = {0};
+    raft_index index = 0;
+
+    member_open(&m, 1, 3, CLOSED_PORT);
+    make_leader(&m);
+    index = propose_set(&m, "k", "v");
+    request_begin_write(&m.s, &r, index, status_of(&m).term);
+    run_all(&m);
+    ck_assert(!request_awaits_applier(&m.s, &r));
+
+    deliver_ack(&m, 2, index);
+    ck_assert(request_awaits_applier(&m.s, &r));
+
+    m.s.stall.reason = "a disk hangs";
+    ck_assert(!request_awaits_applier(&m.s, &r));
+    m.s.stall.reason = NULL;
+    m.s.space.exhausted = true;
+    ck_assert(!request_awaits_applier(&m.s, &r));
+    m.s.space.exhausted = false;
+    run_all(&m);
+    ck_assert_int_eq(r.state, REQUEST_DONE);
+    member_destroy(&m);
+}
+END_TEST
+
 /* ---- reads ---- */
 
 /* As a handler does: the read is sent when the lock is released. */
@@ -793,11 +821,11 @@ END_TEST
 
 TEST_MAIN("request", a_write_is_done_when_its_entry_is_applied, a_write_is_lost_when_another_term_has_its_place,
           writes_of_one_bucket_do_not_disturb_each_other, an_abandoned_write_is_forgotten,
-          a_single_write_is_proposed_at_once, a_batch_waits_for_most_of_the_expected_clients,
-          clients_answered_together_form_one_batch, a_batch_is_proposed_after_its_window,
-          a_batch_is_proposed_when_the_one_before_it_is_done, a_batch_is_lost_with_the_leadership,
-          a_batch_during_a_handover_is_lost_at_once, a_write_in_a_batch_may_be_abandoned,
-          too_many_unfinished_writes_are_refused, no_read_begins_without_a_leader,
+          a_committed_write_awaits_an_applier_that_works, a_single_write_is_proposed_at_once,
+          a_batch_waits_for_most_of_the_expected_clients, clients_answered_together_form_one_batch,
+          a_batch_is_proposed_after_its_window, a_batch_is_proposed_when_the_one_before_it_is_done,
+          a_batch_is_lost_with_the_leadership, a_batch_during_a_handover_is_lost_at_once,
+          a_write_in_a_batch_may_be_abandoned, too_many_unfinished_writes_are_refused, no_read_begins_without_a_leader,
           a_single_voter_confirms_its_reads_itself, a_read_waits_for_a_quorum_and_for_the_store,
           later_rounds_do_not_delay_a_read, a_read_of_one_key_waits_for_no_commit_of_the_store,
           a_read_of_one_key_waits_for_a_bulk_write, reads_are_lost_with_the_leadership,

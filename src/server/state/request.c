@@ -456,6 +456,17 @@ void requests_changed(struct shared *s, const struct changes *changes)
 
 /* ---- how requests end ---- */
 
+bool request_awaits_applier(const struct shared *s, const struct request *r)
+{
+    const bool is_proposed_write = r->queued && !r->is_local && !is_in_batch(r) && r->ticket == 0;
+
+    if (!is_proposed_write || r->index > raft_status(s->raft).commit)
+        return false;
+    if (s->lifecycle.phase != PHASE_SERVING || shared_is_ending(s))
+        return false;
+    return !stall_is_noticed(s) && !s->space.exhausted && !integrity_is_quarantined(s);
+}
+
 void request_abandon(struct shared *s, struct request *r)
 {
     /* A write that still has its entry was not proposed, so it is certain to have no effect. */

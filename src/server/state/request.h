@@ -119,6 +119,9 @@ bool request_begin_read(struct shared *s, struct request *r);
 void request_begin_local_read(struct shared *s, struct request *r);
 /* This member answers the write of entry `index`, which it may not have applied yet. */
 void requests_note_answer(struct shared *s, raft_index index);
+/* Whether it is a write whose result is sure to come: its entry is committed, and nothing holds the
+ * applier up but work. */
+bool request_awaits_applier(const struct shared *s, const struct request *r);
 /* Ends it with LOST or UNKNOWN (time-out). No effect if it is finished. */
 void request_abandon(struct shared *s, struct request *r);
 /* Ends it, whether it has begun or not. */
