@@ -19,7 +19,7 @@
 /* The leader answers when it has applied the undo, which takes long for millions of keys. */
 #define ANSWER_MS 600000
 
-struct undo {
+struct undoing {
     uint64_t revision; /* 0: it takes the prefix back to `to` */
     struct operand prefix;
     struct when to;
@@ -68,7 +68,7 @@ static void print_revision(struct client *client, uint64_t revision)
     history_table_print(&table, rows);
 }
 
-static void print_plan(struct client *client, const struct undo *u, const json_t *plan)
+static void print_plan(struct client *client, const struct undoing *u, const json_t *plan)
 {
     if (u->revision != 0) {
         print_revision(client, u->revision);
@@ -91,7 +91,7 @@ static void print_result(const json_t *result)
            field_number(result, skipped.count), revision);
 }
 
-static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct undo *u)
+static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)
 {
     json_auto_t *refusal = fields_parse(&ctl->client.body);
 
@@ -108,7 +108,7 @@ static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct un
     errx(EXIT_UNMET, "nothing was changed, because keys have changed since the dry run: try again, or with -force");
 }
 
-static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undo *u, const json_t *plan)
+static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undoing *u, const json_t *plan)
 {
     if (field_number(plan, skipped.count) > 0) {
         if (!ctl->args.json)
@@ -126,7 +126,7 @@ static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undo
 
 /* ---- to the leader ---- */
 
-static struct request request_of(const struct undo *u)
+static struct request request_of(const struct undoing *u)
 {
     struct request r = {.http.method = "POST", .needs_history = true, .answer_ms = ANSWER_MS};
 
@@ -142,7 +142,7 @@ static struct request request_of(const struct undo *u)
 }
 
 /* The caller owns the answer. With -json it has been printed. */
-static json_t *ask(struct ctl *ctl, const struct undo *u, const struct request *r)
+static json_t *ask(struct ctl *ctl, const struct undoing *u, const struct request *r)
 {
     struct client *client = &ctl->client;
     const enum outcome outcome = client_ask(client, r);
@@ -170,7 +170,7 @@ static bool changes_keys(const json_t *answer)
 
 /* Binds the undo of a prefix to what the dry run has shown. That of a revision needs nothing: it
  * fails anyway if one of its keys has changed. */
-static void bind_to_plan(const struct arguments *args, struct undo *u, const json_t *plan)
+static void bind_to_plan(const struct arguments *args, struct undoing *u, const json_t *plan)
 {
     if (u->revision != 0)
         return;
@@ -179,7 +179,7 @@ static void bind_to_plan(const struct arguments *args, struct undo *u, const jso
         u->seen = field_number(plan, "revision");
 }
 
-static void show_dry_run(struct ctl *ctl, struct undo *u)
+static void show_dry_run(struct ctl *ctl, struct undoing *u)
 {
     struct request dry_run = request_of(u);
 
@@ -192,7 +192,7 @@ static void show_dry_run(struct ctl *ctl, struct undo *u)
     bind_to_plan(&ctl->args, u, plan);
 }
 
-static int run_undo(struct ctl *ctl, struct undo *u)
+static int run_undo(struct ctl *ctl, struct undoing *u)
 {
     show_dry_run(ctl, u);
     confirm_or_exit(&ctl->args, "Undo");
@@ -213,7 +213,7 @@ static int run_undo(struct ctl *ctl, struct undo *u)
 int run_undo_revision(struct ctl *ctl)
 {
     const char *operand = ctl->args.operands[0];
-    struct undo u = {0};
+    struct undoing u = {0};
 
     if (text_u64(operand, INT64_MAX, &u.revision) != 0 || u.revision == 0)
         errx(EXIT_USAGE, "undo takes a revision, as raftctl history shows it, or -prefix and -to; not \"%s\"", operand);
@@ -234,6 +234,6 @@ int run_undo_prefix(struct ctl *ctl)
     if (args->to.text[0] == '\0')
         errx(EXIT_USAGE, "say how far to go back, as in -to 10m or -to 4711");
 
-    struct undo u = {.prefix = operand_parse(args->all ? "" : args->prefix), .to = args->to};
+    struct undoing u = {.prefix = operand_parse(args->all ? "" : args->prefix), .to = args->to};
     return run_undo(ctl, &u);
 }
