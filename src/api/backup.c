@@ -162,7 +162,7 @@ void api_backup_put(struct exchange *x)
         return;
     body.limit = (struct body_limit){.bytes = service_upload_limit(x->api->node), .option = "-max-db-size"};
     in = body_stream_reader(&body);
-    service_upload(x->api->node, in, result);
+    service_upload(x->api->node, exchange_origin(x), in, result);
     if (in->err != 0)
         snprintf(result->text, sizeof result->text, "the backup is no good: %s; nothing was changed", in->fault.text);
     if (in->err == ERR_CLOSED)

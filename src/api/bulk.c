@@ -91,7 +91,7 @@ void api_bulk_write(struct exchange *x)
         answer_invalid(x->request, "there is no key after /db/. Lines of JSON with a key each are written by " COMMAND);
         return;
     }
-    service_bulk_open(x->api->node, SERVICE_DEADLINE_MS, &bulk, &x->scratch->result);
+    service_bulk_open(x->api->node, exchange_origin(x), SERVICE_DEADLINE_MS, &bulk, &x->scratch->result);
     if (result_is_ok(x, OPERATION_WRITE))
         write_lines(x, bulk);
 }

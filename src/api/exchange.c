@@ -25,6 +25,11 @@ struct exchange *exchange_new(struct http_request *request)
     return x;
 }
 
+struct origin exchange_origin(const struct exchange *x)
+{
+    return (struct origin){.user = view_of_text(x->user.name), .client = view_of_text(http_request_ip(x->request))};
+}
+
 void exchange_free(struct http_request *request)
 {
     struct exchange *x = request->state;

@@ -72,6 +72,9 @@ void exchange_free(struct http_request *request);
 /* Names a step that may block. It runs at once if this is a worker. */
 void exchange_in_worker(struct exchange *x, exchange_step *step);
 
+/* User and client, for the history. The views last as the exchange does. */
+struct origin exchange_origin(const struct exchange *x);
+
 /* A parameter that is true or false. */
 bool exchange_flag(struct exchange *x, const char *name, bool *out);
 /* The consistency that the parameter `stale` asks for. */
@@ -84,7 +87,8 @@ bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer
 
 /* ---- key_calls.c: `next` finds the outcome in x->scratch->result, and a value in ->value ---- */
 
-/* The first reads x->key. A worker waits for these two; the event loop serves others meanwhile. */
+/* The first reads x->key. A worker waits for these two; the event loop serves others meanwhile.
+ * exchange_write sets the origin of the write. */
 void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_step *next);
 void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next);
 

@@ -87,13 +87,16 @@ void exchange_get(struct exchange *x, enum service_consistency consistency, exch
 
 void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next)
 {
+    struct service_write write = *w;
+
+    write.origin = exchange_origin(x);
     if (http_request_is_in_worker(x->request)) {
-        service_write(x->api->node, w, SERVICE_DEADLINE_MS, &x->scratch->result);
+        service_write(x->api->node, &write, SERVICE_DEADLINE_MS, &x->scratch->result);
         next(x);
         return;
     }
     x->after_call = next;
-    service_call_write(prepare_call(x, go_on), w);
+    service_call_write(x->api->node, prepare_call(x, go_on), &write);
     await_call(x);
 }
 

@@ -98,7 +98,7 @@ static void finish(struct exchange *x, enum operation operation)
 static void set(struct exchange *x)
 {
     const size_t value_max = x->head->query.size + 1;
-    struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS};
+    struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS, .origin = exchange_origin(x)};
     struct bytes *value = &x->scratch->value;
 
     log_info("Set handler called");
@@ -125,7 +125,7 @@ static void get(struct exchange *x)
 
 static void remove_key(struct exchange *x)
 {
-    struct service_write w = {.op = SERVICE_DELETE, .condition = COMMAND_ALWAYS};
+    struct service_write w = {.op = SERVICE_DELETE, .condition = COMMAND_ALWAYS, .origin = exchange_origin(x)};
 
     if (!take_key(x, RIGHT_WRITE))
         return;

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/address.h"
 #include "base/check.h"
@@ -168,13 +169,17 @@ static void explain_quorum(struct exchange *x, struct draft *d)
 static void explain_format(struct exchange *x, struct draft *d)
 {
     struct service_cluster *c = xmalloc(sizeof *c);
-    unsigned named = 0;
+    unsigned needed = 0, named = 0;
 
     service_cluster(x->api->node, c);
-    set_text(d, PREFIX "this needs store format 4, which a cluster takes a minute after all its members run a version "
-                       "that knows it: ");
+    needed = MAX(x->scratch->result.needed_format, c->format + 1);
+    set_text(d, PREFIX);
+    bytes_printf(&d->text,
+                 "this needs store format %u%s, which a cluster takes a minute after all its members run a version "
+                 "that knows it: ",
+                 needed, needed == FORMAT_HISTORY ? " (for the history, and for keys of more than 480 bytes)" : "");
     for (unsigned i = 0; i < c->count; i++) {
-        if (!c->members[i].awaited)
+        if (c->members[i].delays_format == 0 || c->members[i].delays_format > needed)
             continue;
         bytes_printf(&d->text, "%s%s", named == 0 ? "upgrade, start or remove " : ", ", c->members[i].name);
         named++;

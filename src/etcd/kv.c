@@ -200,7 +200,7 @@ void kv_handle_put(struct rpc *r)
 {
     const struct etcd_put_request *q = &r->request.put;
 
-    /* Before the changeover of formats etcd's API is not served. The service would take a set then,
+    /* Before store format 4 etcd's API is not served. The service would take a set then,
      * but it refuses a transaction. */
     if (!has_options(q) && !rpc_has_old_format(r)) {
         put_as_set(r, q);

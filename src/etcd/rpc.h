@@ -261,7 +261,7 @@ void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);
 void rpc_write_steps(struct rpc *r, rpc_step *next); /* the transaction in r->txn_steps */
 /* Whether rpc_get would probably wait for the disk, and hold all clients up (calls.h). */
 bool rpc_reads_are_cold(const struct rpc *r);
-/* Before any wait: whether this member had not applied the changeover when it last looked. */
+/* Before any wait: whether this member had a store of format 3 when it last looked. */
 bool rpc_has_old_format(const struct rpc *r);
 
 /* ---- steps that may block (offload.c) ---- */

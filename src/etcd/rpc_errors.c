@@ -82,11 +82,14 @@ static void refuse_before_changeover(struct rpc *r)
     char why[NOT_READY_TEXT_SIZE];
     char text[RPC_ERROR_SIZE];
 
-    if (service_ready(r->api->node, why, sizeof why)) {
-        rpc_fail(r, GRPC_UNAVAILABLE, "raftd serves this API a minute after all members are upgraded");
-        return;
-    }
-    snprintf(text, sizeof text, "this member is not ready: %s", why);
+    if (!service_ready(r->api->node, why, sizeof why))
+        snprintf(text, sizeof text, "this member is not ready: %s", why);
+    else if (r->result->stamp.format < FORMAT_ATTRIBUTES)
+        snprintf(text, sizeof text, "raftd serves this API a minute after all members are upgraded");
+    else
+        snprintf(text, sizeof text,
+                 "this needs store format 5 (for the history, and for keys of more than 480 bytes), which raftd takes "
+                 "a minute after all members are upgraded");
     rpc_fail(r, GRPC_UNAVAILABLE, text);
 }
 

@@ -34,8 +34,11 @@ void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *
 
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next)
 {
+    struct service_write write = *w;
+
+    write.origin = (struct origin){.user = view_of_text(r->caller.user.name), .client = view_of_text(r->caller.ip)};
     r->course.writes = w->op != SERVICE_RENEW; /* a renewal may be repeated without harm */
-    service_call_write(r->course.call->service, w);
+    service_call_write(r->api->node, r->course.call->service, &write);
     await_call(r, next);
 }
 
@@ -51,19 +54,19 @@ bool rpc_reads_are_cold(const struct rpc *r)
 
 bool rpc_has_old_format(const struct rpc *r)
 {
-    return r->result->stamp.old_format;
+    return r->result->stamp.format < FORMAT_ATTRIBUTES;
 }
 
-/* Before the changeover the records lack what etcd's API shows of them. The service refuses the
+/* Before store format 4 the records lack what etcd's API shows of them. The service refuses the
  * writes that need it, but reads have to be refused here. */
 static void refuse_read_of_old_format(struct rpc *r)
 {
     struct service_stamp *stamp = &r->result->stamp;
 
     /* The stamp is from the beginning of the call, and the changeover may have come since. */
-    if (stamp->old_format)
+    if (stamp->format < FORMAT_ATTRIBUTES)
         service_stamp(r->api->node, stamp);
-    if (stamp->old_format && !r->course.writes)
+    if (stamp->format < FORMAT_ATTRIBUTES && !r->course.writes)
         r->result->code = SERVICE_OLD_FORMAT;
 }
 

@@ -39,6 +39,7 @@ static int start_task(struct node *n, const struct task_ops *ops, unsigned which
 {
     struct task_context context = {.log = n->log,
                                    .kv = n->kv,
+                                   .envelopes = &n->shared.envelopes,
                                    .election_ms = n->options.election_ms,
                                    .which = which,
                                    .cancel = &n->stopping,
@@ -152,6 +153,12 @@ static int open_descriptors(struct node *n, const struct secret *secret, struct 
     return n->accept_queue != NULL ? 0 : why_set(why, ERR_NO_RESOURCES, NO_DESCRIPTORS);
 }
 
+static uint64_t read_wall_ms(const void *clock)
+{
+    (void)clock; /* there is one */
+    return clock_wall_ns() / 1000000;
+}
+
 int node_open(const struct options *o, struct datadir *d, const struct secret *secret, struct node **out,
               struct why *why)
 {
@@ -172,6 +179,7 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
     if (err == 0)
         err = shared_recover(s, o, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
     s->self.secret = *secret;
+    s->envelopes.wall_ms = read_wall_ms;
     s->lifecycle.wall_ns = clock_wall_ns() - clock_now_ms() * 1000000;
     if (err == 0)
         incoming_recover(s, datadir_path(d, DATADIR_INCOMING));

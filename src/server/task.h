@@ -14,6 +14,7 @@
 #include "raft/raft.h"
 
 struct shared;
+struct envelopes;
 struct log_store;
 struct kv_store;
 
@@ -21,6 +22,7 @@ struct kv_store;
 struct task_context {
     struct log_store *log;
     struct kv_store *kv;
+    const struct envelopes *envelopes; /* makes the entries of commands */
     raft_time election_ms;
     /* A sender's slot of shared.peers. */
     unsigned which;

@@ -457,20 +457,20 @@ static bool suits_journal(const struct log_store *s, const struct log_write *w, 
     return true;
 }
 
-static int raise_format(struct log_store *s)
-{
-    return log_table_raise_format(&s->table);
-}
-
 /* Older versions must refuse the log by its format before it has an entry that they cannot read. */
 static int raise_format_for(struct log_store *s, const struct log_write *w)
 {
-    if (s->table.raised)
+    unsigned format = s->table.format;
+    int err = 0;
+
+    for (raft_index i = w->first; i <= w->last && format < LOG_STORE_FORMAT; i++)
+        format = MAX(format, command_format(w->entries[i - w->first]));
+    if (format == s->table.format)
         return 0;
-    for (raft_index i = w->first; i <= w->last; i++)
-        if (command_format(w->entries[i - w->first]) > FORMAT_OLDEST)
-            return with_table_lock(s, raise_format);
-    return 0;
+    lock_table(s);
+    err = log_table_raise_format(&s->table, format);
+    pthread_mutex_unlock(&s->table_lock);
+    return err;
 }
 
 static bool has_no_effect(const struct log_state *s, const struct log_write *w, struct raft_pos base)

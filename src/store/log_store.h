@@ -21,9 +21,9 @@
 #include "wire/entry.h"
 #include "wire/members.h"
 
-/* A log has format 3 until it gets a command that the release 0.1.0 cannot decode. */
+/* The format of a log is the highest that a command written to it has needed (command_format). */
 #define LOG_STORE_FIRST  3
-#define LOG_STORE_FORMAT 4
+#define LOG_STORE_FORMAT 5
 
 struct log_store;
 

@@ -178,7 +178,7 @@ int log_table_open(struct log_table *t, const char *path, uint64_t max_size, str
     err = env_open(path, &options, &t->env, why);
     if (err != 0)
         return err;
-    t->raised = t->env->format == LOG_STORE_FORMAT;
+    t->format = (unsigned)t->env->format;
     env_work_begin(t->env);
     err = load(t, s);
     env_work_end(t->env);
@@ -293,14 +293,15 @@ int log_table_write(struct log_table *t, const struct log_write *w, struct raft_
     return err;
 }
 
-int log_table_raise_format(struct log_table *t)
+int log_table_raise_format(struct log_table *t, unsigned format)
 {
     MDB_txn *txn;
     int err = env_write_begin(t->env, &txn);
 
     if (err == 0)
-        err = env_write_end(t->env, txn, env_put_format(t->env, txn, LOG_STORE_FORMAT));
-    t->raised = err == 0;
+        err = env_write_end(t->env, txn, env_put_format(t->env, txn, format));
+    if (err == 0)
+        t->format = format;
     return err;
 }
 

@@ -23,7 +23,7 @@ struct log_table {
     struct log_use {
         uint64_t base, entries, bytes;
     } use;
-    bool raised; /* it has the format LOG_STORE_FORMAT */
+    unsigned format;
 };
 
 /* Reads hard state, base and t->journal. Names the record that is wrong in *why. */
@@ -31,7 +31,7 @@ int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *
 /* Fills *t and *s, which are zero, and makes the journal of a new log. The caller closes t->env and
  * clears *s, also after an error. Errors as log_store_open. */
 int log_table_open(struct log_table *t, const char *path, uint64_t max_size, struct log_state *s, struct why *why);
-int log_table_raise_format(struct log_table *t);
+int log_table_raise_format(struct log_table *t, unsigned format);
 
 /* One transaction: the write *w (except keep_from), the deletion of everything up to `base`, and
  * the note that the journal is checkpointed up to `checkpointed`. With w->reset, `base` is

@@ -33,13 +33,14 @@
 /* The largest entry and the fixed part of its message. */
 #define FRAME_PAYLOAD_MAX (66u << 20)
 /* Limit before the handshake: unknown peers cannot cause large allocations. */
-#define FRAME_GREETING_MAX      4096
-#define PROTOCOL_VERSION_MIN    1
-#define PROTOCOL_VERSION_MAX    3
-#define PROTOCOL_VERSION_HASHES 2 /* the first with FRAME_HASH and FRAME_HASH_MISMATCH */
-#define PROTOCOL_VERSION_ABOUT  3 /* the first with FRAME_ABOUT */
-#define PROTOCOL_VERSION_FORMAT 3 /* the first for members of store format 4 */
-#define PROTOCOL_VERSION_TLS    3 /* the first that encrypts links with a secret */
+#define FRAME_GREETING_MAX        4096
+#define PROTOCOL_VERSION_MIN      1
+#define PROTOCOL_VERSION_MAX      4
+#define PROTOCOL_VERSION_HASHES   2 /* the first with FRAME_HASH and FRAME_HASH_MISMATCH */
+#define PROTOCOL_VERSION_ABOUT    3 /* the first with FRAME_ABOUT */
+#define PROTOCOL_VERSION_FORMAT_4 3 /* the first whose members take store format 4 */
+#define PROTOCOL_VERSION_FORMAT_5 4 /* the same for format 5 */
+#define PROTOCOL_VERSION_TLS      3 /* the first that encrypts links with a secret */
 
 enum frame_type {
     FRAME_HELLO = 1,

@@ -325,8 +325,9 @@ void service_call_free(struct service_call *c)
     free(c);
 }
 
-void service_call_write(struct service_call *c, const struct service_write *w)
+void service_call_write(struct node *n, struct service_call *c, const struct service_write *w)
 {
+    (void)n;
     c->reads = false;
     c->wait_until = 0;
     c->write = *w;
@@ -665,8 +666,10 @@ struct service_bulk {
     enum service_code code;
 };
 
-void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk **out, struct service_result *r)
+void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_ms, struct service_bulk **out,
+                       struct service_result *r)
 {
+    (void)origin;
     (void)deadline_ms;
     if (begin(n, r)) {
         *out = xcalloc(1, sizeof **out);
@@ -742,10 +745,11 @@ static void receive_upload(struct node *n, struct reader *backup, struct service
     fake_free(fresh);
 }
 
-void service_upload(struct node *n, struct reader *backup, struct service_result *r)
+void service_upload(struct node *n, struct origin origin, struct reader *backup, struct service_result *r)
 {
     bool begun = begin(n, r);
 
+    (void)origin;
     n->fake.uploads_open += begun;
     pthread_mutex_unlock(&n->lock);
     if (begun)

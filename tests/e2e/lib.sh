@@ -112,23 +112,25 @@ finish() {
     exit
 }
 
-# ---- the released version ----
+# ---- the released versions ----
 
-released=7c6802a
+declare -A release_commits=([0.1.0]=7c6802a [0.2.0]=8ce99a3)
 
 has_release() {
-    [ -e "$top/.git" ] && git -C "$top" cat-file -e "$released^{commit}" 2>/dev/null
+    [ -e "$top/.git" ] && git -C "$top" cat-file -e "${release_commits[$1]}^{commit}" 2>/dev/null
 }
 
-# build_release: its program, as $build/released/raftd, which stays there for other tests.
+# build_release VERSION: its program, as $build/released/VERSION/raftd, which stays there for other
+# tests.
 build_release() {
-    local source=$build/released/source
+    local into=$build/released/$1
     (
         flock 9
-        [ ! -e "$build/released/raftd" ] || exit 0
-        rm -rf "$source" && mkdir -p "$source/build" && git -C "$top" archive "$released" | tar -x -C "$source" &&
-            cd "$source" && autoreconf -i && cd build && ../configure -q CFLAGS=-O0 && make -j"$(nproc)" raftd &&
-            mv raftd "$build/released" && rm -rf "$source"
+        [ ! -e "$into/raftd" ] || exit 0
+        rm -rf "$into/source" && mkdir -p "$into/source/build" &&
+            git -C "$top" archive "${release_commits[$1]}" | tar -x -C "$into/source" && cd "$into/source" &&
+            autoreconf -i && cd build && ../configure -q CFLAGS=-O0 && make -j"$(nproc)" raftd &&
+            mv raftd "$into" && rm -rf "$into/source"
     ) 9<"$build/Makefile" >"$dir/released.out" 2>&1 || tail -n 20 "$dir/released.out"
 }
 

@@ -102,9 +102,16 @@ static bool members_can_be(struct members *m)
 
 /* ---- start and stop ---- */
 
+static uint64_t read_wall_ms(const void *clock)
+{
+    (void)clock;
+    return w.now;
+}
+
 static void start(void)
 {
-    struct task_context context = {.log = &w.log, .kv = &w.kv, .election_ms = ELECTION_MS, .dump_path = "dump"};
+    struct task_context context = {
+        .log = &w.log, .kv = &w.kv, .envelopes = &w.s.envelopes, .election_ms = ELECTION_MS, .dump_path = "dump"};
     struct identity self = {.id = SELF, .name = "n1", .cluster = CLUSTER, .joined = 1};
     struct options options = {.client = "h:2",
                               .peer = "h:2",
@@ -115,6 +122,7 @@ static void start(void)
     struct why why;
 
     CHECK(shared_recover(&w.s, &options, &self, choose_byte(&w.in), &w.log, &w.kv, w.now, &why) == 0);
+    w.s.envelopes.wall_ms = read_wall_ms;
     for (unsigned i = 0; i < TASKS; i++) {
         static const struct task_ops *const first[] = {&timer_ops, &writer_ops, &applier_ops, &snapshotter_ops};
 

@@ -39,6 +39,11 @@ static void open_stores(struct test_member *m)
     ck_assert_int_eq(kv_store_open(temp_path("kv"), m->kv_max, 8, &m->kv, &why), 0);
 }
 
+static uint64_t read_wall_ms(const void *member)
+{
+    return ((const struct test_member *)member)->now;
+}
+
 static void open_shared(struct test_member *m)
 {
     struct identity self = {.id = m->self, .name = "n", .cluster = CLUSTER, .joined = 1};
@@ -52,6 +57,7 @@ static void open_shared(struct test_member *m)
     struct task_context context = {.log = m->log,
                                    .cancel = &never,
                                    .kv = m->kv,
+                                   .envelopes = &m->s.envelopes,
                                    .election_ms = ELECTION_MS,
                                    .dump_path = m->dump,
                                    .dump_fresh_path = m->dump_fresh,
@@ -59,6 +65,8 @@ static void open_shared(struct test_member *m)
     struct why why = {""};
 
     ck_assert_int_eq(shared_recover(&m->s, &options, &self, m->self, m->log, m->kv, m->now, &why), 0);
+    m->s.envelopes.wall_ms = read_wall_ms;
+    m->s.envelopes.clock = m;
     m->timer = task_job_new(&timer_ops, &context);
     m->writer = task_job_new(&writer_ops, &context);
     m->applier = task_job_new(&applier_ops, &context);

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/notifier.h"
 #include "node_test.h"
+#include "store/log_store.h"
 
 #define CALLS 64u
 
@@ -20,7 +21,8 @@ static void write_to(unsigned i, const char *key, const char *value)
 {
     calls[i] = service_call_new(&calls[i]);
     service_call_write(
-        calls[i], &(struct service_write){.op = SERVICE_SET, .key = view_of_text(key), .value = view_of_text(value)});
+        servers[0].node, calls[i],
+        &(struct service_write){.op = SERVICE_SET, .key = view_of_text(key), .value = view_of_text(value)});
 }
 
 static void read_from(unsigned i, const char *key)
@@ -174,7 +176,7 @@ START_TEST(a_renewal_keeps_its_key_until_its_call_ends)
         service_write(n, &set, TIMEOUT_MS, &result);
         ck_assert_int_eq(result.code, SERVICE_OK);
         calls[0] = service_call_new(&calls[0]);
-        service_call_write(calls[0], &(struct service_write){.op = SERVICE_RENEW, .key = set.key});
+        service_call_write(n, calls[0], &(struct service_write){.op = SERVICE_RENEW, .key = set.key});
         service_calls_begin(n, calls, 1, &result.stamp);
         came_in_time = clock_now_ms() < began + set.ttl_ms;
         sleep_ms(2 * (unsigned)set.ttl_ms);
@@ -199,7 +201,7 @@ START_TEST(a_serializable_read_sees_a_bulk_write)
         uint64_t written = 0;
 
         snprintf(value, sizeof value, "%u", round);
-        service_bulk_open(servers[0].node, TIMEOUT_MS, &bulk, &result);
+        service_bulk_open(servers[0].node, (struct origin){0}, TIMEOUT_MS, &bulk, &result);
         ck_assert(service_bulk_set(bulk, &(struct record){.key = view_of_text("k"), .value = view_of_text(value)}, 1));
         service_bulk_close(bulk, &written, &result);
         ck_assert_int_eq(result.code, SERVICE_OK);
@@ -289,6 +291,40 @@ START_TEST(calls_wait_for_a_leader)
     ck_assert_int_eq(codes[0], SERVICE_OK);
     ck_assert(codes[1] == SERVICE_OK || codes[1] == SERVICE_NOT_FOUND);
     ck_assert_str_eq(result.stamp.leader, "s0"); /* not as of the first try */
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
+/* The entry of the first try is made before the member has applied the changeover. */
+START_TEST(a_write_that_meets_the_changeover_keeps_its_origin)
+{
+    const struct service_write w = {.op = SERVICE_SET,
+                                    .key = view_of_text("k"),
+                                    .origin = {.user = view_of_text("ann"), .client = view_of_text("10.1.2.3")}};
+    const uint64_t began_ms = clock_wall_ns() / 1000000;
+    struct node *n = NULL;
+    struct entry *e = NULL;
+    struct command written;
+    unsigned count = 0;
+
+    begin_test();
+    bootstrap(new_server(0));
+    n = servers[0].node;
+    set_until_accepted(&servers[0], "k", "v");
+    calls[0] = service_call_new(&calls[0]);
+    atomic_store(&n->shared.envelopes.in_use, false);
+    service_call_write(n, calls[0], &w);
+    atomic_store(&n->shared.envelopes.in_use, true);
+    await_all(n, 1);
+
+    ck_assert_int_eq(codes[0], SERVICE_OK);
+    ck_assert_int_eq(log_store_read(n->log, result.stamp.index, result.stamp.index, UINT64_MAX, 1, &e, &count), 0);
+    ck_assert_int_eq(command_decode(entry_payload(e), &written), 0);
+    ck_assert(view_equal(written.envelope.origin.user, w.origin.user));
+    ck_assert(view_equal(written.envelope.origin.client, w.origin.client));
+    ck_assert_uint_ge(written.envelope.origin.time_ms, began_ms);
+    entry_unref(e);
     close_server(&servers[0]);
     end_test();
 }
@@ -523,7 +559,7 @@ END_TEST
 TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_index_for_further_reads,
           a_renewal_keeps_its_key_until_its_call_ends, a_serializable_read_sees_a_bulk_write,
           a_serializable_read_waits_for_a_write_that_was_passed_on, a_follower_refuses_calls_at_once,
-          calls_without_a_quorum_end, calls_wait_for_a_leader, a_call_says_why_the_store_is_not_read,
-          an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
-          a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
+          calls_without_a_quorum_end, calls_wait_for_a_leader, a_write_that_meets_the_changeover_keeps_its_origin,
+          a_call_says_why_the_store_is_not_read, an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes,
+          a_wait_ends_like_a_read, a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
           waits_cost_nothing_while_other_keys_change)

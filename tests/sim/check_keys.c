@@ -179,13 +179,38 @@ void check_decided(const struct machine *m, const struct changes *list)
 
 /* ---- the changeover ---- */
 
+static void check_proposal(struct machine *m, unsigned format, unsigned common_format)
+{
+    const struct members *members = &m->shared.membership.latest;
+    const struct formats_seen *seen = &m->formats;
+    const raft_time waited_ms = machine_ms(m) - MAX(seen->elected_at, seen->lacked_at[format]);
+
+    for (unsigned i = 0; i < members->count; i++) {
+        unsigned slot = (unsigned)members->list[i].id - 1;
+
+        if (slot < SIM_MACHINES && slot != m->slot && seen->heard[slot] < m->seen.term)
+            sim_fail(m->world, "changeover", "m%u proposes it, and has not heard m%u in its term", m->slot + 1,
+                     slot + 1);
+    }
+    if (format != common_format)
+        sim_fail(m->world, "changeover", "m%u proposes format %u, but the highest that all take is %u", m->slot + 1,
+                 format, common_format);
+    if (waited_ms < m->shared.changeover.wait_ms)
+        sim_fail(m->world, "changeover", "m%u proposes it %" PRIu64 " ms after it was elected or saw an older member",
+                 m->slot + 1, waited_ms);
+    if (m->seen.config_index > m->seen.commit)
+        sim_fail(m->world, "changeover", "m%u proposes it during a change of the members", m->slot + 1);
+}
+
 /* A leader sees older members only when it looks, so the wait counts from such a look. */
 void check_changeover(struct machine *m)
 {
     const struct changeover *now = &m->shared.changeover;
     const struct members *members = &m->shared.membership.latest;
     struct formats_seen *seen = &m->formats;
-    bool proposes = now->proposed != seen->changeover.proposed;
+    const bool proposes = now->proposed.term != seen->changeover.proposed.term ||
+                          now->proposed.format != seen->changeover.proposed.format;
+    unsigned common_format = KV_STORE_FORMAT;
 
     if (!proposes && now->look_at == seen->changeover.look_at)
         return;
@@ -193,18 +218,12 @@ void check_changeover(struct machine *m)
     for (unsigned i = 0; i < members->count; i++) {
         unsigned slot = (unsigned)members->list[i].id - 1;
 
-        if (slot >= SIM_MACHINES || seen->told[slot] < KV_STORE_FORMAT)
-            seen->waits_since = machine_ms(m);
-        else if (proposes && slot != m->slot && seen->heard[slot] < m->seen.term)
-            sim_fail(m->world, "changeover", "m%u proposes it, and has not heard m%u in its term", m->slot + 1,
-                     slot + 1);
+        common_format = MIN(common_format, slot < SIM_MACHINES ? seen->told[slot] : 0);
     }
+    for (unsigned format = common_format + 1; format <= KV_STORE_FORMAT; format++)
+        seen->lacked_at[format] = machine_ms(m);
     if (!proposes)
         return;
-    m->world->checker.format_proposed = true;
-    if (machine_ms(m) < seen->waits_since + now->wait_ms)
-        sim_fail(m->world, "changeover", "m%u proposes it %" PRIu64 " ms after it was elected or saw an older member",
-                 m->slot + 1, machine_ms(m) - seen->waits_since);
-    if (m->seen.config_index > m->seen.commit)
-        sim_fail(m->world, "changeover", "m%u proposes it during a change of the members", m->slot + 1);
+    m->world->checker.format_proposed = MAX(m->world->checker.format_proposed, now->proposed.format);
+    check_proposal(m, now->proposed.format, common_format);
 }

@@ -407,7 +407,7 @@ void check_leads(struct machine *m, const struct raft_status *now)
         sim_fail(w, "election safety", "m%u and m%u both lead term %" PRIu64, t->leader, N(m), now->term);
     t->leader = N(m);
     t->elected = fastest_clock(w);
-    m->formats.waits_since = machine_ms(m);
+    m->formats.elected_at = machine_ms(m);
     w->checker.leaders++;
     for (unsigned i = 0; i < w->machine_count; i++)
         votes += t->vote[i] == m->id && is_voter(config, w->machines[i].id);

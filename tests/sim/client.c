@@ -64,7 +64,7 @@ uint64_t ttl_draw(const struct machine *leader)
 {
     struct world *w = leader->world;
 
-    if (changeover_state(&leader->shared) != SERVICE_OK || !sim_chance(w, w->config.ttls))
+    if (changeover_state(&leader->shared, FORMAT_ATTRIBUTES) != SERVICE_OK || !sim_chance(w, w->config.ttls))
         return 0;
     return 1 + sim_below(w, w->config.ttl_max_ms);
 }
@@ -78,8 +78,9 @@ static void op_returns(struct world *w, struct client *c, struct op *op, enum op
 
 /* ---- beginning ---- */
 
-static struct entry *write_entry(struct world *w, struct client *c, struct op *op, uint64_t ttl_ms)
+static struct entry *write_entry(struct machine *m, struct client *c, struct op *op, uint64_t ttl_ms)
 {
+    struct world *w = m->world;
     struct command command = {.key = key_name(op->key), .ttl_ms = ttl_ms};
 
     command.op = op->kind == OP_DELETE ? COMMAND_DELETE : ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
@@ -91,13 +92,13 @@ static struct entry *write_entry(struct world *w, struct client *c, struct op *o
         command.condition = op->expected == 0 ? COMMAND_IF_ABSENT : COMMAND_IF_REVISION;
         command.expected = op->expected;
     }
-    return command_entry(&command);
+    return envelopes_entry(&m->shared.envelopes, &command);
 }
 
 void client_overwrite(struct world *w, struct machine *leader, unsigned key)
 {
     struct client *c = &w->clients[0];
-    struct entry *e = write_entry(w, c, op_new(w, c, OP_SET, key), 0);
+    struct entry *e = write_entry(leader, c, op_new(w, c, OP_SET, key), 0);
 
     if (shared_propose(&leader->shared, machine_ms(leader), e, NULL) == 0)
         entry_unref(e);
@@ -112,7 +113,7 @@ static bool begin_write(struct world *w, struct client *c, struct machine *m, st
         return false;
     if (!c->unsure && sim_chance(w, w->config.many))
         return many_begin(w, c, m, p);
-    if (!c->unsure && changeover_state(&m->shared) == SERVICE_OK && sim_chance(w, w->config.txns))
+    if (!c->unsure && changeover_state(&m->shared, FORMAT_ATTRIBUTES) == SERVICE_OK && sim_chance(w, w->config.txns))
         return txn_begin(w, c, m, p);
     /* After a write with an unknown outcome the client repeats it, on the condition that the first
      * one had no effect. */
@@ -122,7 +123,7 @@ static bool begin_write(struct world *w, struct client *c, struct machine *m, st
     } else if (sim_chance(w, w->config.conditions))
         kind = OP_SET_IF;
     p->ops = 1;
-    request_begin_batched_write(&m->shared, &p->request, write_entry(w, c, op_new(w, c, kind, key), ttl_draw(m)));
+    request_begin_batched_write(&m->shared, &p->request, write_entry(m, c, op_new(w, c, kind, key), ttl_draw(m)));
     return true;
 }
 

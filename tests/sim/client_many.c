@@ -11,7 +11,7 @@
 /* As service_propose. */
 static bool propose(struct machine *m, struct request *r, const struct command *c)
 {
-    struct entry *e = command_entry(c);
+    struct entry *e = envelopes_entry(&m->shared.envelopes, c);
     struct raft_status status = raft_status(m->shared.raft);
     raft_index index = 0;
 
@@ -30,7 +30,7 @@ static void append_record(struct machine *m, struct bytes *records, unsigned key
     struct record r = {.key = key_name(key), .value = value_bytes(m->world, value)};
 
     r.ttl_ms = ttl_draw(m);
-    if (r.ttl_ms == 0 && m->shared.changeover.done)
+    if (r.ttl_ms == 0 && marks_format(&m->shared.store.marks) >= FORMAT_ATTRIBUTES)
         r.lease = sim_below(m->world, 3);
     command_part_append(records, &r);
 }

@@ -107,8 +107,9 @@ bool txn_begin(struct world *w, struct client *c, struct machine *m, struct pend
     bytes_append(&steps, otherwise.steps.data, otherwise.steps.size);
     p->ops = (unsigned)(w->op_count - p->op);
     if (p->ops > 0)
-        request_begin_batched_write(&m->shared, &p->request,
-                                    command_entry(&(struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)}));
+        request_begin_batched_write(
+            &m->shared, &p->request,
+            envelopes_entry(&m->shared.envelopes, &(struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)}));
     bytes_clear(&steps);
     bytes_clear(&otherwise.steps);
     bytes_clear(&then.steps);

@@ -111,6 +111,7 @@ static void tasks_init(struct machine *m)
 {
     struct task_context context = {.log = &m->log,
                                    .kv = &m->kv,
+                                   .envelopes = &m->shared.envelopes,
                                    .election_ms = m->world->config.election_ms,
                                    .dump_path = SIM_DUMP,
                                    .dump_fresh_path = SIM_DUMP,
@@ -404,20 +405,28 @@ void machine_touched(struct machine *m)
 
 /* ---- starts and stops ---- */
 
-/* A member that is not upgraded yet, or has gone back, differs only in the format that it tells. */
+/* A member that is not upgraded yet, or has gone back, differs only in the format that it tells.
+ * None goes back behind a changeover that was proposed. */
 static void choose_format(struct machine *m)
 {
     struct world *w = m->world;
 
     if (w->config.changeover_ms != 0)
         m->shared.changeover.wait_ms = w->config.changeover_ms;
-    if (!w->healed && !w->checker.format_proposed && sim_chance(w, w->config.older)) {
+    if (!w->healed && w->checker.format_proposed < KV_STORE_FORMAT && sim_chance(w, w->config.older)) {
         w->tally.older_starts++;
-        m->shared.self.about.store_format = KV_STORE_OLDEST;
+        m->shared.self.about.store_format =
+            (uint16_t)sim_between(w, MAX(w->checker.format_proposed, FORMAT_OLDEST), KV_STORE_FORMAT - 1);
         sim_push(w, sim_below(w, 5000 * w->config.election_ms), EVENT_UPGRADE, m->slot, m->generation, 0);
     }
     m->formats = (struct formats_seen){.changeover = m->shared.changeover};
     m->formats.told[m->slot] = m->shared.self.about.store_format;
+}
+
+/* The wall clocks of machines differ, as their monotonic clocks do. */
+static uint64_t read_wall_ms(const void *machine)
+{
+    return machine_ms(machine);
 }
 
 void machine_start(struct machine *m)
@@ -452,6 +461,8 @@ void machine_start(struct machine *m)
     }
     if (core_watch != NULL)
         core_watch->begins(m);
+    m->shared.envelopes.wall_ms = read_wall_ms;
+    m->shared.envelopes.clock = m;
     m->shared.snapshot.chunk_size = w->config.chunk;
     m->shared.report_ms = w->config.election_ms;
     m->shared.scrub_ms = w->config.election_ms / 20;

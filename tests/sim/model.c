@@ -313,13 +313,20 @@ static void apply_restore(struct turn *t, const struct command *c)
     *g = (struct staged_restore){.begin = c->op == COMMAND_RESTORE_BEGIN ? t->index : 0};
 }
 
+static unsigned format_needed(const struct command *c)
+{
+    if (c->has_envelope)
+        return FORMAT_HISTORY;
+    return c->op > COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
+}
+
 static void apply_command(struct turn *t, const struct command *c)
 {
     struct tally *tally = &t->world->tally;
     struct record r;
 
     t->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = t->index};
-    if (c->op > COMMAND_FORMAT && t->model->marks.store_revision == 0)
+    if (c->op != COMMAND_FORMAT && format_needed(c) > marks_format(&t->model->marks))
         sim_fail(t->world, "changeover", "entry %llu needs a format that comes later", (unsigned long long)t->index);
     switch (c->op) {
     case COMMAND_SET:
@@ -339,7 +346,7 @@ static void apply_command(struct turn *t, const struct command *c)
         apply_restore(t, c);
         break;
     case COMMAND_FORMAT:
-        tally->changeovers += t->world->checker.format_proposed;
+        tally->changeovers += t->world->checker.format_proposed != 0;
         change_over(t, c->format);
         break;
     case COMMAND_FLOOR:

@@ -120,7 +120,7 @@ struct sim_config {
     uint64_t commit_max;    /* what a commit of the store takes more than other work */
     uint64_t format_entry;  /* 1: the log begins with the changeover, as that of a new cluster */
     uint64_t changeover_ms; /* a leader's wait before the changeover; 0: that of raftd */
-    uint64_t older;         /* per mille of starts before the changeover tell an older format */
+    uint64_t older;         /* per mille of starts tell an older format, while they may */
     uint64_t ttls, txns;    /* per mille of sets have a time to live; of writes are transactions */
     uint64_t ttl_max_ms;
     uint64_t watchers;
@@ -262,7 +262,8 @@ void disk_store_crash(struct kv_store *s, unsigned transactions);
 struct formats_seen {
     unsigned told[SIM_MACHINES];   /* the store format; 0: none */
     raft_term heard[SIM_MACHINES]; /* the highest term of a message */
-    raft_time waits_since;         /* its election, or its last look at an older member */
+    raft_time elected_at;
+    raft_time lacked_at[KV_STORE_FORMAT + 1]; /* its last look at a member that lacks the format */
     struct changeover changeover;
 };
 
@@ -470,7 +471,7 @@ struct checker {
     struct key_fact keys[SIM_KEYS_MAX];
     uint64_t leaders;         /* elections won */
     struct store_state model; /* after all committed entries (model.c) */
-    bool format_proposed;
+    unsigned format_proposed; /* the highest that a leader has proposed; 0: none has */
 };
 
 /* ---- clients ---- */

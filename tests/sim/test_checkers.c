@@ -855,16 +855,21 @@ START_TEST(a_changeover_too_soon)
     struct machine *m = machine_leader(w);
 
     m->shared.changeover.wait_ms = 1000;
-    m->shared.changeover.proposed = m->seen.term;
+    m->shared.changeover.proposed.term = m->seen.term;
+    m->shared.changeover.proposed.format = KV_STORE_FORMAT;
     check_changeover(m);
     ck_assert(!w->failed);
-    m->formats.changeover.proposed = 0;
+    m->formats.changeover.proposed.term = 0;
     if (_i == 0)
         m->shared.changeover.wait_ms = 2000;
     else if (_i == 1)
-        m->formats.told[a_follower(w)->slot] = KV_STORE_OLDEST;
+        m->formats.told[a_follower(w)->slot] = FORMAT_OLDEST;
     else if (_i == 2)
         m->formats.heard[a_follower(w)->slot]--;
+    else if (_i == 3)
+        m->shared.changeover.proposed.format = FORMAT_ATTRIBUTES;
+    else if (_i == 4)
+        m->formats.lacked_at[KV_STORE_FORMAT] = machine_ms(m);
     else
         m->seen.config_index = m->seen.commit + 1;
     check_changeover(m);
@@ -926,7 +931,7 @@ static void add_key_tests(TCase *tests)
     tcase_add_loop_test(tests, a_broken_stream, 0, sizeof streams / sizeof *streams);
     tcase_add_test(tests, a_watch_that_lags_or_ends_without_need);
     tcase_add_test(tests, a_decider_that_leaves_out_changes);
-    tcase_add_loop_test(tests, a_changeover_too_soon, 0, 4);
+    tcase_add_loop_test(tests, a_changeover_too_soon, 0, 6);
     tcase_add_test(tests, a_transaction_before_the_changeover);
     tcase_add_test(tests, drawn_runs_have_every_operation);
 }

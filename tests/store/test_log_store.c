@@ -534,10 +534,10 @@ START_TEST(an_environment_of_another_kind_is_refused)
 }
 END_TEST
 
-static int open_as_the_release(struct why *why)
+static int open_as_release(unsigned newest, struct why *why)
 {
     const struct env_options release = {.kind = "raftdlog",
-                                        .newest = 3,
+                                        .newest = newest,
                                         .map_size = LOG_SIZE,
                                         .readers = 1,
                                         .table_count = 1,
@@ -549,23 +549,27 @@ static int open_as_the_release(struct why *why)
     return err;
 }
 
-START_TEST(the_entry_of_the_changeover_raises_the_format)
+START_TEST(the_entry_of_a_changeover_raises_the_format)
 {
     struct entry *entries[] = {set_at(1, 1, "k", "v", 1),
-                               command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = 4})};
+                               command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = 4}),
+                               command_at(3, 1, &(struct command){.op = COMMAND_FORMAT, .format = 5}),
+                               command_at(4, 1, &(struct command){.op = COMMAND_TXN})};
+    const unsigned formats[] = {3, 4, 5, 5};
     struct log_store *log;
     struct why why;
 
-    for (unsigned i = 0; i < 2; i++) {
+    for (unsigned i = 0; i < 4; i++) {
         struct log_write w = {.hard.term = 1, .first = i + 1, .last = i + 1, .entries = &entries[i]};
 
         ck_assert_int_eq(log_store_open(temp_path("raised"), LOG_SIZE, &log, &why), 0);
         ck_assert_int_eq(log_store_write(log, &w), 0);
         log_store_close(log);
-        ck_assert_int_eq(open_as_the_release(&why), i == 0 ? 0 : ERR_FORMAT);
+        ck_assert_int_eq(open_as_release(formats[i], &why), 0);
+        ck_assert_int_eq(open_as_release(formats[i] - 1, &why), ERR_FORMAT);
     }
-    ck_assert_ptr_nonnull(strstr(why.text, "has format 4"));
-    unref_all(entries, 2);
+    ck_assert_ptr_nonnull(strstr(why.text, "has format 5"));
+    unref_all(entries, 4);
 }
 END_TEST
 
@@ -758,7 +762,7 @@ static void add(TCase *t)
     tcase_add_test(t, random_histories_equal_a_model);
     tcase_add_test(t, a_flipped_bit_is_found);
     tcase_add_test(t, an_environment_of_another_kind_is_refused);
-    tcase_add_test(t, the_entry_of_the_changeover_raises_the_format);
+    tcase_add_test(t, the_entry_of_a_changeover_raises_the_format);
     tcase_add_loop_test(t, another_format_is_refused_with_both_numbers, 0, 2);
     tcase_add_test(t, a_full_address_space_is_ERR_NO_SPACE_and_changes_nothing);
     tcase_add_test(t, a_lack_of_address_space_names_the_limit_to_raise);

@@ -22,7 +22,6 @@
 #define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
 #define SERVICE_KEY_MAX     480
 #define SERVICE_NAME_MAX    64
-#define SERVICE_PROTOCOL    3 /* that a server must name to join after the changeover of formats */
 #define SERVICE_INDEX_LEAP  UINT64_C(1000000000000) /* of raftd restore and recover */
 #define SERVICE_MEMBERS_MAX 16
 
@@ -43,7 +42,7 @@ enum service_code {
     SERVICE_INVALID,          /* an argument is invalid: text says which */
     SERVICE_CONFLICT,         /* the state forbids it, e.g. a reconfiguration: text says what */
     SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
-    SERVICE_OLD_FORMAT,       /* it needs the changeover to store format 4; not applied */
+    SERVICE_OLD_FORMAT,       /* it needs a changeover, to `needed_format`; not applied */
     SERVICE_FAILED            /* this server failed: text says what */
 };
 
@@ -56,7 +55,7 @@ struct service_stamp {
     enum profile leader_profile;     /* spoken at leader_client */
     char leader_peer[ADDRESS_MAX];   /* HOST:PORT for members, "" if none is known */
     uint64_t cluster, id, leader_id, term;
-    bool old_format; /* the changeover to store format 4 is not applied here */
+    unsigned format; /* of the store, as far as this member has applied */
     uint64_t index;  /* of a write: its log index; else the applied index of this member */
 };
 
@@ -77,6 +76,7 @@ struct service_result {
     bool created;                   /* the key is new, or the member was added by this call */
     struct record found;            /* the key that was read; revision 0: none */
     struct command_result applied;  /* of a write, or of service_read_steps */
+    unsigned needed_format;         /* for OLD_FORMAT: of the store */
     struct service_outlook outlook; /* of a reconfiguration */
     char text[800];                 /* for INVALID, CONFLICT, FAILED, dry run: a sentence */
 };
@@ -98,8 +98,9 @@ struct service_write {
     struct view key;   /* 1 .. SERVICE_KEY_MAX bytes */
     bool is_lease;     /* of a renewal: `key` is that of a lease (wire/record.h) */
     struct view value;
-    uint64_t ttl_ms;   /* of a set; 0: the key stays */
-    struct view steps; /* of a transaction (wire/txn.h) */
+    uint64_t ttl_ms;      /* of a set; 0: the key stays */
+    struct view steps;    /* of a transaction (wire/txn.h) */
+    struct origin origin; /* user and client, for the history; the service sets the time */
 };
 /* OK once committed and applied on this member. A delete of a missing key is NOT_FOUND. */
 void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r);
@@ -107,8 +108,10 @@ void service_write(struct node *n, const struct service_write *w, unsigned deadl
 /* Many sets, in batches that are atomic each, several of them in flight at a time. They take effect
  * in their order; those after a failed one have no effect. */
 struct service_bulk;
-/* Errors as of service_write. The deadline is that of each batch. */
-void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk **out, struct service_result *r);
+/* Errors as of service_write. The deadline is that of each batch. The views of `origin` have to
+ * last until service_bulk_close. */
+void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_ms, struct service_bulk **out,
+                       struct service_result *r);
 /* Adds a pair from `line` of the request, which comes after all earlier ones. False: an earlier
  * batch failed, and no more is taken. */
 bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line);
@@ -145,8 +148,8 @@ struct service_call;
 struct service_call *service_call_new(void *owner);
 void *service_call_owner(const struct service_call *c);
 void service_call_free(struct service_call *c); /* NULL is fine; not while it is open */
-/* Set what the call does; key and value are copied. */
-void service_call_write(struct service_call *c, const struct service_write *w);
+/* Set what the call does; key, value and origin are copied. */
+void service_call_write(struct node *n, struct service_call *c, const struct service_write *w);
 void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency);
 void service_call_get_lease(struct service_call *c, uint64_t id, enum service_consistency consistency);
 /* A read without a key, which waits as that of a key does. Its result is OK, with the store's
@@ -220,7 +223,7 @@ struct feed_source service_feed(struct node *n);
  * quarantined nor full. */
 bool service_follows(struct node *n);
 
-/* ---- messages between the event loops of members, after the changeover of formats ---- */
+/* ---- messages between the event loops of members, from store format 4 on ---- */
 
 /* A message arrives whole and once, or not at all. False: it was not sent. Clear it after. */
 bool service_send(struct node *n, uint64_t member, struct bytes *message);
@@ -263,7 +266,7 @@ void service_backup_close(struct service_backup *b);        /* NULL is fine */
  * Errors as of service_write. CONFLICT: this member is restoring another backup. INVALID: see
  * backup->err. UNKNOWN: the last step may still take effect; all others: nothing was changed. */
 struct reader;
-void service_upload(struct node *n, struct reader *backup, struct service_result *r);
+void service_upload(struct node *n, struct origin origin, struct reader *backup, struct service_result *r);
 uint64_t service_upload_limit(struct node *n); /* larger backups are refused: -max-db-size */
 
 /* ---- members ---- */
@@ -289,8 +292,8 @@ struct service_member {
     int64_t last_contact_ms; /* -1: never */
     uint64_t unheard_ms;     /* if it was silent since the last leader: that long; else 0 */
     bool active;
-    bool awaited;        /* the changeover of formats waits for it */
-    bool users_compared; /* its -users, with those of the leader */
+    unsigned delays_format; /* the first format whose changeover waits for it; 0: none */
+    bool users_compared;    /* its -users, with those of the leader */
     bool users_agree;
     enum service_store store;  /* compared with the leader's; of this member: not quarantined */
     uint64_t store_hash_index; /* the index of that comparison */
@@ -335,9 +338,9 @@ struct service_reconfig {
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* of a new member: name or id of the member that it replaces; "": none */
     char replaces[SERVICE_NAME_MAX];
-    bool outdated; /* a server that joins, and does not name protocol 3 or later */
-    bool dry_run;  /* do nothing; outlook and text say what would happen */
-    bool force;    /* even if the reachable voters are no quorum afterwards */
+    unsigned format; /* the highest store format that a server which joins takes; 0: not known */
+    bool dry_run;    /* do nothing; outlook and text say what would happen */
+    bool force;      /* even if the reachable voters are no quorum afterwards */
 };
 /* All reconfigurations are idempotent: one that is in force already is OK, and so is the removal of
  * a member that was removed recently. CONFLICT: among others, the active voters would be no quorum

@@ -34,6 +34,7 @@ struct place {
 
 struct service_bulk {
     struct node *node;
+    struct origin origin;
     unsigned deadline_ms;
     struct bytes gathered, sorted; /* the next batch */
     uint64_t count, most;          /* pairs in it, and their limit */
@@ -43,7 +44,7 @@ struct service_bulk {
     uint64_t last_line;        /* of the next batch */
     uint64_t written;          /* the last line that took effect */
     struct service_stamp stamp;
-    bool has_format;        /* the cluster takes keys with a time to live */
+    unsigned format;        /* that the store is known to have, or that was asked for last */
     bool gap;               /* a batch in flight failed, so those after it do not count */
     enum service_code code; /* OK, or the first failure in the order of the batches */
 };
@@ -57,7 +58,8 @@ static void begin_batch(struct service_bulk *b)
     bytes_reset(&b->gathered);
 }
 
-void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk **out, struct service_result *r)
+void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_ms, struct service_bulk **out,
+                       struct service_result *r)
 {
     raft_time until = clock_now_ms() + deadline_ms;
     struct service_bulk *b = NULL;
@@ -66,7 +68,7 @@ void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk
     do {
         struct shared *s = node_lock(n);
 
-        r->code = service_may_begin(s);
+        r->code = service_may_begin_in_format(s, FORMAT_OLDEST);
         if (r->code == SERVICE_OK)
             s->lifecycle.bulks++;
         service_fill_stamp(s, &r->stamp);
@@ -76,6 +78,8 @@ void service_bulk_open(struct node *n, unsigned deadline_ms, struct service_bulk
         return;
     b = xcalloc(1, sizeof *b);
     b->node = n;
+    b->origin = origin;
+    b->format = r->stamp.format;
     b->deadline_ms = deadline_ms;
     b->stamp = r->stamp;
     bytes_init(&b->gathered, COMMAND_PART_MAX);
@@ -179,7 +183,9 @@ static void send_batch(struct service_bulk *b)
         return;
     batch = &b->batches[(b->first + b->under_way) % BATCHES];
     *batch = (struct batch){.until = clock_now_ms() + b->deadline_ms, .last_line = b->last_line};
-    e = command_entry(&(struct command){.op = COMMAND_SET_MANY, .value = put_in_order(b)});
+    e = envelopes_entry(
+        &b->node->shared.envelopes,
+        &(struct command){.op = COMMAND_SET_MANY, .envelope.origin = b->origin, .value = put_in_order(b)});
     code = propose(b, batch, e);
     if (code == SERVICE_OK) {
         b->under_way++;
@@ -195,8 +201,8 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
 {
     size_t size = COMMAND_PART_OVERHEAD + pair->key.size + pair->value.size;
     struct place place = {.key_size = (uint32_t)pair->key.size};
-    /* The first pair with a time to live may be refused. All before it are written first. */
-    bool needs_format = pair->ttl_ms != 0 && !b->has_format;
+    /* A pair that needs a newer format may be refused. All before it are written first. */
+    bool needs_format = service_format_of_pair(pair) > b->format;
     bool is_full = false;
 
     if (pair->ttl_ms != 0 && b->most > TTL_KEYS)
@@ -205,8 +211,8 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
     if (b->count > 0 && (is_full || needs_format))
         send_batch(b);
     if (b->code == SERVICE_OK && needs_format) {
-        set_code(b, service_await_format(b->node));
-        b->has_format = true;
+        b->format = service_format_of_pair(pair);
+        set_code(b, service_await_format(b->node, b->format));
     }
     if (b->code != SERVICE_OK)
         return false;
@@ -231,7 +237,7 @@ void service_bulk_close(struct service_bulk *b, uint64_t *written, struct servic
     s = node_lock(b->node);
     s->lifecycle.bulks--;
     node_unlock(b->node, &s);
-    *r = (struct service_result){.code = b->code, .stamp = b->stamp};
+    *r = (struct service_result){.code = b->code, .stamp = b->stamp, .needed_format = b->format};
     *written = b->written;
     bytes_clear(&b->gathered);
     bytes_clear(&b->sorted);

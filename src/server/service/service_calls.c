@@ -15,6 +15,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/codec.h"
 #include "base/failpoint.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
@@ -59,6 +60,7 @@ struct service_call {
     /* CALL_WRITE */
     struct entry *entry; /* until the call has ended */
     uint64_t space;      /* bytes that it needs in the store; 0: it only deletes */
+    struct bytes origin; /* encoded, while the entry has no envelope to keep it */
 
     /* All other kinds. */
     enum service_consistency consistency;
@@ -150,32 +152,50 @@ static uint64_t space_of_steps(struct view steps)
     return size;
 }
 
-static void prepare_write(struct service_call *c, const struct command *command, uint64_t space)
+static void prepare_write(struct node *n, struct service_call *c, const struct command *command, uint64_t space)
 {
     prepare(c, CALL_WRITE, SERVICE_LINEARIZABLE);
-    c->entry = command_entry(command);
+    c->entry = envelopes_entry(&n->shared.envelopes, command);
     c->space = space;
+    if (command_format(c->entry) < FORMAT_HISTORY) {
+        struct origin origin = command->envelope.origin;
+        struct codec encoder = codec_encoder(&c->origin);
+
+        bytes_init(&c->origin, BYTES_NO_LIMIT);
+        origin_walk(&encoder, &origin);
+    }
 }
 
-void service_call_write(struct service_call *c, const struct service_write *w)
+static void drop_entry(struct service_call *c)
 {
-    struct command command = {.condition = w->condition, .expected = w->expected, .key = w->key, .value = w->value};
+    entry_unref(c->entry);
+    c->entry = NULL;
+    bytes_clear(&c->origin);
+}
+
+void service_call_write(struct node *n, struct service_call *c, const struct service_write *w)
+{
+    struct command command = {.condition = w->condition,
+                              .expected = w->expected,
+                              .key = w->key,
+                              .value = w->value,
+                              .envelope.origin = w->origin};
 
     switch (w->op) {
     case SERVICE_SET:
         command.op = w->ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
         command.ttl_ms = w->ttl_ms;
-        prepare_write(c, &command, space_of_set(w));
+        prepare_write(n, c, &command, space_of_set(w));
         break;
     case SERVICE_DELETE:
         command.op = COMMAND_DELETE;
-        prepare_write(c, &command, 0);
+        prepare_write(n, c, &command, 0);
         break;
     case SERVICE_TXN:
         CHECK(w->value.size == 0);
         command.op = COMMAND_TXN;
         command.value = w->steps;
-        prepare_write(c, &command, space_of_steps(w->steps));
+        prepare_write(n, c, &command, space_of_steps(w->steps));
         break;
     case SERVICE_RENEW:
         prepare(c, CALL_RENEW, SERVICE_LINEARIZABLE);
@@ -221,19 +241,6 @@ void service_call_wait(struct service_call *c, struct view key, uint64_t revisio
 
 /* ---- tries ---- */
 
-/* As service_may_begin, for an entry that needs store format 4. */
-static enum service_code may_begin_in_format(const struct shared *s)
-{
-    enum service_code code = service_may_begin(s);
-
-    if (code == SERVICE_OK)
-        return changeover_state(s);
-    /* The client is not sent to an older leader, which would ignore a time to live. */
-    if (code == SERVICE_NOT_LEADER && changeover_awaits(s, 0, raft_leader(s->raft)))
-        return SERVICE_OLD_FORMAT;
-    return code;
-}
-
 static enum service_code begin_write(struct shared *s, struct service_call *c, const struct kv_space *space)
 {
     enum service_code code = SERVICE_OK;
@@ -241,9 +248,11 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, c
     CHECK(c->entry != NULL);
     if (s->lifecycle.phase == PHASE_JOINING)
         c->may_pause = false; /* it may take long until this server has a leader */
-    code = command_format(c->entry) > FORMAT_OLDEST ? may_begin_in_format(s) : service_may_begin(s);
+    code = service_may_begin_in_format(s, command_format(c->entry));
     if (code != SERVICE_OK)
         return code;
+    if (s->changeover.format >= FORMAT_HISTORY && command_format(c->entry) < FORMAT_HISTORY)
+        return SERVICE_NO_LEADER; /* the changeover has just come: the next try has an envelope */
     if (!space_allows(s, c->space, space))
         return SERVICE_NO_SPACE;
     request_begin_batched_write(s, &c->request, entry_ref(c->entry));
@@ -341,17 +350,21 @@ static bool begin_pause(const struct node *n, struct service_call *c)
     return true;
 }
 
-/* An entry that was proposed has a position, and the log may still have it. So the next try, which
- * gives it another position, needs a copy. */
-static void copy_entry(struct service_call *c)
+/* Each try has an entry of its own. The log may still have the last one, with its position; the
+ * envelope is to have the time of this try; and the changeover may have come meanwhile. */
+static void remake_entry(struct node *n, struct service_call *c)
 {
-    struct view bytes = view_of(c->entry->bytes, c->entry->size);
-    struct entry *copy = NULL;
+    struct entry *last = c->entry;
+    struct command command;
 
-    if (entry_decode(&bytes, &copy) != 0)
-        return; /* it was lost before it got a position and its checksum */
-    entry_unref(c->entry);
-    c->entry = copy;
+    CHECK(command_decode(entry_payload(last), &command) == 0);
+    if (!command.has_envelope) {
+        struct codec decoder = codec_decoder(bytes_view(&c->origin));
+
+        origin_walk(&decoder, &command.envelope.origin);
+    }
+    c->entry = envelopes_entry(&n->shared.envelopes, &command);
+    entry_unref(last);
 }
 
 static void try_again(struct node *n, struct service_call *c)
@@ -361,8 +374,8 @@ static void try_again(struct node *n, struct service_call *c)
     CHECK(c->phase == CALL_PAUSED);
     if (c->code == SERVICE_NO_SPACE)
         service_look_for_room(n, &c->room_tries);
-    if (c->code == SERVICE_LOST)
-        copy_entry(c);
+    if (c->kind == CALL_WRITE)
+        remake_entry(n, c);
     service_calls_begin(n, &c, 1, &outdated);
 }
 
@@ -602,6 +615,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     r->revision = 0;
     r->created = false;
     r->text[0] = '\0';
+    r->needed_format = c->code == SERVICE_OLD_FORMAT && c->entry != NULL ? command_format(c->entry) : 0;
     if (c->code != SERVICE_OK || c->retried)
         explain(n, r);
     if (c->code == SERVICE_OK)
@@ -612,8 +626,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
         return false;
     if (c->renewal.waits)
         give_up_renewal(n, c);
-    entry_unref(c->entry);
-    c->entry = NULL;
+    drop_entry(c);
     return true;
 }
 
@@ -626,8 +639,7 @@ void service_call_abandon(struct node *n, struct service_call *c)
     if (c->renewal.waits)
         give_up_renewal(n, c);
     bytes_clear(&c->request.output);
-    entry_unref(c->entry);
-    c->entry = NULL;
+    drop_entry(c);
     c->phase = CALL_TRYING;
 }
 
@@ -653,7 +665,7 @@ void service_write(struct node *n, const struct service_write *w, unsigned deadl
 {
     struct service_call c = {.owner = NULL};
 
-    service_call_write(&c, w);
+    service_call_write(n, &c, w);
     run(n, &c, deadline_ms, NULL, r);
 }
 

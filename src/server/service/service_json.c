@@ -8,6 +8,8 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "server/state/changeover.h"
+#include "wire/frame.h"
 #include "wire/members.h"
 
 #define CLIENT_PORT 4001 /* the default of -port */
@@ -83,7 +85,8 @@ bool service_json_addition(const json_t *object, struct service_reconfig *out, s
         !take_text(object, "replaces", out->replaces, sizeof out->replaces, why))
         return false;
     out->profile = profile[0] != '\0' ? profile_of_name(profile) : PROFILE_RAFTD;
-    out->outdated = out->id != 0 && json_integer_value(json_object_get(object, "protocol")) < SERVICE_PROTOCOL;
+    if (out->id != 0)
+        out->format = changeover_format_of_protocol((uint64_t)json_integer_value(json_object_get(object, "protocol")));
     out->waits = json_is_true(json_object_get(object, "waits"));
     if (out->profile == PROFILES)
         return refuse("profile", "the name of a profile", why);
@@ -173,5 +176,5 @@ json_t *service_json_identity(struct node *n, struct service_stamp *stamp)
     service_stamp(n, stamp);
     return json_pack("{s:I, s:I, s:s, s:s*, s:s?, s:i, s:b}", "cluster", (json_int_t)status.cluster, "id",
                      (json_int_t)status.id, "name", stamp->node, "peer", status.peer, "forming", status.forming,
-                     "protocol", SERVICE_PROTOCOL, "pristine", (int)is_pristine(n, &status));
+                     "protocol", PROTOCOL_VERSION_MAX, "pristine", (int)is_pristine(n, &status));
 }

@@ -101,17 +101,31 @@ static enum service_code await_configuration(struct attempt *a)
     return code;
 }
 
+/* Refuses a server that could not read the cluster's entries. */
+static enum service_code check_format(const struct shared *s, struct reconfig *c)
+{
+    const unsigned taken = c->asked->format, present = s->changeover.format;
+
+    if (taken == 0 || taken >= KV_STORE_FORMAT)
+        return SERVICE_OK;
+    if (taken < present)
+        return reconfig_refuse(
+            c->r, SERVICE_CONFLICT,
+            "this cluster has store format %u, which needs \"protocol\":%u: upgrade the server that joins", present,
+            changeover_least_protocol(present));
+    if (changeover_state(s, taken + 1) == SERVICE_NO_LEADER) /* it is known in a moment */
+        return reconfig_refuse(c->r, SERVICE_BUSY, "this cluster may be going over to a newer store format");
+    return SERVICE_OK;
+}
+
 static enum service_code plan(const struct shared *s, struct reconfig *c)
 {
     enum service_code code = service_leads(s);
 
+    if (code == SERVICE_OK)
+        code = check_format(s, c);
     if (code != SERVICE_OK)
         return code;
-    /* BUSY: the entry of the changeover may be in the log, which is known in a moment. */
-    if (c->asked->outdated && changeover_state(s) != SERVICE_OLD_FORMAT)
-        return reconfig_refuse(
-            c->r, s->changeover.done ? SERVICE_CONFLICT : SERVICE_BUSY,
-            "this cluster has store format 4, which needs \"protocol\":3: upgrade the server that joins");
     return reconfig_plan(s, clock_now_ms(), c);
 }
 
@@ -303,7 +317,7 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
         memcpy(c->name, self.name, sizeof c->name);
         memcpy(c->peer, self.peer, sizeof c->peer);
     }
-    c->outdated = self.id != 0 && self.protocol < SERVICE_PROTOCOL;
+    c->format = self.id != 0 ? changeover_format_of_protocol(self.protocol) : 0;
     code = invite(a, c, to);
     if (code == SERVICE_OK && c->dry_run)
         return foresee_invitation(a, &self, &unknown);

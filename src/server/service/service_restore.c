@@ -10,6 +10,7 @@
  * abandons it (shared.store.restoring). */
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -29,7 +30,9 @@
 
 struct upload {
     struct node *node;
+    struct origin origin;
     struct dump_file *file;
+    unsigned format;  /* of the store, that the records need */
     uint64_t indexed; /* bytes that the index of leases and times to live takes */
     uint64_t leased;  /* keys that have a lease */
     raft_index begin; /* the entry that began the restore */
@@ -47,7 +50,7 @@ static bool claim(struct node *n, struct service_result *r)
 {
     struct shared *s = node_lock(n);
 
-    r->code = service_may_begin(s);
+    r->code = service_may_begin_in_format(s, FORMAT_OLDEST);
     if (r->code == SERVICE_OK && s->store.client_restores) {
         r->code = SERVICE_CONFLICT;
         snprintf(r->text, sizeof r->text, "another backup is being restored at this moment");
@@ -84,6 +87,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
             u->indexed += (record.is_lease ? OLD_LEASE_KEY_SIZE : record.key.size) + INDEX_BYTES;
         if (record.lease != 0)
             u->leased++;
+        u->format = MAX(u->format, service_format_of_pair(&record));
         record.revision = 1;
         record.version = 1;
         dump_encode_record(&e, &record);
@@ -111,8 +115,8 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
 static bool store_takes(struct upload *u, const struct dump_header *h, struct service_result *r)
 {
     service_stamp(u->node, &r->stamp);
-    if (h->marks.store_revision != 0 || u->indexed > 0)
-        r->code = service_await_format(u->node);
+    r->needed_format = MAX(u->format, h->marks.store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST);
+    r->code = service_await_format(u->node, r->needed_format);
     /* All records must fit beside the present store, in pages that they do not fill. */
     if (r->code == SERVICE_OK && (dump_file_size(u->file) + u->indexed) * 3 / 2 > kv_store_space(u->node->kv).for_set)
         r->code = SERVICE_NO_SPACE;
@@ -140,11 +144,15 @@ static enum service_code propose_and_await(struct node *n, struct entry *e, stru
 /* Writes a command of the restore, with the current part. */
 static bool put_entry(struct upload *u, enum command_op op, struct service_result *r)
 {
-    const struct command c = {.op = op, .restore_begin = u->begin, .records = u->count, .value = bytes_view(&u->part)};
+    const struct command c = {.op = op,
+                              .envelope.origin = u->origin,
+                              .restore_begin = u->begin,
+                              .records = u->count,
+                              .value = bytes_view(&u->part)};
     const bool ends = op == COMMAND_RESTORE_END;
     struct request q = {0};
 
-    r->code = propose_and_await(u->node, command_entry(&c), &q, &r->stamp);
+    r->code = propose_and_await(u->node, envelopes_entry(&u->node->shared.envelopes, &c), &q, &r->stamp);
     if (r->code == SERVICE_UNKNOWN && !ends)
         r->code = SERVICE_NO_QUORUM; /* without the end the store stays as it is in any case */
     if (r->code != SERVICE_OK)
@@ -204,10 +212,10 @@ static void put_all(struct upload *u, struct service_result *r)
     reader_free(in);
 }
 
-void service_upload(struct node *n, struct reader *backup, struct service_result *r)
+void service_upload(struct node *n, struct origin origin, struct reader *backup, struct service_result *r)
 {
     raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-    struct upload u = {.node = n, .part.limit = 2 * ENTRY_PAYLOAD_MAX};
+    struct upload u = {.node = n, .origin = origin, .part.limit = 2 * ENTRY_PAYLOAD_MAX};
     struct shared *s = NULL;
 
     *r = (struct service_result){.code = SERVICE_OK};

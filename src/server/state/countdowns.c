@@ -32,7 +32,7 @@ raft_term countdowns_term(const struct shared *s)
 {
     if (BROKEN(COUNTDOWNS_STAY) && s->countdowns.term != 0)
         return s->countdowns.term;
-    return s->changeover.done && raft_is_leader(s->raft) ? raft_current_term(s->raft) : 0;
+    return s->changeover.format >= FORMAT_ATTRIBUTES && raft_is_leader(s->raft) ? raft_current_term(s->raft) : 0;
 }
 
 void **countdowns_reset(struct shared *s, raft_term term)

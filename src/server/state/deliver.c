@@ -73,10 +73,10 @@ static void name_leader(struct shared *s, struct welcome *w)
     w->leader = address[0] != '\0' ? id : 0;
 }
 
-/* After the changeover older members could decode neither entries nor snapshots. */
+/* After a changeover older members could decode neither entries nor snapshots. */
 static uint16_t least_version(const struct shared *s)
 {
-    return s->changeover.done ? PROTOCOL_VERSION_FORMAT : PROTOCOL_VERSION_MIN;
+    return changeover_least_protocol(s->changeover.format);
 }
 
 int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal)

@@ -77,7 +77,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
     s->store.marks = p->marks;
-    s->changeover.done = p->marks.store_revision != 0;
+    changeover_note_format(s, marks_format(&p->marks));
     change_lists_reset(s, p->applied.index);
     requests_superseded(s, p->applied.index);
     if (p->config_index > s->self.joined && membership_find(&s->membership, s->self.id) == NULL)

@@ -17,6 +17,7 @@
 #include "server/state/change_lists.h"
 #include "server/state/changeover.h"
 #include "server/state/countdowns.h"
+#include "server/state/envelopes.h"
 #include "server/state/integrity.h"
 #include "server/state/membership.h"
 #include "server/state/peers.h"
@@ -163,6 +164,7 @@ struct shared {
     struct integrity integrity; /* the applier, the scrubber, receivers */
     struct stall stall;         /* the timer, and the threads that it watches */
     struct changeover changeover;
+    struct envelopes envelopes; /* also used without the lock */
     struct countdowns countdowns;
     struct change_lists change_lists;
     struct tail tail;

@@ -307,16 +307,16 @@ static void note_config(struct shared *s, const struct entry *e)
 
 /* Notes the changeover, and whether a restore is under way: if its leader is gone, the next
  * leader's timer abandons it. */
-static void note_command(struct shared *s, raft_index index, const struct command_result *result)
+static void note_command(struct shared *s, const struct entry *e, const struct command_result *result)
 {
     if (result->outcome == COMMAND_STAGED)
         s->store.restoring = result->restore_begin;
     if (result->outcome == COMMAND_RESTORED || result->outcome == COMMAND_ABANDONED)
         s->store.restoring = 0;
-    /* In format 3 no other command than COMMAND_FORMAT has this outcome. */
-    if (result->outcome == COMMAND_DONE && !s->changeover.done) {
-        s->changeover.done = true;
-        log_info("store format raised: format=%u index=%llu", KV_STORE_FORMAT, (unsigned long long)index);
+    if (command_op_of(e) == COMMAND_FORMAT && command_format(e) > s->changeover.format) {
+        changeover_note_format(s, command_format(e));
+        log_info("store format raised: format=%u index=%llu", s->changeover.format,
+                 (unsigned long long)entry_pos(e).index);
     }
 }
 
@@ -331,7 +331,7 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
 
         requests_applied(s, pos.index, pos.term, type == RAFT_COMMAND ? &j->results[i] : NULL, &j->changes->outputs);
         if (type == RAFT_COMMAND)
-            note_command(s, pos.index, &j->results[i]);
+            note_command(s, j->entries[i], &j->results[i]);
         else if (type == RAFT_CONFIG && pos.index > s->self.joined)
             note_config(s, j->entries[i]);
     }

@@ -138,7 +138,8 @@ static void expirer_work(void *job)
     j->old_trees = NULL;
     j->err = j->found != NULL ? search(j) : 0;
     if (j->steps.size > 0)
-        j->entry = command_entry(&(struct command){.op = COMMAND_EXPIRE, .value = bytes_view(&j->steps)});
+        j->entry =
+            envelopes_entry(j->c.envelopes, &(struct command){.op = COMMAND_EXPIRE, .value = bytes_view(&j->steps)});
 }
 
 /* Keeps j->entry if it cannot be proposed now. */

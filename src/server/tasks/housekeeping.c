@@ -205,14 +205,13 @@ void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out
     }
     if (changeover_due(s) <= now) {
         /* The look also sets the time of the next one, so it is not left out for another entry. */
-        const bool ready = changeover_look(s, now);
-
-        if (ready && out->kind == HOUSEKEEPING_NONE)
+        out->format = changeover_look(s, now);
+        if (out->format != 0 && out->kind == HOUSEKEEPING_NONE)
             out->kind = HOUSEKEEPING_FORMAT;
     }
 }
 
-struct entry *housekeeping_entry(const struct housekeeping *plan)
+struct entry *housekeeping_entry(const struct envelopes *envelopes, const struct housekeeping *plan)
 {
     struct entry *entry = NULL;
 
@@ -227,10 +226,11 @@ struct entry *housekeeping_entry(const struct housekeeping *plan)
         entry = members_entry(&plan->members);
         break;
     case HOUSEKEEPING_ABANDON:
-        entry = command_entry(&(struct command){.op = COMMAND_RESTORE_ABANDON, .restore_begin = plan->restoring});
+        entry = envelopes_entry(envelopes,
+                                &(struct command){.op = COMMAND_RESTORE_ABANDON, .restore_begin = plan->restoring});
         break;
     case HOUSEKEEPING_FORMAT:
-        entry = command_entry(&(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT});
+        entry = envelopes_entry(envelopes, &(struct command){.op = COMMAND_FORMAT, .format = plan->format});
         break;
     }
     return entry;
@@ -258,7 +258,7 @@ static bool still_wanted(struct shared *s, raft_time now, const struct housekeep
     case HOUSEKEEPING_ABANDON:
         return must_abandon(s) && s->store.restoring == plan->restoring;
     case HOUSEKEEPING_FORMAT:
-        return changeover_look(s, now);
+        return changeover_look(s, now) == plan->format;
     }
     return false;
 }
@@ -280,5 +280,5 @@ void housekeeping_propose(struct shared *s, raft_time now, const struct housekee
     if (plan->kind == HOUSEKEEPING_CONFIG)
         event_log_reconfig(&s->membership.previous, members, index);
     if (plan->kind == HOUSEKEEPING_FORMAT)
-        s->changeover.proposed = raft_current_term(s->raft);
+        changeover_proposed(s, plan->format);
 }

@@ -27,6 +27,7 @@ struct housekeeping {
     struct members members;  /* CONFIG: the next configuration */
     raft_index config_index; /* CONFIG: the configuration that `members` was made from */
     raft_index restoring;    /* ABANDON: the restore */
+    unsigned format;         /* FORMAT: of the store */
 };
 
 /* When housekeeping_plan has work, or `latest` if that is earlier. */
@@ -35,7 +36,7 @@ raft_time housekeeping_due(const struct shared *s, raft_time latest);
  * entry, if this member is quarantined, full or replaced. */
 void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out);
 /* Makes the entry of a plan; NULL for HOUSEKEEPING_NONE. It needs no lock. */
-struct entry *housekeeping_entry(const struct housekeeping *plan);
+struct entry *housekeeping_entry(const struct envelopes *envelopes, const struct housekeeping *plan);
 /* Proposes that entry unless it is out of date, and takes over the reference to it. */
 void housekeeping_propose(struct shared *s, raft_time now, const struct housekeeping *plan, struct entry *entry);
 

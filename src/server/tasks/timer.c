@@ -88,7 +88,7 @@ static void timer_work(void *job)
 {
     struct timer_job *j = job;
 
-    j->entry = housekeeping_entry(&j->plan);
+    j->entry = housekeeping_entry(j->c.envelopes, &j->plan);
     j->store_steps = kv_store_steps(j->c.kv);
 }
 

@@ -25,7 +25,7 @@ is_current() {
 # current package.
 package_release() (
     mkdir "$dir/package" && cd "$dir/package" && dpkg-deb -R "$package" . &&
-        cp "$build/released/raftd" usr/bin/raftd &&
+        cp "$build/released/0.1.0/raftd" usr/bin/raftd &&
         sed -i 's|^ExecStart=.*|& /var/lib/raftd|' ".$service" &&
         sed -i 's/^Version:.*/Version: 0.1.0/' DEBIAN/control &&
         dpkg-deb --root-owner-group -b . "$1" >/dev/null
@@ -40,11 +40,11 @@ fi
 [ -e "$package" ] || finish
 client=${package%/*}/raftd-client_${package##*/raftd_}
 first=$package
-if ! has_release; then
-    echo "# the history of git has no commit $released here: no upgrade from it"
+if ! has_release 0.1.0; then
+    echo "# the history of git has no release 0.1.0 here: no upgrade from it"
 else
     first=$dir/released.deb
-    build_release
+    build_release 0.1.0
     check "the release is packaged" package_release "$first"
 fi
 echo "# packages are there after $SECONDS s"

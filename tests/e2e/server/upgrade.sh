@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# A rolling upgrade from the released version under load, in which one member goes back, and the
-# changeover of formats a minute later. It runs twice at the same time: with and without -secret.
-. "$(dirname "$0")/../lib.sh"
-has_release || skip "the history of git has no commit $released here"
+# A rolling upgrade from release 0.1.0 under load, in which one member goes back, and the changeover
+# from format 3 to 5 a minute later. It runs twice at the same time: with and without -secret.
+. "$(dirname "$0")/lib.sh"
+has_release 0.1.0 || skip "the history of git has no release 0.1.0 here"
 if [ $# -eq 0 ]; then
     "$0" secret &
     "$0" plain
@@ -11,36 +11,12 @@ if [ $# -eq 0 ]; then
     exit $status
 fi
 begin 21
-build_release
-new=$raftd old=$build/released/raftd options=(-log-max-entries 200)
+build_release 0.1.0
+new=$raftd old=$build/released/0.1.0/raftd
 if [ "$1" = secret ]; then
     (umask 077 && openssl rand -hex 32 >"$dir/secret")
     options+=(-secret "$dir/secret")
 fi
-
-# run PROGRAM N [OPTION...]: starts or restarts member N.
-run() {
-    [ -z "${pids[$2]:-}" ] || stop "$2"
-    raftd=$1 start "$2" -name "n$2" "${options[@]}" "${@:3}"
-    eventually "member $2 is ready" 10 ready "$2"
-}
-
-# lead N: makes it the leader.
-lead() {
-    leads "$(port "$1")" && return 0
-    http POST "$1" /cluster/leader -L -d "n$1"
-    return 1
-}
-
-# shows N PATTERN: whether /cluster there matches.
-shows() {
-    look "$1" /cluster && [[ $body =~ $2 ]]
-}
-
-dump_format() {
-    http GET "$1" /backup
-    od -An -tu4 -j8 -N4 "$dir/body" | tr -d ' '
-}
 
 # new_requests WHAT PATTERN: each request that needs format 4 gets such a status and body.
 new_requests() {
@@ -65,14 +41,13 @@ new_backups() {
 
 run "$new" 5
 answers PUT 5 '/db/restored?ttl=1h' 201 -d 1
-equals "a new cluster has the new format at once" 3 "$(dump_format 5)"
+equals "a new cluster has the new format at once" 4 "$(dump_format 5)"
 cp "$dir/body" "$dir/new.dump"
 answers GET 5 /backup 200 -H 'Accept: application/x-ndjson'
 cp "$dir/body" "$dir/new.lines"
 stop 5
 
-awaits_n3='^503 .*store format 4.* remove n3$'
-all_agree='("map_agrees":true.*){3}'
+awaits_n3='^503 .*store format [45].* remove n3$'
 run "$old" 1
 run "$old" 2 -join "localhost:$(port 1)"
 run "$old" 3 -join "localhost:$(port 1)"
@@ -88,7 +63,7 @@ equals "backups have the format of the release" 2 "$(dump_format 1)"
 cp "$dir/body" "$dir/old.dump"
 # The old member cannot take over, as it might on a busy machine.
 run "$old" 3 -election-timeout 10000
-new_requests "waits for the old member" "$awaits_n3"
+new_requests "waits for the old member" '^503 .*store format 4.* remove n3$'
 new_backups "waits for the old member" "$awaits_n3"
 equals "none of them has written a key" "" "$(listing 1 new/)$(listing 1 restored)"
 post_lines 1 /db/ '{"key":"bulk","value":"1"}'
@@ -105,25 +80,24 @@ eventually "the member that went back has the same store" 10 shows "$(leader)" "
 began=$SECONDS
 run "$new" 3
 for n in 1 2 3; do
-    eventually "member $n goes over to format 4" 70 shows $n '"format":4'
+    eventually "member $n goes over to format 5" 70 shows $n '"format":5'
 done
 check "not within a minute" test $((SECONDS - began)) -ge 60
 check "the key gets a second version" write_until again 5 1
-equals "backups have the new format" 3 "$(dump_format 2)"
+equals "backups have the new format" 4 "$(dump_format 2)"
 new_requests "succeeds" '^20[01] '
 equals "their keys are there" 3 "$(listing 3 new/ | grep -c '"value":"1"')"
 
 stop 3
-matches "the release refuses the directory" 'format 4.*format 3' \
-    "$(timeout "$patience" "$old" -p "$(port 3)" -peer-port "$(peer_port 3)" "${options[@]}" "$dir/node.3" 2>&1)"
+matches "the release refuses the directory" 'format 5.*format 3' "$(refusal_of "$old" 3 "$dir/node.3")"
 run "$new" 3
 matches "the release cannot join" '409.*upgrade the server' \
-    "$(timeout "$patience" "$old" -p "$(port 4)" -peer-port "$(peer_port 4)" -name n4 -join "localhost:$(port 1)" "${options[@]}" "$dir/old" 2>&1)"
+    "$(refusal_of "$old" 4 "$dir/old" -name n4 -join "localhost:$(port 1)")"
 look 1 /cluster
 check "and is not listed" test "${body/\"n4\"/}" = "$body"
 eventually "all stores are equal" 10 shows "$(leader)" "$all_agree"
 run "$new" 4 -join "localhost:$(port 1)"
-check "a new member gets the format with its snapshot" shows 4 '"format":4'
+check "a new member gets the format with its snapshot" shows 4 '"format":5'
 stop_writers
 every_acked_is_found_everywhere
 new_backups "is restored" '^200 '
