@@ -11,9 +11,13 @@
 
 void origin_walk(struct codec *c, struct origin *o)
 {
-    uint8_t user_size = (uint8_t)o->user.size, client_size = (uint8_t)o->client.size;
+    uint8_t user_size = 0, client_size = 0;
 
-    codec_require(c, o->user.size <= ORIGIN_TEXT_MAX && o->client.size <= ORIGIN_TEXT_MAX);
+    if (!c->decoding) {
+        codec_require(c, o->user.size <= ORIGIN_TEXT_MAX && o->client.size <= ORIGIN_TEXT_MAX);
+        user_size = (uint8_t)o->user.size;
+        client_size = (uint8_t)o->client.size;
+    }
     codec_u64(c, &o->time_ms);
     codec_u8(c, &user_size);
     codec_u8(c, &client_size);
