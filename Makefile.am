@@ -181,6 +181,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_backup.c src/server/service/service_bulk.c \
 	src/server/service/service_calls.c src/server/service/service_members.c \
 	src/server/service/service_cluster.c src/server/service/service_invited.c \
+	src/server/service/creations.c src/server/service/creations.h \
 	src/server/service/service_restore.c src/server/service/service_scan.c \
 	src/server/service/service_private.h src/server/service/service_reads.c \
 	src/server/service/service_secret.c src/server/service/service_status.c \

@@ -49,14 +49,15 @@ static bool send_dump(struct exchange *x, struct service_backup *b, struct bytes
 static bool send_pairs(struct exchange *x, struct service_backup *b, struct bytes *piece)
 {
     const struct service_backup_info *info = service_backup_info(b);
+    const enum pairs_format format = info->has_old_format ? PAIRS_FORMAT_OLD : PAIRS_FORMAT;
     struct checksum_stream *sum = checksum_stream_new(0);
     struct record pair;
     uint64_t count = 0;
     bool is_connected = true;
 
-    pairs_append_header(piece, info->cluster, info->index, info->term);
+    pairs_append_header(piece, format, info->cluster, info->index, info->term);
     while (is_connected && service_backup_next(b, &pair)) {
-        pairs_append_backup(piece, &pair);
+        pairs_append_backup(piece, format, &pair);
         count++;
         if (piece->size >= REPLY_PIECE_BYTES) {
             checksum_stream_add(sum, piece->data, piece->size);
@@ -169,7 +170,7 @@ void api_backup_put(struct exchange *x)
         body_stream_refuse(&body);
     else if (result_is_ok(x, OPERATION_WRITE))
         answer_json(x->request, 200,
-                    json_pack("{s:I, s:I}", "keys", (json_int_t)in->count, "index", (json_int_t)result->stamp.index),
+                    json_pack("{s:I, s:I}", "keys", (json_int_t)in->keys, "index", (json_int_t)result->stamp.index),
                     &result->stamp);
     reader_free(in);
 }

@@ -149,7 +149,7 @@ static int restore_from(FILE *file, const char *from, const struct order *order)
     if (err == 0)
         printf("%" PRIu64 " keys as of entry %" PRIu64 " of cluster %" PRIu64 " are now cluster %" PRIu64
                ", whose only member is %s.\nStart it: raftd %s; the others join it with an empty DATADIR and -join.\n",
-               r.backup->count, r.backup->header.position.index, r.backup->header.cluster, r.identity.cluster,
+               r.backup->keys, r.backup->header.position.index, r.backup->header.cluster, r.identity.cluster,
                r.identity.name, order->path);
     else if (r.backup->err != 0)
         fprintf(stderr, "raftd: %s: %s\n", from, r.backup->fault.text);

@@ -41,7 +41,7 @@ static bool verify_backup(const char *name, FILE *file)
     }
     if (whole)
         printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " keys as of entry %" PRIu64 " of term %" PRIu64 "\n",
-               name, r->in_lines ? "backup" : "dump", r->header.cluster, r->count, r->header.position.index,
+               name, r->in_lines ? "backup" : "dump", r->header.cluster, r->keys, r->header.position.index,
                r->header.position.term);
     else
         print_fault(&name, r->fault.text);

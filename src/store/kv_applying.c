@@ -42,9 +42,11 @@ static void note_previous(const struct kv_applying *a, const struct record *old,
         change->lacks_previous = true;
 }
 
-static bool raises_revision(const struct record *changed)
+static bool raises_revision(const struct kv_applying *a, const struct record *changed)
 {
-    return !changed->is_lease || record_lease_id(changed->key) == OLD_LEASE_RAISING_ID;
+    if (!changed->is_lease)
+        return true;
+    return marks_format(a->marks) < FORMAT_HISTORY && record_lease_id(changed->key) == OLD_LEASE_RAISING_ID;
 }
 
 static bool keeps_history(const struct kv_applying *a, const struct record *changed)
@@ -79,7 +81,7 @@ static int write_change(struct kv_applying *a, enum key_event kind, const struct
     int err = 0;
 
     CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
-    change.keeps_revision = !raises_revision(next);
+    change.keeps_revision = !raises_revision(a, next);
     if (kv_applying_is_changed_over(a) && !change.keeps_revision)
         a->marks->store_revision = a->index;
 
@@ -107,7 +109,11 @@ static bool continues(const struct kv_applying *a, const struct record *old)
     if (old->created == 0)
         return false; /* there is no such key */
     /* A record that is older than the entry has smaller numbers, unless it is damaged. */
-    return old->created <= a->index && old->version <= a->index;
+    if (old->created > a->index)
+        return false;
+    if (marks_format(a->marks) < FORMAT_HISTORY)
+        return old->version <= a->index;
+    return old->version < RECORD_VERSION_MAX; /* a restore may have brought it from elsewhere */
 }
 
 int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next)

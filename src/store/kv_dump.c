@@ -121,7 +121,7 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     /* With the records of a restore in progress, a member that gets the snapshot continues it. */
     if (err == 0 && h->restoring != 0) {
         struct kv_read_txn staged = {
-            .store = t->store, .reader = t->reader, .table = kv_staging_table(&t->state.restoring)};
+            .store = t->store, .reader = t->reader, .state = t->state, .table = kv_staging_table(&t->state.restoring)};
 
         kv_cursors_open(&staged.cursors, s->env, t->reader->txn, staged.table);
         dump_encode_staged(&d.encoder);
@@ -197,14 +197,16 @@ struct loading {
 
 static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cursors *partial, const struct record *r)
 {
-    const struct kv_leases leases = {
-        .env = l->fresh, .txn = live->records.table.txn, .table = r->staged ? TABLE_2 : TABLE_1};
+    const struct kv_leases leases = {.env = l->fresh,
+                                     .txn = live->records.table.txn,
+                                     .table = r->staged ? TABLE_2 : TABLE_1,
+                                     .format = marks_format(&l->as->marks)};
     uint64_t *sum = r->staged ? &l->state.restoring.sum : &l->state.records;
 
     if (r->staged)
         l->state.restoring.count++;
     if (r->is_lease)
-        return env_error(l->fresh, kv_leases_append(&leases, r, sum));
+        return kv_leases_append(&leases, r, sum);
     return kv_record_append(r->staged ? partial : live, r, sum);
 }
 

@@ -11,8 +11,9 @@
 #include "wire/content.h"
 
 /* Which table is live is in struct kv_restoring. Table T has the index LEASES + T (kv_record.c).
- * Each of these four has the tails of its long keys in the table that is TAILS further on. */
-enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2, HISTORY_ROWS = TAILS + 4, HISTORY_RECORDS };
+ * Each of these four has the tails of its long keys in the table that is TAILS further on.
+ * From format 5 on, the leases that belong to table T are in LEASE_RECORDS + T (kv_leases.c). */
+enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2, HISTORY_ROWS = TAILS + 4, HISTORY_RECORDS, LEASE_RECORDS };
 extern const struct env_options kv_env_options; /* sizes excepted */
 
 #define INDEX_SIZE  8u
@@ -136,7 +137,18 @@ static inline void kv_note_floor(struct kv_store *s, raft_index floor)
 /* The leases that belong to that table of keys, in the open transaction. */
 static inline struct kv_leases kv_open_leases(const struct kv_store *s, unsigned table)
 {
-    return (struct kv_leases){.env = s->env, .txn = s->open.txn, .table = table};
+    return (struct kv_leases){
+        .env = s->env, .txn = s->open.txn, .table = table, .format = marks_format(&s->open.state.marks)};
+}
+
+/* The same in a read transaction, for the table that it reads. */
+static inline struct kv_leases kv_read_leases(const struct kv_read_txn *t)
+{
+    return (struct kv_leases){.env = t->store->env,
+                              .txn = t->reader->txn,
+                              .reader = t->reader,
+                              .table = t->table,
+                              .format = marks_format(&t->state.marks)};
 }
 
 /* ---- kv_record.c ---- */

@@ -165,8 +165,7 @@ int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record 
 
 static int find_lease(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
 {
-    const struct kv_leases leases = {
-        .env = t->store->env, .txn = t->reader->txn, .reader = t->reader, .table = t->table};
+    const struct kv_leases leases = kv_read_leases(t);
     int err = 0;
 
     env_work_begin(leases.env);

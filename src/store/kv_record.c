@@ -185,11 +185,8 @@ int kv_record_head(struct view key, const MDB_val *data, struct record *out, uin
 
 int kv_record_verify(const struct record *r, uint64_t hash)
 {
-    /* The hash of a first version does not cover `version` and `created`, since they follow from
-     * the revision (record_encode). Damage to them is found here. */
-    if (r->version == 0)
-        return ERR_CORRUPT;
-    if (r->version == 1 && r->created != r->revision)
+    /* record_encode takes 0 for the default of these two, so the hash may not show this damage. */
+    if (r->version == 0 || r->created == 0)
         return ERR_CORRUPT;
     return content_record_hash(r) == hash ? 0 : ERR_CORRUPT;
 }

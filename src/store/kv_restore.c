@@ -9,6 +9,8 @@
  *
  * A restore of which a part was lost with a leader cannot end, because each part says how many
  * records came before it. */
+#include <sys/param.h>
+
 #include "base/check.h"
 #include "base/err.h"
 #include "store/kv_private.h"
@@ -22,6 +24,7 @@ unsigned kv_staging_table(const struct kv_restoring *r)
 static int discard_partial(struct kv_store *s)
 {
     struct kv_restoring *r = &s->open.state.restoring;
+    const struct kv_leases leases = kv_open_leases(s, kv_staging_table(r));
     struct kv_cursors staged;
     int err = 0;
 
@@ -29,6 +32,8 @@ static int discard_partial(struct kv_store *s)
     err = key_table_clear(&staged.records.table);
     if (err == 0 && kv_is_changed_over(&s->open.state))
         err = key_table_clear(&staged.index.table);
+    if (err == 0)
+        err = kv_leases_clear(&leases);
     kv_cursors_close(&staged);
     *r = (struct kv_restoring){.live = r->live};
     return err;
@@ -39,12 +44,10 @@ static int append_record(struct kv_store *s, struct kv_cursors *staged, const st
 {
     struct kv_restoring *r = &s->open.state.restoring;
     const struct kv_leases leases = kv_open_leases(s, kv_staging_table(r));
-    int rc = 0;
 
-    if (!record->is_lease)
-        return kv_record_append(staged, record, &r->sum);
-    rc = kv_leases_append(&leases, record, &r->sum);
-    return rc == MDB_KEYEXIST ? ERR_EXISTS : env_error(s->env, rc);
+    if (record->is_lease)
+        return kv_leases_append(&leases, record, &r->sum);
+    return kv_record_append(staged, record, &r->sum);
 }
 
 static int append_part(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result)
@@ -63,6 +66,7 @@ static int append_part(struct kv_store *s, const struct command *c, raft_index i
             break;
         }
         record.revision = index;
+        record.created = MIN(record.created, index);
         if (!kv_is_changed_over(&s->open.state)) {
             record.lease = 0;
             record.ttl_ms = 0;

@@ -3,7 +3,8 @@
  * Tables "map" and "map.2", one of which is live (kv_restore.c): key -> u64 revision,
  * u64 hash, extension (wire/record.h), value. From format 4 on each has an index, "leases"
  * and "leases.2" (kv_record.c). From format 5 on each of these has a table NAME.tails and may have
- * a record NAME.links, for long keys (key_table.c).
+ * a record NAME.links, for long keys (key_table.c). The leases of each of the first two are then in
+ * a table NAME.leases (kv_leases.c).
  * Records: "position" u64 index and u64 term of the last entry
  * applied, u64 sum of the hashes of all records, from format 4 on u64 revision of the store;
  * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
@@ -53,7 +54,7 @@ const struct env_options kv_env_options = {
     .oldest = KV_STORE_OLDEST,
     .newest = KV_STORE_FORMAT,
     .flags = MDB_NOMETASYNC, /* after a power cut the log is applied again */
-    .table_count = 10,
+    .table_count = 12,
     .tables =
         {
             {"map", 0, 3},
@@ -66,6 +67,8 @@ const struct env_options kv_env_options = {
             {"leases.2.tails", 0, 5},
             {"history.rows", 0, 5},
             {"history.records", 0, 5},
+            {"map.leases", 0, 5},
+            {"map.2.leases", 0, 5},
         },
 };
 
@@ -269,6 +272,16 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
 
 /* ---- applying ---- */
 
+/* Gives the store the tables of a newer format. */
+static int change_tables(struct kv_store *s, unsigned format, struct changes *changes)
+{
+    const int err = env_put_format(s->env, s->open.txn, format);
+
+    if (err != 0 || format != FORMAT_HISTORY)
+        return err;
+    return kv_leases_change_over(s, changes);
+}
+
 /* A command that does not decode although all checksums are right stops the store: skipping it
  * would make this member differ from those that understand it. */
 static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
@@ -287,7 +300,7 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
         return err;
     }
     if (c.op == COMMAND_FORMAT && c.format > marks_format(&s->open.state.marks))
-        err = env_put_format(s->env, s->open.txn, c.format);
+        err = change_tables(s, (unsigned)c.format, changes);
     if (err != 0)
         return err;
     return kv_command_apply(&tables, e, &c, &s->open.state.marks, changes, output, result);
@@ -549,16 +562,22 @@ int kv_store_sync(struct kv_store *s, raft_index *synced)
 
 int kv_store_stats(struct kv_store *s, struct kv_stats *out)
 {
-    uint64_t keys;
+    uint64_t keys = 0, leases = 0;
     struct kv_read_txn *t = NULL;
     int err = kv_read_txn_open(s, &t);
 
     if (err == 0)
         err = key_table_count(&t->cursors.records.table, &keys);
+    if (err == 0) {
+        const struct kv_leases of_table = kv_read_leases(t);
+
+        err = kv_leases_count(&of_table, &leases);
+    }
     kv_read_txn_close(t);
     if (err != 0)
         return err;
     *out = (struct kv_stats){.keys = keys,
+                             .leases = leases,
                              .bytes_used = kv_store_used(s),
                              .bytes_file = env_disk_size(s->env),
                              .bytes_max = s->max_size,
@@ -586,5 +605,5 @@ bool kv_store_has_client_data(struct kv_store *s)
     struct kv_stats stats;
 
     /* on an error, assume that there is data to lose */
-    return kv_store_stats(s, &stats) != 0 || stats.keys > 0;
+    return kv_store_stats(s, &stats) != 0 || stats.keys + stats.leases > 0;
 }

@@ -172,7 +172,8 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why);
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked);
 
 struct kv_stats {
-    uint64_t keys, bytes_used, bytes_file, bytes_max;
+    uint64_t keys, leases; /* before format 5 the leases count as keys */
+    uint64_t bytes_used, bytes_file, bytes_max;
     unsigned readers; /* open read transactions */
 };
 int kv_store_stats(struct kv_store *s, struct kv_stats *out);
@@ -180,7 +181,7 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out);
 uint64_t kv_store_used(const struct kv_store *s);
 /* The same for the history, which bytes_used leaves out, with the rows below its floor. */
 uint64_t kv_store_history_used(const struct kv_store *s);
-bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key */
+bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key or lease */
 /* What the store can still take, in bytes. */
 struct kv_space {
     /* Key and value of a set that fits, in the store and on the disk, without the reserve for

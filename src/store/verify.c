@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/bytes.h"
 #include "base/err.h"
@@ -40,6 +41,7 @@ struct walk {
     struct env *env;
     struct env_reader *r;
     uint64_t count, listed; /* records of one table: seen so far, and as LMDB counts them */
+    uint64_t leases;        /* of those, in a table of their own */
     struct kv_store kv;     /* has its environment and its state only */
     struct kv_cursors cursors;
     struct bytes last;    /* the key before */
@@ -144,10 +146,14 @@ static int walk_keys(struct walk *w)
 
 static int walk_leases(struct walk *w, unsigned table)
 {
-    struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .table = table};
+    struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state, .table = table};
+    const struct kv_leases leases = kv_read_leases(&t);
     struct record r = {.revision = 0};
-    int err = kv_read_txn_next_lease(&t, r.key, &r);
+    int err = kv_leases_count(&leases, &w->leases);
 
+    w->listed += w->leases;
+    if (err == 0)
+        err = kv_read_txn_next_lease(&t, r.key, &r);
     while (err == 0 && w->count <= w->listed) {
         w->count++;
         w->sum += content_record_hash(&r);
@@ -174,17 +180,17 @@ static int walk_records(struct walk *w, unsigned table)
     return err == 0 ? walk_leases(w, table) : err;
 }
 
-/* Checks the live records, whose number it returns, and those of a restore in progress. */
+/* Checks the live records and those of a restore in progress. Returns the number of keys. */
 static uint64_t walk_store(struct walk *w)
 {
     const struct kv_state *s = &w->kv.state;
     int err = walk_records(w, s->restoring.live);
-    const uint64_t keys = w->count;
+    const uint64_t records = w->count, keys = records - MIN(w->leases, records);
 
     if (err != 0)
-        verify_fault(w->v, "the records cannot be read beyond number %" PRIu64 ": %s", keys, err_text(err));
-    else if (keys != w->listed)
-        verify_fault(w->v, "it has %" PRIu64 " records, but counts %" PRIu64, keys, w->listed);
+        verify_fault(w->v, "the records cannot be read beyond number %" PRIu64 ": %s", records, err_text(err));
+    else if (records != w->listed)
+        verify_fault(w->v, "it has %" PRIu64 " records, but counts %" PRIu64, records, w->listed);
     if (w->sum != s->records)
         verify_fault(w->v, "the hash of its content is not the one that was stored with entry %" PRIu64,
                      s->applied.index);

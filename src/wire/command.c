@@ -281,21 +281,47 @@ void command_decide_restore(const struct command *c, raft_index index, raft_inde
 
 /* ---- the records of a RESTORE_PART or a SET_MANY ---- */
 
-#define LEASED 0x8000u /* in the size of a key: lease and time to live follow the value */
+/* Bits in the size of a key. */
+#define LEASED 0x8000u /* lease and time to live follow the value */
+/* Of format 5: creation, version and `is_lease` come before the key. Without it a lease has its old
+ * key, and no key is long. */
+#define WHOLE 0x4000u
 
-static void walk_record(struct codec *c, struct record *r)
+static void walk_whole_name(struct codec *c, struct record *r, size_t key_size)
 {
-    bool expires = r->lease != 0 || r->ttl_ms != 0;
+    codec_u64(c, &r->created);
+    codec_u64(c, &r->version);
+    codec_bool(c, &r->is_lease);
+    codec_bytes(c, &r->key, key_size);
+
+    codec_require(c, r->version <= RECORD_VERSION_MAX);
+}
+
+static void walk_old_name(struct codec *c, struct record *r, size_t key_size)
+{
     uint8_t buffer[OLD_LEASE_KEY_SIZE];
     struct view key = old_lease_encode(record_name_of(r), buffer);
-    uint16_t key_size = (uint16_t)(key.size | (expires ? LEASED : 0));
+
+    codec_bytes(c, &key, key_size);
+    if (c->decoding)
+        record_set_name(r, old_lease_decode(key));
+    codec_require(c, r->key.size <= OLD_KEY_MAX);
+}
+
+/* `form` is for encoding: WHOLE or 0. */
+static void walk_record(struct codec *c, struct record *r, unsigned form)
+{
+    const bool expires = r->lease != 0 || r->ttl_ms != 0;
+    const size_t size = r->is_lease && form != WHOLE ? OLD_LEASE_KEY_SIZE : r->key.size;
+    uint16_t key_size = (uint16_t)(size | form | (expires ? LEASED : 0));
     uint32_t value_size = (uint32_t)r->value.size;
 
     codec_u16(c, &key_size);
     codec_u32(c, &value_size);
-    codec_bytes(c, &key, key_size & ~LEASED);
-    if (c->decoding)
-        record_set_name(r, old_lease_decode(key));
+    if ((key_size & WHOLE) != 0)
+        walk_whole_name(c, r, key_size & ~(LEASED | WHOLE));
+    else
+        walk_old_name(c, r, key_size & ~LEASED);
     codec_bytes(c, &r->value, value_size);
     if ((key_size & LEASED) != 0) {
         codec_u64(c, &r->lease);
@@ -306,13 +332,27 @@ static void walk_record(struct codec *c, struct record *r)
     codec_require(c, record_name_is_valid(record_name_of(r)));
 }
 
-void command_part_append(struct bytes *out, const struct record *r)
+static void append_record(struct bytes *out, const struct record *r, unsigned form)
 {
     struct codec c = codec_encoder(out);
     struct record copy = *r;
 
     CHECK(r->value.size <= COMMAND_PART_MAX);
-    walk_record(&c, &copy);
+    walk_record(&c, &copy, form);
+}
+
+void command_part_append(struct bytes *out, const struct record *r)
+{
+    struct record plain = *r;
+
+    plain.created = 0;
+    plain.version = 0;
+    append_record(out, &plain, r->key.size > OLD_KEY_MAX ? WHOLE : 0);
+}
+
+void command_part_append_whole(struct bytes *out, const struct record *r)
+{
+    append_record(out, r, WHOLE);
 }
 
 int command_part_take(struct view *rest, struct record *out)
@@ -320,12 +360,23 @@ int command_part_take(struct view *rest, struct record *out)
     struct codec c = codec_decoder(*rest);
     struct record r = {.revision = 0};
 
-    walk_record(&c, &r);
+    walk_record(&c, &r, 0);
     if (c.err != 0)
         return ERR_MALFORMED;
     *rest = c.in;
     *out = r;
     return 0;
+}
+
+bool command_part_has_old_form(struct view records)
+{
+    struct record r;
+
+    for (struct view rest = records; command_part_take(&rest, &r) == 0; records = rest) {
+        if ((codec_get_u16(records.data) & WHOLE) != 0)
+            return false;
+    }
+    return true;
 }
 
 int command_verify(struct view payload)
@@ -342,6 +393,8 @@ int command_verify(struct view payload)
         return txn_is_valid(c.value) ? 0 : ERR_MALFORMED;
     if (!has_records(c.op))
         return 0;
+    if (!c.has_envelope && !command_part_has_old_form(c.value))
+        return ERR_MALFORMED;
     while (err == 0 && c.value.size > 0)
         err = command_part_take(&c.value, &r);
     return err;

@@ -155,12 +155,17 @@ int command_decode(struct view in, struct command *out);
  * ERR_MALFORMED. */
 int command_verify(struct view payload);
 
-#define COMMAND_PART_OVERHEAD 6u                                /* bytes before a record's key */
-#define COMMAND_PART_MAX      (ENTRY_PAYLOAD_MAX - (64u << 10)) /* bytes of all records */
+#define COMMAND_PART_OVERHEAD     6u                                  /* bytes before a record's key */
+#define COMMAND_PART_OVERHEAD_MAX (COMMAND_PART_OVERHEAD + 17u + 16u) /* all but key and value */
+#define COMMAND_PART_MAX          (ENTRY_PAYLOAD_MAX - (64u << 10))   /* bytes of all records */
 /* Appends key, value, lease and time to live to the value of a RESTORE_PART or a SET_MANY, and
  * takes the first record from it (*rest moves on). ERR_MALFORMED. */
 void command_part_append(struct bytes *out, const struct record *r);
 int command_part_take(struct view *rest, struct record *out);
+/* Appends creation and version, too; command_part_take gives 0 for them otherwise. */
+void command_part_append_whole(struct bytes *out, const struct record *r);
+/* Whether an entry without an envelope can have these records: none is whole or has a long key. */
+bool command_part_has_old_form(struct view records);
 bool command_is_restore(const struct command *c);
 /* The op of an entry of type RAFT_COMMAND whose payload is not empty, without decoding the rest. */
 enum command_op command_op_of(const struct entry *e);

@@ -19,6 +19,7 @@
 #define HEAD_SIZE     14u                               /* of a record, and of the trailer up to its checksum */
 #define HASH_SIZE     8u
 #define CHECKSUM_SIZE 8u
+#define OF_LEASE      0x8000u /* in the key size of format 4 */
 #define SEED          0
 
 /* ---- one function for each structure, for both directions ---- */
@@ -102,16 +103,21 @@ struct head {
         uint64_t revision; /* of a record, as record_encode gives it */
         uint64_t count;    /* in the trailer: of records */
     };
+    bool of_lease;
 };
 
 static void walk_head(struct codec *c, struct head *h)
 {
-    codec_u16(c, &h->key_size);
+    uint16_t size_and_flag = h->key_size | (h->of_lease ? OF_LEASE : 0);
+
+    codec_u16(c, &size_and_flag);
+    h->key_size = size_and_flag & (uint16_t)~OF_LEASE;
+    h->of_lease = (size_and_flag & OF_LEASE) != 0;
     codec_u32(c, &h->value_size);
     codec_u64(c, h->key_size != 0 ? &h->revision : &h->count);
 
     codec_require(c, h->key_size <= RECORD_KEY_MAX && h->value_size <= ENTRY_PAYLOAD_MAX);
-    codec_require(c, h->key_size != 0 || h->value_size == 0);
+    codec_require(c, h->key_size != 0 || (h->value_size == 0 && !h->of_lease));
 }
 
 /* ---- encoding ---- */
@@ -138,6 +144,7 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
     bytes_clear(&members);
     CHECK(!out->overflow);
     codec_put_u32(out->data + before + PREFIX_SIZE - 4, (uint32_t)(out->size - before - PREFIX_SIZE));
+    e.has_old_leases = prefix.format < DUMP_FORMAT;
     e.hash = content_config_hash(h->config_index, &h->members);
     sum_from(&e, before);
     return e;
@@ -160,8 +167,9 @@ void dump_encode_row(struct dump_encoder *e, const struct history_row *row, cons
 void dump_encode_record(struct dump_encoder *e, const struct record *r)
 {
     uint8_t extension[RECORD_EXTENSION_SIZE], buffer[OLD_LEASE_KEY_SIZE];
-    const struct view key = old_lease_encode(record_name_of(r), buffer);
-    struct head head = {(uint16_t)key.size, (uint32_t)r->value.size, .revision = record_encode(r, extension)};
+    const struct view key = e->has_old_leases ? old_lease_encode(record_name_of(r), buffer) : r->key;
+    struct head head = {(uint16_t)key.size, (uint32_t)r->value.size, .revision = record_encode(r, extension),
+                        .of_lease = r->is_lease && !e->has_old_leases};
     struct codec c = codec_encoder(e->out);
     size_t before = e->out->size;
 
@@ -250,6 +258,7 @@ bool dump_read_header(struct reader *r)
     walk_header(&c, prefix.format, &r->header, &members);
     if (codec_finish(&c) != 0 || members_decode(members, &r->header.members) != 0)
         return corrupt(r, "the header does not decode");
+    r->has_old_leases = prefix.format < DUMP_FORMAT;
     r->hash = content_config_hash(r->header.config_index, &r->header.members);
     return true;
 }
@@ -294,18 +303,28 @@ static bool is_extension(const struct record *r)
 {
     if (!record_expiry_is_valid(r))
         return false;
-    if (r->version == 1)
-        return r->created == r->revision && (r->lease != 0 || r->ttl_ms != 0);
-    return r->version > 1 && r->created > 0 && r->created <= r->revision;
+    if (r->version == 0 || r->created == 0 || r->created > r->revision)
+        return false;
+    return !record_is_as_created(r) || r->lease != 0 || r->ttl_ms != 0;
+}
+
+/* Whether a dump of format 2 or 3 can have a record that one of format 4 can. */
+static bool is_possible_before(const struct reader *r, const struct head *head, const struct record *record)
+{
+    if (head->of_lease || !old_lease_allows(record_name_of(record)))
+        return false;
+    if (record->version == 1 && record->created != record->revision)
+        return false;
+    return r->header.marks.store_revision != 0 || record_extension_size(head->revision) == 0;
 }
 
 static bool is_possible(const struct reader *r, const struct head *head, const struct record *record)
 {
-    if (!old_lease_allows(record_name_of(record)))
+    if (!record_name_is_valid(record_name_of(record)))
         return false;
-    if (record_extension_size(head->revision) == 0)
-        return true;
-    return r->header.marks.store_revision != 0 && is_extension(record); /* format 2 has no attributes */
+    if (record_extension_size(head->revision) != 0 && !is_extension(record))
+        return false;
+    return format_of(&r->header.marks) == DUMP_FORMAT || is_possible_before(r, head, record);
 }
 
 static bool take_record(struct reader *r, const struct head *head, struct record *out)
@@ -316,7 +335,9 @@ static bool take_record(struct reader *r, const struct head *head, struct record
     if (!need(r, value_at + head->value_size))
         return false;
     bytes = take(r, value_at + head->value_size).data;
-    record_set_name(out, old_lease_decode(view_of(bytes + key_at, head->key_size)));
+    record_set_name(out, (struct record_name){view_of(bytes + key_at, head->key_size), head->of_lease});
+    if (r->has_old_leases)
+        record_set_name(out, old_lease_decode(out->key));
     out->value = view_of(bytes + value_at, head->value_size);
     out->staged = r->staged;
     record_decode(head->revision, bytes + HEAD_SIZE, out);

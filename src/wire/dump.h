@@ -10,7 +10,9 @@
  *              origin if the number is 0, u64 revision of the old record; unless that is 0, its
  *              extension and its value (u32 size)
  *     records  u16 key size (not 0), u32 value size, u64 revision of the key, from format
- *              3 on its extension (record.h), key, value; keys in memcmp order
+ *              3 on its extension (record.h), key, value; keys in memcmp order, then the leases
+ *              in the same order. In format 4 a lease has bit 15 in its key size, in format 3 a
+ *              long key (old_lease.h)
  *     staged   only with an unfinished restore: u16 0, u32 0, u64 count of records so far; then the
  *              staged records (command.h) in the same form, with an order of their own
  *     trailer  u16 0, u32 0, u64 count of records (of the staged ones, if there is a restore), u64
@@ -51,8 +53,9 @@ struct dump_encoder {
     struct bytes *out; /* the caller may empty it between calls; it must not overflow */
     struct checksum_stream *sum;
     uint64_t count;
-    uint64_t hash;  /* of the store's content so far */
-    bool in_staged; /* the records that follow are staged */
+    uint64_t hash;       /* of the store's content so far */
+    bool has_old_leases; /* the format is before 4 */
+    bool in_staged;      /* the records that follow are staged */
 };
 struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes *out);
 /* `old` is all zero if the row has no old record. */

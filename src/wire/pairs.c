@@ -13,13 +13,24 @@ static uint64_t seconds_rounded_up(uint64_t ms)
     return (ms + 999) / 1000;
 }
 
-void pairs_append_head(struct bytes *out, const struct record *r)
+static void append_etag_and_ttl(struct bytes *out, const struct record *r)
 {
-    bytes_append_text(out, "{\"key\":\"");
-    key_encode(out, r->key);
-    bytes_printf(out, "\",\"etag\":%" PRIu64, r->revision);
+    bytes_printf(out, ",\"etag\":%" PRIu64, r->revision);
     if (r->ttl_ms != 0)
         bytes_printf(out, ",\"ttl\":%" PRIu64, seconds_rounded_up(r->ttl_ms));
+}
+
+static void append_key(struct bytes *out, struct view key)
+{
+    bytes_append_text(out, "{\"key\":\"");
+    key_encode(out, key);
+    bytes_append_char(out, '"');
+}
+
+void pairs_append_head(struct bytes *out, const struct record *r)
+{
+    append_key(out, r->key);
+    append_etag_and_ttl(out, r);
 }
 
 void pairs_append_lease_ttl(struct bytes *out, uint64_t ttl_ms)
@@ -72,24 +83,28 @@ void pairs_append(struct bytes *out, const struct record *r)
     pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
 }
 
-void pairs_append_backup(struct bytes *out, const struct record *r)
+void pairs_append_backup(struct bytes *out, enum pairs_format format, const struct record *r)
 {
     uint8_t buffer[OLD_LEASE_KEY_SIZE];
-    struct record head = *r;
 
-    head.key = old_lease_encode(record_name_of(r), buffer);
-    pairs_append_head(out, &head);
-    if (r->version > 1)
+    if (format == PAIRS_FORMAT_OLD)
+        append_key(out, old_lease_encode(record_name_of(r), buffer));
+    else if (r->is_lease)
+        bytes_printf(out, "{\"lease_id\":%" PRIu64, record_lease_id(r->key));
+    else
+        append_key(out, r->key);
+    append_etag_and_ttl(out, r);
+    if (!record_is_as_created(r))
         bytes_printf(out, ",\"created\":%" PRIu64 ",\"version\":%" PRIu64, r->created, r->version);
     if (r->lease != 0)
         bytes_printf(out, ",\"lease\":%" PRIu64, r->lease);
     pairs_append_value(out, &(struct pairs_value){.value = r->value}, SIZE_MAX);
 }
 
-void pairs_append_header(struct bytes *out, uint64_t cluster, uint64_t index, uint64_t term)
+void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term)
 {
     bytes_printf(out, "{\"raftd_backup\":%d,\"cluster\":%" PRIu64 ",\"index\":%" PRIu64 ",\"term\":%" PRIu64 "}\n",
-                 PAIRS_FORMAT, cluster, index, term);
+                 (int)format, cluster, index, term);
 }
 
 void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum)

@@ -1,13 +1,15 @@
 /* pairs.h -- key-value pairs as lines of JSON (application/x-ndjson): listings with values, bulk
  * writes, and the portable format of a backup.
  *
- *     {"raftd_backup":1,"cluster":N,"index":N,"term":N}   the header of a backup
+ *     {"raftd_backup":2,"cluster":N,"index":N,"term":N}   the header of a backup
  *     {"key":"K","etag":N,"value":"V"}                    a pair; or "value_base64", if not UTF-8
+ *     {"lease_id":N,"etag":N,"ttl":N,"value":"USER"}      a lease, in a backup after all pairs
  *     {"count":N,"xxh3":"16 hex digits"}                  the trailer: XXH3 of all lines before it
  *
  * Before its value a pair has "ttl", its time to live in seconds, if it has one. In a listing a key
  * with a lease has "lease_ttl" instead, which a write takes as "ttl". In a backup a pair may also
- * have "created", "version" and "lease" (record.h).
+ * have "created", "version" and "lease" (record.h). In a backup of format 1 a lease is a pair
+ * (old_lease.h).
  *
  * Keys are percent-encoded, so that they can hold any byte, and sorted by their bytes. Files
  * created by other tools may omit "etag", "term", "cluster", "index" and "xxh3". Editors may add a
@@ -20,12 +22,16 @@
 #include "wire/reader.h"
 #include "wire/record.h"
 
-#define PAIRS_FORMAT 1 /* the value of "raftd_backup" */
+/* The value of "raftd_backup". */
+enum pairs_format {
+    PAIRS_FORMAT_OLD = 1, /* of a store of format 3 or 4 */
+    PAIRS_FORMAT = 2
+};
 
 /* ---- writing ---- */
 
 void pairs_append(struct bytes *out, const struct record *r);
-void pairs_append_backup(struct bytes *out, const struct record *r);
+void pairs_append_backup(struct bytes *out, enum pairs_format format, const struct record *r);
 /* pairs_append in pieces. The head is key, etag and ttl. Each call of pairs_append_value then
  * appends about `most` bytes of the value from `sent` on, and the last one, which returns true,
  * ends the line. */
@@ -38,7 +44,7 @@ void pairs_append_head(struct bytes *out, const struct record *r);
 /* May follow the head, with the full time of the key's lease; 0 appends nothing. */
 void pairs_append_lease_ttl(struct bytes *out, uint64_t ttl_ms);
 bool pairs_append_value(struct bytes *out, struct pairs_value *v, size_t most);
-void pairs_append_header(struct bytes *out, uint64_t cluster, uint64_t index, uint64_t term);
+void pairs_append_header(struct bytes *out, enum pairs_format format, uint64_t cluster, uint64_t index, uint64_t term);
 void pairs_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);
 
 /* ---- reading (reader.h): ERR_MALFORMED, ERR_TOO_LONG ---- */

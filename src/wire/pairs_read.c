@@ -19,17 +19,32 @@
 /* Bytes of a line without its value: the key, and all else. */
 #define LINE_REST (ESCAPED_MAX * COMMAND_KEY_MAX + 4096)
 
-#define NO_HEADER "it does not begin with {\"raftd_backup\":1}, as a backup does"
+#define NO_HEADER "it does not begin with {\"raftd_backup\":2}, as a backup does"
 #define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is cut off, so fetch it again"
+#define KEY_ORDER                                                                                                      \
+    "the key is not greater than the one before it: keys ascend in the order of their bytes, before all leases"
+#define LEASE_ORDER "the lease is out of order: leases ascend by the 8 bytes of their ids, the lowest byte first"
 
 /* The fields of pairs, then those of backups, then those of the formats of etcd and Consul. */
 enum { KEY, ETAG, VALUE, VALUE_BASE64, TTL, LEASE_TTL, DELETE, PAIR_FIELDS };
-enum { CREATED = PAIR_FIELDS, KEY_VERSION, LEASE, COUNT, XXH3, RAFTD_BACKUP, CLUSTER, INDEX, TERM, OWN_FIELDS };
+enum {
+    CREATED = PAIR_FIELDS,
+    KEY_VERSION,
+    LEASE,
+    LEASE_ID,
+    COUNT,
+    XXH3,
+    RAFTD_BACKUP,
+    CLUSTER,
+    INDEX,
+    TERM,
+    OWN_FIELDS
+};
 enum { KVS = OWN_FIELDS, REVISION, FLAGS, FIELDS };
-static const char *const field_names[FIELDS] = {"key",       "etag",   "value",           "value_base64", "ttl",
-                                                "lease_ttl", "delete", "created",         "version",      "lease",
-                                                "count",     "xxh3",   "raftd_backup",    "cluster",      "index",
-                                                "term",      "kvs",    "create_revision", "flags"};
+static const char *const field_names[FIELDS] = {"key",       "etag",   "value",   "value_base64",    "ttl",
+                                                "lease_ttl", "delete", "created", "version",         "lease",
+                                                "lease_id",  "count",  "xxh3",    "raftd_backup",    "cluster",
+                                                "index",     "term",   "kvs",     "create_revision", "flags"};
 
 struct line {
     struct reader *r;
@@ -205,7 +220,7 @@ static bool take_value(const struct line *l, struct view *value)
     return true;
 }
 
-/* Sets the name of *out. Only a backup has leases. */
+/* Sets the name of *out. */
 static bool decode_key(const struct line *l, struct record *out)
 {
     size_t size = 0;
@@ -215,7 +230,7 @@ static bool decode_key(const struct line *l, struct record *out)
     if (text_percent_decode(l->fields[KEY].text, l->r->key, sizeof l->r->key, &size) != 0)
         return false;
     out->key = view_of(l->r->key, size);
-    if (l->r->in_lines)
+    if (l->r->has_old_leases)
         record_set_name(out, old_lease_decode(out->key));
     return record_name_is_valid(record_name_of(out));
 }
@@ -272,10 +287,11 @@ bool pairs_read_header(struct reader *r)
         return fail(&l, NO_HEADER ": POST /db/ writes a listing");
     if (format == 0)
         return fail(&l, NO_HEADER);
-    if (format != PAIRS_FORMAT)
-        return fail(&l, "its format is not the one that this version of raftd knows");
+    if (format > PAIRS_FORMAT)
+        return fail(&l, "its format is not one that this version of raftd knows");
     add_to_sums(&l);
     r->in_lines = true;
+    r->has_old_leases = format == PAIRS_FORMAT_OLD;
     return take_number(&l, CLUSTER, &r->header.cluster) && take_number(&l, INDEX, &r->header.position.index) &&
            take_number(&l, TERM, &r->header.position.term);
 }
@@ -313,6 +329,30 @@ static bool take_lease(const struct line *l, uint64_t *out)
     return fail(l, "\"lease\" is to be a whole number below 2^64, without a sign or quotation marks");
 }
 
+/* As take_head, for the line of a lease. */
+static bool take_lease_head(const struct line *l, struct record *out)
+{
+    uint64_t id = 0;
+
+    if (has(l, KEY))
+        return fail(l, "it has \"key\" and \"lease_id\": the lease of a key is named by \"lease\"");
+    if (!json_line_u64(&l->fields[LEASE_ID], &id) || id == 0)
+        return fail(l, "\"lease_id\" is to be a whole number from 1 to 2^64 - 1, without quotation marks");
+    *out = (struct record){.key = record_lease_key(id, l->r->key), .is_lease = true};
+    if (!take_seconds(l, TTL, &out->ttl_ms))
+        return false;
+    if (out->ttl_ms == 0)
+        return fail(l, "a lease needs \"ttl\", its time to live in seconds");
+    return true;
+}
+
+static bool take_backup_head(const struct line *l, struct record *out)
+{
+    if (has(l, LEASE_ID) && !l->r->has_old_leases)
+        return take_lease_head(l, out);
+    return take_head(l, out);
+}
+
 /* The numbers of a record that a backup has besides the time to live. */
 static bool take_attributes(const struct line *l, struct record *out)
 {
@@ -328,11 +368,11 @@ bool pairs_read_record(struct reader *r, struct record *out)
         return fail(&l, CUT_OFF);
     if (has(&l, COUNT))
         return take_trailer(r, &l);
-    if (!take_head(&l, out) || !take_attributes(&l, out) || !take_value(&l, &out->value))
+    if (!take_backup_head(&l, out) || !take_attributes(&l, out) || !take_value(&l, &out->value))
         return false;
     /* A backup is loaded as it is read, so its keys must be sorted and unique. */
     if (!reader_ascends(r, record_name_of(out)))
-        return fail(&l, "the key is not greater than the one before it: keys ascend in the order of their bytes");
+        return fail(&l, out->is_lease ? LEASE_ORDER : KEY_ORDER);
     if (out->value.size > ENTRY_PAYLOAD_MAX || !record_expiry_is_valid(out))
         return fail(&l, "the size of the value or the attributes of the record are impossible");
     if (out->revision == 0 || out->revision > r->header.position.index)
@@ -349,6 +389,8 @@ static bool check_no_backup(const struct line *l)
 {
     if (!has(l, KEY) && (has(l, RAFTD_BACKUP) || has(l, COUNT)))
         return fail(l, "it is a backup, which PUT /backup restores: sed '1d;$d' FILE has its keys alone");
+    if (!has(l, KEY) && has(l, LEASE_ID))
+        return fail(l, "it is a lease, which only PUT /backup restores: leave out the lines with \"lease_id\"");
     return true;
 }
 

@@ -65,9 +65,14 @@ bool reader_begin_backup(struct reader *r)
 
 bool reader_next(struct reader *r, struct record *out)
 {
+    bool found = false;
+
     if (r->ended)
         return false;
-    return r->in_lines ? pairs_read_record(r, out) : dump_read_record(r, out);
+    found = r->in_lines ? pairs_read_record(r, out) : dump_read_record(r, out);
+    if (found && !out->is_lease && !out->staged)
+        r->keys++;
+    return found;
 }
 
 bool reader_has(struct reader *r, size_t size)

@@ -24,7 +24,9 @@ struct reader {
     struct why fault;          /* its position and cause, without full stop */
     struct dump_header header; /* lines have only cluster and position, or 0 */
     uint64_t count, line;      /* records and lines read */
+    uint64_t keys;             /* of those records: all but leases and staged ones */
     bool in_lines;             /* the header of a backup in lines was read */
+    bool has_old_leases;       /* they stand under keys (old_lease.h) */
     bool ended;                /* the trailer was read */
 
     /* For dump.c and pairs_read.c: */

@@ -33,6 +33,11 @@ uint64_t record_lease_id(struct view key)
     return codec_get_u64(key.data);
 }
 
+bool record_is_as_created(const struct record *r)
+{
+    return r->version <= 1 && (r->created == 0 || r->created == r->revision);
+}
+
 uint64_t record_shown_lease(const struct record *r)
 {
     return r->ttl_ms != 0 ? r->revision : r->lease;
@@ -49,12 +54,10 @@ bool record_expiry_is_valid(const struct record *r)
 
 uint64_t record_encode(const struct record *r, uint8_t extension[RECORD_EXTENSION_SIZE])
 {
-    bool is_first_version = r->version <= 1;
-
-    if (is_first_version && r->lease == 0 && r->ttl_ms == 0)
+    if (record_is_as_created(r) && r->lease == 0 && r->ttl_ms == 0)
         return r->revision;
-    codec_put_u64(extension, is_first_version ? r->revision : r->created);
-    codec_put_u64(extension + 8, is_first_version ? 1 : r->version);
+    codec_put_u64(extension, r->created != 0 ? r->created : r->revision);
+    codec_put_u64(extension + 8, r->version != 0 ? r->version : 1);
     codec_put_u64(extension + 16, r->lease);
     codec_put_u64(extension + 24, r->ttl_ms);
     if (r->started_ms == 0)

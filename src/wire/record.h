@@ -15,13 +15,14 @@
 #define COMMAND_KEY_MAX       480                   /* of clients; LMDB allows 511 */
 #define RECORD_KEY_MAX        (COMMAND_KEY_MAX + 8) /* room for any key, and any bound of a range */
 #define RECORD_LEASE_KEY_SIZE 8u
+#define RECORD_VERSION_MAX    (UINT64_C(1) << 62)
 #define RECORD_TTL_MIN_MS     1000                    /* that a client may ask for */
 #define RECORD_TTL_MAX_MS     UINT64_C(9000000000000) /* as in etcd */
 
 struct record {
     struct view key, value;
     uint64_t revision; /* the index of the entry that changed it last; 0: there is no such key */
-    uint64_t created;  /* the revision at which it was created */
+    uint64_t created;  /* the revision at which it was created; 0 counts as `revision` */
     uint64_t version;  /* 1 at its creation, and one more with each set; 0 counts as 1 */
     uint64_t lease;    /* it is deleted with the lease of this id; 0: none */
     uint64_t ttl_ms;   /* its own time to live; 0: none */
@@ -64,6 +65,10 @@ bool record_name_is_valid(struct record_name name);
 /* The `key` of the lease with this id, and the reverse. */
 struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_LEASE_KEY_SIZE]);
 uint64_t record_lease_id(struct view key);
+
+/* Whether its revision is that of its creation, and its version 1. A restore changes the revision,
+ * but not the other two. */
+bool record_is_as_created(const struct record *r);
 
 /* Its lease as etcd's API and comparisons show it: a key's own time to live counts as a lease whose
  * id is the key's revision. 0: it has neither. */

@@ -172,7 +172,7 @@ START_TEST(lines_carry_any_bytes)
         struct view k = view_of(key, 1 + size % sizeof key);
 
         bytes_reset(&out);
-        pairs_append_header(&out, 1, 2, 3);
+        pairs_append_header(&out, PAIRS_FORMAT, 1, 2, 3);
         pairs_append(&out, &(struct record){.key = k, .value = v, .revision = 9});
         bytes_append_text(&out, "{\"count\":1}\n");
         o = read_lines(bytes_view(&out), 1000);
@@ -201,7 +201,7 @@ START_TEST(malformed_backups_are_refused_with_their_line)
     ck_assert_int_eq(o.err, 0); /* the minimum that other tools must write */
     ck_assert(o.end);
     expect_fault("{\"key\":\"a\",\"value\":\"\"}\n", "line 1: it does not begin with");
-    expect_fault("{\"raftd_backup\":2}\n", "line 1: its format");
+    expect_fault("{\"raftd_backup\":3}\n", "line 1: its format");
     expect_fault("nothing of the kind\n", "line 1: it is no JSON object");
     expect_fault(HEAD "[[[[[[1]]]]]]\n", "line 2: it is a JSON array");
     expect_fault(HEAD "\n", "line 3: it ends before the last line");
@@ -229,6 +229,62 @@ START_TEST(malformed_backups_are_refused_with_their_line)
     expect_fault(HEAD "{\"key\":\"a\",\"value\":\"\"}\n{\"count\":2}\n", "line 3: \"count\"");
     expect_fault(HEAD "{\"count\":0,\"xxh3\":\"0000000000000000\"}\n", "line 2: \"xxh3\"");
     expect_fault(HEAD "{\"count\":0}\n{}\n", "line 3: there is something after");
+}
+END_TEST
+
+#define NEW_HEAD "{\"raftd_backup\":2}\n"
+#define LEASE_7  "{\"lease_id\":7,\"ttl\":5,\"value\":\"\"}\n"
+
+/* Format 1 is that of release 0.2.0, which has a lease under 480 bytes 0xff and its id. */
+static void expect_line_of_lease(enum pairs_format format)
+{
+    uint8_t id[RECORD_LEASE_KEY_SIZE];
+    const struct record lease = {
+        .key = record_lease_key(7, id), .is_lease = true, .value = view_of_text("ann"), .revision = 3, .ttl_ms = 5000};
+    struct bytes lines = {.limit = BYTES_NO_LIMIT}, expected = {.limit = BYTES_NO_LIMIT};
+    struct reader *r = NULL;
+    struct record read;
+
+    bytes_printf(&expected, "{\"raftd_backup\":%d,\"cluster\":1,\"index\":9,\"term\":2}\n", (int)format);
+    bytes_append_text(&expected, format == PAIRS_FORMAT ? "{\"lease_id\":7" : "{\"key\":\"");
+    if (format == PAIRS_FORMAT_OLD) {
+        for (unsigned i = 0; i < 480; i++)
+            bytes_append_text(&expected, "%FF");
+        bytes_append_text(&expected, "%07%00%00%00%00%00%00%00\"");
+    }
+    bytes_append_text(&expected, ",\"etag\":3,\"ttl\":5,\"value\":\"ann\"}\n");
+    pairs_append_header(&lines, format, 1, 9, 2);
+    pairs_append_backup(&lines, format, &lease);
+    ck_assert(view_equal(bytes_view(&lines), bytes_view(&expected)));
+
+    r = reader_of_view(bytes_view(&lines));
+    ck_assert(reader_begin_backup(r));
+    ck_assert(reader_next(r, &read));
+    ck_assert_int_eq(record_name_compare(record_name_of(&read), record_name_of(&lease)), 0);
+    ck_assert_uint_eq(read.ttl_ms, 5000);
+    ck_assert_uint_eq(r->keys, 0);
+    reader_free(r);
+    bytes_clear(&lines);
+    bytes_clear(&expected);
+}
+
+START_TEST(a_lease_has_a_line_of_its_own_in_format_2)
+{
+    expect_line_of_lease(PAIRS_FORMAT_OLD);
+    expect_line_of_lease(PAIRS_FORMAT);
+}
+END_TEST
+
+START_TEST(wrong_lines_of_leases_are_refused)
+{
+    expect_fault(HEAD LEASE_7, "line 2: there is no \"key\"");
+    expect_fault(NEW_HEAD LEASE_7 LEASE_7, "line 3: the lease is out of order");
+    expect_fault(NEW_HEAD LEASE_7 "{\"key\":\"a\",\"value\":\"\"}\n", "before all leases");
+    expect_fault(NEW_HEAD "{\"lease_id\":0,\"ttl\":5,\"value\":\"\"}\n", "\"lease_id\" is to be");
+    expect_fault(NEW_HEAD "{\"lease_id\":\"7\",\"ttl\":5,\"value\":\"\"}\n", "\"lease_id\" is to be");
+    expect_fault(NEW_HEAD "{\"lease_id\":7,\"value\":\"\"}\n", "a lease needs \"ttl\"");
+    expect_fault(NEW_HEAD "{\"lease_id\":7,\"key\":\"a\",\"ttl\":5,\"value\":\"\"}\n", "it has \"key\" and");
+    expect_fault(NEW_HEAD "{\"lease_id\":7,\"lease\":8,\"ttl\":5,\"value\":\"\"}\n", "are impossible");
 }
 END_TEST
 
@@ -380,4 +436,4 @@ TEST_MAIN("backup", a_backup_names_its_cluster_and_index, a_backup_is_linearizab
           a_backup_that_breaks_off_ends_with_an_error, a_backup_in_lines_can_be_read_again, lines_carry_any_bytes,
           malformed_backups_are_refused_with_their_line, a_backup_may_have_a_bom_crlf_and_empty_lines,
           a_restore_names_the_cluster, the_leader_alone_restores, a_body_is_taken_in_pieces_and_looked_at,
-          lines_are_restored_too)
+          lines_are_restored_too, a_lease_has_a_line_of_its_own_in_format_2, wrong_lines_of_leases_are_refused)

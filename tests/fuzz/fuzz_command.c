@@ -23,8 +23,12 @@ static void check_part(struct view value)
     struct bytes again;
 
     bytes_init(&again, value.size + 1);
-    while (rest.size > 0 && command_part_take(&rest, &record) == 0)
-        command_part_append(&again, &record);
+    for (struct view before = rest; command_part_take(&rest, &record) == 0; before = rest) {
+        if (command_part_has_old_form(view_of(before.data, before.size - rest.size)))
+            command_part_append(&again, &record);
+        else
+            command_part_append_whole(&again, &record);
+    }
     CHECK(view_starts_with(value, bytes_view(&again)));
     CHECK(again.size + rest.size == value.size);
     bytes_clear(&again);

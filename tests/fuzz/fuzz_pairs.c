@@ -24,11 +24,11 @@ static void check_pair(const struct pairs_item *item)
     struct bytes out;
 
     bytes_init(&out, 1 << 24);
-    pairs_append_header(&out, 1, INT64_MAX, 3);
-    pairs_append_backup(&out, &item->pair);
+    pairs_append_header(&out, PAIRS_FORMAT, 1, INT64_MAX, 3);
+    pairs_append_backup(&out, PAIRS_FORMAT, &item->pair);
     r = reader_of_view(bytes_view(&out));
     CHECK(reader_begin_backup(r) && reader_next(r, &again.pair));
-    CHECK(view_equal(again.pair.key, item->pair.key));
+    CHECK(record_name_compare(record_name_of(&again.pair), record_name_of(&item->pair)) == 0);
     CHECK(view_equal(again.pair.value, item->pair.value));
     CHECK(again.pair.revision == (item->pair.revision != 0 ? item->pair.revision : INT64_MAX));
     CHECK(again.pair.ttl_ms == item->pair.ttl_ms);

@@ -189,8 +189,9 @@ static void stage(struct staged_restore *g, struct view records, raft_index inde
 
     while (records.size > 0) {
         CHECK(command_part_take(&records, &r) == 0);
-        r.revision = r.created = index;
-        r.version = 1;
+        r.revision = index;
+        r.created = r.created != 0 && r.created < index ? r.created : index;
+        r.version = r.version != 0 ? r.version : 1;
         if (stage_one(g, key_number(r.key), store_record_of(&r)))
             continue;
         *g = (struct staged_restore){.begin = 0};

@@ -240,6 +240,7 @@ struct service_backup;
 struct service_backup_info {
     uint64_t cluster, index, term; /* index and term of the last entry in it */
     uint64_t size;                 /* of the dump, in bytes */
+    bool has_old_format;           /* it is from before the changeover to store format 5 */
 };
 /* Returns when the file is written, which may take longer than the deadline: that is for the read
  * barrier only. Linearizable: the backup has every write that was acknowledged before the call.

@@ -34,6 +34,16 @@ struct service_backup {
     struct service_backup_info info;
 };
 
+/* The file tells this, since the changeover may be applied at any moment. */
+static bool has_old_format(struct dump_file *file)
+{
+    struct reader *r = dump_file_reader(file);
+    const bool is_old = dump_read_header(r) && marks_format(&r->header.marks) < FORMAT_HISTORY;
+
+    reader_free(r);
+    return is_old;
+}
+
 static void write_file(struct service_backup *b, struct service_result *r)
 {
     struct node *n = b->node;
@@ -44,7 +54,10 @@ static void write_file(struct service_backup *b, struct service_result *r)
     service_stamp(n, &now);
     if (err == 0)
         err = kv_store_backup(n->kv, now.cluster, b->file, &n->leaving, &id);
-    b->info = (struct service_backup_info){now.cluster, id.pos.index, id.pos.term, id.size};
+    b->info = (struct service_backup_info){
+        .cluster = now.cluster, .index = id.pos.index, .term = id.pos.term, .size = id.size};
+    if (err == 0)
+        b->info.has_old_format = has_old_format(b->file);
     r->stamp.index = id.pos.index;
     if (err == ERR_CORRUPT || err == ERR_NO_RESOURCES || err == 0)
         r->code = service_of_store(n, err, view_of(NULL, 0), r);

@@ -89,6 +89,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
             u->leased++;
         u->format = MAX(u->format, service_format_of_pair(&record));
         record.revision = 1;
+        record.created = 1;
         record.version = 1;
         dump_encode_record(&e, &record);
         if (u->part.size >= DUMP_FILE_PIECE) {

@@ -1,0 +1,538 @@
+/* test_kv_leases.c -- the place of leases in store formats 4 and 5, their move at the changeover,
+ * and what a restore keeps of a key. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/codec.h"
+#include "store/dump_file.h"
+#include "store/verify.h"
+#include "store_test.h"
+#include "wire/content.h"
+#include "wire/old_lease.h"
+#include "wire/reader.h"
+#include "wire/txn.h"
+
+#define T(text) view_of_text(text)
+#define CLUSTER 7
+
+static const char *directory;
+static struct kv_store *s;
+static raft_index last;
+static struct command_result result;
+static bool with_envelope;  /* the next entries have one */
+static size_t payload_size; /* of the last entry */
+
+static void open_store(void)
+{
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &s, NULL), 0);
+}
+
+static void fail_with(void *context, const char *line)
+{
+    (void)context;
+    ck_abort_msg("verify: %s", line);
+}
+
+/* Returns the number of keys that `raftd verify` finds. */
+static uint64_t close_and_verify(void)
+{
+    struct verify_store verified;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    kv_store_close(s);
+    verify_store(temp_path("kv"), &(struct verify){.on_fault = fail_with}, &verified);
+    return verified.keys;
+}
+
+static void begin_anew(void)
+{
+    close_and_verify();
+    ck_assert_int_eq(kv_store_remove(temp_path("kv")), 0);
+    open_store();
+}
+
+static void apply(struct command c)
+{
+    struct entry *e = NULL;
+
+    c.has_envelope = with_envelope;
+    c.envelope.history_room = UINT64_MAX;
+    e = command_at(++last, 1, &c);
+    payload_size = entry_payload(e).size;
+    ck_assert_int_eq(command_verify(entry_payload(e)), 0);
+    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, NULL), 0);
+    entry_unref(e);
+}
+
+static void begin_in_format_4(void)
+{
+    last = 0;
+    with_envelope = false;
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_ATTRIBUTES});
+}
+
+static void change_over(void)
+{
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+    with_envelope = true;
+}
+
+static void setup(void)
+{
+    directory = temp_make();
+    open_store();
+    begin_in_format_4();
+}
+
+static void teardown(void)
+{
+    close_and_verify();
+    temp_remove(directory);
+}
+
+/* ---- commands ---- */
+
+static struct view key_of(uint64_t id)
+{
+    static uint8_t buffer[RECORD_LEASE_KEY_SIZE];
+
+    return record_lease_key(id, buffer);
+}
+
+static void run(struct txn_step step)
+{
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+
+    txn_append(&steps, &step);
+    apply((struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)});
+    bytes_clear(&steps);
+}
+
+static void grant(uint64_t id)
+{
+    run((struct txn_step){.kind = TXN_PUT, .key = key_of(id), .is_lease = true, .value = T("ann"), .ttl_ms = 5000});
+}
+
+static void revoke_lease(uint64_t id)
+{
+    run((struct txn_step){.kind = TXN_DELETE, .key = key_of(id), .is_lease = true});
+}
+
+static void put(struct view key, uint64_t lease)
+{
+    run((struct txn_step){.kind = TXN_PUT, .key = key, .lease = lease});
+    ck_assert_int_eq(result.outcome, COMMAND_DONE);
+}
+
+static struct record lease_record(uint64_t id)
+{
+    return (struct record){.key = key_of(id), .is_lease = true, .value = T("ann"), .ttl_ms = 5000};
+}
+
+static struct command restoring; /* has restore_begin and records */
+
+static void begin_restore(void)
+{
+    apply((struct command){.op = COMMAND_RESTORE_BEGIN});
+    restoring = (struct command){.restore_begin = last};
+}
+
+/* As a leader does, in the form that goes with the envelope. */
+static void stage(struct record r)
+{
+    struct bytes part = {.limit = BYTES_NO_LIMIT};
+    struct command c = restoring;
+
+    if (with_envelope)
+        command_part_append_whole(&part, &r);
+    else
+        command_part_append(&part, &r);
+    c.op = COMMAND_RESTORE_PART;
+    c.value = bytes_view(&part);
+    apply(c);
+    restoring.records++;
+    bytes_clear(&part);
+}
+
+static void end_restore(void)
+{
+    restoring.op = COMMAND_RESTORE_END;
+    apply(restoring);
+    ck_assert_int_eq(result.outcome, COMMAND_RESTORED);
+}
+
+/* ---- looks at the store ---- */
+
+static const struct kv_position *position(void)
+{
+    static struct kv_position p;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_store_position(s, &p), 0);
+    return &p;
+}
+
+static struct kv_read_txn *begin_read(void)
+{
+    struct kv_read_txn *t = NULL;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &t), 0);
+    return t;
+}
+
+static uint64_t records_hash(void)
+{
+    struct kv_read_txn *t = begin_read();
+    const uint64_t hash = kv_read_txn_records_hash(t);
+
+    kv_read_txn_close(t);
+    return hash;
+}
+
+static struct kv_stats stats(void)
+{
+    struct kv_stats out;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_store_stats(s, &out), 0);
+    return out;
+}
+
+/* The first byte of each key, then the ids of the leases: "a b | 7 -1 ". */
+static const char *content(void)
+{
+    static char text[200];
+    struct kv_read_txn *t = begin_read();
+    FILE *out = fmemopen(text, sizeof text, "w");
+    struct record r;
+
+    ck_assert_int_eq(kv_read_txn_seek(t, T(""), false), 0);
+    while (kv_read_txn_next(t, &r) == 0)
+        fprintf(out, "%c ", r.key.data[0]);
+    fputs("| ", out);
+    for (r.key = T(""); kv_read_txn_next_lease(t, r.key, &r) == 0;)
+        fprintf(out, "%lld ", (long long)record_lease_id(r.key));
+    fclose(out);
+    kv_read_txn_close(t);
+    return text;
+}
+
+/* Without key and value. */
+static struct record numbers_of(const char *key)
+{
+    struct kv_read_txn *t = begin_read();
+    struct record r;
+
+    ck_assert_int_eq(kv_read_txn_get(t, T(key), &r), 0);
+    kv_read_txn_close(t);
+    return (struct record){.revision = r.revision, .created = r.created, .version = r.version};
+}
+
+/* Returns its size. */
+static uint64_t write_dump(void)
+{
+    struct dump_id id;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_store_dump(s, CLUSTER, temp_path("fresh"), temp_path("dump"), NULL, &id), 0);
+    return id.size;
+}
+
+/* Replaces the store by one that has loaded its snapshot. */
+static void transfer(void)
+{
+    const uint64_t hash = position()->hash;
+
+    write_dump();
+    begin_anew();
+    ck_assert_int_eq(kv_store_load(s, CLUSTER, temp_path("dump"), NULL), 0);
+    ck_assert_uint_eq(position()->hash, hash);
+}
+
+/* The key under which release 0.2.0 has the lease 7. */
+static struct view old_key_of_7(void)
+{
+    static uint8_t bytes[488];
+
+    memset(bytes, 0xff, 480);
+    bytes[480] = 7;
+    return view_of(bytes, sizeof bytes);
+}
+
+static bool dump_contains(struct view part)
+{
+    static uint8_t bytes[1 << 16];
+    FILE *f = fopen(temp_path("dump"), "re");
+    const size_t size = fread(bytes, 1, sizeof bytes, f);
+
+    fclose(f);
+    return memmem(bytes, size, part.data, part.size) != NULL;
+}
+
+/* ---- the two places ---- */
+
+START_TEST(before_the_changeover_a_lease_has_the_bytes_and_the_hash_of_a_long_key)
+{
+    const struct record as_key = {.key = old_key_of_7(), .value = T("ann"), .revision = 2, .ttl_ms = 5000};
+
+    grant(7);
+    ck_assert_uint_gt(payload_size, as_key.key.size);
+    ck_assert_uint_eq(records_hash(), content_record_hash(&as_key));
+    write_dump();
+    ck_assert(dump_contains(as_key.key));
+    ck_assert_str_eq(content(), "| 7 ");
+}
+END_TEST
+
+START_TEST(after_it_a_lease_is_small_and_has_no_history)
+{
+    change_over();
+    grant(7);
+    ck_assert_uint_lt(payload_size, 120);
+    ck_assert_uint_eq(position()->marks.kept.bytes, 0);
+    ck_assert_uint_eq(stats().keys, 0);
+    ck_assert(kv_store_has_client_data(s));
+    ck_assert_uint_lt(write_dump(), 300);
+    transfer();
+    ck_assert_str_eq(content(), "| 7 ");
+    ck_assert_uint_eq(close_and_verify(), 0);
+    open_store();
+}
+END_TEST
+
+/* In format 4 for _i 0, else in format 5. */
+START_TEST(a_key_with_the_bytes_of_an_id_is_no_lease)
+{
+    const uint64_t id = codec_get_u64("abcdefgh");
+    struct bytes value = {.limit = 100};
+    struct kv_as_of as_of;
+    struct record r;
+
+    if (_i == 1)
+        change_over();
+    grant(id);
+    ck_assert_int_eq(kv_store_get(s, T("abcdefgh"), &value, &r, &as_of), ERR_NOT_FOUND);
+    put(T("abcdefgh"), 0);
+    revoke_lease(id);
+    ck_assert_int_eq(kv_store_get(s, T("abcdefgh"), &value, &r, &as_of), 0);
+    ck_assert_int_eq(kv_store_get_lease(s, T("abcdefgh"), &value, &r, &as_of), ERR_NOT_FOUND);
+    ck_assert_str_eq(content(), "a | ");
+    bytes_clear(&value);
+}
+END_TEST
+
+/* ---- the changeover ---- */
+
+START_TEST(the_changeover_moves_the_leases_and_keeps_their_hashes)
+{
+    const unsigned count = 2000;
+    uint64_t hash = 0, used = 0;
+
+    for (uint64_t id = 1; id <= count; id++)
+        grant(id);
+    put(T("a"), 7);
+    put(T("b"), 8);
+    hash = records_hash();
+    used = stats().bytes_used;
+    change_over();
+    ck_assert_uint_eq(records_hash(), hash);
+    ck_assert_uint_eq(stats().keys, 2);
+    ck_assert_uint_eq(stats().leases, count);
+    ck_assert_uint_lt(stats().bytes_used, used / 10);
+    revoke_lease(7);
+    ck_assert_uint_eq(stats().keys, 1);
+    ck_assert_uint_eq(stats().leases, count - 1);
+}
+END_TEST
+
+/* A leader may have made them before it applied the changeover. */
+START_TEST(entries_without_an_envelope_find_the_leases_that_were_moved)
+{
+    grant(7);
+    put(T("a"), 7);
+    change_over();
+    with_envelope = false;
+    grant(8);
+    put(T("b"), 8);
+    revoke_lease(7);
+    ck_assert_str_eq(content(), "b | 8 ");
+}
+END_TEST
+
+/* The changeover falls into a restore. The member gets a snapshot after step `transfer_at`, if
+ * there is one. Returns its hash at the end. */
+static uint64_t restore_across_changeover(unsigned transfer_at)
+{
+    grant(1);
+    put(T("z"), 1);
+    begin_restore();
+    stage((struct record){.key = T("a"), .lease = 7});
+    stage(lease_record(7));
+    if (transfer_at == 1)
+        transfer();
+    change_over();
+    if (transfer_at == 2)
+        transfer();
+    ck_assert_str_eq(content(), "z | 1 ");
+    stage(lease_record(8));
+    end_restore();
+    ck_assert_str_eq(content(), "a | 7 8 ");
+    revoke_lease(7);
+    ck_assert_str_eq(content(), "| 8 ");
+    return position()->hash;
+}
+
+START_TEST(a_restore_goes_on_through_the_changeover_whatever_the_snapshots_were)
+{
+    const uint64_t hash = restore_across_changeover(0);
+
+    for (unsigned transfer_at = 1; transfer_at <= 2; transfer_at++) {
+        begin_anew();
+        begin_in_format_4();
+        ck_assert_uint_eq(restore_across_changeover(transfer_at), hash);
+    }
+}
+END_TEST
+
+START_TEST(an_abandoned_restore_leaves_no_leases)
+{
+    change_over();
+    begin_restore();
+    stage(lease_record(8));
+    stage(lease_record(7));
+    ck_assert_int_eq(result.outcome, COMMAND_ABANDONED); /* they do not ascend */
+    begin_restore();
+    end_restore();
+    ck_assert_str_eq(content(), "| ");
+}
+END_TEST
+
+START_TEST(an_old_dump_is_loaded_into_the_table_of_leases)
+{
+    struct kv_position as = {.applied = {100, 2}};
+    struct reader *backup = NULL;
+    FILE *file = NULL;
+
+    grant(7);
+    put(T("a"), 7);
+    write_dump();
+    begin_anew();
+    file = fopen(temp_path("dump"), "re");
+    backup = dump_stream_reader(file);
+    ck_assert(reader_begin_backup(backup));
+    marks_restart(&as.marks, as.applied.index, 0);
+    ck_assert_int_eq(kv_store_restore(s, backup, &as), 0);
+    reader_free(backup);
+    fclose(file);
+    ck_assert_str_eq(content(), "a | 7 ");
+    ck_assert_uint_eq(stats().keys, 1);
+    ck_assert_uint_eq(stats().leases, 1);
+}
+END_TEST
+
+/* ---- the lease that raised the revision ---- */
+
+START_TEST(the_raising_lease_ends_with_the_changeover)
+{
+    struct bytes value = {.limit = 100};
+    struct kv_as_of as_of;
+    struct record r;
+    raft_index revision = 0;
+
+    grant(OLD_LEASE_RAISING_ID);
+    ck_assert_uint_eq(result.store_revision, last);
+    change_over();
+    ck_assert_int_eq(kv_store_get_lease(s, key_of(OLD_LEASE_RAISING_ID), &value, &r, &as_of), ERR_NOT_FOUND);
+    ck_assert_str_eq(content(), "| ");
+    ck_assert_uint_eq(records_hash(), 0);
+    revision = position()->marks.store_revision;
+    with_envelope = _i == 1;
+    grant(OLD_LEASE_RAISING_ID);
+    ck_assert_uint_eq(position()->marks.store_revision, revision);
+    ck_assert_str_eq(content(), "| -1 ");
+    bytes_clear(&value);
+}
+END_TEST
+
+START_TEST(the_raising_lease_stays_if_it_has_keys)
+{
+    grant(OLD_LEASE_RAISING_ID);
+    put(T("a"), OLD_LEASE_RAISING_ID);
+    change_over();
+    ck_assert_str_eq(content(), "a | -1 ");
+}
+END_TEST
+
+/* ---- what a restore keeps ---- */
+
+START_TEST(a_restore_keeps_creation_and_version)
+{
+    change_over();
+    begin_restore();
+    stage((struct record){.key = T("a"), .created = 2, .version = 5000});
+    stage((struct record){.key = T("b"), .created = 1, .version = 1});
+    stage((struct record){.key = T("c"), .created = 1000, .version = 1}); /* no leader sends this */
+    end_restore();
+    transfer();
+    ck_assert_uint_eq(numbers_of("a").revision, restoring.restore_begin + 1);
+    ck_assert_uint_eq(numbers_of("a").version, 5000);
+    ck_assert_uint_eq(numbers_of("b").created, 1);
+    ck_assert_uint_eq(numbers_of("b").version, 1);
+    ck_assert_uint_eq(numbers_of("c").created, numbers_of("c").revision);
+
+    put(T("a"), 0);
+    put(T("b"), 0);
+    transfer(); /* the history has the old records */
+    ck_assert_uint_eq(numbers_of("a").created, 2);
+    ck_assert_uint_eq(numbers_of("a").version, 5001);
+    ck_assert_uint_eq(numbers_of("b").created, 1);
+    ck_assert_uint_eq(numbers_of("b").version, 2);
+}
+END_TEST
+
+START_TEST(a_part_without_an_envelope_creates_its_keys)
+{
+    begin_restore();
+    stage((struct record){.key = T("a"), .created = 1, .version = 5});
+    end_restore();
+    ck_assert_uint_eq(numbers_of("a").created, restoring.restore_begin + 1);
+    ck_assert_uint_eq(numbers_of("a").version, 1);
+}
+END_TEST
+
+/* Members of release 0.2.0 could not read it. */
+START_TEST(an_entry_without_an_envelope_has_no_whole_record)
+{
+    struct bytes part = {.limit = BYTES_NO_LIMIT};
+    struct entry *e = NULL;
+
+    command_part_append_whole(&part, &(struct record){.key = T("a")});
+    e = command_at(2, 1, &(struct command){.op = COMMAND_RESTORE_PART, .value = bytes_view(&part)});
+    ck_assert_int_eq(command_verify(entry_payload(e)), ERR_MALFORMED);
+    entry_unref(e);
+    bytes_clear(&part);
+}
+END_TEST
+
+static void add(TCase *t)
+{
+    tcase_add_test(t, before_the_changeover_a_lease_has_the_bytes_and_the_hash_of_a_long_key);
+    tcase_add_test(t, after_it_a_lease_is_small_and_has_no_history);
+    tcase_add_loop_test(t, a_key_with_the_bytes_of_an_id_is_no_lease, 0, 2);
+    tcase_add_test(t, the_changeover_moves_the_leases_and_keeps_their_hashes);
+    tcase_add_test(t, entries_without_an_envelope_find_the_leases_that_were_moved);
+    tcase_add_test(t, a_restore_goes_on_through_the_changeover_whatever_the_snapshots_were);
+    tcase_add_test(t, an_abandoned_restore_leaves_no_leases);
+    tcase_add_test(t, an_old_dump_is_loaded_into_the_table_of_leases);
+    tcase_add_loop_test(t, the_raising_lease_ends_with_the_changeover, 0, 2);
+    tcase_add_test(t, the_raising_lease_stays_if_it_has_keys);
+    tcase_add_test(t, a_restore_keeps_creation_and_version);
+    tcase_add_test(t, a_part_without_an_envelope_creates_its_keys);
+    tcase_add_test(t, an_entry_without_an_envelope_has_no_whole_record);
+}
+
+int main(void)
+{
+    return run_tests("kv_leases", setup, teardown, add);
+}
