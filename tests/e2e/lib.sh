@@ -44,6 +44,7 @@ begin() {
     command -v openssl >/dev/null || skip "openssl is not installed"
     take_slot "$1"
     dir=$(mktemp -d "${TMPDIR:-/tmp}/raftd-e2e.XXXXXX")
+    export E2E_DIRECTORY=$dir # for is_own
     trap cleanup EXIT
     trap 'exit 1' INT TERM HUP
 }
@@ -54,6 +55,7 @@ use_memory() {
     [ -w /dev/shm ] || return 0
     rmdir "$dir"
     dir=$(mktemp -d /dev/shm/raftd-e2e.XXXXXX)
+    E2E_DIRECTORY=$dir
 }
 
 # take_slot N: the ports of that slot, or of the next one that no other test on this machine uses.
@@ -76,11 +78,27 @@ skip() {
     exit 77
 }
 
-cleanup() {
-    local status=$? n pid
-    for pid in "${pids[@]}" "${helpers[@]}"; do
-        kill -KILL "$pid" 2>/dev/null
+# is_own PID: whether that is a child of this test, or a process that names its directory. The ids
+# of processes that have ended come round within a minute on a busy machine, most often as threads
+# of another test's members, and a signal for a thread reaches its whole process.
+is_own() {
+    local status
+    status=$(cat "/proc/$1/status" 2>/dev/null) || return 1
+    [[ $status == *$'\nTgid:\t'$1$'\n'* ]] || return 1
+    [[ $status == *$'\nPPid:\t'$$$'\n'* ]] || grep -qszF "$dir" "/proc/$1/environ" "/proc/$1/cmdline"
+}
+
+# kill_own PID...: kill -9 for those that still are this test's.
+kill_own() {
+    local pid
+    for pid; do
+        ! is_own "$pid" || kill -KILL "$pid" 2>/dev/null
     done
+}
+
+cleanup() {
+    local status=$? n
+    kill_own "${pids[@]}" "${helpers[@]}"
     wait 2>/dev/null
     if [ $status -ne 0 ]; then
         for n in "$dir"/node.*.log; do
@@ -436,7 +454,7 @@ start_writer() {
 stop_writers() {
     local pid
     for pid in "${helpers[@]}"; do
-        kill -KILL "$pid" 2>/dev/null # SIGTERM may be blocked: see `runs`
+        kill_own "$pid" # SIGTERM may be blocked: see `runs`
         wait "$pid" 2>/dev/null
     done
     helpers=()

@@ -27,11 +27,13 @@ spawn() {
     local program=sh
     [[ $1 == *.sh ]] || program=$python
     TMPDIR=$dir setsid "$program" "$@" &
-    sessions+=("-$!")
+    sessions+=($!)
 }
 end_sessions() {
-    local status=$?
-    kill -KILL -- "${sessions[@]}" 2>/dev/null
+    local status=$? id
+    for id in "${sessions[@]}"; do
+        if is_own "$id" || [ ! -e "/proc/$id" ]; then kill -KILL -- "-$id" 2>/dev/null; fi
+    done
     return "$status"
 }
 trap 'end_sessions; cleanup' EXIT

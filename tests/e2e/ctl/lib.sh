@@ -44,7 +44,7 @@ in_background() {
 
 # ends WHAT STATUS [PROCESS]
 ends() {
-    wait_for $((20 * slow)) is_gone "${3:-$job}" || kill -KILL "${3:-$job}"
+    wait_for $((20 * slow)) is_gone "${3:-$job}" || kill_own "${3:-$job}"
     wait "${3:-$job}"
     equals "$1" "$2" $?
 }
