@@ -71,6 +71,7 @@ static int append_row(struct kv_applying *a, const struct key_change *change, co
         marks_restart(a->marks, a->index, a->origin.time_ms);
         return 0;
     }
+    a->marks->changed_ms = a->origin.time_ms;
     history_count_row(a->marks, &row, old);
     return rows->append(rows->context, &row, old);
 }

@@ -80,11 +80,25 @@ static int raise_floor(const struct kv_rows *rows, struct marks *m, raft_index f
     return 0;
 }
 
+/* It reads no row, so it also rids a store of damaged ones. */
+static void drop_all(struct marks *m)
+{
+    m->dropped = history_totals_of_all(m);
+    m->kept = (struct history_totals){0, 0};
+    m->floor = m->store_revision + 1;
+    m->first = m->floor;
+    m->floor_ms = m->changed_ms;
+}
+
 int kv_floor_apply(struct kv_applying *a, raft_index floor)
 {
     struct marks *m = a->marks;
-    int err = raise_floor(&a->tables->rows, m, MIN(floor, m->store_revision + 1));
+    int err = 0;
 
+    if (floor > m->store_revision)
+        drop_all(m);
+    else
+        err = raise_floor(&a->tables->rows, m, floor);
     if (m->first > m->store_revision)
         m->store_revision = a->index;
     return err;

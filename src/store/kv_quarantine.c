@@ -119,3 +119,46 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint6
     kv_read_txn_close(t);
     return err;
 }
+
+/* ERR_NOT_FOUND: the pass is over. */
+static int scrub_row(const struct kv_rows *rows, struct kv_history_pass *pass, struct bytes *buffer)
+{
+    struct history_row row;
+    struct record old;
+    int err = pass->next.revision <= pass->last ? kv_rows_take(rows, &pass->next, &row) : ERR_NOT_FOUND;
+
+    bytes_reset(buffer);
+    return err == 0 ? kv_rows_old(rows, row.key, row.old, buffer, &old) : err;
+}
+
+int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
+                           unsigned *looked)
+{
+    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    struct kv_read_txn *t = NULL;
+    uint64_t size = 0;
+    int err = kv_read_txn_open(s, &t);
+
+    *looked = 0;
+    if (err != 0)
+        return err;
+    if (pass->last == 0)
+        pass->last = t->state.marks.store_revision;
+    if (pass->next.revision < t->state.marks.first)
+        pass->next = (struct history_place){t->state.marks.first, 0};
+    if (!marks_have_history(&t->state.marks))
+        err = ERR_NOT_FOUND;
+    while (err == 0 && *looked < most && size < bytes) {
+        err = scrub_row(&kv_read_txn_tables(t, NULL)->rows, pass, &buffer);
+        size += buffer.size;
+        if (err != ERR_NOT_FOUND)
+            (*looked)++;
+    }
+    if (err == ERR_CORRUPT) {
+        pass->damaged = pass->next.revision;
+        pass->next = (struct history_place){pass->damaged + 1, 0};
+    }
+    bytes_clear(&buffer);
+    kv_read_txn_close(t);
+    return err;
+}

@@ -170,6 +170,15 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why);
  * ERR_CORRUPT: the record of *after, or a page, is damaged (for a page *after is unchanged).
  * ERR_NO_RESOURCES: try later. Any thread. */
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked);
+/* The same for the rows of the history with their old records. A pass begins with all zero, and
+ * ends with the revision that the store had then. After ERR_CORRUPT the damage is in the revision
+ * pass->damaged or in the next one with changes; the next call goes on after the former. */
+struct kv_history_pass {
+    struct history_place next;
+    raft_index last, damaged;
+};
+int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
+                           unsigned *looked);
 
 struct kv_stats {
     uint64_t keys, leases; /* before format 5 the leases count as keys */

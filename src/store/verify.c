@@ -205,6 +205,25 @@ static uint64_t walk_store(struct walk *w)
     return keys;
 }
 
+static int look_at_row(void *last_revision, const struct history_row *row, const struct record *old)
+{
+    (void)old;
+    *(raft_index *)last_revision = row->place.revision;
+    return 0;
+}
+
+static void walk_history(struct walk *w)
+{
+    struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state};
+    raft_index last_revision = t.state.marks.floor;
+    int err = kv_rows_visit_all(&t, look_at_row, &last_revision);
+
+    mdb_cursor_close(t.rows.cursor);
+    if (err != 0)
+        verify_fault(w->v, "its history is damaged, or lacks changes; it can be read up to revision %" PRIu64,
+                     last_revision);
+}
+
 void verify_store(const char *path, struct verify *v, struct verify_store *out)
 {
     struct walk w = {.v = v};
@@ -221,11 +240,13 @@ void verify_store(const char *path, struct verify *v, struct verify_store *out)
     if (err == 0)
         err = kv_read_state(&w.kv, w.r->txn, &w.kv.state);
     if (err != 0) {
-        verify_fault(v, "a metadata record (position, members, installed, restoring) is wrong: %s", err_text(err));
+        verify_fault(v, "a metadata record (position, members, installed, restoring, history) is wrong: %s",
+                     err_text(err));
     } else {
         if (p.config_index > p.applied.index)
             verify_fault(v, "its configuration is of entry %" PRIu64 ", but it is at %" PRIu64, p.config_index,
                          p.applied.index);
+        walk_history(&w);
         *out = (struct verify_store){
             .whole = true, .applied = p.applied, .keys = walk_store(&w), .hash = p.hash, .installed = p.installed};
     }

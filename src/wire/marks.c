@@ -38,6 +38,7 @@ void marks_restart(struct marks *m, raft_index revision, uint64_t time_ms)
     m->first = revision + 1;
     m->floor_ms = time_ms;
     m->latest_ms = time_ms;
+    m->changed_ms = time_ms;
     m->dropped.bytes += m->kept.bytes;
     m->dropped.sum += m->kept.sum;
     m->kept = (struct history_totals){0, 0};
@@ -82,6 +83,7 @@ void marks_walk_history(struct codec *c, struct marks *m)
     codec_u64(c, &m->compacted);
     codec_u64(c, &m->floor_ms);
     codec_u64(c, &m->latest_ms);
+    codec_u64(c, &m->changed_ms);
     codec_u64(c, &m->kept.bytes);
     codec_u64(c, &m->kept.sum);
 

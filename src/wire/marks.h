@@ -33,6 +33,7 @@ struct marks {
     /* By the leaders' wall clocks, since 1970. */
     uint64_t floor_ms;          /* the store was as of the floor from then on; 0: always */
     uint64_t latest_ms;         /* of the last envelope */
+    uint64_t changed_ms;        /* of the last change of any key */
     struct history_totals kept; /* of the rows from `first` on */
 
     /* Of the rows before `first`. It counts from the last snapshot that this member has loaded, so
@@ -58,7 +59,7 @@ void marks_change_over(struct marks *m, unsigned format, raft_index index, uint6
 void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms);
 
 /* Encodes or decodes the numbers that format 5 has added, but `dropped`. */
-#define MARKS_HISTORY_SIZE 64u
+#define MARKS_HISTORY_SIZE 72u
 void marks_walk_history(struct codec *c, struct marks *m);
 
 #endif

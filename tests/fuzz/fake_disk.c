@@ -274,6 +274,17 @@ int kv_store_end_quarantine(struct kv_store *s)
     return 0;
 }
 
+int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
+                           unsigned *looked)
+{
+    (void)s;
+    (void)pass;
+    (void)most;
+    (void)bytes;
+    *looked = 0;
+    return ERR_NOT_FOUND;
+}
+
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
 {
     (void)s;

@@ -70,6 +70,7 @@ void integrity_installed(struct shared *s, const struct kv_position *p)
     g->quarantined = false;
     g->noted = false;
     g->empty = false;
+    g->damaged_history = 0;
     memset(g->recent, 0, sizeof g->recent);
     memset(g->checkpoints, 0, sizeof g->checkpoints);
     note(g, p->applied.index, p->hash);
@@ -112,6 +113,15 @@ void integrity_found_damage(struct shared *s, struct view key, char *text, size_
     text_percent_encode(&shown, view_of(key.data, MIN(key.size, KEY_SHOWN)));
     snprintf(text, size, "a record is damaged: key=%.*s", (int)shown.size, (const char *)shown.data);
     bytes_clear(&shown);
+    integrity_quarantine(s, text);
+}
+
+void integrity_found_history_damage(struct shared *s, raft_index revision)
+{
+    char text[KV_REASON_MAX];
+
+    s->integrity.damaged_history = s->store.marks.store_revision;
+    snprintf(text, sizeof text, "the history is damaged: revision=%llu", (unsigned long long)revision);
     integrity_quarantine(s, text);
 }
 

@@ -65,6 +65,8 @@ struct integrity {
     struct hash_at checkpoints[INTEGRITY_CHECKPOINTS], recent[INTEGRITY_RECENT];
     /* the scrubber's */
     raft_time scrub_at;
+    /* The history has damage in this revision or before it; 0: none was found. */
+    raft_index damaged_history;
     bool whole; /* the last complete pass found no damage */
     /* Records checked, complete passes and damaged records since the start. */
     uint64_t scrubbed, passes, damaged;
@@ -83,6 +85,7 @@ void integrity_installed(struct shared *s, const struct kv_position *p);
 void integrity_quarantine(struct shared *s, const char *reason);
 /* The same for the damaged record of `key`; writes the reason to `text`, too. */
 void integrity_found_damage(struct shared *s, struct view key, char *text, size_t size);
+void integrity_found_history_damage(struct shared *s, raft_index revision); /* near that one */
 /* Whether the store is quarantined and some other member has, or may have, a snapshot: nothing is
  * applied or read. */
 bool integrity_is_quarantined(const struct shared *s);

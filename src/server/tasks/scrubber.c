@@ -1,5 +1,6 @@
-/* scrubber.c -- the task that verifies all records of the store, slowly and again and again, to
- * find damage by the disk. It also notes on the disk that the store is quarantined (integrity.h).
+/* scrubber.c -- the task that verifies all records of the store and then its history, slowly and
+ * again and again, to find damage by the disk. It also notes on the disk that the store is
+ * quarantined (integrity.h).
  *
  * It verifies SCRUB_RECORDS records every scrub_ms: a store of ten million keys takes some three
  * hours, at no noticeable load. */
@@ -27,6 +28,8 @@ struct scrubber_job {
     enum scrubber_step step;
     char reason[KV_REASON_MAX];
     struct bytes after; /* the last key that was verified */
+    bool is_in_history; /* this pass has verified all keys */
+    struct kv_history_pass history;
     unsigned looked;
     bool damaged; /* this pass has found a damaged record */
     int err;
@@ -73,6 +76,23 @@ static void scrubber_take(struct shared *s, raft_time now, void *job)
         j->step = SCRUBBER_SCRUB;
 }
 
+static int scrub(struct scrubber_job *j)
+{
+    unsigned rows = 0;
+    int err = 0;
+
+    j->looked = 0;
+    if (!j->is_in_history) {
+        err = kv_store_scrub(j->c.kv, &j->after, SCRUB_RECORDS, SCRUB_BYTES, &j->looked);
+        if (err != ERR_NOT_FOUND)
+            return err;
+        j->is_in_history = true;
+    }
+    err = kv_store_scrub_history(j->c.kv, &j->history, SCRUB_RECORDS, SCRUB_BYTES, &rows);
+    j->looked += rows;
+    return err;
+}
+
 static void scrubber_work(void *job)
 {
     struct scrubber_job *j = job;
@@ -82,7 +102,7 @@ static void scrubber_work(void *job)
         j->err = kv_store_quarantine(j->c.kv, j->reason);
         break;
     case SCRUBBER_SCRUB:
-        j->err = kv_store_scrub(j->c.kv, &j->after, SCRUB_RECORDS, SCRUB_BYTES, &j->looked);
+        j->err = scrub(j);
         break;
     case SCRUBBER_TRUST:
         j->err = kv_store_end_quarantine(j->c.kv);
@@ -100,7 +120,10 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
     if (j->err == ERR_CORRUPT) {
         j->damaged = true;
         g->damaged++;
-        integrity_found_damage(s, bytes_view(&j->after), reason, sizeof reason);
+        if (j->is_in_history)
+            integrity_found_history_damage(s, j->history.damaged);
+        else
+            integrity_found_damage(s, bytes_view(&j->after), reason, sizeof reason);
     }
     if (j->err != ERR_NOT_FOUND)
         return;
@@ -109,6 +132,8 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
     g->scrub_at = now + (g->quarantined && g->whole ? 0 : PASS_FACTOR * s->scrub_ms);
     j->damaged = false;
     bytes_reset(&j->after);
+    j->is_in_history = false;
+    j->history = (struct kv_history_pass){.last = 0};
 }
 
 static void scrubber_done(struct shared *s, raft_time now, void *job)

@@ -1,0 +1,908 @@
+/* test_history.c -- the store's history: reads of the past, the replay of changes, the floor and
+ * undo, against a model that keeps all versions; also through restarts, snapshots, power cuts and
+ * damage. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/codec.h"
+#include "crash_disk.h"
+#include "store/kv_history.h"
+#include "store/verify.h"
+#include "store_test.h"
+#include "wire/txn.h"
+#include "wire/txn_output.h"
+
+#define T(text)    view_of_text(text)
+#define CLUSTER    7u
+#define FIRST_TIME UINT64_C(1800000000000)
+
+static struct kv_store *s;
+static raft_index last;
+static struct command_result result;
+static uint64_t hash;            /* of the store after the last entry */
+static struct envelope envelope; /* for the next entries */
+static struct bytes scratch, output;
+
+static struct kv_store *open_store(const char *name)
+{
+    struct kv_store *store = NULL;
+
+    ck_assert_int_eq(kv_store_open(temp_path(name), 1u << 30, 4, &store, NULL), 0);
+    return store;
+}
+
+static void apply_entry(struct entry *e)
+{
+    struct changes *changes = NULL;
+
+    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, &hash, &changes), 0);
+    bytes_reset(&output);
+    bytes_append(&output, changes->outputs.data, changes->outputs.size);
+    changes_unref(changes);
+    entry_unref(e);
+}
+
+/* Each entry comes a second after the one before it. */
+static uint64_t time_of(raft_index index)
+{
+    return FIRST_TIME + 1000 * index;
+}
+
+static raft_index apply(struct command c)
+{
+    c.has_envelope = true;
+    c.envelope = envelope;
+    last++;
+    if (c.envelope.origin.time_ms == 0)
+        c.envelope.origin.time_ms = time_of(last);
+    apply_entry(command_at(last, 1, &c));
+    return last;
+}
+
+static void begin_store(uint64_t format)
+{
+    s = open_store("kv");
+    last = 2;
+    apply_entry(config_at(1, 1, 1));
+    apply_entry(command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = format}));
+}
+
+static void setup(void)
+{
+    crash_disk_in_memory();
+    temp_make();
+    envelope = (struct envelope){.origin = {.user = T("ann"), .client = T("192.0.2.1")}, .history_room = UINT64_MAX};
+    bytes_init(&scratch, BYTES_NO_LIMIT);
+    bytes_init(&output, BYTES_NO_LIMIT);
+    begin_store(FORMAT_HISTORY);
+}
+
+static void note_fault(void *first, const char *line)
+{
+    if (*(char *)first == '\0')
+        snprintf(first, 400, "%s", line);
+}
+
+/* The first fault of a closed store, or "". */
+static const char *fault_of(const char *name)
+{
+    static char first[400];
+    struct verify_store verified;
+
+    first[0] = '\0';
+    verify_store(temp_path(name), &(struct verify){.on_fault = note_fault, .context = first}, &verified);
+    return first;
+}
+
+static void commit(void)
+{
+    ck_assert_int_eq(kv_store_commit(s), 0);
+}
+
+static void teardown(void)
+{
+    commit();
+    kv_store_close(s);
+    ck_assert_str_eq(fault_of("kv"), "");
+    bytes_clear(&scratch);
+    bytes_clear(&output);
+    temp_remove(temp_path(""));
+}
+
+static raft_index set(const char *key, const char *value)
+{
+    return apply((struct command){.op = COMMAND_SET, .key = T(key), .value = T(value)});
+}
+
+static raft_index erase(const char *key)
+{
+    return apply((struct command){.op = COMMAND_DELETE, .key = T(key)});
+}
+
+static raft_index run_step(struct txn_step step)
+{
+    bytes_reset(&scratch);
+    txn_append(&scratch, &step);
+    return apply((struct command){.op = COMMAND_TXN, .value = bytes_view(&scratch)});
+}
+
+static raft_index erase_range(const char *key, const char *end)
+{
+    return run_step((struct txn_step){.kind = TXN_DELETE, .key = T(key), .end = T(end)});
+}
+
+static raft_index raise_floor(raft_index floor)
+{
+    return apply((struct command){.op = COMMAND_FLOOR, .floor = floor});
+}
+
+static raft_index undo(struct undo u)
+{
+    u.bytes_max = UINT64_MAX;
+    return apply((struct command){.op = COMMAND_UNDO, .undo = u});
+}
+
+static struct kv_read_txn *read_txn(void)
+{
+    struct kv_read_txn *t = NULL;
+
+    commit();
+    ck_assert_int_eq(kv_read_txn_open(s, &t), 0);
+    return t;
+}
+
+/* All keys as of a revision, as "KEY=VALUE ". */
+static const char *keys_at(raft_index revision)
+{
+    struct kv_read_txn *t = read_txn();
+    struct kv_past *past = kv_past_open(t, NULL, revision, KEY_SPAN_ALL);
+    struct record r;
+
+    bytes_reset(&scratch);
+    while (kv_past_next(past, &r) == 0)
+        bytes_printf(&scratch, "%.*s=%.*s ", (int)r.key.size, (const char *)r.key.data, (int)r.value.size,
+                     (const char *)r.value.data);
+    bytes_append_char(&scratch, '\0');
+    kv_past_close(past);
+    kv_read_txn_close(t);
+    return (const char *)scratch.data;
+}
+
+/* ---- the model: the state of each key after each entry ---- */
+
+#define KEYS    40u
+#define ENTRIES 1500u
+
+struct state {
+    raft_index revision; /* 0: absent */
+    uint32_t value;      /* a number, from which its bytes follow */
+    bool has_ttl;
+};
+static struct state model[ENTRIES + 1][KEYS];
+
+static const char *key_text(unsigned key)
+{
+    static char texts[KEYS + 1][8];
+
+    snprintf(texts[key], sizeof texts[key], "k/%02u", key % 100);
+    return texts[key];
+}
+
+/* Most are short. Others fill a piece of the stream nearly, exactly, or several of them. */
+static struct view value_of(uint32_t number)
+{
+    static uint8_t bytes[20000];
+    static const size_t sizes[] = {0, 1, 9, 40, 40, 300, 300, 4032, 4064, 4080, 9000, 20000};
+    const size_t size = sizes[number % (sizeof sizes / sizeof *sizes)];
+
+    for (size_t i = 0; i < size; i++)
+        bytes[i] = (uint8_t)(number * 31 + (number >> 8) + i);
+    return view_of(bytes, size);
+}
+
+static bool have_equal_values(struct state a, struct state b)
+{
+    bytes_reset(&scratch);
+    bytes_append(&scratch, value_of(a.value).data, value_of(a.value).size);
+    return view_equal(bytes_view(&scratch), value_of(b.value));
+}
+
+static bool is_changed_by(raft_index revision, unsigned key)
+{
+    return model[revision][key].revision != model[revision - 1][key].revision;
+}
+
+static void expect_record(const struct record *r, unsigned key, struct state state)
+{
+    ck_assert_uint_eq(r->revision, state.revision);
+    if (state.revision == 0)
+        return;
+    ck_assert(view_equal(r->key, T(key_text(key))));
+    ck_assert(view_equal(r->value, value_of(state.value)));
+    ck_assert(state.has_ttl == (r->ttl_ms != 0));
+}
+
+/* The keys first..last_key; one of them as a single key. */
+static struct key_span span_of(unsigned first, unsigned last_key)
+{
+    return (struct key_span){T(key_text(first)), T(first == last_key ? "" : key_text(last_key + 1))};
+}
+
+static void expect_past(struct kv_read_txn *t, raft_index revision, unsigned first, unsigned last_key)
+{
+    struct kv_past *past = kv_past_open(t, NULL, revision, span_of(first, last_key));
+    struct record r;
+
+    for (unsigned key = first; key <= last_key; key++) {
+        if (model[revision][key].revision == 0)
+            continue;
+        ck_assert_int_eq(kv_past_next(past, &r), 0);
+        expect_record(&r, key, model[revision][key]);
+    }
+    ck_assert_int_eq(kv_past_next(past, &r), ERR_NOT_FOUND);
+    kv_past_close(past);
+}
+
+/* Takes the next change, by as many queries as that needs. False: there is none. */
+static bool next_change(struct kv_read_txn *t, struct kv_replay **replay, struct history_query *q,
+                        struct history_change *out)
+{
+    for (;;) {
+        const bool stops_early = *replay != NULL && random_below(50) == 0;
+        int err = *replay == NULL || stops_early ? ERR_NOT_FOUND : kv_replay_next(*replay, out);
+
+        if (err == 0)
+            return true;
+        ck_assert_int_eq(err, ERR_NOT_FOUND);
+        if (*replay != NULL && !kv_replay_rest(*replay, q->newest_first ? &q->end : &q->begin))
+            return false;
+        kv_replay_close(*replay);
+        *replay = kv_replay_open(t, NULL, q);
+    }
+}
+
+static void expect_change(const struct history_change *c, raft_index revision, unsigned key)
+{
+    const struct state now = model[revision][key];
+
+    ck_assert_uint_eq(c->place.revision, revision);
+    ck_assert(view_equal(c->record.key, T(key_text(key))));
+    ck_assert_int_eq(c->kind, now.revision != 0 ? KEY_SET : KEY_DELETED);
+    if (now.revision != 0)
+        expect_record(&c->record, key, now);
+    expect_record(&c->previous, key, model[revision - 1][key]);
+    ck_assert_uint_eq(c->origin.time_ms, time_of(revision));
+    ck_assert(view_equal(c->origin.user, T("ann")) && view_equal(c->origin.client, T("192.0.2.1")));
+}
+
+static bool wants_all(void *context, struct history_place place, struct view key)
+{
+    (void)context;
+    (void)place;
+    (void)key;
+    return true;
+}
+
+/* Each entry of the model changes its keys in their order. */
+static void expect_changes(struct kv_read_txn *t, raft_index from, unsigned first, unsigned last_key)
+{
+    struct history_query q = {.keys = span_of(first, last_key),
+                              .begin = {from, 0},
+                              .end = HISTORY_END,
+                              .with_values = true,
+                              .with_previous = true};
+    const unsigned keys = last_key - first + 1;
+    const uint64_t places = (last + 1 - from) * keys;
+    struct kv_replay *replay = NULL;
+    struct history_change c;
+
+    q.newest_first = random_below(2) == 0;
+    q.rows_max = random_below(2) == 0 ? 0 : 1 + random_below(300);
+    q.wants = random_below(4) == 0 ? wants_all : NULL;
+    for (uint64_t i = 0; i < places; i++) {
+        const uint64_t at = q.newest_first ? places - 1 - i : i;
+        const raft_index revision = from + at / keys;
+        const unsigned key = first + (unsigned)(at % keys);
+
+        if (!is_changed_by(revision, key))
+            continue;
+        ck_assert(next_change(t, &replay, &q, &c));
+        expect_change(&c, revision, key);
+    }
+    ck_assert(!next_change(t, &replay, &q, &c));
+    kv_replay_close(replay);
+}
+
+static raft_index random_from(raft_index least, raft_index most)
+{
+    return least + random_below((uint32_t)(most - least + 1));
+}
+
+static void compare_with_model(void)
+{
+    struct kv_read_txn *t = read_txn();
+    const struct marks *m = kv_read_txn_marks(t);
+    const unsigned first = random_below(KEYS);
+    const unsigned last_key = random_below(3) == 0 ? first : (unsigned)random_from(first, KEYS - 1);
+
+    expect_past(t, m->floor, 0, KEYS - 1);
+    expect_past(t, random_from(m->floor, last), first, last_key);
+    expect_changes(t, random_from(MAX(m->first, 2), last + 1), first, last_key);
+    kv_read_txn_close(t);
+}
+
+/* ---- random entries ---- */
+
+static void random_set(struct state *next)
+{
+    const unsigned key = random_below(2) == 0 ? random_below(3) : random_below(KEYS);
+    const uint32_t value = random_below(100);
+    const bool has_ttl = random_below(10) == 0;
+
+    next[key] = (struct state){last + 1, value, has_ttl};
+    apply((struct command){.op = has_ttl ? COMMAND_SET_TTL : COMMAND_SET,
+                           .key = T(key_text(key)),
+                           .value = value_of(value),
+                           .ttl_ms = has_ttl ? 5000 : 0});
+}
+
+static void random_deletion(struct state *next)
+{
+    const unsigned first = random_below(KEYS), end = MIN(KEYS, first + 1 + (first % 3 == 0 ? 9 : 0));
+
+    memset(next + first, 0, (end - first) * sizeof *next);
+    erase_range(key_text(first), key_text(end));
+}
+
+static bool has_changed_after(raft_index revision, unsigned key)
+{
+    for (raft_index i = revision + 1; i <= last; i++) {
+        if (is_changed_by(i, key))
+            return true;
+    }
+    return false;
+}
+
+/* Returns whether the undo fails for a key that has changed. */
+static bool undo_in_model(const struct undo *u, struct state *next, uint64_t *skipped)
+{
+    const bool of_revision = u->scope == UNDO_REVISION;
+    const raft_index since = of_revision ? u->revision : u->seen;
+    bool fails = false;
+
+    for (unsigned key = 0; key < KEYS; key++) {
+        const struct state then = model[of_revision ? u->revision - 1 : u->revision][key], now = model[last][key];
+
+        if (of_revision ? !is_changed_by(u->revision, key) : then.revision == now.revision)
+            continue;
+        if (!view_starts_with(T(key_text(key)), u->prefix))
+            continue;
+        if (then.has_ttl || now.has_ttl)
+            (*skipped)++;
+        else if (since != 0 && has_changed_after(since, key))
+            fails = true;
+        else if (then.revision == 0)
+            next[key] = then;
+        else if (now.revision == 0 || !have_equal_values(then, now))
+            next[key] = (struct state){last + 1, then.value, false};
+    }
+    return fails;
+}
+
+static unsigned undos_done, undos_failed;
+
+static void random_undo(struct state *next)
+{
+    const struct marks m = kv_store_marks(s);
+    const raft_index recent = m.store_revision - MIN(m.store_revision - m.floor, random_below(12));
+    struct undo u = {.scope = UNDO_PREFIX, .revision = random_from(m.floor, m.store_revision), .prefix = T("k/1")};
+    uint64_t skipped = 0;
+    bool fails = false;
+
+    if (random_below(2) == 0 && recent >= MAX(m.first, 2))
+        u = (struct undo){.scope = UNDO_REVISION, .revision = recent};
+    else if (random_below(2) == 0)
+        u = (struct undo){.scope = UNDO_PREFIX, .revision = u.revision, .seen = recent};
+    fails = undo_in_model(&u, next, &skipped);
+    if (fails)
+        memcpy(next, model[last], sizeof model[last]);
+    undo(u);
+    ck_assert_int_eq(result.outcome, fails ? COMMAND_FAILED_CONDITION : COMMAND_DONE);
+    ck_assert_uint_eq(result.skipped, fails ? 0 : skipped);
+    *(fails ? &undos_failed : &undos_done) += 1;
+}
+
+static void random_entry(void)
+{
+    struct state *next = model[last + 1];
+    const struct marks m = kv_store_marks(s);
+    const unsigned choice = random_below(200);
+
+    memcpy(next, model[last], sizeof model[last]);
+    envelope.history_room = random_below(600) == 0 ? m.kept.bytes + 200 : UINT64_MAX;
+    if (choice < 150)
+        random_set(next);
+    else if (choice < 175)
+        random_deletion(next);
+    else if (choice < 199)
+        random_undo(next);
+    else
+        raise_floor(random_from(m.floor, m.store_revision + 1));
+}
+
+/* Replaces the store by a new one that has loaded its snapshot. */
+static void go_through_snapshot(void)
+{
+    static const atomic_bool never;
+    struct kv_position position;
+    struct dump_id id;
+
+    commit();
+    ck_assert_int_eq(kv_store_dump(s, CLUSTER, temp_path("fresh"), temp_path("dump"), &never, &id), 0);
+    kv_store_close(s);
+    ck_assert_str_eq(fault_of("kv"), "");
+    ck_assert_int_eq(kv_store_remove(temp_path("kv")), 0);
+    s = open_store("kv");
+    ck_assert_int_eq(kv_store_load(s, CLUSTER, temp_path("dump"), &never), 0);
+    ck_assert_int_eq(kv_store_position(s, &position), 0);
+    ck_assert_uint_eq(position.hash, hash);
+}
+
+static void restart(void)
+{
+    commit();
+    kv_store_close(s);
+    s = open_store("kv");
+}
+
+static void run_random(uint32_t seed, bool with_snapshots)
+{
+    random_seed(seed);
+    memset(model, 0, sizeof model);
+    while (last < ENTRIES) {
+        random_entry();
+        if (random_below(10) == 0)
+            compare_with_model();
+        if (random_below(200) == 0)
+            restart();
+        if (last % 400 == 0 && with_snapshots)
+            go_through_snapshot();
+    }
+}
+
+START_TEST(the_history_agrees_with_the_model)
+{
+    for (uint32_t seed = 1; seed <= 3; seed++) {
+        uint64_t hash_with_snapshots = 0;
+
+        run_random(seed, true);
+        hash_with_snapshots = hash;
+        teardown();
+        setup();
+        run_random(seed, false);
+        ck_assert_uint_eq(hash, hash_with_snapshots);
+        teardown();
+        setup();
+    }
+    ck_assert_uint_gt(undos_done, 100);
+    ck_assert_uint_gt(undos_failed, 20);
+}
+END_TEST
+
+/* ---- the floor ---- */
+
+START_TEST(a_new_cluster_has_its_history_from_revision_1)
+{
+    const struct marks m = kv_store_marks(s);
+
+    ck_assert(marks_can_read(&m, 1) && marks_can_follow(&m, 0));
+    set("a", "1");
+    ck_assert_str_eq(keys_at(1), "");
+}
+END_TEST
+
+START_TEST(the_history_begins_after_the_last_change_before_the_changeover)
+{
+    struct marks m;
+
+    teardown();
+    temp_make();
+    begin_store(FORMAT_ATTRIBUTES);
+    apply_entry(set_at(++last, 1, "a", "old", 3));
+    set("a", "with an envelope"); /* comes too early */
+    ck_assert_int_eq(result.outcome, COMMAND_FAILED_CONDITION);
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+    m = kv_store_marks(s);
+    ck_assert(m.floor == 3 && m.store_revision == 5 && m.floor_ms == time_of(5));
+    ck_assert(marks_can_follow(&m, 3) && !marks_can_follow(&m, 2));
+
+    apply_entry(set_at(++last, 1, "a", "new", 3)); /* was made before the changeover */
+    ck_assert_str_eq(keys_at(3), "a=old ");
+    ck_assert_uint_eq(kv_store_marks(s).changed_ms, time_of(5));
+}
+END_TEST
+
+static enum command_outcome compact(raft_index floor)
+{
+    apply((struct command){.op = COMMAND_COMPACT, .floor = floor});
+    return result.outcome;
+}
+
+START_TEST(a_compaction_fails_only_at_or_below_an_earlier_one)
+{
+    const raft_index one = set("a", "1"), two = set("a", "2"), three = set("a", "3");
+
+    raise_floor(two);
+    ck_assert_int_eq(compact(one), COMMAND_DONE);
+    ck_assert_uint_eq(kv_store_marks(s).floor, two);
+    ck_assert(compact(one) == COMMAND_ABSENT && result.absent == COMMAND_PAST_REVISION);
+    ck_assert(compact(three + 1) == COMMAND_ABSENT && result.absent == COMMAND_FUTURE_REVISION);
+    ck_assert_int_eq(compact(three), COMMAND_DONE);
+    ck_assert_uint_eq(result.store_revision, three);
+    undo((struct undo){.scope = UNDO_REVISION, .revision = three}); /* the floor's own changes */
+    ck_assert_str_eq(keys_at(last), "a=2 ");
+}
+END_TEST
+
+START_TEST(an_entry_without_room_keeps_no_history)
+{
+    raft_index deletion = 0;
+    struct marks m;
+
+    set("a", "1");
+    set("b", "1");
+    set("c", "1");
+    envelope.history_room = kv_store_marks(s).kept.bytes + 200; /* for one of the two */
+    deletion = erase_range("a", "c");
+    m = kv_store_marks(s);
+    ck_assert(result.deleted == 2 && m.floor == deletion && m.kept.bytes == 0);
+    ck_assert(!marks_can_follow(&m, deletion - 1));
+    undo((struct undo){.scope = UNDO_REVISION, .revision = deletion});
+    ck_assert(result.outcome == COMMAND_ABSENT && result.absent == COMMAND_PAST_REVISION);
+
+    /* So that a watch can begin at the store's revision, the floor command makes an empty one. */
+    raise_floor(deletion);
+    ck_assert_uint_eq(result.store_revision, last);
+    ck_assert_uint_eq(kv_store_marks(s).floor, deletion);
+    raise_floor(deletion);
+    ck_assert_uint_lt(result.store_revision, last);
+    ck_assert_str_eq(keys_at(deletion), "c=1 ");
+}
+END_TEST
+
+START_TEST(a_restore_is_the_floor)
+{
+    const raft_index begin = (set("a", "1"), apply((struct command){.op = COMMAND_RESTORE_BEGIN}));
+    const raft_index end = apply((struct command){.op = COMMAND_RESTORE_END, .restore_begin = begin});
+    const struct marks m = kv_store_marks(s);
+
+    ck_assert(m.floor == end && m.floor_ms == time_of(end) && m.kept.bytes == 0);
+    ck_assert(marks_can_follow(&m, end) && !marks_can_follow(&m, end - 1));
+}
+END_TEST
+
+static raft_index found(int (*find)(struct kv_read_txn *, uint64_t, raft_index *), uint64_t argument)
+{
+    struct kv_read_txn *t = read_txn();
+    raft_index revision = 0;
+    int err = find(t, argument, &revision);
+
+    kv_read_txn_close(t);
+    ck_assert(err == 0 || err == ERR_NOT_FOUND);
+    return revision;
+}
+
+START_TEST(times_and_sizes_lead_to_revisions)
+{
+    const raft_index one = set("a", "1"), two = set("a", "2"), gap = erase("absent"), four = set("a", "4");
+    struct kv_read_txn *t = read_txn();
+    struct history_revision described;
+
+    ck_assert_int_eq(kv_history_describe(t, gap, &described), 0);
+    kv_read_txn_close(t);
+    ck_assert(described.revision == two && described.changes == 1 && described.time_ms == time_of(two));
+
+    ck_assert_uint_eq(found(kv_history_revision_at, time_of(one) - 1), 1);
+    ck_assert_uint_eq(found(kv_history_revision_at, time_of(two) - 1), one);
+    ck_assert_uint_eq(found(kv_history_revision_at, time_of(gap)), two);
+    ck_assert_uint_eq(found(kv_history_revision_at, UINT64_MAX), four);
+
+    ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(one) - 1), 1);
+    ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(one)), one);
+    ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(two)), gap);
+    ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(four)), four + 1);
+
+    ck_assert_uint_eq(found(kv_history_floor_for_size, kv_store_marks(s).kept.bytes), 1);
+    ck_assert_uint_eq(found(kv_history_floor_for_size, 2 * described.bytes), two);
+    ck_assert_uint_eq(found(kv_history_floor_for_size, 2 * described.bytes - 1), gap);
+    ck_assert_uint_eq(found(kv_history_floor_for_size, 0), four + 1);
+
+    raise_floor(gap);
+    ck_assert_uint_eq(found(kv_history_revision_at, time_of(two)), gap);
+    ck_assert_uint_eq(found(kv_history_revision_at, time_of(two) - 1), 0);
+    raise_floor(four + 1);
+    ck_assert_uint_eq(kv_store_marks(s).floor_ms, time_of(four));
+}
+END_TEST
+
+START_TEST(times_ascend_unless_a_clock_was_wrong)
+{
+    const uint64_t right = time_of(set("a", "1"));
+
+    envelope.origin.time_ms = right - 500;
+    set("a", "2");
+    ck_assert_uint_eq(kv_store_marks(s).changed_ms, right);
+    envelope.origin.time_ms = 2 * right;
+    set("a", "3");
+    envelope.origin.time_ms = right + 1;
+    set("a", "4");
+    ck_assert_uint_eq(kv_store_marks(s).changed_ms, right + 1);
+}
+END_TEST
+
+/* ---- transactions and undo ---- */
+
+START_TEST(a_transaction_reads_the_past_beside_its_own_writes)
+{
+    const raft_index one = set("a", "1"), two = set("a", "2");
+    struct view items;
+    struct txn_item item;
+
+    bytes_reset(&scratch);
+    txn_append(&scratch, &(struct txn_step){.kind = TXN_PUT, .key = T("a"), .value = T("3")});
+    for (raft_index revision = one; revision <= two; revision++)
+        txn_append(&scratch,
+                   &(struct txn_step){.kind = TXN_READ, .key = T("a"), .store_revision = revision, .limit = 1});
+    apply((struct command){.op = COMMAND_TXN, .value = bytes_view(&scratch)});
+    items = bytes_view(&output);
+    for (raft_index revision = one; revision <= two; revision++) {
+        ck_assert(txn_output_take(&items, &item) && item.record.revision == revision);
+        ck_assert(txn_output_take(&items, &item) && item.count == 1);
+    }
+    raise_floor(two);
+    run_step((struct txn_step){.kind = TXN_READ, .key = T("a"), .store_revision = one});
+    ck_assert(result.outcome == COMMAND_ABSENT && result.absent == COMMAND_PAST_REVISION);
+}
+END_TEST
+
+START_TEST(an_undo_beyond_its_bound_changes_nothing)
+{
+    struct undo u = {.scope = UNDO_REVISION, .revision = (set("a", "1"), set("b", "1"), erase_range("a", "c"))};
+    struct kv_read_txn *t = read_txn();
+    struct undo_plan plan;
+
+    ck_assert_int_eq(kv_history_plan_undo(t, NULL, &u, NULL, NULL, &plan), 0);
+    kv_read_txn_close(t);
+    ck_assert_uint_eq(plan.restored, 2);
+    u.bytes_max = plan.bytes - 1;
+    apply((struct command){.op = COMMAND_UNDO, .undo = u});
+    ck_assert(result.outcome == COMMAND_ABSENT && result.absent == COMMAND_NO_ROOM);
+    ck_assert_uint_eq(result.store_revision, u.revision);
+    u.bytes_max++;
+    apply((struct command){.op = COMMAND_UNDO, .undo = u});
+    ck_assert_str_eq(keys_at(last), "a=1 b=1 ");
+}
+END_TEST
+
+/* ---- many keys ---- */
+
+static uint32_t scattered(uint32_t i)
+{
+    return i * 2654435761u;
+}
+
+/* In one entry; their order has nothing to do with that of the entries. */
+static void set_many(uint32_t begin, uint32_t end, const char *value)
+{
+    bytes_reset(&scratch);
+    for (uint32_t i = begin; i < end; i++) {
+        char key[64];
+
+        snprintf(key, sizeof key, "many/a-key-of-some-length/%08x", scattered(i));
+        command_part_append(&scratch, &(struct record){.key = T(key), .value = T(value)});
+    }
+    apply((struct command){.op = COMMAND_SET_MANY, .value = bytes_view(&scratch)});
+}
+
+static uint64_t count_at(struct kv_store *store, raft_index revision, const char *value)
+{
+    struct kv_read_txn *t = NULL;
+    struct kv_past *past = NULL;
+    struct record r;
+    uint64_t count = 0;
+    char before[64] = "";
+
+    ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
+    past = kv_past_open(t, NULL, revision, KEY_SPAN_ALL);
+    /* An assertion for each key would take longer than the test. */
+    while (kv_past_next(past, &r) == 0 && view_compare(T(before), r.key) < 0 && view_equal(r.value, T(value))) {
+        snprintf(before, sizeof before, "%.*s", (int)r.key.size, (const char *)r.key.data);
+        count++;
+    }
+    kv_past_close(past);
+    kv_read_txn_close(t);
+    return count;
+}
+
+/* They are more than a cursor holds at a time, and than a commit deletes. */
+START_TEST(many_changes_are_read_undone_and_deleted_in_pieces)
+{
+    const uint32_t keys = 40000;
+    raft_index old = 0;
+    unsigned commits = 0;
+
+    set_many(0, keys, "old");
+    old = last;
+    set_many(keys / 2, keys + 1000, "new");
+    erase_range("many/a-key-of-some-length/8", "many0");
+    commit();
+    ck_assert_uint_eq(count_at(s, old, "old"), keys);
+    undo((struct undo){.scope = UNDO_PREFIX, .revision = old, .prefix = T("many/")});
+    commit();
+    ck_assert_uint_eq(count_at(s, last, "old"), keys);
+
+    ck_assert_uint_gt(kv_store_history_used(s), kv_store_marks(s).kept.bytes / 2);
+    raise_floor(last + 1);
+    for (commit(); kv_store_has_trash(s) && commits < 100; commits++)
+        restart();
+    ck_assert_uint_ge(commits, 2);
+    commit();
+    ck_assert_uint_eq(kv_store_history_used(s), 0);
+}
+END_TEST
+
+/* ---- power cuts ---- */
+
+#define CUT_KEYS 3000u
+static uint64_t hashes[40];
+static unsigned cuts;
+
+static void look_after_power_cut(void)
+{
+    struct kv_position position;
+    struct kv_store *cut = NULL;
+
+    if (random_below(8) != 0)
+        return;
+    crash_disk_make(temp_path("cut"));
+    cut = open_store("cut");
+    ck_assert_int_eq(kv_store_position(cut, &position), 0);
+    ck_assert_uint_eq(position.hash, hashes[position.applied.index]);
+    /* Revision 3 has all keys, and after it each deletion is followed by its undo and a floor. */
+    ck_assert_uint_eq(count_at(cut, position.marks.floor, "v"), CUT_KEYS);
+    kv_store_close(cut);
+    ck_assert_str_eq(fault_of("cut"), "");
+    cuts++;
+}
+
+static void note_and_commit(void)
+{
+    hashes[last] = hash;
+    commit();
+}
+
+START_TEST(a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history)
+{
+    raft_index synced = 0;
+
+    set_many(0, CUT_KEYS, "v");
+    raise_floor(last);
+    note_and_commit();
+    ck_assert_int_eq(kv_store_sync(s, &synced), 0);
+    crash_disk_record(temp_path("kv"), look_after_power_cut);
+    for (unsigned round = 0; round < 10; round++) {
+        erase_range("many/", "many0");
+        note_and_commit();
+        undo((struct undo){.scope = UNDO_REVISION, .revision = last});
+        note_and_commit();
+        raise_floor(last);
+        note_and_commit();
+    }
+    crash_disk_stop();
+    ck_assert_uint_gt(cuts, 20);
+}
+END_TEST
+
+/* ---- damage ---- */
+
+/* Changes a byte in each place of the closed store's file that has this text. */
+static void damage(const char *text)
+{
+    static char content[1 << 20];
+    const int fd = open(temp_path("kv/data.mdb"), O_RDWR);
+    const ssize_t size = pread(fd, content, sizeof content, 0);
+
+    ck_assert_int_gt(size, 0);
+    for (char *at = content; (at = memmem(at, (size_t)(content + size - at), text, strlen(text))) != NULL; at++)
+        ck_assert_int_eq(pwrite(fd, "#", 1, at - content), 1);
+    close(fd);
+}
+
+static void expect_damage_is_found(const char *text)
+{
+    static const atomic_bool never;
+    const raft_index old = set("a-key", "an old value");
+    struct kv_history_pass pass = {.last = 0};
+    struct kv_read_txn *t = NULL;
+    struct kv_past *past = NULL;
+    struct dump_id id;
+    struct record r;
+    unsigned looked = 0;
+
+    erase("a-key");
+    commit();
+    ck_assert_int_eq(kv_store_scrub_history(s, &pass, 10, 1000, &looked), ERR_NOT_FOUND);
+    ck_assert_uint_eq(looked, 2);
+    kv_store_close(s);
+    damage(text);
+    ck_assert_ptr_nonnull(strstr(fault_of("kv"), "its history is damaged"));
+    s = open_store("kv");
+
+    pass = (struct kv_history_pass){.last = 0};
+    ck_assert_int_eq(kv_store_scrub_history(s, &pass, 10, 1000, &looked), ERR_CORRUPT);
+    ck_assert_int_eq(kv_store_dump(s, CLUSTER, temp_path("fresh"), temp_path("dump"), &never, &id), ERR_CORRUPT);
+    t = read_txn();
+    past = kv_past_open(t, NULL, old, KEY_SPAN_ALL);
+    ck_assert_int_eq(kv_past_next(past, &r), ERR_CORRUPT);
+    kv_past_close(past);
+    kv_read_txn_close(t);
+    raise_floor(last + 1); /* after which the teardown finds no fault */
+}
+
+START_TEST(a_damaged_row_is_found_and_can_be_dropped)
+{
+    expect_damage_is_found("a-key");
+}
+END_TEST
+
+START_TEST(a_damaged_old_record_is_found_and_can_be_dropped)
+{
+    expect_damage_is_found("an old value");
+}
+END_TEST
+
+START_TEST(the_hash_covers_the_history_from_the_floor_on)
+{
+    uint64_t with_history[2], without[2];
+
+    for (unsigned i = 0; i < 2; i++) {
+        set("a", i == 0 ? "one value" : "another");
+        set("a", "the same");
+        with_history[i] = hash;
+        raise_floor(last + 1);
+        without[i] = hash;
+        teardown();
+        setup();
+    }
+    ck_assert_uint_ne(with_history[0], with_history[1]);
+    ck_assert_uint_eq(without[0], without[1]);
+}
+END_TEST
+
+static void add(TCase *c)
+{
+    tcase_add_test(c, the_history_agrees_with_the_model);
+    tcase_add_test(c, a_new_cluster_has_its_history_from_revision_1);
+    tcase_add_test(c, the_history_begins_after_the_last_change_before_the_changeover);
+    tcase_add_test(c, a_compaction_fails_only_at_or_below_an_earlier_one);
+    tcase_add_test(c, an_entry_without_room_keeps_no_history);
+    tcase_add_test(c, a_restore_is_the_floor);
+    tcase_add_test(c, times_and_sizes_lead_to_revisions);
+    tcase_add_test(c, times_ascend_unless_a_clock_was_wrong);
+    tcase_add_test(c, a_transaction_reads_the_past_beside_its_own_writes);
+    tcase_add_test(c, an_undo_beyond_its_bound_changes_nothing);
+    tcase_add_test(c, many_changes_are_read_undone_and_deleted_in_pieces);
+    tcase_add_test(c, a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history);
+    tcase_add_test(c, a_damaged_row_is_found_and_can_be_dropped);
+    tcase_add_test(c, a_damaged_old_record_is_found_and_can_be_dropped);
+    tcase_add_test(c, the_hash_covers_the_history_from_the_floor_on);
+}
+
+int main(void)
+{
+    return run_tests("history", setup, teardown, add);
+}
