@@ -84,6 +84,7 @@ libwire_a_SOURCES = \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/history.c src/wire/history.h \
 	src/wire/integrity.c src/wire/integrity.h \
+	src/wire/space_report.c src/wire/space_report.h \
 	src/wire/json_line.c src/wire/json_line.h \
 	src/wire/key.c src/wire/key.h \
 	src/wire/marks.c src/wire/marks.h \
@@ -176,6 +177,7 @@ libserver_a_SOURCES = \
 	src/server/replay.c src/server/replay.h \
 	src/server/state/request.c src/server/state/request.h \
 	src/server/task.c src/server/task.h \
+	src/server/state/retention.c src/server/state/retention.h src/server/tasks/retainer.c \
 	src/server/tasks/sender.c \
 	src/server/service/service.c src/server/service/service.h \
 	src/server/service/service_backup.c src/server/service/service_bulk.c \

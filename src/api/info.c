@@ -3,7 +3,8 @@
  * - GET /status is one JSON object: {"version","name","cluster","id","role","leader" (a name or
  *   null),"leader_id","term","commit","applied","durable", "log_first","log_last","keys",
  *   "store_used","store_file","store_max","log_file"
- *   (bytes),"uptime_ms","requests_waiting","map_hash" (16 hexadecimal digits, because JSON parsers
+ *   (bytes),"history" (null, or {"floor","floor_time","bytes"}),
+ *   "uptime_ms","requests_waiting","map_hash" (16 hexadecimal digits, because JSON parsers
  *   would round a number),"map_index","map_trusted","ready","reason"}; "reason" only if it is not
  *   ready.
  * - /livez is 200 `alive`. /readyz is 200 `ready`, or 503 with the reason. */
@@ -13,6 +14,21 @@
 #include "api/handlers.h"
 #include "api/json_body.h"
 #include "api/refusal.h"
+#include "base/timestamp.h"
+
+static json_t *history_of(const struct service_status *s)
+{
+    json_t *history = NULL;
+
+    if (s->history_floor == 0)
+        return json_null();
+    history = json_object();
+    json_add_number(history, "floor", s->history_floor);
+    json_object_set_new(history, "floor_time",
+                        s->history_floor_ms != 0 ? json_string(timestamp_of(s->history_floor_ms).text) : json_null());
+    json_add_number(history, "bytes", s->history_bytes);
+    return history;
+}
 
 void api_info_status(struct exchange *x)
 {
@@ -42,6 +58,7 @@ void api_info_status(struct exchange *x)
     json_add_number(object, "store_file", s.store_file);
     json_add_number(object, "store_max", s.store_max);
     json_add_number(object, "log_file", s.log_file);
+    json_object_set_new(object, "history", history_of(&s));
     json_add_number(object, "uptime_ms", s.uptime_ms);
     json_add_number(object, "requests_waiting", s.requests_waiting);
     snprintf(hash, sizeof hash, "%016" PRIx64, s.store_hash);

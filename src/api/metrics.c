@@ -100,7 +100,7 @@ static void append_raft(struct bytes *out, const struct service_status *s)
 static void append_store(struct bytes *out, const struct service_status *s)
 {
     gauge(out, "raftd_store_keys", s->keys, "Keys in the store.");
-    gauge(out, "raftd_store_used_bytes", s->store_used, "Bytes of the store in use.");
+    gauge(out, "raftd_store_used_bytes", s->store_used, "Bytes of the store in use, without the history.");
     gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store's file.");
     gauge(out, "raftd_store_max_bytes", s->store_max, "Maximum size of the store: -max-db-size.");
     gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
@@ -113,6 +113,15 @@ static void append_store(struct bytes *out, const struct service_status *s)
     counter(out, "raftd_map_records_scrubbed_total", s->records_scrubbed, "Records checked by the scrubber.");
     counter(out, "raftd_map_scrubs_total", s->scrub_passes, "Passes of the scrubber over all records.");
     counter(out, "raftd_map_records_damaged_total", s->records_damaged, "Damaged records found by the scrubber.");
+}
+
+static void append_history(struct bytes *out, const struct service_status *s)
+{
+    gauge(out, "raftd_history_floor", s->history_floor,
+          "The least revision that can be read; 0 before the changeover.");
+    gauge(out, "raftd_history_floor_timestamp_seconds", s->history_floor_ms / 1000,
+          "How far the history reaches back, as Unix time; 0 if to the beginning of the cluster.");
+    gauge(out, "raftd_history_bytes", s->history_bytes, "Size of the history, as -history-size counts it.");
 }
 
 /* ---- members: each of these returns a gauge of one member, or NOT_KNOWN ---- */
@@ -275,6 +284,7 @@ void api_metrics_get(struct exchange *x)
     bytes_reset(out);
     append_raft(out, &status);
     append_store(out, &status);
+    append_history(out, &status);
     append_members(out, x->api->node);
     append_connections(out, x->api);
     append_requests(out, x->api);

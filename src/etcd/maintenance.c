@@ -31,7 +31,7 @@ static void answer_status(struct rpc *r)
                                                  .raftTerm = (int64_t)s.term,
                                                  .raftAppliedIndex = (int64_t)s.applied,
                                                  .errors = view_of_text(why_not_ready),
-                                                 .dbSizeInUse = (int64_t)s.store_used,
+                                                 .dbSizeInUse = (int64_t)(s.store_used + s.history_bytes),
                                                  .isLearner = strcmp(s.role, "learner") == 0});
 }
 

@@ -66,8 +66,9 @@ static int start_task(struct node *n, const struct task_ops *ops, unsigned which
  * entries. */
 static int start_threads(struct node *n, struct why *why)
 {
-    static const struct task_ops *const always[] = {&timer_ops,       &writer_ops,   &checkpointer_ops, &applier_ops,
-                                                    &snapshotter_ops, &scrubber_ops, &decider_ops,      &expirer_ops};
+    static const struct task_ops *const always[] = {&timer_ops,   &writer_ops,      &checkpointer_ops,
+                                                    &applier_ops, &snapshotter_ops, &scrubber_ops,
+                                                    &decider_ops, &expirer_ops,     &retainer_ops};
     struct shared *s = node_lock(n);
     char servers[EVENT_LINE_MAX];
     int err = 0;

@@ -20,7 +20,7 @@
 #include "server/task.h"
 #include "store/datadir.h"
 
-#define NODE_TASKS_MAX (10 + RAFT_MEMBERS_MAX)
+#define NODE_TASKS_MAX (11 + RAFT_MEMBERS_MAX)
 /* One for each other member, some for non-members, and two more: for a member that connects again
  * before its old connection has ended, and for the thread that accepts connections. */
 #define NODE_NON_MEMBERS 4

@@ -117,6 +117,7 @@ static int deliver_short_frame(struct shared *s, const struct hello *h, enum fra
     struct chunk_taken answer;
     struct hash_report report;
     struct hash_mismatch mismatch;
+    struct space_report space;
     struct about about;
 
     if (type == FRAME_CHUNK_TAKEN && chunk_taken_decode(payload, &answer) == 0)
@@ -125,6 +126,10 @@ static int deliver_short_frame(struct shared *s, const struct hello *h, enum fra
         return integrity_reported(s, h, &report);
     if (type == FRAME_HASH_MISMATCH && hash_mismatch_decode(payload, &mismatch) == 0)
         return integrity_mismatched(s, h, &mismatch);
+    if (type == FRAME_SPACE && space_report_decode(payload, &space) == 0) {
+        retention_reported(s, clock_now_ms(), h->from, &space);
+        return 0;
+    }
     if (type != FRAME_ABOUT || about_decode(payload, &about) != 0)
         return ERR_MALFORMED; /* so are the frames of the handshake */
     peer_note_about(s, h->from, &about);

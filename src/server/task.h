@@ -70,7 +70,7 @@ static inline void task_job_free(const struct task_ops *ops, void *job)
 
 /* One of each. */
 extern const struct task_ops timer_ops, writer_ops, checkpointer_ops, applier_ops, decider_ops, expirer_ops,
-    snapshotter_ops, scrubber_ops;
+    retainer_ops, snapshotter_ops, scrubber_ops;
 /* One, if there is something to record (recorder.h). */
 extern const struct task_ops recorder_ops;
 /* One for each slot of shared.peers; `which` is the slot. */

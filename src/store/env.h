@@ -169,11 +169,16 @@ uint64_t env_file_growth(uint64_t size);
 uint64_t env_free_run(struct env *e, uint64_t size);
 /* Flushes what MDB_NOMETASYNC left unsynced; 0 or ERR_IO; any thread. */
 int env_sync(struct env *e);
+enum env_trimmed {
+    ENV_TRIM_NEEDLESS,
+    ENV_TRIM_GAINED,
+    ENV_TRIM_IN_VAIN /* the space is needed, but next to none could be returned */
+};
 /* Returns the disk space of free pages (env_space.c) if it is much compared with the free space, or
  * if the file takes much more than `most` bytes. `used`: size of the pages in use. With
  * MDB_NOMETASYNC pages freed by the last transaction are kept. Only for the writer, between
  * transactions. */
-void env_trim(struct env *e, uint64_t used, uint64_t most);
+enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most);
 
 /* Whether the name of its file has another file, for another reason than env_swap. Any thread. */
 bool env_is_replaced(struct env *e);

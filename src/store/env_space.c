@@ -232,19 +232,20 @@ uint64_t env_free_run(struct env *e, uint64_t size)
     return longest * e->page_size;
 }
 
-void env_trim(struct env *e, uint64_t used, uint64_t most)
+enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most)
 {
     const uint64_t size = env_disk_size(e), kept = used + TRIM_LEAST;
     struct env_reader *r;
 
     if (e->no_holes || size <= kept)
-        return;
+        return ENV_TRIM_NEEDLESS;
     if (size - kept < env_disk_free(e) / 2 && size < most + SLACK)
-        return; /* neither the disk nor the limit needs the space */
+        return ENV_TRIM_NEEDLESS; /* neither the disk nor the limit needs the space */
     if (env_read_begin(e, &r) != 0)
-        return;
+        return ENV_TRIM_IN_VAIN;
     env_work_begin(e);
     trim(e, r, size - kept);
     env_work_end(e);
     env_read_end(e, r);
+    return env_disk_size(e) + TRIM_LEAST <= size ? ENV_TRIM_GAINED : ENV_TRIM_IN_VAIN;
 }

@@ -110,7 +110,8 @@ struct kv_store {
     /* The same two for the history, which those leave out. */
     atomic_ullong history_used;
     uint64_t history_committed;
-    bool has_trash;          /* kv_store_has_trash */
+    bool has_trash;          /* rows below the floor are left */
+    unsigned returns_left;   /* further commits that may return free pages to the disk */
     atomic_ullong floor;     /* the highest that an applied entry has set, for struct kv_as_of */
     atomic_ullong disk_free; /* bytes, at the time disk_looked_at (clock_now_ms) */
     atomic_ullong disk_looked_at;
@@ -213,6 +214,9 @@ int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index ind
 void kv_update_free_space(struct kv_store *s); /* any thread */
 /* Notes what the open transaction may add to the file; only for the applier. */
 void kv_note_pending(struct kv_store *s);
+/* After a commit: returns free pages to the disk if that needs them. The store took `used_before`
+ * bytes before it, with its history. */
+void kv_return_pages(struct kv_store *s, uint64_t used_before);
 /* Whether the file can hardly grow any more, so that free pages in it count. */
 bool kv_file_ends(const struct kv_store *s);
 

@@ -1,6 +1,7 @@
 /* kv_space.c -- how much the store can still take.
  *
- * The content may take max_size bytes. The last sixteenth of it (RESERVE_MIN .. RESERVE_MAX
+ * Keys and values may take max_size bytes; the history is kept within the rest by the leader
+ * (server/state/retention.h). The last sixteenth of it (RESERVE_MIN .. RESERVE_MAX
  * bytes) is a reserve, which kv_store_space does not offer for new sets, so that sets proposed
  * before the store filled up can still be applied. A quarter of the reserve is for deletes only,
  * and a store that already exceeds the limit gets a reserve on top. A nearly full disk is treated
@@ -19,7 +20,9 @@
 #define DISK_NEAR    (256u << 20) /* with less free space every set checks it again */
 #define DISK_LOOK_MS 100u         /* otherwise it is checked so often */
 #define SPACE_LEAST  (4u << 10)
-#define EARLY_PART   16u /* of the space left: a larger transaction is committed early */
+#define RETURN_LEAST (64u << 10) /* bytes that a commit must free for further ones to follow */
+#define RETURN_TRIES 10u         /* of these that return nothing */
+#define EARLY_PART   16u         /* of the space left: a larger transaction is committed early */
 
 static uint64_t minus(uint64_t a, uint64_t b)
 {
@@ -33,7 +36,8 @@ static uint64_t space_in_file(const struct kv_store *s)
     const uint64_t growth = atomic_load(&s->file_growth), pending = atomic_load(&s->pending);
     const uint64_t at_end = minus(growth, pending + DISK_RESERVE / 4);
     const uint64_t in_run = minus(atomic_load(&s->file_run), pending + SET_PAGES * s->env->page_size);
-    const uint64_t in_all = minus(atomic_load(&s->file_size) + growth, kv_store_used(s) + DISK_RESERVE);
+    const uint64_t taken = kv_store_used(s) + kv_store_history_used(s);
+    const uint64_t in_all = minus(atomic_load(&s->file_size) + growth, taken + DISK_RESERVE);
 
     return growth == UINT64_MAX ? UINT64_MAX : MIN(MAX(at_end, in_run), in_all);
 }
@@ -59,14 +63,36 @@ void kv_update_free_space(struct kv_store *s)
     look_at_disk(s);
 }
 
-/* The values that the open transaction has set, and the pages that lead to them. Until the commit
- * neither the disk nor the file shows any of it. */
+uint64_t kv_store_history_pending(const struct kv_store *s)
+{
+    return s->open.txn != NULL ? minus(kv_store_history_used(s), s->history_committed) : 0;
+}
+
+/* The values that the open transaction has set, the pages that lead to them, and its history.
+ * Until the commit neither the disk nor the file shows any of it. */
 void kv_note_pending(struct kv_store *s)
 {
     const uint64_t pages = (s->open.state.applied.index - s->state.applied.index) * s->env->page_size;
     const uint64_t used = kv_store_used(s), grown = minus(used, s->committed);
+    const uint64_t data = MAX(s->open.bytes + MIN(pages, used), grown);
 
-    atomic_store(&s->pending, s->open.txn != NULL ? MAX(s->open.bytes + MIN(pages, used), grown) : 0);
+    atomic_store(&s->pending, s->open.txn != NULL ? data + kv_store_history_pending(s) : 0);
+}
+
+/* Pages can be returned only two commits after they were freed, a short reader may hold them, and
+ * one call of env_trim is brief. So a store that has shrunk goes on for some commits, also without
+ * entries: writes may be waiting for that space. */
+void kv_return_pages(struct kv_store *s, uint64_t used_before)
+{
+    const uint64_t used = s->committed + s->history_committed;
+    const enum env_trimmed trimmed = env_trim(s->env, used, s->max_size);
+
+    if (trimmed == ENV_TRIM_NEEDLESS)
+        s->returns_left = 0;
+    else if (used + RETURN_LEAST <= used_before)
+        s->returns_left = RETURN_TRIES;
+    else if (trimmed == ENV_TRIM_IN_VAIN && s->returns_left > 0)
+        s->returns_left--;
 }
 
 bool kv_store_commits_early(const struct kv_store *s)
@@ -96,7 +122,8 @@ struct kv_space kv_store_space(struct kv_store *s)
     const uint64_t in_file = space_in_file(s);
     const uint64_t on_disk = MIN(minus(free / 2, DISK_RESERVE / 2 + fixed), in_file);
 
-    return (struct kv_space){.for_set = MIN(in_map, on_disk), .on_disk = on_disk, .used = taken};
+    return (struct kv_space){
+        .for_set = MIN(in_map, on_disk), .on_disk = on_disk, .beside_data = minus(s->max_size, taken), .used = taken};
 }
 
 uint64_t kv_store_disk_left(struct kv_store *s)

@@ -480,10 +480,11 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
  * least large ones, so that its progress shows. */
 static void plan_flush(struct kv_store *s)
 {
-    const uint64_t used = kv_store_used(s), pending = atomic_load(&s->pending);
+    const uint64_t history = kv_store_history_pending(s);
+    const uint64_t used = kv_store_used(s) + history, pending = atomic_load(&s->pending);
     const uint64_t dirty = MIN(pending, used), file_size = atomic_load(&s->file_size);
     /* Each change may be on a page of its own. */
-    const uint64_t dirty_at_most = MIN(s->open.bytes + s->open.changes * s->env->page_size, used);
+    const uint64_t dirty_at_most = MIN(s->open.bytes + s->open.changes * s->env->page_size + history, used);
     const bool may_decide = kv_store_readable(s) >= s->open.state.applied.index;
 
     if (dirty > 2 * FILE_FLUSH_BYTES && may_decide) {
@@ -504,7 +505,7 @@ struct marks kv_store_marks(const struct kv_store *s)
 
 bool kv_store_has_trash(const struct kv_store *s)
 {
-    return s->has_trash;
+    return s->has_trash || s->returns_left > 0;
 }
 
 static uint64_t all_committed(const struct kv_store *s)
@@ -517,7 +518,7 @@ int kv_store_commit(struct kv_store *s)
     const uint64_t before = all_committed(s);
     int err = 0;
 
-    if (s->open.txn == NULL && s->has_trash)
+    if (s->open.txn == NULL && kv_store_has_trash(s))
         err = open_begin(s);
     if (s->open.txn == NULL)
         return err;
@@ -530,7 +531,7 @@ int kv_store_commit(struct kv_store *s)
     /* also after ERR_NO_SPACE: LMDB may next take free pages that are holes, not those that have
      * blocks */
     if (err == 0 || err == ERR_NO_SPACE)
-        env_trim(s->env, all_committed(s), s->max_size);
+        kv_return_pages(s, before);
     env_work_end(s->env);
     kv_update_free_space(s);
     kv_note_pending(s); /* none: now the file shows it */

@@ -84,7 +84,10 @@ struct marks kv_store_marks(const struct kv_store *s); /* after the last entry; 
  * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
  * if nothing was applied. Errors as for kv_store_apply; same thread. */
 int kv_store_commit(struct kv_store *s);
-bool kv_store_has_trash(const struct kv_store *s); /* whether such rows are left; same thread */
+/* Whether such rows are left, or free pages that the disk needs; same thread. */
+bool kv_store_has_trash(const struct kv_store *s);
+/* Bytes of the pages that the open transaction has added to the history; same thread. */
+uint64_t kv_store_history_pending(const struct kv_store *s);
 /* For another thread, during kv_store_commit: gives results and changes as kv_store_apply will for
  * a store of that format, and shows them to kv_store_get. Returns for how many entries: it stops at
  * the first that is not about single keys, and at any error. */
@@ -191,13 +194,14 @@ uint64_t kv_store_used(const struct kv_store *s);
 /* The same for the history, which bytes_used leaves out, with the rows below its floor. */
 uint64_t kv_store_history_used(const struct kv_store *s);
 bool kv_store_has_client_data(struct kv_store *s); /* whether it has any key or lease */
-/* What the store can still take, in bytes. */
+/* The bytes that the store can still take. */
 struct kv_space {
     /* Key and value of a set that fits, in the store and on the disk, without the reserve for
      * deletes and entries in flight. */
     uint64_t for_set;
-    uint64_t on_disk; /* the same if there were no -max-db-size */
-    uint64_t used;    /* kv_store_used at that time */
+    uint64_t on_disk;     /* the same if there were no -max-db-size */
+    uint64_t beside_data; /* what -max-db-size leaves to the history */
+    uint64_t used;        /* kv_store_used at that time */
 };
 /* To be asked before a command is proposed. Any thread; may ask the file system. */
 struct kv_space kv_store_space(struct kv_store *s);

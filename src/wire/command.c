@@ -22,6 +22,25 @@ bool command_is_restore(const struct command *c)
     return c->op >= COMMAND_RESTORE_BEGIN && c->op <= COMMAND_RESTORE_ABANDON;
 }
 
+void command_amend(struct entry *e, struct amendment a)
+{
+    struct codec c = codec_decoder(entry_payload(e));
+    struct origin origin = {.time_ms = 0};
+    uint8_t op = 0, *numbers = NULL;
+
+    if (command_format(e) < FORMAT_HISTORY)
+        return;
+    codec_u8(&c, &op);
+    if ((op & ENVELOPED) == 0)
+        return; /* the changeover of a new cluster */
+    origin_walk(&c, &origin);
+    CHECK(c.err == 0);
+    numbers = entry_room(e) + sizeof op + origin_size(&origin); /* as in walk_envelope */
+    codec_put_u64(numbers, a.history_room);
+    codec_put_u64(numbers + sizeof a.history_room, a.elapsed_ms);
+    entry_finish(e);
+}
+
 enum command_op command_op_of(const struct entry *e)
 {
     struct view payload = entry_payload(e);

@@ -166,6 +166,14 @@ int command_part_take(struct view *rest, struct record *out);
 void command_part_append_whole(struct bytes *out, const struct record *r);
 /* Whether an entry without an envelope can have these records: none is whole or has a long key. */
 bool command_part_has_old_form(struct view records);
+
+/* The numbers of an envelope that must be as of the moment of the proposal. */
+struct amendment {
+    uint64_t history_room, elapsed_ms;
+};
+/* Writes them into an entry that has no position yet. No effect on one without an envelope. */
+void command_amend(struct entry *e, struct amendment a);
+
 bool command_is_restore(const struct command *c);
 /* The op of an entry of type RAFT_COMMAND whose payload is not empty, without decoding the rest. */
 enum command_op command_op_of(const struct entry *e);

@@ -41,6 +41,7 @@
 #define PROTOCOL_VERSION_FORMAT_4 3 /* the first whose members take store format 4 */
 #define PROTOCOL_VERSION_FORMAT_5 4 /* the same for format 5 */
 #define PROTOCOL_VERSION_TLS      3 /* the first that encrypts links with a secret */
+#define PROTOCOL_VERSION_SPACE    4 /* the first with FRAME_SPACE */
 
 enum frame_type {
     FRAME_HELLO = 1,
@@ -58,7 +59,8 @@ enum frame_type {
     FRAME_ABOUT = 11, /* the sender's software and settings; follows the WELCOME since version 3 */
     /* Forwarded requests and their answers: any number of PARTs, then the last piece. */
     FRAME_FORWARD_PART = 12,
-    FRAME_FORWARD = 13
+    FRAME_FORWARD = 13,
+    FRAME_SPACE = 14 /* space_report.h; since version 4 */
 };
 
 struct frame_header {

@@ -68,7 +68,7 @@ SIM_TASKS = \
 	src/server/start.c \
 	src/server/state/peers.c \
 	src/server/state/shared.c \
-	src/server/state/space.c \
+	src/server/state/space.c src/server/state/retention.c src/server/tasks/retainer.c \
 	src/server/tasks/snapshotter.c \
 	src/server/state/tail.c \
 	src/server/tasks/housekeeping.c \

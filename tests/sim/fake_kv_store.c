@@ -330,6 +330,19 @@ uint64_t kv_store_used(const struct kv_store *s)
     return UINT64_MAX;
 }
 
+struct kv_space kv_store_space(struct kv_store *s)
+{
+    const uint64_t room = s->machine->disk_full ? 0 : UINT64_MAX;
+
+    return (struct kv_space){.for_set = room, .on_disk = room, .beside_data = UINT64_MAX, .used = kv_store_used(s)};
+}
+
+uint64_t kv_store_history_pending(const struct kv_store *s)
+{
+    (void)s;
+    return 0;
+}
+
 bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full)
 {
     (void)largest;

@@ -16,7 +16,12 @@
 #define TASK_SCRUBBER    4
 #define TASK_DECIDER     5
 #define TASK_EXPIRER     6
-#define TASK_SENDER      7
+#define TASK_RETAINER    7
+#define TASK_SENDER      8
+
+/* Each machine has another -history-size, from 4 KiB to 128 KiB. */
+#define HISTORY_LEAST     UINT64_C(4096)
+#define HISTORY_DOUBLINGS 6
 
 const struct core_watch *core_watch;
 
@@ -128,6 +133,7 @@ static void tasks_init(struct machine *m)
                  : i == TASK_SCRUBBER    ? &scrubber_ops
                  : i == TASK_DECIDER     ? &decider_ops
                  : i == TASK_EXPIRER     ? &expirer_ops
+                 : i == TASK_RETAINER    ? &retainer_ops
                                          : &sender_ops;
         r->which = i >= TASK_SENDER ? i - TASK_SENDER : 0;
         context.which = r->which;
@@ -437,7 +443,8 @@ void machine_start(struct machine *m)
     struct options options = {.election_ms = w->config.election_ms,
                               .heartbeat_ms = w->config.heartbeat_ms,
                               .log_max_entries = w->config.log_max != 0 ? w->config.log_max : UINT64_MAX,
-                              .log_max_size = w->config.log_bytes};
+                              .log_max_size = w->config.log_bytes,
+                              .history_size = HISTORY_LEAST << sim_mix(w->config.seed, m->slot) % HISTORY_DOUBLINGS};
     /* independent of the order of events, so that transcripts stay the same */
     uint64_t seed = sim_mix(w->config.seed, m->generation * 64 + m->slot);
     int err = 0;

@@ -329,6 +329,18 @@ static void deliver_mismatch(struct world *w, struct machine *m, struct packet *
         check_mismatch(m, &w->machines[p->conn->from], &mismatch);
 }
 
+static void deliver_space(struct world *w, struct machine *m, struct packet *p)
+{
+    struct space_report report;
+    int err = space_report_decode(view_of(p->data, p->size), &report);
+
+    if (err != 0) {
+        undecodable(w, p->conn, err);
+        return;
+    }
+    retention_reported(&m->shared, machine_ms(m), p->conn->hello.from, &report);
+}
+
 static void deliver(struct world *w, struct machine *m, struct packet *p)
 {
     if (p->type == FRAME_CHUNK)
@@ -339,6 +351,8 @@ static void deliver(struct world *w, struct machine *m, struct packet *p)
         deliver_report(w, m, p);
     else if (p->type == FRAME_HASH_MISMATCH)
         deliver_mismatch(w, m, p);
+    else if (p->type == FRAME_SPACE)
+        deliver_space(w, m, p);
     else
         deliver_one_message(w, m, p);
 }

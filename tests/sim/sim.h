@@ -30,7 +30,7 @@
 #define SIM_WATCHERS_MAX 4
 #define SIM_KEYS_MAX     6
 #define SIM_VALUE_MAX    (128u << 10)
-#define SIM_TASKS        (7 + RAFT_MEMBERS_MAX)
+#define SIM_TASKS        (8 + RAFT_MEMBERS_MAX)
 #define SIM_DUMP         "dump" /* file names */
 #define SIM_INCOMING     "incoming"
 #define SIM_FILE_MAX     (1u << 20)

@@ -5,7 +5,8 @@
 #include "server/event.h"
 #include "sim.h"
 
-static const char *const tasks[] = {"timer", "writer", "applier", "snapshotter", "scrubber", "decider", "expirer"};
+static const char *const tasks[] = {"timer",    "writer",  "applier", "snapshotter",
+                                    "scrubber", "decider", "expirer", "retainer"};
 static const char *const messages[] = {
     "?", "vote", "voted", "append", "appended", "snapshot", "read-index", "read-index-response", "timeout-now"};
 static const char *const ops[] = {"read", "set", "delete", "set-if", "put", "drop"};

@@ -169,19 +169,43 @@ unsigned service_format_of_pair(const struct record *pair)
     return pair->is_lease || pair->ttl_ms != 0 || pair->lease != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
 }
 
-void service_look_for_room(struct node *n, unsigned *tries)
+/* Returns how many tries are left. */
+static unsigned look_for_room(struct shared *s, uint64_t size, const struct kv_space *space, unsigned tries)
 {
-    struct shared *s = node_lock(n);
-    const bool compacts = clock_now_ms() < s->space.compacting_until;
     /* The snapshotter is about to look at the disk, or a commit of the store may free pages. */
     const bool may_find_more = s->space.look_at == 0 || s->store.applied != s->store.published;
 
-    CHECK(*tries > 0);
-    if (!compacts && may_find_more)
-        (*tries)--;
-    else if (!compacts)
-        *tries = 0; /* the next try sees all the space that has come, and is the last */
+    CHECK(tries > 0);
+    if (space_is_coming(s, clock_now_ms(), size, space))
+        return tries;
+    if (may_find_more && tries > 1)
+        return tries - 1;
+    if (space_take_from_history(s, size, space))
+        return tries;
+    return 0; /* the next try sees all the space that has come, and is the last */
+}
+
+void service_look_for_room(struct node *n, uint64_t size, unsigned *tries)
+{
+    const struct kv_space space = kv_store_space(n->kv);
+    struct shared *s = node_lock(n);
+
+    *tries = look_for_room(s, size, &space, *tries);
     node_unlock(n, &s);
+}
+
+bool service_await_room(struct node *n, uint64_t size)
+{
+    const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
+    unsigned tries = SERVICE_ROOM_TRIES;
+
+    while (kv_store_space(n->kv).for_set < size) {
+        if (tries == 0 || clock_now_ms() >= until)
+            return false;
+        nanosleep(&(struct timespec){.tv_nsec = ROOM_PAUSE_US * 1000L}, NULL);
+        service_look_for_room(n, size, &tries);
+    }
+    return true;
 }
 
 void service_note_answer(struct node *n, uint64_t store_revision)

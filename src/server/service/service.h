@@ -383,6 +383,9 @@ struct service_status {
     const char *role; /* "leader", "follower", "precandidate", "candidate", "learner", "joining" */
     uint64_t cluster, id, leader, term, commit, applied, durable, log_first, log_last;
     uint64_t keys, store_used, store_file, store_max, log_file;
+    /* The history, which store_used does not count. The floor is 0 before the changeover, its time
+     * if the history reaches back to the beginning of the cluster. */
+    uint64_t history_floor, history_floor_ms, history_bytes;
     uint64_t uptime_ms;
     uint64_t requests_waiting;
     uint64_t countdowns; /* of keys with a time to live; only a leader has them */

@@ -132,7 +132,7 @@ static enum service_code propose(struct service_bulk *b, struct batch *batch, st
         else
             nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000L}, NULL);
         if (code == SERVICE_NO_SPACE)
-            service_look_for_room(b->node, &tries);
+            service_look_for_room(b->node, e->size, &tries);
         if (b->code != SERVICE_OK)
             return b->code;
     }

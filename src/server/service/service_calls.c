@@ -22,8 +22,7 @@
 #include "store/kv_store.h"
 #include "wire/txn.h"
 
-#define ROOM_PAUSE_US       2000u /* before another look whether there is space */
-#define SHORT_KEY_MAX       480u  /* a call has room for such a key, and allocates for a longer one */
+#define SHORT_KEY_MAX       480u  /* a call has room for such a key, and allocates for others */
 #define TXN_KEY_BYTES       4096u /* each key of a transaction may split a page */
 #define LEADERLESS_PAUSE_US (1000u * LEADERLESS_PAUSE_MS)
 #define READ_ELECTIONS      4u /* a read waits so many election timeouts for a leader */
@@ -367,13 +366,19 @@ static void remake_entry(struct node *n, struct service_call *c)
     entry_unref(last);
 }
 
+/* The bytes of a write that the history gives way to. An undo needs the history itself. */
+static uint64_t space_before_history(const struct service_call *c)
+{
+    return command_op_of(c->entry) == COMMAND_UNDO ? 0 : c->space;
+}
+
 static void try_again(struct node *n, struct service_call *c)
 {
     struct service_stamp outdated;
 
     CHECK(c->phase == CALL_PAUSED);
     if (c->code == SERVICE_NO_SPACE)
-        service_look_for_room(n, &c->room_tries);
+        service_look_for_room(n, space_before_history(c), &c->room_tries);
     if (c->kind == CALL_WRITE)
         remake_entry(n, c);
     service_calls_begin(n, &c, 1, &outdated);

@@ -5,8 +5,9 @@
 #include "server/node.h"
 #include "server/service/service.h"
 
-#define SERVICE_ROOM_TRIES  50 /* while the snapshotter or the applier has other work */
-#define LEADERLESS_PAUSE_MS 10 /* between two looks whether there is a leader again */
+#define SERVICE_ROOM_TRIES  50    /* while the snapshotter or the applier has other work */
+#define ROOM_PAUSE_US       2000u /* before another look whether there is space */
+#define LEADERLESS_PAUSE_MS 10    /* between two looks whether there is a leader again */
 
 void service_fill_stamp(const struct shared *s, struct service_stamp *out);
 /* OK if this member leads and takes proposals, else the reason. */
@@ -24,9 +25,12 @@ unsigned service_format_of_pair(const struct record *pair);
  * tried again. False: `until` has passed, or this server does not serve. */
 bool service_try_again(struct node *n, enum service_code code, raft_time until);
 /* For a write that found no space and tries again after a short pause, as long as *tries is not 0:
- * it is SERVICE_ROOM_TRIES at first. So it tries while the log is being compacted for want of
- * space, until the snapshotter has checked the disk, and once after that. */
-void service_look_for_room(struct node *n, unsigned *tries);
+ * it is SERVICE_ROOM_TRIES at first. So it tries while log or history are being cut for want of
+ * space, until the snapshotter has checked the disk, and once after that. The history gives way to
+ * `size` bytes. */
+void service_look_for_room(struct node *n, uint64_t size, unsigned *tries);
+/* Waits in that way until the store has space for so many bytes. False: it has not. */
+bool service_await_room(struct node *n, uint64_t size);
 /* The code for an error of a read from the store. A damaged record (of `key`, if that is known)
  * quarantines the store. */
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r);

@@ -119,7 +119,7 @@ static bool store_takes(struct upload *u, const struct dump_header *h, struct se
     r->needed_format = MAX(u->format, h->marks.store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST);
     r->code = service_await_format(u->node, r->needed_format);
     /* All records must fit beside the present store, in pages that they do not fill. */
-    if (r->code == SERVICE_OK && (dump_file_size(u->file) + u->indexed) * 3 / 2 > kv_store_space(u->node->kv).for_set)
+    if (r->code == SERVICE_OK && !service_await_room(u->node, (dump_file_size(u->file) + u->indexed) * 3 / 2))
         r->code = SERVICE_NO_SPACE;
     return r->code == SERVICE_OK;
 }

@@ -8,6 +8,7 @@
 #include "base/address.h"
 #include "raft/raft.h"
 #include "server/state/integrity.h"
+#include "server/state/retention.h"
 #include "server/state/snapshot_transfer.h"
 #include "wire/frame.h"
 
@@ -52,6 +53,7 @@ struct peer {
     struct chunk_taken answer;     /* to its snapshot chunks; a newer one replaces it */
     bool answer_owed;              /* the sender clears it */
     struct reported_hash reported; /* the hash of its store, and when this member reports its own */
+    struct peer_space space;
 };
 
 /* NULL: that server has no slot. */

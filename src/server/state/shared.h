@@ -22,6 +22,7 @@
 #include "server/state/membership.h"
 #include "server/state/peers.h"
 #include "server/state/request.h"
+#include "server/state/retention.h"
 #include "server/state/snapshot_transfer.h"
 #include "server/state/stall.h"
 #include "server/state/tail.h"
@@ -105,7 +106,7 @@ struct shared {
     struct {
         raft_index applied; /* in the open transaction, or published */
         struct marks marks; /* as of that entry */
-        /* When the applier next deletes rows below the history's floor; RAFT_NEVER: none are left. */
+        /* When the applier next commits for kv_store_has_trash alone; RAFT_NEVER: there is none. */
         raft_time trim_at;
         /* Found by reads of one key (kv_store_readable). */
         raft_index readable;
@@ -116,8 +117,9 @@ struct shared {
         bool deciding;     /* the decider does; the applier waits */
         /* The oldest and newest apply of the open transaction. */
         raft_time unpublished_since, unpublished_last;
-        uint64_t unpublished_bytes; /* its size */
-        uint64_t bytes;             /* of the store, with that transaction */
+        uint64_t unpublished_bytes;   /* its size */
+        uint64_t unpublished_history; /* bytes that it adds to the history */
+        uint64_t bytes;               /* of the store, with that transaction */
         /* The begin of a PUT /backup whose end is not applied yet; 0: none. */
         raft_index restoring;
         /* A client sends one to this member; the thread that answers it. */
@@ -167,6 +169,7 @@ struct shared {
     struct envelopes envelopes; /* also used without the lock */
     struct countdowns countdowns;
     struct change_lists change_lists;
+    struct retention retention;
     struct tail tail;
     struct requests requests;
     struct bytes inbox; /* for service_receive; receivers */

@@ -12,30 +12,59 @@ void space_changed(struct shared *s)
     raft_set_full(s->raft, s->space.full || s->space.exhausted);
 }
 
+/* By how much a write exceeds `room`, after all that is on its way to a store of `used` bytes. */
+static uint64_t bytes_lacking(const struct shared *s, uint64_t size, uint64_t room, uint64_t used)
+{
+    size += s->requests.batched_bytes; /* not in the tail yet */
+    if (s->store.bytes > used)
+        size += s->store.bytes - used; /* applied since */
+    /* The tail's size is more than what is in flight: as a rule that much fits, and nothing is to
+     * be counted. */
+    if (size + s->tail.bytes <= room)
+        return 0;
+    size += tail_bytes_from(&s->tail, s->store.applied + 1);
+    return size > room ? size - room : 0;
+}
+
 bool space_has(const struct shared *s, uint64_t size, const struct kv_space *space)
 {
-    const uint64_t room = space->for_set;
-
-    size += s->requests.batched_bytes; /* not in the tail yet */
-    if (s->store.bytes > space->used)
-        size += s->store.bytes - space->used; /* applied since */
     if (!raft_quorum_has_room(s->raft))
         return false;
     /* The log grows faster than its old entries are deleted. It must leave space for deletes. */
     if (space_is_short(s) && s->log.bytes / 3 > space_for_log(s) / 2 && !integrity_is_quarantined(s))
         return false;
-    /* The tail's size is more than what is in flight: as a rule that much fits, and nothing is to
-     * be counted. */
-    return size + s->tail.bytes <= room || size + tail_bytes_from(&s->tail, s->store.applied + 1) <= room;
+    return bytes_lacking(s, size, space->for_set, space->used) == 0;
 }
 
 bool space_allows(struct shared *s, uint64_t size, const struct kv_space *space)
 {
+    retention_note_space(s, space);
     if (!s->space.exhausted && (size == 0 || space_has(s, size, space)))
         return true;
     if (!s->space.full)
         s->space.look_at = 0;
     return false;
+}
+
+/* Whether the keys and values alone leave no space for the write within -max-db-size. */
+static bool exceeds_limit(uint64_t size, const struct kv_space *space)
+{
+    return space->for_set < space->on_disk && size > space->for_set;
+}
+
+bool space_is_coming(const struct shared *s, raft_time now, uint64_t size, const struct kv_space *space)
+{
+    if (now < s->space.compacting_until)
+        return true;
+    return !exceeds_limit(size, space) && retention_frees_space(s, now);
+}
+
+bool space_take_from_history(struct shared *s, uint64_t size, const struct kv_space *space)
+{
+    if (exceeds_limit(size, space))
+        return false;
+    /* A write goes to the log and to the store. */
+    return retention_displace(s, 2 * bytes_lacking(s, size, space->on_disk, space->used));
 }
 
 uint64_t space_of_entry(const struct shared *s)

@@ -19,6 +19,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "raft/raft.h"
+
 struct kv_space;
 struct shared;
 
@@ -28,6 +30,11 @@ bool space_allows(struct shared *s, uint64_t size, const struct kv_space *space)
 /* Whether there is space for `size` bytes more at a quorum, and here after all that is on its way
  * to the store. */
 bool space_has(const struct shared *s, uint64_t size, const struct kv_space *space);
+/* For a write that was not allowed: whether the log is being compacted, or the history is giving
+ * way (retention.h), so that it should wait. */
+bool space_is_coming(const struct shared *s, raft_time now, uint64_t size, const struct kv_space *space);
+/* The last resort for such a write: has the history dropped, if that makes space for it. */
+bool space_take_from_history(struct shared *s, uint64_t size, const struct kv_space *space);
 /* Tells the core whether this member is full, after any change of the fields of s->space. */
 void space_changed(struct shared *s);
 

@@ -61,11 +61,12 @@ struct applier_job {
     struct command_result results[APPLY_ENTRIES_MAX];
     uint64_t hashes[APPLY_ENTRIES_MAX];
     struct changes *changes;
-    uint64_t store_bytes;
+    uint64_t store_bytes, history_pending;
     struct marks marks;
     bool has_trash;
     bool commits_early;
-    unsigned format; /* of the store, for the decider */
+    struct kv_space space; /* after a commit */
+    unsigned format;       /* of the store, for the decider */
     raft_index store_readable;
     uint64_t cluster;
     struct raft_pos offered;     /* the position at which the snapshot was offered */
@@ -92,12 +93,12 @@ static bool snapshot_has_come(const struct shared *s)
 }
 
 /* Upper limit for the bytes of the pages that the open transaction has changed: a page and its own
- * size for each entry, but never more than the whole store. */
+ * size for each entry, but never more than the whole store; and their history. */
 static uint64_t bytes_changed(const struct shared *s)
 {
     uint64_t pages = (s->store.applied - s->store.published) * PAGE_BYTES + s->store.unpublished_bytes;
 
-    return MIN(pages, s->store.bytes);
+    return MIN(pages, s->store.bytes) + s->store.unpublished_history;
 }
 
 static bool is_short_of_space(const struct shared *s)
@@ -279,6 +280,7 @@ static void applier_work(void *job)
     case APPLIER_COMMIT:
     case APPLIER_TRIM:
         j->err = kv_store_commit(j->c.kv);
+        j->space = kv_store_space(j->c.kv);
         break;
     case APPLIER_LOAD:
         applier_load(j);
@@ -288,6 +290,7 @@ static void applier_work(void *job)
         break;
     }
     j->store_bytes = kv_store_used(j->c.kv);
+    j->history_pending = kv_store_history_pending(j->c.kv);
     j->marks = kv_store_marks(j->c.kv);
     j->has_trash = kv_store_has_trash(j->c.kv);
     j->commits_early = kv_store_commits_early(j->c.kv);
@@ -341,6 +344,20 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
     change_lists_add(s, j->changes);
 }
 
+/* Whether one of the entries had no room for its history. Such an entry is the floor and its
+ * changes are not known, which otherwise holds only for a restore and the changeover. */
+static bool has_lost_history(const struct applier_job *j)
+{
+    const raft_index floor = j->marks.floor;
+    const struct entry *e = NULL;
+
+    if (j->marks.first == floor || floor < j->first || floor >= j->first + j->count)
+        return false;
+    e = j->entries[floor - j->first];
+    return entry_type(e) == RAFT_COMMAND && command_op_of(e) != COMMAND_RESTORE_END &&
+           command_op_of(e) != COMMAND_FORMAT;
+}
+
 static void applier_applied(struct shared *s, raft_time now, struct applier_job *j)
 {
     if (s->store.applied == s->store.published) {
@@ -352,6 +369,8 @@ static void applier_applied(struct shared *s, raft_time now, struct applier_job 
         s->store.unpublished_bytes += j->entries[i]->size;
     s->store.applied = j->first + j->count - 1;
     integrity_applied(s, j->first, j->count, j->hashes);
+    if (has_lost_history(j))
+        retention_note_loss(s, now, j->marks.floor);
     if (!j->again)
         announce(s, now, j);
 }
@@ -396,11 +415,16 @@ static void applier_published(struct shared *s)
 /* No entry depends on this commit, so a lack of space only puts it off. */
 static void applier_trimmed(struct shared *s, raft_time now, const struct applier_job *j)
 {
-    if (j->err == ERR_NO_SPACE)
+    if (j->err == ERR_NO_SPACE) {
         s->store.trim_at = now + NO_SPACE_RETRY_MS;
-    else if (j->err != 0)
+        return;
+    }
+    if (j->err != 0) {
         applier_failed(s, now, j);
-    else if (s->space.full)
+        return;
+    }
+    retention_note_freeing(s, now);
+    if (s->space.full)
         s->space.look_at = 0; /* it has freed pages */
 }
 
@@ -458,8 +482,11 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     s->store.bytes = j->store_bytes;
     s->space.commits_early = j->commits_early;
     s->store.may_decide = false;
+    s->store.unpublished_history = j->history_pending;
     s->store.marks = j->marks;
     s->store.trim_at = j->has_trash ? now + TRIM_PAUSE_MS : RAFT_NEVER;
+    if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM)
+        retention_note_space(s, &j->space);
     if (j->step == APPLIER_LOAD || j->step == APPLIER_DROP) {
         applier_loaded(s, now, j);
     } else if (j->step == APPLIER_TRIM) {

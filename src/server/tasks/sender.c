@@ -122,6 +122,7 @@ static raft_time sender_due(const struct shared *s, unsigned which)
         due = p->look_at;
     due = MIN(snapshot_due(s, p), due);
     due = MIN(integrity_due(s, p), due);
+    due = MIN(retention_report_due(s, p), due);
     return p->greet_at < due && is_greeted(s, p) ? p->greet_at : due;
 }
 
@@ -207,6 +208,12 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
     /* Hash reports are rare and short, so entries may wait for them. */
     if (!p->loaded && integrity_due(s, p) <= now && integrity_next(s, now, p, &j->type, &j->frame))
         return SENDER_SEND;
+    /* Before a message, which may tell the leader that this member is full. */
+    if (!p->loaded && retention_report_due(s, p) <= now) {
+        j->type = FRAME_SPACE;
+        retention_next_report(s, now, p, &j->frame);
+        return SENDER_SEND;
+    }
     snapshot_look(s, now, p);
     if (p->loaded || raft_send_due(s->raft, p->id) <= now)
         return take_message(s, now, p, j);
@@ -243,15 +250,23 @@ static void sender_take(struct shared *s, raft_time now, void *job)
     link_set_secret(j->link, &s->self.secret);
 }
 
+/* Whether the peer's version of the protocol has the frame. It would treat another as an error. */
+static bool is_understood(const struct sender_job *j)
+{
+    if (j->type == FRAME_HASH || j->type == FRAME_HASH_MISMATCH)
+        return link_welcomed(j->link)->version >= PROTOCOL_VERSION_HASHES;
+    if (j->type == FRAME_SPACE)
+        return link_welcomed(j->link)->version >= PROTOCOL_VERSION_SPACE;
+    return true;
+}
+
 /* Sends as much of the frame as the socket takes at once. */
 static int send_now(struct sender_job *j)
 {
     struct iovec parts[LINK_PARTS_MAX];
 
     FAILPOINT("message-ready");
-    /* A peer of an older version would treat a frame about hashes as an error. */
-    if ((j->type == FRAME_HASH || j->type == FRAME_HASH_MISMATCH) &&
-        link_welcomed(j->link)->version < PROTOCOL_VERSION_HASHES)
+    if (!is_understood(j))
         return 0;
     parts[0] = (struct iovec){j->frame.data, j->frame.size};
     for (unsigned i = 0; i < j->count; i++)

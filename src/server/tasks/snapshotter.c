@@ -45,6 +45,7 @@ struct snapshotter_job {
     uint64_t good; /* intact bytes of an incoming snapshot */
     bool looks;    /* the free space is checked: full .. disk_left */
     bool full;
+    struct kv_space space;
     uint64_t largest, disk_left;
     int err;
 };
@@ -211,6 +212,7 @@ static void snapshotter_work(void *job)
     j->err = 0;
     if (j->looks) {
         j->full = kv_store_is_full(j->c.kv, j->largest, j->full);
+        j->space = kv_store_space(j->c.kv);
         j->disk_left = kv_store_disk_left(j->c.kv);
     }
     switch (j->step) {
@@ -263,6 +265,8 @@ static void snapshotter_looked(struct shared *s, raft_time now, const struct sna
     /* Half of what the log has and could have: that holds while it grows, until the next look. */
     s->space.for_log = j->disk_left / 2 + s->log.bytes / 2;
     s->space.compacting_until = space_comes(s) ? now + SPACE_MS : 0;
+    retention_note_space(s, &j->space);
+    retention_review_reports(s, now);
     if (s->space.full == j->full)
         return;
     s->space.full = j->full;

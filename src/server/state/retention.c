@@ -1,0 +1,155 @@
+#include "server/state/retention.h"
+
+#include <sys/param.h>
+
+#include "base/logger.h"
+#include "server/state/shared.h"
+
+/* The history is gone when there is space for no more than so many of the largest sets. A member
+ * is full without space for one, and then stays so until there is space for one and a half. */
+#define SETS_RESERVED  2u
+#define PAGE_OVERHEAD  2u    /* the history takes at most so many times its bytes in pages */
+#define REPORTS_MISSED 3u    /* then a member has fallen silent */
+#define NEWS_PART      8u    /* of a figure: a change by so much is reported at once */
+#define FREEING_MS     1000u /* for all members to apply a floor and return the first pages */
+#define LOSS_LOG_MS    60000u
+
+static const struct space_report unlimited = {.affords = UINT64_MAX, .growth = UINT64_MAX};
+
+static uint64_t minus(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+void retention_init(struct shared *s, uint64_t time_ms, uint64_t size)
+{
+    s->retention = (struct retention){.time_ms = time_ms, .size = size, .own = unlimited, .others = unlimited};
+}
+
+/* ---- this member's space, and that of the others ---- */
+
+/* The history may take as much as is spare beside it, so it shrinks step by step while a disk
+ * fills. Its growth does not depend on -max-db-size: old records take the place of live ones. */
+void retention_note_space(struct shared *s, const struct kv_space *space)
+{
+    const uint64_t spare = minus(space->on_disk, SETS_RESERVED * s->space.largest);
+
+    s->retention.own.affords = MIN(spare, space->beside_data);
+    s->retention.own.growth = spare / PAGE_OVERHEAD;
+}
+
+void retention_reported(struct shared *s, raft_time now, raft_id from, const struct space_report *r)
+{
+    struct peer *p = peer_slot(s, from);
+
+    if (p == NULL)
+        return;
+    p->space.theirs = *r;
+    p->space.counts_until = now + REPORTS_MISSED * s->report_ms;
+    retention_review_reports(s, now);
+}
+
+void retention_review_reports(struct shared *s, raft_time now)
+{
+    struct retention *r = &s->retention;
+
+    r->others = unlimited;
+    r->poorest = 0;
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
+        if (p->id == 0 || p->non_member || now >= p->space.counts_until)
+            continue;
+        if (p->space.theirs.affords < r->others.affords) {
+            r->others.affords = p->space.theirs.affords;
+            r->poorest = p->id;
+        }
+        r->others.growth = MIN(r->others.growth, p->space.theirs.growth);
+    }
+}
+
+static bool is_news(uint64_t figure, uint64_t told)
+{
+    return MAX(figure, told) - MIN(figure, told) > told / NEWS_PART;
+}
+
+raft_time retention_report_due(const struct shared *s, const struct peer *p)
+{
+    const struct space_report *own = &s->retention.own;
+
+    if (!marks_have_history(&s->store.marks) || p->non_member)
+        return RAFT_NEVER;
+    if (!raft_is_leader(s->raft) && raft_leader(s->raft) != p->id)
+        return RAFT_NEVER;
+    if (p->space.told_in != raft_current_term(s->raft))
+        return 0;
+    if (is_news(own->affords, p->space.ours.affords) || is_news(own->growth, p->space.ours.growth))
+        return 0;
+    return p->space.repeat_at;
+}
+
+void retention_next_report(struct shared *s, raft_time now, struct peer *p, struct bytes *frame)
+{
+    p->space.ours = s->retention.own;
+    p->space.told_in = raft_current_term(s->raft);
+    p->space.repeat_at = now + s->report_ms;
+    space_report_encode(&p->space.ours, frame);
+}
+
+/* ---- what a leader makes of it ---- */
+
+uint64_t retention_affordable(const struct shared *s)
+{
+    const struct retention *r = &s->retention;
+
+    return retention_is_displaced(s) ? 0 : MIN(r->own.affords, r->others.affords);
+}
+
+/* The bound is on the size of the history after the entry, so all entries in flight share one
+ * growth. */
+uint64_t retention_room(const struct shared *s)
+{
+    const uint64_t growth = MIN(s->retention.own.growth, s->retention.others.growth);
+    const uint64_t kept = s->store.marks.kept.bytes;
+
+    if (growth == 0)
+        return 0; /* not even in place of what a floor in flight drops */
+    return kept + MIN(growth, UINT64_MAX - kept);
+}
+
+void retention_begin_freeing(struct shared *s, raft_time now)
+{
+    s->retention.freeing_until = now + FREEING_MS;
+}
+
+void retention_note_freeing(struct shared *s, raft_time now)
+{
+    if (now < s->retention.freeing_until)
+        retention_begin_freeing(s, now);
+}
+
+bool retention_frees_space(const struct shared *s, raft_time now)
+{
+    return s->store.marks.kept.bytes > retention_affordable(s) || now < s->retention.freeing_until;
+}
+
+bool retention_displace(struct shared *s, uint64_t lacking)
+{
+    if (lacking == 0 || lacking > s->store.marks.kept.bytes)
+        return false;
+    s->retention.displaced_in = raft_current_term(s->raft);
+    return true;
+}
+
+bool retention_is_displaced(const struct shared *s)
+{
+    return s->retention.displaced_in != 0 && s->retention.displaced_in == raft_current_term(s->raft);
+}
+
+/* On a disk that stays full this happens with every write. */
+void retention_note_loss(struct shared *s, raft_time now, raft_index index)
+{
+    if (now < s->retention.loss_logged_until)
+        return;
+    s->retention.loss_logged_until = now + LOSS_LOG_MS;
+    log_warn("a change keeps no history and cannot be undone, since a member is short of space: revision=%llu",
+             (unsigned long long)index);
+}

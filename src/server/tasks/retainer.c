@@ -1,0 +1,264 @@
+/* retainer.c -- the task of a leader that raises the floor of the history, by COMMAND_FLOOR: for
+ * what is older than -history-time, beyond -history-size, or more than a member affords
+ * (state/retention.h).
+ *
+ * It has one entry in flight, and proposes none while there is nothing to drop. It asks the store
+ * as of the last commit; what was applied since is left to the next look. */
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "base/logger.h"
+#include "server/state/shared.h"
+#include "server/task.h"
+#include "store/kv_history.h"
+#include "store/kv_store.h"
+#include "wire/command.h"
+
+#define OVERSIZE_MS  3600000u /* how long a revision stays that alone exceeds -history-size */
+#define SLACK_PART   16u      /* of a size is dropped in advance, so that entries are rare */
+#define AGE_LOOKS    60u      /* within -history-time */
+#define AGE_LOOK_MS  60000u   /* at most between two of them */
+#define PAUSE_MS     20u      /* at least between two looks */
+#define SPACE_LOG_MS 60000u
+
+struct retainer_job {
+    struct task_context c;
+    uint64_t time_ms, size; /* as in struct retention */
+    uint64_t affordable;
+    raft_index floor; /* at first the present one */
+    bool is_wanted;   /* an entry with that floor */
+    bool for_space;   /* the options would have kept more */
+    struct entry *entry;
+    int err;
+};
+
+static void retainer_clear(void *job)
+{
+    struct retainer_job *j = job;
+
+    entry_unref(j->entry);
+}
+
+/* Whether the changes of the store's revision are not kept, so that no watch can begin there. An
+ * entry with the present floor then makes an empty revision. */
+static bool lacks_last_revision(const struct marks *m)
+{
+    return m->first > m->store_revision;
+}
+
+static bool may_propose(const struct shared *s)
+{
+    const struct retention *r = &s->retention;
+
+    if (!raft_is_leader(s->raft) || !marks_have_history(&s->store.marks))
+        return false;
+    if (shared_is_ending(s) || integrity_is_quarantined(s))
+        return false;
+    return r->proposed_in != raft_current_term(s->raft) || r->proposed <= s->store.applied;
+}
+
+static bool is_too_large(const struct shared *s)
+{
+    const uint64_t kept = s->store.marks.kept.bytes;
+
+    if (s->retention.size != 0 && kept > s->retention.size)
+        return true;
+    return kept > retention_affordable(s);
+}
+
+/* Whether another look may find more to drop than the last one. */
+static bool may_find_more(const struct shared *s)
+{
+    return s->store.published != s->retention.looked || retention_affordable(s) < s->retention.looked_affordable;
+}
+
+static raft_time retainer_due(const struct shared *s, unsigned which)
+{
+    const struct retention *r = &s->retention;
+    const struct marks *m = &s->store.marks;
+
+    (void)which;
+    if (!may_propose(s))
+        return RAFT_NEVER;
+    if (lacks_last_revision(m) || retention_is_displaced(s))
+        return r->next_at;
+    if (m->kept.bytes == 0)
+        return RAFT_NEVER;
+    if (is_too_large(s) && may_find_more(s))
+        return r->next_at;
+    return MAX(r->ages_at, r->next_at);
+}
+
+static void retainer_take(struct shared *s, raft_time now, void *job)
+{
+    struct retainer_job *j = job;
+    struct retention *r = &s->retention;
+
+    CHECK(j->entry == NULL);
+    j->time_ms = r->time_ms;
+    j->size = r->size;
+    j->affordable = retention_affordable(s);
+    j->floor = s->store.marks.floor;
+    j->is_wanted = lacks_last_revision(&s->store.marks);
+    j->for_space = false;
+    r->looked = s->store.published;
+    r->looked_affordable = j->affordable;
+    r->ages_at = now + (r->time_ms != 0 ? MIN(r->time_ms / AGE_LOOKS, AGE_LOOK_MS) : AGE_LOOK_MS);
+    if (retention_is_displaced(s))
+        retention_begin_freeing(s, now);
+    r->displaced_in = 0;
+}
+
+/* ---- which floor ---- */
+
+/* The newest revision that a history of so many bytes has no room for. ERR_NOT_FOUND: all fit. */
+static int find_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out)
+{
+    raft_index floor = 0;
+    int err = kv_history_floor_for_size(t, bytes, &floor);
+
+    return err != 0 ? err : kv_history_describe(t, floor - 1, out);
+}
+
+/* A floor that leaves at most `bytes`. The slack costs no revision that reaches into it. */
+static int floor_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
+{
+    struct history_revision overhang;
+    int err = kv_history_floor_for_size(t, bytes, out);
+
+    if (err != 0 || kv_read_txn_marks(t)->kept.bytes <= bytes)
+        return err;
+    err = find_overhang(t, bytes - bytes / SLACK_PART, &overhang);
+    if (err == 0)
+        *out = MAX(*out, overhang.revision);
+    return err;
+}
+
+/* A time that is far ahead comes from a wrong clock, and must not keep a revision for ever. */
+static bool is_recent(uint64_t time_ms, uint64_t now_ms)
+{
+    return MAX(time_ms, now_ms) - MIN(time_ms, now_ms) < OVERSIZE_MS;
+}
+
+/* The oldest recent revision of more than `size` bytes; ERR_NOT_FOUND: there is none. Such a one
+ * lies across a multiple of the size, counted from the history's end. */
+static int find_oversize(struct kv_read_txn *t, uint64_t size, uint64_t now_ms, raft_index *out)
+{
+    for (uint64_t sizes = (kv_read_txn_marks(t)->kept.bytes - 1) / size; sizes > 0; sizes--) {
+        struct history_revision overhang;
+        int err = find_overhang(t, sizes * size, &overhang);
+
+        if (err != 0)
+            return err;
+        if (overhang.bytes > size && is_recent(overhang.time_ms, now_ms)) {
+            *out = overhang.revision;
+            return 0;
+        }
+    }
+    return ERR_NOT_FOUND;
+}
+
+static int floor_for_size(struct kv_read_txn *t, uint64_t size, uint64_t now_ms, raft_index *out)
+{
+    int err = 0;
+
+    if (kv_read_txn_marks(t)->kept.bytes <= size)
+        return 0;
+    err = find_oversize(t, size, now_ms, out);
+    return err == ERR_NOT_FOUND ? floor_within(t, size, out) : err;
+}
+
+static int choose_floor(struct retainer_job *j, struct kv_read_txn *t, uint64_t now_ms)
+{
+    raft_index by_time = 0, by_size = 0, by_space = 0, by_options = 0;
+    int err = floor_within(t, j->affordable, &by_space);
+
+    if (err == 0 && j->size != 0)
+        err = floor_for_size(t, j->size, now_ms, &by_size);
+    if (err == 0 && j->time_ms != 0 && now_ms > j->time_ms)
+        err = kv_history_floor_for_time(t, now_ms - j->time_ms, &by_time);
+    if (err != 0)
+        return err;
+    by_options = MAX(by_time, by_size);
+    if (MAX(by_options, by_space) <= j->floor)
+        return 0;
+    j->floor = MAX(by_options, by_space);
+    j->for_space = by_space > by_options;
+    j->is_wanted = true;
+    return 0;
+}
+
+static void retainer_work(void *job)
+{
+    struct retainer_job *j = job;
+    struct kv_read_txn *t = NULL;
+
+    j->err = kv_read_txn_open(j->c.kv, &t);
+    /* The changeover may be applied, but not published yet. */
+    if (j->err == 0 && marks_have_history(kv_read_txn_marks(t)))
+        j->err = choose_floor(j, t, j->c.envelopes->wall_ms(j->c.envelopes->clock));
+    kv_read_txn_close(t);
+    if (j->is_wanted)
+        j->entry = envelopes_entry(j->c.envelopes, &(struct command){.op = COMMAND_FLOOR, .floor = j->floor});
+}
+
+/* ---- the proposal ---- */
+
+static void log_want_of_space(struct shared *s, raft_time now, const struct retainer_job *j)
+{
+    struct retention *r = &s->retention;
+    const bool is_other = r->others.affords < r->own.affords;
+    const struct member *poorest = is_other ? membership_find(&s->membership, r->poorest) : NULL;
+
+    if (now < r->space_logged_until)
+        return;
+    r->space_logged_until = now + SPACE_LOG_MS;
+    log_warn("the history is shortened for want of space: member=%s floor=%llu affordable-bytes=%llu",
+             poorest != NULL ? poorest->name : s->self.name, (unsigned long long)j->floor,
+             (unsigned long long)j->affordable);
+}
+
+/* False: not now. */
+static bool propose(struct shared *s, raft_time now, struct retainer_job *j)
+{
+    struct retention *r = &s->retention;
+    const raft_index index = shared_propose(s, now, j->entry, NULL);
+
+    if (index == 0)
+        return false;
+    j->entry = NULL;
+    r->proposed = index;
+    r->proposed_in = raft_current_term(s->raft);
+    if (j->for_space) {
+        retention_begin_freeing(s, now);
+        log_want_of_space(s, now, j);
+    }
+    return true;
+}
+
+static void retainer_done(struct shared *s, raft_time now, void *job)
+{
+    struct retainer_job *j = job;
+    bool must_repeat = j->err != 0 && j->err != ERR_CORRUPT;
+
+    if (j->err == ERR_CORRUPT)
+        integrity_quarantine(s, "a row of the history is damaged");
+    if (j->entry != NULL && !propose(s, now, j))
+        must_repeat = true;
+    entry_unref(j->entry);
+    j->entry = NULL;
+    s->retention.next_at = now + PAUSE_MS;
+    if (must_repeat)
+        s->retention.ages_at = 0;
+}
+
+const struct task_ops retainer_ops = {
+    .name = "retainer",
+    .job_size = sizeof(struct retainer_job),
+    .clear = retainer_clear,
+    .due = retainer_due,
+    .take = retainer_take,
+    .work = retainer_work,
+    .done = retainer_done,
+};

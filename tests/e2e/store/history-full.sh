@@ -1,0 +1,147 @@
+#!/usr/bin/env bash
+# The history gives way to data, on small file systems (which needs root): at a member alone, and at
+# a follower with less disk than its leader. Full disks fall into trims and into an undo.
+. "$(dirname "$0")/../lib.sh"
+begin 14
+use_memory
+
+small_disk() {
+    mkdir "$dir/node.$1" && mount -t tmpfs -o "size=$2" tmpfs "$dir/node.$1" 2>/dev/null
+}
+unmount_all() {
+    local status=$? n
+    for n in "${!pids[@]}"; do kill -KILL "${pids[$n]}" 2>/dev/null; done
+    wait 2>/dev/null
+    for n in 3 4; do umount "$dir/node.$n" 2>/dev/null; done
+    (exit $status)
+    cleanup
+}
+small_disk 4 64m || skip "full disks: no tmpfs can be mounted here (it takes root)"
+trap unmount_all EXIT
+small_disk 3 128m
+
+# fill N: another program takes the last byte of that member's disk, in a file that raftd tolerates.
+fill() {
+    cat /dev/zero >>"$dir/node.$1/lost+found" 2>/dev/null
+}
+empty() {
+    rm "$dir/node.$1/lost+found"
+}
+
+# put_each N: sets each key on stdin to 256 KiB until one is refused; prints how many were taken.
+put_each() {
+    awk -v url="http://localhost:$(port "$1")/db/" -v file="$dir/value" '{
+        if (NR > 1) print "next"
+        printf "url = \"%s%s\"\nupload-file = \"%s\"\nsilent\nfail\nmax-time = 300\n", url, $0, file
+        printf "output = /dev/null\nwrite-out = \"%%{http_code}\\n\"\n"
+    }' | curl --fail-early -K - | grep -c '^20'
+}
+# overwrite N COUNT
+overwrite() {
+    yes same | head -n "$2" | put_each "$1"
+}
+# load N COUNT: so many keys of 100 bytes with the prefix many/.
+load() {
+    seq -f "{\"key\":\"many/%06g\",\"value\":\"$(printf '%0100d' 0)\"}" "$2" >"$dir/many"
+    answers POST "$1" /db/ 200 -H 'Content-Type: application/x-ndjson' --data-binary "@$dir/many"
+}
+
+history_of() {
+    number_of "$1" bytes
+}
+has_no_history() {
+    [ "$(history_of "$1")" = 0 ]
+}
+# has_logged N TEXT
+has_logged() {
+    grep -q "$2" "$dir/node.$1.log"
+}
+has_not_logged() {
+    ! has_logged "$@"
+}
+agrees_with_leader() {
+    local hash='"map_hash":"[0-9a-f]+"' leaders
+    look 1 /status && [[ $body =~ $hash ]] && leaders=${BASH_REMATCH[0]}
+    look "$1" /status && [[ $body == *"${leaders:-none}"* ]]
+}
+has_free_mib() {
+    [ "$(df -m --output=avail "$dir/node.$1" | tail -n 1)" -ge "$2" ]
+}
+
+noise 262144 >"$dir/value"
+
+# ---- a member alone, whose -history-size is more than its disk ----
+
+start 4 -log-max-size 2M
+eventually "a member on a small disk is ready" 10 ready 4
+fresh=$(seq -f "key-%g" 500 | put_each 4)
+check "keys fill the disk ($fresh)" [ $((fresh > 100 && fresh < 500)) = 1 ]
+answers DELETE 4 "/db/?prefix=key-" 200
+deletion=$(number revision)
+eventually "a deletion on a full disk says that it keeps no history" 5 has_logged 4 "a change keeps no history"
+check "the floor has moved to it" [ "$(number_of 4 floor)" -ge "$deletion" ]
+answers POST 4 "/undo?revision=$deletion" 410
+eventually "its pages return to the disk without another write" 10 has_free_mib 4 40
+
+equals "overwrites of twice the disk are all taken" 512 "$(overwrite 4 512)"
+check "they have a history ($(history_of 4))" [ "$(history_of 4)" -gt 4000000 ]
+check "which was shortened" has_logged 4 "the history is shortened for want of space"
+taken=$(seq -f "key-%g" 500 | put_each 4)
+check "about as many keys fit as without it ($taken)" [ "$taken" -ge $((fresh * 9 / 10)) ]
+answers DELETE 4 "/db/?prefix=key-" 200
+eventually "there is space again" 10 has_free_mib 4 40
+
+equals "more overwrites" 100 "$(overwrite 4 100)"
+fill 4
+answers PUT 4 /db/waits 201 -T "$dir/value"
+answers GET 4 /db/same 200
+check "the value is whole" cmp -s "$dir/value" "$dir/body"
+empty 4
+stop 4
+check "the directory is intact" "$raftd" verify "$dir/node.4"
+
+# ---- a follower with less disk than its leader ----
+
+start 1 -log-max-size 16M
+eventually "member 1 is ready" 10 ready 1
+for n in 2 3; do
+    start $n -join "localhost:$(port 1)" -log-max-size 2M
+    eventually "member $n is ready" 10 ready $n
+done
+eventually "all have a vote" 10 has_voters "$(port 1)" 3
+look 3 /status
+[[ $body =~ \"name\":\"([^\"]+)\" ]] && small=${BASH_REMATCH[1]}
+
+equals "overwrites of more than the follower's disk are all taken" 600 "$(overwrite 1 600)"
+eventually "the follower has them" 20 agrees_with_leader 3
+check "the leader has named it" has_logged 1 "for want of space: member=$small "
+check "it was never full" has_not_logged 3 "no space\|little space"
+check "no write was without history" has_not_logged 1 "keeps no history"
+
+# An undo reaches the follower when its disk has just filled.
+load 1 50000
+answers DELETE 1 "/db/?prefix=many/" 200
+deletion=$(number revision)
+eventually "the follower has the deletion" 20 agrees_with_leader 3
+kill -STOP "${pids[3]}"
+answers POST 1 "/undo?revision=$deletion" 200
+equals "the undo restores all keys" 50000 "$(number restored)"
+fill 3
+kill -CONT "${pids[3]}"
+eventually "the leader drops the history for the follower" 20 has_no_history 1
+answers GET 3 /livez 200
+empty 3
+eventually "the follower has skipped nothing" 30 agrees_with_leader 3
+equals "it has the keys" 50001 "$(number_of 3 keys)"
+
+# A deletion that only the leader has space to keep.
+equals "keys fill most of the follower's disk" 280 "$(seq -f "key-%g" 280 | put_each 1)"
+eventually "the follower has them" 20 agrees_with_leader 3
+answers DELETE 1 "/db/?prefix=key-" 200
+deletion=$(number revision)
+check "their deletion keeps no history" [ "$(number_of 1 floor)" -ge "$deletion" ]
+eventually "the follower applies it" 20 agrees_with_leader 3
+
+stop 3
+check "its directory is intact" "$raftd" verify "$dir/node.3"
+finish

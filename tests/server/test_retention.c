@@ -1,0 +1,356 @@
+/* test_retention.c -- how far a leader raises the floor of the history, on the real store; and the
+ * reports of space by which it does so. Member 1 leads, and member 2 acknowledges all entries. */
+#include "../suite.h"
+#include "server/state/space.h"
+#include "server_test.h"
+
+#define KIB       UINT64_C(1024)
+#define MIB       (1024 * KIB)
+#define MINUTE_MS UINT64_C(60000)
+#define SIZE      (64 * KIB) /* -history-size */
+#define VALUE     1000u      /* bytes of a usual value */
+#define PLENTY    (1024 * MIB)
+
+static struct test_member m;
+static void *retainer;
+
+static const struct marks *marks(void)
+{
+    return &m.s.store.marks;
+}
+
+static uint64_t read_wall_ms(const void *clock)
+{
+    (void)clock;
+    return 1000 * MINUTE_MS + m.now;
+}
+
+static void settle(void)
+{
+    run_all(&m);
+    deliver_ack(&m, 2, status_of(&m).last);
+    run_all(&m);
+    ck_assert_uint_eq(m.s.store.published, status_of(&m).last);
+}
+
+/* Proposes the command as one that was made so long ago. */
+static raft_index propose(struct command c, uint64_t age_ms)
+{
+    raft_index index = 0;
+
+    c.has_envelope = true;
+    c.envelope.origin.time_ms = read_wall_ms(NULL) - age_ms;
+    index = shared_propose(&m.s, m.now, command_entry(&c), NULL);
+    ck_assert_uint_ne(index, 0);
+    return index;
+}
+
+static raft_index set_aged(const char *key, size_t size, uint64_t age_ms)
+{
+    static const uint8_t value[4 * SIZE];
+    const struct command c = {.op = COMMAND_SET, .key = view_of_text(key), .value = view_of(value, size)};
+    const raft_index index = propose(c, age_ms);
+
+    settle();
+    return index;
+}
+
+static raft_index set(const char *key, size_t size)
+{
+    return set_aged(key, size, 0);
+}
+
+static raft_index propose_delete(const char *key)
+{
+    return propose((struct command){.op = COMMAND_DELETE, .key = view_of_text(key)}, 0);
+}
+
+/* Gives the retainer some time, and returns how many entries it has proposed. */
+static unsigned retain(raft_time ms)
+{
+    const raft_index before = status_of(&m).last;
+
+    for (unsigned looks = 0; looks < 4; looks++) {
+        m.now += ms / 4;
+        deliver_ack(&m, 2, status_of(&m).last);
+        run_task(&m, &retainer_ops, 0, retainer);
+        settle();
+    }
+    return (unsigned)(status_of(&m).last - before);
+}
+
+/* Returns how many entries the retainer has proposed meanwhile. */
+static unsigned overwrite(unsigned count)
+{
+    unsigned floors = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        set("small", VALUE);
+        floors += retain(100);
+    }
+    return floors;
+}
+
+static void report(raft_id from, uint64_t affords, uint64_t growth)
+{
+    retention_reported(&m.s, m.now, from, &(struct space_report){.affords = affords, .growth = growth});
+}
+
+static struct kv_space disk_with(uint64_t room)
+{
+    return (struct kv_space){.for_set = room, .on_disk = room, .beside_data = PLENTY, .used = m.s.store.bytes};
+}
+
+static void note_disk(uint64_t room)
+{
+    const struct kv_space space = disk_with(room);
+
+    retention_note_space(&m.s, &space);
+}
+
+static void begin(uint64_t time_ms, uint64_t size)
+{
+    const struct command format = {.op = COMMAND_FORMAT, .format = FORMAT_HISTORY};
+
+    lead_with_entries(&m, 0);
+    m.s.envelopes.wall_ms = read_wall_ms;
+    retention_init(&m.s, time_ms, size);
+    retainer = task_job_new(&retainer_ops, &(struct task_context){.kv = m.kv, .envelopes = &m.s.envelopes});
+    ck_assert_uint_ne(shared_propose(&m.s, m.now, command_entry(&format), NULL), 0);
+    settle();
+    retain(100);
+    ck_assert(marks_have_history(marks()));
+}
+
+static void end(void)
+{
+    task_job_free(&retainer_ops, retainer);
+    member_destroy(&m);
+}
+
+START_TEST(an_idle_cluster_logs_nothing)
+{
+    begin(MINUTE_MS, SIZE);
+    ck_assert_uint_eq(retain(10 * MINUTE_MS), 0);
+    set("key", VALUE);
+    ck_assert_uint_eq(retain(MINUTE_MS / 2), 0);
+    end();
+}
+END_TEST
+
+START_TEST(what_is_too_old_is_dropped)
+{
+    raft_index old = 0, young = 0;
+
+    begin(10 * MINUTE_MS, SIZE);
+    set_aged("key", VALUE, 30 * MINUTE_MS);
+    old = set_aged("key", VALUE, 20 * MINUTE_MS);
+    young = set_aged("key", VALUE, 5 * MINUTE_MS);
+    ck_assert_uint_eq(retain(MINUTE_MS), 1);
+    ck_assert_uint_ge(marks()->floor, old);
+    ck_assert(marks_can_read(marks(), young - 1));
+    ck_assert_uint_eq(retain(MINUTE_MS), 0);
+    end();
+}
+END_TEST
+
+/* Else the value that it replaced would stay until the next write. */
+START_TEST(the_last_change_is_dropped_too)
+{
+    begin(10 * MINUTE_MS, SIZE);
+    set_aged("secret", VALUE, 30 * MINUTE_MS);
+    set_aged("secret", VALUE, 20 * MINUTE_MS);
+    ck_assert_uint_eq(retain(MINUTE_MS), 1);
+    ck_assert_uint_eq(marks()->kept.bytes, 0);
+    ck_assert_uint_le(marks()->first, marks()->store_revision);
+    ck_assert_uint_eq(retain(MINUTE_MS), 0);
+    end();
+}
+END_TEST
+
+START_TEST(the_history_stays_just_within_its_size_with_few_entries)
+{
+    unsigned floors = 0;
+
+    begin(0, SIZE);
+    ck_assert_uint_eq(overwrite(50), 0);
+    for (unsigned i = 0; i < 100; i++) {
+        floors += overwrite(1);
+        ck_assert_uint_le(marks()->kept.bytes, SIZE);
+    }
+    ck_assert_uint_ge(marks()->kept.bytes, SIZE - SIZE / 16);
+    ck_assert_uint_le(floors, 100 / 3);
+    end();
+}
+END_TEST
+
+START_TEST(a_revision_that_fits_is_not_dropped_in_advance)
+{
+    raft_index large = 0;
+
+    begin(0, SIZE);
+    set("large", SIZE - 2 * VALUE);
+    overwrite(10);
+    large = set("large", 1);
+    ck_assert_uint_eq(retain(100), 1);
+    ck_assert_uint_eq(marks()->first, large);
+    end();
+}
+END_TEST
+
+START_TEST(an_oversize_revision_outlasts_later_writes_but_not_want_of_space)
+{
+    raft_index large = 0;
+
+    begin(0, SIZE);
+    set("large", 2 * SIZE);
+    overwrite(10);
+    large = set_aged("large", 1, 50 * MINUTE_MS);
+    overwrite(150); /* more than twice the size by themselves */
+    ck_assert_uint_eq(marks()->first, large);
+    report(3, 3 * SIZE, PLENTY);
+    ck_assert_uint_ge(retain(100), 1);
+    ck_assert_uint_gt(marks()->first, large);
+    ck_assert_uint_le(marks()->kept.bytes, SIZE);
+    end();
+}
+END_TEST
+
+START_TEST(an_oversize_revision_goes_after_an_hour)
+{
+    raft_index large = 0;
+
+    begin(0, SIZE);
+    set_aged("large", 2 * SIZE, 80 * MINUTE_MS);
+    large = set_aged("large", 1, 61 * MINUTE_MS);
+    ck_assert_uint_eq(retain(100), 1);
+    ck_assert_uint_gt(marks()->first, large);
+    end();
+}
+END_TEST
+
+START_TEST(the_member_with_least_space_decides_until_it_falls_silent)
+{
+    begin(0, SIZE);
+    overwrite(50);
+    report(2, 30 * KIB, PLENTY);
+    report(3, 20 * KIB, PLENTY);
+    ck_assert(retention_frees_space(&m.s, m.now));
+    ck_assert_uint_eq(retain(100), 1);
+    ck_assert_uint_le(marks()->kept.bytes, 20 * KIB);
+    ck_assert_uint_gt(marks()->kept.bytes, 15 * KIB);
+    ck_assert(retention_frees_space(&m.s, m.now)); /* pages are on their way */
+
+    retain(4 * m.s.report_ms);
+    ck_assert(!retention_frees_space(&m.s, m.now));
+    report(2, 30 * KIB, PLENTY);
+    ck_assert_uint_eq(retention_affordable(&m.s), 30 * KIB);
+    end();
+}
+END_TEST
+
+START_TEST(the_history_is_gone_before_a_member_is_full)
+{
+    begin(0, SIZE);
+    m.s.space.largest = MIB;
+    note_disk(10 * MIB);
+    ck_assert_uint_gt(retention_affordable(&m.s), SIZE);
+    note_disk(MIB + MIB / 2); /* with less a full member stays so */
+    ck_assert_uint_eq(retention_affordable(&m.s), 0);
+    ck_assert_uint_eq(retention_room(&m.s), 0);
+    retention_note_space(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
+    ck_assert_uint_eq(retention_affordable(&m.s), KIB);
+    ck_assert_uint_gt(retention_room(&m.s), MIB); /* a deletion in a full store has its history */
+    end();
+}
+END_TEST
+
+/* The follower has space for the history of either deletion, but not of both. */
+START_TEST(entries_in_flight_share_the_growth_of_the_poorest_member)
+{
+    raft_index second = 0;
+
+    begin(0, 0);
+    set("one", SIZE);
+    set("two", SIZE);
+    report(3, PLENTY, SIZE + SIZE / 2);
+    propose_delete("one");
+    second = propose_delete("two");
+    settle();
+    ck_assert_uint_eq(marks()->floor, second);
+    ck_assert_uint_eq(marks()->kept.bytes, 0);
+    ck_assert_uint_gt(m.s.retention.loss_logged_until, m.now);
+
+    /* A watch must be able to begin at the revision of a read. */
+    ck_assert_uint_gt(marks()->first, marks()->store_revision);
+    ck_assert_uint_eq(retain(100), 1);
+    ck_assert_uint_eq(marks()->floor, second);
+    ck_assert_uint_le(marks()->first, marks()->store_revision);
+    end();
+}
+END_TEST
+
+START_TEST(a_write_displaces_the_history_only_if_that_helps)
+{
+    struct kv_space space;
+
+    begin(0, 0);
+    set("large", 4 * SIZE);
+    set("large", 1);
+    space = disk_with(10 * MIB);
+    ck_assert(!space_take_from_history(&m.s, 20 * MIB, &space));
+    space.for_set = MIB; /* -max-db-size is the reason */
+    ck_assert(!space_take_from_history(&m.s, 10 * MIB + SIZE, &space));
+    ck_assert_uint_eq(retain(100), 0);
+
+    space = disk_with(10 * MIB);
+    ck_assert(!space_is_coming(&m.s, m.now, 10 * MIB + SIZE, &space));
+    ck_assert(space_take_from_history(&m.s, 10 * MIB + SIZE, &space));
+    ck_assert(space_is_coming(&m.s, m.now, 10 * MIB + SIZE, &space));
+    ck_assert_uint_eq(retain(100), 1);
+    ck_assert_uint_eq(marks()->kept.bytes, 0);
+    ck_assert_uint_gt(retention_affordable(&m.s), 0); /* once only */
+    end();
+}
+END_TEST
+
+START_TEST(a_member_reports_news_at_once_and_else_now_and_then)
+{
+    struct bytes frame = {.limit = 100};
+    struct space_report told;
+    struct peer *p = NULL;
+
+    begin(0, SIZE);
+    p = peer_slot(&m.s, 2);
+    note_disk(100 * MIB);
+    ck_assert_uint_eq(retention_report_due(&m.s, p), 0);
+    retention_next_report(&m.s, m.now, p, &frame);
+    ck_assert_int_eq(space_report_decode(bytes_view(&frame), &told), 0);
+    ck_assert_uint_eq(told.affords, m.s.retention.own.affords);
+    ck_assert_uint_eq(told.growth, m.s.retention.own.growth);
+    ck_assert_int_eq(space_report_decode(view_of(frame.data, frame.size - 1), &told), ERR_MALFORMED);
+    note_disk(95 * MIB);
+    ck_assert_uint_eq(retention_report_due(&m.s, p), m.now + m.s.report_ms);
+    note_disk(80 * MIB);
+    ck_assert_uint_eq(retention_report_due(&m.s, p), 0);
+    bytes_clear(&frame);
+    end();
+}
+END_TEST
+
+START_TEST(nothing_is_reported_or_proposed_before_the_changeover)
+{
+    lead_with_entries(&m, 3);
+    note_disk(0);
+    ck_assert_uint_eq(retention_report_due(&m.s, peer_find(&m.s, 2)), RAFT_NEVER);
+    ck_assert_uint_eq(retainer_ops.due(&m.s, 0), RAFT_NEVER);
+    member_destroy(&m);
+}
+END_TEST
+
+TEST_MAIN("retention", an_idle_cluster_logs_nothing, what_is_too_old_is_dropped, the_last_change_is_dropped_too,
+          the_history_stays_just_within_its_size_with_few_entries, a_revision_that_fits_is_not_dropped_in_advance,
+          an_oversize_revision_outlasts_later_writes_but_not_want_of_space, an_oversize_revision_goes_after_an_hour,
+          the_member_with_least_space_decides_until_it_falls_silent, the_history_is_gone_before_a_member_is_full,
+          entries_in_flight_share_the_growth_of_the_poorest_member, a_write_displaces_the_history_only_if_that_helps,
+          a_member_reports_news_at_once_and_else_now_and_then, nothing_is_reported_or_proposed_before_the_changeover)
