@@ -48,15 +48,18 @@ uint64_t creations_sort(struct creations *c)
 /* Each later creation needs a revision of its own above this one. */
 raft_index creations_place(const struct creations *c, raft_index created, raft_index last)
 {
-    const raft_index *list = (const void *)c->list.data, *found = NULL;
+    const raft_index *list = (const void *)c->list.data;
     const size_t count = c->list.size / sizeof *list;
-    size_t later = 0;
+    size_t first_later = 0;
 
     CHECK(count <= last);
-    if (count > 0) {
-        found = bsearch(&created, list, count, sizeof *list, compare_revisions);
-        CHECK(found != NULL);
-        later = count - 1 - (size_t)(found - list);
+    for (size_t end = count; first_later < end;) {
+        const size_t middle = (first_later + end) / 2;
+
+        if (list[middle] <= created)
+            first_later = middle + 1;
+        else
+            end = middle;
     }
-    return MIN(created, last - later);
+    return MIN(created, last - (count - first_later));
 }

@@ -21,8 +21,8 @@ void creations_clear(struct creations *c);
 void creations_add(struct creations *c, raft_index created); /* not 0 */
 /* After the last one. Returns how many of them differ. */
 uint64_t creations_sort(struct creations *c);
-/* The revision from 1 to `last` that takes the place of one that was added. `last` is at least the
- * result of creations_sort. If none was added, revisions up to `last` stay as they are. */
+/* The revision up to `last` that takes the place of `created`. `last` is at least the result of
+ * creations_sort. If none was added, revisions up to `last` stay as they are. */
 raft_index creations_place(const struct creations *c, raft_index created, raft_index last);
 
 #endif

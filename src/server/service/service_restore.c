@@ -6,6 +6,9 @@
  * so writes of other clients can come between them. Parts are gathered beside the store. Only the
  * end makes them visible, all at once, and it has no effect if a part was lost with a leader.
  *
+ * From store format 5 on the keys keep their version, and the order of their creation
+ * (creations.h). If the log is too short for that order, empty parts come first.
+ *
  * If the restore breaks off, the gathered parts are useless, and the timer of the leader
  * abandons it (shared.store.restoring). */
 #include <inttypes.h>
@@ -13,9 +16,11 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/logger.h"
+#include "server/service/creations.h"
 #include "server/service/service_private.h"
 #include "store/dump_file.h"
 #include "store/kv_store.h"
@@ -24,9 +29,11 @@
 #include "wire/reader.h"
 
 #define PART_BYTES    (1u << 20) /* bytes of records in one entry, unless one record is larger */
-#define VALUE_MAX     (COMMAND_PART_MAX - COMMAND_PART_OVERHEAD - RECORD_KEY_MAX - RECORD_EXTENSION_SIZE)
+#define VALUE_MAX     (COMMAND_PART_MAX - COMMAND_PART_OVERHEAD_MAX - RECORD_KEY_MAX)
 #define INDEX_BYTES   20u /* beside a key, in the index of leases */
 #define BUSY_PAUSE_MS 5
+#define FILLERS_MAX   2048u                      /* empty parts that are proposed together */
+#define FILE_REVISION (ENTRY_POSITION_LIMIT / 2) /* of each record in the file: above any creation */
 
 struct upload {
     struct node *node;
@@ -35,7 +42,14 @@ struct upload {
     unsigned format;  /* of the store, that the records need */
     uint64_t indexed; /* bytes that the index of leases and times to live takes */
     uint64_t leased;  /* keys that have a lease */
+    uint64_t leases;
+
+    bool keeps_creations;       /* the store has format 5 */
+    struct creations creations; /* empty if all of them are in this cluster's past */
+    raft_index created_by;      /* the restored keys count as created up to this entry */
+
     raft_index begin; /* the entry that began the restore */
+    raft_index last;  /* its last entry that is applied */
     uint64_t count;   /* records proposed before the current part */
     struct bytes part;
 };
@@ -72,25 +86,36 @@ static bool next_record(struct reader *in, struct record *out)
     return true;
 }
 
-/* Writes the file. Of the attributes, a restore keeps only lease and time to live. */
+static void count_record(struct upload *u, const struct record *r)
+{
+    u->format = MAX(u->format, service_format_of_pair(r));
+    if (r->is_lease)
+        u->leases++;
+    else if (r->lease != 0 || r->ttl_ms != 0)
+        u->indexed += r->key.size + INDEX_BYTES;
+    if (r->lease != 0)
+        u->leased++;
+}
+
+/* Writes the file. r->stamp has the index that this member has applied. */
 static bool receive(struct upload *u, struct reader *in, struct service_result *r)
 {
-    static const struct dump_header header = {.position = {1, 1}, .marks.store_revision = 1};
-    struct dump_encoder e = dump_encode_header(&header, &u->part);
+    struct dump_header header = {.position = {FILE_REVISION, 1}};
+    struct dump_encoder e;
     struct record record;
     int err = dump_file_create_nameless(u->file);
 
+    marks_restart(&header.marks, FILE_REVISION, 0);
+    e = dump_encode_header(&header, &u->part);
     if (err == 0 && reader_begin_backup(in) && in->header.restoring != 0)
         reader_fail(in, ERR_FORMAT, DUMP_NO_BACKUP);
     while (err == 0 && next_record(in, &record)) {
-        if (record.lease != 0 || record.ttl_ms != 0 || record.is_lease)
-            u->indexed += (record.is_lease ? OLD_LEASE_KEY_SIZE : record.key.size) + INDEX_BYTES;
-        if (record.lease != 0)
-            u->leased++;
-        u->format = MAX(u->format, service_format_of_pair(&record));
-        record.revision = 1;
-        record.created = 1;
-        record.version = 1;
+        count_record(u, &record);
+        record.revision = FILE_REVISION;
+        record.created = MIN(record.created, FILE_REVISION);
+        record.version = MIN(record.version, RECORD_VERSION_MAX);
+        if (!record.is_lease && in->header.position.index > r->stamp.index)
+            creations_add(&u->creations, record.created);
         dump_encode_record(&e, &record);
         if (u->part.size >= DUMP_FILE_PIECE) {
             uint64_t began = clock_now_ms();
@@ -112,14 +137,25 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     return err == 0;
 }
 
+/* About how many bytes the records take in the store, with their pages filled. */
+static uint64_t bytes_in_store(const struct upload *u)
+{
+    const uint64_t bytes = dump_file_size(u->file) + u->indexed;
+
+    if (u->keeps_creations)
+        return bytes;
+    return bytes + u->leases * (2 * OLD_LEASE_KEY_SIZE + INDEX_BYTES);
+}
+
 /* Whether the store has the format and the space for the file. */
 static bool store_takes(struct upload *u, const struct dump_header *h, struct service_result *r)
 {
-    service_stamp(u->node, &r->stamp);
     r->needed_format = MAX(u->format, h->marks.store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST);
     r->code = service_await_format(u->node, r->needed_format);
+    service_stamp(u->node, &r->stamp);
+    u->keeps_creations = r->stamp.format >= FORMAT_HISTORY;
     /* All records must fit beside the present store, in pages that they do not fill. */
-    if (r->code == SERVICE_OK && !service_await_room(u->node, (dump_file_size(u->file) + u->indexed) * 3 / 2))
+    if (r->code == SERVICE_OK && !service_await_room(u->node, bytes_in_store(u) * 3 / 2))
         r->code = SERVICE_NO_SPACE;
     return r->code == SERVICE_OK;
 }
@@ -142,24 +178,32 @@ static enum service_code propose_and_await(struct node *n, struct entry *e, stru
     return service_await_entry(n, q, until);
 }
 
-/* Writes a command of the restore, with the current part. */
-static bool put_entry(struct upload *u, enum command_op op, struct service_result *r)
+/* A command of the restore, with the current part. */
+static struct entry *make_entry(const struct upload *u, enum command_op op)
 {
     const struct command c = {.op = op,
                               .envelope.origin = u->origin,
                               .restore_begin = u->begin,
                               .records = u->count,
                               .value = bytes_view(&u->part)};
+
+    return envelopes_entry(&u->node->shared.envelopes, &c);
+}
+
+/* Writes such a command. */
+static bool put_entry(struct upload *u, enum command_op op, struct service_result *r)
+{
     const bool ends = op == COMMAND_RESTORE_END;
     struct request q = {0};
 
-    r->code = propose_and_await(u->node, envelopes_entry(&u->node->shared.envelopes, &c), &q, &r->stamp);
+    r->code = propose_and_await(u->node, make_entry(u, op), &q, &r->stamp);
     if (r->code == SERVICE_UNKNOWN && !ends)
         r->code = SERVICE_NO_QUORUM; /* without the end the store stays as it is in any case */
     if (r->code != SERVICE_OK)
         return false;
     if (op == COMMAND_RESTORE_BEGIN)
         u->begin = q.index;
+    u->last = q.index;
     if (ends)
         r->stamp.index = q.index;
     if (q.result.outcome != (ends ? COMMAND_RESTORED : COMMAND_STAGED)) {
@@ -179,13 +223,65 @@ static bool put_part(struct upload *u, uint64_t count, struct service_result *r)
     return true;
 }
 
-/* A part has no place for the revision at which a key was created, so the store gives each key that
- * of its part. The locks and elections of etcd's clients go by that revision, and have leases. */
+/* Proposes up to `count` empty parts, for which nobody waits. */
+static void propose_fillers(struct upload *u, unsigned count)
+{
+    struct entry *fillers[FILLERS_MAX];
+    struct shared *s = NULL;
+    unsigned proposed = 0;
+
+    CHECK(count <= FILLERS_MAX);
+    CHECK(u->part.size == 0);
+    for (unsigned i = 0; i < count; i++)
+        fillers[i] = make_entry(u, COMMAND_RESTORE_PART);
+    s = node_lock(u->node);
+    if (service_leads(s) == SERVICE_OK) {
+        const raft_time now = clock_now_ms();
+
+        while (proposed < count && shared_propose(s, now, fillers[proposed], NULL) != 0)
+            proposed++;
+    }
+    node_unlock(u->node, &s);
+    for (unsigned i = proposed; i < count; i++)
+        entry_unref(fillers[i]);
+}
+
+/* Makes the log so long that each creation can have a revision of its own before the first key is
+ * staged. Each round ends with a part that is awaited, and so notices any failure. */
+static bool make_room_for_creations(struct upload *u, struct service_result *r)
+{
+    const uint64_t needed = creations_sort(&u->creations);
+
+    while (u->last < needed) {
+        propose_fillers(u, (unsigned)MIN(needed - u->last - 1, FILLERS_MAX));
+        if (!put_entry(u, COMMAND_RESTORE_PART, r))
+            return false;
+    }
+    u->created_by = u->last;
+    return true;
+}
+
+static void append_to_part(struct upload *u, struct record record)
+{
+    if (!u->keeps_creations) {
+        command_part_append(&u->part, &record);
+        return;
+    }
+    if (record.is_lease)
+        record.created = 0; /* no client sees it */
+    else
+        record.created = creations_place(&u->creations, record.created, u->created_by);
+    command_part_append_whole(&u->part, &record);
+}
+
+/* Before store format 5 each key counts as created by its part. The locks and elections of etcd's
+ * clients go by that revision, and have leases. */
 static void log_restored(const struct upload *u, raft_index index)
 {
-    log_info("the store was replaced by a backup: index=%" PRIu64 " keys=%" PRIu64, index, u->count);
-    if (u->leased > 0)
-        log_warn("restored keys with leases have a new create_revision, so a lock or election of etcd's clients may "
+    log_info("the store was replaced by a backup: index=%" PRIu64 " keys=%" PRIu64, index, u->count - u->leases);
+    if (u->leased > 0 && !u->keeps_creations)
+        log_warn("the upgrade of the cluster is not complete, so restored keys with leases have a new create_revision, "
+                 "and a lock or election of etcd's clients may "
                  "have two holders; restart those programs (raftd-etcd(7), Restores): keys=%" PRIu64,
                  u->leased);
 }
@@ -197,10 +293,12 @@ static void put_all(struct upload *u, struct service_result *r)
     bool good = dump_read_header(in) && put_entry(u, COMMAND_RESTORE_BEGIN, r);
     struct record record;
 
+    if (good && u->keeps_creations)
+        good = make_room_for_creations(u, r);
     while (good && next_record(in, &record)) {
-        if (u->part.size + COMMAND_PART_OVERHEAD + record.key.size + record.value.size > PART_BYTES)
+        if (u->part.size + COMMAND_PART_OVERHEAD_MAX + record.key.size + record.value.size > PART_BYTES)
             good = put_part(u, in->count - 1, r);
-        command_part_append(&u->part, &record);
+        append_to_part(u, record);
     }
     if (in->err != 0) {
         service_backup_file_failed(r, in->err);
@@ -224,8 +322,10 @@ void service_upload(struct node *n, struct origin origin, struct reader *backup,
         if (!service_try_again(n, r->code, until))
             return;
     u.file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
+    creations_init(&u.creations);
     if (receive(&u, backup, r) && store_takes(&u, &backup->header, r))
         put_all(&u, r);
+    creations_clear(&u.creations);
     bytes_clear(&u.part);
     dump_file_free(u.file);
     s = node_lock(n);

@@ -80,9 +80,47 @@ for form in octet-stream x-ndjson; do
     equals "the candidates of an election keep their order and their leases" "$before" "$(candidates 2)"
     stop 2
 done
+# A restore changes only the revision of the last change.
+without_mod_revision() { sed 's/"mod_revision":"[0-9]*",//g'; }
 put_backup 4 "$dir/leased"
 equals "PUT /backup takes it" 200 "$status"
-eventually "and warns that the order is lost" 5 grep -q 'new create_revision.*keys=3$' "$dir/node.4.log"
+matches "and does not count its leases as keys" '"keys":3,' "$body"
+equals "the candidates keep creation, version and lease" "$(without_mod_revision <<<"$before")" \
+    "$(candidates 4 | without_mod_revision)"
+equals "the leader has no warning" 0 "$(grep -c create_revision "$dir/node.4.log" || true)"
+
+# ---- a backup with more revisions than the cluster has had ----
+
+# by_creation N: the keys in the order of their creation; those of one revision are on one line.
+by_creation() {
+    http POST "$1" /v3/kv/range -d '{"key":"AA==","range_end":"AA==","keys_only":true}'
+    python3 -c 'if True:
+        import base64, itertools, json, sys
+        kvs = sorted((int(kv["create_revision"]), base64.b64decode(kv["key"]).decode(), kv["version"])
+                     for kv in json.load(sys.stdin)["kvs"])
+        for _, same in itertools.groupby(kvs, lambda kv: kv[0]):
+            print(*("%s:%s" % kv[1:] for kv in same))' <"$dir/body"
+}
+
+# Two keys for each of 5000 revisions; the later a key sorts, the earlier it was created.
+awk 'BEGIN {
+    print "{\"raftd_backup\":1,\"index\":900000000}"
+    for (i = 0; i < 10000; i++)
+        printf "{\"key\":\"k%04d\",\"etag\":900000000,\"created\":%d,\"version\":%d,\"value\":\"\"}\n",
+            i, 800000000 - int(i / 2) * 1000, 100000 + i
+    print "{\"count\":10000}"
+}' >"$dir/ahead"
+put_backup 4 "$dir/ahead"
+equals "a backup from far ahead is restored" 200 "$status"
+answers PUT 4 /db/a-later-key 201 -d 1
+answers PUT 4 /db/k9999 204 -d 1
+by_creation 4 >"$dir/order"
+awk 'BEGIN {
+    for (i = 9998; i >= 0; i -= 2)
+        printf "k%04d:%d k%04d:%d\n", i, 100000 + i, i + 1, 100001 + i + (i == 9998)
+    print "a-later-key:1"
+}' >"$dir/expected"
+check "its keys keep their order and versions, and come before a later key" cmp "$dir/expected" "$dir/order"
 stop 4
 
 # ---- as root ----
