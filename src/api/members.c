@@ -66,7 +66,7 @@ void api_members_add(struct exchange *x)
         return;
     /* A server that joins sends its profile and its protocol; an operator need not send either. */
     if (json_object_get(object, "profile") == NULL)
-        reconfig.format = 0;
+        reconfig.protocol = 0;
     added = service_json_reconfig(x->api->node, &reconfig, &x->scratch->result);
     answer(x, x->scratch->result.created && !reconfig.dry_run ? 201 : 200, added);
 }

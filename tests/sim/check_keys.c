@@ -2,6 +2,7 @@
  * the changeover. */
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "sim.h"
 

@@ -339,9 +339,9 @@ struct service_reconfig {
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* of a new member: name or id of the member that it replaces; "": none */
     char replaces[SERVICE_NAME_MAX];
-    unsigned format; /* the highest store format that a server which joins takes; 0: not known */
-    bool dry_run;    /* do nothing; outlook and text say what would happen */
-    bool force;      /* even if the reachable voters are no quorum afterwards */
+    uint64_t protocol; /* the newest version of a server that joins; 0: not known */
+    bool dry_run;      /* do nothing; outlook and text say what would happen */
+    bool force;        /* even if the reachable voters are no quorum afterwards */
 };
 /* All reconfigurations are idempotent: one that is in force already is OK, and so is the removal of
  * a member that was removed recently. CONFLICT: among others, the active voters would be no quorum

@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/address.h"
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
-#include "server/state/changeover.h"
 #include "wire/frame.h"
 #include "wire/members.h"
 
@@ -78,6 +78,7 @@ bool service_json_update(const json_t *object, struct service_reconfig *out, str
 
 bool service_json_addition(const json_t *object, struct service_reconfig *out, struct why *why)
 {
+    const json_int_t protocol = json_integer_value(json_object_get(object, "protocol"));
     char profile[16] = "";
 
     if (!take_id(object, "id", &out->id, why) || !take_text(object, "name", out->name, sizeof out->name, why) ||
@@ -86,7 +87,7 @@ bool service_json_addition(const json_t *object, struct service_reconfig *out, s
         return false;
     out->profile = profile[0] != '\0' ? profile_of_name(profile) : PROFILE_RAFTD;
     if (out->id != 0)
-        out->format = changeover_format_of_protocol((uint64_t)json_integer_value(json_object_get(object, "protocol")));
+        out->protocol = (uint64_t)MAX(protocol, PROTOCOL_VERSION_MIN); /* release 0.1.0 names none */
     out->waits = json_is_true(json_object_get(object, "waits"));
     if (out->profile == PROFILES)
         return refuse("profile", "the name of a profile", why);

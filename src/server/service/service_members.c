@@ -104,9 +104,9 @@ static enum service_code await_configuration(struct attempt *a)
 /* Refuses a server that could not read the cluster's entries. */
 static enum service_code check_format(const struct shared *s, struct reconfig *c)
 {
-    const unsigned taken = c->asked->format, present = s->changeover.format;
+    const unsigned taken = changeover_format_of_protocol(c->asked->protocol), present = s->changeover.format;
 
-    if (taken == 0 || taken >= KV_STORE_FORMAT)
+    if (c->asked->protocol == 0 || taken >= KV_STORE_FORMAT)
         return SERVICE_OK;
     if (taken < present)
         return reconfig_refuse(
@@ -317,7 +317,7 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
         memcpy(c->name, self.name, sizeof c->name);
         memcpy(c->peer, self.peer, sizeof c->peer);
     }
-    c->format = self.id != 0 ? changeover_format_of_protocol(self.protocol) : 0;
+    c->protocol = self.id != 0 ? MAX(self.protocol, PROTOCOL_VERSION_MIN) : 0;
     code = invite(a, c, to);
     if (code == SERVICE_OK && c->dry_run)
         return foresee_invitation(a, &self, &unknown);
