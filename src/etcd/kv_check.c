@@ -4,7 +4,7 @@
 #include "base/check.h"
 #include "etcd/key_range.h"
 
-_Static_assert(SERVICE_KEY_MAX == 480, "the error of kv_check_sizes names the limit");
+_Static_assert(SERVICE_KEY_MAX == 4096, "the error of kv_check_sizes names the limit");
 
 /* An enum of protobuf can have any number. */
 static bool is_known(int64_t value, int64_t last_known)
@@ -52,7 +52,7 @@ bool kv_check_sizes(struct rpc *r, const struct txn_step *step)
     }
     /* The bounds of a range need not be keys, so they may be longer. */
     if (key_range_is_single(step) && step->key.size > SERVICE_KEY_MAX) {
-        rpc_fail(r, GRPC_INVALID, "raftd takes keys of at most 480 bytes");
+        rpc_fail(r, GRPC_INVALID, "raftd takes keys of at most 4096 bytes");
         return false;
     }
     if (step->value.size > r->api->options.max_value_size) {

@@ -36,7 +36,7 @@
 #define LINK_SIZE     (CHECKSUM_SIZE + ID_SIZE) /* of its value */
 #define HEAD_SEGMENT  (OLD_KEY_MAX + 1u)        /* of a link, besides the table's prefix */
 #define TAIL_SEGMENT  (ROW_MAX - ID_SIZE)
-#define DEPTH_MAX     (1 + (KEY_TABLE_KEY_MAX - HEAD_SEGMENT) / TAIL_SEGMENT)
+#define DEPTH_MAX     (1 + (COMMAND_KEY_MAX - HEAD_SEGMENT) / TAIL_SEGMENT)
 
 static_assert(KEY_TABLE_PREFIX_MAX + HEAD_SEGMENT <= ROW_MAX, "a head must fit into LMDB's key");
 
@@ -523,7 +523,7 @@ static int put_long(struct key_cursor *c, struct view key, size_t size, uint8_t 
     struct view last;
     int err = descend(c, key, MDB_SET, &r);
 
-    CHECK(key.size <= c->table.prefix_size + KEY_TABLE_KEY_MAX);
+    CHECK(key.size <= c->table.prefix_size + COMMAND_KEY_MAX);
     if (err == ERR_NOT_FOUND)
         err = is_link(c, row_key_of(c, key)) ? add_links(c, key) : 0;
     if (err != 0)

@@ -13,7 +13,6 @@
 #include "store/env.h"
 
 #define KEY_TABLE_PREFIX_MAX 8u
-#define KEY_TABLE_KEY_MAX    4096u
 
 struct key_table {
     struct env *env;

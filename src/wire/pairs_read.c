@@ -261,6 +261,8 @@ static bool take_lease_ttl(const struct line *l, struct record *out)
     return take_seconds(l, LEASE_TTL, &out->ttl_ms);
 }
 
+_Static_assert(COMMAND_KEY_MAX == 4096, "the error of take_head names the limit");
+
 /* Makes *out a record with only the key and the time to live. */
 static bool take_head(const struct line *l, struct record *out)
 {
@@ -268,7 +270,7 @@ static bool take_head(const struct line *l, struct record *out)
     if (!has(l, KEY))
         return fail(l, "there is no \"key\" (in small letters): a pair is {\"key\":\"K\",\"value\":\"V\"}");
     if (!decode_key(l, out))
-        return fail(l, "\"key\" is no percent-encoded key of 1 to 480 bytes (a % in it is written %25)");
+        return fail(l, "\"key\" is no percent-encoded key of 1 to 4096 bytes (a % in it is written %25)");
     return take_seconds(l, TTL, &out->ttl_ms);
 }
 

@@ -414,23 +414,23 @@ END_TEST
 START_TEST(the_limits_of_a_key)
 {
     struct world *w = start_world(4, &patient);
-    char path[2048] = "/db/", *p = path + 4;
+    char path[3 * 4096 + 8] = "/db/", *p = path + 4;
     const struct answer *a;
 
-    memset(p, 'k', 480);
-    p[480] = '\0';
+    memset(p, 'k', 4096);
+    p[4096] = '\0';
     ck_assert_int_eq(send_request(w, "PUT", path, NULL, "v")->status, 201);
     ck_assert_str_eq(send_request(w, "GET", path, NULL, NULL)->body, "v");
-    p[480] = 'k';
-    p[481] = '\0';
+    p[4096] = 'k';
+    p[4097] = '\0';
     a = send_request(w, "PUT", path, NULL, "v");
     ck_assert_int_eq(a->status, 414);
-    ck_assert_ptr_nonnull(strstr(a->body, "480"));
+    ck_assert_ptr_nonnull(strstr(a->body, "4096"));
     ck_assert_int_eq(request_status(w, "GET", path), 414);
-    for (unsigned i = 0; i < 480; i++)
+    for (unsigned i = 0; i < 4096; i++)
         memcpy(p + 3 * i, "%FF", 4);
     ck_assert_int_eq(send_request(w, "PUT", path, NULL, "v")->status, 201);
-    memcpy(p + 3 * 480, "%FF", 4);
+    memcpy(p + 3 * 4096, "%FF", 4);
     ck_assert_int_eq(send_request(w, "PUT", path, NULL, "v")->status, 414);
     ck_assert_int_eq(send_request(w, "PUT", "/db/", NULL, "v")->status, 400);
     ck_assert_int_eq(send_request(w, "DELETE", "/db/", NULL, "v")->status, 400);

@@ -15,7 +15,7 @@
 
 static const char *key_of_bytes(size_t size)
 {
-    static char path[2048];
+    static char path[4096 + 8];
 
     memset(path, 'k', sizeof path);
     path[0] = '/';
@@ -35,8 +35,8 @@ START_TEST(raftexample_puts_and_gets)
     ck_assert_answer(send_request(w, "GET", "/none", NULL, NULL), 404, "Failed to GET\n");
     ck_assert_int_eq(request_status(w, "PUT", "/"), 400);
     ck_assert_int_eq(request_status(w, "PUT", "/%zz"), 400);
-    ck_assert_int_eq(request_status(w, "PUT", key_of_bytes(480)), 204);
-    ck_assert_int_eq(request_status(w, "PUT", key_of_bytes(481)), 414);
+    ck_assert_int_eq(request_status(w, "PUT", key_of_bytes(4096)), 204);
+    ck_assert_int_eq(request_status(w, "PUT", key_of_bytes(4097)), 414);
     end_world(w);
 }
 END_TEST

@@ -140,6 +140,37 @@ START_TEST(rights_add_up_over_a_range)
 }
 END_TEST
 
+START_TEST(a_prefix_may_be_as_long_as_a_key)
+{
+    static char file[4300], key[4097];
+    struct bytes reason = {.limit = 400};
+    uint8_t first[USERS_HASH_SIZE];
+    struct user u;
+
+    snprintf(file, sizeof file, "web write:%04096d" W, 2);
+    ck_assert_int_eq(load(view_of_text(file)), 0);
+    memcpy(first, hash, sizeof first);
+    snprintf(file, sizeof file, "web write:%04096d" W, 1);
+    ck_assert_int_eq(load(view_of_text(file)), 0);
+    ck_assert_mem_ne(first, hash, sizeof first);
+    ck_assert(users_find(V("w"), &u));
+    snprintf(key, sizeof key, "%04096d", 1);
+    ck_assert(users_may(&u, RIGHT_WRITE, view_of_text(key)));
+    snprintf(key, sizeof key, "%04096d", 2);
+    ck_assert(!users_may(&u, RIGHT_WRITE, view_of_text(key)));
+
+    users_explain(&u, RIGHT_WRITE, view_of_text(key), &reason);
+    bytes_append_char(&reason, '\0');
+    ck_assert(!reason.overflow);
+    ck_assert_ptr_nonnull(strstr((const char *)reason.data, "000\"..., only \"000"));
+    bytes_clear(&reason);
+
+    snprintf(file, sizeof file, "web write:%04097d" W, 1);
+    ck_assert_int_eq(load(view_of_text(file)), ERR_INVALID);
+    ck_assert_ptr_nonnull(strstr(why.text, "more than 4096 bytes"));
+}
+END_TEST
+
 /* `admitted`: the tokens that get neither 401 nor 403. Token x is unknown, and - is none. */
 static void admits(struct world *w, const char *method, const char *path, const char *body, const char *admitted)
 {
@@ -283,5 +314,5 @@ END_TEST
 
 TEST_MAIN("users", without_a_file_all_is_allowed, an_invalid_file_changes_nothing, the_hash_is_that_of_the_meaning,
           the_hash_is_that_of_release_0_2_0, a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range,
-          routes_of_raftd, routes_of_other_profiles, the_secret_is_for_changes_of_members_alone,
-          a_reload_counts_for_requests_that_wait_for_a_worker)
+          a_prefix_may_be_as_long_as_a_key, routes_of_raftd, routes_of_other_profiles,
+          the_secret_is_for_changes_of_members_alone, a_reload_counts_for_requests_that_wait_for_a_worker)

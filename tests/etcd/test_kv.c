@@ -79,11 +79,11 @@ END_TEST
 START_TEST(keys_and_values_have_limits)
 {
     start_member();
-    put(letters(480), "1");
-    post("kv/put", "{'key':<%s>}", letters(481));
-    expect_error(INVALID_ARGUMENT, "raftd takes keys of at most 480 bytes");
-    post("kv/range", "{'key':<%s>}", letters(481));
-    expect_error(INVALID_ARGUMENT, "raftd takes keys of at most 480 bytes");
+    put(letters(4096), "1");
+    post("kv/put", "{'key':<%s>}", letters(4097));
+    expect_error(INVALID_ARGUMENT, "raftd takes keys of at most 4096 bytes");
+    post("kv/range", "{'key':<%s>}", letters(4097));
+    expect_error(INVALID_ARGUMENT, "raftd takes keys of at most 4096 bytes");
 
     put("a", letters(VALUE_MAX));
     post("kv/put", "{'key':<a>, 'value':<%s>}", letters(VALUE_MAX + 1));
@@ -113,10 +113,10 @@ END_TEST
 START_TEST(the_bounds_of_a_range_may_be_longer_than_any_key)
 {
     start_member();
-    put(letters(480), "");
-    post("kv/range", "{'key':<a>, 'range_end':<%s>, 'count_only':true}", letters(600));
+    put(letters(4096), "");
+    post("kv/range", "{'key':<a>, 'range_end':<%s>, 'count_only':true}", letters(5000));
     expect("{'count':1}");
-    post("kv/range", "{'key':<%s>, 'range_end':<z>, 'count_only':true}", letters(600));
+    post("kv/range", "{'key':<%s>, 'range_end':<z>, 'count_only':true}", letters(5000));
     expect("{}");
     stop_member();
 }

@@ -12,7 +12,7 @@
 #define HEAD      (OLD_KEY_MAX + 1u) /* the sizes of the segments */
 #define TAIL      503u
 #define MODEL_MAX 600u
-#define KEY_ROOM  (KEY_TABLE_PREFIX_MAX + KEY_TABLE_KEY_MAX + 2 * TAIL)
+#define KEY_ROOM  (KEY_TABLE_PREFIX_MAX + COMMAND_KEY_MAX + 2 * TAIL)
 
 enum { HEADS, TAILS };
 
@@ -208,7 +208,7 @@ static void write_something(uint32_t value)
     unsigned at = 0;
     bool exists = false;
 
-    choose_key(&item, table.prefix_size + KEY_TABLE_KEY_MAX);
+    choose_key(&item, table.prefix_size + COMMAND_KEY_MAX);
     item.value = value;
     at = place_of(key_of(&item));
     exists = at < model_count && view_equal(key_of(model[at]), key_of(&item));
@@ -317,11 +317,11 @@ END_TEST
 START_TEST(clearing_removes_all_rows)
 {
     put(numbered(10, 1), 1);
-    put(numbered(KEY_TABLE_KEY_MAX, 2), 2);
+    put(numbered(COMMAND_KEY_MAX, 2), 2);
     ck_assert_int_eq(key_table_clear(&table), 0);
     ck_assert_uint_eq(rows(HEADS) + rows(TAILS), 0);
     ck_assert_uint_eq(keys(), 0);
-    put(numbered(KEY_TABLE_KEY_MAX, 3), 3);
+    put(numbered(COMMAND_KEY_MAX, 3), 3);
     ck_assert_uint_eq(keys(), 1);
 }
 END_TEST

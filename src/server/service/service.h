@@ -20,7 +20,7 @@
 #include "wire/entry.h"
 
 #define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
-#define SERVICE_KEY_MAX     480
+#define SERVICE_KEY_MAX     4096
 #define SERVICE_NAME_MAX    64
 #define SERVICE_INDEX_LEAP  UINT64_C(1000000000000) /* of raftd restore and recover */
 #define SERVICE_MEMBERS_MAX 16

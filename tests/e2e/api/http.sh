@@ -84,7 +84,7 @@ key_is_exact() {
     [ "$body" = "value of $1" ]
 }
 for path in '/db/a//b' '/db/../b' '/db/./c' '/db/a%2Fb%2fc' '/db/%00' '/db/%FF%fe' '/db/trailing/' '/db/dot.' '/db/a%25b' \
-    '/db/a+b' '/db/a%5Cb' '/db/%E2%82%AC' '/db//' '/db/%20' '/db/a;b' '/db/a:b@c' "/db/$(printf 'k%.0s' $(seq 480))"; do
+    '/db/a+b' '/db/a%5Cb' '/db/%E2%82%AC' '/db//' '/db/%20' '/db/a;b' '/db/a:b@c' "/db/$(printf 'k%.0s' $(seq 4096))"; do
     check "the key of ${path:0:40} is kept as it is" key_is_exact "$path"
 done
 answers GET 1 '/db/a/b' 404
@@ -95,8 +95,8 @@ http GET 1 '/db/a/b/c'
 equals "%2F is a slash in a key" "value of /db/a%2Fb%2fc" "$body"
 answers PUT 1 '/db/%zz' 400 -d x
 answers PUT 1 '/db/%4' 400 -d x
-answers PUT 1 "/db/$(printf 'k%.0s' $(seq 481))" 414 -d x
-matches "414 names the limit" 480 "$body"
+answers PUT 1 "/db/$(printf 'k%.0s' $(seq 4097))" 414 -d x
+matches "414 names the limit" 4096 "$body"
 answers PUT 1 /db/ 400 -d x
 
 # ---- limits ----

@@ -154,8 +154,8 @@ def large_requests_and_answers_pass_a_follower(client):
     c, p = client(follower()), fresh()
     values = [random.randbytes(MIB) for _ in range(6)]
     for i, value in enumerate(values):
-        c.set((p + b"%d" % i).ljust(480, b"k"), value)
-    fails(3, "raftd takes keys of at most 480 bytes", c.set, p.ljust(481, b"k"))
+        c.set((p + b"%d" % i).ljust(4096, b"k"), value)
+    fails(3, "raftd takes keys of at most 4096 bytes", c.set, p.ljust(4097, b"k"))
     fails(3, "request is too large", c.set, p, bytes(MIB + 1))
     fails(3, "request is too large", c.txn, success=puts(p + b"a", p + b"b", value=bytes(800_000)))
     same([kv.value for kv in c.range(**below(p)).kvs], values)

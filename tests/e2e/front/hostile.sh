@@ -107,14 +107,14 @@ raw "no path at all" '204 open' "OPTIONS * HTTP/1.1\r\nHost: x\r\n\r\n"
 answers GET "$lead" /db/smuggled 404
 
 keys=(.. %00 a%2Fb a//b a/./b %FF k. a%5Cb)
-for key in "${keys[@]}" "$(head -c 480 /dev/zero | tr '\0' k)"; do
+for key in "${keys[@]}" "$(head -c 4096 /dev/zero | tr '\0' k)"; do
     answers PUT "$lead" "/db/$key" 201 --data-binary "is ${key:0:9}"
 done
 for key in "${keys[@]}"; do
     http GET "$lead" "/db/$key"
     equals "key $key has its value" "is $key" "$body"
 done
-answers PUT "$lead" "/db/$(head -c 481 /dev/zero | tr '\0' k)" 414 -d v
+answers PUT "$lead" "/db/$(head -c 4097 /dev/zero | tr '\0' k)" 414 -d v
 answers PUT "$lead" /db/%zz 400 -d v
 still_leads "odd requests and keys"
 
