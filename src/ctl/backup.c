@@ -116,6 +116,7 @@ int run_backup(struct ctl *ctl)
     r.http.limit_ms = MAX(client->options.timeout_ms, SILENCE_LEAST_MS);
     http_set_path(&r.http, "/backup?stale=%d", ctl->args.stale);
     enum outcome outcome = client_ask(client, &r);
+    http_request_clear(&r.http);
     if (outcome != OUTCOME_DONE) {
         unlink(draft.path);
         client_exit(client, outcome);

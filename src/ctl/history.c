@@ -87,6 +87,7 @@ static bool print_page(struct history *h, struct client *client, uint64_t rows)
 
     set_path(h, rows, &r.http);
     client_ask_or_exit(client, &r);
+    http_request_clear(&r.http);
 
     json_auto_t *lines = fields_parse_lines(&client->body);
     if (lines == NULL)
@@ -130,5 +131,6 @@ int run_history(struct ctl *ctl)
         printf("{\"next\":\"%s\"}\n", h.before);
     else if (has_more)
         warnx("there are more: add -before %s, or a greater -limit", h.before);
+    operand_clear(&h.subject);
     return EXIT_DONE;
 }

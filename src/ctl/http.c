@@ -6,13 +6,13 @@
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "ctl/fields.h"
-
-#define URL_MAX (ADDRESS_MAX + HTTP_PATH_MAX + sizeof "https://")
 
 /* A request while libcurl works on it. */
 struct transfer {
@@ -23,23 +23,44 @@ struct transfer {
     char error[CURL_ERROR_SIZE];
 };
 
+__attribute__((format(printf, 2, 0))) static void add_to_path(struct http_request *r, const char *format, va_list args)
+{
+    const size_t length = r->own_path != NULL ? strlen(r->own_path) : 0;
+    char *more = NULL;
+    const int added = vasprintf(&more, format, args);
+
+    CHECK(added >= 0);
+    r->own_path = xrealloc(r->own_path, length + (size_t)added + 1);
+    memcpy(r->own_path + length, more, (size_t)added + 1);
+    r->path = r->own_path;
+    free(more);
+}
+
 void http_set_path(struct http_request *r, const char *format, ...)
 {
     va_list args;
 
+    CHECK(r->path == NULL);
     va_start(args, format);
-    vsnprintf(r->path, sizeof r->path, format, args);
+    add_to_path(r, format, args);
     va_end(args);
 }
 
 void http_add_to_path(struct http_request *r, const char *format, ...)
 {
-    const size_t length = strlen(r->path);
     va_list args;
 
+    CHECK(r->own_path != NULL);
     va_start(args, format);
-    vsnprintf(r->path + length, sizeof r->path - length, format, args);
+    add_to_path(r, format, args);
     va_end(args);
+}
+
+void http_request_clear(struct http_request *r)
+{
+    free(r->own_path);
+    r->own_path = NULL;
+    r->path = NULL;
 }
 
 void http_set_if_match(struct http_request *r, uint64_t etag)
@@ -188,10 +209,12 @@ static enum contact contact_after(CURLcode failure)
 
 static void set_server(CURL *curl, const struct http_server *server, const char *path)
 {
-    char url[URL_MAX];
+    struct bytes url = {.limit = BYTES_NO_LIMIT};
 
-    snprintf(url, sizeof url, "%s://%s%s", server->tls ? "https" : "http", server->address, path);
-    curl_easy_setopt(curl, CURLOPT_URL, url);
+    bytes_printf(&url, "%s://%s%s", server->tls ? "https" : "http", server->address, path);
+    bytes_append_char(&url, '\0');
+    curl_easy_setopt(curl, CURLOPT_URL, (const char *)url.data); /* libcurl copies it */
+    bytes_clear(&url);
     curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); /* "." and ".." are keys */
     curl_easy_setopt(curl, CURLOPT_PROXY, "");      /* whatever the environment says */
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);

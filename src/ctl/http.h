@@ -11,8 +11,6 @@
 #include "base/err.h"
 #include "wire/command.h"
 
-/* Two keys of which every byte is percent-encoded, and the rest of a query. */
-#define HTTP_PATH_MAX   (2 * 3 * COMMAND_KEY_MAX + 200)
 #define HTTP_HEADER_MAX 64
 #define HTTP_CODE_MAX   32
 
@@ -43,7 +41,8 @@ struct http_server {
 
 struct http_request {
     const char *method;              /* NULL: GET */
-    char path[HTTP_PATH_MAX];        /* with the query */
+    const char *path;                /* with the query: a constant, or ... */
+    char *own_path;                  /* ... this, which http_set_path has made */
     char condition[HTTP_HEADER_MAX]; /* a line If-Match or If-None-Match, or "" */
     struct view body;
     bool wants_text;   /* in the place of JSON; an error then comes without its code */
@@ -79,9 +78,11 @@ struct http_answer {
     bool leader_speaks_tls;
 };
 
+/* After these two the request needs http_request_clear. */
 void http_set_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_add_to_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* The condition that the key has this ETag, or that it has not. */
+void http_request_clear(struct http_request *r);
 void http_set_if_match(struct http_request *r, uint64_t etag);
 void http_set_if_none_match(struct http_request *r, uint64_t etag);
 void http_set_if_absent(struct http_request *r);

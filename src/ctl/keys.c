@@ -40,22 +40,28 @@ static void print_pair(const struct operand *key, const struct client *client)
     bytes_clear(&line);
 }
 
+static void print_value(const struct client *client)
+{
+    output_write(&client->body);
+    if (isatty(STDOUT_FILENO))
+        putchar('\n');
+}
+
 int run_get(struct ctl *ctl)
 {
-    const struct operand key = operand_parse(ctl->args.operands[0]);
+    struct operand key = operand_parse(ctl->args.operands[0]);
     struct request get = {.needs_history = asks_for_past(&ctl->args)};
 
     http_set_path(&get.http, "/db/%s?stale=%d", key.encoded, ctl->args.stale);
     if (get.needs_history)
         http_add_to_path(&get.http, "&at=%s", ctl->args.at.text);
     client_ask_or_exit(&ctl->client, &get);
-    if (ctl->args.json) {
+    http_request_clear(&get.http);
+    if (ctl->args.json)
         print_pair(&key, &ctl->client);
-        return EXIT_DONE;
-    }
-    output_write(&ctl->client.body);
-    if (isatty(STDOUT_FILENO))
-        putchar('\n');
+    else
+        print_value(&ctl->client);
+    operand_clear(&key);
     return EXIT_DONE;
 }
 
@@ -83,6 +89,7 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
         http_set_path(&list.http, "/db/?prefix=%s&stale=%d&at=%s&limit=%d&after=%s", prefix->encoded, ctl->args.stale,
                       at.text, PAGE_KEYS, after.encoded);
         client_ask_or_exit(&ctl->client, &list);
+        http_request_clear(&list.http);
         snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.answer.at);
 
         json_auto_t *page = fields_parse(&ctl->client.body);
@@ -92,24 +99,33 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
         for (size_t i = 0; i < json_array_size(items); i++)
             print_item(&ctl->args, json_array_get(items, i), count++);
         output_flush();
+        operand_clear(&after);
         after = operand_parse(field_has_text(page, "next") ? field_text(page, "next") : "");
     } while (after.decoded_size > 0);
+    operand_clear(&after);
     if (ctl->args.json)
         printf("%s]}\n", count == 0 ? JSON_LIST_BEGIN : "");
 }
 
-int run_ls(struct ctl *ctl)
+static void list_present(struct ctl *ctl, const struct operand *prefix)
 {
-    const struct operand prefix = operand_parse(ctl->args.operand_count > 0 ? ctl->args.operands[0] : "");
     struct request list = {.http.wants_text = !ctl->args.json};
 
-    if (asks_for_past(&ctl->args)) {
-        list_past(ctl, &prefix);
-        return EXIT_DONE;
-    }
-    http_set_path(&list.http, "/db/?prefix=%s&stale=%d", prefix.encoded, ctl->args.stale);
+    http_set_path(&list.http, "/db/?prefix=%s&stale=%d", prefix->encoded, ctl->args.stale);
     client_ask_or_exit(&ctl->client, &list);
+    http_request_clear(&list.http);
     output_write(&ctl->client.body);
+}
+
+int run_ls(struct ctl *ctl)
+{
+    struct operand prefix = operand_parse(ctl->args.operand_count > 0 ? ctl->args.operands[0] : "");
+
+    if (asks_for_past(&ctl->args))
+        list_past(ctl, &prefix);
+    else
+        list_present(ctl, &prefix);
+    operand_clear(&prefix);
     return EXIT_DONE;
 }
 
@@ -117,7 +133,7 @@ int run_ls(struct ctl *ctl)
 static void write_key(struct ctl *ctl, const char *method, struct view value)
 {
     const struct arguments *args = &ctl->args;
-    const struct operand key = operand_parse(args->operands[0]);
+    struct operand key = operand_parse(args->operands[0]);
     struct request r = {.http = {.method = method, .body = value}, .at_most_once = true};
 
     if (args->ttl_ms != 0)
@@ -129,6 +145,8 @@ static void write_key(struct ctl *ctl, const char *method, struct view value)
     if (args->if_absent)
         http_set_if_absent(&r.http);
     client_ask_or_exit(&ctl->client, &r);
+    http_request_clear(&r.http);
+    operand_clear(&key);
 }
 
 static void read_input(struct bytes *value)

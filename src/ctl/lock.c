@@ -57,14 +57,24 @@ static uint64_t time_of(const struct lock *lock, enum moment moment)
 
 static void lock_init(struct lock *lock, struct ctl *ctl)
 {
-    const struct operand name = operand_parse(ctl->args.operands[0]);
+    struct operand name = operand_parse(ctl->args.operands[0]);
     uint64_t ttl_ms = ctl->args.ttl_ms != 0 ? ctl->args.ttl_ms : DEFAULT_TTL_MS;
     char host[HOST_NAME_MAX + 1] = "";
 
     *lock = (struct lock){.client = &ctl->client, .tenth_ms = ttl_ms / EXPIRES_AT};
     snprintf(lock->key, sizeof lock->key, KEY_PREFIX "%s", name.encoded);
+    operand_clear(&name);
     gethostname(host, sizeof host);
     snprintf(lock->value, sizeof lock->value, "%s, process %d, %016" PRIx64, host, getpid(), clock_random());
+}
+
+/* Sends the request, and clears it. */
+static enum outcome ask(struct lock *lock, struct request *r)
+{
+    const enum outcome outcome = client_ask(lock->client, r);
+
+    http_request_clear(&r->http);
+    return outcome;
 }
 
 /* ---- taking the lock ---- */
@@ -81,7 +91,7 @@ static void try_to_create(struct lock *lock, uint64_t deadline_ms)
 
     http_set_path(&put.http, "/db/%s?ttl=%" PRIu64 "ms", lock->key, tenths_ms(lock, EXPIRES_AT));
     http_set_if_absent(&put.http);
-    enum outcome outcome = client_ask(lock->client, &put);
+    enum outcome outcome = ask(lock, &put);
     if (outcome == OUTCOME_REFUSED || outcome == OUTCOME_NOT_APPLIED)
         client_exit(lock->client, outcome);
     if (outcome == OUTCOME_UNKNOWN)
@@ -96,7 +106,7 @@ static enum outcome read_after_create(struct lock *lock, uint64_t deadline_ms)
     struct request get = {.http.limit_ms = CLIENT_ANSWER_MS, .deadline_ms = MAX(deadline_ms, least_deadline_ms)};
 
     http_set_path(&get.http, "/db/%s", lock->key);
-    return client_ask(lock->client, &get);
+    return ask(lock, &get);
 }
 
 /* The member answers when the key has changed, or with 304 after a time that is shorter than
@@ -107,7 +117,7 @@ static enum outcome read_after_change(struct lock *lock, uint64_t deadline_ms)
 
     http_set_path(&get.http, "/db/%s?wait=5s", lock->key);
     http_set_if_none_match(&get.http, lock->etag);
-    return client_ask(lock->client, &get);
+    return ask(lock, &get);
 }
 
 static void note_holder(struct why *holder, const struct bytes *value)
@@ -161,7 +171,7 @@ static bool ask_as_holder(struct lock *lock, const char *method, uint64_t deadli
 
     http_set_path(&r.http, "/db/%s", lock->key);
     http_set_if_match(&r.http, lock->etag);
-    return client_ask(lock->client, &r) == OUTCOME_DONE;
+    return ask(lock, &r) == OUTCOME_DONE;
 }
 
 static bool renew(struct lock *lock, uint64_t deadline_ms)

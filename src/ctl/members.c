@@ -111,8 +111,7 @@ static void parse_reconfig(const struct arguments *args, struct reconfig *r)
     };
     if (r->action == NULL || !has_right_operands(r))
         errx(EXIT_USAGE, "members %s: unknown change, or wrong operands: try -help", args->operands[0]);
-    if (r->action->subject_field == NULL)
-        r->path_end = operand_parse(r->subject);
+    r->path_end = operand_parse(r->action->subject_field == NULL ? r->subject : "");
     if (!make_body(r))
         errx(EXIT_USAGE, "the name or address is invalid");
 }
@@ -128,9 +127,10 @@ static struct request request_of(const struct reconfig *r, const char *query)
 /* Prints what the cluster would be like, or ends the process if the leader would refuse. */
 static void show_dry_run(struct ctl *ctl, const struct reconfig *r)
 {
-    const struct request dry_run = request_of(r, ctl->args.force ? "?dry-run&force=1" : "?dry-run&force=0");
+    struct request dry_run = request_of(r, ctl->args.force ? "?dry-run&force=1" : "?dry-run&force=0");
 
     client_ask_or_exit(&ctl->client, &dry_run);
+    http_request_clear(&dry_run.http);
     if (ctl->args.json) {
         output_write(&ctl->client.body);
         return;
@@ -152,5 +152,7 @@ int run_reconfigure(struct ctl *ctl)
     struct request request = request_of(&r, forces ? "?force" : "");
     request.at_most_once = true;
     client_ask_or_exit(&ctl->client, &request);
+    http_request_clear(&request.http);
+    operand_clear(&r.path_end);
     return EXIT_DONE;
 }

@@ -2,7 +2,7 @@
 #include "ctl/operand.h"
 
 #include <err.h>
-#include <string.h>
+#include <stdlib.h>
 
 #include "base/bytes.h"
 #include "base/check.h"
@@ -10,7 +10,7 @@
 
 struct operand operand_parse(const char *text)
 {
-    struct operand operand;
+    struct operand operand = {.decoded = xmalloc(COMMAND_KEY_MAX)};
     struct view key;
     struct bytes encoded;
 
@@ -21,8 +21,13 @@ struct operand operand_parse(const char *text)
     bytes_init(&encoded, BYTES_NO_LIMIT);
     key_encode(&encoded, key);
     bytes_append_char(&encoded, '\0');
-    CHECK(encoded.size <= sizeof operand.encoded);
-    memcpy(operand.encoded, encoded.data, encoded.size);
-    bytes_clear(&encoded);
+    operand.encoded = (char *)encoded.data;
     return operand;
+}
+
+void operand_clear(struct operand *operand)
+{
+    free(operand->decoded);
+    free(operand->encoded);
+    *operand = (struct operand){.decoded_size = 0};
 }

@@ -11,12 +11,13 @@
 #define OPERAND_ENCODED_MAX (3 * COMMAND_KEY_MAX + 1) /* "%XX" for each byte, and a NUL */
 
 struct operand {
-    uint8_t decoded[COMMAND_KEY_MAX];
+    uint8_t *decoded;
     size_t decoded_size;
-    char encoded[OPERAND_ENCODED_MAX];
+    char *encoded;
 };
 
 /* Ends the process with EXIT_USAGE if the text is too long or wrongly encoded. */
 struct operand operand_parse(const char *text);
+void operand_clear(struct operand *operand);
 
 #endif

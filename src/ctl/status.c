@@ -35,13 +35,12 @@ static json_t *ask_member(struct client *client, const json_t *member, const cha
 {
     const struct member_address address = {.address = field_text(member, "client"),
                                            .tls = field_is_true(member, "tls")};
-    struct http_request get = {.limit_ms = limit_ms};
+    const struct http_request get = {.path = path, .limit_ms = limit_ms};
 
     if (!field_has_text(member, "client")) {
         http_fail(&client->answer, CONTACT_NOT_SENT, "it has not joined yet");
         return NULL;
     }
-    http_set_path(&get, "%s", path);
     client_ask_member(client, address, &get);
     if (client->answer.status != HTTP_OK)
         return NULL;

@@ -64,6 +64,7 @@ static void print_revision(struct client *client, uint64_t revision)
 
     http_set_path(&r.http, "/history/?revision=%" PRIu64 "&summary", revision);
     client_ask_or_exit(client, &r);
+    http_request_clear(&r.http);
     json_auto_t *rows = fields_parse_lines(&client->body);
     history_table_print(&table, rows);
 }
@@ -185,6 +186,7 @@ static void show_dry_run(struct ctl *ctl, struct undoing *u)
 
     http_add_to_path(&dry_run.http, "&dry-run");
     json_auto_t *plan = ask(ctl, u, &dry_run);
+    http_request_clear(&dry_run.http);
     if (!changes_keys(plan))
         exit_without_work(ctl, u, plan);
     if (!ctl->args.json)
@@ -200,6 +202,7 @@ static int run_undo(struct ctl *ctl, struct undoing *u)
     struct request request = request_of(u);
     request.at_most_once = true;
     json_auto_t *result = ask(ctl, u, &request);
+    http_request_clear(&request.http);
     if (ctl->args.json)
         return EXIT_DONE;
     /* With -force another client may have done it meanwhile, and "revision" is then that one's. */
@@ -235,5 +238,7 @@ int run_undo_prefix(struct ctl *ctl)
         errx(EXIT_USAGE, "say how far to go back, as in -to 10m or -to 4711");
 
     struct undoing u = {.prefix = operand_parse(args->all ? "" : args->prefix), .to = args->to};
-    return run_undo(ctl, &u);
+    const int status = run_undo(ctl, &u);
+    operand_clear(&u.prefix);
+    return status;
 }

@@ -173,6 +173,7 @@ static enum outcome follow_stream(struct watch *w, struct client *client)
     else
         http_set_path(&r.http, "/db/?watch&prefix=%s", w->prefix.encoded);
     enum outcome outcome = client_ask(client, &r);
+    http_request_clear(&r.http);
     json_array_clear(w->pending);
     bytes_reset(&w->line);
     return outcome;
