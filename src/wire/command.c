@@ -150,7 +150,7 @@ static void walk_command(struct codec *c, struct command *command)
     amount = amount_of(command);
     if (amount != NULL)
         codec_u64(c, amount);
-    codec_view(c, &command->key, COMMAND_KEY_MAX);
+    codec_view(c, &command->key, command->has_envelope ? COMMAND_KEY_MAX : OLD_KEY_MAX);
     codec_view(c, &command->value, VALUE_MAX);
     if (op == COMMAND_UNDO)
         walk_undo(c, &command->undo);
@@ -186,7 +186,7 @@ static uint32_t encoded_size(struct command *c)
 
 static struct entry *encode_entry(const struct command *c)
 {
-    CHECK(c->key.size <= COMMAND_KEY_MAX);
+    CHECK(c->key.size <= (c->has_envelope ? COMMAND_KEY_MAX : OLD_KEY_MAX));
     CHECK(c->value.size <= VALUE_MAX);
 
     struct command copy = *c;

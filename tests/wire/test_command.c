@@ -66,7 +66,7 @@ START_TEST(any_byte_may_be_in_a_key_and_a_value_may_be_empty)
 }
 END_TEST
 
-START_TEST(a_key_of_480_bytes_fits_and_one_of_481_is_malformed)
+START_TEST(without_an_envelope_a_key_has_at_most_480_bytes)
 {
     uint8_t payload[600] = {COMMAND_DELETE};
     struct command out;
@@ -80,6 +80,25 @@ START_TEST(a_key_of_480_bytes_fits_and_one_of_481_is_malformed)
     ck_assert_int_eq(command_decode(view_of(payload, 14 + 4), &out), ERR_MALFORMED);
     codec_put_u32(payload + 10, UINT32_MAX);
     ck_assert_int_eq(command_decode(view_of(payload, sizeof payload), &out), ERR_MALFORMED);
+}
+END_TEST
+
+START_TEST(with_an_envelope_a_key_has_at_most_4096_bytes)
+{
+    static const uint8_t key[4096];
+    static uint8_t payload[4300];
+    struct entry *e =
+        command_entry(&(struct command){.op = COMMAND_DELETE, .has_envelope = true, .key = view_of(key, sizeof key)});
+    const size_t size = entry_payload(e).size, key_size_at = size - 4 - sizeof key - 4;
+    struct command out;
+
+    memcpy(payload, entry_payload(e).data, size);
+    ck_assert_int_eq(command_decode(view_of(payload, size), &out), 0);
+    ck_assert_uint_eq(out.key.size, 4096);
+    ck_assert_uint_eq(codec_get_u32(payload + key_size_at), 4096);
+    codec_put_u32(payload + key_size_at, 4097);
+    ck_assert_int_eq(command_decode(view_of(payload, size + 1), &out), ERR_MALFORMED);
+    entry_unref(e);
 }
 END_TEST
 
@@ -247,6 +266,7 @@ END_TEST
 TEST_MAIN("command", many_keys_are_set_by_one_command, a_restore_has_four_commands,
           the_records_of_a_part_come_one_after_the_other, decoding_gives_back_what_was_encoded,
           the_entry_has_its_checksum, any_byte_may_be_in_a_key_and_a_value_may_be_empty,
-          a_key_of_480_bytes_fits_and_one_of_481_is_malformed, every_truncation_and_anything_left_over_is_malformed,
+          without_an_envelope_a_key_has_at_most_480_bytes, with_an_envelope_a_key_has_at_most_4096_bytes,
+          every_truncation_and_anything_left_over_is_malformed,
           unknown_operations_and_conditions_and_a_delete_with_value_are_malformed,
           a_command_is_decided_by_the_revision_of_its_key)
