@@ -255,15 +255,15 @@ static void spoil_text(const char *text)
 /* In the first segment, one in the middle, the last one, and the value. */
 START_TEST(damage_to_a_long_key_is_found_by_reads_scrub_and_verify)
 {
-    static const char *const places[] = {"head", "middle", "tail", "value"};
+    static const char *const places[] = {"FIRST", "MIDDLE", "LAST", "VALUE"};
     struct bytes after = {.limit = RECORD_KEY_MAX};
     struct kv_read_txn *t = NULL;
     struct record r;
     unsigned looked = 0;
     char key[2000];
 
-    snprintf(key, sizeof key, "head%0700dmiddle%0700dtail", 0, 0);
-    run((struct txn_step){.kind = TXN_PUT, .key = view_of_text(key), .value = view_of_text("value")});
+    snprintf(key, sizeof key, "FIRST%0700dMIDDLE%0700dLAST", 0, 0);
+    run((struct txn_step){.kind = TXN_PUT, .key = view_of_text(key), .value = view_of_text("VALUE")});
     apply((struct command){.op = COMMAND_FLOOR, .floor = last + 1});
     transfer(); /* so that the history does not have the key */
     ck_assert_uint_eq(faults(), 0);

@@ -71,14 +71,15 @@ like_lease=$(repeat 480 %FF)12345678 # in release 0.2.0
 post_lines "$other" /txn "{\"key\":\"$like_lease\",\"value\":\"no lease\",\"etag\":0}" "{\"key\":\"${stem}t\",\"value\":\"txn\"}"
 equals "so does a transaction" 200 "$status"
 
-curl -sN -m "$patience" "$(at "$other")/db/?prefix=$stem&watch" >watched &
+: >watched
+curl -sN -m "$patience" "$(at "$other")/db/?prefix=$stem&watch" >>watched &
 helpers+=($!)
 eventually "a watch lists the keys of a long prefix" 10 grep -q '^{"revision"' watched
 answers GET "$other" "/db/${stem}a" 200
 curl -s -m "$patience" -H "If-None-Match: $(header ETag)" "$(at "$other")/db/${stem}a?wait=$patience" >waited &
 helpers+=($!)
 answers PUT "$lead" "/db/${stem}a" 204 -d changed
-eventually "a wait ends with the change" 10 grep -qx changed waited
+eventually "a wait ends with the change" 10 grep -qsx changed waited
 answers PUT "$lead" "/db/${stem}e?ttl=1s" 201 -d brief
 eventually "a long key expires, and the watch says so" 10 grep -q "^{\"key\":\"${stem}e\".*\"expired\":true" watched
 answers PUT "$lead" "/db/${stem}r?ttl=1h" 201 -d renewed
