@@ -46,6 +46,16 @@
     X(WATCH_OVER_GAP, "an idle watch goes on after a gap in the history")                                              \
     X(WATCH_OVER_RESTORE, "the history reaches back beyond a restore")                                                 \
     X(WATCH_SLEEPS, "the event loop is not told of new changes")                                                       \
+    X(PAST_ANY_VERSION, "a read of the past takes old records that are later than its revision")                       \
+    X(PAST_SKIPS_A_REVISION, "a read of the past overlooks the changes of the next revision")                          \
+    X(REPLAY_LIVE_VALUE, "a change of the history is shown with the key's present value")                              \
+    X(FLOOR_DROPS_ITS_CHANGES, "the changes of the floor's own revision are not kept")                                 \
+    X(COMPACT_AT_ANY_FLOOR, "a Compact fails below a floor that the leader has raised")                                \
+    X(ROOM_IGNORED, "an entry keeps its history beyond the room that it names")                                        \
+    X(UNDO_OVER_CHANGES, "an undo overwrites a key that has changed since")                                            \
+    X(UNDO_REVIVES_LOCKS, "an undo sets or deletes keys with a time to live")                                          \
+    X(UNDO_BELOW_FLOOR, "an undo uses rows below the floor, which only some members have")                             \
+    X(UNDO_UNBOUNDED, "an undo takes more space than its entry allows")                                                \
     X(DECIDE_STALE, "the decider answers from a store that does not show all earlier entries")
 
 #define SERVER_MUTANT_NAME(name, text) SERVER_MUTANT_##name,

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/mutants.h"
 #include "wire/old_lease.h"
 
 /* Previous records take the first part of a list of changes at most, so that the rest is left for
@@ -67,7 +68,7 @@ static int append_row(struct kv_applying *a, const struct key_change *change, co
                               .old.revision = old->revision,
                               .origin = a->origin};
 
-    if (a->marks->kept.bytes + history_row_bytes(&row, old) > a->history_room) {
+    if (a->marks->kept.bytes + history_row_bytes(&row, old) > a->history_room && !BROKEN(ROOM_IGNORED)) {
         marks_restart(a->marks, a->index, a->origin.time_ms);
         return 0;
     }

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/err.h"
+#include "base/mutants.h"
 #include "store/kv_history.h"
 
 /* The first row of the first revision with changes from `revision` on. */
@@ -75,7 +76,7 @@ static int raise_floor(const struct kv_rows *rows, struct marks *m, raft_index f
     m->kept.sum -= dropped.sum - m->dropped.sum;
     m->dropped = dropped;
     m->floor = floor;
-    m->first = floor;
+    m->first = BROKEN(FLOOR_DROPS_ITS_CHANGES) ? floor + 1 : floor;
     m->floor_ms = last.time_ms;
     return 0;
 }
@@ -108,7 +109,7 @@ int kv_floor_compact(struct kv_applying *a, raft_index floor)
 {
     struct marks *m = a->marks;
 
-    if (floor <= m->compacted)
+    if (floor <= m->compacted || (floor < m->floor && BROKEN(COMPACT_AT_ANY_FLOOR)))
         return kv_applying_lacks(a, COMMAND_PAST_REVISION);
     if (floor > m->store_revision)
         return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);

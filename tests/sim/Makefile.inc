@@ -8,6 +8,7 @@ libsim_a_SOURCES = \
 	tests/sim/check_linear.c \
 	tests/sim/check_safety.c \
 	tests/sim/client.c tests/sim/client_many.c tests/sim/client_txn.c tests/sim/client_watch.c \
+	tests/sim/client_history.c \
 	tests/sim/fake_dump.c \
 	tests/sim/fake_history.c \
 	tests/sim/fake_kv_store.c \

@@ -231,6 +231,8 @@ static void client_begin(struct world *w, struct client *c)
     }
     if (m->up && !m->paused && m->shared.lifecycle.phase == PHASE_SERVING) {
         w->current = m;
+        if (w->config.history_uses > 0 && sim_chance(w, w->config.history_uses))
+            history_use(m);
         if (begin_restore(w, c, m))
             c->count = wanted = 1;
         while (c->count < wanted && begin_one(w, c, m, &c->pending[c->count]))

@@ -2,6 +2,7 @@
  * machine. They have the real format (wire/dump.c), so a wrong chunk is detected as in a server. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -213,6 +214,15 @@ static void encode(const struct kv_store *s, uint64_t cluster, struct bytes *out
     free(h);
 }
 
+/* A run's chunks are so small that a few records make many of them. They grow with the history, or
+ * a snapshot would take longer than the run. */
+static void fit_chunks(struct machine *m)
+{
+    const uint64_t times = 1 + m->kv.committed.marks.kept.bytes / 2048;
+
+    m->shared.snapshot.chunk_size = (uint32_t)MIN(m->world->config.chunk * times, CHUNK_BYTES_MAX);
+}
+
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
                   struct dump_id *out)
 {
@@ -227,6 +237,7 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
         return ERR_CORRUPT;
     bytes_reset(&m->dump);
     encode(s, cluster, &m->dump);
+    fit_chunks(m);
     f = dump_file_new(path);
     CHECK(dump_file_open(f, out) == 0);
     dump_file_free(f);

@@ -101,6 +101,8 @@ static void draw_features(struct sim_config *c, struct world *r)
         c->txns = sim_below(r, 400);
     if (sim_chance(r, 400))
         c->watchers = sim_between(r, 1, SIM_WATCHERS_MAX);
+    if (sim_chance(r, 500))
+        c->history_uses = sim_below(r, 300);
 }
 
 void config_draw(struct sim_config *c, uint64_t seed)

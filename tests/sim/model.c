@@ -231,6 +231,11 @@ static bool is_undone(const struct turn *t, const struct undo *u, unsigned key, 
     return view_starts_with(key_name(key), u->prefix) && then->revision != t->model->records[key].revision;
 }
 
+static bool expires(const struct store_record *r)
+{
+    return r->ttl_ms != 0 || r->lease != 0;
+}
+
 /* An undo makes the keys what a read of then shows, but for those that have or had a time. */
 static void undo_keys(struct turn *t, const struct undo *u)
 {
@@ -244,7 +249,7 @@ static void undo_keys(struct turn *t, const struct undo *u)
 
         if (!is_undone(t, u, key, &then))
             continue;
-        if (then.ttl_ms != 0 || now->ttl_ms != 0) {
+        if (expires(&then) || expires(now)) {
             t->result.skipped++;
         } else if (unchanged_since != 0 && last_change_of(t, key) > unchanged_since) {
             t->result.outcome = COMMAND_FAILED_CONDITION;
@@ -357,6 +362,7 @@ static void apply_command(struct turn *t, const struct command *c)
         break;
     case COMMAND_UNDO:
         apply_undo(t, &c->undo);
+        tally->undone_keys += t->result.restored + t->result.deleted;
         break;
     case COMMAND_TXN:
         apply_txn(t, c->value);

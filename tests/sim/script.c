@@ -68,6 +68,7 @@ static const struct field {
     FIELD(txns, 0, 1000),
     FIELD(ttl_max_ms, 0, 1000),
     FIELD(watchers, 0, SIM_WATCHERS_MAX),
+    FIELD(history_uses, 0, 1000),
 /* clang-format on */
 #undef FIELD
 };

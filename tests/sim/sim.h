@@ -124,6 +124,7 @@ struct sim_config {
     uint64_t ttls, txns;    /* per mille of sets have a time to live; of writes are transactions */
     uint64_t ttl_max_ms;
     uint64_t watchers;
+    uint64_t history_uses; /* per mille of a client's turns */
 };
 
 /* One fault with the random choices that it made, so that it can be written to a script and
@@ -561,6 +562,8 @@ struct watcher {
     X(ttl_sets)                                                                                                        \
     X(renewals)                                                                                                        \
     X(renewals_refused)                                                                                                \
+    X(past_reads)                                                                                                      \
+    X(undone_keys)                                                                                                     \
     X(expiries)                                                                                                        \
     X(expiries_void)                                                                                                   \
     X(txns) X(txns_failed) X(range_deletions) X(listings) X(resumptions) X(changes_watched) X(watches_gone)
@@ -742,6 +745,9 @@ void restore_given_up(struct client *c, struct machine *m, struct pending *p);
 /* ---- transactions and deletes by prefix (client_txn.c) ---- */
 bool txn_begin(struct world *w, struct client *c, struct machine *m, struct pending *p);
 struct view prefix_draw(struct world *w, uint32_t *keys); /* *keys: bits of those that have it */
+
+/* ---- reads of the past, Compact and undo (client_history.c) ---- */
+void history_use(struct machine *m);
 
 /* ---- watches (client_watch.c) ---- */
 void watcher_step(struct world *w, uint32_t number);

@@ -267,7 +267,7 @@ START_TEST(a_log_that_contradicts_the_store)
 
         for (unsigned i = 0; i < 3; i++) {
             w->machines[i].shared.log.max_entries = 20;
-            w->machines[i].shared.snapshot.chunk_size = 100;
+            w->config.chunk = w->machines[i].shared.snapshot.chunk_size = 100;
         }
         fault_partition(w, 1u << m->slot);
         for (unsigned i = 0; i < 1000; i++) {

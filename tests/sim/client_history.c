@@ -1,0 +1,166 @@
+/* client_history.c -- a client of the history. It reads the past and the changes at any member, and
+ * compares them with the model; at a leader it compacts and undoes, without waiting for an answer:
+ * the model says what each store must be after those entries. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "sim.h"
+#include "store/kv_history.h"
+#include "wire/txn.h"
+
+#define RECENT_REVISIONS 20u
+
+/* Mostly a recent one, since a run has thousands. */
+static raft_index revision_draw(struct world *w, raft_index least, raft_index most)
+{
+    if (most - least > RECENT_REVISIONS && sim_chance(w, 900))
+        least = most - RECENT_REVISIONS;
+    return sim_between(w, least, most);
+}
+
+/* One key, or a prefix. *keys: their bits. */
+static struct key_span span_draw(struct world *w, uint8_t end[COMMAND_KEY_MAX], uint32_t *keys)
+{
+    const struct view prefix = prefix_draw(w, keys);
+
+    if (key_number(prefix) != SIM_KEYS_MAX)
+        return (struct key_span){.key = prefix};
+    return (struct key_span){prefix, txn_prefix_end(prefix, end)};
+}
+
+/* A renewal changes no history, so the model does not know all that it does to a record. */
+static bool is_same(const struct record *r, struct store_record right)
+{
+    const struct store_record is = record_exists(r) ? store_record_of(r) : (struct store_record){.revision = 0};
+
+    return is.revision == right.revision && is.value == right.value && is.created == right.created &&
+           is.version == right.version && is.ttl_ms == right.ttl_ms;
+}
+
+/* ---- a read at a revision equals the replay of all changes up to it ---- */
+
+static void read_past(struct machine *m, struct kv_read_txn *t)
+{
+    struct world *w = m->world;
+    const struct marks *marks = kv_read_txn_marks(t);
+    const raft_index revision = revision_draw(w, marks->floor, marks->store_revision);
+    uint8_t end[COMMAND_KEY_MAX];
+    uint32_t keys = 0;
+    struct kv_past *past = kv_past_open(t, NULL, revision, span_draw(w, end, &keys));
+    struct record r;
+    bool is_right = true;
+
+    for (unsigned key = 0; key < SIM_KEYS_MAX && is_right; key++) {
+        const struct store_record right = model_record(w, key, revision);
+
+        if ((keys & 1u << key) != 0 && right.revision != 0)
+            is_right = kv_past_next(past, &r) == 0 && key_number(r.key) == key && is_same(&r, right);
+    }
+    if (!is_right || kv_past_next(past, &r) != ERR_NOT_FOUND)
+        sim_fail(w, "past", "m%u reads other keys at revision %" PRIu64 " than its changes left", m->slot + 1,
+                 revision);
+    kv_past_close(past);
+    w->tally.past_reads++;
+}
+
+/* ---- the changes are those of the model ---- */
+
+static bool is_change_of_model(const struct world *w, const struct history_change *c)
+{
+    const unsigned key = key_number(c->record.key);
+    const struct version *v = model_version(&w->checker.keys[key], c->place.revision);
+
+    if (v == NULL || v->since != c->place.revision || v->kind != c->kind)
+        return false;
+    if (c->kind == KEY_SET && !is_same(&c->record, v->record))
+        return false;
+    return is_same(&c->previous, model_record(w, key, c->place.revision - 1));
+}
+
+static void read_changes(struct machine *m, struct kv_read_txn *t)
+{
+    struct world *w = m->world;
+    const struct marks *marks = kv_read_txn_marks(t);
+    struct history_query query = {.end = HISTORY_END, .with_values = true, .with_previous = true};
+    struct kv_replay *replay = NULL;
+    struct history_change change;
+    uint8_t end[COMMAND_KEY_MAX];
+    uint64_t right = 0, all = 0;
+    uint32_t keys = 0;
+    int err = 0;
+
+    query.keys = span_draw(w, end, &keys);
+    query.begin.revision = revision_draw(w, marks->first, marks->store_revision + 1);
+    query.newest_first = sim_chance(w, 500);
+    for (raft_index i = query.begin.revision; i <= marks->store_revision; i++)
+        all += (uint64_t)__builtin_popcount(w->checker.facts[i].changed & keys);
+    replay = kv_replay_open(t, NULL, &query);
+    while ((err = kv_replay_next(replay, &change)) == 0 && is_change_of_model(w, &change))
+        right++;
+    kv_replay_close(replay);
+    if (err != ERR_NOT_FOUND || right != all)
+        sim_fail(w, "history", "m%u has %" PRIu64 " of the %" PRIu64 " changes from revision %" PRIu64 " on",
+                 m->slot + 1, right, all, query.begin.revision);
+}
+
+/* ---- entries ---- */
+
+static void propose(struct machine *leader, const struct command *c)
+{
+    struct entry *e = envelopes_entry(&leader->shared.envelopes, c);
+
+    if (shared_propose(&leader->shared, machine_ms(leader), e, NULL) == 0)
+        entry_unref(e);
+    machine_touched(leader);
+}
+
+/* Also some that are beyond the floor or the store. */
+static raft_index any_revision(struct world *w, const struct marks *marks)
+{
+    return revision_draw(w, marks->floor > 2 ? marks->floor - 2 : 1, marks->store_revision + 1);
+}
+
+static void undo(struct machine *leader)
+{
+    struct world *w = leader->world;
+    const struct marks *marks = &leader->shared.store.marks;
+    struct undo u = {.scope = UNDO_REVISION, .revision = any_revision(w, marks)};
+    uint32_t keys = 0;
+
+    u.bytes_max = sim_chance(w, 900) ? UINT64_MAX : 0;
+    if (sim_chance(w, 500)) {
+        u.scope = UNDO_PREFIX;
+        u.prefix = prefix_draw(w, &keys);
+        u.seen = sim_chance(w, 500) ? any_revision(w, marks) : 0;
+    }
+    propose(leader, &(struct command){.op = COMMAND_UNDO, .undo = u});
+}
+
+/* An undo brings old values back, which the exhaustive search takes to be unique; and it could
+ * write the key that the run leaves alone. */
+static bool may_undo(const struct world *w)
+{
+    return !w->config.whole_history && w->quiet == 0;
+}
+
+void history_use(struct machine *m)
+{
+    struct world *w = m->world;
+    const bool leads = raft_is_leader(m->shared.raft) && changeover_state(&m->shared, FORMAT_HISTORY) == SERVICE_OK;
+
+    if (marks_have_history(&m->kv.committed.marks) && disk_store_is_correct(&m->kv)) {
+        struct kv_read_txn *t = NULL;
+
+        CHECK(kv_read_txn_open(&m->kv, &t) == 0);
+        read_past(m, t);
+        read_changes(m, t);
+        kv_read_txn_close(t);
+    }
+    if (!leads || !marks_have_history(&m->shared.store.marks))
+        return;
+    if (sim_chance(w, 100))
+        propose(m, &(struct command){.op = COMMAND_COMPACT, .floor = any_revision(w, &m->shared.store.marks)});
+    else if (sim_chance(w, 500) && may_undo(w))
+        undo(m);
+}
