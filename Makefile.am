@@ -186,6 +186,8 @@ libserver_a_SOURCES = \
 	src/server/service/creations.c src/server/service/creations.h \
 	src/server/service/service_restore.c src/server/service/service_scan.c \
 	src/server/service/service_private.h src/server/service/service_reads.c \
+	src/server/service/long_read.c src/server/service/long_read.h \
+	src/server/service/service_history.h src/server/service/service_changes.c src/server/service/service_undo.c \
 	src/server/service/service_secret.c src/server/service/service_status.c \
 	src/server/incoming.c src/server/incoming.h \
 	src/server/start.c src/server/start.h \
@@ -251,6 +253,7 @@ libapi_a_SOURCES = \
 	src/api/etag.c src/api/etag.h \
 	src/api/exchange.c src/api/exchange.h \
 	src/api/handlers.h \
+	src/api/history.c \
 	src/api/info.c \
 	src/api/json_body.c src/api/json_body.h \
 	src/api/key_calls.c \
@@ -259,6 +262,7 @@ libapi_a_SOURCES = \
 	src/api/members.c \
 	src/api/metrics.c \
 	src/api/page.c src/api/page.h \
+	src/api/past.c src/api/past.h \
 	src/api/pieces.c src/api/pieces.h \
 	src/api/profile.c src/api/profile.h \
 	src/api/profile_balsa.c \
@@ -268,6 +272,7 @@ libapi_a_SOURCES = \
 	src/api/refusal.c src/api/refusal.h \
 	src/api/routes.c src/api/routes.h \
 	src/api/txn.c \
+	src/api/undo.c \
 	src/api/watch.c \
 	src/api/watch_lines.c src/api/watch_lines.h
 libapi_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)

@@ -40,18 +40,32 @@ static void ask_for_secret(struct exchange *x, const char *challenge)
     log_request(x, "request refused");
 }
 
+/* Clears *reason. */
+static void forbid(struct exchange *x, struct bytes *reason)
+{
+    if (users_may(&x->user, RIGHT_STATUS, NO_KEY)) {
+        answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
+        log_request(x, "request refused");
+    } else { /* a reload has removed the token */
+        ask_for_token(x);
+    }
+    bytes_clear(reason);
+}
+
 void access_forbid(struct exchange *x, enum right right, struct view key)
 {
     struct bytes reason = {.limit = BYTES_NO_LIMIT};
 
-    if (!users_may(&x->user, RIGHT_STATUS, NO_KEY)) { /* a reload has removed the token */
-        ask_for_token(x);
-        return;
-    }
     users_explain(&x->user, right, key, &reason);
-    answer_error(x->request, 403, "forbidden", "%.*s", (int)reason.size, (const char *)reason.data);
-    bytes_clear(&reason);
-    log_request(x, "request refused");
+    forbid(x, &reason);
+}
+
+void access_forbid_unnamed(struct exchange *x, enum right right, const char *keys)
+{
+    struct bytes reason = {.limit = BYTES_NO_LIMIT};
+
+    users_explain_unnamed(&x->user, right, keys, &reason);
+    forbid(x, &reason);
 }
 
 bool access_may(struct exchange *x, enum right right, struct view key)

@@ -26,5 +26,7 @@ void access_log_authority(const struct exchange *x);
 bool access_may(struct exchange *x, enum right right, struct view key);
 /* The refusal of access_may, for a handler that has asked users_may itself. */
 void access_forbid(struct exchange *x, enum right right, struct view key);
+/* The same for keys that the user may not know of; `keys` stands for them in the sentence. */
+void access_forbid_unnamed(struct exchange *x, enum right right, const char *keys);
 
 #endif

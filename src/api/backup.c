@@ -21,6 +21,7 @@
 #include "api/body.h"
 #include "api/etag.h"
 #include "api/handlers.h"
+#include "api/query.h"
 #include "api/refusal.h"
 #include "base/checksum.h"
 #include "front/reply.h"
@@ -115,6 +116,10 @@ void api_backup_get(struct exchange *x)
 
     if (!access_may(x, RIGHT_READ, ALL_KEYS) || !exchange_consistency(x, &consistency))
         return;
+    if (query_has(x->head->query, "at")) {
+        answer_invalid(x->request, "a backup is of the present: GET /db/?at=AT lists the keys as they were");
+        return;
+    }
     service_backup_open(x->api->node, consistency, SERVICE_DEADLINE_MS, &b, &x->scratch->result);
     if (!result_is_ok(x, OPERATION_READ))
         return;

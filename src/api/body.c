@@ -27,6 +27,11 @@ static void refuse(struct http_request *request, struct body_limit limit, int er
         answer_invalid(request, "the body is malformed or incomplete");
 }
 
+bool body_is_announced(const struct exchange *x)
+{
+    return x->head->fields.content_length > 0 || x->head->fields.is_chunked;
+}
+
 bool body_receive(struct exchange *x, struct body_limit limit)
 {
     int err = http_body_receive(x->request, limit.bytes);

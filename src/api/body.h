@@ -15,6 +15,9 @@ struct body_limit {
     const char *hint;   /* more text for the error, or NULL */
 };
 
+/* Whether the head of the request says that a body follows. */
+bool body_is_announced(const struct exchange *x);
+
 /* Makes x->request->body.received the whole body. False: the request is answered. */
 bool body_receive(struct exchange *x, struct body_limit limit);
 /* The same for the value of a key, up to -max-value-size. */

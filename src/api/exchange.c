@@ -77,6 +77,20 @@ bool exchange_consistency(struct exchange *x, enum service_consistency *out)
     return true;
 }
 
+bool exchange_limit(struct exchange *x, uint64_t *out)
+{
+    if (query_number(x->head->query, "limit", JSON_NUMBER_MAX, out) == 0)
+        return true;
+    answer_invalid(x->request, "limit takes a number from 1");
+    return false;
+}
+
+bool exchange_has_condition(const struct exchange *x)
+{
+    return http_request_header(x->request, HEADER_IF_MATCH) != NULL ||
+           http_request_header(x->request, HEADER_IF_NONE_MATCH) != NULL;
+}
+
 /* `err`: of decoding the key that the error is to call `name`. */
 static bool key_has_decoded(struct exchange *x, int err, const char *name)
 {

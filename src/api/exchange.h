@@ -20,6 +20,7 @@
 #include "base/bytes.h"
 #include "front/request.h"
 #include "server/service/service.h"
+#include "server/service/service_history.h"
 
 /* Ids and indexes stay below 2^53, so that JSON parsers in every language keep them exactly. */
 #define JSON_NUMBER_MAX ((UINT64_C(1) << 53) - 1)
@@ -47,6 +48,7 @@ struct exchange {
     struct view key;
 
     /* Kept by a handler between its steps. */
+    struct service_moment at;           /* kv.c, listing.c: as of which keys are read */
     unsigned write_tries;               /* kv.c */
     uint64_t watch_since;               /* watch.c: it has had all changes up to this entry */
     struct bytes txn_conditions;        /* txn.c: its COMPARE steps ... */
@@ -79,6 +81,10 @@ struct origin exchange_origin(const struct exchange *x);
 bool exchange_flag(struct exchange *x, const char *name, bool *out);
 /* The consistency that the parameter `stale` asks for. */
 bool exchange_consistency(struct exchange *x, enum service_consistency *out);
+/* The parameter `limit`; without it *out is unchanged. */
+bool exchange_limit(struct exchange *x, uint64_t *out);
+/* Whether it has If-Match or If-None-Match. This one never answers. */
+bool exchange_has_condition(const struct exchange *x);
 /* These two set x->key: to the rest of the path, and to the parameter `prefix`, or to nothing. */
 bool exchange_key_of_path(struct exchange *x);
 bool exchange_prefix(struct exchange *x);
@@ -87,8 +93,8 @@ bool exchange_key_parameter(struct exchange *x, const char *name, uint8_t buffer
 
 /* ---- key_calls.c: `next` finds the outcome in x->scratch->result, and a value in ->value ---- */
 
-/* The first reads x->key. A worker waits for these two; the event loop serves others meanwhile.
- * exchange_write sets the origin of the write. */
+/* The first reads x->key, as of x->at. A worker waits for these two; the event loop serves others
+ * meanwhile. exchange_write sets the origin of the write. */
 void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_step *next);
 void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next);
 

@@ -1,6 +1,7 @@
 /* Reads and writes of keys for handlers, in the event loop or in a worker. */
 #include "api/access.h"
 #include "api/exchange.h"
+#include "api/past.h"
 #include "api_common/calls.h"
 #include "base/check.h"
 #include "front/reply.h"
@@ -12,7 +13,12 @@ static void read_in_worker(struct exchange *x)
 {
     if (!access_may(x, RIGHT_READ, x->key))
         return;
-    service_get(x->api->node, x->key, x->consistency, SERVICE_DEADLINE_MS, &x->scratch->value, &x->scratch->result);
+    if (x->at.kind == MOMENT_PRESENT) {
+        service_get(x->api->node, x->key, x->consistency, SERVICE_DEADLINE_MS, &x->scratch->value, &x->scratch->result);
+    } else {
+        service_get_at(x->api->node, x->key, x->at, x->consistency, &x->scratch->value, &x->scratch->result);
+        past_add_header(x);
+    }
     x->after_call(x);
 }
 
@@ -77,7 +83,7 @@ void exchange_get(struct exchange *x, enum service_consistency consistency, exch
 {
     x->consistency = consistency;
     x->after_call = next;
-    if (http_request_is_in_worker(x->request) || calls_store_is_cold(&x->api->calls)) {
+    if (x->at.kind != MOMENT_PRESENT || http_request_is_in_worker(x->request) || calls_store_is_cold(&x->api->calls)) {
         exchange_in_worker(x, read_in_worker);
         return;
     }

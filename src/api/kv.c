@@ -8,12 +8,14 @@
  * - ?stale can be written stale=1, true or yes; 0, false and no mean linearizable; any other value
  *   is 400.
  * - GET with wait= and If-None-Match: "N" is answered when the key has another tag than N ("0":
- *   there is no key), else with 304 or 404 when the time is over. */
+ *   there is no key), else with 304 or 404 when the time is over.
+ * - GET with at= reads the key as it was, in a worker. */
 #include "api/access.h"
 #include "api/body.h"
 #include "api/bulk.h"
 #include "api/etag.h"
 #include "api/handlers.h"
+#include "api/past.h"
 #include "api/query.h"
 #include "api/refusal.h"
 #include "base/text.h"
@@ -67,6 +69,30 @@ static void wait_for_change(struct exchange *x, struct view time)
     exchange_wait(x, revision, (unsigned)ms, answer_read);
 }
 
+/* A read of the present ignores unknown parameters. These would have it pass for one of the past. */
+static bool misnames_at(const struct exchange *x)
+{
+    static const char *const names[] = {"At", "AT", "rev", "revision"};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (query_has(x->head->query, names[i]))
+            return true;
+    return false;
+}
+
+static void read_past(struct exchange *x)
+{
+    enum service_consistency consistency;
+    struct why why;
+
+    if (query_has(x->head->query, "wait"))
+        answer_invalid(x->request, "the past does not change: leave out at or wait");
+    else if (!query_has_only(x->head->query, "at, stale", &why))
+        answer_invalid(x->request, "%s", why.text);
+    else if (past_take_moment(x, "at", &x->at) && exchange_consistency(x, &consistency))
+        exchange_get(x, consistency, answer_read);
+}
+
 void api_kv_get(struct exchange *x)
 {
     enum service_consistency consistency;
@@ -77,6 +103,10 @@ void api_kv_get(struct exchange *x)
     /* Other systems stream changes then, and one value could pass for such a stream. */
     if (watch_is_asked_for(x))
         answer_invalid(x->request, "a read of one key takes no watch: GET /db/?prefix=KEY&watch streams changes");
+    else if (query_has(x->head->query, "at"))
+        read_past(x);
+    else if (misnames_at(x))
+        answer_invalid(x->request, "a key as it was is read with at=REVISION or at=TIME");
     else if (text_query(x->head->query, "wait", &time))
         wait_for_change(x, time);
     else if (exchange_consistency(x, &consistency))

@@ -13,6 +13,7 @@
 
 #include "api/access.h"
 #include "api/handlers.h"
+#include "api/past.h"
 #include "api/pieces.h"
 #include "api/query.h"
 #include "api/refusal.h"
@@ -38,7 +39,12 @@ struct service_scan *listing_open(struct exchange *x, struct view after, enum se
     CHECK(http_request_is_in_worker(x->request));
     if (!access_may(x, RIGHT_READ, x->key))
         return NULL;
-    service_scan_open(x->api->node, x->key, after, consistency, SERVICE_DEADLINE_MS, &scan, &x->scratch->result);
+    if (x->at.kind == MOMENT_PRESENT) {
+        service_scan_open(x->api->node, x->key, after, consistency, SERVICE_DEADLINE_MS, &scan, &x->scratch->result);
+    } else {
+        service_scan_open_at(x->api->node, x->key, after, x->at, consistency, &scan, &x->scratch->result);
+        past_add_header(x);
+    }
     return result_is_ok(x, OPERATION_READ) ? scan : NULL;
 }
 
@@ -148,10 +154,8 @@ void api_listing_get(struct exchange *x)
         answer_invalid(x->request, "since is for a stream of changes: add &watch");
         return;
     }
-    if (query_number(x->head->query, "limit", JSON_NUMBER_MAX, &limit) != 0) {
-        answer_invalid(x->request, "limit takes a number from 1");
+    if (!exchange_limit(x, &limit) || !past_take_moment(x, "at", &x->at))
         return;
-    }
     if (!exchange_prefix(x) || !exchange_key_parameter(x, "after", after_bytes, &after))
         return;
     scan = listing_open(x, after, consistency);

@@ -3,11 +3,13 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "base/timestamp.h"
 #include "net/http_list.h"
 
 #define QUOTED_MAX     40 /* bytes of an unknown name in an error */
 #define TIME_MAX_BYTES 64
 #define A_LISTING      "GET /db/?prefix=KEY or DELETE /db/?prefix=KEY"
+#define THE_PAST       "GET /db/KEY?at=AT or GET /db/?at=AT, which read the past, or POST /undo?prefix=P&to=AT"
 
 /* Parameters of other systems, and raftd's way to do the same. */
 static const struct {
@@ -23,7 +25,10 @@ static const struct {
     {"acquire", "the header If-None-Match: *"},
     {"release", "the header If-Match: \"ETAG\""},
     {"recurse", A_LISTING},
+    {"rev", THE_PAST},     /* etcd 3 */
     {"prefix", A_LISTING}, /* of raftd's other requests */
+    {"at", THE_PAST},
+    {"revision", THE_PAST},
     {"ttl", "PUT /db/KEY?ttl=30s or \"ttl\":30 in a line (PATCH renews without it)"},
 };
 
@@ -65,18 +70,25 @@ int query_flag(struct view query, const char *name, bool *out)
     return 0;
 }
 
+/* ERR_INVALID, ERR_TOO_LONG. */
+static int parse_digits(struct view text, uint64_t max, uint64_t *out)
+{
+    char digits[24];
+
+    if (text_copy(digits, sizeof digits, text) != 0)
+        return ERR_INVALID;
+    return text_u64(digits, max, out);
+}
+
 int query_number(struct view query, const char *name, uint64_t max, uint64_t *out)
 {
     struct view value;
-    char digits[24];
     uint64_t number = 0;
     int err;
 
     if (!text_query(query, name, &value))
         return 0;
-    if (text_copy(digits, sizeof digits, value) != 0)
-        return ERR_INVALID;
-    err = text_u64(digits, max, &number);
+    err = parse_digits(value, max, &number);
     if (err != 0)
         return err;
     if (number == 0)
@@ -113,6 +125,41 @@ int query_time(struct view value, uint64_t max_ms, uint64_t *ms)
     if (text_copy(text, sizeof text, decoded) != 0)
         return ERR_INVALID;
     return text_seconds_to_ms(text, max_ms, ms);
+}
+
+int query_moment(struct view value, struct service_moment *out, struct why *why)
+{
+    uint8_t bytes[TIME_MAX_BYTES];
+    struct view text;
+    uint64_t number = 0;
+
+    if (query_decode(value, bytes, sizeof bytes, &text) != 0)
+        return why_set(why, ERR_INVALID, "this is too long, or has a %% without two hexadecimal digits");
+    if (parse_digits(text, INT64_MAX, &number) == 0) {
+        *out = (struct service_moment){.kind = MOMENT_REVISION, .revision = number};
+        return 0;
+    }
+    if (view_starts_with(text, view_of_text("\"")))
+        return why_set(why, ERR_INVALID, "leave out the quotes");
+    if (timestamp_parse(text, &number, why) != 0)
+        return ERR_INVALID;
+    *out = (struct service_moment){.kind = MOMENT_TIME, .time_ms = number};
+    return 0;
+}
+
+int query_page(struct view value, struct service_page *out)
+{
+    struct service_page page = {.passed = PAGE_ALL_PASSED};
+    struct view passed = value;
+    const struct view revision = text_cut(&passed, '.');
+    const bool has_dot = revision.size < value.size;
+
+    if (parse_digits(revision, INT64_MAX, &page.revision) != 0 || page.revision == 0)
+        return ERR_INVALID;
+    if (has_dot && parse_digits(passed, INT64_MAX, &page.passed) != 0)
+        return ERR_INVALID;
+    *out = page;
+    return 0;
 }
 
 /* ---- names ---- */

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "server/service/service_history.h"
 
 bool query_has(struct view query, const char *name);
 /* NAME, NAME=1, =true, =yes: true. Missing, =0, =false, =no: false. Else ERR_INVALID. */
@@ -22,6 +23,10 @@ int query_number(struct view query, const char *name, uint64_t max, uint64_t *ou
 int query_decode(struct view raw, uint8_t *out, size_t size, struct view *value);
 /* A time: digits and ms, s, m or h; without a unit it is in seconds. ERR_INVALID, ERR_TOO_LONG. */
 int query_time(struct view value, uint64_t max_ms, uint64_t *ms);
+/* A revision in digits, or a time (base/timestamp.h). ERR_INVALID: *why has the cause. */
+int query_moment(struct view value, struct service_moment *out, struct why *why);
+/* REVISION for the changes before that one, or REVISION.PASSED. ERR_INVALID. */
+int query_page(struct view value, struct service_page *out);
 
 /* Whether the query has only parameters from `known`, which has commas between them, and each at
  * most once. If not, *why says so, with a suggestion. */

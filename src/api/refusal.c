@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/profile.h"
 #include "base/text.h"
+#include "base/timestamp.h"
 #include "front/reply.h"
 
 #define NOT_LEADER_TEXT "raft.Server: Not current leader" /* goraft's; scripts search for it */
@@ -52,6 +53,7 @@ static const struct refusal {
     [SERVICE_CONFLICT] = {409, "conflict", FINAL, NULL, NULL},
     [SERVICE_QUARANTINED] = {503, "map_doubted", MAY_RETRY, NULL, NULL},
     [SERVICE_OLD_FORMAT] = {503, "old_format", MAY_RETRY, NULL, NULL},
+    [SERVICE_GONE] = {410, "gone", FINAL, NULL, NULL},
     [SERVICE_FAILED] = {500, "failed", FINAL, NULL, NULL},
 };
 
@@ -189,6 +191,15 @@ static void explain_format(struct exchange *x, struct draft *d)
     free(c);
 }
 
+/* ---- the floor of the history ---- */
+
+static void describe_floor(const struct marks *marks, struct draft *d)
+{
+    bytes_printf(&d->fields, ",\"floor\":%" PRIu64, marks->floor);
+    if (marks->floor_ms != 0)
+        bytes_printf(&d->fields, ",\"floor_time\":\"%s\"", timestamp_of(marks->floor_ms).text);
+}
+
 /* ---- all codes ---- */
 
 static void add_details(struct exchange *x, enum operation operation, struct draft *d)
@@ -224,6 +235,9 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
         break;
     case SERVICE_OLD_FORMAT:
         explain_format(x, d);
+        break;
+    case SERVICE_GONE:
+        describe_floor(&result->marks, d);
         break;
     case SERVICE_OK:
     case SERVICE_BUSY:

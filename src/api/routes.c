@@ -4,7 +4,9 @@
 #include "api/api.h"
 #include "api/handlers.h"
 
-#define LISTING     "prefix, after, limit, stale, watch, since"
+#define LISTING     "prefix, after, limit, stale, at, watch, since"
+#define HISTORY     "prefix, revision, before, limit, summary, keys, previous, stale"
+#define UNDO        "revision, prefix, all, to, seen, dry-run"
 #define RECONFIGURE "dry-run, force"
 #define NONE        ""
 
@@ -54,6 +56,14 @@ static const struct route raftd_list[] = {
         {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .parameters = LISTING}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .actions = {
         {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
+    {"/history/", PATH_AND_REST, ALLOW_READ, .actions = {
+        {ON_READ, api_history_get_key, FOR_USER, .place = IN_WORKER, .parameters = HISTORY}}},
+    {"/history/", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .parameters = HISTORY}}},
+    {"/history", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .parameters = HISTORY}}},
+    {"/undo", PATH_EXACTLY, ALLOW_POST, .actions = {
+        {ON_POST, api_undo_post, FOR_USER, .place = IN_WORKER, .parameters = UNDO}}},
     {"/cluster/identity", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_members_get_identity, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/cluster/invitation", PATH_EXACTLY, ALLOW_POST, .actions = {

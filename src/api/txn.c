@@ -24,8 +24,7 @@ struct lines {
 
 static bool check_headers(struct exchange *x)
 {
-    if (http_request_header(x->request, HEADER_IF_MATCH) == NULL &&
-        http_request_header(x->request, HEADER_IF_NONE_MATCH) == NULL)
+    if (!exchange_has_condition(x))
         return true;
     answer_invalid(x->request, "If-Match and If-None-Match are for one key: a line of POST /txn takes \"etag\":N");
     return false;
@@ -292,7 +291,6 @@ static void delete_keys(struct exchange *x)
 
 void api_txn_delete_prefix(struct exchange *x)
 {
-    const bool has_body = x->head->fields.content_length > 0 || x->head->fields.is_chunked;
     bool all = false, dry_run = false;
 
     if (!check_headers(x) || !exchange_prefix(x))
@@ -303,7 +301,7 @@ void api_txn_delete_prefix(struct exchange *x)
         return;
     if (x->key.size == 0 && !all)
         answer_invalid(x->request, "name a key after /db/, or ?prefix=P for the keys that begin with P, or ?all");
-    else if (has_body) /* "curl -d dry-run" must not delete */
+    else if (body_is_announced(x)) /* "curl -d dry-run" must not delete */
         answer_invalid(x->request, "DELETE /db/ takes no body: parameters follow the ?");
     else if (dry_run)
         count_keys(x);

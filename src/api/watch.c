@@ -145,6 +145,10 @@ void api_watch_get(struct exchange *x)
 
     if (!exchange_consistency(x, &consistency) || !exchange_flag(x, "watch", &watches))
         return;
+    if (query_has(x->head->query, "at")) {
+        answer_invalid(x->request, "a watch takes no at: list the keys with at=N, and then watch with since=N");
+        return;
+    }
     if (query_has(x->head->query, "after") || query_has(x->head->query, "limit")) {
         answer_invalid(x->request, "a watch takes prefix, since and stale, not after or limit");
         return;

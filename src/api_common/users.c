@@ -253,3 +253,9 @@ void users_explain(const struct user *u, enum right right, struct view key, stru
     }
     append_permissioned(out, u, right);
 }
+
+void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out)
+{
+    bytes_printf(out, "%s may not %s %s", u->name, users_file_right_name(right), keys);
+    append_permissioned(out, u, right);
+}

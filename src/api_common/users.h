@@ -40,5 +40,7 @@ bool users_may_range(const struct user *u, enum right right, struct view begin, 
 const char *users_log_name(const struct user *u);
 /* Appends the reason for a refusal: web may not write "orders/7", only "session/" */
 void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out);
+/* The same with the words `keys` in the place of a key. */
+void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out);
 
 #endif

@@ -64,14 +64,6 @@ struct history_query {
 };
 #define HISTORY_END ((struct history_place){UINT64_MAX, 0})
 
-struct history_change {
-    struct history_place place;
-    enum key_event kind;
-    struct record record;   /* key and revision; of a KEY_SET with_values the whole record */
-    struct record previous; /* its revision, 0 for none; with_previous the whole record */
-    struct origin origin;
-};
-
 struct kv_replay;
 struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query);
 /* The change is valid until the next call. ERR_NOT_FOUND at the end, or after rows_max. */
@@ -83,18 +75,6 @@ void kv_replay_close(struct kv_replay *r); /* NULL is fine */
 
 /* ---- undo (kv_undo.c) ---- */
 
-enum undo_action {
-    UNDO_RESTORE, /* the key gets its former value */
-    UNDO_DELETE,  /* it did not exist then */
-    UNDO_SKIP,    /* it has or had a time to live or a lease, and stays as it is */
-    UNDO_CHANGED  /* it has changed since, so nothing is undone */
-};
-typedef void undo_visitor(void *context, enum undo_action action, struct view key);
-
-struct undo_plan {
-    uint64_t restored, deleted, skipped, changed; /* keys, for each action */
-    uint64_t bytes;                               /* that the store may grow by */
-};
 /* Works out what a COMMAND_UNDO would do, and shows each key to `visit`, which may be NULL. It
  * ignores undo->bytes_max. ERR_NOT_FOUND: the history does not reach back so far. ERR_INVALID: it
  * names a revision above the store's. */

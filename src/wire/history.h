@@ -66,4 +66,27 @@ struct key_span {
 bool key_span_is_single(struct key_span span);
 bool key_span_has(struct key_span span, struct view key);
 
+/* ---- what the store makes of its rows (store/kv_history.h) ---- */
+
+struct history_change {
+    struct history_place place;
+    enum key_event kind;
+    struct record record;   /* key and revision; of a KEY_SET with_values the whole record */
+    struct record previous; /* its revision, 0 for none; with_previous the whole record */
+    struct origin origin;
+};
+
+enum undo_action {
+    UNDO_RESTORE, /* the key gets its former value */
+    UNDO_DELETE,  /* it did not exist then */
+    UNDO_SKIP,    /* it has or had a time to live or a lease, and stays as it is */
+    UNDO_CHANGED  /* it has changed since, so nothing is undone */
+};
+typedef void undo_visitor(void *context, enum undo_action action, struct view key);
+
+struct undo_plan {
+    uint64_t restored, deleted, skipped, changed; /* keys, for each action */
+    uint64_t bytes;                               /* that the store may grow by */
+};
+
 #endif

@@ -4,6 +4,7 @@ check_LIBRARIES += tests/api/libsupport.a
 tests_api_libsupport_a_SOURCES = \
 	tests/api/client.c tests/api/client.h \
 	tests/api/fake_service.c tests/api/fake_service.h \
+	tests/api/fake_history.c tests/api/fake_history.h \
 	src/cmd/apis.c src/server/service/service_json.c
 # The support stands twice: its client is above the APIs, and its service below.
 api_test_libs = tests/api/libsupport.a $(api_layers) tests/api/libsupport.a libnet.a libwire.a libbase.a \
@@ -15,6 +16,8 @@ check_PROGRAMS += tests/api/test_bulk
 tests_api_test_bulk_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_cluster
 tests_api_test_cluster_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_history
+tests_api_test_history_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_kv
 tests_api_test_kv_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_profiles

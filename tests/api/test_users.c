@@ -8,6 +8,7 @@
 #include "api_common/users.h"
 #include "base/text.h"
 #include "client.h"
+#include "fake_history.h"
 
 /* The hashes of the tokens "a", "m", "r", "w" and "". */
 #define A     " sha256:ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"
@@ -217,6 +218,18 @@ START_TEST(routes_of_raftd)
     admits(w, "GET", "/db?after=c/", NULL, "ra");
     admits(w, "DELETE", "/db/?prefix=s/&dry-run", NULL, "wa");
     admits(w, "DELETE", "/db/?all&dry-run", NULL, "a");
+    admits(w, "GET", "/db/c/k?at=5", NULL, "rwa");
+    admits(w, "GET", "/db/k?at=5", NULL, "ra");
+    admits(w, "GET", "/db/?prefix=c&at=5", NULL, "ra");
+    admits(w, "GET", "/history/c/k", NULL, "rwa");
+    admits(w, "GET", "/history/k?revision=5", NULL, "ra");
+    admits(w, "GET", "/history/?prefix=c/&summary", NULL, "rwa");
+    admits(w, "GET", "/history/?prefix=c&revision=5", NULL, "ra");
+    admits(w, "GET", "/history/", NULL, "ra");
+    admits(w, "GET", "/history/?revision=5", NULL, "mrwa");
+    admits(w, "POST", "/undo?prefix=s/&to=5", NULL, "wa");
+    admits(w, "POST", "/undo?prefix=c/&to=5&dry-run", NULL, "a");
+    admits(w, "POST", "/undo?all&to=5", NULL, "a");
     admits(w, "GET", "/backup", NULL, "ra");
     admits(w, "PUT", "/backup", "", "a");
     admits(w, "POST", "/join", "{}", "a");
@@ -225,6 +238,28 @@ START_TEST(routes_of_raftd)
     admits(w, "POST", "/cluster/leader", "", "a");
     admits(w, "PUT", "/cluster/members/two", "{}", "a");
     admits(w, "DELETE", "/cluster/members/two", NULL, "a");
+    end_world(w);
+}
+END_TEST
+
+START_TEST(the_undo_of_a_revision_needs_the_right_to_each_key)
+{
+    struct fake_undone_key keys[] = {{UNDO_CHANGED, V("s/1")}, {UNDO_SKIP, V("secret")}};
+    struct world *w = start_with_users(PROFILE_RAFTD);
+    const struct answer *a;
+
+    fake_history = (struct fake_history){.undone = keys, .undone_count = 2};
+    a = send_request(w, "POST", "/undo?revision=5", "Authorization: Bearer w\r\n", NULL);
+    ck_assert_int_eq(a->status, 403);
+    ck_assert_str_eq(a->body, "raftd: web may not write every key that this would undo, only \"s/\"\n");
+    keys[0].action = UNDO_RESTORE;
+    admits(w, "POST", "/undo?revision=5&dry-run", NULL, "a");
+    admits(w, "POST", "/undo?revision=5", NULL, "a");
+    ck_assert_uint_eq(fake_history.undos, 1);
+    fake_history.undone_count = 1;
+    admits(w, "POST", "/undo?revision=5", NULL, "wa");
+    ck_assert_uint_eq(fake_history.undos, 3);
+    fake_history.undone_count = 0;
     end_world(w);
 }
 END_TEST
@@ -308,11 +343,15 @@ START_TEST(a_reload_counts_for_requests_that_wait_for_a_worker)
     ck_assert_int_eq(status_after_demotion("DELETE", "/cluster/members/two", ""), 403);
     ck_assert_int_eq(status_after_demotion("GET", "/db/k", ""), 403);
     ck_assert_int_eq(status_after_demotion("GET", "/db/", ""), 403);
+    ck_assert_int_eq(status_after_demotion("GET", "/db/k?at=5", ""), 403);
+    ck_assert_int_eq(status_after_demotion("GET", "/history/k", ""), 403);
+    ck_assert_int_eq(status_after_demotion("POST", "/undo?all&to=5", ""), 403);
     ck_assert_int_eq(status_after_demotion("POST", "/txn", "{\"key\":\"k\",\"etag\":1}"), 403);
 }
 END_TEST
 
 TEST_MAIN("users", without_a_file_all_is_allowed, an_invalid_file_changes_nothing, the_hash_is_that_of_the_meaning,
           the_hash_is_that_of_release_0_2_0, a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range,
-          a_prefix_may_be_as_long_as_a_key, routes_of_raftd, routes_of_other_profiles,
-          the_secret_is_for_changes_of_members_alone, a_reload_counts_for_requests_that_wait_for_a_worker)
+          a_prefix_may_be_as_long_as_a_key, routes_of_raftd, the_undo_of_a_revision_needs_the_right_to_each_key,
+          routes_of_other_profiles, the_secret_is_for_changes_of_members_alone,
+          a_reload_counts_for_requests_that_wait_for_a_worker)

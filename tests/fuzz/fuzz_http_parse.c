@@ -114,6 +114,8 @@ static void check_parameters(const char *query)
 static void check_query(struct view query)
 {
     uint64_t limit = 0, ms = 0;
+    struct service_moment moment;
+    struct service_page page = {.revision = 1};
     bool stale;
 
     query_flag(query, "stale", &stale);
@@ -123,6 +125,9 @@ static void check_query(struct view query)
         CHECK(limit == 0);
     (void)query_time(query, 600000, &ms);
     CHECK(ms <= 600000);
+    (void)query_moment(query, &moment, NULL);
+    (void)query_page(query, &page);
+    CHECK(page.revision > 0);
 }
 
 static void check_headers(const char *text)

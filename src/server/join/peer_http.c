@@ -167,6 +167,7 @@ static void answer_result(struct answer *a, const struct service_result *r)
     case SERVICE_CONDITION_FAILED:
         set_answer(a, 409, r->text);
         break;
+    case SERVICE_GONE:
     case SERVICE_FAILED:
         set_answer(a, 500, r->text);
         break;

@@ -113,14 +113,15 @@ enum service_code service_await_entry(struct node *n, struct request *q, raft_ti
     return service_request_code(q);
 }
 
-enum service_code service_propose(struct node *n, struct entry *e, struct request *q, struct service_stamp *stamp)
+enum service_code service_propose(struct node *n, struct entry *e, uint64_t size, struct request *q,
+                                  struct service_stamp *stamp)
 {
     const struct kv_space space = kv_store_space(n->kv);
     struct shared *s = node_lock(n);
     enum service_code code = service_leads(s);
     raft_index index = 0;
 
-    if (code == SERVICE_OK && !space_allows(s, e->size, &space))
+    if (code == SERVICE_OK && !space_allows(s, size, &space))
         code = SERVICE_NO_SPACE;
     if (code == SERVICE_OK) {
         index = shared_propose(s, clock_now_ms(), e, NULL);

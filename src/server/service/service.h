@@ -43,6 +43,7 @@ enum service_code {
     SERVICE_CONFLICT,         /* the state forbids it, e.g. a reconfiguration: text says what */
     SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
     SERVICE_OLD_FORMAT,       /* it needs a changeover, to `needed_format`; not applied */
+    SERVICE_GONE,             /* the history does not reach back so far: see text and marks */
     SERVICE_FAILED            /* this server failed: text says what */
 };
 
@@ -73,6 +74,8 @@ struct service_result {
     /* Of the key that was read or written, or whose condition failed; 0: there is no such key. */
     uint64_t revision;
     uint64_t store_revision;        /* that the read saw, or after the write */
+    uint64_t at;                    /* the revision as of which the past was read */
+    struct marks marks;             /* of the store that a scan reads */
     bool created;                   /* the key is new, or the member was added by this call */
     struct record found;            /* the key that was read; revision 0: none */
     struct command_result applied;  /* of a write, or of service_read_steps */

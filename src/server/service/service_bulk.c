@@ -122,7 +122,7 @@ static enum service_code propose(struct service_bulk *b, struct batch *batch, st
     unsigned tries = SERVICE_ROOM_TRIES;
 
     for (;;) {
-        enum service_code code = service_propose(b->node, e, &batch->request, &b->stamp);
+        enum service_code code = service_propose(b->node, e, e->size, &batch->request, &b->stamp);
         bool may_pass = code == SERVICE_BUSY || (code == SERVICE_NO_SPACE && tries > 0);
 
         if (!may_pass || clock_now_ms() >= batch->until)

@@ -35,8 +35,9 @@ bool service_await_room(struct node *n, uint64_t size);
  * quarantines the store. */
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r);
 /* Proposes the entry without a batch, and begins to wait for it. OK: the reference is taken over;
- * BUSY: too many entries are unfinished. */
-enum service_code service_propose(struct node *n, struct entry *e, struct request *q, struct service_stamp *stamp);
+ * BUSY: too many entries are unfinished. `size` is as for space_allows. */
+enum service_code service_propose(struct node *n, struct entry *e, uint64_t size, struct request *q,
+                                  struct service_stamp *stamp);
 /* Waits without the lock for an entry that was proposed or is in a batch: OK, LOST, BUSY or
  * UNKNOWN. */
 enum service_code service_await_entry(struct node *n, struct request *q, raft_time until);
@@ -45,8 +46,5 @@ enum service_code service_request_code(const struct request *q);
 
 /* Sets code and text for an error of the file of a backup or a restore. */
 void service_backup_file_failed(struct service_result *r, int err);
-
-/* Adds the open scans to the status. */
-void service_count_scans(struct service_status *out);
 
 #endif

@@ -165,11 +165,11 @@ static enum service_code propose_and_await(struct node *n, struct entry *e, stru
                                            struct service_stamp *stamp)
 {
     const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-    enum service_code code = service_propose(n, e, q, stamp);
+    enum service_code code = service_propose(n, e, e->size, q, stamp);
 
     while (code == SERVICE_BUSY && clock_now_ms() < until) {
         nanosleep(&(struct timespec){.tv_nsec = BUSY_PAUSE_MS * 1000000L}, NULL);
-        code = service_propose(n, e, q, stamp);
+        code = service_propose(n, e, e->size, q, stamp);
     }
     if (code != SERVICE_OK) {
         entry_unref(e);

@@ -1,86 +1,88 @@
-/* service_scan.c -- reads the keys of a prefix one by one, in one read transaction of the store. */
-#include <stdatomic.h>
+/* service_scan.c -- reads the keys of a prefix one by one, in one read transaction of the store: as
+ * they are, or as they were. */
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "base/err.h"
-#include "server/service/service_private.h"
+#include "server/service/long_read.h"
+#include "server/service/service_history.h"
+#include "store/kv_history.h"
 #include "store/kv_store.h"
+#include "wire/txn.h"
 
-#define SCANS_MAX        64u
 #define RECORDS_PER_LOOK 64u /* between two looks at the clock */
 
 struct service_scan {
-    struct node *node;
-    struct kv_read_txn *txn;
+    struct long_read read;
     struct bytes prefix;
-    uint64_t until;
     bool ended;     /* no more records follow */
     bool complete;  /* all records were given; not for lack of time or after an error */
     unsigned given; /* records */
-    unsigned slot;  /* in `scans` */
+
+    /* Of the past. */
+    struct kv_past *past; /* NULL: it reads the present */
+    struct bytes after;   /* the cursor may begin with this key, which is left out */
+    uint8_t end_bytes[SERVICE_KEY_MAX];
 };
 
-/* Start times of the open scans; 0: none. A scan keeps old pages of the store from reuse. */
-static _Atomic uint64_t scans[SCANS_MAX];
-
-/* SCANS_MAX: all are taken. */
-static unsigned take_scan_slot(void)
+static struct service_scan *scan_new(struct view prefix)
 {
-    for (unsigned i = 0; i < SCANS_MAX; i++) {
-        uint64_t none = 0;
+    struct service_scan *s = xcalloc(1, sizeof *s);
 
-        if (atomic_compare_exchange_strong(&scans[i], &none, clock_now_ms()))
-            return i;
-    }
-    return SCANS_MAX;
+    bytes_init(&s->prefix, SERVICE_KEY_MAX);
+    bytes_init(&s->after, SERVICE_KEY_MAX);
+    bytes_append(&s->prefix, prefix.data, prefix.size);
+    return s;
 }
 
-void service_count_scans(struct service_status *out)
+static bool begins_after(struct view prefix, struct view after)
 {
-    uint64_t now = clock_now_ms();
-
-    for (unsigned i = 0; i < SCANS_MAX; i++) {
-        uint64_t began = atomic_load(&scans[i]);
-
-        if (began == 0)
-            continue;
-        out->scans++;
-        if (began < now && now - began > out->oldest_scan_ms)
-            out->oldest_scan_ms = now - began;
-    }
+    return after.size > 0 && view_compare(after, prefix) >= 0;
 }
 
 void service_scan_open(struct node *n, struct view prefix, struct view after, enum service_consistency c,
                        unsigned deadline_ms, struct service_scan **out, struct service_result *r)
 {
-    bool from_after = after.size > 0 && view_compare(after, prefix) >= 0;
-    struct service_scan *scan = NULL;
-    unsigned slot = take_scan_slot();
+    const bool from_after = begins_after(prefix, after);
+    struct service_scan *s = scan_new(prefix);
 
-    if (slot == SCANS_MAX) {
-        *r = (struct service_result){.code = SERVICE_BUSY};
-        service_stamp(n, &r->stamp);
+    if (long_read_open(&s->read, n, c, deadline_ms, r))
+        (void)long_read_check(&s->read, kv_read_txn_seek(s->read.txn, from_after ? after : prefix, from_after), prefix,
+                              r);
+    if (r->code == SERVICE_OK)
+        *out = s;
+    else
+        service_scan_close(s, NULL);
+}
+
+void service_scan_open_at(struct node *n, struct view prefix, struct view after, struct service_moment at,
+                          enum service_consistency c, struct service_scan **out, struct service_result *r)
+{
+    struct service_scan *s = scan_new(prefix);
+    struct key_span keys = {.key = bytes_view(&s->prefix), .end = txn_prefix_end(prefix, s->end_bytes)};
+
+    if (!long_read_open_at(&s->read, n, c, at, r)) {
+        service_scan_close(s, NULL);
         return;
     }
-    service_scan_barrier(n, c, deadline_ms, r);
-    scan = xcalloc(1, sizeof *scan);
-    scan->node = n;
-    scan->slot = slot;
-    bytes_init(&scan->prefix, SERVICE_KEY_MAX);
-    bytes_append(&scan->prefix, prefix.data, prefix.size);
-    scan->until = clock_now_ms() + SERVICE_SCAN_MS;
-    if (r->code == SERVICE_OK)
-        r->code = service_of_store(n, kv_read_txn_open(n->kv, &scan->txn), view_of(NULL, 0), r);
-    if (r->code == SERVICE_OK) {
-        r->stamp.index = kv_read_txn_applied(scan->txn);
-        r->code = service_of_store(n, kv_read_txn_seek(scan->txn, from_after ? after : prefix, from_after), prefix, r);
+    if (begins_after(prefix, after)) {
+        bytes_append(&s->after, after.data, after.size);
+        keys.key = bytes_view(&s->after);
     }
-    if (r->code == SERVICE_OK)
-        *out = scan;
-    else
-        service_scan_close(scan, NULL);
+    s->past = kv_past_open(s->read.txn, &s->read.budget, r->at, keys);
+    *out = s;
+}
+
+static int read_next(struct service_scan *s, struct record *out)
+{
+    int err = 0;
+
+    if (s->past == NULL)
+        return kv_read_txn_next(s->read.txn, out);
+    err = kv_past_next(s->past, out);
+    if (err == 0 && view_equal(out->key, bytes_view(&s->after)))
+        err = kv_past_next(s->past, out);
+    return err;
 }
 
 bool service_scan_next(struct service_scan *s, struct record *out)
@@ -90,18 +92,17 @@ bool service_scan_next(struct service_scan *s, struct record *out)
 
     if (s->ended)
         return false;
-    if (s->given++ % RECORDS_PER_LOOK == 0 && clock_now_ms() > s->until) {
+    if (s->given++ % RECORDS_PER_LOOK == 0 && budget_has_ended(&s->read.budget)) {
         s->ended = true;
         return false;
     }
     out->key = view_of(NULL, 0);
-    err = kv_read_txn_next(s->txn, out);
+    err = read_next(s, out);
     if (err == 0 && view_starts_with(out->key, bytes_view(&s->prefix)))
         return true;
     s->ended = true;
     s->complete = err == 0 || err == ERR_NOT_FOUND;
-    if (err == ERR_CORRUPT) /* this quarantines the store */
-        (void)service_of_store(s->node, err, out->key, &ignored);
+    (void)long_read_check(&s->read, err, out->key, &ignored); /* this quarantines a damaged store */
     return false;
 }
 
@@ -117,12 +118,12 @@ bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint
     if (r->lease == 0)
         return true;
     key = record_lease_key(r->lease, key_buffer);
-    err = kv_read_txn_get_lease(s->txn, key, &lease);
+    err = kv_read_txn_get_lease(s->read.txn, key, &lease);
     if (err == ERR_NOT_FOUND) /* an edited backup may have had the key without its lease */
         return true;
     if (err != 0) {
         s->ended = true;
-        (void)service_of_store(s->node, err, key, &ignored); /* this quarantines a damaged store */
+        (void)long_read_check(&s->read, err, key, &ignored); /* this quarantines a damaged store */
         return false;
     }
     *ttl_ms = lease.ttl_ms;
@@ -135,8 +136,28 @@ void service_scan_close(struct service_scan *s, bool *complete)
         return;
     if (complete != NULL)
         *complete = s->complete;
-    kv_read_txn_close(s->txn);
-    atomic_store(&scans[s->slot], 0);
+    kv_past_close(s->past);
+    long_read_close(&s->read);
     bytes_clear(&s->prefix);
+    bytes_clear(&s->after);
     free(s);
+}
+
+void service_get_at(struct node *n, struct view key, struct service_moment at, enum service_consistency c,
+                    struct bytes *value, struct service_result *r)
+{
+    struct long_read l;
+    struct kv_past *past = NULL;
+    struct record found = {.revision = 0};
+
+    bytes_reset(value);
+    if (!long_read_open_at(&l, n, c, at, r))
+        return;
+    past = kv_past_open(l.txn, &l.budget, r->at, (struct key_span){.key = key});
+    if (long_read_check(&l, kv_past_next(past, &found), key, r)) {
+        bytes_append(value, found.value.data, found.value.size);
+        r->revision = found.revision;
+    }
+    kv_past_close(past);
+    long_read_close(&l);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "server/service/long_read.h"
 #include "server/service/service_private.h"
 #include "server/state/deliver.h"
 #include "store/kv_store.h"
@@ -46,7 +47,7 @@ void service_status(struct node *n, struct service_status *out)
     out->log_last = status.last;
     out->requests_waiting = s->requests.waiting;
     out->countdowns = s->countdowns.count;
-    service_count_scans(out);
+    long_reads_count(out);
     out->store_hash = s->integrity.last.hash;
     out->store_hash_index = s->integrity.last.index;
     out->store_quarantined = s->integrity.quarantined;

@@ -86,7 +86,8 @@ struct shared {
         unsigned apply_most;
         /* The open transaction must not grow any more, as space is short; the applier. */
         bool commits_early;
-        uint64_t for_log; /* bytes that the log may take of the disk; the snapshotter */
+        uint64_t promised; /* bytes that undos on their way may add to the store; the service */
+        uint64_t for_log;  /* bytes that the log may take of the disk; the snapshotter */
         /* Log entries are being deleted for want of space: sets wait until then; likewise. */
         raft_time compacting_until;
     } space;

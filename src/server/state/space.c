@@ -16,6 +16,7 @@ void space_changed(struct shared *s)
 static uint64_t bytes_lacking(const struct shared *s, uint64_t size, uint64_t room, uint64_t used)
 {
     size += s->requests.batched_bytes; /* not in the tail yet */
+    size += s->space.promised;
     if (s->store.bytes > used)
         size += s->store.bytes - used; /* applied since */
     /* The tail's size is more than what is in flight: as a rule that much fits, and nothing is to

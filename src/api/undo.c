@@ -1,0 +1,243 @@
+/* POST /undo: puts the keys of a revision or of a prefix back as they were, at one new revision.
+ *
+ * The leader first works out a plan. That shows the keys, whose rights are checked here, and is the
+ * answer to a dry run. If other writes have outdated it when its entry is applied, the entry changes
+ * nothing, and the request begins again with a new plan. */
+#include <inttypes.h>
+
+#include "api/access.h"
+#include "api/body.h"
+#include "api/handlers.h"
+#include "api/past.h"
+#include "api/query.h"
+#include "api/refusal.h"
+#include "server/service/service_history.h"
+#include "wire/key.h"
+
+#define NAMED_MAX   100 /* keys in each list of an answer */
+#define IN_TEXT_MAX 5   /* keys in the sentence of an error */
+#define PLANS_MAX   4
+
+/* The first keys of one action, as the items of a JSON array. */
+struct named_keys {
+    struct bytes items;
+    unsigned count;
+    size_t size_in_text; /* of the first IN_TEXT_MAX items */
+};
+
+struct undo_request {
+    struct exchange *x;
+    struct service_undo undo;
+    bool is_dry_run;
+
+    /* Of the present plan. */
+    struct service_undo_plan plan;
+    struct named_keys named[UNDO_CHANGED + 1];
+    bool checks_each_key; /* the user's rights do not cover all that it may have */
+    bool is_forbidden;
+};
+
+/* ---- the plan ---- */
+
+static void note_key(void *request, enum undo_action action, struct view key)
+{
+    struct undo_request *u = request;
+    struct named_keys *named = &u->named[action];
+
+    if (u->checks_each_key && !u->is_forbidden)
+        u->is_forbidden = !users_may(&u->x->user, RIGHT_WRITE, key);
+    if (named->count == NAMED_MAX)
+        return;
+    bytes_append_text(&named->items, named->count == 0 ? "\"" : ",\"");
+    key_encode(&named->items, key);
+    bytes_append_char(&named->items, '"');
+    named->count++;
+    if (named->count <= IN_TEXT_MAX)
+        named->size_in_text = named->items.size;
+}
+
+static void forget_keys(struct undo_request *u)
+{
+    for (size_t i = 0; i < sizeof u->named / sizeof u->named[0]; i++) {
+        bytes_clear(&u->named[i].items);
+        u->named[i] = (struct named_keys){.items.limit = BYTES_NO_LIMIT};
+    }
+}
+
+/* Names the first keys in the text, too, as that is all that curl shows by default. */
+static void refuse_changed(struct undo_request *u)
+{
+    const struct named_keys *named = &u->named[UNDO_CHANGED];
+    const uint64_t changed = u->plan.effect.changed;
+    const uint64_t since = u->undo.scope == UNDO_PREFIX ? u->undo.seen : u->undo.revision;
+    struct bytes text = {.limit = BYTES_NO_LIMIT}, fields = {.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ", changed,
+                 changed == 1 ? "key has" : "keys have", since);
+    bytes_append(&text, named->items.data, named->size_in_text);
+    bytes_append_text(&text, changed > IN_TEXT_MAX ? " and more; " : "; ");
+    if (u->undo.scope == UNDO_PREFIX)
+        bytes_append_text(&text, "look at a new dry run, or leave out seen");
+    else
+        bytes_printf(&text, "POST /undo?prefix=P&to=%" PRIu64 " undoes the later changes, too", since - 1);
+    bytes_append_char(&text, '\0');
+    bytes_printf(&fields, ",\"changed\":%" PRIu64 ",\"changed_keys\":[", changed);
+    bytes_append(&fields, named->items.data, named->items.size);
+    bytes_append_char(&fields, ']');
+    answer_error_as(u->x->request, &(struct error_answer){.status = 409,
+                                                          .code = "changed",
+                                                          .text = (const char *)text.data,
+                                                          .fields = bytes_view(&fields),
+                                                          .stamp = &u->x->scratch->result.stamp});
+    bytes_clear(&text);
+    bytes_clear(&fields);
+}
+
+/* False: the request is answered. A user without the right to one of the keys learns nothing about
+ * any of them. */
+static bool make_plan(struct undo_request *u)
+{
+    struct exchange *x = u->x;
+
+    forget_keys(u);
+    u->checks_each_key = !users_may(&x->user, RIGHT_WRITE, u->undo.prefix);
+    service_undo_plan(x->api->node, &u->undo, note_key, u, &u->plan, &x->scratch->result);
+    if (!result_is_ok(x, OPERATION_WRITE))
+        return false;
+    if (u->is_forbidden) {
+        access_forbid_unnamed(x, RIGHT_WRITE, "every key that this would undo");
+        return false;
+    }
+    if (u->plan.effect.changed > 0) {
+        refuse_changed(u);
+        return false;
+    }
+    return true;
+}
+
+/* ---- the answer ---- */
+
+static void append_keys(struct bytes *out, const char *name, const struct named_keys *named)
+{
+    bytes_printf(out, ",\"%s\":[", name);
+    bytes_append(out, named->items.data, named->items.size);
+    bytes_append_char(out, ']');
+}
+
+static void answer_undo(struct undo_request *u, const struct undo_plan *effect)
+{
+    const struct service_result *result = &u->x->scratch->result;
+    struct bytes *out = &u->x->scratch->text;
+
+    bytes_reset(out);
+    bytes_printf(out, "{\"revision\":%" PRIu64, result->store_revision);
+    if (u->undo.scope == UNDO_PREFIX) {
+        past_add_header(u->x);
+        bytes_printf(out, ",\"to\":%" PRIu64, result->at);
+    }
+    bytes_printf(out, ",\"restored\":%" PRIu64 ",\"deleted\":%" PRIu64 ",\"skipped\":%" PRIu64, effect->restored,
+                 effect->deleted, effect->skipped);
+    if (u->is_dry_run) {
+        append_keys(out, "restored_keys", &u->named[UNDO_RESTORE]);
+        append_keys(out, "deleted_keys", &u->named[UNDO_DELETE]);
+    }
+    append_keys(out, "skipped_keys", &u->named[UNDO_SKIP]);
+    bytes_append_text(out, "}\n");
+    answer_send(u->x->request,
+                &(struct answer){.status = 200, .type = TYPE_JSON, .body = bytes_view(out), .stamp = &result->stamp});
+}
+
+/* False: the plan was outdated, and the request is not answered. */
+static bool follow_plan(struct undo_request *u)
+{
+    struct service_result *result = &u->x->scratch->result;
+    const struct origin origin = exchange_origin(u->x);
+    struct undo_plan effect = u->plan.effect;
+    const bool changes_keys = effect.restored > 0 || effect.deleted > 0;
+
+    if (changes_keys && u->is_dry_run) {
+        result->code = service_undo_fits(u->x->api->node, &u->plan);
+    } else if (changes_keys) {
+        service_undo(u->x->api->node, &u->plan, &origin, result);
+        if (result->code == SERVICE_CONDITION_FAILED)
+            return false;
+        effect.restored = result->applied.restored;
+        effect.deleted = result->applied.deleted;
+        effect.skipped = result->applied.skipped;
+    }
+    if (result_is_ok(u->x, OPERATION_WRITE))
+        answer_undo(u, &effect);
+    return true;
+}
+
+static void run(struct undo_request *u)
+{
+    for (unsigned plans = 0; plans < PLANS_MAX; plans++)
+        if (!make_plan(u) || follow_plan(u))
+            return;
+    answer_error(u->x->request, 429, "busy",
+                 "other clients change these keys faster than the undo is planned, nothing was changed: try again");
+}
+
+/* ---- the request ---- */
+
+static bool take_revision(struct exchange *x, struct service_undo *undo)
+{
+    static const char *const of_prefix[] = {"prefix", "to", "all", "seen"};
+
+    for (size_t i = 0; i < sizeof of_prefix / sizeof of_prefix[0]; i++) {
+        if (query_has(x->head->query, of_prefix[i])) {
+            answer_invalid(x->request, "revision takes no %s: undo either revision=N, or prefix=P&to=AT", of_prefix[i]);
+            return false;
+        }
+    }
+    undo->scope = UNDO_REVISION;
+    return past_take_revision(x, "revision", &undo->revision);
+}
+
+static bool take_prefix(struct exchange *x, struct service_undo *undo)
+{
+    bool all = false;
+
+    if (!exchange_prefix(x) || !exchange_flag(x, "all", &all))
+        return false;
+    if (!past_take_moment(x, "to", &undo->to) || !past_take_revision(x, "seen", &undo->seen))
+        return false;
+    if (undo->to.kind == MOMENT_PRESENT) {
+        answer_invalid(x->request, "say what to undo: ?revision=N, or ?prefix=P&to=AT with a revision or a time");
+        return false;
+    }
+    if (x->key.size == 0 && !all) {
+        answer_invalid(x->request, "name the keys: prefix=P for those that begin with P, or all");
+        return false;
+    }
+    undo->scope = UNDO_PREFIX;
+    undo->prefix = x->key;
+    return access_may(x, RIGHT_WRITE, x->key);
+}
+
+static bool take_request(struct exchange *x, struct undo_request *u)
+{
+    if (body_is_announced(x)) { /* "curl -d dry-run" must not undo */
+        answer_invalid(x->request, "POST /undo takes no body: parameters follow the ?");
+        return false;
+    }
+    if (exchange_has_condition(x)) {
+        answer_invalid(x->request, "If-Match and If-None-Match are for one key: an undo of a prefix takes seen=N");
+        return false;
+    }
+    if (!exchange_flag(x, "dry-run", &u->is_dry_run))
+        return false;
+    if (query_has(x->head->query, "revision"))
+        return take_revision(x, &u->undo);
+    return take_prefix(x, &u->undo);
+}
+
+void api_undo_post(struct exchange *x)
+{
+    struct undo_request u = {.x = x};
+
+    if (take_request(x, &u))
+        run(&u);
+    forget_keys(&u);
+}

@@ -1,0 +1,124 @@
+#include "fake_history.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "fake_service.h"
+
+struct fake_history fake_history;
+
+static void note_moment(struct service_moment at, struct service_result *r)
+{
+    fake_history.at = at;
+    r->at = at.kind == MOMENT_TIME ? FAKE_REVISION_OF_TIME : at.revision;
+    r->marks = fake_history.marks;
+}
+
+void service_get_at(struct node *n, struct view key, struct service_moment at, enum service_consistency c,
+                    struct bytes *value, struct service_result *r)
+{
+    CHECK(at.kind != MOMENT_PRESENT);
+    service_get(n, key, c, SERVICE_DEADLINE_MS, value, r);
+    note_moment(at, r);
+}
+
+void service_scan_open_at(struct node *n, struct view prefix, struct view after, struct service_moment at,
+                          enum service_consistency c, struct service_scan **out, struct service_result *r)
+{
+    CHECK(at.kind != MOMENT_PRESENT);
+    service_scan_open(n, prefix, after, c, SERVICE_DEADLINE_MS, out, r);
+    note_moment(at, r);
+}
+
+/* ---- changes ---- */
+
+struct service_changes {
+    struct node *node;
+    size_t given;
+    bool has_failed;
+};
+
+void service_changes_open(struct node *n, const struct service_changes_query *query, struct service_changes **out,
+                          struct service_result *r)
+{
+    fake_history.query = *query;
+    service_scan_barrier(n, query->consistency, SERVICE_DEADLINE_MS, r);
+    r->marks = fake_history.marks;
+    if (r->code != SERVICE_OK)
+        return;
+    *out = xcalloc(1, sizeof **out);
+    (*out)->node = n;
+}
+
+bool service_changes_next(struct service_changes *c, struct history_change *out)
+{
+    const struct service_changes_query *q = &fake_history.query;
+    const unsigned breaks = fake_of(c->node)->scan_breaks;
+
+    c->has_failed = breaks != 0 && c->given == breaks;
+    while (!c->has_failed && c->given < fake_history.change_count) {
+        *out = fake_history.changes[c->given++];
+        if (q->shows == NULL || q->shows(q->context, out->record.key))
+            return true;
+    }
+    return false;
+}
+
+struct service_page service_changes_page(const struct service_changes *c)
+{
+    return (struct service_page){.revision = fake_history.changes[c->given - 1].place.revision, .passed = 3};
+}
+
+bool service_changes_close(struct service_changes *c)
+{
+    const bool has_failed = c->has_failed;
+
+    free(c);
+    return !has_failed;
+}
+
+/* ---- undo ---- */
+
+void service_undo_plan(struct node *n, const struct service_undo *undo, undo_visitor *visit, void *context,
+                       struct service_undo_plan *out, struct service_result *r)
+{
+    uint64_t *const counts[] = {[UNDO_RESTORE] = &out->effect.restored,
+                                [UNDO_DELETE] = &out->effect.deleted,
+                                [UNDO_SKIP] = &out->effect.skipped,
+                                [UNDO_CHANGED] = &out->effect.changed};
+
+    fake_history.undo = *undo;
+    fake_history.plans++;
+    service_scan_barrier(n, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, r);
+    r->store_revision = r->stamp.index;
+    note_moment(undo->to, r);
+    out->effect = (struct undo_plan){0};
+    for (size_t i = 0; r->code == SERVICE_OK && i < fake_history.undone_count; i++) {
+        visit(context, fake_history.undone[i].action, fake_history.undone[i].key);
+        (*counts[fake_history.undone[i].action])++;
+    }
+}
+
+enum service_code service_undo_fits(struct node *n, const struct service_undo_plan *plan)
+{
+    (void)n, (void)plan;
+    return fake_history.is_full ? SERVICE_NO_SPACE : SERVICE_OK;
+}
+
+void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,
+                  struct service_result *r)
+{
+    (void)origin;
+    r->code = service_undo_fits(n, plan);
+    if (r->code != SERVICE_OK)
+        return;
+    if (fake_history.outdated_plans > 0) {
+        fake_history.outdated_plans--;
+        r->code = SERVICE_CONDITION_FAILED;
+        return;
+    }
+    fake_history.undos++;
+    r->store_revision = FAKE_UNDO_REVISION;
+    r->applied = (struct command_result){
+        .restored = plan->effect.restored, .deleted = plan->effect.deleted, .skipped = plan->effect.skipped};
+}
