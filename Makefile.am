@@ -76,7 +76,7 @@ libraft_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libwire.a
 libwire_a_SOURCES = \
 	src/wire/base64.c src/wire/base64.h \
-	src/wire/changes.c src/wire/changes.h \
+	src/wire/changes.c src/wire/changes.h src/wire/excerpt.h \
 	src/wire/command.c src/wire/command.h \
 	src/wire/content.c src/wire/content.h \
 	src/wire/dump.c src/wire/dump.h \
@@ -120,6 +120,7 @@ libstore_a_SOURCES = \
 	src/store/kv_command.c src/store/kv_command.h \
 	src/store/kv_applying.c src/store/kv_applying.h src/store/kv_tables.h src/store/kv_txn.c src/store/kv_txn.h \
 	src/store/kv_decide.c \
+	src/store/kv_excerpt.c src/store/kv_excerpt.h \
 	src/store/kv_leases.c src/store/kv_leases.h \
 	src/store/kv_floor.c src/store/kv_floor.h src/store/kv_history.h src/store/kv_past.c src/store/kv_past.h \
 	src/store/kv_replay.c src/store/kv_undo.c src/store/kv_undo.h \
@@ -232,7 +233,9 @@ libapi_common_a_SOURCES = \
 	src/api_common/answer.c src/api_common/answer.h \
 	src/api_common/calls.c src/api_common/calls.h \
 	src/api_common/context.c src/api_common/context.h \
-	src/api_common/feed.c src/api_common/feed.h \
+	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_private.h \
+	src/api_common/feed_memory.c \
+	src/api_common/feed_store.c \
 	src/api_common/request_end.c src/api_common/request_end.h \
 	src/api_common/screening.c src/api_common/screening.h \
 	src/api_common/users.c src/api_common/users.h \
@@ -288,7 +291,6 @@ noinst_LIBRARIES += libetcd.a
 libetcd_a_SOURCES = \
 	src/etcd/auth.c src/etcd/auth.h \
 	src/etcd/cluster.c src/etcd/cluster.h \
-	src/etcd/detached.c \
 	src/etcd/etcd.c src/etcd/etcd.h \
 	src/etcd/forward.c src/etcd/forward.h \
 	src/etcd/gateway.c \
@@ -317,6 +319,7 @@ libetcd_a_SOURCES = \
 	src/etcd/transport.h \
 	src/etcd/watch.c src/etcd/watch.h \
 	src/etcd/watch_events.c src/etcd/watch_events.h \
+	src/etcd/watch_partial.c src/etcd/watch_partial.h \
 	src/etcd/watch_stream.c src/etcd/watch_stream.h
 libetcd_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 

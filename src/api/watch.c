@@ -3,6 +3,7 @@
  * The event loop first waits for a quorum, so that thousands of watches without one hold no worker.
  * Then a watch with since= begins at once, and any other with a listing by a worker. */
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "api/access.h"
 #include "api/handlers.h"
@@ -10,10 +11,10 @@
 #include "api/query.h"
 #include "api/refusal.h"
 #include "api/watch_lines.h"
+#include "api_common/feed.h"
 #include "base/text.h"
 #include "front/reply.h"
 #include "front/stream.h"
-#include "wire/changes.h"
 
 /* A value that is neither true nor false counts, too, so that the handler refuses it. */
 bool watch_is_asked_for(const struct exchange *x)
@@ -64,24 +65,30 @@ static void begin_with_listing(struct exchange *x)
 
 /* ---- from a revision on ---- */
 
-static bool history_reaches(struct node *node, uint64_t since)
+static void refuse_as_gone(struct exchange *x)
 {
-    const struct feed_source source = service_feed(node);
-    uint64_t last = 0;
-    struct changes *next = source.changes(source.context, since, &last);
-    const bool reaches = next != NULL || since >= last;
+    struct service_result *result = &x->scratch->result;
 
-    changes_unref(next);
-    return reaches;
-}
-
-static void begin_at_revision(struct exchange *x)
-{
-    if (!history_reaches(x->api->node, x->watch_since)) {
+    result->marks = feed_reach(&x->api->watches.feed).marks;
+    if (!marks_have_history(&result->marks)) {
         answer_error(x->request, 410, "gone",
                      "this member does not know the changes after revision %" PRIu64
                      ": ask another member, or again without since",
                      x->watch_since);
+        return;
+    }
+    result->code = SERVICE_GONE;
+    snprintf(result->text, sizeof result->text,
+             "the history does not have all changes after revision %" PRIu64 ", since its floor is revision %" PRIu64
+             ": ask again without since",
+             x->watch_since, result->marks.floor);
+    refuse_result(x, OPERATION_READ);
+}
+
+static void begin_at_revision(struct exchange *x)
+{
+    if (!feed_admits(&x->api->watches.feed, x->watch_since)) {
+        refuse_as_gone(x);
         return;
     }
     begin_answer(x);

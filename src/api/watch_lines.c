@@ -10,17 +10,9 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "wire/changes.h"
-#include "wire/entry.h"
 #include "wire/pairs.h"
 
 #define PIECE_BYTES 16384
-
-/* A line whose value goes on in the next piece. The references keep the value's bytes alive. */
-struct long_line {
-    struct pairs_value value;
-    struct changes *changes; /* NULL: there is no such line */
-    struct entry *entry;
-};
 
 struct watcher {
     struct watch watch;
@@ -30,7 +22,8 @@ struct watcher {
     uint64_t progress_ms; /* when the revision is sent even without a change */
     bool is_to_end;       /* at the next revision: the server stops, or has no leader */
     bool has_ended;       /* the present piece is the last */
-    struct long_line line;
+    /* How much of a value it has sent; 0: it is between lines. The feed keeps the value. */
+    struct pairs_value line;
     uint8_t prefix[];
 };
 
@@ -46,7 +39,7 @@ static struct feed *feed_of(const struct watcher *w)
 
 static bool is_allowed(const struct watcher *w)
 {
-    return users_may(&w->user, RIGHT_READ, w->watch.prefix);
+    return users_may(&w->user, RIGHT_READ, w->watch.keys.prefix);
 }
 
 static bool progress_is_due(const struct watcher *w)
@@ -61,29 +54,24 @@ static void postpone_progress(struct watcher *w)
 
 /* ---- lines ---- */
 
-static void release_line(struct long_line *line)
+static bool is_within_line(const struct watcher *w)
 {
-    changes_unref(line->changes);
-    entry_unref(line->entry);
-    line->changes = NULL;
-    line->entry = NULL;
+    return w->line.sent > 0;
 }
 
 static void append_value(struct watcher *w, const struct key_change *change, struct bytes *out)
 {
-    const struct feed *feed = feed_of(w);
-
-    w->line.value = (struct pairs_value){.value = change->record.value};
-    if (pairs_append_value(out, &w->line.value, PIECE_BYTES))
-        return;
-    w->line.changes = changes_ref(feed->changes);
-    if (change->value_at != 0)
-        w->line.entry = entry_ref(feed->entries[0]);
+    w->line.value = change->record.value;
+    if (pairs_append_value(out, &w->line, PIECE_BYTES))
+        w->line = (struct pairs_value){.sent = 0};
+    else
+        feed_put_back(feed_of(w), &w->watch);
 }
 
 static void append_change(struct watcher *w, const struct key_change *change, struct bytes *out)
 {
-    pairs_append_head(out, &change->record);
+    if (!is_within_line(w))
+        pairs_append_head(out, &change->record);
     switch (change->kind) {
     case KEY_SET:
         append_value(w, change, out);
@@ -104,6 +92,20 @@ static void append_revision(struct watcher *w, struct bytes *out)
     w->has_ended = w->is_to_end;
 }
 
+/* If the rest of a value is gone, the stream ends within its line, as a broken one does. */
+static void append_gone(struct watcher *w, struct bytes *out)
+{
+    const struct marks marks = feed_reach(feed_of(w)).marks;
+
+    w->has_ended = true;
+    if (is_within_line(w))
+        return;
+    bytes_append_text(out, "{\"gone\":true");
+    if (marks_have_history(&marks))
+        bytes_printf(out, ",\"floor\":%" PRIu64, marks.floor);
+    bytes_append_text(out, "}\n");
+}
+
 /* Appends the line for the next step of the feed, if it has one. */
 static enum feed_step append_next(struct watcher *w, struct bytes *out)
 {
@@ -122,9 +124,14 @@ static enum feed_step append_next(struct watcher *w, struct bytes *out)
         if (w->watch.open == 0 && progress_is_due(w))
             append_revision(w, out);
         break;
+    case FEED_WAITING:
+        if (w->watch.open == 0 && progress_is_due(w))
+            append_revision(w, out);
+        else if (watches_are_cut_off(&w->api->watches))
+            w->has_ended = true; /* the rest of the revision may never come */
+        break;
     case FEED_GONE:
-        bytes_append_text(out, "{\"gone\":true}\n");
-        w->has_ended = true;
+        append_gone(w, out);
         break;
     }
     return step;
@@ -132,41 +139,41 @@ static enum feed_step append_next(struct watcher *w, struct bytes *out)
 
 /* ---- pieces ---- */
 
-/* Returns whether the watch is up to date after this piece. */
+/* Returns whether the feed has more for the watch at once. */
 static bool make_piece(struct watcher *w, uint64_t until_us, struct bytes *out)
 {
-    if (w->line.changes != NULL) {
-        if (!pairs_append_value(out, &w->line.value, PIECE_BYTES))
-            return false;
-        release_line(&w->line);
-    }
-    if (!is_allowed(w))
-        w->has_ended = true;
+    const bool may_read = is_allowed(w);
+
     /* A line that does not fit fills the piece, so no other follows it. */
     while (out->size < PIECE_BYTES && !w->has_ended) {
-        const enum feed_step step = append_next(w, out);
+        enum feed_step step;
 
-        if (step == FEED_IDLE)
-            return true;
+        if (!may_read && !is_within_line(w)) {
+            w->has_ended = true;
+            break;
+        }
+        step = append_next(w, out);
+        if (step == FEED_IDLE || step == FEED_WAITING)
+            return false;
         if (step != FEED_CHANGE && clock_now_us() >= until_us)
             break;
     }
-    return false;
+    return true;
 }
 
 static void serve(struct watch *watch, uint64_t until_us)
 {
     struct watcher *w = watch->owner;
     struct bytes *piece = &w->api->scratch->text;
-    bool is_up_to_date;
+    bool has_more;
 
     if (!stream_is_ready(w->stream))
         return;
     bytes_reset(piece);
-    is_up_to_date = make_piece(w, until_us, piece);
+    has_more = make_piece(w, until_us, piece);
     if (w->has_ended)
         stream_send_last(w->stream, bytes_view(piece));
-    else if (piece->size > 0 || !is_up_to_date) /* an empty piece has `drained` called again */
+    else if (piece->size > 0 || has_more) /* an empty piece has `drained` called again */
         stream_send(w->stream, bytes_view(piece));
 }
 
@@ -180,7 +187,7 @@ static void *begin(struct http_request *request, struct stream *stream)
     memcpy(w->prefix, x->key.data, x->key.size);
     w->watch.owner = w;
     w->watch.serve = serve;
-    w->watch.prefix = view_of(w->prefix, x->key.size);
+    w->watch.keys = (struct watched_keys){view_of(w->prefix, x->key.size), KEY_SPAN_ALL};
     w->watch.index = x->watch_since;
     w->api = x->api;
     w->stream = stream;
@@ -212,7 +219,6 @@ static void end(void *watcher)
     struct watcher *w = watcher;
 
     watches_remove(&w->api->watches, &w->watch);
-    release_line(&w->line);
     free(w);
 }
 

@@ -3,104 +3,64 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "api_common/feed_private.h"
+#include "base/check.h"
 #include "base/mutants.h"
 #include "wire/record.h"
 
-#define SKIPPED_MAX      256u /* changes in one call of feed_next */
-#define CACHED_MAX_BYTES (32u << 20)
+#define SKIPPED_MAX 256u /* changes in one call of feed_next */
+
+static const struct feed_limits limits = {
+    .held_bytes = 32u << 20, .excerpt_bytes = 2u << 20, .excerpt_rows = 250000, .entries_behind = 256};
 
 void feed_init(struct feed *f, struct feed_source source)
 {
     memset(f, 0, sizeof *f);
     f->source = source;
+    f->limits = limits;
     TAILQ_INIT(&f->due);
+    TAILQ_INIT(&f->holds);
+    TAILQ_INIT(&f->waiting);
 }
 
-/* ---- the list and the entries that are kept ---- */
-
-/* Drops the entries that no watch uses, as far as they exceed `kept_bytes` together. */
-static void trim_entries(struct feed *f, uint64_t kept_bytes)
+struct feed_reach feed_reach(const struct feed *f)
 {
-    uint64_t bytes = 0;
-
-    for (unsigned i = 0; i < FEED_ENTRIES; i++) {
-        struct entry *e = f->entries[i];
-
-        if (e == NULL)
-            continue;
-        if (e->refs > 1 && f->count > 0) /* a watch may have the other reference */
-            continue;
-        bytes += e->size;
-        if (bytes > kept_bytes) {
-            entry_unref(e);
-            f->entries[i] = NULL;
-        }
-    }
+    return f->source.reach(f->source.context);
 }
 
-static void drop_cache(struct feed *f)
+bool feed_admits(const struct feed *f, raft_index index)
 {
-    changes_unref(f->changes);
-    f->changes = NULL;
-    trim_entries(f, 0);
+    return index + 1 >= feed_reach(f).first || BROKEN(WATCH_BELOW_FLOOR);
 }
 
-static bool has_changes_after(const struct changes *list, raft_index index)
+/* ---- the place of a watch ---- */
+
+struct history_place watch_place(const struct watch *w)
 {
-    if (list == NULL || index < list->unlisted)
+    return w->next.revision > w->index ? w->next : (struct history_place){w->index + 1, 0};
+}
+
+void watch_move_to(struct watch *w, struct history_place place)
+{
+    if (history_place_compare(place, watch_place(w)) <= 0)
+        return;
+    w->index = place.revision - 1;
+    w->next = place;
+}
+
+bool watch_has_had_all(const struct watch *w)
+{
+    return w->open == 0 && w->index >= w->until;
+}
+
+/* Returns whether the watch has had all its changes. If so, it moves on as far as the feed is. */
+static bool catch_up(struct feed *f, struct watch *w)
+{
+    if (!watch_has_had_all(w))
         return false;
-    return list->first <= index + 1 && index + 1 <= list->last;
-}
-
-/* Makes f->changes the list with the entry after `index`. False: the history does not have it. */
-static bool load_changes(struct feed *f, raft_index index)
-{
-    raft_index last = 0;
-
-    if (!has_changes_after(f->changes, index)) {
-        changes_unref(f->changes);
-        f->changes = f->source.changes(f->source.context, index, &last);
-    }
-    return f->changes != NULL;
-}
-
-/* Returns a slot of f->entries without an entry. If none is free, that used longest ago is. */
-static unsigned free_slot(struct feed *f)
-{
-    unsigned slot = 0;
-
-    trim_entries(f, CACHED_MAX_BYTES);
-    while (slot < FEED_ENTRIES - 1 && f->entries[slot] != NULL)
-        slot++;
-    entry_unref(f->entries[slot]);
-    f->entries[slot] = NULL;
-    return slot;
-}
-
-/* Returns the slot with that entry, or with NULL if the log does not have it. */
-static unsigned load_entry(struct feed *f, raft_index index)
-{
-    unsigned slot;
-
-    for (slot = 0; slot < FEED_ENTRIES; slot++)
-        if (f->entries[slot] != NULL && entry_pos(f->entries[slot]).index == index)
-            return slot;
-    slot = free_slot(f);
-    f->entries[slot] = f->source.entry(f->source.context, index);
-    return slot;
-}
-
-/* Completes the value from the entry of the change, which moves to the front of f->entries. */
-static bool load_value(struct feed *f, struct key_change *change)
-{
-    const unsigned slot = load_entry(f, change->record.revision);
-    struct entry *e = f->entries[slot];
-
-    memmove(f->entries + 1, f->entries, slot * sizeof(struct entry *));
-    f->entries[0] = e;
-    if (e == NULL)
-        return false;
-    changes_find_value(change, e);
+    feed_release(f, w);
+    w->prefers_store = false;
+    w->index = MAX(w->index, f->index);
     return true;
 }
 
@@ -108,15 +68,17 @@ static bool load_value(struct feed *f, struct key_change *change)
 
 void feed_add(struct feed *f, struct watch *w)
 {
-    /* Without watches the feed does not follow the history. No list comes after UINT64_MAX, so this
-     * only asks for the last entry. */
+    /* Without watches the feed does not follow the lists. None comes after UINT64_MAX, so this only
+     * asks for the last entry. */
     if (f->count == 0)
         (void)f->source.changes(f->source.context, UINT64_MAX, &f->index);
     f->count++;
     LIST_INSERT_HEAD(&f->watches, w, link);
-    w->by_prefix = (struct prefix_item){.prefix = w->prefix, .owner = w};
+    w->by_prefix = (struct prefix_item){.prefix = w->keys.prefix, .owner = w};
     prefix_table_add(&f->by_prefix, &w->by_prefix);
     w->until = f->index;
+    /* Each watch reads the lists by itself, and in the event loop. An excerpt is read for all. */
+    w->prefers_store = w->index + f->limits.entries_behind < f->index;
     feed_make_due(f, w);
 }
 
@@ -127,8 +89,10 @@ void feed_remove(struct feed *f, struct watch *w)
     prefix_table_remove(&f->by_prefix, &w->by_prefix);
     if (w->is_due)
         TAILQ_REMOVE(&f->due, w, due);
+    feed_stop_waiting(f, w);
+    feed_release(f, w);
     if (f->count == 0)
-        drop_cache(f);
+        feed_drop_cache(f);
 }
 
 void feed_make_due(struct feed *f, struct watch *w)
@@ -148,21 +112,12 @@ struct watch *feed_take_due(struct feed *f)
     struct watch *w = TAILQ_FIRST(&f->due);
 
     if (w == NULL) {
-        drop_cache(f);
+        feed_drop_cache(f);
         return NULL;
     }
     TAILQ_REMOVE(&f->due, w, due);
     w->is_due = false;
     return w;
-}
-
-/* Returns whether the watch has had all its changes. If so, it moves on as far as the feed is. */
-static bool catch_up(const struct feed *f, struct watch *w)
-{
-    if (w->index < w->until)
-        return false;
-    w->index = MAX(w->index, f->index);
-    return true;
 }
 
 /* ---- new changes ---- */
@@ -175,7 +130,7 @@ static void wake_prefix(struct feed *f, const struct prefix_item *first, const s
 
         if (w->until == list->last)
             return; /* an earlier change of the list has woken them all */
-        if (catch_up(f, w) || BROKEN(WATCH_SKIPS)) {
+        if (catch_up(f, w) || (BROKEN(WATCH_SKIPS) && w->hold == NULL)) {
             w->list = list->first;
             w->offset = offset;
         }
@@ -200,15 +155,13 @@ static void wake_for_list(struct feed *f, const struct changes *list)
     size_t offset = 0, next_offset = 0;
 
     while (changes_next(list, &next_offset, &change)) {
-        if (!change.keeps_revision)
-            f->store_revision = MAX(f->store_revision, change.record.revision);
         if (!change.record.is_lease)
             wake_for_key(f, change.record.key, list, offset);
         offset = next_offset;
     }
 }
 
-/* The history lacks the changes up to `last`, so each watch has to see whether it needs them. */
+/* The lists lack the changes up to `last`, so each watch has to see whether it needs them. */
 static void wake_for_gap(struct feed *f, raft_index last)
 {
     for (struct watch *w = LIST_FIRST(&f->watches); w != NULL; w = LIST_NEXT(w, link)) {
@@ -216,6 +169,16 @@ static void wake_for_gap(struct feed *f, raft_index last)
         w->until = last;
         feed_make_due(f, w);
     }
+}
+
+static void pass_gap(struct feed *f)
+{
+    const struct feed_reach reach = feed_reach(f);
+
+    if (!BROKEN(WATCH_OVER_GAP))
+        wake_for_gap(f, reach.last);
+    f->index = reach.last;
+    f->store_revision = MAX(f->store_revision, reach.marks.store_revision);
 }
 
 bool feed_advance(struct feed *f)
@@ -227,81 +190,157 @@ bool feed_advance(struct feed *f)
         return false;
     list = f->source.changes(f->source.context, f->index, &last);
     if (list == NULL) {
-        if (last > f->index && !BROKEN(WATCH_OVER_GAP))
-            wake_for_gap(f, last);
-        f->index = last;
-        return false;
+        if (last <= f->index)
+            return false;
+        pass_gap(f);
+        return true;
     }
     wake_for_list(f, list);
     f->index = list->last;
+    f->store_revision = MAX(f->store_revision, list->store_revision);
     changes_unref(list);
     return f->index < last;
 }
 
 /* ---- the changes of one watch ---- */
 
-static bool has_prefix(const void *watch, struct view key)
+static bool has_key(const void *keys, struct view key)
 {
-    const struct watch *w = watch;
-
-    return view_starts_with(key, w->prefix);
+    return watched_keys_have(keys, key);
 }
 
-static struct key_interval keys_of(const struct watch *w)
+static struct key_interval interval_of(const struct watched_keys *keys)
 {
-    if (w->only.has != NULL)
-        return w->only;
-    return (struct key_interval){.least = w->prefix, .has = has_prefix, .context = w};
+    const struct view least = view_compare(keys->span.key, keys->prefix) > 0 ? keys->span.key : keys->prefix;
+
+    return (struct key_interval){.least = least, .has = has_key, .context = keys};
 }
 
-static bool is_for(const struct watch *w, const struct key_interval *keys, const struct record *changed)
+static struct history_place place_of(const struct key_change *change)
 {
-    const bool is_new = changed->revision > w->index || BROKEN(WATCH_REPEATS);
-
-    return is_new && !changed->is_lease && keys->has(keys->context, changed->key);
+    return (struct history_place){change->record.revision, change->number};
 }
 
-/* The list has no more changes, or none of the revision that is open. */
-static enum feed_step end_run(const struct feed *f, struct watch *w)
+static bool is_for(const struct watch *w, const struct key_change *change)
 {
-    if (w->open == 0) {
-        w->index = f->changes->last;
-        return FEED_SKIPPED;
-    }
+    if (change->record.is_lease || !watched_keys_have(&w->keys, change->record.key))
+        return false;
+    return history_place_compare(place_of(change), watch_place(w)) >= 0 || BROKEN(WATCH_REPEATS);
+}
+
+static struct history_place end_of(const struct changes *list)
+{
+    return (struct history_place){list->last + 1, 0};
+}
+
+/* Memory does not have all of the watch's next change. */
+static enum feed_step turn_to_store(struct feed *f, struct watch *w)
+{
+    feed_release(f, w);
+    return feed_await_excerpt(f, w) ? FEED_WAITING : FEED_GONE;
+}
+
+static enum feed_step end_revision(struct watch *w)
+{
     w->index = w->open;
     w->open = 0;
     return FEED_REVISION;
 }
 
+static enum feed_step end_list(struct feed *f, struct watch *w, struct history_place end)
+{
+    const bool ends_revision = w->open < end.revision || BROKEN(WATCH_SPLITS_REVISION);
+
+    if (w->open != 0 && ends_revision)
+        return end_revision(w);
+    watch_move_to(w, end);
+    feed_release(f, w);
+    return FEED_SKIPPED;
+}
+
+/* The change is at w->offset, and the one after it at `next_offset`. */
+static enum feed_step give_change(struct feed *f, struct watch *w, size_t next_offset, struct key_change *change)
+{
+    struct entry *e = NULL;
+
+    watch_move_to(w, place_of(change));
+    if (w->wants_previous && change->lacks_previous && !BROKEN(WATCH_WITHOUT_PREVIOUS))
+        return turn_to_store(f, w);
+    if (change->value_at != 0) {
+        e = feed_load_entry(f, w, change->record.revision);
+        if (e == NULL)
+            return turn_to_store(f, w);
+        changes_find_value(change, e);
+    }
+    f->given.offset = w->offset;
+    f->given.entry = e;
+    w->offset = next_offset;
+    w->open = change->record.revision;
+    w->next = (struct history_place){w->open, change->number + 1};
+    return FEED_CHANGE;
+}
+
+static enum feed_step next_of_list(struct feed *f, struct watch *w, struct changes *list, struct history_place end,
+                                   struct key_change *out)
+{
+    const size_t first_offset = w->offset;
+    struct key_interval keys;
+
+    for (unsigned skipped = 0; skipped < SKIPPED_MAX; skipped++) {
+        size_t next_offset = w->offset;
+
+        if (!changes_next(list, &next_offset, out))
+            return end_list(f, w, end);
+        if (w->open != 0 && out->record.revision > w->open)
+            return end_revision(w);
+        if (is_for(w, out))
+            return give_change(f, w, next_offset, out);
+        w->offset = next_offset;
+    }
+    keys = interval_of(&w->keys);
+    w->offset = changes_skip(list, first_offset, w->offset, &keys);
+    return FEED_SKIPPED;
+}
+
 enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out)
 {
-    const struct key_interval keys = keys_of(w);
-    size_t first_offset = 0;
-
+    if (w->is_waiting)
+        return FEED_WAITING;
     if (catch_up(f, w))
         return FEED_IDLE;
-    if (!load_changes(f, w->index))
-        return FEED_GONE;
+    if (w->hold != NULL) {
+        feed_use_hold(f, w->hold);
+        return next_of_list(f, w, w->hold->list, w->hold->end, out);
+    }
+    if (w->prefers_store && feed_await_excerpt(f, w))
+        return FEED_WAITING;
+    if (!feed_load_changes(f, w->index))
+        return turn_to_store(f, w);
     if (w->list != f->changes->first) {
         w->list = f->changes->first;
         w->offset = 0;
     }
-    first_offset = w->offset;
-    for (unsigned skipped = 0; skipped < SKIPPED_MAX; skipped++) {
-        size_t next_offset = w->offset;
+    return next_of_list(f, w, f->changes, end_of(f->changes), out);
+}
 
-        if (!changes_next(f->changes, &next_offset, out))
-            return end_run(f, w);
-        if (w->open != 0 && out->record.revision != w->open)
-            return end_run(f, w);
-        w->offset = next_offset;
-        if (!is_for(w, &keys, &out->record))
-            continue;
-        w->open = out->record.revision;
-        if (out->value_at != 0 && !load_value(f, out))
-            return FEED_GONE;
-        return FEED_CHANGE;
-    }
-    w->offset = changes_skip(f->changes, first_offset, w->offset, &keys);
-    return FEED_SKIPPED;
+void feed_put_back(struct feed *f, struct watch *w)
+{
+    CHECK(w->open == w->next.revision);
+    CHECK(w->next.number > 0);
+    w->next.number--;
+    w->offset = f->given.offset;
+    if (w->hold != NULL)
+        feed_hold(f, w, w->hold->list, f->given.entry, w->hold->end);
+    else
+        feed_hold(f, w, f->changes, f->given.entry, end_of(f->changes));
+}
+
+void feed_rewind(struct feed *f, struct watch *w)
+{
+    CHECK(w->open == w->index + 1);
+    feed_stop_waiting(f, w);
+    feed_release(f, w); /* an excerpt may begin within the revision */
+    w->next = (struct history_place){w->open, 0};
+    w->open = 0;
+    w->list = 0;
 }

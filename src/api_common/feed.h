@@ -1,9 +1,13 @@
 /* feed.h -- hands the changes of keys to watches: each change once, in order, none left out.
  *
- * A watch is a position in the member's history, so a slow one costs no memory. The feed looks at
- * each change once, and makes the watches of its prefixes due; the others cost nothing. In a long
- * list of changes a watch jumps over those of other keys (changes_skip). One thread uses a feed and
- * its watches. It has no clock and no I/O, so the simulator runs it, too. */
+ * A watch is a place in the sequence of all changes, so a slow one costs no memory. One that is up
+ * to date reads the member's lists of changes. The feed looks at each of those once, and makes the
+ * watches of its prefixes due; the others cost nothing. In a long list a watch jumps over the
+ * changes of other keys (changes_skip). A watch whose next change is not in memory waits for an
+ * excerpt of the store's history, which it shares with all others that wait.
+ *
+ * One thread uses a feed and its watches. It has no clock and no I/O, so the simulator runs it,
+ * too. */
 #ifndef API_COMMON_FEED_H
 #define API_COMMON_FEED_H
 
@@ -17,45 +21,84 @@
 #include "server/service/service.h"
 #include "wire/changes.h"
 #include "wire/entry.h"
+#include "wire/excerpt.h"
+#include "wire/history.h"
 
 #define FEED_ENTRIES 16u
+
+struct hold;
 
 struct watch {
     /* Set by its owner, who zeroes the rest. */
     void *owner;
     /* For watches.c: sends what feed_next gives, until about that time by clock_now_us. */
     void (*serve)(struct watch *w, uint64_t until_us);
-    struct view prefix;
-    struct key_interval only; /* all zero, or those keys of the prefix that it is to get */
-    raft_index index;         /* it has had all changes up to this entry */
+    struct watched_keys keys;
+    bool wants_previous; /* no change for it may lack the previous record */
+    raft_index index;    /* it has had all changes up to this entry */
 
-    raft_index until; /* no change after this entry, up to feed.index, is for it */
-    raft_index open;  /* it has had some changes of this entry, but not all; 0: of none */
-    raft_index list;  /* the first entry of the list of changes that `offset` is in */
-    size_t offset;    /* of the next change to look at */
-    bool is_due;
+    struct history_place next; /* and all before this place, which may lie within a revision */
+    raft_index until;          /* no change after this entry, up to feed.index, is for it */
+    raft_index open;           /* it has had some changes of this entry, but not all; 0: of none */
+    raft_index list;           /* the first entry of the member's list that `offset` is in */
+    size_t offset;             /* of the next change to look at, in that list or in its hold */
     struct prefix_item by_prefix;
     LIST_ENTRY(watch) link;
+    bool is_due;
     TAILQ_ENTRY(watch) due;
+
+    struct hold *hold; /* the list that is kept for it; NULL: none is */
+    LIST_ENTRY(watch) same_hold;
+
+    bool prefers_store;     /* until an excerpt has brought it to the present */
+    bool store_is_damaged;  /* at its place */
+    bool is_waiting;        /* for an excerpt */
+    struct watch **ordered; /* its place in feed.order; NULL: it has none */
+    TAILQ_ENTRY(watch) waiting;
+};
+LIST_HEAD(watch_list, watch);
+TAILQ_HEAD(watch_queue, watch);
+
+/* feed_init sets them; tests take less. */
+struct feed_limits {
+    uint64_t held_bytes; /* of all holds together */
+    uint64_t excerpt_bytes, excerpt_rows;
+    raft_index entries_behind; /* a new watch that is further behind begins with the store */
 };
 
 struct feed {
     struct feed_source source;
+    struct feed_limits limits;
     raft_index index;          /* the last entry that it has looked at */
     raft_index store_revision; /* as of that entry */
     unsigned count;            /* of watches */
-    LIST_HEAD(watch_list, watch) watches;
+    struct watch_list watches;
     struct prefix_table by_prefix;
-    TAILQ_HEAD(watch_queue, watch) due;
+    struct watch_queue due;
 
     /* The last list and the last entries from the source, which many watches need in turn. The
-     * entry that was used last comes first. An entry also stays while a watch has a reference to
-     * it, so that slow readers share one copy. */
+     * entry that was used last comes first. An entry also stays while a hold has it, so that slow
+     * readers share one copy. */
     struct changes *changes;
     struct entry *entries[FEED_ENTRIES];
+    struct {
+        size_t offset;
+        struct entry *entry; /* that has its value, or NULL; this is no reference */
+    } given;                 /* the last FEED_CHANGE */
+
+    TAILQ_HEAD(hold_queue, hold) holds; /* the one that was used last comes last */
+    uint64_t held_bytes;
+
+    struct watch_queue waiting; /* the one that has waited longest comes first */
+    struct order *order;        /* the excerpt that is being read; NULL: none is */
+    uint64_t order_count;
 };
 
 void feed_init(struct feed *f, struct feed_source source); /* it holds nothing without watches */
+/* How far back a watch may begin at this moment, and what to tell one that is gone. */
+struct feed_reach feed_reach(const struct feed *f);
+/* Whether a client may begin a watch after that entry. */
+bool feed_admits(const struct feed *f, raft_index index);
 void feed_add(struct feed *f, struct watch *w);
 void feed_remove(struct feed *f, struct watch *w);
 /* Looks at the next list of changes. Returns whether there are more. */
@@ -65,12 +108,27 @@ bool feed_has_due(const struct feed *f);
 struct watch *feed_take_due(struct feed *f); /* NULL: none is due */
 
 enum feed_step {
-    FEED_CHANGE,   /* *out, until the next call; its value is in entries[0] or in changes */
+    FEED_CHANGE,   /* *out, with its whole value, until the next call of any function here */
     FEED_REVISION, /* all changes of entry w->index have come */
     FEED_SKIPPED,  /* it has passed changes of other keys */
     FEED_IDLE,     /* w->index is up to date, and the next change makes the watch due */
+    FEED_WAITING,  /* an excerpt makes the watch due; that may be within a revision */
     FEED_GONE      /* the next changes are not known */
 };
 enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out);
+/* Right after a FEED_CHANGE: the watch is to get that change again, as when its client has taken
+ * only a part of the value. It stays in memory if there is room, and else is read again. */
+void feed_put_back(struct feed *f, struct watch *w);
+/* The watch is to get all changes of its open revision again. */
+void feed_rewind(struct feed *f, struct watch *w);
+
+/* ---- excerpts, one at a time ---- */
+
+bool feed_wants_excerpt(const struct feed *f);
+/* Any thread may fill it, while this one goes on with the feed. NULL: none is wanted, or the due
+ * watches first have to use up earlier ones. */
+struct excerpt *feed_order_excerpt(struct feed *f);
+/* Takes it back, filled or not, and makes the watches due that can go on. */
+void feed_take_excerpt(struct feed *f);
 
 #endif

@@ -5,10 +5,11 @@
 #include "front/http.h"
 #include "front/stream.h"
 
-#define LISTS_MAX  16  /* of changes that the feed looks at in one turn */
-#define TURN_US    200 /* for watches in one turn ... */
-#define EVENT_US   20  /* ... and for each event of the last turn, to keep up with writers */
-#define OVERRUN_US 200 /* by which the last watch of a turn may exceed that */
+#define LISTS_MAX  16     /* of changes that the feed looks at in one turn */
+#define TURN_US    200    /* for watches in one turn ... */
+#define EVENT_US   20     /* ... and for each event of the last turn, to keep up with writers */
+#define OVERRUN_US 200    /* by which the last watch of a turn may exceed that */
+#define RETRY_US   100000 /* after an excerpt could not be read */
 
 void watches_add(struct watches *all, struct watch *w)
 {
@@ -28,6 +29,37 @@ void watches_remove(struct watches *all, struct watch *w)
 bool watches_are_cut_off(const struct watches *all)
 {
     return all->loop->now_ms >= all->followed_ms + all->loop->http->limits.leaderless_ms;
+}
+
+/* ---- excerpts ---- */
+
+/* In the thread of the pool. */
+static void read_excerpt(void *watches)
+{
+    struct watches *all = watches;
+
+    all->has_failed = !service_read_excerpt(all->node, &all->loop->stopping, all->excerpt);
+}
+
+static void take_excerpt(void *watches)
+{
+    struct watches *all = watches;
+
+    feed_take_excerpt(&all->feed);
+    if (all->has_failed)
+        all->read_at_us = clock_now_us() + RETRY_US;
+}
+
+static void order_excerpt(struct watches *all)
+{
+    if (!feed_wants_excerpt(&all->feed) || clock_now_us() < all->read_at_us)
+        return;
+    all->excerpt = feed_order_excerpt(&all->feed);
+    if (all->excerpt == NULL)
+        return;
+    all->has_failed = true; /* unless the thread gets to it */
+    if (!pool_add(&all->pool, &all->job))
+        take_excerpt(all);
 }
 
 /* ---- as a part of the event loop ---- */
@@ -71,6 +103,7 @@ static void turn(void *watches)
     struct watches *all = watches;
     const uint64_t allowed_us = TURN_US + (uint64_t)EVENT_US * all->loop->event_count;
 
+    pool_serve(&all->pool);
     if (all->feed.count == 0) {
         all->fed_at = all->loop->notified;
     } else {
@@ -78,6 +111,7 @@ static void turn(void *watches)
 
         advance_feed(all);
         serve_due(all, until_us);
+        order_excerpt(all);
     }
 }
 
@@ -88,8 +122,10 @@ static uint64_t due_us(const void *watches)
     if (feed_may_lag(all))
         return LOOP_AT_ONCE;
     /* Pushers that have no room notify the event loop when they have. */
-    if (feed_has_due(&all->feed) && pushers_have_room(all->loop->pushers))
-        return LOOP_AT_ONCE;
+    if (feed_has_due(&all->feed))
+        return pushers_have_room(all->loop->pushers) ? LOOP_AT_ONCE : LOOP_NEVER;
+    if (feed_wants_excerpt(&all->feed))
+        return all->read_at_us;
     return LOOP_NEVER;
 }
 
@@ -101,12 +137,21 @@ static void tick(void *watches)
         all->followed_ms = all->loop->now_ms;
 }
 
+static void stop(void *watches)
+{
+    struct watches *all = watches;
+
+    pool_stop(&all->pool);
+}
+
 void watches_init(struct watches *all, struct node *node, struct loop *loop)
 {
-    static const struct loop_part part = {.turn = turn, .due_us = due_us, .tick = tick};
+    static const struct loop_part part = {.turn = turn, .due_us = due_us, .tick = tick, .stop = stop};
 
     all->node = node;
     all->loop = loop;
     feed_init(&all->feed, service_feed(node));
+    pool_init(&all->pool, "watch-history", 1, loop->notifier);
+    all->job = (struct job){.owner = all, .work = read_excerpt, .done = take_excerpt};
     loop_add_part(loop, &part, all);
 }

@@ -1,8 +1,8 @@
 /* watches.h -- runs the feed (feed.h) in the event loop, for the watches of both APIs.
  *
  * In each turn it lets the feed look at new changes, and calls `serve` of the watches that are due,
- * but only for a moment, so that other clients come between them. Only the event loop's thread may
- * call these functions. */
+ * but only for a moment, so that other clients come between them. A thread of its own reads the
+ * excerpts of the store's history. Only the event loop's thread may call these functions. */
 #ifndef API_COMMON_WATCHES_H
 #define API_COMMON_WATCHES_H
 
@@ -12,6 +12,7 @@
 
 #include "api_common/feed.h"
 #include "front/loop.h"
+#include "front/pool.h"
 #include "server/service/service.h"
 
 struct watches {
@@ -21,6 +22,12 @@ struct watches {
     unsigned fed_at;      /* the notifier's count when the feed was last up to date */
     uint64_t followed_ms; /* when this member last had a leader, or had no watches */
     atomic_uint count;    /* feed.count, for any thread */
+
+    struct pool pool;
+    struct job job;          /* reads `excerpt` */
+    struct excerpt *excerpt; /* the one that the feed has ordered last */
+    bool has_failed;         /* the job's result */
+    uint64_t read_at_us;     /* no job begins before that */
 };
 
 void watches_init(struct watches *all, struct node *node, struct loop *loop);

@@ -70,6 +70,7 @@ struct etcd *etcd_new(struct api_context *api)
     /* The leader may still answer requests that the last process of this member has forwarded. */
     e->last_number = clock_random();
     offload_init(e);
+    watch_partials_init(&e->partials);
     loop_add_part(api->loop, &part, e);
     return e;
 }

@@ -25,9 +25,8 @@
 #define TTL_MIN_S 2 /* as in etcd, which grants this much to a client that asks for less */
 #define TTL_MAX_S ((int64_t)(RECORD_TTL_MAX_MS / MS_PER_S))
 
-#define NO_ID             0    /* no lease has it; in a grant it asks the member to choose an id */
-#define TTL_OF_NO_LEASE   (-1) /* the answer of LeaseTimeToLive if the lease does not exist */
-#define GRANT_REQUEST_MAX 32   /* bytes of an encoded grant_request */
+#define NO_ID           0    /* no lease has it; in a grant it asks the member to choose an id */
+#define TTL_OF_NO_LEASE (-1) /* the answer of LeaseTimeToLive if the lease does not exist */
 
 /* The full time to live of the lease that the last wait has read or renewed. 0: there is no such
  * lease. */
@@ -63,8 +62,8 @@ static int64_t choose_id(struct rpc *r)
 
 static int64_t choose_ttl_s(const struct etcd_grant_request *q)
 {
-    /* While this lease exists, lease_raise_revision cannot grant it again. So it gets the
-     * shortest time, even if a client asks for its id. */
+    /* Members of the release 0.2.0 grant this lease to raise the revision, and cannot while it
+     * exists. So it gets the shortest time, even if a client asks for its id. */
     if ((uint64_t)q->ID == OLD_LEASE_RAISING_ID)
         return TTL_MIN_S;
     return MAX(q->TTL, TTL_MIN_S);
@@ -110,20 +109,6 @@ void lease_handle_grant(struct rpc *r)
         q->ID = choose_id(r);
     build_grant_txn(r, q);
     rpc_write_steps(r, after_grant);
-}
-
-/* A watch that cannot begin at the present revision needs a newer one (watch_events.c). The store
- * counts the grant of this one lease as a change (old_lease.h). The member sends the request to itself
- * as a client would, so that it is forwarded to the leader like any other. */
-void lease_raise_revision(const struct rpc *cause)
-{
-    const struct etcd_grant_request grant = {.ID = (int64_t)OLD_LEASE_RAISING_ID};
-    struct bytes encoded = {.limit = GRANT_REQUEST_MAX};
-
-    pb_encode(&encoded, etcd_grant_request, &grant);
-    CHECK(!encoded.overflow);
-    rpc_start_detached(cause, LEASE_GRANT_PATH, bytes_view(&encoded));
-    bytes_clear(&encoded);
 }
 
 /* ---- LeaseRevoke ---- */

@@ -7,17 +7,12 @@
 
 #include "etcd/rpc.h"
 
-#define LEASE_GRANT_PATH "/etcdserverpb.Lease/LeaseGrant"
-#define LEASE_NOT_FOUND  "requested lease not found" /* clients compare the whole text */
+#define LEASE_NOT_FOUND "requested lease not found" /* clients compare the whole text */
 
 void lease_handle_grant(struct rpc *r);
 void lease_handle_revoke(struct rpc *r);
 void lease_handle_keep_alive(struct rpc *r); /* once for each renewal on the stream */
 void lease_handle_time_to_live(struct rpc *r);
 void lease_handle_leases(struct rpc *r);
-
-/* Has the cluster raise the store's revision without a change of any key, in the name of the user
- * of `cause`. It returns at once, and does not tell whether that has worked. */
-void lease_raise_revision(const struct rpc *cause);
 
 #endif

@@ -53,7 +53,7 @@ static const struct rpc_method methods[] = {
      .is_local = true,
      .is_watch = true},
 
-    {.grpc_path = LEASE_GRANT_PATH,
+    {.grpc_path = "/etcdserverpb.Lease/LeaseGrant",
      .gateway_path = "lease/grant",
      .request = etcd_grant_request,
      .response = etcd_lease_response,

@@ -304,7 +304,5 @@ void rpc_advance(struct rpc *r);
 bool rpc_memory_is_spent(const struct rpc *r);
 /* A number that this process has not given out before. They begin at random. */
 uint64_t rpc_unique_number(struct rpc *r);
-/* Starts a request of its own for the user of `cause`, and drops the answer. */
-void rpc_start_detached(const struct rpc *cause, const char *grpc_path, struct view request);
 
 #endif

@@ -1,5 +1,5 @@
 /* transport.h -- an rpc (rpc.h) as the code sees it that brings its requests and takes its
- * responses: grpc.c, gateway.c, forward.c, pipeline.c and detached.c. Only the event loop's thread
+ * responses: grpc.c, gateway.c, forward.c and pipeline.c. Only the event loop's thread
  * may call these functions. */
 #ifndef ETCD_TRANSPORT_H
 #define ETCD_TRANSPORT_H
@@ -13,6 +13,7 @@
 #include "api_common/context.h"
 #include "base/bytes.h"
 #include "etcd/rpc.h"
+#include "etcd/watch_partial.h"
 #include "front/pool.h"
 
 #define UNANSWERED_BUCKETS 256
@@ -27,7 +28,8 @@ struct etcd {
     uint64_t last_number;                           /* of rpc_unique_number */
     size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
     uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
-    atomic_size_t held_bytes;                       /* of all rpcs; offloaded steps read it */
+    struct watch_partials partials;
+    atomic_size_t held_bytes; /* of all rpcs; offloaded steps read it */
 };
 
 struct rpc_transport {

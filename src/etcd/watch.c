@@ -22,15 +22,6 @@ static struct txn_step range_of(const struct etcd_watch_create *q)
     return key_range_step(TXN_READ, q->key.size > 0 ? q->key : KEY_RANGE_FIRST_KEY, q->range_end);
 }
 
-/* Whether the watch has a start revision, and is of a single key that can exist. The barrier then
- * reads that key, for pass_over_history. */
-static bool needs_record(const struct etcd_watch_create *q)
-{
-    const struct txn_step range = range_of(q);
-
-    return q->start_revision != 0 && key_range_is_single(&range) && range.key.size <= SERVICE_KEY_MAX;
-}
-
 /* The cancel_reason, in etcd's words. NULL: the watch can be created. */
 static const char *find_fault(const struct watch_stream *s, const struct etcd_watch_create *q,
                               const struct txn_step *range)
@@ -64,27 +55,10 @@ static raft_index start_index(const struct rpc *r, int64_t start_revision)
     if (start_revision == 0)
         return r->read_index;
     /* The entries after the store's revision, up to the barrier, have changed no key. A watch that
-     * begins among them can pass over them, so the history need not have them. */
+     * begins among them can pass over them, wherever the floor is. */
     if (start_revision > r->header.revision && start <= r->read_index)
         return r->read_index;
     return start - 1;
-}
-
-/* If the one key of a watch has not changed after the watch's first revision, the record that the
- * barrier has read tells all that the history would. So the watches of locks and elections go on at
- * a member that has just started, and has no history. */
-static void pass_over_history(struct rpc *r, struct range_watch *w)
-{
-    const struct record *found = &r->result->found;
-    const uint64_t first_revision = w->in_feed.index + 1;
-
-    if (!past_key_is_unchanged(r, first_revision))
-        return;
-    if (found->revision == first_revision) {
-        if (!watch_events_send_put(w, found))
-            return;
-    }
-    w->in_feed.index = MAX(w->in_feed.index, r->read_index);
 }
 
 static void create(struct watch_stream *s, const struct etcd_watch_create *q)
@@ -107,8 +81,8 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
     w = watch_stream_add(s, q, &range, start_index(r, q->start_revision), watch_events_serve);
     watch_stream_respond(s, (uint64_t)r->header.revision,
                          &(struct etcd_watch_response){.watch_id = w->id, .created = true});
-    if (needs_record(q))
-        pass_over_history(r, w);
+    if (q->start_revision != 0 && !feed_admits(watch_stream_feed(s), w->in_feed.index))
+        watch_events_cancel_as_compacted(w);
 }
 
 /* ---- progress and cancel ---- */
@@ -192,24 +166,12 @@ static void after_barrier(struct rpc *r)
     s->barrier_revision = r->result->store_revision;
     s->barrier_ms = r->api->loop->now_ms;
     answer_as_of_barrier(s);
-    /* The stream may last for days, so it does not keep the value that the barrier has read. */
-    bytes_clear(&r->fetched);
-}
-
-static void begin_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
-{
-    const struct etcd_watch_create q = create_request_of(r);
-
-    if (needs_record(&q))
-        rpc_get(r, range_of(&q).key, consistency, next);
-    else
-        rpc_barrier(r, consistency, next);
 }
 
 static void after_linearizable_barrier(struct rpc *r)
 {
     if (r->result->code == SERVICE_NO_QUORUM)
-        begin_barrier(r, SERVICE_STALE, after_barrier);
+        rpc_barrier(r, SERVICE_STALE, after_barrier);
     else
         after_barrier(r);
 }
@@ -221,23 +183,23 @@ static void await_present(struct rpc *r)
 {
     rpc_mark_input(r);
     if (service_follows(r->api->node))
-        begin_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
+        rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
     else
-        begin_barrier(r, SERVICE_STALE, after_barrier);
+        rpc_barrier(r, SERVICE_STALE, after_barrier);
 }
 
 /* The request came before the last round to the majority began, so it needs no other. It still has
- * a stale barrier if it needs more than the last one has read, or if that is old: the history may
- * have moved on while the client was slow. A request for progress always has one. It visits every
- * watch of the stream, and the barrier lets other clients come between two such requests. */
-static void share_round(struct watch_stream *s, const struct etcd_watch_create *q)
+ * a stale barrier if the last one is old: the floor may have moved on while the client was slow. A
+ * request for progress always has one. It visits every watch of the stream, and the barrier lets
+ * other clients come between two such requests. */
+static void share_round(struct watch_stream *s)
 {
     const bool is_fresh = s->barrier_ms == s->rpc->api->loop->now_ms;
 
-    if (is_fresh && is_create(s->rpc) && !needs_record(q))
+    if (is_fresh && is_create(s->rpc))
         answer_as_of_barrier(s);
     else
-        begin_barrier(s->rpc, SERVICE_STALE, after_barrier);
+        rpc_barrier(s->rpc, SERVICE_STALE, after_barrier);
 }
 
 void watch_handle_request(struct rpc *r)
@@ -253,7 +215,7 @@ void watch_handle_request(struct rpc *r)
         return;
 
     if (needs_barrier(r) && rpc_request_is_marked(r))
-        share_round(s, &to_create);
+        share_round(s);
     else if (needs_barrier(r))
         await_present(r);
     else if (q->cancel_request.data != NULL)

@@ -5,12 +5,18 @@
 
 #include "base/check.h"
 #include "etcd/kv_response.h"
-#include "etcd/lease.h"
+#include "etcd/watch_partial.h"
 #include "wire/changes.h"
 
-#define FRAGMENT_BYTES (1536u << 10) /* as in etcd */
-/* A turn takes so many revisions, or runs of other keys, and then lets other clients in. */
-#define TURN_STEPS_MAX 64u
+#define FRAGMENT_BYTES     (1536u << 10) /* as in etcd */
+#define REVISION_BYTES_MAX (512u << 20)  /* of the events of one revision for one watch */
+#define REVISION_TOO_LARGE "raftd sends at most 512 MiB of events for one revision: read the keys again"
+
+/* A turn lets other clients in after so many revisions, or runs of other keys. Within a revision it
+ * also ends after so many changes, or bytes of events. */
+#define TURN_STEPS_MAX   64u
+#define TURN_CHANGES_MAX 4096u
+#define TURN_BYTES_MAX   (4u << 20)
 
 /* ---- single events ---- */
 
@@ -19,19 +25,6 @@ static bool is_wanted(const struct range_watch *w, const struct key_change *chan
     const enum etcd_watch_filter filter = change->kind == KEY_SET ? ETCD_FILTER_NOPUT : ETCD_FILTER_NODELETE;
 
     return (w->filters & INT64_C(1) << filter) == 0;
-}
-
-/* A revision can be larger than a client takes in one message. If the client allows it, the events
- * so far leave before one that would make the response too large. */
-static void send_fragment_if_full(struct range_watch *w, const struct key_change *next, const struct record *previous)
-{
-    const size_t gathered = w->stream->rpc->answer.size;
-    const struct etcd_watch_response fragment = {.watch_id = w->id, .fragment = true};
-
-    if (!w->takes_fragments || gathered == 0)
-        return;
-    if (gathered + next->record.value.size + previous->value.size > FRAGMENT_BYTES)
-        watch_stream_respond(w->stream, next->record.revision, &fragment);
 }
 
 static void append_event(struct bytes *out, const struct key_change *change, const struct record *previous)
@@ -52,29 +45,63 @@ static void append_event(struct bytes *out, const struct key_change *change, con
     pb_close(out, opened);
 }
 
-/* False: the event needs the record before the change, which the applier has not kept. */
-static bool gather_event(struct range_watch *w, const struct key_change *change)
+static void gather_event(struct range_watch *w, const struct key_change *change)
 {
-    const struct record previous = w->wants_previous ? change->previous : (struct record){.revision = 0};
+    static const struct record none = {.revision = 0};
 
-    if (!is_wanted(w, change))
-        return true;
-    if (w->wants_previous && change->lacks_previous)
-        return false;
-    send_fragment_if_full(w, change, &previous);
-    append_event(&w->stream->rpc->answer, change, &previous);
-    return true;
+    if (is_wanted(w, change))
+        append_event(&w->stream->rpc->answer, change, w->in_feed.wants_previous ? &change->previous : &none);
 }
 
-bool watch_events_send_put(struct range_watch *w, const struct record *record)
-{
-    const struct key_change put = {.kind = KEY_SET, .record = *record, .lacks_previous = record->version > 1};
+/* ---- responses ---- */
 
-    if (!gather_event(w, &put))
-        return false;
-    if (w->stream->rpc->answer.size > 0)
-        watch_stream_respond(w->stream, record->revision, &(struct etcd_watch_response){.watch_id = w->id});
-    return true;
+/* Takes as many events as fit a fragment, and at least one. */
+static struct view take_fragment(struct view *events)
+{
+    struct view fragment = view_of(events->data, 0);
+    struct view rest = *events;
+    struct pb_item event;
+
+    while (pb_next(&rest, &event)) {
+        const size_t size = (size_t)(rest.data - fragment.data);
+
+        if (size > FRAGMENT_BYTES && fragment.size > 0)
+            break;
+        fragment.size = size;
+    }
+    *events = view_of(events->data + fragment.size, events->size - fragment.size);
+    return fragment;
+}
+
+/* A revision can be larger than a client takes in one message. */
+static void send_fragments(struct range_watch *w, uint64_t revision)
+{
+    struct bytes *answer = &w->stream->rpc->answer;
+    struct bytes all = bytes_move(answer);
+    struct view rest = bytes_view(&all);
+
+    while (rest.size > 0) {
+        const struct view fragment = take_fragment(&rest);
+
+        bytes_append(answer, fragment.data, fragment.size);
+        watch_stream_respond(w->stream, revision,
+                             &(struct etcd_watch_response){.watch_id = w->id, .fragment = rest.size > 0});
+        bytes_reset(answer); /* it stays if the rpc has failed */
+    }
+    bytes_clear(&all);
+}
+
+/* Without events the response is a progress notification. */
+static void send_gathered(struct range_watch *w, const struct feed *feed)
+{
+    /* The watch may stand at an entry that changed no key, whose index is no revision. */
+    const uint64_t revision = MIN(w->in_feed.index, feed->store_revision);
+
+    if (w->takes_fragments && w->stream->rpc->answer.size > FRAGMENT_BYTES)
+        send_fragments(w, revision);
+    else
+        watch_stream_respond(w->stream, revision, &(struct etcd_watch_response){.watch_id = w->id});
+    watch_stream_note_response(w);
 }
 
 /* ---- the end of a watch ---- */
@@ -87,67 +114,81 @@ void watch_events_cancel(struct range_watch *w, struct etcd_watch_response why)
     watch_stream_remove(w);
 }
 
-/* The watch cannot have its next change. Its client will read the keys again, and watch anew. */
-static void cancel_as_compacted(struct range_watch *w)
+/* In etcd a watch from compact_revision works, so that is after the revision which the watch cannot
+ * have. The header has no revision there. */
+static void cancel_with_floor(struct range_watch *w, struct view reason)
 {
-    struct rpc *r = w->stream->rpc;
-    const uint64_t present = watch_stream_feed(w->stream)->store_revision;
-    const uint64_t missing = w->in_feed.index + 1;
+    const uint64_t first = MAX(feed_reach(watch_stream_feed(w->stream)).first, w->in_feed.index + 2);
+    const struct etcd_watch_response response = {
+        .watch_id = w->id, .canceled = true, .compact_revision = (int64_t)first, .cancel_reason = reason};
 
-    /* Patroni watches from the very revision of its last read. If this member does not know that
-     * change, as after its start, Patroni would read and watch without a pause until another change
-     * comes. So the member makes one. A watch with prev_kv may lack only the previous record. */
-    if (missing == present && !w->wants_previous)
-        lease_raise_revision(r);
+    watch_stream_respond(w->stream, 0, &response);
+    watch_stream_remove(w);
+}
 
-    /* The client must not get a part of a revision. */
-    bytes_clear(&r->answer);
-    /* In etcd a watch from compact_revision works, so that has to be after the missing change. */
-    watch_events_cancel(w, (struct etcd_watch_response){.compact_revision = (int64_t)MAX(present, missing + 1)});
+void watch_events_cancel_as_compacted(struct range_watch *w)
+{
+    cancel_with_floor(w, view_of(NULL, 0));
 }
 
 /* ---- turns ---- */
 
-enum gathered {
-    GATHERED_ALL,  /* the feed has no more for the watch */
-    GATHERED_SOME, /* its turn is over */
-    GATHERED_GAP   /* its next change, or the record before that, is not known */
+struct turn {
+    enum feed_step last_step;
+    unsigned steps, changes;
+    size_t kept_bytes;  /* of the answer, from earlier turns */
+    size_t whole_bytes; /* of the answer, up to the end of its last revision */
 };
 
-static bool is_within_revision(const struct range_watch *w)
+static bool turn_is_over(const struct range_watch *w, const struct turn *t)
 {
-    return w->in_feed.open != 0;
+    const size_t gathered = w->stream->rpc->answer.size;
+
+    if (t->last_step == FEED_IDLE || t->last_step == FEED_WAITING || t->last_step == FEED_GONE)
+        return true;
+    if (w->in_feed.open == 0)
+        return t->steps >= TURN_STEPS_MAX || gathered >= RPC_UNSENT_MAX_BYTES;
+    return t->steps >= TURN_STEPS_MAX || t->changes >= TURN_CHANGES_MAX || gathered - t->kept_bytes >= TURN_BYTES_MAX;
 }
 
-static enum gathered gather_events(struct range_watch *w)
+static struct turn gather_events(struct range_watch *w)
 {
-    const struct bytes *answer = &w->stream->rpc->answer;
+    struct bytes *answer = &w->stream->rpc->answer;
     struct feed *feed = watch_stream_feed(w->stream);
-    unsigned steps = 0;
+    struct turn t = {.last_step = FEED_SKIPPED};
 
-    /* A turn ends only between two revisions. */
-    while (is_within_revision(w) || (steps < TURN_STEPS_MAX && answer->size < RPC_UNSENT_MAX_BYTES)) {
+    watch_partial_take(w, answer);
+    t.kept_bytes = answer->size;
+    while (!turn_is_over(w, &t)) {
         struct key_change change;
 
-        if (!is_within_revision(w))
-            steps++;
-        switch (feed_next(feed, &w->in_feed, &change)) {
-        case FEED_CHANGE:
-            /* The feed has not looked at a change that came while it had no watches. */
+        t.last_step = feed_next(feed, &w->in_feed, &change);
+        if (t.last_step == FEED_CHANGE) {
+            /* The watch may be ahead of the feed. */
             feed->store_revision = MAX(feed->store_revision, change.record.revision);
-            if (!gather_event(w, &change))
-                return GATHERED_GAP;
-            break;
-        case FEED_REVISION:
-        case FEED_SKIPPED:
-            break;
-        case FEED_IDLE:
-            return GATHERED_ALL;
-        case FEED_GONE:
-            return GATHERED_GAP;
+            gather_event(w, &change);
+            t.changes++;
+        } else {
+            t.steps++;
         }
+        if (t.last_step == FEED_REVISION)
+            t.whole_bytes = answer->size;
     }
-    return GATHERED_SOME;
+    return t;
+}
+
+/* Takes the events of the open revision out of the answer. */
+static struct bytes take_partial(struct bytes *answer, size_t whole_bytes)
+{
+    struct bytes partial = {.limit = answer->limit};
+
+    if (whole_bytes == answer->size)
+        return partial;
+    if (whole_bytes == 0)
+        return bytes_move(answer);
+    bytes_append(&partial, answer->data + whole_bytes, answer->size - whole_bytes);
+    answer->size = whole_bytes;
+    return partial;
 }
 
 /* After a progress response a client resumes from the revision in it. For a watch that begins in
@@ -159,16 +200,6 @@ static bool may_be_told_progress(const struct range_watch *w, const struct feed 
     return w->in_feed.index >= feed->store_revision && !begins_in_future;
 }
 
-/* Without events the response is a progress notification. */
-static void send_gathered(struct range_watch *w, const struct feed *feed)
-{
-    /* The watch may stand at an entry that changed no key, whose index is no revision. */
-    const uint64_t revision = MIN(w->in_feed.index, feed->store_revision);
-
-    watch_stream_respond(w->stream, revision, &(struct etcd_watch_response){.watch_id = w->id});
-    watch_stream_note_response(w);
-}
-
 static bool is_due_a_notification(const struct range_watch *w)
 {
     return w->stream->rpc->api->loop->now_ms >= w->notify_at_ms;
@@ -177,7 +208,19 @@ static bool is_due_a_notification(const struct range_watch *w)
 /* A watch with nothing to send stays out of the queue, so that it counts as current. */
 static bool needs_room(const struct range_watch *w)
 {
-    return w->is_queued || w->in_feed.index < w->in_feed.until || is_due_a_notification(w);
+    const bool lags = w->in_feed.open != 0 || w->in_feed.index < w->in_feed.until;
+
+    return w->is_queued || lags || is_due_a_notification(w);
+}
+
+static bool gets_turn(struct range_watch *w)
+{
+    if (w->partial.awaits_privilege)
+        return false;
+    if (watch_partial_must_finish(w) || !needs_room(w) || watch_stream_take_turn(w))
+        return true;
+    watch_partial_pass_privilege(w); /* no watch is to wait for the client of another */
+    return false;
 }
 
 bool watch_events_send(struct range_watch *w)
@@ -185,7 +228,8 @@ bool watch_events_send(struct range_watch *w)
     struct watch_stream *s = w->stream;
     struct rpc *r = s->rpc;
     struct feed *feed = watch_stream_feed(s);
-    enum gathered gathered = GATHERED_SOME;
+    struct bytes partial;
+    struct turn turn;
     bool is_current = false;
 
     CHECK(!rpc_is_offloaded(r));
@@ -193,23 +237,28 @@ bool watch_events_send(struct range_watch *w)
         watch_events_cancel(w, (struct etcd_watch_response){.cancel_reason = view_of_text(WATCH_DENIED)});
         return false;
     }
-    if (needs_room(w) && !watch_stream_take_turn(w))
+    if (!gets_turn(w))
         return false;
 
-    gathered = gather_events(w);
-    if (gathered == GATHERED_GAP) {
-        cancel_as_compacted(w);
-        return false;
-    }
-    is_current = gathered == GATHERED_ALL && may_be_told_progress(w, feed);
+    turn = gather_events(w);
+    partial = take_partial(&r->answer, turn.whole_bytes);
+    is_current = turn.last_step == FEED_IDLE && may_be_told_progress(w, feed);
     if (r->answer.size > 0 || (is_current && is_due_a_notification(w)))
         send_gathered(w, feed);
-    if (gathered == GATHERED_SOME)
+    bytes_clear(&r->answer); /* it stays if the rpc has failed */
+
+    if (turn.last_step == FEED_GONE || partial.size > REVISION_BYTES_MAX) {
+        bytes_clear(&partial);
+        cancel_with_floor(w, view_of_text(turn.last_step == FEED_GONE ? "" : REVISION_TOO_LARGE));
+        return false;
+    }
+    watch_partial_keep(w, partial);
+    if (turn.last_step != FEED_IDLE && turn.last_step != FEED_WAITING)
         feed_make_due(feed, &w->in_feed);
     return is_current;
 }
 
-/* TURN_STEPS_MAX bounds the turn, so it does not look at the time. */
+/* A turn has its own limits, so it does not look at the time. */
 void watch_events_serve(struct watch *in_feed, uint64_t until_us)
 {
     struct range_watch *w = in_feed->owner;

@@ -1,7 +1,7 @@
 /* watch_events.h -- turns the changes that the feed has for a watch into responses with events.
  *
  * A response is made only when the client has taken the earlier ones, so a slow client costs no
- * memory: its watch falls behind in the history, and is cancelled if it drops out of that. Only the
+ * memory: its watch falls behind in the history, and is cancelled if the floor passes it. Only the
  * event loop's thread may call these functions. */
 #ifndef ETCD_WATCH_EVENTS_H
 #define ETCD_WATCH_EVENTS_H
@@ -11,7 +11,6 @@
 
 #include "api_common/feed.h"
 #include "etcd/watch_stream.h"
-#include "wire/record.h"
 
 #define WATCH_DENIED "etcdserver: permission denied" /* as a cancel_reason */
 
@@ -21,12 +20,9 @@ bool watch_events_send(struct range_watch *w);
 /* The same as the function `serve` of a watch in the feed. */
 void watch_events_serve(struct watch *in_feed, uint64_t until_us);
 
-/* Sends the event of the put that made `record`, unless the watch filters it out. False: the event
- * needs the previous record, so nothing was sent. */
-bool watch_events_send_put(struct range_watch *w, const struct record *record);
-
-/* Tells the client that the watch has ended, and frees it. `why` may have a cancel_reason or a
- * compact_revision. */
+/* Both tell the client that the watch has ended, and free it. `why` may have a cancel_reason. */
 void watch_events_cancel(struct range_watch *w, struct etcd_watch_response why);
+/* The watch cannot have its next change. Its client will read the keys again, and watch anew. */
+void watch_events_cancel_as_compacted(struct range_watch *w);
 
 #endif

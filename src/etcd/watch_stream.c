@@ -85,11 +85,6 @@ static struct range_watch *new_watch(const struct txn_step *range)
     return w;
 }
 
-static bool range_has(const void *range, struct view key)
-{
-    return key_range_has(range, key);
-}
-
 struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_watch_create *q,
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us))
@@ -100,11 +95,10 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     w->id = q->watch_id != 0 ? q->watch_id : choose_id(s);
     w->start_revision = q->start_revision;
     w->filters = q->filters;
-    w->wants_previous = q->prev_kv;
     w->wants_progress = q->progress_notify;
     w->takes_fragments = q->fragment;
-    w->in_feed = (struct watch){.owner = w, .serve = serve, .prefix = key_range_prefix(&w->range), .index = index};
-    w->in_feed.only = (struct key_interval){.least = w->range.key, .has = range_has, .context = &w->range};
+    w->in_feed = (struct watch){.owner = w, .serve = serve, .wants_previous = q->prev_kv, .index = index};
+    w->in_feed.keys = (struct watched_keys){key_range_prefix(&w->range), {w->range.key, w->range.end}};
     schedule_notification(w);
 
     CHECK(watch_stream_find(s, w->id) == NULL);
@@ -150,6 +144,7 @@ void watch_stream_remove(struct range_watch *w)
     struct watch_stream *s = w->stream;
 
     leave_queue(w);
+    watch_partial_free(w);
     watches_remove(&s->rpc->api->watches, &w->in_feed);
     TAILQ_REMOVE(&s->watches, w, link);
     tdelete(w, &s->by_id, compare_ids);

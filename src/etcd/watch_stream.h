@@ -12,6 +12,7 @@
 #include "api_common/feed.h"
 #include "etcd/messages.h"
 #include "etcd/rpc.h"
+#include "etcd/watch_partial.h"
 #include "wire/txn.h"
 
 struct range_watch {
@@ -20,6 +21,7 @@ struct range_watch {
     TAILQ_ENTRY(range_watch) link;
     TAILQ_ENTRY(range_watch) queue_link; /* while is_queued */
     bool is_queued;
+    struct watch_partial partial;
     uint64_t notify_at_ms; /* when it is due a progress notification; UINT64_MAX: never */
 
     /* From the request that created it. */
@@ -27,7 +29,7 @@ struct range_watch {
     struct txn_step range; /* with views of `bounds` */
     int64_t start_revision;
     int64_t filters; /* a bit for each enum etcd_watch_filter */
-    bool wants_previous, wants_progress, takes_fragments;
+    bool wants_progress, takes_fragments;
     uint8_t bounds[];
 };
 

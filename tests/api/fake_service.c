@@ -529,9 +529,21 @@ static struct changes *no_changes(void *node, raft_index index, raft_index *last
     return NULL;
 }
 
+static struct feed_reach no_reach(void *node)
+{
+    (void)node;
+    return (struct feed_reach){.first = 101, .last = 100};
+}
+
 struct feed_source service_feed(struct node *n)
 {
-    return (struct feed_source){.context = n, .changes = no_changes};
+    return (struct feed_source){.context = n, .changes = no_changes, .reach = no_reach};
+}
+
+bool service_read_excerpt(struct node *n, const atomic_bool *is_cancelled, struct excerpt *e)
+{
+    (void)n, (void)is_cancelled, (void)e;
+    return false;
 }
 
 bool service_follows(struct node *n)

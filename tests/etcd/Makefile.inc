@@ -5,6 +5,8 @@ tests_etcd_libsupport_a_SOURCES = tests/etcd/etcd_test.c tests/etcd/etcd_test.h 
 etcd_test_libs = tests/etcd/libsupport.a tests/server/libsupport.a tests/store/libsupport.a \
 	$(raftd_LDADD) $(CHECK_LIBS)
 
+check_PROGRAMS += tests/etcd/test_feed
+tests_etcd_test_feed_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_forward
 tests_etcd_test_forward_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_kv
@@ -28,4 +30,4 @@ check_PROGRAMS += tests/etcd/test_watch
 tests_etcd_test_watch_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_watch_costs
 tests_etcd_test_watch_costs_LDADD = $(etcd_test_libs)
-tests_etcd_test_watch_costs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=feed_make_due
+tests_etcd_test_watch_costs_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=feed_make_due,--wrap=key_span_has

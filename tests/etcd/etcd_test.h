@@ -53,7 +53,7 @@ void start_follower(void);
 void start_joiner(void); /* no cluster has taken it yet */
 /* For the next start: how long a stream that requires a leader lasts without one. */
 void allow_leaderless_ms(unsigned ms);
-/* Starts it again with its data and member->options. It then has no history of changes. */
+/* Starts it again with its data and member->options. It then has no changes in memory. */
 void restart_member(void);
 void stop_member(void);
 /* Marks the store as damaged. The only voter of a cluster goes on reading it. */

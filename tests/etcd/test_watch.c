@@ -157,6 +157,37 @@ START_TEST(a_revision_is_split_only_if_the_client_takes_fragments)
 }
 END_TEST
 
+/* Memory has 8 MiB of its previous records, and the store the rest. The watches need more than they
+ * may keep together, so some have to wait, and begin again. */
+START_TEST(a_revision_that_takes_many_turns_comes_whole_to_each_watch)
+{
+    enum { KEYS = 24, WATCHES = 6 };
+    bool has_it[WATCHES] = {false};
+    char key[] = "a?", path[40];
+
+    start_member();
+    for (int i = 0; i < KEYS; i++) {
+        key[1] = (char)('a' + i);
+        put(key, letters(VALUE_MAX));
+    }
+    watch(A_TO_Z ", 'prev_kv':true");
+    for (int i = 1; i < WATCHES; i++)
+        create(A_TO_Z ", 'prev_kv':true");
+    post("kv/deleterange", "{" A_TO_Z "}");
+    for (int i = 0; i < WATCHES; i++) {
+        receive_message();
+        ck_assert_uint_eq(json_array_size(field_at("events")), KEYS);
+        for (int k = 0; k < KEYS; k++) {
+            snprintf(path, sizeof path, "events.%d.prev_kv.value", k);
+            ck_assert_uint_gt(json_string_length(field_at(path)), VALUE_MAX);
+        }
+        ck_assert(!has_it[number_at("watch_id")]);
+        has_it[number_at("watch_id")] = true;
+    }
+    stop_member();
+}
+END_TEST
+
 /* ---- the start revision ---- */
 
 START_TEST(a_watch_can_begin_in_the_history)
@@ -214,62 +245,39 @@ START_TEST(a_watch_can_begin_in_the_future)
 }
 END_TEST
 
-START_TEST(a_watch_from_before_the_history_is_cancelled_as_compacted)
+START_TEST(a_watch_begins_in_the_history_after_a_restart)
 {
-    long old = 0, present = 0;
+    long start = 0, last = 0;
 
     start_member();
-    old = put("a", "");
-    put("b", "");
-    present = put("c", "");
+    put("a", "0");
+    start = put("a", "1");
+    put("zz", "");
+    put("a", "2");
+    last = erase("a");
     restart_member();
-    watch(A_TO_Z ", 'start_revision':%ld", old);
-    expect_message("{'canceled':true, 'compact_revision':%ld}", present);
-
-    watch(A_TO_Z ", 'start_revision':%ld", present + 1);
-    put("d", "");
-    expect_message("{'events':[" EVENT("d") "]}");
-    stop_member();
-}
-END_TEST
-
-/* raftd-etcd(7), "Revisions". Patroni watches from the revision of its last read. */
-START_TEST(a_member_that_does_not_know_the_latest_change_raises_the_revision)
-{
-    long latest = 0, raised = 0;
-
-    start_member();
-    latest = put("a", "");
-    restart_member();
-    watch(A_TO_Z ", 'start_revision':%ld", latest);
-    expect_message("{'canceled':true, 'compact_revision':%ld}", latest + 1);
-
-    post("lease/grant", "{'ID':7, 'TTL':600}"); /* follows the member's own write in the log */
-    raised = number_at("header.revision");
-    ck_assert_int_gt(raised, latest);
-    watch(A_TO_Z ", 'start_revision':%ld", raised);
+    watch(A_TO_Z ", 'prev_kv':true, 'start_revision':%ld", start);
+    expect_message("{'header':{'revision':%ld}, 'events':["
+                   "{'kv':{'key':<a>, 'value':<1>, 'version':2}, 'prev_kv':{'key':<a>, 'value':<0>}},"
+                   "{'kv':{'key':<a>, 'value':<2>, 'version':3}, 'prev_kv':{'key':<a>, 'value':<1>}},"
+                   "{'type':'DELETE', 'kv':{'key':<a>}, 'prev_kv':{'key':<a>, 'value':<2>}}]}",
+                   last);
     put("b", "");
     expect_message("{'events':[" EVENT("b") "]}");
     stop_member();
 }
 END_TEST
 
-/* raftd-etcd(7), "A long history". */
-START_TEST(a_key_that_has_not_changed_since_the_start_needs_no_history)
+/* Patroni watches from the revision of its last read. */
+START_TEST(a_watch_begins_at_the_latest_change_after_a_restart)
 {
-    long set = 0;
+    long latest = 0;
 
     start_member();
-    set = put("a", "1");
-    put("b", "");
-    put("b", "");
+    latest = put("a", "");
     restart_member();
-    watch("'key':<a>, 'start_revision':%ld", set);
-    expect_message("{'header':{'revision':%ld}, 'events':[{'kv':{'key':<a>, 'value':<1>}}]}", set);
-
-    watch("'key':<a>, 'start_revision':%ld", set + 1);
-    erase("a");
-    expect_message("{'events':[{'type':'DELETE', 'kv':{'key':<a>}}]}");
+    watch(A_TO_Z ", 'start_revision':%ld", latest);
+    expect_message("{'header':{'revision':%ld}, 'events':[" EVENT("a") "]}", latest);
     stop_member();
 }
 END_TEST
@@ -470,10 +478,9 @@ END_TEST
 TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_its_range_and_nothing_else,
           a_watch_of_all_keys_does_not_show_leases, an_expiry_is_a_deletion, a_filter_leaves_out_deletions,
           an_event_has_the_previous_record_if_asked, a_revision_is_split_only_if_the_client_takes_fragments,
-          a_watch_can_begin_in_the_history, a_long_history_comes_in_several_responses_without_a_gap,
-          a_watch_can_begin_in_the_future, a_watch_from_before_the_history_is_cancelled_as_compacted,
-          a_member_that_does_not_know_the_latest_change_raises_the_revision,
-          a_key_that_has_not_changed_since_the_start_needs_no_history,
+          a_revision_that_takes_many_turns_comes_whole_to_each_watch, a_watch_can_begin_in_the_history,
+          a_long_history_comes_in_several_responses_without_a_gap, a_watch_can_begin_in_the_future,
+          a_watch_begins_in_the_history_after_a_restart, a_watch_begins_at_the_latest_change_after_a_restart,
           a_previous_record_is_known_although_no_watch_has_asked_for_it, a_watch_has_the_given_id_or_the_next_free_one,
           a_wrong_watch_is_refused_and_its_stream_goes_on, a_cancelled_watch_gets_no_more_events,
           a_progress_request_is_answered_after_the_events,

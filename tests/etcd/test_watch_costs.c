@@ -18,7 +18,7 @@
 #define SCATTER       7919u /* a prime, so its multiples give each key once */
 
 static struct changes *list;
-static uint64_t keys_looked_at;
+static atomic_ullong keys_looked_at;
 
 struct counted_watch {
     struct watch watch;
@@ -32,12 +32,14 @@ static struct view key_of(unsigned number, char key[KEY_SIZE])
     return view_of_text(key);
 }
 
-static bool has_key(const void *watch, struct view key)
-{
-    const struct counted_watch *w = watch;
+/* The linker sends the feed's calls of key_span_has here (Makefile.inc). */
+bool real_span_has(struct key_span span, struct view key) __asm__("__real_key_span_has");
+bool counted_span_has(struct key_span span, struct view key) __asm__("__wrap_key_span_has");
 
+bool counted_span_has(struct key_span span, struct view key)
+{
     keys_looked_at++;
-    return view_compare(key, view_of_text(w->begin_key)) >= 0 && view_compare(key, view_of_text(w->end_key)) < 0;
+    return real_span_has(span, key);
 }
 
 static struct changes *give_list(void *context, raft_index index, raft_index *last)
@@ -54,7 +56,8 @@ static void make_list(unsigned stride)
         char key[KEY_SIZE];
         const struct record r = {.key = key_of(place * stride % KEYS, key), .revision = 1 + place / KEYS_AN_ENTRY};
 
-        changes_add(list, &(struct key_change){.kind = KEY_DELETED, .record = r}, NULL);
+        changes_add(list, &(struct key_change){.kind = KEY_DELETED, .record = r, .number = place % KEYS_AN_ENTRY},
+                    NULL);
     }
     list->last = ENTRIES;
 }
@@ -112,9 +115,9 @@ static void check_watches(unsigned stride)
 
         w.end = w.begin + (is_of_prefix ? 10 : i % 8);
         (void)key_of(w.end, w.end_key);
-        w.watch.prefix = view_of(first.data, is_of_prefix ? first.size - 1 : 0);
+        w.watch.keys = (struct watched_keys){view_of(first.data, is_of_prefix ? first.size - 1 : 0), KEY_SPAN_ALL};
         if (!is_of_prefix)
-            w.watch.only = (struct key_interval){.least = first, .has = has_key, .context = &w};
+            w.watch.keys.span = (struct key_span){first, view_of_text(w.end_key)};
         check_changes(&feed, &w, stride);
     }
     ck_assert_uint_lt(keys_looked_at, WATCHES * KEYS / 20);

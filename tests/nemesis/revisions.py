@@ -216,7 +216,7 @@ class Check:
                 before = member
             lines = []  # those after the last revision of a stream come again
             for number, (seen, line) in enumerate(timed, 1):
-                if line == {"gone": True} and number == len(timed):
+                if line.get("gone") is True and number == len(timed):
                     self.counts["gone"] += 1
                 elif (line.get("etag", 0) > revision and
                       all(other["etag"] == line["etag"] and other["key"] != line["key"] for other in lines)):

@@ -32,7 +32,8 @@ libsim_a_SOURCES = \
 	src/store/kv_floor.c src/store/kv_floor.h src/store/kv_history.h src/store/kv_past.c src/store/kv_past.h \
 	src/store/kv_replay.c src/store/kv_undo.c src/store/kv_undo.h \
 	src/store/kv_recent.c src/store/kv_recent.h \
-	src/api_common/feed.c src/api_common/feed.h
+	src/store/kv_excerpt.c src/store/kv_excerpt.h \
+	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_memory.c src/api_common/feed_store.c
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
 SIM_ADD = $(SIM_BELOW) libraft.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 
@@ -78,7 +79,8 @@ SIM_TASKS = \
 	src/server/tasks/writer.c
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
 	src/store/kv_floor.c src/store/kv_past.c src/store/kv_replay.c src/store/kv_undo.c \
-	src/store/kv_applying.c src/store/kv_command.c src/store/kv_decide.c src/store/kv_txn.c src/api_common/feed.c
+	src/store/kv_applying.c src/store/kv_command.c src/store/kv_decide.c src/store/kv_txn.c \
+	src/store/kv_excerpt.c src/api_common/feed.c src/api_common/feed_store.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT) $(SERVER_MUTANT)
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 

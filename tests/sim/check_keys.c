@@ -145,12 +145,40 @@ void check_revision(struct world *w, struct stream *s, raft_index revision)
     s->had = 0;
 }
 
-/* A member may call changes unknown only if it has lost them. */
+void check_previous(struct world *w, const struct key_change *change)
+{
+    const struct store_record was = model_record(w, key_number(change->record.key), change->record.revision - 1);
+    const struct store_record told =
+        record_exists(&change->previous) ? store_record_of(&change->previous) : (struct store_record){.revision = 0};
+
+    if (memcmp(&was, &told, sizeof was) != 0)
+        sim_fail(w, "changes", "revision %" PRIu64 " has a wrong previous record, of %" PRIu64 " for that of %" PRIu64,
+                 change->record.revision, told.revision, was.revision);
+}
+
+/* A member may call changes unknown only if neither its history nor its memory has them. */
 void check_gone(const struct machine *m, raft_index revision)
 {
-    if (revision >= m->shared.change_lists.base && revision >= m->log.base.index)
+    const raft_index log_base = MAX(m->log.base.index, raft_status(m->shared.raft).base.index);
+    const bool is_in_memory = revision >= m->shared.change_lists.base && revision >= log_base;
+
+    if (is_in_memory || marks_can_follow(&m->shared.store.marks, revision))
         sim_fail(m->world, "changes", "m%u ends a watch at %" PRIu64 ", though it knows what follows", m->slot + 1,
                  revision);
+}
+
+/* With a history only its floor decides whether a watch may begin. */
+void check_admission(const struct machine *m, raft_index revision, bool admits)
+{
+    const struct marks *marks = &m->shared.store.marks;
+
+    if (!marks_have_history(marks)) {
+        if (!admits)
+            check_gone(m, revision);
+    } else if (admits != (revision + 1 >= marks->first)) {
+        sim_fail(m->world, "changes", "m%u %s a watch after %" PRIu64 "; its history begins at %" PRIu64, m->slot + 1,
+                 admits ? "admits" : "refuses", revision, marks->first);
+    }
 }
 
 /* The decider's changes are checked even if no client watches. */

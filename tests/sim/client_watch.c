@@ -1,10 +1,15 @@
 /* client_watch.c -- clients that watch a prefix, and the turns of a member's event loop that serve
- * them from api_common/feed.c, as front/watch.c does. They ask with `stale`, which allows the most:
+ * them from api_common/feed.c, as watches.c does. They ask with `stale`, which allows the most:
  * a member may be far behind the revision at which a watch resumes. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
+#include "base/codec.h"
 #include "sim.h"
+#include "store/kv_excerpt.h"
+
+#define POLL_US 20000 /* while an excerpt cannot be read */
 
 /* ---- the member ---- */
 
@@ -24,14 +29,73 @@ static struct entry *read_entry(void *machine, raft_index index)
     return e != NULL ? entry_ref(e) : NULL;
 }
 
-static void schedule_turn(struct machine *m)
+static struct feed_reach read_reach(void *machine)
+{
+    const struct machine *m = machine;
+
+    return change_lists_reach(&m->shared);
+}
+
+/* Small limits let excerpts end within revisions, and holds end before their watches are done. */
+static void open_feed(struct machine *m)
 {
     struct world *w = m->world;
 
+    m->feed = xmalloc(sizeof *m->feed);
+    feed_init(m->feed, (struct feed_source){m, read_changes, read_entry, read_reach});
+    if (sim_chance(w, 200))
+        return;
+    m->feed->limits.held_bytes = sim_between(w, 1, 2000);
+    m->feed->limits.excerpt_bytes = sim_between(w, 1, 600);
+    m->feed->limits.excerpt_rows = sim_between(w, 1, 40);
+    m->feed->limits.entries_behind = sim_below(w, 20);
+}
+
+static void schedule_turn_within(struct machine *m, uint64_t us)
+{
     if (m->turn_due)
         return;
     m->turn_due = true;
-    sim_push(w, sim_below(w, !w->healed && sim_chance(w, 100) ? 50000 : 1000), EVENT_FEED, m->slot, m->generation, 0);
+    sim_push(m->world, sim_below(m->world, us), EVENT_FEED, m->slot, m->generation, 0);
+}
+
+static void schedule_turn(struct machine *m)
+{
+    schedule_turn_within(m, !m->world->healed && sim_chance(m->world, 100) ? 50000 : 1000);
+}
+
+/* As service_read_excerpt. It leaves the search for damage to the scrubber. */
+static bool read_excerpt(struct machine *m)
+{
+    struct budget budget = {.work_max = BUDGET_NO_LIMIT, .until_ms = UINT64_MAX, .next_look_work = UINT64_MAX};
+    struct kv_read_txn *t = NULL;
+    int err = 0;
+
+    if (integrity_is_quarantined(&m->shared) || m->shared.store.published < m->excerpt->needed)
+        return false;
+    CHECK(kv_read_txn_open(&m->kv, &t) == 0);
+    err = kv_excerpt_read(t, &budget, m->excerpt);
+    kv_read_txn_close(t);
+    m->world->tally.excerpts += m->excerpt->list != NULL;
+    return err == 0;
+}
+
+/* Ordering, reading and taking are in three turns, so anything may happen between them. Returns
+ * whether it has done one of them. */
+static bool advance_excerpt(struct machine *m)
+{
+    if (m->excerpt == NULL) {
+        m->excerpt = feed_order_excerpt(m->feed);
+        m->excerpt_is_read = false;
+        return m->excerpt != NULL;
+    }
+    if (!m->excerpt_is_read) {
+        m->excerpt_is_read = read_excerpt(m);
+        return m->excerpt_is_read;
+    }
+    feed_take_excerpt(m->feed);
+    m->excerpt = NULL;
+    return true;
 }
 
 void watchers_notify(struct machine *m)
@@ -51,11 +115,58 @@ static void disconnect(struct watcher *c)
 }
 
 /* The client tries another member, or begins again with a listing. */
-static void gone(const struct machine *m, struct watcher *c)
+static void gone(struct world *w, struct watcher *c)
 {
-    check_gone(m, c->stream.revision);
-    m->world->tally.watches_gone++;
-    c->resumes = sim_chance(m->world, 500);
+    w->tally.watches_gone++;
+    c->resumes = sim_chance(w, 500);
+}
+
+/* Whether the watch may have ended for want of a previous record, which format 3 does not list. */
+static bool lacks_previous(struct machine *m, const struct watch *watch)
+{
+    struct changes *list = change_lists_after(&m->shared, watch->index);
+    struct key_change change;
+    bool lacks = false;
+
+    for (size_t at = 0; list != NULL && !lacks && changes_next(list, &at, &change);)
+        lacks = change.record.revision == watch->index + 1 && change.lacks_previous;
+    changes_unref(list);
+    return lacks && watch->wants_previous && !marks_can_follow(&m->shared.store.marks, watch->index);
+}
+
+/* A wrong value with the right checksum reaches watches, as it does reads, until members compare
+ * their hashes. So the values of a key that has had one are not checked. */
+static void excuse_value(const struct machine *m, struct record *r, uint8_t value[8])
+{
+    const unsigned key = record_exists(r) ? key_number(r->key) : 0;
+
+    if (!record_exists(r) || (m->kv.ever_wrong & 1u << key) == 0)
+        return;
+    codec_put_u64(value, model_record(m->world, key, r->revision).value);
+    r->value = view_of(value, 8);
+}
+
+/* Now and then a line does not fit the socket, or the events of a revision do not fit memory. */
+static void take_change(struct machine *m, struct watcher *c, struct key_change *change)
+{
+    struct world *w = m->world;
+    uint8_t value[8], previous_value[8];
+
+    if (!w->healed && sim_chance(w, 100)) {
+        feed_put_back(m->feed, &c->watch);
+        return;
+    }
+    w->tally.changes_watched++;
+    excuse_value(m, &change->record, value);
+    excuse_value(m, &change->previous, previous_value);
+    check_change(w, &c->stream, change);
+    if (c->watch.wants_previous)
+        check_previous(w, change);
+}
+
+static bool has_more(enum feed_step step)
+{
+    return step != FEED_IDLE && step != FEED_WAITING && step != FEED_GONE;
 }
 
 /* One piece of the stream. The revision is checked whenever a server might send it. */
@@ -65,21 +176,26 @@ static void serve(struct machine *m, struct watcher *c)
     enum feed_step step = FEED_SKIPPED;
     struct key_change change;
 
-    for (uint64_t left = sim_between(w, 1, 24); left > 0 && step != FEED_IDLE && step != FEED_GONE; left--) {
+    if (c->watch.open != 0 && !w->healed && sim_chance(w, 100)) {
+        feed_rewind(m->feed, &c->watch);
+        c->stream.had = 0;
+    }
+    for (uint64_t left = sim_between(w, 1, 24); left > 0 && has_more(step); left--) {
         step = feed_next(m->feed, &c->watch, &change);
-        w->tally.changes_watched += step == FEED_CHANGE;
         if (step == FEED_CHANGE)
-            check_change(w, &c->stream, &change);
+            take_change(m, c, &change);
         else if (step != FEED_GONE && c->watch.open == 0)
             check_revision(w, &c->stream, c->watch.index);
     }
     trace(w, TRACE_WATCHED, m, (uint64_t)(c - w->watchers), c->stream.revision, step == FEED_GONE, 0);
     if (step == FEED_GONE) {
-        gone(m, c);
+        if (!lacks_previous(m, &c->watch))
+            check_gone(m, c->watch.index);
+        gone(w, c);
         disconnect(c);
     } else if (c->slow && !w->healed && sim_chance(w, 300))
         c->blocked = true;
-    else if (step != FEED_IDLE)
+    else if (has_more(step))
         feed_make_due(m->feed, &c->watch);
 }
 
@@ -95,8 +211,10 @@ void watchers_serve(struct machine *m)
         if (c != NULL && !c->blocked)
             serve(m, c);
     }
-    if (c != NULL || m->notified)
+    if (advance_excerpt(m) || c != NULL || m->notified)
         schedule_turn(m);
+    else if (m->excerpt != NULL)
+        schedule_turn_within(m, POLL_US);
 }
 
 void watchers_stopped(struct machine *m)
@@ -104,6 +222,9 @@ void watchers_stopped(struct machine *m)
     for (unsigned i = 0; i < SIM_WATCHERS_MAX; i++)
         if (m->world->watchers[i].machine == m)
             disconnect(&m->world->watchers[i]);
+    if (m->excerpt != NULL)
+        feed_take_excerpt(m->feed);
+    m->excerpt = NULL;
     free(m->feed);
     m->feed = NULL;
     m->notified = m->turn_due = false;
@@ -121,15 +242,12 @@ bool watchers_lag(const struct machine *m)
 
 /* ---- the client ---- */
 
-/* As watch_since in api/listing.c. */
-static bool knows_since(struct machine *m, raft_index since)
+static bool may_resume(struct machine *m, raft_index since)
 {
-    raft_index last = 0;
-    struct changes *next = read_changes(m, since, &last);
-    bool knows = next != NULL || since >= last;
+    const bool admits = feed_admits(m->feed, since);
 
-    changes_unref(next);
-    return knows;
+    check_admission(m, since, admits);
+    return admits;
 }
 
 static void begin(struct world *w, struct watcher *c)
@@ -138,22 +256,20 @@ static void begin(struct world *w, struct watcher *c)
 
     if (!m->up || m->paused || integrity_is_quarantined(&m->shared))
         return;
+    if (m->feed == NULL)
+        open_feed(m);
     if (!c->resumes) {
-        c->watch.prefix = prefix_draw(w, &c->stream.keys);
+        c->watch.keys = (struct watched_keys){prefix_draw(w, &c->stream.keys), KEY_SPAN_ALL};
         c->stream.revision = m->kv.committed.applied.index; /* that of a read transaction */
         w->tally.listings++;
-    } else if (knows_since(m, c->stream.revision)) {
+    } else if (may_resume(m, c->stream.revision)) {
         w->tally.resumptions++;
     } else {
-        gone(m, c);
+        gone(w, c);
         return;
     }
     trace(w, TRACE_WATCH, m, (uint64_t)(c - w->watchers), c->stream.keys, c->stream.revision, c->resumes);
-    if (m->feed == NULL) {
-        m->feed = xmalloc(sizeof *m->feed);
-        feed_init(m->feed, (struct feed_source){m, read_changes, read_entry});
-    }
-    c->watch = (struct watch){.prefix = c->watch.prefix, .index = c->stream.revision};
+    c->watch = (struct watch){.keys = c->watch.keys, .wants_previous = sim_chance(w, 500), .index = c->stream.revision};
     c->machine = m;
     c->resumes = true;
     c->blocked = false;
@@ -170,6 +286,9 @@ void watcher_step(struct world *w, uint32_t number)
     if (c->machine != NULL && !w->healed && sim_chance(w, 150))
         disconnect(c);
     if (c->machine == NULL) {
+        /* Another program takes its place, and begins further back. */
+        if (!w->healed && sim_chance(w, 200))
+            c->stream.revision -= sim_below(w, MIN(c->stream.revision, 200) + 1);
         begin(w, c);
     } else if (c->blocked || (!w->healed && sim_chance(w, 200))) {
         c->blocked = false;

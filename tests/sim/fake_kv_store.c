@@ -567,6 +567,8 @@ bool disk_store_corrupt(struct kv_store *s, unsigned key, bool wrong)
         return false;
     corrupt(&s->now, key, wrong);
     corrupt(&s->committed, key, wrong);
+    if (wrong)
+        s->ever_wrong |= 1u << key;
     return true;
 }
 

@@ -229,7 +229,8 @@ struct kv_store {
     unsigned undo_count;
     struct sim_row *rows; /* fake_history.c */
     uint64_t row_capacity;
-    bool quarantined; /* stored on disk */
+    uint32_t ever_wrong; /* bits of keys whose value has been wrong */
+    bool quarantined;    /* stored on disk */
     char quarantine_reason[KV_REASON_MAX];
 };
 void disk_store_clear(struct kv_store *s);
@@ -311,8 +312,10 @@ struct machine {
     /* the highest index that the core has called durable and has not truncated */
     raft_index reported_durable;
     unsigned snapshots_begun; /* snapshot transfers to it that began after the healing */
-    struct feed *feed;        /* NULL: this process has had no watch */
-    bool notified, turn_due;  /* the feed has lists to look at; an EVENT_FEED is scheduled */
+    struct excerpt *excerpt;  /* that the feed has ordered; NULL: none */
+    bool excerpt_is_read;
+    struct feed *feed;       /* NULL: this process has had no watch */
+    bool notified, turn_due; /* the feed has lists to look at; an EVENT_FEED is scheduled */
     /* the last state that the checkers saw */
     struct formats_seen formats;
     struct raft_status seen;
@@ -566,7 +569,7 @@ struct watcher {
     X(undone_keys)                                                                                                     \
     X(expiries)                                                                                                        \
     X(expiries_void)                                                                                                   \
-    X(txns) X(txns_failed) X(range_deletions) X(listings) X(resumptions) X(changes_watched) X(watches_gone)
+    X(txns) X(txns_failed) X(range_deletions) X(listings) X(resumptions) X(changes_watched) X(watches_gone) X(excerpts)
 struct tally {
 #define TALLY_FIELD(name) uint64_t name;
     SIM_TALLIES(TALLY_FIELD)
@@ -795,6 +798,8 @@ void check_renewer(struct world *w, raft_term term, uint64_t sent);    /* the le
 raft_index stream_next(const struct world *w, const struct stream *s); /* revision; 0: none yet */
 void check_change(struct world *w, struct stream *s, const struct key_change *change);
 void check_revision(struct world *w, struct stream *s, raft_index revision);
+void check_previous(struct world *w, const struct key_change *change);
+void check_admission(const struct machine *m, raft_index revision, bool admits);
 void check_gone(const struct machine *m, raft_index revision);
 void check_decided(const struct machine *m, const struct changes *list);
 void check_changeover(struct machine *m);

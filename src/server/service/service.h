@@ -18,6 +18,7 @@
 #include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/entry.h"
+#include "wire/excerpt.h"
 
 #define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
 #define SERVICE_KEY_MAX     4096
@@ -213,16 +214,27 @@ void service_read_hash(struct node *n, uint64_t index, const struct budget *budg
 /* Until a key that was read expires, at once. Errors as of a write: only a leader knows it. */
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);
 
-/* The member's history, for the feed of watches. Both functions return a reference, or NULL. */
+/* How far back this member can serve a watch. */
+struct feed_reach {
+    raft_index first; /* the least revision at which one may begin */
+    raft_index last;  /* the last entry that is applied */
+    struct marks marks;
+};
+
+/* What the feed of watches may ask without waiting. The first two return a reference, or NULL. */
 struct feed_source {
     void *context;
     /* The list with the entry after `index`. *last: the last entry that is applied. */
     struct changes *(*changes)(void *context, raft_index index, raft_index *last);
     struct entry *(*entry)(void *context, raft_index index);
+    struct feed_reach (*reach)(void *context);
 };
 /* After a call of its `changes`, service_notifier tells of the next ones. */
 struct feed_source service_feed(struct node *n);
-/* Whether it can apply them: it knows a leader, is not stalled, and its store is neither
+/* Waits until the store has published e->needed, and fills the excerpt. False: it has not, and a
+ * later try may work. */
+bool service_read_excerpt(struct node *n, const atomic_bool *is_cancelled, struct excerpt *e);
+/* Whether it can apply changes: it knows a leader, is not stalled, and its store is neither
  * quarantined nor full. */
 bool service_follows(struct node *n);
 

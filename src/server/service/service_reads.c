@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "server/service/service_private.h"
+#include "store/kv_excerpt.h"
 #include "store/kv_store.h"
 #include "store/log_store.h"
 
@@ -126,9 +127,46 @@ static struct entry *read_entry(void *node, raft_index index)
     return log_store_read(((struct node *)node)->log, index, index, UINT64_MAX, 1, &e, &count) == 0 ? e : NULL;
 }
 
+static struct feed_reach read_reach(void *node)
+{
+    struct shared *s = node_lock(node);
+    const struct feed_reach reach = change_lists_reach(s);
+
+    node_unlock_unchanged(node, &s);
+    return reach;
+}
+
 struct feed_source service_feed(struct node *n)
 {
-    return (struct feed_source){n, read_changes, read_entry};
+    return (struct feed_source){n, read_changes, read_entry, read_reach};
+}
+
+static bool is_quarantined(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const bool quarantined = integrity_is_quarantined(s);
+
+    node_unlock_unchanged(n, &s);
+    return quarantined;
+}
+
+bool service_read_excerpt(struct node *n, const atomic_bool *is_cancelled, struct excerpt *e)
+{
+    struct budget budget = budget_unlimited();
+    struct service_result result = {.code = SERVICE_OK};
+    struct kv_read_txn *t = NULL;
+    int err = 0;
+
+    if (is_quarantined(n))
+        return false;
+    budget.is_cancelled = is_cancelled;
+    err = open_at(n, e->needed, &budget, &t);
+    if (err == 0)
+        err = kv_excerpt_read(t, &budget, e);
+    end_read(n, t, err, &result);
+    /* The only voter of a cluster goes on with a damaged store. */
+    e->is_damaged = err == ERR_CORRUPT && !is_quarantined(n);
+    return err == 0 || e->is_damaged;
 }
 
 bool service_follows(struct node *n)

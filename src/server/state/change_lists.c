@@ -11,26 +11,36 @@
 #define ALLOCATOR_BYTES 32 /* that malloc needs for a list, besides its content */
 #define SPARE_LISTS     64
 
-/* Previous values count a sixteenth: else a few large ones would end the history for all. */
 static uint64_t size_of(const struct changes *c)
 {
-    return sizeof *c + c->list.size - MIN(c->previous_bytes, c->list.size) / 16 * 15 + ALLOCATOR_BYTES;
+    return sizeof *c + c->list.size + ALLOCATOR_BYTES;
 }
 
-static void forget_up_to(struct change_lists *h, raft_index index)
+static void forget_up_to(struct change_lists *l, raft_index index)
 {
-    h->base = MAX(h->base, index);
-    while (h->begin < h->end && h->lists[h->begin]->last <= index) {
-        h->bytes -= size_of(h->lists[h->begin]);
-        changes_unref(h->lists[h->begin]);
-        h->begin++;
+    l->base = MAX(l->base, index);
+    while (l->begin < l->end && l->lists[l->begin]->last <= index) {
+        l->bytes -= size_of(l->lists[l->begin]);
+        l->previous_bytes -= l->lists[l->begin]->previous_bytes;
+        changes_unref(l->lists[l->begin]);
+        l->begin++;
     }
 }
 
-static void forget_compacted(struct shared *s)
+/* ---- until the changeover, when the store has no history ---- */
+
+/* Previous values count a sixteenth: else a few large ones would end all watches that lag. */
+static bool are_too_many_without_history(uint64_t bytes, uint64_t previous_bytes)
 {
-    forget_up_to(&s->change_lists, raft_status(s->raft).base.index);
+    return bytes > CHANGE_LISTS_BYTES_MAX + previous_bytes / 16 * 15;
 }
+
+static raft_index first_without_history(const struct shared *s)
+{
+    return MAX(s->change_lists.base, raft_status(s->raft).base.index) + 1;
+}
+
+/* ---- the lists ---- */
 
 static void notify(struct shared *s)
 {
@@ -48,33 +58,47 @@ void change_lists_reset(struct shared *s, raft_index index)
 }
 
 /* Makes room for one more list at the end. */
-static void grow(struct change_lists *h)
+static void grow(struct change_lists *l)
 {
-    if (h->begin > 0)
-        memmove(h->lists, h->lists + h->begin, (h->end - h->begin) * sizeof(struct changes *));
-    h->end -= h->begin;
-    h->begin = 0;
-    h->capacity = 2 * h->end + SPARE_LISTS;
-    h->lists = xrealloc(h->lists, h->capacity * sizeof(struct changes *));
+    if (l->begin > 0)
+        memmove(l->lists, l->lists + l->begin, (l->end - l->begin) * sizeof(struct changes *));
+    l->end -= l->begin;
+    l->begin = 0;
+    l->capacity = 2 * l->end + SPARE_LISTS;
+    l->lists = xrealloc(l->lists, l->capacity * sizeof(struct changes *));
+}
+
+/* The newest and the oldest list do not count, so that a large one stays for a while. */
+static bool are_too_many(const struct shared *s)
+{
+    const struct change_lists *l = &s->change_lists;
+    const struct changes *oldest = l->lists[l->begin], *newest = l->lists[l->end - 1];
+    const bool are_read = l->next_unread > l->base; /* a feed with watches reads each in time */
+    uint64_t bytes = 0;
+
+    if (oldest == newest)
+        return false;
+    bytes = l->bytes - size_of(oldest) - size_of(newest);
+    if (!marks_have_history(&s->store.marks))
+        return are_too_many_without_history(bytes, l->previous_bytes - oldest->previous_bytes - newest->previous_bytes);
+    return bytes > (are_read ? CHANGE_LISTS_BYTES_MAX : CHANGE_LISTS_UNREAD_BYTES_MAX);
 }
 
 void change_lists_add(struct shared *s, struct changes *changes)
 {
-    struct change_lists *h = &s->change_lists;
+    struct change_lists *l = &s->change_lists;
 
-    CHECK(changes->first == h->last + 1);
-    if (h->end == h->capacity)
-        grow(h);
-    h->lists[h->end++] = changes_ref(changes);
-    h->bytes += size_of(changes);
-    h->last = changes->last;
-    /* The newest and the oldest list do not count, so that one large list does not end the
-     * history. */
-    while (h->bytes - size_of(h->lists[h->begin]) > CHANGE_LISTS_BYTES_MAX + size_of(changes))
-        forget_up_to(h, h->lists[h->begin]->last);
-    if (!BROKEN(WATCH_OVER_RESTORE)) /* no watch may pass an entry whose changes are not known */
-        forget_up_to(h, changes->unlisted);
-    forget_compacted(s);
+    CHECK(changes->first == l->last + 1);
+    if (l->end == l->capacity)
+        grow(l);
+    l->lists[l->end++] = changes_ref(changes);
+    l->bytes += size_of(changes);
+    l->previous_bytes += changes->previous_bytes;
+    l->last = changes->last;
+    while (are_too_many(s))
+        forget_up_to(l, l->lists[l->begin]->last);
+    if (!BROKEN(WATCH_OVER_RESTORE)) /* no watch may pass an entry whose changes are not listed */
+        forget_up_to(l, changes->unlisted);
     notify(s);
 }
 
@@ -87,15 +111,24 @@ static int compare_with_list(const void *index, const void *list)
 
 struct changes *change_lists_after(struct shared *s, raft_index index)
 {
-    struct change_lists *h = &s->change_lists;
+    struct change_lists *l = &s->change_lists;
     struct changes **found = NULL;
     raft_index next = index + 1;
 
-    h->awaited = !BROKEN(WATCH_SLEEPS);
-    forget_compacted(s);
-    if (index < h->base || index >= h->last)
+    l->awaited = !BROKEN(WATCH_SLEEPS);
+    l->next_unread = l->last + 1;
+    if (index < l->base || index >= l->last)
         return NULL;
-    found = bsearch(&next, h->lists + h->begin, h->end - h->begin, sizeof(struct changes *), compare_with_list);
+    found = bsearch(&next, l->lists + l->begin, l->end - l->begin, sizeof(struct changes *), compare_with_list);
     CHECK(found != NULL);
     return changes_ref(*found);
+}
+
+struct feed_reach change_lists_reach(const struct shared *s)
+{
+    const struct marks *marks = &s->store.marks;
+
+    return (struct feed_reach){.first = marks_have_history(marks) ? marks->first : first_without_history(s),
+                               .last = s->change_lists.last,
+                               .marks = *marks};
 }

@@ -1,13 +1,18 @@
-/* change_lists.h -- what the entries of the log have changed, for watches. The log has the values.
+/* change_lists.h -- what the latest entries have changed, for the watches that are up to date. The
+ * log has the values, and the store's history has all that is older.
  *
- * It reaches back to the start of this member, its last snapshot, the last restore or the log's
- * first entry, whichever is latest, within CHANGE_LISTS_BYTES_MAX. */
+ * The lists reach back to the start of this member, its last snapshot, or the last entry whose
+ * changes are not all listed, whichever is latest, within a limit of bytes. Until the changeover to
+ * FORMAT_HISTORY they are all that a watch has. */
 #ifndef SERVER_STATE_CHANGE_LISTS_H
 #define SERVER_STATE_CHANGE_LISTS_H
 
+#include "server/service/service.h"
 #include "wire/changes.h"
 
-#define CHANGE_LISTS_BYTES_MAX (4u << 20) /* besides the oldest and the newest list */
+/* Both are besides the oldest and the newest list. */
+#define CHANGE_LISTS_BYTES_MAX        (4u << 20)
+#define CHANGE_LISTS_UNREAD_BYTES_MAX (256u << 10) /* while the member has no watches */
 
 struct shared;
 
@@ -15,15 +20,17 @@ struct change_lists {
     raft_index base, last;  /* the changes after `base` are known, up to `last` */
     struct changes **lists; /* begin..end, without gaps */
     size_t begin, end, capacity;
-    uint64_t bytes;
-    bool awaited; /* the event loop is notified of the next list */
+    uint64_t bytes, previous_bytes; /* of all lists, and of the previous values in them */
+    raft_index next_unread;         /* the entry after `last`, when a list was last asked for */
+    bool awaited;                   /* the event loop is notified of the next list */
 };
 
 /* Frees all lists; the next one will follow `index`. */
 void change_lists_reset(struct shared *s, raft_index index);
 void change_lists_add(struct shared *s, struct changes *changes); /* takes a reference of its own */
-/* A reference to the list that has the entry after `index`. NULL: that is not known any more, or
- * not applied yet. */
+/* A reference to the list that has the entry after `index`. NULL: that is not kept any more, or not
+ * applied yet. */
 struct changes *change_lists_after(struct shared *s, raft_index index);
+struct feed_reach change_lists_reach(const struct shared *s);
 
 #endif

@@ -15,7 +15,6 @@ import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
 PATIENCE = 90  # seconds
-GONE = {"gone": True}
 
 
 def same(expected, actual):
@@ -235,21 +234,35 @@ def paused(url):
     eventually(lambda: open_watches(url) == 2)
 
 
-def behind(url):
+def compact_log(url, index):
     """The member has a short log."""
-    watch, idle = Watch(url, "behind/"), Watch(url, "idle")
-    lines = backlog(url, "behind/")
-
     def is_compacted():
         for _ in range(50):
             put(url, "filler", b"")
-        return send(url, "HEAD", f"/db/?watch&since={lines[-1]['etag']}").status == 410
+        return json.load(send(url, "GET", "/status"))["log_first"] > index + 1
 
     eventually(is_compacted)
+
+
+def behind_log(url):
+    watch = Watch(url, "log/")
+    lines = backlog(url, "log/") + [put(url, "log/11", b"later")]
+    compact_log(url, lines[-1]["etag"])
+    watch.expect(lines)
+
+
+def behind_floor(url):
+    """The watch has at most an excerpt of the history, of 2 MiB."""
+    watch, idle = Watch(url, "floor/"), Watch(url, "idle")
+    lines = backlog(url, "floor/")
+    compact_log(url, lines[-1]["etag"])
+    floor = put(url, "filler", b"")["etag"]
+    same(200, send(url, "POST", "/v3/kv/compaction", b'{"revision":%d}' % floor).status)
+    same(410, send(url, "HEAD", f"/db/?watch&since={floor - 2}").status)
+    same(200, send(url, "HEAD", f"/db/?watch&since={floor - 1}").status)
     got = [line for line in map(json.loads, watch.answer.read().splitlines()) if "revision" not in line]
-    same(lines[:len(got) - 1] + [GONE], got)
+    same(lines[:len(got) - 1] + [{"gone": True, "floor": floor}], got)
     idle.expect([put(url, "idle", b"")])
-    same(lines, Watch(url, "behind/").listed)
 
 
 def quiet(url):

@@ -73,7 +73,8 @@ start 4 -log-max-entries 400
 eventually "a member with a short log is ready" 10 ready 4
 check "large values come whole, also with HTTP/1.0" "${clients[@]}" large "$(url 4)"
 check "a reader that pauses misses nothing, and holds up no other" "${clients[@]}" paused "$(url 4)"
-check "one that falls behind the log is told so; an idle one goes on" "${clients[@]}" behind "$(url 4)"
+check "one that falls behind the log goes on" "${clients[@]}" behind_log "$(url 4)"
+check "one that the floor passes is told so; an idle one goes on" "${clients[@]}" behind_floor "$(url 4)"
 
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \
     -addext subjectAltName=DNS:localhost -keyout "$dir/key.pem" -out "$CA" 2>/dev/null
@@ -99,8 +100,9 @@ for n in 1 2 3; do follow $n; done
 put_backup 1 "$dir/backup"
 equals "a backup is restored" 200 "$status"
 for n in 1 2 3; do
-    ends $n "after the restore" '\{"gone":true\}$'
-    answers GET $n "/db/?watch&since=$since" 410
+    ends $n "after the restore" '\{"gone":true,"floor":[0-9]+\}$'
+    answers GET $n "/db/?watch&since=$since" 410 -H 'Accept: application/json'
+    matches "which names the floor" '"floor":[0-9]+,"floor_time":"' "$body"
 done
 
 # ---- a stop, another leader, and none ----
@@ -119,8 +121,7 @@ answers HEAD 3 "/db/?watch&since=$since" 200
 stop 3
 start 3
 eventually "after another restart" 10 ready 3
-answers GET 3 "/db/?watch&since=$since" 410
-answers HEAD 2 "/db/?watch&since=$since" 200
+answers HEAD 3 "/db/?watch&since=$since" 200
 
 # Member 2 keeps its stream through a change of leader.
 stop 1

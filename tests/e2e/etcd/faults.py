@@ -161,30 +161,26 @@ def keys_are_written_before_a_restart():
 
 
 @case()
-def a_restart_keeps_leases_and_a_second_watch_works():
+def a_restart_keeps_leases_and_the_latest_change():
     c = Gateway(follower())
     same(c.timetolive(ID=77, keys=True)["keys"], [b"leased"])
     before = c.range(key=b"leased")
     same(before.revision, before.kvs[0].mod_revision)
     with c.watch(**below(b"leased"), start_revision=before.revision + 1) as resumed:
         with c.watch(**below(b"leased"), start_revision=before.revision) as watch:  # as Patroni does
-            assert next(watch).compact_revision > before.revision
-            same(list(watch), [])
-        until(lambda: c.range(key=b"leased").revision > before.revision)
-        after = c.range(key=b"leased")
-        same(after.body, before.body)
-        with c.watch(**below(b"leased"), start_revision=after.revision) as watch:
+            same(watch.events(1), [dict(kv=before.kvs[0])])
             revision = c.revoke(ID=77).revision
             same([one.events(1)[0].kv.mod_revision for one in [watch, resumed]], [revision] * 2)
 
 
 @case()
-def the_watch_of_an_unchanged_key_needs_no_history():
+def a_restart_keeps_the_changes_of_single_keys():
     c = Grpc(follower())
     kv = c.get(b"kept")
-    for key in [b"changed", b"deleted"]:
-        with c.watch(key=key, start_revision=kv.mod_revision) as watch:
-            assert next(watch).compact_revision
+    for key, kind in (b"changed", None), (b"deleted", "DELETE"):
+        with c.watch(key=key, start_revision=kv.mod_revision, prev_kv=True) as watch:
+            first, second = watch.events(2)
+        same((first.kv.value, second.get("type"), second.prev_kv), (b"x", kind, first.kv))
     at, behind = (c.watch(key=b"kept", start_revision=kv.mod_revision + i) for i in [0, 1])
     deletion = dict(type="DELETE", kv=dict(key=b"kept", mod_revision=c.delete(key=b"kept").revision))
     same((at.events(2), behind.events(1)), ([dict(kv=kv), deletion], [deletion]))

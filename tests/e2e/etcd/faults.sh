@@ -43,7 +43,7 @@ done
 for n in 1 2 3; do stop $n; done
 export RAFTD_ELECTION_TIMEOUT=1000
 restart 1 2 3
-run_cases faults.py a_restart_keeps_leases_and_a_second_watch_works the_watch_of_an_unchanged_key_needs_no_history
+run_cases faults.py a_restart_keeps_leases_and_the_latest_change a_restart_keeps_the_changes_of_single_keys
 n=$(wait_for "$patience" leader)
 run_cases faults.py streams_that_need_a_leader_survive_a_short_election
 kill9 "$n"

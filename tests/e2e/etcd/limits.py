@@ -7,7 +7,7 @@ from client import MIB, Gateway, Grpc, below, failure, fresh, to_json
 
 
 @case()
-def answers_and_old_values_are_bounded():
+def answers_are_bounded_and_a_watch_gets_all_old_values():
     c, p = Grpc(follower()), fresh()
     for i in range(65):
         c.set(p + b"%d" % i, bytes(MIB))
@@ -18,8 +18,7 @@ def answers_and_old_values_are_bounded():
         code, text = failure(c.delete, **below(p), prev_kv=True)
         assert code == 13 and "has applied" in text, text
         same(len(next(watch).events), 65)
-        answer = next(with_values)
-    assert answer.compact_revision and not answer.events, answer
+        same([len(event.prev_kv.value) for event in next(with_values).events], [MIB] * 65)
 
 
 @case()

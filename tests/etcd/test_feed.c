@@ -1,0 +1,412 @@
+/* The feed of watches on a real store, in one thread: what watches that are behind cost, and what
+ * the floor does to them. The simulator checks the changes that they get. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "../store/store_test.h"
+#include "api_common/feed.h"
+#include "base/check.h"
+#include "store/kv_excerpt.h"
+
+#define ENTRIES_MAX 1000u
+#define STEPS_MAX   10000000u
+#define KEY_SIZE    32
+
+/* The member. Its memory has the lists and entries after `forgotten`. */
+static const char *directory;
+static struct kv_store *store;
+static struct entry *entries[ENTRIES_MAX];
+static struct changes *lists[ENTRIES_MAX];
+static raft_index last, forgotten;
+static struct feed feed;
+static unsigned excerpts;
+
+struct client {
+    struct watch watch;
+    char prefix[KEY_SIZE];
+    unsigned changes;
+    enum feed_step step; /* the last */
+    bool is_stalled;     /* it takes one change in a turn, and puts that back */
+};
+
+static struct changes *give_list(void *context, raft_index index, raft_index *applied)
+{
+    (void)context;
+    *applied = last;
+    return index >= forgotten && index < last ? changes_ref(lists[index + 1]) : NULL;
+}
+
+static struct entry *give_entry(void *context, raft_index index)
+{
+    (void)context;
+    return index > forgotten ? entry_ref(entries[index]) : NULL;
+}
+
+static struct feed_reach give_reach(void *context)
+{
+    const struct marks marks = kv_store_marks(store);
+
+    (void)context;
+    return (struct feed_reach){.first = marks.first, .last = last, .marks = marks};
+}
+
+static raft_index apply(struct command c)
+{
+    struct command_result result;
+
+    c.has_envelope = c.op != COMMAND_FORMAT;
+    c.envelope.history_room = UINT64_MAX;
+    CHECK(++last < ENTRIES_MAX);
+    entries[last] = command_at(last, 1, &c);
+    CHECK(kv_store_apply(store, &entries[last], 1, &result, NULL, &lists[last]) == 0);
+    return last;
+}
+
+static void setup(void)
+{
+    directory = temp_make();
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &store, NULL), 0);
+    last = 0;
+    forgotten = 0;
+    excerpts = 0;
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+    feed_init(&feed, (struct feed_source){NULL, give_list, give_entry, give_reach});
+}
+
+static void teardown(void)
+{
+    while (feed.count > 0)
+        feed_remove(&feed, LIST_FIRST(&feed.watches));
+    ck_assert_uint_eq(feed.held_bytes, 0);
+    for (raft_index i = 1; i <= last; i++) {
+        changes_unref(lists[i]);
+        entry_unref(entries[i]);
+    }
+    ck_assert_int_eq(kv_store_commit(store), 0);
+    kv_store_close(store);
+    temp_remove(directory);
+}
+
+/* One revision that sets so many keys of the prefix. */
+static raft_index set_keys(const char *prefix, unsigned count, size_t value_size)
+{
+    struct bytes part = {.limit = COMMAND_PART_MAX};
+    uint8_t *value = xcalloc(1, value_size + 1);
+    raft_index revision = 0;
+
+    for (unsigned i = 0; i < count; i++) {
+        char key[2 * KEY_SIZE];
+
+        snprintf(key, sizeof key, "%s%u", prefix, i);
+        command_part_append(&part, &(struct record){.key = view_of_text(key), .value = view_of(value, value_size)});
+    }
+    revision = apply((struct command){.op = COMMAND_SET_MANY, .value = bytes_view(&part)});
+    bytes_clear(&part);
+    free(value);
+    return revision;
+}
+
+static void raise_floor(raft_index floor)
+{
+    apply((struct command){.op = COMMAND_FLOOR, .floor = floor});
+}
+
+/* Watches the prefix "NUMBER/". */
+static void begin(struct client *c, unsigned number, raft_index after)
+{
+    *c = (struct client){.watch = {.owner = c, .index = after, .wants_previous = true}};
+    snprintf(c->prefix, sizeof c->prefix, "%u/", number);
+    c->watch.keys = (struct watched_keys){view_of_text(c->prefix), KEY_SPAN_ALL};
+    feed_add(&feed, &c->watch);
+}
+
+static void serve(struct client *c)
+{
+    for (unsigned steps = 0; steps < STEPS_MAX; steps++) {
+        struct key_change change;
+
+        c->step = feed_next(&feed, &c->watch, &change);
+        if (c->step == FEED_IDLE || c->step == FEED_WAITING || c->step == FEED_GONE)
+            return;
+        if (c->step != FEED_CHANGE)
+            continue;
+        CHECK(!change.lacks_previous);
+        if (c->is_stalled) {
+            feed_put_back(&feed, &c->watch);
+            return;
+        }
+        c->changes++;
+    }
+    ck_abort_msg("the watch never ends its turn");
+}
+
+static void serve_due(void)
+{
+    bool has_more = true;
+
+    while (has_more)
+        has_more = feed_advance(&feed);
+    for (struct watch *w = feed_take_due(&feed); w != NULL; w = feed_take_due(&feed))
+        serve(w->owner);
+}
+
+static void fill(struct excerpt *e)
+{
+    struct budget budget = budget_unlimited();
+    struct kv_read_txn *t = NULL;
+
+    CHECK(kv_store_commit(store) == 0);
+    CHECK(kv_read_txn_open(store, &t) == 0);
+    CHECK(kv_excerpt_read(t, &budget, e) == 0);
+    kv_read_txn_close(t);
+    excerpts++;
+}
+
+static void run_one_excerpt(void)
+{
+    fill(feed_order_excerpt(&feed));
+    feed_take_excerpt(&feed);
+    serve_due();
+    CHECK(feed.held_bytes <= feed.limits.held_bytes);
+}
+
+/* Until no watch can go on. */
+static void run(void)
+{
+    serve_due();
+    while (feed_wants_excerpt(&feed)) {
+        CHECK(excerpts < 10000);
+        run_one_excerpt();
+    }
+}
+
+/* ---- costs ---- */
+
+/* They come with the latest first, which is the worst order for a queue. */
+START_TEST(quiet_watches_that_resume_share_two_walks)
+{
+    enum { WATCHES = 10000, REVISIONS = 200, KEYS = 100, ROWS_AN_EXCERPT = 500 };
+    static struct client clients[WATCHES];
+
+    for (unsigned i = 0; i < REVISIONS; i++)
+        set_keys("busy/", KEYS, 0);
+    forgotten = set_keys("7/", 1, 0);
+    feed.limits.excerpt_rows = ROWS_AN_EXCERPT;
+    for (unsigned i = 0; i < WATCHES; i++)
+        begin(&clients[i], i, REVISIONS - i * REVISIONS / WATCHES);
+    run();
+    for (unsigned i = 0; i < WATCHES; i++)
+        CHECK(clients[i].step == FEED_IDLE && clients[i].changes == (i == 7 ? 1 : 0));
+    ck_assert_uint_le(excerpts, 2 * (REVISIONS * KEYS / ROWS_AN_EXCERPT + 1));
+}
+END_TEST
+
+/* Else each would go through all lists by itself, in the event loop. */
+START_TEST(a_new_watch_that_is_far_behind_reads_the_store_although_memory_has_its_changes)
+{
+    static struct client near, far;
+
+    for (unsigned i = 0; i <= feed.limits.entries_behind; i++)
+        set_keys("busy/", 1, 0);
+    begin(&near, 0, last - feed.limits.entries_behind);
+    begin(&far, 0, last - feed.limits.entries_behind - 1);
+    serve_due();
+    ck_assert_int_eq(near.step, FEED_IDLE);
+    ck_assert_int_eq(far.step, FEED_WAITING);
+}
+END_TEST
+
+START_TEST(a_watch_near_the_present_does_not_wait_for_one_that_is_far_behind)
+{
+    static struct client near, far;
+
+    for (unsigned i = 0; i < 100; i++)
+        set_keys("busy/", 10, 0);
+    forgotten = set_keys("1/", 1, 0);
+    feed.limits.excerpt_rows = 10;
+    begin(&far, 0, 1);
+    begin(&near, 1, last - 1);
+    serve_due();
+    run_one_excerpt();
+    run_one_excerpt();
+    ck_assert_uint_eq(near.changes, 1);
+    ck_assert_int_eq(far.step, FEED_WAITING);
+}
+END_TEST
+
+/* Ranges without a common prefix are all compared with each key. */
+START_TEST(many_ranges_end_an_excerpt_early_and_lose_nothing)
+{
+    enum { WATCHES = 100 };
+    static struct client clients[WATCHES];
+
+    set_keys("busy/", 100, 0);
+    forgotten = set_keys("x/", 3, 0);
+    feed.limits.excerpt_rows = 200;
+    for (unsigned i = 0; i < WATCHES; i++) {
+        clients[i] = (struct client){.watch = {.owner = &clients[i], .index = 1}};
+        clients[i].watch.keys.span = (struct key_span){view_of_text("c"), view_of_text("z")};
+        feed_add(&feed, &clients[i].watch);
+    }
+    run();
+    ck_assert_uint_gt(excerpts, 1);
+    for (unsigned i = 0; i < WATCHES; i++)
+        ck_assert_uint_eq(clients[i].changes, 3);
+}
+END_TEST
+
+/* run_one_excerpt checks the limit. With _i == 1 the values are in the log. */
+START_TEST(stalled_watches_hold_little_together_and_lose_nothing)
+{
+    enum { WATCHES = 40, VALUE_SIZE = 50000 };
+    static struct client clients[WATCHES];
+
+    for (unsigned i = 0; i < WATCHES; i++) {
+        char prefix[KEY_SIZE];
+
+        snprintf(prefix, sizeof prefix, "%u/", i);
+        set_keys(prefix, 2, VALUE_SIZE);
+    }
+    forgotten = _i == 0 ? last : 0;
+    feed.limits.excerpt_bytes = VALUE_SIZE;
+    feed.limits.held_bytes = UINT64_C(5) * VALUE_SIZE;
+    for (unsigned i = 0; i < WATCHES; i++) {
+        begin(&clients[i], i, 1);
+        clients[i].is_stalled = true;
+    }
+    run();
+    ck_assert_uint_gt(feed.held_bytes, 0);
+    ck_assert_uint_le(feed.held_bytes, feed.limits.held_bytes);
+
+    forgotten = last;
+    for (unsigned i = 0; i < WATCHES; i++) {
+        ck_assert_int_eq(clients[i].step, FEED_CHANGE);
+        clients[i].is_stalled = false;
+        feed_make_due(&feed, &clients[i].watch);
+    }
+    run();
+    for (unsigned i = 0; i < WATCHES; i++)
+        ck_assert_uint_eq(clients[i].changes, 2);
+}
+END_TEST
+
+START_TEST(no_excerpt_is_ordered_in_the_place_of_one_that_is_not_yet_used)
+{
+    static struct client first, second;
+
+    set_keys("0/", 1, 1000);
+    forgotten = set_keys("1/", 1, 1000);
+    feed.limits.excerpt_bytes = 1000;
+    feed.limits.held_bytes = 2000;
+    begin(&first, 0, 1);
+    begin(&second, 1, 2);
+    serve_due();
+    fill(feed_order_excerpt(&feed));
+    feed_take_excerpt(&feed);
+    ck_assert(feed_wants_excerpt(&feed));
+    ck_assert_ptr_null(feed_order_excerpt(&feed));
+    run();
+    ck_assert_uint_eq(first.changes + second.changes, 2);
+}
+END_TEST
+
+/* ---- the floor ---- */
+
+START_TEST(a_watch_that_is_up_to_date_loses_nothing_to_the_floor)
+{
+    static struct client c;
+
+    begin(&c, 0, last);
+    run();
+    set_keys("0/", 2, 10);
+    raise_floor(set_keys("0/", 2, 10) + 1);
+    run();
+    ck_assert_uint_eq(c.changes, 4);
+    ck_assert_int_eq(c.step, FEED_IDLE);
+    ck_assert_uint_eq(feed.store_revision, kv_store_marks(store).store_revision); /* an empty one */
+    ck_assert(!feed_admits(&feed, 1));
+}
+END_TEST
+
+START_TEST(a_watch_that_is_behind_ends_only_when_the_floor_passes_it)
+{
+    static struct client passed, at_floor;
+    struct excerpt *e = NULL;
+    const raft_index old = set_keys("0/", 1, 0), floor = set_keys("0/", 1, 0);
+
+    begin(&passed, 0, old - 1);
+    begin(&at_floor, 0, floor - 1);
+    forgotten = last;
+    serve_due();
+    e = feed_order_excerpt(&feed);
+    raise_floor(floor);
+    fill(e);
+    feed_take_excerpt(&feed);
+    run();
+    ck_assert_int_eq(passed.step, FEED_GONE);
+    ck_assert_uint_eq(passed.changes, 0);
+    ck_assert_int_eq(at_floor.step, FEED_IDLE);
+    ck_assert_uint_eq(at_floor.changes, 1);
+}
+END_TEST
+
+/* ---- faults ---- */
+
+START_TEST(a_watch_may_end_while_its_excerpt_is_read)
+{
+    struct client *leaving = xmalloc(sizeof *leaving);
+    static struct client staying;
+    struct excerpt *e = NULL;
+
+    forgotten = set_keys("0/", 1, 0);
+    begin(leaving, 0, 1);
+    begin(&staying, 0, 1);
+    serve_due();
+    e = feed_order_excerpt(&feed);
+    feed_remove(&feed, &leaving->watch);
+    free(leaving);
+    fill(e);
+    feed_take_excerpt(&feed);
+    run();
+    ck_assert_uint_eq(staying.changes, 1);
+}
+END_TEST
+
+START_TEST(a_failed_read_is_tried_again_unless_the_store_is_damaged)
+{
+    static struct client c;
+
+    forgotten = set_keys("0/", 1, 0);
+    begin(&c, 0, 1);
+    serve_due();
+    ck_assert_ptr_nonnull(feed_order_excerpt(&feed));
+    feed_take_excerpt(&feed);
+    serve_due();
+    ck_assert_int_eq(c.step, FEED_WAITING);
+
+    feed_order_excerpt(&feed)->is_damaged = true;
+    feed_take_excerpt(&feed);
+    serve_due();
+    ck_assert_int_eq(c.step, FEED_GONE);
+}
+END_TEST
+
+static void add(TCase *t)
+{
+    tcase_add_test(t, quiet_watches_that_resume_share_two_walks);
+    tcase_add_test(t, a_new_watch_that_is_far_behind_reads_the_store_although_memory_has_its_changes);
+    tcase_add_test(t, a_watch_near_the_present_does_not_wait_for_one_that_is_far_behind);
+    tcase_add_test(t, many_ranges_end_an_excerpt_early_and_lose_nothing);
+    tcase_add_loop_test(t, stalled_watches_hold_little_together_and_lose_nothing, 0, 2);
+    tcase_add_test(t, no_excerpt_is_ordered_in_the_place_of_one_that_is_not_yet_used);
+    tcase_add_test(t, a_watch_that_is_up_to_date_loses_nothing_to_the_floor);
+    tcase_add_test(t, a_watch_that_is_behind_ends_only_when_the_floor_passes_it);
+    tcase_add_test(t, a_watch_may_end_while_its_excerpt_is_read);
+    tcase_add_test(t, a_failed_read_is_tried_again_unless_the_store_is_damaged);
+}
+
+int main(void)
+{
+    return run_tests("feed", setup, teardown, add);
+}
