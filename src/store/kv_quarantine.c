@@ -120,6 +120,28 @@ int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint6
     return err;
 }
 
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked)
+{
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(s, &t);
+
+    *looked = 0;
+    while (err == 0 && *looked < most) {
+        struct record r = {.revision = 0};
+
+        err = kv_read_txn_next_lease(t, bytes_view(after), &r);
+        if (err == ERR_NOT_FOUND)
+            break;
+        (*looked)++;
+        if (r.key.size > 0) {
+            bytes_reset(after);
+            bytes_append(after, r.key.data, r.key.size);
+        }
+    }
+    kv_read_txn_close(t);
+    return err;
+}
+
 /* ERR_NOT_FOUND: the pass is over. */
 static int scrub_row(const struct kv_rows *rows, struct kv_history_pass *pass, struct bytes *buffer)
 {

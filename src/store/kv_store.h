@@ -173,6 +173,8 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why);
  * ERR_CORRUPT: the record of *after, or a page, is damaged (for a page *after is unchanged).
  * ERR_NO_RESOURCES: try later. Any thread. */
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked);
+/* The same for the leases. */
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked);
 /* The same for the rows of the history with their old records. A pass begins with all zero, and
  * ends with the revision that the store had then. After ERR_CORRUPT the damage is in the revision
  * pass->damaged or in the next one with changes; the next call goes on after the former. */

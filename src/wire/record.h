@@ -42,7 +42,7 @@ static inline bool record_is_lease(const struct record *r)
     return r->is_lease;
 }
 
-/* What tells one record from all others, where keys and leases stand together. */
+/* It tells one record from all others, where keys and leases stand together. */
 struct record_name {
     struct view key;
     bool is_lease;

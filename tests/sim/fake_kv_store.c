@@ -494,6 +494,15 @@ int kv_store_end_quarantine(struct kv_store *s)
     return 0;
 }
 
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked)
+{
+    (void)s;
+    (void)after;
+    (void)most;
+    *looked = 0;
+    return ERR_NOT_FOUND;
+}
+
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
 {
     (void)bytes;

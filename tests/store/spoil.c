@@ -78,21 +78,34 @@ static int put(struct opened *o, MDB_dbi dbi, const char *key, uint8_t *data, si
     return mdb_put(o->txn, dbi, &k, &d, 0);
 }
 
-int spoil_record(const char *path, const char *key, size_t bit)
+static int invert_bit(const char *path, const char *table, const char *key, size_t bit)
 {
     struct opened o = {0};
     uint8_t *copy = NULL;
     size_t size = 0;
+    MDB_dbi dbi = 0;
     int rc = begin(path, &o);
 
     if (rc == 0)
-        rc = get(&o, o.map, key, &copy, &size);
+        rc = mdb_dbi_open(o.txn, table, 0, &dbi);
+    if (rc == 0)
+        rc = get(&o, dbi, key, &copy, &size);
     if (rc == 0) {
         copy[bit / 8 < size ? bit / 8 : size - 1] ^= (uint8_t)(1u << bit % 8);
-        rc = put(&o, o.map, key, copy, size);
+        rc = put(&o, dbi, key, copy, size);
     }
     free(copy);
     return end(&o, rc);
+}
+
+int spoil_record(const char *path, const char *key, size_t bit)
+{
+    return invert_bit(path, "map", key, bit);
+}
+
+int spoil_lease(const char *path, const char *key, size_t bit)
+{
+    return invert_bit(path, "map.leases", key, bit);
 }
 
 static uint64_t record_hash(const char *key, uint64_t index, const void *value, size_t size)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/codec.h"
+#include "spoil.h"
 #include "store/dump_file.h"
 #include "store/verify.h"
 #include "store_test.h"
@@ -322,6 +323,41 @@ START_TEST(a_key_with_the_bytes_of_an_id_is_no_lease)
 }
 END_TEST
 
+static void ignore_line(void *context, const char *line)
+{
+    (void)context;
+    (void)line;
+}
+
+START_TEST(a_damaged_lease_is_found_by_a_read_the_scrub_and_verify)
+{
+    static const char *const ids[] = {"lease-01", "lease-02", "lease-03"};
+    struct bytes after = {.limit = RECORD_KEY_MAX}, value = {.limit = 100};
+    struct verify faults = {.on_fault = ignore_line};
+    struct verify_store verified;
+    struct kv_as_of as_of;
+    struct record r;
+    unsigned looked = 0;
+
+    change_over();
+    for (unsigned i = 0; i < 3; i++)
+        grant(codec_get_u64(ids[i]));
+    close_and_verify();
+    ck_assert_int_eq(spoil_lease(temp_path("kv"), ids[1], 1000), 0);
+    verify_store(temp_path("kv"), &faults, &verified);
+    ck_assert_uint_gt(faults.faults, 0);
+    open_store();
+    ck_assert_int_eq(kv_store_get_lease(s, T(ids[1]), &value, &r, &as_of), ERR_CORRUPT);
+    ck_assert_int_eq(kv_store_scrub_leases(s, &after, 10, &looked), ERR_CORRUPT);
+    ck_assert(view_equal(bytes_view(&after), T(ids[1])));
+    ck_assert_int_eq(kv_store_scrub_leases(s, &after, 10, &looked), ERR_NOT_FOUND);
+    ck_assert_uint_eq(looked, 1);
+    revoke_lease(codec_get_u64(ids[1])); /* without a comparison that mends the store */
+    bytes_clear(&after);
+    bytes_clear(&value);
+}
+END_TEST
+
 /* ---- the changeover ---- */
 
 START_TEST(the_changeover_moves_the_leases_and_keeps_their_hashes)
@@ -520,6 +556,7 @@ static void add(TCase *t)
     tcase_add_test(t, before_the_changeover_a_lease_has_the_bytes_and_the_hash_of_a_long_key);
     tcase_add_test(t, after_it_a_lease_is_small_and_has_no_history);
     tcase_add_loop_test(t, a_key_with_the_bytes_of_an_id_is_no_lease, 0, 2);
+    tcase_add_test(t, a_damaged_lease_is_found_by_a_read_the_scrub_and_verify);
     tcase_add_test(t, the_changeover_moves_the_leases_and_keeps_their_hashes);
     tcase_add_test(t, entries_without_an_envelope_find_the_leases_that_were_moved);
     tcase_add_test(t, a_restore_goes_on_through_the_changeover_whatever_the_snapshots_were);

@@ -23,12 +23,15 @@ enum scrubber_step {
     SCRUBBER_TRUST
 };
 
+/* The parts of a pass, in their order. */
+enum scrubber_part { PART_KEYS, PART_LEASES, PART_HISTORY };
+
 struct scrubber_job {
     struct task_context c;
     enum scrubber_step step;
     char reason[KV_REASON_MAX];
-    struct bytes after; /* the last key that was verified */
-    bool is_in_history; /* this pass has verified all keys */
+    enum scrubber_part part;
+    struct bytes after; /* the last key or lease that was verified */
     struct kv_history_pass history;
     unsigned looked;
     bool damaged; /* this pass has found a damaged record */
@@ -76,21 +79,33 @@ static void scrubber_take(struct shared *s, raft_time now, void *job)
         j->step = SCRUBBER_SCRUB;
 }
 
+static int scrub_part(struct scrubber_job *j, unsigned *looked)
+{
+    switch (j->part) {
+    case PART_KEYS:
+        return kv_store_scrub(j->c.kv, &j->after, SCRUB_RECORDS, SCRUB_BYTES, looked);
+    case PART_LEASES:
+        return kv_store_scrub_leases(j->c.kv, &j->after, SCRUB_RECORDS, looked);
+    case PART_HISTORY:
+        break;
+    }
+    return kv_store_scrub_history(j->c.kv, &j->history, SCRUB_RECORDS, SCRUB_BYTES, looked);
+}
+
+/* At the end of a part it goes on with the next. ERR_NOT_FOUND: the pass is over. */
 static int scrub(struct scrubber_job *j)
 {
-    unsigned rows = 0;
-    int err = 0;
-
     j->looked = 0;
-    if (!j->is_in_history) {
-        err = kv_store_scrub(j->c.kv, &j->after, SCRUB_RECORDS, SCRUB_BYTES, &j->looked);
-        if (err != ERR_NOT_FOUND)
+    for (;;) {
+        unsigned looked = 0;
+        const int err = scrub_part(j, &looked);
+
+        j->looked += looked;
+        if (err != ERR_NOT_FOUND || j->part == PART_HISTORY)
             return err;
-        j->is_in_history = true;
+        j->part++;
+        bytes_reset(&j->after);
     }
-    err = kv_store_scrub_history(j->c.kv, &j->history, SCRUB_RECORDS, SCRUB_BYTES, &rows);
-    j->looked += rows;
-    return err;
 }
 
 static void scrubber_work(void *job)
@@ -120,8 +135,10 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
     if (j->err == ERR_CORRUPT) {
         j->damaged = true;
         g->damaged++;
-        if (j->is_in_history)
+        if (j->part == PART_HISTORY)
             integrity_found_history_damage(s, j->history.damaged);
+        else if (j->part == PART_LEASES)
+            integrity_quarantine(s, "the record of a lease is damaged");
         else
             integrity_found_damage(s, bytes_view(&j->after), reason, sizeof reason);
     }
@@ -132,7 +149,7 @@ static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job
     g->scrub_at = now + (g->quarantined && g->whole ? 0 : PASS_FACTOR * s->scrub_ms);
     j->damaged = false;
     bytes_reset(&j->after);
-    j->is_in_history = false;
+    j->part = PART_KEYS;
     j->history = (struct kv_history_pass){.last = 0};
 }
 
