@@ -155,7 +155,7 @@ int command_decode(struct view in, struct command *out);
  * ERR_MALFORMED. */
 int command_verify(struct view payload);
 
-#define COMMAND_PART_OVERHEAD     6u                                  /* bytes before a record's key */
+#define COMMAND_PART_OVERHEAD     6u                                  /* before a record's key */
 #define COMMAND_PART_OVERHEAD_MAX (COMMAND_PART_OVERHEAD + 17u + 16u) /* all but key and value */
 #define COMMAND_PART_MAX          (ENTRY_PAYLOAD_MAX - (64u << 10))   /* bytes of all records */
 /* Appends key, value, lease and time to live to the value of a RESTORE_PART or a SET_MANY, and

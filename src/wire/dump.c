@@ -16,7 +16,7 @@
 #define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX + MARKS_HISTORY_SIZE)
 #define ROW_SIZE_SIZE 4u
 #define ROW_MAX       (ENTRY_PAYLOAD_MAX + (64u << 10)) /* a value, and all else of a row */
-#define HEAD_SIZE     14u                               /* of a record, and of the trailer up to its checksum */
+#define HEAD_SIZE     14u                               /* of a record, and of the trailer */
 #define HASH_SIZE     8u
 #define CHECKSUM_SIZE 8u
 #define OF_LEASE      0x8000u /* in the key size of format 4 */

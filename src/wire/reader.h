@@ -26,7 +26,7 @@ struct reader {
     uint64_t count, line;      /* records and lines read */
     uint64_t keys;             /* of those records: all but leases and staged ones */
     bool in_lines;             /* the header of a backup in lines was read */
-    bool has_old_leases;       /* they stand under keys (old_lease.h) */
+    bool has_old_leases;       /* see old_lease.h */
     bool ended;                /* the trailer was read */
 
     /* For dump.c and pairs_read.c: */
@@ -34,7 +34,7 @@ struct reader {
     struct record_name last;     /* of the last record; a view of `last_key` */
     uint8_t last_key[RECORD_KEY_MAX];
     struct checksum_stream *sum, *trimmed_sum;
-    struct evp_md_ctx_st *seal;    /* SHA-256 of the bytes taken; NULL: the dump may not be sealed */
+    struct evp_md_ctx_st *seal;    /* SHA-256 of the bytes taken; NULL: no seal may follow */
     uint64_t hash;                 /* of the content so far */
     struct marks rows_read;        /* only `kept` */
     struct history_place next_row; /* if the revision of the last row has another */

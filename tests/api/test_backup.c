@@ -275,6 +275,19 @@ START_TEST(a_lease_has_a_line_of_its_own_in_format_2)
 }
 END_TEST
 
+START_TEST(in_format_2_the_old_key_of_a_lease_is_a_key)
+{
+    struct bytes lines = {.limit = BYTES_NO_LIMIT};
+
+    bytes_append_text(&lines, NEW_HEAD "{\"key\":\"");
+    for (unsigned i = 0; i < 480; i++)
+        bytes_append_text(&lines, "%FF");
+    bytes_append_text(&lines, "12345678\",\"value\":\"\"}\n{\"count\":1}\n");
+    ck_assert_uint_eq(read_lines(bytes_view(&lines), 1000).key_size, 488);
+    bytes_clear(&lines);
+}
+END_TEST
+
 START_TEST(wrong_lines_of_leases_are_refused)
 {
     expect_fault(HEAD LEASE_7, "line 2: there is no \"key\"");
@@ -436,4 +449,5 @@ TEST_MAIN("backup", a_backup_names_its_cluster_and_index, a_backup_is_linearizab
           a_backup_that_breaks_off_ends_with_an_error, a_backup_in_lines_can_be_read_again, lines_carry_any_bytes,
           malformed_backups_are_refused_with_their_line, a_backup_may_have_a_bom_crlf_and_empty_lines,
           a_restore_names_the_cluster, the_leader_alone_restores, a_body_is_taken_in_pieces_and_looked_at,
-          lines_are_restored_too, a_lease_has_a_line_of_its_own_in_format_2, wrong_lines_of_leases_are_refused)
+          lines_are_restored_too, a_lease_has_a_line_of_its_own_in_format_2,
+          in_format_2_the_old_key_of_a_lease_is_a_key, wrong_lines_of_leases_are_refused)

@@ -323,6 +323,24 @@ START_TEST(a_key_with_the_bytes_of_an_id_is_no_lease)
 }
 END_TEST
 
+/* In a step, in a dump and in a part of a restore. */
+START_TEST(after_the_changeover_the_old_key_of_a_lease_is_a_key_like_any_other)
+{
+    grant(7);
+    change_over();
+    put(old_key_of_7(), 7);
+    ck_assert_str_eq(content(), "\xff | 7 ");
+    transfer();
+    ck_assert_str_eq(content(), "\xff | 7 ");
+    run((struct txn_step){.kind = TXN_DELETE, .key = old_key_of_7(), .end = TXN_END_OF_KEYS});
+    ck_assert_str_eq(content(), "| 7 ");
+    begin_restore();
+    stage((struct record){.key = old_key_of_7()});
+    end_restore();
+    ck_assert_str_eq(content(), "\xff | ");
+}
+END_TEST
+
 static void ignore_line(void *context, const char *line)
 {
     (void)context;
@@ -556,6 +574,7 @@ static void add(TCase *t)
     tcase_add_test(t, before_the_changeover_a_lease_has_the_bytes_and_the_hash_of_a_long_key);
     tcase_add_test(t, after_it_a_lease_is_small_and_has_no_history);
     tcase_add_loop_test(t, a_key_with_the_bytes_of_an_id_is_no_lease, 0, 2);
+    tcase_add_test(t, after_the_changeover_the_old_key_of_a_lease_is_a_key_like_any_other);
     tcase_add_test(t, a_damaged_lease_is_found_by_a_read_the_scrub_and_verify);
     tcase_add_test(t, the_changeover_moves_the_leases_and_keeps_their_hashes);
     tcase_add_test(t, entries_without_an_envelope_find_the_leases_that_were_moved);

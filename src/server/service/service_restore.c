@@ -33,7 +33,7 @@
 #define INDEX_BYTES   20u /* beside a key, in the index of leases */
 #define BUSY_PAUSE_MS 5
 #define FILLERS_MAX   2048u                      /* empty parts that are proposed together */
-#define FILE_REVISION (ENTRY_POSITION_LIMIT / 2) /* of each record in the file: above any creation */
+#define FILE_REVISION (ENTRY_POSITION_LIMIT / 2) /* of each record in the file */
 
 struct upload {
     struct node *node;

@@ -1,0 +1,116 @@
+#!/usr/bin/env bash
+# Leases between release 0.2.0 and this one: in a cluster of both, through the changeover, in the
+# backups of that release, and on the way back (raftd-operations(7)).
+. "$(dirname "$0")/lib.sh"
+has_release 0.2.0 || skip "the history of git has no release 0.2.0 here"
+begin 24
+build_release 0.2.0
+old=$build/released/0.2.0/raftd new=$raftd
+both_agree='("map_agrees":true.*){2}'
+
+# candidate N NAME LEASE: a new lease, and a key that has it.
+candidate() {
+    answers POST "$1" /v3/lease/grant 200 -d "{\"ID\":$3,\"TTL\":3600}"
+    answers POST "$1" /v3/kv/put 200 -d "{\"key\":\"$(printf %s "$2" | base64)\",\"lease\":$3}"
+}
+
+# candidates N: "KEY:LEASE" of each key, in the order of creation; "=" joins those of one revision.
+candidates() {
+    http POST "$1" /v3/kv/range -d '{"key":"AA==","range_end":"AA=="}'
+    python3 -c 'if True:
+        import base64, itertools, json, sys
+        kvs = sorted((int(kv["create_revision"]), base64.b64decode(kv["key"]).decode(), kv.get("lease"))
+                     for kv in json.load(sys.stdin).get("kvs", []))
+        print(*("=".join("%s:%s" % kv[1:] for kv in same) for _, same in itertools.groupby(kvs, lambda kv: kv[0])))
+        ' <"$dir/body"
+}
+
+leases() {
+    http POST "$1" /v3/lease/leases -d '{}'
+    grep -o '"ID":"[-0-9]*"' "$dir/body" | cut -d'"' -f4 | xargs
+}
+
+# has_keys N COUNT
+has_keys() {
+    look "$1" /status && [ "$(number keys)" = "$2" ]
+}
+
+# backups N NAME: in both forms.
+backups() {
+    answers GET "$1" /backup 200
+    mv "$dir/body" "$dir/$2.dump"
+    answers GET "$1" /backup 200 -H 'Accept: application/x-ndjson'
+    mv "$dir/body" "$dir/$2.ndjson"
+}
+
+# ---- a cluster of both releases ----
+
+run "$old" 1
+candidate 1 c 7
+run "$new" 2 -join "localhost:$(port 1)"
+eventually "the new member leads" 30 lead 2
+run "$old" 1 -election-timeout 10000
+candidate 2 b 8
+candidate 1 a 9
+equals "the old member has the leases of the new leader" "7 8 9" "$(leases 1)"
+eventually "and the same store" 10 shows 2 "$both_agree"
+backups 1 old
+backups 2 mixed
+for form in dump ndjson; do
+    check "their backups are the same bytes ($form)" cmp "$dir/old.$form" "$dir/mixed.$form"
+done
+
+put_backup 2 "$dir/old.dump"
+equals "a restore works before the changeover" 200 "$status"
+equals "but as in the old release" "a:9=b:8=c:7" "$(candidates 2)"
+eventually "so the leader warns" 5 grep -q 'new create_revision.*keys=3$' "$dir/node.2.log"
+eventually "both have the same store after it" 10 shows 2 "$both_agree"
+run "$new" 1 # the changeover follows in a minute
+
+# ---- old backups in a new cluster ----
+
+run "$new" 3
+for form in dump ndjson; do
+    put_backup 3 "$dir/old.$form"
+    matches "PUT /backup takes one of the old release ($form)" '^200 .*"keys":3,' "$status $body"
+    equals "with the order of its keys" "c:7 b:8 a:9" "$(candidates 3)"
+    answers POST 3 /v3/lease/revoke 200 -d '{"ID":8}'
+    equals "and with leases that work" "c:7 a:9, 7 9" "$(candidates 3), $(leases 3)"
+
+    rm -rf "$dir/node.4"
+    check "raftd restore takes it, too" "$new" restore -name n4 "$dir/old.$form" "$dir/node.4"
+    run "$new" 4
+    equals "with the same result" "c:7 b:8 a:9, 7 8 9" "$(candidates 4), $(leases 4)"
+    look 4 /status
+    equals "and its leases are no keys" 3 "$(number keys)"
+    stop 4
+done
+
+# ---- the way back ----
+
+answers PUT 3 /db/plain 201 -d '{"a":1,"lease":2}'
+backups 3 new
+rm -rf "$dir/node.4"
+sed -n '/^awk .NR == 1/,/old.ndjson$/{s/\\e/\\/g;p}' "$top/man/raftd-operations.7" >"$dir/recipe"
+(cd "$dir" && rm old.ndjson && sh recipe)
+check "the old release takes a backup after the manual's recipe" "$old" restore -name n4 "$dir/old.ndjson" "$dir/node.4"
+run "$old" 4
+equals "with the keys that have no lease" "plain:None" "$(candidates 4)"
+stop 3
+stop 4
+
+# ---- the changeover ----
+
+for n in 1 2; do
+    eventually "member $n goes over to format 5" 70 shows $n '"format":5'
+    equals "it has the leases" "7 8 9" "$(leases $n)"
+    eventually "and does not count them as keys" 10 has_keys $n 3
+done
+answers POST 1 /v3/lease/keepalive 200 -d '{"ID":7}'
+matches "a lease of the old release is renewed" '"TTL":"3600"' "$body"
+answers POST 1 /v3/lease/revoke 200 -d '{"ID":8}'
+equals "and one is revoked with its key" "a:9=c:7" "$(candidates 2)"
+eventually "the stores are equal" 10 shows "$(leader)" "$both_agree"
+stop 1
+check "and sound" "$new" verify "$dir/node.1"
+finish
