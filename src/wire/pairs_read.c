@@ -223,13 +223,15 @@ static bool take_value(const struct line *l, struct view *value)
 /* Sets the name of *out. */
 static bool decode_key(const struct line *l, struct record *out)
 {
-    size_t size = 0;
+    const struct view text = l->fields[KEY].text;
+    size_t room = 0, size = 0;
 
     if (l->fields[KEY].kind != LINE_STRING)
         return false;
-    if (text_percent_decode(l->fields[KEY].text, l->r->key, sizeof l->r->key, &size) != 0)
+    room = MIN(text.size, COMMAND_KEY_MAX);
+    if (text_percent_decode(text, bytes_reserve(&l->r->key, room), room, &size) != 0)
         return false;
-    out->key = view_of(l->r->key, size);
+    out->key = view_of(l->r->key.data, size);
     if (l->r->has_old_leases)
         record_set_name(out, old_lease_decode(out->key));
     return record_name_is_valid(record_name_of(out));
@@ -340,7 +342,8 @@ static bool take_lease_head(const struct line *l, struct record *out)
         return fail(l, "it has \"key\" and \"lease_id\": the lease of a key is named by \"lease\"");
     if (!json_line_u64(&l->fields[LEASE_ID], &id) || id == 0)
         return fail(l, "\"lease_id\" is to be a whole number from 1 to 2^64 - 1, without quotation marks");
-    *out = (struct record){.key = record_lease_key(id, l->r->key), .is_lease = true};
+    *out = (struct record){.key = record_lease_key(id, bytes_reserve(&l->r->key, RECORD_LEASE_KEY_SIZE)),
+                           .is_lease = true};
     if (!take_seconds(l, TTL, &out->ttl_ms))
         return false;
     if (out->ttl_ms == 0)

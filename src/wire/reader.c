@@ -21,6 +21,8 @@ struct reader *reader_new(reader_source *source, void *context, uint64_t size)
     r->context = context;
     r->size = size;
     bytes_init(&r->buffer, BYTES_NO_LIMIT); /* the formats limit a record and a line */
+    bytes_init(&r->key, COMMAND_KEY_MAX);
+    bytes_init(&r->last_key, COMMAND_KEY_MAX);
     bytes_init(&r->texts, BYTES_NO_LIMIT);
     bytes_init(&r->value, BYTES_NO_LIMIT);
     return r;
@@ -37,6 +39,8 @@ struct reader *reader_of_view(struct view all)
 void reader_free(struct reader *r)
 {
     bytes_clear(&r->buffer);
+    bytes_clear(&r->key);
+    bytes_clear(&r->last_key);
     bytes_clear(&r->texts);
     bytes_clear(&r->value);
     checksum_stream_free(r->sum);
@@ -105,8 +109,10 @@ bool reader_ascends(struct reader *r, struct record_name name)
 {
     bool ascends = record_name_compare(r->last, name) < 0;
 
-    r->last = name;
-    r->last.key.data = memcpy(r->last_key, name.key.data, name.key.size);
+    bytes_reset(&r->last_key);
+    bytes_append(&r->last_key, name.key.data, name.key.size);
+    CHECK(!r->last_key.overflow);
+    r->last = (struct record_name){bytes_view(&r->last_key), name.is_lease};
     return ascends;
 }
 

@@ -30,9 +30,9 @@ struct reader {
     bool ended;                /* the trailer was read */
 
     /* For dump.c and pairs_read.c: */
-    uint8_t key[RECORD_KEY_MAX]; /* of this line */
-    struct record_name last;     /* of the last record; a view of `last_key` */
-    uint8_t last_key[RECORD_KEY_MAX];
+    struct bytes key;        /* of this line */
+    struct record_name last; /* of the last record; a view of `last_key` */
+    struct bytes last_key;
     struct checksum_stream *sum, *trimmed_sum;
     struct evp_md_ctx_st *seal;    /* SHA-256 of the bytes taken; NULL: no seal may follow */
     uint64_t hash;                 /* of the content so far */

@@ -92,6 +92,24 @@ START_TEST(shaj13_stores_json)
 }
 END_TEST
 
+START_TEST(shaj13_takes_the_longest_key_with_each_byte_escaped)
+{
+    struct world *w = start_world_of(PROFILE_SHAJ13, 4, &patient);
+    static char pair[6 * 4097 + 40];
+
+    for (unsigned size = 4096; size <= 4097; size++) {
+        char *end = stpcpy(pair, "{\"Value\":\"v\",\"Key\":\"");
+
+        for (unsigned i = 0; i < size; i++)
+            end = stpcpy(end, "\\u006b");
+        memcpy(end, "\"}", 3);
+        ck_assert_int_eq(send_request(w, "PUT", "/", NULL, pair)->status, size == 4096 ? 204 : 400);
+    }
+    ck_assert_answer(send_request(w, "GET", key_of_bytes(4096), NULL, NULL), 200, "v\n");
+    end_world(w);
+}
+END_TEST
+
 START_TEST(shaj13_refuses_malformed_pairs)
 {
     static const char *const bad[] = {"",
@@ -170,6 +188,21 @@ START_TEST(balsa_sets_gets_and_removes_by_query)
     ck_assert_answer(send_request(w, "GET", "/join?nodeId=n4&raftPort=9001", NULL, NULL), 200, "");
     ck_assert_str_eq(w->fake->added.change.name, "n4");
     ck_assert_str_eq(w->fake->added.change.peer, "127.0.0.1:9001");
+    end_world(w);
+}
+END_TEST
+
+START_TEST(balsa_takes_the_longest_key)
+{
+    struct world *w = start_world_of(PROFILE_BALSA, 4, &patient);
+    static char target[4200];
+
+    snprintf(target, sizeof target, "/set?value=v&key=%04096d", 1);
+    ck_assert_answer(send_request(w, "GET", target, NULL, NULL), 200, "");
+    snprintf(target, sizeof target, "/get?key=%04096d", 1);
+    ck_assert_answer(send_request(w, "GET", target, NULL, NULL), 200, "v");
+    snprintf(target, sizeof target, "/get?key=%04097d", 1);
+    ck_assert_int_eq(request_status(w, "GET", target), 414);
     end_world(w);
 }
 END_TEST
@@ -262,7 +295,7 @@ START_TEST(a_join_finds_a_leader_of_any_profile)
 END_TEST
 
 TEST_MAIN("profiles", raftexample_puts_and_gets, raftexample_knows_four_methods, raftexample_adds_and_removes_by_number,
-          shaj13_stores_json, shaj13_refuses_malformed_pairs, shaj13_has_its_own_error_texts,
-          shaj13_lists_and_removes_nodes, balsa_sets_gets_and_removes_by_query,
-          balsa_refuses_pages_of_other_sites_and_bad_queries, writes_go_to_a_leader_of_the_same_profile,
-          a_join_finds_a_leader_of_any_profile)
+          shaj13_stores_json, shaj13_takes_the_longest_key_with_each_byte_escaped, shaj13_refuses_malformed_pairs,
+          shaj13_has_its_own_error_texts, shaj13_lists_and_removes_nodes, balsa_sets_gets_and_removes_by_query,
+          balsa_takes_the_longest_key, balsa_refuses_pages_of_other_sites_and_bad_queries,
+          writes_go_to_a_leader_of_the_same_profile, a_join_finds_a_leader_of_any_profile)

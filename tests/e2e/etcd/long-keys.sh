@@ -6,7 +6,7 @@ need_programs etcdctl
 begin 14
 . "$top/tests/e2e/ctl/lib.sh"
 exec </dev/null
-export LC_ALL=C RAFTD_LOG_MAX_ENTRIES=100
+export LC_ALL=C RAFTD_LOG_MAX_ENTRIES=100 RAFTD_MAX_VALUE_SIZE=1K # a line of JSON is then mostly its key
 
 # repeat COUNT TEXT
 repeat() {
@@ -67,6 +67,8 @@ post_lines "$other" /db/ < <(sort -r keys | sed 's/.*/{"key":"&","value":"bulk"}
 equals "a bulk write takes them" 200 "$status"
 answers GET "$other" /db/?prefix=k 200
 same "and they are listed in their order" "$(<keys)" "$body"
+post_lines "$other" /db/ "{\"key\":\"$binary%00\",\"value\":\"first\"}"
+equals "also with each byte encoded" 200 "$status"
 like_lease=$(repeat 480 %FF)12345678 # in release 0.2.0
 post_lines "$other" /txn "{\"key\":\"$like_lease\",\"value\":\"no lease\",\"etag\":0}" "{\"key\":\"${stem}t\",\"value\":\"txn\"}"
 equals "so does a transaction" 200 "$status"
