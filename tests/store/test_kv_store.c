@@ -11,6 +11,7 @@
 #include "../records.h"
 #include "base/check.h"
 #include "store_test.h"
+#include "wire/old_lease.h"
 
 #define MAP_SIZE (1ull << 30)
 #define READERS  4u
@@ -398,7 +399,7 @@ END_TEST
 
 START_TEST(keys_of_every_size_and_byte)
 {
-    uint8_t key[COMMAND_KEY_MAX];
+    uint8_t key[OLD_KEY_MAX]; /* longer ones: test_long_keys.c */
     struct command c = {.op = COMMAND_SET, .value = view_of_text("v")};
     struct kv_read_txn *v;
     struct view value;

@@ -4,6 +4,7 @@
 
 #include "store/verify.h"
 #include "store_test.h"
+#include "wire/old_lease.h"
 #include "wire/txn.h"
 
 #define CLUSTER 7u
@@ -11,6 +12,7 @@
 
 static struct kv_store *s;
 static raft_index last;
+static bool has_envelopes;
 static struct command_result result;
 
 static struct kv_store *open_store(const char *name)
@@ -25,7 +27,7 @@ static void apply(struct command c)
 {
     struct entry *e = NULL;
 
-    c.has_envelope = true;
+    c.has_envelope = has_envelopes;
     c.envelope.history_room = UINT64_MAX;
     e = command_at(++last, 1, &c);
     ck_assert_int_eq(command_verify(entry_payload(e)), 0);
@@ -47,6 +49,7 @@ static void setup(void)
     temp_make();
     s = open_store("kv");
     last = 0;
+    has_envelopes = true;
     apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
 }
 
@@ -152,6 +155,62 @@ START_TEST(ranges_have_long_keys_in_their_order)
     ck_assert_uint_eq(faults(), 0);
     apply((struct command){.op = COMMAND_UNDO,
                            .undo = {.scope = UNDO_PREFIX, .revision = last - 2, .bytes_max = UINT64_MAX}});
+    expect_keys(0, KEYS);
+}
+END_TEST
+
+START_TEST(a_key_may_have_any_size)
+{
+    static uint8_t key[COMMAND_KEY_MAX + 1];
+    struct bytes part = {.limit = BYTES_NO_LIMIT};
+    struct kv_read_txn *t = NULL;
+    struct record r;
+
+    for (size_t i = 0; i < sizeof key; i++)
+        key[i] = (uint8_t)i;
+    for (size_t size = 1; size <= COMMAND_KEY_MAX; size++)
+        command_part_append(&part, &(struct record){.key = view_of(key, size)});
+    apply((struct command){.op = COMMAND_SET_MANY, .value = bytes_view(&part)});
+    bytes_clear(&part);
+    ck_assert_int_eq(kv_read_txn_open(s, &t), 0);
+    for (size_t size = 1; size <= COMMAND_KEY_MAX; size++) {
+        ck_assert_int_eq(kv_read_txn_get(t, view_of(key, size), &r), 0);
+        ck_assert_int_eq(kv_read_txn_seek(t, view_of(key, size - 1), size > 1), 0);
+        ck_assert_int_eq(kv_read_txn_next(t, &r), 0);
+        ck_assert(view_equal(r.key, view_of(key, size)));
+    }
+    ck_assert_int_eq(kv_read_txn_get(t, view_of(key, sizeof key), &r), ERR_NOT_FOUND);
+    kv_read_txn_close(t);
+}
+END_TEST
+
+/* In format 4 the tables of tails do not exist, and a lease has the bytes of a long key. */
+START_TEST(before_the_changeover_no_long_key_is_found)
+{
+    uint8_t id[RECORD_LEASE_KEY_SIZE], buffer[OLD_LEASE_KEY_SIZE];
+    const struct record_name lease = {record_lease_key(7, id), true};
+    struct kv_read_txn *t = NULL;
+    struct record r;
+
+    kv_store_close(s);
+    s = open_store("old");
+    last = 0;
+    has_envelopes = false;
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_ATTRIBUTES});
+    run((struct txn_step){.kind = TXN_PUT, .key = lease.key, .is_lease = true, .ttl_ms = 5000});
+    run((struct txn_step){.kind = TXN_PUT, .key = key_at(4), .value = key_at(4)});
+    ck_assert_int_eq(kv_read_txn_open(s, &t), 0);
+    ck_assert_int_eq(kv_read_txn_get(t, old_lease_encode(lease, buffer), &r), ERR_NOT_FOUND);
+    for (unsigned i = 5; i < KEYS; i++) {
+        ck_assert_int_eq(kv_read_txn_get(t, key_at(i), &r), ERR_NOT_FOUND);
+        ck_assert_int_eq(kv_read_txn_seek(t, key_at(i), false), 0);
+        ck_assert_int_eq(kv_read_txn_next(t, &r), ERR_NOT_FOUND);
+    }
+    kv_read_txn_close(t);
+
+    has_envelopes = true;
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+    put_all(7, (struct txn_step){.lease = 7});
     expect_keys(0, KEYS);
 }
 END_TEST
@@ -283,6 +342,8 @@ END_TEST
 static void tests(TCase *c)
 {
     tcase_add_test(c, ranges_have_long_keys_in_their_order);
+    tcase_add_test(c, a_key_may_have_any_size);
+    tcase_add_test(c, before_the_changeover_no_long_key_is_found);
     tcase_add_test(c, a_long_key_with_a_time_to_live_is_in_the_index);
     tcase_add_test(c, long_keys_are_deleted_with_their_lease);
     tcase_add_test(c, a_restore_of_long_keys_goes_on_after_a_snapshot);
