@@ -78,10 +78,10 @@ equals "with the new value" 2 "$(cat "$dir/change")"
 
 # key_is_exact PATH: a value written at this path is read at this path only.
 key_is_exact() {
-    http PUT 1 "$1" -d "value of $1"
+    http PUT 1 "$1" -d "value of ${1:0:100}"
     [[ $status == 20? ]] || return 1
     http GET 1 "$1"
-    [ "$body" = "value of $1" ]
+    [ "$body" = "value of ${1:0:100}" ]
 }
 for path in '/db/a//b' '/db/../b' '/db/./c' '/db/a%2Fb%2fc' '/db/%00' '/db/%FF%fe' '/db/trailing/' '/db/dot.' '/db/a%25b' \
     '/db/a+b' '/db/a%5Cb' '/db/%E2%82%AC' '/db//' '/db/%20' '/db/a;b' '/db/a:b@c' "/db/$(printf 'k%.0s' $(seq 4096))"; do
