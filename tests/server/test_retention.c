@@ -25,10 +25,16 @@ static uint64_t read_wall_ms(const void *clock)
     return 1000 * MINUTE_MS + m.now;
 }
 
+static void acknowledge(void)
+{
+    if (shared_has_other_voter(&m.s))
+        deliver_ack(&m, 2, status_of(&m).last);
+}
+
 static void settle(void)
 {
     run_all(&m);
-    deliver_ack(&m, 2, status_of(&m).last);
+    acknowledge();
     run_all(&m);
     ck_assert_uint_eq(m.s.store.published, status_of(&m).last);
 }
@@ -72,7 +78,7 @@ static unsigned retain(raft_time ms)
 
     for (unsigned looks = 0; looks < 4; looks++) {
         m.now += ms / 4;
-        deliver_ack(&m, 2, status_of(&m).last);
+        acknowledge();
         run_task(&m, &retainer_ops, 0, retainer);
         settle();
     }
@@ -108,11 +114,11 @@ static void note_disk(uint64_t room)
     retention_note_space(&m.s, &space);
 }
 
-static void begin(uint64_t time_ms, uint64_t size)
+/* For a member that leads. */
+static void change_over(uint64_t time_ms, uint64_t size)
 {
     const struct command format = {.op = COMMAND_FORMAT, .format = FORMAT_HISTORY};
 
-    lead_with_entries(&m, 0);
     m.s.envelopes.wall_ms = read_wall_ms;
     retention_init(&m.s, time_ms, size);
     retainer = task_job_new(&retainer_ops, &(struct task_context){.kv = m.kv, .envelopes = &m.s.envelopes});
@@ -120,6 +126,12 @@ static void begin(uint64_t time_ms, uint64_t size)
     settle();
     retain(100);
     ck_assert(marks_have_history(marks()));
+}
+
+static void begin(uint64_t time_ms, uint64_t size)
+{
+    lead_with_entries(&m, 0);
+    change_over(time_ms, size);
 }
 
 static void end(void)
@@ -314,6 +326,22 @@ START_TEST(a_write_displaces_the_history_only_if_that_helps)
 }
 END_TEST
 
+START_TEST(a_lone_voter_drops_a_damaged_history)
+{
+    raft_index damaged = 0;
+
+    member_open(&m, 1, 1, CLOSED_PORT);
+    make_leader(&m);
+    change_over(0, SIZE);
+    damaged = set("key", VALUE);
+    integrity_found_history_damage(&m.s, damaged);
+    ck_assert_uint_eq(retain(100), 1);
+    ck_assert_uint_gt(marks()->first, damaged);
+    ck_assert_uint_eq(overwrite(3), 0);
+    end();
+}
+END_TEST
+
 START_TEST(a_member_reports_news_at_once_and_else_now_and_then)
 {
     struct bytes frame = {.limit = 100};
@@ -353,4 +381,5 @@ TEST_MAIN("retention", an_idle_cluster_logs_nothing, what_is_too_old_is_dropped,
           an_oversize_revision_outlasts_later_writes_but_not_want_of_space, an_oversize_revision_goes_after_an_hour,
           the_member_with_least_space_decides_until_it_falls_silent, the_history_is_gone_before_a_member_is_full,
           entries_in_flight_share_the_growth_of_the_poorest_member, a_write_displaces_the_history_only_if_that_helps,
-          a_member_reports_news_at_once_and_else_now_and_then, nothing_is_reported_or_proposed_before_the_changeover)
+          a_lone_voter_drops_a_damaged_history, a_member_reports_news_at_once_and_else_now_and_then,
+          nothing_is_reported_or_proposed_before_the_changeover)

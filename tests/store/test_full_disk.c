@@ -132,6 +132,41 @@ START_TEST(the_store_continues_when_there_is_space_again)
 }
 END_TEST
 
+static void commit_command(struct kv_store *s, raft_index index, struct command c)
+{
+    struct entry *e = command_at(index, 1, &c);
+    struct command_result result;
+
+    ck_assert_int_eq(apply_and_commit(s, &e, 1, &result), 0);
+    entry_unref(e);
+}
+
+/* No further entry brings the commits that this takes. */
+START_TEST(a_dropped_history_returns_its_space_to_a_full_disk)
+{
+    static const uint8_t value[20000];
+    const struct command set = {.op = COMMAND_SET, .key = view_of_text("key"), .value = view_of(value, sizeof value)};
+    struct kv_store *s;
+    raft_index index = 1;
+
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, 2, &s, NULL), 0);
+    commit_command(s, index, (struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+    while (kv_store_history_used(s) < (4u << 20))
+        commit_command(s, ++index, set);
+    fill_disk(0);
+    index++;
+    commit_command(s, index, (struct command){.op = COMMAND_FLOOR, .floor = index, .has_envelope = true});
+    for (unsigned commits = 0; kv_store_has_trash(s); commits++) {
+        const int err = kv_store_commit(s);
+
+        ck_assert(err == 0 || err == ERR_NO_SPACE);
+        ck_assert_uint_lt(commits, 100);
+    }
+    ck_assert_uint_ge(kv_store_disk_left(s), 2u << 20);
+    kv_store_close(s);
+}
+END_TEST
+
 START_TEST(a_full_disk_does_not_change_the_identity)
 {
     struct identity old = identity_history(1), new = identity_history(2);
@@ -159,6 +194,7 @@ static void add(TCase *t)
 {
     tcase_add_test(t, the_log_continues_when_there_is_space_again);
     tcase_add_test(t, the_store_continues_when_there_is_space_again);
+    tcase_add_test(t, a_dropped_history_returns_its_space_to_a_full_disk);
     tcase_add_test(t, a_full_disk_does_not_change_the_identity);
 }
 

@@ -124,6 +124,24 @@ static void delete_some(unsigned of, unsigned from)
     apply_batch();
 }
 
+static void commit_command(struct command c)
+{
+    apply_batch();
+    batch[batched++] = command_at(applied + 1, 1, &c);
+    apply_batch();
+    ck_assert_int_eq(kv_store_commit(s), 0);
+}
+
+static void begin_history(void)
+{
+    commit_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+}
+
+static void drop_history(void)
+{
+    commit_command((struct command){.op = COMMAND_FLOOR, .floor = applied + 1, .has_envelope = true});
+}
+
 static void expect_all(void)
 {
     struct kv_read_txn *v;
@@ -147,11 +165,16 @@ static void expect_all(void)
 START_TEST(promised_space_is_available)
 {
     static const uint32_t some[] = {20, 300, 3000, 5000, 20000, 100000, 1000000};
+    const bool has_history = _i % 2 == 1;
 
     random_seed((uint32_t)_i + 1);
+    if (has_history)
+        begin_history();
     for (unsigned round = 0; round < 12; round++) {
         fill(some[random_below(sizeof some / sizeof some[0])]);
         delete_some(4, 1 + random_below(4));
+        if (has_history && random_below(2) == 0)
+            drop_history();
     }
     expect_all();
 }
@@ -219,10 +242,38 @@ START_TEST(a_file_size_limit_leaves_space_for_deletes)
 }
 END_TEST
 
+/* A deletion frees the pages of its values only after the commit, and adds as many to the history.
+ * That counts for the file at once, and never for the limit of the store. */
+START_TEST(the_history_counts_for_the_file_but_not_as_data)
+{
+    const struct rlimit limit = {.rlim_cur = 32u << 20, .rlim_max = RLIM_INFINITY};
+    const unsigned count = 8;
+    struct kv_space empty;
+    struct command_result results[BATCH_MAX];
+
+    ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &limit), 0);
+    begin_history();
+    empty = kv_store_space(s);
+    for (unsigned key = 0; key < count; key++)
+        propose(key, VALUE_MAX);
+    apply_batch();
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    for (unsigned key = 0; key < count; key++)
+        propose(key, 0);
+    ck_assert_int_eq(kv_store_apply(s, batch, batched, results, NULL, NULL), 0);
+    unref_all(batch, batched);
+    batched = 0;
+    ck_assert_uint_le(kv_store_space(s).on_disk, limit.rlim_cur - 2 * count * VALUE_MAX);
+    ck_assert_uint_ge(kv_store_space(s).beside_data, empty.beside_data - VALUE_MAX);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+}
+END_TEST
+
 static void add(TCase *t)
 {
     tcase_add_test(t, a_file_size_limit_leaves_space_for_deletes);
     tcase_add_test(t, a_fragmented_store_takes_the_space_of_its_content);
+    tcase_add_test(t, the_history_counts_for_the_file_but_not_as_data);
     tcase_add_loop_test(t, promised_space_is_available, 0, 4);
 }
 

@@ -21,6 +21,7 @@
 #define AGE_LOOK_MS  60000u   /* at most between two of them */
 #define PAUSE_MS     20u      /* at least between two looks */
 #define SPACE_LOG_MS 60000u
+#define FLOOR_OF_ALL UINT64_MAX /* drops the whole history, without reading a row */
 
 struct retainer_job {
     struct task_context c;
@@ -45,6 +46,12 @@ static void retainer_clear(void *job)
 static bool lacks_last_revision(const struct marks *m)
 {
     return m->first > m->store_revision;
+}
+
+/* Other members get a new store from their leader. A lone voter can only drop its history. */
+static bool must_drop_damage(const struct shared *s)
+{
+    return s->integrity.damaged_history >= s->store.marks.first && !shared_has_other_voter(s);
 }
 
 static bool may_propose(const struct shared *s)
@@ -81,7 +88,7 @@ static raft_time retainer_due(const struct shared *s, unsigned which)
     (void)which;
     if (!may_propose(s))
         return RAFT_NEVER;
-    if (lacks_last_revision(m) || retention_is_displaced(s))
+    if (lacks_last_revision(m) || retention_is_displaced(s) || must_drop_damage(s))
         return r->next_at;
     if (m->kept.bytes == 0)
         return RAFT_NEVER;
@@ -102,6 +109,10 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     j->floor = s->store.marks.floor;
     j->is_wanted = lacks_last_revision(&s->store.marks);
     j->for_space = false;
+    if (must_drop_damage(s)) {
+        j->floor = FLOOR_OF_ALL;
+        j->is_wanted = true;
+    }
     r->looked = s->store.published;
     r->looked_affordable = j->affordable;
     r->ages_at = now + (r->time_ms != 0 ? MIN(r->time_ms / AGE_LOOKS, AGE_LOOK_MS) : AGE_LOOK_MS);
@@ -189,16 +200,23 @@ static int choose_floor(struct retainer_job *j, struct kv_read_txn *t, uint64_t 
     return 0;
 }
 
+static int look(struct retainer_job *j)
+{
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(j->c.kv, &t);
+
+    /* The changeover may be applied, but not published yet. */
+    if (err == 0 && marks_have_history(kv_read_txn_marks(t)))
+        err = choose_floor(j, t, j->c.envelopes->wall_ms(j->c.envelopes->clock));
+    kv_read_txn_close(t);
+    return err;
+}
+
 static void retainer_work(void *job)
 {
     struct retainer_job *j = job;
-    struct kv_read_txn *t = NULL;
 
-    j->err = kv_read_txn_open(j->c.kv, &t);
-    /* The changeover may be applied, but not published yet. */
-    if (j->err == 0 && marks_have_history(kv_read_txn_marks(t)))
-        j->err = choose_floor(j, t, j->c.envelopes->wall_ms(j->c.envelopes->clock));
-    kv_read_txn_close(t);
+    j->err = j->floor != FLOOR_OF_ALL ? look(j) : 0;
     if (j->is_wanted)
         j->entry = envelopes_entry(j->c.envelopes, &(struct command){.op = COMMAND_FLOOR, .floor = j->floor});
 }
@@ -230,6 +248,9 @@ static bool propose(struct shared *s, raft_time now, struct retainer_job *j)
     j->entry = NULL;
     r->proposed = index;
     r->proposed_in = raft_current_term(s->raft);
+    if (j->floor == FLOOR_OF_ALL)
+        log_warn("the history is dropped, since it is damaged and no other voter has a copy: index=%llu",
+                 (unsigned long long)index);
     if (j->for_space) {
         retention_begin_freeing(s, now);
         log_want_of_space(s, now, j);
@@ -243,7 +264,7 @@ static void retainer_done(struct shared *s, raft_time now, void *job)
     bool must_repeat = j->err != 0 && j->err != ERR_CORRUPT;
 
     if (j->err == ERR_CORRUPT)
-        integrity_quarantine(s, "a row of the history is damaged");
+        integrity_found_history_damage(s, s->store.marks.first);
     if (j->entry != NULL && !propose(s, now, j))
         must_repeat = true;
     entry_unref(j->entry);

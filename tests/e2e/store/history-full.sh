@@ -10,7 +10,7 @@ small_disk() {
 }
 unmount_all() {
     local status=$? n
-    for n in "${!pids[@]}"; do kill -KILL "${pids[$n]}" 2>/dev/null; done
+    kill_own "${pids[@]}"
     wait 2>/dev/null
     for n in 3 4; do umount "$dir/node.$n" 2>/dev/null; done
     (exit $status)
