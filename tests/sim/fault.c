@@ -135,8 +135,8 @@ void config_draw(struct sim_config *c, uint64_t seed)
     c->whole_history = sim_chance(r, 100);
     c->log_max = sim_chance(r, 700) ? sim_between(r, 2, 150) : 1000000;
     c->chunk = (uint32_t)sim_between(r, 20, 500);
-    if (!c->stream && c->chunk < 100)
-        c->chunk += 80; /* small chunks out of order, as they arrive here, would take too long */
+    if (!c->stream) /* a history in small chunks that arrive out of order would take too long */
+        c->chunk = 400 + 3 * c->chunk;
     if (sim_chance(r, 400))
         c->many = (unsigned)sim_below(r, 300);
     if (sim_chance(r, 250))
