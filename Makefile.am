@@ -162,6 +162,7 @@ libserver_a_SOURCES = \
 	src/server/state/changeover.c src/server/state/changeover.h \
 	src/server/state/envelopes.c src/server/state/envelopes.h \
 	src/server/state/countdowns.c src/server/state/countdowns.h src/server/tasks/expirer.c \
+	src/server/state/elapsed.c src/server/state/elapsed.h \
 	src/server/state/change_lists.c src/server/state/change_lists.h \
 	src/server/state/stall.c src/server/state/stall.h \
 	src/server/state/successor.c src/server/state/successor.h \

@@ -39,6 +39,19 @@
     X(EXPIRE_ANY_REVISION, "an expiry deletes a key that was written since")                                           \
     X(NO_SEARCH, "a new leader does not search the store for keys with a time to live")                                \
     X(RESTORE_NO_SEARCH, "restored keys get no countdowns")                                                            \
+    X(SEARCH_TOO_SOON, "a new leader searches the store before it has applied the renewals of earlier terms")          \
+    X(SHORT_TIME_GOES_ON, "a short time goes on under a new leader, although its renewals have no entry")              \
+    X(LONG_TIME_ANEW, "a new leader gives a long time anew")                                                           \
+    X(RESTORED_TIME_GOES_ON, "the time of a restored key counts from before the restore")                              \
+    X(SET_WITHOUT_START, "a set does not note the counter of elapsed time")                                            \
+    X(RENEWAL_UNLOGGED, "the renewal of a long time succeeds without an entry")                                        \
+    X(RENEWAL_WITHOUT_START, "the entry of a renewal leaves the record's start as it is")                              \
+    X(ELAPSED_ACROSS_TERMS, "a leader goes on with the counter of its earlier term")                                   \
+    X(ELAPSED_PAST_OLD_ENTRY, "the time before an entry without an envelope counts for its keys")                      \
+    X(ELAPSED_COUNTS_PAUSE, "the counter makes up for the time in which it stood")                                     \
+    X(ELAPSED_DRIFTS, "the counter loses a millisecond with each entry")                                               \
+    X(ELAPSED_NEVER_DUE, "an idle leader does not log the counter")                                                    \
+    X(ELAPSED_WITHOUT_NEED, "the counter is logged although no key has a long time")                                   \
     X(TXN_PARTLY, "some steps of a transaction run although its comparison fails")                                     \
     X(RANGE_PARTLY, "a delete by prefix ends after one key")                                                           \
     X(WATCH_SKIPS, "a watch that lags is moved to the newest change")                                                  \

@@ -66,6 +66,8 @@ static void make_identity(struct restoration *r, struct raft_pos last)
         (struct raft_pos){.index = new_cluster_first_index(last.index, r->order->above), .term = last.term + 1};
     r->position.config_index = r->position.applied.index;
     marks_restart(&r->position.marks, r->position.applied.index, clock_wall_ns() / 1000000);
+    r->position.marks.elapsed_ms = r->backup->header.marks.elapsed_ms;
+    r->position.marks.times_from_ms = r->position.marks.elapsed_ms;
     r->identity.joined = r->position.applied.index;
     members->count = 1;
     /* The first start sets its addresses. */

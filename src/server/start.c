@@ -163,6 +163,8 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->snapshot.chunk_size = CHUNK_BYTES_MAX;
     s->report_ms = REPORT_MS;
     s->scrub_ms = SCRUB_MS;
+    s->short_ttl_ms = COUNTDOWNS_SHORT_MS;
+    s->elapsed_period_ms = ELAPSED_PERIOD_MS;
     s->lifecycle.phase = self->cluster == 0 ? PHASE_JOINING : PHASE_SERVING;
     s->raft = raft_new(self->id, seed, o->election_ms, o->heartbeat_ms);
     err = restore(s, log, kv, position, now, why);

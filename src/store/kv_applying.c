@@ -125,6 +125,7 @@ int kv_applying_set(struct kv_applying *a, const struct record *old, struct reco
         next.ttl_ms = 0;
     }
     next.revision = a->index;
+    next.started_ms = next.ttl_ms != 0 && !BROKEN(SET_WITHOUT_START) ? a->marks->elapsed_ms : 0;
     if (continues(a, old)) {
         next.created = old->created;
         next.version = old->version + 1;
@@ -133,6 +134,25 @@ int kv_applying_set(struct kv_applying *a, const struct record *old, struct reco
         next.version = 1;
     }
     return write_change(a, KEY_SET, old, &next);
+}
+
+int kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old)
+{
+    struct bytes value = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
+    struct record next = *old;
+    int err = 0;
+
+    CHECK(old->ttl_ms != 0);
+    if (a->tables->renew == NULL || old->started_ms == a->marks->elapsed_ms)
+        return 0;
+    bytes_append(&value, old->value.data, old->value.size);
+    next.key = key;
+    next.value = bytes_view(&value);
+    if (!BROKEN(RENEWAL_WITHOUT_START))
+        next.started_ms = a->marks->elapsed_ms;
+    err = a->tables->renew(a->tables->context, &next);
+    bytes_clear(&value);
+    return err;
 }
 
 int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old)

@@ -1,5 +1,5 @@
-/* kv_applying.h -- one command that is being applied, and the three things that it can do to a key:
- * find, set and erase. For kv_command.c and kv_txn.c. */
+/* kv_applying.h -- one command that is being applied, and the four things that it can do to a key:
+ * find, set, erase and renew. For kv_command.c and kv_txn.c. */
 #ifndef STORE_KV_APPLYING_H
 #define STORE_KV_APPLYING_H
 
@@ -42,5 +42,7 @@ int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, str
  * `next` needs only key, value, lease and time to live. Errors are those of the tables. */
 int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next);
 int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old);
+/* Moves the start of its time to live, which is no change: no list and no row tells of it. */
+int kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old);
 
 #endif

@@ -24,6 +24,23 @@ static int apply_one(struct kv_applying *a, const struct command *c)
     return kv_applying_set(a, &old, (struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms});
 }
 
+/* The record gets a new hash, so damage to it must be found before. */
+static int apply_renewal(struct kv_applying *a, const struct command *c)
+{
+    const unsigned flags = KV_FIND_VERIFIED | (c->op == COMMAND_RENEW_LEASE ? KV_FIND_LEASE : 0);
+    struct record old;
+    int err = kv_applying_find(a, c->key, flags, &old);
+
+    if (err != 0)
+        return err;
+    if (!command_decide(c, a->index, old.revision, a->result))
+        return 0;
+    *a->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = old.revision};
+    if (old.ttl_ms == 0)
+        return kv_applying_lacks(a, COMMAND_NO_KEY);
+    return kv_applying_renew(a, c->key, &old);
+}
+
 static int set_record(struct kv_applying *a, const struct record *r)
 {
     struct record old;
@@ -81,6 +98,11 @@ static int apply(struct kv_applying *a, const struct command *c)
         return kv_floor_compact(a, c->floor);
     case COMMAND_UNDO:
         return kv_undo_apply(a, &c->undo);
+    case COMMAND_RENEW:
+    case COMMAND_RENEW_LEASE:
+        return apply_renewal(a, c);
+    case COMMAND_ELAPSED:
+        return 0;
     case COMMAND_RESTORE_BEGIN:
     case COMMAND_RESTORE_PART:
     case COMMAND_RESTORE_END:

@@ -46,6 +46,8 @@ static bool is_about_single_keys(enum command_op op)
     case COMMAND_DELETE:
     case COMMAND_TXN: /* unless a step has a range or a lease, which `find` notices */
     case COMMAND_EXPIRE:
+    case COMMAND_RENEW:
+    case COMMAND_ELAPSED:
         return true;
     case COMMAND_SET_MANY:
     case COMMAND_FORMAT:
@@ -56,6 +58,7 @@ static bool is_about_single_keys(enum command_op op)
     case COMMAND_FLOOR:
     case COMMAND_COMPACT:
     case COMMAND_UNDO:
+    case COMMAND_RENEW_LEASE:
         break;
     }
     return false;

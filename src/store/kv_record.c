@@ -253,22 +253,34 @@ static int write_key(struct kv_store *s, const struct key_change *change)
     return err;
 }
 
-static int write_change(void *context, const struct key_change *change)
+static int write_record(struct kv_store *s, const struct key_change *change)
 {
-    struct kv_store *s = context;
     const struct kv_leases leases = kv_open_leases(s, s->open.state.restoring.live);
 
     s->open.changes++;
-    if (change->kind == KEY_SET) {
+    if (change->kind == KEY_SET)
         s->open.bytes += RECORD_HEAD + change->record.value.size;
-        s->open.grows = true;
-    }
     if (change->record.is_lease)
         return kv_leases_write(&leases, change, &s->open.state.records);
     return write_key(s, change);
 }
 
+static int write_change(void *context, const struct key_change *change)
+{
+    struct kv_store *s = context;
+
+    if (change->kind == KEY_SET)
+        s->open.grows = true;
+    return write_record(s, change);
+}
+
+/* A record grows once at most, by its start. So like a deletion this may take the whole reserve. */
+static int renew(void *context, const struct record *r)
+{
+    return write_record(context, &(struct key_change){.kind = KEY_SET, .record = *r});
+}
+
 struct kv_tables kv_record_tables(struct kv_store *s)
 {
-    return (struct kv_tables){s, find, find_leased, write_change, kv_rows_of_store(s)};
+    return (struct kv_tables){s, find, find_leased, write_change, renew, kv_rows_of_store(s)};
 }

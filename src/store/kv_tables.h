@@ -63,6 +63,9 @@ struct kv_tables {
     /* Changes the key that the last `find` was for, or has found. NULL: changes are only listed, so
      * `find` does not show them. */
     int (*write)(void *context, const struct key_change *change);
+    /* Replaces the record of the last `find` by one that differs in started_ms alone. NULL with
+     * `write`. */
+    int (*renew)(void *context, const struct record *r);
     struct kv_rows rows; /* all zero: these tables have no history */
 };
 

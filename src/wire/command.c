@@ -68,6 +68,8 @@ unsigned command_format(const struct entry *e)
 
 static bool has_key(enum command_op op)
 {
+    if (op == COMMAND_RENEW || op == COMMAND_RENEW_LEASE)
+        return true;
     return op == COMMAND_SET || op == COMMAND_DELETE || op == COMMAND_SET_TTL;
 }
 
@@ -169,6 +171,8 @@ static void walk_command(struct codec *c, struct command *command)
         codec_require(c, command->format > FORMAT_OLDEST && command->format <= COMMAND_FORMAT_NEWEST);
     if (op == COMMAND_SET_TTL)
         codec_require(c, command->ttl_ms <= RECORD_TTL_MAX_MS);
+    if (op == COMMAND_RENEW_LEASE && c->err == 0)
+        codec_require(c, record_name_is_valid((struct record_name){.key = command->key, .is_lease = true}));
 }
 
 static uint32_t encoded_size(struct command *c)

@@ -47,9 +47,14 @@ enum command_op {
      * earlier COMPACT. */
     COMMAND_COMPACT = 13,
     /* `undo`. FAILED_CONDITION: a key has changed. ABSENT: see enum command_absence. */
-    COMMAND_UNDO = 14
+    COMMAND_UNDO = 14,
+    /* If its condition holds, the time to live of the key starts again (record.started_ms). That is
+     * no change of the key. ABSENT: there is no such key, or it has no time of its own. */
+    COMMAND_RENEW = 15,
+    COMMAND_RENEW_LEASE = 16, /* the same; `key` is that of a lease */
+    COMMAND_ELAPSED = 17      /* has no effect but that of its envelope */
 };
-#define COMMAND_OP_LAST COMMAND_UNDO
+#define COMMAND_OP_LAST COMMAND_ELAPSED
 
 /* What the leader adds to a command once it has applied the changeover to FORMAT_HISTORY. An entry
  * is made before it is proposed, so one without an envelope may follow the changeover. */
@@ -86,7 +91,7 @@ struct command {
     enum command_op op;
     enum command_condition condition;
     raft_index expected;      /* the revision of the two REVISION conditions */
-    struct view key;          /* 1 .. COMMAND_KEY_MAX bytes of a SET, SET_TTL or DELETE */
+    struct view key;          /* 1 .. COMMAND_KEY_MAX bytes of a SET, SET_TTL, DELETE or RENEW */
     struct view value;        /* of a SET or SET_TTL, and as noted above */
     uint64_t ttl_ms;          /* SET_TTL */
     uint64_t format;          /* FORMAT */

@@ -43,7 +43,7 @@ uint64_t content_row_hash(const struct history_row *row, const struct record *ol
 
 uint64_t content_marks_hash(const struct marks *m)
 {
-    const uint64_t numbers[] = {m->floor, m->first, m->compacted, m->elapsed_ms, m->kept.sum};
+    const uint64_t numbers[] = {m->floor, m->first, m->compacted, m->elapsed_ms, m->times_from_ms, m->kept.sum};
 
     return marks_have_history(m) ? hash_numbers(numbers, sizeof numbers / sizeof *numbers, 0) : 0;
 }

@@ -322,6 +322,10 @@ static bool is_possible(const struct reader *r, const struct head *head, const s
 {
     if (!record_name_is_valid(record_name_of(record)))
         return false;
+    if ((head->revision & RECORD_STARTED) != 0 && record->started_ms == 0)
+        return false;
+    if (record->started_ms > r->header.marks.elapsed_ms) /* which is 0 before format 4 */
+        return false;
     if (record_extension_size(head->revision) != 0 && !is_extension(record))
         return false;
     return format_of(&r->header.marks) == DUMP_FORMAT || is_possible_before(r, head, record);

@@ -46,6 +46,7 @@ void marks_restart(struct marks *m, raft_index revision, uint64_t time_ms)
 
 void marks_note_restore(struct marks *m, raft_index index)
 {
+    m->times_from_ms = m->elapsed_ms;
     if (marks_have_history(m))
         marks_restart(m, index, m->latest_ms);
     else if (marks_format(m) == FORMAT_ATTRIBUTES)
@@ -78,6 +79,7 @@ void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms)
 void marks_walk_history(struct codec *c, struct marks *m)
 {
     codec_u64(c, &m->elapsed_ms);
+    codec_u64(c, &m->times_from_ms);
     codec_u64(c, &m->floor);
     codec_u64(c, &m->first);
     codec_u64(c, &m->compacted);
@@ -87,6 +89,7 @@ void marks_walk_history(struct codec *c, struct marks *m)
     codec_u64(c, &m->kept.bytes);
     codec_u64(c, &m->kept.sum);
 
+    codec_require(c, m->times_from_ms <= m->elapsed_ms);
     codec_require(c, m->floor > 0 && m->floor <= m->store_revision);
     codec_require(c, m->first == m->floor || m->first == m->floor + 1);
     codec_require(c, m->compacted <= m->floor);

@@ -24,6 +24,9 @@ struct history_totals {
 struct marks {
     raft_index store_revision; /* of the last change of any key, or a later empty revision */
     uint64_t elapsed_ms;       /* the greatest that an envelope had (command.h) */
+    /* Its value at the last restore. No time to live counts from before it, since the restored keys
+     * may have had later renewals. */
+    uint64_t times_from_ms;
 
     raft_index floor; /* the least revision that can be read */
     /* The least revision whose changes are kept: the floor, or the one after it if the floor is a

@@ -7,6 +7,7 @@ libsim_a_SOURCES = \
 	tests/sim/check_keys.c \
 	tests/sim/check_linear.c \
 	tests/sim/check_safety.c \
+	tests/sim/check_time.c \
 	tests/sim/client.c tests/sim/client_many.c tests/sim/client_txn.c tests/sim/client_watch.c \
 	tests/sim/client_history.c \
 	tests/sim/fake_dump.c \
@@ -63,6 +64,7 @@ SIM_TASKS = \
 	src/server/event.c \
 	src/server/state/request.c src/server/state/changeover.c src/server/state/envelopes.c \
 	src/server/state/countdowns.c src/server/state/change_lists.c src/server/tasks/expirer.c \
+	src/server/state/elapsed.c \
 	src/server/state/stall.c \
 	src/server/state/successor.c \
 	src/server/tasks/sender.c \

@@ -31,10 +31,20 @@ static void check_lifetime(struct world *w, unsigned key, const struct version *
                  v->record.revision, v->record.ttl_ms, (int64_t)(end - begin) / NS_PER_MS, after);
 }
 
+/* Whether its time goes on under a new leader. */
+static bool goes_on(const struct world *w, const struct version *v)
+{
+    return time_is_long(w, v->record.ttl_ms) && marks_have_history(&w->checker.model.marks);
+}
+
 void check_expiry(struct world *w, unsigned key, raft_term term)
 {
     const struct version *v = model_version(&w->checker.keys[key], UINT64_MAX);
 
+    if (goes_on(w, v)) {
+        check_lifetime(w, key, v, v->sent, fastest_clock(w), "its set or renewal was sent");
+        return;
+    }
     check_lifetime(w, key, v, v->fresh, fastest_clock(w), "it was set or renewed");
     check_lifetime(w, key, v, w->checker.terms[term].elected, fastest_clock(w), "an election");
 }
@@ -51,6 +61,8 @@ void check_renewal(struct world *w, unsigned key, raft_index revision, uint64_t 
             continue;
         if (sent > v->fresh)
             v->fresh = sent;
+        if (sent > v->sent)
+            v->sent = sent;
         if (i < k->count && k->versions[i].kind == KEY_EXPIRED)
             check_lifetime(w, key, v, sent, k->versions[i].fresh, "a renewal was sent");
         return;
@@ -109,7 +121,7 @@ static bool is_version(const struct key_change *change, const struct version *v)
     struct store_record r =
         change->kind == KEY_SET ? store_record_of(&change->record) : (struct store_record){.revision = 0};
 
-    return change->kind == v->kind && memcmp(&r, &v->record, sizeof r) == 0;
+    return change->kind == v->kind && store_records_look_alike(r, v->record);
 }
 
 /* Bits of the keys whose change at that revision the stream has not had. */

@@ -36,7 +36,7 @@ void check_read(struct world *w, struct op *op, raft_index applied, struct store
     struct version seen = version_at(k, applied);
     struct version needed = version_at(k, op->floor);
 
-    if (memcmp(&seen.record, &found, sizeof found) != 0)
+    if (!store_records_look_alike(seen.record, found))
         sim_fail(w, "state machine safety",
                  "client %u reads value %" PRIu64 " of k%u where entry %" PRIu64 " left value %" PRIu64, op->client,
                  found.value, op->key, seen.since, seen.record.value);

@@ -22,6 +22,7 @@ void checker_clear(struct checker *c)
     free(c->facts);
     free(c->variants);
     free(c->terms);
+    free(c->proposals);
     for (unsigned i = 0; i < SIM_KEYS_MAX; i++)
         free(c->keys[i].versions);
     memset(c, 0, sizeof *c);

@@ -216,6 +216,19 @@ static void guess(struct world *w, struct client *c, const struct machine *m)
         c->guess = (unsigned)sim_below(w, w->machine_count);
 }
 
+static void client_waits(struct world *w, struct client *c, struct machine *m)
+{
+    c->state = CLIENT_WAITS;
+    schedule(w, c, w->config.client_timeout);
+    machine_touched(m);
+    for (unsigned i = 0; i < c->count; i++) {
+        const struct request *q = &c->pending[i].request;
+
+        if (q->look_at != 0)
+            sim_push(w, machine_moment(m, q->look_at / 1000 + 1) - w->now, EVENT_BATCH_DUE, m->slot, m->generation, 0);
+    }
+}
+
 static void client_begin(struct world *w, struct client *c)
 {
     struct machine *m = &w->machines[c->guess];
@@ -244,18 +257,10 @@ static void client_begin(struct world *w, struct client *c)
         schedule(w, c, sim_below(w, 10000) + 1);
         return;
     }
-    c->state = CLIENT_WAITS;
     c->machine = m->slot;
     c->generation = m->generation;
     m->clients |= 1u << c->number;
-    schedule(w, c, w->config.client_timeout);
-    machine_touched(m);
-    for (unsigned i = 0; i < c->count; i++) {
-        const struct request *q = &c->pending[i].request;
-
-        if (q->look_at != 0)
-            sim_push(w, machine_moment(m, q->look_at / 1000 + 1) - w->now, EVENT_BATCH_DUE, m->slot, m->generation, 0);
-    }
+    client_waits(w, c, m);
 }
 
 /* ---- ending ---- */
@@ -295,6 +300,8 @@ static void give_up(struct world *w, struct client *c, struct machine *m, struct
         request_abandon(&m->shared, &p->request);
     if (c->restore.goes_on)
         restore_given_up(c, m, p);
+    if (p->renewal_step != RENEWAL_READS)
+        return; /* its read has returned */
     for (struct op *op = &w->ops[p->op]; op < &w->ops[p->op + p->ops]; op++) {
         op->index = p->request.index;
         if (op->kind == OP_READ || p->request.state == REQUEST_LOST)
@@ -434,6 +441,20 @@ static void read_store(struct world *w, struct client *c, struct machine *m, str
     }
 }
 
+static void renewal_ends(struct world *w, const struct client *c, struct machine *m, struct pending *p, bool renewed)
+{
+    const unsigned key = w->ops[p->op].key;
+
+    p->active = false;
+    check_waiting_renewal(w, p);
+    countdowns_renewal_ends(&m->shared, &p->renewal);
+    trace(w, TRACE_RENEW, m, c->number, key, p->renews.revision, renewed);
+    w->tally.renewals += renewed;
+    w->tally.renewals_refused += !renewed;
+    if (renewed)
+        check_renewal(w, key, p->renews.revision, p->sent);
+}
+
 /* As service_calls.c: the thread has read the key without the lock, and takes that afterwards. */
 static void renew(struct world *w, const struct client *c, struct machine *m, struct pending *p)
 {
@@ -442,21 +463,45 @@ static void renew(struct world *w, const struct client *c, struct machine *m, st
     struct record found = store_record_show(key, &p->renews, value);
     bool renewed = countdowns_renew(&m->shared, machine_ms(m), p->request.term, &found, p->renews_as_of);
 
-    p->active = false;
-    check_waiting_renewal(w, p);
-    countdowns_renewal_ends(&m->shared, &p->renewal);
-    trace(w, TRACE_RENEW, m, c->number, key, found.revision, renewed);
-    w->tally.renewals += renewed;
-    w->tally.renewals_refused += !renewed;
-    if (!renewed)
+    if (renewed)
+        check_renewer(w, p->request.term, p->sent);
+    if (renewed && countdowns_renewal_needs_entry(&m->shared, &found))
+        p->renewal_step = RENEWAL_MAKES_ENTRY;
+    else
+        renewal_ends(w, c, m, p, renewed);
+}
+
+/* Likewise the thread has made the entry without the lock. */
+static void begin_renewal_entry(struct world *w, struct machine *m, struct pending *p)
+{
+    uint8_t value[8];
+    const struct record found = store_record_show(w->ops[p->op].key, &p->renews, value);
+    const struct command command = countdowns_renewal_command(&found);
+
+    if (!countdowns_are_of(&m->shared, p->request.term)) {
+        p->active = false;
         return;
-    check_renewer(w, p->request.term, p->sent);
-    check_renewal(w, key, found.revision, p->sent);
+    }
+    check_waiting_renewal(w, p);
+    p->keeps = 0; /* the request is about to get the term of its entry */
+    p->renewal_step = RENEWAL_AWAITS_ENTRY;
+    p->ready = false;
+    p->request.renews = false;
+    request_begin_batched_write(&m->shared, &p->request, envelopes_entry(&m->shared.envelopes, &command));
+}
+
+static void renewal_entry_done(struct world *w, const struct client *c, struct pending *p)
+{
+    const bool is_applied = p->request.state == REQUEST_DONE;
+
+    if (is_applied)
+        check_result(w, p->request.index, &p->request.result);
+    renewal_ends(w, c, &w->machines[c->machine], p, is_applied && p->request.result.outcome == COMMAND_DONE);
 }
 
 static void client_reads(struct world *w, struct client *c, struct machine *m)
 {
-    bool renews = false;
+    bool renews = false, waits = false;
 
     if (m->up && m->generation == c->generation && m->paused) {
         schedule(w, c, m->resume_at > w->now ? m->resume_at - w->now : 1);
@@ -470,13 +515,18 @@ static void client_reads(struct world *w, struct client *c, struct machine *m)
         if (!m->up || m->generation != c->generation) {
             p->active = false;
             w->ops[p->op].outcome = OP_NEVER;
-        } else if (p->renews.revision != 0)
+        } else if (p->renewal_step == RENEWAL_MAKES_ENTRY)
+            begin_renewal_entry(w, m, p);
+        else if (p->renews.revision != 0)
             renew(w, c, m, p);
         else
             read_store(w, c, m, p);
         renews = renews || p->active;
+        waits = waits || (p->active && p->renewal_step == RENEWAL_AWAITS_ENTRY);
     }
-    if (renews)
+    if (waits)
+        client_waits(w, c, m);
+    else if (renews)
         schedule(w, c, sim_below(w, sim_chance(w, w->config.slow_wakeup) ? 4000 * w->config.election_ms : 2000));
     else
         client_idles(w, c);
@@ -501,7 +551,9 @@ static void client_poll(struct world *w, struct client *c)
             waiting++;
             continue;
         }
-        if (w->ops[p->op].kind != OP_READ)
+        if (p->renewal_step == RENEWAL_AWAITS_ENTRY)
+            renewal_entry_done(w, c, p);
+        else if (w->ops[p->op].kind != OP_READ)
             write_done(w, c, p);
         else if (p->request.state != REQUEST_DONE) {
             p->active = false;

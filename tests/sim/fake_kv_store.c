@@ -94,14 +94,22 @@ uint64_t store_record_hash(unsigned key, const struct store_record *slot)
 {
     uint64_t attributes = sim_mix(slot->created << 32 | slot->version, slot->lease << 32 | slot->ttl_ms);
 
-    return slot->revision == 0 ? 0 : sim_mix(sim_mix(key + attributes, slot->revision), slot->value);
+    return slot->revision == 0
+               ? 0
+               : sim_mix(sim_mix(key + attributes + slot->started_ms * SIM_KEYS_MAX, slot->revision), slot->value);
 }
 
 struct store_record store_record_of(const struct record *r)
 {
     CHECK(r->value.size >= 8);
-    return (struct store_record){r->revision, codec_get_u64(r->value.data), r->created, r->version, r->lease,
-                                 r->ttl_ms};
+    return (struct store_record){
+        r->revision, codec_get_u64(r->value.data), r->created, r->version, r->lease, r->ttl_ms, r->started_ms};
+}
+
+bool store_records_look_alike(struct store_record a, struct store_record b)
+{
+    a.started_ms = b.started_ms;
+    return memcmp(&a, &b, sizeof a) == 0;
 }
 
 struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[8])
@@ -113,7 +121,8 @@ struct record store_record_show(unsigned key, const struct store_record *slot, u
                            .created = slot->created,
                            .version = slot->version,
                            .lease = slot->lease,
-                           .ttl_ms = slot->ttl_ms};
+                           .ttl_ms = slot->ttl_ms,
+                           .started_ms = slot->started_ms};
 }
 
 /* SIM_KEYS_MAX: all keys are less. */
@@ -168,6 +177,19 @@ static int write_change(void *context, const struct key_change *change)
     s->now.wrong &= ~(1u << key);
     s->now.hash -= store_record_hash(key, slot);
     *slot = change->kind == KEY_SET ? store_record_of(r) : (struct store_record){.revision = 0};
+    s->now.hash += store_record_hash(key, slot);
+    return 0;
+}
+
+/* A wrong value stays wrong. */
+static int renew(void *context, const struct record *r)
+{
+    struct kv_store *s = context;
+    const unsigned key = key_number(r->key);
+    struct store_record *slot = &s->now.records[key];
+
+    s->now.hash -= store_record_hash(key, slot);
+    *slot = store_record_of(r);
     s->now.hash += store_record_hash(key, slot);
     return 0;
 }
@@ -230,7 +252,8 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
 static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
                          struct command_result *result)
 {
-    struct kv_tables tables = {.context = s, .find = find, .write = write_change, .rows = sim_rows_open(s)};
+    struct kv_tables tables = {
+        .context = s, .find = find, .write = write_change, .renew = renew, .rows = sim_rows_open(s)};
     raft_index index = entry_pos(e).index;
     struct command c;
 
@@ -546,7 +569,8 @@ uint64_t store_true_hash(const struct store_state *s)
 {
     const struct marks *m = &s->marks;
     const uint64_t of_history = sim_mix(sim_mix(m->floor, m->first), sim_mix(m->compacted, m->kept.bytes));
-    uint64_t hash = store_right_hash(s) + 2 * m->store_revision + 2 * of_history;
+    uint64_t hash =
+        store_right_hash(s) + 2 * m->store_revision + 2 * of_history + 2 * sim_mix(m->elapsed_ms, m->times_from_ms);
 
     if (s->staged.begin == 0)
         return hash;

@@ -96,6 +96,7 @@ static void draw_features(struct sim_config *c, struct world *r)
     if (sim_chance(r, 550)) {
         c->ttls = sim_between(r, 100, 900);
         c->ttl_max_ms = sim_between(r, 1, longest_ms);
+        c->short_ttl_ms = sim_chance(r, 700) ? 10 + sim_below(r, c->ttl_max_ms / 2) : 0;
     }
     if (sim_chance(r, 500))
         c->txns = sim_below(r, 400);

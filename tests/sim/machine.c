@@ -395,6 +395,7 @@ void machine_touched(struct machine *m)
     if (m->clients != 0)
         clients_poll(w, m);
     operator_poll(w, m);
+    check_times(m);
     if (m->shared.lifecycle.failure != 0) {
         machine_stop(m, 0);
         /* Work that began before the healing may still fail; then an operator restarts the member
@@ -474,6 +475,10 @@ void machine_start(struct machine *m)
     m->shared.snapshot.chunk_size = w->config.chunk;
     m->shared.report_ms = w->config.election_ms;
     m->shared.scrub_ms = w->config.election_ms / 20;
+    if (w->config.short_ttl_ms != 0) {
+        m->shared.short_ttl_ms = w->config.short_ttl_ms;
+        m->shared.elapsed_period_ms = (w->config.short_ttl_ms + 1) / 2;
+    }
     m->up = true;
     m->paused = false;
     m->leaves = false;

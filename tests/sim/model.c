@@ -13,6 +13,7 @@ struct turn {
     struct world *world;
     struct store_state *model; /* its records are those before the entry */
     raft_index index;
+    struct proposal proposal; /* of a command */
     struct store_record next[SIM_KEYS_MAX];
     struct command_result result;
 };
@@ -37,7 +38,7 @@ struct version *model_version(const struct key_fact *k, raft_index index)
 
 static struct store_record first_version(const struct turn *t, const struct record *r)
 {
-    return (struct store_record){t->index, codec_get_u64(r->value.data), t->index, 1, r->lease, r->ttl_ms};
+    return (struct store_record){t->index, codec_get_u64(r->value.data), t->index, 1, r->lease, r->ttl_ms, 0};
 }
 
 static void set(struct turn *t, const struct record *r)
@@ -46,6 +47,8 @@ static void set(struct turn *t, const struct record *r)
     const struct store_record *old = &t->model->records[key];
 
     t->next[key] = first_version(t, r);
+    if (r->ttl_ms != 0)
+        t->next[key].started_ms = t->model->marks.elapsed_ms;
     if (old->revision != 0 && t->model->marks.store_revision != 0) {
         t->next[key].created = old->created;
         t->next[key].version = old->version + 1;
@@ -74,6 +77,24 @@ static void apply_single(struct turn *t, const struct command *c)
         set(t, &(struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms});
     }
     t->result.key_revision = t->next[key].revision;
+}
+
+/* Clients name the revision that they have read. A renewal makes no version. */
+static void apply_renewal(struct turn *t, const struct command *c)
+{
+    const unsigned key = key_number(c->key);
+    struct store_record *r = &t->model->records[key];
+
+    t->result.key_revision = r->revision;
+    if (c->expected != r->revision) {
+        t->result.outcome = COMMAND_FAILED_CONDITION;
+        return;
+    }
+    t->model->hash -= store_record_hash(key, r);
+    r->started_ms = t->model->marks.elapsed_ms;
+    t->model->hash += store_record_hash(key, r);
+    model_version(&t->world->checker.keys[key], t->index)->served_ms = 0;
+    t->world->tally.logged_renewals++;
 }
 
 /* ---- transactions ---- */
@@ -313,6 +334,7 @@ static void apply_restore(struct turn *t, const struct command *c)
     }
     if (c->op == COMMAND_RESTORE_END && c->records == g->count) {
         memcpy(t->next, g->records, sizeof t->next);
+        t->model->marks.times_from_ms = t->model->marks.elapsed_ms;
         t->result.outcome = COMMAND_RESTORED;
     }
     *g = (struct staged_restore){.begin = c->op == COMMAND_RESTORE_BEGIN ? t->index : 0};
@@ -333,7 +355,18 @@ static void apply_command(struct turn *t, const struct command *c)
     t->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = t->index};
     if (c->op != COMMAND_FORMAT && format_needed(c) > marks_format(&t->model->marks))
         sim_fail(t->world, "changeover", "entry %llu needs a format that comes later", (unsigned long long)t->index);
+    if (c->envelope.elapsed_ms > t->model->marks.elapsed_ms)
+        t->model->marks.elapsed_ms = c->envelope.elapsed_ms;
     switch (c->op) {
+    case COMMAND_RENEW:
+        apply_renewal(t, c);
+        break;
+    case COMMAND_RENEW_LEASE:
+        sim_fail(t->world, "result", "entry %llu renews a lease, which nobody grants", (unsigned long long)t->index);
+        break;
+    case COMMAND_ELAPSED:
+        tally->times_logged++;
+        break;
     case COMMAND_SET:
     case COMMAND_SET_TTL:
     case COMMAND_DELETE:
@@ -385,7 +418,14 @@ static void note_version(struct turn *t, unsigned key, enum key_event kind)
         k->capacity = 2 * k->capacity + 64;
         k->versions = xrealloc(k->versions, k->capacity * sizeof *k->versions);
     }
-    k->versions[k->count++] = (struct version){t->index, t->next[key], kind, w->now, fastest_clock(w), 0};
+    k->versions[k->count++] = (struct version){.since = t->index,
+                                               .record = t->next[key],
+                                               .kind = kind,
+                                               .at = w->now,
+                                               .fresh = fastest_clock(w),
+                                               .sent = t->proposal.sent};
+    w->tally.long_sets += time_is_long(w, t->next[key].ttl_ms);
+    w->tally.long_expiries += kind == KEY_EXPIRED && time_is_long(w, t->model->records[key].ttl_ms);
     t->model->hash += store_record_hash(key, &t->next[key]) - store_record_hash(key, &t->model->records[key]);
     t->model->records[key] = t->next[key];
     w->tally.ttl_sets += t->next[key].ttl_ms != 0;
@@ -408,6 +448,8 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
     memcpy(t.next, model->records, sizeof t.next);
     if (entry_type(e) == RAFT_COMMAND) {
         CHECK(command_decode(entry_payload(e), &c) == 0);
+        t.proposal = time_of_proposal(w, entry_pos(e));
+        check_elapsed(w, &t.proposal, &c);
         apply_command(&t, &c);
     }
     for (unsigned key = 0; key < SIM_KEYS_MAX; key++) {

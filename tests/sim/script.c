@@ -67,6 +67,7 @@ static const struct field {
     FIELD(ttls, 0, 1000),
     FIELD(txns, 0, 1000),
     FIELD(ttl_max_ms, 0, 1000),
+    FIELD(short_ttl_ms, 0, 1000),
     FIELD(watchers, 0, SIM_WATCHERS_MAX),
     FIELD(history_uses, 0, 1000),
 /* clang-format on */

@@ -123,6 +123,7 @@ struct sim_config {
     uint64_t older;         /* per mille of starts tell an older format, while they may */
     uint64_t ttls, txns;    /* per mille of sets have a time to live; of writes are transactions */
     uint64_t ttl_max_ms;
+    uint64_t short_ttl_ms; /* a longer time is long, and half of it is the period; 0: raftd's */
     uint64_t watchers;
     uint64_t history_uses; /* per mille of a client's turns */
 };
@@ -184,11 +185,13 @@ void disk_log_clear(struct log_store *s);
 struct store_record {
     raft_index revision; /* 0: no such key */
     uint64_t value;
-    uint64_t created, version, lease, ttl_ms; /* as in struct record */
+    uint64_t created, version, lease, ttl_ms, started_ms; /* as in struct record */
 };
 struct store_record store_record_of(const struct record *r);
 /* The other way; the value is a view of `value`. */
 struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[8]);
+/* To a client, who does not see the start of a time to live. */
+bool store_records_look_alike(struct store_record a, struct store_record b);
 /* The staged records of a restore (store/kv_restore.c). */
 struct staged_restore {
     raft_index begin; /* 0: no restore */
@@ -269,6 +272,15 @@ struct formats_seen {
     struct changeover changeover;
 };
 
+/* A leader in one term, as check_time.c has seen it. */
+struct times_seen {
+    raft_term term;
+    raft_index last;       /* its last entry */
+    uint32_t counting;     /* bits of keys whose long time it counts down */
+    uint32_t renewed;      /* bits of keys for which a renewal has waited */
+    raft_time quiet_since; /* its last proposal, or the beginning of such a countdown */
+};
+
 struct machine {
     struct world *world;
     unsigned slot;
@@ -318,6 +330,7 @@ struct machine {
     bool notified, turn_due; /* the feed has lists to look at; an EVENT_FEED is scheduled */
     /* the last state that the checkers saw */
     struct formats_seen formats;
+    struct times_seen times;
     struct raft_status seen;
     struct counters counted;
 };
@@ -457,6 +470,18 @@ struct version {
     /* By fastest_clock: the same, or when the last successful renewal was sent. */
     uint64_t fresh;
     uint64_t history_bytes; /* of its row; the model */
+    uint64_t sent;          /* as `fresh`, but from the proposal of the entry */
+    /* Of a long time: what leaders have counted and logged since the last renewal, by their clocks,
+     * and the entry up to which. */
+    int64_t served_ms;
+    raft_index served_until;
+};
+struct proposal {
+    struct raft_pos pos;
+    raft_time at;       /* by the leader's clock */
+    uint64_t sent;      /* by fastest_clock */
+    raft_index applied; /* by the leader */
+    uint32_t counting;  /* as in struct times_seen */
 };
 struct key_fact {
     uint64_t count, capacity;
@@ -473,9 +498,12 @@ struct checker {
     struct term_fact *terms;
     uint64_t terms_capacity;
     struct key_fact keys[SIM_KEYS_MAX];
-    uint64_t leaders;         /* elections won */
-    struct store_state model; /* after all committed entries (model.c) */
-    unsigned format_proposed; /* the highest that a leader has proposed; 0: none has */
+    struct proposal *proposals; /* of all leaders, in order */
+    uint64_t proposal_count, proposal_capacity;
+    struct proposal last_command; /* that is committed */
+    uint64_t leaders;             /* elections won */
+    struct store_state model;     /* after all committed entries (model.c) */
+    unsigned format_proposed;     /* the highest that a leader has proposed; 0: none has */
 };
 
 /* ---- clients ---- */
@@ -513,6 +541,7 @@ struct pending {
     uint64_t sent;              /* by fastest_clock */
     struct store_record renews; /* what a renewal has read; index 0: nothing yet */
     raft_index renews_as_of;
+    enum { RENEWAL_READS, RENEWAL_MAKES_ENTRY, RENEWAL_AWAITS_ENTRY } renewal_step;
     bool is_serializable;
     raft_index must_see; /* by a serializable read: machine.answered when it began */
     struct renewal renewal;
@@ -563,6 +592,10 @@ struct watcher {
     X(older_starts)                                                                                                    \
     X(decided)                                                                                                         \
     X(ttl_sets)                                                                                                        \
+    X(long_sets)                                                                                                       \
+    X(logged_renewals)                                                                                                 \
+    X(long_expiries)                                                                                                   \
+    X(times_logged)                                                                                                    \
     X(renewals)                                                                                                        \
     X(renewals_refused)                                                                                                \
     X(past_reads)                                                                                                      \
@@ -804,6 +837,12 @@ void check_gone(const struct machine *m, raft_index revision);
 void check_decided(const struct machine *m, const struct changes *list);
 void check_changeover(struct machine *m);
 const char *keys_unexpired(const struct world *w); /* NULL: no key has a time to live */
+/* check_time.c */
+bool time_is_long(const struct world *w, uint64_t ttl_ms);
+void check_times(struct machine *m);
+struct proposal time_of_proposal(const struct world *w, struct raft_pos pos);
+/* A command is committed; the model has not applied it yet. */
+void check_elapsed(struct world *w, const struct proposal *p, const struct command *c);
 /* elections and snapshot transfers since the healing (sim.c) */
 void check_convergence(struct world *w);
 void check_end(struct world *w);

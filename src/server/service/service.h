@@ -92,7 +92,7 @@ void service_stamp(struct node *n, struct service_stamp *out); /* at once */
 enum service_op {
     SERVICE_SET,
     SERVICE_DELETE,
-    SERVICE_RENEW, /* gives the key its full time again, without an entry; CONFLICT: it has none */
+    SERVICE_RENEW, /* gives the key its full time again; CONFLICT: it has none */
     SERVICE_TXN    /* has only `steps` */
 };
 struct service_write {

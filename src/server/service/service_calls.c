@@ -2,7 +2,8 @@
  *
  * A call makes tries. Each try is a struct request (state/request.h), which ends when its entry is
  * applied or its read may be served. A try that fails for want of a leader or of space is repeated
- * after a pause. A wait for a change sleeps between two reads.
+ * after a pause. A wait for a change sleeps between two reads. The try of a renewal is a read, and
+ * for a long time a write after it (state/countdowns.h).
  *
  * The event loop has many calls open; service_write and service_get make one each and wait for it.
  * All of them share batches. */
@@ -26,6 +27,9 @@
 #define TXN_KEY_BYTES       4096u /* each key of a transaction may split a page */
 #define LEADERLESS_PAUSE_US (1000u * LEADERLESS_PAUSE_MS)
 #define READ_ELECTIONS      4u /* a read waits so many election timeouts for a leader */
+/* A renewal with an entry rewrites its record. Up to this size of the value the store's reserve
+ * takes that, as it takes a deletion, so a full store goes on renewing. */
+#define RENEWAL_FREE_BYTES (64u << 10)
 
 enum call_kind {
     CALL_WRITE,
@@ -56,14 +60,14 @@ struct service_call {
     bool may_pause;
     unsigned room_tries; /* for service_look_for_room */
 
-    /* CALL_WRITE */
-    struct entry *entry; /* until the call has ended */
-    uint64_t space;      /* bytes that it needs in the store; 0: it only deletes */
-    struct bytes origin; /* encoded, while the entry has no envelope to keep it */
+    struct entry *entry; /* CALL_WRITE: until the call has ended */
+    uint64_t space;      /* bytes that its entry needs in the store; 0: the reserve takes it */
+    struct bytes origin; /* CALL_WRITE: encoded, while the entry has no envelope to keep it */
 
-    /* All other kinds. */
+    /* All kinds but CALL_WRITE. */
     enum service_consistency consistency;
     struct renewal renewal; /* CALL_RENEW */
+    struct record renewed;  /* CALL_RENEW: the record whose entry it awaits; revision 0: it reads */
     raft_time wait_until;   /* CALL_GET: 0 unless it waits for a change ... */
     uint64_t wait_revision; /* ... of the key from this revision */
     bool is_lease;          /* `key` is that of a lease */
@@ -118,7 +122,7 @@ static void prepare(struct service_call *c, enum call_kind kind, enum service_co
     c->wait_until = 0;
     c->is_lease = false;
     forget_key(c);
-    c->request.renews = kind == CALL_RENEW;
+    c->request.renews = false;
     c->request.of_key = kind != CALL_SCAN_BARRIER;
 }
 
@@ -261,6 +265,8 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, c
 static enum service_code begin_read(struct shared *s, struct service_call *c)
 {
     c->request.term = raft_current_term(s->raft);
+    c->request.renews = c->kind == CALL_RENEW;
+    c->renewed.revision = 0;
     if (c->kind == CALL_RENEW)
         countdowns_renewal_begins(s, &c->renewal);
     if (c->kind == CALL_RENEW && service_may_begin(s) != SERVICE_OK) /* only a leader renews */
@@ -523,25 +529,89 @@ static enum service_code renew_found(struct shared *s, const struct service_call
 }
 
 /* A read of the store would be a fifth of a renewal's cost, so the key's countdown is asked first.
- * A lease is read all the same, since the answer about it has the store's revision. */
+ * But the answer about a lease has the store's revision, and an entry needs the value's size. */
+static bool recall(struct shared *s, const struct service_call *c, struct record *out)
+{
+    if (c->is_lease || !countdowns_recall(s, c->request.index, key_of(c), out))
+        return false;
+    return !countdowns_renewal_needs_entry(s, out);
+}
+
+/* The renewal's read is done. Sets c->renewed if an entry has to follow. */
 static void renew(struct node *n, struct service_call *c, struct service_result *r)
 {
     struct shared *s = node_lock(n);
 
     r->stamp.index = raft_applied_index(s->raft);
-    if (c->is_lease || !countdowns_recall(s, c->request.index, key_of(c), &r->found)) {
-        struct bytes no_value = {.limit = 0};
+    if (!recall(s, c, &r->found)) {
+        struct bytes value = {.limit = ENTRY_PAYLOAD_MAX};
 
         node_unlock_unchanged(n, &s);
-        read_key(n, c, &no_value, r);
-        bytes_clear(&no_value);
+        read_key(n, c, &value, r);
+        c->space = value.size > RENEWAL_FREE_BYTES ? value.size : 0;
+        r->found.value = view_of(NULL, 0);
+        bytes_clear(&value);
         s = node_lock(n);
     }
     r->revision = r->found.revision;
     if (r->code == SERVICE_OK)
         r->code = renew_found(s, c, r);
-    countdowns_renewal_ends(s, &c->renewal);
+    if (r->code == SERVICE_OK && countdowns_renewal_needs_entry(s, &r->found))
+        c->renewed = r->found;
+    else
+        countdowns_renewal_ends(s, &c->renewal);
     node_unlock_unchanged(n, &s); /* the countdown has only moved to a later slot */
+}
+
+/* The second part of the try. Like the first, it ends with its request. */
+static void begin_renewal_entry(struct node *n, struct service_call *c)
+{
+    const struct command command = countdowns_renewal_command(&c->renewed);
+    struct entry *e = envelopes_entry(&n->shared.envelopes, &command);
+    const struct kv_space space = kv_store_space(n->kv);
+    struct shared *s = node_lock(n);
+
+    c->code = countdowns_are_of(s, c->request.term) ? service_may_begin(s) : SERVICE_NO_QUORUM;
+    if (c->code == SERVICE_OK && !space_allows(s, c->space, &space))
+        c->code = SERVICE_NO_SPACE;
+    c->request.renews = false; /* it is a write like the others of its batch */
+    if (c->code == SERVICE_OK)
+        request_begin_batched_write(s, &c->request, entry_ref(e));
+    else
+        request_end(s, &c->request, REQUEST_LOST);
+    node_unlock(n, &s);
+    entry_unref(e);
+}
+
+static void end_renewal_entry(struct node *n, struct service_call *c, struct service_result *r)
+{
+    struct shared *s = NULL;
+
+    if (c->request.result.outcome != COMMAND_DONE) {
+        r->code = SERVICE_NO_QUORUM; /* the key has changed since the read: the next try sees how */
+        return;
+    }
+    take_outcome(&c->request, NULL, r);
+    r->found = c->renewed;
+    s = node_lock(n);
+    countdowns_renewal_ends(s, &c->renewal);
+    node_unlock_unchanged(n, &s);
+}
+
+/* As `complete`. */
+static bool complete_renewal(struct node *n, struct service_call *c, struct service_result *r)
+{
+    if (record_exists(&c->renewed)) {
+        end_renewal_entry(n, c, r);
+        c->code = r->code;
+        return true;
+    }
+    renew(n, c, r);
+    c->code = r->code;
+    if (!record_exists(&c->renewed))
+        return true;
+    begin_renewal_entry(n, c);
+    return false;
 }
 
 static void give_up_renewal(struct node *n, struct service_call *c)
@@ -552,8 +622,8 @@ static void give_up_renewal(struct node *n, struct service_call *c)
     node_unlock_unchanged(n, &s); /* the countdown has only moved to a later slot */
 }
 
-/* Makes the result of a try whose request is done. */
-static void complete(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
+/* Makes the result of a try whose request is done. False: the try goes on with another request. */
+static bool complete(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
 {
     CHECK(c->code == SERVICE_OK);
     switch (c->kind) {
@@ -561,9 +631,7 @@ static void complete(struct node *n, struct service_call *c, struct bytes *value
         take_outcome(&c->request, value, r);
         break;
     case CALL_RENEW:
-        renew(n, c, r);
-        c->code = r->code;
-        break;
+        return complete_renewal(n, c, r);
     case CALL_GET:
         read_key(n, c, value, r);
         break;
@@ -573,6 +641,7 @@ static void complete(struct node *n, struct service_call *c, struct bytes *value
     case CALL_SCAN_BARRIER:
         break;
     }
+    return true;
 }
 
 /* If the key is as before and there is time left, the wait sleeps, and ends with another read.
@@ -601,7 +670,7 @@ static enum service_code code_of_try(const struct service_call *c)
 {
     enum service_code code = c->code != SERVICE_OK ? c->code : service_request_code(&c->request);
 
-    /* A read has no effect that could be lost or unknown. */
+    /* A read has no effect that could be lost or unknown, and a renewal may be repeated. */
     if (c->kind != CALL_WRITE && (code == SERVICE_LOST || code == SERVICE_UNKNOWN))
         return SERVICE_NO_QUORUM;
     return code;
@@ -623,9 +692,9 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     r->needed_format = c->code == SERVICE_OLD_FORMAT && c->entry != NULL ? command_format(c->entry) : 0;
     if (c->code != SERVICE_OK || c->retried)
         explain(n, r);
-    if (c->code == SERVICE_OK)
-        complete(n, c, value, r);
-    if (c->code == SERVICE_NO_QUORUM && begin_pause(n, c)) /* a renewal that found no countdown */
+    if (c->code == SERVICE_OK && !complete(n, c, value, r))
+        return false;
+    if (c->code == SERVICE_NO_QUORUM && begin_pause(n, c)) /* a renewal that has to read again */
         return false;
     if (request_waits_for_change(&c->request) && begin_sleep(n, c, r))
         return false;

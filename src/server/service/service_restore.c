@@ -112,6 +112,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     while (err == 0 && next_record(in, &record)) {
         count_record(u, &record);
         record.revision = FILE_REVISION;
+        record.started_ms = 0;
         record.created = MIN(record.created, FILE_REVISION);
         record.version = MIN(record.version, RECORD_VERSION_MAX);
         if (!record.is_lease && in->header.position.index > r->stamp.index)

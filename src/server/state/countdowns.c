@@ -5,6 +5,7 @@
 #undef entry
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/checksum.h"
@@ -24,15 +25,27 @@ struct countdown {
      * known, since a search has found the key. */
     raft_index holds_before;
     raft_time end, ttl_ms;
+    bool is_long;
     LIST_ENTRY(countdown) in_slot;
     uint8_t bytes[]; /* of the key */
 };
 
 raft_term countdowns_term(const struct shared *s)
 {
+    const raft_term term = raft_current_term(s->raft);
+
     if (BROKEN(COUNTDOWNS_STAY) && s->countdowns.term != 0)
         return s->countdowns.term;
-    return s->changeover.format >= FORMAT_ATTRIBUTES && raft_is_leader(s->raft) ? raft_current_term(s->raft) : 0;
+    if (!raft_is_leader(s->raft) || s->changeover.format < FORMAT_ATTRIBUTES)
+        return 0;
+    if (s->countdowns.term == term || BROKEN(SEARCH_TOO_SOON))
+        return term;
+    return raft_term_at(s->raft, raft_applied_index(s->raft)) == term ? term : 0;
+}
+
+bool countdowns_are_of(const struct shared *s, raft_term term)
+{
+    return countdowns_term(s) == term && s->countdowns.term == term;
 }
 
 void **countdowns_reset(struct shared *s, raft_term term)
@@ -91,6 +104,7 @@ static struct countdown *add(struct countdowns *c, raft_time now, struct record_
 {
     struct countdown *k = xmalloc(sizeof *k + name.key.size);
 
+    k->is_long = false;
     k->name = name;
     k->name.key.data = memcpy(k->bytes, name.key.data, name.key.size);
     if (tsearch(k, tree_of(c, k->name.key), compare_names) == NULL)
@@ -101,25 +115,42 @@ static struct countdown *add(struct countdowns *c, raft_time now, struct record_
     return k;
 }
 
-/* For a countdown that is not in the wheel. */
-static void wind_up(struct countdowns *c, struct countdown *k, raft_time now)
+/* For a countdown that is not in the wheel. `end` is not in the past. */
+static void wind_up(struct countdowns *c, struct countdown *k, raft_time end)
 {
-    k->end = now + k->ttl_ms;
+    k->end = end;
     LIST_INSERT_HEAD(slot_of(c, tick_after(k->end)), k, in_slot);
 }
 
-/* Gives the record its full time. `k`: the countdown that its key has, or NULL. */
-static void start(struct countdowns *c, struct countdown *k, raft_time now, const struct record *r,
-                  raft_index holds_before)
+static bool has_long_time(const struct shared *s, const struct record *r)
 {
+    return r->ttl_ms > s->short_ttl_ms;
+}
+
+/* Returns the countdown for the record, which the caller winds up. `k`: the one that its key has,
+ * or NULL. */
+static struct countdown *assign(struct shared *s, struct countdown *k, raft_time now, const struct record *r)
+{
+    struct countdowns *c = &s->countdowns;
+
     if (k != NULL)
         LIST_REMOVE(k, in_slot);
     else
         k = add(c, now, record_name_of(r));
     k->revision = r->revision;
-    k->holds_before = holds_before;
     k->ttl_ms = r->ttl_ms;
-    wind_up(c, k, now);
+    c->long_count -= k->is_long;
+    k->is_long = has_long_time(s, r);
+    c->long_count += k->is_long;
+    return k;
+}
+
+/* Gives the record its full time. */
+static void start(struct shared *s, struct countdown *k, raft_time now, const struct record *r, raft_index holds_before)
+{
+    k = assign(s, k, now, r);
+    k->holds_before = holds_before;
+    wind_up(&s->countdowns, k, now + r->ttl_ms);
 }
 
 static void end(struct countdowns *c, struct countdown *k)
@@ -128,7 +159,38 @@ static void end(struct countdowns *c, struct countdown *k)
     LIST_REMOVE(k, in_slot);
     tdelete(k, tree_of(c, k->name.key), compare_names);
     c->count--;
+    c->long_count -= k->is_long;
     free(k);
+}
+
+/* ---- long times ---- */
+
+static bool logs_times(const struct shared *s)
+{
+    return s->changeover.format >= FORMAT_HISTORY;
+}
+
+/* After countdowns have begun or ended, or the store has changed its format. */
+static void run_counter_if_needed(struct shared *s, raft_time now)
+{
+    if (logs_times(s) && (s->countdowns.long_count > 0 || BROKEN(ELAPSED_WITHOUT_NEED)))
+        elapsed_start(s, now);
+    else
+        elapsed_stop(s);
+}
+
+/* Of a record that has no countdown yet. */
+static uint64_t stored_left_ms(const struct shared *s, raft_time now, const struct record *r)
+{
+    const uint64_t times_from_ms = BROKEN(RESTORED_TIME_GOES_ON) ? 0 : s->store.marks.times_from_ms;
+    const uint64_t started_ms = MAX(r->started_ms, times_from_ms);
+    const uint64_t counter_ms = elapsed_now_ms(s, now);
+
+    if (!has_long_time(s, r) && !BROKEN(SHORT_TIME_GOES_ON))
+        return r->ttl_ms;
+    if (counter_ms < started_ms || BROKEN(LONG_TIME_ANEW))
+        return r->ttl_ms;
+    return r->ttl_ms - MIN(counter_ms - started_ms, r->ttl_ms);
 }
 
 /* ---- changes of keys ---- */
@@ -144,12 +206,12 @@ static bool supersedes(const struct countdowns *c, const struct record *r, const
     return k->revision < c->unlisted;
 }
 
-static void note_set(struct countdowns *c, raft_time now, const struct record *r, raft_index holds_before)
+static void note_set(struct shared *s, raft_time now, const struct record *r, raft_index holds_before)
 {
-    struct countdown *k = find(c, record_name_of(r));
+    struct countdown *k = find(&s->countdowns, record_name_of(r));
 
-    if (k == NULL || supersedes(c, r, k))
-        start(c, k, now, r, holds_before);
+    if (k == NULL || supersedes(&s->countdowns, r, k))
+        start(s, k, now, r, holds_before);
 }
 
 /* The key was deleted, or set without a time to live. */
@@ -176,7 +238,7 @@ void countdowns_note(struct shared *s, raft_time now, const struct changes *chan
     }
     while (changes->has_ttl && changes_next(changes, &at, &change)) {
         if (change.record.ttl_ms != 0) {
-            note_set(c, now, &change.record, changes->last);
+            note_set(s, now, &change.record, changes->last);
         } else if (change.had_ttl) {
             ends++;
             if (ends <= ENDED_MAX)
@@ -185,6 +247,25 @@ void countdowns_note(struct shared *s, raft_time now, const struct changes *chan
     }
     if (changes->unlisted != 0 || ends > ENDED_MAX)
         c->missed = changes->last;
+    run_counter_if_needed(s, now);
+}
+
+void countdowns_found(struct shared *s, raft_time now, struct view records)
+{
+    struct countdowns *c = &s->countdowns;
+    struct record r;
+
+    CHECK(c->term != 0);
+    while (record_take(&records, &r)) {
+        struct countdown *k = find(c, record_name_of(&r));
+
+        if (k != NULL && !supersedes(c, &r, k))
+            continue;
+        k = assign(s, k, now, &r);
+        k->holds_before = 0;
+        wind_up(c, k, now + stored_left_ms(s, now, &r));
+    }
+    run_counter_if_needed(s, now);
 }
 
 /* ---- requests of clients ---- */
@@ -200,7 +281,7 @@ static void keep_key(struct countdowns *c, raft_time now, const struct renewal *
     if (!command_decide(&r->command, 0, k->revision, &ignored))
         return; /* a former holder of a lock must not keep that of the present one */
     LIST_REMOVE(k, in_slot);
-    wind_up(c, k, now);
+    wind_up(c, k, now + k->ttl_ms);
 }
 
 void countdowns_renewal_begins(struct shared *s, struct renewal *r)
@@ -244,7 +325,7 @@ bool countdowns_recall(struct shared *s, raft_index index, struct view key, stru
 bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of)
 {
     /* A member that lost the lead before the read began has had it confirmed as a follower. */
-    const bool still_leads = countdowns_term(s) == term && s->countdowns.term == term;
+    const bool still_leads = countdowns_are_of(s, term);
     /* No entry was applied since the read, so the key is still as it was read. */
     const bool is_current = as_of >= raft_applied_index(s->raft);
     struct countdown *k = still_leads ? find(&s->countdowns, record_name_of(r)) : NULL;
@@ -252,18 +333,32 @@ bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const str
     if (k == NULL || k->revision != r->revision)
         return BROKEN(RENEW_WITHOUT_COUNTDOWN);
     if (!BROKEN(RENEWAL_IGNORED))
-        start(&s->countdowns, k, now, r, is_current ? as_of + 1 : k->holds_before);
+        start(s, k, now, r, is_current ? as_of + 1 : k->holds_before);
     return true;
+}
+
+bool countdowns_renewal_needs_entry(const struct shared *s, const struct record *r)
+{
+    return has_long_time(s, r) && logs_times(s) && !BROKEN(RENEWAL_UNLOGGED);
+}
+
+struct command countdowns_renewal_command(const struct record *r)
+{
+    return (struct command){.op = r->is_lease ? COMMAND_RENEW_LEASE : COMMAND_RENEW,
+                            .condition = COMMAND_IF_REVISION,
+                            .expected = r->revision,
+                            .key = r->key};
 }
 
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r)
 {
     const struct countdown *k = find(&s->countdowns, record_name_of(r));
 
-    if (s->countdowns.term != countdowns_term(s))
-        return r->ttl_ms; /* the countdowns of this term are about to begin */
-    if (k == NULL)        /* the search is about to find the key, or else it is being deleted */
-        return s->countdowns.search_at != 0 ? r->ttl_ms : 0;
+    if (!countdowns_are_of(s, raft_current_term(s->raft)))
+        return stored_left_ms(s, now, r); /* the countdowns of this term are about to begin */
+    /* The search is about to find the key, or else it is being deleted. */
+    if (k == NULL)
+        return s->countdowns.search_at != 0 ? stored_left_ms(s, now, r) : 0;
     return k->end > now ? k->end - now : 0;
 }
 
@@ -303,4 +398,5 @@ void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct by
         }
         c->next_tick++;
     }
+    run_counter_if_needed(s, now);
 }

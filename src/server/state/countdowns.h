@@ -1,10 +1,21 @@
 /* countdowns.h -- how much time each key with a time to live has left. Only the leader has
- * countdowns, in memory and for one term. So a renewal needs no entry, and members need not agree
- * on the time.
+ * countdowns, in memory and for one term, so members need not agree on the time.
+ *
+ * A new leader gives a short time anew, so its renewal needs no entry. A long time goes on from
+ * the start that its record notes, by the counter of elapsed time (elapsed.h). Its renewal is an
+ * entry that moves that start. No wall clock has a part in either.
  *
  * No key expires early:
  * - A countdown starts when the leader applies the set, or finds the key in its store after its
  *   election. Both come after the client sent the set, or a renewal that a majority confirmed.
+ * - A long time that is found has lost only what the counter has gained since its start, and that
+ *   start was proposed after the client sent the set or renewal.
+ * - The search shows all entries of earlier terms. A renewal of this term needs the countdown,
+ *   starts it again, and is proposed in no other term. So no search misses one that succeeds.
+ * - The counter begins at 0 after the changeover, and so after all renewals that had no entry.
+ *   Records from before it have the start 0.
+ * - A backup, or the member of raftd recover, may lack renewals. So no time counts from
+ *   before a restore (marks.times_from_ms).
  * - A countdown ends before the deletion of its key is proposed, and a key without a countdown
  *   cannot be renewed. The store is searched only when it shows that deletion, so the countdown
  *   does not come back.
@@ -21,12 +32,14 @@
 
 #include "base/bytes.h"
 #include "raft/raft.h"
+#include "server/state/elapsed.h"
 #include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/record.h"
 
-#define COUNTDOWNS_SLOTS   1024u
-#define COUNTDOWNS_SLOT_MS 100u
+#define COUNTDOWNS_SLOTS    1024u
+#define COUNTDOWNS_SLOT_MS  100u
+#define COUNTDOWNS_SHORT_MS 60000u /* a time to live of more than this is long */
 
 struct shared;
 
@@ -43,6 +56,8 @@ struct countdowns {
      * differs from countdowns_term. */
     raft_term term;
     uint64_t count;
+    uint64_t long_count; /* those of them with a long time */
+    struct elapsed elapsed;
     /* A hash table that finds the countdown of a key. Each bucket is a tree of tsearch(3). NULL:
      * the table has not been needed yet. */
     void **trees;
@@ -66,14 +81,17 @@ struct countdowns {
     raft_time retry_at;  /* its next try after a proposal or a search has failed; 0: none has */
 };
 
-/* The term in which this member must keep countdowns: it leads, after the changeover. 0: none. */
+/* The term in which this member must keep countdowns: it leads, has applied all entries of earlier
+ * terms, and its store's format has times to live. 0: none. */
 raft_term countdowns_term(const struct shared *s);
 /* Begins that term without any. Returns the old trees, to be freed without the lock. */
 void **countdowns_reset(struct shared *s, raft_term term);
 void countdowns_free(void **trees); /* NULL is fine */
 
-/* Starts and ends the countdowns of the keys that were changed, or found in the store. */
+/* Starts and ends the countdowns of the keys that were changed. */
 void countdowns_note(struct shared *s, raft_time now, const struct changes *changes);
+/* Starts those of records that a search has found in the store (record_append). */
+void countdowns_found(struct shared *s, raft_time now, struct view records);
 /* From this call on the renewal keeps its key, if its condition holds. It may wait already. */
 void countdowns_renewal_begins(struct shared *s, struct renewal *r);
 /* It has its result, from the key's record or from countdowns_renew. */
@@ -88,6 +106,12 @@ bool countdowns_recall(struct shared *s, raft_index index, struct view key, stru
 /* Gives its full time to a key that was read, as of that entry, after a majority confirmed this
  * leader in `term`. False: it has no countdown yet, or none any more; read it again in a moment. */
 bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of);
+/* Whether the renewal of this record succeeds only with an entry, after countdowns_renew. */
+bool countdowns_renewal_needs_entry(const struct shared *s, const struct record *r);
+/* The command of that entry. It fails as a condition does if the key has changed meanwhile. */
+struct command countdowns_renewal_command(const struct record *r);
+/* Whether the entry may join the next batch; `term` is that of countdowns_renew. */
+bool countdowns_are_of(const struct shared *s, raft_term term);
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r);
 
 /* Ends at most `most` countdowns whose time is over, and appends the steps (wire/txn.h) that delete

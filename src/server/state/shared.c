@@ -38,7 +38,7 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
     index = raft_propose(s->raft, now, type, members != NULL ? &config : NULL);
     if (index == 0)
         return 0;
-    command_amend(e, (struct amendment){.history_room = retention_room(s)});
+    command_amend(e, (struct amendment){.history_room = retention_room(s), .elapsed_ms = elapsed_log(s, now, e)});
     entry_stamp(e, (struct raft_pos){index, status.term});
     tail_put(&s->tail, index, e);
     s->counters.proposals++;

@@ -164,6 +164,8 @@ struct shared {
 
     /* How often the store's hash is reported, and some records are checked. */
     raft_time report_ms, scrub_ms;
+    /* COUNTDOWNS_SHORT_MS and ELAPSED_PERIOD_MS; in simulations less, but alike on all members. */
+    raft_time short_ttl_ms, elapsed_period_ms;
     struct integrity integrity; /* the applier, the scrubber, receivers */
     struct stall stall;         /* the timer, and the threads that it watches */
     struct changeover changeover;

@@ -1,7 +1,10 @@
 /* expirer.c -- the task of a leader that gives a countdown to each key with a time to live
- * (state/countdowns.h), and proposes the deletion of those whose time is over.
+ * (state/countdowns.h), and proposes the deletion of those whose time is over. It also logs the
+ * counter of elapsed time when no other command has done so for a period (state/elapsed.h).
  *
  * It works in pieces, with one entry in flight, so that writes of clients come between them. */
+#include <sys/param.h>
+
 #include "base/check.h"
 #include "base/err.h"
 #include "server/state/shared.h"
@@ -12,13 +15,21 @@
 #define KEYS_MAX 1024u /* of one piece */
 #define RETRY_MS 100
 
+enum expirer_step {
+    EXPIRER_RESET, /* a term has begun or ended */
+    EXPIRER_LOG_TIME,
+    EXPIRER_SEARCH,
+    EXPIRER_DELETE
+};
+
 struct expirer_job {
     struct task_context c;
-    void **old_trees;      /* of the countdowns of the last term, to be freed */
-    raft_index search;     /* countdowns.search_at of the search under way */
-    struct bytes from;     /* the key at which it goes on, or the lease after which */
-    bool among_leases;     /* it has found all keys */
-    struct changes *found; /* NULL: this round does not search */
+    enum expirer_step step;
+    void **old_trees;   /* of the countdowns of the last term, to be freed */
+    raft_index search;  /* countdowns.search_at of the search under way */
+    struct bytes from;  /* the key at which it goes on, or the lease after which */
+    bool among_leases;  /* it has found all keys */
+    struct bytes found; /* by this round, as records without values */
     int err;
     struct bytes steps; /* deletions that are not proposed yet */
     struct entry *entry;
@@ -29,6 +40,7 @@ static void expirer_init(void *job)
     struct expirer_job *j = job;
 
     bytes_init(&j->from, RECORD_KEY_MAX + 1);
+    bytes_init(&j->found, BYTES_NO_LIMIT);
     bytes_init(&j->steps, COMMAND_PART_MAX);
 }
 
@@ -39,20 +51,15 @@ static void expirer_clear(void *job)
     countdowns_free(j->old_trees);
     bytes_clear(&j->from);
     bytes_clear(&j->steps);
-    changes_unref(j->found);
+    bytes_clear(&j->found);
     entry_unref(j->entry);
 }
 
-static raft_time expirer_due(const struct shared *s, unsigned which)
+static raft_time keys_due(const struct shared *s)
 {
     const struct countdowns *c = &s->countdowns;
 
-    (void)which;
-    if (shared_is_ending(s))
-        return RAFT_NEVER;
-    if (c->term != countdowns_term(s))
-        return 0;
-    if (c->proposed > raft_applied_index(s->raft) || integrity_is_quarantined(s))
+    if (c->proposed > raft_applied_index(s->raft))
         return RAFT_NEVER;
     if (c->search_at != 0) {
         /* A search must see the last deletions, or it would give their keys a countdown again. */
@@ -65,30 +72,53 @@ static raft_time expirer_due(const struct shared *s, unsigned which)
     return c->count > 0 ? c->next_tick * COUNTDOWNS_SLOT_MS : RAFT_NEVER;
 }
 
+static raft_time expirer_due(const struct shared *s, unsigned which)
+{
+    (void)which;
+    if (shared_is_ending(s))
+        return RAFT_NEVER;
+    if (s->countdowns.term != countdowns_term(s))
+        return 0;
+    if (integrity_is_quarantined(s))
+        return RAFT_NEVER;
+    return MIN(keys_due(s), elapsed_due(s));
+}
+
+static enum expirer_step next_step(const struct shared *s, raft_time now, const struct expirer_job *j)
+{
+    if (s->countdowns.term != countdowns_term(s))
+        return EXPIRER_RESET;
+    if (elapsed_due(s) <= now)
+        return EXPIRER_LOG_TIME;
+    return j->steps.size == 0 && s->countdowns.search_at != 0 ? EXPIRER_SEARCH : EXPIRER_DELETE;
+}
+
 static void expirer_take(struct shared *s, raft_time now, void *job)
 {
     struct expirer_job *j = job;
 
-    CHECK(j->found == NULL);
     CHECK(j->entry == NULL);
-    if (s->countdowns.term != countdowns_term(s)) {
+    j->step = next_step(s, now, j);
+    switch (j->step) {
+    case EXPIRER_RESET:
         j->old_trees = countdowns_reset(s, countdowns_term(s));
         j->search = 0;
         bytes_clear(&j->steps);
-        return;
+        break;
+    case EXPIRER_LOG_TIME:
+        break;
+    case EXPIRER_SEARCH:
+        if (j->search != s->countdowns.search_at) { /* a new search begins with the first key */
+            bytes_reset(&j->from);
+            j->among_leases = false;
+        }
+        j->search = s->countdowns.search_at;
+        break;
+    case EXPIRER_DELETE:
+        if (j->steps.size == 0) /* else the deletions of the last round are proposed again */
+            countdowns_expire(s, now, KEYS_MAX, &j->steps);
+        break;
     }
-    if (j->steps.size > 0)
-        return; /* the deletions of the last round are proposed again */
-    if (s->countdowns.search_at == 0) {
-        countdowns_expire(s, now, KEYS_MAX, &j->steps);
-        return;
-    }
-    if (j->search != s->countdowns.search_at) { /* a new search begins with the first key */
-        bytes_reset(&j->from);
-        j->among_leases = false;
-    }
-    j->search = s->countdowns.search_at;
-    j->found = changes_new(1); /* these are the changes of no entry, so `last` is 0 */
 }
 
 /* The next key with a time to live, and after these the leases. */
@@ -105,23 +135,23 @@ static int find_next(struct expirer_job *j, struct kv_read_txn *t, struct record
     return kv_read_txn_next_lease(t, bytes_view(&j->from), out);
 }
 
-/* Lists the next records with a time to live, as if they had been set. ERR_NOT_FOUND at the end.
- * ERR_CORRUPT: the next search goes on after the damaged record. */
+/* Lists the next records with a time to live. ERR_NOT_FOUND at the end. ERR_CORRUPT: the next
+ * search goes on after the damaged record. */
 static int search(struct expirer_job *j)
 {
     struct kv_read_txn *t = NULL;
     int err = kv_read_txn_open(j->c.kv, &t);
 
     for (unsigned i = 0; err == 0 && i < KEYS_MAX; i++) {
-        struct key_change set = {.kind = KEY_SET};
+        struct record r = {.revision = 0};
 
-        err = find_next(j, t, &set.record);
-        set.record.value.size = 0;
+        err = find_next(j, t, &r);
+        r.value.size = 0;
         if (err == 0)
-            changes_add(j->found, &set, NULL);
-        if (set.record.key.size > 0 && (err == 0 || err == ERR_CORRUPT)) {
+            record_append(&j->found, &r);
+        if (r.key.size > 0 && (err == 0 || err == ERR_CORRUPT)) {
             bytes_reset(&j->from);
-            bytes_append(&j->from, set.record.key.data, set.record.key.size);
+            bytes_append(&j->from, r.key.data, r.key.size);
             if (!j->among_leases)
                 bytes_append_char(&j->from, '\0');
         }
@@ -133,48 +163,86 @@ static int search(struct expirer_job *j)
 static void expirer_work(void *job)
 {
     struct expirer_job *j = job;
+    const struct command deletions = {.op = COMMAND_EXPIRE, .value = bytes_view(&j->steps)};
 
-    countdowns_free(j->old_trees);
-    j->old_trees = NULL;
-    j->err = j->found != NULL ? search(j) : 0;
-    if (j->steps.size > 0)
-        j->entry =
-            envelopes_entry(j->c.envelopes, &(struct command){.op = COMMAND_EXPIRE, .value = bytes_view(&j->steps)});
+    switch (j->step) {
+    case EXPIRER_RESET:
+        countdowns_free(j->old_trees);
+        j->old_trees = NULL;
+        break;
+    case EXPIRER_LOG_TIME:
+        j->entry = envelopes_entry(j->c.envelopes, &(struct command){.op = COMMAND_ELAPSED});
+        break;
+    case EXPIRER_SEARCH:
+        j->err = search(j);
+        break;
+    case EXPIRER_DELETE:
+        if (j->steps.size > 0)
+            j->entry = envelopes_entry(j->c.envelopes, &deletions);
+        break;
+    }
 }
 
-/* Keeps j->entry if it cannot be proposed now. */
+/* Gives up j->entry. Returns its index; 0: it cannot be proposed now. */
+static raft_index propose(struct shared *s, raft_time now, struct expirer_job *j)
+{
+    /* In a later term another leader may have renewed the keys meanwhile. */
+    const bool may_propose = s->countdowns.term == countdowns_term(s) && !s->space.exhausted;
+    const raft_index index = may_propose ? shared_propose(s, now, j->entry, NULL) : 0;
+
+    if (index == 0)
+        entry_unref(j->entry);
+    j->entry = NULL;
+    return index;
+}
+
+static void end_search(struct shared *s, raft_time now, struct expirer_job *j)
+{
+    struct countdowns *c = &s->countdowns;
+    const bool failed = j->err != 0 && j->err != ERR_NOT_FOUND;
+
+    countdowns_found(s, now, bytes_view(&j->found));
+    bytes_clear(&j->found);
+    if (j->err == ERR_NOT_FOUND && c->search_at == j->search)
+        c->search_at = 0;
+    if (j->err == ERR_CORRUPT)
+        integrity_quarantine(s, "a record with a time to live is damaged");
+    c->retry_at = failed ? now + RETRY_MS : 0;
+}
+
 static void propose_deletions(struct shared *s, raft_time now, struct expirer_job *j)
 {
-    if (s->countdowns.term != countdowns_term(s))
-        return; /* another leader may have renewed the keys meanwhile */
-    if (s->space.exhausted)
+    struct countdowns *c = &s->countdowns;
+    const raft_index index = propose(s, now, j);
+
+    if (index == 0) {
+        c->retry_at = now + RETRY_MS;
         return;
-    if (shared_propose(s, now, j->entry, NULL) == 0)
-        return;
-    s->countdowns.proposed = entry_pos(j->entry).index;
-    j->entry = NULL;
+    }
+    c->proposed = index;
     bytes_clear(&j->steps);
 }
 
 static void expirer_done(struct shared *s, raft_time now, void *job)
 {
     struct expirer_job *j = job;
-    struct countdowns *c = &s->countdowns;
-    const bool search_failed = j->err != 0 && j->err != ERR_NOT_FOUND;
 
-    if (j->found != NULL)
-        countdowns_note(s, now, j->found);
-    if (j->err == ERR_NOT_FOUND && c->search_at == j->search)
-        c->search_at = 0;
-    if (j->err == ERR_CORRUPT)
-        integrity_quarantine(s, "a record with a time to live is damaged");
-    if (j->entry != NULL)
-        propose_deletions(s, now, j);
-    c->retry_at = j->entry != NULL || search_failed ? now + RETRY_MS : 0;
-    changes_unref(j->found);
-    entry_unref(j->entry);
-    j->found = NULL;
-    j->entry = NULL;
+    switch (j->step) {
+    case EXPIRER_RESET:
+        break;
+    case EXPIRER_LOG_TIME:
+        if (propose(s, now, j) == 0)
+            s->countdowns.elapsed.retry_at = now + RETRY_MS;
+        break;
+    case EXPIRER_SEARCH:
+        end_search(s, now, j);
+        break;
+    case EXPIRER_DELETE:
+        s->countdowns.retry_at = 0;
+        if (j->entry != NULL)
+            propose_deletions(s, now, j);
+        break;
+    }
 }
 
 const struct task_ops expirer_ops = {

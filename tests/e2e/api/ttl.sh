@@ -62,11 +62,18 @@ matches "a redirection keeps the time" '/db/long\?ttl=1h$' "$(header Location)"
 
 # ---- PATCH ----
 
-applied=$(applied_of "$(leader)")
+answers PUT 1 '/db/minute?ttl=60s' 201 -L -d 1
 answers PATCH 2 /db/long 204 -L
 equals "the ETag stays" "$tag" "$(etag)"
 answers PATCH 3 /db/long 204 -L -H "If-Match: \"$tag\""
-equals "renewals take no entry" "$applied" "$(applied_of "$(leader)")"
+# takes_no_entry: the leader may log its time meanwhile, but not in each try.
+takes_no_entry() {
+    local applied
+    applied=$(applied_of "$(leader)")
+    http PATCH 2 /db/minute -L
+    [ "$status" = 204 ] && [ "$applied" = "$(applied_of "$(leader)")" ]
+}
+eventually "the renewal of a short time takes no entry" 5 takes_no_entry
 answers PATCH 1 /db/long 412 -L -H "If-Match: \"$((tag - 1))\""
 answers PATCH 1 /db/long 400 -L -d body
 answers PATCH 1 '/db/long?ttl=5' 400 -L
