@@ -77,7 +77,7 @@ static bool fits(const struct kv_recent *r, const struct entry *e, const struct 
 
     if (op == COMMAND_SET_MANY)
         return false;
-    if (op != COMMAND_TXN && op != COMMAND_EXPIRE)
+    if (op != COMMAND_TXN && op != COMMAND_EXPIRE && op != COMMAND_UNDO)
         return bytes + e->size <= BYTES_MAX; /* it changes one key */
     while (changes_next(changes, &offset, &change) && change.record.revision == entry_pos(e).index) {
         bytes += size_of(&change.record);

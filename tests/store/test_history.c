@@ -742,6 +742,7 @@ START_TEST(many_changes_are_read_undone_and_deleted_in_pieces)
     commit();
     ck_assert_uint_eq(count_at(s, old, "old"), keys);
     undo((struct undo){.scope = UNDO_PREFIX, .revision = old, .prefix = T("many/")});
+    ck_assert_uint_lt(kv_store_readable(s), last); /* so many keys are not kept in memory */
     commit();
     ck_assert_uint_eq(count_at(s, last, "old"), keys);
 
