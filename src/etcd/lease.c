@@ -16,7 +16,6 @@
 #include "base/check.h"
 #include "etcd/lease_rights.h"
 #include "wire/entry.h"
-#include "wire/old_lease.h"
 #include "wire/record.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
@@ -60,15 +59,6 @@ static int64_t choose_id(struct rpc *r)
     return (int64_t)(ENTRY_POSITION_LIMIT + rpc_unique_number(r) % ENTRY_POSITION_LIMIT);
 }
 
-static int64_t choose_ttl_s(const struct etcd_grant_request *q)
-{
-    /* Members of the release 0.2.0 grant this lease to raise the revision, and cannot while it
-     * exists. So it gets the shortest time, even if a client asks for its id. */
-    if ((uint64_t)q->ID == OLD_LEASE_RAISING_ID)
-        return TTL_MIN_S;
-    return MAX(q->TTL, TTL_MIN_S);
-}
-
 /* The transaction: if the lease has no record, then put one. An absent key has the revision 0. */
 static void build_grant_txn(struct rpc *r, const struct etcd_grant_request *q)
 {
@@ -104,7 +94,7 @@ void lease_handle_grant(struct rpc *r)
     }
     /* The decoded request takes what the member chooses, so that after_grant finds it there. A
      * request that is forwarded goes as it came, and the leader chooses again. */
-    q->TTL = choose_ttl_s(q);
+    q->TTL = MAX(q->TTL, TTL_MIN_S);
     if (q->ID == NO_ID)
         q->ID = choose_id(r);
     build_grant_txn(r, q);
@@ -292,8 +282,6 @@ static bool append_leases(struct rpc *r, struct view records)
         const struct etcd_lease_request listed = {.ID = (int64_t)id};
         bool may_use = false;
 
-        if (id == OLD_LEASE_RAISING_ID) /* that lease is raftd's own */
-            continue;
         if (!lease_rights_read(r, &item.record, &may_use))
             return false;
         if (may_use)

@@ -57,7 +57,8 @@ START_TEST(a_time_to_live_has_the_limits_of_etcd)
 }
 END_TEST
 
-START_TEST(only_the_reserved_lease_raises_the_revision)
+/* In release 0.2.0 the lease -1 does. */
+START_TEST(no_lease_raises_the_revision)
 {
     long revision = 0;
 
@@ -67,10 +68,9 @@ START_TEST(only_the_reserved_lease_raises_the_revision)
     expect("{'header':{'revision':%ld}, 'ID':7, 'TTL':600}", revision);
 
     post("lease/grant", "{'ID':-1, 'TTL':600}");
-    expect("{'ID':-1, 'TTL':2}");
-    ck_assert_int_gt(number_at("header.revision"), revision);
+    expect("{'header':{'revision':%ld}, 'ID':-1, 'TTL':600}", revision);
     post("lease/leases", "{}");
-    expect("{'leases':[{'ID':7}]}");
+    expect("{'leases':[{'ID':7}, {'ID':-1}]}");
     stop_member();
 }
 END_TEST
@@ -170,7 +170,7 @@ START_TEST(the_gateway_has_the_paths_of_etcd_3_2)
 END_TEST
 
 TEST_MAIN("etcd lease", the_member_chooses_ids_above_all_revisions, an_id_is_granted_once,
-          a_time_to_live_has_the_limits_of_etcd, only_the_reserved_lease_raises_the_revision,
+          a_time_to_live_has_the_limits_of_etcd, no_lease_raises_the_revision,
           a_revocation_deletes_the_keys_of_the_lease, each_renewal_of_a_stream_is_answered_in_order,
           time_to_live_tells_the_time_left_and_the_keys, the_list_has_all_leases_and_no_key,
           the_gateway_has_the_paths_of_etcd_3_2)

@@ -99,13 +99,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (command_is_restore(&c) || c.op == COMMAND_SET_MANY) {
         check_part(c.value);
     } else if (c.op == COMMAND_TXN || c.op == COMMAND_EXPIRE) {
-        const bool has_its_form = txn_has_old_form(c.value);
+        const bool has_its_form = c.has_envelope || txn_has_old_form(c.value);
 
         CHECK((check_steps(c.value) && has_its_form) == (command_verify(view_of(data, size)) == 0));
         if (!has_its_form)
             return 0; /* command_entry would give other bytes */
     } else if (c.op == COMMAND_FORMAT) {
-        CHECK(c.format == COMMAND_FORMAT_NEWEST);
+        CHECK(c.format == FORMAT_ATTRIBUTES || c.format == FORMAT_HISTORY);
+    } else if (c.op > COMMAND_EXPIRE) {
+        CHECK(c.has_envelope);
     } else {
         CHECK(c.key.size >= 1);
         check_decision(&c, 0);

@@ -6,6 +6,7 @@
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "server_test.h"
+#include "wire/txn.h"
 
 static struct test_member m;
 
@@ -607,6 +608,43 @@ START_TEST(a_single_voter_is_not_quarantined)
 }
 END_TEST
 
+/* Makes a whole pass, and returns how many records and rows it has verified. */
+static uint64_t scrub_once(void)
+{
+    const uint64_t passes = m.s.integrity.passes, before = m.s.integrity.scrubbed;
+
+    m.now += 1000000;
+    ck_assert(run_task(&m, &scrubber_ops, 0, m.scrubber));
+    ck_assert_uint_eq(m.s.integrity.passes, passes + 1);
+    return m.s.integrity.scrubbed - before;
+}
+
+static void apply_command(struct command c)
+{
+    ck_assert_uint_ne(shared_propose(&m.s, m.now, command_entry(&c), NULL), 0);
+    run_all(&m);
+    m.now += 1000000; /* the applier commits */
+    run_all(&m);
+}
+
+START_TEST(a_pass_has_the_leases)
+{
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+    uint8_t id[RECORD_LEASE_KEY_SIZE];
+    uint64_t without = 0;
+
+    a_leader_of(1);
+    apply_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+    without = scrub_once();
+    txn_append(&steps,
+               &(struct txn_step){.kind = TXN_PUT, .key = record_lease_key(7, id), .is_lease = true, .ttl_ms = 5000});
+    apply_command((struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)});
+    ck_assert_uint_eq(scrub_once(), without + 1);
+    bytes_clear(&steps);
+    member_destroy(&m);
+}
+END_TEST
+
 TEST_MAIN("integrity", the_same_hash_is_agreement, a_member_that_differs_from_a_majority_gets_a_mismatch,
           an_old_agreement_does_not_count, a_leader_that_differs_from_a_majority_is_quarantined_and_hands_over,
           three_different_hashes_are_no_majority, a_quarantined_member_does_not_count,
@@ -618,4 +656,4 @@ TEST_MAIN("integrity", the_same_hash_is_agreement, a_member_that_differs_from_a_
           a_member_that_differed_at_the_checkpoint_does_not_agree, only_comparable_hashes_are_compared,
           only_a_mismatch_of_the_leader_for_our_hash_counts, a_quarantined_member_applies_and_answers_nothing,
           a_quarantine_during_an_apply_asks_for_that_batch, a_snapshot_ends_the_quarantine,
-          a_single_voter_is_not_quarantined)
+          a_single_voter_is_not_quarantined, a_pass_has_the_leases)
