@@ -62,7 +62,7 @@ void marks_change_over(struct marks *m, unsigned format, raft_index index, uint6
 void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms);
 
 /* Encodes or decodes the numbers that format 5 has added, but `dropped`. */
-#define MARKS_HISTORY_SIZE 72u
+#define MARKS_HISTORY_SIZE 80u
 void marks_walk_history(struct codec *c, struct marks *m);
 
 #endif
