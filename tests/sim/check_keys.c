@@ -163,7 +163,7 @@ void check_previous(struct world *w, const struct key_change *change)
     const struct store_record told =
         record_exists(&change->previous) ? store_record_of(&change->previous) : (struct store_record){.revision = 0};
 
-    if (memcmp(&was, &told, sizeof was) != 0)
+    if (!store_records_look_alike(was, told))
         sim_fail(w, "changes", "revision %" PRIu64 " has a wrong previous record, of %" PRIu64 " for that of %" PRIu64,
                  change->record.revision, told.revision, was.revision);
 }
