@@ -310,7 +310,6 @@ libetcd_a_SOURCES = \
 	src/etcd/messages.c src/etcd/messages.h \
 	src/etcd/methods.c src/etcd/methods.h \
 	src/etcd/offload.c \
-	src/etcd/past.c src/etcd/past.h \
 	src/etcd/pipeline.c src/etcd/pipeline.h \
 	src/etcd/rpc.c src/etcd/rpc.h \
 	src/etcd/rpc_deadline.c \

@@ -4,6 +4,7 @@
  * the Range of one key is a get. */
 #include "etcd/kv.h"
 
+#include "api_common/users.h"
 #include "base/check.h"
 #include "etcd/key_range.h"
 #include "etcd/kv_check.h"
@@ -11,7 +12,6 @@
 #include "etcd/kv_response.h"
 #include "etcd/lease.h"
 #include "etcd/lease_rights.h"
-#include "etcd/past.h"
 #include "wire/command.h"
 #include "wire/record.h"
 #include "wire/txn.h"
@@ -70,30 +70,12 @@ static void respond_to_write(struct rpc *r, rpc_step *respond)
 
 /* ---- Range ---- */
 
-/* After a read of the present: whether that also answers for the revision of the request. */
-static bool holds_at_asked_revision(struct rpc *r, const struct etcd_range_request *q)
-{
-    const struct txn_step range = key_range_step(TXN_READ, q->key, q->range_end);
-
-    if (!past_is_asked_for(q->revision))
-        return true;
-    if (q->revision > r->header.revision) {
-        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
-        return false;
-    }
-    if (!past_range_is_unchanged(r, &range, (uint64_t)q->revision)) {
-        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_COMPACTED);
-        return false;
-    }
-    return true;
-}
-
 static void read_range(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
     if (!rpc_read_steps(r))
         return;
-    if (!holds_at_asked_revision(r, &r->request.range))
+    if (!steps_have_run(r))
         return;
     kv_response_to_range(r);
 }
@@ -105,14 +87,22 @@ static void after_range_barrier(struct rpc *r)
     rpc_offload(r, read_range);
 }
 
-/* Whether the record that rpc_get has found is enough to answer, without the history. */
+/* Whether the result of rpc_get is enough to answer, without a walk through the history. */
 static bool key_answers_request(const struct rpc *r, const struct etcd_range_request *q)
 {
-    if (!past_is_asked_for(q->revision))
+    const struct service_result *read = r->result;
+    const uint64_t revision = (uint64_t)q->revision;
+
+    if (q->revision <= 0 || revision == read->store_revision)
         return true;
-    if (q->revision > r->header.revision)
+    if (revision > read->store_revision)
         return false;
-    return past_key_is_unchanged(r, (uint64_t)q->revision);
+    /* This is more than a matter of the right error: a restore brings records with revisions at
+     * which the store did not have them, and the floor then moves to it. */
+    if (read->floor == 0 || revision < read->floor)
+        return false;
+    /* Only the history knows whether a key that is absent was there then. */
+    return record_exists(&read->found) && read->found.revision <= revision;
 }
 
 /* Replaces the value in r->fetched by the output that the READ of this key would have made, so that
@@ -233,7 +223,7 @@ static void after_txn_write(struct rpc *r)
 {
     if (!write_is_applied(r))
         return;
-    respond_to_write(r, kv_response_to_txn);
+    respond_to_write(r, kv_response_to_writing_txn);
 }
 
 static void write_txn(struct rpc *r)
@@ -248,7 +238,7 @@ static void read_txn_steps(struct rpc *r)
         return;
     if (!steps_have_run(r))
         return;
-    kv_response_to_txn(r);
+    kv_response_to_reading_txn(r);
 }
 
 static void after_txn_barrier(struct rpc *r)
@@ -272,19 +262,38 @@ void kv_handle_txn(struct rpc *r)
 
 /* ---- Compact ---- */
 
-static void after_compact_barrier(struct rpc *r)
+static void after_compact(struct rpc *r)
 {
-    if (!rpc_check_result(r))
+    if (!write_is_applied(r))
         return;
-    if (r->request.at.revision > r->header.revision) {
-        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
-        return;
-    }
     rpc_answer(r, NULL);
 }
 
-/* Compact has etcd drop old values. raftd keeps none, and compacts its log by its own limits, so it
- * only checks the revision. */
+/* Kubernetes and others compact as a matter of routine, and release 0.2.0 has answered every user.
+ * So a request that may have no effect is not refused. */
+static bool compact_takes_effect(const struct rpc *r)
+{
+    const bool has_history = r->result->floor != 0;
+
+    if (!has_history || r->request.at.revision <= 0)
+        return false;
+    return users_may(&r->caller.user, RIGHT_WRITE, ALL_KEYS);
+}
+
+static void after_compact_barrier(struct rpc *r)
+{
+    const int64_t revision = r->request.at.revision;
+
+    if (!rpc_check_result(r))
+        return;
+    if (revision > r->header.revision)
+        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
+    else if (!compact_takes_effect(r))
+        rpc_answer(r, NULL);
+    else
+        rpc_write(r, &(struct service_write){.op = SERVICE_COMPACT, .floor = (uint64_t)revision}, after_compact);
+}
+
 void kv_handle_compact(struct rpc *r)
 {
     rpc_barrier(r, SERVICE_LINEARIZABLE, after_compact_barrier);

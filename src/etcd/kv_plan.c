@@ -9,7 +9,6 @@
 #include "etcd/kv_check.h"
 #include "etcd/kv_op.h"
 #include "etcd/kv_response.h"
-#include "etcd/past.h"
 #include "wire/command.h"
 #include "wire/txn.h"
 
@@ -145,8 +144,7 @@ static uint64_t records_to_read(const struct etcd_range_request *q)
     return MIN((uint64_t)q->limit + 1, TXN_NO_LIMIT);
 }
 
-/* With a `store_revision` other than 0 the transaction fails unless the store has that revision. */
-static bool plan_range(struct plan *p, const struct etcd_range_request *q, uint64_t store_revision)
+static bool plan_range(struct plan *p, const struct etcd_range_request *q)
 {
     struct txn_step read = key_range_step(TXN_READ, q->key, q->range_end);
 
@@ -154,7 +152,7 @@ static bool plan_range(struct plan *p, const struct etcd_range_request *q, uint6
         return false;
     read.limit = records_to_read(q);
     read.with_values = !q->keys_only || q->sort_target == ETCD_BY_VALUE;
-    read.store_revision = store_revision;
+    read.store_revision = (uint64_t)MAX(q->revision, 0); /* etcd takes less than 0 for the present */
     if (!q->serializable)
         p->needs.linearizable = true;
     return add_keyed_step(p, &read);
@@ -252,13 +250,6 @@ static bool plan_compares(struct plan *p, struct view list)
     return true;
 }
 
-/* A Range in a Txn may run in the applier, where the result must be the same on all members, and
- * their histories differ. So the store itself checks the revision, and takes only the present. */
-static bool plan_range_in_txn(struct plan *p, const struct etcd_range_request *q)
-{
-    return plan_range(p, q, past_is_asked_for(q->revision) ? (uint64_t)q->revision : 0);
-}
-
 static bool plan_txn(struct plan *p, const struct etcd_txn_request *q, unsigned items_max);
 
 static bool plan_op(struct plan *p, struct view message, unsigned items_max)
@@ -276,7 +267,7 @@ static bool plan_op(struct plan *p, struct view message, unsigned items_max)
     }
     switch (op.kind) {
     case KV_OP_RANGE:
-        return plan_range_in_txn(p, &op.request.range);
+        return plan_range(p, &op.request.range);
     case KV_OP_PUT:
         return plan_put(p, &op.request.put);
     case KV_OP_DELETE:
@@ -375,12 +366,10 @@ static bool plan_txn(struct plan *p, const struct etcd_txn_request *q, unsigned 
 
 /* ---- whole requests ---- */
 
-/* The step does not ask for the revision of the request: after the read, kv.c looks in the history
- * whether the range is still as it was then. */
 bool kv_plan_range(struct rpc *r, const struct etcd_range_request *q)
 {
     struct plan p = plan_begin(r);
-    const bool is_complete = plan_range(&p, q, 0);
+    const bool is_complete = plan_range(&p, q);
 
     return plan_end(&p, is_complete);
 }

@@ -16,6 +16,7 @@ struct response {
     struct bytes *out;
     struct view output;        /* the items that no operation has taken yet */
     struct etcd_header header; /* each operation of a Txn has one, too */
+    bool writes;               /* the revision may change between the operations */
 };
 
 static struct response response_begin(struct rpc *r)
@@ -146,7 +147,8 @@ static void append_range(struct response *response, struct etcd_range_request q)
               &(struct etcd_range_response){.more = count > limit, .count = (int64_t)end.count});
 
     /* In a Txn, a Range that comes before the first write has read the revision before the Txn. */
-    header.revision = (int64_t)end.store_revision;
+    if (response->writes)
+        header.revision = (int64_t)end.store_revision;
     append_header(response->out, &header);
     bytes_clear(&kept);
 }
@@ -252,9 +254,17 @@ void kv_response_to_delete(struct rpc *r)
     append_delete(&response);
 }
 
-void kv_response_to_txn(struct rpc *r)
+void kv_response_to_reading_txn(struct rpc *r)
 {
     struct response response = response_begin(r);
 
+    append_txn(&response, &r->request.txn);
+}
+
+void kv_response_to_writing_txn(struct rpc *r)
+{
+    struct response response = response_begin(r);
+
+    response.writes = true;
     append_txn(&response, &r->request.txn);
 }

@@ -16,7 +16,8 @@
 void kv_response_to_range(struct rpc *r);
 void kv_response_to_put(struct rpc *r);
 void kv_response_to_delete(struct rpc *r);
-void kv_response_to_txn(struct rpc *r);
+void kv_response_to_reading_txn(struct rpc *r);
+void kv_response_to_writing_txn(struct rpc *r);
 
 /* Whether the response leaves out some records of the range, and whether it has them in another
  * order than that of their keys. It does both before it applies the limit. */

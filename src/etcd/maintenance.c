@@ -9,10 +9,10 @@
 
 #include "api_common/users.h"
 #include "base/check.h"
-#include "etcd/past.h"
 #include "wire/dump.h"
 
 #define NOT_READY_TEXT_SIZE 300
+#define NEVER_COMPACTED     (-1)         /* as etcd's compact_revision */
 #define BLOB_BYTES          (256u << 10) /* of a backup, in one response */
 
 /* ---- Status ---- */
@@ -78,23 +78,14 @@ void maintenance_handle_alarm(struct rpc *r)
 
 /* ---- Hash and HashKV ---- */
 
-/* The store has only its present hash. etcd's field takes the low 32 bits of it. */
+/* etcd's fields take the low 32 bits of these hashes. */
 static void read_hash(struct rpc *r)
 {
-    const int64_t wanted = r->request.at.revision;
     uint64_t hash = 0;
 
     CHECK(rpc_is_offloaded(r));
     if (!rpc_read_hash(r, &hash))
         return;
-    if (wanted > r->header.revision) {
-        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
-        return;
-    }
-    if (past_is_asked_for(wanted) && wanted < r->header.revision) {
-        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_COMPACTED);
-        return;
-    }
     rpc_answer(r, &(struct etcd_hash_response){.hash = (uint32_t)hash});
 }
 
@@ -108,6 +99,40 @@ static void after_hash_barrier(struct rpc *r)
 void maintenance_handle_hash(struct rpc *r)
 {
     rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_barrier);
+}
+
+/* No change has the revision 1, so with that floor nothing is lost. */
+static int64_t compact_revision_of(uint64_t floor)
+{
+    return floor > 1 ? (int64_t)floor : NEVER_COMPACTED;
+}
+
+static void read_hash_kv(struct rpc *r)
+{
+    const int64_t wanted = r->request.at.revision;
+    struct service_keys_hash keys = {.revision = (uint64_t)MAX(wanted, 0)};
+
+    CHECK(rpc_is_offloaded(r));
+    if (!rpc_read_keys_hash(r, &keys))
+        return;
+    if (r->result->code == SERVICE_NOT_FOUND) {
+        rpc_fail(r, GRPC_OUT_OF_RANGE, wanted > r->header.revision ? ETCD_FUTURE : ETCD_COMPACTED);
+        return;
+    }
+    rpc_answer(r, &(struct etcd_hash_kv_response){.hash = (uint32_t)keys.hash,
+                                                  .compact_revision = compact_revision_of(r->result->floor)});
+}
+
+static void after_hash_kv_barrier(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    rpc_offload(r, read_hash_kv);
+}
+
+void maintenance_handle_hash_kv(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_kv_barrier);
 }
 
 /* ---- Snapshot, which sends a backup ---- */

@@ -6,7 +6,8 @@
 
 void maintenance_handle_status(struct rpc *r);
 void maintenance_handle_alarm(struct rpc *r);
-void maintenance_handle_hash(struct rpc *r); /* Hash is a HashKV without a revision */
+void maintenance_handle_hash(struct rpc *r);
+void maintenance_handle_hash_kv(struct rpc *r);
 /* Sends a backup, as a stream of responses. It has nothing to do with the snapshots of Raft. */
 void maintenance_handle_snapshot(struct rpc *r);
 

@@ -234,6 +234,10 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     M(hash_response, \
       ETCD_HEADER(F) \
       F(2, SMALL, hash, )) \
+    M(hash_kv_response, \
+      ETCD_HEADER(F) \
+      F(2, SMALL, hash, ) \
+      F(3, INT, compact_revision, )) \
     M(snapshot_response, \
       ETCD_HEADER(F) \
       F(2, INT, remaining_bytes, ) \

@@ -183,7 +183,8 @@ static bool end_read(struct rpc *r)
         r->course.outgrows_pool = true;
         return false;
     }
-    r->header.revision = (int64_t)r->result->store_revision;
+    /* A read of the past may have used a store that is older than the barrier. */
+    r->header.revision = MAX(r->header.revision, (int64_t)r->result->store_revision);
     if (r->result->code == SERVICE_OK && r->result->applied.output_too_long) {
         rpc_fail(r, GRPC_EXHAUSTED, "raftd reads at most 256 MiB at once: read the range in parts, with a limit");
         return false;
@@ -212,5 +213,12 @@ bool rpc_read_hash(struct rpc *r, uint64_t *hash)
 {
     begin_read(r);
     service_read_hash(r->api->node, r->read_index, &r->course.budget, hash, r->result);
+    return end_read(r);
+}
+
+bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys)
+{
+    begin_read(r);
+    service_read_keys_hash(r->api->node, r->read_index, &r->course.budget, keys, r->result);
     return end_read(r);
 }

@@ -58,6 +58,10 @@ enum grpc_status {
     GRPC_NOT_LEADER = -1
 };
 
+/* The texts of GRPC_OUT_OF_RANGE. Clients compare the whole text. */
+#define ETCD_COMPACTED "mvcc: required revision has been compacted"
+#define ETCD_FUTURE    "mvcc: required revision is a future revision"
+
 struct rpc;
 typedef void rpc_step(struct rpc *r);
 
@@ -282,6 +286,7 @@ void rpc_continue_in_loop(struct rpc *r, rpc_step *step);
 bool rpc_read_steps(struct rpc *r);                  /* r->fetched: the output of r->txn_steps */
 bool rpc_read_leased(struct rpc *r, uint64_t lease); /* r->fetched: the keys that have the lease */
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);
+bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys);
 
 /* ---- streams ---- */
 

@@ -7,7 +7,6 @@
 #include "api_common/feed.h"
 #include "base/check.h"
 #include "etcd/key_range.h"
-#include "etcd/past.h"
 #include "etcd/watch_events.h"
 #include "etcd/watch_stream.h"
 

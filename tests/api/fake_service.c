@@ -575,6 +575,13 @@ void service_read_hash(struct node *n, uint64_t index, const struct budget *budg
     r->code = SERVICE_BUSY;
 }
 
+void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
+                            struct service_result *r)
+{
+    (void)n, (void)index, (void)budget, (void)keys;
+    r->code = SERVICE_BUSY;
+}
+
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms)
 {
     (void)n;

@@ -1,4 +1,4 @@
-/* The service KV without Txn: Range, Put, DeleteRange and Compact. */
+/* The service KV without Txn: Range, Put and DeleteRange in the present. */
 #include <stdio.h>
 
 #include "../suite.h"
@@ -220,50 +220,6 @@ START_TEST(a_wrong_range_is_refused)
 }
 END_TEST
 
-/* raftd-etcd(7), "Reads of the past". */
-START_TEST(an_old_revision_can_be_read_while_the_range_has_not_changed)
-{
-    long old = 0, present = 0;
-
-    start_member();
-    old = put("a", "1");
-    present = put("z", "1");
-    post("kv/range", "{" A_TO_Z ", 'revision':%ld}", old);
-    expect("{'header':{'revision':%ld}, 'kvs':[{'key':<a>, 'value':<1>}], 'count':1}", present);
-    post("kv/range", "{'key':<missing>, 'revision':%ld}", old);
-    expect("{}");
-
-    post("kv/range", "{'key':<z>, 'revision':%ld}", old);
-    expect_error(OUT_OF_RANGE, COMPACTED);
-    put("b", "1");
-    present = erase("b");
-    post("kv/range", "{" A_TO_Z ", 'revision':%ld}", old);
-    expect_error(OUT_OF_RANGE, COMPACTED);
-
-    post("kv/range", "{" A_TO_Z ", 'revision':%ld}", present + 1);
-    expect_error(OUT_OF_RANGE, FUTURE);
-    post("kv/range", "{'key':<a>, 'revision':%ld}", present + 1);
-    expect_error(OUT_OF_RANGE, FUTURE);
-    stop_member();
-}
-END_TEST
-
-START_TEST(without_a_history_only_an_unchanged_key_can_be_read_at_an_old_revision)
-{
-    long old = 0;
-
-    start_member();
-    old = put("a", "1");
-    put("z", "1");
-    restart_member();
-    post("kv/range", "{" A_TO_Z ", 'revision':%ld}", old);
-    expect_error(OUT_OF_RANGE, COMPACTED);
-    post("kv/range", "{'key':<a>, 'revision':%ld}", old);
-    expect("{'kvs':[{'key':<a>, 'value':<1>}], 'count':1}");
-    stop_member();
-}
-END_TEST
-
 START_TEST(a_time_to_live_of_the_plain_api_shows_as_a_lease)
 {
     long revision = 0;
@@ -276,7 +232,7 @@ START_TEST(a_time_to_live_of_the_plain_api_shows_as_a_lease)
 }
 END_TEST
 
-/* ---- DeleteRange and Compact ---- */
+/* ---- DeleteRange ---- */
 
 START_TEST(a_delete_counts_its_keys_and_returns_them_if_asked)
 {
@@ -352,30 +308,11 @@ START_TEST(a_write_whose_answer_is_too_large_is_applied)
 }
 END_TEST
 
-START_TEST(compact_is_answered_and_does_nothing)
-{
-    long old = 0, present = 0;
-
-    start_member();
-    old = put("a", "");
-    present = put("z", "");
-    post("kv/compaction", "{'revision':%ld}", present);
-    expect("{'header':{'revision':%ld}}", present);
-    post("kv/range", "{" A_TO_Z ", 'revision':%ld}", old);
-    expect("{'kvs':[{'key':<a>}], 'count':1}");
-    post("kv/compaction", "{'revision':%ld}", present + 1);
-    expect_error(OUT_OF_RANGE, FUTURE);
-    stop_member();
-}
-END_TEST
-
 TEST_MAIN("etcd kv", a_key_has_its_revisions_and_version, a_put_returns_the_previous_record_if_asked,
           a_put_can_keep_the_value_or_the_lease, a_wrong_put_is_refused_and_changes_nothing,
           keys_and_values_have_limits, a_range_excludes_its_end, the_bounds_of_a_range_may_be_longer_than_any_key,
           a_range_counts_all_its_keys_whatever_its_limit, the_options_of_a_range_hold_for_a_single_key,
           a_range_is_sorted_before_its_limit_applies, a_range_is_filtered_before_its_limit_applies,
-          a_wrong_range_is_refused, an_old_revision_can_be_read_while_the_range_has_not_changed,
-          without_a_history_only_an_unchanged_key_can_be_read_at_an_old_revision,
-          a_time_to_live_of_the_plain_api_shows_as_a_lease, a_delete_counts_its_keys_and_returns_them_if_asked,
-          a_serializable_read_sees_a_long_deletion, a_write_may_have_a_large_answer,
-          a_write_whose_answer_is_too_large_is_applied, compact_is_answered_and_does_nothing)
+          a_wrong_range_is_refused, a_time_to_live_of_the_plain_api_shows_as_a_lease,
+          a_delete_counts_its_keys_and_returns_them_if_asked, a_serializable_read_sees_a_long_deletion,
+          a_write_may_have_a_large_answer, a_write_whose_answer_is_too_large_is_applied)

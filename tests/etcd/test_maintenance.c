@@ -108,23 +108,19 @@ END_TEST
 
 START_TEST(the_hash_is_that_of_the_present_content)
 {
-    long old = 0, present = 0, hash = 0;
+    long hash = 0;
 
     start_member();
-    old = put("a", "1");
+    put("a", "1");
     post("maintenance/hash", "{}");
     hash = number_at("hash");
     put("b", "1");
     post("maintenance/hash", "{}");
     ck_assert_int_ne(number_at("hash"), hash);
 
-    present = erase("b");
-    post("maintenance/hashkv", "{'revision':%ld}", present);
-    expect("{'header':{'revision':%ld}, 'hash':%ld}", present, hash);
-    post("maintenance/hashkv", "{'revision':%ld}", old);
-    expect_error(OUT_OF_RANGE, COMPACTED);
-    post("maintenance/hashkv", "{'revision':%ld}", present + 1);
-    expect_error(OUT_OF_RANGE, FUTURE);
+    erase("b");
+    post("maintenance/hash", "{}");
+    expect("{'hash':%ld}", hash);
     stop_member();
 }
 END_TEST

@@ -1,6 +1,7 @@
 /* The service Auth, and the rights that each method needs with -users (raftd-etcd(7), TLS AND
  * USERS). A process cannot forget its users, so these tests have a program of their own. */
 #include <openssl/evp.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -103,6 +104,33 @@ START_TEST(a_request_needs_the_right_to_all_of_its_range)
     post("kv/deleterange", "{'key':<r/a>}");
     expect_error(PERMISSION_DENIED, DENIED);
     erase("w/a");
+    stop_member();
+}
+END_TEST
+
+START_TEST(only_a_user_who_may_write_all_keys_compacts)
+{
+    long old = 0, present = 0;
+
+    start_as("web");
+    old = put("w/a", "1");
+    present = put("w/a", "2");
+    post("kv/compaction", "{'revision':%ld}", present);
+    expect("{}");
+    post("kv/range", "{'key':<w/a>, 'revision':%ld}", old);
+    expect("{'kvs':[{'key':<w/a>, 'value':<1>}], 'count':1}");
+
+    use_token("writer");
+    post("kv/compaction", "{'revision':%ld}", present);
+    expect("{}");
+    post("kv/range", "{'key':<w/a>, 'revision':%ld}", old);
+    expect_error(OUT_OF_RANGE, COMPACTED);
+
+    use_token("reader");
+    post("kv/compaction", "{'revision':%ld}", old);
+    expect("{}");
+    post("kv/compaction", "{'revision':%ld}", present + 1);
+    expect_error(OUT_OF_RANGE, FUTURE);
     stop_member();
 }
 END_TEST
@@ -227,21 +255,31 @@ static bool a_renewal_keeps_its_lease(const struct shared *s)
     return !LIST_EMPTY(&s->countdowns.renewals);
 }
 
-START_TEST(the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy)
+/* It returns only when the applier goes on. */
+static void *write_other_key(void *unused)
 {
     const struct service_write other = {.op = SERVICE_SET, .key = view_of_text("other")};
     struct service_result written;
 
+    service_write(member->node, &other, TIMEOUT_MS, &written);
+    return unused;
+}
+
+START_TEST(the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy)
+{
+    pthread_t writer;
+
     start_with_leases_of_web();
     await_state(all_is_published);
     hold_applier(true);
-    service_write(member->node, &other, 100, &written);
+    ck_assert_int_eq(pthread_create(&writer, NULL, write_other_key, NULL), 0);
     await_state(an_entry_awaits_the_applier);
     use_token("job");
     open_stream("/etcdserverpb.Lease/LeaseKeepAlive");
     send_message("{'ID':2}");
     await_state(a_renewal_keeps_its_lease);
     hold_applier(false);
+    ck_assert_int_eq(pthread_join(writer, NULL), 0);
     expect_message("{'ID':2, 'TTL':600}");
     stop_member();
 }
@@ -327,7 +365,8 @@ START_TEST(a_backup_needs_the_right_to_read_all_keys)
 END_TEST
 
 TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_members_and_the_health_need_no_token,
-          a_request_needs_the_right_to_all_of_its_range, a_txn_needs_the_rights_of_its_comparisons_and_of_both_branches,
+          a_request_needs_the_right_to_all_of_its_range, only_a_user_who_may_write_all_keys_compacts,
+          a_txn_needs_the_rights_of_its_comparisons_and_of_both_branches,
           a_lease_is_revoked_by_its_owner_or_by_a_writer_of_all_keys,
           a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys,
           the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy,

@@ -238,25 +238,6 @@ START_TEST(only_the_branch_that_runs_needs_its_leases)
 }
 END_TEST
 
-/* raftd-etcd(7), "Reads of the past". */
-START_TEST(a_range_in_a_txn_reads_only_the_present_revision)
-{
-    static const char txn[] = "{'success':[{'request_range':{'key':<a>, 'revision':%ld}}]}";
-    long old = 0, present = 0;
-
-    start_member();
-    old = put("a", "");
-    present = put("b", "");
-    post("kv/txn", txn, present);
-    expect("{'succeeded':true, 'responses':[{'response_range':{'kvs':[{'key':<a>}], 'count':1}}]}");
-    post("kv/txn", txn, old);
-    expect_error(OUT_OF_RANGE, COMPACTED);
-    post("kv/txn", txn, present + 1);
-    expect_error(OUT_OF_RANGE, FUTURE);
-    stop_member();
-}
-END_TEST
-
 /* The innermost message of each is a tag without its number. */
 START_TEST(a_malformed_message_inside_a_txn_is_refused)
 {
@@ -287,5 +268,4 @@ TEST_MAIN("etcd txn", the_comparisons_choose_the_branch, each_target_of_a_compar
           an_operation_sees_those_before_it, a_nested_txn_has_its_own_branches,
           writes_that_can_run_together_must_not_share_a_key, a_list_has_at_most_128_items_with_those_nested_in_it,
           all_nested_txns_together_have_a_limit, both_branches_are_checked_before_one_runs,
-          only_the_branch_that_runs_needs_its_leases, a_range_in_a_txn_reads_only_the_present_revision,
-          a_malformed_message_inside_a_txn_is_refused)
+          only_the_branch_that_runs_needs_its_leases, a_malformed_message_inside_a_txn_is_refused)

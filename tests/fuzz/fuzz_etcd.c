@@ -49,7 +49,7 @@ static const struct method_paths {
     {PB "Cluster/MemberList", "cluster/member/list", etcd_members_response},
     {PB "Maintenance/Status", "maintenance/status", etcd_status_response},
     {PB "Maintenance/Alarm", "maintenance/alarm", etcd_alarm_response},
-    {PB "Maintenance/HashKV", "maintenance/hashkv", etcd_hash_response},
+    {PB "Maintenance/HashKV", "maintenance/hashkv", etcd_hash_kv_response},
     {PB "Maintenance/Snapshot", "maintenance/snapshot", etcd_snapshot_response},
     {PB "Auth/Authenticate", "auth/authenticate", etcd_authenticate_response},
     {"/grpc.health.v1.Health/Check", "health", etcd_health_response},

@@ -77,6 +77,7 @@ struct service_result {
     uint64_t store_revision;        /* that the read saw, or after the write */
     uint64_t at;                    /* the revision as of which the past was read */
     struct marks marks;             /* of the store that a scan reads */
+    uint64_t floor;                 /* of the history, as the read saw it; 0: there is none */
     bool created;                   /* the key is new, or the member was added by this call */
     struct record found;            /* the key that was read; revision 0: none */
     struct command_result applied;  /* of a write, or of service_read_steps */
@@ -92,8 +93,9 @@ void service_stamp(struct node *n, struct service_stamp *out); /* at once */
 enum service_op {
     SERVICE_SET,
     SERVICE_DELETE,
-    SERVICE_RENEW, /* gives the key its full time again; CONFLICT: it has none */
-    SERVICE_TXN    /* has only `steps` */
+    SERVICE_RENEW,   /* gives the key its full time again; CONFLICT: it has none */
+    SERVICE_COMPACT, /* has only `floor`; NOT_FOUND as COMMAND_COMPACT is ABSENT */
+    SERVICE_TXN      /* has only `steps` */
 };
 struct service_write {
     enum service_op op;
@@ -105,6 +107,7 @@ struct service_write {
     uint64_t ttl_ms;      /* of a set; 0: the key stays */
     struct view steps;    /* of a transaction (wire/txn.h) */
     struct origin origin; /* user and client, for the history; the service sets the time */
+    uint64_t floor;       /* of a compaction */
 };
 /* OK once committed and applied on this member. A delete of a missing key is NOT_FOUND. */
 void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r);
@@ -197,11 +200,12 @@ bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint
 /* Both may be NULL. */
 void service_scan_close(struct service_scan *s, bool *complete);
 
-/* These three wait until the store has published the applied entry `index`, and then read it in one
- * read transaction. They set code, text and store_revision of *r; UNKNOWN: the budget allows no
- * more, or the wait has lasted until SERVICE_DEADLINE_MS after the request. The first two also set
- * r->applied, and append to *output (wire/txn_output.h). */
-/* Runs steps (wire/txn.h) that have no PUT and no DELETE. */
+/* These four wait until the store has published the applied entry `index`, and then read it in one
+ * read transaction. They set code, text, store_revision and floor of *r; UNKNOWN: the budget allows
+ * no more, or the wait has lasted until SERVICE_DEADLINE_MS after the request. The first two also
+ * set r->applied, and append to *output (wire/txn_output.h). */
+/* Runs steps (wire/txn.h) that have no PUT and no DELETE. If they read only revisions that are
+ * published already it does not wait, and the store's revisions in its result may be older. */
 void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
                         struct service_result *r);
 /* Reads the keys that have this lease (not 0), as one range without values. */
@@ -210,6 +214,15 @@ void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct 
 /* Reads the sum of the hashes of all records. */
 void service_read_hash(struct node *n, uint64_t index, const struct budget *budget, uint64_t *hash,
                        struct service_result *r);
+/* Reads a hash of the keys as of `revision`, or of the present if that is 0. With a history it reads
+ * all keys, and leaves out what changes without a revision: leases, and renewals. Without one it is
+ * the hash above. NOT_FOUND: the revision is above the store's, or cannot be read. */
+struct service_keys_hash {
+    uint64_t revision;
+    uint64_t hash; /* the result */
+};
+void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
+                            struct service_result *r);
 
 /* Until a key that was read expires, at once. Errors as of a write: only a leader knows it. */
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);

@@ -200,6 +200,11 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
         command.value = w->steps;
         prepare_write(n, c, &command, space_of_steps(w->steps));
         break;
+    case SERVICE_COMPACT:
+        command.op = COMMAND_COMPACT;
+        command.floor = w->floor;
+        prepare_write(n, c, &command, 0);
+        break;
     case SERVICE_RENEW:
         prepare(c, CALL_RENEW, SERVICE_LINEARIZABLE);
         copy_key(c, w->key);
@@ -480,6 +485,7 @@ static void note_as_of(struct service_result *r, struct kv_as_of as_of)
 {
     r->stamp.index = as_of.applied;
     r->store_revision = MAX(as_of.store_revision, 1);
+    r->floor = as_of.floor;
     r->applied = (struct command_result){.deleted = 0};
 }
 

@@ -7,8 +7,11 @@
 #include "base/err.h"
 #include "server/service/service_private.h"
 #include "store/kv_excerpt.h"
+#include "store/kv_history.h"
 #include "store/kv_store.h"
 #include "store/log_store.h"
+#include "wire/content.h"
+#include "wire/txn.h"
 
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r)
 {
@@ -50,11 +53,69 @@ static int open_at(struct node *n, raft_index index, const struct budget *budget
     return kv_read_txn_open(n->kv, out);
 }
 
+/* The revisions that some steps read. */
+struct revisions {
+    raft_index oldest, newest;
+};
+
+/* False: a step compares or reads the present, or none reads anything. */
+static bool reads_only_past(struct view steps, struct revisions *out)
+{
+    struct txn_step step;
+
+    *out = (struct revisions){.oldest = UINT64_MAX, .newest = 0};
+    while (txn_take(&steps, &step)) {
+        if (step.kind == TXN_SKIP)
+            continue;
+        if (step.kind != TXN_READ || step.store_revision == 0)
+            return false;
+        out->oldest = MIN(out->oldest, step.store_revision);
+        out->newest = MAX(out->newest, step.store_revision);
+    }
+    return out->newest != 0;
+}
+
+/* The published store may not know of the latest compaction. */
+static bool is_still_kept(struct node *n, raft_index revision)
+{
+    struct shared *s = node_lock(n);
+    const bool is_kept = marks_have_history(&s->store.marks) && marks_can_read(&s->store.marks, revision);
+
+    node_unlock_unchanged(n, &s);
+    return is_kept;
+}
+
+/* As open_at. But the past does not change, so steps that read nothing else take the published
+ * store if that has their revisions. A client that pages through a list then causes no commits. */
+static int open_for_steps(struct node *n, raft_index index, struct view steps, const struct budget *budget,
+                          struct kv_read_txn **out)
+{
+    struct kv_read_txn *published = NULL;
+    struct revisions revisions;
+    int err = 0;
+
+    if (!reads_only_past(steps, &revisions) || !is_still_kept(n, revisions.oldest))
+        return open_at(n, index, budget, out);
+    err = kv_read_txn_open(n->kv, &published);
+    if (err != 0)
+        return err;
+
+    const struct marks *marks = kv_read_txn_marks(published);
+    if (marks_have_history(marks) && marks->store_revision >= revisions.newest) {
+        *out = published;
+        return 0;
+    }
+    kv_read_txn_close(published);
+    return open_at(n, index, budget, out);
+}
+
 /* Closes `t`, which may be NULL, and sets the result of a read that has ended with `err`. */
 static void end_read(struct node *n, struct kv_read_txn *t, int err, struct service_result *r)
 {
-    if (t != NULL)
+    if (t != NULL) {
         r->store_revision = kv_read_txn_store_revision(t);
+        r->floor = kv_read_txn_marks(t)->floor;
+    }
     kv_read_txn_close(t);
     if (err == ERR_TIMEOUT)
         r->code = SERVICE_UNKNOWN;
@@ -66,7 +127,7 @@ void service_read_steps(struct node *n, uint64_t index, struct view steps, struc
                         struct service_result *r)
 {
     struct kv_read_txn *t = NULL;
-    int err = open_at(n, index, budget, &t);
+    int err = open_for_steps(n, index, steps, budget, &t);
 
     if (err == 0)
         err = kv_read_txn_run(t, steps, budget, output, &r->applied);
@@ -92,6 +153,48 @@ void service_read_hash(struct node *n, uint64_t index, const struct budget *budg
 
     if (err == 0)
         *hash = kv_read_txn_records_hash(t);
+    end_read(n, t, err, r);
+}
+
+static int hash_keys_at(struct kv_read_txn *t, struct budget *budget, raft_index revision, uint64_t *out)
+{
+    struct kv_past *past = kv_past_open(t, budget, revision, KEY_SPAN_ALL);
+    struct record record;
+    uint64_t sum = 0;
+    int err = 0;
+
+    while ((err = kv_past_next(past, &record)) == 0) {
+        record.started_ms = 0; /* a renewal changes it within a revision */
+        sum += content_record_hash(&record);
+    }
+    kv_past_close(past);
+    if (err != ERR_NOT_FOUND)
+        return err;
+    *out = sum;
+    return 0;
+}
+
+static int hash_keys(struct kv_read_txn *t, struct budget *budget, struct service_keys_hash *keys)
+{
+    const struct marks *marks = kv_read_txn_marks(t);
+    const raft_index revision = keys->revision != 0 ? keys->revision : marks->store_revision;
+
+    if (revision > marks->store_revision || !marks_can_read(marks, revision))
+        return ERR_NOT_FOUND;
+    if (marks_have_history(marks))
+        return hash_keys_at(t, budget, revision, &keys->hash);
+    keys->hash = kv_read_txn_records_hash(t); /* as the members of 0.2.0 in its cluster answer */
+    return 0;
+}
+
+void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
+                            struct service_result *r)
+{
+    struct kv_read_txn *t = NULL;
+    int err = open_at(n, index, budget, &t);
+
+    if (err == 0)
+        err = hash_keys(t, budget, keys);
     end_read(n, t, err, r);
 }
 

@@ -59,26 +59,33 @@ def ranges_filter_then_sort_then_cut(client):
 
 
 @case(Grpc, Gateway)
-def an_old_revision_is_answered_only_if_nothing_differs(client):
+def an_old_revision_is_answered_until_it_is_compacted(client):
     c, p = client(follower()), fresh()
     c.txn(success=puts(p + b"same/1", p + b"changed/1", p + b"deleted/1"))
     old = c.set(p)
+    ranges = [keys(p + name) for keys in [below, lambda prefix: dict(key=prefix + b"1")]
+              for name in [b"same/", b"never/", b"changed/", b"deleted/", b"created/"]]
+    then, old_hash = [c.range(**keys).kvs for keys in ranges], c.hashkv(revision=old).hash
     c.set(p + b"changed/1", b"new")
     c.delete(key=p + b"deleted/1")
     present = c.set(p + b"created/1")
-    for keys in [below, lambda prefix: dict(key=prefix + b"1")]:
-        for name in [b"same/", b"never/"]:
-            same(c.range(**keys(p + name), revision=old), c.range(**keys(p + name)))
-        for name in [b"changed/", b"deleted/", b"created/"]:
-            fails(11, COMPACTED, c.range, **keys(p + name), revision=old)
-            same(c.range(**keys(p + name), revision=present), c.range(**keys(p + name), revision=-1))
-        fails(11, FUTURE, c.range, **keys(p + b"same/"), revision=present + 1)
+    for member in [c, client(leader())]:
+        same([member.range(**keys, revision=old).kvs for keys in ranges], then)
+        same(member.hashkv(revision=old).hash, old_hash)
+    for writes in [[], puts(p)]:
+        answer = c.txn(success=[dict(request_range=dict(keys, revision=old)) for keys in ranges] + writes)
+        same([one.response_range.kvs for one in answer.responses[:len(ranges)]], then)
+
+    c.compact(revision=present)
     for revision, text in [(old, COMPACTED), (present + 1000, FUTURE)]:
+        for keys in ranges:
+            fails(11, text, c.range, **keys, revision=revision)
         fails(11, text, c.txn, success=puts(p) + [dict(request_range=dict(key=p + b"changed/1", revision=revision))])
         fails(11, text, c.hashkv, revision=revision)
-    fails(11, FUTURE, c.compact, revision=present + 1)
-    same(c.compact(revision=present).revision, present)
-    same(c.get(p, revision=old).version, 1)
+        fails(11, text, c.compact, revision=revision)
+    for keys in ranges:
+        same(c.range(**keys, revision=present), c.range(**keys, revision=-1))
+    same(c.hashkv().compact_revision, present)
 
 
 @case(Grpc, Gateway)
