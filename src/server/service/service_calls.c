@@ -139,8 +139,7 @@ static void copy_key(struct service_call *c, struct view key)
 
 static uint64_t space_of_set(const struct service_write *w)
 {
-    /* A key with a time to live is in the index of leases, too. */
-    return (w->ttl_ms != 0 ? 2 : 1) * w->key.size + w->value.size;
+    return service_space_of_key(&(struct record){.key = w->key, .ttl_ms = w->ttl_ms}) + w->value.size;
 }
 
 static uint64_t space_of_steps(struct view steps)
@@ -149,8 +148,10 @@ static uint64_t space_of_steps(struct view steps)
     uint64_t size = 0;
 
     while (txn_take(&steps, &step)) {
+        const struct record put = {.key = step.key, .lease = step.lease, .ttl_ms = step.ttl_ms};
+
         if (step.kind == TXN_PUT)
-            size += step.key.size + step.value.size + TXN_KEY_BYTES;
+            size += service_space_of_key(&put) + step.value.size + TXN_KEY_BYTES;
     }
     return size;
 }

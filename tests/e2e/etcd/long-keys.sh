@@ -165,4 +165,14 @@ for form in dump lines; do
     check "with their lease" grep -qF "keys([${stem}l])" <(etcdctl lease timetolive --keys "$lease")
 done
 eventually "the stores are equal" 20 stores_agree
+
+# ---- a store that becomes full ----
+
+# With their index such keys take three times their size.
+start 5 -max-db-size 16M
+eventually "a small store serves" 10 ready 5
+post_lines 5 /db/ < <(noise 4000000 | od -An -v -w2000 -tx8 | tr -d ' ' | sed 's/.*/{"key":"&","value":"","ttl":3600}/')
+equals "a bulk write is refused before its entries cannot be applied" 507 "$status"
+answers DELETE 5 '/db/?all' 200
+check "it has had most of the space" test "$(number deleted)" -gt 1000
 finish
