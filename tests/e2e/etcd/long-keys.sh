@@ -30,6 +30,10 @@ stores_agree() {
     look "$(leader)" /cluster && [[ $body =~ (\"map_agrees\":true.*){3} ]]
 }
 
+begins_behind() {
+    [ "$(number_of "$1" log_first)" -gt "$2" ] 2>/dev/null
+}
+
 has_lines() { # FILE COUNT
     [ "$(wc -l <"$1")" -ge "$2" ]
 }
@@ -131,7 +135,9 @@ stop_writers
 # ---- a snapshot and a restart ----
 
 kill_until_missed "$other"
+last=$(applied_of "$lead")
 equals "many keys begin alike" 600 "$(put_many "$lead" "${stem:0:600}" 1 600)"
+eventually "the leader has compacted what it misses" 10 begins_behind "$lead" $((last + 1))
 expected=$(pairs "$lead")
 start "$other"
 eventually "the member is back" 20 ready "$other"
