@@ -277,6 +277,22 @@ START_TEST(the_history_is_gone_before_a_member_is_full)
 }
 END_TEST
 
+START_TEST(entries_that_are_not_applied_yet_come_before_the_history)
+{
+    uint64_t before = 0;
+
+    begin(0, SIZE);
+    set("large", 4 * SIZE);
+    note_disk(10 * MIB);
+    before = retention_affordable(&m.s);
+    propose_delete("large");
+    note_disk(10 * MIB);
+    ck_assert_uint_gt(space_of_entry(&m.s), 0);
+    ck_assert_uint_eq(retention_affordable(&m.s), before - space_of_entry(&m.s));
+    end();
+}
+END_TEST
+
 /* The follower has space for the history of either deletion, but not of both. */
 START_TEST(entries_in_flight_share_the_growth_of_the_poorest_member)
 {
@@ -376,7 +392,8 @@ START_TEST(nothing_is_reported_or_proposed_before_the_changeover)
 }
 END_TEST
 
-TEST_MAIN("retention", an_idle_cluster_logs_nothing, what_is_too_old_is_dropped, the_last_change_is_dropped_too,
+TEST_MAIN("retention", entries_that_are_not_applied_yet_come_before_the_history, an_idle_cluster_logs_nothing,
+          what_is_too_old_is_dropped, the_last_change_is_dropped_too,
           the_history_stays_just_within_its_size_with_few_entries, a_revision_that_fits_is_not_dropped_in_advance,
           an_oversize_revision_outlasts_later_writes_but_not_want_of_space, an_oversize_revision_goes_after_an_hour,
           the_member_with_least_space_decides_until_it_falls_silent, the_history_is_gone_before_a_member_is_full,

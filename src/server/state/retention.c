@@ -4,6 +4,7 @@
 
 #include "base/logger.h"
 #include "server/state/shared.h"
+#include "server/state/space.h"
 
 /* The history is gone when there is space for no more than so many of the largest sets. A member
  * is full without space for one, and then stays so until there is space for one and a half. */
@@ -28,11 +29,17 @@ void retention_init(struct shared *s, uint64_t time_ms, uint64_t size)
 
 /* ---- this member's space, and that of the others ---- */
 
+/* About as many as the entries that wait for the applier will add to the store. */
+static uint64_t bytes_unapplied(const struct shared *s)
+{
+    return minus(raft_last_index(s->raft), s->store.applied) * space_of_entry(s);
+}
+
 /* The history may take as much as is spare beside it, so it shrinks step by step while a disk
  * fills. Its growth does not depend on -max-db-size: old records take the place of live ones. */
 void retention_note_space(struct shared *s, const struct kv_space *space)
 {
-    const uint64_t spare = minus(space->on_disk, SETS_RESERVED * s->space.largest);
+    const uint64_t spare = minus(space->on_disk, SETS_RESERVED * s->space.largest + bytes_unapplied(s));
 
     s->retention.own.affords = MIN(spare, space->beside_data);
     s->retention.own.growth = spare / PAGE_OVERHEAD;

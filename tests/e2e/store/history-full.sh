@@ -40,14 +40,17 @@ put_each() {
 overwrite() {
     yes same | head -n "$2" | put_each "$1"
 }
-# load N COUNT: so many keys of 100 bytes with the prefix many/.
+# load N COUNT NAME: so many keys of 100 bytes with the prefix NAME/.
 load() {
-    seq -f "{\"key\":\"many/%06g\",\"value\":\"$(printf '%0100d' 0)\"}" "$2" >"$dir/many"
+    seq -f "{\"key\":\"$3/%06g\",\"value\":\"$(printf '%0100d' 0)\"}" "$2" >"$dir/many"
     answers POST "$1" /db/ 200 -H 'Content-Type: application/x-ndjson' --data-binary "@$dir/many"
 }
 
 history_of() {
     number_of "$1" bytes
+}
+has_keys() {
+    [ "$(number_of "$1" keys)" = "$2" ]
 }
 has_no_history() {
     [ "$(history_of "$1")" = 0 ]
@@ -75,21 +78,24 @@ noise 262144 >"$dir/value"
 start 4 -log-max-size 2M
 eventually "a member on a small disk is ready" 10 ready 4
 fresh=$(seq -f "key-%g" 500 | put_each 4)
-check "keys fill the disk ($fresh)" [ $((fresh > 100 && fresh < 500)) = 1 ]
+check "keys fill the disk ($fresh)" [ $((fresh > 50 && fresh < 500)) = 1 ]
 answers DELETE 4 "/db/?prefix=key-" 200
 deletion=$(number revision)
 eventually "a deletion on a full disk says that it keeps no history" 5 has_logged 4 "a change keeps no history"
 check "the floor has moved to it" [ "$(number_of 4 floor)" -ge "$deletion" ]
 answers POST 4 "/undo?revision=$deletion" 410
-eventually "its pages return to the disk without another write" 10 has_free_mib 4 40
+eventually "its pages return to the disk without another write" 10 has_free_mib 4 24
 
 equals "overwrites of twice the disk are all taken" 512 "$(overwrite 4 512)"
 check "they have a history ($(history_of 4))" [ "$(history_of 4)" -gt 4000000 ]
 check "which was shortened" has_logged 4 "the history is shortened for want of space"
 taken=$(seq -f "key-%g" 500 | put_each 4)
-check "about as many keys fit as without it ($taken)" [ "$taken" -ge $((fresh * 9 / 10)) ]
+look 4 /status
+check "when a key is refused (after $taken), the history has given its space back" \
+    [ $(($(number store_file) - $(number store_used))) -lt 6000000 ]
+check "and is gone" [ "$(number bytes)" -lt 262144 ]
 answers DELETE 4 "/db/?prefix=key-" 200
-eventually "there is space again" 10 has_free_mib 4 40
+eventually "there is space again" 10 has_free_mib 4 24
 
 equals "more overwrites" 100 "$(overwrite 4 100)"
 fill 4
@@ -112,30 +118,35 @@ eventually "all have a vote" 10 has_voters "$(port 1)" 3
 look 3 /status
 [[ $body =~ \"name\":\"([^\"]+)\" ]] && small=${BASH_REMATCH[1]}
 
-equals "overwrites of more than the follower's disk are all taken" 600 "$(overwrite 1 600)"
-eventually "the follower has them" 20 agrees_with_leader 3
-check "the leader has named it" has_logged 1 "for want of space: member=$small "
-check "it was never full" has_not_logged 3 "no space\|little space"
-check "no write was without history" has_not_logged 1 "keeps no history"
-
 # An undo reaches the follower when its disk has just filled.
-load 1 50000
+load 1 50000 many
 answers DELETE 1 "/db/?prefix=many/" 200
 deletion=$(number revision)
-eventually "the follower has the deletion" 20 agrees_with_leader 3
+load 1 100000 other # these take the pages that it has freed
+eventually "the follower has other keys" 20 has_keys 3 100000
 kill -STOP "${pids[3]}"
 answers POST 1 "/undo?revision=$deletion" 200
 equals "the undo restores all keys" 50000 "$(number restored)"
 fill 3
 kill -CONT "${pids[3]}"
+eventually "the follower has no space for it" 20 has_logged 3 "no space for the store"
 eventually "the leader drops the history for the follower" 20 has_no_history 1
-answers GET 3 /livez 200
+check "and names it" has_logged 1 "for want of space: member=$small "
+equals "the follower has no part of the undo" 100000 "$(number_of 3 keys)"
 empty 3
-eventually "the follower has skipped nothing" 30 agrees_with_leader 3
-equals "it has the keys" 50001 "$(number_of 3 keys)"
+eventually "it gets the keys when there is space" 30 has_keys 3 150000
+eventually "and has skipped nothing" 30 agrees_with_leader 3
+eventually "it is ready" 10 ready 3
+
+: >"$dir/node.3.log"
+equals "overwrites of more than the follower's disk are all taken" 600 "$(overwrite 1 600)"
+eventually "the follower has them" 20 agrees_with_leader 3
+check "it affords their history ($(history_of 1))" [ $(($(history_of 1) > 4000000 && $(history_of 1) < 64000000)) = 1 ]
+check "it was never full" has_not_logged 3 "no space\|little space"
+check "no write was without history" has_not_logged 1 "keeps no history"
 
 # A deletion that only the leader has space to keep.
-equals "keys fill most of the follower's disk" 280 "$(seq -f "key-%g" 280 | put_each 1)"
+equals "keys fill most of the follower's disk" 200 "$(seq -f "key-%g" 200 | put_each 1)"
 eventually "the follower has them" 20 agrees_with_leader 3
 answers DELETE 1 "/db/?prefix=key-" 200
 deletion=$(number revision)

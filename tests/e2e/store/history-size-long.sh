@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# history-size.sh with the default size of the history: it writes 10 GiB.
-HISTORY_MIB=1024 exec "$(dirname "$0")/history-size.sh"
+# history-size.sh with a history that is far larger than all else in the directory.
+HISTORY_MIB=256 exec "$(dirname "$0")/history-size.sh"
