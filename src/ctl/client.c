@@ -99,11 +99,13 @@ static bool is_about_keys(const struct request *r)
 }
 
 /* A server of 0.2.0 lacks the paths of the history. It also ignores the parameter "at", so that its
- * answer for a key is about the present. */
+ * answer for a key is about the present; only for a listing it refuses that. */
 static bool shows_lack_of_history(const struct request *r, const struct http_answer *answer)
 {
     if (!is_about_keys(r))
         return answer->status == HTTP_NOT_FOUND;
+    if (answer->status == HTTP_BAD_REQUEST)
+        return strstr(answer->why.text, "unknown parameter \"at\"") != NULL;
     return answer->at == 0 && (answer->status == HTTP_OK || answer->status == HTTP_NOT_FOUND);
 }
 
@@ -139,7 +141,7 @@ static bool is_unmet(const struct request *r, const struct http_answer *answer)
     return answer->status == HTTP_PRECONDITION_FAILED || (answer->status == HTTP_NOT_FOUND && is_about_keys(r));
 }
 
-/* The history begins with the changeover, so waiting for that would not help. */
+/* The changeover may be days away, and the history then has nothing from before it. */
 static bool precedes_history(const struct request *r, const struct http_answer *answer)
 {
     return r->needs_history && strcmp(answer->code, "old_format") == 0;
@@ -181,7 +183,7 @@ enum outcome client_ask(struct client *c, const struct request *r)
         if (http_is_client_error(answer) && answer->status != HTTP_TOO_MANY_REQUESTS)
             return OUTCOME_REFUSED;
         if (precedes_history(r, answer))
-            return OUTCOME_REFUSED;
+            return OUTCOME_NOT_APPLIED;
         if (answer->status == HTTP_INSUFFICIENT_STORAGE)
             return OUTCOME_NOT_APPLIED;
         if (r->at_most_once && may_have_been_applied(answer))

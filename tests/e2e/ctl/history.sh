@@ -188,6 +188,8 @@ class Relay(http.server.BaseHTTPRequestHandler):
             print(self.command, self.path, file=relayed)
         if fault == "drop" and self.command == "POST" and "dry-run" not in path:
             return
+        if fault == "old" and path.startswith("/db/?"):
+            status, body = 400, b'raftd: bad request: unknown parameter "at": this request takes prefix'
         if fault == "early":
             status, body = 503, b'{"error":"old_format","message":"raftd: not yet"}'
         self.send_response_only(status)
@@ -209,7 +211,7 @@ for words in "get other -at $first" "get app/config -at $first" "ls -at $first" 
     gives 2 '^raftctl: [^ ]* keeps no history: upgrade' -servers "$(at 8)" $words
     echo early >fault
     # shellcheck disable=SC2086 # a list of words
-    gives 2 'not yet; raftctl status shows' -servers "$(at 8)" $words
+    gives 3 'not yet; raftctl status shows' -servers "$(at 8)" $words
 done
 echo drop >fault
 set_key other mistake
