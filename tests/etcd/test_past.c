@@ -257,8 +257,34 @@ START_TEST(the_hash_of_a_revision_stays_the_same)
 }
 END_TEST
 
+static long hash_of_store(void)
+{
+    post("maintenance/hash", "{}");
+    return number_at("hash");
+}
+
+START_TEST(a_renewal_leaves_the_hash_of_its_revision)
+{
+    const struct service_write renewal = {.op = SERVICE_RENEW, .key = view_of_text("a")};
+    struct service_result renewed;
+    long revision = 0, hash = 0, store_before = 0;
+
+    start_member();
+    revision = put_with_ttl("a", "1", 600000);
+    hash = hash_at(revision);
+    store_before = hash_of_store();
+    /* The record changes once the leader's counter of time has moved. */
+    for (int tries = 0; hash_of_store() == store_before && tries < TIMEOUT_MS; tries++)
+        service_write(member->node, &renewal, TIMEOUT_MS, &renewed);
+    ck_assert_int_ne(hash_of_store(), store_before);
+    ck_assert_int_eq(hash_at(revision), hash);
+    stop_member();
+}
+END_TEST
+
 TEST_MAIN("etcd past", a_range_has_the_keys_as_they_were, a_single_key_is_as_it_was,
           a_revision_in_a_gap_means_the_last_one_before_it, a_read_of_a_published_revision_asks_for_no_commit,
           a_txn_compares_the_present_and_reads_the_past, a_read_of_the_past_does_not_see_the_writes_of_its_txn,
           only_the_branch_that_runs_needs_its_revisions, compact_keeps_its_own_revision_and_none_before,
-          compact_fails_up_to_an_earlier_one_and_above_the_present, the_hash_of_a_revision_stays_the_same)
+          compact_fails_up_to_an_earlier_one_and_above_the_present, the_hash_of_a_revision_stays_the_same,
+          a_renewal_leaves_the_hash_of_its_revision)
