@@ -45,6 +45,7 @@
     X(RESTORED_TIME_GOES_ON, "the time of a restored key counts from before the restore")                              \
     X(SET_WITHOUT_START, "a set does not note the counter of elapsed time")                                            \
     X(RENEWAL_UNLOGGED, "the renewal of a long time succeeds without an entry")                                        \
+    X(RENEWAL_IN_LATER_TERM, "the entry of a renewal is proposed in another term than that of its countdown")          \
     X(RENEWAL_WITHOUT_START, "the entry of a renewal leaves the record's start as it is")                              \
     X(ELAPSED_ACROSS_TERMS, "a leader goes on with the counter of its earlier term")                                   \
     X(ELAPSED_PAST_OLD_ENTRY, "the time before an entry without an envelope counts for its keys")                      \

@@ -188,6 +188,107 @@ START_TEST(a_renewal_keeps_its_key_until_its_call_ends)
 }
 END_TEST
 
+static void renew_key(struct node *n, unsigned i, const char *key)
+{
+    calls[i] = service_call_new(&calls[i]);
+    service_call_write(n, calls[i], &(struct service_write){.op = SERVICE_RENEW, .key = view_of_text(key)});
+}
+
+static void set_for_an_hour(struct node *n, const char *key, struct view value)
+{
+    const struct service_write w = {.op = SERVICE_SET, .key = view_of_text(key), .value = value, .ttl_ms = 3600000};
+
+    service_write(n, &w, TIMEOUT_MS, &result);
+    ck_assert_int_eq(result.code, SERVICE_OK);
+}
+
+START_TEST(renewals_of_a_long_time_share_writes_of_the_log)
+{
+    struct service_status before, after;
+    struct node *n = NULL;
+    uint64_t revision = 0;
+
+    begin_test();
+    bootstrap(new_server(0));
+    n = servers[0].node;
+    set_until_accepted(&servers[0], "other", "v");
+    set_for_an_hour(n, "k", view_of_text("v"));
+    revision = result.revision;
+    service_status(n, &before);
+    for (unsigned round = 0; round < 20; round++) {
+        for (unsigned i = 0; i < CALLS; i++)
+            renew_key(n, i, "k");
+        await_all(n, CALLS);
+        for (unsigned i = 0; i < CALLS; i++)
+            ck_assert_int_eq(codes[i], SERVICE_OK);
+    }
+    ck_assert_uint_eq(result.revision, revision);
+    ck_assert_uint_eq(result.store_revision, revision);
+    ck_assert_uint_eq(result.found.ttl_ms, 3600000);
+    service_status(n, &after);
+    ck_assert_uint_ge(after.commit, before.commit + 20 * CALLS);
+    ck_assert_uint_lt(after.counters.writes_to_disk, before.counters.writes_to_disk + 10 * CALLS);
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
+/* The deletion is proposed after the renewal's read is confirmed, and before its entry. */
+START_TEST(a_renewal_that_loses_against_a_deletion_says_so)
+{
+    struct node *n = NULL;
+
+    begin_test();
+    bootstrap(new_server(0));
+    n = servers[0].node;
+    set_until_accepted(&servers[0], "other", "v");
+    for (unsigned round = 0; round < 20; round++) {
+        set_for_an_hour(n, "k", view_of_text("v"));
+        renew_key(n, 0, "k");
+        calls[1] = service_call_new(&calls[1]);
+        service_call_write(n, calls[1], &(struct service_write){.op = SERVICE_DELETE, .key = view_of_text("k")});
+        await_all(n, 2);
+        ck_assert_int_eq(codes[0], SERVICE_NOT_FOUND);
+        ck_assert_int_eq(codes[1], SERVICE_OK);
+    }
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
+START_TEST(a_full_store_renews_all_but_large_values)
+{
+    static const uint8_t large[100000];
+    struct service_write fill = {.op = SERVICE_SET, .value = {large, 3000}};
+    struct node *n = NULL;
+    char key[16];
+
+    begin_test();
+    new_server(0)->options.max_db_size = 2u << 20;
+    bootstrap(&servers[0]);
+    n = servers[0].node;
+    set_until_accepted(&servers[0], "other", "v");
+    set_for_an_hour(n, "small", view_of(large, 64u << 10));
+    set_for_an_hour(n, "large", view_of(large, sizeof large));
+    for (unsigned i = 0; result.code == SERVICE_OK; i++) {
+        ck_assert_uint_lt(i, 10000);
+        snprintf(key, sizeof key, "%u", i);
+        fill.key = view_of_text(key);
+        service_write(n, &fill, TIMEOUT_MS, &result);
+    }
+    ck_assert_int_eq(result.code, SERVICE_NO_SPACE);
+    for (unsigned round = 0; round < 5; round++) {
+        renew_key(n, 0, "small");
+        renew_key(n, 1, "large");
+        await_all(n, 2);
+        ck_assert_int_eq(codes[0], SERVICE_OK);
+        ck_assert_int_eq(codes[1], SERVICE_NO_SPACE);
+    }
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
 /* Reads of one key see a bulk write only when the store has committed it. */
 START_TEST(a_serializable_read_sees_a_bulk_write)
 {
@@ -557,9 +658,11 @@ START_TEST(waits_cost_nothing_while_other_keys_change)
 END_TEST
 
 TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_index_for_further_reads,
-          a_renewal_keeps_its_key_until_its_call_ends, a_serializable_read_sees_a_bulk_write,
-          a_serializable_read_waits_for_a_write_that_was_passed_on, a_follower_refuses_calls_at_once,
-          calls_without_a_quorum_end, calls_wait_for_a_leader, a_write_that_meets_the_changeover_keeps_its_origin,
-          a_call_says_why_the_store_is_not_read, an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes,
-          a_wait_ends_like_a_read, a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
+          a_renewal_keeps_its_key_until_its_call_ends, renewals_of_a_long_time_share_writes_of_the_log,
+          a_renewal_that_loses_against_a_deletion_says_so, a_full_store_renews_all_but_large_values,
+          a_serializable_read_sees_a_bulk_write, a_serializable_read_waits_for_a_write_that_was_passed_on,
+          a_follower_refuses_calls_at_once, calls_without_a_quorum_end, calls_wait_for_a_leader,
+          a_write_that_meets_the_changeover_keeps_its_origin, a_call_says_why_the_store_is_not_read,
+          an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
+          a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
           waits_cost_nothing_while_other_keys_change)

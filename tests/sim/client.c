@@ -92,6 +92,9 @@ static struct entry *write_entry(struct machine *m, struct client *c, struct op 
         command.condition = op->expected == 0 ? COMMAND_IF_ABSENT : COMMAND_IF_REVISION;
         command.expected = op->expected;
     }
+    /* A thread may have made its entry before the changeover, and get the lock long after it. */
+    if (w->config.changeover_ms != 0 && sim_chance(w, 20))
+        return command_entry(&command);
     return envelopes_entry(&m->shared.envelopes, &command);
 }
 
@@ -478,7 +481,10 @@ static void begin_renewal_entry(struct world *w, struct machine *m, struct pendi
     const struct record found = store_record_show(w->ops[p->op].key, &p->renews, value);
     const struct command command = countdowns_renewal_command(&found);
 
-    if (!countdowns_are_of(&m->shared, p->request.term)) {
+    /* At the worst the thread gets the lock only when its member leads again. */
+    if (!w->healed && m->shared.countdowns.term == 0 && sim_chance(w, 998))
+        return;
+    if (!countdowns_may_log_renewal(&m->shared, p->request.term)) {
         p->active = false;
         return;
     }
@@ -501,7 +507,7 @@ static void renewal_entry_done(struct world *w, const struct client *c, struct p
 
 static void client_reads(struct world *w, struct client *c, struct machine *m)
 {
-    bool renews = false, waits = false;
+    bool renews = false, waits = false, is_slow = false;
 
     if (m->up && m->generation == c->generation && m->paused) {
         schedule(w, c, m->resume_at > w->now ? m->resume_at - w->now : 1);
@@ -515,19 +521,22 @@ static void client_reads(struct world *w, struct client *c, struct machine *m)
         if (!m->up || m->generation != c->generation) {
             p->active = false;
             w->ops[p->op].outcome = OP_NEVER;
-        } else if (p->renewal_step == RENEWAL_MAKES_ENTRY)
+        } else if (p->renewal_step == RENEWAL_MAKES_ENTRY) {
             begin_renewal_entry(w, m, p);
-        else if (p->renews.revision != 0)
+        } else if (p->renews.revision != 0) {
             renew(w, c, m, p);
-        else
+            is_slow = is_slow || (p->active && !w->healed && sim_chance(w, 50));
+        } else {
             read_store(w, c, m, p);
+        }
         renews = renews || p->active;
         waits = waits || (p->active && p->renewal_step == RENEWAL_AWAITS_ENTRY);
     }
+    is_slow = is_slow || (renews && sim_chance(w, w->config.slow_wakeup));
     if (waits)
         client_waits(w, c, m);
     else if (renews)
-        schedule(w, c, sim_below(w, sim_chance(w, w->config.slow_wakeup) ? 4000 * w->config.election_ms : 2000));
+        schedule(w, c, sim_below(w, is_slow ? 4000 * w->config.election_ms : 2000));
     else
         client_idles(w, c);
 }

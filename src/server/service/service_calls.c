@@ -381,7 +381,9 @@ static void remake_entry(struct node *n, struct service_call *c)
 /* The bytes of a write that the history gives way to. An undo needs the history itself. */
 static uint64_t space_before_history(const struct service_call *c)
 {
-    return command_op_of(c->entry) == COMMAND_UNDO ? 0 : c->space;
+    const bool is_undo = c->kind == CALL_WRITE && command_op_of(c->entry) == COMMAND_UNDO;
+
+    return is_undo ? 0 : c->space;
 }
 
 static void try_again(struct node *n, struct service_call *c)
@@ -578,7 +580,7 @@ static void begin_renewal_entry(struct node *n, struct service_call *c)
     const struct kv_space space = kv_store_space(n->kv);
     struct shared *s = node_lock(n);
 
-    c->code = countdowns_are_of(s, c->request.term) ? service_may_begin(s) : SERVICE_NO_QUORUM;
+    c->code = countdowns_may_log_renewal(s, c->request.term) ? service_may_begin(s) : SERVICE_NO_QUORUM;
     if (c->code == SERVICE_OK && !space_allows(s, c->space, &space))
         c->code = SERVICE_NO_SPACE;
     c->request.renews = false; /* it is a write like the others of its batch */

@@ -43,7 +43,7 @@ raft_term countdowns_term(const struct shared *s)
     return raft_term_at(s->raft, raft_applied_index(s->raft)) == term ? term : 0;
 }
 
-bool countdowns_are_of(const struct shared *s, raft_term term)
+static bool are_of_term(const struct shared *s, raft_term term)
 {
     return countdowns_term(s) == term && s->countdowns.term == term;
 }
@@ -51,8 +51,11 @@ bool countdowns_are_of(const struct shared *s, raft_term term)
 void **countdowns_reset(struct shared *s, raft_term term)
 {
     void **old = s->countdowns.trees;
+    const struct elapsed old_counter = s->countdowns.elapsed;
 
     s->countdowns = (struct countdowns){.term = term, .renewals = s->countdowns.renewals};
+    if (BROKEN(ELAPSED_ACROSS_TERMS))
+        s->countdowns.elapsed = old_counter;
     if (term != 0 && !BROKEN(NO_SEARCH))
         s->countdowns.search_at = raft_applied_index(s->raft);
     return old;
@@ -325,7 +328,7 @@ bool countdowns_recall(struct shared *s, raft_index index, struct view key, stru
 bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of)
 {
     /* A member that lost the lead before the read began has had it confirmed as a follower. */
-    const bool still_leads = countdowns_are_of(s, term);
+    const bool still_leads = are_of_term(s, term);
     /* No entry was applied since the read, so the key is still as it was read. */
     const bool is_current = as_of >= raft_applied_index(s->raft);
     struct countdown *k = still_leads ? find(&s->countdowns, record_name_of(r)) : NULL;
@@ -350,11 +353,16 @@ struct command countdowns_renewal_command(const struct record *r)
                             .key = r->key};
 }
 
+bool countdowns_may_log_renewal(const struct shared *s, raft_term term)
+{
+    return are_of_term(s, term) || BROKEN(RENEWAL_IN_LATER_TERM);
+}
+
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r)
 {
     const struct countdown *k = find(&s->countdowns, record_name_of(r));
 
-    if (!countdowns_are_of(s, raft_current_term(s->raft)))
+    if (!are_of_term(s, raft_current_term(s->raft)))
         return stored_left_ms(s, now, r); /* the countdowns of this term are about to begin */
     /* The search is about to find the key, or else it is being deleted. */
     if (k == NULL)

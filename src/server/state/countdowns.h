@@ -111,7 +111,7 @@ bool countdowns_renewal_needs_entry(const struct shared *s, const struct record 
 /* The command of that entry. It fails as a condition does if the key has changed meanwhile. */
 struct command countdowns_renewal_command(const struct record *r);
 /* Whether the entry may join the next batch; `term` is that of countdowns_renew. */
-bool countdowns_are_of(const struct shared *s, raft_term term);
+bool countdowns_may_log_renewal(const struct shared *s, raft_term term);
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r);
 
 /* Ends at most `most` countdowns whose time is over, and appends the steps (wire/txn.h) that delete
