@@ -22,6 +22,7 @@ struct watcher {
     uint64_t progress_ms; /* when the revision is sent even without a change */
     bool is_to_end;       /* at the next revision: the server stops, or has no leader */
     bool has_ended;       /* the present piece is the last */
+    bool is_broken;       /* it has ended where no stream may: within a line or a revision */
     /* How much of a value it has sent; 0: it is between lines. The feed keeps the value. */
     struct pairs_value line;
     uint8_t prefix[];
@@ -92,18 +93,27 @@ static void append_revision(struct watcher *w, struct bytes *out)
     w->has_ended = w->is_to_end;
 }
 
-/* If the rest of a value is gone, the stream ends within its line, as a broken one does. */
 static void append_gone(struct watcher *w, struct bytes *out)
 {
     const struct marks marks = feed_reach(feed_of(w)).marks;
 
     w->has_ended = true;
-    if (is_within_line(w))
-        return;
+    w->is_broken = is_within_line(w);
     bytes_append_text(out, "{\"gone\":true");
     if (marks_have_history(&marks))
         bytes_printf(out, ",\"floor\":%" PRIu64, marks.floor);
     bytes_append_text(out, "}\n");
+}
+
+static void note_waiting(struct watcher *w, struct bytes *out)
+{
+    if (w->watch.open == 0) {
+        if (progress_is_due(w))
+            append_revision(w, out);
+    } else if (watches_are_cut_off(&w->api->watches)) { /* the rest of the revision may never come */
+        w->has_ended = true;
+        w->is_broken = true;
+    }
 }
 
 /* Appends the line for the next step of the feed, if it has one. */
@@ -125,10 +135,7 @@ static enum feed_step append_next(struct watcher *w, struct bytes *out)
             append_revision(w, out);
         break;
     case FEED_WAITING:
-        if (w->watch.open == 0 && progress_is_due(w))
-            append_revision(w, out);
-        else if (watches_are_cut_off(&w->api->watches))
-            w->has_ended = true; /* the rest of the revision may never come */
+        note_waiting(w, out);
         break;
     case FEED_GONE:
         append_gone(w, out);
@@ -171,7 +178,9 @@ static void serve(struct watch *watch, uint64_t until_us)
         return;
     bytes_reset(piece);
     has_more = make_piece(w, until_us, piece);
-    if (w->has_ended)
+    if (w->is_broken)
+        stream_abort(w->stream);
+    else if (w->has_ended)
         stream_send_last(w->stream, bytes_view(piece));
     else if (piece->size > 0 || has_more) /* an empty piece has `drained` called again */
         stream_send(w->stream, bytes_view(piece));

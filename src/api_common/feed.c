@@ -130,7 +130,9 @@ static void wake_prefix(struct feed *f, const struct prefix_item *first, const s
 
         if (w->until == list->last)
             return; /* an earlier change of the list has woken them all */
-        if (catch_up(f, w) || (BROKEN(WATCH_SKIPS) && w->hold == NULL)) {
+        if (BROKEN(WATCH_SKIPS) && !w->is_waiting)
+            w->until = w->index;
+        if (catch_up(f, w)) {
             w->list = list->first;
             w->offset = offset;
         }

@@ -211,6 +211,12 @@ void stream_send_last(struct stream *s, struct view piece)
     add_to_batch(s->client);
 }
 
+void stream_abort(struct stream *s)
+{
+    CHECK(stream_is_ready(s));
+    client_close(s->client);
+}
+
 bool stream_ask_for_more(struct stream *s)
 {
     if (s->is_finished)

@@ -36,6 +36,9 @@ bool stream_is_ready(const struct stream *s);
 /* Both add the stream to the present batch. The last piece may be empty. */
 void stream_send(struct stream *s, struct view piece);
 void stream_send_last(struct stream *s, struct view piece);
+/* In the place of a piece: closes the connection, so that the client sees that the answer is not
+ * whole. It calls `end`. */
+void stream_abort(struct stream *s);
 
 /* Whether the pushers can take another batch. A piece that is made before they can only takes
  * memory, and lacks what happens meanwhile. */
