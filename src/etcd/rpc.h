@@ -273,6 +273,8 @@ bool rpc_has_old_format(const struct rpc *r);
 /* Runs `step` in a thread of the pool. It may answer and fail, but must not wait by
  * rpc_get, rpc_barrier or rpc_write. */
 void rpc_offload(struct rpc *r, rpc_step *step);
+/* The same in the second pool, for a step that takes long. False: the rpc is not idle. */
+bool rpc_offload_longer(struct rpc *r, rpc_step *step);
 /* The same in the pool for backups, where the later steps of the request run, too. */
 void rpc_offload_backup(struct rpc *r, rpc_step *step);
 bool rpc_is_offloaded(const struct rpc *r); /* for CHECKs of a step's thread */

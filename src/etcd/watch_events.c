@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "etcd/kv_response.h"
+#include "etcd/transport.h"
 #include "etcd/watch_partial.h"
 #include "wire/changes.h"
 
@@ -73,35 +74,63 @@ static struct view take_fragment(struct view *events)
     return fragment;
 }
 
-/* A revision can be larger than a client takes in one message. */
-static void send_fragments(struct range_watch *w, uint64_t revision)
+/* A revision can be larger than a client takes in one message. Any thread. */
+static void send_large(struct rpc *r)
 {
-    struct bytes *answer = &w->stream->rpc->answer;
-    struct bytes all = bytes_move(answer);
-    struct view rest = bytes_view(&all);
+    const struct watch_stream *s = r->kept;
+    struct bytes all;
+    struct view rest;
 
+    if (!s->large.in_fragments) {
+        rpc_answer(r, &(struct etcd_watch_response){.watch_id = s->large.watch_id});
+        rpc_send(r);
+        return;
+    }
+    all = bytes_move(&r->answer);
+    rest = bytes_view(&all);
     while (rest.size > 0) {
         const struct view fragment = take_fragment(&rest);
 
-        bytes_append(answer, fragment.data, fragment.size);
-        watch_stream_respond(w->stream, revision,
-                             &(struct etcd_watch_response){.watch_id = w->id, .fragment = rest.size > 0});
-        bytes_reset(answer); /* it stays if the rpc has failed */
+        bytes_append(&r->answer, fragment.data, fragment.size);
+        rpc_answer(r, &(struct etcd_watch_response){.watch_id = s->large.watch_id, .fragment = rest.size > 0});
+        rpc_send(r);
     }
     bytes_clear(&all);
 }
 
-/* Without events the response is a progress notification. */
-static void send_gathered(struct range_watch *w, const struct feed *feed)
+/* The stream's other watches are in its queue, and are woken when the client has room. */
+static void after_large(struct rpc *r)
 {
-    /* The watch may stand at an entry that changed no key, whose index is no revision. */
-    const uint64_t revision = MIN(w->in_feed.index, feed->store_revision);
+    watch_partial_wake_privileged(&r->etcd->partials);
+}
 
-    if (w->takes_fragments && w->stream->rpc->answer.size > FRAGMENT_BYTES)
-        send_fragments(w, revision);
-    else
-        watch_stream_respond(w->stream, revision, &(struct etcd_watch_response){.watch_id = w->id});
+/* The JSON for a million events takes seconds. */
+static void send_large_in_pool(struct rpc *r)
+{
+    send_large(r);
+    rpc_continue_in_loop(r, after_large);
+}
+
+enum sending { SEND_ANYWHERE, SEND_HERE /* another response follows at once */ };
+
+/* Without events the response is a progress notification. The rpc may be offloaded afterwards. */
+static void send_gathered(struct range_watch *w, enum sending where)
+{
+    struct watch_stream *s = w->stream;
+    struct rpc *r = s->rpc;
+    /* The watch may stand at an entry that changed no key, whose index is no revision. */
+    const uint64_t revision = MIN(w->in_feed.index, watch_stream_feed(s)->store_revision);
+
     watch_stream_note_response(w);
+    if (r->answer.size <= FRAGMENT_BYTES) {
+        watch_stream_respond(s, revision, &(struct etcd_watch_response){.watch_id = w->id});
+        return;
+    }
+    r->header.revision = (int64_t)revision;
+    s->large.watch_id = w->id;
+    s->large.in_fragments = w->takes_fragments;
+    if (where == SEND_HERE || !rpc_offload_longer(r, send_large_in_pool))
+        send_large(r);
 }
 
 /* ---- the end of a watch ---- */
@@ -215,12 +244,26 @@ static bool needs_room(const struct range_watch *w)
 
 static bool gets_turn(struct range_watch *w)
 {
+    const bool is_offloaded = rpc_is_offloaded(w->stream->rpc);
+
     if (w->partial.awaits_privilege)
         return false;
-    if (watch_partial_must_finish(w) || !needs_room(w) || watch_stream_take_turn(w))
+    if (watch_partial_must_finish(w))
+        return !is_offloaded;
+    if (!is_offloaded && !needs_room(w))
+        return true;
+    if (watch_stream_take_turn(w))
         return true;
     watch_partial_pass_privilege(w); /* no watch is to wait for the client of another */
     return false;
+}
+
+/* The client gets the whole revisions first. */
+static void give_up(struct range_watch *w, const char *reason)
+{
+    if (w->stream->rpc->answer.size > 0)
+        send_gathered(w, SEND_HERE);
+    cancel_with_floor(w, view_of_text(reason));
 }
 
 bool watch_events_send(struct range_watch *w)
@@ -232,30 +275,29 @@ bool watch_events_send(struct range_watch *w)
     struct turn turn;
     bool is_current = false;
 
-    CHECK(!rpc_is_offloaded(r));
-    if (!watch_stream_may_read(s, &w->range)) {
+    if (!rpc_is_offloaded(r) && !watch_stream_may_read(s, &w->range)) {
         watch_events_cancel(w, (struct etcd_watch_response){.cancel_reason = view_of_text(WATCH_DENIED)});
         return false;
     }
     if (!gets_turn(w))
         return false;
+    if (r->status != GRPC_OK) /* it sends nothing more, and its watches are about to end */
+        return false;
 
     turn = gather_events(w);
     partial = take_partial(&r->answer, turn.whole_bytes);
-    is_current = turn.last_step == FEED_IDLE && may_be_told_progress(w, feed);
-    if (r->answer.size > 0 || (is_current && is_due_a_notification(w)))
-        send_gathered(w, feed);
-    bytes_clear(&r->answer); /* it stays if the rpc has failed */
-
     if (turn.last_step == FEED_GONE || partial.size > REVISION_BYTES_MAX) {
         bytes_clear(&partial);
-        cancel_with_floor(w, view_of_text(turn.last_step == FEED_GONE ? "" : REVISION_TOO_LARGE));
+        give_up(w, turn.last_step == FEED_GONE ? "" : REVISION_TOO_LARGE);
         return false;
     }
+    is_current = turn.last_step == FEED_IDLE && may_be_told_progress(w, feed);
+    if (r->answer.size > 0 || (is_current && is_due_a_notification(w)))
+        send_gathered(w, SEND_ANYWHERE);
     watch_partial_keep(w, partial);
     if (turn.last_step != FEED_IDLE && turn.last_step != FEED_WAITING)
         feed_make_due(feed, &w->in_feed);
-    return is_current;
+    return is_current && !rpc_is_offloaded(r);
 }
 
 /* A turn has its own limits, so it does not look at the time. */
@@ -266,5 +308,6 @@ void watch_events_serve(struct watch *in_feed, uint64_t until_us)
 
     (void)until_us;
     (void)watch_events_send(w);
-    rpc_advance(r);
+    if (!rpc_is_offloaded(r))
+        rpc_advance(r);
 }

@@ -43,6 +43,12 @@ static void stop_waiting(struct range_watch *w)
     w->partial.awaits_privilege = false;
 }
 
+void watch_partial_wake_privileged(struct watch_partials *all)
+{
+    if (all->privileged != NULL)
+        feed_make_due(watch_stream_feed(all->privileged->stream), &all->privileged->in_feed);
+}
+
 void watch_partial_pass_privilege(struct range_watch *w)
 {
     struct watch_partials *all = partials_of(w);
@@ -53,7 +59,7 @@ void watch_partial_pass_privilege(struct range_watch *w)
     if (all->privileged == NULL)
         return;
     stop_waiting(all->privileged);
-    feed_make_due(watch_stream_feed(w->stream), &all->privileged->in_feed);
+    watch_partial_wake_privileged(all);
 }
 
 void watch_partial_keep(struct range_watch *w, struct bytes events)

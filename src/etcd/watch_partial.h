@@ -43,6 +43,7 @@ void watch_partial_take(struct range_watch *w, struct bytes *out);
 /* At the end of each turn: takes over the events of the watch's open revision, if it has any. */
 void watch_partial_keep(struct range_watch *w, struct bytes events);
 void watch_partial_pass_privilege(struct range_watch *w); /* if it has it */
-void watch_partial_free(struct range_watch *w);           /* when the watch ends */
+void watch_partial_wake_privileged(struct watch_partials *all);
+void watch_partial_free(struct range_watch *w); /* when the watch ends */
 
 #endif

@@ -129,7 +129,7 @@ bool watch_stream_take_turn(struct range_watch *w)
     struct watch_stream *s = w->stream;
     const bool is_next = TAILQ_EMPTY(&s->queue) || TAILQ_FIRST(&s->queue) == w;
 
-    if (is_next && rpc_may_send(s->rpc)) {
+    if (is_next && !rpc_is_offloaded(s->rpc) && rpc_may_send(s->rpc)) {
         leave_queue(w);
         return true;
     }

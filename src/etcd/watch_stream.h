@@ -42,6 +42,10 @@ struct watch_stream {
      * and it wakes the next. So a busy watch cannot keep the others from a slow client, and a
      * response costs the same however many wait. */
     struct range_watch_list queue;
+    struct {
+        int64_t watch_id;
+        bool in_fragments;
+    } large; /* the response that the rpc's offloaded step sends */
     /* Of the last barrier, whose entry is the rpc's read_index. */
     uint64_t barrier_revision; /* the store's */
     uint64_t barrier_ms;       /* when it ended */
@@ -57,7 +61,8 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us));
 void watch_stream_remove(struct range_watch *w); /* frees it */
-/* Whether the watch may send now. If not, it joins the queue, and is made due in its turn. */
+/* Whether the watch may send now: the rpc has room, and is not offloaded. If not, it joins the
+ * queue, and is made due in its turn. */
 bool watch_stream_take_turn(struct range_watch *w);
 /* After a response to the watch its next notification is due later. */
 void watch_stream_note_response(struct range_watch *w);

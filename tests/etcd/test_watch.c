@@ -282,6 +282,24 @@ START_TEST(a_watch_begins_at_the_latest_change_after_a_restart)
 }
 END_TEST
 
+START_TEST(a_watch_below_the_floor_is_cancelled_although_memory_has_its_changes)
+{
+    long old = 0, floor = 0;
+
+    start_member();
+    old = put("a", "");
+    floor = put("b", "");
+    post("kv/compaction", "{'revision':%ld}", floor);
+    watch(A_TO_Z ", 'start_revision':%ld", old);
+    expect_message("{'canceled':true, 'compact_revision':%ld}", floor);
+    ck_assert_int_eq(number_at("header.revision"), 0);
+
+    watch(A_TO_Z ", 'start_revision':%ld", floor);
+    expect_message("{'events':[" EVENT("b") "]}");
+    stop_member();
+}
+END_TEST
+
 START_TEST(a_previous_record_is_known_although_no_watch_has_asked_for_it)
 {
     long start = 0;
@@ -480,6 +498,7 @@ TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_
           an_event_has_the_previous_record_if_asked, a_revision_is_split_only_if_the_client_takes_fragments,
           a_revision_that_takes_many_turns_comes_whole_to_each_watch, a_watch_can_begin_in_the_history,
           a_long_history_comes_in_several_responses_without_a_gap, a_watch_can_begin_in_the_future,
+          a_watch_below_the_floor_is_cancelled_although_memory_has_its_changes,
           a_watch_begins_in_the_history_after_a_restart, a_watch_begins_at_the_latest_change_after_a_restart,
           a_previous_record_is_known_although_no_watch_has_asked_for_it, a_watch_has_the_given_id_or_the_next_free_one,
           a_wrong_watch_is_refused_and_its_stream_goes_on, a_cancelled_watch_gets_no_more_events,

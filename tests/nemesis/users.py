@@ -255,7 +255,7 @@ class Watcher(User):
 
 
 class Resident(Watcher):
-    """Stays with a member through its faults: it gets "gone" after a snapshot, and shows a stream that stalls."""
+    """Stays with a member through its faults: it goes on after a snapshot, and shows a stream that stalls."""
 
     def visit(self):
         inside = self.cluster.inside()

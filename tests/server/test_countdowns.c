@@ -269,8 +269,45 @@ START_TEST(the_oldest_lists_of_changes_are_forgotten)
 }
 END_TEST
 
+/* Adds lists with a previous value of 64 KiB each. Returns how many are kept. */
+static raft_index add_overwrites(unsigned count, bool are_read)
+{
+    static const uint8_t value[64u << 10];
+
+    for (unsigned i = 0; i < count; i++) {
+        const raft_index index = m.s.change_lists.last + 1;
+        const struct key_change change = {.kind = KEY_DELETED,
+                                          .record = {.key = view_of_text("k"), .revision = index},
+                                          .previous = {.value = {value, sizeof value}, .revision = 1, .created = 1}};
+        struct changes *c = changes_new(index);
+
+        c->last = index;
+        changes_add(c, &change, NULL);
+        change_lists_add(&m.s, changes_finish(c));
+        changes_unref(c);
+        if (are_read)
+            changes_unref(change_lists_after(&m.s, index - 1));
+    }
+    return m.s.change_lists.last - m.s.change_lists.base;
+}
+
+START_TEST(the_lists_of_changes_take_little_with_a_history_and_less_without_watches)
+{
+    member_open(&m, 1, 3, CLOSED_PORT);
+    m.s.store.marks = (struct marks){.store_revision = 1};
+    ck_assert_uint_eq(add_overwrites(200, false), 200);
+
+    marks_restart(&m.s.store.marks, 1, 0);
+    ck_assert_uint_eq(add_overwrites(200, true), 63 + 2);
+    ck_assert_uint_eq(add_overwrites(200, false), 3 + 2);
+    member_destroy(&m);
+}
+END_TEST
+
 TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_keeps_its_key,
           a_renewal_of_another_revision_keeps_nothing, a_deposed_leader_renews_nothing_while_it_still_has_countdowns,
           a_countdown_knows_its_key_as_of_the_applied_index,
           the_countdown_of_a_search_knows_its_key_after_a_current_read, a_countdown_that_outlives_its_key_knows_nothing,
-          a_restored_key_gets_a_countdown_although_its_revision_is_lower, the_oldest_lists_of_changes_are_forgotten)
+          a_restored_key_gets_a_countdown_although_its_revision_is_lower,
+          the_lists_of_changes_take_little_with_a_history_and_less_without_watches,
+          the_oldest_lists_of_changes_are_forgotten)

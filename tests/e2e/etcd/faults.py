@@ -205,18 +205,18 @@ def streams_that_need_a_leader_survive_a_short_election():
 
 
 @case(Grpc, Gateway)
-def a_watch_before_the_history_is_cancelled(client):
+def a_watch_is_cancelled_below_the_floor_and_not_below_the_log(client):
     c, key = client(leader()), fresh()
-    old = c.set(key)
-    until(lambda: [c.set(key) for _ in range(50)] and status(leader())["log_first"] > old + 1)
+    old, floor = c.set(key, b"old"), c.set(key, b"new")
+    until(lambda: [c.set(fresh()) for _ in range(50)] and status(leader())["log_first"] > floor + 1)
+    with c.watch(key=key, start_revision=old) as watch:
+        same([event.kv.value for event in watch.events(2)], [b"old", b"new"])
+    c.compact(revision=floor)
     fails(11, COMPACTED, c.range, key=key, revision=old)
     with c.watch(key=key, start_revision=old) as watch:
-        answer = next(watch)
-    assert answer.canceled and answer.compact_revision > old and not answer.cancel_reason and not answer.events, answer
-    with c.watch(key=key, start_revision=answer.compact_revision) as watch:
-        same(next(watch).events[0].kv.mod_revision, answer.compact_revision)
-    with c.watch(key=key, start_revision=c.set(key), prev_kv=True) as watch:
-        assert next(watch).events[0].prev_kv.key == key
+        same(next(watch).body, dict(canceled=True, compact_revision=floor))
+    with c.watch(key=key, start_revision=floor, prev_kv=True) as watch:
+        same([(event.kv.value, event.prev_kv.value) for event in watch.events(1)], [(b"new", b"old")])
 
 
 @case()

@@ -100,7 +100,7 @@ def many_quiet_watches_resume_from_the_beginning():
     revision = c.set(prefix + b"7/old")
     with c.stream("watch") as stream:
         for i in range(count):
-            stream.send(create_request=dict(**below(prefix + b"%d/" % i), start_revision=2 + i))
+            stream.send(create_request=dict(**below(prefix + b"%d/" % i), start_revision=2 + i % 500))
         answers = [next(stream) for _ in range(count + 1)]
         same([(a.watch_id, a.events[0].kv.mod_revision) for a in answers if not a.created], [(7, revision)])
         revision = c.set(prefix + b"%d/new" % (count - 1))
