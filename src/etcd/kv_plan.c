@@ -152,7 +152,7 @@ static bool plan_range(struct plan *p, const struct etcd_range_request *q)
         return false;
     read.limit = records_to_read(q);
     read.with_values = !q->keys_only || q->sort_target == ETCD_BY_VALUE;
-    read.store_revision = (uint64_t)MAX(q->revision, 0); /* etcd takes less than 0 for the present */
+    read.store_revision = (uint64_t)MAX(q->revision, 0); /* less than 0 is the present, too */
     if (!q->serializable)
         p->needs.linearizable = true;
     return add_keyed_step(p, &read);

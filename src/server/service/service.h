@@ -214,9 +214,9 @@ void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct 
 /* Reads the sum of the hashes of all records. */
 void service_read_hash(struct node *n, uint64_t index, const struct budget *budget, uint64_t *hash,
                        struct service_result *r);
-/* Reads a hash of the keys as of `revision`, or of the present if that is 0. With a history it reads
- * all keys, and leaves out what changes without a revision: leases, and renewals. Without one it is
- * the hash above. NOT_FOUND: the revision is above the store's, or cannot be read. */
+/* Reads a hash of the keys as of `revision` (0: the present). With a history it reads all keys, and
+ * leaves out what changes without a revision: leases, and renewals. Without one it is the hash
+ * above. NOT_FOUND: the revision is above the store's, or cannot be read. */
 struct service_keys_hash {
     uint64_t revision;
     uint64_t hash; /* the result */
