@@ -153,7 +153,7 @@ static int go_to_heads(struct key_cursor *c)
 }
 
 /* As mdb_cursor_get; r->key is also the argument. */
-static int get_row(struct key_cursor *c, MDB_cursor_op op, struct row *r)
+static inline int get_row(struct key_cursor *c, MDB_cursor_op op, struct row *r)
 {
     MDB_val key = env_val(r->key);
     const int rc = mdb_cursor_get(level(c), &key, &r->value, op);
@@ -162,20 +162,28 @@ static int get_row(struct key_cursor *c, MDB_cursor_op op, struct row *r)
     return error_of(c, rc);
 }
 
-/* The same, and checks the row. ERR_NOT_FOUND also if it belongs to another link. */
-static int step(struct key_cursor *c, MDB_cursor_op op, struct row *r)
+static bool is_short_key(const struct key_cursor *c, const struct row *r)
 {
-    const int err = get_row(c, op, r);
+    return c->depth == 0 && is_short(&c->table, r->key);
+}
 
-    if (err != 0)
-        return err;
-    if (c->depth == 0 && is_short(&c->table, r->key))
-        return 0;
+/* For a row that is no short key. ERR_NOT_FOUND: it belongs to another link, or is a lease. */
+static int check_row(const struct key_cursor *c, const struct row *r)
+{
     if (is_old_lease(c, r->key))
         return ERR_NOT_FOUND;
     if (!is_intact(c, r))
         return ERR_CORRUPT;
     return c->depth == 0 || has_present_id(c, r) ? 0 : ERR_NOT_FOUND;
+}
+
+/* Gets a row and checks it. It is inline, as get_row and arrive are, because a scan of short keys
+ * does little else. */
+static inline int step(struct key_cursor *c, MDB_cursor_op op, struct row *r)
+{
+    const int err = get_row(c, op, r);
+
+    return err != 0 || is_short_key(c, r) ? err : check_row(c, r);
 }
 
 /* To the first row of the last link that leads to the cursor. It comes there from the row before,
@@ -269,7 +277,7 @@ static int descend(struct key_cursor *c, struct view key, MDB_cursor_op op, stru
 }
 
 /* Sets key and value from the row, for which a step has returned `err`; returns that. */
-static int arrive(struct key_cursor *c, int err, const struct row *r)
+static inline int arrive(struct key_cursor *c, int err, const struct row *r)
 {
     if (err != 0 && err != ERR_CORRUPT)
         return err;
@@ -334,6 +342,8 @@ int key_cursor_next(struct key_cursor *c)
 
     CHECK(c->heads != NULL); /* a search must come first */
     err = step(c, MDB_NEXT, &r);
+    if (err == 0 && is_short_key(c, &r))
+        return arrive(c, 0, &r);
     return settle(c, err, &r);
 }
 
@@ -392,7 +402,7 @@ static int check_neighbour(struct absence *a, MDB_cursor_op op)
         return ERR_CORRUPT;
     if (op != MDB_SET_RANGE && view_compare(r.key, a->wanted) >= 0)
         return ERR_CORRUPT;
-    if (c->depth == 0 && is_short(&c->table, r.key))
+    if (is_short_key(c, &r))
         return a->check(a->context, r.key, &r.value);
     return is_old_lease(c, r.key) || is_intact(c, &r) ? 0 : ERR_CORRUPT;
 }
