@@ -22,7 +22,7 @@ struct service_scan {
     /* Of the past. */
     struct kv_past *past; /* NULL: it reads the present */
     struct bytes after;   /* the cursor may begin with this key, which is left out */
-    uint8_t end_bytes[SERVICE_KEY_MAX];
+    struct bytes end;     /* of the range of the prefix */
 };
 
 static struct service_scan *scan_new(struct view prefix)
@@ -31,6 +31,7 @@ static struct service_scan *scan_new(struct view prefix)
 
     bytes_init(&s->prefix, SERVICE_KEY_MAX);
     bytes_init(&s->after, SERVICE_KEY_MAX);
+    bytes_init(&s->end, SERVICE_KEY_MAX);
     bytes_append(&s->prefix, prefix.data, prefix.size);
     return s;
 }
@@ -55,11 +56,20 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
         service_scan_close(s, NULL);
 }
 
+static struct view keep_end(struct service_scan *s)
+{
+    uint8_t buffer[SERVICE_KEY_MAX];
+    const struct view end = txn_prefix_end(bytes_view(&s->prefix), buffer);
+
+    bytes_append(&s->end, end.data, end.size);
+    return bytes_view(&s->end);
+}
+
 void service_scan_open_at(struct node *n, struct view prefix, struct view after, struct service_moment at,
                           enum service_consistency c, struct service_scan **out, struct service_result *r)
 {
     struct service_scan *s = scan_new(prefix);
-    struct key_span keys = {.key = bytes_view(&s->prefix), .end = txn_prefix_end(prefix, s->end_bytes)};
+    struct key_span keys = {.key = bytes_view(&s->prefix), .end = keep_end(s)};
 
     if (!long_read_open_at(&s->read, n, c, at, r)) {
         service_scan_close(s, NULL);
@@ -140,6 +150,7 @@ void service_scan_close(struct service_scan *s, bool *complete)
     long_read_close(&s->read);
     bytes_clear(&s->prefix);
     bytes_clear(&s->after);
+    bytes_clear(&s->end);
     free(s);
 }
 

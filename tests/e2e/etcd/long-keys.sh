@@ -95,6 +95,8 @@ answers DELETE "$lead" "/db/?prefix=${stem:0:700}/" 200
 equals "a long prefix is deleted, and nothing else" 1 "$(number deleted)"
 deletion=$(header Raftd-Index)
 answers GET "$other" "/db/${stem:0:700}/gone?at=$((deletion - 1))" 200
+answers GET "$other" "/db/?prefix=${stem:0:700}/&at=$((deletion - 1))" 200
+same "a listing of the past has the deleted key" "${stem:0:700}/gone" "$body"
 answers GET "$other" "/history/${stem:0:700}/gone" 200
 equals "the history has its changes" 2 "$(grep -c "^{\"key\":\"${stem:0:700}/gone\"" <<<"$body")"
 
