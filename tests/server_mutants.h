@@ -74,6 +74,7 @@
     X(ROOM_IGNORED, "an entry keeps its history beyond the room that it names")                                        \
     X(UNDO_OVER_CHANGES, "an undo overwrites a key that has changed since")                                            \
     X(UNDO_REVIVES_LOCKS, "an undo sets or deletes keys with a time to live")                                          \
+    X(UNDO_DELETES_RECREATED, "an undo deletes a key that existed then, if it was created again since")                \
     X(UNDO_BELOW_FLOOR, "an undo uses rows below the floor, which only some members have")                             \
     X(UNDO_UNBOUNDED, "an undo takes more space than its entry allows")                                                \
     X(DECIDE_STALE, "the decider answers from a store that does not show all earlier entries")

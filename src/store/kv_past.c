@@ -35,8 +35,7 @@ struct kv_past {
     /* The least live key from there on. */
     enum { LIVE_UNKNOWN, LIVE_FOUND, LIVE_ENDED } live_state;
     struct record live;
-    struct bytes live_key; /* a copy, since the caller may use the tables */
-    unsigned live_flags;   /* for the next `find` */
+    unsigned live_flags; /* for the next `find` */
 
     /* The former keys from there on: formers[next .. count], sorted. */
     struct former **formers;
@@ -167,8 +166,6 @@ static int peek_live(struct kv_past *p)
         return 0;
     }
     p->live_state = LIVE_FOUND;
-    bytes_reset(&p->live_key);
-    bytes_append(&p->live_key, p->live.key.data, p->live.key.size);
     if (key_span_is_single(p->keys) && p->live.revision <= p->revision)
         p->has_all_formers = true; /* no walk is needed */
     return 0;
@@ -201,14 +198,14 @@ static int advance(struct kv_past *p, struct meeting *out)
     else if (former == NULL)
         order = -1;
     else
-        order = view_compare(bytes_view(&p->live_key), key_of(former));
+        order = view_compare(p->live.key, key_of(former));
 
     *out = (struct meeting){.is_live = order <= 0, .former = order >= 0 ? former : NULL};
     if (out->former != NULL)
         p->next++;
     if (out->is_live)
         p->live_state = key_span_is_single(p->keys) ? LIVE_ENDED : LIVE_UNKNOWN;
-    key = out->is_live ? bytes_view(&p->live_key) : key_of(former);
+    key = out->is_live ? p->live.key : key_of(former);
     bytes_reset(&p->from);
     bytes_append(&p->from, key.data, key.size);
     bytes_append_char(&p->from, '\0'); /* the least key that is greater */
@@ -218,11 +215,6 @@ static int advance(struct kv_past *p, struct meeting *out)
 static struct view last_key(const struct kv_past *p)
 {
     return view_of(p->from.data, p->from.size - 1);
-}
-
-static bool is_unchanged(const struct kv_past *p, const struct meeting *m)
-{
-    return m->is_live && p->live.revision <= p->revision;
 }
 
 int kv_past_next(struct kv_past *p, struct record *out)
@@ -236,28 +228,10 @@ int kv_past_next(struct kv_past *p, struct record *out)
         p->live_flags |= KV_FIND_NEXT;
         if (m.former != NULL)
             return kv_rows_old(&p->tables->rows, last_key(p), m.former->old, &p->buffer, out);
-        if (is_unchanged(p, &m)) {
+        if (p->live.revision <= p->revision) {
             *out = p->live;
             return 0;
         }
-    }
-}
-
-int kv_past_next_changed(struct kv_past *p, struct view *key, struct record *then)
-{
-    p->live_flags &= ~KV_FIND_NEXT; /* the caller may have moved the tables' cursor */
-    for (;;) {
-        const struct history_old none = {.revision = 0};
-        struct meeting m;
-        int err = advance(p, &m);
-
-        if (err != 0)
-            return err;
-        if (!is_unchanged(p, &m)) {
-            *key = last_key(p);
-            return kv_rows_old(&p->tables->rows, *key, m.former != NULL ? m.former->old : none, &p->buffer, then);
-        }
-        p->live_flags |= KV_FIND_NEXT;
     }
 }
 
@@ -271,7 +245,6 @@ struct kv_past *kv_past_new(const struct kv_tables *tables, raft_index revision,
     p->live_flags = KV_FIND_VERIFIED | (key_span_is_single(keys) ? 0 : KV_FIND_FROM);
     p->bytes_max = FIRST_WALK_BYTES;
     bytes_init(&p->from, BYTES_NO_LIMIT);
-    bytes_init(&p->live_key, BYTES_NO_LIMIT);
     bytes_init(&p->buffer, BYTES_NO_LIMIT);
     bytes_append(&p->from, keys.key.data, keys.key.size);
     return p;
@@ -291,7 +264,6 @@ void kv_past_close(struct kv_past *p)
     keep_formers(p, 0);
     free(p->formers);
     bytes_clear(&p->from);
-    bytes_clear(&p->live_key);
     bytes_clear(&p->buffer);
     free(p);
 }

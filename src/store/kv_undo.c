@@ -11,8 +11,6 @@
 #include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv_history.h"
-#include "store/kv_past.h"
-#include "wire/txn.h"
 
 /* What a record may take in the store. Pages that are filled in the middle stay half empty, and a
  * long value takes whole pages. Entries name bounds in these bytes, so they belong to the format. */
@@ -20,26 +18,59 @@
 #define LONG_VALUE_BYTES 2000u
 #define PAGE_BYTES       4096u
 
+/* The keys of some rows, as sorted hashes of type uint64_t. It is filled when it is first asked,
+ * which most undos never do. */
+struct key_set {
+    bool is_filled;
+    struct bytes hashes;
+};
+
 struct undoing {
     const struct kv_tables *tables;
     const struct undo *undo;
+    raft_index store_revision;    /* before the undo */
     struct kv_applying *applying; /* NULL: this is the first pass */
     undo_visitor *visit;
     void *context;
     struct undo_plan plan;
 
-    /* A key that is absent has no revision, so only the rows tell whether it was changed after some
-     * revision. These are the sorted hashes, as uint64_t, of the keys that were deleted after it. */
-    struct bytes deleted_later;
-    bool knows_deleted_later;
+    struct key_set deleted_later; /* is_later_deletion */
+    struct key_set existed_then;  /* has_record_of_then */
+    struct bytes key, buffer;     /* of the row in hand, and its old record */
 };
 
-/* ---- whether a key has changed ---- */
+/* ---- rows ---- */
 
 /* No key may have changed after this revision; 0: any may. */
 static raft_index unchanged_since(const struct undo *undo)
 {
     return undo->scope == UNDO_REVISION ? undo->revision : undo->seen;
+}
+
+static bool is_later_deletion(const struct undo *undo, const struct history_row *row)
+{
+    return row->kind != KEY_SET && row->place.revision > unchanged_since(undo);
+}
+
+/* For a row after undo->revision: whether it has replaced the record that its key had then. */
+static bool has_record_of_then(const struct undo *undo, const struct history_row *row)
+{
+    return row->old.revision != 0 && row->old.revision <= undo->revision;
+}
+
+/* The next row of the prefix, up to the revision `last`. */
+static int take_row(const struct undoing *u, struct history_place *next, raft_index last, struct history_row *row)
+{
+    for (;;) {
+        int err = kv_rows_take(&u->tables->rows, next, row);
+
+        if (err != 0)
+            return err;
+        if (row->place.revision > last)
+            return ERR_NOT_FOUND;
+        if (view_starts_with(row->key, u->undo->prefix))
+            return 0;
+    }
 }
 
 static int compare_hashes(const void *a, const void *b)
@@ -54,29 +85,39 @@ static uint64_t hash_of(struct view key)
     return checksum(key.data, key.size, 0);
 }
 
-static int list_later_deletions(struct undoing *u)
+/* Unless the set is filled: gives it the keys of those rows after `revision` that belong to it. */
+static int fill_set(const struct undoing *u, struct key_set *set, raft_index revision,
+                    bool (*belongs)(const struct undo *, const struct history_row *))
 {
-    struct history_place next = {unchanged_since(u->undo) + 1, 0};
-    struct bytes *hashes = &u->deleted_later;
+    struct history_place next = {revision + 1, 0};
     int err = 0;
 
+    if (set->is_filled)
+        return 0;
     while (err == 0) {
         struct history_row row;
 
-        err = kv_rows_take(&u->tables->rows, &next, &row);
-        if (err == 0 && row.kind != KEY_SET && view_starts_with(row.key, u->undo->prefix))
-            bytes_append(hashes, &(uint64_t){hash_of(row.key)}, sizeof(uint64_t));
+        err = take_row(u, &next, u->store_revision, &row);
+        if (err == 0 && belongs(u->undo, &row))
+            bytes_append(&set->hashes, &(uint64_t){hash_of(row.key)}, sizeof(uint64_t));
     }
-    if (hashes->size > 0)
-        qsort(hashes->data, hashes->size / sizeof(uint64_t), sizeof(uint64_t), compare_hashes);
-    u->knows_deleted_later = true;
+    if (set->hashes.size > 0)
+        qsort(set->hashes.data, set->hashes.size / sizeof(uint64_t), sizeof(uint64_t), compare_hashes);
+    set->is_filled = true;
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
+static bool set_has(const struct key_set *set, struct view key)
+{
+    const uint64_t hash = hash_of(key);
+    const size_t count = set->hashes.size / sizeof hash;
+
+    return count > 0 && bsearch(&hash, set->hashes.data, count, sizeof hash, compare_hashes) != NULL;
+}
+
+/* A key that is absent has no revision, so only the rows tell whether it has changed. */
 static int has_changed(struct undoing *u, struct view key, const struct record *now, bool *out)
 {
-    const struct bytes *hashes = &u->deleted_later;
-    const uint64_t hash = hash_of(key);
     int err = 0;
 
     *out = false;
@@ -86,10 +127,8 @@ static int has_changed(struct undoing *u, struct view key, const struct record *
         *out = now->revision > unchanged_since(u->undo);
         return 0;
     }
-    if (!u->knows_deleted_later)
-        err = list_later_deletions(u);
-    if (hashes->size > 0)
-        *out = bsearch(&hash, hashes->data, hashes->size / sizeof hash, sizeof hash, compare_hashes) != NULL;
+    err = fill_set(u, &u->deleted_later, unchanged_since(u->undo), is_later_deletion);
+    *out = set_has(&u->deleted_later, key);
     return err;
 }
 
@@ -163,57 +202,75 @@ static int undo_key(struct undoing *u, struct view key, const struct record *the
 
 /* ---- all keys ---- */
 
-static int undo_revision(struct undoing *u)
+/* The row's key is copied, since other rows are found and appended meanwhile. */
+static struct view hold_key(struct undoing *u, const struct history_row *row)
 {
-    const struct kv_rows *rows = &u->tables->rows;
-    struct history_place next = {u->undo->revision, 0};
-    struct bytes key = {.limit = BYTES_NO_LIMIT}, buffer = {.limit = BYTES_NO_LIMIT};
+    bytes_reset(&u->key);
+    bytes_append(&u->key, row->key.data, row->key.size);
+    return bytes_view(&u->key);
+}
+
+/* Makes the key as it was before this row. */
+static int undo_row(struct undoing *u, const struct history_row *row)
+{
+    const struct view key = hold_key(u, row);
+    struct record then;
+    int err = kv_rows_old(&u->tables->rows, key, row->old, &u->buffer, &then);
+
+    return err == 0 ? undo_key(u, key, &then) : err;
+}
+
+/* Deletes a key that did not exist then. It may have been created and deleted many times since, so
+ * only the row that has created its live record counts. */
+static int undo_creation(struct undoing *u, const struct history_row *row)
+{
+    const struct view key = hold_key(u, row);
+    struct record now;
+    int err = u->tables->find(u->tables->context, key, KV_FIND_VERIFIED, &now);
+
+    if (err != 0 || now.created != row->place.revision)
+        return err == ERR_NOT_FOUND ? 0 : err;
+    err = fill_set(u, &u->existed_then, u->undo->revision, has_record_of_then);
+    if (err != 0 || (set_has(&u->existed_then, key) && !BROKEN(UNDO_DELETES_RECREATED)))
+        return err;
+    return undo_key(u, key, &(struct record){.revision = 0});
+}
+
+/* It follows the rows, not the order of keys. So its work grows with the changes, however many keys
+ * the prefix has, and nothing has to be sorted but hashes. */
+static int undo_rows(struct undoing *u)
+{
+    const struct undo *undo = u->undo;
+    const bool of_revision = undo->scope == UNDO_REVISION;
+    const raft_index last = of_revision ? undo->revision : u->store_revision;
+    struct history_place next = {of_revision ? undo->revision : undo->revision + 1, 0};
     int err = 0;
 
     while (err == 0) {
         struct history_row row;
-        struct record then;
 
-        err = kv_rows_take(rows, &next, &row);
-        if (err != 0 || row.place.revision != u->undo->revision)
+        err = take_row(u, &next, last, &row);
+        if (err != 0)
             break;
-        bytes_reset(&key); /* undo_key finds and appends other rows */
-        bytes_append(&key, row.key.data, row.key.size);
-        err = kv_rows_old(rows, bytes_view(&key), row.old, &buffer, &then);
-        if (err == 0)
-            err = undo_key(u, bytes_view(&key), &then);
+        if (of_revision || has_record_of_then(undo, &row))
+            err = undo_row(u, &row);
+        else if (row.old.revision == 0)
+            err = undo_creation(u, &row);
     }
-    bytes_clear(&key);
-    bytes_clear(&buffer);
-    return err == ERR_NOT_FOUND ? 0 : err;
-}
-
-static int undo_prefix(struct undoing *u)
-{
-    uint8_t end[COMMAND_KEY_MAX];
-    const struct key_span keys = {u->undo->prefix, txn_prefix_end(u->undo->prefix, end)};
-    struct kv_past *past = kv_past_new(u->tables, u->undo->revision, keys);
-    int err = 0;
-
-    while (err == 0) {
-        struct record then;
-        struct view key;
-
-        err = kv_past_next_changed(past, &key, &then);
-        if (err == 0)
-            err = undo_key(u, key, &then);
-    }
-    kv_past_close(past);
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
 static int run_pass(struct undoing *u)
 {
+    struct bytes *const buffers[] = {&u->deleted_later.hashes, &u->existed_then.hashes, &u->key, &u->buffer};
+    const size_t count = sizeof buffers / sizeof *buffers;
     int err = 0;
 
-    bytes_init(&u->deleted_later, BYTES_NO_LIMIT);
-    err = u->undo->scope == UNDO_REVISION ? undo_revision(u) : undo_prefix(u);
-    bytes_clear(&u->deleted_later);
+    for (size_t i = 0; i < count; i++)
+        bytes_init(buffers[i], BYTES_NO_LIMIT);
+    err = undo_rows(u);
+    for (size_t i = 0; i < count; i++)
+        bytes_clear(buffers[i]);
     return err;
 }
 
@@ -233,7 +290,7 @@ static bool is_below_floor(const struct marks *m, const struct undo *undo)
 
 int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
 {
-    struct undoing first = {.tables = a->tables, .undo = undo};
+    struct undoing first = {.tables = a->tables, .undo = undo, .store_revision = a->marks->store_revision};
     int err = 0;
 
     CHECK(a->result->outcome == COMMAND_DONE);
@@ -252,13 +309,18 @@ int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
         return kv_applying_lacks(a, COMMAND_NO_ROOM);
     a->result->restored = first.plan.restored;
     a->result->skipped = first.plan.skipped;
-    return run_pass(&(struct undoing){.tables = a->tables, .undo = undo, .applying = a});
+    return run_pass(
+        &(struct undoing){.tables = a->tables, .undo = undo, .store_revision = first.store_revision, .applying = a});
 }
 
 int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo, undo_visitor *visit,
                          void *context, struct undo_plan *out)
 {
-    struct undoing u = {.tables = kv_read_txn_tables(t, budget), .undo = undo, .visit = visit, .context = context};
+    struct undoing u = {.tables = kv_read_txn_tables(t, budget),
+                        .undo = undo,
+                        .store_revision = kv_read_txn_marks(t)->store_revision,
+                        .visit = visit,
+                        .context = context};
     int err = 0;
 
     CHECK(marks_have_history(kv_read_txn_marks(t)));

@@ -287,7 +287,6 @@ static bool wants_all(void *context, struct history_place place, struct view key
     return true;
 }
 
-/* Each entry of the model changes its keys in their order. */
 static void expect_changes(struct kv_read_txn *t, raft_index from, unsigned first, unsigned last_key)
 {
     struct history_query q = {.keys = span_of(first, last_key),
@@ -295,23 +294,28 @@ static void expect_changes(struct kv_read_txn *t, raft_index from, unsigned firs
                               .end = HISTORY_END,
                               .with_values = true,
                               .with_previous = true};
-    const unsigned keys = last_key - first + 1;
-    const uint64_t places = (last + 1 - from) * keys;
     struct kv_replay *replay = NULL;
     struct history_change c;
 
     q.newest_first = random_below(2) == 0;
     q.rows_max = random_below(2) == 0 ? 0 : 1 + random_below(300);
     q.wants = random_below(4) == 0 ? wants_all : NULL;
-    for (uint64_t i = 0; i < places; i++) {
-        const uint64_t at = q.newest_first ? places - 1 - i : i;
-        const raft_index revision = from + at / keys;
-        const unsigned key = first + (unsigned)(at % keys);
+    for (raft_index i = 0; i < last + 1 - from; i++) {
+        const raft_index revision = q.newest_first ? last - i : from + i;
+        uint64_t left = 0; /* bits of keys */
 
-        if (!is_changed_by(revision, key))
-            continue;
-        ck_assert(next_change(t, &replay, &q, &c));
-        expect_change(&c, revision, key);
+        for (unsigned key = first; key <= last_key; key++)
+            left |= (uint64_t)is_changed_by(revision, key) << key;
+        while (left != 0) {
+            unsigned key = first;
+
+            ck_assert(next_change(t, &replay, &q, &c));
+            while (key < last_key && !view_equal(c.record.key, T(key_text(key))))
+                key++;
+            ck_assert((left >> key & 1) != 0);
+            left &= ~(UINT64_C(1) << key);
+            expect_change(&c, revision, key);
+        }
     }
     ck_assert(!next_change(t, &replay, &q, &c));
     kv_replay_close(replay);
