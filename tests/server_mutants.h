@@ -29,6 +29,8 @@
     X(DOUBT_READS, "a member goes on serving reads from a map that it knows to be wrong")                              \
     X(STALL_UNNOTICED, "a member whose store hangs does not notice")                                                   \
     X(FORMAT_TOO_SOON, "the changeover is proposed without the wait")                                                  \
+    X(FORMAT_WAIT_KEPT, "the wait for the changeover does not begin again when a member is upgraded")                  \
+    X(ENVELOPE_TOO_SOON, "commands have an envelope in store format 4")                                                \
     X(FORMAT_WITH_OLDER, "the changeover is proposed although a member tells an older format")                         \
     X(FORMAT_UNHEARD, "the changeover is proposed although a member does not answer")                                  \
     X(RENEWAL_IGNORED, "a renewal succeeds and leaves the countdown as it is")                                         \

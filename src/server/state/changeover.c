@@ -76,7 +76,7 @@ unsigned changeover_look(struct shared *s, raft_time now)
         all_answer = all_answer && !is_silent(s, now, id);
     }
     /* A new leader does not know what its predecessor has seen. */
-    if (c->term != raft_current_term(s->raft) || c->common_format != common)
+    if (c->term != raft_current_term(s->raft) || (c->common_format != common && !BROKEN(FORMAT_WAIT_KEPT)))
         c->ready_at = now + c->wait_ms;
     c->term = raft_current_term(s->raft);
     c->common_format = common;
@@ -100,8 +100,10 @@ void changeover_proposed(struct shared *s, unsigned format)
 
 void changeover_note_format(struct shared *s, unsigned format)
 {
+    const unsigned with_envelopes = BROKEN(ENVELOPE_TOO_SOON) ? FORMAT_ATTRIBUTES : FORMAT_HISTORY;
+
     s->changeover.format = MAX(s->changeover.format, format);
-    atomic_store(&s->envelopes.in_use, s->changeover.format >= FORMAT_HISTORY);
+    atomic_store(&s->envelopes.in_use, s->changeover.format >= with_envelopes);
 }
 
 uint16_t changeover_least_protocol(unsigned format)
