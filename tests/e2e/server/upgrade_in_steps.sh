@@ -15,6 +15,7 @@ begin 22
 build_release 0.2.0
 first=$build/released/0.1.0/raftd second=$build/released/0.2.0/raftd new=$raftd
 long_key=$(printf 'k%.0s' {1..481})
+like_lease=$(printf '%%FF%.0s' {1..480})%01%00%00%00%00%00%00%00 # the key of lease 1 in format 4
 # An old member with this option does not take over, as it might on a busy machine.
 patient=(-election-timeout 10000)
 
@@ -87,9 +88,22 @@ two_releases() {
     equals "an old member forwards to a new leader" 200 "$status"
     answers PUT 1 '/db/timed?ttl=1h' 201 -L -d 1
     long_keys "waits for the old member" '^503 .*format 5.*480 bytes.* remove n3$'
+    http POST 1 /v3/lease/grant -d '{"ID":1,"TTL":3600}'
+    equals "a lease is granted" 200 "$status"
+    answers GET 1 "/db/$like_lease" 404
+    answers DELETE 1 "/db/$like_lease" 503 -L
     etcd_put 2 "$long_key"
     matches "and so does one of etcd's API" '^503 .*format 5' "$status $body"
     equals "backups have the format of the release" 3 "$(dump_format 1)"
+    check "raftd restore takes one" "$new" restore "$dir/body" "$dir/node.6"
+    raftd=$new start 6
+    eventually "and it starts" 10 ready 6
+    check "its cluster has format 5 at once" shows 6 '"format":5'
+    stop 6
+    stop 1
+    cp -a "$dir/node.1" "$dir/node.7"
+    check "raftd recover takes a directory of format 4" "$new" recover -force-new-cluster "$dir/node.7"
+    raftd=$new start 7
     run "$second" 1
     eventually "the leader that went back has the same store" 10 leader_shows "$all_agree"
 
@@ -100,6 +114,8 @@ two_releases() {
         eventually "member $n goes over to format 5" 70 shows $n '"format":5'
     done
     check "not within a minute" test $((SECONDS - began)) -ge 60
+    eventually "so does the recovered cluster" 70 shows 7 '"format":5'
+    stop 7
     equals "backups have the new format" 4 "$(dump_format 2)"
     long_keys "succeeds" '^20[01] '
     http PUT 1 /db/timed -L -d 2
