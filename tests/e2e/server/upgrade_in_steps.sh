@@ -52,7 +52,7 @@ three_releases() {
 
     run "$new" 3
     for n in 1 2 3; do
-        eventually "member $n goes over to format 4" 70 shows $n '"format":4'
+        eventually "member $n goes over to format 4" 70 shows "$n" '"format":4'
     done
     check "format 5 waits for the member of 0.2.0" shows 1 '"name":"n2"[^}]*"delays_format":true'
     answers PUT 1 '/db/k?ttl=1h' 201 -L -d 1
@@ -111,7 +111,7 @@ two_releases() {
     began=$SECONDS
     run "$new" 3
     for n in 1 2 3; do
-        eventually "member $n goes over to format 5" 70 shows $n '"format":5'
+        eventually "member $n goes over to format 5" 70 shows "$n" '"format":5'
     done
     check "not within a minute" test $((SECONDS - began)) -ge 60
     eventually "so does the recovered cluster" 70 shows 7 '"format":5'
