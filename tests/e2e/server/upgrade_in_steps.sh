@@ -60,7 +60,7 @@ three_releases() {
     stop 3
     matches "0.1.0 refuses the directory" 'format 4.*format 3' "$(refusal_of "$first" 3 "$dir/node.3")"
     run "$second" 3
-    eventually "0.2.0 takes it, with the same store" 10 shows "$(leader)" "$all_agree"
+    eventually "0.2.0 takes it, with the same store" 10 leader_shows "$all_agree"
 }
 
 # refuses PATH PATTERN: whether member 1 answers a PUT with 503 and such a text.
@@ -136,8 +136,13 @@ refuses_at_follower() {
     [ "$status" = 503 ] && [[ $body =~ format\ 5.*remove\ n3$ ]]
 }
 
+# Of the members 1 to 3: the recovered cluster has a leader, too.
 leader_shows() {
-    shows "$(leader)" "$1"
+    local n
+    for n in 1 2 3; do
+        leads "$(port "$n")" && shows "$n" "$1" && return 0
+    done
+    return 1
 }
 
 "$1_releases"
