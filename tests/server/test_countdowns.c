@@ -1,5 +1,7 @@
 /* test_countdowns.c -- the countdowns of a leader and its expirer, on the real store; and the limit
  * of the history. */
+#include <sys/param.h>
+
 #include "../suite.h"
 #include "server_test.h"
 
@@ -15,7 +17,7 @@ static void commit(void)
 
 static raft_index write_command(struct command c)
 {
-    raft_index index = shared_propose(&m.s, m.now, command_entry(&c), NULL);
+    raft_index index = shared_propose(&m.s, m.now, envelopes_entry(&m.s.envelopes, &c), NULL);
 
     ck_assert_uint_ne(index, 0);
     commit();
@@ -55,10 +57,15 @@ static raft_index recalled(struct view key)
     return countdowns_recall(&m.s, status_of(&m).applied, key, &r) ? r.revision : 0;
 }
 
+static void new_expirer(void)
+{
+    expirer = task_job_new(&expirer_ops, &(struct task_context){.kv = m.kv, .envelopes = &m.s.envelopes});
+}
+
 static void begin(void)
 {
     lead_with_entries(&m, 0);
-    expirer = task_job_new(&expirer_ops, &(struct task_context){.kv = m.kv});
+    new_expirer();
     write_command((struct command){.op = COMMAND_FORMAT, .format = 4});
     ck_assert(!expires_at(m.now));
 }
@@ -243,6 +250,239 @@ START_TEST(a_restored_key_gets_a_countdown_although_its_revision_is_lower)
 }
 END_TEST
 
+/* ---- long times ---- */
+
+#define HOUR_MS UINT64_C(3600000)
+
+static void change_over(void)
+{
+    write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+}
+
+/* Returns how many entries the expirer proposes meanwhile. */
+static unsigned pass(raft_time ms)
+{
+    const raft_time until = m.now + ms;
+    unsigned entries = 0;
+
+    while (m.now < until) {
+        entries += expires_at(MIN(m.now + 1000, until));
+        commit();
+    }
+    return entries;
+}
+
+/* The member is down for a day, and leads again. The search has not run yet. */
+static void restart(void)
+{
+    task_job_free(&expirer_ops, expirer);
+    member_reopen(&m);
+    new_expirer();
+    m.now += 24 * HOUR_MS;
+    make_leader(&m);
+    commit();
+}
+
+static struct record stored(void)
+{
+    struct bytes value = {.limit = 0};
+    struct kv_as_of as_of;
+    struct record r;
+
+    ck_assert_int_eq(kv_store_get(m.kv, view_of_text("k"), &value, &r, &as_of), 0);
+    r.key = view_of_text("k");
+    return r;
+}
+
+/* It is the same before the search and after it. */
+static uint64_t left_after_restart(void)
+{
+    struct record r;
+    uint64_t left = 0;
+
+    restart();
+    r = stored();
+    left = countdowns_left_ms(&m.s, m.now, &r);
+    ck_assert(!expires_at(m.now));
+    ck_assert_uint_eq(m.s.countdowns.count, 1);
+    ck_assert_uint_eq(countdowns_left_ms(&m.s, m.now, &r), left);
+    return left;
+}
+
+START_TEST(a_long_time_goes_on_after_a_restart)
+{
+    raft_time began = 0;
+    uint64_t left = 0, passed = 0;
+
+    begin();
+    change_over();
+    began = m.now;
+    set(200000);
+    ck_assert_uint_eq(pass(100000), 3);
+    passed = m.now - began;
+    left = left_after_restart();
+    ck_assert_uint_ge(left, 200000 - passed);
+    ck_assert_uint_le(left, 200000 - passed + ELAPSED_PERIOD_MS);
+    pass(left - 1000);
+    ck_assert(kv_store_has_client_data(m.kv));
+    pass(2000);
+    ck_assert(!kv_store_has_client_data(m.kv));
+    ck_assert_uint_eq(pass(3 * ELAPSED_PERIOD_MS), 0);
+    end();
+}
+END_TEST
+
+/* The clock moves in steps of an hour, and each restart loses 29 s. */
+START_TEST(a_key_of_30_days_ends_although_the_member_restarts_daily)
+{
+    uint64_t left = 30 * 24 * HOUR_MS;
+
+    begin();
+    change_over();
+    set(left);
+    for (unsigned day = 1; day < 30; day++) {
+        const uint64_t before = left;
+        const raft_time began = m.now;
+        uint64_t led_ms = 0;
+
+        for (unsigned hour = 0; hour < 24; hour++) {
+            ck_assert(expires_at(m.now + HOUR_MS)); /* the entry with the counter */
+            commit();
+        }
+        ck_assert(!expires_at(m.now + 29000));
+        led_ms = m.now - began;
+        left = left_after_restart();
+        ck_assert_uint_ge(left, before - led_ms);
+        ck_assert_uint_le(left, before - led_ms + ELAPSED_PERIOD_MS);
+    }
+    expires_at(m.now + left - 1000);
+    commit();
+    ck_assert(kv_store_has_client_data(m.kv));
+    pass(2000);
+    ck_assert(!kv_store_has_client_data(m.kv));
+    end();
+}
+END_TEST
+
+START_TEST(a_time_of_a_minute_is_given_anew_and_logs_nothing)
+{
+    struct record r;
+
+    begin();
+    change_over();
+    r = set(60000);
+    ck_assert(!countdowns_renewal_needs_entry(&m.s, &r));
+    ck_assert_uint_eq(pass(50000), 0);
+    write_command((struct command){.op = COMMAND_SET, .key = view_of_text("other")});
+    ck_assert_uint_eq(m.s.store.marks.elapsed_ms, 0);
+    ck_assert_uint_eq(left_after_restart(), 60000);
+    r = set(60001);
+    ck_assert(countdowns_renewal_needs_entry(&m.s, &r));
+    end();
+}
+END_TEST
+
+/* Until then its renewals have no entry. */
+START_TEST(an_older_key_counts_from_the_changeover)
+{
+    struct record r;
+    uint64_t left = 0;
+
+    begin();
+    r = set(HOUR_MS);
+    ck_assert_uint_eq(pass(100000), 0);
+    ck_assert(!countdowns_renewal_needs_entry(&m.s, &r));
+    ck_assert_uint_eq(left_after_restart(), HOUR_MS);
+    pass(100000);
+    change_over();
+    ck_assert(countdowns_renewal_needs_entry(&m.s, &r));
+    ck_assert_uint_eq(pass(40000), 1);
+    left = left_after_restart();
+    ck_assert_uint_ge(left, HOUR_MS - 40000);
+    ck_assert_uint_le(left, HOUR_MS - ELAPSED_PERIOD_MS);
+    end();
+}
+END_TEST
+
+START_TEST(a_logged_renewal_changes_nothing_but_the_start)
+{
+    struct marks before;
+    struct record r;
+
+    begin();
+    change_over();
+    r = set(HOUR_MS);
+    pass(100000);
+    before = m.s.store.marks;
+    ck_assert(renew(&r));
+    write_command(countdowns_renewal_command(&r));
+    ck_assert_uint_eq(stored().revision, r.revision);
+    ck_assert_uint_eq(stored().version, 1);
+    ck_assert_uint_eq(m.s.store.marks.store_revision, before.store_revision);
+    ck_assert_uint_eq(m.s.store.marks.kept.bytes, before.kept.bytes);
+    ck_assert_uint_eq(left_after_restart(), HOUR_MS);
+    /* That of a former holder gives no time to the present one. */
+    set(HOUR_MS);
+    pass(10000);
+    write_command(countdowns_renewal_command(&r));
+    ck_assert_uint_le(left_after_restart(), HOUR_MS - 10000);
+    end();
+}
+END_TEST
+
+START_TEST(a_renewal_is_logged_only_in_the_term_of_its_countdown)
+{
+    raft_term term = 0;
+
+    begin();
+    change_over();
+    set(HOUR_MS);
+    term = status_of(&m).term;
+    ck_assert(countdowns_may_log_renewal(&m.s, term));
+    left_after_restart();
+    ck_assert(!countdowns_may_log_renewal(&m.s, term));
+    end();
+}
+END_TEST
+
+/* The key that it replaces may have been renewed until the end of the restore. */
+START_TEST(a_restored_key_counts_from_the_end_of_the_restore)
+{
+    struct bytes part = {.limit = 100};
+    raft_index restore;
+
+    begin();
+    change_over();
+    set(HOUR_MS);
+    command_part_append(&part, &(struct record){.key = view_of_text("k"), .ttl_ms = HOUR_MS});
+    m.s.store.client_restores = true; /* else the timer abandons it */
+    restore = write_command((struct command){.op = COMMAND_RESTORE_BEGIN});
+    write_command((struct command){.op = COMMAND_RESTORE_PART, .restore_begin = restore, .value = bytes_view(&part)});
+    pass(100000);
+    write_command((struct command){.op = COMMAND_RESTORE_END, .restore_begin = restore, .records = 1});
+    ck_assert_uint_lt(stored().revision, status_of(&m).applied);
+    ck_assert_uint_gt(stored().revision, restore);
+    ck_assert_uint_eq(left_after_restart(), HOUR_MS);
+    bytes_clear(&part);
+    end();
+}
+END_TEST
+
+START_TEST(the_counter_makes_up_for_the_time_of_a_full_disk)
+{
+    begin();
+    change_over();
+    set(HOUR_MS);
+    m.s.space.exhausted = true;
+    for (unsigned i = 0; i < 10; i++)
+        ck_assert(!expires_at(m.now + ELAPSED_PERIOD_MS));
+    m.s.space.exhausted = false;
+    ck_assert_uint_eq(pass(1000), 1);
+    ck_assert_uint_le(left_after_restart(), HOUR_MS - 10 * ELAPSED_PERIOD_MS);
+    end();
+}
+END_TEST
+
 START_TEST(the_oldest_lists_of_changes_are_forgotten)
 {
     static const uint8_t key[COMMAND_KEY_MAX];
@@ -308,6 +548,10 @@ TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_
           a_renewal_of_another_revision_keeps_nothing, a_deposed_leader_renews_nothing_while_it_still_has_countdowns,
           a_countdown_knows_its_key_as_of_the_applied_index,
           the_countdown_of_a_search_knows_its_key_after_a_current_read, a_countdown_that_outlives_its_key_knows_nothing,
-          a_restored_key_gets_a_countdown_although_its_revision_is_lower,
+          a_restored_key_gets_a_countdown_although_its_revision_is_lower, a_long_time_goes_on_after_a_restart,
+          a_time_of_a_minute_is_given_anew_and_logs_nothing, an_older_key_counts_from_the_changeover,
+          a_logged_renewal_changes_nothing_but_the_start, a_renewal_is_logged_only_in_the_term_of_its_countdown,
+          a_restored_key_counts_from_the_end_of_the_restore, the_counter_makes_up_for_the_time_of_a_full_disk,
+          a_key_of_30_days_ends_although_the_member_restarts_daily,
           the_lists_of_changes_take_little_with_a_history_and_less_without_watches,
           the_oldest_lists_of_changes_are_forgotten)

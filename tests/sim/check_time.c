@@ -3,12 +3,17 @@
  * A key has served the time between two commands of one leader if both are committed, and its
  * countdown ran at both. No leader may give it more than the rest, and a leader is due to propose
  * a command at least once in a period. Together the two rules bound what a change of leader costs,
- * however late threads and disks are. check_keys.c has the rule that no key ends early. */
+ * however late threads and disks are.
+ *
+ * check_keys.c objects when a key ends early. Few keys live to their end, so countdowns and the
+ * counter are checked here before it comes to that. */
 #include <inttypes.h>
 #include <sys/param.h>
 
 #include "base/check.h"
 #include "sim.h"
+
+#define NS_PER_MS 1000000u
 
 bool time_is_long(const struct world *w, uint64_t ttl_ms)
 {
@@ -20,7 +25,7 @@ static struct version *newest(const struct world *w, unsigned key)
     return model_version(&w->checker.keys[key], UINT64_MAX);
 }
 
-/* The rest of the leader's countdown for a key with a long time; 0: it has no such countdown. */
+/* The rest of the leader's countdown for the newest version of a key; 0: it has none. */
 static uint64_t left_ms(struct machine *m, unsigned key)
 {
     const struct version *v = newest(m->world, key);
@@ -28,9 +33,9 @@ static uint64_t left_ms(struct machine *m, unsigned key)
     uint8_t value[8];
     struct record r;
 
-    if (v == NULL || !time_is_long(m->world, v->record.ttl_ms) || v->since > m->seen.applied)
+    if (v == NULL || v->record.ttl_ms == 0 || v->since > m->seen.applied)
         return 0;
-    if (c->term != m->seen.term || c->search_at != 0 || m->shared.changeover.format < FORMAT_HISTORY)
+    if (c->term != m->seen.term || c->search_at != 0)
         return 0;
     r = store_record_show(key, &v->record, value);
     return countdowns_left_ms(&m->shared, machine_ms(m), &r);
@@ -57,13 +62,25 @@ static void note_proposals(struct machine *m, uint32_t counting)
     }
 }
 
-static void check_left(struct machine *m, unsigned key, uint64_t left)
+/* `begin` is by fastest_clock. A countdown ends only after its last millisecond. */
+static void check_enough_left(struct machine *m, unsigned key, uint64_t left, uint64_t begin)
+{
+    const uint64_t ttl_ms = newest(m->world, key)->record.ttl_ms;
+    const uint64_t passed = fastest_clock(m->world) - begin;
+
+    if (passed + (left + 1) * NS_PER_MS < ttl_ms * NS_PER_MS)
+        sim_fail(m->world, "never early", "m%u leaves k%u %" PRIu64 " of %" PRIu64 " ms after %" PRIu64 " ms",
+                 m->slot + 1, key, left, ttl_ms, passed / NS_PER_MS);
+}
+
+static void check_long_time(struct machine *m, unsigned key, uint64_t left)
 {
     const struct version *v = newest(m->world, key);
 
-    /* A leader that is deposed without knowing it has not counted what its successor has. */
+    /* A leader that is deposed without knowing it has not seen what its successor has. */
     if (m->seen.term < m->world->checker.last_command.pos.term)
         return;
+    check_enough_left(m, key, left, v->sent);
     if ((m->times.renewed & 1u << key) == 0 && (int64_t)left + v->served_ms > (int64_t)v->record.ttl_ms)
         sim_fail(m->world, "not late",
                  "m%u gives k%u another %" PRIu64 " ms, though it has served %" PRId64 " of %" PRIu64 " ms",
@@ -79,6 +96,13 @@ static void check_period(struct machine *m)
         return;
     if (elapsed_due(s) > latest || expirer_ops.due(s, 0) > latest)
         sim_fail(m->world, "not late", "m%u is not due to log its time within a period", m->slot + 1);
+}
+
+static bool goes_on(const struct machine *m, unsigned key)
+{
+    const uint64_t ttl_ms = newest(m->world, key)->record.ttl_ms;
+
+    return time_is_long(m->world, ttl_ms) && m->shared.changeover.format >= FORMAT_HISTORY;
 }
 
 void check_times(struct machine *m)
@@ -97,8 +121,12 @@ void check_times(struct machine *m)
 
         if (left == 0)
             continue;
+        if (!goes_on(m, key)) {
+            check_enough_left(m, key, left, m->world->checker.terms[m->seen.term].elected);
+            continue;
+        }
         counting |= 1u << key;
-        check_left(m, key, left);
+        check_long_time(m, key, left);
     }
     if ((counting & ~m->times.counting) != 0)
         m->times.quiet_since = machine_ms(m);
@@ -134,10 +162,24 @@ static void serve(struct world *w, const struct proposal *from, const struct pro
     }
 }
 
+/* Since any earlier command it has gained no more than the fastest clock, but for rounding. */
+static void check_counter(struct world *w, const struct proposal *p, const struct command *c)
+{
+    const uint64_t counter_ms = MAX(w->checker.model.marks.elapsed_ms, c->envelope.elapsed_ms);
+    const int64_t uncounted = (int64_t)p->sent - (int64_t)(counter_ms * NS_PER_MS);
+
+    if (uncounted + NS_PER_MS < w->checker.uncounted)
+        sim_fail(w, "never early", "the counter of entry %" PRIu64 " is %" PRId64 " ms ahead of all clocks",
+                 p->pos.index, (w->checker.uncounted - uncounted) / NS_PER_MS);
+    if (p->at != 0)
+        w->checker.uncounted = MAX(w->checker.uncounted, uncounted);
+}
+
 void check_elapsed(struct world *w, const struct proposal *p, const struct command *c)
 {
     struct checker *checker = &w->checker;
 
+    check_counter(w, p, c);
     if (c->has_envelope && p->pos.term == checker->last_command.pos.term)
         serve(w, &checker->last_command, p);
     checker->last_command = *p;

@@ -490,6 +490,7 @@ static void begin_renewal_entry(struct world *w, struct machine *m, struct pendi
     }
     check_waiting_renewal(w, p);
     p->keeps = 0; /* the request is about to get the term of its entry */
+    p->renewed_in = p->request.term;
     p->renewal_step = RENEWAL_AWAITS_ENTRY;
     p->ready = false;
     p->request.renews = false;
@@ -502,6 +503,10 @@ static void renewal_entry_done(struct world *w, const struct client *c, struct p
 
     if (is_applied)
         check_result(w, p->request.index, &p->request.result);
+    /* The countdown of a later term may have come from the record as it was before the entry. */
+    if (is_applied && p->request.term != p->renewed_in)
+        sim_fail(w, "renewal", "entry %llu renews for a countdown of an earlier term",
+                 (unsigned long long)p->request.index);
     renewal_ends(w, c, &w->machines[c->machine], p, is_applied && p->request.result.outcome == COMMAND_DONE);
 }
 

@@ -478,7 +478,7 @@ struct version {
 };
 struct proposal {
     struct raft_pos pos;
-    raft_time at;       /* by the leader's clock */
+    raft_time at;       /* by the leader's clock; 0: the log began with the entry */
     uint64_t sent;      /* by fastest_clock */
     raft_index applied; /* by the leader */
     uint32_t counting;  /* as in struct times_seen */
@@ -501,6 +501,7 @@ struct checker {
     struct proposal *proposals; /* of all leaders, in order */
     uint64_t proposal_count, proposal_capacity;
     struct proposal last_command; /* that is committed */
+    int64_t uncounted;            /* the most by which fastest_clock has been ahead of the counter */
     uint64_t leaders;             /* elections won */
     struct store_state model;     /* after all committed entries (model.c) */
     unsigned format_proposed;     /* the highest that a leader has proposed; 0: none has */
@@ -541,6 +542,7 @@ struct pending {
     uint64_t sent;              /* by fastest_clock */
     struct store_record renews; /* what a renewal has read; index 0: nothing yet */
     raft_index renews_as_of;
+    raft_term renewed_in; /* the term of the countdown that it has started again */
     enum { RENEWAL_READS, RENEWAL_MAKES_ENTRY, RENEWAL_AWAITS_ENTRY } renewal_step;
     bool is_serializable;
     raft_index must_see; /* by a serializable read: machine.answered when it began */

@@ -768,6 +768,43 @@ START_TEST(a_renewal_that_succeeds_after_the_expiry)
 }
 END_TEST
 
+/* A new leader has found a key of an hour, which has served 30 s at least. */
+static struct world *a_world_with_a_long_time(void)
+{
+    struct world *w = a_silent_world(1);
+
+    set_two(w, 3600 * TTL_MS);
+    world_run_for(w, 100000 * TTL_MS);
+    machine_stop(machine_leader(w), 0);
+    world_run_for(w, 2000 * TTL_MS);
+    ck_assert_msg(!w->failed, "%s", w->failure);
+    ck_assert_int_ge(w->checker.keys[0].versions[0].served_ms, ELAPSED_PERIOD_MS - 1);
+    return w;
+}
+
+START_TEST(a_long_time_that_is_given_anew)
+{
+    struct world *w = a_world_with_a_long_time();
+    struct machine *m = machine_leader(w);
+    uint8_t value[8];
+    const struct record r = store_record_show(0, &w->checker.model.records[0], value);
+
+    ck_assert(countdowns_renew(&m->shared, machine_ms(m), m->seen.term, &r, m->seen.applied));
+    check_times(m);
+    objects(w, "not late");
+}
+END_TEST
+
+START_TEST(a_long_time_that_has_lost_a_renewal)
+{
+    struct world *w = a_world_with_a_long_time();
+
+    check_renewal(w, 0, w->checker.model.records[0].revision, fastest_clock(w));
+    check_times(machine_leader(w));
+    objects(w, "never early");
+}
+END_TEST
+
 START_TEST(a_renewal_by_a_deposed_leader)
 {
     struct world *w = a_silent_world(1);
@@ -927,6 +964,8 @@ static void add_key_tests(TCase *tests)
     tcase_add_test(tests, an_expiry_of_a_key_that_stays);
     tcase_add_test(tests, a_fast_clock_may_halve_the_time);
     tcase_add_test(tests, a_renewal_that_succeeds_after_the_expiry);
+    tcase_add_test(tests, a_long_time_that_is_given_anew);
+    tcase_add_test(tests, a_long_time_that_has_lost_a_renewal);
     tcase_add_test(tests, a_renewal_by_a_deposed_leader);
     tcase_add_loop_test(tests, a_broken_stream, 0, sizeof streams / sizeof *streams);
     tcase_add_test(tests, a_watch_that_lags_or_ends_without_need);

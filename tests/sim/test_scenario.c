@@ -519,6 +519,59 @@ START_TEST(a_snapshot_for_a_quarantined_member_outlives_the_leaders_log)
 }
 END_TEST
 
+#define HOUR_MS UINT64_C(3600000)
+
+/* Returns the time without a leader, in milliseconds. In even hours all members restart. */
+static uint64_t change_leader(struct world *w, unsigned hour)
+{
+    struct machine *leader = machine_leader(w);
+    const raft_term term = leader->seen.term;
+
+    for (unsigned i = 0; i < w->machine_count; i++) {
+        if (hour % 2 != 0 && &w->machines[i] != leader)
+            continue;
+        machine_stop(&w->machines[i], 0);
+        machine_start(&w->machines[i]);
+    }
+    return until_next_leader(w, term, HOUR_MS);
+}
+
+/* With raftd's own period. Elections are slow, so that there are fewer heartbeats. */
+START_TEST(a_key_of_30_hours_ends_although_the_leader_changes_hourly)
+{
+    struct command set = {.op = COMMAND_SET_TTL, .key = key_name(0), .ttl_ms = 30 * HOUR_MS};
+    struct sim_config config;
+    struct machine *m = NULL;
+    struct world *w = NULL;
+    uint64_t earliest_ms = 0, latest_ms = 0;
+
+    config_default(&config, 1);
+    config.clients = 0;
+    config.format_entry = 1;
+    config.election_ms = 120000;
+    config.heartbeat_ms = 30000;
+    w = world_new(&config);
+    w->healed = true; /* so the expirer is never slow */
+    run_ms(w, 10 * config.election_ms);
+    m = machine_leader(w);
+    set.value = value_bytes(w, 1);
+    shared_propose(&m->shared, machine_ms(m), envelopes_entry(&m->shared.envelopes, &set), NULL);
+    machine_touched(m);
+    earliest_ms = w->now / 1000 + set.ttl_ms;
+    latest_ms = earliest_ms + 1000;
+    for (unsigned hour = 1; hour < 30; hour++) {
+        run_ms(w, HOUR_MS);
+        latest_ms += change_leader(w, hour) + ELAPSED_PERIOD_MS;
+    }
+    while (keys_unexpired(w) != NULL && w->now / 1000 <= latest_ms)
+        ck_assert_msg(world_step(w), "%s", w->failure);
+    ck_assert_uint_ge(w->now / 1000, earliest_ms);
+    ck_assert_uint_le(w->now / 1000, latest_ms);
+    ck_assert_uint_eq(w->tally.long_expiries, 1);
+    world_free(w);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("scenario");
@@ -548,6 +601,7 @@ int main(void)
     tcase_add_test(tests, a_member_that_moved_finds_an_unknown_leader);
     tcase_add_test(tests, a_restore_ends_with_its_leader);
     tcase_add_test(tests, a_snapshot_for_a_quarantined_member_outlives_the_leaders_log);
+    tcase_add_test(tests, a_key_of_30_hours_ends_although_the_leader_changes_hourly);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

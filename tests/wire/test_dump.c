@@ -9,6 +9,7 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/content.h"
 #include "wire/snapshot_transfer.h"
 
 #define POSITION ((struct raft_pos){90, 7})
@@ -153,6 +154,47 @@ static struct bytes a_dump_amid_a_restore(void)
     dump_encode_end(&e);
     return out;
 }
+
+/* Whether a record with this start is read back from a dump with these marks. */
+static bool carries_start(struct marks marks, uint64_t started_ms)
+{
+    struct record r = {.key = view_of_text("k"), .revision = 1, .ttl_ms = 5, .started_ms = started_ms};
+    struct bytes out = {.limit = 1 << 20};
+    struct dump_header h = a_header();
+    struct dump_encoder e;
+    struct reader *in = NULL;
+    bool is_read = false;
+
+    h.marks = marks;
+    e = dump_encode_header(&h, &out);
+    dump_encode_record(&e, &r);
+    dump_encode_end(&e);
+    in = reader_of_view(bytes_view(&out));
+    ck_assert(dump_read_header(in));
+    is_read = reader_next(in, &r);
+    if (is_read)
+        ck_assert_uint_eq(r.started_ms, started_ms);
+    reader_free(in);
+    bytes_clear(&out);
+    return is_read;
+}
+
+START_TEST(the_start_of_a_time_to_live_is_hashed_and_not_after_the_counter)
+{
+    const struct record first = {.key = view_of_text("k"), .revision = 1, .ttl_ms = 5, .started_ms = 1};
+    struct record renewed = first;
+    struct marks marks = {.store_revision = 1};
+
+    ck_assert(carries_start(marks, 0));
+    ck_assert(!carries_start(marks, 1)); /* format 3 */
+    marks_restart(&marks, 1, 0);
+    marks.elapsed_ms = 700;
+    ck_assert(carries_start(marks, 700));
+    ck_assert(!carries_start(marks, 701));
+    renewed.started_ms++;
+    ck_assert_uint_ne(content_record_hash(&first), content_record_hash(&renewed));
+}
+END_TEST
 
 START_TEST(staged_records_follow_in_their_own_order)
 {
@@ -355,7 +397,8 @@ START_TEST(a_response_to_a_chunk_arrives_as_it_was_sent)
 END_TEST
 
 TEST_MAIN("dump", decoding_gives_back_what_was_encoded_in_pieces_of_any_size, a_truncated_dump_is_never_complete,
-          every_flipped_bit_is_found, order_and_limits_are_checked, staged_records_follow_in_their_own_order,
+          every_flipped_bit_is_found, order_and_limits_are_checked,
+          the_start_of_a_time_to_live_is_hashed_and_not_after_the_counter, staged_records_follow_in_their_own_order,
           errors_have_an_offset, another_format_is_not_called_damage,
           a_backup_of_any_size_may_be_sealed_but_no_snapshot, nothing_but_a_whole_seal_may_follow_a_backup,
           a_chunk_arrives_as_it_was_sent, a_chunk_does_not_reach_beyond_its_dump,
