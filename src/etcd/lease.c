@@ -183,8 +183,8 @@ static void after_renewal(struct rpc *r)
     rpc_answer(r, &(struct etcd_lease_response){.ID = r->request.lease.ID, .TTL = granted_ttl_s(r)});
 }
 
-/* A renewal starts the leader's countdown again. It needs the leader as a write does, but it adds
- * no entry to the log. */
+/* A renewal starts the leader's countdown again. It needs the leader as a write does, but only
+ * that of a long time adds an entry to the log (server/state/countdowns.h). */
 static void renew(struct rpc *r)
 {
     uint8_t key_buffer[RECORD_LEASE_KEY_SIZE];
