@@ -149,8 +149,8 @@ void node_unlock(struct node *n, struct shared **s);
 /* Only releases it: for a frequent caller that cannot make a task due or a request end. */
 void node_unlock_unchanged(struct node *n, struct shared **s);
 /* Waits, without the lock, until r (begun under it) is finished or clock_now_ms is `until`; then r
- * is not queued, and its fields belong to the caller. It waits longer for a committed entry while
- * the applier makes progress, since an entry with a million keys takes seconds. */
+ * is not queued, and its fields belong to the caller. It waits up to 5 minutes longer for a
+ * committed entry while the applier makes progress, since a million keys take seconds. */
 void node_await(struct node *n, struct request *r, raft_time until);
 /* Releases the lock until clock_now_ms is `until`, to wait for something that wakes no thread. */
 void node_pause(struct node *n, struct shared *s, raft_time until);

@@ -183,8 +183,11 @@ static bool await_end(struct node *n, const struct request *r, struct timespec u
     }
 }
 
+#define APPLIER_WAIT_MAX_MS 300000u /* beyond the deadline of a write that is committed */
+
 void node_await(struct node *n, struct request *r, raft_time until)
 {
+    const raft_time latest = until + APPLIER_WAIT_MAX_MS;
     struct shared *s = NULL;
     uint64_t looked_at = 0;
 
@@ -198,7 +201,7 @@ void node_await(struct node *n, struct request *r, raft_time until)
     }
     while (!await_end(n, r, time_of(until))) {
         s = node_lock(n);
-        if (!request_awaits_applier(s, r))
+        if (clock_now_ms() >= latest || !request_awaits_applier(s, r))
             request_abandon(s, r);
         node_unlock(n, &s);
         until = clock_now_ms() + STALL_LOOK_MS;

@@ -10,6 +10,7 @@
 #include "base/thread.h"
 #include "net/tls.h"
 #include "node_test.h"
+#include "server/service/service_history.h"
 #include "server/state/shared.h"
 
 START_TEST(one_server_serves_and_recovers)
@@ -84,6 +85,90 @@ START_TEST(a_listing_is_a_snapshot)
     ck_assert(complete);
     service_status(s->node, &status);
     ck_assert_uint_eq(status.scans, 0);
+    close_server(s);
+    end_test();
+}
+END_TEST
+
+static struct service_undo_plan plan_undo(struct server *s, const struct service_undo *undo)
+{
+    struct service_undo_plan plan;
+
+    service_undo_plan(s->node, undo, NULL, NULL, &plan, &result);
+    ck_assert_int_eq(result.code, SERVICE_OK);
+    return plan;
+}
+
+static enum service_code follow_plan(struct server *s, const struct service_undo_plan *plan)
+{
+    service_undo(s->node, plan, &(struct origin){.time_ms = 0}, &result);
+    return result.code;
+}
+
+/* Other writes may come between the leader's check and the entry. */
+START_TEST(an_undo_stays_within_what_was_checked)
+{
+    static char long_value[1200000];
+    struct server *s = &servers[0];
+    struct service_undo undo = {.scope = UNDO_PREFIX, .prefix = view_of_text("p/"), .to.kind = MOMENT_REVISION};
+    struct service_undo_plan plan;
+
+    begin_test();
+    bootstrap(new_server(0));
+    memset(long_value, 'v', sizeof long_value - 1);
+    set_until_accepted(s, "p/long", long_value);
+    set_until_accepted(s, "p/a", "old");
+    set_until_accepted(s, "p/b", "old");
+    undo.to.revision = result.revision;
+    set_until_accepted(s, "p/a", "new");
+
+    plan = plan_undo(s, &undo);
+    set_until_accepted(s, "p/long", "short");
+    ck_assert_int_eq(follow_plan(s, &plan), SERVICE_CONDITION_FAILED);
+    ck_assert_value(s, "p/a", "new");
+
+    plan = plan_undo(s, &undo);
+    set_until_accepted(s, "p/b", "new"); /* this is within the margin */
+    ck_assert_int_eq(follow_plan(s, &plan), SERVICE_OK);
+    ck_assert_uint_eq(result.applied.restored, 3);
+
+    plan = plan_undo(s, &(struct service_undo){.scope = UNDO_REVISION, .revision = result.store_revision});
+    set_until_accepted(s, "p/b", "newer");
+    ck_assert_int_eq(follow_plan(s, &plan), SERVICE_CONDITION_FAILED);
+    ck_assert_value(s, "p/a", "old");
+    close_server(s);
+    end_test();
+}
+END_TEST
+
+static uint64_t exchange_promise(struct server *s, uint64_t bytes)
+{
+    struct shared *shared = node_lock(s->node);
+    const uint64_t before = shared->space.promised;
+
+    shared->space.promised = bytes;
+    node_unlock(s->node, &shared);
+    return before;
+}
+
+START_TEST(space_that_an_undo_is_promised_is_not_given_to_others)
+{
+    struct server *s = &servers[0];
+    struct service_undo_plan plan;
+
+    begin_test();
+    bootstrap(new_server(0));
+    set_until_accepted(s, "k", "old");
+    set_until_accepted(s, "k", "new");
+    plan = plan_undo(s, &(struct service_undo){.scope = UNDO_REVISION, .revision = result.revision});
+
+    exchange_promise(s, s->options.max_db_size);
+    ck_assert_int_eq(service_undo_fits(s->node, &plan), SERVICE_NO_SPACE);
+    ck_assert_int_eq(follow_plan(s, &plan), SERVICE_NO_SPACE);
+    exchange_promise(s, 0);
+    ck_assert_int_eq(service_undo_fits(s->node, &plan), SERVICE_OK);
+    ck_assert_int_eq(follow_plan(s, &plan), SERVICE_OK);
+    ck_assert_uint_eq(exchange_promise(s, 0), 0);
     close_server(s);
     end_test();
 }
@@ -505,7 +590,8 @@ START_TEST(a_taken_port_is_refused)
 }
 END_TEST
 
-TEST_MAIN("node", one_server_serves_and_recovers, a_listing_is_a_snapshot, three_members_serve_the_same_data,
+TEST_MAIN("node", one_server_serves_and_recovers, a_listing_is_a_snapshot, an_undo_stays_within_what_was_checked,
+          space_that_an_undo_is_promised_is_not_given_to_others, three_members_serve_the_same_data,
           two_members_go_on_without_the_leader, a_leader_that_drains_hands_over, without_a_quorum_every_request_ends,
           a_write_that_waits_at_a_stop_has_an_unknown_outcome, a_member_that_failed_refuses, many_clients_at_once,
           hostile_connections_delay_no_member, a_thread_that_makes_a_sleeping_task_due_runs_it, a_taken_port_is_refused)

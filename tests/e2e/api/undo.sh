@@ -173,7 +173,7 @@ noise 500000 >"$dir/value"
 for key in 1 2 3 4; do answers PUT 5 /db/gone/$key 201 --data-binary @"$dir/value"; done
 answers DELETE 5 /db/?prefix=gone/ 200
 deletion=$(number revision)
-# Other data takes all but 1.5 MB, which leaves the history too little reason to give way.
+# Other data grows only until the undo does not fit. With more, the history would give way.
 fits() {
     http POST 5 "/undo?revision=$deletion&dry-run"
     [ "$status" = 200 ]

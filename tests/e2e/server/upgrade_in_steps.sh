@@ -70,7 +70,7 @@ refuses() {
 }
 
 two_releases() {
-    local began
+    local began request
     run "$second" 1
     run "$second" 2 -join "localhost:$(port 1)"
     run "$second" 3 -join "localhost:$(port 1)"
@@ -94,6 +94,10 @@ two_releases() {
     answers DELETE 1 "/db/$like_lease" 503 -L
     etcd_put 2 "$long_key"
     matches "and so does one of etcd's API" '^503 .*format 5' "$status $body"
+    for request in 'GET /db/timed?at=5' 'GET /db/?at=5' 'GET /history/timed' 'POST /undo?revision=5'; do
+        http "${request% *}" 2 "${request#* }" -L
+        matches "and $request" '^503 .*format 5' "$status $body"
+    done
     equals "backups have the format of the release" 3 "$(dump_format 1)"
     check "raftd restore takes one" "$new" restore "$dir/body" "$dir/node.6"
     raftd=$new start 6
