@@ -1,5 +1,6 @@
 #include "api/query.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 #include "base/text.h"
@@ -171,6 +172,14 @@ struct view query_name_meant(struct view name, const char *known)
     return find_name(known, text_is_almost, name);
 }
 
+/* Too many names are one letter away from one that has only two. */
+static bool resembles(struct view name, const char *other)
+{
+    if (strlen(other) <= 2)
+        return text_equals_in_any_case(name, other);
+    return text_is_almost(name, view_of_text(other));
+}
+
 static struct view suggestion_for(struct view name, const char *known)
 {
     const struct view meant = query_name_meant(name, known);
@@ -178,7 +187,7 @@ static struct view suggestion_for(struct view name, const char *known)
     if (meant.size > 0)
         return meant;
     for (size_t i = 0; i < sizeof elsewhere / sizeof elsewhere[0]; i++)
-        if (text_is_almost(name, view_of_text(elsewhere[i].name)))
+        if (resembles(name, elsewhere[i].name))
             return view_of_text(elsewhere[i].ours);
     return view_of_text("");
 }
