@@ -69,7 +69,7 @@ static void wait_for_change(struct exchange *x, struct view time)
     exchange_wait(x, revision, (unsigned)ms, answer_read);
 }
 
-/* A read of the present ignores unknown parameters. These would have it pass for one of the past. */
+/* A read of the present ignores unknown parameters. With these it would pass for the past. */
 static bool misnames_at(const struct exchange *x)
 {
     static const char *const names[] = {"At", "AT", "rev", "revision"};

@@ -13,7 +13,7 @@
 
 enum listing_form { FORM_TEXT, FORM_JSON, FORM_PAIRS };
 
-/* Scans the keys that begin with x->key, as of x->at. NULL: the request is answered with an error. */
+/* Scans the keys that begin with x->key, as of x->at. NULL: an error is answered. */
 struct service_scan *listing_open(struct exchange *x, struct view after, enum service_consistency consistency);
 
 /* Lists at most `limit` keys, and closes the scan. A long listing is sent in pieces as it is made,

@@ -1,8 +1,8 @@
 /* POST /undo: puts the keys of a revision or of a prefix back as they were, at one new revision.
  *
  * The leader first works out a plan. That shows the keys, whose rights are checked here, and is the
- * answer to a dry run. If other writes have outdated it when its entry is applied, the entry changes
- * nothing, and the request begins again with a new plan. */
+ * answer to a dry run. If other writes have outdated it when its entry is applied, the entry
+ * changes nothing, and the request begins again with a new plan. */
 #include <inttypes.h>
 
 #include "api/access.h"

@@ -1,4 +1,4 @@
-/* service_history.h -- what HTTP may ask about the past: keys as they were, their changes, and undo.
+/* service_history.h -- what HTTP may ask about the past: former keys, their changes, and undo.
  *
  * All of these block, so they are not for the event loop. Each reads as a scan does (service.h): it
  * counts as one, and ends after SERVICE_SCAN_MS. Besides the errors of a read they have OLD_FORMAT,

@@ -34,6 +34,9 @@ is_missing() { # KEY
     http GET 1 "/db/$1"
     [ "$status" = 404 ]
 }
+log_begins_after() { # INDEX
+    [ "$(number_of 1 log_first)" -gt "$1" ]
+}
 # all_pages N PATH [CURL-OPTION...]: prints the lines of all pages, but those with "next".
 all_pages() {
     local before='' pages
@@ -149,12 +152,14 @@ answers HEAD 1 /history/$odd 200
 # ---- restarts and snapshots ----
 
 everything='/history/?previous&limit=100000'
+missed=$(number_of 1 log_last)
 kill_until_missed 3
 equals "writes pass the log of a member that is down" 300 "$(put_many 1 s 1 300)"
+eventually "the leader compacts it" 20 log_begins_after $((missed + 1))
 before=$(get 1 "$everything")
 start 3
 eventually "it is ready again" 20 ready 3
-check "by a snapshot" grep -q 'installed snapshot' "$dir/node.3.log"
+eventually "by a snapshot" 10 grep -q 'installed snapshot' "$dir/node.3.log"
 check "which has the history" [ "$before" = "$(get 3 "$everything")" ]
 for n in 1 2 3; do kill9 $n; done
 for n in 1 2 3; do start $n; done

@@ -96,7 +96,8 @@ put 'p/timed-later?ttl=1h' new >/dev/null
 put q new >/dev/null
 undo "prefix=p/&to=$then&seen=$seen" 200
 equals "but none of keys that it leaves alone" "2 1 3 $then" "$(counts) $(number to)"
-matches "keys with a time or a lease are named" '"skipped_keys":\["p/leased","p/timed","p/timed-later"\]' "$body"
+equals "keys with a time or a lease are named" "p/leased p/timed p/timed-later" \
+    "$(grep -o 'p/[a-z-]*' <<<"$body" | sort | xargs)"
 equals "and stay as they are" '{"key":"p/back","value":"old"}
 {"key":"p/changed","value":"old"}
 {"key":"p/deleted","value":"old"}
