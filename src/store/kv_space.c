@@ -22,6 +22,7 @@
 #define SPACE_LEAST  (4u << 10)
 #define RETURN_LEAST (64u << 10) /* bytes that a commit must free for further ones to follow */
 #define RETURN_TRIES 10u         /* of these that return nothing */
+#define FREE_PART    2u          /* of the pages in use: further free ones are returned to any disk */
 #define EARLY_PART   16u         /* of the space left: a larger transaction is committed early */
 
 static uint64_t minus(uint64_t a, uint64_t b)
@@ -85,7 +86,9 @@ void kv_note_pending(struct kv_store *s)
 void kv_return_pages(struct kv_store *s, uint64_t used_before)
 {
     const uint64_t used = s->committed + s->history_committed;
-    const enum env_trimmed trimmed = env_trim(s->env, used, s->max_size);
+    /* The history's single pages break up runs of free ones, so the file creeps up for long. */
+    const uint64_t most = MIN(s->max_size, used + used / FREE_PART);
+    const enum env_trimmed trimmed = env_trim(s->env, used, most);
 
     if (trimmed == ENV_TRIM_NEEDLESS)
         s->returns_left = 0;

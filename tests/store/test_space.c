@@ -269,11 +269,34 @@ START_TEST(the_history_counts_for_the_file_but_not_as_data)
 }
 END_TEST
 
+/* Neither the disk nor the limit needs the space, but a directory must not grow without bound. */
+START_TEST(free_pages_take_a_bounded_part_of_the_disk)
+{
+    struct kv_stats stats;
+
+    kv_store_close(s);
+    ck_assert_int_eq(kv_store_open(temp_path("large"), 1u << 30, VIEWS, &s, NULL), 0);
+    begin_history();
+    for (unsigned i = 0; i < 2 * FILE_MORE / VALUE_MAX; i++)
+        propose(0, VALUE_MAX);
+    apply_batch();
+    drop_history();
+    for (unsigned commits = 0; kv_store_has_trash(s); commits++) {
+        ck_assert_int_eq(kv_store_commit(s), 0);
+        ck_assert_uint_lt(commits, 1000);
+    }
+    ck_assert_int_eq(kv_store_stats(s, &stats), 0);
+    ck_assert_uint_le(stats.bytes_file, 2 * stats.bytes_used + FILE_MORE);
+    expect_all();
+}
+END_TEST
+
 static void add(TCase *t)
 {
     tcase_add_test(t, a_file_size_limit_leaves_space_for_deletes);
     tcase_add_test(t, a_fragmented_store_takes_the_space_of_its_content);
     tcase_add_test(t, the_history_counts_for_the_file_but_not_as_data);
+    tcase_add_test(t, free_pages_take_a_bounded_part_of_the_disk);
     tcase_add_loop_test(t, promised_space_is_available, 0, 4);
 }
 

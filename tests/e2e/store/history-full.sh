@@ -13,7 +13,7 @@ unmount_all() {
     kill_own "${pids[@]}"
     wait 2>/dev/null
     for n in 3 4; do umount "$dir/node.$n" 2>/dev/null; done
-    (exit $status)
+    (exit "$status")
     cleanup
 }
 small_disk 4 64m || skip "full disks: no tmpfs can be mounted here (it takes root)"

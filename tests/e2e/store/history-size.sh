@@ -32,7 +32,7 @@ history_is_within_its_size() {
 for size in "${sizes[@]}"; do
     noise "$size" >"$dir/value.$size"
 done
-start 1 -history-size ${history_mib}M -log-max-size ${log_mib}M
+start 1 -history-size "${history_mib}M" -log-max-size ${log_mib}M
 eventually "the member is ready" 10 ready 1
 
 kib=()
@@ -48,7 +48,7 @@ done
 check "the history is nearly as long as it may be" [ "$(number_of 1 bytes)" -gt $((history_mib * 3 << 18)) ]
 check "the second half of the rounds adds less than a tenth of what it writes" \
     [ $((kib[10] - kib[5])) -lt $((5 * history_mib * 1024 / 10)) ]
-promised=$((2 * $(number_of 1 store_used) / 1024 + (history_mib * 3 / 2 + log_mib + 64) * 1024))
+promised=$(($(number_of 1 store_used) * 3 / 2 / 1024 + (history_mib * 3 / 2 + log_mib + 64) * 1024))
 check "the directory is within the $promised KiB of the manual" [ "${kib[10]}" -le "$promised" ]
 
 floor=$(number_of 1 floor)
