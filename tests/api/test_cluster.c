@@ -380,6 +380,10 @@ START_TEST(status_and_health)
     ck_assert_int_eq(number_in(status, "applied"), 100);
     ck_assert_int_eq(number_in(status, "durable"), 100);
     ck_assert_int_eq(number_in(status, "uptime_ms"), 1234);
+    ck_assert_int_eq(number_in(json_object_get(status, "history"), "floor"), 17);
+    ck_assert_int_eq(number_in(json_object_get(status, "history"), "bytes"), 4711);
+    ck_assert_str_eq(json_string_value(json_object_get(json_object_get(status, "history"), "floor_time")),
+                     "1970-01-02T00:00:00.123Z");
     json_decref(status);
     ck_assert_int_eq(request_status(w, "GET", "/livez"), 200);
     ck_assert_int_eq(request_status(w, "GET", "/readyz"), 200);

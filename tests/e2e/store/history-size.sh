@@ -52,6 +52,10 @@ promised=$(($(number_of 1 store_used) * 3 / 2 / 1024 + (history_mib * 3 / 2 + lo
 check "the directory is within the $promised KiB of the manual" [ "${kib[10]}" -le "$promised" ]
 
 floor=$(number_of 1 floor)
+http GET 1 /metrics
+matches "the metrics have the floor" $'\n'"raftd_history_floor $floor"$'\n' "$body"
+matches "its time" 'raftd_history_floor_timestamp_seconds [1-9][0-9]{9}[^0-9]' "$body"
+matches "and the size" 'raftd_history_bytes [1-9][0-9]{6}' "$body"
 answers GET 1 "/db/?prefix=key-1&at=$floor" 200
 answers GET 1 "/db/?prefix=key-1&at=$((floor - 1))" 410
 finish
