@@ -22,7 +22,7 @@
 #define SPACE_LEAST  (4u << 10)
 #define RETURN_LEAST (64u << 10) /* bytes that a commit must free for further ones to follow */
 #define RETURN_TRIES 10u         /* of these that return nothing */
-#define FREE_PART    2u          /* of the pages in use: further free ones are returned to any disk */
+#define FREE_PART    2u          /* of the pages in use: more free ones are always returned */
 #define EARLY_PART   16u         /* of the space left: a larger transaction is committed early */
 
 static uint64_t minus(uint64_t a, uint64_t b)
