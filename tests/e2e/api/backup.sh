@@ -80,9 +80,10 @@ slow_backup() {
     helpers+=($!)
     eventually "a slow client gets its first bytes" 20 grep -qsa '^HTTP/1.1 200 ' "$dir/slow"
 }
+# used: the store's file without the history, which grows with each overwrite.
 used() {
     look 1 /status
-    number store_file
+    echo $(($(number store_file) - $(number bytes)))
 }
 too_many() {
     [ "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' "localhost:$(port 1)/backup")" = 429 ]
