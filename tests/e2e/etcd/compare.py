@@ -1,25 +1,52 @@
 #!/usr/bin/env python3
-"""compare.py SEED COUNT ETCD_PORT RAFTD_PORT...: sends the same random requests to a real etcd and to
+"""compare.py SEED ROUNDS ETCD_PORT RAFTD_PORT...: sends the same random requests to a real etcd and to
 members of raftd, through the JSON gateway, and compares every answer and every event of some watches.
 
-Revisions of raftd have gaps, so each is translated to the one that etcd gave the same write."""
+A round has watches, which begin in the past, the present or the future, and requests. Between rounds it
+compacts, or prints "stop" or "kill9" and the numbers of members, and reads a line when compare.sh has
+restarted them.
+
+Revisions of raftd have gaps, so each is translated to the one that etcd gave the same write. A read or a
+watch also names revisions within the gaps."""
 import base64
+import collections
 import http.client
+import itertools
 import json
-import queue
 import random
+import re
 import sys
-import threading
 
 REVISIONS = {"revision", "create_revision", "mod_revision", "start_revision", "min_mod_revision", "max_mod_revision",
-             "min_create_revision", "max_create_revision"}
+             "min_create_revision", "max_create_revision", "compact_revision"}
 KEYS = [b"a", b"a/1", b"a/2", b"a/3", b"a0", b"b", b"b\0", b"c\xff", b"d", b"\0", b"\xff\xff"]
 LEASES = [1, 2, 2 ** 63 - 1, -7]
-TIMEOUT = 120
+KEY_MAX = 4096
+STANDING = [{"key": b"\0", "range_end": b"\0", "prev_kv": True}, {"key": b"a/2"},
+            {"key": b"a/", "range_end": b"a0", "filters": ["NODELETE"]}, {"key": b"a/2", "range_end": b"c"}]
+REQUESTS_IN_ROUND = 100
+TIMEOUT = 60
 
 
 def b64(data):
     return base64.b64encode(data).decode()
+
+
+def long_keys(rng):
+    """Beginnings of one long key, and keys that leave it at their last byte. LMDB takes 511 bytes, and release
+    0.2.0 took 480, with its leases after 480 times 0xff."""
+    stem = b"a/2" + bytes(rng.choices(b"\0/a\xff", k=KEY_MAX - 3))
+    sizes = [480, 481, KEY_MAX, rng.randint(482, 520), rng.randint(900, 1030), rng.randrange(1031, KEY_MAX)]
+    return ([stem[:size] for size in sizes] + [stem[:size - 1] + rng.choice([b"\1", b"b"]) for size in sizes]
+            + [b"\xff" * 480 + (1).to_bytes(8, "big"), b"\xff" * KEY_MAX])
+
+
+def holds(request, key):
+    """Whether the key is in the range of the request."""
+    key, begin, end = (base64.b64decode(text) for text in (key, request["key"], request.get("range_end", "")))
+    if not end:
+        return key == begin
+    return begin <= key and (end == b"\0" or key < end)
 
 
 def post(connection, path, request):
@@ -37,35 +64,49 @@ def translate(value, revisions):
         return [translate(item, revisions) for item in value]
     if not isinstance(value, dict):
         return value
-    return {name: revisions(int(item)) if name in REVISIONS else translate(item, revisions)
+    return {name: revisions(int(item), name) if name in REVISIONS else translate(item, revisions)
             for name, item in value.items() if name not in ("header", "error", "details")}
 
 
 class Requests:
     def __init__(self, seed):
         self.random = random.Random(seed)
-        self.revisions = [0]
+        self.all_keys = KEYS + long_keys(self.random)
+        self.present = 1  # revisions are etcd's
+        self.floor = 1
 
     def some(self, chance, **fields):
         return {name: value for name, value in fields.items() if self.random.random() < chance}
 
     def revision(self):
-        return self.random.choice([0] + self.revisions[-8:])
+        return self.random.choice([0, *range(max(1, self.present - 7), self.present + 1)])
+
+    def past(self):
+        """Mostly within the history; else at one of its ends, or beyond."""
+        recent = max(self.floor, self.present - 5)
+        return self.random.choices(
+            [self.random.randint(self.floor, self.present), self.random.randint(recent, self.present), self.floor,
+             max(1, self.floor - 1), self.random.randint(1, self.floor), self.present + 1], [12, 6, 2, 1, 1, 1])[0]
+
+    def key(self):
+        return b64(self.random.choice(self.all_keys))
 
     def keys(self, ranges=0.5):
-        key = b"" if self.random.random() < 0.005 else self.random.choice(KEYS)
-        return {"key": b64(key), **self.some(ranges, range_end=b64(self.random.choice(KEYS)))}
+        key = "" if self.random.random() < 0.005 else self.key()
+        return {"key": key, **self.some(ranges, range_end=self.key())}
 
     def value(self):
         return b64(self.random.choice([b"", b"x", b"y", b"\0\xff" * 100]))
 
     def range(self):
         request = {**self.keys(0.7), **self.some(0.3, limit=self.random.randint(-1, 3)),
+                   **self.some(0.5, revision=self.past()),
                    **self.some(0.1, keys_only=True, count_only=True, min_mod_revision=self.revision(),
                                max_mod_revision=self.revision(), min_create_revision=self.revision(),
                                max_create_revision=self.revision())}
-        if self.random.random() < 0.4:  # etcd's order of equal ones is by key only when it ascends
-            target = self.random.choice(["KEY", "VERSION", "CREATE", "MOD", "VALUE"])
+        if self.random.random() < 0.4:  # etcd's order of equal ones is by key only when few ascend
+            few = sum(holds(request, b64(key)) for key in self.all_keys) <= 12
+            target = self.random.choice(["KEY", "VERSION", "CREATE", "MOD", "VALUE"]) if few else "KEY"
             request.update(sort_target=target, sort_order="DESCEND" if target == "KEY" else "ASCEND")
         return request
 
@@ -98,25 +139,62 @@ class Requests:
         return {"compare": [self.compare() for _ in range(self.random.randint(0, 2))],
                 "success": self.ops(depth), "failure": self.ops(depth)}
 
+    def watch(self):
+        return {"key": self.key(), "start_revision": self.past(),
+                **self.some(0.8, range_end=self.random.choice([self.key(), b64(b"\0")]), prev_kv=True),
+                **self.some(0.3, filters=[self.random.choice(["NOPUT", "NODELETE"])])}
+
+    def compaction(self):
+        return {"revision": self.past(), "physical": True}
+
+    def lone_range(self):
+        """In a Txn etcd takes a revision below 0 for a compacted one."""
+        return {**self.range(), **self.some(0.02, revision=-1)}
+
+    def lease(self):
+        return {"ID": self.random.choice(LEASES), "TTL": 100000, "keys": True}
+
     def next(self):
-        lease = {"ID": self.random.choice(LEASES), "TTL": 100000, "keys": True}
-        return self.random.choices(
-            [("kv/range", self.range()), ("kv/put", self.put()), ("kv/deleterange", self.delete_range()),
-             ("kv/txn", self.txn()), ("lease/grant", lease), ("lease/revoke", lease), ("lease/timetolive", lease),
-             ("lease/leases", {})], [8, 8, 2, 12, 3, 1, 1, 1])[0]
+        path, make = self.random.choices(
+            [("kv/range", self.lone_range), ("kv/put", self.put), ("kv/deleterange", self.delete_range),
+             ("kv/txn", self.txn), ("lease/grant", self.lease), ("lease/revoke", self.lease),
+             ("lease/timetolive", self.lease), ("lease/leases", dict)], [14, 10, 2, 12, 3, 1, 1, 1])[0]
+        return path, make()
 
 
-def watch(port, request):
-    """A queue of its events."""
-    lines, events = post(connect(port), "watch", {"create_request": request}), queue.Queue()
-    assert json.loads(lines.readline())["result"]["created"]
+class Watch:
+    def __init__(self, port, request):
+        self.connection = connect(port)
+        self.lines = post(self.connection, "watch", {"create_request": request})
+        self.created = self.next()
 
-    def read():
-        for line in lines:
-            for event in json.loads(line)["result"].get("events", []):
-                events.put(event)
-    threading.Thread(target=read, daemon=True).start()
-    return events
+    def next(self):
+        return json.loads(self.lines.readline())["result"]
+
+    def finish(self, last):
+        """Its events up to that revision, and how it was cancelled, if it was."""
+        events, answer = [], self.created
+        while not answer.get("canceled") and not (events and revision_of(events[-1]) >= last):
+            answer = self.next()
+            events += answer.get("events", [])
+        self.lines.close()
+        self.connection.close()
+        return [event for event in events if revision_of(event) <= last], answer if answer.get("canceled") else {}
+
+
+def revision_of(event):
+    return int(event["kv"]["mod_revision"])
+
+
+def as_watched(event, request):
+    """What a watch makes of an event that has prev_kv: a list of one or none."""
+    if not holds(request, event["kv"]["key"]) or "NO" + event.get("type", "PUT") in request.get("filters", []):
+        return []
+    return [{name: item for name, item in event.items() if name != "prev_kv" or request.get("prev_kv")}]
+
+
+def unchanged(revision, _):
+    return revision
 
 
 def comparable(answer, revisions):
@@ -137,40 +215,142 @@ def two_faults(put):
     return [("etcdserver: " + theirs, "etcdserver: " + ours) for theirs, ours in pairs]
 
 
-def main(seed, count, etcd_port, *ports):
-    requests, etcd, members = Requests(seed), connect(etcd_port), [connect(port) for port in ports]
-    ours, theirs = {0: 0}, {0: 0}
-    wanted = [{"key": b64(b"\0"), "range_end": b64(b"\0"), "prev_kv": True}, {"key": b64(b"a/2")},
-              {"key": b64(b"a/"), "range_end": b64(b"a0"), "filters": ["NODELETE"]},
-              {"key": b64(b"a/2"), "range_end": b64(b"c")}]
-    watches = [(watch(etcd_port, one), watch(ports[i % len(ports)], one)) for i, one in enumerate(wanted)]
-    last = ("kv/put", {"key": b64(b"a/2"), "value": b64(b"last")})
-    errors = events = 0
+def differ(what, request, expected, got):
+    text = f"{what} {json.dumps(request)}\netcd:  {expected}\nraftd: {got}"
+    sys.exit(re.sub(r"[\w+/=]{60,}", lambda long: f"{long[0][:8]}...{len(long[0])}...{long[0][-8:]}", text))
 
-    for i in range(int(count) + 1):
-        path, request = requests.next() if i < int(count) else last
-        expected = json.load(post(etcd, path, request))
-        got = json.load(post(requests.random.choice(members), path, translate(request, ours.get)))
-        if "header" in expected and "header" in got and int(expected["header"]["revision"]) not in ours:
-            revision = int(expected["header"]["revision"])
-            ours[revision] = int(got["header"]["revision"])
-            theirs.setdefault(ours[revision], revision)
-            requests.revisions.append(revision)
-        errors += "code" in expected
+
+class Comparison:
+    def __init__(self, seed, etcd_port, ports):
+        self.requests = Requests(seed)
+        self.random = self.requests.random
+        self.gaps = random.Random(seed)  # their sizes differ from run to run, and must not change the requests
+        self.etcd_port, self.ports = etcd_port, ports
+        self.etcd, self.members = connect(etcd_port), [connect(port) for port in ports]
+        self.ours, self.theirs = {0: 0, -1: -1}, {0: 0}
+        self.events = collections.defaultdict(list)  # by revision: etcd's, of all keys and with prev_kv
+        self.watched = 1  # the revision up to which the standing watches have had all
+        self.counts = collections.Counter()
+
+    # ---- revisions ----
+
+    def to_ours(self, revision, _):
+        present = self.requests.present
+        return self.ours[revision] if revision <= present else self.ours[present] + revision - present
+
+    def to_gap(self, revision, name):
+        """Any revision of raftd that means the same in this field."""
+        if name == "revision" and 0 < revision < self.requests.present:
+            return self.gaps.randrange(self.ours[revision], self.ours[revision + 1])
+        if name == "start_revision" and self.requests.floor < revision <= self.requests.present:
+            return self.gaps.randint(self.ours[revision - 1] + 1, self.ours[revision])
+        return self.to_ours(revision, name)
+
+    def to_theirs(self, revision, _):
+        return self.theirs.get(revision, f"raftd's {revision}")
+
+    def note_revision(self, expected, got):
+        if "header" in expected and "header" in got and int(expected["header"]["revision"]) not in self.ours:
+            revision = self.requests.present = int(expected["header"]["revision"])
+            self.ours[revision] = int(got["header"]["revision"])
+            self.theirs.setdefault(self.ours[revision], revision)
+
+    # ---- requests ----
+
+    def ask(self, path, request):
+        """Returns etcd's answer."""
+        sent = translate(request, self.to_ours if path == "kv/compaction" else self.to_gap)
+        expected = json.load(post(self.etcd, path, request))
+        got = json.load(post(self.random.choice(self.members), path, sent))
+        self.note_revision(expected, got)
+        self.counts["answers"] += 1
+        self.counts["errors"] += "code" in expected
+        self.counts["below the floor"] += "compacted" in expected.get("message", "")
+        self.counts["keys of the past"] += len(expected.get("kvs", [])) if request.get("revision") else 0
         if path == "kv/txn" and "code" in expected and got.get("code") == expected["code"]:
-            continue  # of several faults either may be named
+            return expected  # of several faults either may be named
         if path == "kv/put" and (expected.get("message"), got.get("message")) in two_faults(request):
-            continue
-        if comparable(expected, int) != comparable(got, theirs.get):
-            sys.exit(f"request {i}: {path} {json.dumps(request)}\netcd:  {expected}\nraftd: {got}")
-    for of_etcd, of_raftd in watches:
-        expected = {"kv": {}}
-        while expected["kv"].get("value") != last[1]["value"]:
-            expected, got = of_etcd.get(timeout=TIMEOUT), of_raftd.get(timeout=TIMEOUT)
-            events += 1
-            if translate(expected, int) != translate(got, theirs.get):
-                sys.exit(f"event\netcd:  {expected}\nraftd: {got}")
-    print(f"{count} answers, {errors} of them errors, and {events} events agree")
+            return expected
+        if comparable(expected, unchanged) != comparable(got, self.to_theirs):
+            differ(f"request {self.counts['answers']}: {path}", request, expected, got)
+        return expected
+
+    def compact(self):
+        request = self.requests.compaction()
+        if "code" not in self.ask("kv/compaction", request):
+            self.requests.floor = request["revision"]
+            self.counts["compactions"] += 1
+
+    # ---- watches ----
+
+    def open_watch(self, request):
+        return (request, Watch(self.etcd_port, request),
+                Watch(self.random.choice(self.ports), translate(request, self.to_gap)))
+
+    def make_last_event(self, request):
+        """Returns its revision."""
+        self.ask("kv/put", {"key": request["key"]})
+        if "NOPUT" in request.get("filters", []):
+            self.ask("kv/deleterange", {"key": request["key"]})
+        return self.requests.present
+
+    def compare_watch(self, request, of_etcd, of_raftd):
+        """Returns etcd's events."""
+        last, floor = self.make_last_event(request), self.requests.floor
+        expected, their_end = of_etcd.finish(last)
+        got, our_end = of_raftd.finish(self.ours[last])
+        if translate(their_end, unchanged) != translate(our_end, self.to_theirs):
+            differ("the end of the watch", request, their_end, our_end)
+        if request.get("start_revision") == floor and not their_end:
+            # Of the floor's own revision etcd has lost prev_kv, and some versions the deletions. So
+            # raftd is compared with what etcd sent before its Compact.
+            own = [seen for event in self.events[floor] for seen in as_watched(event, request)]
+            expected = own + [event for event in expected if revision_of(event) > floor]
+            self.counts["events at the floor"] += len(own)
+        for theirs, ours in itertools.zip_longest(translate(expected, unchanged), translate(got, self.to_theirs)):
+            if theirs != ours:
+                differ("an event of the watch", request, theirs, ours)
+        self.counts["events"] += len(expected)
+        self.counts["cancelled watches"] += bool(their_end)
+        return expected
+
+    def standing_watches(self):
+        """They go on where those of the last round ended; the first is of all keys."""
+        return [{**{name: b64(item) if isinstance(item, bytes) else item for name, item in request.items()},
+                 "start_revision": self.watched + 1} for request in STANDING]
+
+    # ---- rounds ----
+
+    def round(self):
+        wanted = self.standing_watches() + [self.requests.watch() for _ in range(5)]
+        wanted.append({**wanted[0], "start_revision": self.requests.floor})
+        of_all_keys, *others = [self.open_watch(request) for request in wanted]
+        for _ in range(REQUESTS_IN_ROUND):
+            self.ask(*self.requests.next())
+        for watch in others:
+            self.compare_watch(*watch)
+        for event in self.compare_watch(*of_all_keys):
+            self.events[revision_of(event)].append(event)
+        self.watched = self.requests.present
+
+    def restart(self, how, count):
+        print(how, *self.random.sample(range(1, len(self.ports) + 1), count), flush=True)
+        input()
+        for connection in self.etcd, *self.members:
+            connection.close()  # the next request opens it again
+
+
+def main(seed, rounds, etcd_port, *ports):
+    comparison = Comparison(seed, etcd_port, ports)
+    restarts = itertools.cycle([("kill9", len(ports)), ("stop", 1), ("stop", len(ports)), ("kill9", 1)])
+    comparison.ask("kv/range", {"key": b64(b"a")})
+    for number in range(1, int(rounds) + 1):
+        comparison.round()
+        if number % 2 == 0:
+            comparison.compact()
+        if number % 4 == 0 and number < int(rounds):
+            comparison.restart(*next(restarts))
+    print("all agree;", ", ".join(f"{name}: {count}" for name, count in comparison.counts.items()), file=sys.stderr)
 
 
 if __name__ == "__main__":
