@@ -156,6 +156,15 @@ int sem_clockwait(sem_t *restrict sem, clockid_t clock, const struct timespec *r
     return real(sem, clock, &at);
 }
 
+int clock_nanosleep(clockid_t clock_id, int flags, const struct timespec *req, struct timespec *rem)
+{
+    int (*real)(clockid_t, int, const struct timespec *, struct timespec *);
+    struct timespec at = clock_id == CLOCK_MONOTONIC && flags == TIMER_ABSTIME ? true_deadline(req) : *req;
+
+    find_real("clock_nanosleep", &real);
+    return real(clock_id, flags, &at, rem);
+}
+
 /* A condition variable does not tell its clock, but the size of the deadline does. Also, libc has
  * several versions of this function, of which dlsym would find the oldest. */
 int pthread_cond_timedwait(pthread_cond_t *restrict cond, pthread_mutex_t *restrict mutex,
