@@ -28,7 +28,7 @@ soak_nemesis_failpoints() {
 
 # One fault at a time and many clients: more answers to forwarded writes are lost.
 soak_nemesis_busy() {
-    run_nemesis "$build" 3 1 -clients 48
+    run_nemesis "$build" 3 1 -clients 48 -history 4M
 }
 
 run_nemesis() {

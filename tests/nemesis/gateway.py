@@ -11,6 +11,10 @@ NOT_APPLIED = ("no leader", "leader changed", "server stopped", "too many reques
                "is quarantined", "this member is not ready", "all members are upgraded")
 
 
+def encode(request):
+    return json.dumps(request, default=lambda data: base64.b64encode(data).decode()).encode()
+
+
 def failure(answer):
     text = answer.body.decode(errors="replace")
     status = 504 if "request timed out" in text else 503 if any(known in text for known in NOT_APPLIED) else 500
@@ -19,8 +23,7 @@ def failure(answer):
 
 class GatewayClient(Client):
     def call(self, member, method, request, until):
-        body = json.dumps(request, default=lambda data: base64.b64encode(data).decode())
-        return self.ask(member, "POST", "/v3/kv/" + method, "", body.encode(), until)
+        return self.ask(member, "POST", "/v3/kv/" + method, "", encode(request), until)
 
     def send_read(self, member, key, until):
         request = {"key": key.encode()}

@@ -14,22 +14,31 @@ The clients of single keys (clients.py) are checked by check_history.c; a third 
     locks         are taken with ttl, waited for, renewed by PATCH, and given back or abandoned. No key
                   expires before its time has passed since its write or its last renewal with 204 was
                   sent; while clocks run fast, the fastest one counts. Fencing tokens grow. After the
-                  faults every key with a ttl expires; how late is not checked.
+                  faults every key with a ttl expires; how late is not checked. Some keys have more than a
+                  minute, which goes on under the next leader; they expire in a long run, or with -haste.
     transactions  and deletions by prefix take effect at one revision or not at all, and only if their
                   conditions hold. Each listing has what the writes up to its revision have left.
     watches       begin with or after a listing, break off at any line, resume with since at any
                   member, and begin anew after three times 410 or "gone"; one at each member reads its
                   stream to the end. They have each change once, in order, none left out, and agree with
                   all listings and each other. After the faults each reaches the last write, and every
-                  member resumes one. 410 and "gone" are counted and always allowed; a small -log brings
-                  more of them.
+                  member resumes one.
+
+Those of historians.py have keys of up to 4096 bytes. replay.py checks them against the replay of all changes:
+
+    reads         at a revision, by both APIs, in pages from several members, and in a Txn
+    changes       from /history and from etcd's Watch, with their previous values; all members give the same
+                  time and client
+    undo          makes the keys as they were, skipped ones apart, and spares later changes
+    the floor     rises by Compact, by a small -history, or when disks are full, and never falls. Nothing from
+                  the floor on is refused, to these clients or to the watches above.
 
 test_checkers.py shows that the checkers reject doctored histories. -jepsen DIRECTORY writes the
 histories of the single keys for Porcupine (jepsen.py).
 
 The seed gives the plan of the faults and what each client wants; what the machine makes of it is
 never quite the same. A run that fails says how to repeat it and leaves its directory, with the faults
-in "events" and the histories in "history" and "revisions"."""
+in "events" and the histories in "history", "revisions" and "past"."""
 import argparse
 import os
 import random
@@ -48,17 +57,20 @@ sys.dont_write_bytecode = True  # the source tree stays as it is
 import faults  # noqa: E402
 from clients import Client, IDS  # noqa: E402
 from gateway import GatewayClient  # noqa: E402
+import historians  # noqa: E402
 import jepsen  # noqa: E402
 from links import Links  # noqa: E402
 from members import Cluster, PowerDisk  # noqa: E402
 import namespaces  # noqa: E402
 from operators import Operator  # noqa: E402
+import replay  # noqa: E402
 import revisions  # noqa: E402
 import users  # noqa: E402
 
 STEP_S = 0.05
 SHIMS = ("tests/e2e/tools/iofault.so", "tests/nemesis/clock.so")
 POWER_DISK = "tests/e2e/tools/power_disk"
+AMPLE_BYTES = 4 << 30  # with so much free space no member gives up history
 REVIVE_S = 0.3  # a member that ended is started again after this, as by an init system
 
 
@@ -75,11 +87,15 @@ class Run:
         self.lock = threading.Lock()
         self.kinds = self.choose()
         groups = {faults.KINDS[name][0] for name in self.kinds}
-        if {"disk", "clock"} & groups:
+        if {"disk", "clock"} & groups or options.haste > 1:
             self.cluster.shims = [os.path.join(options.build, name) for name in SHIMS]
-        election = options.election * self.slow
+        election = options.election * self.slow * options.haste
         self.cluster.options = ["-election-timeout", str(election), "-heartbeat", str(election // 6),
                                 "-log-max-entries", str(options.log), "-threads", "48"]
+        if options.history:
+            self.cluster.options += ["-history-size", options.history]
+        has_space = shutil.disk_usage(self.directory).free > AMPLE_BYTES and not {"disk", "power"} & groups
+        self.only_compact = has_space and not options.history
         if options.seed % 2:  # the other half of the runs is without one
             secret = os.path.join(self.directory, "secret")
             with open(os.open(secret, os.O_WRONLY | os.O_CREAT, 0o600), "w") as f:
@@ -101,10 +117,14 @@ class Run:
         def user(kind, *more):
             return kind(self.cluster, next(numbers), options.seed, self.trouble, *more)
         self.lockers = [user(users.Locker) for _ in range(10)]
-        self.writers = self.lockers + [user(users.Transactor) for _ in range(3)]
+        self.writers = self.lockers + [user(users.Transactor) for _ in range(3)] + [user(users.Tenant)]
         self.watchers = [user(users.Watcher, prefix) for prefix in users.WATCHED]
         self.watchers += [user(users.Resident, users.LOCKS) for _ in range(options.members)]
         self.inspector = user(users.Watcher, users.ALL)  # for the main thread
+        edited = historians.Edited()
+        self.historians = [user(kind, edited) for kind in (historians.Editor, historians.Reader) * 2]
+        self.chronicler = user(historians.Chronicler, historians.ALL)
+        self.last_editor, self.last_reader = user(historians.Editor, edited), user(historians.Reader, edited)
         self.operator = Operator(self.cluster, options.seed, self.note, self.trouble)
         self.excused = {}  # (member, status): until when it may end so
         self.applied = {}  # member: the conditions that it has
@@ -118,6 +138,8 @@ class Run:
             missing.add("power")
         if self.cluster.sanitized:
             missing |= {"disk", "clock", "memory"}  # a sanitizer's runtime stands neither other libraries nor a limit
+        if self.options.haste > 1:
+            missing.add("clock")
         if asked is None:
             return [name for name, (group, _) in faults.KINDS.items() if group not in missing]
         chosen = [name for name, (group, _) in faults.KINDS.items() if name in asked or group in asked]
@@ -158,7 +180,7 @@ class Run:
                     self.apply_process(world, member)
 
     def apply_files(self, world, member):
-        disk, clock = "\n".join(world.disk.get(member, [])), world.clock.get(member, "")
+        disk, clock = "\n".join(world.disk.get(member, [])), world.clock.get(member, f"{self.options.haste} 0")
         if self.applied.get(member) != (disk, clock):
             self.applied[member] = (disk, clock)
             for path, text in ((member.rules, disk), (member.clock, clock)):
@@ -293,8 +315,36 @@ class Run:
             for member in self.cluster.inside():
                 self.until(f"member {member.number} does not list {prefix}", lambda: inspector.list(prefix, member))
 
+    def finish_historians(self):
+        """Every member has all from the floor on, an undo and a Compact work, and the replay has all that."""
+        editor, reader = self.last_editor, self.last_reader
+        self.stop(self.historians)
+        self.until("no undo succeeds", lambda: (revision := editor.edit()) and editor.undo(undone=revision))
+        for member in self.cluster.inside():
+            self.until(f"member {member.number} lacks history",
+                       lambda: (revision := editor.edit()) and reader.has_all(member, revision, self.patience))
+        self.until("no Compact succeeds", lambda: (revision := editor.edit()) and editor.compact(revision))
+        self.until("the replay lacks the last edit", lambda: self.chronicler.revision >= editor.edited.revisions[-1])
+        self.stop([self.chronicler])
+
+    def check_past(self):
+        self.until("the floor is not told", lambda: self.last_reader.ask_floor(self.last_reader.anybody()))
+        history = [record for user in (*self.historians, self.chronicler, self.last_editor, self.last_reader)
+                   for record in user.history]
+        history += [record for user in (*self.watchers, self.inspector) for record in user.history
+                    if isinstance(record, replay.Refusal)]
+        if self.only_compact:
+            history.append(replay.OnlyCompact())
+        check = replay.Check(history)
+        for rule, text in check.wrong[:10]:
+            self.trouble(f"{rule}: {text}")
+        if self.troubles or self.options.keep:  # it is large
+            revisions.save(history, os.path.join(self.directory, "past"))
+        return check.summary()
+
     def check_revisions(self):
-        history = [record for user in (*self.writers, *self.watchers, self.inspector) for record in user.history]
+        history = [record for user in (*self.writers, *self.watchers, self.inspector) for record in user.history
+                   if not isinstance(record, replay.Refusal)]
         history += [revisions.Era(m.number, *era) for m in self.cluster.members for era in m.fast_clocks()]
         revisions.save(history, os.path.join(self.directory, "revisions"))
         check = revisions.Check(history)
@@ -360,26 +410,31 @@ class Run:
         self.clients = [(GatewayClient if i % 3 == 1 else Client)(self.cluster, i + 1, self.options.seed, self.trouble)
                         for i in range(self.options.clients)]
         workers = list(self.clients)
-        for client in workers + self.writers + self.watchers:
+        self.chronicler.start()
+        self.until("the replay does not begin", lambda: self.chronicler.watch)
+        for client in workers + self.writers + self.watchers + self.historians:
             client.start()
         if self.options.faults is None or "members" in self.options.faults:
             self.operator.start()
         self.run_plan()
         self.operator.finish()
         first = self.heal()
-        for writer in self.writers:  # their keys expire while the other clients go on
+        for writer in self.writers + self.historians:  # their keys expire while the other clients go on
             writer.stopping.set()
         self.until("no transaction succeeds", lambda: self.inspector.mark(ttl=1))
-        time.sleep(1)
+        expiry = time.monotonic() + 1
+        self.finish_historians()
+        time.sleep(max(0, expiry - time.monotonic()))
         self.stop(workers + self.writers)
         self.finish_users()
+        past = self.check_past()
         self.until("the stores differ", self.stores_agree)
         self.read_all()
         for member in self.cluster.inside():
             status = member.end(signal.SIGTERM, self.patience)
             if status != 0:
                 self.trouble(f"member {member.number} stops with status {status}")
-        result = f"{self.check_history()}; {self.check_revisions()}"
+        result = f"{self.check_history()}; {self.check_revisions()}; of the past: {past}"
         acknowledged = sum(o.outcome == "done" and o.kind != "read" for c in workers for o in c.history)
         acknowledged += sum(len(c.once) for c in workers)
         terms = max(self.cluster.leaders_of_terms(), default=0)
@@ -413,6 +468,9 @@ def parse():
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")
     p.add_argument("-log", type=int, default=2000,
                    help="entries that a log may hold: with a small one members need snapshots")
+    p.add_argument("-history", metavar="SIZE", help="-history-size of the members: with a small one the floor moves")
+    p.add_argument("-haste", type=int, default=1,
+                   help="all clocks run so many times as fast, and -election is as much longer; not with sanitizers")
     p.add_argument("-build", default=os.environ.get("top_builddir", "build"), help="where raftd was built")
     p.add_argument("-namespaces", action="store_true",
                    help="drop packets between network namespaces; else connections suffer")

@@ -27,6 +27,7 @@ Watch = collections.namedtuple("Watch", "listing streams")
 Era = collections.namedtuple("Era", "member rate begin end")
 
 ROUNDING_S = 0.002  # members count whole milliseconds
+SHORT_TTL_S = 60  # a new leader begins such a time anew; a longer one goes on
 
 
 def save(history, path):
@@ -53,16 +54,51 @@ def holds(write, key, etag):
     return write.conditions.get(key, etag) == etag
 
 
-class Check:
-    """Checks a history. `wrong`: (rule, text) of each violation; `counts`: what the history has."""
+class Findings:
+    """`wrong`: (rule, text) of each violation in a history; `counts`: what the history has."""
 
+    def __init__(self):
+        self.wrong = []
+        self.counts = collections.Counter()
+
+    def fail(self, rule, text):
+        self.wrong.append((rule, text))
+
+    def summary(self):
+        return ", ".join(f"{name}: {count}" for name, count in self.counts.items())
+
+    def steps(self, watch):
+        """(revision, its lines, time, place for messages) of each revision that a watch completed."""
+        revision, before = watch.listing.revision, watch.listing.member
+        for member, status, timed in watch.streams:
+            where = f"the watch of {watch.listing.prefix} since {revision} at member {member}"
+            self.counts["410"] += status == 410
+            if status == 200:
+                self.counts["resumed at another member"] += member != before
+                before = member
+            lines = []  # those after the last revision of a stream come again
+            for number, (seen, line) in enumerate(timed, 1):
+                if line.get("gone") is True and number == len(timed):
+                    self.counts["gone"] += 1
+                elif (line.get("etag", 0) > revision and
+                      all(other["etag"] == line["etag"] and other["key"] != line["key"] for other in lines)):
+                    lines.append(line)
+                elif line.get("revision", -1) >= revision and all(other["etag"] == line["revision"] for other in lines):
+                    if line["revision"] > revision:
+                        yield line["revision"], lines, seen, where
+                    revision, lines = line["revision"], []
+                else:
+                    self.fail("once, in order", f"{where}: {line} follows revision {revision} and {lines}")
+                    return
+
+
+class Check(Findings):
     def __init__(self, history):
+        super().__init__()
         self.writes, self.probes, self.listings, self.watches, self.eras = (
             [r for r in history if isinstance(r, kind)] for kind in (Write, Probe, Listing, Watch, Era))
         self.listings = sorted(self.listings + [w.listing for w in self.watches], key=lambda listing: listing.revision)
         self.unanswered = [w for w in self.writes if w.outcome == "unknown" and not w.sets]  # deletions
-        self.wrong = []
-        self.counts = collections.Counter()
         self.at = {}  # revision: the write that took effect there
         self.renewed = {}  # (key, ETag): when the last renewal with 204 was sent
         for probe in sorted(self.probes, key=lambda p: p.invoked):
@@ -82,9 +118,8 @@ class Check:
         for watch in self.watches:
             self.check_watch(watch)
         self.counts["expiries watched"] = sum("expired" in line for line in self.told.values())
-
-    def fail(self, rule, text):
-        self.wrong.append((rule, text))
+        self.counts["of long times"] = sum("expired" in line and self.at[etag].sets[key][1] > SHORT_TTL_S
+                                           for (key, etag), line in self.told.items())
 
     # ---- the order of the writes ----
 
@@ -147,11 +182,17 @@ class Check:
             gained[era.member] += max(0, era.rate - 1) * max(0, min(end, era.end) - max(begin, era.begin))
         return end - begin + max(gained.values(), default=0)
 
+    def elapsed_in_turns(self, begin, end):
+        """The same if the clocks of several members count, one after the other."""
+        times = sorted({begin, end, *(t for era in self.eras for t in (era.begin, era.end) if begin < t < end)})
+        return sum(self.elapsed(*part) for part in zip(times, times[1:]))
+
     def check_expiry(self, key, etag, seen, where):
         """No client deleted the key, and it was gone at the time `seen`."""
         write = self.at[etag]
         ttl = write.sets[key][1]
-        lived = self.elapsed(self.renewed.get((key, etag), write.invoked), seen)
+        elapsed = self.elapsed if ttl <= SHORT_TTL_S else self.elapsed_in_turns
+        lived = elapsed(self.renewed.get((key, etag), write.invoked), seen)
         if not ttl:
             self.fail("lost", f"{where}: {key} with ETag {etag} is gone, and has no ttl")
         elif lived < ttl - ROUNDING_S:
@@ -204,30 +245,6 @@ class Check:
                              listing.returned, where)
 
     # ---- watches ----
-
-    def steps(self, watch):
-        """(revision, its lines, time, place for messages) of each revision that a watch completed."""
-        revision, before = watch.listing.revision, watch.listing.member
-        for member, status, timed in watch.streams:
-            where = f"the watch of {watch.listing.prefix} since {revision} at member {member}"
-            self.counts["410"] += status == 410
-            if status == 200:
-                self.counts["resumed at another member"] += member != before
-                before = member
-            lines = []  # those after the last revision of a stream come again
-            for number, (seen, line) in enumerate(timed, 1):
-                if line.get("gone") is True and number == len(timed):
-                    self.counts["gone"] += 1
-                elif (line.get("etag", 0) > revision and
-                      all(other["etag"] == line["etag"] and other["key"] != line["key"] for other in lines)):
-                    lines.append(line)
-                elif line.get("revision", -1) >= revision and all(other["etag"] == line["revision"] for other in lines):
-                    if line["revision"] > revision:
-                        yield line["revision"], lines, seen, where
-                    revision, lines = line["revision"], []
-                else:
-                    self.fail("once, in order", f"{where}: {line} follows revision {revision} and {lines}")
-                    return
 
     def check_watch(self, watch):
         """Keeps a copy of the keys as a client would, and compares it with all writes and listings."""
@@ -288,9 +305,6 @@ class Check:
                 unanswered.remove(fitting[0])  # any will do: deleted prefixes do not overlap
             else:
                 self.fail("all or nothing", f"{where}: no request deletes just {lines} of {state}")
-
-    def summary(self):
-        return ", ".join(f"{name}: {count}" for name, count in self.counts.items())
 
 
 if __name__ == "__main__":

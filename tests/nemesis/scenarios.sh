@@ -40,15 +40,18 @@ report $? "the checkers reject doctored histories" "$output"
 if grep -qE '__(asan|tsan)_init' "$build/raftd"; then
     faults=process,link,members
     ! grep -q 'failpoint:' "$build/raftd" || faults=$faults,failpoint
-    scenario "processes end at chosen places, links break, members change" -seed 1 -seconds 12 -faults "$faults"
+    scenario "processes end at chosen places, links break, members change" -seed 1 -seconds 12 -faults "$faults" \
+        -history 1M
 else
-    scenario "processes end, links break" -seed 1 -seconds 9 -faults process,link
+    scenario "processes end, links break, minutes pass" -seed 1 -seconds 9 -faults process,link -haste 10
     scenario "five members, links of every shape" -seed 2 -seconds 9 -faults link -members 5 -namespaces
     scenario "disks fail and processes end" -seed 3 -seconds 9 -faults disk,process
     scenario "clocks go wrong, descriptors and memory run out, links break" -seed 123 -seconds 9 \
         -faults clock,descriptors,memory,link
-    scenario "members change while processes end and links break" -seed 5 -seconds 9 -faults members,process,link
-    scenario "watches fall behind a short log" -seed 7 -seconds 5 -faults halves -lanes 1 -log 100
+    scenario "members change while processes end and links break" -seed 5 -seconds 9 -faults members,process,link \
+        -history 1M
+    scenario "watches fall behind a short log and a short history" -seed 7 -seconds 5 -faults halves -lanes 1 \
+        -log 100 -history 256K
 fi
 echo "$((runs - failed)) ok, $failed not ok"
 [ $failed -eq 0 ]

@@ -9,6 +9,8 @@ import unittest
 sys.dont_write_bytecode = True
 
 import jepsen  # noqa: E402
+import replay  # noqa: E402
+from replay import Changes, Compact, Edit, Floor, OnlyCompact, Read, Refusal, Undo  # noqa: E402
 from revisions import Check, Era, Listing, Probe, Watch, Write, load, save  # noqa: E402
 
 
@@ -101,6 +103,14 @@ class Revisions(unittest.TestCase):
         self.breaks("never early", watch=early, clock=Era(1, 2, 13, 14), other=Era(2, 2, 13, 14))
         self.breaks("never early", watch=early, before=Era(1, 5, 0, 12), after=Era(1, 5, 16, 30))
 
+    def test_a_long_time_is_counted_by_several_clocks_in_turn(self):
+        lock, gone = write(30, ["long"]), listing(31, "")._replace(invoked=79, returned=80)
+        lock.sets["long"][1] = 70
+        self.breaks("never early", long=lock, gone=gone)
+        self.passes(long=lock, gone=gone, clock=Era(1, 2, 40, 50), other=Era(2, 2, 50, 60))
+        self.breaks("never early", long=lock, gone=gone, clock=Era(1, 2, 40, 50), other=Era(2, 2, 45, 55))
+        self.breaks("never early", long=lock, gone=gone, clock=Era(1, 3, 40, 50), late=Probe("long", 30, True, 31, 32))
+
     def test_no_renewal_of_what_is_over(self):
         self.breaks("never early", late=Probe("lock", 10, True, 19.5, 19.6))
         self.breaks("renewed when over", late=Probe("lock", 20, True, 23, 23.1))
@@ -165,6 +175,134 @@ class Revisions(unittest.TestCase):
 
     def test_watches_agree(self):
         self.breaks("watches agree", other=streams("lock!18 18", "lock!17 17"))
+
+
+def past_line(word):
+    """As line(). KEY=N:M has the value of M; <WORD follows with the previous line."""
+    word, _, previous = word.partition("<")
+    word, _, value = word.partition(":")
+    return {**line(word), **({"value": value} if value else {}), **({"previous": line(previous)} if previous else {})}
+
+
+def chronicle(old="", new=""):
+    text = "a=1 b=1 1 a=3 lock=3 3 b-5 c=5 5 b=7:1 c-7 7 d=8 8 a=9:1 d-9 9 lock!12 12"
+    assert not old or text.count(old) == 1
+    return Watch(listing(0, ""), [[1, 200, [[0, past_line(word)] for word in text.replace(old, new).split()]]])
+
+
+def read(revision, words, invoked=10):
+    return Read("HTTP", 1, "a", "z", revision, [*map(past_line, words.split())], invoked)
+
+
+def changes(first, last, words, exhausted=False, **origin):
+    lines = [{**past_line(word), **origin} for word in words.split()]
+    return Changes("/history", 1, "", first, last, lines, exhausted, 10)
+
+
+def undo(revision, restored, deleted, skipped, undone=None, to=None):
+    return Undo(undone, to and "", to, 200, {"revision": revision, "restored": restored, "deleted": deleted,
+                                             "skipped": skipped})
+
+
+PAST = {
+    "watch": chronicle(),
+    "edit": Edit({"c": ["5", 0]}, ["b", "absent"], 5),
+    "read": read(4, "a=3 b=1 lock=3"),
+    "changes": changes(3, 6, "a=3<a=1 lock=3 b-5<b=1 c=5", time="noon"),
+    "of_revision": undo(7, 1, 1, 0, undone=5),
+    "of_prefix": undo(9, 1, 1, 1, to=2),
+    "before": Floor(1, 11, 12),
+    "compact": Compact(5, "done", 20, 21),
+    "refusal": Refusal("a read", 1, 4, False, 22),
+    "after": Floor(5, 23, 24),
+    "cause": OnlyCompact(),
+}
+
+
+class Past(unittest.TestCase):
+    def breaks(self, *rules, **records):
+        """As in Revisions."""
+        check = replay.Check([*{**PAST, **records}.values()])
+        self.assertEqual({rule for rule, _ in check.wrong}, set(rules), check.wrong)
+        return check
+
+    def passes(self, **records):
+        self.assertEqual(self.breaks(**records).counts["in a hole"], 0)
+
+    def test_the_good_history_passes_through_a_file(self):
+        with tempfile.NamedTemporaryFile() as f:
+            save(PAST.values(), f.name)
+            check = replay.Check(replay.load(f.name))
+        self.assertEqual(check.wrong, [])
+        self.assertEqual([check.counts[name] for name in ("keys undone", "keys skipped", "in a hole")], [4, 1, 0])
+
+    def test_the_replay_has_each_edit(self):
+        self.breaks("the replay is whole", edit=Edit({"c": ["6", 0]}, [], 6))
+        self.breaks("the replay is whole", edit=Edit({"c": ["5", 0]}, [], 5))
+        self.breaks("the replay is whole", edit=Edit({"c": ["5", 0]}, ["a", "b"], 5))
+        self.breaks("once, in order", watch=chronicle("lock!12", "lock!11"))
+
+    def test_a_read_is_the_replay(self):
+        self.passes(read=read(7, "a=3 b=7:1 lock=3"))
+        for words in "a=1 b=1 lock=3", "a=3:1 b=1 lock=3", "a=3 lock=3", "a=3 b=1 c=5 lock=3", "b=1 a=3 lock=3":
+            self.breaks("a read is the replay", read=read(4, words))
+
+    def test_a_hole_is_counted(self):
+        self.assertEqual(self.breaks(read=read(13, "")).counts["in a hole"], 1)
+
+    def test_changes_are_the_replay(self):
+        for words in "a=3<a=1 lock=3 c=5", "a=3<a=1 lock=3", "lock=3 a=3<a=1 b-5<b=1 c=5", "a=3<a=1 lock=3 b=5<b=1 c=5":
+            self.breaks("changes are the replay", changes=changes(3, 6, words))
+
+    def test_the_previous_value(self):
+        for words in "a=3 lock=3", "a=3<a=2 lock=3", "a=3<a=1 lock=3<lock=1":
+            self.breaks("the previous value", changes=changes(3, 3, words))
+
+    def test_members_agree(self):
+        self.passes(other=changes(5, 5, "b-5<b=1 c=5", time="noon"))
+        self.breaks("members agree", other=changes(5, 5, "b-5<b=1 c=5", time="night"))
+        self.breaks("members agree", other=changes(5, 5, "b-5<b=1 c=5", time="noon", client="another"))
+
+    def test_an_undo_is_a_read_of_then(self):
+        for made in "a=9:3 d-9", "a=9 d-9", "a=9:1", "a=9:1 b=9:1 d-9":
+            self.breaks("an undo is a read of then", watch=chronicle("a=9:1 d-9", made))
+        self.breaks("an undo is a read of then", watch=chronicle("d-9 9 lock!12", "d-9 lock-9 9"))
+        self.passes(idle=undo(9, 0, 0, 1, to=2))
+        self.breaks("an undo is a read of then", idle=undo(8, 0, 0, 1, to=2))
+
+    def test_an_undo_counts(self):
+        for counts in (2, 1, 1), (1, 0, 1), (1, 1, 0):
+            self.breaks("an undo counts", of_prefix=undo(9, *counts, to=2))
+
+    def test_an_undo_of_a_revision_spares_later_changes(self):
+        self.breaks("an undo spares later changes", of_revision=undo(7, 0, 0, 0, undone=5))
+        self.passes(conflict=Undo(5, None, None, 409, {}))
+        self.breaks("never refused", conflict=Undo(9, None, None, 409, {}))
+
+    def test_nothing_is_refused_from_the_floor_on(self):
+        self.breaks("never refused", refusal=Refusal("a read", 1, 5, False, 22))
+        self.breaks("never refused", refusal=Refusal("a read", 1, 4, False, 10))
+        self.breaks("never refused", refusal=Refusal("a watch", 1, 5, True, 22))
+        self.passes(refusal=Refusal("a watch", 1, 5, True, 22), cause=None)
+        self.breaks("never refused", refusal=Refusal("a watch", 1, 6, True, 22), cause=None)
+
+    def test_a_history_reaches_back_to_the_floor(self):
+        short = changes(5, 5, "b-5<b=1 c=5", exhausted=True)
+        self.breaks("never refused", changes=short)
+        self.passes(changes=short._replace(returned=22))
+
+    def test_compact_fails_only_after_another(self):
+        self.passes(again=Compact(5, "compacted", 22, 23))
+        self.breaks("never refused", again=Compact(6, "compacted", 22, 23))
+        self.breaks("never refused", again=Compact(4, "compacted", 18, 19))
+
+    def test_the_floor_holds(self):
+        self.breaks("the floor holds", read=read(4, "a=3 b=1 lock=3", invoked=21.5))
+        self.breaks("the floor holds", later=Floor(1, 25, 26), compact=Compact(5, "unknown", 20, 21))
+
+    def test_the_floor_has_a_cause(self):
+        self.breaks("the floor has a cause", later=Floor(7, 25, 26))
+        self.passes(later=Floor(7, 25, 26), cause=None)
 
 
 class Registers(unittest.TestCase):

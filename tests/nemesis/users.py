@@ -5,11 +5,13 @@ tells of each one without an answer whether it took effect, and at which revisio
 import collections
 import json
 import math
+import sys
 import time
 import zlib
 
 from clients import Answer, Caller, Connection, NEVER_APPLIED, NotSent
-from revisions import Listing, Probe, Watch, Write, etags
+from replay import Refusal
+from revisions import SHORT_TTL_S, Listing, Probe, Watch, Write, etags
 
 ALL, LOCKS, RECEIPTS = "x/", "x/lock/", "done/"
 TABLES = ("x/a/", "x/a0", "x/b/")  # the second is the first key after the range of the first
@@ -23,12 +25,19 @@ def short(value):
     return value if len(value) < 40 else f"{value[:20]}... {zlib.crc32(value.encode())}"
 
 
+def shorten(line):
+    if "etag" in line:
+        line["key"] = sys.intern(line["key"])
+        if "value" in line:
+            line["value"] = short(line["value"])
+    return line
+
+
 def parse(text):
     try:
-        line = json.loads(text)
+        return json.loads(text, object_hook=shorten)
     except ValueError as e:  # must not pass for a broken connection
         raise RuntimeError(f"a whole line is not JSON: {text[:200]}") from e
-    return {**line, "value": short(line["value"])} if "value" in line else line
 
 
 class User(Caller):
@@ -112,7 +121,7 @@ class User(Caller):
 
     def all_expired(self):
         listing = self.list(ALL)
-        return listing is not None and not any("ttl" in line for line in listing.lines)
+        return listing is not None and not any(0 < line.get("ttl", 0) <= SHORT_TTL_S for line in listing.lines)
 
 
 class Transactor(User):
@@ -181,6 +190,25 @@ class Locker(User):
                 self.wrong(f"waiting for {key} to change from {etag} ends with the ETag {answer.index()}")
 
 
+class Tenant(Locker):
+    """Takes keys for more than a minute, renews some of them a few times, and lets them expire."""
+
+    def __init__(self, cluster, number, seed, wrong):
+        super().__init__(cluster, number, seed, wrong)
+        self.renewals = []  # (key, token) of those to come
+
+    def step(self):
+        if self.renewals and self.rng.random() < 0.4:
+            self.renew(*self.renewals.pop(self.rng.randrange(len(self.renewals))))
+            return
+        key, ttl, value = f"{ALL}long/{self.rng.randrange(12)}", SHORT_TTL_S + self.rng.randint(1, 10), self.value()
+        token = self.change("PUT", f"/db/{key}?ttl={ttl}s", "If-None-Match: *\r\n", value, {key: (value, ttl)},
+                            conditions={key: 0})
+        if token:
+            self.renewals += [(key, token)] * self.rng.choice((0, 0, 1, 3))
+        self.stopping.wait(0.1)
+
+
 class Watcher(User):
     """Follows a prefix from member to member, and begins anew when several do not know the changes."""
 
@@ -194,6 +222,11 @@ class Watcher(User):
     def begin(self, listing):
         self.watch, self.revision, self.refusals = Watch(listing, []), listing.revision, 0
         self.history.append(self.watch)
+
+    def refused(self, member):
+        self.refusals += 1
+        self.history.append(Refusal(f"the watch of {self.prefix}", member.number, self.revision + 1, True,
+                                    time.monotonic()))
 
     def step(self):
         if self.refusals >= 3 or self.rng.random() < 0.05:
@@ -230,13 +263,14 @@ class Watcher(User):
                 if self.watch:
                     self.watch.streams.append([member.number, answer.status, timed])
                 if answer.status == 410:
-                    self.refusals += 1
+                    self.refused(member)
                     return
                 opened()
                 for line in map(parse, connection.lines(invoked + seconds)):
                     if self.watch:
                         timed.append([time.monotonic(), line])
-                        self.refusals += "gone" in line
+                        if "gone" in line:
+                            self.refused(member)
                         if "revision" in line:
                             self.revision, self.refusals = line["revision"], 0
                     elif "revision" in line:
