@@ -23,12 +23,13 @@ Read = collections.namedtuple("Read", "api member begin end revision lines invok
 # All changes of the prefix from `first` to `last`, oldest first, with "previous". exhausted: the
 # member said that it has no older ones.
 Changes = collections.namedtuple("Changes", "api member prefix first last lines exhausted returned")
-# Of the revision `undone`, or of a prefix to the revision `to`; the others are None. answer: its object.
+# Of the revision `undone`, or of a prefix to the revision `to`; the others are None.
+# answer: the numbers in it.
 Undo = collections.namedtuple("Undo", "undone prefix to status answer")
 # outcome: done compacted unknown
 Compact = collections.namedtuple("Compact", "revision outcome invoked returned")
 Floor = collections.namedtuple("Floor", "revision invoked returned")
-# 410, "gone" or "compacted". needs: the revision to read at, or the first whose changes were wanted.
+# 410, "gone" or "compacted". needs: the revision to read at, or the first of the changes.
 Refusal = collections.namedtuple("Refusal", "what member needs of_changes returned")
 # The run has neither a small -history-size nor a disk that may be full.
 OnlyCompact = collections.namedtuple("OnlyCompact", "")
