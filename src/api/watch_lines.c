@@ -110,7 +110,8 @@ static void note_waiting(struct watcher *w, struct bytes *out)
     if (w->watch.open == 0) {
         if (progress_is_due(w))
             append_revision(w, out);
-    } else if (watches_are_cut_off(&w->api->watches)) { /* the rest of the revision may never come */
+    } else if (watches_are_cut_off(&w->api->watches)) {
+        /* The rest of the revision may never come. */
         w->has_ended = true;
         w->is_broken = true;
     }

@@ -1,4 +1,4 @@
-/* What the feed keeps in memory: the list and the entries that it has used last, and the holds. */
+/* The feed's memory: the list and the entries that it has used last, and the holds. */
 #include <stdlib.h>
 #include <string.h>
 

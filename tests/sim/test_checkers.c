@@ -864,9 +864,19 @@ START_TEST(a_watch_that_lags_or_ends_without_need)
     ck_assert(watchers_lag(m));
     w->watchers[0].machine = NULL;
     change_lists_reset(&m->shared, index);
-    check_gone(m, index - 1);
+    m->shared.store.marks.first = index;
+    check_gone(m, index - 2);
+    check_admission(m, index - 2, false);
+    check_admission(m, index - 1, true);
     ck_assert(!w->failed);
-    check_gone(m, index);
+    if (_i == 0) {
+        check_gone(m, index - 1); /* the history has what follows */
+    } else if (_i == 1) {
+        m->shared.store.marks.first = index + 2;
+        check_gone(m, index); /* memory has */
+    } else {
+        check_admission(m, index - 1, false);
+    }
     objects(w, "changes");
 }
 END_TEST
@@ -968,7 +978,7 @@ static void add_key_tests(TCase *tests)
     tcase_add_test(tests, a_long_time_that_has_lost_a_renewal);
     tcase_add_test(tests, a_renewal_by_a_deposed_leader);
     tcase_add_loop_test(tests, a_broken_stream, 0, sizeof streams / sizeof *streams);
-    tcase_add_test(tests, a_watch_that_lags_or_ends_without_need);
+    tcase_add_loop_test(tests, a_watch_that_lags_or_ends_without_need, 0, 3);
     tcase_add_test(tests, a_decider_that_leaves_out_changes);
     tcase_add_loop_test(tests, a_changeover_too_soon, 0, 6);
     tcase_add_test(tests, a_transaction_before_the_changeover);

@@ -244,6 +244,12 @@ def compact_log(url, index):
     eventually(is_compacted)
 
 
+def raise_floor(url):
+    floor = put(url, "filler", b"")["etag"]
+    same(200, send(url, "POST", "/v3/kv/compaction", b'{"revision":%d}' % floor).status)
+    return floor
+
+
 def behind_log(url):
     watch = Watch(url, "log/")
     lines = backlog(url, "log/") + [put(url, "log/11", b"later")]
@@ -252,17 +258,33 @@ def behind_log(url):
 
 
 def behind_floor(url):
-    """The watch has at most an excerpt of the history, of 2 MiB."""
     watch, idle = Watch(url, "floor/"), Watch(url, "idle")
     lines = backlog(url, "floor/")
     compact_log(url, lines[-1]["etag"])
-    floor = put(url, "filler", b"")["etag"]
-    same(200, send(url, "POST", "/v3/kv/compaction", b'{"revision":%d}' % floor).status)
+    floor = raise_floor(url)
     same(410, send(url, "HEAD", f"/db/?watch&since={floor - 2}").status)
     same(200, send(url, "HEAD", f"/db/?watch&since={floor - 1}").status)
     got = [line for line in map(json.loads, watch.answer.read().splitlines()) if "revision" not in line]
     same(lines[:len(got) - 1] + [{"gone": True, "floor": floor}], got)
     idle.expect([put(url, "idle", b"")])
+
+
+def crowd(url):
+    """So many stop within their values that the member does not keep those of the first."""
+    watches, lines = [], []
+    for i in range(40):
+        watches.append(Watch(url, f"crowd/{i:02}"))
+        lines.append(put(url, f"crowd/{i:02}", b"%02d" % i * 500000))
+        assert watches[i].answer.peek(1)
+    compact_log(url, lines[-1]["etag"])
+    watches[0].expect(lines[:1])
+    raise_floor(url)
+    watches[-1].expect(lines[-1:])
+    try:
+        watches[1].answer.read()
+    except (ConnectionResetError, http.client.IncompleteRead):
+        return
+    raise AssertionError("the stream ends as if it were whole")
 
 
 def quiet(url):

@@ -75,6 +75,7 @@ check "large values come whole, also with HTTP/1.0" "${clients[@]}" large "$(url
 check "a reader that pauses misses nothing, and holds up no other" "${clients[@]}" paused "$(url 4)"
 check "one that falls behind the log goes on" "${clients[@]}" behind_log "$(url 4)"
 check "one that the floor passes is told so; an idle one goes on" "${clients[@]}" behind_floor "$(url 4)"
+check "values that many readers pause in are read again" "${clients[@]}" crowd "$(url 4)"
 
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=localhost \
     -addext subjectAltName=DNS:localhost -keyout "$dir/key.pem" -out "$CA" 2>/dev/null
