@@ -1,5 +1,5 @@
 /* test_countdowns.c -- the countdowns of a leader and its expirer, on the real store; and the limit
- * of the history. */
+ * of the lists of changes. */
 #include <sys/param.h>
 
 #include "../suite.h"
