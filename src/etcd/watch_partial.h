@@ -13,7 +13,7 @@
 #include <sys/queue.h>
 
 #include "base/bytes.h"
-#include "raft/raft.h"
+#include "wire/entry.h"
 
 #define WATCH_PARTIALS_BYTES_MAX (64u << 20)
 
