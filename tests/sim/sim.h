@@ -501,10 +501,11 @@ struct checker {
     struct proposal *proposals; /* of all leaders, in order */
     uint64_t proposal_count, proposal_capacity;
     struct proposal last_command; /* that is committed */
-    int64_t uncounted;            /* the most by which fastest_clock has been ahead of the counter */
-    uint64_t leaders;             /* elections won */
-    struct store_state model;     /* after all committed entries (model.c) */
-    unsigned format_proposed;     /* the highest that a leader has proposed; 0: none has */
+    /* The most by which fastest_clock has been ahead of the counter of elapsed time. */
+    int64_t uncounted;
+    uint64_t leaders;         /* elections won */
+    struct store_state model; /* after all committed entries (model.c) */
+    unsigned format_proposed; /* the highest that a leader has proposed; 0: none has */
 };
 
 /* ---- clients ---- */
