@@ -21,8 +21,10 @@
 #define FRAME_BYTES      (FRAME_FLAG_BYTES + sizeof(uint32_t))
 #define NOT_COMPRESSED   0
 
-#define REQUEST_MARGIN_BYTES (512u << 10) /* beyond a value: 1.5 MiB in all, as in etcd */
-#define UNREAD_BYTES         (256u << 10) /* of output that a client may leave unread for ever */
+#define ETCD_REQUEST_BYTES (1536u << 10) /* the most that etcd takes by default */
+#define KEYS_BYTES         (16u << 10)   /* for a Txn that compares, puts and reads the longest key */
+#define MARGIN_BYTES       (512u << 10)  /* beyond a value that is larger than etcd's request */
+#define UNREAD_BYTES       (256u << 10)  /* of output that a client may leave unread for ever */
 
 static bool has_client(const struct rpc *r)
 {
@@ -56,7 +58,11 @@ static bool is_cut_off(const struct rpc *r)
 
 size_t rpc_request_max(const struct etcd *e)
 {
-    return (size_t)e->api->options.max_value_size + REQUEST_MARGIN_BYTES;
+    const size_t value_max = (size_t)e->api->options.max_value_size;
+
+    if (value_max > ETCD_REQUEST_BYTES)
+        return value_max + MARGIN_BYTES;
+    return ETCD_REQUEST_BYTES + KEYS_BYTES;
 }
 
 /* Flow control lets one request and a window wait. Before them take_request leaves as many bytes

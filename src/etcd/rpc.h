@@ -31,7 +31,7 @@
 #include "front/pool.h"
 #include "server/service/service.h"
 
-#define ETCD_VERSION "3.5.13" /* clients choose their calls by it */
+#define ETCD_VERSION "3.5.30" /* clients choose their calls by it */
 
 /* An rpc makes no more responses while so many bytes of earlier ones wait for its client. */
 #define RPC_UNSENT_MAX_BYTES 16384u

@@ -68,7 +68,7 @@ answers POST 1 /txn 400 -L -d "$good" -H 'If-None-Match: *'
 answers POST 1 '/txn?dry-run' 400 -L -d "$good"
 answers GET 1 /txn 405
 txn "129 lines" 400 < <(seq -f '{"key":"no/%g","value":""}' 129)
-txn "a value above -max-value-size" 413 < <(printf '{"key":"no/a","value":"%1048577s"}' '')
+txn "a value above -max-value-size" 413 < <(printf '{"key":"no/a","value":"%1572865s"}' '')
 
 # large PREFIX BYTES: 8 lines of that length, for a prefix of three bytes.
 large() {

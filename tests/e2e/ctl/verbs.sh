@@ -67,14 +67,14 @@ for time in 1h30m 1.5h '90 min' 0.0625d; do
     gives 0 '"ttl":5400' ls e -json
 done
 
-noise 1048576 >large
+noise 1572864 >large
 follower=$(at "$(followers | head -n 1)")
 for key in . .. b/../c 'b/ +?#&' $'b/\xff\n%00%25'; do
     check "a binary value is written through a follower" ctl -servers "$follower" put "$key" - <large
 done
 gives 0 $'^b/%20%2B%3F%23%26\nb%2F..%2Fc\nb/%FF%0A%00%25$' ls b/
 for key in . .. $said; do check "and read as $key" cmp large <(ctl get "$key"); done
-gives 2 1048576 put endless </dev/zero
+gives 2 1572864 put endless </dev/zero
 gives 74 'standard input' put folder <.
 ctl get color >/dev/full
 equals "output that is lost is an error" 74 $?

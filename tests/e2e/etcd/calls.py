@@ -159,11 +159,11 @@ def errors_have_the_texts_of_etcd(client):
 @case(Grpc, Gateway)
 def large_requests_and_answers_pass_a_follower(client):
     c, p = client(follower()), fresh()
-    values = [random.randbytes(MIB) for _ in range(6)]
+    values = [random.randbytes(3 * MIB // 2) for _ in range(4)]
     for i, value in enumerate(values):
         c.set((p + b"%d" % i).ljust(4096, b"k"), value)
     fails(3, "raftd takes keys of at most 4096 bytes", c.set, p.ljust(4097, b"k"))
-    fails(3, "request is too large", c.set, p, bytes(MIB + 1))
+    fails(3, "request is too large", c.set, p, bytes(3 * MIB // 2 + 1))
     fails(3, "request is too large", c.txn, success=puts(p + b"a", p + b"b", value=bytes(800_000)))
     same([kv.value for kv in c.range(**below(p)).kvs], values)
     with c.stream("snapshot", {}) as stream:
@@ -247,7 +247,7 @@ def members_agree_on_the_cluster_and_the_hash(client):
     for c in clients:
         same({member.ID: member.clientURLs for member in c.members().members}, expected)
         until(lambda: c.status().raftAppliedIndex >= revision)
-        same((c.status().version, c.status().leader, c.status().errors), ("3.5.13", status(leader())["id"], None))
+        same((c.status().version, c.status().leader, c.status().errors), ("3.5.30", status(leader())["id"], None))
         same(c.alarm().body, {})
         same(failure(c.alarm, action="ACTIVATE")[0], 12)
     hashes = {c.hashkv(revision=revision).hash for c in clients}

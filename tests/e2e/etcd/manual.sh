@@ -32,7 +32,7 @@ answers POST 1 /cluster/leader 200 # so the example is redirected
 run_example 'MOVING FROM ETCD'
 check "the move copies exactly the keys without a lease" cmp "$dir/expected" <(pairs 3)
 
-matches "etcdctl" $'^OK\nblueonly one at a time(\nlocalhost:[0-9]+, [0-9a-f]+, 3.5.13, [^\n]*){3}$' "$(run_example etcdctl)"
+matches "etcdctl" $'^OK\nblueonly one at a time(\nlocalhost:[0-9]+, [0-9a-f]+, 3.5.30, [^\n]*){3}$' "$(run_example etcdctl)"
 equals "the gateway with curl" blue "$(run_example 'The gateway with curl' | jq -r '.kvs[0].value | @base64d')"
 
 # copy_example N: runs that block of the EXAMPLES of raftd-http(7), without the part for Consul.

@@ -65,6 +65,13 @@ equals "a restore works before the changeover" 200 "$status"
 equals "but as in the old release" "a:9=b:8=c:7" "$(candidates 2)"
 eventually "so the leader warns" 5 grep -q 'new create_revision.*keys=3$' "$dir/node.2.log"
 eventually "both have the same store after it" 10 shows 2 "$both_agree"
+
+noise 1200000 >"$dir/large"
+answers PUT 1 /db/large 413 -L --data-binary @"$dir/large"
+answers PUT 2 /db/large 204 --data-binary @"$dir/large"
+answers GET 1 /db/large 200
+check "the old member serves a value that is above its own limit" cmp "$dir/large" "$dir/body"
+answers DELETE 2 /db/large 204
 run "$new" 1 # the changeover follows in a minute
 
 # ---- old backups in a new cluster ----
