@@ -401,6 +401,20 @@ def little_memory_at_start(cluster, rng):
     return wish
 
 
+# ---- the lead ----
+
+@kind("lead")
+def hand_over(cluster, rng):
+    """Leaders change with hardly any time without one, which would hide a long time that ends early."""
+    asked = set()
+
+    def wish(_, t):
+        if int(t / 0.5) not in asked:
+            asked.add(int(t / 0.5))
+            leader(cluster, rng).ask("POST", "/cluster/leader", timeout=0.2)
+    return wish
+
+
 # ---- places in the program (src/base/failpoint.h) ----
 
 @kind("failpoint")
@@ -422,7 +436,7 @@ Planned = collections.namedtuple("Planned", "begin end name seed")
 
 # Simultaneous faults should be of different kinds: an isolated leader that is then killed loses
 # more than with either fault.
-LANES = (("link",), ("process", "failpoint", "power"), ("disk", "clock", "descriptors", "memory"))
+LANES = (("link",), ("process", "failpoint", "power"), ("disk", "clock", "descriptors", "memory", "lead"))
 
 
 def plan(seed, seconds, lanes, kinds):

@@ -47,9 +47,12 @@ class Edited:
     def choose(self, rng, reach=(1, 3, 20, 100, 500)):
         return self.revisions[-rng.randint(1, min(rng.choice(reach), len(self.revisions)))]
 
+    def old_one(self, rng):
+        return self.revisions[rng.randint(0, len(self.revisions) // 2)]
+
     def any_number(self, rng):
         """Often one that no change of these keys has."""
-        return self.choose(rng) - rng.choice((0, 0, 1, 2))
+        return self.choose(rng) - rng.choice((0, 1, 1, 2))
 
 
 class Historian(User):
@@ -100,7 +103,7 @@ class Editor(Historian):
         elif chance < 0.98:
             self.undo(prefix=self.rng.choice((ALL, *TABLES)), to=self.edited.any_number(self.rng))
         else:
-            self.compact(self.edited.choose(self.rng, (100, 500)) - self.rng.randrange(2))
+            self.compact(self.edited.old_one(self.rng) - self.rng.randrange(2))
 
     def edit(self):
         """Returns its revision if it was acknowledged, else 0."""
@@ -142,29 +145,38 @@ class Editor(Historian):
 class Reader(Historian):
     """Asks any member for the past. Its methods return whether they have recorded an answer with content."""
 
+    def deadline(self):
+        """Short, so that it soon finds a member that answers."""
+        return time.monotonic() + self.rng.choice((0.2, 0.2, 1)) * self.cluster.slow
+
     def step(self):
-        if not self.edited.revisions:
+        member = self.anybody()
+        floor = self.ask_floor(member)
+        if floor == 0 or not self.edited.revisions:
             return
-        member, revision = self.anybody(), self.edited.any_number(self.rng)
-        prefix, key = self.rng.choice((ALL, *TABLES)), self.rng.choice(KEYS)
+        if floor > 1 and self.rng.random() < 0.1:
+            self.has_all(member, floor, 0.3)
+        for _ in range(5):
+            self.ask_anything(member)
+
+    def ask_anything(self, member):
+        revision = self.edited.any_number(self.rng)
+        prefix, key = self.rng.choice((ALL, ALL, *TABLES)), self.rng.choice(KEYS)
         chance = self.rng.random()
         if chance < 0.15:
             self.read_key(member, key, revision)
-        elif chance < 0.3:
-            self.read_pages(prefix, revision, self.rng.choice((4, 100)), self.anybody)
-        elif chance < 0.45:
+        elif chance < 0.35:
+            self.read_pages(prefix, revision, 100, lambda: member)
+        elif chance < 0.4:
+            self.read_pages(prefix, revision, 4, self.anybody)
+        elif chance < 0.55:
             self.read_range(member, key, None, revision)
-        elif chance < 0.6:
+        elif chance < 0.75:
             self.read_range(member, prefix, end_of(prefix), revision)
-        elif chance < 0.8:
-            limit = self.rng.choice((10, 40))
-            for asked in member, self.anybody():
-                self.read_history(asked, prefix, revision, limit)
+        elif chance < 0.85:
+            self.read_history(member, prefix, revision, self.rng.choice((10, 40)))
         else:
-            self.watch(member, revision, self.edited.revisions[-1] + self.rng.choice((0, 0, 50)), 0.5)
-        floor = self.ask_floor(self.anybody())
-        if floor > 1 and self.rng.random() < 0.1:
-            self.has_all(self.anybody(), floor, 0.5)
+            self.watch(member, revision, self.edited.revisions[-1] + self.rng.choice((0, 0, 0, 10)), 0.2)
 
     def get_past(self, member, path, revision, headers, *statuses):
         answer = self.get(member, f"{path}at={revision}", headers)

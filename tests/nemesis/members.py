@@ -243,6 +243,7 @@ class Cluster:
         with open(raftd, "rb") as program:
             code = program.read()
         self.sanitized = b"__asan_init" in code or b"__tsan_init" in code
+        self.slow = 5 if self.sanitized else 1
         self.failpoints = sorted({name.decode() for name in re.findall(rb"failpoint:([a-z-]+)\0", code)})
 
     def address(self, kind, number):

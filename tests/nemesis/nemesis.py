@@ -79,7 +79,7 @@ class Run:
         self.options = options
         self.directory = tempfile.mkdtemp(prefix="raftd-nemesis.")
         self.cluster = Cluster(os.path.join(options.build, "raftd"), self.directory, options.namespaces)
-        self.slow = 5 if self.cluster.sanitized else 1
+        self.slow = self.cluster.slow
         self.patience = 60 * self.slow
         self.events = open(os.path.join(self.directory, "events"), "w")
         self.began = time.monotonic()
@@ -462,8 +462,8 @@ def parse():
     p.add_argument("-seconds", type=float, default=15)
     p.add_argument("-lanes", type=int, default=3, help="faults at a time")
     p.add_argument("-faults", type=lambda text: text.split(","),
-                   help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, members; "
-                        "or single kinds (faults.py)")
+                   help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, lead, "
+                        "members; or single kinds (faults.py)")
     p.add_argument("-clients", type=int, default=8, help="of single keys")
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")
     p.add_argument("-log", type=int, default=2000,

@@ -50,8 +50,8 @@ else
         -faults clock,descriptors,memory,link
     scenario "members change while processes end and links break" -seed 5 -seconds 9 -faults members,process,link \
         -history 1M
-    scenario "watches fall behind a short log and a short history" -seed 7 -seconds 5 -faults halves -lanes 1 \
-        -log 100 -history 256K
+    scenario "watches fall behind a short log and history, leaders hand over, minutes pass" -seed 7 -seconds 5 \
+        -faults halves,lead -lanes 2 -log 100 -history 256K -haste 15
 fi
 echo "$((runs - failed)) ok, $failed not ok"
 [ $failed -eq 0 ]
