@@ -154,11 +154,13 @@ static int peek_former(struct kv_past *p, const struct former **out)
 
 static int peek_live(struct kv_past *p)
 {
+    /* The record of a single key has this view as its key, and `from` may move when it grows. */
+    const struct view key = key_span_is_single(p->keys) ? p->keys.key : bytes_view(&p->from);
     int err = 0;
 
     if (p->live_state != LIVE_UNKNOWN)
         return 0;
-    err = p->tables->find(p->tables->context, bytes_view(&p->from), p->live_flags, &p->live);
+    err = p->tables->find(p->tables->context, key, p->live_flags, &p->live);
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
     if (err == ERR_NOT_FOUND || !key_span_has(p->keys, p->live.key)) {

@@ -673,6 +673,29 @@ START_TEST(a_transaction_reads_the_past_beside_its_own_writes)
 }
 END_TEST
 
+/* The cursor has a copy of the key, which grows by a byte when it moves on. */
+START_TEST(a_single_key_of_any_size_is_read_with_its_name)
+{
+    static char key[COMMAND_KEY_MAX + 1];
+
+    for (size_t size = 1; size <= COMMAND_KEY_MAX; size++) {
+        struct kv_read_txn *t = NULL;
+        struct kv_past *past = NULL;
+        struct record r;
+
+        key[size - 1] = 'k';
+        set(key, "v");
+        t = read_txn();
+        past = kv_past_open(t, NULL, last, (struct key_span){.key = view_of(key, size)});
+        ck_assert_int_eq(kv_past_next(past, &r), 0);
+        ck_assert_msg(view_equal(r.key, view_of(key, size)), "the key of %zu bytes differs", size);
+        kv_past_close(past);
+        kv_read_txn_close(t);
+        erase(key);
+    }
+}
+END_TEST
+
 START_TEST(an_undo_beyond_its_bound_changes_nothing)
 {
     struct undo u = {.scope = UNDO_REVISION, .revision = (set("a", "1"), set("b", "1"), erase_range("a", "c"))};
@@ -899,6 +922,7 @@ static void add(TCase *c)
     tcase_add_test(c, times_and_sizes_lead_to_revisions);
     tcase_add_test(c, times_ascend_unless_a_clock_was_wrong);
     tcase_add_test(c, a_transaction_reads_the_past_beside_its_own_writes);
+    tcase_add_test(c, a_single_key_of_any_size_is_read_with_its_name);
     tcase_add_test(c, an_undo_beyond_its_bound_changes_nothing);
     tcase_add_test(c, many_changes_are_read_undone_and_deleted_in_pieces);
     tcase_add_test(c, a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history);
