@@ -108,6 +108,7 @@ libstore_a_SOURCES = \
 	src/store/dump_file.c src/store/dump_file.h \
 	src/store/env.c src/store/env.h \
 	src/store/env_open.c src/store/env_private.h \
+	src/store/env_reopen.c \
 	src/store/env_shadow.c \
 	src/store/env_space.c \
 	src/store/file.c src/store/file.h \

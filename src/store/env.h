@@ -86,7 +86,7 @@ struct env {
     struct env_file *file;
     char *path;
     struct env_options options; /* their guard finds it by the threads that work on it */
-    uint64_t format;            /* of the file that was opened first */
+    uint64_t format;            /* of the file when it was opened */
     uint64_t page_size;
     /* bytes of the file that are allocated and written, maybe with zeros; writer only */
     uint64_t ready;
@@ -182,6 +182,10 @@ enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most);
 
 /* Whether the name of its file has another file, for another reason than env_swap. Any thread. */
 bool env_is_replaced(struct env *e);
+
+/* Gives back the memory that large transactions have left, by opening the file anew (env_reopen.c).
+ * False: not now, since a reader is open. Only for the writer, between transactions. */
+bool env_free_page_memory(struct env *e);
 
 /* ---- shadow environment: filled separately, then swapped in ---- */
 

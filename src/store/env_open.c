@@ -223,12 +223,13 @@ static int check_format(struct env *e, MDB_txn *txn, const struct env_options *o
     return 0;
 }
 
-static int open_tables(struct env *e, const struct env_options *o, struct why *why)
+static int open_tables(struct env *e, MDB_env *mdb, struct why *why)
 {
+    const struct env_options *o = &e->options;
     MDB_txn *txn = NULL;
     MDB_dbi meta;
     int err = 0;
-    int rc = mdb_txn_begin(e->file->mdb, NULL, MDB_RDONLY, &txn);
+    int rc = mdb_txn_begin(mdb, NULL, MDB_RDONLY, &txn);
 
     if (rc == 0)
         rc = mdb_dbi_open(txn, NULL, 0, &meta);
@@ -251,7 +252,7 @@ static int open_tables(struct env *e, const struct env_options *o, struct why *w
 
 /* Finds the mapping of LMDB's file in /proc/self/maps, because LMDB does not tell. If that fails,
  * addresses are not checked. */
-static void find_mapping(struct guard *g, ino_t file)
+static void find_mapping(struct guard *g, ino_t file, const void *other_mapping)
 {
     FILE *maps = fopen("/proc/self/maps", "re");
     unsigned long long begin, end, inode;
@@ -259,7 +260,7 @@ static void find_mapping(struct guard *g, ino_t file)
     if (maps == NULL)
         return;
     while (g->base == NULL && fscanf(maps, "%llx-%llx %*s %*x %*x:%*x %llu%*[^\n]", &begin, &end, &inode) == 3) {
-        if (inode == file) {
+        if (inode == file && begin != (uintptr_t)other_mapping) {
             g->base = (const void *)(uintptr_t)begin;
             g->size = (size_t)(end - begin);
         }
@@ -275,22 +276,25 @@ void env_adopt(struct env *e, struct env_file *f)
     f->guard = e->options.guard;
     e->ready = fstat(f->fd, &st) == 0 ? (uint64_t)st.st_size : 0;
     if (e->ready > 0)
-        find_mapping(&f->guard, st.st_ino);
+        find_mapping(&f->guard, st.st_ino, e->file->guard.base);
     mdb_env_set_userctx(f->mdb, &f->guard);
     mdb_env_set_assert(f->mdb, on_assert);
     guard_replace(NULL, &f->guard);
 }
 
-static int open_file(struct env *e, struct why *why)
+struct env_file *env_file_new(void)
+{
+    struct env_file *f = xmalloc(sizeof *f);
+
+    *f = (struct env_file){.users = 1, .sync_fd = -1};
+    return f;
+}
+
+int env_file_open(struct env *e, struct env_file *f, struct why *why)
 {
     const struct path data = path_add(e->path, ENV_DATA);
-    struct env_file *f = e->file;
-    MDB_stat st;
-    int rc, err = make_if_missing(e, data.text, why);
+    const int rc = mdb_start(e->path, &e->options, &f->mdb);
 
-    if (err != 0)
-        return err;
-    rc = mdb_start(e->path, &e->options, &f->mdb);
     if (rc != 0)
         return why_open(why, e->path, &e->options, rc);
     mdb_env_get_fd(f->mdb, &f->fd);
@@ -300,9 +304,21 @@ static int open_file(struct env *e, struct why *why)
     env_adopt(e, f);
     /* The reader slots of killed processes would keep old pages from being reused. */
     mdb_reader_check(f->mdb, NULL);
-    mdb_env_stat(f->mdb, &st);
+    return open_tables(e, f->mdb, why);
+}
+
+static int open_first_file(struct env *e, struct why *why)
+{
+    MDB_stat st;
+    int err = make_if_missing(e, path_add(e->path, ENV_DATA).text, why);
+
+    if (err == 0)
+        err = env_file_open(e, e->file, why);
+    if (err != 0)
+        return err;
+    mdb_env_stat(e->file->mdb, &st);
     e->page_size = st.ms_psize;
-    return open_tables(e, &e->options, why);
+    return 0;
 }
 
 int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why)
@@ -315,14 +331,13 @@ int env_open(const char *path, const struct env_options *options, struct env **o
     e->options = *options;
     e->path = xstrdup(path);
     e->options.guard.path = e->path;
-    e->file = xmalloc(sizeof *e->file);
-    *e->file = (struct env_file){.users = 1, .sync_fd = -1};
+    e->file = env_file_new();
     for (unsigned i = options->readers; i-- > 0;) {
         e->readers[i] = (struct env_reader){.id = i, .next = e->idle};
         e->idle = &e->readers[i];
     }
     env_work_begin(e);
-    err = open_file(e, why);
+    err = open_first_file(e, why);
     env_work_end(e);
     if (err == 0)
         *out = e;

@@ -19,6 +19,9 @@ void env_reader_clear(struct env_reader *r); /* ends its transaction for good */
 int env_put_meta(MDB_txn *txn, const char *name, struct view value);
 
 /* env_open.c */
+struct env_file *env_file_new(void); /* with one user, and nothing open */
+/* Opens the existing file of e as f, with its tables. After an error, too, f is to be released. */
+int env_file_open(struct env *e, struct env_file *f, struct why *why);
 /* Makes f known to the guard as the file of e, and reads its size. */
 void env_adopt(struct env *e, struct env_file *f);
 

@@ -110,6 +110,7 @@ struct kv_store {
     /* The same two for the history, which those leave out. */
     atomic_ullong history_used;
     uint64_t history_committed;
+    bool holds_page_memory;  /* of a large transaction (env_free_page_memory) */
     bool has_trash;          /* rows below the floor are left */
     unsigned returns_left;   /* further commits that may return free pages to the disk */
     atomic_ullong floor;     /* the highest that an applied entry has set, for struct kv_as_of */

@@ -39,6 +39,7 @@
 /* bytes: a transaction that frees so much is followed by an empty one */
 #define EMPTY_COMMIT_MIN (16u << 20)
 #define LONG_FLUSH_PIECE (16u << 20) /* bytes: even a slow disk writes them in a few seconds */
+#define PAGE_MEMORY_KEPT (24u << 20) /* bytes that a transaction may leave allocated for the next */
 #define OWN_READERS      7u          /* for raftd itself: positions, statistics, tasks */
 
 /* The numbers of the records "position" and "restoring". Format 3 has no revision. */
@@ -503,9 +504,14 @@ struct marks kv_store_marks(const struct kv_store *s)
     return s->open.txn != NULL ? s->open.state.marks : s->state.marks;
 }
 
-bool kv_store_has_trash(const struct kv_store *s)
+static bool needs_empty_commit(const struct kv_store *s)
 {
     return s->has_trash || s->returns_left > 0;
+}
+
+bool kv_store_has_trash(const struct kv_store *s)
+{
+    return needs_empty_commit(s) || s->holds_page_memory;
 }
 
 static uint64_t all_committed(const struct kv_store *s)
@@ -513,15 +519,13 @@ static uint64_t all_committed(const struct kv_store *s)
     return s->committed + s->history_committed;
 }
 
-int kv_store_commit(struct kv_store *s)
+static int commit_and_return_pages(struct kv_store *s)
 {
     const uint64_t before = all_committed(s);
     int err = 0;
 
-    if (s->open.txn == NULL && kv_store_has_trash(s))
-        err = open_begin(s);
-    if (s->open.txn == NULL)
-        return err;
+    if (atomic_load(&s->pending) > PAGE_MEMORY_KEPT)
+        s->holds_page_memory = true;
     env_work_begin(s->env);
     plan_flush(s);
     err = commit(s);
@@ -535,6 +539,19 @@ int kv_store_commit(struct kv_store *s)
     env_work_end(s->env);
     kv_update_free_space(s);
     kv_note_pending(s); /* none: now the file shows it */
+    return err;
+}
+
+int kv_store_commit(struct kv_store *s)
+{
+    int err = 0;
+
+    if (s->open.txn == NULL && needs_empty_commit(s))
+        err = open_begin(s);
+    if (s->open.txn != NULL)
+        err = commit_and_return_pages(s);
+    if (err == 0 && s->holds_page_memory)
+        s->holds_page_memory = !env_free_page_memory(s->env);
     return err;
 }
 

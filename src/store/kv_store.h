@@ -84,7 +84,8 @@ struct marks kv_store_marks(const struct kv_store *s); /* after the last entry; 
  * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
  * if nothing was applied. Errors as for kv_store_apply; same thread. */
 int kv_store_commit(struct kv_store *s);
-/* Whether such rows are left, or free pages that the disk needs; same thread. */
+/* Whether such rows are left, or free pages that the disk needs, or the memory of a large
+ * transaction; same thread. */
 bool kv_store_has_trash(const struct kv_store *s);
 /* Bytes of the pages that the open transaction has added to the history; same thread. */
 uint64_t kv_store_history_pending(const struct kv_store *s);

@@ -2,6 +2,7 @@
  * undo, against a model that keeps all versions; also through restarts, snapshots, power cuts and
  * damage. */
 #include <fcntl.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -783,6 +784,39 @@ START_TEST(many_changes_are_read_undone_and_deleted_in_pieces)
 }
 END_TEST
 
+/* Bytes that malloc has given out. A sanitizer has a malloc of its own, and then this is 0. */
+static size_t allocated(void)
+{
+    return mallinfo2().uordblks;
+}
+
+START_TEST(the_memory_of_a_large_deletion_is_given_back_when_no_reader_is_open)
+{
+    static const uint8_t value[1 << 20];
+    struct kv_read_txn *t = NULL;
+    raft_index full = 0;
+    size_t before = 0;
+
+    for (char key[] = "A"; key[0] < 'A' + 48; key[0]++) {
+        full = apply((struct command){.op = COMMAND_SET, .key = T(key), .value = view_of(value, sizeof value)});
+        commit();
+    }
+    t = read_txn();
+    before = allocated();
+    erase_range("A", "z");
+    commit();
+    commit();
+    ck_assert(kv_store_has_trash(s));
+    ck_assert_int_eq(kv_read_txn_get(t, T("A"), &(struct record){.revision = 0}), 0);
+    kv_read_txn_close(t);
+    commit();
+    ck_assert_uint_lt(allocated(), before + (8u << 20));
+
+    undo((struct undo){.scope = UNDO_PREFIX, .revision = full});
+    ck_assert_uint_eq(result.restored, 48);
+}
+END_TEST
+
 /* ---- power cuts ---- */
 
 #define CUT_KEYS 3000u
@@ -925,6 +959,7 @@ static void add(TCase *c)
     tcase_add_test(c, a_single_key_of_any_size_is_read_with_its_name);
     tcase_add_test(c, an_undo_beyond_its_bound_changes_nothing);
     tcase_add_test(c, many_changes_are_read_undone_and_deleted_in_pieces);
+    tcase_add_test(c, the_memory_of_a_large_deletion_is_given_back_when_no_reader_is_open);
     tcase_add_test(c, a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history);
     tcase_add_test(c, a_damaged_row_is_found_and_can_be_dropped);
     tcase_add_test(c, a_damaged_old_record_is_found_and_can_be_dropped);
