@@ -103,6 +103,7 @@ libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/store ----
 noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
+	src/store/bbolt.c src/store/bbolt.h \
 	src/store/datadir.c src/store/datadir.h \
 	src/store/datadir_copy.c src/store/datadir_identity.c src/store/datadir_owner.c src/store/datadir_private.h \
 	src/store/dump_file.c src/store/dump_file.h \
@@ -114,6 +115,7 @@ libstore_a_SOURCES = \
 	src/store/file.c src/store/file.h \
 	src/store/flush.c \
 	src/store/guard.c src/store/guard.h \
+	src/store/import.c src/store/import.h \
 	src/store/key_table.c src/store/key_table.h \
 	src/store/kv_quarantine.c \
 	src/store/kv_dump.c \
@@ -136,6 +138,7 @@ libstore_a_SOURCES = \
 	src/store/log_store.c src/store/log_store.h \
 	src/store/log_table.c src/store/log_table.h \
 	src/store/log_journal.c src/store/log_journal.h \
+	src/store/sorter.c src/store/sorter.h \
 	src/store/verify.c src/store/verify.h
 libstore_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
@@ -328,6 +331,7 @@ libetcd_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 bin_PROGRAMS += raftd
 raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
 	src/cmd/env_file.c src/cmd/env_file.h \
+	src/cmd/etcd_file.c src/cmd/etcd_file.h \
 	src/cmd/file_watch.c src/cmd/file_watch.h \
 	src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
 	src/cmd/options_help.c src/cmd/options_table.c src/cmd/options_table.h src/cmd/subcommand_guess.c \

@@ -38,7 +38,7 @@ jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.
 curl/curl.h: src/ctl/*
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c
+openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/store/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c
 openssl/crypto.h: src/net/secret.c src/api_common/users_file.c
 openssl/ssl.h: src/net/tls.c
 openssl/err.h: src/net/tls.c

@@ -7,7 +7,9 @@
 #include "base/profile.h"
 #include "base/text.h"
 
-#define OPTIONS_JOIN_MAX (16 * (ADDRESS_MAX + 16)) /* for the largest cluster, with the NUL */
+#define OPTIONS_VALUE_SIZE_DEFAULT (3u << 19) /* 1.5 MiB, as in etcd */
+#define OPTIONS_VALUE_SIZE_MAX     (32u << 20)
+#define OPTIONS_JOIN_MAX           (16 * (ADDRESS_MAX + 16)) /* for the largest cluster, with the NUL */
 
 struct options {
     enum profile profile;

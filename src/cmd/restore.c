@@ -1,4 +1,5 @@
-/* raftd restore: makes a new cluster with one member from a backup.
+/* raftd restore: makes a new cluster with one member from a backup, or from a snapshot of etcd,
+ * which is read as a backup whose index is etcd's revision.
  *
  * Members of the old and the new cluster cannot be mistaken for each other:
  * - The cluster has a new random id of 53 bits. Members send it when they connect, and a connection
@@ -22,6 +23,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cmd/etcd_file.h"
 #include "cmd/new_cluster.h"
 #include "store/datadir.h"
 #include "store/dump_file.h"
@@ -45,6 +47,7 @@ struct order {
 struct restoration {
     const struct order *order;
     struct reader *backup;
+    struct etcd_file *of_etcd; /* NULL, or it owns `backup` */
     struct datadir *datadir;
     struct kv_position position; /* of the new store */
     struct identity identity;
@@ -107,11 +110,10 @@ static int write_log(struct restoration *r, struct why *why)
     return 0;
 }
 
-/* *why describes all errors but those of the backup. */
-static int restore(struct restoration *r, struct why *why)
+/* These two read the header of the backup, and make DATADIR. */
+static int begin_with_backup(struct restoration *r, struct why *why)
 {
     struct raft_pos *last = &r->backup->header.position;
-    int err = 0;
 
     if (reader_begin_backup(r->backup) && (last->index >= POSITION_LIMIT || last->term >= POSITION_LIMIT))
         reader_fail(r->backup, ERR_FORMAT, "no server has such an index or term");
@@ -119,10 +121,31 @@ static int restore(struct restoration *r, struct why *why)
         return r->backup->err;
     if (last->index == 0) /* lines need not have one */
         last->index = 1;
-    make_identity(r, *last);
-    err = datadir_create(r->order->path, "raftd restore", &r->datadir, why);
-    if (err == 0)
-        err = write_store(r, why);
+    return datadir_create(r->order->path, "raftd restore", &r->datadir, why);
+}
+
+/* DATADIR comes first, since the temporary files are there. */
+static int begin_with_etcd(struct restoration *r, FILE *file, const char *from, struct why *why)
+{
+    const int err = datadir_create(r->order->path, "raftd restore", &r->datadir, why);
+
+    if (err != 0)
+        return err;
+    r->of_etcd = etcd_file_open(&(struct etcd_file_source){
+        .name = from, .stream = file, .peeked = r->backup, .scratch = datadir_path(r->datadir, DATADIR_SCRATCH)});
+    r->backup = etcd_file_reader(r->of_etcd);
+    return r->backup->err;
+}
+
+/* *why describes all errors but those of the backup. */
+static int restore(struct restoration *r, FILE *file, const char *from, struct why *why)
+{
+    int err = reader_has_bbolt(r->backup) ? begin_with_etcd(r, file, from, why) : begin_with_backup(r, why);
+
+    if (err != 0)
+        return err;
+    make_identity(r, r->backup->header.position);
+    err = write_store(r, why);
     if (err == 0)
         err = write_log(r, why);
     if (err == 0)
@@ -142,17 +165,31 @@ static void settle_owner(const struct restoration *r)
         fprintf(stderr, "raftd: %s\n", why.text);
 }
 
+/* `etcd` is NULL for a backup. */
+static void print_result(const struct restoration *r, const struct import_facts *etcd)
+{
+    if (etcd != NULL)
+        printf("%" PRIu64 " keys and %" PRIu64 " leases as of revision %" PRIu64 " of etcd", etcd->keys, etcd->leases,
+               etcd->revision);
+    else
+        printf("%" PRIu64 " keys as of entry %" PRIu64 " of cluster %" PRIu64, r->backup->keys,
+               r->backup->header.position.index, r->backup->header.cluster);
+    printf(" are now cluster %" PRIu64 ", whose only member is %s.\n", r->identity.cluster, r->identity.name);
+    if (etcd != NULL)
+        etcd_file_print_notes(etcd);
+    printf("Start it: raftd %s; the others join it with an empty DATADIR and -join.\n", r->order->path);
+}
+
 static int restore_from(FILE *file, const char *from, const struct order *order)
 {
-    struct restoration r = {.order = order, .backup = dump_stream_reader(file)};
+    struct reader *in = dump_stream_reader(file);
+    struct restoration r = {.order = order, .backup = in};
     struct why why = {""};
-    int err = restore(&r, &why);
+    const int err = restore(&r, file, from, &why);
+    const struct import_facts *etcd = r.of_etcd != NULL ? etcd_file_finish(r.of_etcd) : NULL;
 
     if (err == 0)
-        printf("%" PRIu64 " keys as of entry %" PRIu64 " of cluster %" PRIu64 " are now cluster %" PRIu64
-               ", whose only member is %s.\nStart it: raftd %s; the others join it with an empty DATADIR and -join.\n",
-               r.backup->keys, r.backup->header.position.index, r.backup->header.cluster, r.identity.cluster,
-               r.identity.name, order->path);
+        print_result(&r, etcd);
     else if (r.backup->err != 0)
         fprintf(stderr, "raftd: %s: %s\n", from, r.backup->fault.text);
     else
@@ -163,7 +200,8 @@ static int restore_from(FILE *file, const char *from, const struct order *order)
     } else {
         datadir_discard(r.datadir);
     }
-    reader_free(r.backup);
+    etcd_file_close(r.of_etcd);
+    reader_free(in);
     return err == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
@@ -175,7 +213,8 @@ int restore_main(int argc, char **argv)
         .name = "restore",
         .usage = "[options] FILE DATADIR",
         .about = "Makes a new cluster with one member in DATADIR, which must be missing or\n"
-                 "empty, from a backup (GET /backup) in FILE, or - for standard input.",
+                 "empty, from a backup (GET /backup) or a snapshot of etcd (etcdctl snapshot save)\n"
+                 "in FILE, or - for standard input.",
         .options = {{"name", "NAME", "name of the member (generated)", NULL, &order.name},
                     {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above}},
         .operands = {"FILE", "DATADIR"},
@@ -195,6 +234,8 @@ int restore_main(int argc, char **argv)
     }
     if (strcmp(arguments[0], "-") == 0)
         return restore_from(stdin, "the standard input", &order);
+    if (etcd_file_refuse_directory(arguments[0]))
+        return EXIT_FAILURE;
     file = fopen(arguments[0], "re");
     if (file == NULL) {
         fprintf(stderr, "raftd: cannot open %s: %s\n", arguments[0], strerror(errno));

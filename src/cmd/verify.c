@@ -1,5 +1,5 @@
-/* raftd verify: checks the checksums and the order of everything in a backup, or in a DATADIR that
- * no server uses. Changes nothing. */
+/* raftd verify: checks the checksums and the order of everything in a backup, in a snapshot of
+ * etcd, or in a DATADIR that no server uses. Changes nothing. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -12,9 +12,11 @@
 #include <unistd.h>
 
 #include "base/err.h"
+#include "cmd/etcd_file.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
 #include "store/dump_file.h"
+#include "store/file.h"
 #include "store/verify.h"
 #include "wire/reader.h"
 
@@ -28,23 +30,62 @@ static void print_fault(void *context, const char *fault)
 
 /* ---- backups ---- */
 
-/* Whether the backup is complete and valid. */
-static bool verify_backup(const char *name, FILE *file)
+/* Whether all records after the header are valid. */
+static bool read_to_end(struct reader *r)
 {
-    struct reader *r = dump_stream_reader(file);
     struct record record;
-    bool whole = reader_begin_backup(r);
 
-    while (whole && !r->ended) {
-        if (!reader_next(r, &record) && r->err != 0)
-            whole = false;
+    while (r->err == 0 && !r->ended)
+        (void)reader_next(r, &record);
+    return r->err == 0;
+}
+
+/* /tmp is often in memory. */
+static struct path scratch_prefix(void)
+{
+    const char *directory = getenv("TMPDIR");
+
+    return path_add(directory != NULL && directory[0] != '\0' ? directory : "/var/tmp", "/raftd-verify");
+}
+
+static bool verify_snapshot_of_etcd(const char *name, FILE *file, struct reader *peeked)
+{
+    const struct path scratch = scratch_prefix();
+    struct etcd_file *f = etcd_file_open(
+        &(struct etcd_file_source){.name = name, .stream = file, .peeked = peeked, .scratch = scratch.text});
+    const bool whole = read_to_end(etcd_file_reader(f));
+    const struct import_facts *facts = etcd_file_finish(f);
+
+    if (whole) {
+        printf("%s: a whole snapshot of etcd: %" PRIu64 " keys and %" PRIu64 " leases as of revision %" PRIu64 "\n",
+               name, facts->keys, facts->leases, facts->revision);
+        etcd_file_print_notes(facts);
+    } else {
+        print_fault(&name, etcd_file_reader(f)->fault.text);
     }
+    etcd_file_close(f);
+    return whole;
+}
+
+static bool verify_own_backup(const char *name, struct reader *r)
+{
+    const bool whole = reader_begin_backup(r) && read_to_end(r);
+
     if (whole)
         printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " keys as of entry %" PRIu64 " of term %" PRIu64 "\n",
                name, r->in_lines ? "backup" : "dump", r->header.cluster, r->keys, r->header.position.index,
                r->header.position.term);
     else
         print_fault(&name, r->fault.text);
+    return whole;
+}
+
+/* Whether the backup is complete and valid. */
+static bool verify_backup(const char *name, FILE *file)
+{
+    struct reader *r = dump_stream_reader(file);
+    const bool whole = reader_has_bbolt(r) ? verify_snapshot_of_etcd(name, file, r) : verify_own_backup(name, r);
+
     reader_free(r);
     return whole;
 }
@@ -168,8 +209,9 @@ int verify_main(int argc, char **argv)
     const struct subcommand command = {
         .name = "verify",
         .usage = "[options] DATADIR|FILE",
-        .about = "Checks the checksums and the order of everything in the DATADIR of a stopped\nserver, or in a "
-                 "backup, - for standard input, and prints a line for each error.\nChanges nothing.",
+        .about =
+            "Checks the checksums and the order of everything in the DATADIR of a stopped\nserver, or in a "
+            "backup or a snapshot of etcd, - for standard input, and prints a\nline for each error. Changes nothing.",
         .operands = {"DATADIR or FILE"},
     };
     const char *path = NULL;
@@ -181,6 +223,8 @@ int verify_main(int argc, char **argv)
         return status;
     if (strcmp(path, "-") == 0)
         sound = verify_backup("standard input", stdin);
+    else if (etcd_file_refuse_directory(path))
+        sound = false;
     else if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
         sound = verify_datadir(path);
     else

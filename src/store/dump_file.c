@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -155,15 +154,8 @@ int dump_file_create(struct dump_file *f)
 
 int dump_file_create_nameless(struct dump_file *f)
 {
-    char name[PATH_MAX];
-
     dump_file_close(f);
-    if (snprintf(name, sizeof name, "%s.XXXXXX", f->path) >= (int)sizeof name)
-        return ERR_TOO_LONG;
-    f->fd = mkostemp(name, O_CLOEXEC);
-    if (f->fd < 0)
-        return err_from_errno(errno);
-    return unlink(name) == 0 ? 0 : err_from_errno(errno);
+    return file_create_nameless(f->path, &f->fd);
 }
 
 static bool leaves_reserve(const struct dump_file *f, size_t size)

@@ -6,6 +6,7 @@
 #include <limits.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -74,6 +75,22 @@ int dir_sync(const char *path)
 int dir_sync_parent(const char *path)
 {
     return dir_sync(path_parent(path).text);
+}
+
+int file_create_nameless(const char *prefix, int *fd)
+{
+    struct path name = path_add(prefix, ".XXXXXX");
+    const int made = mkostemp(name.text, O_CLOEXEC);
+    int err = file_result(made);
+
+    if (err != 0)
+        return err;
+    err = file_result(unlink(name.text));
+    if (err == 0)
+        *fd = made;
+    else
+        close(made);
+    return err;
 }
 
 int file_remove(const char *path)

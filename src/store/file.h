@@ -29,6 +29,9 @@ uint64_t dir_free(const char *path);   /* bytes on its disk; UINT64_MAX: unknown
 int dir_sync(const char *path);        /* makes the names in it durable */
 int dir_sync_parent(const char *path); /* for a file or directory */
 
+/* Makes a file for reading and writing that has no name: no other process sees it, and it is gone
+ * once closed. A crash during the call can leave PREFIX.XXXXXX, empty. */
+int file_create_nameless(const char *prefix, int *fd);
 int file_remove(const char *path); /* 0 if there is none */
 /* Reads at most `size` bytes from the start of a file. Returns their number, or an error. */
 int file_load(const char *path, void *out, size_t size);

@@ -8,10 +8,12 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/codec.h"
 #include "base/err.h"
 #include "wire/pairs.h"
 
-#define PIECE_BYTES (64u << 10) /* received at once */
+#define PIECE_BYTES    (64u << 10) /* received at once */
+#define BBOLT_MAGIC_AT 16u
 
 struct reader *reader_new(reader_source *source, void *context, uint64_t size)
 {
@@ -49,12 +51,24 @@ void reader_free(struct reader *r)
     free(r);
 }
 
+bool reader_has_bbolt(struct reader *r)
+{
+    if (!reader_has(r, BBOLT_MAGIC_AT + sizeof(uint32_t)))
+        return false;
+    /* The file begins with the number of its first page. */
+    return codec_get_u64(r->rest.data) == 0 && codec_get_u32(r->rest.data + BBOLT_MAGIC_AT) == READER_BBOLT_MAGIC;
+}
+
 bool reader_begin_backup(struct reader *r)
 {
     struct view magic = view_of_text(DUMP_MAGIC);
 
     if (!reader_has(r, magic.size) && r->rest.size == 0)
         return reader_fail(r, ERR_CORRUPT, "it ends before a backup begins: it is empty");
+    if (reader_has_bbolt(r))
+        return reader_fail(r, ERR_FORMAT,
+                           "it is a snapshot of etcd, which only a new cluster takes: raftd restore FILE DATADIR makes "
+                           "one (raftd-etcd(7), MOVING FROM ETCD)");
     /* All else is read as lines, whose errors name other formats. */
     if (!view_starts_with(magic, view_of(r->rest.data, MIN(r->rest.size, magic.size))))
         return pairs_read_header(r);

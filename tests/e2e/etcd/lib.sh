@@ -43,12 +43,12 @@ endpoints() {
     echo "${1:-}localhost:$(port 1),${1:-}localhost:$(port 2),${1:-}localhost:$(port 3)"
 }
 
-# start_etcd: a real one, alone, on the ports of member 9.
+# start_etcd [OPTION...]: a real one, alone, on the ports of member 9.
 start_etcd() {
     local clients peers
     clients=http://127.0.0.1:$(port 9) peers=http://127.0.0.1:$(peer_port 9)
     etcd --data-dir "$dir/etcd" --listen-client-urls "$clients" --advertise-client-urls "$clients" \
-        --listen-peer-urls "$peers" --initial-advertise-peer-urls "$peers" --initial-cluster "default=$peers" \
+        --listen-peer-urls "$peers" --initial-advertise-peer-urls "$peers" --initial-cluster "default=$peers" "$@" \
         >"$dir/etcd.out" 2>&1 </dev/null &
     helpers+=($!)
     eventually "etcd is healthy" 10 curl -sf -m "$patience" -o /dev/null "$clients/health"

@@ -1,0 +1,183 @@
+#include "cmd/etcd_file.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/options.h"
+#include "base/text.h"
+#include "store/file.h"
+
+#define SORT_MEMORY      (4u << 20)
+#define QUIET_BYTES      (8u << 20) /* a smaller file takes a moment, and shows no progress */
+#define PERCENT_PER_LINE 10u        /* unless stderr is a terminal, where one line changes */
+#define EXCESSES_SHOWN   20u
+#define KEY_SHOWN        100u /* bytes */
+
+struct etcd_file {
+    const char *name;
+    int copy; /* of a pipe; -1: none */
+    struct import *import;
+    struct reader *reader;
+
+    bool shows_progress, on_terminal, has_open_line;
+    bool has_shown;
+    enum import_step shown_step;
+    unsigned shown_percent;
+    uint64_t excesses;
+};
+
+static void close_line(struct etcd_file *f)
+{
+    if (f->has_open_line)
+        fputs("\r\033[K", stderr);
+    f->has_open_line = false;
+}
+
+static void show_progress(void *context, enum import_step step, unsigned percent)
+{
+    static const char *const steps[] = {[IMPORT_CHECKSUM] = "checking the SHA-256",
+                                        [IMPORT_REVISIONS] = "reading the revisions",
+                                        [IMPORT_KEYS] = "taking the keys"};
+    struct etcd_file *f = context;
+
+    if (!f->on_terminal)
+        percent -= percent % PERCENT_PER_LINE;
+    if (!f->shows_progress || (f->has_shown && step == f->shown_step && percent == f->shown_percent))
+        return;
+    close_line(f);
+    fprintf(stderr, "raftd: %s: %u%%%s", steps[step], percent, f->on_terminal ? "" : "\n");
+    f->has_open_line = f->on_terminal;
+    f->has_shown = true;
+    f->shown_step = step;
+    f->shown_percent = percent;
+}
+
+static void show_excess(void *context, const struct record *r)
+{
+    struct etcd_file *f = context;
+    struct bytes key = {.limit = BYTES_NO_LIMIT};
+
+    if (++f->excesses > EXCESSES_SHOWN)
+        return;
+    text_percent_encode(&key, view_of(r->key.data, MIN(r->key.size, KEY_SHOWN)));
+    close_line(f);
+    fprintf(stderr, "raftd: %s: too large: the key %.*s%s of revision %" PRIu64 " has %zu bytes, and its value %zu\n",
+            f->name, (int)key.size, (const char *)key.data, r->key.size > KEY_SHOWN ? "..." : "", r->revision,
+            r->key.size, r->value.size);
+    bytes_clear(&key);
+}
+
+/* The pages of a tree are in any order, so a pipe is copied to a file first. */
+static int copy_pipe(struct etcd_file *f, const struct etcd_file_source *source, struct why *why)
+{
+    struct reader *in = source->peeked;
+    int err = file_create_nameless(source->scratch, &f->copy);
+
+    while (err == 0 && reader_has(in, 1)) {
+        const uint64_t offset = in->offset;
+        const struct view piece = reader_take(in, in->rest.size);
+
+        err = file_write(f->copy, offset, piece.data, piece.size);
+    }
+    if (err != 0)
+        return why_set(why, err, "it cannot be copied to a temporary file in %.200s: %s",
+                       path_parent(source->scratch).text, strerror(errno));
+    *why = in->fault;
+    return in->err;
+}
+
+/* etcd holds an exclusive flock on the file that it writes. */
+static int check_unused(int fd, struct why *why)
+{
+    if (flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        return why_set(why, ERR_LOCKED, "an etcd is running on it: stop that, or use etcdctl snapshot save");
+    return 0;
+}
+
+struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
+{
+    struct etcd_file *f = xcalloc(1, sizeof *f);
+    struct import_options o = {.fd = fileno(source->stream),
+                               .size = source->peeked->size,
+                               .scratch = source->scratch,
+                               .sort_memory = SORT_MEMORY,
+                               .on_progress = show_progress,
+                               .on_excess = show_excess,
+                               .context = f};
+    struct why why = {""};
+    int err = 0;
+
+    f->name = source->name;
+    f->copy = -1;
+    if (o.size != 0) {
+        err = check_unused(o.fd, &why);
+    } else {
+        err = copy_pipe(f, source, &why);
+        o.fd = f->copy;
+        o.size = source->peeked->offset;
+    }
+    f->shows_progress = o.size >= QUIET_BYTES;
+    f->on_terminal = isatty(STDERR_FILENO) == 1;
+    f->import = import_new(&o);
+    f->reader = import_reader(f->import);
+    f->reader->err = err;
+    f->reader->fault = why;
+    (void)dump_read_header(f->reader);
+    return f;
+}
+
+void etcd_file_close(struct etcd_file *f)
+{
+    if (f == NULL)
+        return;
+    reader_free(f->reader);
+    import_free(f->import);
+    if (f->copy >= 0)
+        close(f->copy);
+    free(f);
+}
+
+struct reader *etcd_file_reader(struct etcd_file *f)
+{
+    return f->reader;
+}
+
+const struct import_facts *etcd_file_finish(struct etcd_file *f)
+{
+    close_line(f);
+    return import_facts(f->import);
+}
+
+void etcd_file_print_notes(const struct import_facts *facts)
+{
+    printf("Left out: %" PRIu64 " old revisions, %" PRIu64 " users, %" PRIu64 " roles, and etcd's members.\n",
+           facts->old_revisions, facts->users, facts->roles);
+    if (facts->had_authentication)
+        printf("etcd asked its clients for a user. raftd lets everybody in unless it has -users: see raftd-etcd(7).\n");
+    if (facts->lost_leases > 0)
+        printf("%" PRIu64 " keys have a lease that etcd has lost. They are kept without one, and do not expire.\n",
+               facts->lost_leases);
+    if (facts->largest_value > OPTIONS_VALUE_SIZE_DEFAULT)
+        printf("The largest value has %zu bytes. To write such values, raftd needs a higher -max-value-size.\n",
+               facts->largest_value);
+    if (!facts->has_checksum)
+        printf("The file has no checksum, so damage within a key or value would not show. If it is a member/snap/db,\n"
+               "it lacks the writes that were only in etcd's log when that died.\n");
+}
+
+bool etcd_file_refuse_directory(const char *path)
+{
+    const struct path file = path_add(path, "/member/snap/db");
+
+    if (access(file.text, F_OK) != 0)
+        return false;
+    fprintf(stderr, "raftd: %s is a data directory of etcd: name its file %s, or that of etcdctl snapshot save\n", path,
+            file.text);
+    return true;
+}

@@ -1,0 +1,162 @@
+#!/usr/bin/env bash
+# raftd restore and raftd verify with the snapshots of a real etcd, and with the file of a dead one.
+. "$(dirname "$0")/lib.sh"
+need_programs etcd etcdctl gzip
+begin 16
+use_memory
+cd "$dir" || exit 1
+
+data() { # COMMAND N
+    $python "$top/tests/e2e/etcd/import.py" "$1" "$(port "$2")"
+}
+
+at() { # N ARGUMENT...
+    etcdctl --endpoints "127.0.0.1:$(port "$1")" "${@:2}"
+}
+
+revision() { # N
+    at "$1" get none -w fields | sed -n 's/^"Revision" : //p'
+}
+
+save() { # FILE [OPTION...]
+    at 9 snapshot save "$@" >save.out 2>&1 || not_ok "etcd saves $1: $(cat save.out)"
+}
+
+# said ARGUMENT...: the output of raftd, and its exit status.
+said() {
+    timeout "$patience" "$raftd" "$@" 2>&1 | tee -a commands.log
+    echo "status ${PIPESTATUS[0]}"
+}
+
+refused() { # WHAT FILE PATTERN
+    matches "verify names $1" "$3.*status 1\$" "$(said verify "$2")"
+    matches "so does restore" "$3.*status 1\$" "$(said restore "$2" refused)"
+    check "which leaves nothing" test ! -e refused
+}
+
+# changed FILE OFFSET: a copy, with one bit changed there.
+changed() {
+    $python -c 'import sys; d = bytearray(sys.stdin.buffer.read()); d[int(sys.argv[1])] ^= 1; sys.stdout.buffer.write(d)' \
+        "$2" <"$1" >changed
+}
+
+has_data() { # N FILE
+    start "$1"
+    eventually "member $1 is ready" 10 ready "$1"
+    data show "$1" >shown
+    check "and has etcd's keys, revisions, versions and leases" cmp "$2" shown
+}
+
+start_etcd
+save empty
+matches "an etcd without writes" '^empty: a whole snapshot of etcd: 0 keys and 0 leases as of revision 1.*status 0$' \
+    "$(said verify empty)"
+for value in 1 2 3; do at 9 put k $value; done >/dev/null
+at 9 del k >/dev/null
+save deleted
+matches "old revisions are counted" '0 keys .* revision 5.Left out: 4 old revisions, 0 users' "$(said verify deleted)"
+at 9 compact --physical 5 >/dev/null
+save compacted
+matches "the revision outlasts the compaction of its change" '0 keys .* revision 5.Left out: [01] old' "$(said verify compacted)"
+
+# ---- all kinds of keys ----
+check "etcd is filled" data fill 9
+data show 9 >expected
+keys=$(grep -vc '^lease ' expected) last=$(revision 9)
+check "it has $keys keys" test "$keys" -gt 150
+save full
+matches "verify counts them" "$keys keys and 204 leases as of revision $last.Left out[^:]*:[^:]*members..status 0\$" "$(said verify full)"
+matches "so does restore" "$keys keys and 204 leases as of revision $last of etcd are now .*Left out.*status 0\$" \
+    "$(said restore full node.1)"
+equals "no temporary file stays" "kv lock log raftd" "$(cd node.1 && echo *)"
+matches "the directory is sound" "sound.* $keys keys.*status 0\$" "$(said verify node.1)"
+has_data 1 expected
+check "revisions go on above etcd's" test "$(revision 1)" -gt "$last"
+matches "an old revision is compacted" 'has been compacted' "$(at 1 get old --rev "$last" 2>&1)"
+matches "a lease can be renewed" 'TTL\(900\)' "$(at 1 lease keep-alive --once 1)"
+answers POST 1 /v3/lease/revoke 200 -d '{"ID":-7}'
+answers GET 1 /db/leased 404
+
+gzip -1 -c full >full.gz
+matches "a pipe works" "$keys keys.*status 0\$" "$(gunzip -c full.gz | said restore - node.2)"
+has_data 2 expected
+stop 2
+matches "also for verify" "$keys keys.*status 0\$" "$(gunzip -c full.gz | said verify -)"
+
+# ---- what is refused ----
+refused gzip full.gz gunzip
+answers HEAD 1 /backup 200
+cluster=$(header Raftd-Cluster)
+answers PUT 1 /backup 400 -H "If-Match: \"$cluster\"" -T full
+matches "PUT /backup names the command" 'snapshot of etcd.*raftd restore FILE DATADIR.*nothing was changed' "$body"
+stop 1
+matches "a directory in use stays" 'node.1.*status 1$' "$(said restore full node.1)"
+matches "as it was" 'sound.*status 0$' "$(said verify node.1)"
+matches "verify names its temporary directory" "temporary file in $dir/none: No such.*status 1\$" \
+    "$(TMPDIR=$dir/none said verify full)"
+matches "a write that fails is named" 'cannot be written.*status 1$' "$(ulimit -f 3000 && said restore full refused)"
+check "and leaves nothing" test ! -e refused
+
+size=$(stat -c %s full)
+for length in 30 5000 $((size / 8192 * 4096)) $((size - 33)) $((size - 1)); do
+    head -c $length full >part
+    refused "a cut at byte $length" part 'part: it is cut off'
+done
+for offset in 50 $((size / 2)) $((size - 1)); do
+    changed full $offset
+    refused "a wrong bit at byte $offset" changed 'changed: it is damaged'
+done
+refused "a running etcd" etcd/member/snap/db 'etcd is running.*etcdctl snapshot save'
+refused "etcd's directory" etcd 'its file etcd/member/snap/db'
+
+# ---- etcd is dead ----
+kill_own "${helpers[0]}"
+wait "${helpers[0]}" 2>/dev/null
+matches "the file of a dead etcd" "$keys keys .* revision $last .*no checksum.*status 0\$" \
+    "$(said restore etcd/member/snap/db node.3)"
+has_data 3 expected
+stop 3
+head -c -32 full >bare
+changed bare $(($(getconf PAGESIZE) + 50))
+refused "a damaged second head" changed 'damaged at byte .*head'
+for offset in $(grep -abo 'from before the compaction' bare | cut -d : -f 1); do
+    changed bare $((offset - 1)) # the size of that value; free pages may have copies of it
+    mv changed bare
+done
+refused "a damaged key without a checksum" bare 'damaged at byte [0-9]+: a change of a key'
+
+# ---- limits, and users ----
+rm -r etcd node.?
+start_etcd --max-request-bytes 40000000
+check "etcd takes what raftd does not" data excess 9
+save excess
+refused "each key beyond a limit" excess \
+    'key huge of revision 3 has 4 bytes, and its value 33554433.*(key long%0Ak+\.\.\. of revision 2 has 4097 bytes.*){2}value: 3; delete'
+check "they are deleted or replaced" data mend 9
+{
+    at 9 user add root:secret && at 9 user add other:secret && at 9 role add root &&
+        at 9 user grant-role root root && at 9 auth enable
+} >/dev/null 2>&1
+save mended --user root:secret
+matches "then the snapshot is taken, with notes" \
+    '1 keys .*5 old revisions, 2 users, 1 roles.*everybody in unless it has -users.* 2097152 bytes.*-max-value-size.*status 0$' \
+    "$(said restore mended node.4)"
+kill_own "${helpers[-1]}"
+wait "${helpers[-1]}" 2>/dev/null
+rm -r etcd excess mended
+
+# ---- memory and progress ----
+start_etcd
+check "etcd has many revisions" data many 9
+save many
+output=$(
+    [ -n "$sanitized" ] || ulimit -d 16000
+    said restore many node.5
+)
+matches "they are restored in 16 MB" '40000 keys .* 80000 old revisions.*status 0$' "$output"
+matches "with progress" 'SHA-256: 50%.*revisions: 50%.*keys: 50%.*keys: 100%' "$output"
+check "of few lines" test "$(wc -l <<<"$output")" -lt 40
+start 5
+eventually "member 5 is ready" 10 ready 5
+equals "each key has its last value" "40000 2" "$(at 5 get '' --prefix --print-value-only | uniq -c | xargs)"
+finish
