@@ -50,7 +50,8 @@ static bool send_dump(struct exchange *x, struct service_backup *b, struct bytes
 static bool send_pairs(struct exchange *x, struct service_backup *b, struct bytes *piece)
 {
     const struct service_backup_info *info = service_backup_info(b);
-    const enum pairs_format format = info->has_old_format ? PAIRS_FORMAT_OLD : PAIRS_FORMAT;
+    /* Older releases, and programs that were written for them, read only the old format. */
+    const enum pairs_format format = service_backup_has_long_key(b) ? PAIRS_FORMAT : PAIRS_FORMAT_OLD;
     struct checksum_stream *sum = checksum_stream_new(0);
     struct record pair;
     uint64_t count = 0;

@@ -24,7 +24,7 @@
 
 /* The value of "raftd_backup". */
 enum pairs_format {
-    PAIRS_FORMAT_OLD = 1, /* of a store of format 3 or 4 */
+    PAIRS_FORMAT_OLD = 1, /* has no key of more than 480 bytes */
     PAIRS_FORMAT = 2
 };
 

@@ -19,7 +19,7 @@
 /* Bytes of a line without its value: the key, and all else. */
 #define LINE_REST (ESCAPED_MAX * COMMAND_KEY_MAX + 4096)
 
-#define NO_HEADER "it does not begin with {\"raftd_backup\":2}, as a backup does"
+#define NO_HEADER "it does not begin with {\"raftd_backup\":1}, as a backup does"
 #define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is cut off, so fetch it again"
 #define KEY_ORDER                                                                                                      \
     "the key is not greater than the one before it: keys ascend in the order of their bytes, before all leases"

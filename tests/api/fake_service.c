@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/notifier.h"
+#include "wire/old_lease.h"
 #include "wire/reader.h"
 #include "wire/txn.h"
 
@@ -649,6 +650,15 @@ bool service_backup_read(struct service_backup *b, size_t size, struct bytes *ou
         b->at++;
     }
     return out->size > before;
+}
+
+bool service_backup_has_long_key(const struct service_backup *b)
+{
+    for (size_t i = 0; i < b->node->count; i++) {
+        if (key_of(&b->node->pairs[i]).size > OLD_KEY_MAX)
+            return true;
+    }
+    return false;
 }
 
 bool service_backup_next(struct service_backup *b, struct record *out)

@@ -268,7 +268,6 @@ struct service_backup;
 struct service_backup_info {
     uint64_t cluster, index, term; /* index and term of the last entry in it */
     uint64_t size;                 /* of the dump, in bytes */
-    bool has_old_format;           /* it is from before the changeover to store format 5 */
 };
 /* Returns when the file is written, which may take longer than the deadline: that is for the read
  * barrier only. Linearizable: the backup has every write that was acknowledged before the call.
@@ -279,6 +278,8 @@ const struct service_backup_info *service_backup_info(const struct service_backu
 /* Appends the next bytes of the dump (raftd-protocol(7)), at most `size`. False at its end, or if
  * they cannot be read. */
 bool service_backup_read(struct service_backup *b, size_t size, struct bytes *out);
+/* Whether a key has more than 480 bytes. It may read the whole file. */
+bool service_backup_has_long_key(const struct service_backup *b);
 /* Gives the next pair instead, in byte order of the keys. False at the end, or on failure. Valid
  * until the next call. */
 bool service_backup_next(struct service_backup *b, struct record *out);

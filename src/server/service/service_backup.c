@@ -12,6 +12,7 @@
 #include "store/dump_file.h"
 #include "store/kv_store.h"
 #include "wire/dump.h"
+#include "wire/old_lease.h"
 #include "wire/reader.h"
 
 #define BACKUPS_MAX 2u /* at a time: each takes as much disk space as the store */
@@ -34,16 +35,6 @@ struct service_backup {
     struct service_backup_info info;
 };
 
-/* The file tells this, since the changeover may be applied at any moment. */
-static bool has_old_format(struct dump_file *file)
-{
-    struct reader *r = dump_file_reader(file);
-    const bool is_old = dump_read_header(r) && marks_format(&r->header.marks) < FORMAT_HISTORY;
-
-    reader_free(r);
-    return is_old;
-}
-
 static void write_file(struct service_backup *b, struct service_result *r)
 {
     struct node *n = b->node;
@@ -56,8 +47,6 @@ static void write_file(struct service_backup *b, struct service_result *r)
         err = kv_store_backup(n->kv, now.cluster, b->file, &n->leaving, &id);
     b->info = (struct service_backup_info){
         .cluster = now.cluster, .index = id.pos.index, .term = id.pos.term, .size = id.size};
-    if (err == 0)
-        b->info.has_old_format = has_old_format(b->file);
     r->stamp.index = id.pos.index;
     if (err == ERR_CORRUPT || err == ERR_NO_RESOURCES || err == 0)
         r->code = service_of_store(n, err, view_of(NULL, 0), r);
@@ -104,6 +93,20 @@ bool service_backup_read(struct service_backup *b, size_t size, struct bytes *ou
     if (out->overflow)
         return reader_fail(b->reader, ERR_TOO_LONG, "the buffer is full");
     return true;
+}
+
+/* If the file cannot be read, service_backup_next fails at the same place. */
+bool service_backup_has_long_key(const struct service_backup *b)
+{
+    struct reader *r = dump_file_reader(b->file);
+    const bool may_have = dump_read_header(r) && marks_format(&r->header.marks) >= FORMAT_HISTORY;
+    struct record record;
+    bool has = false;
+
+    while (may_have && !has && reader_next(r, &record))
+        has = record.key.size > OLD_KEY_MAX;
+    reader_free(r);
+    return has;
 }
 
 bool service_backup_next(struct service_backup *b, struct record *out)

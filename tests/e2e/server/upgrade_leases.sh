@@ -95,14 +95,21 @@ done
 
 # ---- the way back ----
 
-answers PUT 3 /db/plain 201 -d '{"a":1,"lease":2}'
-backups 3 new
+answers PUT 3 /db/plain 201 -d 1
+candidate 3 d 256
+long_key=$(printf 'k%.0s' {1..481})
+answers PUT 3 "/db/$long_key" 201 -d 1
+backups 3 long
 rm -rf "$dir/node.4"
-sed -n '/^awk .NR == 1/,/old.ndjson$/{s/\\e/\\/g;p}' "$top/man/raftd-operations.7" >"$dir/recipe"
-(cd "$dir" && rm old.ndjson && sh recipe)
-check "the old release takes a backup after the manual's recipe" "$old" restore -name n4 "$dir/old.ndjson" "$dir/node.4"
+matches "the old release refuses lines with a long key" 'line 1: its format' \
+    "$("$old" restore "$dir/long.ndjson" "$dir/node.4" 2>&1)"
+check "this one reads them" "$new" verify "$dir/long.ndjson"
+answers DELETE 3 "/db/$long_key" 204
+backups 3 new
+check "the old release takes all other lines" "$old" restore -name n4 "$dir/new.ndjson" "$dir/node.4"
 run "$old" 4
-equals "with the keys that have no lease" "plain:None" "$(candidates 4)"
+equals "with their leases" "256 7 9" "$(leases 4)"
+equals "and the keys of those" "a:9 c:7 d:256 plain:None" "$(candidates 4 | tr '= ' '\n' | sort | xargs)"
 stop 3
 stop 4
 
