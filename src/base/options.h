@@ -9,7 +9,8 @@
 
 #define OPTIONS_VALUE_SIZE_DEFAULT (3u << 19) /* 1.5 MiB, as in etcd */
 #define OPTIONS_VALUE_SIZE_MAX     (32u << 20)
-#define OPTIONS_JOIN_MAX           (16 * (ADDRESS_MAX + 16)) /* for the largest cluster, with the NUL */
+/* For the largest cluster, with the NUL. */
+#define OPTIONS_JOIN_MAX (16 * (ADDRESS_MAX + 16))
 
 struct options {
     enum profile profile;

@@ -22,9 +22,10 @@
 #define NOT_COMPRESSED   0
 
 #define ETCD_REQUEST_BYTES (1536u << 10) /* the most that etcd takes by default */
-#define KEYS_BYTES         (16u << 10)   /* for a Txn that compares, puts and reads the longest key */
-#define MARGIN_BYTES       (512u << 10)  /* beyond a value that is larger than etcd's request */
-#define UNREAD_BYTES       (256u << 10)  /* of output that a client may leave unread for ever */
+/* For a Txn that compares, puts and reads the longest key. */
+#define KEYS_BYTES   (16u << 10)
+#define MARGIN_BYTES (512u << 10) /* beyond a value that is larger than etcd's request */
+#define UNREAD_BYTES (256u << 10) /* of output that a client may leave unread for ever */
 
 static bool has_client(const struct rpc *r)
 {

@@ -158,7 +158,8 @@ int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_
  * pages. */
 uint64_t env_used(struct env *e, MDB_txn *txn);
 uint64_t env_table_used(struct env *e, MDB_txn *txn, unsigned table); /* its part of that */
-uint64_t env_disk_size(struct env *e);                                /* bytes that the file takes on the disk */
+/* Bytes that the file takes on the disk. */
+uint64_t env_disk_size(struct env *e);
 /* Free bytes on the disk; 0 also if a quota is used up; UINT64_MAX: unknown. */
 uint64_t env_disk_free(struct env *e);
 uint64_t env_file_size(struct env *e); /* how much of the file LMDB uses */

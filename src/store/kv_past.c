@@ -175,7 +175,7 @@ static int peek_live(struct kv_past *p)
 
 /* ---- both ---- */
 
-/* What is known of one key. */
+/* One key, as the two sources have it. */
 struct meeting {
     bool is_live;
     const struct former *former; /* NULL: it is unchanged, or did not exist at the revision */

@@ -21,7 +21,8 @@
 #include "wire/members.h"
 #include "wire/snapshot_transfer.h"
 
-#define KV_STORE_OLDEST FORMAT_OLDEST /* the format of a new store, until it applies COMMAND_FORMAT */
+/* The format of a new store, until it applies COMMAND_FORMAT. */
+#define KV_STORE_OLDEST FORMAT_OLDEST
 #define KV_STORE_FORMAT COMMAND_FORMAT_NEWEST
 #define KV_REASON_MAX   200
 

@@ -12,8 +12,8 @@
 #include "base/mutants.h"
 #include "store/kv_history.h"
 
-/* What a record may take in the store. Pages that are filled in the middle stay half empty, and a
- * long value takes whole pages. Entries name bounds in these bytes, so they belong to the format. */
+/* The space that a record may take. Pages that are filled in the middle stay half empty, and a long
+ * value takes whole pages. Entries name bounds in these bytes, so they belong to the format. */
 #define RECORD_BYTES     32u
 #define LONG_VALUE_BYTES 2000u
 #define PAGE_BYTES       4096u

@@ -1,5 +1,6 @@
-/* A merge sort. The file is a queue of runs: each is u64 size, and items in the order of their keys,
- * without a key twice. The first runs are merged into one at the end, until one merge takes all. */
+/* A merge sort. The file is a queue of runs: each is u64 size, and items in the order of their
+ * keys, without a key twice. The first runs are merged into one at the end, until one merge takes
+ * all. */
 #include "store/sorter.h"
 
 #include <stdlib.h>

@@ -18,7 +18,8 @@
 #include "wire/record.h"
 
 #define COMMAND_FORMAT_NEWEST FORMAT_HISTORY /* of the store */
-#define COMMAND_COMPARES_TOLD 128u           /* a result tells of so many comparisons whether they held */
+/* A result tells of so many comparisons whether they held. */
+#define COMMAND_COMPARES_TOLD 128u
 
 enum command_op {
     COMMAND_SET = 1,
@@ -56,7 +57,7 @@ enum command_op {
 };
 #define COMMAND_OP_LAST COMMAND_ELAPSED
 
-/* What the leader adds to a command once it has applied the changeover to FORMAT_HISTORY. An entry
+/* The leader adds this to a command once it has applied the changeover to FORMAT_HISTORY. An entry
  * is made before it is proposed, so one without an envelope may follow the changeover. */
 struct envelope {
     struct origin origin;

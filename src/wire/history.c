@@ -3,7 +3,7 @@
 #include "wire/content.h"
 #include "wire/txn.h"
 
-/* What the store takes besides keys, values and texts. Entries name bounds in these bytes, so the
+/* The store takes these besides keys, values and texts. Entries name bounds in these bytes, so the
  * numbers belong to the format. */
 #define ROW_BYTES       56u
 #define FIRST_ROW_BYTES 32u

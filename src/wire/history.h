@@ -54,7 +54,7 @@ struct history_row {
 struct history_totals history_totals_of_all(const struct marks *m); /* dropped and kept */
 /* Counts a row, whose old record is `old` (all zero: none), as kept, and sets row->before. */
 void history_count_row(struct marks *m, struct history_row *row, const struct record *old);
-/* What a row costs: about its bytes in the store, but equal on all members. */
+/* The cost of a row: about its bytes in the store, but equal on all members. */
 uint64_t history_row_bytes(const struct history_row *row, const struct record *old);
 
 /* The keys key..end, as in a txn step: without `end` the key alone, with TXN_END_OF_KEYS all keys

@@ -234,7 +234,7 @@ struct feed_reach {
     struct marks marks;
 };
 
-/* What the feed of watches may ask without waiting. The first two return a reference, or NULL. */
+/* The feed of watches asks these without waiting. The first two return a reference, or NULL. */
 struct feed_source {
     void *context;
     /* The list with the entry after `index`. *last: the last entry that is applied. */

@@ -87,7 +87,8 @@ bool service_json_addition(const json_t *object, struct service_reconfig *out, s
         return false;
     out->profile = profile[0] != '\0' ? profile_of_name(profile) : PROFILE_RAFTD;
     if (out->id != 0)
-        out->protocol = (uint64_t)MAX(protocol, PROTOCOL_VERSION_MIN); /* release 0.1.0 names none */
+        /* Release 0.1.0 names none. */
+        out->protocol = (uint64_t)MAX(protocol, PROTOCOL_VERSION_MIN);
     out->waits = json_is_true(json_object_get(object, "waits"));
     if (out->profile == PROFILES)
         return refuse("profile", "the name of a profile", why);
