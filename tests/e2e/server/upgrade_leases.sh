@@ -68,7 +68,7 @@ eventually "both have the same store after it" 10 shows 2 "$both_agree"
 
 noise 1200000 >"$dir/large"
 answers PUT 1 /db/large 413 -L --data-binary @"$dir/large"
-answers PUT 2 /db/large 204 --data-binary @"$dir/large"
+answers PUT 2 /db/large 201 --data-binary @"$dir/large"
 answers GET 1 /db/large 200
 check "the old member serves a value that is above its own limit" cmp "$dir/large" "$dir/body"
 answers DELETE 2 /db/large 204
