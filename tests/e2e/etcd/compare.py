@@ -36,7 +36,7 @@ def long_keys(rng):
     """Beginnings of one long key, and keys that leave it at their last byte. LMDB takes 511 bytes, and release
     0.2.0 took 480, with its leases after 480 times 0xff."""
     stem = b"a/2" + bytes(rng.choices(b"\0/a\xff", k=KEY_MAX - 3))
-    sizes = [480, 481, KEY_MAX, rng.randint(482, 520), rng.randint(900, 1030), rng.randrange(1031, KEY_MAX)]
+    sizes = [64, 480, 481, KEY_MAX, rng.randint(482, 520), rng.randint(900, 1030), rng.randrange(1031, KEY_MAX)]
     return ([stem[:size] for size in sizes] + [stem[:size - 1] + rng.choice([b"\1", b"b"]) for size in sizes]
             + [b"\xff" * 480 + (1).to_bytes(8, "big"), b"\xff" * KEY_MAX])
 
