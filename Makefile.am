@@ -146,6 +146,7 @@ libstore_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libnet.a
 libnet_a_SOURCES = \
 	src/net/accept_queue.c src/net/accept_queue.h \
+	src/net/certificate.c src/net/certificate.h \
 	src/net/http_call.c src/net/http_call.h \
 	src/net/http_head.c src/net/http_head.h \
 	src/net/http_list.c src/net/http_list.h \
@@ -369,6 +370,7 @@ raftctl_SOURCES = \
 	src/ctl/raftctl.c \
 	src/ctl/status.c \
 	src/ctl/status_table.c src/ctl/status_table.h \
+	src/ctl/tls_files.c src/ctl/tls_files.h \
 	src/ctl/token.c src/ctl/token.h \
 	src/ctl/undo.c \
 	src/ctl/visible.c src/ctl/visible.h \

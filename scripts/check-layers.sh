@@ -21,8 +21,8 @@ server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h s
 server/service: base/* raft/raft.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/kv_excerpt.h store/dump_file.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
-front:  base/* net/http_head.h net/socket.h net/tls.h
-api_common: base/* wire/* net/http_list.h server/service/service.h '"$of_front"'
+front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
+api_common: base/* wire/* net/certificate.h net/http_list.h server/service/service.h '"$of_front"'
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h api_common/* '"$of_front"'
 etcd:   base/* wire/* server/service/service.h api_common/* '"$of_front"'
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h api_common/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
@@ -41,7 +41,7 @@ xxhash.h:   src/base/checksum.c
 openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/store/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c
 openssl/crypto.h: src/net/secret.c src/api_common/users_file.c
 openssl/ssl.h: src/net/tls.c
-openssl/err.h: src/net/tls.c
+openssl/err.h: src/net/tls.c src/net/certificate.c
 netdb.h:    src/net/*
 '
 

@@ -350,6 +350,23 @@ START_TEST(a_list_names_this_member_and_is_sorted)
 }
 END_TEST
 
+START_TEST(client_certificates_need_tls_and_a_secret)
+{
+    ck_assert_int_eq(PARSE("-tls-cert", "c", "-tls-client-ca", "ca", "dir"), 0);
+    ck_assert_str_eq(o.tls_client_ca, "ca");
+    ck_assert_int_eq(PARSE("-raft", ":1081", "-api", ":1091", "-tls-cert", "c", "-tls-client-ca", "ca"), 0);
+    ck_assert_wrong("-tls-client-ca needs -tls-cert", "-tls-client-ca", "ca", "dir");
+    ck_assert_wrong("-tls-client-ca needs -tls-cert", "-raft", ":1081", "-api", ":1091", "-tls-client-ca", "ca");
+    ck_assert_wrong("-tls-client-ca needs -secret in a cluster", "-tls-cert", "c", "-tls-client-ca", "ca", "-join",
+                    "localhost:2", "dir");
+    ck_assert_wrong("-tls-client-ca needs -secret:", "-tls-cert", "c", "-tls-client-ca", "ca", "-host", "alpha", "dir");
+    ck_assert_wrong("raftd's -tls-client-ca FILE", "--client-cert-auth", "dir");
+    ck_assert_wrong("raftd's -tls-client-ca FILE", "--trusted-ca-file=ca", "dir");
+    ck_assert_wrong("calls it -tls-cert", "--cert-file", "c", "dir");
+    ck_assert_wrong("-secret FILE", "--peer-client-cert-auth=true", "dir");
+}
+END_TEST
+
 START_TEST(a_list_may_name_ports_that_speak_tls)
 {
     ck_assert_int_eq(PARSE("-join", "https://localhost,localhost:2,https://[::1]:3/", "dir"), 0);
@@ -671,8 +688,8 @@ TEST_MAIN("options", a_file_of_variables_is_read_as_by_systemd, a_line_that_syst
           each_target_of_join_is_an_address, a_target_without_a_port_has_the_default_one,
           a_list_may_have_blanks_and_a_last_comma, a_list_of_targets_has_a_limit, a_host_is_one_that_others_can_reach,
           a_list_names_this_member_and_is_sorted, a_list_may_name_ports_that_speak_tls,
-          a_host_of_another_profile_is_one_that_others_can_reach, a_learner_joins,
-          the_environment_comes_before_the_command_line, windows_line_ends_are_no_part_of_a_variable,
+          client_certificates_need_tls_and_a_secret, a_host_of_another_profile_is_one_that_others_can_reach,
+          a_learner_joins, the_environment_comes_before_the_command_line, windows_line_ends_are_no_part_of_a_variable,
           an_empty_variable_is_not_set, the_variables_of_a_service_are_no_options,
           the_directory_may_come_from_the_environment, errors_name_the_variables,
           unknown_variables_of_the_environment_are_reported)

@@ -12,31 +12,66 @@
 
 static void log_request(const struct exchange *x, const char *event)
 {
-    log_info("%s: user=%s address=%s status=%d method=%s path=%.*s", event, users_log_name(&x->user),
+    log_info("%s: user=%s address=%s status=%d method=%s path=%.*s", event, users_log_name(&x->user).text,
              http_request_address(x->request), http_reply_status(x->request), method_names[x->head->method],
              (int)x->head->path.size, (const char *)x->head->path.data);
 }
 
 /* ---- refusals ---- */
 
-static void add_challenge_for_token(struct exchange *x)
+static struct view credentials_of(const struct exchange *x)
 {
-    http_reply_header(x->request, "WWW-Authenticate", "Basic realm=\"raftd\", Bearer realm=\"raftd\"");
+    return x->head->fields.headers[HEADER_AUTHORIZATION];
 }
 
-static void ask_for_token(struct exchange *x)
+/* A 401 needs a challenge, and HTTP has none for certificates. Basic would make a browser ask for a
+ * password where none counts. */
+static void add_challenge(struct exchange *x)
 {
-    add_challenge_for_token(x);
-    answer_error(x->request, 401, "unauthorized", "this needs " A_TOKEN);
+    http_reply_header(x->request, "WWW-Authenticate",
+                      users_in_use() ? "Basic realm=\"raftd\", Bearer realm=\"raftd\"" : "Certificate realm=\"raftd\"");
+}
+
+/* A certificate does not help a client that sends a wrong token. */
+static const char *alternative_to_token(const struct exchange *x)
+{
+    return users_have_certificates() && credentials_of(x).size == 0 ? "a client certificate, or " : "";
+}
+
+/* False: certificates are not the reason, and nothing has been answered. */
+static bool refuse_certificate(struct exchange *x, const char *addition)
+{
+    struct why why;
+
+    if (!users_explain_certificate(&x->user, &why))
+        return false;
+    if (x->user.fault != NULL) /* only a new connection can bring another certificate */
+        x->request->reply.closes = true;
+    answer_error(x->request, 401, "unauthorized", "%s%s", why.text, addition);
+    log_info("request refused: user=%s address=%s status=401 reason=\"%s\" method=%s path=%.*s",
+             users_log_name(&x->user).text, http_request_address(x->request), why.text, method_names[x->head->method],
+             (int)x->head->path.size, (const char *)x->head->path.data);
+    return true;
+}
+
+static void ask_for_credentials(struct exchange *x)
+{
+    add_challenge(x);
+    if (refuse_certificate(x, ""))
+        return;
+    answer_error(x->request, 401, "unauthorized", "this needs %s" A_TOKEN, alternative_to_token(x));
     log_request(x, "request refused");
 }
 
 /* `challenge`: a header line, without its end, that asks a server for a MAC. */
 static void ask_for_secret(struct exchange *x, const char *challenge)
 {
-    add_challenge_for_token(x);
+    add_challenge(x);
     http_reply_line(x->request, challenge);
-    answer_error(x->request, 401, "unauthorized", "a server that joins needs the members' -secret, a client " A_TOKEN);
+    if (refuse_certificate(x, "; a server that joins needs only the members' -secret"))
+        return;
+    answer_error(x->request, 401, "unauthorized", "a server that joins needs the members' -secret, a client %s" A_TOKEN,
+                 alternative_to_token(x));
     log_request(x, "request refused");
 }
 
@@ -46,8 +81,8 @@ static void forbid(struct exchange *x, struct bytes *reason)
     if (users_may(&x->user, RIGHT_STATUS, NO_KEY)) {
         answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
         log_request(x, "request refused");
-    } else { /* a reload has removed the token */
-        ask_for_token(x);
+    } else { /* a reload has removed the user */
+        ask_for_credentials(x);
     }
     bytes_clear(reason);
 }
@@ -74,16 +109,11 @@ bool access_may(struct exchange *x, enum right right, struct view key)
         access_forbid(x, right, key);
         return false;
     }
-    x->authority = right == RIGHT_ADMIN && users_in_use() ? AUTHORITY_ADMIN : AUTHORITY_NONE;
+    x->authority = right == RIGHT_ADMIN && users_are_checked() ? AUTHORITY_ADMIN : AUTHORITY_NONE;
     return true;
 }
 
 /* ---- admission ---- */
-
-static struct view credentials_of(const struct exchange *x)
-{
-    return x->head->fields.headers[HEADER_AUTHORIZATION];
-}
 
 /* A server proves that it has -secret by a MAC of the request, with its body. */
 static bool find_mac(const struct exchange *x, struct view *mac)
@@ -96,7 +126,7 @@ bool access_awaits_body(const struct exchange *x)
 {
     struct view mac;
 
-    if (x->action->access != FOR_ADMIN_OR_SERVER || !users_in_use())
+    if (x->action->access != FOR_ADMIN_OR_SERVER || !users_are_checked())
         return false;
     return find_mac(x, &mac) && http_body_is_pending(x->request);
 }
@@ -122,16 +152,16 @@ bool access_admit(struct exchange *x)
 {
     const enum access access = x->action->access;
 
-    if (access == FOR_ANYBODY || !users_in_use())
+    if (access == FOR_ANYBODY || !users_are_checked())
         return true;
-    if (users_find(credentials_of(x), &x->user)) {
+    if (users_identify(credentials_of(x), http_request_certificate(x->request), &x->user)) {
         if (access == FOR_USER)
             return true;
         return access_may(x, RIGHT_ADMIN, NO_KEY);
     }
     if (access == FOR_ADMIN_OR_SERVER)
         return admit_server(x);
-    ask_for_token(x);
+    ask_for_credentials(x);
     return false;
 }
 

@@ -1,5 +1,5 @@
-/* access.h -- -users for the plain API: finds the user who sends a request, and answers 401 or 403.
- * Without -users all is allowed.
+/* access.h -- -users and -tls-client-ca for the plain API: finds the user who sends a request, and
+ * answers 401 or 403. Without either option all is allowed.
  *
  * A function that returns false has answered the request, and logged the refusal. */
 #ifndef API_ACCESS_H

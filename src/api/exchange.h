@@ -28,7 +28,7 @@
 struct exchange;
 typedef void exchange_step(struct exchange *x);
 
-/* With -users: the reason for which a request may administer the cluster. It is then logged. */
+/* Where users are checked: why a request may administer the cluster. It is then logged. */
 enum authority { AUTHORITY_NONE, AUTHORITY_ADMIN, AUTHORITY_SECRET };
 
 struct exchange {

@@ -95,7 +95,7 @@ static bool redirect(struct exchange *x, struct draft *d)
         return false;
     d->status = 307;
     d->retry = FINAL;
-    if (users_in_use())
+    if (users_in_use() && !x->user.is_certified)
         bytes_append_text(&d->text, TOKEN_HINT);
     return true;
 }

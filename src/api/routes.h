@@ -21,7 +21,7 @@
 
 #define ROUTE_ACTIONS_MAX 6
 
-/* The clients that may reach a handler if there is -users. */
+/* The clients that may reach a handler if there is -users or -tls-client-ca. */
 enum access {
     FOR_ADMIN,
     FOR_ADMIN_OR_SERVER, /* a server that has the members' -secret counts as an administrator */

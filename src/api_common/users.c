@@ -18,23 +18,38 @@
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct permissions loaded; /* guarded by `lock` */
 static _Atomic bool in_use;       /* so that a server without users takes no lock for a request */
+static _Atomic bool takes_certificates;
 
 static void sha256(struct view in, uint8_t out[USERS_HASH_SIZE])
 {
     CHECK(EVP_Digest(in.data, in.size, out, NULL, EVP_sha256(), NULL) == 1);
 }
 
+/* Clears *meaning. */
+static void hash_meaning(struct bytes *meaning, uint8_t hash[USERS_HASH_SIZE])
+{
+    if (takes_certificates)
+        bytes_append_text(meaning, "certificates");
+    sha256(bytes_view(meaning), hash);
+    bytes_clear(meaning);
+}
+
+void users_take_certificates(uint8_t hash[USERS_HASH_SIZE])
+{
+    takes_certificates = true;
+    hash_meaning(&(struct bytes){.limit = BYTES_NO_LIMIT}, hash);
+}
+
 int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
 {
     struct bytes meaning = {.limit = BYTES_NO_LIMIT};
     struct permissions fresh;
-    int err = users_file_read(path, &fresh, why);
+    int err = users_file_read(path, takes_certificates ? TOKENS_OPTIONAL : TOKENS_NEEDED, &fresh, why);
 
     if (err != 0)
         return err;
     users_file_encode(&fresh, &meaning);
-    sha256(bytes_view(&meaning), hash);
-    bytes_clear(&meaning);
+    hash_meaning(&meaning, hash);
     pthread_mutex_lock(&lock);
     users_file_clear(&loaded);
     loaded = fresh;
@@ -48,37 +63,26 @@ bool users_in_use(void)
     return in_use;
 }
 
-/* ---- the permissions of a token; the caller holds the lock while it uses them ---- */
-
-static int compare_token(const struct permission *g, const uint8_t token[USERS_HASH_SIZE])
+bool users_have_certificates(void)
 {
-    return memcmp(g->user.token, token, USERS_HASH_SIZE);
+    return takes_certificates;
 }
 
-/* The position of the first permission whose token is not less than this one. */
-static size_t position_of(const uint8_t token[USERS_HASH_SIZE])
+bool users_are_checked(void)
 {
-    size_t begin = 0;
-    size_t end = loaded.count;
-
-    while (begin < end) {
-        const size_t middle = (begin + end) / 2;
-
-        if (compare_token(&loaded.items[middle], token) < 0)
-            begin = middle + 1;
-        else
-            end = middle;
-    }
-    return begin;
+    return in_use || takes_certificates;
 }
 
-/* The first permission from `position` on that gives the user at least that right; NULL: none. */
-static const struct permission *permission_from(size_t position, const struct user *u, enum right right)
+/* ---- the permissions of a user; the caller holds the lock while it uses them ---- */
+
+/* The first permission from `position` on that has the holder of `sample`, and at least that right;
+ * NULL: none. */
+static const struct permission *permission_from(size_t position, const struct permission *sample, enum right right)
 {
     for (size_t i = position; i < loaded.count; i++) {
         const struct permission *g = &loaded.items[i];
 
-        if (compare_token(g, u->token) != 0)
+        if (!permission_has_same_holder(g, sample))
             return NULL;
         if (g->right >= right)
             return g;
@@ -90,13 +94,17 @@ static const struct permission *permission_from(size_t position, const struct us
  * prefix. */
 static const struct permission *first_permission(const struct user *u, enum right right)
 {
-    return permission_from(position_of(u->token), u, right);
+    const struct permission *first =
+        u->is_certified ? permissions_of_name(&loaded, u->name) : permissions_of_token(&loaded, u->token);
+
+    if (first == NULL)
+        return NULL;
+    return permission_from((size_t)(first - loaded.items), first, right);
 }
 
-static const struct permission *next_permission(const struct user *u, enum right right,
-                                                const struct permission *previous)
+static const struct permission *next_permission(enum right right, const struct permission *previous)
 {
-    return permission_from((size_t)(previous - loaded.items) + 1, u, right);
+    return permission_from((size_t)(previous - loaded.items) + 1, previous, right);
 }
 
 /* ---- who a client is ---- */
@@ -142,22 +150,37 @@ bool users_find(struct view credentials, struct user *out)
     return g != NULL;
 }
 
-static bool is_known(const struct user *u)
+bool users_identify(struct view credentials, const struct certificate *certificate, struct user *out)
 {
-    return u->name[0] != '\0';
+    if (credentials.size > 0 && users_in_use())
+        return users_find(credentials, out);
+    *out = (struct user){0};
+    if (certificate != NULL) {
+        memcpy(out->name, certificate->name, sizeof out->name);
+        out->is_certified = certificate->fault == NULL;
+        out->fault = certificate->fault;
+    }
+    return users_may(out, RIGHT_STATUS, NO_KEY);
 }
 
-const char *users_log_name(const struct user *u)
+struct shown_name users_log_name(const struct user *u)
 {
-    return is_known(u) ? u->name : "-";
+    const bool is_known = u->name[0] != '\0' && u->fault == NULL;
+
+    return certificate_show_name(is_known ? u->name : "-");
 }
 
 /* ---- what a user may do ---- */
 
+static bool may_without_file(const struct user *u)
+{
+    return !takes_certificates || u->is_certified;
+}
+
 /* With the lock. */
 static bool grants_cover_key(const struct user *u, enum right right, struct view key)
 {
-    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(u, right, g)) {
+    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(right, g)) {
         if (right == RIGHT_STATUS || view_starts_with(key, permission_prefix(g)))
             return true;
     }
@@ -182,7 +205,7 @@ static bool grants_cover_range(const struct user *u, enum right right, struct vi
     uint8_t buffer[COMMAND_KEY_MAX];
     struct view first_uncovered = begin;
 
-    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(u, right, g)) {
+    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(right, g)) {
         if (right == RIGHT_STATUS)
             return true;
         if (!view_starts_with(first_uncovered, permission_prefix(g)))
@@ -199,9 +222,9 @@ bool users_may(const struct user *u, enum right right, struct view key)
     bool may = false;
 
     if (!users_in_use())
-        return true;
+        return may_without_file(u);
     pthread_mutex_lock(&lock);
-    may = is_known(u) && grants_cover_key(u, right, key);
+    may = grants_cover_key(u, right, key);
     pthread_mutex_unlock(&lock);
     return may;
 }
@@ -211,9 +234,9 @@ bool users_may_range(const struct user *u, enum right right, struct view begin, 
     bool may = false;
 
     if (!users_in_use())
-        return true;
+        return may_without_file(u);
     pthread_mutex_lock(&lock);
-    may = is_known(u) && grants_cover_range(u, right, begin, end);
+    may = grants_cover_range(u, right, begin, end);
     pthread_mutex_unlock(&lock);
     return may;
 }
@@ -236,19 +259,43 @@ static void append_permissioned(struct bytes *out, const struct user *u, enum ri
     const char *separator = ", only";
 
     pthread_mutex_lock(&lock);
-    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(u, right, g)) {
+    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(right, g)) {
         append_keys(out, separator, permission_prefix(g));
         separator = ",";
     }
     pthread_mutex_unlock(&lock);
 }
 
+bool users_explain_certificate(const struct user *u, struct why *why)
+{
+    const struct shown_name name = certificate_show_name(u->name);
+    const bool has_name = u->name[0] != '\0';
+
+    if (u->fault != NULL)
+        why_set(why, 0, "the client certificate %s%s%s%s", has_name ? "of " : "", name.text, has_name ? " " : "",
+                u->fault);
+    else if (u->is_certified && has_name)
+        why_set(why, 0,
+                "the client certificate is valid, but its name %s is not in -users: add a line with that "
+                "name and its rights, at all members",
+                name.text);
+    else if (u->is_certified)
+        why_set(why, 0, "the client certificate has no common name: make one whose CN is a name in -users");
+    else if (!users_in_use())
+        why_set(why, 0,
+                "this needs a client certificate from an authority of -tls-client-ca: give the client one, "
+                "with its key (--cert and --key)");
+    else
+        return false;
+    return true;
+}
+
 void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out)
 {
     if (right == RIGHT_ADMIN) {
-        bytes_printf(out, "%s may not do this: it needs the right admin", u->name);
+        bytes_printf(out, "%s may not do this: it needs the right admin", users_log_name(u).text);
     } else {
-        bytes_printf(out, "%s may not ", u->name);
+        bytes_printf(out, "%s may not ", users_log_name(u).text);
         append_keys(out, users_file_right_name(right), key);
     }
     append_permissioned(out, u, right);
@@ -256,6 +303,6 @@ void users_explain(const struct user *u, enum right right, struct view key, stru
 
 void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out)
 {
-    bytes_printf(out, "%s may not %s %s", u->name, users_file_right_name(right), keys);
+    bytes_printf(out, "%s may not %s %s", users_log_name(u).text, users_file_right_name(right), keys);
     append_permissioned(out, u, right);
 }

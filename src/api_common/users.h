@@ -1,6 +1,8 @@
-/* users.h -- the users of this process and their rights: the file of -users (raftd(8), USERS).
+/* users.h -- the users of this process and their rights: the file of -users (raftd(8), USERS),
+ * and the certificates of -tls-client-ca.
  *
- * Any thread may call these functions. Until a file is loaded, every client has every right. */
+ * Any thread may call these functions. Without either option every client has every right. With
+ * certificates alone, a client with a valid one has every right, and any other has none. */
 #ifndef API_COMMON_USERS_H
 #define API_COMMON_USERS_H
 
@@ -9,6 +11,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "net/certificate.h"
 
 #define USERS_HASH_SIZE 32 /* SHA-256 */
 
@@ -18,26 +21,39 @@
 /* Each right includes those before it. Every user has RIGHT_STATUS. */
 enum right { RIGHT_STATUS, RIGHT_READ, RIGHT_WRITE, RIGHT_ADMIN };
 
-/* A value that stays usable across reloads: it has the rights that its token has at present. Its
- * layout is part of the hash of the file (users_file.h). */
+/* A value that stays usable across reloads: it has the rights that its token has at present, or
+ * else the name in its certificate. */
 struct user {
-    uint8_t token[USERS_HASH_SIZE]; /* its hash; all zero: none */
-    char name[64];                  /* "": the token is unknown, or there is no file */
+    uint8_t token[USERS_HASH_SIZE];   /* its hash; all zero: none */
+    char name[CERTIFICATE_NAME_SIZE]; /* of a known token, or in the certificate; else "" */
+    bool is_certified;                /* it is known by a valid certificate, not by a token */
+    const char *fault;                /* of the certificate, if that is refused and no token stands in for it */
 };
 
+/* From now on certificates name users. Call it before users_load. Both set `hash`, by which members
+ * see whether they admit the same clients. */
+void users_take_certificates(uint8_t hash[USERS_HASH_SIZE]);
 /* Replaces all users, unless the file is invalid. `hash` ignores comments, blanks and order. */
 int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
-bool users_in_use(void);
+bool users_in_use(void);            /* a file is loaded, so tokens count */
+bool users_have_certificates(void); /* users_take_certificates was called */
+bool users_are_checked(void);       /* by tokens, by certificates, or by both */
 
 /* `credentials`: "Bearer TOKEN", "Basic ..." or a bare token. False: *out is without any right. */
 bool users_find(struct view credentials, struct user *out);
+/* The same for a client that may have sent credentials, and may have shown a certificate (NULL: it
+ * has not). Where tokens count, credentials win, also if they are wrong. */
+bool users_identify(struct view credentials, const struct certificate *certificate, struct user *out);
 /* Whether the user has the right to this key, and so to all that begin with it. RIGHT_STATUS and
  * RIGHT_ADMIN do not depend on the key. */
 bool users_may(const struct user *u, enum right right, struct view key);
 /* The same for the keys begin..end. An `end` that is empty, or one byte 0, is no bound. */
 bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end);
 /* The name as log lines have it: "-" for an unknown user. */
-const char *users_log_name(const struct user *u);
+struct shown_name users_log_name(const struct user *u);
+/* For a client without any right. False: it needs a token, and certificates have no part in that.
+ * Else *why has the cause and the next step, in at most 230 bytes of ASCII without quotes. */
+bool users_explain_certificate(const struct user *u, struct why *why);
 /* Appends the reason for a refusal: web may not write "orders/7", only "session/" */
 void users_explain(const struct user *u, enum right right, struct view key, struct bytes *out);
 /* The same with the words `keys` in the place of a key. */

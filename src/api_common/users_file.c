@@ -1,6 +1,7 @@
 /* A line of the file is "NAME RIGHT[,RIGHT...] sha256:HASH...". It gives one permission for each of
- * its rights and each of its hashes. No message quotes the word in the place of a hash, since an
- * operator may have put the token itself there by mistake. */
+ * its rights and each of its hashes; a line without a hash counts as having one of zeros. No
+ * message quotes the word in the place of a hash, since an operator may have put the token itself
+ * there by mistake. */
 #include "api_common/users_file.h"
 
 #include <errno.h>
@@ -9,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "base/check.h"
@@ -20,6 +22,8 @@
 #define PERMISSIONS_MAX 10000
 #define FILE_MAX_MIB    4
 #define FILE_MAX_BYTES  (FILE_MAX_MIB << 20)
+
+#define NAME_SIZE 64 /* of a user with a token, with a NUL; part of the hash of the file */
 
 #define BLANKS      " \t\r\n"
 #define LINE_ENDS   "\r\n"
@@ -41,11 +45,29 @@ const char *users_file_right_name(enum right right)
 
 /* ---- the words of a line ---- */
 
+static bool is_token(const uint8_t token[USERS_HASH_SIZE])
+{
+    static const uint8_t none[USERS_HASH_SIZE];
+
+    return memcmp(token, none, sizeof none) != 0;
+}
+
+/* The authority chooses it, so it may have any byte but NUL. */
+static bool parse_common_name(const char *word, struct user *user)
+{
+    uint8_t name[sizeof user->name];
+    size_t size = 0;
+
+    if (text_percent_decode(view_of_text(word), name, sizeof name, &size) != 0)
+        return false;
+    return text_copy(user->name, sizeof user->name, view_of(name, size)) == 0;
+}
+
 static bool parse_name(const char *word, struct user *user)
 {
     if (!text_consists_of(word, NAME_BYTES))
         return false;
-    return text_copy(user->name, sizeof user->name, view_of_text(word)) == 0;
+    return text_copy(user->name, NAME_SIZE, view_of_text(word)) == 0;
 }
 
 /* `word` is NULL if the line has ended. */
@@ -117,9 +139,11 @@ static int check_unique(const struct user *user, const struct bytes *all, size_t
 
     for (size_t i = 0; i < count; i++) {
         const struct user *other = &permissions[i].user;
+        const bool has_same_token = is_token(user->token) && memcmp(other->token, user->token, sizeof user->token) == 0;
 
-        if (strcmp(other->name, user->name) == 0 || memcmp(other->token, user->token, sizeof user->token) == 0)
-            return why_set(why, ERR_INVALID, "the name or a token of %s comes twice", other->name);
+        if (strcmp(other->name, user->name) == 0 || has_same_token)
+            return why_set(why, ERR_INVALID, "the name or a token of %s comes twice",
+                           certificate_show_name(other->name).text);
     }
     return 0;
 }
@@ -155,7 +179,7 @@ static void warn_of_wildcards(const struct user *user, const char *rights)
         return;
     log_warn("a right has a prefix, in which * is no wildcard: user=%s rights=%s "
              "to-do=\"write read:config/ for the keys below config/, read for all keys, or %%2A for a star\"",
-             user->name, rights);
+             certificate_show_name(user->name).text, rights);
 }
 
 /* Whether the line has no more words but those of a comment. */
@@ -164,36 +188,68 @@ static bool ends_line(const char *word)
     return word == NULL || word[0] == '#';
 }
 
-static int parse_words(char *line, struct bytes *all, struct why *why)
+/* The words of a line, as far as it has them. */
+struct words {
+    const char *name, *rights, *hash;
+    char *rest; /* for strtok_r */
+};
+
+static int add_tokens(struct words *w, struct user *user, struct bytes *all, struct why *why)
 {
     const size_t of_earlier_lines = count_of(all);
-    char *rest = NULL;
-    const char *name = strtok_r(line, BLANKS, &rest);
-    const char *rights = strtok_r(NULL, BLANKS, &rest);
-    const char *hash = strtok_r(NULL, BLANKS, &rest);
-    struct user user = {0};
 
-    if (ends_line(name))
-        return 0;
-    if (!parse_name(name, &user))
+    if (!parse_name(w->name, user))
         return why_set(why, ERR_INVALID, "a name has at most 63 letters, digits and -_.@, and a blank after it");
     do {
         int err = 0;
 
-        if (!parse_hash(hash, &user))
+        if (!parse_hash(w->hash, user))
             return why_set(why, ERR_INVALID,
-                           "a line is NAME RIGHT[,RIGHT...] sha256:HASH..., with 64 digits in a hash");
-        err = check_unique(&user, all, of_earlier_lines, why);
+                           "a line is NAME RIGHT[,RIGHT...] sha256:HASH..., with 64 digits in a "
+                           "hash; with -tls-client-ca it needs no hash, and has %%20 for a blank in NAME");
+        err = check_unique(user, all, of_earlier_lines, why);
         if (err != 0)
             return err;
-        err = add_permissions(&user, view_of_text(rights), all, why);
+        err = add_permissions(user, view_of_text(w->rights), all, why);
         if (err != 0)
             return err;
-        hash = strtok_r(NULL, BLANKS, &rest);
-    } while (!ends_line(hash));
+        w->hash = strtok_r(NULL, BLANKS, &w->rest);
+    } while (!ends_line(w->hash));
+    return 0;
+}
+
+static int add_common_name(const struct words *w, struct user *user, struct bytes *all, struct why *why)
+{
+    int err = 0;
+
+    if (!parse_common_name(w->name, user))
+        return why_set(why, ERR_INVALID, "a common name has at most 255 bytes, with %%20 for a blank and %%25 for %%");
+    err = check_unique(user, all, count_of(all), why);
+    if (err != 0)
+        return err;
+    return add_permissions(user, view_of_text(w->rights), all, why);
+}
+
+static int parse_words(char *line, enum tokens tokens, struct bytes *all, struct why *why)
+{
+    struct words w = {.rest = NULL};
+    struct user user = {0};
+    int err = 0;
+
+    w.name = strtok_r(line, BLANKS, &w.rest);
+    w.rights = strtok_r(NULL, BLANKS, &w.rest);
+    w.hash = strtok_r(NULL, BLANKS, &w.rest);
+    if (ends_line(w.name))
+        return 0;
+    if (tokens == TOKENS_OPTIONAL && !ends_line(w.rights) && ends_line(w.hash))
+        err = add_common_name(&w, &user, all, why);
+    else
+        err = add_tokens(&w, &user, all, why);
+    if (err != 0)
+        return err;
     if (all->overflow)
         return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", PERMISSIONS_MAX);
-    warn_of_wildcards(&user, rights);
+    warn_of_wildcards(&user, w.rights);
     return 0;
 }
 
@@ -205,19 +261,19 @@ static bool is_one_line(const char *line, size_t size)
     return text_size + strspn(line + text_size, LINE_ENDS) == size;
 }
 
-static int parse_line(char *line, size_t size, struct bytes *all, struct why *why)
+static int parse_line(char *line, size_t size, enum tokens tokens, struct bytes *all, struct why *why)
 {
     if (!is_one_line(line, size))
         return why_set(why, ERR_INVALID,
                        "a zero byte or a lone CR: save the file as UTF-8, not UTF-16, with LF or CR LF");
     if (view_starts_with(view_of(line, size), view_of_text(TEXT_BYTE_ORDER_MARK)))
         line += strlen(TEXT_BYTE_ORDER_MARK);
-    return parse_words(line, all, why);
+    return parse_words(line, tokens, all, why);
 }
 
 /* ---- the file ---- */
 
-static int parse_lines(FILE *file, const char *path, struct bytes *all, struct why *why)
+static int parse_lines(FILE *file, const char *path, enum tokens tokens, struct bytes *all, struct why *why)
 {
     char *line = NULL;
     size_t capacity = 0;
@@ -229,7 +285,7 @@ static int parse_lines(FILE *file, const char *path, struct bytes *all, struct w
 
         if (size <= 0)
             break;
-        if (parse_line(line, (size_t)size, all, &fault) != 0)
+        if (parse_line(line, (size_t)size, tokens, all, &fault) != 0)
             err = why_set(why, ERR_INVALID, "%s:%u: %s", path, number, fault.text);
     }
     free(line);
@@ -252,14 +308,38 @@ static bool is_unfit(const char *path)
     return !S_ISREG(st.st_mode) || st.st_size > FILE_MAX_BYTES;
 }
 
+static int compare_holders(const struct permission *x, const struct permission *y)
+{
+    const int order = memcmp(x->user.token, y->user.token, sizeof x->user.token);
+
+    return order != 0 ? order : strcmp(x->user.name, y->user.name);
+}
+
 static int compare_permissions(const void *a, const void *b)
 {
     const struct permission *x = a, *y = b;
-    int order = memcmp(&x->user, &y->user, sizeof x->user);
+    int order = compare_holders(x, y);
 
     if (order == 0)
         order = view_compare(permission_prefix(x), permission_prefix(y));
     return order != 0 ? order : (int)x->right - (int)y->right;
+}
+
+static int compare_names(const void *a, const void *b)
+{
+    const struct permission *x = *(const struct permission *const *)a, *y = *(const struct permission *const *)b;
+    const int order = strcmp(x->user.name, y->user.name);
+
+    return order != 0 ? order : (x > y) - (x < y);
+}
+
+static void sort(struct permissions *p)
+{
+    qsort(p->items, p->count, sizeof *p->items, compare_permissions);
+    p->by_name = xcalloc(p->count, sizeof(const struct permission *));
+    for (size_t i = 0; i < p->count; i++)
+        p->by_name[i] = &p->items[i];
+    qsort(p->by_name, p->count, sizeof(const struct permission *), compare_names);
 }
 
 void users_file_clear(struct permissions *p)
@@ -267,12 +347,11 @@ void users_file_clear(struct permissions *p)
     for (size_t i = 0; i < p->count; i++)
         free(p->items[i].prefix);
     free(p->items);
+    free(p->by_name);
     *p = (struct permissions){.count = 0};
 }
 
-_Static_assert(sizeof(struct user) == 96, "members of all releases hash the same bytes");
-
-/* Release 0.2.0 fills each prefix up with zeros, to the size of its longest key. */
+/* Release 0.2.0 fills each name and each prefix up with zeros, the latter to its longest key. */
 void users_file_encode(const struct permissions *p, struct bytes *out)
 {
     static const uint8_t zeros[OLD_KEY_MAX];
@@ -280,7 +359,8 @@ void users_file_encode(const struct permissions *p, struct bytes *out)
     for (const struct permission *g = p->items; g < p->items + p->count; g++) {
         const uint8_t size_and_right[] = {(uint8_t)(g->prefix_size >> 8), (uint8_t)g->prefix_size, (uint8_t)g->right};
 
-        bytes_append(out, &g->user, sizeof g->user);
+        bytes_append(out, g->user.token, sizeof g->user.token);
+        bytes_append(out, g->user.name, MAX(NAME_SIZE, strlen(g->user.name) + 1));
         bytes_append(out, g->prefix, g->prefix_size);
         if (g->prefix_size < sizeof zeros)
             bytes_append(out, zeros, sizeof zeros - g->prefix_size);
@@ -288,7 +368,7 @@ void users_file_encode(const struct permissions *p, struct bytes *out)
     }
 }
 
-int users_file_read(const char *path, struct permissions *out, struct why *why)
+int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why)
 {
     struct bytes all = {.limit = PERMISSIONS_MAX * sizeof(struct permission)};
     struct permissions read;
@@ -300,7 +380,7 @@ int users_file_read(const char *path, struct permissions *out, struct why *why)
     file = fopen(path, "re");
     if (file == NULL)
         return why_set(why, err_from_errno(errno), "-users %s cannot be read: %s", path, strerror(errno));
-    err = parse_lines(file, path, &all, why);
+    err = parse_lines(file, path, tokens, &all, why);
     fclose(file);
     read = (struct permissions){.items = (struct permission *)all.data, .count = count_of(&all)};
     if (err != 0) {
@@ -308,7 +388,52 @@ int users_file_read(const char *path, struct permissions *out, struct why *why)
         return err;
     }
     CHECK(read.items != NULL);
-    qsort(read.items, read.count, sizeof *read.items, compare_permissions);
+    sort(&read);
     *out = read;
     return 0;
+}
+
+/* ---- finding a holder ---- */
+
+const struct permission *permissions_of_token(const struct permissions *p, const uint8_t token[USERS_HASH_SIZE])
+{
+    size_t begin = 0;
+    size_t end = p->count;
+
+    if (!is_token(token))
+        return NULL;
+    while (begin < end) {
+        const size_t middle = (begin + end) / 2;
+
+        if (memcmp(p->items[middle].user.token, token, USERS_HASH_SIZE) < 0)
+            begin = middle + 1;
+        else
+            end = middle;
+    }
+    if (begin == p->count || memcmp(p->items[begin].user.token, token, USERS_HASH_SIZE) != 0)
+        return NULL;
+    return &p->items[begin];
+}
+
+const struct permission *permissions_of_name(const struct permissions *p, const char *name)
+{
+    size_t begin = 0;
+    size_t end = p->count;
+
+    while (begin < end) {
+        const size_t middle = (begin + end) / 2;
+
+        if (strcmp(p->by_name[middle]->user.name, name) < 0)
+            begin = middle + 1;
+        else
+            end = middle;
+    }
+    if (begin == p->count || strcmp(p->by_name[begin]->user.name, name) != 0)
+        return NULL;
+    return p->by_name[begin];
+}
+
+bool permission_has_same_holder(const struct permission *a, const struct permission *b)
+{
+    return compare_holders(a, b) == 0;
 }

@@ -3,6 +3,7 @@
 #ifndef API_COMMON_USERS_FILE_H
 #define API_COMMON_USERS_FILE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -10,7 +11,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-/* One right of one token. */
+/* One right of one holder: a token, or the name of a line that has no token. */
 struct permission {
     struct user user;
     enum right right;
@@ -18,11 +19,14 @@ struct permission {
     size_t prefix_size;
 };
 
-/* By user, and those of one token by prefix. */
 struct permissions {
-    struct permission *items;
+    struct permission *items;          /* by token, then by name, and those of one holder by prefix */
+    const struct permission **by_name; /* the same by name, and then in that order */
     size_t count;
 };
+
+/* A line needs no token where a certificate can name its user. */
+enum tokens { TOKENS_NEEDED, TOKENS_OPTIONAL };
 
 /* Empty: the permission is for all keys. */
 static inline struct view permission_prefix(const struct permission *g)
@@ -32,8 +36,13 @@ static inline struct view permission_prefix(const struct permission *g)
 
 /* *out gets at least one permission; the caller clears it. ERR_INVALID, or the error of
  * fopen. */
-int users_file_read(const char *path, struct permissions *out, struct why *why);
+int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why);
 void users_file_clear(struct permissions *p);
+/* The first permission of a holder, which its others follow; NULL: there is none. All tokens of a
+ * name have the same rights, so any of them stands for it. */
+const struct permission *permissions_of_token(const struct permissions *p, const uint8_t token[USERS_HASH_SIZE]);
+const struct permission *permissions_of_name(const struct permissions *p, const char *name);
+bool permission_has_same_holder(const struct permission *a, const struct permission *b);
 /* Appends what they mean. The bytes are a format: members compare their hash, also with members of
  * other releases. */
 void users_file_encode(const struct permissions *p, struct bytes *out);

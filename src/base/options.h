@@ -30,8 +30,9 @@ struct options {
     const char *record; /* NULL: no recording */
     uint64_t record_size;
     const char *secret, *users;              /* paths of the files; NULL: none */
-    uint8_t users_hash[32];                  /* of that file, as it was read last */
+    uint8_t users_hash[32];                  /* of that file as last read, and of tls_client_ca */
     const char *tls_cert, *tls_key, *tls_ca; /* paths; NULL: none, in tls_cert, the system's */
+    const char *tls_client_ca;               /* a path; NULL: no certificates of clients */
     uint64_t threads, idle_timeout_ms;
     bool verbose, debug, trace;
     const char *log_format_name;

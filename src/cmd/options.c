@@ -165,8 +165,39 @@ static bool next_word(enum profile p, struct words *w)
     return true;
 }
 
+/* For etcd's options about TLS, and other likely names. NULL: it is none of them. */
+static const char *advice_for_foreign(struct view name)
+{
+    static const char clients[] = "raftd's -tls-client-ca FILE names the authorities, and demands their certificates";
+    static const char members[] = "members need no certificates: -secret FILE admits them and encrypts their links";
+    static const struct {
+        const char *name, *advice;
+    } foreign[] = {
+        {"client-cert-auth", clients},
+        {"trusted-ca-file", clients},
+        {"client-ca-file", clients},
+        {"client-ca", clients},
+        {"cert-file", "raftd calls it -tls-cert"},
+        {"key-file", "raftd calls it -tls-key"},
+        {"client-crl-file", "raftd reads no revocation lists: give it -users, and leave the revoked names out"},
+        {"client-cert-allowed-hostname", "-users FILE lists the common names that -tls-client-ca admits"},
+        {"peer-client-cert-auth", members},
+        {"peer-trusted-ca-file", members},
+        {"peer-cert-file", members},
+        {"peer-key-file", members},
+        {"peer-cert-allowed-cn", members},
+        {"peer-auto-tls", members},
+    };
+
+    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++)
+        if (text_is_almost(name, view_of_text(foreign[i].name)))
+            return foreign[i].advice;
+    return NULL;
+}
+
 static int read_option(const struct words *w, struct options *out, struct why *why)
 {
+    const char *advice = advice_for_foreign(w->name);
     char name[NAME_SIZE];
 
     if (w->option != NULL) {
@@ -176,6 +207,8 @@ static int read_option(const struct words *w, struct options *out, struct why *w
     for (const struct option *o = option_first(out->profile); o != NULL; o = option_next(out->profile, o))
         if (strlen(o->name) > 2 && text_is_almost(w->name, view_of_text(o->name)))
             return why_set(why, ERR_INVALID, "unknown option %s: did you mean -%s?", w->word, o->name);
+    if (advice != NULL)
+        return why_set(why, ERR_INVALID, "unknown option %s: %s", w->word, advice);
     return why_set(why, ERR_INVALID, "unknown option %s; -help lists the options", w->word);
 }
 

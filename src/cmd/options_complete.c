@@ -52,7 +52,7 @@ static bool parse_listed(const char *text, uint16_t default_port, struct address
 {
     if (address_parse_url(text, default_port, out) != 0)
         return false;
-    return !out->tls || default_port == CLIENT_PORT; /* the other profiles have no TLS */
+    return !out->tls || default_port == CLIENT_PORT; /* other profiles name peer ports */
 }
 
 /* Takes the next address off a list. A host without a port gets default_port. */
@@ -165,6 +165,24 @@ static int take_list(struct options *o, struct why *why)
     return 0;
 }
 
+/* The options that say which clients are admitted. */
+static int check_admission(const struct options *o, struct why *why)
+{
+    const char *option = o->users != NULL ? "-users" : "-tls-client-ca";
+
+    if (o->tls_key != NULL && o->tls_cert == NULL)
+        return why_set(why, ERR_INVALID, "-tls-key is the key of -tls-cert, which is missing");
+    if (o->tls_client_ca != NULL && o->tls_cert == NULL)
+        return why_set(why, ERR_INVALID, "-tls-client-ca needs -tls-cert: clients can show certificates only in TLS");
+    if (o->secret != NULL || (o->users == NULL && o->tls_client_ca == NULL))
+        return 0;
+    if (!address_is_loopback(o->listen))
+        return why_set(why, ERR_INVALID, "%s needs -secret: without it every machine can act as a member", option);
+    if (o->join != NULL)
+        return why_set(why, ERR_INVALID, "%s needs -secret in a cluster: servers prove it to join", option);
+    return 0;
+}
+
 /* Checks that apply to all profiles. */
 static int check_combinations(const struct options *o, struct why *why)
 {
@@ -172,10 +190,8 @@ static int check_combinations(const struct options *o, struct why *why)
 
     if (o->peer_port == o->port || o->admin_port == o->port || o->admin_port == o->peer_port)
         return why_set(why, ERR_INVALID, "the ports for clients, for members and -admin must differ");
-    if (o->users != NULL && o->secret == NULL && !address_is_loopback(o->listen))
-        return why_set(why, ERR_INVALID, "-users needs -secret: without it every machine can act as a member");
-    if (o->users != NULL && o->secret == NULL && o->join != NULL)
-        return why_set(why, ERR_INVALID, "-users needs -secret in a cluster: servers prove it to join");
+    if (check_admission(o, why) != 0)
+        return ERR_INVALID;
     if (o->heartbeat_ms * 2 > o->election_ms)
         return why_set(why, ERR_INVALID, "-heartbeat must be at most half of -election-timeout");
     if (o->history_size > o->max_db_size / HISTORY_PART)
@@ -213,8 +229,6 @@ static int complete_raftd(struct options *o, struct why *why)
     if (o->join != NULL && o->cluster != NULL)
         return why_set(why, ERR_INVALID,
                        "-join and -cluster exclude each other: join a cluster that is there, or form one");
-    if (o->tls_key != NULL && o->tls_cert == NULL)
-        return why_set(why, ERR_INVALID, "-tls-key is the key of -tls-cert, which is missing");
     if (o->learner && o->join == NULL)
         return why_set(
             why, ERR_INVALID,

@@ -130,11 +130,12 @@ static int bootstrap(struct run *r, struct why *why)
     return 0;
 }
 
-/* Reads the files of -tls-cert, -tls-key and -tls-ca. If one is invalid, nothing changes. An
- * expired certificate is taken at the start alone, since the other members need this one. */
+/* Reads the files of all options -tls-*. If one is invalid, nothing changes. An expired certificate
+ * is taken at the start alone, since the other members need this one. */
 static int load_tls(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
+    const struct tls_files for_clients = {.certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca};
     struct tls_context *trust = NULL, *tls = NULL;
     int64_t end_s = 0;
     int err = 0;
@@ -143,7 +144,7 @@ static int load_tls(struct run *r, struct why *why)
     if (o->tls_ca != NULL)
         err = tls_context_new(&(struct tls_files){.ca = o->tls_ca}, &trust, why);
     if (err == 0 && o->tls_cert != NULL) {
-        err = tls_context_new(&(struct tls_files){.certificate = o->tls_cert, .key = o->tls_key}, &tls, why);
+        err = tls_context_new(&for_clients, &tls, why);
         end_s = err == 0 ? tls_context_expiry(tls) : 0;
         if (err == 0 && r->apis != NULL && end_s <= time(NULL))
             err = why_set(why, ERR_INVALID, "the certificate %s has expired, or one of its chain", o->tls_cert);
@@ -493,7 +494,7 @@ bool run_server(struct options *o, struct why *why)
         .options = o,
         .join = join,
         .secret_file.paths = {o->secret},
-        .tls_files.paths = {o->tls_cert, o->tls_key, o->tls_ca},
+        .tls_files.paths = {o->tls_cert, o->tls_key, o->tls_ca, o->tls_client_ca},
         .users_file.paths = {o->users},
     };
     enum node_news ending = NODE_INVITED;
@@ -501,6 +502,9 @@ bool run_server(struct options *o, struct why *why)
     /* First, since the error of some file would not tell how many descriptors are needed. */
     if (http_clients_max((unsigned)o->threads, &(unsigned){0}, why) != 0)
         return false;
+    start_check_admission(o);
+    if (o->tls_client_ca != NULL)
+        users_take_certificates(o->users_hash);
     if (o->users != NULL && load_users(&r, why) != 0)
         return false;
     while (ending == NODE_INVITED) /* it starts anew, to join that cluster */

@@ -18,5 +18,7 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
 /* Logs a warning if the certificate of -tls-cert does not name -host. That is no error, since
  * clients may come through a proxy, or by another name. */
 void start_check_certificate(const struct options *o, const struct tls_context *tls);
+/* Says so if clients are not kept out, although the operator may believe that they are. */
+void start_check_admission(const struct options *o);
 
 #endif

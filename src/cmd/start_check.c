@@ -168,7 +168,41 @@ void start_check_certificate(const struct options *o, const struct tls_context *
              o->tls_cert, o->host);
 }
 
+void start_check_admission(const struct options *o)
+{
+    static const char *const of_etcd[] = {"ETCD_CLIENT_CERT_AUTH", "ETCD_TRUSTED_CA_FILE"};
+
+    if (o->users != NULL || o->tls_client_ca != NULL)
+        return;
+    for (size_t i = 0; i < sizeof of_etcd / sizeof of_etcd[0]; i++) {
+        const char *value = getenv(of_etcd[i]);
+
+        if (value != NULL && value[0] != '\0' && strcmp(value, "false") != 0)
+            log_warn("a variable of etcd is ignored, so no client is kept out: variable=%s "
+                     "to-do=\"set RAFTD_TLS_CLIENT_CA to the file of the authorities\"",
+                     of_etcd[i]);
+    }
+    if (o->tls_cert != NULL)
+        log_info("every client may do everything: TLS keeps none out without -tls-client-ca or -users");
+}
+
 /* ---- the check ---- */
+
+static void check_tls(const struct options *o, struct verify *v)
+{
+    const struct tls_files for_clients = {.certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca};
+    struct tls_context *trust = NULL, *tls = NULL;
+    struct why why = {""};
+
+    if (tls_context_new(&for_clients, &tls, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    else
+        start_check_certificate(o, tls);
+    if (o->tls_ca != NULL && tls_context_new(&(struct tls_files){.ca = o->tls_ca}, &trust, &why) != 0)
+        verify_fault(v, "%s", why.text);
+    tls_context_free(tls);
+    tls_context_free(trust);
+}
 
 static void check_port(const char *bind, uint64_t port, struct verify *v)
 {
@@ -195,8 +229,6 @@ static void print_plan(const struct options *o, const struct identity *i)
 int start_check(const struct options *o)
 {
     struct datadir *d = NULL;
-    const struct tls_files files = {o->tls_cert, o->tls_key, o->tls_ca};
-    struct tls_context *tls = NULL;
     struct secret secret;
     struct why why = {""};
     struct verify v = {.on_fault = print_error};
@@ -204,13 +236,11 @@ int start_check(const struct options *o)
 
     if (o->secret != NULL && secret_load(o->secret, &secret, &why) != 0)
         verify_fault(&v, "%s", why.text);
+    if (o->tls_client_ca != NULL)
+        users_take_certificates((uint8_t[USERS_HASH_SIZE]){0});
     if (o->users != NULL && users_load(o->users, (uint8_t[USERS_HASH_SIZE]){0}, &why) != 0)
         verify_fault(&v, "%s", why.text);
-    if (tls_context_new(&files, &tls, &why) != 0)
-        verify_fault(&v, "%s", why.text);
-    else
-        start_check_certificate(o, tls);
-    tls_context_free(tls);
+    check_tls(o, &v);
     if (o->record != NULL)
         check_record(o->record, o->datadir, &v);
     err = datadir_look(o->datadir, &d, &why);

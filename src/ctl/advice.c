@@ -78,6 +78,22 @@ static bool says_only_not_leader(const struct http_answer *answer)
     return sends_away && !answer->has_own_message;
 }
 
+/* Only the member knows what is wrong with a certificate, and only its message says so. */
+static bool faults_certificate(const struct http_answer *answer)
+{
+    return view_starts_with(view_of_text(answer->why.text), view_of_text("the client certificate "));
+}
+
+/* The member names the credentials that it takes. */
+static const char *missing_credentials(const struct http_answer *answer)
+{
+    if (strstr(answer->why.text, "client certificate") == NULL)
+        return "a valid token in -token-file";
+    if (strstr(answer->why.text, "token") == NULL)
+        return "a certificate in -cert, with its -key";
+    return "a certificate in -cert, with its -key, or a valid token in -token-file";
+}
+
 static void append(struct why *why, const char *separator, const char *text)
 {
     const struct why before = *why;
@@ -89,6 +105,7 @@ struct why advice_for(const struct http_answer *answer, struct advice_context co
 {
     const char *failed_read = context.is_read ? sentence_of_failed_read(answer) : NULL;
     const char *hint = has_code(answer, "conflict") ? hint_for_conflict(answer) : NULL;
+    const bool lacks_credentials = has_code(answer, "unauthorized") && !faults_certificate(answer);
     struct why why = answer->why;
 
     if (failed_read != NULL) {
@@ -97,10 +114,10 @@ struct why advice_for(const struct http_answer *answer, struct advice_context co
             append(&why, " ", "(-stale reads what one member has)");
     } else if (says_only_not_leader(answer)) {
         why_set(&why, 0, NO_LEADER);
-    } else if (has_code(answer, "unauthorized") && answer->offers_secret) {
-        why_set(&why, 0, "a server that joins needs the members' -secret, a client a valid token in -token-file");
-    } else if (has_code(answer, "unauthorized")) {
-        why_set(&why, 0, "this needs a valid token in -token-file");
+    } else if (lacks_credentials && answer->offers_secret) {
+        why_set(&why, 0, "a server that joins needs the members' -secret, a client %s", missing_credentials(answer));
+    } else if (lacks_credentials) {
+        why_set(&why, 0, "this needs %s", missing_credentials(answer));
     } else if (has_code(answer, "gone")) {
         append(&why, "; ", "older keys and values are only in backups");
     } else if (has_code(answer, "old_format")) {

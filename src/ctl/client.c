@@ -50,6 +50,8 @@ void client_ask_member(struct client *c, struct member_address member, const str
         .address = member.address,
         .tls = member.tls || c->options.only_tls,
         .ca_file = c->options.ca_file,
+        .cert_file = c->options.cert_file,
+        .key_file = c->options.key_file,
         .token = sends_token ? c->options.token : NULL,
     };
     const struct advice_context context = {.is_read = r->method == NULL, .suggests_stale = c->options.suggests_stale};

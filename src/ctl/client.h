@@ -19,9 +19,10 @@
 struct client_options {
     char servers[CLIENT_SERVERS_MAX][ADDRESS_MAX]; /* HOST:PORT */
     unsigned server_count;
-    bool only_tls;          /* nothing is sent to any member without TLS */
-    const char *ca_file;    /* NULL: the system's authorities are trusted */
-    char token[TOKEN_SIZE]; /* "": there is none */
+    bool only_tls;                    /* nothing is sent to any member without TLS */
+    const char *ca_file;              /* NULL: the system's authorities are trusted */
+    const char *cert_file, *key_file; /* NULL: no certificate is shown; the key is with it */
+    char token[TOKEN_SIZE];           /* "": there is none */
     uint64_t timeout_ms;
     bool suggests_stale; /* the message for a read without a majority names -stale */
 };

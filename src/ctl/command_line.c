@@ -2,18 +2,17 @@
 #include "ctl/command_line.h"
 
 #include <err.h>
-#include <errno.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/address.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "ctl/exit_status.h"
+#include "ctl/tls_files.h"
 #include "ctl/token.h"
 
 #define DEFAULT_SERVERS "localhost"
@@ -30,6 +29,8 @@ enum option_id {
     OPTION_SERVERS,
     OPTION_TOKEN_FILE,
     OPTION_CA,
+    OPTION_CERT,
+    OPTION_KEY,
     OPTION_TIMEOUT,
     OPTION_JSON,
     OPTION_TTL,
@@ -60,6 +61,8 @@ static const struct {
     [OPTION_SERVERS] = {"servers", required_argument, 0, "RAFTCTL_SERVERS"},
     [OPTION_TOKEN_FILE] = {"token-file", required_argument, 0, "RAFTCTL_TOKEN_FILE"},
     [OPTION_CA] = {"ca", required_argument, 0, "RAFTCTL_CA"},
+    [OPTION_CERT] = {"cert", required_argument, 0, "RAFTCTL_CERT"},
+    [OPTION_KEY] = {"key", required_argument, 0, "RAFTCTL_KEY"},
     [OPTION_TIMEOUT] = {"timeout", required_argument, 0, "RAFTCTL_TIMEOUT"},
     [OPTION_JSON] = {"json", no_argument, 0, "RAFTCTL_JSON"},
     [OPTION_TTL] = {"ttl", required_argument, TAKES_TTL, NULL},
@@ -171,7 +174,8 @@ static void print_usage(FILE *out, const struct subcommand *table)
             fprintf(out, " %s", s->usage);
         fputc('\n', out);
     }
-    fputs("each with [-servers HOST:PORT,...] [-token-file FILE] [-ca FILE] [-timeout TIME] [-json]\n", out);
+    fputs("each with [-servers HOST:PORT,...] [-token-file FILE] [-ca FILE] [-cert FILE [-key FILE]]\n", out);
+    fputs("          [-timeout TIME] [-json]\n", out);
     fputs("WHEN is a revision (4711), a time ago (10m) or a time (14:30, \"2026-12-26 14:30:05\")\n", out);
 }
 
@@ -329,23 +333,14 @@ static void parse_servers(const char *list, struct client_options *client)
     } while (rest.size > 0);
 }
 
-/* libcurl opens the file only when a server has answered, and blames the connection for it. */
-static void check_ca_file(const char *path)
-{
-    struct stat file;
-
-    if (access(path, R_OK) != 0 || stat(path, &file) != 0)
-        err(EXIT_LOCAL_ERROR, "-ca %s", path);
-    if (S_ISDIR(file.st_mode))
-        errx(EXIT_LOCAL_ERROR, "-ca %s: %s", path, strerror(EISDIR));
-}
-
 static void parse_values(const struct subcommand *s, const struct typed *typed, struct arguments *args,
                          struct client_options *client)
 {
     *client = (struct client_options){
         .ca_file = typed->values[OPTION_CA],
-        .only_tls = is_given(typed, OPTION_CA),
+        .cert_file = typed->values[OPTION_CERT],
+        .key_file = typed->values[OPTION_KEY],
+        .only_tls = is_given(typed, OPTION_CA) || is_given(typed, OPTION_CERT),
         .timeout_ms = parse_time_ms(typed, OPTION_TIMEOUT),
         .suggests_stale = (s->own_options & TAKES_STALE) != 0,
     };
@@ -354,8 +349,8 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     parse_servers(typed->values[OPTION_SERVERS], client);
     if (is_given(typed, OPTION_TOKEN_FILE) && (s->traits & ASKS_NO_SERVER) == 0)
         token_read(typed->values[OPTION_TOKEN_FILE], client->token);
-    if (is_given(typed, OPTION_CA) && (s->traits & ASKS_NO_SERVER) == 0)
-        check_ca_file(typed->values[OPTION_CA]);
+    if ((s->traits & ASKS_NO_SERVER) == 0)
+        tls_files_check(client);
     args->if_etag = parse_number(typed, OPTION_IF_ETAG);
     args->limit = parse_number(typed, OPTION_LIMIT);
     args->revision = parse_number(typed, OPTION_REVISION);

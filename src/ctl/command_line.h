@@ -13,8 +13,8 @@
 
 struct ctl;
 
-/* The options that only some subcommands take. All take -servers, -token-file, -ca, -timeout and
- * -json. */
+/* The options that only some subcommands take. All take -servers, -token-file, -ca, -cert, -key,
+ * -timeout and -json. */
 enum own_option {
     TAKES_TTL = 1 << 0,
     TAKES_IF_ETAG = 1 << 1,
@@ -38,7 +38,7 @@ enum trait {
     ALLOWS_COMMAND = 1 << 0,
     NEEDS_COMMAND = 1 << 1,
     ALLOWS_EMPTY_OPERAND = 1 << 2, /* the first one, which is a prefix */
-    ASKS_NO_SERVER = 1 << 3,       /* so the files of -token-file and -ca need not exist */
+    ASKS_NO_SERVER = 1 << 3,       /* so the files of the options need not exist */
     READS_INPUT = 1 << 4           /* in place of its last operand, the value, if that is missing */
 };
 

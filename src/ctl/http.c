@@ -200,6 +200,8 @@ static enum contact contact_after(CURLcode failure)
 {
     if (failure == CURLE_PEER_FAILED_VERIFICATION || failure == CURLE_SSL_CACERT_BADFILE)
         return CONTACT_UNFIT;
+    if (failure == CURLE_SSL_CERTPROBLEM) /* with the file of -cert or -key */
+        return CONTACT_UNFIT;
     if (failure == CURLE_COULDNT_CONNECT)
         return CONTACT_NOT_SENT;
     return CONTACT_LOST;
@@ -223,6 +225,11 @@ static void set_server(CURL *curl, const struct http_server *server, const char 
     if (server->ca_file != NULL) {
         curl_easy_setopt(curl, CURLOPT_CAINFO, server->ca_file);
         curl_easy_setopt(curl, CURLOPT_CAPATH, NULL); /* the system's authorities */
+    }
+    if (server->cert_file != NULL) {
+        curl_easy_setopt(curl, CURLOPT_SSLCERT, server->cert_file);
+        curl_easy_setopt(curl, CURLOPT_SSLKEY, server->key_file);
+        curl_easy_setopt(curl, CURLOPT_KEYPASSWD, ""); /* OpenSSL would ask at the terminal */
     }
 }
 

@@ -47,23 +47,26 @@ static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envel
 }
 
 /* A user travels as the hash of its token, followed by its name. The leader looks the rights up in
- * its own file of users. A client without a token has no bytes here. */
+ * its own file of users. One that is known by its certificate has zeros for the hash, and a client
+ * with neither has no bytes here. */
 static void encode_user(const struct rpc_caller *caller, struct bytes *out)
 {
-    if (!caller->has_token)
+    if (!caller->has_token && !caller->user.is_certified)
         return;
     bytes_append(out, caller->user.token, sizeof caller->user.token);
     bytes_append_text(out, caller->user.name);
 }
 
-/* Leaves the caller without a token unless the bytes have the size of a user. */
-static void decode_user(struct view in, struct rpc_caller *caller)
+/* Leaves the caller unknown unless the bytes have the size of a user. */
+static void decode_user(const struct etcd_envelope *request, struct rpc_caller *caller)
 {
+    const struct view in = request->user;
     const size_t hash_size = sizeof caller->user.token;
 
     if (in.size < hash_size || in.size - hash_size >= sizeof caller->user.name)
         return;
-    caller->has_token = true;
+    caller->has_token = !request->is_certified;
+    caller->user.is_certified = request->is_certified;
     memcpy(caller->user.token, in.data, hash_size);
     memcpy(caller->user.name, in.data + hash_size, in.size - hash_size); /* zeroes follow it */
 }
@@ -94,7 +97,7 @@ static void serve_request(struct etcd *e, const struct etcd_envelope *request)
 
     r->caller.member = (uint64_t)request->from;
     r->caller.message_id = request->id;
-    decode_user(request->user, &r->caller);
+    decode_user(request, &r->caller);
     (void)text_copy(r->caller.ip, sizeof r->caller.ip, request->client); /* else it stays empty */
     rpc_set_method(r, method_of_grpc_path(request->method), request->method);
     if (r->method != NULL && r->method->is_local) /* its many responses would not fit one answer */
@@ -123,6 +126,7 @@ static bool send_request(struct rpc *r)
         .from = r->header.member_id, /* this member's id, from the wait that has led here */
         .method = view_of_text(r->method->grpc_path),
         .user = bytes_view(&user),
+        .is_certified = r->caller.user.is_certified,
         .client = view_of_text(r->caller.ip),
         .message = bytes_view(&r->request_bytes),
     };

@@ -236,10 +236,11 @@ static void read_metadata(const struct http_request *request, struct rpc *r)
     static const enum http_header with_token[] = {HEADER_AUTHORIZATION, HEADER_METADATA_TOKEN,
                                                   HEADER_METADATA_AUTHORIZATION};
     const struct view *headers = request->head.fields.headers;
+    struct view credentials = view_of_text("");
 
-    for (size_t i = 0; i < sizeof with_token / sizeof with_token[0] && !r->caller.has_token; i++)
-        if (headers[with_token[i]].data != NULL)
-            rpc_set_credentials(r, headers[with_token[i]]);
+    for (size_t i = 0; i < sizeof with_token / sizeof with_token[0] && credentials.size == 0; i++)
+        credentials = headers[with_token[i]];
+    rpc_set_credentials(r, credentials, http_request_certificate(request));
     r->caller.needs_leader = view_equal(headers[HEADER_METADATA_HASLEADER], view_of_text("true"));
     rpc_set_timeout(r, headers[HEADER_GRPC_TIMEOUT]);
 }
@@ -259,6 +260,8 @@ static void start_rpc(struct http_request *request, struct view method_path)
     rpc_set_method(r, method_of_gateway_path(method_path), method_path);
     read_metadata(request, r);
     convert_body(request, r);
+    if (rpc_needs_new_connection(r))
+        request->reply.closes = true;
     is_watch = r->method != NULL && r->method->is_watch;
     if (is_watch && http_request_is_half_closed(request))
         rpc_fail(r, GRPC_INVALID, "a watch needs a connection that is open both ways");

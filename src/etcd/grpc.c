@@ -94,6 +94,8 @@ static void finish(struct grpc_stream *s)
     if (r->error[0] != '\0')
         fields[count++] = (struct http2_field){"grpc-message", encode_error(r->error, &r->api->scratch->text)};
     count_request(r);
+    if (rpc_needs_new_connection(r))
+        http2_ask_to_reconnect(s->stream);
     http2_finish(s->stream, fields, count);
 }
 
@@ -146,6 +148,7 @@ static void *on_open(void *etcd, struct http2_stream *stream)
     s->stream = stream;
     s->rpc = rpc_new(etcd, &transport, s);
     rpc_set_client(s->rpc, http2_address(stream), http2_ip(stream));
+    rpc_set_credentials(s->rpc, view_of_text(""), http2_certificate(stream)); /* until a token */
     return s;
 }
 
@@ -169,7 +172,7 @@ static void on_header(void *state, const char *name, struct view value)
     else if (strcmp(name, "content-type") == 0)
         s->has_content_type = is_content_type(value);
     else if (names_token && !r->caller.has_token)
-        rpc_set_credentials(r, value);
+        rpc_set_credentials(r, value, http2_certificate(s->stream));
     else if (strcmp(name, "grpc-timeout") == 0)
         rpc_set_timeout(r, value);
     else if (strcmp(name, "hasleader") == 0)

@@ -265,7 +265,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(5, BYTES, message, ) \
       F(6, INT, status, ) \
       F(7, TEXT, error, ) \
-      F(8, TEXT, client, )) \
+      F(8, TEXT, client, ) \
+      F(9, BOOL, is_certified, )) \
     M(envelopes, \
       F(1, MESSAGE, all, .fields = etcd_envelope, .repeated = true))
 

@@ -118,10 +118,10 @@ void rpc_set_client(struct rpc *r, const char *address, const char *ip)
     r->caller.address = address;
 }
 
-void rpc_set_credentials(struct rpc *r, struct view credentials)
+void rpc_set_credentials(struct rpc *r, struct view credentials, const struct certificate *certificate)
 {
     r->caller.has_token = credentials.size > 0;
-    (void)users_find(credentials, &r->caller.user);
+    (void)users_identify(credentials, certificate, &r->caller.user);
 }
 
 /* These checks are made once. An rpc that has begun is ended by rpc_tick, if at all. */

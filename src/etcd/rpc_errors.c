@@ -93,6 +93,21 @@ static void refuse_before_changeover(struct rpc *r)
     rpc_fail(r, GRPC_UNAVAILABLE, text);
 }
 
+/* Certificates came with store format 5. An older leader would not know the user of one. */
+static void forward_if_understood(struct rpc *r)
+{
+    const struct service_stamp *stamp = &r->result->stamp;
+    const bool leader_is_old =
+        stamp->leader_id != 0 && stamp->format < FORMAT_HISTORY && stamp->leader_format < FORMAT_HISTORY;
+
+    if (r->caller.user.is_certified && leader_is_old)
+        rpc_fail(r, GRPC_UNAVAILABLE,
+                 "the leader is too old for client certificates: upgrade it to raftd 0.3.0 or "
+                 "later, or move the lead to a member that has been upgraded");
+    else
+        forward_request(r, stamp->leader_id);
+}
+
 bool rpc_check_result(struct rpc *r)
 {
     const enum service_code code = r->result->code;
@@ -105,7 +120,7 @@ bool rpc_check_result(struct rpc *r)
     if (came_from_member && (code == SERVICE_NOT_LEADER || code == SERVICE_STOPPING))
         rpc_fail(r, GRPC_NOT_LEADER, "not leader");
     else if (code == SERVICE_NOT_LEADER)
-        forward_request(r, r->result->stamp.leader_id);
+        forward_if_understood(r);
     else if (code == SERVICE_OLD_FORMAT)
         refuse_before_changeover(r);
     else if (errors[code].text != NULL)
@@ -147,7 +162,7 @@ bool rpc_has_room(struct rpc *r, size_t bytes)
 void rpc_log_refusal(const struct rpc *r)
 {
     CHECK(!rpc_is_offloaded(r)); /* the client, which has the address, may be gone by then */
-    log_info("request refused: user=%s address=%s path=%s", users_log_name(&r->caller.user), r->caller.address,
+    log_info("request refused: user=%s address=%s path=%s", users_log_name(&r->caller.user).text, r->caller.address,
              r->method->grpc_path);
 }
 
@@ -164,16 +179,42 @@ static bool has_right(const struct user *user, enum right right, struct view key
     return users_may(user, right, key);
 }
 
+static void refuse_certificate(struct rpc *r, const struct why *why)
+{
+    CHECK(!rpc_is_offloaded(r));
+    log_info("request refused: user=%s address=%s reason=\"%s\" path=%s", users_log_name(&r->caller.user).text,
+             r->caller.address, why->text, r->method->grpc_path);
+    rpc_fail(r, GRPC_UNAUTHENTICATED, why->text);
+}
+
+bool rpc_needs_new_connection(const struct rpc *r)
+{
+    return r->status == GRPC_UNAUTHENTICATED && r->caller.user.fault != NULL;
+}
+
+/* For a client without any right. etcd's clients log in again after the two texts about tokens. */
+static void refuse_stranger(struct rpc *r)
+{
+    struct why why;
+
+    if (users_explain_certificate(&r->caller.user, &why)) {
+        refuse_certificate(r, &why);
+        return;
+    }
+    rpc_log_refusal(r);
+    if (r->caller.has_token)
+        rpc_fail(r, GRPC_UNAUTHENTICATED, "invalid auth token");
+    else
+        rpc_fail(r, GRPC_INVALID, "user name is empty");
+}
+
 bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end)
 {
     if (has_right(&r->caller.user, right, key, range_end))
         return true;
-    rpc_log_refusal(r);
     if (users_may(&r->caller.user, RIGHT_STATUS, NO_KEY)) /* every known user has this right */
-        rpc_fail(r, GRPC_DENIED, "permission denied");
-    else if (r->caller.has_token)
-        rpc_fail(r, GRPC_UNAUTHENTICATED, "invalid auth token");
+        rpc_deny(r);
     else
-        rpc_fail(r, GRPC_INVALID, "user name is empty");
+        refuse_stranger(r);
     return false;
 }

@@ -49,8 +49,9 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
 void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path);
 /* `address`, IP:PORT, has to last while the rpc has its client; `ip` is copied. */
 void rpc_set_client(struct rpc *r, const char *address, const char *ip);
-/* Finds the user of a token. An unknown one fails the rpc later, if its method needs a user. */
-void rpc_set_credentials(struct rpc *r, struct view credentials);
+/* Finds the user, as users_identify does. An unknown one fails the rpc later, if its method needs a
+ * user. */
+void rpc_set_credentials(struct rpc *r, struct view credentials, const struct certificate *certificate);
 /* Sets the deadline by a value of grpc-timeout. One that is empty or malformed sets none. */
 void rpc_set_timeout(struct rpc *r, struct view text);
 /* Checks whether the rpc may take input: for the server's state, its user, and memory. False: it
@@ -77,6 +78,8 @@ void rpc_consume_output(struct rpc *r, size_t size);
 /* Whether rpc_peek_output would give any bytes. */
 bool rpc_has_output(const struct rpc *r);
 bool rpc_has_ended(const struct rpc *r); /* r->status is final */
+/* Whether it has failed for the client's certificate. Only a new connection can bring another. */
+bool rpc_needs_new_connection(const struct rpc *r);
 /* The status of HTTP that stands for r->status at etcd's gateway. */
 int rpc_http_status(const struct rpc *r);
 

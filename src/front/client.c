@@ -10,6 +10,7 @@
 #include "front/http2_private.h"
 #include "front/relay.h"
 #include "front/stream_private.h"
+#include "net/certificate.h"
 #include "net/socket.h"
 #include "net/tls.h"
 
@@ -63,7 +64,7 @@ static void on_event(void *client, uint32_t events)
         stream_note_events(c->stream, events);
         return;
     }
-    if (has_gone(c, events)) {
+    if (has_gone(c, events) || client_certificate_has_lapsed(c)) {
         client_close(c);
         return;
     }
@@ -269,6 +270,8 @@ static bool go_on_closed(struct client *c)
     if (c->relay != NULL)
         return false;
     request_release(c);
+    certificate_free(c->certificate);
+    c->certificate = NULL;
     c->state = CLIENT_FREED;
     loop_free_later(c->loop, &c->garbage, c);
     return false;

@@ -2,12 +2,49 @@
 #include <errno.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <time.h>
 
 #include "base/err.h"
+#include "base/logger.h"
 #include "front/client.h"
+#include "net/certificate.h"
 #include "net/tls.h"
 
 #define TLS_HANDSHAKE 0x16 /* the first byte of a client's first record [RFC 8446 5.1] */
+
+/* ---- the client's certificate ---- */
+
+static bool has_lost_authority(struct client *c)
+{
+    struct http *h = c->loop->http;
+    bool is_trusted;
+
+    if (c->tls_generation == atomic_load(&h->tls_generation))
+        return false;
+    pthread_mutex_lock(&h->tls_lock);
+    is_trusted = tls_context_trusts(h->tls, c->certificate);
+    if (is_trusted)
+        c->tls_generation = atomic_load(&h->tls_generation);
+    pthread_mutex_unlock(&h->tls_lock);
+    return !is_trusted;
+}
+
+bool client_certificate_has_lapsed(struct client *c)
+{
+    const char *reason = NULL;
+
+    if (c->certificate == NULL || c->certificate->fault != NULL)
+        return false;
+    if (time(NULL) > c->certificate->end_s)
+        reason = "its certificate has expired, or one of its chain";
+    else if (has_lost_authority(c))
+        reason = "the authority of its certificate has left -tls-client-ca";
+    else
+        return false;
+    log_info("a client is disconnected: name=%s address=%s reason=\"%s\"",
+             certificate_show_name(c->certificate->name).text, c->peer.address, reason);
+    return true;
+}
 
 /* ---- input ---- */
 
@@ -23,6 +60,7 @@ static void detect_tls(struct client *c)
         return;
     pthread_mutex_lock(&h->tls_lock);
     c->socket.tls = tls_accept(h->tls, c->socket.fd);
+    c->tls_generation = atomic_load(&h->tls_generation);
     pthread_mutex_unlock(&h->tls_lock);
 }
 
@@ -82,6 +120,8 @@ int client_receive(struct client *c, void *data, size_t size)
         s->is_exhausted = true;
         return ERR_CLOSED;
     }
+    if (s->tls != NULL && c->certificate == NULL)
+        c->certificate = tls_take_certificate(s->tls);
     c->arrival.bytes += (uint64_t)received;
     s->progress_ms = c->loop->now_ms;
     return received;

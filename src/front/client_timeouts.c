@@ -1,4 +1,6 @@
-/* Ends the connections of clients that are too slow, or idle for too long (struct http_limits). */
+/* Ends the connections of clients that are too slow, or idle for too long (struct http_limits),
+ * or whose certificates have lapsed. */
+#include <sys/epoll.h>
 #include <sys/socket.h>
 
 #include "front/client.h"
@@ -135,8 +137,21 @@ static void tick_by_state(struct client *c)
     }
 }
 
+/* A socket that is lent is closed when the pusher gives it back. */
+static void disconnect(struct client *c)
+{
+    if (c->state == CLIENT_LENT)
+        stream_note_events(c->stream, EPOLLHUP);
+    else
+        client_close(c);
+}
+
 static void tick(struct client *c)
 {
+    if (client_certificate_has_lapsed(c)) {
+        disconnect(c);
+        return;
+    }
     /* The kernel reports room only when a third of its buffer is free, which can take a slow reader
      * longer than stall_ms. So each tick tries to send. A stream has a small buffer (stream.c). */
     if (c->stream == NULL && c->socket.output.size > 0)

@@ -115,6 +115,7 @@ void http_set_tls(struct http *h, struct tls_context *c)
     pthread_mutex_lock(&h->tls_lock);
     tls_context_free(h->tls);
     h->tls = c;
+    atomic_fetch_add(&h->tls_generation, 1);
     pthread_mutex_unlock(&h->tls_lock);
 }
 

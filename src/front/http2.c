@@ -58,6 +58,16 @@ const char *http2_ip(const struct http2_stream *s)
     return s->connection->client->peer.ip;
 }
 
+const struct certificate *http2_certificate(const struct http2_stream *s)
+{
+    return s->connection->client->certificate;
+}
+
+void http2_ask_to_reconnect(struct http2_stream *s)
+{
+    http2_go_away(s->connection->client);
+}
+
 /* nghttp2 copies names and values, but its pointers are not const. memcpy drops the qualifier
  * without a warning. */
 static void convert_fields(const struct http2_field *fields, size_t count, nghttp2_nv out[HTTP2_FIELDS_MAX])

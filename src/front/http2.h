@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "net/certificate.h"
 
 #define HTTP2_FIELDS_MAX 4 /* in the head or the trailers of an answer */
 /* A client may send so much of a request's body beyond what http2_ask_for_input has accepted. */
@@ -46,6 +47,10 @@ struct http2_protocol {
 /* As http_request_address and _ip. They last until the end of the turn that closes the stream. */
 const char *http2_address(const struct http2_stream *s);
 const char *http2_ip(const struct http2_stream *s);
+/* As http_request_certificate. It lasts as the stream does. */
+const struct certificate *http2_certificate(const struct http2_stream *s);
+/* Has the client make a new connection for its next streams. Those that are open go on. */
+void http2_ask_to_reconnect(struct http2_stream *s);
 
 /* Sends the head of the answer. Its body comes from `read`. */
 void http2_respond(struct http2_stream *s, const struct http2_field *fields, size_t count);

@@ -34,6 +34,11 @@ const char *http_request_ip(const struct http_request *r)
     return r->client->peer.ip;
 }
 
+const struct certificate *http_request_certificate(const struct http_request *r)
+{
+    return r->client->certificate;
+}
+
 bool http_request_is_in_worker(const struct http_request *r)
 {
     return r->worker != NULL;

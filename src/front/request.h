@@ -17,6 +17,7 @@
 
 #include "base/bytes.h"
 #include "front/http.h"
+#include "net/certificate.h"
 #include "net/http_head.h"
 
 enum http_method {
@@ -137,6 +138,8 @@ bool http_request_reads(const struct http_request *r); /* its method is GET or H
 /* IP:PORT of the client, and its IP alone. They last as the request does. */
 const char *http_request_address(const struct http_request *r);
 const char *http_request_ip(const struct http_request *r);
+/* That of its client, valid or not; NULL: it has shown none. It lasts as the request does. */
+const struct certificate *http_request_certificate(const struct http_request *r);
 bool http_request_is_in_worker(const struct http_request *r);
 
 /* ---- in the event loop ---- */

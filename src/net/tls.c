@@ -23,6 +23,7 @@ struct tls {
     short awaits;
     uint32_t written; /* records */
     const char *fault;
+    struct certificate *certificate; /* of the client, until it is taken */
 };
 
 /* ---- certificates and keys: a struct tls_context is OpenSSL's SSL_CTX ---- */
@@ -87,6 +88,62 @@ static SSL_CTX *new_context(int lowest_version)
     return ssl;
 }
 
+/* In the place of OpenSSL's verification. The handshake goes on, whatever the verdict is, and still
+ * fails unless the client has the key of its certificate. */
+static int judge_client(X509_STORE_CTX *chain, void *arg)
+{
+    const SSL *ssl = X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx());
+    struct tls *t = SSL_get_app_data(ssl);
+
+    (void)arg;
+    certificate_free(t->certificate);
+    t->certificate = certificate_new(chain);
+    return 1;
+}
+
+static bool has_revocation_list(const SSL_CTX *ssl)
+{
+    const STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(SSL_CTX_get_cert_store(ssl));
+
+    for (int i = 0; i < sk_X509_OBJECT_num(all); i++)
+        if (X509_OBJECT_get_type(sk_X509_OBJECT_value(all, i)) == X509_LU_CRL)
+            return true;
+    return false;
+}
+
+/* The request names no authorities. A client would else keep a certificate of another one to
+ * itself, and could not be told what is wrong with it. */
+static int ask_for_certificates(SSL_CTX *ssl, const char *authorities, struct why *why)
+{
+    if (SSL_CTX_load_verify_file(ssl, authorities) != 1)
+        return load_failed("list of authorities (-tls-client-ca)", authorities, why);
+    if (has_revocation_list(ssl))
+        return why_set(why, ERR_INVALID,
+                       "-tls-client-ca %s has a revocation list, which raftd would not heed: take it out, and leave "
+                       "the revoked names out of -users",
+                       authorities);
+    SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, NULL);
+    SSL_CTX_set_cert_verify_callback(ssl, judge_client, NULL);
+    /* The authorities of clients are not to complete the server's own chain. */
+    SSL_CTX_set_mode(ssl, SSL_MODE_NO_AUTO_CHAIN);
+    /* No session is resumed: a ticket lacks the chain, and would outlive its certificates. */
+    SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET);
+    SSL_CTX_set_num_tickets(ssl, 0);
+    return 0;
+}
+
+static int load_authorities(SSL_CTX *ssl, const struct tls_files *f, struct why *why)
+{
+    CHECK(f->ca == NULL || f->client_ca == NULL);
+    if (f->client_ca != NULL)
+        return ask_for_certificates(ssl, f->client_ca, why);
+    if (f->ca == NULL)
+        SSL_CTX_set_default_verify_paths(ssl);
+    else if (SSL_CTX_load_verify_file(ssl, f->ca) != 1)
+        return load_failed("list of authorities", f->ca, why);
+    return 0;
+}
+
 int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why)
 {
     static char no_password[] = ""; /* OpenSSL would ask at the terminal */
@@ -100,10 +157,8 @@ int tls_context_new(const struct tls_files *f, struct tls_context **out, struct 
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
     if (f->certificate != NULL)
         err = load_pair(ssl, f, why);
-    if (err == 0 && f->ca == NULL)
-        SSL_CTX_set_default_verify_paths(ssl);
-    else if (err == 0 && SSL_CTX_load_verify_file(ssl, f->ca) != 1)
-        err = load_failed("list of authorities", f->ca, why);
+    if (err == 0)
+        err = load_authorities(ssl, f, why);
     if (err != 0) {
         SSL_CTX_free(ssl);
         return err;
@@ -117,15 +172,6 @@ void tls_context_free(struct tls_context *c)
     SSL_CTX_free((SSL_CTX *)c);
 }
 
-static int64_t end_of(const X509 *certificate)
-{
-    struct tm end;
-
-    if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1)
-        return 0;
-    return timegm(&end);
-}
-
 int64_t tls_context_expiry(struct tls_context *c)
 {
     const X509 *certificate = SSL_CTX_get0_certificate((const SSL_CTX *)c);
@@ -134,10 +180,10 @@ int64_t tls_context_expiry(struct tls_context *c)
 
     if (certificate == NULL)
         return 0;
-    end_s = end_of(certificate);
+    end_s = certificate_end_of(certificate);
     SSL_CTX_get0_chain_certs((SSL_CTX *)c, &chain);
     for (int i = 0; i < sk_X509_num(chain); i++)
-        end_s = MIN(end_s, end_of(sk_X509_value(chain, i)));
+        end_s = MIN(end_s, certificate_end_of(sk_X509_value(chain, i)));
     return end_s;
 }
 
@@ -150,6 +196,11 @@ bool tls_context_is_for(const struct tls_context *c, const char *host)
     if (X509_check_ip_asc(certificate, host, 0) == 1)
         return true;
     return X509_check_host(certificate, host, 0, 0, NULL) == 1;
+}
+
+bool tls_context_trusts(const struct tls_context *c, const struct certificate *client)
+{
+    return certificate_has_authority_in(client, SSL_CTX_get_cert_store((const SSL_CTX *)c));
 }
 
 /* ---- a shared key in place of certificates ---- */
@@ -218,6 +269,8 @@ struct tls *tls_accept(struct tls_context *c, int fd)
     struct tls *t = new_tls(c, fd);
 
     SSL_set_accept_state(t->ssl);
+    if (SSL_set_app_data(t->ssl, t) != 1)
+        DIE("no memory for a TLS connection");
     return t;
 }
 
@@ -239,8 +292,10 @@ struct tls *tls_connect(struct tls_context *c, int fd, const char *host)
 
 void tls_free(struct tls *t)
 {
-    if (t != NULL)
-        SSL_free(t->ssl);
+    if (t == NULL)
+        return;
+    SSL_free(t->ssl);
+    certificate_free(t->certificate);
     free(t);
 }
 
@@ -338,6 +393,17 @@ int tls_handshake_all(struct tls *t, int fd, struct socket_wait w)
         if (err != 0)
             return err;
     }
+}
+
+struct certificate *tls_take_certificate(struct tls *t)
+{
+    struct certificate *certificate = t->certificate;
+
+    /* Until the end of the handshake the client has not proved that it has the key. */
+    if (certificate == NULL || !SSL_is_init_finished(t->ssl))
+        return NULL;
+    t->certificate = NULL;
+    return certificate;
 }
 
 short tls_awaits(const struct tls *t)

@@ -4,6 +4,7 @@
 #ifndef NET_TLS_H
 #define NET_TLS_H
 
+#include "net/certificate.h"
 #include "net/socket.h"
 
 /* Certificates and keys, shared by connections. A connection keeps those it was opened with, so the
@@ -13,6 +14,9 @@ struct tls_files {
     const char *certificate; /* PEM, followed by its chain; NULL: this side has none */
     const char *key;         /* NULL: it is in `certificate` */
     const char *ca;          /* tls_connect trusts these, roots or not; NULL: the system's */
+    /* In the place of `ca`, for tls_accept: clients are asked for a certificate of one of these
+     * authorities, roots or not. NULL: they are not asked. */
+    const char *client_ca;
 };
 /* ERR_INVALID, ERR_PERMISSION (others can read the key): *why names the file and the reason. An
  * expired certificate is no error. */
@@ -22,6 +26,8 @@ void tls_context_free(struct tls_context *c); /* NULL is fine */
 int64_t tls_context_expiry(struct tls_context *c);
 /* Whether there is a certificate, and it names `host`: a name or an address. */
 bool tls_context_is_for(const struct tls_context *c, const char *host);
+/* Whether the authority of this valid certificate is one of `client_ca`. */
+bool tls_context_trusts(const struct tls_context *c, const struct certificate *client);
 
 /* For members: both ends prove that they have `key`, and show no certificates. TLS 1.3 alone. */
 struct tls_psk {
@@ -57,6 +63,9 @@ int tls_write(struct tls *t, const void *data, size_t size);
 int tls_handshake(struct tls *t); /* without data: 0 when it is done */
 /* Makes the whole handshake, and waits for the socket `fd` as long as `w` allows. */
 int tls_handshake_all(struct tls *t, int fd, struct socket_wait w);
+/* Once the handshake is done: the certificate of the client, which the caller frees. NULL: it has
+ * shown none, or it has been taken. */
+struct certificate *tls_take_certificate(struct tls *t);
 short tls_awaits(const struct tls *t);
 /* After a read: 0 if the socket was emptied, too, so that it announces what comes next. */
 size_t tls_pending(const struct tls *t);

@@ -172,6 +172,93 @@ START_TEST(a_prefix_may_be_as_long_as_a_key)
 }
 END_TEST
 
+static bool identifies(const char *credentials, const char *name, const char *fault, struct user *u)
+{
+    struct certificate c = {.fault = fault};
+
+    snprintf(c.name, sizeof c.name, "%s", name);
+    return users_identify(view_of_text(credentials), &c, u);
+}
+
+START_TEST(without_a_file_a_valid_certificate_has_all_rights)
+{
+    struct user u;
+
+    users_take_certificates(hash);
+    ck_assert(identifies("", "", NULL, &u) && users_may(&u, RIGHT_ADMIN, NO_KEY));
+    ck_assert(identifies("Bearer x", "web", NULL, &u) && users_may_range(&u, RIGHT_WRITE, NO_KEY, NO_KEY));
+    ck_assert(!identifies("", "web", "has expired", &u) && !users_may_range(&u, RIGHT_READ, V("a"), V("b")));
+    ck_assert_str_eq(users_log_name(&u).text, "-");
+    ck_assert(!users_identify(V("Bearer x"), NULL, &u));
+}
+END_TEST
+
+START_TEST(a_common_name_has_the_present_rights_of_its_line)
+{
+    struct user u;
+
+    users_take_certificates(hash);
+    ck_assert_int_eq(load(V("a%20b write:a # no token\nsystem:b read:b,read:c\nweb write:w" W R "\nz admin")), 0);
+    ck_assert(identifies("", "a b", NULL, &u) && users_may(&u, RIGHT_WRITE, V("a")));
+    ck_assert(!users_may(&u, RIGHT_READ, V("b"))); /* the next line has no token either */
+    ck_assert(identifies("", "system:b", NULL, &u) && users_may_range(&u, RIGHT_READ, V("b"), V("d")));
+    ck_assert(!identifies("", "Web", NULL, &u) && !identifies("", "we", NULL, &u) && !identifies("", "", NULL, &u));
+    ck_assert(!identifies("", "z", "has expired", &u));
+    ck_assert(!users_identify(V(""), NULL, &u));
+    ck_assert(identifies("", "web", NULL, &u) && users_may(&u, RIGHT_WRITE, V("w")));
+    ck_assert_int_eq(load(V("web read")), 0);
+    ck_assert(users_may(&u, RIGHT_READ, V("k")) && !users_may(&u, RIGHT_WRITE, V("w")));
+    ck_assert_int_eq(load(V("other admin")), 0);
+    ck_assert(!users_may(&u, RIGHT_STATUS, NO_KEY));
+}
+END_TEST
+
+START_TEST(a_token_wins_over_a_certificate)
+{
+    struct user u;
+
+    users_take_certificates(hash);
+    ck_assert_int_eq(load(V("root admin\nreader read" R)), 0);
+    ck_assert(identifies("Bearer r", "root", NULL, &u) && !users_may(&u, RIGHT_WRITE, V("k")));
+    ck_assert(identifies("Bearer r", "root", "has expired", &u));
+    ck_assert(!identifies("Bearer x", "root", NULL, &u) && !users_may(&u, RIGHT_STATUS, NO_KEY));
+    ck_assert(!identifies("Bearer ", "root", NULL, &u) && !users_may(&u, RIGHT_STATUS, NO_KEY));
+}
+END_TEST
+
+START_TEST(only_certificates_make_a_line_without_a_token_valid)
+{
+    static const char *const files[][2] = {
+        {"web", "a line is"},
+        {"web read the-token", "a line is"},
+        {"Jane Doe read", "%20 for a blank"},
+        {"a%00b read", "a common name has"},
+        {"100% read", "%25"},
+        {"a%20b read" W, "a name has"},
+        {"web read\nw%65b write", "comes twice"},
+        {"web read\nweb write" W, "comes twice"},
+    };
+    uint8_t without[USERS_HASH_SIZE];
+    char file[300];
+
+    ck_assert_int_eq(load(V("web read")), ERR_INVALID);
+    ck_assert_ptr_nonnull(strstr(why.text, "-tls-client-ca"));
+    ck_assert_int_eq(load(V(USERS)), 0);
+    memcpy(without, hash, sizeof without);
+    users_take_certificates(hash);
+    ck_assert_int_eq(load(V(USERS)), 0);
+    ck_assert_mem_ne(without, hash, sizeof without);
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        ck_assert_int_eq(load(view_of_text(files[i][0])), ERR_INVALID);
+        ck_assert_msg(strstr(why.text, files[i][1]) != NULL, "%s: %s", files[i][0], why.text);
+    }
+    snprintf(file, sizeof file, "%0255d read", 0);
+    ck_assert_int_eq(load(view_of_text(file)), 0);
+    snprintf(file, sizeof file, "%0256d read", 0);
+    ck_assert_int_eq(load(view_of_text(file)), ERR_INVALID);
+}
+END_TEST
+
 /* `admitted`: the tokens that get neither 401 nor 403. Token x is unknown, and - is none. */
 static void admits(struct world *w, const char *method, const char *path, const char *body, const char *admitted)
 {
@@ -352,6 +439,8 @@ END_TEST
 
 TEST_MAIN("users", without_a_file_all_is_allowed, an_invalid_file_changes_nothing, the_hash_is_that_of_the_meaning,
           the_hash_is_that_of_release_0_2_0, a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range,
-          a_prefix_may_be_as_long_as_a_key, routes_of_raftd, the_undo_of_a_revision_needs_the_right_to_each_key,
-          routes_of_other_profiles, the_secret_is_for_changes_of_members_alone,
-          a_reload_counts_for_requests_that_wait_for_a_worker)
+          a_prefix_may_be_as_long_as_a_key, without_a_file_a_valid_certificate_has_all_rights,
+          a_common_name_has_the_present_rights_of_its_line, a_token_wins_over_a_certificate,
+          only_certificates_make_a_line_without_a_token_valid, routes_of_raftd,
+          the_undo_of_a_revision_needs_the_right_to_each_key, routes_of_other_profiles,
+          the_secret_is_for_changes_of_members_alone, a_reload_counts_for_requests_that_wait_for_a_worker)

@@ -289,7 +289,7 @@ END_TEST
 
 static void expect_invalid(const char *certificate, const char *key, const char *ca, int err, const char *reason)
 {
-    const struct tls_files files = {certificate, key, ca};
+    const struct tls_files files = {.certificate = certificate, .key = key, .ca = ca};
     struct tls_context *c = NULL;
 
     ck_assert_int_eq(tls_context_new(&files, &c, &why), err);

@@ -107,10 +107,10 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
     return refuse(r, SERVICE_NOT_FOUND, "this port is for members");
 }
 
-/* With -secret or -users, each request but a GET must prove the secret. */
+/* With -secret, -users or -tls-client-ca, each request but a GET must prove the secret. */
 static bool is_trusted(struct node *n, const struct http_peer_request *q, char *challenge)
 {
-    if (node_secret(n).count == 0 && n->options.users == NULL)
+    if (node_secret(n).count == 0 && n->options.users == NULL && n->options.tls_client_ca == NULL)
         return true;
     if (is(q->method, "GET"))
         return true;

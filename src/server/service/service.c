@@ -38,6 +38,7 @@ void service_fill_stamp(const struct shared *s, struct service_stamp *out)
     memcpy(out->leader_client, leader->client, sizeof out->leader_client);
     peer = leader->id != s->self.id ? peer_find(s, leader->id) : NULL;
     out->leader_tls = peer != NULL ? peer->about.tls : s->self.about.tls;
+    out->leader_format = peer != NULL ? peer->about.store_format : s->self.about.store_format;
     out->leader_profile = leader->profile;
     memcpy(out->leader_peer, leader->peer, sizeof out->leader_peer);
 }

@@ -56,6 +56,7 @@ struct service_stamp {
     bool leader_tls;                 /* spoken at leader_client */
     enum profile leader_profile;     /* spoken at leader_client */
     char leader_peer[ADDRESS_MAX];   /* HOST:PORT for members, "" if none is known */
+    unsigned leader_format;          /* the highest store format that it reads; 0: not known */
     uint64_t cluster, id, leader_id, term;
     unsigned format; /* of the store, as far as this member has applied */
     uint64_t index;  /* of a write: its log index; else the applied index of this member */

@@ -1,0 +1,155 @@
+#include "net/certificate.h"
+
+#include <ctype.h>
+#include <openssl/err.h>
+#include <openssl/x509.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <time.h>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/err.h"
+#include "base/text.h"
+
+/* ---- the chain ---- */
+
+static const char *fault_of_chain(const X509_STORE_CTX *chain)
+{
+    const bool is_own = X509_STORE_CTX_get_error_depth(chain) == 0;
+
+    switch (X509_STORE_CTX_get_error(chain)) {
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE: /* of another authority with the same name */
+        return "is from an unknown authority: add that to -tls-client-ca, or append the intermediate certificates to "
+               "the client's file";
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+        return is_own ? "has expired: renew it"
+                      : "has an authority that has expired: renew that, in the client's file or in -tls-client-ca";
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+        return "is not valid yet, or its authority is not: compare the clocks of the server and of the authority";
+    case X509_V_ERR_INVALID_PURPOSE:
+        return is_own ? "is for servers alone, or for another purpose: make one with extendedKeyUsage=clientAuth"
+                      : "has an authority that may not sign for clients: see its extendedKeyUsage";
+    case X509_V_ERR_INVALID_CA:
+    case X509_V_ERR_KEYUSAGE_NO_CERTSIGN:
+        return "is signed by a certificate that is no authority: that needs basicConstraints=CA:TRUE and keyCertSign";
+    case X509_V_ERR_EE_KEY_TOO_SMALL:
+    case X509_V_ERR_CA_KEY_TOO_SMALL:
+    case X509_V_ERR_CA_MD_TOO_WEAK:
+        return "has a weak key or signature in its chain: use SHA-256, and ECDSA or RSA with 2048 bits";
+    default:
+        return "is not valid: openssl verify -purpose sslclient -partial_chain -CAfile AUTHORITIES FILE says why";
+    }
+}
+
+int64_t certificate_end_of(const X509 *x)
+{
+    struct tm end;
+
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(x), &end) != 1)
+        return 0;
+    return timegm(&end);
+}
+
+static void note_chain(struct certificate *c, const STACK_OF(X509) * verified)
+{
+    const int count = sk_X509_num(verified);
+
+    c->end_s = INT64_MAX;
+    for (int i = 0; i < count; i++)
+        c->end_s = MIN(c->end_s, certificate_end_of(sk_X509_value(verified, i)));
+    c->authority = sk_X509_value(verified, count - 1);
+    CHECK(X509_up_ref(c->authority) == 1);
+}
+
+bool certificate_has_authority_in(const struct certificate *c, X509_STORE *authorities)
+{
+    const STACK_OF(X509_OBJECT) *all = X509_STORE_get0_objects(authorities);
+
+    for (int i = 0; i < sk_X509_OBJECT_num(all); i++) {
+        const X509 *each = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(all, i));
+
+        if (each != NULL && X509_cmp(each, c->authority) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* ---- the name ---- */
+
+/* Returns the fault, if any. Programs differ in which of several names they take, and in whether a
+ * name ends at a NUL, so the authority may have vouched for another user than the one meant. */
+static const char *read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE])
+{
+    const X509_NAME *subject = X509_get_subject_name(x);
+    const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    unsigned char *utf8 = NULL;
+    int size, err;
+
+    if (at < 0)
+        return NULL;
+    if (X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0)
+        return "has several common names: make one with a single CN";
+    size = ASN1_STRING_to_UTF8(&utf8, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+    if (size < 0)
+        return "has a common name that is no text: make one with another CN";
+    err = size > 0 ? text_copy(name, CERTIFICATE_NAME_SIZE, view_of(utf8, (size_t)size)) : 0;
+    OPENSSL_free(utf8);
+    if (err == ERR_TOO_LONG)
+        return "has a common name of more than 255 bytes: make one with a shorter CN";
+    return err != 0 ? "has a NUL in its common name: make one with another CN" : NULL;
+}
+
+static bool is_shown_as_it_is(unsigned char c)
+{
+    return (isascii(c) && isalnum(c)) || strchr("-_.@:/*", c) != NULL;
+}
+
+struct shown_name certificate_show_name(const char *name)
+{
+    static const char cut[] = "...";
+    struct shown_name shown = {""};
+    size_t size = 0;
+
+    for (const unsigned char *c = (const unsigned char *)name; *c != '\0'; c++) {
+        if (size + strlen("%XX") + sizeof cut > sizeof shown.text) {
+            memcpy(shown.text + size, cut, sizeof cut);
+            break;
+        }
+        if (is_shown_as_it_is(*c))
+            shown.text[size++] = (char)*c;
+        else
+            size += (size_t)snprintf(shown.text + size, sizeof shown.text - size, "%%%02X", *c);
+    }
+    return shown;
+}
+
+/* ---- the verdict ---- */
+
+struct certificate *certificate_new(X509_STORE_CTX *chain)
+{
+    struct certificate *c = xcalloc(1, sizeof *c);
+
+    ERR_set_mark(); /* the handshake would take an error in the thread's queue for its own */
+    c->fault = read_name(X509_STORE_CTX_get0_cert(chain), c->name);
+    if (X509_verify_cert(chain) != 1)
+        c->fault = fault_of_chain(chain);
+    ERR_pop_to_mark();
+    if (c->fault == NULL)
+        note_chain(c, X509_STORE_CTX_get0_chain(chain));
+    return c;
+}
+
+void certificate_free(struct certificate *c)
+{
+    if (c != NULL)
+        X509_free(c->authority);
+    free(c);
+}
