@@ -28,7 +28,7 @@ libbase_a_SOURCES = \
 	src/base/checksum.c src/base/checksum.h \
 	src/base/clock.c src/base/clock.h \
 	src/base/codec.c src/base/codec.h \
-	src/base/err.c src/base/err.h src/base/histogram.h \
+	src/base/err.c src/base/err.h src/base/histogram.c src/base/histogram.h \
 	src/base/failpoint.h \
 	src/base/mutants.h \
 	src/base/notifier.c src/base/notifier.h \
@@ -242,6 +242,7 @@ libapi_common_a_SOURCES = \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_private.h \
 	src/api_common/feed_memory.c \
 	src/api_common/feed_store.c \
+	src/api_common/metric.c src/api_common/metric.h \
 	src/api_common/request_end.c src/api_common/request_end.h \
 	src/api_common/screening.c src/api_common/screening.h \
 	src/api_common/users.c src/api_common/users.h \
@@ -314,9 +315,11 @@ libetcd_a_SOURCES = \
 	src/etcd/message_json.c src/etcd/message_json.h \
 	src/etcd/messages.c src/etcd/messages.h \
 	src/etcd/methods.c src/etcd/methods.h \
+	src/etcd/metrics.c src/etcd/metrics.h \
 	src/etcd/offload.c \
 	src/etcd/pipeline.c src/etcd/pipeline.h \
 	src/etcd/rpc.c src/etcd/rpc.h \
+	src/etcd/rpc_counts.c src/etcd/rpc_counts.h \
 	src/etcd/rpc_deadline.c \
 	src/etcd/rpc_errors.c \
 	src/etcd/rpc_private.h \

@@ -108,7 +108,6 @@ answered_by_etcd() {
 refused_by() {
     curl -s "http://127.0.0.1:$1/metrics" | awk '
         /^grpc_server_handled_total.*"etcdserverpb.KV"/ && !/grpc_code="OK"/ { n += $NF }
-        /^raftd_http_requests_total.*"POST"/ && !/"2xx"/ { n += $NF }
         END { printf "%d\n", n }'
 }
 

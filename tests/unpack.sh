@@ -12,8 +12,9 @@ set -eu
 mkdir -p "$1/unpacked"
 cd "$1/unpacked"
 shift
+# Debian 12 has promtool in the package prometheus.
 [ $# -gt 0 ] || set -- etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw python3-etcd patroni postgresql \
-    "$(apt-cache show promtool >/dev/null 2>&1 && echo promtool || echo prometheus)"
+    prometheus "$(apt-cache show promtool >/dev/null 2>&1 && echo promtool || echo prometheus)"
 
 # unpack PACKAGE: leaves an empty file with the name of each package that is complete.
 unpack() {

@@ -1,4 +1,4 @@
-/* /metrics: Prometheus text exposition format 0.0.4.
+/* /metrics: those with raftd's names and those of the process; etcd/metrics.c adds its own.
  *
  * The label `code` is the first digit of the status with "xx". */
 #include <dirent.h>
@@ -10,118 +10,83 @@
 #include <unistd.h>
 
 #include "api/handlers.h"
+#include "api_common/metric.h"
 #include "api_common/request_end.h"
 #include "base/check.h"
 #include "base/histogram.h"
 #include "base/logger.h"
 
-/* ---- text ---- */
-
-static void family(struct bytes *out, const char *name, const char *type, const char *help)
-{
-    bytes_printf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
-}
-
-static void gauge(struct bytes *out, const char *name, uint64_t value, const char *help)
-{
-    family(out, name, "gauge", help);
-    bytes_printf(out, "%s %" PRIu64 "\n", name, value);
-}
-
-static void counter(struct bytes *out, const char *name, uint64_t value, const char *help)
-{
-    family(out, name, "counter", help);
-    bytes_printf(out, "%s %" PRIu64 "\n", name, value);
-}
-
-/* `method`: a label, or NULL. */
-static void histogram(struct bytes *out, const char *name, const char *method, const struct histogram *h)
-{
-    char first[32] = "", only[32] = "";
-    uint64_t count = 0;
-
-    if (method != NULL) {
-        snprintf(first, sizeof first, "method=\"%s\",", method);
-        snprintf(only, sizeof only, "{method=\"%s\"}", method);
-    }
-    for (unsigned b = 0; b < HISTOGRAM_BOUNDS; b++) {
-        count += h->buckets[b];
-        bytes_printf(out, "%s_bucket{%sle=\"%g\"} %" PRIu64 "\n", name, first, (double)histogram_bounds_us[b] / 1e6,
-                     count);
-    }
-    count += h->buckets[HISTOGRAM_BOUNDS];
-    bytes_printf(out, "%s_bucket{%sle=\"+Inf\"} %" PRIu64 "\n", name, first, count);
-    bytes_printf(out, "%s_sum%s %.6f\n%s_count%s %" PRIu64 "\n", name, only, (double)h->sum_us / 1e6, name, only,
-                 count);
-}
-
 static void append_raft(struct bytes *out, const struct service_status *s)
 {
     static const char *const roles[] = {"leader", "follower", "precandidate", "candidate", "learner", "joining"};
 
-    family(out, "raftd_build_info", "gauge", "The running version; always 1.");
+    metric_family(out, "raftd_build_info", "gauge", "The running version; always 1.");
     bytes_printf(out, "raftd_build_info{version=\"%s\"} 1\n", s->version);
-    family(out, "raftd_role", "gauge", "The role of this member: 1 for its own, 0 for the others.");
+    metric_family(out, "raftd_role", "gauge", "The role of this member: 1 for its own, 0 for the others.");
     for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
         bytes_printf(out, "raftd_role{role=\"%s\"} %d\n", roles[i], strcmp(s->role, roles[i]) == 0);
-    gauge(out, "raftd_has_leader", s->leader != 0, "Whether a leader is known.");
-    gauge(out, "raftd_term", s->term, "The current term.");
-    gauge(out, "raftd_commit_index", s->commit, "The last log index known to be committed.");
-    gauge(out, "raftd_applied_index", s->applied, "The last log index applied to the store.");
-    gauge(out, "raftd_durable_index", s->durable, "The last log index on this member's disk.");
-    gauge(out, "raftd_log_first_index", s->log_first, "The first log index kept.");
-    gauge(out, "raftd_log_last_index", s->log_last, "The last log index.");
-    gauge(out, "raftd_requests_waiting", s->requests_waiting, "Requests that wait for an answer of the cluster.");
-    gauge(out, "raftd_expiring_keys", s->countdowns, "Keys with a time to live; counted only by the leader.");
-    gauge(out, "raftd_scans", s->scans, "Open listings; each prevents the reuse of old pages of the store.");
-    family(out, "raftd_oldest_scan_seconds", "gauge", "Age of the oldest open listing.");
+    metric_gauge(out, "raftd_has_leader", s->leader != 0, "Whether a leader is known.");
+    metric_gauge(out, "raftd_term", s->term, "The current term.");
+    metric_gauge(out, "raftd_commit_index", s->commit, "The last log index known to be committed.");
+    metric_gauge(out, "raftd_applied_index", s->applied, "The last log index applied to the store.");
+    metric_gauge(out, "raftd_durable_index", s->durable, "The last log index on this member's disk.");
+    metric_gauge(out, "raftd_log_first_index", s->log_first, "The first log index kept.");
+    metric_gauge(out, "raftd_log_last_index", s->log_last, "The last log index.");
+    metric_gauge(out, "raftd_requests_waiting", s->requests_waiting,
+                 "Requests that wait for an answer of the cluster.");
+    metric_gauge(out, "raftd_expiring_keys", s->countdowns, "Keys with a time to live; counted only by the leader.");
+    metric_gauge(out, "raftd_scans", s->scans, "Open listings; each prevents the reuse of old pages of the store.");
+    metric_family(out, "raftd_oldest_scan_seconds", "gauge", "Age of the oldest open listing.");
     bytes_printf(out, "raftd_oldest_scan_seconds %.3f\n", (double)s->oldest_scan_ms / 1000);
-    counter(out, "raftd_elections_total", s->counters.elections, "Elections that this member started.");
-    counter(out, "raftd_leader_changes_total", s->counters.leader_changes, "Changes of the leader.");
-    counter(out, "raftd_proposals_total", s->counters.proposals, "Entries that clients proposed here.");
-    counter(out, "raftd_proposals_lost_total", s->counters.proposals_lost,
-            "Proposals replaced by an entry of another leader.");
-    counter(out, "raftd_reads_total", s->counters.reads, "Linearizable reads.");
-    counter(out, "raftd_log_writes_total", s->counters.writes_to_disk, "Transactions written to the log.");
-    counter(out, "raftd_log_entries_written_total", s->counters.entries_written, "Entries written to the log.");
-    counter(out, "raftd_apply_batches_total", s->counters.batches_applied, "Batches applied to the store.");
-    counter(out, "raftd_messages_sent_total", s->counters.messages_sent, "Messages sent to other members.");
-    counter(out, "raftd_messages_received_total", s->counters.messages_received,
-            "Messages received from other members.");
-    counter(out, "raftd_peers_refused_total", s->counters.peers_refused, "Connections refused on the peer port.");
-    counter(out, "raftd_peer_sent_bytes_total", s->counters.bytes_sent, "Payload sent to other members.");
-    counter(out, "raftd_peer_received_bytes_total", s->counters.bytes_received, "Payload received from them.");
-    counter(out, "raftd_snapshots_sent_total", s->counters.snapshots_sent, "Snapshots that a member got completely.");
-    counter(out, "raftd_log_lines_dropped_total", logger_dropped(), "Lines that stderr did not take in time.");
-    family(out, "raftd_log_sync_duration_seconds", "histogram", "Time of a write to the log, with its flush.");
-    histogram(out, "raftd_log_sync_duration_seconds", NULL, &s->counters.log_syncs);
+    metric_counter(out, "raftd_elections_total", s->counters.elections, "Elections that this member started.");
+    metric_counter(out, "raftd_leader_changes_total", s->counters.leader_changes, "Changes of the leader.");
+    metric_counter(out, "raftd_proposals_total", s->counters.proposals, "Entries that clients proposed here.");
+    metric_counter(out, "raftd_proposals_lost_total", s->counters.proposals_lost,
+                   "Proposals replaced by an entry of another leader.");
+    metric_counter(out, "raftd_reads_total", s->counters.reads, "Linearizable reads.");
+    metric_counter(out, "raftd_log_writes_total", s->counters.writes_to_disk, "Transactions written to the log.");
+    metric_counter(out, "raftd_log_entries_written_total", s->counters.entries_written, "Entries written to the log.");
+    metric_counter(out, "raftd_apply_batches_total", s->counters.batches_applied, "Batches applied to the store.");
+    metric_counter(out, "raftd_messages_sent_total", s->counters.messages_sent, "Messages sent to other members.");
+    metric_counter(out, "raftd_messages_received_total", s->counters.messages_received,
+                   "Messages received from other members.");
+    metric_counter(out, "raftd_peers_refused_total", s->counters.peers_refused,
+                   "Connections refused on the peer port.");
+    metric_counter(out, "raftd_peer_sent_bytes_total", s->counters.bytes_sent, "Payload sent to other members.");
+    metric_counter(out, "raftd_peer_received_bytes_total", s->counters.bytes_received, "Payload received from them.");
+    metric_counter(out, "raftd_snapshots_sent_total", s->counters.snapshots_sent,
+                   "Snapshots that a member got completely.");
+    metric_counter(out, "raftd_log_lines_dropped_total", logger_dropped(), "Lines that stderr did not take in time.");
+    metric_family(out, "raftd_log_sync_duration_seconds", "histogram", "Time of a write to the log, with its flush.");
+    metric_histogram(out, "raftd_log_sync_duration_seconds", "", &s->counters.log_syncs, &histogram_own_scale);
 }
 
 static void append_store(struct bytes *out, const struct service_status *s)
 {
-    gauge(out, "raftd_store_keys", s->keys, "Keys in the store.");
-    gauge(out, "raftd_store_used_bytes", s->store_used, "Bytes of the store in use, without the history.");
-    gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store's file.");
-    gauge(out, "raftd_store_max_bytes", s->store_max, "Maximum size of the store: -max-db-size.");
-    gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
+    metric_gauge(out, "raftd_store_keys", s->keys, "Keys in the store.");
+    metric_gauge(out, "raftd_store_used_bytes", s->store_used, "Bytes of the store in use, without the history.");
+    metric_gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store's file.");
+    metric_gauge(out, "raftd_store_max_bytes", s->store_max, "Maximum size of the store: -max-db-size.");
+    metric_gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
     /* Prometheus stores floating-point numbers, which hold so many bits of the hash exactly. */
-    gauge(out, "raftd_map_hash", s->store_hash & ((UINT64_C(1) << 52) - 1),
-          "The lower 52 bits of the store's hash: equal on members that have applied the same entries.");
-    gauge(out, "raftd_map_hash_index", s->store_hash_index, "The log index that the hash belongs to.");
-    gauge(out, "raftd_map_trusted", !s->store_quarantined,
-          "Whether the store is in use: 0 if it is quarantined, because it is damaged or differs.");
-    counter(out, "raftd_map_records_scrubbed_total", s->records_scrubbed, "Records checked by the scrubber.");
-    counter(out, "raftd_map_scrubs_total", s->scrub_passes, "Passes of the scrubber over all records.");
-    counter(out, "raftd_map_records_damaged_total", s->records_damaged, "Damaged records found by the scrubber.");
+    metric_gauge(out, "raftd_map_hash", s->store_hash & ((UINT64_C(1) << 52) - 1),
+                 "The lower 52 bits of the store's hash: equal on members that have applied the same entries.");
+    metric_gauge(out, "raftd_map_hash_index", s->store_hash_index, "The log index that the hash belongs to.");
+    metric_gauge(out, "raftd_map_trusted", !s->store_quarantined,
+                 "Whether the store is in use: 0 if it is quarantined, because it is damaged or differs.");
+    metric_counter(out, "raftd_map_records_scrubbed_total", s->records_scrubbed, "Records checked by the scrubber.");
+    metric_counter(out, "raftd_map_scrubs_total", s->scrub_passes, "Passes of the scrubber over all records.");
+    metric_counter(out, "raftd_map_records_damaged_total", s->records_damaged,
+                   "Damaged records found by the scrubber.");
 }
 
 static void append_history(struct bytes *out, const struct service_status *s)
 {
-    gauge(out, "raftd_history_floor", s->history_floor,
-          "The least revision that can be read; 0 before the changeover.");
-    gauge(out, "raftd_history_floor_timestamp_seconds", s->history_floor_ms / 1000,
-          "How far the history reaches back, as Unix time; 0 if to the beginning of the cluster.");
-    gauge(out, "raftd_history_bytes", s->history_bytes, "Size of the history, as -history-size counts it.");
+    metric_gauge(out, "raftd_history_floor", s->history_floor,
+                 "The least revision that can be read; 0 before the changeover.");
+    metric_gauge(out, "raftd_history_floor_timestamp_seconds", s->history_floor_ms / 1000,
+                 "How far the history reaches back, as Unix time; 0 if to the beginning of the cluster.");
+    metric_gauge(out, "raftd_history_bytes", s->history_bytes, "Size of the history, as -history-size counts it.");
 }
 
 /* ---- members: each of these returns a gauge of one member, or NOT_KNOWN ---- */
@@ -175,9 +140,9 @@ static void append_members(struct bytes *out, struct node *node)
     struct service_cluster *c = xmalloc(sizeof *c);
 
     service_cluster(node, c);
-    gauge(out, "raftd_members", c->count, "Members of the cluster.");
+    metric_gauge(out, "raftd_members", c->count, "Members of the cluster.");
     for (size_t g = 0; g < sizeof gauges / sizeof gauges[0]; g++) {
-        family(out, gauges[g].name, "gauge", gauges[g].help);
+        metric_family(out, gauges[g].name, "gauge", gauges[g].help);
         for (const struct service_member *m = c->members; m < c->members + c->count; m++) {
             const double value = gauges[g].value_of(m);
 
@@ -197,14 +162,15 @@ static void append_connections(struct bytes *out, struct api_context *api)
     const int64_t expiry_s = http_tls_expiry(h);
 
     if (expiry_s != 0)
-        gauge(out, "raftd_tls_certificate_expiry_timestamp_seconds", (uint64_t)expiry_s,
-              "When the certificate for clients ends, as Unix time.");
-    gauge(out, "raftd_http_threads", h->worker_count, "Threads for requests that may have to wait: -threads.");
-    gauge(out, "raftd_http_connections", atomic_load(&h->busy_workers), "Client connections that occupy a thread.");
-    gauge(out, "raftd_http_clients", atomic_load(&h->clients), "Client connections.");
-    gauge(out, "raftd_watches", atomic_load(&api->watches.count), "Open streams of changes.");
-    counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
-            "Connections closed because they were too slow, or idle while descriptors were short.");
+        metric_gauge(out, "raftd_tls_certificate_expiry_timestamp_seconds", (uint64_t)expiry_s,
+                     "When the certificate for clients ends, as Unix time.");
+    metric_gauge(out, "raftd_http_threads", h->worker_count, "Threads for requests that may have to wait: -threads.");
+    metric_gauge(out, "raftd_http_connections", atomic_load(&h->busy_workers),
+                 "Client connections that occupy a thread.");
+    metric_gauge(out, "raftd_http_clients", atomic_load(&h->clients), "Client connections.");
+    metric_gauge(out, "raftd_watches", atomic_load(&api->watches.count), "Open streams of changes.");
+    metric_counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
+                   "Connections closed because they were too slow, or idle while descriptors were short.");
 }
 
 static void append_requests(struct bytes *out, const struct api_context *api)
@@ -213,20 +179,25 @@ static void append_requests(struct bytes *out, const struct api_context *api)
     struct histogram all = {0};
 
     request_counts_add_up(api, &sum);
-    family(out, "raftd_http_requests_total", "counter", "Requests answered.");
+    metric_family(out, "raftd_http_requests_total", "counter", "Requests answered.");
     for (unsigned method = 0; method < METHODS; method++)
         for (unsigned status_class = 0; status_class < STATUS_CLASSES; status_class++)
             if (sum.requests[method][status_class] > 0)
                 bytes_printf(out, "raftd_http_requests_total{method=\"%s\",code=\"%uxx\"} %" PRIu64 "\n",
                              method_names[method], status_class, sum.requests[method][status_class]);
-    family(out, "raftd_http_method_duration_seconds", "histogram", "Time of a request, by its method.");
+    metric_family(out, "raftd_http_method_duration_seconds", "histogram", "Time of a request, by its method.");
     for (unsigned method = 0; method < METHODS; method++) {
+        char label[32];
+
+        snprintf(label, sizeof label, "method=\"%s\"", method_names[method]);
         histogram_add(&all, &sum.durations[method]);
         if (sum.durations[method].sum_us > 0)
-            histogram(out, "raftd_http_method_duration_seconds", method_names[method], &sum.durations[method]);
+            metric_histogram(out, "raftd_http_method_duration_seconds", label, &sum.durations[method],
+                             &histogram_own_scale);
     }
-    family(out, "raftd_http_request_duration_seconds", "histogram", "Time from a request's head to its answer's end.");
-    histogram(out, "raftd_http_request_duration_seconds", NULL, &all);
+    metric_family(out, "raftd_http_request_duration_seconds", "histogram",
+                  "Time from a request's head to its answer's end.");
+    metric_histogram(out, "raftd_http_request_duration_seconds", "", &all, &histogram_own_scale);
 }
 
 /* ---- the process ---- */
@@ -264,18 +235,19 @@ static void append_process(struct bytes *out, int64_t started_s)
 
     getrusage(RUSAGE_SELF, &used);
     getrlimit(RLIMIT_NOFILE, &limit);
-    family(out, "process_cpu_seconds_total", "counter", "User and system CPU time spent, in seconds.");
+    metric_family(out, "process_cpu_seconds_total", "counter", "User and system CPU time spent, in seconds.");
     bytes_printf(out, "process_cpu_seconds_total %.6f\n",
                  (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
                      (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6);
-    gauge(out, "process_resident_memory_bytes", resident_bytes(), "Resident memory.");
-    gauge(out, "process_open_fds", open_descriptors(), "Open file descriptors.");
-    gauge(out, "process_max_fds", (uint64_t)limit.rlim_cur, "Maximum number of open file descriptors.");
-    gauge(out, "process_start_time_seconds", (uint64_t)started_s, "When the HTTP server started, as Unix time.");
+    metric_gauge(out, "process_resident_memory_bytes", resident_bytes(), "Resident memory.");
+    metric_gauge(out, "process_open_fds", open_descriptors(), "Open file descriptors.");
+    metric_gauge(out, "process_max_fds", (uint64_t)limit.rlim_cur, "Maximum number of open file descriptors.");
+    metric_gauge(out, "process_start_time_seconds", (uint64_t)started_s, "When the HTTP server started, as Unix time.");
 }
 
 void api_metrics_get(struct exchange *x)
 {
+    const struct metrics_part *other = &x->api->other_metrics;
     struct bytes *out = &x->scratch->text;
     struct service_status status;
     struct answer a = {.status = 200, .type = "text/plain; version=0.0.4; charset=utf-8"};
@@ -289,6 +261,8 @@ void api_metrics_get(struct exchange *x)
     append_connections(out, x->api);
     append_requests(out, x->api);
     append_process(out, x->api->started_s);
+    if (other->append != NULL)
+        other->append(other->context, &status, out);
     a.body = bytes_view(out);
     answer_send(x->request, &a);
 }

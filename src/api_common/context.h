@@ -23,12 +23,19 @@ struct api_options {
     unsigned watch_progress_ms; /* how often a watch without changes is told the revision */
 };
 
+/* Metrics that the plain API shows but does not know. Any thread may call `append`. */
+struct metrics_part {
+    void (*append)(const void *context, const struct service_status *status, struct bytes *out);
+    const void *context;
+};
+
 struct api_context {
     /* These never change, so any thread may read them. */
     struct api_options options;
     struct node *node;
     struct http *http;
-    int64_t started_s; /* by the wall clock */
+    int64_t started_s;                 /* by the wall clock */
+    struct metrics_part other_metrics; /* of etcd's API; all zero: none */
 
     /* The event loop's thread alone uses these. */
     struct loop *loop;

@@ -16,7 +16,7 @@ void request_ended(struct scratch *scratch, const struct ended_request *request)
 
     CHECK(status_class > 0);
     CHECK(status_class < STATUS_CLASSES);
-    histogram_count(&scratch->counts.durations[request->method], request->duration_us);
+    histogram_count(&scratch->counts.durations[request->method], &histogram_own_scale, request->duration_us);
     counter_add(&scratch->counts.requests[request->method][status_class], 1);
     log_trace("request answered: status=%d path=\"%.*s\"", request->status,
               (int)MIN(request->path.size, LOGGED_PATH_MAX), (const char *)request->path.data);

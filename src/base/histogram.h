@@ -5,14 +5,21 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-#define HISTOGRAM_BOUNDS 15 /* one more bucket counts all longer durations */
+#define HISTOGRAM_BOUNDS_MAX 16
 
-static const uint64_t histogram_bounds_us[HISTOGRAM_BOUNDS] = {
-    50, 100, 250, 500, 1000, 2500, 5000, 10000, 25000, 50000, 100000, 250000, 500000, 1000000, 5000000,
+/* The upper bounds of the buckets. One more bucket counts all longer durations. A histogram is
+ * counted and shown with the same scale. */
+struct histogram_scale {
+    unsigned count;
+    uint64_t bounds_us[HISTOGRAM_BOUNDS_MAX];
 };
 
+extern const struct histogram_scale histogram_own_scale; /* of the metrics with raftd's names */
+/* Those of etcd. A query can add up the buckets of two servers only if their bounds are equal. */
+extern const struct histogram_scale histogram_call_scale, histogram_disk_scale, histogram_network_scale;
+
 struct histogram {
-    _Atomic uint64_t buckets[HISTOGRAM_BOUNDS + 1], sum_us;
+    _Atomic uint64_t buckets[HISTOGRAM_BOUNDS_MAX + 1], sum_us;
 };
 
 /* With one writer, a load and a store are enough. */
@@ -21,11 +28,11 @@ static inline void counter_add(_Atomic uint64_t *counter, uint64_t n)
     atomic_store_explicit(counter, atomic_load_explicit(counter, memory_order_relaxed) + n, memory_order_relaxed);
 }
 
-static inline void histogram_count(struct histogram *h, uint64_t us)
+static inline void histogram_count(struct histogram *h, const struct histogram_scale *scale, uint64_t us)
 {
     unsigned bucket = 0;
 
-    while (bucket < HISTOGRAM_BOUNDS && us > histogram_bounds_us[bucket])
+    while (bucket < scale->count && us > scale->bounds_us[bucket])
         bucket++;
     counter_add(&h->buckets[bucket], 1);
     counter_add(&h->sum_us, us);
@@ -33,7 +40,7 @@ static inline void histogram_count(struct histogram *h, uint64_t us)
 
 static inline void histogram_add(struct histogram *sum, const struct histogram *one)
 {
-    for (unsigned bucket = 0; bucket <= HISTOGRAM_BOUNDS; bucket++)
+    for (unsigned bucket = 0; bucket <= HISTOGRAM_BOUNDS_MAX; bucket++)
         counter_add(&sum->buckets[bucket], one->buckets[bucket]);
     counter_add(&sum->sum_us, one->sum_us);
 }

@@ -5,6 +5,8 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "etcd/forward.h"
+#include "etcd/metrics.h"
+#include "etcd/rpc_counts.h"
 #include "etcd/rpc_private.h"
 #include "etcd/transport.h"
 #include "front/loop.h"
@@ -71,11 +73,16 @@ struct etcd *etcd_new(struct api_context *api)
     e->last_number = clock_random();
     offload_init(e);
     watch_partials_init(&e->partials);
+    rpc_counts_init(&e->counts);
+    api->other_metrics = (struct metrics_part){.append = metrics_append, .context = e};
     loop_add_part(api->loop, &part, e);
     return e;
 }
 
 void etcd_free(struct etcd *e)
 {
+    if (e == NULL)
+        return;
+    rpc_counts_clear(&e->counts);
     free(e);
 }

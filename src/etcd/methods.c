@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "etcd/auth.h"
 #include "etcd/cluster.h"
@@ -155,6 +156,22 @@ const struct rpc_method *method_of_gateway_path(struct view path)
         if (view_equal(path, view_of_text(methods[i].gateway_path)))
             return &methods[i];
     return NULL;
+}
+
+size_t method_count(void)
+{
+    return METHOD_COUNT;
+}
+
+size_t method_number(const struct rpc_method *method)
+{
+    return (size_t)(method - methods);
+}
+
+const struct rpc_method *method_of_number(size_t number)
+{
+    CHECK(number < METHOD_COUNT);
+    return &methods[number];
 }
 
 /* The first row whose word is in the path counts. Case is ignored, so that a word finds the path of

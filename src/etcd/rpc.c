@@ -10,6 +10,7 @@
 #include "etcd/forward.h"
 #include "etcd/methods.h"
 #include "etcd/pipeline.h"
+#include "etcd/rpc_counts.h"
 #include "etcd/rpc_private.h"
 #include "etcd/transport.h"
 #include "front/http2.h"
@@ -30,6 +31,11 @@
 static bool has_client(const struct rpc *r)
 {
     return r->caller.transport->encode != NULL;
+}
+
+static bool is_counted(const struct rpc *r)
+{
+    return has_client(r) && r->method != NULL;
 }
 
 static uint64_t now_ms(const struct rpc *r)
@@ -103,6 +109,8 @@ void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view 
 
     CHECK(r->method == NULL);
     r->method = method;
+    if (is_counted(r))
+        rpc_counts_note_start(r);
     if (method != NULL)
         return;
     method_explain_missing(path, text, sizeof text);
@@ -173,6 +181,8 @@ static void end(struct rpc *r)
     const struct rpc_hooks *hooks = r->hooks;
 
     CHECK(!rpc_is_offloaded(r));
+    if (!rpc_has_ended(r) && is_counted(r))
+        rpc_counts_note_end(r);
     if (r->course.state == RPC_CALLING)
         call_abandon(r->course.call);
     if (r->course.state == RPC_FORWARDED)
@@ -333,6 +343,7 @@ void rpc_send(struct rpc *r)
 {
     if (!has_client(r) || r->answer.size == 0 || r->status != GRPC_OK)
         return;
+    rpc_counts_note_response(r);
     r->caller.transport->encode(r, &r->output.queued);
     bytes_clear(&r->answer);
 }
@@ -410,6 +421,8 @@ static void begin_request(struct rpc *r)
     r->course.began_us = clock_now_us();
     r->input.since_ms = now_ms(r);
     r->forwarding.has_met_non_leader = false;
+    if (is_counted(r))
+        rpc_counts_note_request(r);
     if (r->method->is_pipelined && has_client(r))
         pipeline_add(r);
     else if (rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request))

@@ -42,6 +42,8 @@
 /* The status codes of gRPC that raftd uses. */
 enum grpc_status {
     GRPC_OK = 0,
+    GRPC_CANCELLED = 1, /* only counted: its client has gone */
+    GRPC_UNKNOWN = 2,
     GRPC_INVALID = 3,
     GRPC_DEADLINE = 4,
     GRPC_NOT_FOUND = 5,

@@ -48,6 +48,8 @@ int rpc_http_status(const struct rpc *r)
         return 503;
     case GRPC_DEADLINE:
         return 504;
+    case GRPC_CANCELLED:
+    case GRPC_UNKNOWN:
     case GRPC_INTERNAL:
     case GRPC_NOT_LEADER:
         break;

@@ -13,6 +13,7 @@
 #include "api_common/context.h"
 #include "base/bytes.h"
 #include "etcd/rpc.h"
+#include "etcd/rpc_counts.h"
 #include "etcd/watch_partial.h"
 #include "front/pool.h"
 
@@ -29,6 +30,7 @@ struct etcd {
     size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
     uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
     struct watch_partials partials;
+    struct rpc_counts counts;
     atomic_size_t held_bytes; /* of all rpcs; offloaded steps read it */
 };
 

@@ -69,6 +69,11 @@ bool link_is_open(const struct link *l)
     return l->fd >= 0;
 }
 
+uint32_t link_round_trip_us(const struct link *l)
+{
+    return link_is_open(l) ? socket_round_trip_us(l->fd) : 0;
+}
+
 void link_interrupt(struct link *l)
 {
     atomic_store(&l->interrupted, true);

@@ -32,6 +32,8 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
               struct refusal *refusal);
 /* The welcome of the last successful link_open; all zero before. */
 const struct welcome *link_welcomed(const struct link *l);
+/* As of socket_round_trip_us; 0 also if the link is closed. */
+uint32_t link_round_trip_us(const struct link *l);
 /* Sends one frame with its payload in parts: at most LINK_PARTS_MAX, and FRAME_PAYLOAD_MAX bytes.
  * The time limit is timeout_ms plus the time for its size at LINK_RATE_MIN. ERR_REFUSED: the other
  * end has sent a refusal meanwhile (*refusal). Any error closes the link. */

@@ -347,6 +347,14 @@ static void describe_ipv6(const struct in6_addr *ip, uint16_t port, struct socke
     snprintf(out->address, sizeof out->address, "[%s]:%u", out->ip, port);
 }
 
+uint32_t socket_round_trip_us(int fd)
+{
+    struct tcp_info info = {0};
+    socklen_t size = sizeof info;
+
+    return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_rtt : 0;
+}
+
 void socket_find_peer(int fd, struct socket_peer *out)
 {
     union {

@@ -54,6 +54,8 @@ struct socket_peer {
     char address[ADDRESS_IP_MAX + sizeof "[]:65535"]; /* with the port */
 };
 void socket_find_peer(int fd, struct socket_peer *out);
+/* The smoothed time from sending bytes to their acknowledgement, as TCP keeps it; 0: unknown. */
+uint32_t socket_round_trip_us(int fd);
 /* Ends the output and reads on for a moment. Closing a socket with unread input sends a reset,
  * which can destroy data that the other end has not read yet. */
 void socket_drain(int fd, int wake);

@@ -176,7 +176,7 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
     if (err != 0)
         return err;
     s = node_lock(r->node);
-    s->counters.bytes_received += payload.size;
+    peer_note_received(s, r->hello.from, payload.size);
     if (type == FRAME_MESSAGE)
         err = deliver_message(s, clock_now_ms(), &r->hello, in, &refusal);
     else if (type == FRAME_CHUNK)

@@ -599,6 +599,7 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out)
                              .bytes_used = kv_store_used(s),
                              .bytes_file = env_disk_size(s->env),
                              .bytes_max = s->max_size,
+                             .bytes_for_sets = s->max_size - s->reserve,
                              .readers = s->env->open};
     return 0;
 }

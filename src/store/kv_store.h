@@ -190,7 +190,8 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
 struct kv_stats {
     uint64_t keys, leases; /* before format 5 the leases count as keys */
     uint64_t bytes_used, bytes_file, bytes_max;
-    unsigned readers; /* open read transactions */
+    uint64_t bytes_for_sets; /* bytes_max without the reserve */
+    unsigned readers;        /* open read transactions */
 };
 int kv_store_stats(struct kv_store *s, struct kv_stats *out);
 /* Only bytes_used, with what is applied but not committed. Any thread. */

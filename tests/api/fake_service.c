@@ -904,6 +904,13 @@ void service_status(struct node *n, struct service_status *out)
     };
 }
 
+unsigned service_peers(struct node *n, struct service_peer out[SERVICE_MEMBERS_MAX])
+{
+    (void)n;
+    out[0] = (struct service_peer){.id = 2};
+    return 1;
+}
+
 bool service_ready(struct node *n, char *why, unsigned size)
 {
     if (n->fake.not_ready)

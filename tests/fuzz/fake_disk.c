@@ -424,6 +424,12 @@ void link_close(struct link *l)
     l->open = false;
 }
 
+uint32_t link_round_trip_us(const struct link *l)
+{
+    (void)l;
+    return 0;
+}
+
 bool link_is_open(const struct link *l)
 {
     return l->open;

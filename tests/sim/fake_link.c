@@ -41,6 +41,12 @@ bool link_is_open(const struct link *l)
     return l->conn != NULL;
 }
 
+uint32_t link_round_trip_us(const struct link *l)
+{
+    (void)l;
+    return 0;
+}
+
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
               struct refusal *refusal)
 {

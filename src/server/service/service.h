@@ -403,8 +403,23 @@ bool service_knows_secret(struct node *n, struct view method, struct view target
 struct counters {
     uint64_t elections, leader_changes, proposals, proposals_lost, reads, writes_to_disk, entries_written,
         batches_applied, messages_sent, messages_received, peers_refused, bytes_sent, bytes_received, snapshots_sent;
-    struct histogram log_syncs;
+    /* Calls that write, and have ended without a verdict on their entry or without their client. */
+    uint64_t writes_failed;
+    struct histogram log_syncs;                         /* histogram_own_scale */
+    struct histogram log_syncs_for_etcd, store_commits; /* histogram_disk_scale */
 };
+
+/* Events on the links to and from another member, since it has become known. */
+struct peer_counters {
+    uint64_t bytes_sent, bytes_received, sends_failed;
+    struct histogram round_trips; /* histogram_network_scale */
+};
+struct service_peer {
+    uint64_t id;
+    struct peer_counters counters;
+};
+/* At once. Returns the number of other members. */
+unsigned service_peers(struct node *n, struct service_peer out[SERVICE_MEMBERS_MAX]);
 
 struct service_status {
     const char *forming; /* the list of -cluster that it was started with; NULL: none */
@@ -413,12 +428,14 @@ struct service_status {
     const char *role; /* "leader", "follower", "precandidate", "candidate", "learner", "joining" */
     uint64_t cluster, id, leader, term, commit, applied, durable, log_first, log_last;
     uint64_t keys, store_used, store_file, store_max, log_file;
+    uint64_t store_quota; /* the store_used at which sets are refused */
     /* The history, which store_used does not count. The floor is 0 before the changeover, its time
      * if the history reaches back to the beginning of the cluster. */
     uint64_t history_floor, history_floor_ms, history_bytes;
     uint64_t uptime_ms;
     uint64_t requests_waiting;
-    uint64_t countdowns; /* of keys with a time to live; only a leader has them */
+    uint64_t writes_waiting; /* those of them that are calls with an entry */
+    uint64_t countdowns;     /* of keys with a time to live; only a leader has them */
     /* open scans, each of which keeps old pages of the store from reuse */
     uint64_t scans, oldest_scan_ms;
     uint64_t store_hash, store_hash_index; /* the state hash after that entry; 0: unknown */

@@ -465,6 +465,20 @@ static void explain(struct node *n, struct service_result *r)
     node_unlock(n, &s);
 }
 
+/* A write that is refused, or sent on to the leader, is no failure of the consensus. */
+static void count_if_failed(struct node *n, const struct service_call *c)
+{
+    struct shared *s = NULL;
+
+    if (c->kind != CALL_WRITE)
+        return;
+    if (!lacks_leader(c->code) && c->code != SERVICE_UNKNOWN)
+        return;
+    s = node_lock(n);
+    s->counters.writes_failed++;
+    node_unlock_unchanged(n, &s);
+}
+
 static void take_outcome(struct request *q, struct bytes *output, struct service_result *r)
 {
     FAILPOINT("answer-known");
@@ -709,6 +723,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
         return false;
     if (c->renewal.waits)
         give_up_renewal(n, c);
+    count_if_failed(n, c);
     drop_entry(c);
     return true;
 }
@@ -717,6 +732,8 @@ void service_call_abandon(struct node *n, struct service_call *c)
 {
     struct shared *s = node_lock(n);
 
+    if (c->kind == CALL_WRITE)
+        s->counters.writes_failed++;
     request_forget(s, &c->request, clock_now_ms());
     node_unlock(n, &s);
     if (c->renewal.waits)

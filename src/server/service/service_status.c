@@ -46,6 +46,7 @@ void service_status(struct node *n, struct service_status *out)
     out->log_first = status.first;
     out->log_last = status.last;
     out->requests_waiting = s->requests.waiting;
+    out->writes_waiting = s->requests.new_writes.count + s->requests.new_writes.under_way;
     out->countdowns = s->countdowns.count;
     long_reads_count(out);
     out->store_hash = s->integrity.last.hash;
@@ -64,9 +65,24 @@ void service_status(struct node *n, struct service_status *out)
     out->store_used = stats.bytes_used;
     out->store_file = stats.bytes_file;
     out->store_max = stats.bytes_max;
+    out->store_quota = stats.bytes_for_sets;
     out->uptime_ms = clock_now_ms() - n->started_ms;
     out->forming = n->options.forming;
     out->peer = n->options.peer;
+}
+
+_Static_assert(SERVICE_MEMBERS_MAX >= RAFT_MEMBERS_MAX, "there is room for each slot");
+
+unsigned service_peers(struct node *n, struct service_peer out[SERVICE_MEMBERS_MAX])
+{
+    struct shared *s = node_lock(n);
+    unsigned count = 0;
+
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
+        if (p->id != 0 && !p->non_member)
+            out[count++] = (struct service_peer){.id = p->id, .counters = p->counters};
+    node_unlock(n, &s);
+    return count;
 }
 
 /* Whether this member waits for its vote, which it gets shortly after it has caught up. If another

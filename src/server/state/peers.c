@@ -34,6 +34,15 @@ void peer_note_about(struct shared *s, raft_id id, const struct about *about)
                  (unsigned long long)id);
 }
 
+void peer_note_received(struct shared *s, raft_id id, size_t bytes)
+{
+    struct peer *p = peer_slot(s, id);
+
+    s->counters.bytes_received += bytes;
+    if (p != NULL)
+        p->counters.bytes_received += bytes;
+}
+
 /* The server's slot; if it has none, it gets a free one or that of a non-member. NULL: sixteen
  * other members have all slots, which happens only while this server is no member. */
 static struct peer *occupy(struct shared *s, raft_id id)

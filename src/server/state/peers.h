@@ -7,6 +7,7 @@
 
 #include "base/address.h"
 #include "raft/raft.h"
+#include "server/service/service.h"
 #include "server/state/integrity.h"
 #include "server/state/retention.h"
 #include "server/state/snapshot_transfer.h"
@@ -54,6 +55,7 @@ struct peer {
     bool answer_owed;              /* the sender clears it */
     struct reported_hash reported; /* the hash of its store, and when this member reports its own */
     struct peer_space space;
+    struct peer_counters counters;
 };
 
 /* NULL: that server has no slot. */
@@ -61,6 +63,8 @@ const struct peer *peer_find(const struct shared *s, raft_id id);
 struct peer *peer_slot(struct shared *s, raft_id id);
 /* Server `id` told about itself; version "": it is too old to do so. */
 void peer_note_about(struct shared *s, raft_id id, const struct about *about);
+/* Counts the payload of a frame from server `id`. */
+void peer_note_received(struct shared *s, raft_id id, size_t bytes);
 
 /* Gives each member of the latest configuration a slot. Call it whenever membership.latest
  * is another one. */

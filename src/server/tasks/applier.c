@@ -19,6 +19,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/err.h"
 #include "base/failpoint.h"
 #include "base/logger.h"
@@ -66,6 +67,7 @@ struct applier_job {
     bool has_trash;
     bool commits_early;
     struct kv_space space; /* after a commit */
+    uint64_t commit_us;    /* that it took */
     unsigned format;       /* of the store, for the decider */
     raft_index store_readable;
     uint64_t cluster;
@@ -266,6 +268,15 @@ static void applier_apply(struct applier_job *j)
         j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
 }
 
+static void applier_commit(struct applier_job *j)
+{
+    const uint64_t began_us = clock_now_us(); /* for a metric alone */
+
+    j->err = kv_store_commit(j->c.kv);
+    j->commit_us = clock_now_us() - began_us;
+    j->space = kv_store_space(j->c.kv);
+}
+
 static void applier_work(void *job)
 {
     struct applier_job *j = job;
@@ -279,8 +290,7 @@ static void applier_work(void *job)
         break;
     case APPLIER_COMMIT:
     case APPLIER_TRIM:
-        j->err = kv_store_commit(j->c.kv);
-        j->space = kv_store_space(j->c.kv);
+        applier_commit(j);
         break;
     case APPLIER_LOAD:
         applier_load(j);
@@ -485,8 +495,10 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     s->store.unpublished_history = j->history_pending;
     s->store.marks = j->marks;
     s->store.trim_at = j->has_trash ? now + TRIM_PAUSE_MS : RAFT_NEVER;
-    if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM)
+    if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM) {
         retention_note_space(s, &j->space);
+        histogram_count(&s->counters.store_commits, &histogram_disk_scale, j->commit_us);
+    }
     if (j->step == APPLIER_LOAD || j->step == APPLIER_DROP) {
         applier_loaded(s, now, j);
     } else if (j->step == APPLIER_TRIM) {

@@ -31,6 +31,9 @@
 #define LOOK_MS  2
 #define GREET_MS 500 /* between two hellos of a member that moved, until all know its address */
 
+/* Between two looks at the round trip of the link; each is a system call. */
+#define ROUND_TRIP_MS 1000
+
 enum sender_step {
     SENDER_NOTHING,
     SENDER_CLOSE,
@@ -63,7 +66,9 @@ struct sender_job {
     size_t forwarded; /* bytes of that */
     struct chunk chunk;
     raft_time began;
-    int dump_err; /* of the snapshot file, for which the peer is not to blame */
+    raft_time round_trip_due;
+    uint32_t round_trip_us; /* that is still to be counted; 0: none */
+    int dump_err;           /* of the snapshot file, for which the peer is not to blame */
     int err;
 };
 
@@ -260,6 +265,14 @@ static bool is_understood(const struct sender_job *j)
     return true;
 }
 
+static void look_at_round_trip(struct sender_job *j)
+{
+    if (j->began < j->round_trip_due)
+        return;
+    j->round_trip_due = j->began + ROUND_TRIP_MS;
+    j->round_trip_us = link_round_trip_us(j->link);
+}
+
 /* Sends as much of the frame as the socket takes at once. */
 static int send_now(struct sender_job *j)
 {
@@ -268,6 +281,7 @@ static int send_now(struct sender_job *j)
     FAILPOINT("message-ready");
     if (!is_understood(j))
         return 0;
+    look_at_round_trip(j);
     parts[0] = (struct iovec){j->frame.data, j->frame.size};
     for (unsigned i = 0; i < j->count; i++)
         parts[1 + i] = (struct iovec){j->entries[i]->bytes, j->entries[i]->size};
@@ -423,7 +437,17 @@ static void note_link(struct shared *s, raft_time now, struct peer *p, const str
         peer_note_miss(s, p);
 }
 
-static void note_sent(struct shared *s, raft_time now, struct peer *p, const struct sender_job *j)
+static void count_sent(struct shared *s, struct peer *p, struct sender_job *j)
+{
+    s->counters.messages_sent++;
+    s->counters.bytes_sent += j->frame.size + j->bytes;
+    p->counters.bytes_sent += j->frame.size + j->bytes;
+    if (j->round_trip_us != 0)
+        histogram_count(&p->counters.round_trips, &histogram_network_scale, j->round_trip_us);
+    j->round_trip_us = 0;
+}
+
+static void note_sent(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)
 {
     const unsigned long long to = j->hello.to;
 
@@ -433,11 +457,11 @@ static void note_sent(struct shared *s, raft_time now, struct peer *p, const str
         log_warn("peer lost: peer=%llu address=%s error=\"%s\"", to, p->address, err_text(j->err));
     note_link(s, now, p, j);
     if (j->err != 0) {
+        p->counters.sends_failed++;
         raft_unreachable(s->raft, now, to);
         return;
     }
-    s->counters.messages_sent++;
-    s->counters.bytes_sent += j->frame.size + j->bytes;
+    count_sent(s, p, j);
 }
 
 static void sender_done(struct shared *s, raft_time now, void *job)

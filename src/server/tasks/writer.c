@@ -112,7 +112,8 @@ static void writer_done(struct shared *s, raft_time now, void *job)
 
     stall_job_ends(s, STALL_WRITER);
     s->counters.writes_to_disk++;
-    histogram_count(&s->counters.log_syncs, j->took_us);
+    histogram_count(&s->counters.log_syncs, &histogram_own_scale, j->took_us);
+    histogram_count(&s->counters.log_syncs_for_etcd, &histogram_disk_scale, j->took_us);
     s->log.checkpoint_wanted = j->wants_checkpoint;
     if (BROKEN(IGNORE_NO_SPACE) && j->err == ERR_NO_SPACE)
         j->err = 0;

@@ -1,0 +1,66 @@
+#include "etcd/rpc_counts.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "etcd/methods.h"
+#include "etcd/rpc_private.h"
+#include "etcd/transport.h"
+
+void rpc_counts_init(struct rpc_counts *counts)
+{
+    *counts = (struct rpc_counts){.methods = xcalloc(method_count(), sizeof *counts->methods)};
+}
+
+void rpc_counts_clear(struct rpc_counts *counts)
+{
+    free(counts->methods);
+    counts->methods = NULL;
+}
+
+static struct method_counts *counts_of(const struct rpc *r)
+{
+    return &r->etcd->counts.methods[method_number(r->method)];
+}
+
+void rpc_counts_note_start(const struct rpc *r)
+{
+    counter_add(&counts_of(r)->started, 1);
+}
+
+void rpc_counts_note_request(const struct rpc *r)
+{
+    counter_add(&r->etcd->counts.received_bytes, r->request_bytes.size);
+}
+
+void rpc_counts_note_response(const struct rpc *r)
+{
+    atomic_fetch_add_explicit(&r->etcd->counts.sent_bytes, r->answer.size, memory_order_relaxed);
+}
+
+/* A client that goes away is no failure of the server, whatever status that gives a step which is
+ * cut short. Every watch ends in this way. */
+static enum grpc_status status_to_count(const struct rpc *r)
+{
+    if (atomic_load(&r->course.is_closed))
+        return rpc_is_overdue(r) ? GRPC_DEADLINE : GRPC_CANCELLED;
+    if (r->status < GRPC_OK || r->status >= GRPC_CODES) /* another member has sent it */
+        return GRPC_UNKNOWN;
+    return r->status;
+}
+
+/* How long a stream lasts says nothing about the server. */
+bool rpc_counts_has_durations(const struct rpc_method *method)
+{
+    return method->shape == RPC_UNARY;
+}
+
+void rpc_counts_note_end(const struct rpc *r)
+{
+    struct method_counts *counts = counts_of(r);
+
+    counter_add(&counts->handled[status_to_count(r)], 1);
+    if (rpc_counts_has_durations(r->method))
+        histogram_count(&counts->durations, &histogram_call_scale, clock_now_us() - r->course.began_us);
+}

@@ -1,0 +1,170 @@
+"""The cases of metrics.sh."""
+import collections
+import contextlib
+import os
+import re
+import threading
+
+from cases import PORTS, case, follower, followers, frozen, leader, plain, run, same, status, until
+from client import METHODS, Failure, Gateway, Grpc, encode, failure, fresh
+
+ETCD = int(os.environ["ETCD_PORT"])
+PEER_LABELS = {"sent_bytes_total": "To", "sent_failures_total": "To", "received_bytes_total": "From",
+               "round_trip_time_seconds_count": "To"}
+
+
+def text_of(port):
+    return plain(port, "GET", "/metrics").body.decode()
+
+
+def samples(port):
+    """The values by name and set of labels."""
+    found = re.findall(r"^((?:etcd|grpc)_\w+)(\S*) (\S+)$", text_of(port), re.M)
+    return {(name, frozenset(re.findall(r'(\w+)="([^"]*)"', labels))): float(value) for name, labels, value in found}
+
+
+def total(port, name, **labels):
+    values = [value for (other, has), value in samples(port).items() if other == name and has >= set(labels.items())]
+    assert values, (name, labels)
+    return sum(values)
+
+
+@contextlib.contextmanager
+def growth(port, *names):
+    """Gives a function that returns the series of these names that have grown, and by how much."""
+    before = collections.Counter(samples(port))
+    yield lambda: {key: n for key, n in (collections.Counter(samples(port)) - before).items() if key[0] in names}
+
+
+def hex_id(port):
+    return f"{int(status(port)['id']):x}"
+
+
+@case()
+def etcd_has_each_name_with_the_same_type_labels_and_buckets():
+    def types(port):
+        return set(re.findall(r"^# TYPE ((?:etcd|grpc)_\w+) (\w+)$", text_of(port), re.M))
+
+    def is_comparable(name, labels=()):
+        """This etcd has no peers, and shows Lock, Election and Health only after their first call."""
+        return "_peer_" not in name and dict(labels).get("grpc_service", "etcdserverpb.").startswith("etcdserverpb.")
+
+    same({one for one in types(PORTS[0]) - types(ETCD) if is_comparable(one[0])}, set())
+    ours, theirs = samples(PORTS[0]), samples(ETCD)
+    assert len(ours) > 300
+    same({key for key in set(ours) - set(theirs) if is_comparable(*key)}, set())
+
+
+@case(Grpc, Gateway)
+def calls_count_as_in_etcd_and_only_at_the_member_that_was_asked(transport):
+    def counted(port):
+        client, key = transport(port), fresh()
+        with growth(port, *names) as grown:
+            client.set(key, b"value")
+            client.set(key, b"other")
+            client.get(key)
+            failure(client.range, key=key, revision=1 << 40)
+            failure(client.put, key=b"")
+            failure(client.revoke, ID=12345)
+            return grown()
+
+    names = "grpc_server_started_total", "grpc_server_handled_total", "grpc_server_handling_seconds_count"
+    with growth(leader(), *names) as at_leader:
+        ours = counted(follower())
+        same(at_leader(), {})
+    same(sum(ours.values()), 6 * len(names))
+    same(ours, counted(ETCD))
+
+
+@case()
+def the_bytes_of_clients_are_those_of_their_messages():
+    def counts():
+        return [total(port, f"etcd_network_client_grpc_{way}_bytes_total") for way in ("received", "sent")]
+
+    port, key = follower(), fresh()
+    client, expected = Grpc(port), counts()
+    # The pool makes the long answer.
+    for method, request in ("put", {"key": key, "value": bytes(200000)}), ("range", {"key": key}):
+        message = encode(METHODS[method][2], request)
+        expected[0] += len(message)
+        expected[1] += len(client.raw("/etcdserverpb." + METHODS[method][0], message))
+    same(counts(), expected)
+
+
+@case(Grpc, Gateway)
+def a_watch_is_open_until_its_client_cancels_it(transport):
+    def open_watches():
+        return (total(port, "grpc_server_started_total", **labels) - total(port, "grpc_server_handled_total", **labels))
+
+    port, labels = follower(), {"grpc_service": "etcdserverpb.Watch", "grpc_type": "bidi_stream"}
+    cancelled = total(port, "grpc_server_handled_total", grpc_code="Canceled", **labels)
+    with transport(port).watch(key=fresh()):
+        same(open_watches(), 1)
+    until(lambda: open_watches() == 0)
+    same(total(port, "grpc_server_handled_total", grpc_code="Canceled", **labels), cancelled + 1)
+
+
+@case()
+def a_stream_of_renewals_is_one_call():
+    client = Grpc(follower())
+    lease = client.grant(TTL=600).ID
+    with growth(follower(), "grpc_server_started_total", "grpc_server_handled_total") as grown:
+        with client.stream("keepalive") as stream:
+            for _ in range(5):
+                same(stream.ask(ID=lease).TTL, 600)
+            same(list(grown().values()), [1])
+        until(lambda: list(grown().values()) == [1, 1])
+
+
+@case()
+def peers_have_their_ids_traffic_and_round_trips():
+    port, other = leader(), follower()
+    for name, label in PEER_LABELS.items():
+        found = {labels for one, labels in samples(port) if one == "etcd_network_peer_" + name}
+        same(found, {frozenset([(label, hex_id(one))]) for one in followers()})
+    sent = total(port, "etcd_network_peer_sent_bytes_total", To=hex_id(other))
+    received = total(other, "etcd_network_peer_received_bytes_total", From=hex_id(port))
+    Grpc(port).set(fresh(), bytes(500000))
+    until(lambda: total(port, "etcd_network_peer_sent_bytes_total", To=hex_id(other)) > sent + 500000)
+    until(lambda: total(other, "etcd_network_peer_received_bytes_total", From=hex_id(port)) > received + 500000)
+    until(lambda: total(port, "etcd_network_peer_round_trip_time_seconds_sum", To=hex_id(other)) > 0)
+    until(lambda: total(other, "etcd_network_peer_round_trip_time_seconds_sum", To=hex_id(port)) > 0)
+
+
+@case()
+def writes_count_as_flushes_commits_and_entries():
+    port = leader()
+    names = ["etcd_disk_wal_fsync_duration_seconds_sum", "etcd_disk_backend_commit_duration_seconds_sum",
+             "etcd_server_proposals_committed_total", "etcd_server_proposals_applied_total",
+             "etcd_mvcc_db_total_size_in_bytes"]
+    with growth(port, *names) as grown:
+        Grpc(port).set(fresh(), bytes(100000))
+        until(lambda: len(grown()) == len(names))
+    same([one for one in PORTS if total(one, "etcd_server_is_leader") == 1], [port])
+
+
+@case()
+def a_write_without_a_majority_is_pending_and_then_failed():
+    port = leader()
+    same([total(one, "etcd_server_proposals_failed_total") for one in PORTS], [0, 0, 0])
+    client = Grpc(port)
+    client.get(b"key")  # so it is connected
+
+    def write():
+        with contextlib.suppress(Failure):
+            client.set(b"key")
+
+    with frozen(*followers()):
+        writer = threading.Thread(target=write)
+        writer.start()
+        until(lambda: total(port, "etcd_server_proposals_pending") == 1)
+        writer.join()
+        same(total(port, "etcd_server_proposals_pending"), 0)
+        same(total(port, "etcd_server_proposals_failed_total"), 1)
+        same(total(port, "grpc_server_handled_total", grpc_method="Put", grpc_code="Unavailable"), 1)
+        until(lambda: total(port, "etcd_server_has_leader") == 0)
+        changes = total(port, "etcd_server_leader_changes_seen_total")
+    assert total(port, "etcd_server_leader_changes_seen_total") > changes
+
+
+run()
