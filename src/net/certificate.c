@@ -102,6 +102,8 @@ static const char *read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE])
         return "has a common name that is no text: make one with another CN";
     err = size > 0 ? text_copy(name, CERTIFICATE_NAME_SIZE, view_of(utf8, (size_t)size)) : 0;
     OPENSSL_free(utf8);
+    if (err != 0)
+        memset(name, 0, CERTIFICATE_NAME_SIZE);
     if (err == ERR_TOO_LONG)
         return "has a common name of more than 255 bytes: make one with a shorter CN";
     return err != 0 ? "has a NUL in its common name: make one with another CN" : NULL;

@@ -17,5 +17,8 @@ check_PROGRAMS += tests/net/test_link
 tests_net_test_link_LDADD = $(net_test_libs)
 check_PROGRAMS += tests/net/test_socket
 tests_net_test_socket_LDADD = $(net_test_libs)
+check_PROGRAMS += tests/net/test_certificate
+tests_net_test_certificate_LDADD = $(net_test_libs)
+
 check_PROGRAMS += tests/net/test_tls
 tests_net_test_tls_LDADD = $(net_test_libs)

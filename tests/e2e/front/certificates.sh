@@ -2,6 +2,7 @@
 # -tls-client-ca, with curl, raftctl and etcdctl: alone, and then with -users.
 . "$(dirname "$0")/../etcd/lib.sh"
 need_programs etcdctl openssl jq
+need_modules grpc
 begin 27
 . "$top/tests/e2e/ctl/lib.sh"
 . "$top/tests/e2e/front/lib.sh"
@@ -82,6 +83,17 @@ matches "and keeps a lease alive there" 'keepalived' \
     "$(etcdctl_as app "$follower" lease keep-alive --once "$(etcdctl_as app "$follower" lease grant 60 | cut -d' ' -f2)")"
 matches "it needs a certificate" 'Unauthenticated.*needs a client certificate' "$(etcdctl_as - "$follower" put b 2)"
 matches "and learns what is wrong with one" 'unknown authority' "$(etcdctl_as stranger "$follower" get b)"
+
+# A program that keeps its channel must get the chance to show a renewed certificate.
+timeout "$patience" $python - "localhost:$(port 1)" >grpc.out 2>&1 <<'END'
+import sys, grpc
+files = [open(name, "rb").read() for name in ("ca.crt", "expired.key", "expired.crt")]
+call = grpc.secure_channel(sys.argv[1], grpc.ssl_channel_credentials(*files)).unary_unary("/etcdserverpb.Lease/LeaseLeases")
+for _ in range(2):
+    print(call.future(b"", wait_for_ready=True).exception().details())
+END
+equals "each call with an expired certificate is told so" 2 "$(grep -c 'has expired: renew it' grpc.out)"
+equals "on a new connection" 2 "$(grep LeaseLeases node.1.log | grep -o 'address=[^ ]*' | sort -u | wc -l)"
 
 equals "a name is text" OK "$(etcdctl_as odd "$follower" put odd 1)"
 equals "in the history" $'J\xc3\xb6 "x" user=root\n\e[31m' "$(last_writer odd)"

@@ -1,0 +1,128 @@
+#!/usr/bin/env bash
+# -tls-client-ca while clients are connected: a certificate expires, an authority is replaced, a
+# name leaves -users. It begins with the commands of raftd-operations(7).
+. "$(dirname "$0")/../etcd/lib.sh"
+need_programs etcdctl openssl
+begin 28
+cd "$dir" || exit 1
+. "$top/tests/e2e/front/lib.sh"
+
+# watch NAME: a watch of each kind with that certificate. Their output is in NAME.plain,
+# NAME.gateway and NAME.grpc, and `watchers` has their processes.
+declare -A watchers=()
+watch() {
+    local shown=(--cacert ca.crt --cert "$1.crt" --key "$1.key") url
+    url=https://localhost:$(port 1)
+    curl -sN "${shown[@]}" "$url/db/?prefix=k&watch" >"$1.plain" &
+    watchers[$1]=$!
+    curl -sN "${shown[@]}" "$url/v3/watch" -d '{"create_request":{"key":"aw==","start_revision":1}}' >"$1.gateway" &
+    watchers[$1]+=" $!"
+    etcdctl "${shown[@]}" --endpoints "$url" watch k --rev 1 >"$1.grpc" 2>&1 &
+    watchers[$1]+=" $!"
+    # shellcheck disable=SC2206 # a list of numbers
+    helpers+=(${watchers[$1]})
+}
+
+has_seen() { # NAME VALUE
+    grep -q "$2" "$1.plain" && grep -qF "$(printf %s "$2" | base64)" "$1.gateway" && grep -q "$2" "$1.grpc"
+}
+
+has_seen_nothing_of() { # NAME VALUE
+    ! grep -qF -e "$2" -e "$(printf %s "$2" | base64)" "$1".{plain,gateway,grpc}
+}
+
+has_watches() { # COUNT
+    as admin GET 1 /metrics
+    [[ $body == *$'\nraftd_watches '$1$'\n'* ]]
+}
+
+have_ended() { # NAME
+    local pid
+    for pid in ${watchers[$1]}; do
+        is_gone "$pid" || return 1
+    done
+}
+
+# put VALUE: returns when the watches of admin, which are never ended, have it.
+put() {
+    as admin PUT 1 /db/k -d "$1"
+    eventually "the watches of admin get $1" 10 has_seen admin "$1"
+}
+
+sed -n "/^make='openssl/,/^\.Ed/p" "$top/man/raftd-operations.7" | sed -e '$d' -e 's/\\e$/\\/' >make.sh
+rm clients.pem
+check "the manual's commands make certificates" bash -e make.sh 2>make.out
+for name in admin web; do cp $name.pem $name.crt && cp $name.pem $name.key; done
+cp clients.pem first.pem
+authority second
+issue guest second
+printf '%s\n' 'admin admin' 'web read:k' 'guest read' 'brief read' >users
+
+# ---- files that are refused ----
+
+checked() { # FILE
+    "$raftd" -check -p "$(port 1)" -tls-cert cert.pem -tls-client-ca "$1" -users users unused 2>&1
+    echo "status $?"
+}
+matches "-check takes the files" 'status 0$' "$(checked clients.pem)"
+matches "it names one that is missing" 'tls-client-ca.*"none".*status 1$' "$(checked none)"
+matches "and one without a certificate" '"ca.key" cannot be used: no certificate.*status 1$' "$(checked ca.key)"
+openssl ca -config issue.conf -cert ca.crt -keyfile ca.key -gencrl -crldays 1 2>>openssl.out | cat ca.crt - >revoking.pem
+matches "a revocation list is not ignored" 'revocation list.*status 1$' "$(checked revoking.pem)"
+
+start 1 "${with_certificates[@]}" -users users
+eventually "the member is ready" 10 has_status 200 - GET 1 /readyz
+watch admin
+watch web
+put first
+eventually "so do those of web" 10 has_seen web first
+
+# ---- a name leaves -users ----
+
+sed -i /^web/d users
+eventually "the watches of a name that is gone end" 10 has_watches 3
+put unnamed
+check "with no further change" has_seen_nothing_of web unnamed
+gets 401 'web is not in -users' web GET 1 /db/k
+
+# ---- an authority comes and goes ----
+
+gets 401 'unknown authority' guest GET 1 /db/k
+cat first.pem second.crt >clients.pem
+eventually "a new authority counts without a signal" 10 has_status 200 guest GET 1 /db/k
+watch guest
+put welcome
+eventually "its client watches" 10 has_seen guest welcome
+
+echo damaged >clients.pem
+kill -HUP "${pids[1]}"
+eventually "an invalid file is logged" 10 logged 1 'the old certificates stay in use'
+gets 200 '' guest GET 1 /db/k
+gets 401 '' - GET 1 /db/k
+
+cp first.pem clients.pem
+eventually "the watches of an authority that is gone end" 10 have_ended guest
+check "the log says why" logged 1 'the authority of its certificate has left -tls-client-ca'
+put untrusted
+check "they got no further change" has_seen_nothing_of guest untrusted
+check "etcdctl has come again, and was told the cause" grep -q 'unknown authority' guest.grpc
+
+# ---- a certificate expires ----
+
+cat first.pem ca.crt >clients.pem
+issue brief ca
+eventually "a third authority counts" 10 has_status 200 brief GET 1 /db/k
+# A machine that stalls for longer than the certificate lasts gets one that lasts longer.
+for seconds in 3 12 48; do
+    to="$seconds seconds" issue brief ca
+    watch brief
+    wait_for $seconds has_seen brief untrusted && break
+done
+check "a client watches with a certificate that is about to expire" has_seen brief untrusted
+eventually "its watches end with it" 20 have_ended brief
+check "the log says why" logged 1 'its certificate has expired'
+put too-late
+check "they got no further change" has_seen_nothing_of brief too-late
+check "no other client was disconnected" test "$(grep -c 'disconnected: name=admin' node.1.log)" = 0
+stop_writers
+finish
