@@ -165,6 +165,8 @@ START_TEST(the_history_takes_a_quarter_of_the_store_at_most)
     ck_assert_wrong("at most 256M, a quarter of -max-db-size", "-history-size", "1G", "-max-db-size", "1G", "dir");
     ck_assert_wrong("-history-size must be a number from 64K", "-history-size", "0", "dir");
     ck_assert_wrong("-history-time must be a number from 1m", "-history-time", "59s", "dir");
+    ck_assert_wrong("to 3650d, with its unit, as in 90m", "-history-time", "86400", "dir");
+    ck_assert_wrong("with its unit", "-history-time", " 86400.0 ", "dir");
     ck_assert_wrong("did you mean -history-time?", "-history_time", "1h", "dir");
 }
 END_TEST

@@ -55,6 +55,14 @@ static const char *format_number(const struct number_kind *k, uint64_t number, c
     return out;
 }
 
+/* 86400 alone is probably meant as seconds, so it must not pass for milliseconds. */
+static int parse_time_with_unit(const char *text, uint64_t max, uint64_t *out)
+{
+    if (text[strspn(text, "0123456789. \t\r\n")] == '\0')
+        return ERR_INVALID;
+    return text_ms(text, max, out);
+}
+
 static int set_number(const struct option *o, uint64_t *out, const char *from, const char *value, struct why *why)
 {
     static const struct number_kind kinds[] = {
@@ -65,6 +73,9 @@ static int set_number(const struct option *o, uint64_t *out, const char *from, c
         [KIND_TIME] = {text_ms,
                        ", in milliseconds or as 500ms, 1.5s, 1h30m",
                        {{3600000, "h"}, {60000, "m"}, {1000, "s"}, {1, "ms"}}},
+        [KIND_LONG_TIME] = {parse_time_with_unit,
+                            ", with its unit, as in 90m, 24h or 7d",
+                            {{86400000, "d"}, {3600000, "h"}, {60000, "m"}, {1000, "s"}, {1, "ms"}}},
     };
     const struct number_kind *k = &kinds[o->kind];
     char min[24], max[24];
@@ -101,7 +112,7 @@ static int set(const struct option *o, struct options *out, const char *from, co
         return set_flag(field, from, value != NULL ? value : "true", why);
     if (value == NULL || (o->kind == KIND_TEXT && is_blank(value)))
         return why_set(why, ERR_INVALID, "%s wants a value: %s", from, o->argument);
-    if (o->kind == KIND_NUMBER || o->kind == KIND_SIZE || o->kind == KIND_TIME)
+    if (o->kind != KIND_TEXT)
         return set_number(o, field, from, value, why);
     *(const char **)field = value;
     return 0;
@@ -120,6 +131,7 @@ static void set_defaults(enum profile profile, struct options *out)
         case KIND_NUMBER:
         case KIND_SIZE:
         case KIND_TIME:
+        case KIND_LONG_TIME:
             *(uint64_t *)field = o->default_value;
             break;
         case KIND_FLAG:

@@ -74,7 +74,7 @@ static const struct option options[] = {
      .text = "largest value that a client may write", .default_text = "1.5 MiB"},
     {ALL, KIND_SIZE, "max-db-size", AT(max_db_size), "BYTES", 16 * MIB, 16384 * GIB, 64 * GIB,
      .text = "largest size of the store on disk"},
-    {ALL, KIND_TIME, "history-time", AT(history_ms), "TIME", MINUTE_MS, 3650 * DAY_MS, DAY_MS,
+    {ALL, KIND_LONG_TIME, "history-time", AT(history_ms), "TIME", MINUTE_MS, 3650 * DAY_MS, DAY_MS,
      .text = "keep the changes of keys for so long", .default_text = "24h"},
     {ALL, KIND_SIZE, "history-size", AT(history_size), "BYTES", MIB / 16, 4096 * GIB,
      .text = "keep so many bytes of them, at most a quarter of -max-db-size", .default_text = "1 GiB"},

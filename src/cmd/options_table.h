@@ -12,7 +12,8 @@
 
 /* The field of an option in struct options is a const char * for KIND_TEXT, a bool for KIND_FLAG,
  * and else a uint64_t. */
-enum option_kind { KIND_TEXT, KIND_NUMBER, KIND_SIZE, KIND_TIME, KIND_FLAG };
+/* In KIND_TIME a number alone is in milliseconds. KIND_LONG_TIME needs a unit. */
+enum option_kind { KIND_TEXT, KIND_NUMBER, KIND_SIZE, KIND_TIME, KIND_LONG_TIME, KIND_FLAG };
 
 struct option {
     unsigned profiles; /* a bit for each that has the option */
