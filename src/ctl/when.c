@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -24,45 +25,59 @@ static struct tm local_time_of(uint64_t wall_ms)
     return local;
 }
 
-/* False also for a time in the hour that summer time leaves out. */
-static bool read_local_time(const char *date, const char *time_of_day, uint64_t *wall_ms)
+/* A local time, read as if it were in UTC. */
+static bool read_wall_clock(const char *date, const char *time_of_day, uint64_t *as_utc_ms)
 {
     char text[2 * TYPED_MAX + sizeof "Z"];
-    uint64_t as_utc_ms = 0;
-    struct tm typed;
 
     snprintf(text, sizeof text, "%s%sZ", date, time_of_day);
-    if (timestamp_parse(view_of_text(text), &as_utc_ms, NULL) != 0)
-        return false;
-    if (gmtime_r(&(time_t){(time_t)(as_utc_ms / 1000)}, &typed) == NULL)
-        return false;
+    return timestamp_parse(view_of_text(text), as_utc_ms, NULL) == 0;
+}
 
-    struct tm local = typed;
-    local.tm_isdst = -1; /* mktime finds it out */
+/* False: the local clocks never showed that time with, or without, summer time. */
+static bool find_moment(uint64_t as_utc_ms, bool in_summer, uint64_t *wall_ms)
+{
+    const time_t as_utc = (time_t)(as_utc_ms / 1000);
+    struct tm local;
+
+    if (gmtime_r(&as_utc, &local) == NULL)
+        return false;
+    local.tm_isdst = in_summer;
     const time_t seconds = mktime(&local);
-    if (seconds < 0 || local.tm_hour != typed.tm_hour)
+    if (seconds < 0 || timegm(&local) != as_utc)
         return false;
     *wall_ms = (uint64_t)seconds * 1000 + as_utc_ms % 1000;
     return true;
 }
 
-static bool read_time_with_date(const char *text, uint64_t *wall_ms)
+static int place_in_local_zone(uint64_t as_utc_ms, uint64_t *wall_ms, struct why *why)
 {
-    if (timestamp_parse(view_of_text(text), wall_ms, NULL) == 0)
-        return true;
-    if (read_local_time(text, "", wall_ms))
-        return true;
-    return read_local_time(text, " 00:00", wall_ms);
+    uint64_t winter_ms = 0, summer_ms = 0;
+    const bool in_winter = find_moment(as_utc_ms, false, &winter_ms);
+    const bool in_summer = find_moment(as_utc_ms, true, &summer_ms);
+
+    if (!in_winter && !in_summer)
+        return why_set(why, ERR_INVALID, "takes a local time that the clocks have not skipped");
+    if (in_winter && in_summer && winter_ms != summer_ms)
+        return why_set(why, ERR_INVALID, "takes %s or %s for a local time that the clocks showed twice",
+                       timestamp_of(MIN(summer_ms, winter_ms)).text, timestamp_of(MAX(summer_ms, winter_ms)).text);
+    *wall_ms = in_winter ? winter_ms : summer_ms;
+    return 0;
 }
 
-static bool read_time_of_today(const char *text, uint64_t now_ms, uint64_t *wall_ms)
+static bool read_time_with_date(const char *text, uint64_t *as_utc_ms)
+{
+    return read_wall_clock(text, "", as_utc_ms) || read_wall_clock(text, " 00:00", as_utc_ms);
+}
+
+static bool read_time_of_today(const char *text, uint64_t now_ms, uint64_t *as_utc_ms)
 {
     const struct tm now = local_time_of(now_ms);
     const bool hour_has_one_digit = strcspn(text, ":") == 1;
     char today[WHEN_TEXT_SIZE] = "";
 
     strftime(today, sizeof today, hour_has_one_digit ? "%F 0" : "%F ", &now);
-    return read_local_time(today, text, wall_ms);
+    return read_wall_clock(today, text, as_utc_ms);
 }
 
 static struct view without_ago(const char *text)
@@ -101,11 +116,16 @@ static int refuse(struct why *why)
 static int parse_time(const char *text, uint64_t *wall_ms, struct why *why)
 {
     const uint64_t now_ms = clock_wall_ns() / NS_PER_MS;
+    uint64_t as_utc_ms = 0;
 
-    if (read_time_ago(text, now_ms, wall_ms) || read_time_with_date(text, wall_ms))
+    if (read_time_ago(text, now_ms, wall_ms) || timestamp_parse(view_of_text(text), wall_ms, NULL) == 0)
         return 0;
-    if (!read_time_of_today(text, now_ms, wall_ms))
+    if (read_time_with_date(text, &as_utc_ms))
+        return place_in_local_zone(as_utc_ms, wall_ms, why);
+    if (!read_time_of_today(text, now_ms, &as_utc_ms))
         return refuse(why);
+    if (place_in_local_zone(as_utc_ms, wall_ms, why) != 0)
+        return ERR_INVALID;
     /* It is probably meant as yesterday, and a member would take it for the present. */
     if (*wall_ms > now_ms)
         return why_set(why, ERR_INVALID, "takes a time with its date, or one that has passed today");

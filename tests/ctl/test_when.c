@@ -41,7 +41,8 @@ START_TEST(revisions_and_times_with_a_date)
         {"2026-12-26 14:30:05.5", "2026-12-26T13:30:05.500Z"},
         {"2026-07-01T14:30", "2026-07-01T12:30:00.000Z"},
         {"2026-12-26", "2026-12-25T23:00:00.000Z"},
-        {"2026-03-29 02:30", "refused"}, /* the clocks were put forward */
+        {"2026-10-25 01:59", "2026-10-24T23:59:00.000Z"},
+        {"2026-10-25 03:00", "2026-10-25T02:00:00.000Z"},
         {"2026-02-30", "refused"},
         {"26.12.2026", "refused"},
         {"0", "refused"},
@@ -61,6 +62,19 @@ START_TEST(revisions_and_times_with_a_date)
 
         ck_assert_msg(strcmp(got.text, cases[i][1]) == 0, "\"%s\" gives %s", cases[i][0], got.text);
     }
+}
+END_TEST
+
+START_TEST(a_local_time_that_came_twice_or_never_is_refused)
+{
+    struct when when;
+    struct why why;
+
+    move_to(BERLIN);
+    ck_assert_int_ne(when_parse("2026-10-25 02:30", &when, &why), 0);
+    ck_assert_ptr_nonnull(strstr(why.text, "2026-10-25T00:30:00.000Z or 2026-10-25T01:30:00.000Z"));
+    ck_assert_int_ne(when_parse("2026-03-29 02:30", &when, &why), 0);
+    ck_assert_ptr_nonnull(strstr(why.text, "skipped"));
 }
 END_TEST
 
@@ -110,5 +124,6 @@ START_TEST(a_time_of_the_table_can_be_typed)
 }
 END_TEST
 
-TEST_MAIN("when", revisions_and_times_with_a_date, a_number_with_a_unit_is_so_long_ago,
-          a_time_of_day_is_of_today_and_must_have_passed, a_time_of_the_table_can_be_typed)
+TEST_MAIN("when", revisions_and_times_with_a_date, a_local_time_that_came_twice_or_never_is_refused,
+          a_number_with_a_unit_is_so_long_ago, a_time_of_day_is_of_today_and_must_have_passed,
+          a_time_of_the_table_can_be_typed)
