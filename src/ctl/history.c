@@ -105,9 +105,10 @@ static bool print_page(struct history *h, struct client *client, uint64_t rows)
 static _Noreturn void exit_without_changes(const struct history *h)
 {
     if (h->table.rows == HISTORY_OF_KEY)
-        errx(EXIT_UNMET, "the history has no such change of this key; for all keys that begin so: -prefix %s",
+        errx(EXIT_UNMET,
+             "no such change of this key as far back as the history reaches; for all keys that begin so: -prefix %s",
              h->subject.encoded);
-    errx(EXIT_UNMET, "the history has no such change");
+    errx(EXIT_UNMET, "no such change as far back as the history reaches");
 }
 
 int run_history(struct ctl *ctl)

@@ -64,7 +64,7 @@ gives 0 "^\{\"key\":\"app/config\",\"etag\":$second,.*\"user\":\"alice\".*\}$" h
 gives 0 "deleted.*$second.*there are more: add -before [0-9.]+," history app/config -limit 2
 [[ $said =~ -before\ ([0-9.]+) ]]
 gives 0 "^REVISION[A-Z ]*. +$first${row}created[^-]*$" history app/config -before "${BASH_REMATCH[1]}"
-gives 1 'no such change.*-prefix app/$' history app/
+gives 1 'no such change.*as far back as the history reaches.*-prefix app/$' history app/
 
 gives 0 'workers 4$' get app/config -at "$first"
 gives 0 "\"etag\":$second," get app/config -at "$second" -json
