@@ -186,6 +186,8 @@ static struct view suggestion_for(struct view name, const char *known)
 
     if (meant.size > 0)
         return meant;
+    if (resembles(name, "rev") && is_one_of(view_of_text("revision"), known))
+        return view_of_text("revision");
     for (size_t i = 0; i < sizeof elsewhere / sizeof elsewhere[0]; i++)
         if (resembles(name, elsewhere[i].name))
             return view_of_text(elsewhere[i].ours);

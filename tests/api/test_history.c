@@ -113,6 +113,8 @@ START_TEST(at_is_never_ignored)
     expect_refusal("GET", "/db/k?revision=42", "at=REVISION");
     expect_refusal("GET", "/db/k?AT=42", "at=REVISION");
     expect_refusal("GET", "/db/?rev=42", "GET /db/?at=AT");
+    expect_refusal("GET", "/history/?rev=42", "did you mean revision?");
+    expect_refusal("POST", "/undo?rev=42", "did you mean revision?");
     expect_refusal("GET", "/backup?at=42", "a backup is of the present");
     expect_refusal("GET", "/history/k?at=42", "GET /db/KEY?at=AT");
     expect_refusal("PUT", "/db/k?at=42", "POST /undo");
