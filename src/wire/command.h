@@ -180,6 +180,13 @@ struct amendment {
 /* Writes them into an entry that has no position yet. No effect on one without an envelope. */
 void command_amend(struct entry *e, struct amendment a);
 
+/* The bytes that a key needs in the store. With a time to live or a lease it is in the index of
+ * leases, too. */
+uint64_t command_space_of_key(const struct record *r);
+/* Sets e->extra_space of a command: for its keys, or the bound of an undo. command_entry does it
+ * itself. */
+void command_note_space(struct entry *e);
+
 bool command_is_restore(const struct command *c);
 /* The op of an entry of type RAFT_COMMAND whose payload is not empty, without decoding the rest. */
 enum command_op command_op_of(const struct entry *e);

@@ -33,6 +33,9 @@ struct entry {
     atomic_uint refs;
     uint32_t size;             /* of bytes: header and payload */
     uint64_t payload_checksum; /* only until entry_stamp */
+    /* Bytes that it may add to the store beyond its size (command_note_space). 0 in an entry that
+     * was read from the log. */
+    uint64_t extra_space;
     uint8_t bytes[];
 };
 

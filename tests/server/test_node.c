@@ -141,17 +141,7 @@ START_TEST(an_undo_stays_within_what_was_checked)
 }
 END_TEST
 
-static uint64_t exchange_promise(struct server *s, uint64_t bytes)
-{
-    struct shared *shared = node_lock(s->node);
-    const uint64_t before = shared->space.promised;
-
-    shared->space.promised = bytes;
-    node_unlock(s->node, &shared);
-    return before;
-}
-
-START_TEST(space_that_an_undo_is_promised_is_not_given_to_others)
+START_TEST(an_undo_that_does_not_fit_is_refused)
 {
     struct server *s = &servers[0];
     struct service_undo_plan plan;
@@ -162,13 +152,12 @@ START_TEST(space_that_an_undo_is_promised_is_not_given_to_others)
     set_until_accepted(s, "k", "new");
     plan = plan_undo(s, &(struct service_undo){.scope = UNDO_REVISION, .revision = result.revision});
 
-    exchange_promise(s, s->options.max_db_size);
+    plan.effect.bytes += s->options.max_db_size;
     ck_assert_int_eq(service_undo_fits(s->node, &plan), SERVICE_NO_SPACE);
     ck_assert_int_eq(follow_plan(s, &plan), SERVICE_NO_SPACE);
-    exchange_promise(s, 0);
+    plan.effect.bytes -= s->options.max_db_size;
     ck_assert_int_eq(service_undo_fits(s->node, &plan), SERVICE_OK);
     ck_assert_int_eq(follow_plan(s, &plan), SERVICE_OK);
-    ck_assert_uint_eq(exchange_promise(s, 0), 0);
     close_server(s);
     end_test();
 }
@@ -591,7 +580,7 @@ START_TEST(a_taken_port_is_refused)
 END_TEST
 
 TEST_MAIN("node", one_server_serves_and_recovers, a_listing_is_a_snapshot, an_undo_stays_within_what_was_checked,
-          space_that_an_undo_is_promised_is_not_given_to_others, three_members_serve_the_same_data,
-          two_members_go_on_without_the_leader, a_leader_that_drains_hands_over, without_a_quorum_every_request_ends,
+          an_undo_that_does_not_fit_is_refused, three_members_serve_the_same_data, two_members_go_on_without_the_leader,
+          a_leader_that_drains_hands_over, without_a_quorum_every_request_ends,
           a_write_that_waits_at_a_stop_has_an_unknown_outcome, a_member_that_failed_refuses, many_clients_at_once,
           hostile_connections_delay_no_member, a_thread_that_makes_a_sleeping_task_due_runs_it, a_taken_port_is_refused)

@@ -382,6 +382,57 @@ START_TEST(a_member_reports_news_at_once_and_else_now_and_then)
 }
 END_TEST
 
+static bool fits(uint64_t size, uint64_t room)
+{
+    const struct kv_space space = disk_with(room);
+
+    return space_has(&m.s, size, &space);
+}
+
+/* With its index such a key takes four times its size. */
+START_TEST(long_keys_on_their_way_count_with_their_size_in_the_store)
+{
+    static uint8_t key[4 * KIB];
+
+    begin(0, 0);
+    for (unsigned i = 0; i < 64; i++) {
+        key[0] = (uint8_t)i;
+        propose((struct command){.op = COMMAND_SET_TTL, .key = view_of(key, sizeof key), .ttl_ms = MINUTE_MS}, 0);
+    }
+    ck_assert(!fits(KIB, MIB));
+    ck_assert(fits(KIB, 2 * MIB));
+    settle();
+    ck_assert(fits(KIB, MIB));
+    end();
+}
+END_TEST
+
+/* No client waits for it here, as none does after a change of leader. */
+START_TEST(the_bound_of_an_undo_counts_until_it_is_applied)
+{
+    const struct command undo = {.op = COMMAND_UNDO, .undo = {.revision = 1, .bytes_max = MIB}, .has_envelope = true};
+    struct raft_pos last;
+    struct entry *e = command_entry(&undo);
+
+    begin(0, 0);
+    last = (struct raft_pos){status_of(&m).last, status_of(&m).term};
+    entry_stamp(e, (struct raft_pos){last.index + 1, last.term + 1});
+    deliver_append(&m, 2, last.term + 1, last, last.index, &e, 1);
+    entry_unref(e);
+    run_all(&m);
+    make_leader(&m);
+    ck_assert(!fits(KIB, MIB));
+    settle();
+    ck_assert(fits(KIB, MIB));
+
+    propose(undo, 0);
+    ck_assert(!fits(KIB, MIB));
+    settle();
+    ck_assert(fits(KIB, MIB));
+    end();
+}
+END_TEST
+
 START_TEST(nothing_is_reported_or_proposed_before_the_changeover)
 {
     lead_with_entries(&m, 3);
@@ -399,4 +450,5 @@ TEST_MAIN("retention", entries_that_are_not_applied_yet_come_before_the_history,
           the_member_with_least_space_decides_until_it_falls_silent, the_history_is_gone_before_a_member_is_full,
           entries_in_flight_share_the_growth_of_the_poorest_member, a_write_displaces_the_history_only_if_that_helps,
           a_lone_voter_drops_a_damaged_history, a_member_reports_news_at_once_and_else_now_and_then,
+          long_keys_on_their_way_count_with_their_size_in_the_store, the_bound_of_an_undo_counts_until_it_is_applied,
           nothing_is_reported_or_proposed_before_the_changeover)

@@ -164,14 +164,6 @@ enum service_code service_await_format(struct node *n, unsigned format)
     return code;
 }
 
-uint64_t service_space_of_key(const struct record *r)
-{
-    const uint64_t tables = r->ttl_ms != 0 || r->lease != 0 ? 2 : 1;
-
-    /* A long key is many rows, whose pages may stay half empty. */
-    return tables * (r->key.size > OLD_KEY_MAX ? 2 * r->key.size : r->key.size);
-}
-
 unsigned service_format_of_pair(const struct record *pair)
 {
     if (pair->key.size > OLD_KEY_MAX)

@@ -25,7 +25,6 @@ struct batch {
     struct request request;
     raft_time until;
     uint64_t last_line;
-    uint64_t extra_bytes; /* that its keys need in the store beyond their size */
 };
 
 struct place {
@@ -39,7 +38,6 @@ struct service_bulk {
     unsigned deadline_ms;
     struct bytes gathered, sorted; /* the next batch */
     uint64_t count, most;          /* pairs in it, and their limit */
-    uint64_t extra_bytes;          /* as in struct batch */
     struct bytes places;           /* a struct place for each of them */
     struct batch batches[BATCHES];
     unsigned first, under_way; /* in `batches`, a ring */
@@ -56,7 +54,6 @@ static void begin_batch(struct service_bulk *b)
 {
     b->most = kv_store_sets_in_space(b->node->kv, kv_store_space(b->node->kv).for_set);
     b->count = 0;
-    b->extra_bytes = 0;
     bytes_reset(&b->places);
     bytes_reset(&b->gathered);
 }
@@ -118,24 +115,14 @@ static void await_first(struct service_bulk *b)
     }
 }
 
-/* Of the entries on their way to the store, the leader counts only the size. */
-static uint64_t extra_bytes_under_way(const struct service_bulk *b)
-{
-    uint64_t bytes = 0;
-
-    for (unsigned i = 0; i < b->under_way; i++)
-        bytes += b->batches[(b->first + i) % BATCHES].extra_bytes;
-    return bytes;
-}
-
 /* Proposes a batch. Without space, or if too many entries are unfinished, it waits: first for its
  * own entries, and then for others or for space. */
 static enum service_code propose(struct service_bulk *b, struct batch *batch, struct entry *e)
 {
+    const uint64_t size = e->size + e->extra_space;
     unsigned tries = SERVICE_ROOM_TRIES;
 
     for (;;) {
-        const uint64_t size = e->size + batch->extra_bytes + extra_bytes_under_way(b);
         enum service_code code = service_propose(b->node, e, size, &batch->request, &b->stamp);
         bool may_pass = code == SERVICE_BUSY || (code == SERVICE_NO_SPACE && tries > 0);
 
@@ -197,8 +184,7 @@ static void send_batch(struct service_bulk *b)
     if (b->code != SERVICE_OK || b->count == 0)
         return;
     batch = &b->batches[(b->first + b->under_way) % BATCHES];
-    *batch = (struct batch){
-        .until = clock_now_ms() + b->deadline_ms, .last_line = b->last_line, .extra_bytes = b->extra_bytes};
+    *batch = (struct batch){.until = clock_now_ms() + b->deadline_ms, .last_line = b->last_line};
     e = envelopes_entry(
         &b->node->shared.envelopes,
         &(struct command){.op = COMMAND_SET_MANY, .envelope.origin = b->origin, .value = put_in_order(b)});
@@ -237,7 +223,6 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
     place.size = (uint32_t)b->gathered.size - place.at;
     bytes_append(&b->places, &place, sizeof place);
     b->count++;
-    b->extra_bytes += service_space_of_key(pair) - pair->key.size;
     b->last_line = line;
     return true;
 }

@@ -139,7 +139,7 @@ static void copy_key(struct service_call *c, struct view key)
 
 static uint64_t space_of_set(const struct service_write *w)
 {
-    return service_space_of_key(&(struct record){.key = w->key, .ttl_ms = w->ttl_ms}) + w->value.size;
+    return command_space_of_key(&(struct record){.key = w->key, .ttl_ms = w->ttl_ms}) + w->value.size;
 }
 
 static uint64_t space_of_steps(struct view steps)
@@ -151,7 +151,7 @@ static uint64_t space_of_steps(struct view steps)
         const struct record put = {.key = step.key, .lease = step.lease, .ttl_ms = step.ttl_ms};
 
         if (step.kind == TXN_PUT)
-            size += service_space_of_key(&put) + step.value.size + TXN_KEY_BYTES;
+            size += command_space_of_key(&put) + step.value.size + TXN_KEY_BYTES;
     }
     return size;
 }
@@ -378,21 +378,13 @@ static void remake_entry(struct node *n, struct service_call *c)
     entry_unref(last);
 }
 
-/* The bytes of a write that the history gives way to. An undo needs the history itself. */
-static uint64_t space_before_history(const struct service_call *c)
-{
-    const bool is_undo = c->kind == CALL_WRITE && command_op_of(c->entry) == COMMAND_UNDO;
-
-    return is_undo ? 0 : c->space;
-}
-
 static void try_again(struct node *n, struct service_call *c)
 {
     struct service_stamp outdated;
 
     CHECK(c->phase == CALL_PAUSED);
     if (c->code == SERVICE_NO_SPACE)
-        service_look_for_room(n, space_before_history(c), &c->room_tries);
+        service_look_for_room(n, c->space, &c->room_tries);
     if (c->kind == CALL_WRITE)
         remake_entry(n, c);
     service_calls_begin(n, &c, 1, &outdated);

@@ -19,9 +19,6 @@ enum service_code service_may_begin(const struct shared *s);
 enum service_code service_may_begin_in_format(const struct shared *s, unsigned format);
 /* OK if the cluster has that store format, else the reason. Waits for a changeover in flight. */
 enum service_code service_await_format(struct node *n, unsigned format);
-/* The bytes that a key needs in the store. With a time to live or a lease it is in the index of
- * leases, too. */
-uint64_t service_space_of_key(const struct record *r);
 /* The least store format that can keep the record. */
 unsigned service_format_of_pair(const struct record *pair);
 /* For a write that failed or was lost for want of a leader: pauses and returns true if it may be

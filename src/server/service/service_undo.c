@@ -2,7 +2,7 @@
  *
  * The entry is small: each member works out from its history what it changes. So the size of the
  * entry does not tell what it adds to the store. The plan does, and the entry carries that as its
- * bound. Until it is applied, other writes count those bytes as taken (space.promised). */
+ * bound. Until it is applied, other writes count those bytes as taken (space_promise). */
 #include <sys/param.h>
 
 #include "base/clock.h"
@@ -79,39 +79,26 @@ out:
 
 /* ---- space ---- */
 
-/* Finds the bound, and promises it. False: the undo does not fit. Unlike other writes it does not
- * have the history give way, since it needs that. */
-static bool promise_space(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
+/* False: the undo does not fit. Unlike other writes it does not have the history give way, since it
+ * needs that. */
+static bool find_bound(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
 {
     const struct kv_space space = kv_store_space(n->kv);
     const uint64_t needed = plan->effect.bytes;
     struct shared *s = node_lock(n);
     const bool fits = space_allows(s, needed, &space);
 
-    if (fits) {
+    if (fits)
         *bound = space_has(s, needed + MARGIN_BYTES, &space) ? needed + MARGIN_BYTES : needed;
-        s->space.promised += *bound;
-    }
     node_unlock(n, &s);
     return fits;
-}
-
-static void release_space(struct node *n, uint64_t bound)
-{
-    struct shared *s = node_lock(n);
-
-    s->space.promised -= bound;
-    node_unlock(n, &s);
 }
 
 enum service_code service_undo_fits(struct node *n, const struct service_undo_plan *plan)
 {
     uint64_t bound = 0;
 
-    if (!promise_space(n, plan, &bound))
-        return SERVICE_NO_SPACE;
-    release_space(n, bound);
-    return SERVICE_OK;
+    return find_bound(n, plan, &bound) ? SERVICE_OK : SERVICE_NO_SPACE;
 }
 
 /* ---- the entry ---- */
@@ -121,7 +108,7 @@ static void propose_and_await(struct node *n, const struct command *c, struct se
     struct entry *e = envelopes_entry(&n->shared.envelopes, c);
     struct request q = {0};
 
-    r->code = service_propose(n, e, 0, &q, &r->stamp); /* its space is promised */
+    r->code = service_propose(n, e, c->undo.bytes_max, &q, &r->stamp);
     if (r->code != SERVICE_OK) {
         entry_unref(e);
         return;
@@ -139,12 +126,10 @@ static void propose_and_await(struct node *n, const struct command *c, struct se
 void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,
                   struct service_result *r)
 {
-    struct command c = {.op = COMMAND_UNDO, .undo = plan->command, .has_envelope = true, .envelope.origin = *origin};
+    struct command c = {.op = COMMAND_UNDO, .undo = plan->command, .envelope.origin = *origin};
 
-    if (!promise_space(n, plan, &c.undo.bytes_max)) {
+    if (find_bound(n, plan, &c.undo.bytes_max))
+        propose_and_await(n, &c, r);
+    else
         r->code = SERVICE_NO_SPACE;
-        return;
-    }
-    propose_and_await(n, &c, r);
-    release_space(n, c.undo.bytes_max);
 }

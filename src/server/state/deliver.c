@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/logger.h"
+#include "server/state/space.h"
 
 #define ABSURD_LOG_MS 10000 /* between two log lines */
 
@@ -129,6 +130,7 @@ static void keep_taken(struct shared *s, struct incoming *in, const struct raft_
             free(m);
         }
         in->entries[taken->skip + i] = NULL;
+        space_promise(s, index, e->extra_space);
         tail_put(&s->tail, index, e);
     }
     if (reconfigured)

@@ -165,7 +165,7 @@ static void dequeue(struct shared *s, struct request *r)
     q->waiting--;
     if (r->entry == NULL)
         return;
-    q->batched_bytes -= r->entry->size;
+    q->batched_bytes -= r->entry->size + r->entry->extra_space;
     entry_unref(r->entry);
     r->entry = NULL;
 }
@@ -246,7 +246,7 @@ void request_begin_batched_write(struct shared *s, struct request *r, struct ent
 {
     join_batch(&s->requests, &s->requests.new_writes, r);
     r->entry = e;
-    s->requests.batched_bytes += e->size;
+    s->requests.batched_bytes += e->size + e->extra_space;
 }
 
 static void propose(struct shared *s, raft_time now, struct request *r, raft_term term)
@@ -259,7 +259,7 @@ static void propose(struct shared *s, raft_time now, struct request *r, raft_ter
         return;
     }
     leave_batch(&s->requests.new_writes, r);
-    s->requests.batched_bytes -= e->size;
+    s->requests.batched_bytes -= e->size + e->extra_space;
     r->entry = NULL; /* the tail has it */
     s->requests.waiting--;
     s->requests.new_writes.under_way++;

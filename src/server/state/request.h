@@ -85,7 +85,7 @@ struct request_batch {
 struct requests {
     struct request_list writes[REQUEST_BUCKETS]; /* by index */
     struct request_batch new_writes, new_reads, new_renewals;
-    uint64_t batched_bytes;      /* of the entries of new writes */
+    uint64_t batched_bytes;      /* that the entries of new writes need in the store */
     struct request_list reads;   /* in the order of their tickets */
     struct request *unconfirmed; /* the first read that no quorum has confirmed yet; those before it
                                 * know their index */

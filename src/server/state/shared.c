@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "server/state/space.h"
 
 bool shared_is_ending(const struct shared *s)
 {
@@ -40,6 +41,7 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
         return 0;
     command_amend(e, (struct amendment){.history_room = retention_room(s), .elapsed_ms = elapsed_log(s, now, e)});
     entry_stamp(e, (struct raft_pos){index, status.term});
+    space_promise(s, index, e->extra_space);
     tail_put(&s->tail, index, e);
     s->counters.proposals++;
     if (members != NULL) {

@@ -24,6 +24,7 @@
 #include "server/state/request.h"
 #include "server/state/retention.h"
 #include "server/state/snapshot_transfer.h"
+#include "server/state/space.h"
 #include "server/state/stall.h"
 #include "server/state/tail.h"
 #include "store/kv_store.h"
@@ -86,8 +87,10 @@ struct shared {
         unsigned apply_most;
         /* The open transaction must not grow any more, as space is short; the applier. */
         bool commits_early;
-        uint64_t promised; /* bytes that undos on their way may add to the store; the service */
-        uint64_t for_log;  /* bytes that the log may take of the disk; the snapshotter */
+        /* Of entries in the log; the thread that adds one. */
+        struct space_promises promises;
+        /* bytes that the log may take of the disk; the snapshotter */
+        uint64_t for_log;
         /* Log entries are being deleted for want of space: sets wait until then; likewise. */
         raft_time compacting_until;
     } space;

@@ -12,11 +12,29 @@ void space_changed(struct shared *s)
     raft_set_full(s->raft, s->space.full || s->space.exhausted);
 }
 
+/* The log may have lost the entries of a promise. */
+static uint64_t still_promised(const struct shared *s, struct space_promise promise)
+{
+    return MIN(promise.last, raft_last_index(s->raft)) > s->store.applied ? promise.bytes : 0;
+}
+
+void space_promise(struct shared *s, raft_index index, uint64_t bytes)
+{
+    struct space_promises *p = &s->space.promises;
+
+    if (bytes == 0)
+        return;
+    if (still_promised(s, p->older) == 0)
+        *p = (struct space_promises){.older = p->newer};
+    p->newer.bytes += bytes;
+    p->newer.last = MAX(p->newer.last, index);
+}
+
 /* By how much a write exceeds `room`, after all that is on its way to a store of `used` bytes. */
 static uint64_t bytes_lacking(const struct shared *s, uint64_t size, uint64_t room, uint64_t used)
 {
     size += s->requests.batched_bytes; /* not in the tail yet */
-    size += s->space.promised;
+    size += still_promised(s, s->space.promises.older) + still_promised(s, s->space.promises.newer);
     if (s->store.bytes > used)
         size += s->store.bytes - used; /* applied since */
     /* The tail's size is more than what is in flight: as a rule that much fits, and nothing is to

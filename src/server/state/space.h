@@ -24,6 +24,19 @@
 struct kv_space;
 struct shared;
 
+/* Bytes that unapplied entries may add to the store beyond their size. Each of the two sums counts
+ * until its last entry is applied, and only the newer one grows. So an entry counts at most until
+ * the next few are applied, too. Followers keep them as well, since each may lead next. */
+struct space_promises {
+    struct space_promise {
+        uint64_t bytes;
+        raft_index last;
+    } older, newer;
+};
+
+/* The log has got entry `index`, with that extra_space (wire/entry.h). */
+void space_promise(struct shared *s, raft_index index, uint64_t bytes);
+
 /* Whether a write of `size` bytes may begin; 0: a delete. False means 507, and that the snapshotter
  * looks at once. *space is from kv_store_space, a moment ago. */
 bool space_allows(struct shared *s, uint64_t size, const struct kv_space *space);
