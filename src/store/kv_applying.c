@@ -90,14 +90,14 @@ static int write_change(struct kv_applying *a, enum key_event kind, const struct
     if (!next->is_lease)
         change.number = a->changed_keys++;
     note_previous(a, old, &change);
+
+    /* The change is listed first, because each write may overwrite or free the value of `old`. */
+    changes_add(a->changes, &change, a->entry);
+
     if (keeps_history(a, next))
         err = append_row(a, &change, old);
     if (err != 0)
         return err;
-
-    /* The change is listed first, because the write may overwrite the value of `old`. */
-    changes_add(a->changes, &change, a->entry);
-
     if (a->tables->write == NULL)
         return 0;
     return a->tables->write(a->tables->context, &change);

@@ -360,12 +360,20 @@ static int read_old_in_store(void *context, struct view key, struct history_old 
     return read_old(&from, key, old, buffer, out);
 }
 
-/* The old record keeps its stored hash, so that damage stays damage. */
+/* The old record keeps its stored hash, so that damage stays damage. Its value is copied: in a
+ * large transaction any write may make LMDB free the pages that it is on. */
 static int append_in_store(void *context, const struct history_row *row, const struct record *old)
 {
     struct kv_store *s = context;
+    struct bytes value = {.limit = BYTES_NO_LIMIT};
+    struct record copy = *old;
+    int err = 0;
 
-    return kv_rows_append(sink_of_store(s), row, old, s->open.found_hash);
+    bytes_append(&value, old->value.data, old->value.size);
+    copy.value = bytes_view(&value);
+    err = kv_rows_append(sink_of_store(s), row, &copy, s->open.found_hash);
+    bytes_clear(&value);
+    return err;
 }
 
 struct kv_rows kv_rows_of_store(struct kv_store *s)

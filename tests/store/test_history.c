@@ -945,6 +945,31 @@ START_TEST(the_hash_covers_the_history_from_the_floor_on)
 }
 END_TEST
 
+/* LMDB writes pages out and frees them when a transaction has 131072 of them, as that of a large
+ * deletion may. The value that is going into the history at that moment may be on such pages. */
+START_TEST(a_value_outlasts_the_pages_that_it_is_read_from)
+{
+    enum { ROUNDS = 13, VALUES = 40 };
+    static const uint8_t value[1 << 20];
+
+    mallopt(M_PERTURB, 'x');
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        for (unsigned i = 0; i < VALUES; i++) {
+            const uint8_t key[] = {'k', (uint8_t)i};
+
+            apply((struct command){
+                .op = COMMAND_SET, .key = view_of(key, sizeof key), .value = view_of(value, sizeof value)});
+        }
+        erase_range("k", "l");
+    }
+    mallopt(M_PERTURB, 0);
+    commit();
+    kv_store_close(s);
+    ck_assert_str_eq(fault_of("kv"), "");
+    s = open_store("kv");
+}
+END_TEST
+
 static void add(TCase *c)
 {
     tcase_add_test(c, the_history_agrees_with_the_model);
@@ -961,6 +986,7 @@ static void add(TCase *c)
     tcase_add_test(c, many_changes_are_read_undone_and_deleted_in_pieces);
     tcase_add_test(c, the_memory_of_a_large_deletion_is_given_back_when_no_reader_is_open);
     tcase_add_test(c, a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history);
+    tcase_add_test(c, a_value_outlasts_the_pages_that_it_is_read_from);
     tcase_add_test(c, a_damaged_row_is_found_and_can_be_dropped);
     tcase_add_test(c, a_damaged_old_record_is_found_and_can_be_dropped);
     tcase_add_test(c, the_hash_covers_the_history_from_the_floor_on);
