@@ -69,17 +69,6 @@ static void wait_for_change(struct exchange *x, struct view time)
     exchange_wait(x, revision, (unsigned)ms, answer_read);
 }
 
-/* A read of the present ignores unknown parameters. With these it would pass for the past. */
-static bool misnames_at(const struct exchange *x)
-{
-    static const char *const names[] = {"At", "AT", "rev", "revision"};
-
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
-        if (query_has(x->head->query, names[i]))
-            return true;
-    return false;
-}
-
 static void read_past(struct exchange *x)
 {
     enum service_consistency consistency;
@@ -105,8 +94,6 @@ void api_kv_get(struct exchange *x)
         answer_invalid(x->request, "a read of one key takes no watch: GET /db/?prefix=KEY&watch streams changes");
     else if (query_has(x->head->query, "at"))
         read_past(x);
-    else if (misnames_at(x))
-        answer_invalid(x->request, "a key as it was is read with at=REVISION or at=TIME");
     else if (text_query(x->head->query, "wait", &time))
         wait_for_change(x, time);
     else if (exchange_consistency(x, &consistency))

@@ -110,8 +110,9 @@ START_TEST(at_is_never_ignored)
     expect_refusal("GET", "/db/?at=42&watch", "since=N");
     expect_refusal("GET", "/db/k?at=42&at=43", "at comes twice");
     expect_refusal("GET", "/db/k?at=42&stal", "did you mean stale?");
-    expect_refusal("GET", "/db/k?revision=42", "at=REVISION");
-    expect_refusal("GET", "/db/k?AT=42", "at=REVISION");
+    /* Programs may send these to release 0.2.0, whose manual says that it ignores them. */
+    ask("GET", "/db/k?rev=42", 200);
+    ask("GET", "/db/k?revision=42&AT=42", 200);
     expect_refusal("GET", "/db/?rev=42", "GET /db/?at=AT");
     expect_refusal("GET", "/history/?rev=42", "did you mean revision?");
     expect_refusal("POST", "/undo?rev=42", "did you mean revision?");
