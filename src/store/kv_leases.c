@@ -257,36 +257,10 @@ static int transfer_all(struct kv_store *s, unsigned table)
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-/* A client could give keys to that lease, too. Then it stays as any other, so that they end. */
-static int drop_raising_lease(struct kv_store *s, struct changes *changes)
-{
-    const struct kv_leases live = in_new_table(kv_open_leases(s, s->open.state.restoring.live));
-    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
-    const struct key_change deletion = {.kind = KEY_DELETED,
-                                        .had_ttl = true,
-                                        .keeps_revision = true,
-                                        .record = {.key = record_lease_key(OLD_LEASE_RAISING_ID, buffer),
-                                                   .is_lease = true,
-                                                   .revision = s->open.state.applied.index}};
-    struct record lease;
-    struct view key;
-    int err = kv_leases_find(&live, deletion.record.key, 0, &lease);
-
-    if (err != 0)
-        return err == ERR_NOT_FOUND ? 0 : err;
-    err = kv_record_find_leased(&s->open.cursors, OLD_LEASE_RAISING_ID, view_of(NULL, 0), &key);
-    if (err != ERR_NOT_FOUND)
-        return err;
-    changes_add(changes, &deletion, NULL);
-    return kv_leases_write(&live, &deletion, &s->open.state.records);
-}
-
 /* A restore in progress loses no lease, because its later parts count the records before them. */
-int kv_leases_change_over(struct kv_store *s, struct changes *changes)
+int kv_leases_change_over(struct kv_store *s)
 {
-    int err = transfer_all(s, TABLE_1);
+    const int err = transfer_all(s, TABLE_1);
 
-    if (err == 0)
-        err = transfer_all(s, TABLE_2);
-    return err == 0 ? drop_raising_lease(s, changes) : err;
+    return err == 0 ? transfer_all(s, TABLE_2) : err;
 }

@@ -31,8 +31,7 @@ int kv_leases_clear(const struct kv_leases *l);
 int kv_leases_count(const struct kv_leases *l, uint64_t *count);
 
 /* For the changeover to format 5, in the open transaction, once that has the new tables: moves all
- * leases there, also those of a restore in progress. Their hashes stay. The lease that raised the
- * revision ends, which *changes gets. */
-int kv_leases_change_over(struct kv_store *s, struct changes *changes);
+ * leases there, also those of a restore in progress. Their hashes stay. */
+int kv_leases_change_over(struct kv_store *s);
 
 #endif

@@ -274,13 +274,13 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
 /* ---- applying ---- */
 
 /* Gives the store the tables of a newer format. */
-static int change_tables(struct kv_store *s, unsigned format, struct changes *changes)
+static int change_tables(struct kv_store *s, unsigned format)
 {
     const int err = env_put_format(s->env, s->open.txn, format);
 
     if (err != 0 || format != FORMAT_HISTORY)
         return err;
-    return kv_leases_change_over(s, changes);
+    return kv_leases_change_over(s);
 }
 
 /* A command that does not decode although all checksums are right stops the store: skipping it
@@ -301,7 +301,7 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
         return err;
     }
     if (c.op == COMMAND_FORMAT && c.format > marks_format(&s->open.state.marks))
-        err = change_tables(s, (unsigned)c.format, changes);
+        err = change_tables(s, (unsigned)c.format);
     if (err != 0)
         return err;
     return kv_command_apply(&tables, e, &c, &s->open.state.marks, changes, output, result);

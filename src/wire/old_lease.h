@@ -16,7 +16,7 @@
 #define OLD_LEASE_KEY_SIZE (OLD_KEY_MAX + RECORD_LEASE_KEY_SIZE)
 
 /* In store format 4 the changes of the lease with this id raise the store's revision. Members of
- * release 0.2.0 grant it for that purpose. The changeover to format 5 ends it. */
+ * release 0.2.0 grant it for that purpose. In format 5 it is a lease like any other. */
 #define OLD_LEASE_RAISING_ID UINT64_MAX
 
 bool old_lease_is_key(struct view bytes);

@@ -487,34 +487,19 @@ END_TEST
 
 /* ---- the lease that raised the revision ---- */
 
-START_TEST(the_raising_lease_ends_with_the_changeover)
+/* A client may have asked for that id, so the lease does not end before its time. */
+START_TEST(the_raising_lease_is_like_any_other_after_the_changeover)
 {
-    struct bytes value = {.limit = 100};
-    struct kv_as_of as_of;
-    struct record r;
     raft_index revision = 0;
 
     grant(OLD_LEASE_RAISING_ID);
     ck_assert_uint_eq(result.store_revision, last);
     change_over();
-    ck_assert_int_eq(kv_store_get_lease(s, key_of(OLD_LEASE_RAISING_ID), &value, &r, &as_of), ERR_NOT_FOUND);
-    ck_assert_str_eq(content(), "| ");
-    ck_assert_uint_eq(records_hash(), 0);
+    ck_assert_str_eq(content(), "| -1 ");
     revision = position()->marks.store_revision;
     with_envelope = _i == 1;
     grant(OLD_LEASE_RAISING_ID);
     ck_assert_uint_eq(position()->marks.store_revision, revision);
-    ck_assert_str_eq(content(), "| -1 ");
-    bytes_clear(&value);
-}
-END_TEST
-
-START_TEST(the_raising_lease_stays_if_it_has_keys)
-{
-    grant(OLD_LEASE_RAISING_ID);
-    put(T("a"), OLD_LEASE_RAISING_ID);
-    change_over();
-    ck_assert_str_eq(content(), "a | -1 ");
 }
 END_TEST
 
@@ -581,8 +566,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_restore_goes_on_through_the_changeover_whatever_the_snapshots_were);
     tcase_add_test(t, an_abandoned_restore_leaves_no_leases);
     tcase_add_test(t, an_old_dump_is_loaded_into_the_table_of_leases);
-    tcase_add_loop_test(t, the_raising_lease_ends_with_the_changeover, 0, 2);
-    tcase_add_test(t, the_raising_lease_stays_if_it_has_keys);
+    tcase_add_loop_test(t, the_raising_lease_is_like_any_other_after_the_changeover, 0, 2);
     tcase_add_test(t, a_restore_keeps_creation_and_version);
     tcase_add_test(t, a_part_without_an_envelope_creates_its_keys);
     tcase_add_test(t, an_entry_without_an_envelope_has_no_whole_record);
