@@ -1,6 +1,7 @@
 #include "wire/txn.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/codec.h"
@@ -55,8 +56,13 @@ static bool has_valid_keys(const struct txn_step *s)
 
 static bool has_long_key(const struct txn_step *s)
 {
+    return s->end.size == 0 && s->key.size > OLD_KEY_MAX;
+}
+
+static bool has_long_bound(const struct txn_step *s)
+{
     if (s->end.size == 0)
-        return s->key.size > OLD_KEY_MAX;
+        return false;
     return s->key.size >= OLD_LEASE_KEY_SIZE || s->end.size > OLD_LEASE_KEY_SIZE;
 }
 
@@ -64,7 +70,7 @@ static uint8_t form_of(const struct txn_step *s)
 {
     if (s->is_lease)
         return OF_LEASE;
-    return has_long_key(s) ? LONG_KEY : 0;
+    return has_long_key(s) || has_long_bound(s) ? LONG_KEY : 0;
 }
 
 /* Without bits in `form`, a lease has its old key. */
@@ -148,25 +154,33 @@ bool txn_is_valid(struct view steps)
     return true;
 }
 
-/* The bits of all steps together. */
-static unsigned forms_in(struct view steps)
-{
-    struct txn_step step;
-    unsigned forms = 0;
-
-    for (struct view rest = steps; txn_take(&rest, &step); steps = rest)
-        forms |= steps.data[0] & FORM_BITS;
-    return forms;
-}
-
 bool txn_has_old_form(struct view steps)
 {
-    return forms_in(steps) == 0;
+    struct txn_step step;
+
+    for (struct view rest = steps; txn_take(&rest, &step); steps = rest) {
+        if ((steps.data[0] & FORM_BITS) != 0)
+            return false;
+    }
+    return true;
 }
 
 bool txn_has_long_key(struct view steps)
 {
-    return (forms_in(steps) & LONG_KEY) != 0;
+    struct txn_step step;
+
+    while (txn_take(&steps, &step)) {
+        if (has_long_key(&step))
+            return true;
+    }
+    return false;
+}
+
+/* One byte more than any key has places a bound among them as the whole of it would. */
+static void cut_bounds(struct txn_step *s)
+{
+    s->key.size = MIN(s->key.size, OLD_KEY_MAX + 1);
+    s->end.size = MIN(s->end.size, OLD_KEY_MAX + 1);
 }
 
 void txn_append_old(struct bytes *out, struct view steps)
@@ -174,8 +188,11 @@ void txn_append_old(struct bytes *out, struct view steps)
     struct codec c = codec_encoder(out);
     struct txn_step step;
 
-    while (txn_take(&steps, &step))
+    while (txn_take(&steps, &step)) {
+        if (has_long_bound(&step))
+            cut_bounds(&step);
         walk_step(&c, &step, 0);
+    }
 }
 
 struct view txn_prefix_end(struct view prefix, uint8_t buffer[COMMAND_KEY_MAX])

@@ -63,6 +63,7 @@ struct service_call {
     struct entry *entry; /* CALL_WRITE: until the call has ended */
     uint64_t space;      /* bytes that its entry needs in the store; 0: the reserve takes it */
     struct bytes origin; /* CALL_WRITE: encoded, while the entry has no envelope to keep it */
+    struct bytes steps;  /* of a transaction, likewise: such an entry has no long bounds */
 
     /* All kinds but CALL_WRITE. */
     enum service_consistency consistency;
@@ -167,6 +168,9 @@ static void prepare_write(struct node *n, struct service_call *c, const struct c
 
         bytes_init(&c->origin, BYTES_NO_LIMIT);
         origin_walk(&encoder, &origin);
+        bytes_init(&c->steps, BYTES_NO_LIMIT);
+        if (command->op == COMMAND_TXN)
+            bytes_append(&c->steps, command->value.data, command->value.size);
     }
 }
 
@@ -175,6 +179,7 @@ static void drop_entry(struct service_call *c)
     entry_unref(c->entry);
     c->entry = NULL;
     bytes_clear(&c->origin);
+    bytes_clear(&c->steps);
 }
 
 void service_call_write(struct node *n, struct service_call *c, const struct service_write *w)
@@ -373,6 +378,8 @@ static void remake_entry(struct node *n, struct service_call *c)
         struct codec decoder = codec_decoder(bytes_view(&c->origin));
 
         origin_walk(&decoder, &command.envelope.origin);
+        if (command.op == COMMAND_TXN)
+            command.value = bytes_view(&c->steps);
     }
     c->entry = envelopes_entry(&n->shared.envelopes, &command);
     entry_unref(last);

@@ -31,6 +31,15 @@ hash=$(number hash)
 answers POST 2 /v3/maintenance/hashkv 200 -d '{}'
 equals "both releases have the same hash" "$hash" "$(number hash)"
 
+# The bounds of a range may be longer than the keys that this format has.
+stem=$(printf 'k%.0s' {1..480})
+answers PUT 2 "/db/$stem" 201 -L -d 1
+answers PUT 2 /db/l 201 -L -d 1
+bounds="\"key\":\"$(printf %s "$stem$stem" | base64 -w0)\",\"range_end\":\"$(printf %s "l$stem$stem" | base64 -w0)\""
+answers POST 2 /v3/kv/deleterange 200 -d "{$bounds}"
+answers GET 1 "/db/$stem" 200
+answers GET 1 /db/l 404
+
 # ---- raftctl ----
 
 # refused_at N WORD...: prints the message of raftctl, and its exit status.
