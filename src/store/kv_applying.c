@@ -56,7 +56,7 @@ static bool keeps_history(const struct kv_applying *a, const struct record *chan
         return false;
     if (a->index < a->marks->first)
         return false; /* an earlier change of this entry has found no room */
-    return !record_is_lease(changed);
+    return !changed->is_lease;
 }
 
 static int append_row(struct kv_applying *a, const struct key_change *change, const struct record *old)

@@ -38,11 +38,6 @@ static inline bool record_exists(const struct record *r)
     return r->revision != 0;
 }
 
-static inline bool record_is_lease(const struct record *r)
-{
-    return r->is_lease;
-}
-
 /* It tells one record from all others, where keys and leases stand together. */
 struct record_name {
     struct view key;
