@@ -290,7 +290,9 @@ static struct record stored(void)
     struct record r;
 
     ck_assert_int_eq(kv_store_get(m.kv, view_of_text("k"), &value, &r, &as_of), 0);
+    bytes_clear(&value);
     r.key = view_of_text("k");
+    r.value = view_of(NULL, 0);
     return r;
 }
 

@@ -31,8 +31,10 @@ static void setup(void)
     memset(sizes, 0, sizeof sizes);
 }
 
+/* With sanitizers all tests run in one process, so the limit of one must not stay for the next. */
 static void teardown(void)
 {
+    ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &(struct rlimit){RLIM_INFINITY, RLIM_INFINITY}), 0);
     kv_store_close(s);
     temp_remove(directory);
 }
