@@ -105,6 +105,7 @@ soak_table() {
     local seed
     seed=$(new_seed)
     say "SEED=$seed"
+    "$top/tests/unpack.sh" "${TEST_PROGRAMS:-$build/programs}" soak
     SEED=$seed make -s -C "$build" -k -j"$(nproc)" check-run RUN=soak
 }
 

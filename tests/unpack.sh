@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Unpacks Debian's packages for tests, with the dependencies that this machine lacks. They are not
-# installed, since that would start etcd, PostgreSQL and Prometheus as services.
+# installed, since that would start etcd, PostgreSQL and Prometheus as services. A package that
+# Debian lacks is named NAME=VERSION, and comes from conda-forge if micromamba is on PATH.
 #
-#   tests/unpack.sh DIRECTORY [PACKAGE...]     without names: all that the tests use
+#   tests/unpack.sh DIRECTORY [PACKAGE...]     without names: all that the run "plain" uses
+#   tests/unpack.sh DIRECTORY soak             all that the run "soak" uses
 #
 # The tests look in TEST_PROGRAMS, or else in programs below their build directory.
 set -eu
@@ -14,7 +16,8 @@ cd "$1/unpacked"
 shift
 # Debian 12 has promtool in the package prometheus.
 [ $# -gt 0 ] || set -- etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw python3-etcd patroni postgresql \
-    prometheus "$(apt-cache show promtool >/dev/null 2>&1 && echo promtool || echo prometheus)"
+    prometheus "$(apt-cache show promtool >/dev/null 2>&1 && echo promtool || echo prometheus)" kubernetes-server=1.34
+[ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault=1.21
 
 # unpack PACKAGE: leaves an empty file with the name of each package that is complete.
 unpack() {
@@ -32,9 +35,33 @@ unpack() {
     touch "${names[@]}"
 }
 
+# fetch NAME=VERSION: into conda/NAME. micromamba's cache lasts no longer than that.
+fetch() {
+    local into=${PWD%/*}/conda/${1%=*} cache=$PWD/conda-cache
+    rm -rf "$into"
+    if MAMBA_ROOT_PREFIX=$cache MAMBA_REGISTER_ENVS=false timeout 600 \
+        micromamba create --yes --quiet --override-channels --channel conda-forge --prefix "$into" "$1" </dev/null; then
+        touch "$1"
+    else
+        rm -rf "$into"
+    fi
+    rm -rf "$cache"
+    [ -e "$1" ]
+}
+
 for missing; do
     if [ -e "$missing" ] || package_is_installed "$missing"; then
         continue
+    elif [[ $missing == *=* ]]; then
+        if [ -n "${RAFTD_NO_INSTALL:-}" ]; then
+            say "LEFT OUT: $missing is not installed"
+        elif ! command -v micromamba >/dev/null; then
+            say "LEFT OUT: $missing comes from conda-forge, and micromamba is not on PATH"
+        elif fetch "$missing" >conda.out 2>&1; then
+            say "unpacked below ${PWD%/*}: $missing"
+        else
+            say "LEFT OUT: $missing: micromamba failed: see $PWD/conda.out"
+        fi
     elif [ -n "${RAFTD_NO_INSTALL:-}" ] || ! command -v apt-get >/dev/null; then
         say "LEFT OUT: $missing is not installed"
     elif (unpack "$missing" || { as_root apt-get update && unpack "$missing"; }) >apt.out 2>&1; then

@@ -16,7 +16,7 @@ if [ "$(id -u)" = 0 ]; then
     chmod go+x .
     chown nobody pg
     if [ -d "$programs" ] && ! "${as_owner[@]}" test -r "$programs"; then
-        cp -a "$programs" programs
+        mkdir programs && cp -a "$programs/usr" programs
         use_programs programs
     fi
 fi
