@@ -78,6 +78,67 @@ form_cluster() {
     done
 }
 
+# ---- members with client certificates, as in the section KUBERNETES of raftd-etcd(7) ----
+
+# use_certificates: makes them in the current directory, for all members that start afterwards.
+use_certificates() {
+    check "the manual makes certificates" bash -e -c "exec 2>openssl.out; $(example 'The certificates')"
+    eval "$(example 'The members' | grep '^export ')"
+}
+
+# certified N PATH [CURL-OPTION...]: prints the answer to a client with a certificate, or fails.
+certified() {
+    curl -sf -m "$patience" --cacert ca.crt --cert client.crt --key client.key "${@:3}" \
+        "https://localhost:$(port "$1")$2"
+}
+
+is_certified_ready() { # N
+    pause 0.2
+    certified "$1" /readyz -o /dev/null
+}
+
+start_certified_cluster() {
+    local n
+    for n in 1 2 3; do start $n -cluster "$(endpoints https://)" -join-timeout $((30000 * slow)); done
+    for n in 1 2 3; do eventually "member $n is ready" 20 is_certified_ready $n; done
+}
+
+certified_leader() {
+    local n
+    for n in "${!pids[@]}"; do
+        certified "$n" /leader -o /dev/null && echo "$n" && return 0
+    done
+    return 1
+}
+
+# goes_on WHAT: the program under test adds a line to $dir/acked.NAME for each round of its work.
+# Of two more lines, the second is of a round that began after this call.
+goes_on() {
+    eventually "$1" 30 more_acked_than $(($(acked) + 1))
+}
+
+# kill_leader_and_restart_all: the program must go on while each member is away.
+kill_leader_and_restart_all() {
+    local n
+    goes_on "the program works"
+    [ $not_oks = 0 ] || return 0
+    n=$(wait_for "$patience" certified_leader)
+    kill9 "$n"
+    goes_on "it goes on after kill -9 of the leader"
+    start "$n"
+    eventually "member $n is back" 20 is_certified_ready "$n"
+    for n in 1 2 3; do
+        stop $n
+        equals "member $n stops in an orderly way" 0 "$exit_status"
+        goes_on "the program goes on without it"
+        start $n
+        eventually "member $n is back" 20 is_certified_ready $n
+    done
+    goes_on "the program goes on after the rolling restart"
+}
+
+# ---- cases ----
+
 # start_cases FILE [CASE...]: those of a file of this directory, or all, with the running members.
 start_cases() {
     local n members=
