@@ -27,7 +27,7 @@ struct user {
     uint8_t token[USERS_HASH_SIZE];   /* its hash; all zero: none */
     char name[CERTIFICATE_NAME_SIZE]; /* of a known token, or in the certificate; else "" */
     bool is_certified;                /* it is known by a valid certificate, not by a token */
-    const char *fault;                /* of the certificate, if that is refused and no token stands in for it */
+    const char *fault;                /* of a refused certificate, unless a token counts */
 };
 
 /* From now on certificates name users. Call it before users_load. Both set `hash`, by which members

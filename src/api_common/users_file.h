@@ -20,7 +20,7 @@ struct permission {
 };
 
 struct permissions {
-    struct permission *items;          /* by token, then by name, and those of one holder by prefix */
+    struct permission *items;          /* by token, then by name, then by prefix */
     const struct permission **by_name; /* the same by name, and then in that order */
     size_t count;
 };

@@ -10,7 +10,7 @@
 
 #define HOUR_S 3600
 
-/* A certificate that has signed itself. `type`: of the string, whose bytes are taken as they are. */
+/* It has signed itself. `type`: of the string, whose bytes are taken as they are. */
 static X509 *signed_with_name(int type, const char *name, size_t size)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
