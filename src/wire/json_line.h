@@ -43,7 +43,8 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
  * the end of a sentence ---- */
 
 #define JSON_LINE_FOREIGN                                                                                              \
-    "it holds base64, as etcdctl and consul write it: raftd-http(7), EXAMPLES, has the jq line that converts it"
+    "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, "         \
+    "and raftd-http(7), EXAMPLES, has the jq line for consul"
 
 /* The error if the whole document has another format; NULL: no known one. `text`: the line and what
  * was read after it. */

@@ -119,6 +119,10 @@ stop 3
 head -c -32 full >bare
 changed bare $(($(getconf PAGESIZE) + 50))
 refused "a damaged second head" changed 'damaged at byte .*head'
+$python -c 'import sys; sys.stdout.buffer.write(sys.stdin.buffer.read().replace(bytes.fromhex(sys.argv[1]), bytes.fromhex(sys.argv[2])))' \
+    fffffffffffffff908f9 fffffffffffffffa08fa <bare >lost # the lease -7 becomes -6
+matches "a key whose lease is lost is kept" "$keys keys and 204 leases .*[1-9][0-9]* keys have a lease that etcd has lost.*status 0\$" \
+    "$(said restore lost node.6)"
 for offset in $(grep -abo 'from before the compaction' bare | cut -d : -f 1); do
     changed bare $((offset - 1)) # the size of that value; free pages may have copies of it
     mv changed bare
@@ -145,14 +149,12 @@ kill_own "${helpers[-1]}"
 wait "${helpers[-1]}" 2>/dev/null
 rm -r etcd excess mended
 
-# ---- memory and progress ----
+# ---- memory, which a sanitizer takes much more of, and progress ----
+[ -z "$sanitized" ] || finish
 start_etcd
 check "etcd has many revisions" data many 9
 save many
-output=$(
-    [ -n "$sanitized" ] || ulimit -d 16000
-    said restore many node.5
-)
+output=$(ulimit -d 16000 && said restore many node.5)
 matches "they are restored in 16 MB" '40000 keys .* 80000 old revisions.*status 0$' "$output"
 matches "with progress" 'SHA-256: 50%.*revisions: 50%.*keys: 50%.*keys: 100%' "$output"
 check "of few lines" test "$(wc -l <<<"$output")" -lt 40

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# The examples in shell of raftd-etcd(7), from the page, with the move from a real etcd. The others
-# run in python.sh and patroni.sh. Also the copies in raftd-http(7): none makes a key with a lease
-# permanent.
+# The examples in shell of raftd-etcd(7), from the page, with the move from a real etcd and back. The
+# others run in python.sh and patroni.sh. Also the copy in raftd-http(7), which makes no key with a
+# lease permanent.
 . "$(dirname "$0")/lib.sh"
 need_programs etcd etcdctl jq
 begin 15
-start_cluster 3
+PATH=$(dirname "$raftd"):$PATH
 start_etcd
 
 run_example() {
-    timeout "$patience" bash -e -o pipefail -c "$(example "$1")" 2>"$dir/example.err" || cat "$dir/example.err"
+    env -C "$dir" timeout "$patience" bash -e -o pipefail -c "$(example "$1")" 2>"$dir/example.err" || cat "$dir/example.err"
 }
 
 at() { # N ARGUMENT...
@@ -24,32 +24,40 @@ for key in /service/a/config 'blank %41+?#&"' größe $'two\nlines' ../up//; do
     noise 3000 "$key" | at 9 put "$key"
 done >/dev/null
 at 9 put empty '' >/dev/null
-pairs 9 >"$dir/expected"
-equals "etcd has the keys" 6 "$(wc -l <"$dir/expected")"
 read -r _ lease _ < <(at 9 lease grant 1000)
-equals "and one with a lease" OK "$(at 9 put leased x --lease "$lease")"
-answers POST 1 /cluster/leader 200 # so the example is redirected
+at 9 put leased x --lease "$lease" >/dev/null
+pairs 9 >"$dir/expected"
+equals "etcd has the keys" 7 "$(wc -l <"$dir/expected")"
 run_example 'MOVING FROM ETCD'
-check "the move copies exactly the keys without a lease" cmp "$dir/expected" <(pairs 3)
+start_cluster 3
+check "the move brings all keys" cmp "$dir/expected" <(pairs 3)
+
+are_mirrored() {
+    pause 0.2
+    cmp -s <(pairs 1) <(pairs 9)
+}
+
+equals "etcd is emptied" 7 "$(at 9 del '' --prefix)"
+bash -c "exec env $(example 'The way back')" >"$dir/mirror.out" 2>&1 </dev/null &
+helpers+=($!)
+eventually "make-mirror copies the keys back" 10 are_mirrored
+answers PUT 1 /db/later 201 -L -d x
+equals "a key is deleted" 1 "$(at 1 del empty)"
+eventually "and their changes" 10 are_mirrored
+equals "without their leases" '"Lease" : 0' "$(at 9 get leased -w fields | grep Lease)"
+kill_own "${helpers[-1]}"
 
 matches "etcdctl" $'^OK\nblueonly one at a time(\nlocalhost:[0-9]+, [0-9a-f]+, 3.5.30, [^\n]*){3}$' "$(run_example etcdctl)"
 equals "the gateway with curl" blue "$(run_example 'The gateway with curl' | jq -r '.kvs[0].value | @base64d')"
 
-# copy_example N: runs that block of the EXAMPLES of raftd-http(7), without the part for Consul.
+# copy_example N: runs that block of the EXAMPLES of raftd-http(7).
 copy_example() {
     local script
-    script=$(awk -v n="$1" '/^\.Sh/ { inside = $2 == "EXAMPLES" } /^(\.Ed|consul)/ { on = 0 } on
+    script=$(awk -v n="$1" '/^\.Sh/ { inside = $2 == "EXAMPLES" } /^\.Ed/ { on = 0 } on
             inside && /^\.Bd/ { on = ++block == n }' "$top/man/raftd-http.7" |
         sed -e 's/\\e/\\/g' -e "s/localhost:4001/localhost:$(port 1)/; s/other:4001/localhost:$(port 4)/")
-    ETCDCTL_ENDPOINTS=127.0.0.1:$(port 9) timeout "$patience" bash -e -o pipefail -c "$script" >"$dir/example.out" 2>&1 ||
-        cat "$dir/example.out"
+    timeout "$patience" bash -e -o pipefail -c "$script" >"$dir/example.out" 2>&1 || cat "$dir/example.out"
 }
-
-for block in 2 3; do
-    answers DELETE 1 '/db/?all' 200 -L
-    copy_example $block
-    check "import $block copies exactly the keys without a lease" cmp "$dir/expected" <(pairs 3)
-done
 
 answers POST 1 /v3/lease/grant 200 -d '{"ID":-7,"TTL":900}'
 answers POST 1 /v3/kv/put 200 -d '{"key":"bGVhc2Vk","value":"eA==","lease":-7}'

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Patroni with two PostgreSQL servers, configured as in raftd-etcd(7): start, switchover, the death
-# of raftd's leader, the death of the primary, and a restart of all members. Patroni's user may
-# write only its prefix; with USERS=no the members have no users.
+# Patroni with two PostgreSQL servers, configured as in raftd-etcd(7): the move from a real etcd,
+# switchover, the death of raftd's leader, the death of the primary, and a restart of all members.
+# Patroni's user may write only its prefix; with USERS=no the members have no users.
 . "$(dirname "$0")/lib.sh"
-need_programs patroni patronictl setpriv
+need_programs patroni patronictl setpriv etcd etcdctl
 need_modules etcd
 begin 17
 cd "$dir" || exit 1
@@ -68,6 +68,7 @@ kill_server() {
 end_servers() {
     local status=$? n
     for n in "${!helpers[@]}"; do kill_server "$n" QUIT; done
+    kill_own "${etcd_pid:-0}"
     return "$status"
 }
 trap 'end_servers; cleanup' EXIT
@@ -118,13 +119,33 @@ posts() {
     for n in 1 2 3; do at $n /metrics; done | awk '/^raftd_http_requests_total.*POST/ { sum += $NF } END { print sum + 0 }'
 }
 
+# join_restored [OPTION...]: starts member 1 in its restored directory, and two that join it.
+join_restored() {
+    local n
+    (umask 077 && token members >secret)
+    start 1 -secret secret "$@"
+    eventually "member 1 is ready" 10 ready 1
+    for n in 2 3; do
+        start $n -secret secret -join "localhost:$(port 1)" "$@"
+        eventually "member $n is ready" 10 ready $n
+    done
+    eventually "all have a vote" 10 all_vote
+}
+
+all_vote() {
+    pause 0.1
+    [ "$(at 1 /cluster | grep -o '"voter":true' | wc -l)" = 3 ]
+}
+
 options=()
 [ "${USERS:-}" = no ] || options=(-users users)
 password=p$SRANDOM$SRANDOM
 add_user patroni write:/service/test/
 export RAFTD_ELECTION_TIMEOUT=1000
-form_cluster http "${options[@]}"
-for n in 0 1; do configure $n >$n.yml; done
+start_etcd
+etcd_pid=${helpers[0]}
+helpers=() # from here on the two Patronis
+for n in 0 1; do configure $n | sed "s/hosts: .*/hosts: 127.0.0.1:$(port 9)/; /^  username/d; /^  password/d" >$n.yml; done
 chmod go+r ./?.yml
 
 start_patroni 0
@@ -132,6 +153,24 @@ eventually "pg0 makes a database" 20 is 0 primary
 [ $not_oks = 0 ] || finish
 start_patroni 1
 replicates 0 1
+
+# The move, while both servers keep running.
+servers=$(head -qn 1 pg/?/postmaster.pid)
+check "Patroni pauses" timeout "$patience" patronictl -c 0.yml pause --wait test
+kill -TERM "${helpers[@]}"
+wait "${helpers[@]}"
+check "etcd's snapshot is restored" env PATH="$(dirname "$raftd"):$PATH" bash -ec "$(example 'MOVING FROM ETCD')"
+kill_own "$etcd_pid"
+join_restored "${options[@]}"
+equals "raftd has the leader's lock" pg0 "$(at 2 /db//service/test/leader)"
+for n in 0 1; do
+    configure $n >$n.yml
+    start_patroni $n
+done
+replicates 0 1
+check "Patroni resumes" timeout "$patience" patronictl -c 0.yml resume --wait test
+equals "no server has restarted" "$servers" "$(head -qn 1 pg/?/postmaster.pid)"
+equals "or stepped down" "" "$(grep -i demot node.pg0.log)"
 
 eventually "the plain API shows that pg1 runs" 10 is_listed 1
 timeout "$patience" patronictl -c 0.yml switchover test --leader pg0 --candidate pg1 --force
