@@ -166,8 +166,11 @@ static bool sort(struct import *i, uint8_t kind, struct view key, struct view va
     bytes_reset(&i->sorted_key);
     bytes_append(&i->sorted_key, &kind, sizeof kind);
     bytes_append(&i->sorted_key, key.data, MIN(key.size, COMMAND_KEY_MAX));
-    if (key.size > COMMAND_KEY_MAX)
-        bytes_append(&i->sorted_key, &(uint64_t){checksum(key.data, key.size, 0)}, sizeof(uint64_t));
+    if (key.size > COMMAND_KEY_MAX) {
+        const uint64_t hash = checksum(key.data, key.size, 0);
+
+        bytes_append(&i->sorted_key, &hash, sizeof hash);
+    }
     return sorter_works(i, sorter_add(i->sorter, (struct sorter_pair){bytes_view(&i->sorted_key), value}));
 }
 

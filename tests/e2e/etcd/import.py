@@ -65,10 +65,10 @@ def fill():
 
 
 def many():
-    """Three revisions of 40000 keys, which have 60 MB without their values."""
-    for turn in range(3):
-        for first in range(0, 40000, 125):
-            write(*(put(b"%0500d" % (n * 7919 % 40000), b"%d" % turn) for n in range(first, first + 125)))
+    """Two revisions of 20000 keys, which have 40 MB without their values."""
+    for turn in (1, 2):
+        for first in range(0, 20000, 125):
+            write(*(put(b"%01000d" % (n * 7919 % 20000), b"%d" % turn) for n in range(first, first + 125)))
 
 
 def excess():

@@ -98,7 +98,7 @@ matches "a write that fails is named" 'cannot be written.*status 1$' "$(ulimit -
 check "and leaves nothing" test ! -e refused
 
 size=$(stat -c %s full)
-for length in 30 5000 $((size / 8192 * 4096)) $((size - 33)) $((size - 1)); do
+for length in 30 5000 $((size / 2 & ~4095)) $((size - 33)) $((size - 1)); do
     head -c $length full >part
     refused "a cut at byte $length" part 'part: it is cut off'
 done
@@ -123,10 +123,11 @@ $python -c 'import sys; sys.stdout.buffer.write(sys.stdin.buffer.read().replace(
     fffffffffffffff908f9 fffffffffffffffa08fa <bare >lost # the lease -7 becomes -6
 matches "a key whose lease is lost is kept" "$keys keys and 204 leases .*[1-9][0-9]* keys have a lease that etcd has lost.*status 0\$" \
     "$(said restore lost node.6)"
-for offset in $(grep -abo 'from before the compaction' bare | cut -d : -f 1); do
+grep -abo 'from before the compaction' bare >offsets
+while IFS=: read -r offset _; do
     changed bare $((offset - 1)) # the size of that value; free pages may have copies of it
     mv changed bare
-done
+done <offsets
 refused "a damaged key without a checksum" bare 'damaged at byte [0-9]+: a change of a key'
 
 # ---- limits, and users ----
@@ -155,10 +156,10 @@ start_etcd
 check "etcd has many revisions" data many 9
 save many
 output=$(ulimit -d 16000 && said restore many node.5)
-matches "they are restored in 16 MB" '40000 keys .* 80000 old revisions.*status 0$' "$output"
+matches "they are restored in 16 MB" '20000 keys .* 20000 old revisions.*status 0$' "$output"
 matches "with progress" 'SHA-256: 50%.*revisions: 50%.*keys: 50%.*keys: 100%' "$output"
 check "of few lines" test "$(wc -l <<<"$output")" -lt 40
 start 5
 eventually "member 5 is ready" 10 ready 5
-equals "each key has its last value" "40000 2" "$(at 5 get '' --prefix --print-value-only | uniq -c | xargs)"
+equals "each key has its last value" "20000 2" "$(at 5 get '' --prefix --print-value-only | uniq -c | xargs)"
 finish

@@ -44,6 +44,7 @@ endpoints() {
 }
 
 # start_etcd [OPTION...]: a real one, alone, on the ports of member 9.
+# shellcheck disable=SC2120 # most tests have none
 start_etcd() {
     local clients peers
     clients=http://127.0.0.1:$(port 9) peers=http://127.0.0.1:$(peer_port 9)

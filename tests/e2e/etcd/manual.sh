@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The examples in shell of raftd-etcd(7), from the page, with the move from a real etcd and back. The
-# others run in python.sh and patroni.sh. Also the copy in raftd-http(7), which makes no key with a
-# lease permanent.
+# The examples in shell of raftd-etcd(7), from the page, with the move from a real etcd and back.
+# The others run in python.sh and patroni.sh. Also the copy in raftd-http(7), which makes no key
+# with a lease permanent.
 . "$(dirname "$0")/lib.sh"
 need_programs etcd etcdctl jq
 begin 15
