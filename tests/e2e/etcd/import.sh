@@ -119,6 +119,11 @@ stop 3
 head -c -32 full >bare
 changed bare $(($(getconf PAGESIZE) + 50))
 refused "a damaged second head" changed 'damaged at byte .*head'
+root=$(($(od -An -t u8 -j 32 -N 8 bare) * $(getconf PAGESIZE)))
+for offset in 0 8 10 20; do # its number, kind and count, and the place of its first key
+    changed bare $((root + offset))
+    refused "a wrong bit at byte $offset of a page" changed "damaged at byte $root: "
+done
 $python -c 'import sys; sys.stdout.buffer.write(sys.stdin.buffer.read().replace(bytes.fromhex(sys.argv[1]), bytes.fromhex(sys.argv[2])))' \
     fffffffffffffff908f9 fffffffffffffffa08fa <bare >lost # the lease -7 becomes -6
 matches "a key whose lease is lost is kept" "$keys keys and 204 leases .*[1-9][0-9]* keys have a lease that etcd has lost.*status 0\$" \
