@@ -279,6 +279,8 @@ void http_ask(const struct http_server *server, const struct http_request *r, st
     CURLcode result = curl_easy_perform(t.curl);
     if (result == CURLE_OK || t.stream_has_begun)
         read_answer(&t, server->address, answer);
+    else if (result == CURLE_PEER_FAILED_VERIFICATION && server->ca_file == NULL)
+        http_fail(answer, CONTACT_UNFIT, "%s: %s; -ca names the authority of the members", server->address, t.error);
     else
         http_fail(answer, contact_after(result), "%s: %s", server->address, t.error);
     curl_easy_cleanup(t.curl);

@@ -36,6 +36,8 @@ static int load_failed(const char *what, const char *path, struct why *why)
 
     if (ERR_SYSTEM_ERROR(error))
         reason = err_text(err_from_errno(ERR_GET_REASON(error)));
+    else if (ERR_GET_LIB(error) == ERR_LIB_X509 && ERR_GET_REASON(error) == X509_R_NO_CERTIFICATE_OR_CRL_FOUND)
+        reason = "no certificate in PEM is in it: openssl x509 converts others";
     else if (ERR_GET_LIB(error) != ERR_LIB_X509 && ERR_GET_LIB(error) != ERR_LIB_SSL)
         reason = "there is none in it, in PEM and without a password: openssl x509 or pkey converts others";
     return why_set(why, ERR_INVALID, "the %s \"%s\" cannot be used: %s", what, path, reason);

@@ -67,6 +67,8 @@ checked() { # FILE
 matches "-check takes the files" 'status 0$' "$(checked clients.pem)"
 matches "it names one that is missing" 'tls-client-ca.*"none".*status 1$' "$(checked none)"
 matches "and one without a certificate" '"ca.key" cannot be used: no certificate.*status 1$' "$(checked ca.key)"
+openssl x509 -in ca.crt -outform DER -out ca.der
+matches "or with one in DER" 'in PEM.*openssl x509 converts.*status 1$' "$(checked ca.der)"
 openssl ca -config issue.conf -cert ca.crt -keyfile ca.key -gencrl -crldays 1 2>>openssl.out | cat ca.crt - >revoking.pem
 matches "a revocation list is not ignored" 'revocation list.*status 1$' "$(checked revoking.pem)"
 

@@ -112,6 +112,7 @@ done
 
 # ---- raftctl ----
 
+gives 2 '-ca names the authority' ls -cert app.crt -key app.key
 export RAFTCTL_CA=ca.crt
 gives 2 'needs a certificate in -cert' get a
 gives 2 'needs a certificate in -cert' ls
