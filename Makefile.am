@@ -297,7 +297,10 @@ page_html.c: $(srcdir)/src/api/page.html $(srcdir)/scripts/embed-page.sh
 noinst_LIBRARIES += libetcd.a
 libetcd_a_SOURCES = \
 	src/etcd/auth.c src/etcd/auth.h \
+	src/etcd/candidate.c src/etcd/candidate.h \
 	src/etcd/cluster.c src/etcd/cluster.h \
+	src/etcd/election.c src/etcd/election.h src/etcd/observer.c \
+	src/etcd/errand.c src/etcd/errand.h \
 	src/etcd/etcd.c src/etcd/etcd.h \
 	src/etcd/forward.c src/etcd/forward.h \
 	src/etcd/gateway.c \
@@ -305,12 +308,14 @@ libetcd_a_SOURCES = \
 	src/etcd/health.c src/etcd/health.h \
 	src/etcd/json_numbers.c src/etcd/json_numbers.h \
 	src/etcd/key_range.c src/etcd/key_range.h \
+	src/etcd/key_watch.c src/etcd/key_watch.h \
 	src/etcd/kv.c src/etcd/kv.h \
 	src/etcd/kv_check.c src/etcd/kv_check.h \
 	src/etcd/kv_op.c src/etcd/kv_op.h \
 	src/etcd/kv_plan.c src/etcd/kv_plan.h \
 	src/etcd/kv_response.c src/etcd/kv_response.h \
 	src/etcd/lease.c src/etcd/lease.h src/etcd/lease_rights.c src/etcd/lease_rights.h \
+	src/etcd/lock.c src/etcd/lock.h \
 	src/etcd/maintenance.c src/etcd/maintenance.h \
 	src/etcd/message_json.c src/etcd/message_json.h \
 	src/etcd/messages.c src/etcd/messages.h \
@@ -318,6 +323,7 @@ libetcd_a_SOURCES = \
 	src/etcd/metrics.c src/etcd/metrics.h \
 	src/etcd/offload.c \
 	src/etcd/pipeline.c src/etcd/pipeline.h \
+	src/etcd/recipe.c src/etcd/recipe.h \
 	src/etcd/rpc.c src/etcd/rpc.h \
 	src/etcd/rpc_counts.c src/etcd/rpc_counts.h \
 	src/etcd/rpc_deadline.c \

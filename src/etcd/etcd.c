@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "etcd/errand.h"
 #include "etcd/forward.h"
 #include "etcd/metrics.h"
 #include "etcd/rpc_counts.h"
@@ -17,6 +18,7 @@ static void turn(void *etcd)
 
     offload_serve(e);
     forward_receive(e);
+    errands_serve(&e->errands);
 }
 
 /* The event loop would sleep through its ticks if it had no clients. It would then also miss that a
@@ -25,7 +27,9 @@ static uint64_t due_us(const void *etcd)
 {
     const struct etcd *e = etcd;
 
-    if (LIST_EMPTY(&e->clientless) && e->leaderless_since_ms == 0)
+    if (errands_are_due(&e->errands))
+        return LOOP_AT_ONCE;
+    if (LIST_EMPTY(&e->clientless) && !errands_need_tick(&e->errands) && e->leaderless_since_ms == 0)
         return LOOP_NEVER;
     return 1000 * e->api->loop->next_tick_ms;
 }
@@ -44,6 +48,7 @@ static void tick(void *etcd)
     struct rpc *r = LIST_FIRST(&e->clientless);
 
     look_for_leader(e);
+    errands_tick(&e->errands);
     while (r != NULL) {
         /* The tick may close the rpc, and with a part of a pipeline also the next ones. Those have
          * ended, and keep their memory and their link for this turn. */
@@ -58,6 +63,7 @@ static void stop(void *etcd)
 {
     struct etcd *e = etcd;
 
+    errands_stop(&e->errands);
     while (!LIST_EMPTY(&e->clientless))
         rpc_close(LIST_FIRST(&e->clientless));
     offload_stop(e);
@@ -72,6 +78,7 @@ struct etcd *etcd_new(struct api_context *api)
     /* The leader may still answer requests that the last process of this member has forwarded. */
     e->last_number = clock_random();
     offload_init(e);
+    errands_init(&e->errands);
     watch_partials_init(&e->partials);
     rpc_counts_init(&e->counts);
     api->other_metrics = (struct metrics_part){.append = metrics_append, .context = e};

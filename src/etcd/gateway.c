@@ -250,10 +250,10 @@ static void start_rpc(struct http_request *request, struct view method_path)
     static const struct rpc_transport transport = {.encode = encode, .wake = wake};
     static const struct http_deferral for_rpc = {
         .abandon = close_rpc, .advance = advance, .tick = tick, .is_stream = true};
-    static const struct http_deferral for_watch = {
+    static const struct http_deferral for_waiting = {
         .abandon = close_rpc, .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};
     struct rpc *r = rpc_new(request->context, &transport, request);
-    bool is_watch;
+    bool may_wait_for_ever;
 
     request->state = r;
     rpc_set_client(r, http_request_address(request), http_request_ip(request));
@@ -262,10 +262,10 @@ static void start_rpc(struct http_request *request, struct view method_path)
     convert_body(request, r);
     if (rpc_needs_new_connection(r))
         request->reply.closes = true;
-    is_watch = r->method != NULL && r->method->is_watch;
-    if (is_watch && http_request_is_half_closed(request))
-        rpc_fail(r, GRPC_INVALID, "a watch needs a connection that is open both ways");
-    http_request_defer(request, is_watch ? &for_watch : &for_rpc);
+    may_wait_for_ever = r->method != NULL && r->method->may_wait_for_ever;
+    if (may_wait_for_ever && http_request_is_half_closed(request))
+        rpc_fail(r, GRPC_INVALID, "a call that waits needs a connection that is open both ways");
+    http_request_defer(request, may_wait_for_ever ? &for_waiting : &for_rpc);
     r->input.has_ended = true;
     rpc_advance(r);
 }

@@ -63,14 +63,14 @@ static struct view encode_error(const char *error, struct bytes *out)
     return bytes_view(out);
 }
 
-/* The duration of a stream says nothing about the server, so it counts as none. */
+/* The duration of a stream or a wait says nothing about the server, so it counts as none. */
 static void count_request(const struct rpc *r)
 {
     struct ended_request ended = {.method = METHOD_POST, .path = view_of_text(""), .status = rpc_http_status(r)};
 
     if (r->method != NULL)
         ended.path = view_of_text(r->method->grpc_path);
-    if (r->method != NULL && r->method->shape == RPC_UNARY)
+    if (r->method != NULL && r->method->shape == RPC_UNARY && !r->method->may_wait_for_ever)
         ended.duration_us = clock_now_us() - r->course.began_us;
     request_ended(r->api->scratch, &ended);
 }

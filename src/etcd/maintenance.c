@@ -1,5 +1,5 @@
-/* Status and Alarm have to work when nothing else does. Their stale barrier only fills in the
- * header of the response, and they ignore its failure. */
+/* Status, Alarm and Defragment have to work when nothing else does. Their stale barrier only
+ * fills in the header of the response, and they ignore its failure. */
 #include "etcd/maintenance.h"
 
 #include <openssl/evp.h>
@@ -67,13 +67,28 @@ static void answer_alarms(struct rpc *r)
         pb_nest(&r->answer, pb_field(etcd_alarm_response, "alarms"), &present);
 }
 
+static void answer_with_header(struct rpc *r)
+{
+    rpc_answer(r, NULL);
+}
+
+/* The response to DEACTIVATE lists the alarms that it has ended, which are none. */
 void maintenance_handle_alarm(struct rpc *r)
 {
-    if (r->request.alarm.action != ETCD_ALARM_GET) {
+    if (r->request.alarm.action == ETCD_ALARM_GET)
+        rpc_barrier(r, SERVICE_STALE, answer_alarms);
+    else if (r->request.alarm.action == ETCD_ALARM_DEACTIVATE)
+        rpc_barrier(r, SERVICE_STALE, answer_with_header);
+    else
         rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
-        return;
-    }
-    rpc_barrier(r, SERVICE_STALE, answer_alarms);
+}
+
+/* ---- Defragment ---- */
+
+/* The store returns free space by itself, so there is nothing to do. */
+void maintenance_handle_defragment(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_STALE, answer_with_header);
 }
 
 /* ---- Hash and HashKV ---- */

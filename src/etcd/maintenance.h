@@ -6,6 +6,7 @@
 
 void maintenance_handle_status(struct rpc *r);
 void maintenance_handle_alarm(struct rpc *r);
+void maintenance_handle_defragment(struct rpc *r);
 void maintenance_handle_hash(struct rpc *r);
 void maintenance_handle_hash_kv(struct rpc *r);
 /* Sends a backup, as a stream of responses. It has nothing to do with the snapshots of Raft. */

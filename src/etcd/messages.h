@@ -197,6 +197,39 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       ETCD_HEADER(F) \
       F(2, MESSAGE, leases, .fields = etcd_lease_request, .repeated = true))
 
+#define ETCD_LOCK_MESSAGES(M, F) \
+    M(lock_request, \
+      F(1, BYTES, name, ) \
+      F(2, INT, lease, )) \
+    M(lock_response, \
+      ETCD_HEADER(F) \
+      F(2, BYTES, key, )) \
+    M(unlock_request, \
+      F(1, BYTES, key, ))
+
+/* A proclaim_request also serves Resign, and a leader_request Observe. */
+#define ETCD_ELECTION_MESSAGES(M, F) \
+    M(leader_key, \
+      F(1, BYTES, name, ) \
+      F(2, BYTES, key, ) \
+      F(3, INT, rev, )                     /* the key's create_revision */ \
+      F(4, INT, lease, )) \
+    M(campaign_request, \
+      F(1, BYTES, name, ) \
+      F(2, INT, lease, ) \
+      F(3, BYTES, value, )) \
+    M(campaign_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, leader, .fields = etcd_leader_key)) \
+    M(proclaim_request, \
+      F(1, MESSAGE, leader, .fields = etcd_leader_key) \
+      F(2, BYTES, value, )) \
+    M(leader_request, \
+      F(1, BYTES, name, )) \
+    M(leader_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, kv, .fields = etcd_key_value))
+
 #define ETCD_CLUSTER_MESSAGES(M, F) \
     M(member, \
       F(1, INT, ID, ) \
@@ -204,6 +237,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(3, TEXT, peerURLs, .repeated = true) \
       F(4, TEXT, clientURLs, .repeated = true) \
       F(5, BOOL, isLearner, )) \
+    M(member_request, \
+      F(1, INT, ID, )) \
     M(members_request, \
       F(1, BOOL, linearizable, )) \
     M(members_response, \
@@ -222,6 +257,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(8, TEXT, errors, .repeated = true) \
       F(9, INT, dbSizeInUse, ) \
       F(10, BOOL, isLearner, )) \
+    M(move_leader_request, \
+      F(1, INT, targetID, )) \
     M(alarm_request, \
       F(1, ENUM, action, .values = "GET ACTIVATE DEACTIVATE") \
       F(3, ENUM, alarm, .values = "NONE NOSPACE CORRUPT")) \
@@ -275,6 +312,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     ETCD_KV_MESSAGES(M, F) \
     ETCD_WATCH_MESSAGES(M, F) \
     ETCD_LEASE_MESSAGES(M, F) \
+    ETCD_LOCK_MESSAGES(M, F) \
+    ETCD_ELECTION_MESSAGES(M, F) \
     ETCD_CLUSTER_MESSAGES(M, F) \
     ETCD_MAINTENANCE_MESSAGES(M, F) \
     ETCD_AUTH_MESSAGES(M, F) \

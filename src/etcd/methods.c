@@ -7,15 +7,18 @@
 #include "base/text.h"
 #include "etcd/auth.h"
 #include "etcd/cluster.h"
+#include "etcd/election.h"
 #include "etcd/health.h"
 #include "etcd/kv.h"
 #include "etcd/lease.h"
+#include "etcd/lock.h"
 #include "etcd/maintenance.h"
 #include "etcd/messages.h"
 #include "etcd/watch.h"
 
 #define METHOD_COUNT    (sizeof methods / sizeof methods[0])
 #define PATH_SHOWN_SIZE 100 /* of a client's path in an error, with the NUL */
+#define ADD_ADVICE      "start the new server with -join, or invite it with raftctl members add"
 
 /* A method without a `shape` has one request and one response. */
 static const struct rpc_method methods[] = {
@@ -52,7 +55,7 @@ static const struct rpc_method methods[] = {
      .handle = watch_handle_request,
      .shape = RPC_BOTH_WAYS,
      .is_local = true,
-     .is_watch = true},
+     .may_wait_for_ever = true},
 
     {.grpc_path = "/etcdserverpb.Lease/LeaseGrant",
      .gateway_path = "lease/grant",
@@ -82,6 +85,54 @@ static const struct rpc_method methods[] = {
      .response = etcd_leases_response,
      .handle = lease_handle_leases},
 
+    {.grpc_path = "/v3lockpb.Lock/Lock",
+     .gateway_path = "lock/lock",
+     .request = etcd_lock_request,
+     .response = etcd_lock_response,
+     .handle = lock_handle_lock,
+     .is_local = true,
+     .may_wait_for_ever = true},
+    {.grpc_path = "/v3lockpb.Lock/Unlock",
+     .gateway_path = "lock/unlock",
+     .request = etcd_unlock_request,
+     .response = etcd_empty,
+     .handle = lock_handle_unlock,
+     .is_local = true},
+
+    {.grpc_path = "/v3electionpb.Election/Campaign",
+     .gateway_path = "election/campaign",
+     .request = etcd_campaign_request,
+     .response = etcd_campaign_response,
+     .handle = election_handle_campaign,
+     .is_local = true,
+     .may_wait_for_ever = true},
+    {.grpc_path = "/v3electionpb.Election/Proclaim",
+     .gateway_path = "election/proclaim",
+     .request = etcd_proclaim_request,
+     .response = etcd_empty,
+     .handle = election_handle_proclaim,
+     .is_local = true},
+    {.grpc_path = "/v3electionpb.Election/Resign",
+     .gateway_path = "election/resign",
+     .request = etcd_proclaim_request,
+     .response = etcd_empty,
+     .handle = election_handle_resign,
+     .is_local = true},
+    {.grpc_path = "/v3electionpb.Election/Leader",
+     .gateway_path = "election/leader",
+     .request = etcd_leader_request,
+     .response = etcd_leader_response,
+     .handle = election_handle_leader,
+     .is_local = true},
+    {.grpc_path = "/v3electionpb.Election/Observe",
+     .gateway_path = "election/observe",
+     .request = etcd_leader_request,
+     .response = etcd_leader_response,
+     .handle = election_handle_observe,
+     .shape = RPC_SERVER_STREAM,
+     .is_local = true,
+     .may_wait_for_ever = true},
+
     /* Patroni lists the members before it authenticates. */
     {.grpc_path = "/etcdserverpb.Cluster/MemberList",
      .gateway_path = "cluster/member/list",
@@ -89,6 +140,17 @@ static const struct rpc_method methods[] = {
      .response = etcd_members_response,
      .handle = cluster_handle_member_list,
      .needs_no_token = true},
+    {.grpc_path = "/etcdserverpb.Cluster/MemberRemove",
+     .gateway_path = "cluster/member/remove",
+     .request = etcd_member_request,
+     .response = etcd_members_response,
+     .handle = cluster_handle_member_remove,
+     .is_local = true},
+    {.grpc_path = "/etcdserverpb.Cluster/MemberPromote",
+     .gateway_path = "cluster/member/promote",
+     .request = etcd_member_request,
+     .response = etcd_members_response,
+     .handle = cluster_handle_member_promote},
 
     {.grpc_path = "/etcdserverpb.Maintenance/Status",
      .gateway_path = "maintenance/status",
@@ -100,6 +162,17 @@ static const struct rpc_method methods[] = {
      .request = etcd_alarm_request,
      .response = etcd_alarm_response,
      .handle = maintenance_handle_alarm},
+    {.grpc_path = "/etcdserverpb.Maintenance/Defragment",
+     .gateway_path = "maintenance/defragment",
+     .request = etcd_empty,
+     .response = etcd_empty,
+     .handle = maintenance_handle_defragment},
+    {.grpc_path = "/etcdserverpb.Maintenance/MoveLeader",
+     .gateway_path = "maintenance/transfer-leadership",
+     .request = etcd_move_leader_request,
+     .response = etcd_empty,
+     .handle = cluster_handle_move_leader,
+     .is_local = true},
     {.grpc_path = "/etcdserverpb.Maintenance/Hash",
      .gateway_path = "maintenance/hash",
      .request = etcd_revision_request,
@@ -181,12 +254,10 @@ static const char *advice_for(const char *path)
     static const struct {
         const char *word, *advice;
     } rows[] = {
+        {"memberadd", ADD_ADVICE},
+        {"member/add", ADD_ADVICE},
         {"member", "change members with raftctl members"},
         {"auth/", "users and their rights are in the file of -users"},
-        {"lock/", "lock with a transaction and a lease, as etcdctl lock does, or with raftctl lock"},
-        {"election/", "elect with a transaction and a lease, as etcdctl elect does"},
-        {"leader", "move the leadership with raftctl members lead"},
-        {"defragment", "its store returns free space by itself"},
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)

@@ -23,6 +23,7 @@ static const struct {
     [RPC_POOL_SHORT] = {"etcd-short", 3, 2u << 20},     /* about 4000 small keys */
     [RPC_POOL_MEDIUM] = {"etcd-medium", 2, 128u << 20}, /* about 250 000 */
     [RPC_POOL_LONG] = {"etcd-long", 2, BUDGET_NO_LIMIT},
+    [RPC_POOL_MEMBERS] = {"etcd-members", 2, BUDGET_NO_LIMIT},
     /* The service makes two backups at a time. The third thread refuses others at once. */
     [RPC_POOL_BACKUPS] = {"etcd-backup", 3, BUDGET_NO_LIMIT},
 };
@@ -156,6 +157,12 @@ bool rpc_offload_longer(struct rpc *r, rpc_step *step)
     r->course.pool = RPC_POOL_MEDIUM;
     rpc_offload(r, step);
     return true;
+}
+
+void rpc_offload_member_change(struct rpc *r, rpc_step *step)
+{
+    r->course.pool = RPC_POOL_MEMBERS;
+    rpc_offload(r, step);
 }
 
 void rpc_offload_backup(struct rpc *r, rpc_step *step)

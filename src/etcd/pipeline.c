@@ -125,9 +125,7 @@ void pipeline_add(struct rpc *stream)
 
     CHECK(stream->course.state == RPC_IDLE);
     r->method = stream->method;
-    rpc_set_client(r, stream->caller.address, stream->caller.ip);
-    r->caller.user = stream->caller.user;
-    r->caller.has_token = stream->caller.has_token;
+    rpc_act_for(r, &stream->caller);
 
     *part = (struct part){.pipeline = p, .rpc = r, .bytes = sizeof *r + stream->request_bytes.size};
     STAILQ_INSERT_TAIL(&p->parts, part, link);

@@ -126,6 +126,13 @@ void rpc_set_client(struct rpc *r, const char *address, const char *ip)
     r->caller.address = address;
 }
 
+void rpc_act_for(struct rpc *r, const struct rpc_caller *client)
+{
+    rpc_set_client(r, client->address, client->ip);
+    r->caller.user = client->user;
+    r->caller.has_token = client->has_token;
+}
+
 void rpc_set_credentials(struct rpc *r, struct view credentials, const struct certificate *certificate)
 {
     r->caller.has_token = credentials.size > 0;
@@ -516,10 +523,12 @@ static bool sends_too_slowly(struct rpc *r)
     return now_ms(r) >= r->input.since_ms + allowed_ms;
 }
 
-/* A stream has no end of its own that a stopping server could wait for. */
+/* A stream or a wait for a lock has no end of its own that a stopping server could wait for. */
 static bool must_yield_to_stop(const struct rpc *r)
 {
-    return takes_many_requests(r) && has_client(r) && server_stage(r) != HTTP_SERVING;
+    const bool is_endless = takes_many_requests(r) || r->method->may_wait_for_ever;
+
+    return is_endless && has_client(r) && server_stage(r) != HTTP_SERVING;
 }
 
 /* A write is left to its own deadline, because "no leader" would say that it was not applied. */

@@ -82,7 +82,9 @@ struct rpc_method {
     enum rpc_shape shape;
     bool needs_no_token; /* even with -users */
     bool is_local;       /* each member answers it itself: a forwarded one is refused */
-    bool is_watch;       /* it waits without end, so the gateway ends it with its input */
+    /* It may wait without end. So the gateway ends it with its input, and a server that stops does
+     * not wait for it. */
+    bool may_wait_for_ever;
     /* Each request has one response and depends on no other, so they need not wait for each
      * other (pipeline.h). */
     bool is_pipelined;
@@ -98,7 +100,14 @@ union rpc_request {
     struct etcd_watch_request watch;
     struct etcd_grant_request grant;
     struct etcd_lease_request lease;
+    struct etcd_lock_request lock;
+    struct etcd_unlock_request unlock;
+    struct etcd_campaign_request campaign;
+    struct etcd_proclaim_request proclaim;
+    struct etcd_leader_request leader;
+    struct etcd_member_request member;
     struct etcd_members_request members;
+    struct etcd_move_leader_request move;
     struct etcd_alarm_request alarm;
     struct etcd_authenticate_request login;
 };
@@ -134,11 +143,12 @@ enum rpc_state {
     RPC_OFFLOADED,       /* a thread of the pool runs a step, and owns the fields for handlers */
     RPC_FORWARDED,       /* it waits for the leader's answer */
     RPC_AWAITING_LEADER, /* no leader has taken it; the next tick tries again */
+    RPC_SUSPENDED,       /* it waits for something that its handler keeps */
     RPC_ENDED            /* only its output is left to send */
 };
 
 /* The pools for offloaded steps. A read that is too long for one begins again in the next. */
-enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_BACKUPS };
+enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_MEMBERS, RPC_POOL_BACKUPS };
 #define RPC_POOLS (RPC_POOL_BACKUPS + 1)
 
 /* How far an rpc has come. rpc.c and the files that make it wait change it. */
@@ -237,6 +247,7 @@ void rpc_answer(struct rpc *r, const void *response);
 void rpc_send(struct rpc *r);
 /* Ends the rpc with this text after "etcdserver: ". Only the first failure counts. */
 void rpc_fail(struct rpc *r, enum grpc_status status, const char *text);
+void rpc_fail_without_prefix(struct rpc *r, enum grpc_status status, const char *text);
 
 /* ---- checks: after `false` the step has nothing left to do, and returns ---- */
 
@@ -245,6 +256,9 @@ void rpc_fail(struct rpc *r, enum grpc_status status, const char *text);
  * If only the leader can give one, this forwards the request there, and the leader's handler
  * answers it. For any other code it fails the rpc. */
 bool rpc_check_result(struct rpc *r);
+/* After a wait, for a change that only the leader makes: whether this member leads. If not, this
+ * forwards the request as it does a write. */
+bool rpc_check_lead(struct rpc *r);
 /* Decodes a message that is nested in the request. */
 bool rpc_decode(struct rpc *r, const struct pb_field *fields, struct view in, void *message);
 /* Whether the memory of all rpcs together allows this one to hold so many bytes. */
@@ -265,6 +279,10 @@ void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consiste
 void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);
 void rpc_write_steps(struct rpc *r, rpc_step *next); /* the transaction in r->txn_steps */
+/* For a handler that waits by its own means (rpc_keep). It may send responses meanwhile. When it
+ * has answered or failed the rpc it resumes it, which ends the rpc and frees what it keeps. */
+void rpc_suspend(struct rpc *r);
+void rpc_resume(struct rpc *r);
 /* Whether rpc_get would probably wait for the disk, and hold all clients up (calls.h). */
 bool rpc_reads_are_cold(const struct rpc *r);
 /* Before any wait: whether this member had a store of format 3 when it last looked. */
@@ -277,6 +295,8 @@ bool rpc_has_old_format(const struct rpc *r);
 void rpc_offload(struct rpc *r, rpc_step *step);
 /* The same in the second pool, for a step that takes long. False: the rpc is not idle. */
 bool rpc_offload_longer(struct rpc *r, rpc_step *step);
+/* The same in the pool for changes of members and of the leader, which wait for seconds. */
+void rpc_offload_member_change(struct rpc *r, rpc_step *step);
 /* The same in the pool for backups, where the later steps of the request run, too. */
 void rpc_offload_backup(struct rpc *r, rpc_step *step);
 bool rpc_is_offloaded(const struct rpc *r); /* for CHECKs of a step's thread */

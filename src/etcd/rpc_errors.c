@@ -16,13 +16,21 @@
 
 #define NOT_READY_TEXT_SIZE 200
 
-void rpc_fail(struct rpc *r, enum grpc_status status, const char *text)
+void rpc_fail_without_prefix(struct rpc *r, enum grpc_status status, const char *text)
 {
     CHECK(status != GRPC_OK);
     if (r->status != GRPC_OK)
         return;
     r->status = status;
-    snprintf(r->error, sizeof r->error, "etcdserver: %.240s", text);
+    snprintf(r->error, sizeof r->error, "%s", text);
+}
+
+void rpc_fail(struct rpc *r, enum grpc_status status, const char *text)
+{
+    char error[RPC_ERROR_SIZE];
+
+    snprintf(error, sizeof error, "etcdserver: %.240s", text);
+    rpc_fail_without_prefix(r, status, error);
 }
 
 int rpc_http_status(const struct rpc *r)
@@ -130,6 +138,18 @@ bool rpc_check_result(struct rpc *r)
     else
         rpc_fail(r, GRPC_INTERNAL, r->result->text);
     return false;
+}
+
+bool rpc_check_lead(struct rpc *r)
+{
+    struct service_stamp *stamp = &r->result->stamp;
+
+    service_stamp(r->api->node, stamp);
+    if (stamp->leader_id == stamp->id)
+        return true;
+    r->course.writes = true;
+    r->result->code = SERVICE_NOT_LEADER;
+    return rpc_check_result(r);
 }
 
 /* ---- the request ---- */

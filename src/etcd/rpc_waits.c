@@ -47,6 +47,20 @@ void rpc_write_steps(struct rpc *r, rpc_step *next)
     rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->txn_steps)}, next);
 }
 
+void rpc_suspend(struct rpc *r)
+{
+    CHECK(r->course.state == RPC_IDLE);
+    CHECK(r->hooks != NULL);
+    r->course.state = RPC_SUSPENDED;
+}
+
+void rpc_resume(struct rpc *r)
+{
+    CHECK(r->course.state == RPC_SUSPENDED);
+    r->course.state = RPC_IDLE;
+    rpc_advance(r);
+}
+
 bool rpc_reads_are_cold(const struct rpc *r)
 {
     return calls_store_is_cold(&r->api->calls);

@@ -1,5 +1,5 @@
 /* transport.h -- an rpc (rpc.h) as the code sees it that brings its requests and takes its
- * responses: grpc.c, gateway.c, forward.c and pipeline.c. Only the event loop's thread
+ * responses: grpc.c, gateway.c, forward.c, pipeline.c and errand.c. Only the event loop's thread
  * may call these functions. */
 #ifndef ETCD_TRANSPORT_H
 #define ETCD_TRANSPORT_H
@@ -12,6 +12,7 @@
 
 #include "api_common/context.h"
 #include "base/bytes.h"
+#include "etcd/errand.h"
 #include "etcd/rpc.h"
 #include "etcd/rpc_counts.h"
 #include "etcd/watch_partial.h"
@@ -29,6 +30,7 @@ struct etcd {
     uint64_t last_number;                           /* of rpc_unique_number */
     size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
     uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
+    struct errands errands;
     struct watch_partials partials;
     struct rpc_counts counts;
     atomic_size_t held_bytes; /* of all rpcs; offloaded steps read it */
@@ -54,6 +56,8 @@ void rpc_set_client(struct rpc *r, const char *address, const char *ip);
 /* Finds the user, as users_identify does. An unknown one fails the rpc later, if its method needs a
  * user. */
 void rpc_set_credentials(struct rpc *r, struct view credentials, const struct certificate *certificate);
+/* For an rpc that this member makes for a client: takes the user and the addresses of that one. */
+void rpc_act_for(struct rpc *r, const struct rpc_caller *client);
 /* Sets the deadline by a value of grpc-timeout. One that is empty or malformed sets none. */
 void rpc_set_timeout(struct rpc *r, struct view text);
 /* Checks whether the rpc may take input: for the server's state, its user, and memory. False: it

@@ -13,6 +13,8 @@ check_PROGRAMS += tests/etcd/test_kv
 tests_etcd_test_kv_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_lease
 tests_etcd_test_lease_LDADD = $(etcd_test_libs)
+check_PROGRAMS += tests/etcd/test_lock
+tests_etcd_test_lock_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_long_reads
 tests_etcd_test_long_reads_LDADD = $(etcd_test_libs)
 tests_etcd_test_long_reads_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=service_read_steps

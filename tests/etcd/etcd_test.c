@@ -11,11 +11,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "api_common/context.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "cmd/apis.h"
 #include "etcd/message_json.h"
 #include "etcd/messages.h"
+#include "etcd/methods.h"
 #include "server/state/integrity.h"
 #include "wire/base64.h"
 
@@ -180,6 +182,16 @@ void quarantine_store(void)
 
     integrity_quarantine(s, "a test says so");
     node_unlock(member->node, &s);
+}
+
+void await_watches(unsigned count)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+
+    while (atomic_load(&apis->context->watches.count) != count) {
+        ck_assert_uint_lt(clock_now_ms(), until);
+        sleep_ms(5);
+    }
 }
 
 /* ---- the notation ---- */
@@ -395,17 +407,11 @@ void require_leader(void)
 
 static void choose_messages(const char *grpc_path)
 {
-    if (strstr(grpc_path, "/Watch") != NULL) {
-        stream.request = etcd_watch_request;
-        stream.response = etcd_watch_response;
-    } else if (strstr(grpc_path, "/LeaseKeepAlive") != NULL) {
-        stream.request = etcd_lease_request;
-        stream.response = etcd_lease_response;
-    } else {
-        ck_assert_ptr_nonnull(strstr(grpc_path, "/Txn"));
-        stream.request = etcd_txn_request;
-        stream.response = etcd_txn_response;
-    }
+    const struct rpc_method *method = method_of_grpc_path(view_of_text(grpc_path));
+
+    ck_assert_ptr_nonnull(method);
+    stream.request = method->request;
+    stream.response = method->response;
 }
 
 void open_stream(const char *grpc_path)

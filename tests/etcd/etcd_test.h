@@ -26,6 +26,7 @@
 
 /* The statuses of gRPC that the handlers give. */
 enum {
+    UNKNOWN = 2,
     INVALID_ARGUMENT = 3,
     NOT_FOUND = 5,
     PERMISSION_DENIED = 7,
@@ -58,6 +59,9 @@ void restart_member(void);
 void stop_member(void);
 /* Marks the store as damaged. The only voter of a cluster goes on reading it. */
 void quarantine_store(void);
+
+/* Waits until the member has so many watches in its feed. */
+void await_watches(unsigned count);
 
 /* ---- requests ---- */
 

@@ -63,8 +63,55 @@ START_TEST(a_client_cannot_set_alarms)
     expect("{}");
     post("maintenance/alarm", "{'action':'ACTIVATE', 'alarm':'NOSPACE'}");
     expect_error(UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
-    post("maintenance/alarm", "{'action':'DEACTIVATE', 'alarm':'NOSPACE'}");
+    post("maintenance/alarm", "{'action':7}");
     expect_error(UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
+    stop_member();
+}
+END_TEST
+
+START_TEST(defragmenting_and_disarming_succeed_and_end_no_alarm)
+{
+    start_member();
+    post("maintenance/defragment", "{}");
+    expect("{}");
+    quarantine_store();
+    post("maintenance/alarm", "{'action':'DEACTIVATE', 'memberID':101, 'alarm':'CORRUPT'}");
+    expect("{}");
+    post("maintenance/alarm", "{}");
+    expect("{'alarms':[{'memberID':101, 'alarm':'CORRUPT'}]}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_change_of_members_needs_a_member_that_it_fits)
+{
+    start_member();
+    post("cluster/member/remove", "{'ID':-1}");
+    expect_error(NOT_FOUND, "member not found");
+    post("cluster/member/remove", "{'ID':101}");
+    expect_error(FAILED_PRECONDITION, "it is the only voter: the cluster would end with it; stop the server instead");
+    post("cluster/member/promote", "{}");
+    expect_error(NOT_FOUND, "member not found");
+    post("cluster/member/promote", "{'ID':101}");
+    expect_error(FAILED_PRECONDITION, "can only promote a learner member");
+    post("maintenance/transfer-leadership", "{}");
+    expect_error(FAILED_PRECONDITION, "bad leader transferee");
+    post("maintenance/transfer-leadership", "{'targetID':101}");
+    expect("{}");
+    stop_member();
+}
+END_TEST
+
+/* The leader is the member 102. */
+START_TEST(a_follower_has_a_member_removed_but_does_not_move_the_lead)
+{
+    start_follower();
+    post("maintenance/transfer-leadership", "{'targetID':101}");
+    expect_error(FAILED_PRECONDITION, "not leader");
+    post("cluster/member/remove", "{'ID':101}");
+    ck_assert_uint_eq(json_array_size(field_at("members")), 1);
+    ck_assert_int_eq(number_at("members.0.ID"), 102);
+    ck_assert_uint_eq(voters_of(leader), 1);
     stop_member();
 }
 END_TEST
@@ -175,12 +222,9 @@ END_TEST
 START_TEST(a_method_that_is_not_served_names_the_way_of_raftd)
 {
     static const char *const ways[][2] = {
-        {"cluster/member/add", "change members with raftctl members"},
+        {"cluster/member/add", "start the new server with -join, or invite it with raftctl members add"},
+        {"cluster/member/update", "change members with raftctl members"},
         {"auth/user/add", "users and their rights are in the file of -users"},
-        {"lock/lock", "lock with a transaction and a lease, as etcdctl lock does, or with raftctl lock"},
-        {"election/leader", "elect with a transaction and a lease, as etcdctl elect does"},
-        {"maintenance/transfer-leadership", "move the leadership with raftctl members lead"},
-        {"maintenance/Defragment", "its store returns free space by itself"},
         {"maintenance/downgrade", "raftd-etcd(7) lists what it serves"},
     };
 
@@ -261,7 +305,9 @@ START_TEST(each_handler_passes_on_a_refusal_of_the_node)
 END_TEST
 
 TEST_MAIN("etcd maintenance", the_list_of_members_has_their_urls, a_member_of_another_profile_has_no_url_for_clients,
-          the_status_tells_the_leader_and_the_log, a_client_cannot_set_alarms, a_quarantined_store_is_an_alarm,
+          the_status_tells_the_leader_and_the_log, a_client_cannot_set_alarms,
+          defragmenting_and_disarming_succeed_and_end_no_alarm, a_change_of_members_needs_a_member_that_it_fits,
+          a_follower_has_a_member_removed_but_does_not_move_the_lead, a_quarantined_store_is_an_alarm,
           a_full_store_is_an_alarm, the_hash_is_that_of_the_present_content,
           snapshot_sends_a_backup_with_the_seal_that_etcdctl_checks, authenticate_fails_without_users,
           a_method_that_is_not_served_names_the_way_of_raftd, a_quarantined_member_sends_its_clients_to_another,

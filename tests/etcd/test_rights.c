@@ -364,6 +364,69 @@ START_TEST(a_backup_needs_the_right_to_read_all_keys)
 }
 END_TEST
 
+START_TEST(a_lock_needs_the_right_to_write_its_keys_and_to_use_its_lease)
+{
+    start_as("writer");
+    post("lease/grant", "{'ID':10, 'TTL':1000}");
+    post("election/campaign", "{'name':<r/e>, 'lease':10}");
+    use_token("web");
+    post("lease/grant", "{'ID':11, 'TTL':1000}");
+    post("lock/lock", "{'name':<r/e>, 'lease':11}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("lock/lock", "{'name':<w/n>, 'lease':10}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("lock/unlock", "{'key':<r/e/a>}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("election/resign", "{'leader':{'key':<r/e/a>}}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("election/proclaim", "{'leader':{'key':<r/e/a>}}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("election/leader", "{'name':<r/e>}");
+    expect("{'kv':{'key':<r/e/a>, 'lease':10}}");
+    post("election/observe", "{'name':<e>}");
+    expect_error(PERMISSION_DENIED, DENIED);
+    post("lock/lock", "{'name':<w>, 'lease':11}");
+    expect("{'key':<w/b>}");
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_waiter_and_an_observer_need_their_rights_as_long_as_they_wait)
+{
+    start_as("web");
+    put("w/n/first", "");
+    open_stream("/v3lockpb.Lock/Lock");
+    send_message("{'name':<w/n>}");
+    post("election/observe", "{'name':<w/n>}");
+    expect("{'kv':{'key':<w/n/first>}}");
+    await_watches(3);
+    load_users("read:r/");
+    ck_assert(receive_line());
+    expect_error(PERMISSION_DENIED, DENIED);
+    receive_message();
+    expect_error(PERMISSION_DENIED, DENIED);
+    stop_member();
+}
+END_TEST
+
+START_TEST(only_an_admin_changes_members_or_the_leader)
+{
+    static const char *const paths[] = {"cluster/member/remove", "cluster/member/promote",
+                                        "maintenance/transfer-leadership"};
+
+    start_as("writer");
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+        post(paths[i], "{'ID':101, 'targetID':101}");
+        expect_error(PERMISSION_DENIED, DENIED);
+    }
+    load_users("admin");
+    use_token("web");
+    post("maintenance/transfer-leadership", "{'targetID':101}");
+    expect("{}");
+    stop_member();
+}
+END_TEST
+
 TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_members_and_the_health_need_no_token,
           a_request_needs_the_right_to_all_of_its_range, only_a_user_who_may_write_all_keys_compacts,
           a_txn_needs_the_rights_of_its_comparisons_and_of_both_branches,
@@ -372,4 +435,7 @@ TEST_MAIN("etcd rights", the_password_of_a_user_is_its_token, only_the_list_of_m
           the_renewal_of_a_writer_keeps_the_lease_while_the_applier_is_busy,
           a_key_is_attached_only_to_a_lease_that_its_user_may_renew,
           the_keys_of_a_lease_are_told_to_a_user_who_may_read_them_all,
-          a_watch_needs_the_right_to_read_as_long_as_it_lasts, a_backup_needs_the_right_to_read_all_keys)
+          a_watch_needs_the_right_to_read_as_long_as_it_lasts,
+          a_lock_needs_the_right_to_write_its_keys_and_to_use_its_lease,
+          a_waiter_and_an_observer_need_their_rights_as_long_as_they_wait, only_an_admin_changes_members_or_the_leader,
+          a_backup_needs_the_right_to_read_all_keys)

@@ -53,7 +53,14 @@ static const struct method_paths {
     {PB "Maintenance/Snapshot", "maintenance/snapshot", etcd_snapshot_response},
     {PB "Auth/Authenticate", "auth/authenticate", etcd_authenticate_response},
     {"/grpc.health.v1.Health/Check", "health", etcd_health_response},
-    {"/v3lockpb.Lock/Lock", "lock/lock", etcd_empty},
+    {PB "Cluster/MemberAdd", "cluster/member/add", etcd_empty},
+    {"/v3lockpb.Lock/Unlock", "lock/unlock", etcd_empty},
+    {"/v3electionpb.Election/Proclaim", "election/proclaim", etcd_empty},
+    {"/v3electionpb.Election/Resign", "election/resign", etcd_empty},
+    {"/v3electionpb.Election/Leader", "election/leader", etcd_leader_response},
+    {PB "Cluster/MemberRemove", "cluster/member/remove", etcd_members_response},
+    {PB "Cluster/MemberPromote", "cluster/member/promote", etcd_members_response},
+    {PB "Maintenance/MoveLeader", "maintenance/transfer-leadership", etcd_empty},
 };
 
 static struct datadir *datadir;

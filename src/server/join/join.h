@@ -65,8 +65,8 @@ extern const struct task_ops seeker_ops;
  * is unreachable, has data, or has another name than `name` ("": any); see *why. */
 raft_id join_invite(const struct secret *secret, struct address to, const char *name,
                     const struct service_invitation *i, raft_time until, struct why *why);
-/* For a leader that handed over, c->id: asks its successor, which r->stamp names, to remove it or
- * to make it a learner. Sets r->code and r->text if that fails. */
+/* Asks the leader, which r->stamp names, to remove member c->id or to make it a learner, as one
+ * that has handed over does for itself. Sets r->code and r->text if that fails. */
 void join_reconfigure(const struct secret *secret, const struct service_reconfig *c, raft_time until,
                       struct service_result *r);
 

@@ -4,8 +4,8 @@
  *     GET  /cluster/identity      {"cluster":ID,"id":ID,"name":NAME}; cluster 0: member of none yet
  *     POST /cluster/members       a server joins; a follower answers 307 with the leader's port
  *     POST /cluster/invitation    a leader asks this server to join its cluster
- *     DELETE /cluster/members/ID  a leader that handed over asks to be removed
- *     PUT /cluster/members/ID     the same, to become a learner */
+ *     DELETE /cluster/members/ID  a member asks the leader to remove that one
+ *     PUT /cluster/members/ID     a leader that handed over asks to become a learner */
 #ifndef SERVER_JOIN_PEER_HTTP_H
 #define SERVER_JOIN_PEER_HTTP_H
 

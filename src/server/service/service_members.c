@@ -383,3 +383,18 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
         join_reconfigure(&a->secret, c, a->until, r);
     free(a);
 }
+
+void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct service_result *r)
+{
+    const raft_time until = clock_now_ms() + deadline_ms;
+    const struct secret secret = node_secret(n);
+    struct service_reconfig c = {.kind = RECONFIG_REMOVE};
+
+    snprintf(c.name, sizeof c.name, "%llu", (unsigned long long)id);
+    service_reconfigure(n, &c, deadline_ms, r);
+    if (r->code != SERVICE_NOT_LEADER)
+        return;
+    c.id = id;
+    r->code = SERVICE_OK;
+    join_reconfigure(&secret, &c, until, r);
+}

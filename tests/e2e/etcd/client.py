@@ -38,6 +38,14 @@ MESSAGES = {
     "Action": "action:GET|ACTIVATE|DEACTIVATE",
     "Alarm": "memberID alarm:NONE|NOSPACE|CORRUPT",
     "Login": "name:text password:text",
+    "Id": "ID",
+    "Target": "targetID",
+    "Lock": "name:bytes lease",
+    "Unlock": "key:bytes",
+    "Campaign": "name:bytes lease value:bytes",
+    "LeaderKey": "name:bytes key:bytes rev lease",
+    "Proclaim": "leader:LeaderKey value:bytes",
+    "Name": "name:bytes",
 }
 # The path in gRPC and in the gateway, the request, and the fields of the answer after its header.
 METHODS = {
@@ -61,11 +69,27 @@ METHODS = {
     "hashkv": ("Maintenance/HashKV", "maintenance/hashkv", "Revision", "hash:uint32 compact_revision"),
     "snapshot": ("Maintenance/Snapshot", "maintenance/snapshot", "Empty", "remaining_bytes blob:bytes"),
     "authenticate": ("Auth/Authenticate", "auth/authenticate", "Login", "token:text"),
+    "remove": ("Cluster/MemberRemove", "cluster/member/remove", "Id", "members:Member*"),
+    "promote": ("Cluster/MemberPromote", "cluster/member/promote", "Id", "members:Member*"),
+    "move": ("Maintenance/MoveLeader", "maintenance/transfer-leadership", "Target", ""),
+    "defragment": ("Maintenance/Defragment", "maintenance/defragment", "Empty", ""),
+    "lock": ("v3lockpb.Lock/Lock", "lock/lock", "Lock", "key:bytes"),
+    "unlock": ("v3lockpb.Lock/Unlock", "lock/unlock", "Unlock", ""),
+    "campaign": ("v3electionpb.Election/Campaign", "election/campaign", "Campaign", "leader:LeaderKey"),
+    "proclaim": ("v3electionpb.Election/Proclaim", "election/proclaim", "Proclaim", ""),
+    "resign": ("v3electionpb.Election/Resign", "election/resign", "Proclaim", ""),
+    "leader": ("v3electionpb.Election/Leader", "election/leader", "Name", "kv:KeyValue"),
+    "observe": ("v3electionpb.Election/Observe", "election/observe", "Name", "kv:KeyValue"),
 }
-HTTP_STATUS = {3: 400, 5: 404, 7: 403, 8: 429, 9: 400, 11: 400, 12: 501, 13: 500, 14: 503, 16: 401}
+HTTP_STATUS = {2: 500, 3: 400, 5: 404, 7: 403, 8: 429, 9: 400, 11: 400, 12: 501, 13: 500, 14: 503, 16: 401}
 COMPACTED = "mvcc: required revision has been compacted"
 FUTURE = "mvcc: required revision is a future revision"
 MIB = 1 << 20
+
+
+def grpc_path(method):
+    path = METHODS[method][0]
+    return "/" + path if "." in path else "/etcdserverpb." + path
 
 
 def parse_fields(text):
@@ -242,7 +266,7 @@ def grpc_errors():
 class GrpcStream(Stream):
     def __init__(self, client, method):
         self.method, self.requests = method, queue.Queue()
-        self.answers = client.channel.stream_stream("/etcdserverpb." + METHODS[method][0])(
+        self.answers = client.channel.stream_stream(grpc_path(method))(
             iter(self.requests.get, None), timeout=2 * TIMEOUT, metadata=client.metadata)
 
     def send(self, **request):
@@ -279,7 +303,7 @@ class Grpc(Client):
             return self.channel.unary_unary(path)(data, timeout=TIMEOUT, metadata=self.metadata, **options)
 
     def call(self, method, request):
-        return decode(method, self.raw("/etcdserverpb." + METHODS[method][0], encode(METHODS[method][2], request)))
+        return decode(method, self.raw(grpc_path(method), encode(METHODS[method][2], request)))
 
     def stream(self, method, request=None):
         stream = GrpcStream(self, method)

@@ -1,5 +1,6 @@
 """The rights of the users of tests/e2e/etcd/rights.sh, through a follower."""
 import hashlib
+import json
 import os
 import pathlib
 import signal
@@ -22,6 +23,17 @@ def denied(function, *arguments, **fields):
 
 
 @case(Grpc, Gateway)
+def the_history_names_the_user_of_a_lock(client):
+    web, = login(client, "web")
+    name = "own/lock-" + client.__name__
+    lease = web.grant(TTL=1000).ID
+    web.unlock(key=web.lock(name=name.encode(), lease=lease).key)
+    web.revoke(ID=lease)
+    lines = plain(follower(), "GET", f"/history/?prefix={name}/", headers={"Authorization": "Bearer " + token("web")})
+    same([json.loads(line)["user"] for line in lines.body.splitlines()], ["web"] * 2)
+
+
+@case(Grpc, Gateway)
 def calls_need_a_token(client):
     nobody, stranger = client(follower()), client(follower(), token=token("stranger"))
     for name, password in [("web", token("admin")), ("web", ""), ("", ""), ("", token("web")), ("x", token("x"))]:
@@ -31,7 +43,7 @@ def calls_need_a_token(client):
         for call in [c.range, c.put, c.delete, c.watch]:
             fails(code, text, call, key=b"own/a")
         for call in [c.txn, c.compact, c.grant, c.revoke, c.keepalive, c.timetolive, c.leases, c.status, c.alarm,
-                     c.hashkv, c.snapshot]:
+                     c.hashkv, c.snapshot, c.lock, c.unlock, c.leader, c.defragment, c.remove, c.promote, c.move]:
             fails(code, text, call)
         same(len(c.members().members), 3)
     same([plain(follower(), "GET", path).status for path in ["/version", "/health"]], [200, 200])

@@ -186,10 +186,6 @@ def a_call_that_is_not_served_names_the_way_of_raftd():
     for method, path, way in [
             ("etcdserverpb.Cluster/MemberAdd", "cluster/member/add", "raftctl members"),
             ("etcdserverpb.Auth/UserAdd", "auth/user/add", "-users"),
-            ("etcdserverpb.Maintenance/MoveLeader", "maintenance/transfer-leadership", "leadership with"),
-            ("etcdserverpb.Maintenance/Defragment", "maintenance/defragment", "free space"),
-            ("v3lockpb.Lock/Lock", "lock/lock", "etcdctl lock"),
-            ("v3electionpb.Election/Leader", "election/leader", "etcdctl elect"),
             ("etcdserverpb.KV/%41" + "x" * 500, "%ff" + "x" * 500, "raftd-etcd(7)")]:
         for code, text in [failure(Grpc(leader()).raw, "/" + method, b""),
                            failure(Gateway(leader()).raw, "/v3/" + path, b"{}")]:

@@ -48,6 +48,9 @@ backups() {
 run "$old" 1
 candidate 1 c 7
 run "$new" 2 -join "localhost:$(port 1)"
+answers POST 2 /v3/lock/lock 200 -d '{"name":"bg==","lease":7}'
+equals "the new member serves a lock under the old leader" "c:7 n/7:7" "$(candidates 1)"
+answers POST 2 /v3/lock/unlock 200 -d '{"key":"bi83"}'
 eventually "the new member leads" 30 lead 2
 run "$old" 1 -election-timeout 10000
 candidate 2 b 8
