@@ -50,10 +50,10 @@ static enum grpc_status status_to_count(const struct rpc *r)
     return r->status;
 }
 
-/* How long a stream lasts says nothing about the server. */
+/* How long a stream lasts, or a wait for a lock, says nothing about the server. */
 bool rpc_counts_has_durations(const struct rpc_method *method)
 {
-    return method->shape == RPC_UNARY;
+    return method->shape == RPC_UNARY && !method->may_wait_for_ever;
 }
 
 void rpc_counts_note_end(const struct rpc *r)

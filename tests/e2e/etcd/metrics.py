@@ -6,7 +6,7 @@ import re
 import threading
 
 from cases import PORTS, case, follower, followers, frozen, leader, plain, run, same, status, until
-from client import METHODS, Failure, Gateway, Grpc, encode, failure, fresh
+from client import METHODS, Failure, Gateway, Grpc, encode, failure, fresh, to_json
 
 ETCD = int(os.environ["ETCD_PORT"])
 PEER_LABELS = {"sent_bytes_total": "To", "sent_failures_total": "To", "received_bytes_total": "From",
@@ -114,6 +114,17 @@ def a_stream_of_renewals_is_one_call():
                 same(stream.ask(ID=lease).TTL, 600)
             same(list(grown().values()), [1])
         until(lambda: list(grown().values()) == [1, 1])
+
+
+@case()
+def a_lock_is_one_call_and_its_wait_is_not_timed():
+    client = Gateway(follower())
+    request = to_json({"name": fresh(), "lease": client.grant(TTL=600).ID})
+    names = "grpc_server_started_total", "grpc_server_handled_total", "grpc_server_handling_seconds_count"
+    with growth(follower(), *names) as grown:
+        client.raw("/v3/lock/lock", request)
+        same({(name, dict(labels)["grpc_service"], n) for (name, labels), n in grown().items()},
+             {(name, "v3lockpb.Lock", 1) for name in names[:2]})
 
 
 @case()
