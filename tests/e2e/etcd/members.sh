@@ -48,7 +48,7 @@ check "openssl makes a certificate" openssl req -x509 -newkey ec -pkeyopt ec_par
     -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout key.pem -out cert.pem 2>openssl.out
 add_user root admin
 add_user app write
-options=(-users users -tls-cert cert.pem -tls-key key.pem -tls-ca cert.pem)
+options=(-users users -tls-cert cert.pem -tls-key key.pem -tls-ca cert.pem -tls-client-ca cert.pem)
 form_cluster https "${options[@]}"
 start 4 "${options[@]}" -secret secret -learner -join "https://localhost:$(port 1)"
 eventually "a learner has joined" 20 is_healthy 4
