@@ -103,6 +103,7 @@ matches "raftd restores it, with the leases of events" ' keys and [1-9][0-9]* le
 start 1
 eventually "member 1 is ready" 20 is_certified_ready 1
 check "it has the event" certified 1 /db//registry/events/shop/from-etcd -o /dev/null
+[ $not_oks = 0 ] || finish
 for n in 2 3; do
     start $n -join "https://localhost:$(port 1)"
     eventually "member $n is ready" 20 is_certified_ready $n

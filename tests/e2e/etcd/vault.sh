@@ -85,6 +85,7 @@ start_vault 1
 unseal 1
 check "an engine for secrets is mounted" at 0 sys/mounts/secret -d '{"type":"kv","options":{"version":"2"}}'
 eventually "the other server takes a secret" 20 store 1 first
+[ $not_oks = 0 ] || finish
 longest=$(certified 1 '/db/?prefix=/vault/' | wc -L)
 check "the longest key has $longest bytes" test "$longest" -gt 1000
 
