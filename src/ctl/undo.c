@@ -94,12 +94,13 @@ static void print_result(const json_t *result)
 
 static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)
 {
-    json_auto_t *refusal = fields_parse(&ctl->client.body);
+    json_t *refusal = fields_parse(&ctl->client.body);
 
     if (ctl->args.json)
         output_write(&ctl->client.body);
     else
         print_group(refusal, &changed);
+    json_decref(refusal);
     output_flush();
     if (u->revision != 0)
         errx(EXIT_UNMET,

@@ -98,8 +98,11 @@ static int fill_set(const struct undoing *u, struct key_set *set, raft_index rev
         struct history_row row;
 
         err = take_row(u, &next, u->store_revision, &row);
-        if (err == 0 && belongs(u->undo, &row))
-            bytes_append(&set->hashes, &(uint64_t){hash_of(row.key)}, sizeof(uint64_t));
+        if (err == 0 && belongs(u->undo, &row)) {
+            const uint64_t hash = hash_of(row.key);
+
+            bytes_append(&set->hashes, &hash, sizeof hash);
+        }
     }
     if (set->hashes.size > 0)
         qsort(set->hashes.data, set->hashes.size / sizeof(uint64_t), sizeof(uint64_t), compare_hashes);

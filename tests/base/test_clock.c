@@ -1,6 +1,5 @@
 #include "base/clock.h"
 
-
 #include "../suite.h"
 
 START_TEST(the_clock_never_says_zero_and_never_goes_back)
