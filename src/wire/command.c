@@ -383,8 +383,10 @@ static void walk_old_name(struct codec *c, struct record *r, size_t key_size)
     struct view key = old_lease_encode(record_name_of(r), buffer);
 
     codec_bytes(c, &key, key_size);
-    if (c->decoding)
-        record_set_name(r, old_lease_decode(key));
+    if (c->decoding) {
+        r->key = key;
+        old_lease_decode_key(r);
+    }
     codec_require(c, r->key.size <= OLD_KEY_MAX);
 }
 

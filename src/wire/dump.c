@@ -341,7 +341,7 @@ static bool take_record(struct reader *r, const struct head *head, struct record
     bytes = take(r, value_at + head->value_size).data;
     record_set_name(out, (struct record_name){view_of(bytes + key_at, head->key_size), head->of_lease});
     if (r->has_old_leases)
-        record_set_name(out, old_lease_decode(out->key));
+        old_lease_decode_key(out);
     out->value = view_of(bytes + value_at, head->value_size);
     out->staged = r->staged;
     record_decode(head->revision, bytes + HEAD_SIZE, out);

@@ -34,6 +34,11 @@ struct record_name old_lease_decode(struct view bytes)
     return (struct record_name){.key = view_of(bytes.data + OLD_KEY_MAX, RECORD_LEASE_KEY_SIZE), .is_lease = true};
 }
 
+void old_lease_decode_key(struct record *r)
+{
+    record_set_name(r, old_lease_decode(r->key));
+}
+
 bool old_lease_allows(struct record_name name)
 {
     return record_name_is_valid(name) && name.key.size <= OLD_KEY_MAX;

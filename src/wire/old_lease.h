@@ -24,6 +24,8 @@ bool old_lease_is_key(struct view bytes);
 struct view old_lease_encode(struct record_name name, uint8_t buffer[OLD_LEASE_KEY_SIZE]);
 /* The name that they mean, as a view of them. */
 struct record_name old_lease_decode(struct view bytes);
+/* The same for a record whose `key` has such bytes. */
+void old_lease_decode_key(struct record *r);
 /* Whether those formats can have a record of this name. */
 bool old_lease_allows(struct record_name name);
 

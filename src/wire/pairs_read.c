@@ -233,7 +233,7 @@ static bool decode_key(const struct line *l, struct record *out)
         return false;
     out->key = view_of(l->r->key.data, size);
     if (l->r->has_old_leases)
-        record_set_name(out, old_lease_decode(out->key));
+        old_lease_decode_key(out);
     return record_name_is_valid(record_name_of(out));
 }
 
