@@ -378,7 +378,8 @@ struct service_reconfig {
  * afterwards, and it is not forced. A leader that is to lose its own vote hands over and leaves the
  * reconfiguration to its successor. OK once committed; the stamp has the configuration's index. */
 void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r);
-/* The same removal at any member: one that does not lead asks the leader, with the secret. */
+/* The same removal at any member: one that does not lead asks the leader, with the secret.
+ * CONFLICT if the leader has other users, since it cannot check the client then. */
 void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct service_result *r);
 /* Hands leadership to that voter ("": to the most suitable); OK when another member leads. */
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r);

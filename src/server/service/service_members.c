@@ -16,6 +16,7 @@
 #include "server/join/join.h"
 #include "server/service/service_private.h"
 #include "server/state/deliver.h"
+#include "server/state/peers.h"
 #include "server/state/reconfig.h"
 #include "server/state/successor.h"
 
@@ -384,6 +385,19 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
     free(a);
 }
 
+/* Whether the leader keeps clients out, and not the same ones as this member. */
+static bool leader_has_other_users(struct node *n, raft_id id)
+{
+    struct shared *s = node_lock(n);
+    static const uint8_t none[sizeof s->self.about.users] = {0};
+    const struct peer *leader = peer_find(s, id);
+    const bool has_users = leader != NULL && memcmp(leader->about.users, none, sizeof none) != 0;
+    const bool has_others = has_users && memcmp(leader->about.users, s->self.about.users, sizeof none) != 0;
+
+    node_unlock(n, &s);
+    return has_others;
+}
+
 void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct service_result *r)
 {
     const raft_time until = clock_now_ms() + deadline_ms;
@@ -394,6 +408,12 @@ void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct se
     service_reconfigure(n, &c, deadline_ms, r);
     if (r->code != SERVICE_NOT_LEADER)
         return;
+    if (leader_has_other_users(n, r->stamp.leader_id)) { /* it sees the secret, not the client */
+        r->code = reconfig_refuse(r, SERVICE_CONFLICT,
+                                  "the leader has other -users or -tls-client-ca than this member: ask the leader, "
+                                  "or give all members the same");
+        return;
+    }
     c.id = id;
     r->code = SERVICE_OK;
     join_reconfigure(&secret, &c, until, r);

@@ -106,6 +106,12 @@ for n in 1 2; do
     matches "member $n refuses a removal that would leave no majority" 'cluster would stop; wait for the others$' \
         "$(ctl $n member remove "${ids[2]}")"
 done
+start 3 -tls-cert cert.pem -tls-key key.pem -tls-ca cert.pem -secret secret
+eventually "member 3 is back, and admits everybody" 20 is_healthy 3
+matches "it removes no member past the leader's users" 'the leader has other -users or -tls-client-ca' \
+    "$(unset ETCDCTL_USER && ctl 3 member remove "${ids[2]}")"
+check "so all three are left" has_members 1 3
+stop 3
 start 3 "${options[@]}" -secret secret
 eventually "member 3 is back" 20 is_healthy 3
 eventually "member 1 leads" 20 lead 1
