@@ -19,6 +19,7 @@
 #define METHOD_COUNT    (sizeof methods / sizeof methods[0])
 #define PATH_SHOWN_SIZE 100 /* of a client's path in an error, with the NUL */
 #define ADD_ADVICE      "start the new server with -join, or invite it with raftctl members add"
+#define UPDATE_ADVICE   "restart the member with its new -host or port: see MOVING MEMBERS in raftd-operations(7)"
 
 /* A method without a `shape` has one request and one response. */
 static const struct rpc_method methods[] = {
@@ -256,6 +257,8 @@ static const char *advice_for(const char *path)
     } rows[] = {
         {"memberadd", ADD_ADVICE},
         {"member/add", ADD_ADVICE},
+        {"memberupdate", UPDATE_ADVICE},
+        {"member/update", UPDATE_ADVICE},
         {"member", "change members with raftctl members"},
         {"auth/", "users and their rights are in the file of -users"},
     };
