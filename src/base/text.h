@@ -57,6 +57,12 @@ bool text_is_almost(struct view a, struct view b);
 size_t text_utf8_length(struct view in);
 bool text_is_utf8(struct view text); /* all of it */
 
+/* The ending of a noun after this number: "s", or none. */
+static inline const char *text_plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
 /* How many bytes at the start are printable ASCII that a JSON string takes as it is. */
 size_t text_plain_length(struct view in);
 /* Appends an escaped JSON string without its quotes; each byte that is not UTF-8 becomes U+FFFD. */

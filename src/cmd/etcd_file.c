@@ -156,11 +156,14 @@ const struct import_facts *etcd_file_finish(struct etcd_file *f)
 
 void etcd_file_print_notes(const struct import_facts *facts)
 {
-    printf("Left out: %" PRIu64 " old revisions, %" PRIu64 " users, %" PRIu64 " roles, and etcd's members.\n",
-           facts->old_revisions, facts->users, facts->roles);
+    printf("Left out: %" PRIu64 " old revision%s, %" PRIu64 " user%s, %" PRIu64 " role%s, and etcd's members.\n",
+           facts->old_revisions, text_plural(facts->old_revisions), facts->users, text_plural(facts->users),
+           facts->roles, text_plural(facts->roles));
     if (facts->had_authentication)
         printf("etcd asked its clients for a user. raftd lets everybody in unless it has -users: see raftd-etcd(7).\n");
-    if (facts->lost_leases > 0)
+    if (facts->lost_leases == 1)
+        printf("1 key has a lease that etcd has lost. It is kept without one, and does not expire.\n");
+    if (facts->lost_leases > 1)
         printf("%" PRIu64 " keys have a lease that etcd has lost. They are kept without one, and do not expire.\n",
                facts->lost_leases);
     if (facts->largest_value > OPTIONS_VALUE_SIZE_DEFAULT)

@@ -23,6 +23,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "cmd/etcd_file.h"
 #include "cmd/new_cluster.h"
 #include "store/datadir.h"
@@ -168,13 +169,16 @@ static void settle_owner(const struct restoration *r)
 /* `etcd` is NULL for a backup. */
 static void print_result(const struct restoration *r, const struct import_facts *etcd)
 {
+    const bool is_one_key = etcd == NULL && r->backup->keys == 1;
+
     if (etcd != NULL)
-        printf("%" PRIu64 " keys and %" PRIu64 " leases as of revision %" PRIu64 " of etcd", etcd->keys, etcd->leases,
-               etcd->revision);
+        printf("%" PRIu64 " key%s and %" PRIu64 " lease%s as of revision %" PRIu64 " of etcd", etcd->keys,
+               text_plural(etcd->keys), etcd->leases, text_plural(etcd->leases), etcd->revision);
     else
-        printf("%" PRIu64 " keys as of entry %" PRIu64 " of cluster %" PRIu64, r->backup->keys,
-               r->backup->header.position.index, r->backup->header.cluster);
-    printf(" are now cluster %" PRIu64 ", whose only member is %s.\n", r->identity.cluster, r->identity.name);
+        printf("%" PRIu64 " key%s as of entry %" PRIu64 " of cluster %" PRIu64, r->backup->keys,
+               text_plural(r->backup->keys), r->backup->header.position.index, r->backup->header.cluster);
+    printf(" %s now cluster %" PRIu64 ", whose only member is %s.\n", is_one_key ? "is" : "are", r->identity.cluster,
+           r->identity.name);
     if (etcd != NULL)
         etcd_file_print_notes(etcd);
     printf("Start it: raftd %s; the others join it with an empty DATADIR and -join.\n", r->order->path);

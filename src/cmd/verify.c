@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/err.h"
+#include "base/text.h"
 #include "cmd/etcd_file.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
@@ -57,8 +58,8 @@ static bool verify_snapshot_of_etcd(const char *name, FILE *file, struct reader 
     const struct import_facts *facts = etcd_file_finish(f);
 
     if (whole) {
-        printf("%s: a whole snapshot of etcd: %" PRIu64 " keys and %" PRIu64 " leases as of revision %" PRIu64 "\n",
-               name, facts->keys, facts->leases, facts->revision);
+        printf("%s: a whole snapshot of etcd: %" PRIu64 " key%s and %" PRIu64 " lease%s as of revision %" PRIu64 "\n",
+               name, facts->keys, text_plural(facts->keys), facts->leases, text_plural(facts->leases), facts->revision);
         etcd_file_print_notes(facts);
     } else {
         print_fault(&name, etcd_file_reader(f)->fault.text);
@@ -72,9 +73,9 @@ static bool verify_own_backup(const char *name, struct reader *r)
     const bool whole = reader_begin_backup(r) && read_to_end(r);
 
     if (whole)
-        printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " keys as of entry %" PRIu64 " of term %" PRIu64 "\n",
-               name, r->in_lines ? "backup" : "dump", r->header.cluster, r->keys, r->header.position.index,
-               r->header.position.term);
+        printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " key%s as of entry %" PRIu64 " of term %" PRIu64 "\n",
+               name, r->in_lines ? "backup" : "dump", r->header.cluster, r->keys, text_plural(r->keys),
+               r->header.position.index, r->header.position.term);
     else
         print_fault(&name, r->fault.text);
     return whole;
@@ -150,8 +151,8 @@ static void summarize(const char *path, const struct identity *i, const struct f
         printf("entries %" PRIu64 " to %" PRIu64 ", ", f->log.base.index + 1, f->log.last);
     else
         printf("no entries after %" PRIu64 ", ", f->log.base.index);
-    printf("%" PRIu64 " keys as of entry %" PRIu64 ", hash %016" PRIx64 "\n", f->store.keys, f->store.applied.index,
-           f->store.hash);
+    printf("%" PRIu64 " key%s as of entry %" PRIu64 ", hash %016" PRIx64 "\n", f->store.keys,
+           text_plural(f->store.keys), f->store.applied.index, f->store.hash);
 }
 
 static bool is_there(const struct datadir *d, enum datadir_path which)

@@ -149,7 +149,7 @@ check "they are deleted or replaced" data mend 9
 } >/dev/null 2>&1
 save mended --user root:secret
 matches "then the snapshot is taken, with notes" \
-    '1 keys .*5 old revisions, 2 users, 1 roles.*everybody in unless it has -users.* 2097152 bytes.*-max-value-size.*status 0$' \
+    '1 key and .*5 old revisions, 2 users, 1 role,.*everybody in unless it has -users.* 2097152 bytes.*-max-value-size.*status 0$' \
     "$(said restore mended node.4)"
 kill_own "${helpers[-1]}"
 wait "${helpers[-1]}" 2>/dev/null

@@ -104,9 +104,9 @@ verifies() { # STATUS TEXT
     matches "and prints the reason" "^standard input: $2" "$said"
 }
 curl -s "localhost:$(port 1)/backup" >"$dir/whole"
-verifies 0 'a whole dump .* 1 keys' < <(cat "$dir/whole")
-verifies 0 'a whole dump .* 1 keys' <"$dir/whole"
-verifies 0 'a whole backup .* 1 keys' < <(curl -s -H 'Accept: application/x-ndjson' "localhost:$(port 1)/backup")
+verifies 0 'a whole dump .* 1 key as of' < <(cat "$dir/whole")
+verifies 0 'a whole dump .* 1 key as of' <"$dir/whole"
+verifies 0 'a whole backup .* 1 key as of' < <(curl -s -H 'Accept: application/x-ndjson' "localhost:$(port 1)/backup")
 verifies 1 'at byte .* it ends before its trailer does' < <(head -c -1 "$dir/whole")
 verifies 1 'at byte .* bytes after the trailer' < <(cat "$dir/whole" && sleep 0.2 && echo more)
 verifies 1 "at byte 0, .* it ends before" </dev/null
