@@ -47,6 +47,12 @@ status() {
     curl -s "localhost:$first_port/status" | grep -oE "\"$1\":[0-9]+" | cut -d : -f 2
 }
 
+# So that no GET misses.
+create_keys() {
+    seq -f '{"key":"bench-%.0f","value":"v"}' $keys |
+        curl -fsS -o /dev/null -H 'Content-Type: application/x-ndjson' --data-binary @- "localhost:$first_port/db/"
+}
+
 median() {
     sort -g | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'
 }
@@ -109,10 +115,12 @@ quietly "make load" make -C "$build" tests/bench/load
 
 use new
 start_members 3 -history-size 128M
+create_keys
 while [ "$(status floor)" -le 1 ]; do load 64 1 put >/dev/null; done
 written=$(status applied)
 use old
 start_members 3
+create_keys
 write_until "$written" 64
 
 say "$(nproc) CPUs, data on $(stat -f -c %T "$all"), $keys keys, values of 256 bytes, 64 requests at a time"
