@@ -214,7 +214,7 @@ static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cur
  * backup begins without history, so it passes over those of a snapshot. */
 static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
 {
-    struct kv_row_writer writer = {.cursor = NULL};
+    struct kv_row_writer writer = {.rows = 0};
     const struct kv_row_sink sink = {l->fresh, txn, &writer, &l->state.stream_end};
     struct history_row row;
     struct record old;
@@ -222,11 +222,11 @@ static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
 
     if (l->as->marks.kept.bytes == 0)
         return 0;
-    while (err == 0 && l->r->offset < end && dump_read_row(l->r, &row, &old))
-        err = kv_rows_append(sink, &row, &old, content_record_hash(&old));
-    if (err == 0)
-        err = l->r->err;
-    return err == 0 ? kv_rows_flush(sink) : err;
+    while (l->r->offset < end && dump_read_row(l->r, &row, &old))
+        kv_rows_hold(sink, &row, &old, content_record_hash(&old));
+    err = l->r->err == 0 ? kv_rows_flush(sink) : l->r->err;
+    kv_rows_clear(&writer);
+    return err;
 }
 
 /* Loads records up to the end of a piece of the file, in one transaction. The last transaction also

@@ -67,7 +67,9 @@ static int raise_floor(const struct kv_rows *rows, struct marks *m, raft_index f
 
     if (floor <= m->floor)
         return 0;
-    err = describe(rows, m, floor, &last);
+    err = kv_rows_settle(rows);
+    if (err == 0)
+        err = describe(rows, m, floor, &last);
     if (err == 0 || err == ERR_NOT_FOUND)
         err = totals_before(rows, m, floor, &dropped);
     if (err != 0)

@@ -51,11 +51,10 @@ struct kv_row_reader {
 /* Appends them in a write transaction. All zero: it has not begun. */
 #define KV_PIECE_BYTES 4080u /* of the stream of old records; a page has room for that many */
 struct kv_row_writer {
-    MDB_cursor *cursor;
-    uint64_t rows, pieces; /* that it has added */
-    /* The last piece of the stream, while it is not full. */
-    bool has_piece;
-    uint8_t piece[KV_PIECE_BYTES];
+    uint64_t rows, pieces; /* that it has added to the tables */
+    /* The rows that are not in the tables yet, and the end of the stream with their old records. */
+    struct bytes held_rows, held_stream;
+    raft_index first_held; /* the revision of the first of them */
 };
 
 /* Whether the store has format 4, in which records have attributes and each table has an index. */
@@ -193,8 +192,11 @@ struct kv_row_sink {
     uint64_t *stream_end;
 };
 /* As `append` of struct kv_rows. `old_hash` is the one that is stored with the old record. */
-int kv_rows_append(struct kv_row_sink sink, const struct history_row *row, const struct record *old, uint64_t old_hash);
-int kv_rows_flush(struct kv_row_sink sink); /* before the transaction commits */
+void kv_rows_hold(struct kv_row_sink sink, const struct history_row *row, const struct record *old, uint64_t old_hash);
+uint64_t kv_rows_held_bytes(const struct kv_row_writer *w);
+int kv_rows_flush(struct kv_row_sink sink);    /* before the transaction commits */
+int kv_rows_flush_if_many(struct kv_store *s); /* after a write, when no view of a record is left */
+void kv_rows_clear(struct kv_row_writer *w);
 /* Flushes the rows of the open transaction, and deletes some of those below the floor. *has_more:
  * others are left. */
 int kv_rows_finish(struct kv_store *s, bool *has_more);

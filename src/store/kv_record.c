@@ -268,10 +268,12 @@ static int write_record(struct kv_store *s, const struct key_change *change)
 static int write_change(void *context, const struct key_change *change)
 {
     struct kv_store *s = context;
+    int err = 0;
 
     if (change->kind == KEY_SET)
         s->open.grows = true;
-    return write_record(s, change);
+    err = write_record(s, change);
+    return err == 0 ? kv_rows_flush_if_many(s) : err;
 }
 
 /* A record grows once at most, by its start. So like a deletion this may take the whole reserve. */

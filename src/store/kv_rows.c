@@ -22,6 +22,13 @@
 #define CHECKSUM_SIZE 8u
 #define ROW_WORK      128u /* of a budget: reading a row takes as long as so many bytes */
 
+/* New rows are held in memory, and go to the tables together. One by one, their pages would lie
+ * between those of the keys. Since they are freed much later, the free pages would soon be single
+ * ones, and each commit would take several times as many writes to the disk. A held row is its key
+ * in the table, u32 size, and its bytes. */
+#define HELD_BYTES_MAX (1u << 20)
+#define HELD_HEAD_SIZE (PLACE_SIZE + 4)
+
 /* A commit deletes so many, and twice what its transaction has added. That takes some 10 ms. */
 #define TRIM_ROWS   16384u
 #define TRIM_PIECES 2048u
@@ -124,9 +131,6 @@ struct source {
     struct env *env;
     MDB_txn *txn;
     struct env_reader *reader; /* NULL: it is the write transaction */
-    /* The last piece of the stream, if it is only in memory, and where the stream ends. */
-    const uint8_t *open_piece;
-    uint64_t stream_end;
 };
 
 static bool is_in_file(const struct source *from, const MDB_val *data)
@@ -184,10 +188,6 @@ static int find_piece(const struct source *from, uint64_t number, struct view *o
     MDB_val key = number_key(number, buffer), data;
     int err = 0;
 
-    if (from->open_piece != NULL && number == from->stream_end / KV_PIECE_BYTES) {
-        *out = view_of(from->open_piece, from->stream_end % KV_PIECE_BYTES);
-        return 0;
-    }
     err = env_error(from->env, mdb_get(from->txn, env_table(from->env, HISTORY_RECORDS), &key, &data));
     if (err != 0)
         return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
@@ -223,102 +223,123 @@ static int read_old(const struct source *from, struct view key, struct history_o
 
 /* ---- appending ---- */
 
-static int put_piece(struct kv_row_sink sink, uint64_t number, size_t size)
+void kv_rows_hold(struct kv_row_sink sink, const struct history_row *row, const struct record *old, uint64_t old_hash)
 {
-    uint8_t buffer[NUMBER_SIZE];
-    MDB_val key = number_key(number, buffer), data = env_val(view_of(sink.writer->piece, size));
-    const MDB_dbi table = env_table(sink.env, HISTORY_RECORDS);
-    int rc = mdb_put(sink.txn, table, &key, &data, MDB_APPEND);
-
-    if (rc == MDB_KEYEXIST) { /* an earlier transaction has begun the piece */
-        data = env_val(view_of(sink.writer->piece, size));
-        rc = mdb_put(sink.txn, table, &key, &data, 0);
-    }
-    sink.writer->pieces++;
-    return env_error(sink.env, rc);
-}
-
-/* Takes the piece that an earlier transaction has left incomplete into memory. */
-static int open_piece(struct kv_row_sink sink)
-{
-    const struct source from = {.env = sink.env, .txn = sink.txn};
-    const size_t size = *sink.stream_end % KV_PIECE_BYTES;
-
-    if (size > 0) {
-        struct view piece;
-        int err = find_piece(&from, *sink.stream_end / KV_PIECE_BYTES, &piece);
-
-        if (err != 0)
-            return err;
-        if (piece.size != size)
-            return ERR_CORRUPT;
-        memcpy(sink.writer->piece, piece.data, size);
-    }
-    sink.writer->has_piece = true;
-    return 0;
-}
-
-static int append_to_stream(struct kv_row_sink sink, struct view bytes)
-{
-    int err = sink.writer->has_piece ? 0 : open_piece(sink);
-
-    while (err == 0 && bytes.size > 0) {
-        const uint64_t number = *sink.stream_end / KV_PIECE_BYTES;
-        const size_t offset = *sink.stream_end % KV_PIECE_BYTES, size = MIN(bytes.size, KV_PIECE_BYTES - offset);
-
-        memcpy(sink.writer->piece + offset, bytes.data, size);
-        *sink.stream_end += size;
-        bytes = view_of(bytes.data + size, bytes.size - size);
-        if (offset + size == KV_PIECE_BYTES)
-            err = put_piece(sink, number, KV_PIECE_BYTES);
-    }
-    return err;
-}
-
-static int put_row(struct kv_row_sink sink, const struct history_row *row)
-{
-    uint8_t buffer[PLACE_SIZE];
-    MDB_val key = place_key(row->place, buffer), data = {.mv_size = encoded_size(row)};
-    int rc = 0;
-
-    if (sink.writer->cursor == NULL) /* it ends with the transaction */
-        rc = mdb_cursor_open(sink.txn, env_table(sink.env, HISTORY_ROWS), &sink.writer->cursor);
-    if (rc == 0)
-        rc = mdb_cursor_put(sink.writer->cursor, &key, &data, MDB_APPEND | MDB_RESERVE);
-    if (rc == MDB_KEYEXIST)
-        return ERR_CORRUPT; /* the place of the last row is damaged */
-    if (rc != 0)
-        return env_error(sink.env, rc);
-    encode_row(*row, data.mv_data, data.mv_size);
-    sink.writer->rows++;
-    return 0;
-}
-
-int kv_rows_append(struct kv_row_sink sink, const struct history_row *row, const struct record *old, uint64_t old_hash)
-{
+    struct kv_row_writer *w = sink.writer;
+    const size_t size = encoded_size(row);
     struct history_row placed = *row;
-    int err = 0;
+    uint8_t *room = NULL;
 
+    if (w->held_rows.size == 0) {
+        w->held_rows.limit = BYTES_NO_LIMIT;
+        w->held_stream.limit = BYTES_NO_LIMIT;
+        w->first_held = row->place.revision;
+    }
     placed.old.at = *sink.stream_end;
+    placed.old.size = 0;
     if (record_exists(old)) {
         struct kv_head head;
 
         kv_record_encode_head(old, old_hash, &head);
-        err = append_to_stream(sink, view_of(head.bytes, head.size));
-        if (err == 0)
-            err = append_to_stream(sink, old->value);
+        bytes_append(&w->held_stream, head.bytes, head.size);
+        bytes_append(&w->held_stream, old->value.data, old->value.size);
+        placed.old.size = (uint32_t)(head.size + old->value.size);
     }
-    placed.old.size = (uint32_t)(*sink.stream_end - placed.old.at);
-    return err == 0 ? put_row(sink, &placed) : err;
+    *sink.stream_end += placed.old.size;
+
+    room = bytes_reserve(&w->held_rows, HELD_HEAD_SIZE + size);
+    place_key(row->place, room);
+    codec_put_u32(room + PLACE_SIZE, (uint32_t)size);
+    encode_row(placed, room + HELD_HEAD_SIZE, size);
+    w->held_rows.size += HELD_HEAD_SIZE + size;
+}
+
+uint64_t kv_rows_held_bytes(const struct kv_row_writer *w)
+{
+    return w->held_rows.size + w->held_stream.size;
+}
+
+void kv_rows_clear(struct kv_row_writer *w)
+{
+    bytes_clear(&w->held_rows);
+    bytes_clear(&w->held_stream);
+}
+
+static int put_piece(struct kv_row_sink sink, uint64_t number, struct view piece, unsigned flags)
+{
+    uint8_t buffer[NUMBER_SIZE];
+    MDB_val key = number_key(number, buffer), data = env_val(piece);
+    const int rc = mdb_put(sink.txn, env_table(sink.env, HISTORY_RECORDS), &key, &data, flags);
+
+    sink.writer->pieces++;
+    return rc == MDB_KEYEXIST ? ERR_CORRUPT : env_error(sink.env, rc);
+}
+
+/* Adds `more` to the last piece, which ends at the offset `at` of the stream. */
+static int extend_piece(struct kv_row_sink sink, uint64_t at, struct view more)
+{
+    const struct source from = {.env = sink.env, .txn = sink.txn};
+    uint8_t whole[KV_PIECE_BYTES];
+    struct view begun;
+    int err = find_piece(&from, at / KV_PIECE_BYTES, &begun);
+
+    if (err != 0)
+        return err;
+    if (begun.size != at % KV_PIECE_BYTES)
+        return ERR_CORRUPT;
+    memcpy(mempcpy(whole, begun.data, begun.size), more.data, more.size);
+    return put_piece(sink, at / KV_PIECE_BYTES, view_of(whole, begun.size + more.size), 0);
+}
+
+static int put_held_stream(struct kv_row_sink sink)
+{
+    struct view rest = bytes_view(&sink.writer->held_stream);
+    int err = 0;
+
+    while (err == 0 && rest.size > 0) {
+        const uint64_t at = *sink.stream_end - rest.size;
+        const struct view part = view_of(rest.data, MIN(rest.size, KV_PIECE_BYTES - at % KV_PIECE_BYTES));
+
+        if (at % KV_PIECE_BYTES != 0)
+            err = extend_piece(sink, at, part);
+        else
+            err = put_piece(sink, at / KV_PIECE_BYTES, part, MDB_APPEND);
+        rest = view_of(rest.data + part.size, rest.size - part.size);
+    }
+    return err;
+}
+
+static int put_held_rows(struct kv_row_sink sink)
+{
+    const struct bytes *held = &sink.writer->held_rows;
+    MDB_cursor *c = NULL;
+    int rc = mdb_cursor_open(sink.txn, env_table(sink.env, HISTORY_ROWS), &c);
+
+    for (size_t at = 0; rc == 0 && at < held->size; sink.writer->rows++) {
+        const size_t size = codec_get_u32(held->data + at + PLACE_SIZE);
+        MDB_val key = {PLACE_SIZE, held->data + at}, data = {size, held->data + at + HELD_HEAD_SIZE};
+
+        rc = mdb_cursor_put(c, &key, &data, MDB_APPEND);
+        at += HELD_HEAD_SIZE + size;
+    }
+    mdb_cursor_close(c);
+    /* With MDB_KEYEXIST the place of the last row is damaged. */
+    return rc == MDB_KEYEXIST ? ERR_CORRUPT : env_error(sink.env, rc);
 }
 
 int kv_rows_flush(struct kv_row_sink sink)
 {
-    const size_t size = *sink.stream_end % KV_PIECE_BYTES;
+    struct kv_row_writer *w = sink.writer;
+    int err = 0;
 
-    if (!sink.writer->has_piece || size == 0)
+    if (w->held_rows.size == 0)
         return 0;
-    return put_piece(sink, *sink.stream_end / KV_PIECE_BYTES, size);
+    err = put_held_stream(sink);
+    if (err == 0)
+        err = put_held_rows(sink);
+    bytes_reset(&w->held_rows);
+    bytes_reset(&w->held_stream);
+    return err;
 }
 
 uint64_t kv_rows_used(struct env *e, MDB_txn *txn)
@@ -332,10 +353,9 @@ static struct source source_of_store(struct kv_store *s)
 {
     const struct kv_row_writer *w = &s->open.row_writer;
 
-    return (struct source){.env = s->env,
-                           .txn = s->open.txn,
-                           .open_piece = w->has_piece ? w->piece : NULL,
-                           .stream_end = s->open.state.stream_end};
+    /* Else a reader would miss rows of earlier entries, and its member would differ. */
+    CHECK(w->held_rows.size == 0 || w->first_held == s->open.state.applied.index);
+    return (struct source){.env = s->env, .txn = s->open.txn};
 }
 
 static struct kv_row_sink sink_of_store(struct kv_store *s)
@@ -360,25 +380,28 @@ static int read_old_in_store(void *context, struct view key, struct history_old 
     return read_old(&from, key, old, buffer, out);
 }
 
-/* The old record keeps its stored hash, so that damage stays damage. Its value is copied: in a
- * large transaction any write may make LMDB free the pages that it is on. */
+/* The old record keeps its stored hash, so that damage stays damage. */
 static int append_in_store(void *context, const struct history_row *row, const struct record *old)
 {
     struct kv_store *s = context;
-    struct bytes value = {.limit = BYTES_NO_LIMIT};
-    struct record copy = *old;
-    int err = 0;
 
-    bytes_append(&value, old->value.data, old->value.size);
-    copy.value = bytes_view(&value);
-    err = kv_rows_append(sink_of_store(s), row, &copy, s->open.found_hash);
-    bytes_clear(&value);
-    return err;
+    kv_rows_hold(sink_of_store(s), row, old, s->open.found_hash);
+    return 0;
+}
+
+static int flush_in_store(void *context)
+{
+    return kv_rows_flush(sink_of_store(context));
+}
+
+int kv_rows_flush_if_many(struct kv_store *s)
+{
+    return kv_rows_held_bytes(&s->open.row_writer) >= HELD_BYTES_MAX ? flush_in_store(s) : 0;
 }
 
 struct kv_rows kv_rows_of_store(struct kv_store *s)
 {
-    return (struct kv_rows){s, find_in_store, read_old_in_store, append_in_store};
+    return (struct kv_rows){s, find_in_store, read_old_in_store, append_in_store, flush_in_store};
 }
 
 /* ---- struct kv_rows of a read transaction ---- */

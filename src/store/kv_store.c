@@ -355,6 +355,7 @@ static int open_end(struct kv_store *s, int err)
     err = env_write_end(s->env, s->open.txn, err);
     if (err == 0)
         s->state = s->open.state;
+    kv_rows_clear(&s->open.row_writer);
     memset(&s->open, 0, sizeof s->open);
     return err;
 }
@@ -451,6 +452,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
     }
     if (err == 0) {
         usage = kv_usage_of(s->env, s->open.txn); /* small records take far more than entries */
+        usage.history += kv_rows_held_bytes(&s->open.row_writer);
         if (has_grown_too_far(s, usage.data))
             err = ERR_NO_SPACE;
     }

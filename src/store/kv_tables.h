@@ -33,7 +33,16 @@ struct kv_rows {
     /* Adds the row for the next `write`, with the record of the last `find` (all zero: none). It
      * needs of row->old only the revision. NULL in tables that are only read. */
     int (*append)(void *context, const struct history_row *row, const struct record *old);
+    /* Until this call `find` may miss appended rows. It ends the validity of all views, also those
+     * of the records. NULL: it misses none. */
+    int (*flush)(void *context);
 };
+
+/* An entry calls this before it reads rows. */
+static inline int kv_rows_settle(const struct kv_rows *rows)
+{
+    return rows->flush != NULL ? rows->flush(rows->context) : 0;
+}
 
 /* One step of a walk: finds the row from *next on, which moves on to the place after that row. */
 static inline int kv_rows_take(const struct kv_rows *rows, struct history_place *next, struct history_row *out)

@@ -292,6 +292,7 @@ static int read_past(struct kv_applying *a, const struct txn_step *step, uint64_
         a->output->overflow = true;
         return 0;
     }
+    err = kv_rows_settle(&a->tables->rows);
     past = kv_past_new(a->tables, step->store_revision, (struct key_span){step->key, step->end});
     while (err == 0 && !a->output->overflow) {
         struct record r;

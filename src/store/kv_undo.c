@@ -301,7 +301,9 @@ int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
         return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
     if (is_below_floor(a->marks, undo))
         return kv_applying_lacks(a, COMMAND_PAST_REVISION);
-    err = run_pass(&first);
+    err = kv_rows_settle(&a->tables->rows);
+    if (err == 0)
+        err = run_pass(&first);
     if (err != 0)
         return err;
     if (first.plan.changed > 0) {

@@ -114,7 +114,7 @@ static int append(void *store, const struct history_row *row, const struct recor
 
 struct kv_rows sim_rows_open(struct kv_store *s)
 {
-    return (struct kv_rows){s, find_open, read_old, append};
+    return (struct kv_rows){.context = s, .find = find_open, .read_old = read_old, .append = append};
 }
 
 struct kv_rows sim_rows_committed(struct kv_store *s)

@@ -95,12 +95,12 @@ static bool snapshot_has_come(const struct shared *s)
 }
 
 /* Upper limit for the bytes of the pages that the open transaction has changed: a page and its own
- * size for each entry, but never more than the whole store; and their history. */
+ * size for each entry, but never more than the whole store. */
 static uint64_t bytes_changed(const struct shared *s)
 {
     uint64_t pages = (s->store.applied - s->store.published) * PAGE_BYTES + s->store.unpublished_bytes;
 
-    return MIN(pages, s->store.bytes) + s->store.unpublished_history;
+    return MIN(pages, s->store.bytes);
 }
 
 static bool is_short_of_space(const struct shared *s)
@@ -129,6 +129,9 @@ static raft_time commit_due(const struct shared *s)
     if (s->store.applied == s->store.published)
         return RAFT_NEVER;
     if (is_short_of_space(s) || bytes_changed(s) >= COMMIT_BYTES)
+        return 0;
+    /* It has a limit of its own, since an earlier commit would write the same keys more often. */
+    if (s->store.unpublished_history >= COMMIT_BYTES)
         return 0;
     if (shared_is_ending(s) || snapshot_has_come(s))
         return 0;
