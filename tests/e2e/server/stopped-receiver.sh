@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 begin 22
 [ -x "$build/tests/e2e/tools/slow_link" ] || skip "tests/e2e/tools/slow_link is not built: make check-e2e does it"
-limits=(-log-max-entries 1000 -log-max-size 1M -election-timeout 1000)
+limits=(-log-max-entries 1000 -log-max-size 1M -history-size 1M -election-timeout 1000)
 
 has_received() {
     [ "$(stat -c %s "$dir/node.3/incoming" 2>/dev/null || echo 0)" -ge "$1" ]
