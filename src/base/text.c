@@ -56,7 +56,9 @@ int text_copy(char *out, size_t size, struct view text)
 {
     if (text.size >= size)
         return ERR_TOO_LONG;
-    snprintf(out, size, "%.*s", (int)text.size, text.size > 0 ? (const char *)text.data : "");
+    if (text.size > 0)
+        memcpy(out, text.data, text.size);
+    out[text.size] = '\0';
     return strlen(out) == text.size ? 0 : ERR_INVALID;
 }
 
