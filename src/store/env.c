@@ -198,6 +198,31 @@ int env_write_end(struct env *e, MDB_txn *txn, int err)
 
 /* ---- reading ---- */
 
+/* Whether nothing has been committed after the reader's transaction. */
+static bool is_newest(const struct env_reader *r)
+{
+    MDB_envinfo info;
+
+    return mdb_env_info(r->file->mdb, &info) == 0 && info.me_last_txnid == mdb_txn_id(r->txn);
+}
+
+/* Returns LMDB's code. */
+static int begin_or_renew(struct env_reader *r)
+{
+    size_t before = 0;
+    int rc = 0;
+
+    if (r->txn == NULL) { /* as it is after the file was replaced */
+        r->state_number++;
+        return mdb_txn_begin(r->file->mdb, NULL, MDB_RDONLY, &r->txn);
+    }
+    before = mdb_txn_id(r->txn);
+    rc = mdb_txn_renew(r->txn);
+    if (rc != 0 || mdb_txn_id(r->txn) != before || !is_newest(r))
+        r->state_number++;
+    return rc;
+}
+
 int env_read_begin(struct env *e, struct env_reader **out)
 {
     struct env_reader *r;
@@ -218,10 +243,7 @@ int env_read_begin(struct env *e, struct env_reader **out)
     pthread_mutex_unlock(&e->lock);
     if (r == NULL)
         return ERR_NO_RESOURCES;
-    if (r->txn == NULL)
-        rc = mdb_txn_begin(r->file->mdb, NULL, MDB_RDONLY, &r->txn);
-    else
-        rc = mdb_txn_renew(r->txn);
+    rc = begin_or_renew(r);
     if (rc == 0)
         *out = r;
     else

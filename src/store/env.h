@@ -67,6 +67,9 @@ struct env_reader {
     struct env_file *file; /* NULL: it is not open */
     /* It reads the state of this transaction or of a later one. The lock of `idle` guards it. */
     uint64_t since;
+    /* It changes unless the reader shows the very same as the last time that it was open. Never
+     * 0. */
+    uint64_t state_number;
     struct env_reader *next;
 };
 

@@ -73,8 +73,9 @@ struct kv_read_txn {
     struct env_reader *reader;
     struct kv_cursors cursors;
     struct kv_state state;
-    unsigned table; /* the table that it reads */
-    bool waiting;   /* the cursor is at the pair that kv_read_txn_next returns next */
+    uint64_t state_number; /* of the reader, when `state` was read */
+    unsigned table;        /* the table that it reads */
+    bool waiting;          /* the cursor is at the pair that kv_read_txn_next returns next */
     bool at_end;
 
     /* kv_read_txn_tables */

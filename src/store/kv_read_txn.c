@@ -17,13 +17,18 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 
     if (err != 0)
         return err;
-    err = kv_read_state(s, r->txn, &state);
+    t = &s->read_txns[r->id];
+    /* Reading the state takes longer than reading a key, and most reads find it as before. */
+    if (t->state_number == r->state_number)
+        state = t->state;
+    else
+        err = kv_read_state(s, r->txn, &state);
     if (err != 0) {
         env_read_end(s->env, r);
         return err;
     }
-    t = &s->read_txns[r->id];
-    *t = (struct kv_read_txn){.store = s, .reader = r, .state = state, .table = state.restoring.live};
+    *t = (struct kv_read_txn){
+        .store = s, .reader = r, .state = state, .state_number = r->state_number, .table = state.restoring.live};
     kv_cursors_open(&t->cursors, s->env, r->txn, t->table);
     *out = t;
     return 0;
