@@ -90,6 +90,8 @@ for n in 1 2; do
     answers GET $n '/backup?stale' 200
 done
 equals "what differs is written again" 1 "$(put_many "$(leader)" pair 3 3)"
+equals "and then another key" 1 "$(put_many "$(leader)" later 1 1)"
+answers POST "$(leader)" /v3/kv/compaction 200 -d "{\"revision\":$(number_of "$(leader)" applied)}"
 eventually "and the stores are equal" 20 same_hash 1 2
 corrupt_follower sum
 eventually "again there is no majority" 30 disputed
