@@ -58,6 +58,16 @@ int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
     return 0;
 }
 
+void users_forget(void)
+{
+    pthread_mutex_lock(&lock);
+    users_file_clear(&loaded);
+    loaded = (struct permissions){.count = 0};
+    in_use = false;
+    takes_certificates = false;
+    pthread_mutex_unlock(&lock);
+}
+
 bool users_in_use(void)
 {
     return in_use;

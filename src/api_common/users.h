@@ -35,6 +35,8 @@ struct user {
 void users_take_certificates(uint8_t hash[USERS_HASH_SIZE]);
 /* Replaces all users, unless the file is invalid. `hash` ignores comments, blanks and order. */
 int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
+/* Takes both back, for tests that share a process. */
+void users_forget(void);
 bool users_in_use(void);            /* a file is loaded, so tokens count */
 bool users_have_certificates(void); /* users_take_certificates was called */
 bool users_are_checked(void);       /* by tokens, by certificates, or by both */

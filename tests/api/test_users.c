@@ -184,6 +184,7 @@ START_TEST(without_a_file_a_valid_certificate_has_all_rights)
 {
     struct user u;
 
+    users_forget();
     users_take_certificates(hash);
     ck_assert(identifies("", "", NULL, &u) && users_may(&u, RIGHT_ADMIN, NO_KEY));
     ck_assert(identifies("Bearer x", "web", NULL, &u) && users_may_range(&u, RIGHT_WRITE, NO_KEY, NO_KEY));
@@ -241,6 +242,7 @@ START_TEST(only_certificates_make_a_line_without_a_token_valid)
     uint8_t without[USERS_HASH_SIZE];
     char file[300];
 
+    users_forget();
     ck_assert_int_eq(load(V("web read")), ERR_INVALID);
     ck_assert_ptr_nonnull(strstr(why.text, "-tls-client-ca"));
     ck_assert_int_eq(load(V(USERS)), 0);

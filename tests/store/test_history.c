@@ -970,6 +970,13 @@ START_TEST(a_value_outlasts_the_pages_that_it_is_read_from)
 }
 END_TEST
 
+/* LMDB 0.9.24 does not free the list of the pages that a very large transaction has written out. */
+const char *__lsan_default_suppressions(void); /* NOLINT: the leak checker looks for this name */
+const char *__lsan_default_suppressions(void)  /* NOLINT */
+{
+    return "leak:mdb_midl_alloc\n";
+}
+
 static void add(TCase *c)
 {
     tcase_add_test(c, the_history_agrees_with_the_model);
