@@ -59,14 +59,15 @@ matches "by a snapshot" "snapshot transfer begins" "$(cat "$dir/node.3.log")"
 eventually "it has all that the leader has" 10 has_all 3 away $many
 eventually "no file is left" 10 no_dumps 3
 
-# Disk use is limited under overwrites: 40 MB of them, with little free space in the files before.
+# Disk use is limited under overwrites: 48 MB of them, after three rounds that make the keys and fill
+# the history.
 noise 4000 >"$dir/value"
-before=$(size_of 1)
-for round in 1 2 3 4 5 6 7 8 9 10; do
+for round in {1..15}; do
     equals "overwrites of round $round" 1000 "$(put_many 1 over 1 1000 "$dir/value")"
+    [ "$round" != 3 ] || before=$(size_of 1)
 done
 after=$(size_of 1)
-echo "# DATADIR of member 1: $before KiB before, $after KiB after 10000 overwrites"
+echo "# DATADIR of member 1: $before KiB before, $after KiB after 12000 overwrites"
 check "the DATADIR is bounded" [ "$after" -lt $((before + 32768)) ]
 
 # A new member joins a compacted cluster.
