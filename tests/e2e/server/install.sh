@@ -59,8 +59,8 @@ matches "by a snapshot" "snapshot transfer begins" "$(cat "$dir/node.3.log")"
 eventually "it has all that the leader has" 10 has_all 3 away $many
 eventually "no file is left" 10 no_dumps 3
 
-# Disk use is limited under overwrites: 48 MB of them, after three rounds that make the keys and fill
-# the history.
+# Disk use is limited under overwrites: 48 MB of them, after three rounds that make the keys and
+# fill the history.
 noise 4000 >"$dir/value"
 for round in {1..15}; do
     equals "overwrites of round $round" 1000 "$(put_many 1 over 1 1000 "$dir/value")"
