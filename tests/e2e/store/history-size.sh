@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Under endless overwrites with values of mixed sizes the data directory reaches the size that
-# raftd-operations(7) gives, and stays there. Each of ten rounds overwrites -history-size bytes.
+# raftd-operations(7) gives, and stays there. Each of 20 rounds overwrites -history-size bytes.
 . "$(dirname "$0")/../lib.sh"
 begin 9
 
@@ -36,7 +36,7 @@ start 1 -history-size "${history_mib}M" -log-max-size ${log_mib}M
 eventually "the member is ready" 10 ready 1
 
 kib=()
-for round in {1..10}; do
+for round in {1..20}; do
     equals "round $round: all writes succeed" 0 "$(overwrite "$round")"
     eventually "the history is within its size" 10 history_is_within_its_size
     kib[round]=$(du -sk "$dir/node.1" | cut -f 1)
@@ -47,9 +47,9 @@ done
 
 check "the history is nearly as long as it may be" [ "$(number_of 1 bytes)" -gt $((history_mib * 3 << 18)) ]
 check "the second half of the rounds adds less than a tenth of what it writes" \
-    [ $((kib[10] - kib[5])) -lt $((5 * history_mib * 1024 / 10)) ]
+    [ $((kib[20] - kib[10])) -lt $((10 * history_mib * 1024 / 10)) ]
 promised=$(($(number_of 1 store_used) * 3 / 2 / 1024 + (history_mib * 3 / 2 + log_mib + 64) * 1024))
-check "the directory is within the $promised KiB of the manual" [ "${kib[10]}" -le "$promised" ]
+check "the directory is within the $promised KiB of the manual" [ "${kib[20]}" -le "$promised" ]
 
 floor=$(number_of 1 floor)
 http GET 1 /metrics
