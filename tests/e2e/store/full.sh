@@ -70,6 +70,7 @@ fill_and_check 3 file
 eventually "writes take the place of deleted values" 10 writes_again 3 file-again
 for size in 50000 300000 200000; do # free pages lie between others, and the end of the file is used up
     noise "$size" >"$dir/value"
+    eventually "the space of the deleted values can be used again" 10 writes_again 3 file-again
     taken=$(write_until_full 3 size)
     check "values of $size bytes, too ($taken)" [ $((taken * size)) -gt 8000000 ]
     equals "all can be deleted" "$taken" "$(seq -f "size-%g" "$taken" | each DELETE 3 | grep -c 204)"

@@ -94,6 +94,7 @@ equals "and then another key" 1 "$(put_many "$(leader)" later 1 1)"
 answers POST "$(leader)" /v3/kv/compaction 200 -d "{\"revision\":$(number_of "$(leader)" applied)}"
 eventually "and the stores are equal" 20 same_hash 1 2
 corrupt_follower sum
+eventually "the member listens" 20 listens "$victim"
 eventually "again there is no majority" 30 disputed
 answers GET "$victim" '/backup?stale' 503
 eventually "a member with a damaged store finds that, and gets a snapshot" 30 says "$victim" 'the quarantined store was replaced by a snapshot'
