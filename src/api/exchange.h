@@ -28,7 +28,7 @@
 struct exchange;
 typedef void exchange_step(struct exchange *x);
 
-/* Where users are checked: why a request may administer the cluster. It is then logged. */
+/* The reason why a request may administer the cluster, if users are checked. It is logged. */
 enum authority { AUTHORITY_NONE, AUTHORITY_ADMIN, AUTHORITY_SECRET };
 
 struct exchange {

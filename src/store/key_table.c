@@ -65,7 +65,7 @@ static bool is_short(const struct key_table *t, struct view key)
     return key.size < head_size(t);
 }
 
-/* Where in a key the segment of the cursor's depth begins. */
+/* The offset in a key of the segment at the cursor's depth. */
 static size_t segment_at(const struct key_cursor *c)
 {
     return c->depth == 0 ? 0 : head_size(&c->table) + (c->depth - 1) * TAIL_SEGMENT;

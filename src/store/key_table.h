@@ -38,7 +38,7 @@ int key_table_clear(const struct key_table *t);                 /* deletes all k
  * use, and must be closed before its transaction ends. */
 struct key_cursor {
     struct key_table table;
-    /* Where it is. A long key is put together in the cursor, so the view is valid only until the
+    /* Its position. A long key is put together in the cursor, so the view is valid only until the
      * next call for it; it may be the argument of that call. */
     struct view key;
     MDB_val value;

@@ -121,7 +121,7 @@ int kv_floor_compact(struct kv_applying *a, raft_index floor)
 
 /* ---- searches ---- */
 
-/* Where the kept revisions stop being old. Each side is 0 if it has no revision with changes. */
+/* The border between old and new revisions. A side is 0 if it has no revision with changes. */
 struct border {
     raft_index last_old, first_new;
 };

@@ -31,7 +31,7 @@ void service_scan_open_at(struct node *n, struct view prefix, struct view after,
 
 /* ---- their changes, the newest first (service_changes.c) ---- */
 
-/* Where a page of changes begins: in that revision, after so many of its changes. Only those count
+/* A page of changes begins in that revision, after so many of its changes. Only those count
  * that the query shows, so the number tells nothing about other keys. */
 struct service_page {
     uint64_t revision; /* 0: with the newest change */
