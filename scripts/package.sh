@@ -80,4 +80,4 @@ rm -rf "$work"
 packages=$(echo "$build"/raftd{,-client}_*.deb)
 say "built $packages
 To install them:  apt install $packages
-Then set the options of the service in /etc/default/raftd, and start it as that file says."
+Then \"raftctl init HOST HOST HOST\" prints the commands that start a secured cluster."

@@ -99,7 +99,7 @@ launch() {
     journal=$(stat -c %d:%i "$log")
     mapfile -t variables < <(
         unit "$n" Environment
-        grep '^[A-Z]' "$machines/$n$(unit "$n" EnvironmentFile)"
+        unit "$n" EnvironmentFile | on "$n" xargs grep -hs '^[A-Z]'
     )
     # shellcheck disable=SC2046 # the command is a list of words
     env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin "${variables[@]}" \
@@ -181,7 +181,7 @@ fi
 # ---- a new cluster ----
 
 # The comment in /etc/default/raftd has this command.
-check_line=$(sed -n '/^# *runuser/,/-check/s/^#//p' "$machines/1/etc/default/raftd")
+check_line=$(sed -n '/^# *cat /,/-check/s/^#//p' "$machines/1/etc/default/raftd")
 check_start() {
     on 1 sh -c "$check_line" 2>&1
 }
