@@ -9,7 +9,7 @@ runs="quick plain asan tsan memcheck helgrind soak"
 # tests_in_tree: programs without their ".c", and scripts. check-comments.sh is a part of lint.
 tests_in_tree() {
     find tests -name 'test_*.c' -o -name 'fuzz_*.c' | sed 's/\.c$//'
-    find tests -name '*.sh' -not -name lib.sh -not -name timed.sh -not -name unpack.sh
+    find tests -name '*.sh' -not -name lib.sh -not -name machines.sh -not -name timed.sh -not -name unpack.sh
     find scripts -name 'check-*.sh' -not -name check-comments.sh
 }
 
