@@ -366,6 +366,7 @@ raftctl_SOURCES = \
 	src/ctl/exit_status.h \
 	src/ctl/family.c src/ctl/family.h \
 	src/ctl/fields.c src/ctl/fields.h \
+	src/ctl/help.c src/ctl/help.h \
 	src/ctl/history.c \
 	src/ctl/history_table.c src/ctl/history_table.h \
 	src/ctl/http.c src/ctl/http.h \
@@ -373,12 +374,15 @@ raftctl_SOURCES = \
 	src/ctl/keys.c \
 	src/ctl/lock.c \
 	src/ctl/lock_guard.c src/ctl/lock_guard.h \
+	src/ctl/meant.c src/ctl/meant.h \
 	src/ctl/members.c \
 	src/ctl/operand.c src/ctl/operand.h \
+	src/ctl/options.c src/ctl/options.h \
 	src/ctl/output.c src/ctl/output.h \
 	src/ctl/raftctl.c \
 	src/ctl/status.c \
 	src/ctl/status_table.c src/ctl/status_table.h \
+	src/ctl/subcommand.h \
 	src/ctl/tls_files.c src/ctl/tls_files.h \
 	src/ctl/token.c src/ctl/token.h \
 	src/ctl/undo.c \

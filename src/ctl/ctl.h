@@ -13,7 +13,7 @@ struct ctl {
     struct client client;  /* the way to the cluster */
 };
 
-/* Each of these has a line in the table of raftctl.c, by which the number of its operands and its
+/* Each of these has a row in the table of raftctl.c, by which the number of its operands and its
  * options have been checked. It returns the exit status. */
 int run_status(struct ctl *ctl);        /* status.c */
 int run_get(struct ctl *ctl);           /* keys.c */
@@ -25,7 +25,8 @@ int run_undo_revision(struct ctl *ctl); /* undo.c */
 int run_undo_prefix(struct ctl *ctl);   /* undo.c */
 int run_watch(struct ctl *ctl);         /* watch.c */
 int run_lock(struct ctl *ctl);          /* lock.c */
-int run_list_members(struct ctl *ctl);  /* members.c */
+int run_members(struct ctl *ctl);       /* members.c */
+int run_members_list(struct ctl *ctl);  /* members.c */
 int run_reconfigure(struct ctl *ctl);   /* members.c */
 int run_backup(struct ctl *ctl);        /* backup.c */
 int run_token(struct ctl *ctl);         /* token.c */

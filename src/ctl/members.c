@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/check.h"
 #include "ctl/confirm.h"
 #include "ctl/ctl.h"
 #include "ctl/exit_status.h"
@@ -12,23 +13,65 @@
 
 #define BODY_MAX_BYTES 1000 /* more than any name and address */
 
-int run_list_members(struct ctl *ctl)
+/* The caller owns the answer, which ctl->client.body has as text. */
+static json_t *ask_for_members(struct ctl *ctl)
 {
     const struct request list = {.http.path = "/cluster/members"};
 
     client_ask_or_exit(&ctl->client, &list);
-    if (ctl->args.json) {
-        output_write(&ctl->client.body);
-        return EXIT_DONE;
-    }
-    json_auto_t *answer = fields_parse(&ctl->client.body);
-    const json_t *members = json_object_get(answer, "members");
+    return fields_parse(&ctl->client.body);
+}
+
+static void print_members(const json_t *members)
+{
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *m = json_array_get(members, i);
 
         printf("%s\t%s\t%s\t%s\n", field_text(m, "name"), field_text(m, "role"), field_text(m, "client"),
                field_text(m, "peer"));
     }
+}
+
+int run_members(struct ctl *ctl)
+{
+    json_auto_t *answer = ask_for_members(ctl);
+
+    if (ctl->args.json)
+        output_write(&ctl->client.body);
+    else
+        print_members(json_object_get(answer, "members"));
+    return EXIT_DONE;
+}
+
+/* The caller owns the result. Numbers in names count as numbers: kv9 comes before kv10. */
+static json_t *sort_by_name(const json_t *members)
+{
+    json_t *sorted = json_array();
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        json_t *member = json_array_get(members, i);
+        const char *name = field_text(member, "name");
+        size_t place = 0;
+
+        while (place < i && strverscmp(field_text(json_array_get(sorted, place), "name"), name) <= 0)
+            place++;
+        json_array_insert(sorted, place, member);
+    }
+    return sorted;
+}
+
+int run_members_list(struct ctl *ctl)
+{
+    json_auto_t *answer = ask_for_members(ctl);
+    json_auto_t *sorted = sort_by_name(json_object_get(answer, "members"));
+
+    if (!ctl->args.json) {
+        print_members(sorted);
+        return EXIT_DONE;
+    }
+    fputs("{\"members\":", stdout);
+    json_dumpf(sorted, stdout, JSON_COMPACT);
+    puts("}");
     return EXIT_DONE;
 }
 
@@ -63,21 +106,17 @@ struct reconfig {
     size_t body_size;
 };
 
-/* NULL: there is no such action. */
-static const struct action *find_action(const char *name)
+/* Each row of raftctl.c that runs a reconfiguration has one: the second word of its name. */
+static const struct action *find_action(const char *subcommand)
 {
-    for (size_t i = 0; i < sizeof actions / sizeof actions[0]; i++)
-        if (strcmp(actions[i].name, name) == 0)
-            return &actions[i];
-    return NULL;
-}
+    const char *name = strchr(subcommand, ' ') + 1;
+    size_t i = 0;
 
-static bool has_right_operands(const struct reconfig *r)
-{
-    bool needs_address = r->action->address_field != NULL;
-    bool has_address = r->address != NULL;
-
-    return r->subject[0] != '\0' && has_address == needs_address;
+    while (strcmp(actions[i].name, name) != 0) {
+        i++;
+        CHECK(i < sizeof actions / sizeof actions[0]);
+    }
+    return &actions[i];
 }
 
 /* False: the text is not UTF-8. */
@@ -105,12 +144,7 @@ static bool make_body(struct reconfig *r)
 static void parse_reconfig(const struct arguments *args, struct reconfig *r)
 {
     *r = (struct reconfig){
-        .action = find_action(args->operands[0]),
-        .subject = args->operands[1],
-        .address = args->operand_count > 2 ? args->operands[2] : NULL,
-    };
-    if (r->action == NULL || !has_right_operands(r))
-        errx(EXIT_USAGE, "members %s: unknown change, or wrong operands: try -help", args->operands[0]);
+        .action = find_action(args->name), .subject = args->operands[0], .address = args->operands[1]};
     r->path_end = operand_parse(r->action->subject_field == NULL ? r->subject : "");
     if (!make_body(r))
         errx(EXIT_USAGE, "the name or address is invalid");

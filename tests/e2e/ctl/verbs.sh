@@ -28,8 +28,8 @@ for time in 0 1,5s 1h30 -1 ''; do gives 64 'takes a time' put a b -ttl "$time"; 
 for list in '' 4001 localhost:x; do gives 64 '-servers takes' ls -servers "$list"; done
 gives 64 %25 put 100% b
 gives 64 '4096 bytes' get "$(printf %04097d 0)"
-gives 64 'unknown change' members remvoe kv1
-gives 64 'wrong operands' members replace kv1
+gives 64 'did you mean members remove' members remvoe kv1
+gives 64 'usage: raftctl members replace NAME HOST:PORT' members replace kv1
 gives 0 '^$' ls
 
 # ---- keys ----

@@ -1,0 +1,16 @@
+/* help.h -- the texts that raftctl makes of its tables of subcommands and options. */
+#ifndef CTL_HELP_H
+#define CTL_HELP_H
+
+#include <stdio.h>
+
+#include "ctl/subcommand.h"
+
+/* The forms of the subcommand with this name; NULL: of all. */
+void help_print_usage(FILE *out, const struct subcommand *table, const char *name);
+/* Each subcommand with its sentence, and the options that all take. */
+void help_print_overview(const struct subcommand *table);
+/* Each form with its sentence and example, and their options. */
+void help_print_subcommand(const struct subcommand *table, const char *name);
+
+#endif
