@@ -25,19 +25,25 @@ def case(*variants):
     return mark
 
 
+def describe(error):
+    """In one line, since a summary of the tests shows no more."""
+    places = [f"{frame.name}:{frame.lineno}" for frame in traceback.extract_tb(error.__traceback__)[1:]]
+    return f": {error!r:.300} in {' > '.join(places[:6])}"
+
+
 def run():
     faulthandler.dump_traceback_later(6 * TIMEOUT, exit=True)
     names = sys.argv[1:]
     assert set(names) <= {function.__name__ for function, _ in CASES}, names
     for function, arguments in [one for name in names for one in CASES if one[0].__name__ == name] or CASES:
-        began, result = time.monotonic(), "passed"
+        began, result, cause = time.monotonic(), "passed", ""
         try:
             function(*arguments)
-        except Exception:
+        except Exception as error:
             traceback.print_exc()
-            result = "failed"
+            result, cause = "failed", describe(error)
         print(result, ", ".join(one.__name__.replace("_", " ") for one in [function] + arguments),
-              f"({time.monotonic() - began:.1f} s)", flush=True)
+              f"({time.monotonic() - began:.1f} s){cause}", flush=True)
     os._exit(0)  # threads of the libraries may still wait for streams
 
 

@@ -100,10 +100,19 @@ class Watch:
         return self.events
 
 
+def finish_deletions(pods):
+    """A kubelet's work. The API server marks a pod and then deletes it, in two writes. If a fault
+    of the store comes between them, no controller returns to that pod."""
+    for pod in pods:
+        if "deletionTimestamp" in pod["metadata"]:
+            assert call(CACHED, "DELETE", f"{PODS}/{pod['metadata']['name']}")[0] in (200, 404)
+
+
 def scale(replicas):
     """Returns when the controllers and the scheduler have done their work."""
     def are_placed():
         pods = must(CACHED, "GET", PODS)["items"]
+        finish_deletions(pods)
         return [pod["spec"].get("nodeName") for pod in pods] == ["node"] * replicas
 
     must(CACHED, "PATCH", DEPLOYMENTS + "/web", {"spec": {"replicas": replicas}})

@@ -115,6 +115,7 @@ certified_leader() {
 # goes_on WHAT: the program under test adds a line to $dir/acked.NAME for each round of its work.
 # Of two more lines, the second is of a round that began after this call.
 goes_on() {
+    [ $not_oks = 0 ] || return 0 # a program that has failed would use up each later wait
     eventually "$1" 30 more_acked_than $(($(acked) + 1))
 }
 
