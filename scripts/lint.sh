@@ -47,7 +47,7 @@ lint_format() {
 clang_tidy() {
     local unreadable=
     has_14 clang-tidy || return 0
-    # This file needs a header that only scripts/bench.sh -zookeeper installs.
+    # This file needs a header that only http-bench.sh -zookeeper installs.
     [ -e /usr/include/zookeeper/zookeeper.h ] || unreadable=tests/bench/zookeeper.c
     printf '%s\0' "${sources[@]}" | grep -zvxF "$unreadable" |
         in_parallel 4 sh -c 'clang-tidy --quiet "$@" -- '"$(printf '%q ' "${flags[@]}")"' 2>/dev/null' \

@@ -1,6 +1,6 @@
 # Programs for scripts/bench.sh and its like (tests/bench/README).
 
-EXTRA_DIST += tests/bench/README tests/bench/fill.py tests/bench/paced.py
+EXTRA_DIST += tests/bench/README tests/bench/paced.py
 EXTRA_PROGRAMS += tests/bench/bare
 tests_bench_bare_SOURCES = tests/bench/bare.c
 tests_bench_bare_LDADD = $(CIVETWEB_LIBS)
@@ -8,8 +8,13 @@ EXTRA_PROGRAMS += tests/bench/load
 check_DATA += tests/bench/load$(EXEEXT)
 tests_bench_load_SOURCES = tests/bench/load.c tests/bench/report.c tests/bench/report.h
 tests_bench_load_LDADD = libnet.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
-# Its library is there once scripts/bench.sh -zookeeper has installed it; configure does not ask
-# for it.
+EXTRA_PROGRAMS += tests/bench/etcd_load
+check_DATA += tests/bench/etcd_load$(EXEEXT)
+tests_bench_etcd_load_SOURCES = tests/bench/etcd_load.c tests/bench/grpc_client.c tests/bench/grpc_client.h \
+	tests/bench/report.c tests/bench/report.h
+tests_bench_etcd_load_LDADD = libetcd.a libwire.a libbase.a $(NGHTTP2_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
+# Its library is there once scripts/http-bench.sh -zookeeper has installed it; configure does not
+# ask for it.
 EXTRA_PROGRAMS += tests/bench/zookeeper
 tests_bench_zookeeper_SOURCES = tests/bench/zookeeper.c tests/bench/report.c tests/bench/report.h
 tests_bench_zookeeper_LDADD = libbase.a $(XXHASH_LIBS) -lzookeeper_st
