@@ -31,12 +31,14 @@ libbase_a_SOURCES = \
 	src/base/err.c src/base/err.h src/base/histogram.c src/base/histogram.h \
 	src/base/failpoint.h \
 	src/base/mutants.h \
+	src/base/logger_text.c src/base/logger_text.h \
 	src/base/notifier.c src/base/notifier.h \
 	src/base/eventcount.c src/base/eventcount.h \
 	src/base/logger.c src/base/logger.h \
 	src/base/logger_message.c src/base/logger_message.h \
 	src/base/prefix_table.c src/base/prefix_table.h \
 	src/base/sd_notify.c src/base/sd_notify.h \
+	src/base/stopwatch.c src/base/stopwatch.h \
 	src/base/profile.c src/base/profile.h src/base/options.h \
 	src/base/text.c src/base/text.h \
 	src/base/timestamp.c src/base/timestamp.h \
@@ -183,6 +185,7 @@ libserver_a_SOURCES = \
 	src/server/tasks/recorder.c src/server/tasks/recorder.h \
 	src/server/replay.c src/server/replay.h \
 	src/server/state/request.c src/server/state/request.h \
+	src/server/state/request_times.c src/server/state/request_times.h \
 	src/server/task.c src/server/task.h \
 	src/server/state/retention.c src/server/state/retention.h src/server/tasks/retainer.c \
 	src/server/tasks/sender.c \
@@ -237,6 +240,8 @@ libfront_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libapi_common.a
 libapi_common_a_SOURCES = \
 	src/api_common/answer.c src/api_common/answer.h \
+	src/api_common/answer_counts.c src/api_common/answer_counts.h \
+	src/api_common/call_counts.c src/api_common/call_counts.h \
 	src/api_common/calls.c src/api_common/calls.h \
 	src/api_common/context.c src/api_common/context.h \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_private.h \
@@ -244,7 +249,9 @@ libapi_common_a_SOURCES = \
 	src/api_common/feed_store.c \
 	src/api_common/metric.c src/api_common/metric.h \
 	src/api_common/request_end.c src/api_common/request_end.h \
+	src/api_common/request_line.c src/api_common/request_line.h \
 	src/api_common/screening.c src/api_common/screening.h \
+	src/api_common/slow_requests.c src/api_common/slow_requests.h \
 	src/api_common/users.c src/api_common/users.h \
 	src/api_common/users_file.c src/api_common/users_file.h \
 	src/api_common/watches.c src/api_common/watches.h
@@ -258,6 +265,7 @@ libapi_a_SOURCES = \
 	src/api/backup.c \
 	src/api/body.c src/api/body.h \
 	src/api/bulk.c src/api/bulk.h \
+	src/api/call_names.c src/api/call_names.h \
 	src/api/cluster.c \
 	src/api/dispatch.c \
 	src/api/etag.c src/api/etag.h \
@@ -329,6 +337,7 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc_deadline.c \
 	src/etcd/rpc_errors.c \
 	src/etcd/rpc_private.h \
+	src/etcd/rpc_report.c src/etcd/rpc_report.h \
 	src/etcd/rpc_waits.c \
 	src/etcd/transport.h \
 	src/etcd/watch.c src/etcd/watch.h \

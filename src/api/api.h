@@ -3,6 +3,7 @@
 #ifndef API_API_H
 #define API_API_H
 
+#include "api/call_names.h"
 #include "api_common/context.h"
 #include "base/profile.h"
 #include "front/request.h"
@@ -12,6 +13,7 @@ struct api_port {
     struct api_context *api;
     enum profile profile;
     const struct route_table *routes;
+    struct call_type *call_types[PLAIN_CALLS];
 };
 struct api_port api_client_port(struct api_context *api, enum profile profile);
 struct api_port api_admin_port(struct api_context *api); /* -admin: no keys, and raftd's profile */

@@ -7,6 +7,7 @@
 #include "api/query.h"
 #include "api/refusal.h"
 #include "api/routes.h"
+#include "api_common/answer_counts.h"
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
 #include "front/body.h"
@@ -88,6 +89,8 @@ static bool needs_worker(const struct exchange *x)
 
 static void handle(struct exchange *x)
 {
+    if (x->family == PLAIN_MEMBERS) /* its time is that of other members */
+        (void)stopwatch_switch_thread(TIME_MAJORITY);
     x->action->handle(x);
     access_log_authority(x);
 }
@@ -134,6 +137,7 @@ static void serve(struct http_request *request)
         answer_other_method(request, route->allow);
         return;
     }
+    x->family = x->action->call;
     if (!is_safe(x->head->method) && !screen_site(request))
         return;
     if (access_awaits_body(x))
@@ -157,10 +161,21 @@ static void refuse_busy(struct http_request *request)
     answer_error(request, 503, "busy", "no descriptor is left for this request (ulimit -n)");
 }
 
+static void report_end(struct http_request *request)
+{
+    const struct exchange *x = request->state;
+    struct ended_request ended = ended_request_of_http1(request, x->port->call_types[x->family]);
+
+    ended.user = &x->user;
+    ended.key = x->key;
+    request_ended(x->api, &ended);
+}
+
 const struct http_protocol api_protocol = {
     .body_max = body_max,
     .serve = serve,
     .refuse_busy = refuse_busy,
-    .answered = request_ended_http1,
+    .answered = answer_counts_note_http1,
+    .ended = report_end,
     .release = exchange_free,
 };

@@ -10,8 +10,9 @@
 #include <unistd.h>
 
 #include "api/handlers.h"
+#include "api_common/answer_counts.h"
+#include "api_common/call_counts.h"
 #include "api_common/metric.h"
-#include "api_common/request_end.h"
 #include "base/check.h"
 #include "base/histogram.h"
 #include "base/logger.h"
@@ -175,10 +176,10 @@ static void append_connections(struct bytes *out, struct api_context *api)
 
 static void append_requests(struct bytes *out, const struct api_context *api)
 {
-    struct request_counts sum = {0};
+    struct answer_counts sum = {0};
     struct histogram all = {0};
 
-    request_counts_add_up(api, &sum);
+    answer_counts_add_up(api, &sum);
     metric_family(out, "raftd_http_requests_total", "counter", "Requests answered.");
     for (unsigned method = 0; method < METHODS; method++)
         for (unsigned status_class = 0; status_class < STATUS_CLASSES; status_class++)
@@ -260,6 +261,7 @@ void api_metrics_get(struct exchange *x)
     append_members(out, x->api->node);
     append_connections(out, x->api);
     append_requests(out, x->api);
+    call_counts_append_metrics(&x->api->call_counts, out);
     append_process(out, x->api->started_s);
     if (other->append != NULL)
         other->append(other->context, &status, out);

@@ -19,15 +19,18 @@ static const struct route admin_list[] = {
         {ON_READ, api_cluster_get, FOR_USER, .place = IN_LOOP}}},
     {"/cluster/members", PATH_EXACTLY, "GET, HEAD, POST, OPTIONS", .actions = {
         {ON_READ, api_cluster_get_members, FOR_USER, .place = IN_LOOP},
-        {ON_POST, api_members_add, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .parameters = RECONFIGURE}}},
+        {ON_POST, api_members_add, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .call = PLAIN_MEMBERS,
+         .parameters = RECONFIGURE}}},
     {"/cluster/members/", PATH_AND_REST, "PUT, DELETE, OPTIONS", .actions = {
-        {ON_PUT, api_members_update, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .parameters = RECONFIGURE},
-        {ON_DELETE, api_members_remove, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .parameters = RECONFIGURE}}},
+        {ON_PUT, api_members_update, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .call = PLAIN_MEMBERS,
+         .parameters = RECONFIGURE},
+        {ON_DELETE, api_members_remove, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .call = PLAIN_MEMBERS,
+         .parameters = RECONFIGURE}}},
     {"/cluster/leader", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_cluster_transfer, FOR_ADMIN, .place = IN_WORKER, .parameters = NONE}}},
+        {ON_POST, api_cluster_transfer, FOR_ADMIN, .place = IN_WORKER, .call = PLAIN_MEMBERS, .parameters = NONE}}},
     {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
-        {ON_READ, api_backup_get, FOR_USER, .place = IN_WORKER},
-        {ON_PUT, api_backup_put, FOR_ADMIN, .place = IN_WORKER, .parameters = NONE}}},
+        {ON_READ, api_backup_get, FOR_USER, .place = IN_WORKER, .call = PLAIN_BACKUP},
+        {ON_PUT, api_backup_put, FOR_ADMIN, .place = IN_WORKER, .call = PLAIN_RESTORE, .parameters = NONE}}},
     {"/status", PATH_EXACTLY, ALLOW_READ, .is_read_by_page = true, .actions = {
         {ON_READ, api_info_status, FOR_USER, .place = IN_LOOP}}},
     {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
@@ -42,34 +45,38 @@ static const struct route admin_list[] = {
 
 static const struct route raftd_list[] = {
     {"/db/", PATH_AND_REST, "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS", .actions = {
-        {ON_READ, api_kv_get, FOR_USER, .place = IN_LOOP},
-        {ON_POST | ON_PUT, api_kv_write, FOR_USER, .place = IN_LOOP, .parameters = "ttl"},
-        {ON_PATCH | ON_DELETE, api_kv_write, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
+        {ON_READ, api_kv_get, FOR_USER, .place = IN_LOOP, .call = PLAIN_GET},
+        {ON_POST | ON_PUT, api_kv_write, FOR_USER, .place = IN_LOOP, .call = PLAIN_SET, .parameters = "ttl"},
+        {ON_PATCH, api_kv_write, FOR_USER, .place = IN_LOOP, .call = PLAIN_RENEW, .parameters = NONE},
+        {ON_DELETE, api_kv_write, FOR_USER, .place = IN_LOOP, .call = PLAIN_DELETE, .parameters = NONE}}},
     /* PUT only gets here to be told that the key is missing. */
     {"/db/", PATH_EXACTLY, "GET, HEAD, POST, DELETE, OPTIONS", .is_read_by_page = true, .actions = {
-        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .parameters = LISTING, .applies = watch_is_asked_for},
-        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .parameters = LISTING},
-        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .place = IN_WORKER, .parameters = NONE},
-        {ON_DELETE, api_txn_delete_prefix, FOR_USER, .place = IN_WORKER, .parameters = "prefix, all, dry-run"}}},
+        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .call = PLAIN_WATCH, .parameters = LISTING,
+         .applies = watch_is_asked_for},
+        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .call = PLAIN_LIST, .parameters = LISTING},
+        {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .place = IN_WORKER, .call = PLAIN_BULK, .parameters = NONE},
+        {ON_DELETE, api_txn_delete_prefix, FOR_USER, .place = IN_WORKER, .call = PLAIN_DELETE_PREFIX,
+         .parameters = "prefix, all, dry-run"}}},
     {"/db", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .parameters = LISTING, .applies = watch_is_asked_for},
-        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .parameters = LISTING}}},
+        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .call = PLAIN_WATCH, .parameters = LISTING,
+         .applies = watch_is_asked_for},
+        {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .call = PLAIN_LIST, .parameters = LISTING}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .parameters = NONE}}},
+        {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .call = PLAIN_TXN, .parameters = NONE}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .actions = {
-        {ON_READ, api_history_get_key, FOR_USER, .place = IN_WORKER, .parameters = HISTORY}}},
+        {ON_READ, api_history_get_key, FOR_USER, .place = IN_WORKER, .call = PLAIN_HISTORY, .parameters = HISTORY}}},
     {"/history/", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .parameters = HISTORY}}},
+        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .call = PLAIN_HISTORY, .parameters = HISTORY}}},
     {"/history", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .parameters = HISTORY}}},
+        {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .call = PLAIN_HISTORY, .parameters = HISTORY}}},
     {"/undo", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_undo_post, FOR_USER, .place = IN_WORKER, .parameters = UNDO}}},
+        {ON_POST, api_undo_post, FOR_USER, .place = IN_WORKER, .call = PLAIN_UNDO, .parameters = UNDO}}},
     {"/cluster/identity", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_members_get_identity, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/cluster/invitation", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .place = IN_WORKER}}},
+        {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .call = PLAIN_MEMBERS}}},
     {"/join", PATH_EXACTLY, ALLOW_POST, .actions = {
-        {ON_POST, api_members_join, FOR_ADMIN, .place = IN_WORKER, .parameters = NONE}}},
+        {ON_POST, api_members_join, FOR_ADMIN, .place = IN_WORKER, .call = PLAIN_MEMBERS, .parameters = NONE}}},
     {"/ui", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_page_get, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/", PATH_EXACTLY, ALLOW_READ, .actions = {
@@ -80,6 +87,14 @@ static const struct route raftd_list[] = {
 const struct route_table admin_routes = {admin_list, sizeof admin_list / sizeof admin_list[0], NULL};
 const struct route_table raftd_routes = {raftd_list, sizeof raftd_list / sizeof raftd_list[0], &admin_routes};
 
+static struct api_port make_port(struct api_context *api, enum profile profile, const struct route_table *routes)
+{
+    struct api_port port = {.api = api, .profile = profile, .routes = routes};
+
+    call_names_find_types(&api->call_counts, port.call_types);
+    return port;
+}
+
 struct api_port api_client_port(struct api_context *api, enum profile profile)
 {
     static const struct route_table *const tables[] = {
@@ -89,10 +104,10 @@ struct api_port api_client_port(struct api_context *api, enum profile profile)
         [PROFILE_BALSA] = &balsa_routes,
     };
 
-    return (struct api_port){.api = api, .profile = profile, .routes = tables[profile]};
+    return make_port(api, profile, tables[profile]);
 }
 
 struct api_port api_admin_port(struct api_context *api)
 {
-    return (struct api_port){.api = api, .profile = PROFILE_RAFTD, .routes = &admin_routes};
+    return make_port(api, PROFILE_RAFTD, &admin_routes);
 }

@@ -39,6 +39,7 @@ struct action {
     exchange_step *handle;
     enum access access;
     enum place place;
+    enum plain_call call;
     /* The parameters that it takes, with commas between. Any other is refused, because a client
      * that sends another system's condition would believe that it was checked. NULL: unknown
      * parameters are ignored. */

@@ -35,13 +35,16 @@ static struct call *take_spare(struct calls *all)
     return call;
 }
 
-struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner, struct bytes *value)
+struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner, struct bytes *value,
+                      struct stopwatch *stopwatch)
 {
     struct call *call = all->spare_count > 0 ? take_spare(all) : allocate(all);
 
     call->ended = ended;
     call->owner = owner;
     call->value = value;
+    call->stopwatch = stopwatch;
+    service_call_set_stopwatch(call->service, stopwatch);
     return call;
 }
 
@@ -90,6 +93,7 @@ static void open_in(struct call_list *list, struct call *call)
     CHECK(loop_is_this_thread(all->loop));
     CHECK(!call->is_open);
     call->is_open = true;
+    stopwatch_switch_from_last(call->stopwatch, TIME_QUEUE);
     LIST_INSERT_HEAD(list, call, link);
     all->unbegun[all->unbegun_count++] = call->service;
     if (all->unbegun_count == CALLS_BEGUN_TOGETHER)

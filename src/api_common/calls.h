@@ -24,6 +24,7 @@ struct call {
     void (*ended)(void *owner);
     void *owner;
     struct bytes *value;
+    struct stopwatch *stopwatch;
     bool is_open;
     LIST_ENTRY(call) link;
 };
@@ -50,7 +51,9 @@ struct calls {
 void calls_init(struct calls *all, struct node *node, struct loop *loop, struct service_result *result);
 void calls_free_spares(struct calls *all); /* after http_stop */
 
-struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner, struct bytes *value);
+/* The call notes its waits in the stopwatch. */
+struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner, struct bytes *value,
+                      struct stopwatch *stopwatch);
 void call_free(struct call *call); /* not while it is open; NULL is fine */
 
 void call_begin(struct call *call);

@@ -29,6 +29,7 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
     api->scratch = &api->scratches[0];
     calls_init(&api->calls, node, api->loop, &api->scratch->result);
     watches_init(&api->watches, node, api->loop);
+    slow_requests_init(&api->slow, api->loop);
     return api;
 }
 
@@ -40,6 +41,7 @@ void api_context_free(struct api_context *api)
         bytes_clear(&api->scratches[i].value);
         bytes_clear(&api->scratches[i].text);
     }
+    slow_requests_clear(&api->slow);
     calls_free_spares(&api->calls);
     free(api->scratches);
     free(api);

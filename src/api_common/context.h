@@ -6,8 +6,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "api_common/answer_counts.h"
+#include "api_common/call_counts.h"
 #include "api_common/calls.h"
-#include "api_common/request_end.h"
+#include "api_common/slow_requests.h"
 #include "api_common/watches.h"
 #include "base/bytes.h"
 #include "front/http.h"
@@ -21,6 +23,7 @@ struct api_options {
     /* The server is for this machine alone, so browsers must use a local name (screening.c). */
     bool local_only;
     unsigned watch_progress_ms; /* how often a watch without changes is told the revision */
+    uint64_t slow_request_ms;   /* 0: no request counts as slow */
 };
 
 /* Metrics that the plain API shows but does not know. Any thread may call `append`. */
@@ -42,6 +45,8 @@ struct api_context {
     struct scratch *scratch;
     struct calls calls;
     struct watches watches;
+    struct call_counts call_counts;
+    struct slow_requests slow; /* other threads may copy them */
 
     /* One for each thread that runs handlers: first the event loop, then the workers. */
     unsigned scratch_count;
@@ -55,7 +60,7 @@ struct scratch {
     struct service_result result; /* of the last call of the service */
     struct bytes value;           /* of the key that was read */
     struct bytes text;            /* the body of an answer */
-    struct request_counts counts;
+    struct answer_counts counts;
 };
 
 /* Adds the calls and the watches to the event loop of `http`, which must not run yet. */

@@ -1,50 +1,46 @@
 #include "api_common/request_end.h"
 
-#include <sys/param.h>
-
 #include "api_common/context.h"
-#include "base/check.h"
-#include "base/clock.h"
+#include "api_common/request_line.h"
+#include "api_common/slow_requests.h"
 #include "base/logger.h"
 #include "front/reply.h"
 
-#define LOGGED_PATH_MAX 200 /* bytes */
-
-void request_ended(struct scratch *scratch, const struct ended_request *request)
+static bool is_slow(const struct api_context *api, const struct ended_request *request)
 {
-    const int status_class = request->status / 100;
+    const uint64_t threshold_ms = api->options.slow_request_ms;
 
-    CHECK(status_class > 0);
-    CHECK(status_class < STATUS_CLASSES);
-    histogram_count(&scratch->counts.durations[request->method], &histogram_own_scale, request->duration_us);
-    counter_add(&scratch->counts.requests[request->method][status_class], 1);
-    log_trace("request answered: status=%d path=\"%.*s\"", request->status,
-              (int)MIN(request->path.size, LOGGED_PATH_MAX), (const char *)request->path.data);
+    return threshold_ms != 0 && request->duration_us >= 1000 * threshold_ms && ended_request_is_timed(request);
 }
 
-void request_ended_http1(struct http_request *request)
+void request_ended(struct api_context *api, const struct ended_request *request)
 {
-    struct scratch *scratch = scratch_of(request);
-    const struct ended_request ended = {
-        .method = request->head.method,
-        .path = request->head.path,
-        .status = http_reply_status(request),
-        .duration_us = clock_now_us() - request->began_us,
-    };
-
-    request_ended(scratch, &ended);
-    scratch_trim(scratch);
-}
-
-void request_counts_add_up(const struct api_context *api, struct request_counts *sum)
-{
-    for (unsigned thread = 0; thread < api->scratch_count; thread++) {
-        const struct request_counts *counts = &api->scratches[thread].counts;
-
-        for (unsigned method = 0; method < METHODS; method++) {
-            histogram_add(&sum->durations[method], &counts->durations[method]);
-            for (unsigned status_class = 0; status_class < STATUS_CLASSES; status_class++)
-                counter_add(&sum->requests[method][status_class], counts->requests[method][status_class]);
-        }
+    call_counts_note_end(request->type, request->outcome);
+    if (ended_request_is_timed(request))
+        call_counts_note_time(request->type, request->duration_us, request->spent);
+    if (is_slow(api, request)) {
+        call_counts_note_slow(request->type);
+        slow_requests_add(&api->slow, request);
     }
+    if (logger_enabled(LOG_LEVEL_TRACE))
+        request_line_log(LOG_LEVEL_TRACE, "request ended", request);
+}
+
+struct ended_request ended_request_of_http1(const struct http_request *request, struct call_type *type)
+{
+    const int status = http_reply_status(request);
+
+    return (struct ended_request){
+        .type = type,
+        .address = http_request_address(request),
+        .ip = http_request_ip(request),
+        .path = request->head.path,
+        .bytes_in = http_request_received_bytes(request),
+        .bytes_out = request->reply.bytes,
+        .outcome = http_request_has_client(request) ? outcome_of_status(status) : OUTCOME_ABANDONED,
+        .http_status = status,
+        .ended_us = request->stopwatch.since_us,
+        .duration_us = time_spent_total_us(&request->stopwatch.spent),
+        .spent = &request->stopwatch.spent,
+    };
 }

@@ -34,6 +34,7 @@ struct options {
     const char *tls_cert, *tls_key, *tls_ca; /* paths; NULL: none, in tls_cert, the system's */
     const char *tls_client_ca;               /* a path; NULL: no certificates of clients */
     uint64_t threads, idle_timeout_ms;
+    uint64_t slow_request_ms; /* 0: none is logged */
     bool verbose, debug, trace;
     const char *log_format_name;
     const char *env_file; /* NULL: none */

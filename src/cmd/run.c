@@ -188,6 +188,7 @@ static int serve_clients(struct run *r, struct why *why)
         .api.max_value_size = o->max_value_size,
         .api.local_only = o->bind == NULL && o->client_bind == NULL && address_is_loopback(o->host),
         .api.watch_progress_ms = API_WATCH_PROGRESS_MS,
+        .api.slow_request_ms = o->slow_request_ms,
     };
 
     r->tls = NULL;

@@ -45,10 +45,19 @@ void errand_begin(struct errand *e, const char *grpc_path, errand_ended *ended)
     set_state(e, ERRAND_DUE);
 }
 
+static void add_time(struct errand *e, const struct rpc *try)
+{
+    for (unsigned use = 0; use < TIME_USES; use++)
+        e->spent.us[use] += try->report.stopwatch.spent.us[use];
+}
+
 static void close_try(struct errand *e)
 {
-    if (e->rpc != NULL)
-        rpc_close(e->rpc);
+    if (e->rpc == NULL)
+        return;
+    rpc_close(e->rpc);
+    if (rpc_has_ended(e->rpc)) /* else a thread of the pool still has it */
+        add_time(e, e->rpc);
     e->rpc = NULL;
 }
 
@@ -119,6 +128,8 @@ static void end_with(struct errand *e, const struct errand_outcome *outcome)
 {
     struct rpc *last_try = e->rpc; /* it has the bytes of the outcome */
 
+    if (last_try != NULL && rpc_has_ended(last_try))
+        add_time(e, last_try);
     e->rpc = NULL;
     errand_clear(e);
     e->ended(e->owner, outcome);

@@ -51,8 +51,9 @@ struct errand {
     errand_ended *ended;
     const struct rpc_method *method;
     enum errand_state state;
-    struct rpc *rpc;     /* of the present try; NULL: none */
-    bool may_be_applied; /* by an earlier try */
+    struct rpc *rpc;         /* of the present try; NULL: none */
+    bool may_be_applied;     /* by an earlier try */
+    struct time_spent spent; /* by all tries that are over */
     TAILQ_ENTRY(errand) link;
 };
 

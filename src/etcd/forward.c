@@ -77,11 +77,16 @@ static void decode_user(const struct etcd_envelope *request, struct rpc_caller *
  * with both. */
 static void send_answer(struct rpc *r)
 {
+    const struct time_spent *spent = &r->report.stopwatch.spent;
     const struct etcd_envelope answer = {
         .id = r->caller.message_id,
         .message = bytes_view(&r->answer),
         .status = r->status,
         .error = view_of_text(r->error),
+        .queue_us = (int64_t)spent->us[TIME_QUEUE],
+        .disk_us = (int64_t)spent->us[TIME_DISK],
+        .majority_us = (int64_t)spent->us[TIME_MAJORITY],
+        .store_us = (int64_t)spent->us[TIME_STORE],
     };
 
     CHECK(rpc_has_ended(r));
@@ -149,9 +154,11 @@ void forward_request(struct rpc *r, uint64_t leader)
     f->repeat_ms = FIRST_REPEAT_MS;
     if (send_request(r)) {
         r->course.state = RPC_FORWARDED;
+        stopwatch_switch_from_last(&r->report.stopwatch, TIME_FORWARDING);
         LIST_INSERT_HEAD(bucket_of(r->etcd, f->id), r, forwarding.same_bucket);
     } else {
         r->course.state = RPC_AWAITING_LEADER;
+        stopwatch_switch_from_last(&r->report.stopwatch, TIME_MAJORITY);
     }
 }
 
@@ -180,6 +187,7 @@ static void try_again(struct rpc *r)
         return;
     }
     r->course.state = RPC_IDLE;
+    rpc_switch_time(r, TIME_STORE);
     rpc_handle(r);
 }
 
@@ -252,6 +260,7 @@ static void take_not_leader(struct rpc *r)
 
     r->course.state = RPC_AWAITING_LEADER;
     r->forwarding.has_met_non_leader = true;
+    stopwatch_switch_from_last(&r->report.stopwatch, TIME_MAJORITY);
     if (is_first)
         try_again(r);
 }
@@ -308,6 +317,18 @@ static struct rpc *find_unanswered(struct etcd *e, uint64_t id)
     return r;
 }
 
+/* A leader of an older release tells nothing, so all stays with TIME_FORWARDING. */
+static void take_times(struct rpc *r, const struct etcd_envelope *answer)
+{
+    const struct time_spent at_leader = {.us = {[TIME_QUEUE] = (uint64_t)answer->queue_us,
+                                                [TIME_DISK] = (uint64_t)answer->disk_us,
+                                                [TIME_MAJORITY] = (uint64_t)answer->majority_us,
+                                                [TIME_STORE] = (uint64_t)answer->store_us}};
+
+    rpc_switch_time(r, TIME_STORE);
+    stopwatch_split(&r->report.stopwatch, TIME_FORWARDING, &at_leader);
+}
+
 static void take_answer(struct etcd *e, const struct etcd_envelope *answer)
 {
     struct rpc *r = find_unanswered(e, (uint64_t)answer->id);
@@ -315,6 +336,7 @@ static void take_answer(struct etcd *e, const struct etcd_envelope *answer)
     if (r == NULL)
         return;
     forward_cancel(r); /* no other answer is awaited */
+    take_times(r, answer);
     if (answer->status == GRPC_NOT_LEADER)
         take_not_leader(r);
     else

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "api_common/answer.h"
+#include "api_common/answer_counts.h"
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
 #include "base/check.h"
@@ -155,7 +156,6 @@ static bool advance(struct http_request *request)
         end_pieces(request, r);
     else
         send_whole(request, r, short_response);
-    close_rpc(request);
     return true;
 }
 
@@ -248,10 +248,9 @@ static void read_metadata(const struct http_request *request, struct rpc *r)
 static void start_rpc(struct http_request *request, struct view method_path)
 {
     static const struct rpc_transport transport = {.encode = encode, .wake = wake};
-    static const struct http_deferral for_rpc = {
-        .abandon = close_rpc, .advance = advance, .tick = tick, .is_stream = true};
+    static const struct http_deferral for_rpc = {.advance = advance, .tick = tick, .is_stream = true};
     static const struct http_deferral for_waiting = {
-        .abandon = close_rpc, .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};
+        .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};
     struct rpc *r = rpc_new(request->context, &transport, request);
     bool may_wait_for_ever;
 
@@ -353,11 +352,29 @@ static void serve(struct http_request *request)
         serve_probe(request);
 }
 
+/* An rpc reports itself when it is closed, which also ends all that it waits for. */
+static void report_end(struct http_request *request)
+{
+    const struct etcd *e = request->context;
+    struct rpc *r = request->state;
+
+    if (r == NULL) {
+        const struct ended_request ended = ended_request_of_http1(request, e->counts.unknown);
+
+        request_ended(e->api, &ended);
+        return;
+    }
+    r->report.is_answered = http_request_has_client(request);
+    r->report.bytes_in = http_request_received_bytes(request);
+    r->report.bytes_out = request->reply.bytes;
+    close_rpc(request);
+}
+
 const struct http_protocol etcd_gateway_protocol = {
     .claims = claims,
     .body_max = body_max,
     .needs_whole_bodies = true,
     .serve = serve,
-    .answered = request_ended_http1,
-    .release = close_rpc,
+    .answered = answer_counts_note_http1,
+    .ended = report_end,
 };

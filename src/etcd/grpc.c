@@ -9,7 +9,7 @@
 #include <sys/param.h>
 
 #include "api_common/answer.h"
-#include "api_common/request_end.h"
+#include "api_common/answer_counts.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
@@ -64,22 +64,20 @@ static struct view encode_error(const char *error, struct bytes *out)
 }
 
 /* The duration of a stream or a wait says nothing about the server, so it counts as none. */
-static void count_request(const struct rpc *r)
+static void count_answer(const struct rpc *r)
 {
-    struct ended_request ended = {.method = METHOD_POST, .path = view_of_text(""), .status = rpc_http_status(r)};
+    uint64_t duration_us = 0;
 
-    if (r->method != NULL)
-        ended.path = view_of_text(r->method->grpc_path);
-    if (r->method != NULL && r->method->shape == RPC_UNARY && !r->method->may_wait_for_ever)
-        ended.duration_us = clock_now_us() - r->course.began_us;
-    request_ended(r->api->scratch, &ended);
+    if (r->method != NULL && rpc_counts_has_durations(r->method))
+        duration_us = clock_now_us() - r->course.began_us;
+    answer_counts_note(&r->api->scratch->counts, METHOD_POST, rpc_http_status(r), duration_us);
 }
 
 /* Sends the status, which closes the stream and the rpc. An rpc without a response has it in its
  * head, and any other in its trailers. */
 static void finish(struct grpc_stream *s)
 {
-    const struct rpc *r = s->rpc;
+    struct rpc *r = s->rpc;
     struct http2_field fields[HTTP2_FIELDS_MAX];
     size_t count = 0;
     char status[12] = "0";
@@ -93,7 +91,8 @@ static void finish(struct grpc_stream *s)
     fields[count++] = (struct http2_field){"grpc-status", view_of_text(status)};
     if (r->error[0] != '\0')
         fields[count++] = (struct http2_field){"grpc-message", encode_error(r->error, &r->api->scratch->text)};
-    count_request(r);
+    count_answer(r);
+    r->report.is_answered = true;
     if (rpc_needs_new_connection(r))
         http2_ask_to_reconnect(s->stream);
     http2_finish(s->stream, fields, count);
@@ -191,6 +190,8 @@ static void on_received(void *state, bool request_has_ended)
     struct grpc_stream *s = state;
 
     if (!s->is_post || !s->has_content_type || !has_path(s->rpc)) {
+        rpc_fail(s->rpc, GRPC_UNIMPLEMENTED, "not a request of gRPC"); /* for its report */
+        s->rpc->report.is_answered = true;
         http2_refuse(s->stream);
         return;
     }

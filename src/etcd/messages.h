@@ -303,7 +303,11 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(6, INT, status, ) \
       F(7, TEXT, error, ) \
       F(8, TEXT, client, ) \
-      F(9, BOOL, is_certified, )) \
+      F(9, BOOL, is_certified, ) \
+      F(10, INT, queue_us, )               /* these four: where the leader's time has gone */ \
+      F(11, INT, disk_us, ) \
+      F(12, INT, majority_us, ) \
+      F(13, INT, store_us, )) \
     M(envelopes, \
       F(1, MESSAGE, all, .fields = etcd_envelope, .repeated = true))
 

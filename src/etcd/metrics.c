@@ -134,18 +134,13 @@ static void append_started(struct bytes *out, const struct rpc_counts *counts)
 static void append_handled(struct bytes *out, const struct rpc_counts *counts)
 {
     static const char name[] = "grpc_server_handled_total";
-    static const char *const codes[GRPC_CODES] = {
-        "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
-        "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
-        "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
-        "DataLoss", "Unauthenticated"};
     char labels[LABELS_SIZE];
 
     metric_family(out, name, "counter", "Calls of etcd's API that have ended, by their status.");
     for (size_t m = 0; m < method_count(); m++) {
         label_method(labels, method_of_number(m));
         for (unsigned code = 0; code < GRPC_CODES; code++)
-            bytes_printf(out, "%s{grpc_code=\"%s\",%s} %" PRIu64 "\n", name, codes[code], labels,
+            bytes_printf(out, "%s{grpc_code=\"%s\",%s} %" PRIu64 "\n", name, grpc_code_names[code], labels,
                          atomic_load(&counts->methods[m].handled[code]));
     }
 }

@@ -75,6 +75,8 @@ static void run_step(void *rpc)
     r->course.next = NULL;
     r->course.budget = budget_of(r);
     r->result = &result;
+    rpc_switch_time(r, r->course.pool == RPC_POOL_MEMBERS ? TIME_MAJORITY : TIME_STORE);
+    stopwatch_set_for_thread(&r->report.stopwatch);
     if (!atomic_load(&r->course.is_closed))
         step(r);
     r->result = &r->api->scratch->result;
@@ -83,6 +85,8 @@ static void run_step(void *rpc)
         r->course.next = step;
     else
         rpc_send(r);
+    stopwatch_set_for_thread(NULL);
+    rpc_switch_time(r, TIME_QUEUE);
 }
 
 static void move_to_next_pool(struct rpc *r)
@@ -110,6 +114,7 @@ static void take_back(void *rpc)
     CHECK(rpc_is_offloaded(r));
     r->course.state = RPC_IDLE;
     r->output.progress_ms = r->api->loop->now_ms;
+    rpc_switch_time(r, r->course.next != NULL ? TIME_SENDING : TIME_STORE);
     if (atomic_load(&r->course.is_closed)) {
         rpc_close(r);
         return;
@@ -140,6 +145,7 @@ void rpc_offload(struct rpc *r, rpc_step *step)
 {
     CHECK(r->course.state == RPC_IDLE);
     rpc_count_bytes(r);
+    rpc_switch_time(r, TIME_QUEUE);
     r->course.state = RPC_OFFLOADED;
     r->course.next = step;
     r->course.job = (struct job){.owner = r, .work = run_step, .done = take_back};

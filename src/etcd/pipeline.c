@@ -68,9 +68,11 @@ static void free_pipeline(struct rpc *stream)
 /* ---- answers ---- */
 
 /* The error of a part ends the stream, after the answers to the requests before it. */
-static void pass_on(struct rpc *stream, const struct rpc *ended)
+static void pass_on(struct rpc *stream, struct rpc *ended)
 {
     CHECK(stream->status == GRPC_OK);
+    ended->report.is_answered = true;
+    ended->report.bytes_out = ended->answer.size;
     stream->status = ended->status;
     memcpy(stream->error, ended->error, sizeof stream->error);
     bytes_append(&stream->answer, ended->answer.data, ended->answer.size);
@@ -125,6 +127,7 @@ void pipeline_add(struct rpc *stream)
 
     CHECK(stream->course.state == RPC_IDLE);
     r->method = stream->method;
+    r->report.is_part = true;
     rpc_act_for(r, &stream->caller);
 
     *part = (struct part){.pipeline = p, .rpc = r, .bytes = sizeof *r + stream->request_bytes.size};

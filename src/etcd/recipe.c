@@ -102,6 +102,7 @@ static void free_relay(struct rpc *r)
     struct relay *relay = r->kept;
 
     errand_clear(&relay->errand);
+    stopwatch_split(&r->report.stopwatch, TIME_QUEUE, &relay->errand.spent);
     free(relay);
 }
 

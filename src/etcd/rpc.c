@@ -4,6 +4,7 @@
 #include <endian.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -12,6 +13,7 @@
 #include "etcd/pipeline.h"
 #include "etcd/rpc_counts.h"
 #include "etcd/rpc_private.h"
+#include "etcd/rpc_report.h"
 #include "etcd/transport.h"
 #include "front/http2.h"
 #include "wire/protobuf.h"
@@ -91,8 +93,10 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     bytes_init(&r->txn_steps, BYTES_NO_LIMIT);
     bytes_init(&r->fetched, TXN_OUTPUT_MAX);
     bytes_init(&r->answer, BYTES_NO_LIMIT);
-    r->course.call = call_new(&r->api->calls, rpc_call_ended, r, &r->fetched);
+    r->course.call = call_new(&r->api->calls, rpc_call_ended, r, &r->fetched, &r->report.stopwatch);
     r->course.began_us = clock_now_us();
+    stopwatch_start(&r->report.stopwatch, TIME_RECEIVING, r->course.began_us);
+    bytes_init(&r->report.unknown_path, BYTES_NO_LIMIT);
     bytes_init(&r->input.frames, input_max(e));
     r->input.since_ms = now_ms(r);
     bytes_init(&r->output.queued, BYTES_NO_LIMIT);
@@ -113,6 +117,7 @@ void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view 
         rpc_counts_note_start(r);
     if (method != NULL)
         return;
+    bytes_append(&r->report.unknown_path, path.data, MIN(path.size, RPC_ERROR_SIZE));
     method_explain_missing(path, text, sizeof text);
     rpc_fail(r, GRPC_UNIMPLEMENTED, text);
 }
@@ -182,18 +187,31 @@ uint64_t rpc_unique_number(struct rpc *r)
 
 /* ---- the end ---- */
 
+void rpc_switch_time(struct rpc *r, enum time_use use)
+{
+    stopwatch_switch(&r->report.stopwatch, use, clock_now_us());
+}
+
+static void note_end(struct rpc *r)
+{
+    rpc_switch_time(r, TIME_SENDING);
+    r->report.status = rpc_counts_status(r);
+    if (is_counted(r))
+        rpc_counts_note_end(r);
+}
+
 /* Gives up all that the rpc waits for or keeps, except for its output. */
 static void end(struct rpc *r)
 {
     const struct rpc_hooks *hooks = r->hooks;
 
     CHECK(!rpc_is_offloaded(r));
-    if (!rpc_has_ended(r) && is_counted(r))
-        rpc_counts_note_end(r);
     if (r->course.state == RPC_CALLING)
         call_abandon(r->course.call);
     if (r->course.state == RPC_FORWARDED)
         forward_cancel(r);
+    if (!rpc_has_ended(r))
+        note_end(r);
     r->course.state = RPC_ENDED;
     if (hooks != NULL)
         hooks->end(r);
@@ -208,6 +226,12 @@ bool rpc_has_ended(const struct rpc *r)
     return r->course.state == RPC_ENDED;
 }
 
+static void keep_address(struct rpc *r)
+{
+    snprintf(r->report.address, sizeof r->report.address, "%s", r->caller.address);
+    r->caller.address = r->report.address;
+}
+
 /* If a step is offloaded, offload.c closes the rpc once more when that has returned. */
 void rpc_close(struct rpc *r)
 {
@@ -215,9 +239,14 @@ void rpc_close(struct rpc *r)
 
     if (!was_closed && !has_client(r))
         LIST_REMOVE(r, course.link);
-    if (rpc_is_offloaded(r))
+    if (rpc_is_offloaded(r)) {
+        if (!was_closed)
+            keep_address(r);
         return;
+    }
     end(r);
+    rpc_report_end(r);
+    bytes_clear(&r->report.unknown_path);
     bytes_clear(&r->request_bytes);
     bytes_clear(&r->txn_steps);
     bytes_clear(&r->fetched);
@@ -248,8 +277,10 @@ void rpc_add_input(struct rpc *r, struct view frames)
     bytes_append(&r->input.frames, frames.data, frames.size);
 }
 
+/* Such a request is there at once, so none of its time is for receiving. */
 void rpc_add_request(struct rpc *r, struct view request)
 {
+    stopwatch_switch_from_last(&r->report.stopwatch, TIME_STORE);
     rpc_append_frame(&r->input.frames, request);
 }
 
@@ -400,6 +431,7 @@ void rpc_consume_output(struct rpc *r, size_t size)
 {
     CHECK(size <= r->output.sending.size - r->output.sent);
     r->output.sent += size;
+    r->report.bytes_out += size;
 }
 
 void rpc_count_bytes(struct rpc *r)
@@ -426,13 +458,18 @@ static void begin_request(struct rpc *r)
 {
     r->course.has_request = true;
     r->course.began_us = clock_now_us();
+    stopwatch_switch(&r->report.stopwatch, TIME_STORE, r->course.began_us);
+    r->report.bytes_in += r->request_bytes.size;
     r->input.since_ms = now_ms(r);
     r->forwarding.has_met_non_leader = false;
     if (is_counted(r))
         rpc_counts_note_request(r);
-    if (r->method->is_pipelined && has_client(r))
+    if (r->method->is_pipelined && has_client(r)) {
         pipeline_add(r);
-    else if (rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request))
+        return;
+    }
+    r->report.is_decoded = rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request);
+    if (r->report.is_decoded)
         rpc_handle(r);
 }
 

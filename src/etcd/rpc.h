@@ -26,6 +26,7 @@
 #include "base/address.h"
 #include "base/budget.h"
 #include "base/bytes.h"
+#include "base/stopwatch.h"
 #include "etcd/messages.h"
 #include "front/loop.h"
 #include "front/pool.h"
@@ -80,8 +81,9 @@ struct rpc_method {
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
-    bool needs_no_token; /* even with -users */
-    bool is_local;       /* each member answers it itself: a forwarded one is refused */
+    enum call_type_kind kind; /* for /metrics; may_wait_for_ever implies CALL_KIND_WAIT */
+    bool needs_no_token;      /* even with -users */
+    bool is_local;            /* each member answers it itself: a forwarded one is refused */
     /* It may wait without end. So the gateway ends it with its input, and a server that stops does
      * not wait for it. */
     bool may_wait_for_ever;
@@ -208,6 +210,19 @@ struct rpc_lease_check {
     rpc_step *next; /* when all leases of the request have passed */
 };
 
+/* For the log and the metrics, when the rpc is closed (rpc_report.h). */
+struct rpc_report {
+    struct stopwatch stopwatch; /* while a step is offloaded, its thread owns this */
+    uint64_t bytes_in, bytes_out;
+    enum grpc_status status; /* as it is counted, also if the client has gone */
+    bool is_decoded;         /* rpc.request is valid */
+    bool is_answered;        /* the transport has sent all output, and the status */
+    bool is_part;            /* of a pipeline, and so a request of its client */
+    struct bytes unknown_path;
+    /* For caller.address, if the client goes while a step is offloaded. */
+    char address[sizeof "[]:65535" + ADDRESS_IP_MAX];
+};
+
 struct rpc {
     /* Set when the rpc begins. */
     struct api_context *api; /* with the node, the event loop and the feed of watches */
@@ -235,6 +250,7 @@ struct rpc {
     struct rpc_output output;
     struct rpc_forwarding forwarding;
     struct rpc_lease_check lease_check;
+    struct rpc_report report;
     struct garbage garbage;
 };
 

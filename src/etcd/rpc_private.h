@@ -9,6 +9,8 @@
 void rpc_handle(struct rpc *r);
 /* Brings the rpc's share of etcd.held_bytes up to date. */
 void rpc_count_bytes(struct rpc *r);
+/* The time from now on is for this use. */
+void rpc_switch_time(struct rpc *r, enum time_use use);
 /* The function `ended` of the rpc's call (calls.h). */
 void rpc_call_ended(void *rpc);
 

@@ -52,6 +52,7 @@ void rpc_suspend(struct rpc *r)
     CHECK(r->course.state == RPC_IDLE);
     CHECK(r->hooks != NULL);
     r->course.state = RPC_SUSPENDED;
+    stopwatch_switch_from_last(&r->report.stopwatch, TIME_QUEUE);
 }
 
 void rpc_resume(struct rpc *r)

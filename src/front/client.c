@@ -128,7 +128,8 @@ static void abandon_work(struct client *c)
         http2_end(c);
         return;
     case CLIENT_DEFERRED:
-        c->request->deferral->abandon(c->request);
+        if (c->request->deferral->abandon != NULL)
+            c->request->deferral->abandon(c->request);
         break;
     case CLIENT_QUEUED:
     case CLIENT_RELAYING:
@@ -216,6 +217,7 @@ static bool go_on_answered(struct client *c)
 
     if (!client_flush(c))
         return false;
+    request_finish(c);
     if (r->reply.stream != NULL && !c->socket.is_half_closed) {
         stream_begin(c); /* it stays in flight */
         request_release(c);
@@ -269,6 +271,7 @@ static bool go_on_closed(struct client *c)
         relay_advance(c->relay);
     if (c->relay != NULL)
         return false;
+    request_finish(c);
     request_release(c);
     certificate_free(c->certificate);
     c->certificate = NULL;

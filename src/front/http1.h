@@ -48,5 +48,7 @@ void request_advance(struct client *c); /* in CLIENT_DEFERRED */
 /* Runs a step in the event loop, and moves the client to the state that follows from it. */
 void request_run(struct client *c, http_step *step);
 void request_run_in_worker(struct http_request *r);
+/* Tells the protocol that the request has ended, if the client has one that has not. */
+void request_finish(struct client *c);
 
 #endif

@@ -16,7 +16,7 @@
 #include "base/err.h"
 #include "front/http.h"
 
-#define LOOP_PARTS_MAX 4
+#define LOOP_PARTS_MAX 8
 #define LOOP_AT_ONCE   0 /* as a time that is due */
 #define LOOP_NEVER     UINT64_MAX
 

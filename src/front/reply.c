@@ -162,6 +162,7 @@ static void make_head(struct http_request *r, int status, enum reply_framing fra
 
 static bool write_all(struct http_request *r, struct view data)
 {
+    r->reply.bytes += data.size;
     if (http_request_is_in_worker(r))
         return worker_write(r, data);
     client_write(r->client, data);

@@ -1,6 +1,7 @@
 #include "front/request.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -44,6 +45,17 @@ bool http_request_is_in_worker(const struct http_request *r)
     return r->worker != NULL;
 }
 
+bool http_request_has_client(const struct http_request *r)
+{
+    return r->client->state != CLIENT_CLOSED;
+}
+
+/* A request may have arrived together with the one before it. */
+uint64_t http_request_received_bytes(const struct http_request *r)
+{
+    return MAX(r->client->arrival.bytes, r->head.text.size + r->body.received.size);
+}
+
 /* A step in the event loop is running, and has not chosen how to go on. */
 static void check_step_is_open(const struct http_request *r)
 {
@@ -58,6 +70,7 @@ void http_request_to_worker(struct http_request *r, http_step *step)
     check_step_is_open(r);
     CHECK(atomic_load(&r->shared.status) == 0);
     r->worker_step = step;
+    stopwatch_switch(&r->stopwatch, TIME_QUEUE, clock_now_us());
 }
 
 void http_request_defer(struct http_request *r, const struct http_deferral *deferral)
@@ -91,6 +104,7 @@ bool http_request_is_half_closed(const struct http_request *r)
 static void end_answer(struct http_request *r)
 {
     CHECK(atomic_load(&r->shared.status) != 0);
+    stopwatch_switch(&r->stopwatch, TIME_SENDING, clock_now_us());
     r->protocol->answered(r);
     bytes_trim(&r->thread->out, THREAD_BUFFER_BYTES);
     bytes_trim(&r->thread->body, THREAD_BUFFER_BYTES);
@@ -127,7 +141,8 @@ void request_serve(struct client *c)
 
     CHECK(c->state == CLIENT_RECEIVING);
     c->arrival.gathered = r->body.received.size;
-    r->began_us = clock_now_us();
+    r->is_open = true;
+    stopwatch_start(&r->stopwatch, TIME_STORE, clock_now_us());
     /* The request is counted before the stage is read, and http_drain does these two in the
      * opposite order. So either the request is refused, or http_drain waits for it. */
     atomic_fetch_add(&r->http->in_flight, 1);
@@ -152,8 +167,22 @@ void request_run_in_worker(struct http_request *r)
 {
     CHECK(http_request_is_in_worker(r));
     close_unless_serving(r);
+    stopwatch_switch(&r->stopwatch, TIME_STORE, clock_now_us());
+    stopwatch_set_for_thread(&r->stopwatch);
     r->worker_step(r);
+    stopwatch_set_for_thread(NULL);
     end_answer(r);
+}
+
+void request_finish(struct client *c)
+{
+    struct http_request *r = c->request;
+
+    if (r == NULL || !r->is_open)
+        return;
+    r->is_open = false;
+    stopwatch_switch(&r->stopwatch, TIME_SENDING, clock_now_us());
+    r->protocol->ended(r);
 }
 
 /* ---- memory ---- */

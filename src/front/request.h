@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/stopwatch.h"
 #include "front/http.h"
 #include "net/certificate.h"
 #include "net/http_head.h"
@@ -52,12 +53,15 @@ struct http_protocol {
     /* The answer is made. Called in the thread of the last step; not if the client has gone while
      * the request was deferred or waited for a worker. */
     http_step *answered;
-    /* Frees r->state, if that is set. Called last, in any case. */
+    /* The kernel has taken all of the answer, or the client has gone. Called once for each request
+     * that was served, and after any worker has finished with it. */
+    http_step *ended;
+    /* Frees r->state, if that is still set. Called last. */
     http_step *release;
 };
 
 /* A deferred request waits for something that the protocol has begun. All get `r` as it was
- * deferred; `advance` and `tick` may be NULL. */
+ * deferred; each may be NULL. */
 struct http_deferral {
     /* The client has gone: the protocol ends what the request waits for. */
     http_step *abandon;
@@ -94,6 +98,7 @@ enum reply_framing { FRAMING_LENGTH, FRAMING_CHUNKS, FRAMING_UNTIL_CLOSE };
 struct request_reply {
     struct bytes headers; /* lines that were added for the head */
     enum reply_framing framing;
+    uint64_t bytes;                       /* so far, with the head */
     bool closes;                          /* the connection after it; the protocol may set this */
     bool is_probed;                       /* http_reply_probe has sent the first bytes */
     const struct stream_protocol *stream; /* the answer goes on without end (stream.h) */
@@ -113,7 +118,7 @@ struct http_request {
     void *context;                        /* of the protocol, from the listener */
     void *state;                          /* of the protocol, for this request */
     struct http_thread *thread;           /* that runs the present step */
-    uint64_t began_us;                    /* when the first step began */
+    struct stopwatch stopwatch;           /* from the first step on */
     bool lacks_tls;                       /* the server speaks TLS, but this client does not */
     struct request_head head;
     struct request_body body;
@@ -127,6 +132,7 @@ struct http_request {
     const struct http_deferral *deferral; /* NULL: it is not deferred */
     http_step *worker_step;               /* NULL: it stays in the event loop */
     struct mg_connection *worker;         /* from the worker to the event loop; NULL: in the loop */
+    bool is_open;                         /* it is served, and has not ended */
     struct http_request *next_spare;
 };
 
@@ -143,6 +149,9 @@ const struct certificate *http_request_certificate(const struct http_request *r)
 bool http_request_is_in_worker(const struct http_request *r);
 
 /* ---- in the event loop ---- */
+
+bool http_request_has_client(const struct http_request *r);         /* false: it has gone */
+uint64_t http_request_received_bytes(const struct http_request *r); /* so far, with the head */
 
 /* Ends the present step; `step` runs in a worker as soon as one is free. If no descriptor is left
  * for that, the protocol's `refuse_busy` runs in its place. */

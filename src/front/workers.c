@@ -88,16 +88,20 @@ void workers_withdraw(struct workers *all, struct http_request *r)
 
 size_t worker_read(struct http_request *r, void *data, size_t size)
 {
+    const enum time_use before = stopwatch_switch_thread(TIME_RECEIVING);
     int received = 0;
 
     /* 0 means that nothing came within SILENT_MS. The event loop decides when that is too long. */
     while (received == 0 && !atomic_load(&r->shared.is_abandoned))
         received = mg_read(r->worker, data, size);
+    (void)stopwatch_switch_thread(before);
     return received > 0 ? (size_t)received : 0;
 }
 
 bool worker_write(struct http_request *r, struct view data)
 {
+    const enum time_use before = stopwatch_switch_thread(TIME_SENDING);
+
     /* civetweb fails in the same way for a slow reader and for one that has gone. So the worker
      * tries again until the event loop says that the client has gone. */
     while (data.size > 0 && !atomic_load(&r->shared.is_abandoned)) {
@@ -106,6 +110,7 @@ bool worker_write(struct http_request *r, struct view data)
         if (sent > 0)
             data = view_of(data.data + sent, data.size - (size_t)sent);
     }
+    (void)stopwatch_switch_thread(before);
     return data.size == 0;
 }
 

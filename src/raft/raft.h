@@ -308,6 +308,7 @@ raft_id raft_leader(const struct raft *r);
 raft_term raft_current_term(const struct raft *r);
 raft_index raft_last_index(const struct raft *r);
 raft_index raft_durable_index(const struct raft *r);
+raft_index raft_commit_index(const struct raft *r);
 raft_index raft_applied_index(const struct raft *r);
 const struct raft_config *raft_config_latest(const struct raft *r);
 const struct raft_config *raft_config_committed(const struct raft *r);

@@ -56,6 +56,11 @@ raft_index raft_durable_index(const struct raft *r)
     return r->durable;
 }
 
+raft_index raft_commit_index(const struct raft *r)
+{
+    return r->commit;
+}
+
 raft_index raft_applied_index(const struct raft *r)
 {
     return r->applied;

@@ -118,6 +118,14 @@ static uint32_t run_deferred(struct node *n, struct deferred o)
     return left;
 }
 
+static void report_done(struct shared *s, const struct task *t)
+{
+    const uint64_t now_us = clock_now_us();
+
+    request_times_note_now(s, now_us);
+    t->ops->done(s, now_us / 1000, t->job);
+}
+
 struct shared *node_lock(struct node *n)
 {
     pthread_mutex_lock(&n->mutex);
@@ -137,7 +145,7 @@ void node_unlock(struct node *n, struct shared **s)
         if (left >> i & 1) {
             n->tasks[i].state = TASK_LEFT;
         } else if (o.jobs >> i & 1) {
-            n->tasks[i].ops->done(&n->shared, clock_now_ms(), n->tasks[i].job);
+            report_done(&n->shared, &n->tasks[i]);
             n->tasks[i].state = TASK_ASLEEP;
         }
     }
@@ -264,7 +272,7 @@ void *task_run(void *arg)
         node_unlock(n, &s); /* also runs the deferred work of the last round */
         r->ops->work(r->job);
         s = node_lock(n);
-        r->ops->done(s, clock_now_ms(), r->job);
+        report_done(s, r);
     }
     node_unlock(n, &s);
     return NULL;

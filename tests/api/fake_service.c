@@ -319,6 +319,12 @@ void *service_call_owner(const struct service_call *c)
     return c->owner;
 }
 
+void service_call_set_stopwatch(struct service_call *c, struct stopwatch *stopwatch)
+{
+    (void)c;
+    (void)stopwatch;
+}
+
 void service_call_free(struct service_call *c)
 {
     if (c != NULL)

@@ -110,7 +110,12 @@ enum service_code service_request_code(const struct request *q)
 
 enum service_code service_await_entry(struct node *n, struct request *q, raft_time until)
 {
+    const enum time_use before = stopwatch_switch_thread(TIME_QUEUE);
+
     node_await(n, q, until);
+    if (stopwatch_of_thread() != NULL)
+        request_times_replay(&q->times, stopwatch_of_thread());
+    (void)stopwatch_switch_thread(before);
     return service_request_code(q);
 }
 

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/histogram.h"
 #include "base/profile.h"
+#include "base/stopwatch.h"
 #include "base/text.h"
 #include "wire/changes.h"
 #include "wire/command.h"
@@ -156,6 +157,10 @@ struct service_call;
 struct service_call *service_call_new(void *owner);
 void *service_call_owner(const struct service_call *c);
 void service_call_free(struct service_call *c); /* NULL is fine; not while it is open */
+/* From now on the call switches this stopwatch to what it waits for, and to TIME_STORE at its end.
+ * Only the thread of the call touches it. The functions that block do the same with the
+ * stopwatch of their thread. */
+void service_call_set_stopwatch(struct service_call *c, struct stopwatch *stopwatch);
 /* Set what the call does; key, value and origin are copied. */
 void service_call_write(struct node *n, struct service_call *c, const struct service_write *w);
 void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency);

@@ -48,6 +48,7 @@ enum call_phase {
 struct service_call {
     struct request request; /* first, so that one of requests_take is a call */
     void *owner;
+    struct stopwatch *stopwatch; /* NULL: the call is not timed */
     enum call_kind kind;
     unsigned deadline_ms;
 
@@ -90,6 +91,11 @@ struct service_call *service_call_new(void *owner)
 void *service_call_owner(const struct service_call *c)
 {
     return c->owner;
+}
+
+void service_call_set_stopwatch(struct service_call *c, struct stopwatch *stopwatch)
+{
+    c->stopwatch = stopwatch;
 }
 
 static void forget_key(struct service_call *c)
@@ -253,6 +259,20 @@ void service_call_wait(struct service_call *c, struct view key, uint64_t revisio
     c->wait_until = clock_now_ms() + ms;
 }
 
+/* ---- where the time goes ---- */
+
+static void time_try(const struct service_call *c)
+{
+    if (c->stopwatch != NULL)
+        request_times_replay(&c->request.times, c->stopwatch);
+}
+
+static void time_from_now(const struct service_call *c, enum time_use use)
+{
+    if (c->stopwatch != NULL)
+        stopwatch_switch(c->stopwatch, use, clock_now_us());
+}
+
 /* ---- tries ---- */
 
 static enum service_code begin_write(struct shared *s, struct service_call *c, const struct kv_space *space)
@@ -307,6 +327,7 @@ static void begin_try(struct shared *s, struct service_call *c, raft_time now, c
     CHECK(c->phase != CALL_ASLEEP);
     c->retried = c->phase == CALL_PAUSED;
     c->phase = CALL_TRYING;
+    c->request.times = (struct request_times){.sent_us = 0};
     if (!c->retried) {
         c->began = now;
         c->may_pause = true;
@@ -363,6 +384,7 @@ static bool begin_pause(const struct node *n, struct service_call *c)
         return false;
     c->phase = CALL_PAUSED;
     c->resume_at_us = clock_now_us() + pause_us;
+    time_from_now(c, lacks_leader(c->code) ? TIME_MAJORITY : TIME_DISK);
     return true;
 }
 
@@ -596,6 +618,7 @@ static void begin_renewal_entry(struct node *n, struct service_call *c)
     c->code = countdowns_may_log_renewal(s, c->request.term) ? service_may_begin(s) : SERVICE_NO_QUORUM;
     if (c->code == SERVICE_OK && !space_allows(s, c->space, &space))
         c->code = SERVICE_NO_SPACE;
+    time_from_now(c, TIME_QUEUE);
     c->request.renews = false; /* it is a write like the others of its batch */
     if (c->code == SERVICE_OK)
         request_begin_batched_write(s, &c->request, entry_ref(e));
@@ -704,9 +727,11 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
         return false;
     c->phase = CALL_TRYING;
     c->code = code_of_try(c);
+    time_try(c);
     if (c->code != SERVICE_OK && begin_pause(n, c))
         return false;
 
+    time_from_now(c, TIME_STORE);
     r->code = c->code;
     r->revision = 0;
     r->created = false;
@@ -733,6 +758,7 @@ void service_call_abandon(struct node *n, struct service_call *c)
 
     if (c->kind == CALL_WRITE)
         s->counters.writes_failed++;
+    time_try(c);
     request_forget(s, &c->request, clock_now_ms());
     node_unlock(n, &s);
     if (c->renewal.waits)
@@ -748,6 +774,8 @@ static void run(struct node *n, struct service_call *c, unsigned deadline_ms, st
                 struct service_result *r)
 {
     c->deadline_ms = deadline_ms;
+    c->stopwatch = stopwatch_of_thread();
+    time_from_now(c, TIME_QUEUE);
     service_calls_begin(n, &c, 1, &r->stamp);
     while (!service_call_ended(n, c, value, r)) {
         if (c->phase == CALL_TRYING) {

@@ -63,6 +63,7 @@ static void join_batch(struct requests *q, struct request_batch *g, struct reque
         g->eventcount = take_eventcount(q);
     }
     r->look_at = 0;
+    r->times = (struct request_times){.sent_us = 0};
     r->state = REQUEST_WAITING;
     r->eventcount = g->eventcount;
     r->index = 0;
@@ -176,6 +177,8 @@ void request_end(struct shared *s, struct request *r, enum request_state state)
 
     if (r->queued)
         dequeue(s, r);
+    if (state == REQUEST_DONE)
+        r->times.done_us = s->requests.clock.now_us;
     s->requests.finished |= 1u << (notifies ? REQUEST_NOTIFIER : r->eventcount);
     r->state = state; /* from here on r belongs to its thread, and may be gone */
     if (!notifies)
@@ -229,6 +232,7 @@ static void await_entry(struct shared *s, struct request *r, raft_index index, r
     r->index = index;
     r->term = term;
     r->ticket = 0;
+    request_times_note_proposed(s, r);
     append(&s->requests.writes[index % REQUEST_BUCKETS], r);
     r->queued = true;
     s->requests.waiting++;
@@ -304,6 +308,7 @@ static void ask(struct requests *q, struct request *r, uint64_t ticket)
 {
     leave_batch(r->batch, r);
     r->ticket = ticket;
+    r->times.sent_us = q->clock.now_us;
     append(&q->reads, r);
     if (q->unconfirmed == NULL)
         q->unconfirmed = r;
@@ -345,6 +350,7 @@ void request_begin_local_read(struct shared *s, struct request *r)
     r->eventcount = take_eventcount(q);
     r->index = q->answered;
     r->is_local = true;
+    request_times_note_local(s, r);
     append(&q->local_reads, r);
     r->queued = true;
     q->waiting++;
@@ -561,6 +567,7 @@ static void confirm_reads(struct shared *s)
             request_end(s, r, REQUEST_LOST);
             break;
         case RAFT_READ_READY:
+            request_times_note_confirmed(s, r);
             s->requests.unconfirmed = r->next;
             break;
         }
@@ -597,6 +604,7 @@ static void advance_reads(struct shared *s)
 
 void requests_advance(struct shared *s, uint64_t now_us)
 {
+    request_times_advance(s, now_us);
     propose_batch(s, now_us);
     ask_batch(s, &s->requests.new_reads, now_us);
     ask_batch(s, &s->requests.new_renewals, now_us);

@@ -13,6 +13,7 @@
 #include <sys/queue.h>
 
 #include "raft/raft.h"
+#include "server/state/request_times.h"
 #include "wire/changes.h"
 #include "wire/command.h"
 
@@ -47,6 +48,7 @@ struct request {
     struct entry *entry;         /* write: not proposed yet */
     /* Us: its thread then locks and unlocks, so that the batch is sent; 0: another thread does. */
     _Atomic uint64_t look_at;
+    struct request_times times;
     struct command_result result;
     struct bytes output; /* of a transaction, if its limit allows; the owner frees it */
     struct request *next, *previous;
@@ -105,6 +107,7 @@ struct requests {
     unsigned waits_open;
     unsigned eventcounts_taken;
     unsigned waiting;
+    struct request_clock clock;
 };
 
 /* Adds a finished entry to the next batch of writes and begins to wait for it. Takes over the

@@ -1,0 +1,31 @@
+/* call_names.h -- the families of requests of the plain API, by which /metrics counts them and the
+ * log names them. A row of a table of routes says to which one its requests belong. */
+#ifndef API_CALL_NAMES_H
+#define API_CALL_NAMES_H
+
+#include "api_common/call_counts.h"
+
+enum plain_call {
+    PLAIN_OTHER, /* status, metrics, the page, and paths that do not exist */
+    PLAIN_GET,
+    PLAIN_LIST,
+    PLAIN_HISTORY,
+    PLAIN_BACKUP,
+    PLAIN_SET,
+    PLAIN_DELETE,
+    PLAIN_DELETE_PREFIX,
+    PLAIN_TXN,
+    PLAIN_BULK,
+    PLAIN_UNDO,
+    PLAIN_RESTORE,
+    PLAIN_RENEW,
+    PLAIN_MEMBERS, /* changes of the members or of the leader */
+    PLAIN_WAIT,
+    PLAIN_WATCH
+};
+#define PLAIN_CALLS (PLAIN_WATCH + 1)
+
+/* Finds the type of each in `counts`, or adds it. */
+void call_names_find_types(struct call_counts *counts, struct call_type *types[PLAIN_CALLS]);
+
+#endif

@@ -1,0 +1,60 @@
+#include "api_common/request_line.h"
+
+#include <inttypes.h>
+
+#include "base/logger_text.h"
+
+#define SHOWN_MIN_US 50 /* a shorter part of the time would be shown as 0.0 */
+
+static void append_caller(struct bytes *line, const struct ended_request *request)
+{
+    static const struct user nobody;
+    const struct user *user = request->user != NULL ? request->user : &nobody;
+
+    bytes_printf(line, " address=%s user=%s", request->address, users_log_name(user).text);
+}
+
+static void append_outcome(struct bytes *line, const struct ended_request *request)
+{
+    bytes_printf(line, " outcome=%s", outcome_names[request->outcome]);
+    if (request->status != NULL)
+        bytes_printf(line, " status=%s", request->status);
+    else if (request->http_status != 0)
+        bytes_printf(line, " status=%d", request->http_status);
+    bytes_printf(line, " bytes_in=%" PRIu64 " bytes_out=%" PRIu64, request->bytes_in, request->bytes_out);
+}
+
+static void append_times(struct bytes *line, const struct ended_request *request)
+{
+    bytes_printf(line, " took=%.1fms", (double)request->duration_us / 1000);
+    if (!ended_request_is_timed(request))
+        return;
+    for (unsigned use = 0; use < TIME_USES; use++)
+        if (request->spent->us[use] >= SHOWN_MIN_US)
+            bytes_printf(line, " %s=%.1fms", time_use_names[use], (double)request->spent->us[use] / 1000);
+}
+
+static void append_subject(struct bytes *line, const struct ended_request *request)
+{
+    if (request->lease != 0)
+        bytes_printf(line, " lease=\"%" PRIx64 "\"", request->lease);
+    if (request->key.size > 0)
+        logger_text_append(line, "key", request->key);
+    else if (request->path.size > 0)
+        logger_text_append(line, "path", request->path);
+    if (request->range_end.size > 0)
+        logger_text_append(line, "range_end", request->range_end);
+}
+
+void request_line_log(enum log_level level, const char *event, const struct ended_request *request)
+{
+    struct bytes line = {.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&line, "call=%s", request->type->name);
+    append_times(&line, request);
+    append_caller(&line, request);
+    append_outcome(&line, request);
+    append_subject(&line, request);
+    log_at(level, "%s: %.*s", event, (int)line.size, (const char *)line.data);
+    bytes_clear(&line);
+}
