@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "base/text.h"
 #include "cmd/new_cluster.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
@@ -95,8 +96,8 @@ static void print_state(struct recovery *r)
                s->last, log_term(s, s->last));
     else
         printf("log            no entries after %" PRIu64 "\n", s->base.index);
-    printf("store          %" PRIu64 " keys, as of entry %" PRIu64 " of term %" PRIu64 "\n", r->stats.keys,
-           r->position.applied.index, r->position.applied.term);
+    printf("store          %" PRIu64 " key%s, as of entry %" PRIu64 " of term %" PRIu64 "\n", r->stats.keys,
+           text_plural(r->stats.keys), r->position.applied.index, r->position.applied.term);
     printf("configuration  of entry %" PRIu64 ":\n", r->config_index);
     for (unsigned k = 0; k < r->members.count; k++) {
         const struct member *m = &r->members.list[k];
@@ -106,7 +107,11 @@ static void print_state(struct recovery *r)
     }
     printf("\n");
     /* The commit index is not stored. */
-    if (s->last > r->position.applied.index)
+    if (s->last == r->position.applied.index + 1)
+        printf("Entry %" PRIu64 " is in the log, but this member does not know whether it was committed. "
+               "It is kept, and a new cluster applies it.\n",
+               s->last);
+    else if (s->last > r->position.applied.index)
         printf("Entries %" PRIu64 " to %" PRIu64
                " are in the log, but this member does not know whether they were committed. "
                "They are kept, and a new cluster applies them.\n",

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/err.h"
+#include "base/text.h"
 #include "cmd/subcommand.h"
 #include "raft/raft.h"
 #include "server/replay.h"
@@ -45,10 +46,11 @@ static void summarize(const struct replay *p, const char *path)
 
     if (p->raft != NULL)
         status = raft_status(p->raft);
-    printf("%s: %s: %" PRIu64 " inputs in %" PRIu64 " runs, %" PRIu64 " whole states compared; in the end term %" PRIu64
-           ", entry %" PRIu64 " committed, state %016" PRIx64 "\n",
-           path, p->faults == 0 ? "every state is as recorded" : "NOT as recorded", p->inputs, p->runs, p->compared,
-           status.term, status.commit, replay_hash(p));
+    printf("%s: %s: %" PRIu64 " input%s in %" PRIu64 " run%s, %" PRIu64
+           " whole state%s compared; in the end term %" PRIu64 ", entry %" PRIu64 " committed, state %016" PRIx64 "\n",
+           path, p->faults == 0 ? "every state is as recorded" : "NOT as recorded", p->inputs, text_plural(p->inputs),
+           p->runs, text_plural(p->runs), p->compared, text_plural(p->compared), status.term, status.commit,
+           replay_hash(p));
 }
 
 int replay_main(int argc, char **argv)

@@ -238,7 +238,8 @@ static void run_block(struct replay *p, struct view block, struct view rest)
         return;
     }
     if (p->raft != NULL && h.run == p->run && h.first != p->next) {
-        printf("(%" PRIu64 " inputs were not recorded)\n", h.first - p->next);
+        printf("(%" PRIu64 " %s not recorded)\n", h.first - p->next,
+               h.first - p->next == 1 ? "input was" : "inputs were");
         p->missing += h.first - p->next;
     }
     if (h.run != p->run || h.first != p->next)

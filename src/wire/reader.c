@@ -10,6 +10,7 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "base/text.h"
 #include "wire/pairs.h"
 
 #define PIECE_BYTES    (64u << 10) /* received at once */
@@ -137,7 +138,7 @@ bool reader_fail(struct reader *r, int err, const char *fault)
     if (r->line > 0)
         r->err = why_set(&r->fault, err, "line %" PRIu64 ": %s", r->line, fault);
     else
-        r->err =
-            why_set(&r->fault, err, "at byte %" PRIu64 ", after %" PRIu64 " records: %s", r->offset, r->count, fault);
+        r->err = why_set(&r->fault, err, "at byte %" PRIu64 ", after %" PRIu64 " record%s: %s", r->offset, r->count,
+                         text_plural(r->count), fault);
     return false;
 }

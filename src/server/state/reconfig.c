@@ -348,9 +348,9 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
         return SERVICE_BUSY;
     return reconfig_refuse(
         r, SERVICE_CONFLICT,
-        "after this: %u voters, only %u of them reachable now, which is no majority: the cluster would stop; "
+        "after this: %u voter%s, only %u of them reachable now, which is no majority: the cluster would stop; "
         "wait for the others, or add force=1 to the query",
-        o->voters, o->reachable);
+        o->voters, text_plural(o->voters), o->reachable);
 }
 
 bool reconfig_keeps_quorum(const struct shared *s, raft_time now, const struct members *next)

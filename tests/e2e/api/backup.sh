@@ -133,7 +133,7 @@ done
 change_byte $((size / 2))
 verify "$dir/bad"
 equals "each change of a byte is seen" 0 $faults
-matches "and where it was" 'bad: at byte [0-9]+, after [0-9]+ records: ' "$(cat "$dir/verify.out")"
+matches "and where it was" 'bad: at byte [0-9]+, after [0-9]+ records?: ' "$(cat "$dir/verify.out")"
 restore "$dir/bad" "$dir/node.7"
 equals "such a file is not restored" 1 $?
 check "and nothing is left" [ ! -e "$dir/node.7" ]

@@ -45,7 +45,7 @@ matches "its name and id" 'member +m3, id [0-9]+' "$shown"
 matches "of which cluster" "cluster +${id#*:}, member since entry [0-9]+" "$shown"
 matches "its term and vote" 'term +[0-9]+, voted for [a-z]+' "$shown"
 matches "its log" 'log +entries 1 to [0-9]+, the last of term [0-9]+' "$shown"
-matches "its store" 'store +[0-9] keys, as of entry [0-9]+ of term' "$shown"
+matches "its store" 'store +(1 key|[02-9] keys), as of entry [0-9]+ of term' "$shown"
 matches "its configuration" "m2 +id [0-9]+, voter, clients localhost:$(port 2), members localhost:$(peer_port 2)" "$shown"
 matches "what would be lost" 'after entry [0-9]+ of term [0-9]+ is not here and would be lost' "$shown"
 before=$(cksum <"$dir/node.3/raftd")
@@ -97,7 +97,7 @@ eventually "and has a write in its log" 10 grep -rqa perhaps "$dir/node.3/log"
 kill9 3
 recover -force-new-cluster "$dir/node.3"
 equals "it can be done again" 0 $?
-matches "entries with an unknown outcome are listed" 'Entries [0-9]+ to [0-9]+ are in the log, but' "$(cat "$dir/recover.out")"
+matches "entries with an unknown outcome are listed" 'Entr(y [0-9]+ is|ies [0-9]+ to [0-9]+ are) in the log, but' "$(cat "$dir/recover.out")"
 start 3
 eventually "and it leads alone again" 10 ready 3
 check "with one vote" has_voters "$(port 3)" 1

@@ -58,7 +58,7 @@ for end in flush restart recover; do
         eventually "the member is ready again" 30 ready 1
     else
         kill9 1
-        [ $end = restart ] || matches "recover finds entries that the store lacks" 'Entries [0-9]+ to.*only member' \
+        [ $end = restart ] || matches "recover finds entries that the store lacks" 'Entr(y|ies) [0-9]+ .*only member' \
             "$("$raftd" recover -force-new-cluster "$dir/node.1")"
         start_shimmed
     fi
