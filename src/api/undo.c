@@ -71,6 +71,8 @@ static void refuse_changed(struct undo_request *u)
     const uint64_t changed = u->plan.effect.changed;
     const uint64_t since = u->undo.scope == UNDO_PREFIX ? u->undo.seen : u->undo.revision;
     struct bytes text = {.limit = BYTES_NO_LIMIT}, fields = {.limit = BYTES_NO_LIMIT};
+    /* The floor's own changes are kept, but not the state of all keys before them. */
+    const bool reaches_before = u->undo.scope == UNDO_REVISION && since > u->x->scratch->result.marks.floor;
 
     bytes_printf(&text, "raftd: nothing was undone, as %" PRIu64 " %s changed since revision %" PRIu64 ": ", changed,
                  changed == 1 ? "key has" : "keys have", since);
@@ -78,12 +80,18 @@ static void refuse_changed(struct undo_request *u)
     bytes_append_text(&text, changed > IN_TEXT_MAX ? " and more; " : "; ");
     if (u->undo.scope == UNDO_PREFIX)
         bytes_append_text(&text, "look at a new dry run, or leave out seen");
-    else
+    else if (reaches_before)
         bytes_printf(&text, "POST /undo?prefix=P&to=%" PRIu64 " undoes the later changes, too", since - 1);
+    else
+        bytes_printf(
+            &text, "the history begins there, and GET /history/?revision=%" PRIu64 "&previous has the values before it",
+            since);
     bytes_append_char(&text, '\0');
     bytes_printf(&fields, ",\"changed\":%" PRIu64 ",\"changed_keys\":[", changed);
     bytes_append(&fields, named->items.data, named->items.size);
     bytes_append_char(&fields, ']');
+    if (reaches_before)
+        bytes_printf(&fields, ",\"to\":%" PRIu64, since - 1);
     answer_error_as(u->x->request, &(struct error_answer){.status = 409,
                                                           .code = "changed",
                                                           .text = (const char *)text.data,

@@ -357,6 +357,13 @@ START_TEST(changed_keys_are_counted_and_the_first_are_named)
     expect_text(a, "since revision 9");
     expect_text(a, "\"changed\":149,\"changed_keys\":[\"k\",");
     ck_assert_ptr_null(strstr(a->body, "late"));
+    expect_text(send_request(w, "POST", "/undo?revision=42", JSON, NULL), "],\"to\":41");
+
+    /* No undo leads back to before the floor, so none is advised. */
+    fake_history.marks.floor = 42;
+    a = send_request(w, "POST", "/undo?revision=42", JSON, NULL);
+    expect_text(a, "the history begins there, and GET /history/?revision=42&previous has the values");
+    ck_assert_ptr_null(strstr(a->body, "41"));
     ck_assert_uint_eq(fake_history.undos, 0);
     end_world(w);
 }
