@@ -289,6 +289,7 @@ libapi_a_SOURCES = \
 	src/api/query.c src/api/query.h \
 	src/api/refusal.c src/api/refusal.h \
 	src/api/routes.c src/api/routes.h \
+	src/api/time_left.c \
 	src/api/txn.c \
 	src/api/undo.c \
 	src/api/watch.c \
@@ -369,6 +370,7 @@ raftctl_SOURCES = \
 	src/ctl/backup.c \
 	src/ctl/client.c src/ctl/client.h \
 	src/ctl/command_line.c src/ctl/command_line.h \
+	src/ctl/compact.c \
 	src/ctl/confirm.c src/ctl/confirm.h \
 	src/ctl/ctl.h \
 	src/ctl/diff.c src/ctl/diff.h \
@@ -379,6 +381,8 @@ raftctl_SOURCES = \
 	src/ctl/history.c \
 	src/ctl/history_table.c src/ctl/history_table.h \
 	src/ctl/http.c src/ctl/http.h \
+	src/ctl/import.c \
+	src/ctl/info.c \
 	src/ctl/job.c src/ctl/job.h \
 	src/ctl/keys.c \
 	src/ctl/lock.c \
@@ -388,12 +392,18 @@ raftctl_SOURCES = \
 	src/ctl/operand.c src/ctl/operand.h \
 	src/ctl/options.c src/ctl/options.h \
 	src/ctl/output.c src/ctl/output.h \
+	src/ctl/prefix.c \
+	src/ctl/progress.c src/ctl/progress.h \
 	src/ctl/raftctl.c \
+	src/ctl/ready.c \
+	src/ctl/restore.c \
+	src/ctl/spool.c src/ctl/spool.h \
 	src/ctl/status.c \
 	src/ctl/status_table.c src/ctl/status_table.h \
 	src/ctl/subcommand.h \
 	src/ctl/tls_files.c src/ctl/tls_files.h \
 	src/ctl/token.c src/ctl/token.h \
+	src/ctl/ttl.c \
 	src/ctl/undo.c \
 	src/ctl/visible.c src/ctl/visible.h \
 	src/ctl/watch.c \

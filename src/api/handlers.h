@@ -7,6 +7,7 @@
 #include "api/exchange.h"
 
 exchange_step api_kv_get, api_kv_write;
+exchange_step api_time_left_get;
 exchange_step api_listing_get;
 exchange_step api_watch_get;
 bool watch_is_asked_for(const struct exchange *x);

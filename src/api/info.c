@@ -81,8 +81,9 @@ void api_info_root(struct exchange *x)
     if (client_prefers(x->request, "text/html", "text/plain"))
         api_page_get(x);
     else
-        send_line(x, "raftd: /db/KEY /db/?prefix= /db/?watch /txn /history/KEY /history/?prefix= /undo /cluster "
-                     "/backup /status /livez /readyz /leader /metrics /ui, see raftd-http(7)\n");
+        send_line(x,
+                  "raftd: /db/KEY /db/?prefix= /db/?watch /ttl/KEY /txn /history/KEY /history/?prefix= /undo /cluster "
+                  "/backup /status /livez /readyz /leader /metrics /ui, see raftd-http(7)\n");
 }
 
 void api_info_livez(struct exchange *x)

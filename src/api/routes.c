@@ -61,6 +61,8 @@ static const struct route raftd_list[] = {
         {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .call = PLAIN_WATCH, .parameters = LISTING,
          .applies = watch_is_asked_for},
         {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .call = PLAIN_LIST, .parameters = LISTING}}},
+    {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
+        {ON_READ, api_time_left_get, FOR_USER, .place = IN_WORKER, .call = PLAIN_GET, .parameters = NONE}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .actions = {
         {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .call = PLAIN_TXN, .parameters = NONE}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .actions = {

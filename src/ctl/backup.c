@@ -2,13 +2,13 @@
  * it is whole and on the disk. So an older backup survives every failure. */
 #include <endian.h>
 #include <err.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -16,7 +16,10 @@
 #include "base/checksum.h"
 #include "ctl/ctl.h"
 #include "ctl/exit_status.h"
+#include "ctl/progress.h"
+#include "ctl/spool.h"
 #include "wire/dump.h"
+#include "wire/reader.h"
 
 /* A member sends nothing until it has written the backup to its own disk. */
 #define SILENCE_LEAST_MS (10 * 60 * 1000)
@@ -24,12 +27,16 @@
 struct draft {
     char path[PATH_MAX];
     FILE *file;
+    struct progress progress;
 };
 
 /* Ends the process after a system call on the file `name` has failed. */
-static _Noreturn void draft_fail(const struct draft *draft, const char *name)
+static _Noreturn void draft_fail(struct draft *draft, const char *name)
 {
-    warn("%s", name);
+    const int cause = errno;
+
+    progress_end(&draft->progress);
+    warnx("%s: %s", name, strerror(cause));
     unlink(draft->path);
     exit(EXIT_LOCAL_ERROR);
 }
@@ -53,21 +60,39 @@ static void draft_append(void *context, struct view piece)
         draft_fail(draft, draft->path);
 }
 
-/* A dump ends with the checksum of all bytes before it (wire/dump.h). */
-static bool draft_is_whole(const struct draft *draft)
+/* A dump ends with the checksum of all bytes before it (wire/dump.h). No more is read of it, so
+ * that the format of a later release is saved, too. */
+static bool is_whole_dump(struct view dump)
 {
-    long size = ftell(draft->file);
     uint64_t stated = 0;
 
-    if (size < DUMP_LEAST_BYTES)
+    if (dump.size < DUMP_LEAST_BYTES)
         return false;
-    uint8_t *dump = mmap(NULL, (size_t)size, PROT_READ, MAP_SHARED, fileno(draft->file), 0);
-    if (dump == MAP_FAILED)
-        draft_fail(draft, draft->path);
-    size_t summed_size = (size_t)size - sizeof stated;
-    memcpy(&stated, dump + summed_size, sizeof stated);
-    bool is_whole = le64toh(stated) == checksum(dump, summed_size, 0);
-    munmap(dump, (size_t)size);
+    const size_t summed_size = dump.size - sizeof stated;
+    memcpy(&stated, dump.data + summed_size, sizeof stated);
+    return le64toh(stated) == checksum(dump.data, summed_size, 0);
+}
+
+static bool are_whole_lines(struct view lines)
+{
+    struct reader *backup = reader_of_view(lines);
+    struct record record;
+    bool has_more = reader_begin_backup(backup);
+
+    while (has_more)
+        has_more = reader_next(backup, &record);
+    const bool is_whole = backup->err == 0 && backup->in_lines;
+    reader_free(backup);
+    return is_whole;
+}
+
+static bool draft_is_whole(const struct draft *draft, const struct arguments *args)
+{
+    struct spool written;
+
+    spool_read_file(&written, draft->path);
+    const bool is_whole = args->lines ? are_whole_lines(written.content) : is_whole_dump(written.content);
+    spool_close(&written);
     return is_whole;
 }
 
@@ -107,21 +132,24 @@ int run_backup(struct ctl *ctl)
 {
     struct client *client = &ctl->client;
     const char *target = ctl->args.operands[0];
-    struct draft draft;
-    struct request r = {.http = {.take = draft_append, .context = &draft}};
+    struct draft draft = {.progress = {.label = "saving", .unit = PROGRESS_BYTES}};
+    struct request r = {.http = {.take = draft_append, .context = &draft, .progress = &draft.progress}};
 
     if (!may_be_replaced(target))
         errx(EXIT_USAGE, "%s is not a regular file", target);
     draft_open(&draft, target);
     r.http.limit_ms = MAX(client->options.timeout_ms, SILENCE_LEAST_MS);
+    if (ctl->args.lines)
+        r.http.wants = WANTS_LINES;
     http_set_path(&r.http, "/backup?stale=%d", ctl->args.stale);
     enum outcome outcome = client_ask(client, &r);
     http_request_clear(&r.http);
+    progress_end(&draft.progress);
     if (outcome != OUTCOME_DONE) {
         unlink(draft.path);
         client_exit(client, outcome);
     }
-    if (!draft_is_whole(&draft)) {
+    if (!draft_is_whole(&draft, &ctl->args)) {
         unlink(draft.path);
         errx(EXIT_NOT_APPLIED, "the backup broke off or is damaged: %s stays as it was", target);
     }

@@ -44,8 +44,9 @@ uint64_t client_probe_ms(const struct client *c)
 
 void client_ask_member(struct client *c, struct member_address member, const struct http_request *r)
 {
-    /* The probe goes to a server that is not yet known to be raftd, so it has no token. */
-    bool sends_token = c->options.token[0] != '\0' && strcmp(r->path, PROBE_PATH) != 0;
+    /* These two go to a server that is not yet known to be raftd, so they have no token. */
+    bool is_probe = strcmp(r->path, PROBE_PATH) == 0 || strcmp(r->path, CLIENT_READY_PATH) == 0;
+    bool sends_token = c->options.token[0] != '\0' && !is_probe;
     const struct http_server server = {
         .address = member.address,
         .tls = member.tls || c->options.only_tls,
@@ -140,7 +141,9 @@ static void attempt_via_server(struct client *c, const struct request *r, uint64
 
 static bool is_unmet(const struct request *r, const struct http_answer *answer)
 {
-    return answer->status == HTTP_PRECONDITION_FAILED || (answer->status == HTTP_NOT_FOUND && is_about_keys(r));
+    if (answer->status == HTTP_NOT_FOUND)
+        return is_about_keys(r) || strcmp(answer->code, "no_such_key") == 0;
+    return answer->status == HTTP_PRECONDITION_FAILED;
 }
 
 /* The changeover may be days away, and the history then has nothing from before it. */
@@ -172,6 +175,7 @@ enum outcome client_ask(struct client *c, const struct request *r)
     const struct http_answer *answer = &c->answer;
     struct http_answer best = {.contact = CONTACT_NOT_SENT, .why = {"the time is over"}};
     unsigned unfit_in_a_row = 0;
+    bool is_in_doubt = false;
 
     for (unsigned failures = 0; clock_now_ms() < deadline_ms; failures++) {
         attempt_via_server(c, r, deadline_ms);
@@ -190,6 +194,11 @@ enum outcome client_ask(struct client *c, const struct request *r)
             return OUTCOME_NOT_APPLIED;
         if (r->at_most_once && may_have_been_applied(answer))
             return OUTCOME_UNKNOWN;
+        /* The attempt may have used up the time, and yet the next leader is to get its chance. */
+        if (r->is_repeatable_write && !is_in_doubt && (may_have_been_applied(answer) || answer->lines_written > 0)) {
+            is_in_doubt = true;
+            deadline_ms = clock_now_ms() + c->options.timeout_ms;
+        }
 
         if (failures == 0 || explains_more(answer, &best))
             best = *answer;
@@ -198,7 +207,7 @@ enum outcome client_ask(struct client *c, const struct request *r)
             usleep(ROUND_PAUSE_US);
     }
     c->answer = best;
-    return OUTCOME_NOT_APPLIED;
+    return is_in_doubt ? OUTCOME_UNKNOWN : OUTCOME_NOT_APPLIED;
 }
 
 void client_exit(const struct client *c, enum outcome outcome)

@@ -13,6 +13,7 @@
 #include "ctl/token.h"
 
 #define CLIENT_SERVERS_MAX 32
+#define CLIENT_READY_PATH  "/readyz"
 /* A member that runs answers within this time: it waits for a quorum for at most 5 seconds. */
 #define CLIENT_ANSWER_MS 7000
 
@@ -38,6 +39,7 @@ struct client {
 struct request {
     struct http_request http; /* its limit_ms is that of one attempt */
     bool at_most_once;        /* it is not sent again if it may have been applied */
+    bool is_repeatable_write; /* it is sent again even then, since that has the same result */
     bool needs_history;       /* a server of 0.2.0 or before is unfit for it */
     uint64_t answer_ms;       /* an attempt gets at least so long, despite the deadline */
     uint64_t deadline_ms;     /* of clock_now_ms, for all attempts; 0: -timeout from now */
@@ -48,7 +50,7 @@ enum outcome {
     OUTCOME_UNMET,       /* there is no such key, or the condition does not hold */
     OUTCOME_REFUSED,     /* the request is wrong or not allowed, or no server is fit */
     OUTCOME_NOT_APPLIED, /* there is no space, or the time is over */
-    OUTCOME_UNKNOWN      /* only with at_most_once: it may have been applied, or be so later */
+    OUTCOME_UNKNOWN      /* only for a write: it may have been applied, or be so later */
 };
 
 void client_init(struct client *c, const struct client_options *options);

@@ -1,4 +1,4 @@
-/* The meaning of raftctl's command line: the choice of the subcommand, and the values of options. */
+/* The meaning of the command line: the choice of the subcommand, and the values of options. */
 #include "ctl/command_line.h"
 
 #include <err.h>
@@ -52,10 +52,13 @@ static int words_in_name(const struct subcommand *s)
     return strchr(s->name, ' ') != NULL ? 2 : 1;
 }
 
-/* NULL: the usage of all subcommands. */
+/* NULL: no subcommand is known. The usage of all would push the message off the screen. */
 static _Noreturn void exit_with_usage(const struct subcommand *table, const char *name)
 {
-    help_print_usage(stderr, table, name);
+    if (name != NULL)
+        help_print_usage(stderr, table, name);
+    else
+        help_print_outline(stderr);
     exit(EXIT_USAGE);
 }
 
@@ -144,6 +147,15 @@ static void describe_unknown_option(const struct subcommand *named, const char *
         warnx("unrecognized option %.*s", shown, word);
 }
 
+/* For etcdctl --prefix has no value, and makes a prefix of the key. */
+static void describe_missing_value(const struct typed *typed)
+{
+    if (view_equal(option_name_in(typed->wrong), view_of_text("prefix")) && typed->word_count == 2)
+        warnx("the prefix follows its option: did you mean %s -prefix %s?", typed->words[0], typed->words[1]);
+    else
+        warnx("%s needs a value after it", typed->wrong);
+}
+
 static void refuse_wrong_option(const struct subcommand *table, const struct subcommand *named,
                                 const struct typed *typed)
 {
@@ -154,7 +166,7 @@ static void refuse_wrong_option(const struct subcommand *table, const struct sub
         describe_unknown_option(named, typed->wrong);
         break;
     case FAULT_LACKS_VALUE:
-        warnx("%s needs a value after it", typed->wrong);
+        describe_missing_value(typed);
         break;
     case FAULT_HAS_VALUE:
         warnx("%s: this option takes no value", typed->wrong);
@@ -306,6 +318,15 @@ static void parse_servers(const char *list, struct client_options *client)
     } while (rest.size > 0);
 }
 
+/* An https:// in -servers still holds: nothing is sent without TLS. */
+static void replace_servers(const struct arguments *args, struct client_options *client)
+{
+    client->server_count = 0;
+    for (int i = 0; i < args->operand_count; i++)
+        if (!add_server(client, view_of_text(args->operands[i])))
+            errx(EXIT_USAGE, "%s takes HOST:PORT, not \"%s\"", args->name, args->operands[i]);
+}
+
 static void parse_values(const struct subcommand *s, const struct typed *typed, struct arguments *args,
                          struct client_options *client)
 {
@@ -320,6 +341,8 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     if (option_is_given(typed, OPTION_TTL))
         args->ttl_ms = parse_time_ms(typed, OPTION_TTL);
     parse_servers(typed->values[OPTION_SERVERS], client);
+    if ((s->traits & NAMES_SERVERS) != 0 && args->operand_count > 0)
+        replace_servers(args, client);
     if (option_is_given(typed, OPTION_TOKEN_FILE) && (s->traits & ASKS_NO_SERVER) == 0)
         token_read(typed->values[OPTION_TOKEN_FILE], client->token);
     if ((s->traits & ASKS_NO_SERVER) == 0)
@@ -338,6 +361,8 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     args->yes = option_is_given(typed, OPTION_YES);
     args->force = option_is_given(typed, OPTION_FORCE);
     args->all = option_is_given(typed, OPTION_ALL);
+    args->dry_run = option_is_given(typed, OPTION_DRY_RUN);
+    args->lines = option_is_given(typed, OPTION_LINES);
     args->diff = option_is_given(typed, OPTION_DIFF);
 }
 
@@ -353,8 +378,10 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     if (named == NULL && typed.word_count > 0)
         refuse_name(table, typed.words);
     refuse_wrong_option(table, named, &typed);
-    if (named == NULL)
-        exit_with_usage(table, NULL);
+    if (named == NULL) {
+        help_print_usage(stderr, table, NULL);
+        exit(EXIT_USAGE);
+    }
 
     take_operands(named, &typed, args);
     const struct subcommand *form = choose_form(table, named, &typed, args);
@@ -363,8 +390,8 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
         typed.values[OPTION_SERVERS] = DEFAULT_SERVERS;
     if (!option_is_given(&typed, OPTION_TIMEOUT))
         typed.values[OPTION_TIMEOUT] = DEFAULT_TIMEOUT;
-    parse_values(form, &typed, args, client);
     args->name = form->name;
+    parse_values(form, &typed, args, client);
     return form;
 }
 

@@ -28,6 +28,8 @@ void confirm_or_exit(const struct arguments *args, const char *question, ...)
     va_list words;
 
     output_flush();
+    if (args->dry_run)
+        exit(EXIT_DONE);
     if (args->yes)
         return;
     if (!isatty(STDIN_FILENO))

@@ -16,19 +16,28 @@ struct ctl {
 /* Each of these has a row in the table of raftctl.c, by which the number of its operands and its
  * options have been checked. It returns the exit status. */
 int run_status(struct ctl *ctl);        /* status.c */
+int run_info(struct ctl *ctl);          /* info.c */
+int run_metrics(struct ctl *ctl);       /* info.c */
+int run_ready(struct ctl *ctl);         /* ready.c */
 int run_get(struct ctl *ctl);           /* keys.c */
+int run_get_prefix(struct ctl *ctl);    /* prefix.c */
+int run_del_prefix(struct ctl *ctl);    /* prefix.c */
 int run_put(struct ctl *ctl);           /* keys.c */
 int run_del(struct ctl *ctl);           /* keys.c */
 int run_ls(struct ctl *ctl);            /* keys.c */
+int run_ttl(struct ctl *ctl);           /* ttl.c */
+int run_import(struct ctl *ctl);        /* import.c */
 int run_history(struct ctl *ctl);       /* history.c */
 int run_undo_revision(struct ctl *ctl); /* undo.c */
 int run_undo_prefix(struct ctl *ctl);   /* undo.c */
+int run_compact(struct ctl *ctl);       /* compact.c */
 int run_watch(struct ctl *ctl);         /* watch.c */
 int run_lock(struct ctl *ctl);          /* lock.c */
 int run_members(struct ctl *ctl);       /* members.c */
 int run_members_list(struct ctl *ctl);  /* members.c */
 int run_reconfigure(struct ctl *ctl);   /* members.c */
 int run_backup(struct ctl *ctl);        /* backup.c */
+int run_restore(struct ctl *ctl);       /* restore.c */
 int run_token(struct ctl *ctl);         /* token.c */
 
 #endif

@@ -5,7 +5,7 @@
 enum exit_status {
     EXIT_DONE = 0,
     EXIT_UNMET = 1,        /* there is no such key, or a condition did not hold */
-    EXIT_REFUSED = 2,      /* the server refused the request, or raftctl the server */
+    EXIT_REFUSED = 2,      /* the server refused the request, or raftctl the server or a file */
     EXIT_NOT_APPLIED = 3,  /* nothing was written, and another try may succeed */
     EXIT_UNKNOWN = 4,      /* the write may have been applied, or be applied later */
     EXIT_USAGE = 64,       /* EX_USAGE of sysexits.h */

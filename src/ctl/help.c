@@ -9,8 +9,14 @@
 #define NAME_WIDTH   16
 #define OPTION_WIDTH 26
 
+#define OUTLINE    "usage: raftctl SUBCOMMAND [OPERAND...] [OPTION...]\n"
 #define ABOUT_WHEN "WHEN is a revision (4711), a time ago (10m) or a time (14:30, \"2026-12-26 14:30:05\")\n"
 #define ABOUT_TIME "TIME has the units w, d, h, m, s and ms, as in 30s or 1h30m\n"
+
+void help_print_outline(FILE *out)
+{
+    fputs(OUTLINE "raftctl help lists the subcommands and their options.\n", out);
+}
 
 static void print_form(FILE *out, const char *label, const struct subcommand *s)
 {
@@ -53,7 +59,7 @@ static void print_option(const struct ctl_option *o)
 void help_print_overview(const struct subcommand *table)
 {
     puts("raftctl uses and administers a raftd cluster.\n");
-    puts("usage: raftctl SUBCOMMAND [OPERAND...] [OPTION...]\n");
+    puts(OUTLINE);
     puts("Subcommands:");
     for (const struct subcommand *s = table; s->name != NULL; s++)
         if (s == table || strcmp(s->name, s[-1].name) != 0)

@@ -6,6 +6,8 @@
 
 #include "ctl/subcommand.h"
 
+/* Two lines that lead to the help. */
+void help_print_outline(FILE *out);
 /* The forms of the subcommand with this name; NULL: of all. */
 void help_print_usage(FILE *out, const struct subcommand *table, const char *name);
 /* Each subcommand with its sentence, and the options that all take. */

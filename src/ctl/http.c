@@ -123,6 +123,18 @@ static size_t receive(char *data, size_t one, size_t size, void *context)
     return one * size;
 }
 
+/* libcurl calls it often, also while nothing moves. A total of 0 is not known. */
+static int note_progress(void *context, curl_off_t to_receive, curl_off_t received, curl_off_t to_send, curl_off_t sent)
+{
+    const struct transfer *t = context;
+
+    if (sent > 0)
+        progress_note(t->request->progress, (struct progress_count){(uint64_t)sent, (uint64_t)to_send});
+    else if (t->stream_has_begun)
+        progress_note(t->request->progress, (struct progress_count){(uint64_t)received, (uint64_t)to_receive});
+    return 0;
+}
+
 /* The value of the header with this name, counted from 0; "" if there is none. */
 static const char *nth_header(CURL *curl, const char *name, size_t n)
 {
@@ -190,6 +202,7 @@ static void read_answer(const struct transfer *t, const char *address, struct ht
         .offers_secret = nth_header(t->curl, "WWW-Authenticate", 1)[0] != '\0',
     };
     (void)text_u64(header(t->curl, "Raftd-At"), INT64_MAX, &answer->at);
+    (void)text_u64(header(t->curl, "Raftd-Written"), INT64_MAX, &answer->lines_written);
     why_set(&answer->reason, 0, "%s", header(t->curl, "Raftd-Reason"));
     read_location(header(t->curl, "Location"), answer);
     if (!http_is_success(answer))
@@ -248,8 +261,22 @@ static struct curl_slist *headers_new(const struct http_request *r)
 {
     struct curl_slist *headers = NULL;
 
-    if (!r->wants_text)
+    switch (r->wants) {
+    case WANTS_JSON:
         headers = curl_slist_append(headers, "Accept: application/json");
+        break;
+    case WANTS_LINES: /* and an error as JSON */
+        headers = curl_slist_append(headers, "Accept: application/x-ndjson, application/json;q=0.5");
+        break;
+    case WANTS_TEXT:
+        break;
+    }
+    if (r->body_type != NULL) {
+        char line[HTTP_HEADER_MAX];
+
+        snprintf(line, sizeof line, "Content-Type: %s", r->body_type);
+        headers = curl_slist_append(headers, line);
+    }
     if (r->condition[0] != '\0')
         headers = curl_slist_append(headers, r->condition);
     return headers;
@@ -269,12 +296,17 @@ void http_ask(const struct http_server *server, const struct http_request *r, st
     curl_easy_setopt(t.curl, CURLOPT_CUSTOMREQUEST, r->method);
     curl_easy_setopt(t.curl, CURLOPT_HTTPHEADER, headers);
     if (r->body.size > 0) {
-        curl_easy_setopt(t.curl, CURLOPT_POSTFIELDSIZE, (long)r->body.size);
+        curl_easy_setopt(t.curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.size);
         curl_easy_setopt(t.curl, CURLOPT_POSTFIELDS, r->body.data);
     }
     curl_easy_setopt(t.curl, CURLOPT_ERRORBUFFER, t.error);
     curl_easy_setopt(t.curl, CURLOPT_WRITEFUNCTION, receive);
     curl_easy_setopt(t.curl, CURLOPT_WRITEDATA, &t);
+    if (r->progress != NULL) {
+        curl_easy_setopt(t.curl, CURLOPT_NOPROGRESS, 0L);
+        curl_easy_setopt(t.curl, CURLOPT_XFERINFOFUNCTION, note_progress);
+        curl_easy_setopt(t.curl, CURLOPT_XFERINFODATA, &t);
+    }
 
     CURLcode result = curl_easy_perform(t.curl);
     if (result == CURLE_OK || t.stream_has_begun)
@@ -283,6 +315,7 @@ void http_ask(const struct http_server *server, const struct http_request *r, st
         http_fail(answer, CONTACT_UNFIT, "%s: %s; -ca names the authority of the members", server->address, t.error);
     else
         http_fail(answer, contact_after(result), "%s: %s", server->address, t.error);
+    answer->has_broken_off = t.stream_has_begun && result != CURLE_OK;
     curl_easy_cleanup(t.curl);
     curl_slist_free_all(headers);
 }

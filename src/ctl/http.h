@@ -9,6 +9,7 @@
 #include "base/address.h"
 #include "base/bytes.h"
 #include "base/err.h"
+#include "ctl/progress.h"
 #include "wire/command.h"
 
 #define HTTP_HEADER_MAX 64
@@ -41,16 +42,24 @@ struct http_server {
     const char *token;     /* NULL: none is sent */
 };
 
+enum http_wish {
+    WANTS_JSON,
+    WANTS_TEXT, /* an error then comes without its code */
+    WANTS_LINES /* of JSON */
+};
+
 struct http_request {
     const char *method;              /* NULL: GET */
     const char *path;                /* with the query: a constant, or ... */
     char *own_path;                  /* ... this, which http_set_path has made */
     char condition[HTTP_HEADER_MAX]; /* a line If-Match or If-None-Match, or "" */
     struct view body;
-    bool wants_text;   /* in the place of JSON; an error then comes without its code */
-    uint64_t limit_ms; /* of the whole request, or of the silence in a stream; 0: none */
+    const char *body_type; /* NULL: the route does not ask for it */
+    enum http_wish wants;
+    struct progress *progress; /* of the body, or else of a stream; NULL: none is shown */
+    uint64_t limit_ms;         /* of the whole request, or of the silence in a stream; 0: none */
     /* If it is set, the body of a 200 is a stream: this function gets it piece by piece, and it
-     * may end at any byte without an error. */
+     * may end at any byte with no other sign than `has_broken_off`. */
     void (*take)(void *context, struct view piece);
     void *context;
 };
@@ -72,6 +81,8 @@ struct http_answer {
     long status;
     uint64_t etag;
     uint64_t at;              /* Raftd-At: the revision of a read of the past */
+    uint64_t lines_written;   /* Raftd-Written, of a bulk write */
+    bool has_broken_off;      /* a stream has ended before its last byte */
     char code[HTTP_CODE_MAX]; /* of an error in JSON, such as "no_leader" */
     bool has_own_message;     /* `why` began with "raftd: ", which has been removed */
     struct why reason;        /* Raftd-Reason: which voters cannot be reached */
@@ -83,8 +94,8 @@ struct http_answer {
 /* After these two the request needs http_request_clear. */
 void http_set_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_add_to_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* The condition that the key has this ETag, or that it has not. */
 void http_request_clear(struct http_request *r);
+/* The condition that the key has this ETag, or that it has not. */
 void http_set_if_match(struct http_request *r, uint64_t etag);
 void http_set_if_none_match(struct http_request *r, uint64_t etag);
 void http_set_if_absent(struct http_request *r);

@@ -109,7 +109,7 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
 
 static void list_present(struct ctl *ctl, const struct operand *prefix)
 {
-    struct request list = {.http.wants_text = !ctl->args.json};
+    struct request list = {.http.wants = ctl->args.json ? WANTS_JSON : WANTS_TEXT};
 
     http_set_path(&list.http, "/db/?prefix=%s&stale=%d", prefix->encoded, ctl->args.stale);
     client_ask_or_exit(&ctl->client, &list);

@@ -21,6 +21,7 @@ static const struct {
     {"members del", "members remove"},
     {"members delete", "members remove"},
     {"members leader", "members lead"},
+    {"members update", "members move"},
     {"move-leader", "members lead"},
     {"set", "put"},
     {"write", "put"},
@@ -36,9 +37,13 @@ static const struct {
     {"revert", "undo"},
     {"rollback", "undo"},
     {"snapshot", "backup"},
+    {"backup restore", "restore"},
+    {"load", "import"},
+    {"lease", "ttl"},
+    {"compaction", "compact"},
     {"dump", "backup"},
     {"endpoint", "status"},
-    {"health", "status"},
+    {"health", "ready"},
     {"cluster", "status"},
 };
 

@@ -7,7 +7,7 @@
 #include "ctl/options.h"
 #include "ctl/subcommand.h"
 
-/* `second` is the word after `first`, or NULL. Returns a name of the table; NULL: none is like it. */
+/* `second` is the word after `first`, or NULL. Returns a name of the table, or NULL. */
 const char *meant_subcommand(const struct subcommand *table, const char *first, const char *second);
 /* Options of `own_options`, and those that all subcommands take, come first. OPTION_NONE: none is
  * like it. */

@@ -75,7 +75,7 @@ int run_members_list(struct ctl *ctl)
     return EXIT_DONE;
 }
 
-/* "raftctl members ACTION SUBJECT [ADDRESS]". The subject is a member's name, or for add an
+/* "raftctl members ACTION SUBJECT [ADDRESS [PEER]]". The subject is a member's name, or for add an
  * address. */
 struct action {
     const char *name;
@@ -90,6 +90,7 @@ struct action {
 static const struct action actions[] = {
     {"add", "POST", "/cluster/members", .subject_field = "client"},
     {"replace", "POST", "/cluster/members", .subject_field = "replaces", .address_field = "client"},
+    {"move", "PUT", "/cluster/members/", .address_field = "client"},
     {"promote", "PUT", "/cluster/members/", .role = "voter"},
     {"demote", "PUT", "/cluster/members/", .role = "learner"},
     {"remove", "DELETE", "/cluster/members/", .role = NULL},
@@ -101,6 +102,7 @@ struct reconfig {
     const struct action *action;
     const char *subject;
     const char *address;     /* NULL: none is given */
+    const char *peer;        /* NULL: none is given */
     struct operand path_end; /* the subject, or empty */
     char body[BODY_MAX_BYTES];
     size_t body_size;
@@ -135,6 +137,8 @@ static bool make_body(struct reconfig *r)
         return false;
     if (action->address_field != NULL && !set_field(body, action->address_field, r->address))
         return false;
+    if (r->peer != NULL && !set_field(body, "peer", r->peer))
+        return false;
     if (action->role != NULL && !set_field(body, "role", action->role))
         return false;
     r->body_size = json_dumpb(body, r->body, sizeof r->body, 0);
@@ -145,6 +149,8 @@ static void parse_reconfig(const struct arguments *args, struct reconfig *r)
 {
     *r = (struct reconfig){
         .action = find_action(args->name), .subject = args->operands[0], .address = args->operands[1]};
+    if (args->operand_count > 2)
+        r->peer = args->operands[2];
     r->path_end = operand_parse(r->action->subject_field == NULL ? r->subject : "");
     if (!make_body(r))
         errx(EXIT_USAGE, "the name or address is invalid");

@@ -25,6 +25,18 @@ struct operand operand_parse(const char *text)
     return operand;
 }
 
+struct operand operand_parse_prefix(const struct arguments *args)
+{
+    CHECK(args->prefix != NULL || args->all);
+    if (args->prefix == NULL)
+        return operand_parse("");
+    if (args->all)
+        errx(EXIT_USAGE, "%s takes -prefix or -all, not both", args->name);
+    if (args->prefix[0] == '\0') /* it may be a variable that was not set */
+        errx(EXIT_USAGE, "the prefix is empty: for all keys, write -all");
+    return operand_parse(args->prefix);
+}
+
 void operand_clear(struct operand *operand)
 {
     free(operand->decoded);

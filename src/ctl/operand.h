@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "ctl/command_line.h"
 #include "wire/key.h"
 
 #define OPERAND_ENCODED_MAX (3 * COMMAND_KEY_MAX + 1) /* "%XX" for each byte, and a NUL */
@@ -18,6 +19,8 @@ struct operand {
 
 /* Ends the process with EXIT_USAGE if the text is too long or wrongly encoded. */
 struct operand operand_parse(const char *text);
+/* That of -prefix, or the empty one for -all. One of the two must be given. */
+struct operand operand_parse_prefix(const struct arguments *args);
 void operand_clear(struct operand *operand);
 
 #endif

@@ -38,7 +38,9 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_LIMIT] = {"limit", "N", "how many rows to print", .own = TAKES_LIMIT},
     [OPTION_BEFORE] = {"before", "N", "only changes before this revision", .own = TAKES_BEFORE},
     [OPTION_OUT] = {"out", "FILE", "write the token to this new file", .own = TAKES_OUT, .keeps_abbreviations = true},
+    [OPTION_LINES] = {"lines", NULL, "as lines of JSON, which other tools can read", .own = TAKES_LINES},
     [OPTION_YES] = {"yes", NULL, "do not ask", .own = TAKES_YES, .keeps_abbreviations = true},
+    [OPTION_DRY_RUN] = {"dry-run", NULL, "only show what would be done", .own = TAKES_DRY_RUN},
     [OPTION_FORCE] = {"force", NULL, "do it even if a safety check fails", .own = TAKES_FORCE,
                       .keeps_abbreviations = true},
 };

@@ -31,7 +31,9 @@ enum option_id {
     OPTION_LIMIT,
     OPTION_BEFORE,
     OPTION_OUT,
+    OPTION_LINES,
     OPTION_YES,
+    OPTION_DRY_RUN,
     OPTION_FORCE,
     OPTION_COUNT,
     OPTION_NONE = OPTION_COUNT
@@ -54,6 +56,8 @@ enum own_option {
     TAKES_OUT = 1 << 12,
     TAKES_YES = 1 << 13,
     TAKES_FORCE = 1 << 14,
+    TAKES_DRY_RUN = 1 << 15,
+    TAKES_LINES = 1 << 16,
 };
 
 struct ctl_option {

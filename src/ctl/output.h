@@ -3,11 +3,21 @@
 #ifndef CTL_OUTPUT_H
 #define CTL_OUTPUT_H
 
+#include <stdint.h>
+
 #include "base/bytes.h"
 
 void output_write(const struct bytes *data); /* and flushes */
 /* It notices the failure of an earlier printf, too. main calls it after the subcommand. */
 void output_flush(void);
+
+/* Amounts, for people. */
+struct output_text {
+    char text[48];
+};
+struct output_text output_keys(uint64_t count);   /* "1 key", "20 keys" */
+struct output_text output_size(uint64_t bytes);   /* "512 B", "1.5 MiB" */
+struct output_text output_time(uint64_t seconds); /* "1h30m", as -ttl takes it */
 
 static inline const char *output_keys_word(long count)
 {

@@ -16,7 +16,8 @@ enum trait {
     ALLOWS_EMPTY_OPERAND = 1 << 2, /* the first one, which is a prefix */
     ASKS_NO_SERVER = 1 << 3,       /* so the files of the options need not exist */
     READS_INPUT = 1 << 4,          /* in place of its last operand, the value, if that is missing */
-    NEEDS_PREFIX = 1 << 5          /* -prefix or -all */
+    NEEDS_PREFIX = 1 << 5,         /* -prefix or -all */
+    NAMES_SERVERS = 1 << 6         /* its operands, if it has any, take the place of -servers */
 };
 
 /* A row without a name ends the table. Rows with the same name are neighbours, and differ in their

@@ -95,6 +95,7 @@ static void print_result(const json_t *result)
 static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)
 {
     json_t *refusal = fields_parse(&ctl->client.body);
+    const bool reaches_before = field_exists(refusal, "to");
 
     if (ctl->args.json)
         output_write(&ctl->client.body);
@@ -102,6 +103,11 @@ static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct un
         print_group(refusal, &changed);
     json_decref(refusal);
     output_flush();
+    if (u->revision != 0 && !reaches_before)
+        errx(EXIT_UNMET,
+             "nothing was changed, because keys have changed since revision %" PRIu64 ", with which the history "
+             "begins. raftctl history -revision %" PRIu64 " -diff shows the values before it, to be written again",
+             u->revision, u->revision);
     if (u->revision != 0)
         errx(EXIT_UNMET,
              "nothing was changed, because keys have changed since revision %" PRIu64 ". raftctl history KEY shows "
@@ -230,15 +236,10 @@ int run_undo_prefix(struct ctl *ctl)
 
     if (args->prefix == NULL && !args->all)
         errx(EXIT_USAGE, "undo takes a revision, as raftctl history shows it, or -prefix and -to");
-    if (args->prefix != NULL && args->all)
-        errx(EXIT_USAGE, "undo takes -prefix or -all, not both");
-    /* It may be a variable that was not set. */
-    if (args->prefix != NULL && args->prefix[0] == '\0')
-        errx(EXIT_USAGE, "the prefix is empty: to take all keys back, write -all");
     if (args->to.text[0] == '\0')
         errx(EXIT_USAGE, "say how far to go back, as in -to 10m or -to 4711");
 
-    struct undoing u = {.prefix = operand_parse(args->all ? "" : args->prefix), .to = args->to};
+    struct undoing u = {.prefix = operand_parse_prefix(args), .to = args->to};
     const int status = run_undo(ctl, &u);
     operand_clear(&u.prefix);
     return status;

@@ -62,10 +62,18 @@ RAFTCTL_TOKEN_FILE='' gives 2 'needs a valid token in -token-file$' get web/key
 RAFTCTL_TOKEN_FILE='' gives 2 '^raftctl: this needs a valid token in -token-file$' ls
 RAFTCTL_TOKEN_FILE='' gives 2 '^raftctl: this needs a valid token in -token-file$' ls -json
 gives 0 'can lose' status -token-file web.token
-for verb in 'get a' 'put a b' 'del a' ls 'watch a' 'lock a -- true' 'backup web.dump' 'members remove kv3 -yes'; do
+for verb in 'get a' 'put a b' 'del a' ls 'watch a' 'lock a -- true' 'backup web.dump' 'members remove kv3 -yes' \
+    'ttl a' 'get -all' 'del -prefix w -yes' 'restore all.dump -yes'; do
     # shellcheck disable=SC2086 # a list of words
     gives 2 'web may not' -token-file web.token $verb
 done
+gives 2 'up to 1 are written.*line 2 on: web may not' -token-file web.token import - \
+    <<<$'{"key":"web/first","value":"1"}\n{"key":"a","value":"1"}'
+revision=$(ctl put a 1 -json | tr -cd 0-9)
+gives 2 'needs the right to write all keys' -token-file web.token compact "$revision" -yes -timeout $((2 * slow))
+gives 0 'begins with revision' compact "$revision" -yes
+RAFTCTL_TOKEN_FILE='' gives 0 'is ready' ready
+gives 2 certificate ready -ca other.pem
 in_background changes watch web/ -token-file web.token
 eventually "a watch runs" 10 grep -q web/key changes
 sed -i /^web/d users

@@ -42,11 +42,12 @@ class Relay(http.server.BaseHTTPRequestHandler):
         if fault != "proxy":
             self.send_header("Raftd-Term", got.getheader("Raftd-Term"))
         self.send_header("ETag", got.getheader("ETag", ""))
-        self.send_header("Content-Length", len(body))
+        self.send_header("Content-Length", len(body) + (fault == "short"))
+        self.close_connection = fault == "short"
         self.end_headers()
         self.wfile.write(body)
 
-    do_PUT = do_PATCH = do_DELETE = do_GET
+    do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 
 http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Relay).serve_forever()
 EOF
@@ -60,7 +61,12 @@ for fault in drop proxy late; do
     gives 4 'outcome is unknown' "${relayed[@]}" del $fault
     equals "each write was sent once" 2 "$(grep -cE "^(PUT|DELETE) /db/$fault" relayed)"
     gives 0 '^ran$' "${relayed[@]}" lock a -ttl 1h -- echo ran
+    gives 0 'Imported 1 key\.' "${relayed[@]}" import - <<<'{"key":"imported","value":"1"}'
 done
+gives 4 'unknown: standard input, from line 1 on' -servers "$(at 8)" -timeout $((2 * slow)) import - \
+    <<<'{"key":"imported","value":"2"}'
+echo short >fault
+gives 3 '^raftctl: the listing broke off' "${relayed[@]}" get -all -json
 for fault in tunnel unjoined; do
     echo $fault >fault
     gives 0 'no answer.*can lose 1 more member$' -servers "$(at 8)" status
@@ -76,6 +82,7 @@ echo cut >fault
 gives 3 'broke off' "${relayed[@]}" backup all.dump
 echo flip >fault
 gives 3 damaged "${relayed[@]}" backup all.dump
+gives 3 damaged "${relayed[@]}" backup all.dump -lines
 equals "only the older backup is there" older "$(cat all.dump*)"
 stop_writers
 

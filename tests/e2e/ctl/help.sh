@@ -1,0 +1,111 @@
+#!/usr/bin/env bash
+# The help of raftctl: each of its examples is run; the names that were probably meant.
+# shellcheck disable=SC2119 # start_named needs no options
+. "$(dirname "$0")/../lib.sh"
+begin 30
+. "$top/tests/e2e/ctl/lib.sh"
+exec </dev/null
+
+# ---- without a server ----
+
+version=$("$raftd" -version | sed -n '1s/raftd //p')
+for word in -version --version version; do gives 0 "^raftctl $version" $word; done
+gives 64 'put does not take -version' put a b -version
+RAFTCTL_SERVERS=:: RAFTCTL_TOKEN_FILE=none gives 0 '^raftctl uses.*  members list  .*-servers HOST:PORT' help
+names=$(sed -n '/^Subcommands/,/^$/p' <<<"$said" | sed -nE 's/^  ([a-z]+( [a-z]+)?) +[A-Z].*\.$/\1/p')
+equals "help has a sentence for each subcommand of the usage" \
+    "$(ctl -help | grep -oE 'raftctl [a-z]+( [a-z]+)?' | grep -v 'raftctl help' | cut -c 9- | uniq)" "$names"
+while read -r name; do
+    # shellcheck disable=SC2086 # one word or two
+    gives 0 "^usage: raftctl $name.*"$'\n  [A-Z][^\n]*\\.\n'"  Example: raftctl $name" help $name
+    # shellcheck disable=SC2086
+    equals "so does $name -help" "$said" "$(ctl $name -help)"
+    ctl help "${name%% *}" | sed -n 's/^  Example: //p' >>examples
+done <<<"$names"
+gives 0 '-ttl TIME +the time to live.*TIME has the units' help put
+equals "the help fits a terminal" "" "$(ctl help | grep -E '.{81}')"
+
+while IFS='|' read -r typed meant; do
+    # shellcheck disable=SC2086 # a list of words
+    gives 64 "did you mean $meant\\?.*usage:" $typed
+done <<'END'
+stauts|status
+Status|status
+hist a|history
+help resotre|restore
+set a b|put
+rm a|del
+member list|members list
+members ls|members list
+members remvoe kv1|members remove
+add kv4|members add
+snapshot restore a|restore
+get a -stael|-stale
+put a b --if_absent|-if-absent
+--endpoints=a:1 status|-servers
+status -cacert a|-ca
+del -recurse a|-prefix
+get app/ --prefix|get -prefix app/
+END
+gives 64 '^raftctl: unknown subcommand "frobnicate"'$'\nusage:.*raftctl help' frobnicate
+gives 64 'unrecognized option --password:' status --password=secret
+for kept in -c -ti -o; do # abbreviations of release 0.2.0
+    gives 0 sha256: token "a$kept" $kept 5
+done
+
+# ---- the examples ----
+
+# prepare EXAMPLE: makes the world in which it is typed.
+prepare() {
+    case $1 in
+    *' del -prefix '*) ctl put cache/a 1 ;;
+    *' undo 4711') ctl put app/color red ;;
+    *' members add '*) start 4 -name kv4 && eventually "a fourth server runs" 10 ready 4 ;;
+    *' members replace '*) start 5 -name kv5 && eventually "a fifth server runs" 10 ready 5 ;;
+    *' members remove '*) eventually "the replaced member ends" 20 ended 4 ;;
+    *' members move '*) eventually "the removed member ends" 20 ended 5 && stop_third ;;
+    *' members demote '*) start 3 -name kv3 && eventually "the member is back" 20 is_whole ;;
+    *' members lead '*) eventually "the learner has its vote" 20 is_whole ;;
+    esac
+}
+
+stop_third() {
+    stop 3
+    eventually "the leader misses a member" 20 says '"active":false' status -json
+}
+
+# as_typed_here EXAMPLE: with the addresses and the newest revision of this cluster.
+as_typed_here() {
+    local line=$1 n
+    for n in 1 2 3 4 5 6; do line=${line//kv$n:4001/$(at $n)}; done
+    [[ $line != *4711* ]] || line=${line//4711/$(ctl history -limit 1 2>/dev/null | awk 'NR == 2 { print $1 }')}
+    echo "$line"
+}
+
+# answer_questions: types y if the terminal asks. script(1) would wait for input that is not read.
+answer_questions() {
+    wait_for $((30 * slow)) grep -qsE '\[y/N\]|ended [0-9]' shown
+    ! grep -qF '[y/N]' shown || echo y
+}
+
+start_named
+PATH=$build:$PATH
+mapfile -t examples < <(awk '!seen[$0]++' examples)
+mkdir typed && cd typed || exit 1
+for example in "${examples[@]}"; do
+    prepare "$example"
+    line=$(as_typed_here "$example")
+    if [[ $line == 'raftctl watch '* ]]; then # it never ends
+        ctl put app/watched 1
+        # shellcheck disable=SC2086 # a list of words
+        in_background watched ${line#raftctl }
+        eventually "$example" 10 grep -q app/watched watched
+        stop_writers
+        continue
+    fi
+    answer_questions | timeout $((30 * slow)) script -qfec "$line; echo ended \$?" shown >>"$dir/raftctl.log"
+    matches "$example" 'ended 0' "$(cat shown)"
+    rm shown
+done
+check "there were examples" [ "${#examples[@]}" -ge "$(wc -l <<<"$names")" ]
+finish
