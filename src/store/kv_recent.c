@@ -9,9 +9,9 @@
 #include "store/kv_store.h"
 #include "wire/command.h"
 
-#define BYTES_MAX      (6u << 20) /* as much as the pages of the open transaction may take */
+#define BYTES_MAX      (6u << 20) /* of the open transaction, and of what is decided during its commit */
 #define ENTRY_KEYS_MAX 1024u      /* more would keep readers from the lock */
-#define BUCKETS        4096u
+#define BUCKETS        16384u     /* as many as small items fit */
 
 struct item {
     struct item *next; /* in the same bucket */

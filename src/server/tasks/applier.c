@@ -32,13 +32,16 @@
 #include "store/log_store.h"
 
 #define APPLY_ENTRIES_MAX 1024u
-#define APPLY_BYTES_MAX   (4u << 20)
+#define APPLY_BYTES_MAX   (1u << 20) /* in memory twice: with the values that they replace */
 #define DECIDED_MAX       2048u
 #define NO_SPACE_RETRY_MS 1000
 #define IDLE_MS           20
 #define COMMIT_MS         500
 /* a store of ten thousand small values fits: then COMMIT_MS ends a transaction */
-#define COMMIT_BYTES  (6u << 20)
+#define COMMIT_BYTES         (8u << 20)
+#define COMMIT_HISTORY_BYTES (6u << 20)
+/* of a value until the commit: in its page, in kv_recent, and in lists of changes or entries */
+#define VALUE_COPIES  3u
 #define PAGE_BYTES    4096u
 #define TRIM_PAUSE_MS 10 /* between two commits that only delete rows below the floor */
 #define FOLLOWER_MS   10 /* between two batches of a member for which no client waits */
@@ -94,13 +97,13 @@ static bool snapshot_has_come(const struct shared *s)
     return !s->integrity.quarantined || s->integrity.noted;
 }
 
-/* Upper limit for the bytes of the pages that the open transaction has changed: a page and its own
- * size for each entry, but never more than the whole store. */
+/* Upper limit for the memory that the changes of the open transaction take: for each entry a page
+ * and the copies of its values, but never more than the whole store. */
 static uint64_t bytes_changed(const struct shared *s)
 {
-    uint64_t pages = (s->store.applied - s->store.published) * PAGE_BYTES + s->store.unpublished_bytes;
+    const uint64_t pages = (s->store.applied - s->store.published) * PAGE_BYTES;
 
-    return MIN(pages, s->store.bytes);
+    return MIN(pages + VALUE_COPIES * s->store.unpublished_bytes, s->store.bytes);
 }
 
 static bool is_short_of_space(const struct shared *s)
@@ -131,7 +134,7 @@ static raft_time commit_due(const struct shared *s)
     if (is_short_of_space(s) || bytes_changed(s) >= COMMIT_BYTES)
         return 0;
     /* It has a limit of its own, since an earlier commit would write the same keys more often. */
-    if (s->store.unpublished_history >= COMMIT_BYTES)
+    if (s->store.unpublished_history >= COMMIT_HISTORY_BYTES)
         return 0;
     if (shared_is_ending(s) || snapshot_has_come(s))
         return 0;
