@@ -414,6 +414,35 @@ START_TEST(the_applier_reads_what_left_memory)
 }
 END_TEST
 
+/* The clock stands still, so only their memory can end the transaction. */
+START_TEST(large_values_wait_for_their_commit_a_few_megabytes_at_a_time)
+{
+    enum { SIZE = 64 << 10, COUNT = 200 };
+    char *value = calloc(1, SIZE + 1), key[16];
+    raft_index most_open = 0;
+
+    memset(value, 'v', SIZE);
+    member_open_small(&m, 1u << 30, 64u << 20);
+    run_all(&m);
+    for (unsigned i = 0; i < 2 * COUNT; i++) {
+        snprintf(key, sizeof key, "k%u", i);
+        ck_assert_uint_ne(propose_set(&m, key, value), 0);
+        while (run_task(&m, &writer_ops, 0, m.writer))
+            ;
+        if (i < COUNT) /* so the store is larger than a transaction, and the rest is a backlog */
+            run_all(&m);
+    }
+    while (run_task(&m, &applier_ops, 0, m.applier))
+        if (m.s.store.applied - m.s.store.published > most_open)
+            most_open = m.s.store.applied - m.s.store.published;
+    ck_assert_uint_eq(m.s.store.applied, status_of(&m).last);
+    ck_assert_uint_gt(most_open * SIZE, 1u << 20);
+    ck_assert_uint_lt(most_open * SIZE, 4u << 20);
+    free(value);
+    member_destroy(&m);
+}
+END_TEST
+
 START_TEST(a_full_store_is_tried_again)
 {
     raft_index applied = 0;
@@ -926,9 +955,10 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           a_write_that_does_not_end_is_a_stall, an_event_loop_that_makes_no_turn_is_a_stall,
           a_leader_that_has_asked_in_vain_asks_the_others_in_turn, a_late_write_does_not_make_its_successor_durable,
           a_full_disk_is_tried_again, the_applier_answers_with_results, ranges_are_read_only_for_a_client_that_waits,
-          the_applier_reads_what_left_memory, a_full_store_is_tried_again,
-          a_small_store_has_space_for_all_accepted_writes, a_stop_leaves_the_backlog_in_the_log,
-          the_applier_notices_our_removal, an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,
+          the_applier_reads_what_left_memory, large_values_wait_for_their_commit_a_few_megabytes_at_a_time,
+          a_full_store_is_tried_again, a_small_store_has_space_for_all_accepted_writes,
+          a_stop_leaves_the_backlog_in_the_log, the_applier_notices_our_removal,
+          an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,
           blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
           old_entries_are_loaded_then_sent, entries_loaded_for_an_earlier_term_do_not_go_out,
           a_slot_gets_another_member_during_work, nothing_is_sent_while_joining_or_after_a_failure,
