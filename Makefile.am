@@ -166,6 +166,7 @@ libserver_a_SOURCES = \
 	src/server/tasks/applier.c \
 	src/server/tasks/scrubber.c \
 	src/server/state/reconfig.c src/server/state/reconfig.h \
+	src/server/state/rejoin.c src/server/state/rejoin.h \
 	src/server/state/changeover.c src/server/state/changeover.h \
 	src/server/state/envelopes.c src/server/state/envelopes.h \
 	src/server/state/countdowns.c src/server/state/countdowns.h src/server/tasks/expirer.c \

@@ -333,6 +333,21 @@ START_TEST(a_learner_joins)
 }
 END_TEST
 
+START_TEST(rejoin_needs_a_name_a_secret_and_other_members)
+{
+    ck_assert_wrong("-rejoin needs -name", "-rejoin", "-secret=s", "-join=:1", "dir");
+    ck_assert_wrong("-rejoin needs -secret", "-rejoin", "-name=a", "-join=:1", "dir");
+    ck_assert_wrong("-rejoin needs other members", "-rejoin", "-name=a", "-secret=s", "dir");
+    ck_assert_wrong("-rejoin needs other members", "-rejoin", "-name=a", "-secret=s", "-cluster=localhost", "dir");
+    ck_assert_int_eq(PARSE("-rejoin", "-name=a", "-secret=s", "-join=:1", "dir"), 0);
+    ck_assert(!o.joins_anew);
+    ck_assert_uint_eq(o.rejoin_after_ms, 30000);
+    ck_assert_int_eq(PARSE("-join=:1", "dir"), 0);
+    ck_assert(!o.rejoin);
+    ck_assert(o.joins_anew);
+}
+END_TEST
+
 START_TEST(a_list_names_this_member_and_is_sorted)
 {
     ck_assert_int_eq(PARSE("-p", "2", "-cluster", "localhost:3,http://localhost:1/,localhost:2", "dir"), 0);
@@ -691,7 +706,8 @@ TEST_MAIN("options", a_file_of_variables_is_read_as_by_systemd, a_line_that_syst
           a_list_may_have_blanks_and_a_last_comma, a_list_of_targets_has_a_limit, a_host_is_one_that_others_can_reach,
           a_list_names_this_member_and_is_sorted, a_list_may_name_ports_that_speak_tls,
           client_certificates_need_tls_and_a_secret, a_host_of_another_profile_is_one_that_others_can_reach,
-          a_learner_joins, the_environment_comes_before_the_command_line, windows_line_ends_are_no_part_of_a_variable,
+          a_learner_joins, rejoin_needs_a_name_a_secret_and_other_members,
+          the_environment_comes_before_the_command_line, windows_line_ends_are_no_part_of_a_variable,
           an_empty_variable_is_not_set, the_variables_of_a_service_are_no_options,
           the_directory_may_come_from_the_environment, errors_name_the_variables,
           unknown_variables_of_the_environment_are_reported)

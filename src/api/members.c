@@ -3,7 +3,8 @@
  * - GET /cluster/members: {"members":[..]}, as in GET /cluster.
  * - POST /cluster/members {"name","client","peer","id","role","replaces"}: without "id" the server
  *   at "client" is invited, and reports its id and name. 201 for a new member, 200 if it was one
- *   already; {"cluster":ID,"id":ID,"name":NAME,"index":N}.
+ *   already; {"cluster":ID,"id":ID,"name":NAME,"index":N}. With "rejoin":true also 200 with
+ *   {"waits":true,"message":..}: the place of that name is not free yet.
  * - PUT /cluster/members/NAME-or-ID {"role","client","peer"}: 204. DELETE: 204. 404 for an unknown
  *   member, 409 if the state of the cluster does not allow the change. A name or id is
  *   percent-decoded; digits alone are an id.
@@ -52,7 +53,8 @@ static void answer(struct exchange *x, int status, json_t *value)
 void api_members_add(struct exchange *x)
 {
     struct service_reconfig reconfig = {.kind = RECONFIG_ADD};
-    json_auto_t *object = json_body_object(x, "id, name, client, peer, role, replaces, profile, waits, protocol");
+    json_auto_t *object =
+        json_body_object(x, "id, name, client, peer, role, replaces, profile, waits, rejoin, protocol");
     json_t *added;
     struct why why;
 

@@ -21,6 +21,8 @@ struct options {
     const char *client_bind; /* the client port's address; "": every address; NULL: as `bind` */
     const char *join;        /* HOST:PORT[,...]; NULL: do not join */
     uint64_t join_timeout_ms;
+    bool rejoin;
+    uint64_t rejoin_after_ms;
     bool learner;
     const char *name; /* NULL: the name in DATADIR, or a generated one */
     uint64_t heartbeat_ms, election_ms;
@@ -51,7 +53,7 @@ struct options {
     /* These follow from the others. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
     const char *listen;                          /* `bind`, or its default */
-    bool rejoins;                                /* a member that was removed joins anew */
+    bool joins_anew;                             /* a member that was removed does */
     const char *forming;                         /* `cluster` in the profile raftd, else NULL */
     enum log_level log_level;
     enum log_format log_format;

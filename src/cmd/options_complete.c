@@ -165,6 +165,21 @@ static int take_list(struct options *o, struct why *why)
     return 0;
 }
 
+static int check_rejoin(const struct options *o, struct why *why)
+{
+    if (!o->rejoin)
+        return 0;
+    if (o->name == NULL)
+        return why_set(why, ERR_INVALID, "-rejoin needs -name: a generated name is lost with DATADIR");
+    if (o->secret == NULL)
+        return why_set(why, ERR_INVALID, "-rejoin needs -secret: without it every machine could replace a member");
+    if (o->join == NULL)
+        return why_set(why, ERR_INVALID,
+                       "-rejoin needs other members in -cluster or -join: without them an empty DATADIR becomes a "
+                       "new cluster");
+    return 0;
+}
+
 /* The options that say which clients are admitted. */
 static int check_admission(const struct options *o, struct why *why)
 {
@@ -191,6 +206,8 @@ static int check_combinations(const struct options *o, struct why *why)
     if (o->peer_port == o->port || o->admin_port == o->port || o->admin_port == o->peer_port)
         return why_set(why, ERR_INVALID, "the ports for clients, for members and -admin must differ");
     if (check_admission(o, why) != 0)
+        return ERR_INVALID;
+    if (check_rejoin(o, why) != 0)
         return ERR_INVALID;
     if (o->heartbeat_ms * 2 > o->election_ms)
         return why_set(why, ERR_INVALID, "-heartbeat must be at most half of -election-timeout");
@@ -363,7 +380,7 @@ int options_complete(struct options *o, struct why *why)
     o->bind = numeric_address(o->bind);
     o->listen = address_to_listen(o);
     o->client_bind = numeric_address(o->client_bind);
-    o->rejoins = o->joins || (o->join != NULL && o->cluster == NULL);
+    o->joins_anew = o->joins || (o->join != NULL && o->cluster == NULL && !o->rejoin);
     o->forming = o->profile == PROFILE_RAFTD ? o->cluster : NULL;
     o->log_level = level_of(o);
     o->log_format = strcmp(o->log_format_name, "json") == 0 ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT;

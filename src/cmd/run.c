@@ -87,7 +87,7 @@ static int load_identity(struct run *r, struct why *why)
         return initialise_member(r, 0, why);
     if (r->options->name != NULL && strcmp(r->options->name, identity->name) != 0)
         log_warn("-name ignored, a member keeps its name: name=%s", identity->name);
-    if (r->join.targets != NULL && (r->options->rejoins || !r->join.waits))
+    if (r->join.targets != NULL && (r->options->joins_anew || !r->join.waits))
         log_info("-%s ignored, already a member, unless no member answers where it was: cluster=%llu id=%llu",
                  r->options->cluster != NULL ? "cluster" : "join", (unsigned long long)identity->cluster,
                  (unsigned long long)identity->id);
@@ -486,6 +486,7 @@ bool run_server(struct options *o, struct why *why)
         .profile = o->profile,
         .learner = o->learner,
         .waits = o->profile == PROFILE_RAFTEXAMPLE,
+        .rejoins = o->rejoin,
         .timeout_ms = o->join_timeout_ms,
         .forming = o->forming,
         .bootstraps = !o->joins && o->id == 1 && o->cluster_size > 1,

@@ -151,8 +151,13 @@ static void check_member(const struct options *o, const struct datadir *d, struc
 
 int start_check_identity(const struct options *o, const struct identity *i, struct why *why)
 {
-    if (!i->removed || o->rejoins)
+    if (!i->removed || o->joins_anew)
         return 0;
+    if (o->rejoin)
+        return why_set(why, ERR_INVALID,
+                       "%s belongs to member %s, which was removed from its cluster or replaced: start with the "
+                       "DATADIR that this member has now, or with an empty one",
+                       o->datadir, i->name);
     return why_set(why, ERR_INVALID,
                    "%s belongs to member %s, which was removed from its cluster: start it with -join to join anew as "
                    "another member, or use another DATADIR",

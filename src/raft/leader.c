@@ -288,6 +288,7 @@ bool raft_progress(const struct raft *r, raft_time now, raft_id peer, struct raf
         .state = p->state,
         .match = p->match,
         .next = p->next,
+        .since = p->since,
         .heard = p->heard,
         .active = p->heard != 0 && now < p->heard + r->election_ms,
         .full = p->full,

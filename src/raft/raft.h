@@ -319,6 +319,7 @@ enum raft_progress_state { RAFT_PROBE, RAFT_REPLICATE, RAFT_NEEDS_SNAPSHOT };
 struct raft_progress {
     enum raft_progress_state state;
     raft_index match, next;
+    raft_time since; /* when this leader began to replicate to it */
     raft_time heard; /* when it last answered; 0: never in this term */
     bool active;     /* within the last election timeout */
     bool full;       /* its disk has no space, by its last response */

@@ -134,12 +134,23 @@ static const char *command_of(const struct members *now, const struct members *n
     return "Change";
 }
 
+/* The line of the reconfiguration has names alone, so it does not show that an id has changed. */
+static void log_successions(const struct members *now, const struct members *next)
+{
+    for (const struct member *old = now->list; old < now->list + now->count; old++)
+        for (const struct member *m = next->list; m < next->list + next->count; m++)
+            if (m->id != old->id && strcmp(m->name, old->name) == 0 && !member_is_expected(old))
+                log_warn("a member is replaced by a new one with its name: name=%s old-id=%llu", m->name,
+                         (unsigned long long)old->id);
+}
+
 void event_log_reconfig(const struct members *now, const struct members *next, raft_index index)
 {
     const struct member *subject = NULL;
     const char *command = command_of(now, next, &subject);
     char servers[SERVERS_MAX];
 
+    log_successions(now, next);
     event_servers(next, servers, sizeof servers);
     log_info("updating configuration: command=%s server-id=%s server-addr=%s index=%llu servers=\"%s\"", command,
              subject != NULL ? subject->name : "", subject != NULL ? subject->peer : "", (unsigned long long)index,

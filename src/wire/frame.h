@@ -41,6 +41,7 @@
 #define PROTOCOL_VERSION_FORMAT_4 3 /* the first whose members take store format 4 */
 #define PROTOCOL_VERSION_FORMAT_5 4 /* the same for format 5 */
 #define PROTOCOL_VERSION_TLS      3 /* the first that encrypts links with a secret */
+#define PROTOCOL_VERSION_REJOIN   4 /* the first whose leaders know -rejoin */
 #define PROTOCOL_VERSION_SPACE    4 /* the first with FRAME_SPACE */
 
 enum frame_type {

@@ -153,6 +153,36 @@ void members_config(const struct members *m, struct raft_config *out)
         out->members[i] = (struct raft_member){.id = m->list[i].id, .role = m->list[i].role};
 }
 
+/* The oldest removed member whose name has been used again, or else the oldest. So members that
+ * rejoin, however often, do not push out those that have to stay out. */
+static unsigned gone_to_forget(struct members *m)
+{
+    for (unsigned i = 0; i < m->gone_count; i++) {
+        const char *name = m->gone[i].name;
+
+        if (members_by_name(m, name) != NULL || members_gone(m, name, 0) != &m->gone[i])
+            return i;
+    }
+    return 0;
+}
+
+static void note_gone(struct members *m, const struct member *member, uint64_t now_ns)
+{
+    struct member_gone *gone = NULL;
+
+    if (m->gone_count == MEMBERS_GONE_MAX) {
+        const unsigned at = gone_to_forget(m);
+
+        m->gone_count--;
+        memmove(m->gone + at, m->gone + at + 1, (m->gone_count - at) * sizeof m->gone[0]);
+    }
+    gone = &m->gone[m->gone_count++];
+    gone->id = member->id;
+    memcpy(gone->name, member->name, sizeof gone->name);
+    memcpy(gone->peer, member->peer, sizeof gone->peer);
+    gone->removed_ns = now_ns;
+}
+
 void members_remove(struct members *m, raft_id id, uint64_t now_ns)
 {
     struct member *gone = members_by_id(m, id);
@@ -160,20 +190,28 @@ void members_remove(struct members *m, raft_id id, uint64_t now_ns)
 
     CHECK(gone != NULL);
     at = (size_t)(gone - m->list);
-    if (m->gone_count == MEMBERS_GONE_MAX) {
-        m->gone_count--;
-        memmove(m->gone, m->gone + 1, m->gone_count * sizeof m->gone[0]);
-    }
-    m->gone[m->gone_count].id = gone->id;
-    memcpy(m->gone[m->gone_count].name, gone->name, sizeof gone->name);
-    memcpy(m->gone[m->gone_count].peer, gone->peer, sizeof gone->peer);
-    m->gone[m->gone_count].removed_ns = now_ns;
-    m->gone_count++;
+    note_gone(m, gone, now_ns);
+    members_set_id(m, gone, 0);
     m->count--;
     memmove(gone, gone + 1, (m->count - at) * sizeof *gone);
+}
+
+void members_vacate(struct members *m, struct member *member, raft_id unused, uint64_t now_ns)
+{
+    note_gone(m, member, now_ns);
+    members_set_id(m, member, unused);
+    member->stays_learner = member->role == RAFT_LEARNER && member->stays_learner;
+    member->role = RAFT_LEARNER;
+    member->client[0] = '\0';
+    member->created_ns = now_ns;
+}
+
+void members_set_id(struct members *m, struct member *member, raft_id id)
+{
     for (unsigned i = 0; i < m->count; i++)
-        if (m->list[i].replaces == id)
-            m->list[i].replaces = 0;
+        if (m->list[i].replaces == member->id)
+            m->list[i].replaces = id;
+    member->id = id;
 }
 
 const struct member_gone *members_gone(const struct members *m, const char *name, raft_id id)
@@ -228,4 +266,9 @@ unsigned member_voters(const struct members *m)
     for (unsigned i = 0; i < m->count; i++)
         voters += m->list[i].role == RAFT_VOTER;
     return voters;
+}
+
+bool member_is_expected(const struct member *m)
+{
+    return m->client[0] == '\0';
 }

@@ -29,7 +29,8 @@ struct member {
     uint64_t created_ns;      /* when it was added: ns since 1970, by the leader's clock */
 };
 
-/* A removed member. The last few are stored, so that a repeated removal succeeds. */
+/* A removed member. The last few are stored, so that a repeated removal succeeds, and so that
+ * -rejoin does not bring one back. */
 struct member_gone {
     raft_id id;
     char name[MEMBER_NAME_MAX];
@@ -63,6 +64,11 @@ void members_config(const struct members *m, struct raft_config *out);
 
 /* Moves the member with that id, which must exist, from `list` to `gone`. `now_ns`: since 1970. */
 void members_remove(struct members *m, raft_id id, uint64_t now_ns);
+/* Removes `member` of m->list likewise, but keeps its place: name, peer address and whether it is
+ * to have a vote. The place is an expected learner with the id `unused`. */
+void members_vacate(struct members *m, struct member *member, raft_id unused, uint64_t now_ns);
+/* Gives `member` of m->list another id, also in the members that are to replace it. */
+void members_set_id(struct members *m, struct member *member, raft_id id);
 /* The removed member with this name or id. A name that a present member uses belongs to that
  * one. NULL: not there. */
 const struct member_gone *members_gone(const struct members *m, const char *name, raft_id id);
@@ -74,5 +80,7 @@ struct member *members_by_name(struct members *m, const char *name);
 struct member *members_by_name_or_id(struct members *m, const char *name_or_id); /* id in decimal */
 
 unsigned member_voters(const struct members *m);
+/* Added, but no server has joined in this place yet. */
+bool member_is_expected(const struct member *m);
 
 #endif

@@ -58,7 +58,7 @@ libtasks_mutant_a_SOURCES = $(SIM_TASKS)
 libtasks_mutant_a_CPPFLAGS = $(AM_CPPFLAGS) $(SERVER_MUTANT)
 SIM_TASKS = \
 	src/server/tasks/applier.c src/server/tasks/scrubber.c src/server/state/integrity.c \
-	src/server/state/reconfig.c \
+	src/server/state/reconfig.c src/server/state/rejoin.c \
 	src/server/state/deliver.c \
 	src/server/state/membership.c \
 	src/server/event.c \

@@ -73,29 +73,59 @@ static json_t *call(struct http_call *c, json_t *request, int *status, struct wh
     return *status / 100 == 2 ? json_incref(answer) : NULL;
 }
 
-static int attempt(const struct join_request *j, struct address to, raft_time until, struct joined *out,
-                   struct why *why)
+/* Earlier releases ignore "rejoin", and would add a member that was removed on purpose. With
+ * "waits" they add only one that they expect. */
+static json_t *request_to_join(const struct join_request *j)
 {
     /* as text, because the field also takes names */
     json_t *replaces = j->replaces != 0 ? json_sprintf("%llu", (unsigned long long)j->replaces) : NULL;
-    json_t *request = json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:i}", "name", j->name, "id",
-                                (json_int_t)j->id, "client", j->client, "peer", j->peer, "profile",
-                                profile_name(j->profile), "role", j->learner ? "learner" : NULL, "waits",
-                                j->waits ? json_true() : NULL, "replaces", replaces, "protocol", PROTOCOL_VERSION_MAX);
-    json_auto_t *answer = NULL;
-    int status = 0;
+    json_t *request =
+        json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:o*, s:i}", "name", j->name, "id", (json_int_t)j->id,
+                  "client", j->client, "peer", j->peer, "profile", profile_name(j->profile), "role",
+                  j->learner ? "learner" : NULL, "waits", j->waits || j->rejoins ? json_true() : NULL, "rejoin",
+                  j->rejoins ? json_true() : NULL, "replaces", replaces, "protocol", PROTOCOL_VERSION_MAX);
 
     CHECK(request != NULL);
-    answer = call(&(struct http_call){"POST", "/cluster/members", to, &j->secret, until}, request, &status, why);
+    return request;
+}
+
+/* A leader at `to` has refused a server that rejoins. That is final unless it lacks -rejoin. */
+static int judge_refusal(struct address to, struct why *why)
+{
+    struct join_self leader;
+    char at[ADDRESS_MAX];
+
+    join_identify(to, clock_now_ms() + ASK_MS, NULL, &leader, NULL);
+    if (leader.id == 0)
+        return ERR_UNREACHABLE;
+    if (leader.protocol >= PROTOCOL_VERSION_REJOIN)
+        return ERR_REFUSED;
+    return why_set(why, ERR_UNREACHABLE,
+                   "the leader, %s, has an earlier release, which lacks -rejoin: upgrade it, or let an upgraded member "
+                   "lead",
+                   address_format(&to, at, sizeof at));
+}
+
+/* ERR_NOT_FOUND: the leader has no place for this server yet. */
+static int attempt(const struct join_request *j, struct address to, raft_time until, struct joined *out,
+                   struct why *why)
+{
+    struct http_call c = {"POST", "/cluster/members", to, &j->secret, until};
+    int status = 0;
+    json_auto_t *answer = call(&c, request_to_join(j), &status, why);
+
     *out = (struct joined){json_number(answer, "cluster"), json_number(answer, "index")};
     if (out->cluster != 0 && out->index != 0)
         return 0;
     if (status < 0)
         return status;
-    /* A 4xx is final, except 429, a proxy's 408, and a 404 while the server waits to be
-     * expected. */
+    if (json_is_true(json_object_get(answer, "waits")))
+        return why_set(why, ERR_NOT_FOUND, "%s", json_text(answer, "message"));
     if (status == 404 && j->waits)
         return ERR_NOT_FOUND;
+    if ((status == 404 || status == 409) && j->rejoins)
+        return judge_refusal(c.to, why);
+    /* Any other 4xx is final, except 429 and a proxy's 408. */
     if (status / 100 == 4 && status != 429 && status != 408)
         return ERR_REFUSED;
     return ERR_UNREACHABLE;
@@ -119,11 +149,20 @@ static bool pause_or_stop(const struct join_request *j, raft_time until)
     return true;
 }
 
+/* A server that waits for its place logs each new reason, and nothing else above DEBUG. */
+static void log_wait(const struct join_request *j, const struct why *reason, struct why *told)
+{
+    if (j->rejoins && strcmp(reason->text, told->text) != 0)
+        log_info("waiting to rejoin the cluster: reason=\"%s\"", reason->text);
+    if (!j->rejoins && told->text[0] == '\0')
+        log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->peer);
+    *told = *reason;
+}
+
 int join_run(const struct join_request *j, struct joined *out, struct why *why)
 {
     const raft_time backoff_max = j->waits ? BACKOFF_WAITING_MS : BACKOFF_MAX_MS;
-    bool told = false;
-    struct why last = {""};
+    struct why last = {""}, told = {""};
     raft_time until = clock_now_ms() + j->timeout_ms, backoff = BACKOFF_FIRST_MS;
     struct view rest = {NULL, 0};
     struct address target;
@@ -140,16 +179,17 @@ int join_run(const struct join_request *j, struct joined *out, struct why *why)
         if (pause_or_stop(j, now))
             return why_set(why, ERR_STOPPED, "stopped while joining");
         address_format(&target, at, sizeof at);
-        log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u", at, tries);
+        log_at(told.text[0] != '\0' ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u", at,
+               tries);
         err = attempt(j, target, MIN(now + ATTEMPT_MS, until), out, why);
         if (err == 0 || err == ERR_REFUSED)
             return err;
-        /* A server that waits to be added logs that once, and then nothing above DEBUG. */
-        if (err == ERR_NOT_FOUND && !told)
-            log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->peer);
-        told = told || err == ERR_NOT_FOUND;
-        log_at(told ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN, "join failed: target=%s attempt=%u error=\"%s\"", at, tries,
-               why->text);
+        if (err == ERR_NOT_FOUND) {
+            log_wait(j, why, &told);
+            until = clock_now_ms() + backoff + j->timeout_ms;
+        }
+        log_at(told.text[0] != '\0' ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
+               "join failed: target=%s attempt=%u error=\"%s\"", at, tries, why->text);
         now = clock_now_ms();
         /* An attempt that -join-timeout has cut short says less than the one before it. */
         if (tries == 1 || err != ERR_TIMEOUT || now < until)

@@ -17,6 +17,7 @@ struct join_request {
     enum profile profile;
     bool learner;
     bool waits;       /* until the cluster expects this name; only a CONFLICT is final then */
+    bool rejoins;     /* it asks for the place of the member with its name */
     raft_id replaces; /* the member whose place this one takes; 0: none */
     raft_time timeout_ms;
     const char *forming; /* targets without a cluster must have this -cluster; NULL: any */
@@ -36,7 +37,7 @@ struct joined {
 /* Asks the targets in turn to add this server, with backoff and a log line for each attempt, until
  * a leader has committed it. ERR_INVALID: the targets are malformed; ERR_REFUSED: the cluster has
  * refused for good; ERR_TIMEOUT; ERR_STOPPED. *why is for the operator. Called without the lock;
- * may take timeout_ms. */
+ * may take timeout_ms from the last time that a leader has told a server that rejoins to wait. */
 int join_run(const struct join_request *j, struct joined *out, struct why *why);
 
 /* The identity of the server at `to`. id 0: it is unknown (*why); the others may be "", the

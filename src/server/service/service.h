@@ -357,7 +357,10 @@ enum reconfig_kind {
     RECONFIG_ADD,
     RECONFIG_EXPECT, /* adds a learner at `peer` without a server, until one of that name joins */
     RECONFIG_UPDATE, /* role or addresses; for this and the next `name` may be an id */
-    RECONFIG_REMOVE
+    RECONFIG_REMOVE,
+    /* The service turns an ADD into this if no server can be invited at the address of the member
+     * that it `replaces`: that member becomes an expected learner with the id `id`. */
+    RECONFIG_VACATE
 };
 struct service_reconfig {
     enum reconfig_kind kind;
@@ -371,6 +374,7 @@ struct service_reconfig {
     /* it is to become the member that was expected by its name, and is NOT_FOUND until there is
      * one */
     bool waits;
+    bool rejoins; /* it asks for the place of the member with its name (state/rejoin.h) */
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* of a new member: name or id of the member that it replaces; "": none */
     char replaces[SERVICE_NAME_MAX];

@@ -89,7 +89,11 @@ bool service_json_addition(const json_t *object, struct service_reconfig *out, s
     if (out->id != 0)
         /* Release 0.1.0 names none. */
         out->protocol = (uint64_t)MAX(protocol, PROTOCOL_VERSION_MIN);
-    out->waits = json_is_true(json_object_get(object, "waits"));
+    out->rejoins = json_is_true(json_object_get(object, "rejoin"));
+    /* With "rejoin", "waits" is for leaders of earlier releases alone (join.c). */
+    out->waits = json_is_true(json_object_get(object, "waits")) && !out->rejoins;
+    if (out->rejoins && out->id == 0)
+        return refuse("id", "given with \"rejoin\"", why);
     if (out->profile == PROFILES)
         return refuse("profile", "the name of a profile", why);
     if (out->client[0] == '\0')
@@ -143,7 +147,11 @@ json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct
         return json_pack("{s:o*, s:b, s:i, s:i, s:i, s:i, s:i}", "message", json_string(r->text), "changes",
                          o->reconfigures, "voters", o->voters, "learners", o->learners, "reachable", o->reachable,
                          "quorum", o->quorum, "can_lose", o->can_lose);
-    if (r->code != SERVICE_OK || c->kind != RECONFIG_ADD)
+    if (r->code == SERVICE_NOT_FOUND && c->rejoins) {
+        r->code = SERVICE_OK;
+        return json_pack("{s:b, s:s}", "waits", 1, "message", r->text);
+    }
+    if (r->code != SERVICE_OK || (c->kind != RECONFIG_ADD && c->kind != RECONFIG_VACATE))
         return NULL;
     return json_pack("{s:I, s:I, s:s, s:I}", "cluster", (json_int_t)c->cluster, "id", (json_int_t)c->id, "name",
                      c->name, "index", (json_int_t)r->stamp.index);

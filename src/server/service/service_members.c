@@ -292,6 +292,23 @@ static enum service_code foresee_invitation(struct attempt *a, const struct join
     return SERVICE_OK;
 }
 
+/* Whether the request replaces `old` by a server at the same address that cannot be invited. One
+ * with -cluster or -join cannot even run while `old` is a member: it is refused, and ends. */
+static bool awaits_restart(const struct service_reconfig *c, const struct member *old, const struct join_self *found)
+{
+    if (old == NULL || found->cluster != 0 || c->role != SERVICE_ROLE_UNCHANGED)
+        return false;
+    return member_is_expected(old) || strcmp(old->client, c->client) == 0;
+}
+
+static enum service_code vacate(struct attempt *a, struct service_reconfig *c, const struct member *old)
+{
+    c->kind = RECONFIG_VACATE;
+    c->id = member_is_expected(old) ? old->id : clock_random_id();
+    memcpy(c->name, old->name, sizeof c->name);
+    return reconfigure(a);
+}
+
 /* Adds a server of which only an address is known. If no active member has that, the server itself
  * is asked: it may have been added just now, or the address may be spelt in another way. It is also
  * asked if that member is to be replaced, which counts as active for a moment after its end. */
@@ -312,6 +329,9 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
     a->s = node_lock(a->n);
     if (self.id != 0 && complete_from(c, membership_find(&a->s->membership, self.id)))
         return reconfigure(a);
+    replaced = members_by_name_or_id(&a->s->membership.latest, c->replaces); /* the lock was free */
+    if (awaits_restart(c, replaced, &self))
+        return vacate(a, c, replaced);
     if (self.id != 0 && c->client[0] != '\0') {
         /* It would join with this name and address. If they are refused it must not be invited,
          * because it would give up its present cluster. */

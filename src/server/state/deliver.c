@@ -92,14 +92,15 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
     if (h->cluster != s->self.cluster)
         return refuse(s, REFUSAL_CLUSTER, refusal, "this is cluster %llu, not cluster %llu",
                       (unsigned long long)s->self.cluster, (unsigned long long)h->cluster);
+    /* Before the id is compared: all members that the sender knows may have been replaced. */
+    if (h->from != s->self.id && was_removed(s, h))
+        return refuse_removed(s, h, refusal);
     /* Even if the sender looks for another member here: members may have swapped addresses. */
-    if (h->from != s->self.id && !was_removed(s, h))
+    if (h->from != s->self.id)
         peers_note_hello(s, h);
     if (h->to != s->self.id || h->from == s->self.id)
         return refuse(s, REFUSAL_WRONG_ID, refusal, "this is member %llu (%s), not member %llu",
                       (unsigned long long)s->self.id, s->self.name, (unsigned long long)h->to);
-    if (was_removed(s, h))
-        return refuse_removed(s, h, refusal);
     if (version < PROTOCOL_VERSION_ABOUT)
         peer_note_about(s, h->from, &(struct about){.version = ""});
     *welcome = (struct welcome){.version = version, .id = s->self.id};

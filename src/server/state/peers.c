@@ -94,7 +94,7 @@ void peers_assign(struct shared *s)
     s->address.moved_lately = before != NULL && lives_elsewhere(before, &ours);
     /* If the entry that made this server a member is still to come, it may have restarted at
      * another address since. */
-    s->address.moved = self != NULL ? lives_elsewhere(self, &ours) : latest->count > 0;
+    s->address.moved = self != NULL ? lives_elsewhere(self, &ours) : s->self.joined != 0;
     for (p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
         p->non_member = p->non_member || (p->id != 0 && member_find(latest, p->id) == NULL);
         p->moved = p->moved && !p->non_member;

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "server/state/rejoin.h"
 
 enum service_code reconfig_refuse(struct service_result *r, enum service_code code, const char *format, ...)
 {
@@ -42,19 +43,13 @@ static bool is_unheard(const struct shared *s, raft_time now, raft_id id)
     return id != s->self.id && raft_progress(s->raft, now, id, &progress) && progress.heard == 0;
 }
 
-/* Added, but no server has joined under this name yet. */
-static bool is_expected(const struct member *m)
-{
-    return m->client[0] == '\0';
-}
-
 static enum service_code check_unused(const struct shared *s, const struct member *wants, const struct member *other,
                                       struct service_result *r)
 {
     const bool same_peer = strcmp(other->peer, wants->peer) == 0;
     const bool same_client = strcmp(other->client, wants->client) == 0;
 
-    if (!same_peer && (!same_client || is_expected(wants)))
+    if (!same_peer && (!same_client || member_is_expected(wants)))
         return SERVICE_OK;
     return reconfig_refuse(
         r, SERVICE_CONFLICT,
@@ -105,84 +100,152 @@ static enum service_code check_addresses(const struct shared *s, const struct me
 
 /* ---- add ---- */
 
-/* Whether a server that is no member yet may become one. */
-static enum service_code check_newcomer(const struct shared *s, struct members *next, const struct service_reconfig *c,
-                                        struct service_result *r)
+static enum service_code refuse_name(const struct shared *s, const struct member *m, struct service_result *r)
 {
-    const struct member *m = members_by_name(next, c->name);
+    return reconfig_refuse(r, SERVICE_CONFLICT,
+                           "the name %s belongs to member %llu; if that one is gone for good, or has lost its DATADIR: "
+                           "curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again; else choose "
+                           "another name with -name",
+                           m->name, (unsigned long long)m->id, s->self.about.tls ? "s" : "", s->self.client, m->name);
+}
 
-    if (m != NULL && is_expected(m))
-        return SERVICE_OK;
-    if (m != NULL)
-        return reconfig_refuse(
-            r, SERVICE_CONFLICT,
-            "the name %s belongs to member %llu; if that one is gone for good, or has lost its DATADIR: "
-            "curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again; else choose "
-            "another name with -name",
-            c->name, (unsigned long long)m->id, s->self.about.tls ? "s" : "", s->self.client, c->name);
-    if (c->id != 0 && members_gone(next, "", c->id) != NULL)
-        return reconfig_refuse(r, SERVICE_CONFLICT, "member %llu was removed, and an id is never used again",
-                               (unsigned long long)c->id);
-    if (c->waits)
-        return reconfig_refuse(r, SERVICE_NOT_FOUND, "member %s has not been added to this cluster yet", c->name);
-    if (next->count == RAFT_MEMBERS_MAX)
-        return reconfig_refuse(r, SERVICE_CONFLICT, "the cluster has %d members, which is the limit: remove one first",
-                               RAFT_MEMBERS_MAX);
+/* The entry that a new server would take: that with its name, or else one that is expected at its
+ * address, since a generated name is lost with the disk. NULL: it needs a new one. */
+static struct member *place_for(struct members *next, const struct service_reconfig *c)
+{
+    struct member *namesake = members_by_name(next, c->name);
+
+    if (namesake != NULL || c->kind != RECONFIG_ADD || c->waits)
+        return namesake;
+    for (struct member *m = next->list; m < next->list + next->count; m++)
+        if (member_is_expected(m) && strcmp(m->peer, c->peer) == 0)
+            return m;
+    return NULL;
+}
+
+/* A member that has ended counts as active for a moment, but not if another has its address. */
+static bool has_made_way(const struct shared *s, raft_time now, const struct member *old, const char *new_peer)
+{
+    if (old->id == s->self.id)
+        return false;
+    return strcmp(old->peer, new_peer) == 0 || !reconfig_is_active(s, now, old->id);
+}
+
+/* Names are unique, so the member in `place` cannot stay until the new one has its vote: the same
+ * entry removes the one and adds the other. */
+static enum service_code take_place(const struct shared *s, raft_time now, struct reconfig *c, struct member *place)
+{
+    const bool is_replaced = place == members_by_name_or_id(&c->next, c->asked->replaces);
+    const bool is_rejoined = c->asked->rejoins && !member_is_expected(place);
+
+    if (is_rejoined || (is_replaced && has_made_way(s, now, place, c->asked->peer)))
+        members_vacate(&c->next, place, clock_random_id(), clock_wall_ns());
+    if (!member_is_expected(place))
+        return refuse_name(s, place, c->r);
+    members_set_id(&c->next, place, c->asked->id); /* a learner: no vote is lost with its id */
     return SERVICE_OK;
 }
 
-static enum service_code plan_add(const struct shared *s, const struct service_reconfig *c, struct members *next,
-                                  struct service_result *r)
+/* Gives a server that is no member yet an entry with its id, if it may become one. */
+static enum service_code admit(const struct shared *s, raft_time now, struct reconfig *c)
 {
-    struct member *m = members_by_id(next, c->id), *namesake = members_by_name(next, c->name);
-    const struct member *old = members_by_name_or_id(next, c->replaces);
+    const struct service_reconfig *asked = c->asked;
+    struct member *place = place_for(&c->next, asked);
+
+    if (asked->id != 0 && members_gone(&c->next, "", asked->id) != NULL)
+        return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %llu was removed, and an id is never used again",
+                               (unsigned long long)asked->id);
+    if (place != NULL)
+        return take_place(s, now, c, place);
+    if (asked->waits)
+        return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "member %s has not been added to this cluster yet",
+                               asked->name);
+    if (c->next.count == RAFT_MEMBERS_MAX)
+        return reconfig_refuse(c->r, SERVICE_CONFLICT,
+                               "the cluster has %d members, which is the limit: remove one first", RAFT_MEMBERS_MAX);
+    c->next.list[c->next.count++] = (struct member){
+        .id = asked->id,
+        .role = RAFT_LEARNER, /* it gets its vote when it has caught up [thesis 4.2.1] */
+        .stays_learner = asked->role == SERVICE_ROLE_LEARNER,
+        .created_ns = clock_wall_ns(),
+    };
+    return SERVICE_OK;
+}
+
+/* `m`: the entry of the server that is added; NULL: it has none yet. */
+static enum service_code check_replaced(struct reconfig *c, const struct member *m, const struct member *old)
+{
     /* An earlier request has added the new member, and the old one is removed already. */
-    const bool is_repeated = m != NULL && is_gone(next, c->replaces);
+    const bool is_repeated = m != NULL && is_gone(&c->next, c->asked->replaces);
 
-    r->created = m == NULL;
     if (old != NULL && old == m)
-        return reconfig_refuse(r, SERVICE_INVALID, "a member cannot replace itself");
-    if (old != NULL && old->role == RAFT_VOTER && c->role == SERVICE_ROLE_LEARNER)
-        return reconfig_refuse(r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote",
+        return reconfig_refuse(c->r, SERVICE_INVALID, "a member cannot replace itself");
+    if (old != NULL && old->role == RAFT_VOTER && c->asked->role == SERVICE_ROLE_LEARNER)
+        return reconfig_refuse(c->r, SERVICE_INVALID, "a learner cannot take the place of %s, which has a vote",
                                old->name);
-    if (old == NULL && c->replaces[0] != '\0' && !is_repeated)
-        return reconfig_refuse(r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
-    if (m == NULL || (namesake != NULL && namesake != m)) {
-        enum service_code code = check_newcomer(s, next, c, r);
+    if (old == NULL && c->asked->replaces[0] != '\0' && !is_repeated)
+        return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
+    return SERVICE_OK;
+}
 
-        if (code != SERVICE_OK)
-            return code;
-        m = namesake; /* the entry that waits for a server of this name */
-    }
-    if (m == NULL) {
-        m = &next->list[next->count++];
-        *m = (struct member){.created_ns = clock_wall_ns(), .stays_learner = c->role == SERVICE_ROLE_LEARNER};
-        m->role = RAFT_LEARNER; /* it gets its vote when it has caught up [thesis 4.2.1] */
-    }
-    m->id = c->id; /* an entry that waited is a learner: no vote is lost with its unused id */
-    if (old != NULL) {
+static enum service_code plan_add(const struct shared *s, raft_time now, struct reconfig *c)
+{
+    const struct service_reconfig *asked = c->asked;
+    struct member *m = members_by_id(&c->next, asked->id);
+    const struct member *namesake = members_by_name(&c->next, asked->name);
+    const struct member *old = members_by_name_or_id(&c->next, asked->replaces);
+    enum service_code code = check_replaced(c, m, old);
+
+    if (code == SERVICE_OK && asked->rejoins)
+        code = rejoin_judge(s, now, c);
+    if (code == SERVICE_OK && m == NULL)
+        code = admit(s, now, c);
+    if (code != SERVICE_OK)
+        return code;
+    if (m != NULL && namesake != NULL && namesake != m)
+        return refuse_name(s, namesake, c->r);
+    c->r->created = m == NULL;
+    m = members_by_id(&c->next, asked->id);
+    if (old != NULL && old != m) {
         m->replaces = old->id;
         m->stays_learner = old->role == RAFT_LEARNER && old->stays_learner;
     }
-    memcpy(m->name, c->name, sizeof m->name);
-    memcpy(m->client, c->client, sizeof m->client);
-    memcpy(m->peer, c->peer[0] != '\0' ? c->peer : c->client, sizeof m->peer);
-    m->profile = c->profile;
-    return check_addresses(s, next, m, r);
+    memcpy(m->name, asked->name, sizeof m->name);
+    memcpy(m->client, asked->client, sizeof m->client);
+    memcpy(m->peer, asked->peer[0] != '\0' ? asked->peer : asked->client, sizeof m->peer);
+    m->profile = asked->profile;
+    return check_addresses(s, &c->next, m, c->r);
 }
 
 /* An entry for a server that is not started yet; asked for by name, perhaps repeatedly. */
-static enum service_code plan_expect(const struct shared *s, const struct service_reconfig *c, struct members *next,
-                                     struct service_result *r)
+static enum service_code plan_expect(const struct shared *s, raft_time now, struct reconfig *c)
 {
-    struct member *m = members_by_name(next, c->name);
+    struct member *m = members_by_name(&c->next, c->asked->name);
 
     if (m == NULL)
-        return plan_add(s, c, next, r);
-    if (!is_expected(m) && strcmp(m->peer, c->peer) != 0)
-        return reconfig_refuse(r, SERVICE_CONFLICT, "member %s is there, at %s; remove it first", c->name, m->peer);
-    memcpy(m->peer, c->peer, sizeof m->peer);
-    return check_addresses(s, next, m, r);
+        return plan_add(s, now, c);
+    if (!member_is_expected(m) && strcmp(m->peer, c->asked->peer) != 0)
+        return reconfig_refuse(c->r, SERVICE_CONFLICT, "member %s is there, at %s; remove it first", m->name, m->peer);
+    memcpy(m->peer, c->asked->peer, sizeof m->peer);
+    return check_addresses(s, &c->next, m, c->r);
+}
+
+static enum service_code plan_vacate(const struct shared *s, raft_time now, struct reconfig *c)
+{
+    struct member *old = members_by_name_or_id(&c->next, c->asked->replaces);
+
+    if (old == NULL)
+        return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "no member has the name or id that is to be replaced");
+    if (member_is_expected(old))
+        return SERVICE_OK; /* asked twice */
+    if (now < c->patience && (reconfig_is_active(s, now, old->id) || is_unheard(s, now, old->id)))
+        return SERVICE_BUSY;
+    if (reconfig_is_active(s, now, old->id))
+        return reconfig_refuse(c->r, SERVICE_CONFLICT,
+                               "member %s is running: stop it first, or name the address of another server", old->name);
+    members_vacate(&c->next, old, c->asked->id, clock_wall_ns());
+    c->r->created = true;
+    return SERVICE_OK;
 }
 
 /* ---- update, remove ---- */
@@ -251,9 +314,11 @@ static enum service_code apply(const struct shared *s, raft_time now, struct rec
 {
     switch (c->asked->kind) {
     case RECONFIG_ADD:
-        return plan_add(s, c->asked, &c->next, c->r);
+        return plan_add(s, now, c);
     case RECONFIG_EXPECT:
-        return plan_expect(s, c->asked, &c->next, c->r);
+        return plan_expect(s, now, c);
+    case RECONFIG_VACATE:
+        return plan_vacate(s, now, c);
     case RECONFIG_UPDATE:
         return plan_update(s, now, c);
     case RECONFIG_REMOVE:
@@ -311,6 +376,10 @@ static void say_outlook(const struct reconfig *c, struct service_result *r)
     if (o->reachable < o->voters)
         used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u of them reachable now", o->reachable);
     used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", can lose %u", o->can_lose);
+    if (c->asked->kind == RECONFIG_VACATE)
+        snprintf(r->text + used, sizeof r->text - used,
+                 "; %s takes its place again when it is started with an empty DATADIR, and -cluster or -join",
+                 c->asked->name);
     if (c->asked->kind != RECONFIG_ADD || !r->created || c->asked->role == SERVICE_ROLE_LEARNER)
         return;
     if (c->asked->replaces[0] != '\0')
@@ -345,6 +414,8 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     if (v.unchanged == v.all && v.all == member_voters(&s->membership.latest))
         return SERVICE_OK; /* the voters stay as they are, so nothing gets worse */
     if (now < c->patience && v.unheard > 0)
+        return SERVICE_BUSY;
+    if (c->asked->rejoins) /* a refusal would end the server, and no operator is there */
         return SERVICE_BUSY;
     return reconfig_refuse(
         r, SERVICE_CONFLICT,

@@ -169,6 +169,7 @@ struct shared {
     raft_time report_ms, scrub_ms;
     /* COUNTDOWNS_SHORT_MS and ELAPSED_PERIOD_MS; in simulations less, but alike on all members. */
     raft_time short_ttl_ms, elapsed_period_ms;
+    raft_time rejoin_after_ms;  /* -rejoin-after */
     struct integrity integrity; /* the applier, the scrubber, receivers */
     struct stall stall;         /* the timer, and the threads that it watches */
     struct changeover changeover;
