@@ -18,8 +18,8 @@ struct survey {
 };
 
 struct votes {
-    int can_lose;        /* further voters; negative if those that respond are no majority */
-    const char *missing; /* the name of a voter that does not respond; NULL: all do */
+    int can_lose;          /* further voters; negative if those that respond are no majority */
+    const json_t *missing; /* a member that does not respond, if possible a voter; NULL: all do */
 };
 
 static json_t *members_of(const json_t *cluster)
@@ -50,10 +50,13 @@ static json_t *ask_member(struct client *client, const json_t *member, const cha
 static void add_status(struct client *client, json_t *member)
 {
     const struct http_answer *answer = &client->answer;
-    json_t *status = ask_member(client, member, "/status", client_probe_ms(client));
+    json_auto_t *status = ask_member(client, member, "/status", client_probe_ms(client));
 
-    if (status != NULL)
-        json_object_set_new(member, "status", status);
+    /* A member that has lost its data may run again, even as the leader of a cluster of its own. */
+    if (status != NULL && field_number(status, "id") != field_number(member, "id"))
+        json_object_set_new(member, "error", json_string("another server answers at its address"));
+    else if (status != NULL)
+        json_object_set(member, "status", status);
     else if (answer->contact == CONTACT_UNFIT || answer->status >= HTTP_BAD_REQUEST)
         json_object_set_new(member, "error", json_string(answer->why.text));
     else
@@ -140,20 +143,22 @@ static bool responds(const struct survey *survey, const json_t *member)
 static struct votes count_votes(const struct survey *survey)
 {
     const json_t *members = survey_members(survey);
-    const char *missing = NULL;
+    const json_t *missing = NULL;
     int voters = 0;
     int responding = 0;
 
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
 
+        if (missing == NULL && !responds(survey, member))
+            missing = member;
         if (!field_is_true(member, "voter"))
             continue;
         voters++;
         if (responds(survey, member))
             responding++;
         else
-            missing = field_text(member, "name");
+            missing = member;
     }
     int majority = voters / 2 + 1;
     return (struct votes){.can_lose = responding - majority, .missing = missing};
@@ -169,6 +174,17 @@ static void append_silences(struct bytes *verdict, struct client *client, const 
     json_decref(ask_member(client, survey->witness, ANY_KEY_PATH, CLIENT_ANSWER_MS));
     if (answer->status == HTTP_UNAVAILABLE && answer->reason.text[0] != '\0')
         bytes_printf(verdict, "; %s", answer->reason.text);
+}
+
+static void append_advice(struct bytes *verdict, const json_t *missing)
+{
+    const char *name = field_text(missing, "name");
+
+    if (field_has_text(missing, "client"))
+        bytes_printf(verdict, "; start %s, or if its data are lost: raftctl members replace %s %s", name, name,
+                     field_text(missing, "client"));
+    else
+        bytes_printf(verdict, "; start %s with an empty DATADIR, and -cluster or -join", name);
 }
 
 /* Writes the last line of the status, and returns whether the cluster can be written to. */
@@ -202,8 +218,7 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
     }
     bytes_printf(verdict, "can lose %d more member%s", votes.can_lose, votes.can_lose == 1 ? "" : "s");
     if (votes.missing != NULL)
-        bytes_printf(verdict, "; start %s, or if it is lost: raftctl members replace %s HOST:PORT", votes.missing,
-                     votes.missing);
+        append_advice(verdict, votes.missing);
     return true;
 }
 

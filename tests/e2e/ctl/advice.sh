@@ -1,0 +1,66 @@
+#!/usr/bin/env bash
+# The advice of raftctl status for a member that has lost its data works as it is printed, whenever
+# and however that member is started again.
+. "$(dirname "$0")/../lib.sh"
+begin 13
+. "$(dirname "$0")/lib.sh"
+
+lose_disk() {
+    kill9 "$1"
+    rm -rf "$dir/node.$1"
+}
+
+# advises N: whether status has a command for that member, which is then in `advice`.
+advises() {
+    [[ $(ctl status) =~ lost:\ raftctl\ (members\ replace\ [^ ]+\ $(at "$1"))$ ]] && advice=${BASH_REMATCH[1]}
+}
+
+# follows: an election may come in between, after which an operator types it again.
+follows() {
+    # shellcheck disable=SC2086 # the words of the advice
+    said=$(ctl $advice -yes 2>&1)
+}
+
+is_back() {
+    eventually "$2" 20 is_whole
+    check "with the data" test_value "$1" kept yes
+    equals "and there are three members" 3 "$(ctl members | wc -l)"
+}
+
+start_named -threads 8
+gives 0 '^$' put kept yes
+gives 2 'itself' members replace kv3 "$(at 3)" -yes
+
+# ---- with its usual options, after the command ----
+
+lose_disk 3
+start 3 -name kv3 -cluster "$RAFTCTL_SERVERS"
+eventually "without -rejoin a member that has lost its data ends" 20 ended 3
+equals "with status 1" 1 "$exit_status"
+eventually "status has advice" 20 advises 3
+eventually "which is followed" 20 follows
+matches "and names the next step" 'kv3 takes its place again when it is started with an empty DATADIR' "$said"
+eventually "as status does" 20 says 'can lose 0 more members; start kv3 with an empty DATADIR' status
+check "it may be typed twice" wait_for "$patience" follows
+start 3 -name kv3 -cluster "$RAFTCTL_SERVERS"
+is_back 3 "the member is back"
+
+# ---- as a cluster of its own, before the command ----
+
+lose_disk 2
+start 2 -name kv2
+eventually "a server with the name and address of a member runs alone" 20 ready 2
+RAFTCTL_SERVERS=$(at 1),$(at 3)
+eventually "status has advice" 20 advises 2
+check "and does not take that server for the member" says 'another server answers at its address' status -json
+eventually "which is followed" 20 follows
+is_back 2 "the member is back"
+
+# ---- without a name ----
+
+lose_disk 2
+eventually "status has advice" 20 advises 2
+eventually "which is followed" 20 follows
+start 2 -join "$RAFTCTL_SERVERS"
+is_back 2 "a server with a generated name takes the place at its address"
+finish
