@@ -66,10 +66,11 @@ class PowerDisk:
 class Member:
     def __init__(self, cluster, number):
         self.cluster, self.number = cluster, number
-        self.generation = 0  # a new one with each empty directory
+        self.generation = 0  # of its name: a new one each time that it joins as another member
+        self.volume = 0  # which of its directories it has
         self.moved = 0  # which of its addresses it tells
         self.process = None
-        self.joins = False
+        self.joins = self.rejoins = False
         self.in_cluster = False
         self.lock = threading.Lock()  # between who makes faults true and who changes the members
         self.held = False  # the latter has it
@@ -96,7 +97,7 @@ class Member:
     @property
     def datadir(self):
         place = self.disk.directory if self.disk else self.cluster.directory
-        return os.path.join(place, f"member.{self.number}.{self.generation}")
+        return os.path.join(place, f"member.{self.number}.{self.volume}")
 
     def public(self, moved=None):
         return self.cluster.address(1 + (self.moved if moved is None else moved), self.number)
@@ -125,6 +126,8 @@ class Member:
             command += ["-join", ",".join(f"{m.public()}:{PEER_PORT}" for m in others)]
         elif not c.formed:
             command += ["-cluster", ",".join(f"{m.public(0)}:{CLIENT_PORT}" for m in c.founders)]
+        if self.rejoins:
+            command.append("-rejoin")
         environment = dict(os.environ, FAILPOINT=self.failpoint)
         if c.shims:
             environment.update(LD_PRELOAD=" ".join(c.shims), IOF_PATH=self.datadir, IOF_RULES=self.rules,
@@ -171,10 +174,14 @@ class Member:
 
     def wipe(self):
         """Gives it an empty directory under a new name, and deletes the old one."""
+        self.delete_directory()
+        self.volume += 1
+        self.generation += 1
+        self.joins, self.rejoins = True, False
+
+    def delete_directory(self):
         self.plug_in()
         shutil.rmtree(self.datadir, ignore_errors=True)
-        self.generation += 1
-        self.joins = True
 
     def last_error(self):
         """Its last line on stderr if it ended by itself since its last start; None: there is none."""

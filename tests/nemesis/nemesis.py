@@ -96,11 +96,14 @@ class Run:
             self.cluster.options += ["-history-size", options.history]
         has_space = shutil.disk_usage(self.directory).free > AMPLE_BYTES and not {"disk", "power"} & groups
         self.only_compact = has_space and not options.history
-        if options.seed % 2:  # the other half of the runs is without one
+        changes = {"members"} if options.faults is None else {"members", "rejoin"} & set(options.faults)
+        if options.seed % 2 and changes:
+            changes.add("rejoin")
+        if options.seed % 2 or "rejoin" in changes:  # the other runs are without one
             secret = os.path.join(self.directory, "secret")
             with open(os.open(secret, os.O_WRONLY | os.O_CREAT, 0o600), "w") as f:
                 f.write(f"secret of the run {options.seed:10}\n".replace(" ", "-"))
-            self.cluster.options += ["-secret", secret]
+            self.cluster.options += ["-secret", secret, "-rejoin-after", str(max(1000, 3 * election))]
         for _ in range(options.members + 1):  # one to spare
             self.cluster.add()
         if "power" in groups:
@@ -125,7 +128,7 @@ class Run:
         self.historians = [user(kind, edited) for kind in (historians.Editor, historians.Reader) * 2]
         self.chronicler = user(historians.Chronicler, historians.ALL)
         self.last_editor, self.last_reader = user(historians.Editor, edited), user(historians.Reader, edited)
-        self.operator = Operator(self.cluster, options.seed, self.note, self.trouble)
+        self.operator = Operator(self.cluster, options.seed, changes, self.note, self.trouble)
         self.excused = {}  # (member, status): until when it may end so
         self.applied = {}  # member: the conditions that it has
         self.happened = 0
@@ -143,7 +146,7 @@ class Run:
         if asked is None:
             return [name for name, (group, _) in faults.KINDS.items() if group not in missing]
         chosen = [name for name, (group, _) in faults.KINDS.items() if name in asked or group in asked]
-        known = {"members", *chosen, *(faults.KINDS[name][0] for name in chosen)}
+        known = {"members", "rejoin", *chosen, *(faults.KINDS[name][0] for name in chosen)}
         impossible = set(asked) - known | {faults.KINDS[name][0] for name in chosen} & missing
         if impossible:
             shutil.rmtree(self.directory)
@@ -238,6 +241,8 @@ class Run:
             self.note(f"member {member.number} said: {said}")
             if said is None:
                 self.trouble(f"member {member.number} ended by itself without a word")
+            elif member.rejoins and f"member {member.name} is running" in said:
+                excused = True  # a link has delivered late what its predecessor had sent
         if member.leaving and status in (0, 1):
             member.process = None
         elif asked and status in (0, -signal.SIGTERM, -signal.SIGKILL):
@@ -414,7 +419,7 @@ class Run:
         self.until("the replay does not begin", lambda: self.chronicler.watch)
         for client in workers + self.writers + self.watchers + self.historians:
             client.start()
-        if self.options.faults is None or "members" in self.options.faults:
+        if self.operator.changes:
             self.operator.start()
         self.run_plan()
         self.operator.finish()
@@ -463,7 +468,7 @@ def parse():
     p.add_argument("-lanes", type=int, default=3, help="faults at a time")
     p.add_argument("-faults", type=lambda text: text.split(","),
                    help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, lead, "
-                        "members; or single kinds (faults.py)")
+                        "members, rejoin; or single kinds (faults.py)")
     p.add_argument("-clients", type=int, default=8, help="of single keys")
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")
     p.add_argument("-log", type=int, default=2000,

@@ -1,5 +1,5 @@
 """operators.py -- an operator who changes the members during the faults: adds, removes, demotes,
-promotes and moves them, and replaces lost disks.
+promotes and moves them, and replaces lost disks. With a secret, members also come back by -rejoin.
 
 One change after the other; each is requested again until it is done."""
 import json
@@ -10,12 +10,18 @@ import time
 
 
 class Operator(threading.Thread):
-    def __init__(self, cluster, seed, note, trouble):
+    def __init__(self, cluster, seed, groups, note, trouble):
+        """groups: "members", "rejoin" or both."""
         super().__init__(name="operator", daemon=True)
         self.cluster, self.note, self.trouble = cluster, note, trouble
         self.rng = random.Random(f"{seed} operator")
         self.stopping = threading.Event()
         self.done = 0
+        self.changes = []
+        if "members" in groups:
+            self.changes += [self.add_and_remove, self.lose_disk, self.demote_and_promote, self.move, self.hand_over]
+        if "rejoin" in groups:
+            self.changes += [self.rejoin]
 
     def finish(self):
         self.stopping.set()
@@ -24,10 +30,9 @@ class Operator(threading.Thread):
         return not self.is_alive()
 
     def run(self):
-        changes = [self.add_and_remove, self.lose_disk, self.demote_and_promote, self.move, self.hand_over]
         try:
             while not self.stopping.wait(self.rng.uniform(0.2, 2)):
-                change = self.rng.choice(changes)
+                change = self.rng.choice(self.changes)
                 self.note(f"begin {change.__name__}")
                 change()
                 self.note(f"end   {change.__name__}")
@@ -93,6 +98,58 @@ class Operator(threading.Thread):
         self.ask("DELETE", f"/cluster/members/{victim.name}")
         victim.in_cluster = False
         self.join(victim)
+
+    def rejoin(self):
+        """A minority loses its disks, and comes back without any request of the operator. The old
+        directory of one turns up again: before or after the new member has its vote."""
+        inside = self.cluster.inside()
+        victims = self.rng.sample(inside, (len(inside) - 1) // 2)
+        old_ids = [self.id_of(victim) for victim in victims]
+        for victim in victims:
+            self.note(f"member {victim.number} loses its disk, and is to rejoin")
+            with victim.lock:
+                victim.end(signal.SIGKILL)
+                if victim is not victims[0]:
+                    victim.delete_directory()
+                victim.volume += 1
+                victim.joins = victim.rejoins = True
+                victim.start()
+        if self.rng.random() < 0.5:
+            self.until_ready(victims[0])
+        new_id = self.id_of(victims[0])
+        self.turn_up(victims[0])
+        for victim, old_id in zip(victims, old_ids):
+            self.until_ready(victim)
+            if self.id_of(victim) == old_id:
+                self.trouble(f"member {victim.number} has its old id without its old disk")
+        if self.id_of(victims[0]) != new_id:
+            self.trouble(f"the old directory of member {victims[0].number} has evicted its successor")
+
+    def id_of(self, member):
+        """Waits until it is in the cluster."""
+        while not (status := member.status()).get("cluster"):
+            time.sleep(0.02)
+        return status["id"]
+
+    def turn_up(self, member):
+        """Starts it with its previous directory, until that refuses to start; then with the present one."""
+        self.note(f"the old directory of member {member.number} turns up")
+        with member.lock:
+            member.end(signal.SIGKILL)
+            member.volume -= 1
+            member.leaving = True
+        refused = False
+        while not refused:
+            with member.lock:
+                member.start()
+            while member.process is not None:
+                time.sleep(0.05)
+            refused = "removed from its cluster or replaced" in (member.last_error() or "")
+        with member.lock:
+            member.delete_directory()
+            member.volume += 1
+            member.leaving = False
+            member.start()
 
     def demote_and_promote(self):
         victim = self.rng.choice(self.cluster.inside())

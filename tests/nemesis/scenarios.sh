@@ -50,6 +50,8 @@ else
         -faults clock,descriptors,memory,link
     scenario "members change while processes end and links break" -seed 5 -seconds 9 -faults members,process,link \
         -history 1M
+    scenario "two of five lose their disks and rejoin, old directories turn up" -seed 9 -seconds 9 \
+        -faults rejoin,process,link -members 5 -lanes 2
     scenario "watches fall behind a short log and history, leaders hand over, minutes pass" -seed 7 -seconds 5 \
         -faults halves,lead -lanes 2 -log 100 -history 256K -haste 15
 fi
