@@ -89,6 +89,7 @@ libwire_a_SOURCES = \
 	src/wire/space_report.c src/wire/space_report.h \
 	src/wire/json_line.c src/wire/json_line.h \
 	src/wire/key.c src/wire/key.h \
+	src/wire/right.c src/wire/right.h \
 	src/wire/marks.c src/wire/marks.h \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \

@@ -306,13 +306,13 @@ void users_explain(const struct user *u, enum right right, struct view key, stru
         bytes_printf(out, "%s may not do this: it needs the right admin", users_log_name(u).text);
     } else {
         bytes_printf(out, "%s may not ", users_log_name(u).text);
-        append_keys(out, users_file_right_name(right), key);
+        append_keys(out, right_name(right), key);
     }
     append_permissioned(out, u, right);
 }
 
 void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out)
 {
-    bytes_printf(out, "%s may not %s %s", users_log_name(u).text, users_file_right_name(right), keys);
+    bytes_printf(out, "%s may not %s %s", users_log_name(u).text, right_name(right), keys);
     append_permissioned(out, u, right);
 }

@@ -12,14 +12,12 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "net/certificate.h"
+#include "wire/right.h"
 
 #define USERS_HASH_SIZE 32 /* SHA-256 */
 
 #define NO_KEY   view_of("", 0) /* for a right that needs none */
 #define ALL_KEYS view_of("", 0) /* as a prefix */
-
-/* Each right includes those before it. Every user has RIGHT_STATUS. */
-enum right { RIGHT_STATUS, RIGHT_READ, RIGHT_WRITE, RIGHT_ADMIN };
 
 /* A value that stays usable across reloads: it has the rights that its token has at present, or
  * else the name in its certificate. */

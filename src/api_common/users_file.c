@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "wire/old_lease.h"
 #include "wire/record.h"
+#include "wire/right.h"
 
 #define PERMISSIONS_MAX 10000
 #define FILE_MAX_MIB    4
@@ -29,19 +30,6 @@
 #define LINE_ENDS   "\r\n"
 #define NAME_BYTES  "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.@"
 #define HASH_PREFIX "sha256:"
-
-static const char *const right_names[] = {
-    [RIGHT_STATUS] = "-",
-    [RIGHT_READ] = "read",
-    [RIGHT_WRITE] = "write",
-    [RIGHT_ADMIN] = "admin",
-};
-
-const char *users_file_right_name(enum right right)
-{
-    CHECK(right <= RIGHT_ADMIN);
-    return right_names[right];
-}
 
 /* ---- the words of a line ---- */
 
@@ -83,46 +71,17 @@ static bool parse_hash(const char *word, struct user *user)
     return OPENSSL_hexstr2buf_ex(user->token, sizeof user->token, NULL, digits, '\0') == 1;
 }
 
-static bool parse_right_name(struct view name, struct permission *g)
-{
-    for (unsigned right = RIGHT_STATUS; right <= RIGHT_ADMIN; right++) {
-        if (view_equal(name, view_of_text(right_names[right]))) {
-            g->right = (enum right)right;
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool parse_prefix(struct view encoded, struct permission *g)
-{
-    uint8_t prefix[COMMAND_KEY_MAX];
-    size_t size = 0;
-
-    /* "read:" is refused, so that a template with an unset variable does not allow all keys. */
-    if (encoded.size == 0)
-        return false;
-    if (text_percent_decode(encoded, prefix, sizeof prefix, &size) != 0)
-        return false;
-    g->prefix = memcpy(xmalloc(size), prefix, size);
-    g->prefix_size = size;
-    return true;
-}
-
-/* `text` is "RIGHT" or "RIGHT:PREFIX". */
 static bool parse_right(struct view text, struct permission *g)
 {
-    struct view prefix = text;
-    const struct view name = text_cut(&prefix, ':');
-    const bool has_colon = name.size < text.size;
+    uint8_t buffer[COMMAND_KEY_MAX];
+    struct view prefix;
 
-    if (!parse_right_name(name, g))
+    if (!right_parse(text, &g->right, buffer, &prefix))
         return false;
-    if (!has_colon)
-        return true;
-    if (g->right != RIGHT_READ && g->right != RIGHT_WRITE)
-        return false;
-    return parse_prefix(prefix, g);
+    if (prefix.size > 0)
+        g->prefix = memcpy(xmalloc(prefix.size), prefix.data, prefix.size);
+    g->prefix_size = prefix.size;
+    return true;
 }
 
 /* ---- a line; `all` is the array of the permissions so far ---- */

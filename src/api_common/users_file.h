@@ -46,7 +46,5 @@ bool permission_has_same_holder(const struct permission *a, const struct permiss
 /* Appends what they mean. The bytes are a format: members compare their hash, also with members of
  * other releases. */
 void users_file_encode(const struct permissions *p, struct bytes *out);
-/* The word that the file has for a right. */
-const char *users_file_right_name(enum right right);
 
 #endif

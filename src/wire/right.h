@@ -1,0 +1,20 @@
+/* right.h -- a right as the file of -users spells it (raftd(8), USERS): "RIGHT" or "RIGHT:PREFIX".
+ * Members read it, and raftctl writes no line that they would refuse. */
+#ifndef WIRE_RIGHT_H
+#define WIRE_RIGHT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "wire/record.h"
+
+/* Each right includes those before it. Every user has RIGHT_STATUS. */
+enum right { RIGHT_STATUS, RIGHT_READ, RIGHT_WRITE, RIGHT_ADMIN };
+
+const char *right_name(enum right right);
+/* *prefix is decoded into `buffer`; it is empty if the right is for all keys. False: `text` is no
+ * right. */
+bool right_parse(struct view text, enum right *right, uint8_t buffer[COMMAND_KEY_MAX], struct view *prefix);
+
+#endif
