@@ -385,6 +385,13 @@ raftctl_SOURCES = \
 	src/ctl/http.c src/ctl/http.h \
 	src/ctl/import.c \
 	src/ctl/info.c \
+	src/ctl/init.c \
+	src/ctl/init_authority.c src/ctl/init_authority.h \
+	src/ctl/init_draft.c src/ctl/init_draft.h \
+	src/ctl/init_layout.c src/ctl/init_layout.h \
+	src/ctl/init_machines.c src/ctl/init_machines.h \
+	src/ctl/init_steps.c src/ctl/init_steps.h \
+	src/ctl/init_users.c src/ctl/init_users.h \
 	src/ctl/job.c src/ctl/job.h \
 	src/ctl/keys.c \
 	src/ctl/lock.c \

@@ -26,7 +26,7 @@ api_common: base/* wire/* net/certificate.h net/http_list.h server/service/servi
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h api_common/* '"$of_front"'
 etcd:   base/* wire/* server/service/service.h api_common/* '"$of_front"'
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h api_common/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
-ctl:    base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/record.h
+ctl:    base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/record.h wire/members.h wire/right.h
 '
 
 # header outside libc: the only files that may include it.
@@ -38,10 +38,10 @@ jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.
 curl/curl.h: src/ctl/*
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/store/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c
+openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/store/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c src/ctl/init_authority.c
 openssl/crypto.h: src/net/secret.c src/api_common/users_file.c
 openssl/ssl.h: src/net/tls.c
-openssl/err.h: src/net/tls.c src/net/certificate.c
+openssl/err.h: src/net/tls.c src/net/certificate.c src/ctl/init_authority.c
 netdb.h:    src/net/*
 '
 

@@ -52,6 +52,17 @@ struct view text_trim(struct view text, const char *blanks)
     return text;
 }
 
+struct view text_word(struct view *rest, const char *separators)
+{
+    const struct view text = text_trim(*rest, separators);
+    size_t size = 0;
+
+    while (size < text.size && memchr(separators, text.data[size], strlen(separators)) == NULL)
+        size++;
+    *rest = size < text.size ? view_of(text.data + size, text.size - size) : view_of_text("");
+    return view_of(text.data, size);
+}
+
 int text_copy(char *out, size_t size, struct view text)
 {
     if (text.size >= size)

@@ -12,6 +12,9 @@
 
 /* Returns the part of *rest before the first `c`, or all of it, and leaves the part after it. */
 struct view text_cut(struct view *rest, char c);
+/* Takes the next word off *rest; any number of `separators` stand between words. It is empty if
+ * there is none. */
+struct view text_word(struct view *rest, const char *separators);
 /* Removes `prefix`, in any case, from the front of *text. False: it is not there. */
 bool text_skip(struct view *text, const char *prefix);
 bool text_equals_in_any_case(struct view text, const char *other);

@@ -6,9 +6,7 @@
 #include "base/err.h"
 #include "base/options.h"
 
-#define JOIN_TIMEOUT_MS  30000
-#define CLIENT_PORT      4001
-#define PEER_PORT_OFFSET 10000 /* the default peer port is so far above the client port */
+#define JOIN_TIMEOUT_MS 30000
 
 /* Chooses the profile and parses with its options. The command line (`-x v`, `-x=v`, `--x v`,
  * `--x=v`) has priority over the environment (RAFTD_PEER_PORT=... for -peer-port), and that over

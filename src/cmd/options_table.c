@@ -1,5 +1,6 @@
 #include "cmd/options_table.h"
 
+#include "base/address.h"
 #include "cmd/options.h"
 #include "raft/raft.h"
 

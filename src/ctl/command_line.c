@@ -18,7 +18,6 @@
 #include "ctl/token.h"
 
 #define DEFAULT_SERVERS "localhost"
-#define DEFAULT_PORT    4001
 #define DEFAULT_TIMEOUT "10s"
 #define TIME_MAX_S      UINT64_C(9000000000) /* the longest time to live that a server takes */
 
@@ -298,7 +297,7 @@ static bool add_server(struct client_options *client, struct view item)
         return false;
     if (text_copy(text, sizeof text, item) != 0)
         return false;
-    if (address_parse_url(text + strspn(text, " "), DEFAULT_PORT, &address) != 0)
+    if (address_parse_url(text + strspn(text, " "), CLIENT_PORT, &address) != 0)
         return false;
     address_format(&address, client->servers[client->server_count], ADDRESS_MAX);
     client->server_count++;
@@ -355,6 +354,8 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     args->before = parse_before(typed);
     args->prefix = typed->values[OPTION_PREFIX];
     args->out = typed->values[OPTION_OUT];
+    args->dir = typed->values[OPTION_DIR];
+    args->alias = typed->values[OPTION_ALIAS];
     args->json = option_is_given(typed, OPTION_JSON);
     args->stale = option_is_given(typed, OPTION_STALE);
     args->if_absent = option_is_given(typed, OPTION_IF_ABSENT);

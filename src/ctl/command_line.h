@@ -20,6 +20,7 @@ struct arguments {
     char **command; /* the words after "--", which NULL ends; NULL: there is no command */
     bool json, stale, if_absent, yes, force, all, diff, dry_run, lines;
     const char *out;          /* the file of -out; NULL: not given */
+    const char *dir, *alias;  /* NULL: not given */
     uint64_t if_etag;         /* 0: not given */
     uint64_t ttl_ms;          /* 0: not given */
     const char *prefix;       /* NULL: not given */

@@ -39,5 +39,9 @@ int run_reconfigure(struct ctl *ctl);   /* members.c */
 int run_backup(struct ctl *ctl);        /* backup.c */
 int run_restore(struct ctl *ctl);       /* restore.c */
 int run_token(struct ctl *ctl);         /* token.c */
+int run_init(struct ctl *ctl);          /* init.c */
+int run_init_add(struct ctl *ctl);      /* init.c */
+int run_init_client(struct ctl *ctl);   /* init.c */
+int run_init_renew(struct ctl *ctl);    /* init.c */
 
 #endif

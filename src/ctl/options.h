@@ -32,6 +32,8 @@ enum option_id {
     OPTION_BEFORE,
     OPTION_OUT,
     OPTION_LINES,
+    OPTION_DIR,
+    OPTION_ALIAS,
     OPTION_YES,
     OPTION_DRY_RUN,
     OPTION_FORCE,
@@ -58,6 +60,8 @@ enum own_option {
     TAKES_FORCE = 1 << 14,
     TAKES_DRY_RUN = 1 << 15,
     TAKES_LINES = 1 << 16,
+    TAKES_DIR = 1 << 24,
+    TAKES_ALIAS = 1 << 25,
 };
 
 struct ctl_option {

@@ -13,7 +13,6 @@
 #include "ctl/ctl.h"
 #include "ctl/exit_status.h"
 
-#define USER_NAME_MAX   63
 #define USER_NAME_SIGNS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.@"
 
 static bool is_token(const char *word)
@@ -65,31 +64,42 @@ static void save_token(const char *path, const char *token)
     close(fd);
 }
 
+struct token token_new(void)
+{
+    uint8_t random[TOKEN_DIGITS / 2];
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    struct token token;
+
+    if (getentropy(random, sizeof random) != 0)
+        err(EXIT_LOCAL_ERROR, "getentropy");
+    text_hex(token.text, random, sizeof random);
+    SHA256((const uint8_t *)token.text, TOKEN_DIGITS, digest);
+    text_hex(token.hash, digest, sizeof digest);
+    return token;
+}
+
+bool token_is_user_name(const char *name)
+{
+    return strlen(name) <= USER_NAME_MAX && text_consists_of(name, USER_NAME_SIGNS);
+}
+
 int run_token(struct ctl *ctl)
 {
     const char *name = ctl->args.operands[0];
-    uint8_t random[TOKEN_DIGITS / 2];
-    uint8_t digest[SHA256_DIGEST_LENGTH];
-    char token[TOKEN_SIZE];
-    char hash[2 * SHA256_DIGEST_LENGTH + 1];
+    const struct token token = token_new();
 
     if (ctl->args.out != NULL && strcmp(ctl->args.out, "-") == 0)
         errx(EXIT_USAGE, "-out takes a file; without it the token is printed");
-    if (strlen(name) > USER_NAME_MAX || strspn(name, USER_NAME_SIGNS) != strlen(name))
+    if (!token_is_user_name(name))
         errx(EXIT_USAGE, "a name has up to %d letters, digits and -_.@", USER_NAME_MAX);
-    if (getentropy(random, sizeof random) != 0)
-        err(EXIT_LOCAL_ERROR, "getentropy");
-    text_hex(token, random, sizeof random);
-    SHA256((const uint8_t *)token, TOKEN_DIGITS, digest);
-    text_hex(hash, digest, sizeof digest);
     if (ctl->args.out != NULL) {
-        save_token(ctl->args.out, token);
-        printf(ctl->args.json ? "{\"line\":\"%s - sha256:%s\"}\n" : "%s - sha256:%s\n", name, hash);
+        save_token(ctl->args.out, token.text);
+        printf(ctl->args.json ? "{\"line\":\"%s - sha256:%s\"}\n" : "%s - sha256:%s\n", name, token.hash);
         return EXIT_DONE;
     }
     if (ctl->args.json)
-        printf("{\"token\":\"%s\",\"line\":\"%s - sha256:%s\"}\n", token, name, hash);
+        printf("{\"token\":\"%s\",\"line\":\"%s - sha256:%s\"}\n", token.text, name, token.hash);
     else
-        printf("%s\n%s - sha256:%s\n", token, name, hash);
+        printf("%s\n%s - sha256:%s\n", token.text, name, token.hash);
     return EXIT_DONE;
 }

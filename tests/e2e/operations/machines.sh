@@ -118,13 +118,13 @@ make_packages() (
 # lines, in this shell. As a person would, it asks for the status until the members have found each
 # other. The output is in $dir/typed.out.
 type_printed() {
-    local line
-    # shellcheck disable=SC2162 # a backslash continues the line, as in a shell
-    while read -u 3 line; do
+    local line more
+    while IFS= read -r -u 3 line; do
+        while [[ $line == *\\ ]] && IFS= read -r -u 3 more; do line+=$'\n'$more; done
         if [[ $line == 'raftctl status' ]]; then
             eventually "$line" 30 type_line "$line"
         else
-            check "${line:0:70}" type_line "$line"
+            check "${line%%$'\n'*}" type_line "$line"
         fi
         [ $not_oks = 0 ] || { cat "$dir/typed.out" && finish; }
     done 3< <(sed -n 's/^    //p' "$1")

@@ -1,0 +1,215 @@
+#!/usr/bin/env bash
+# raftctl init: what it writes, what it refuses, and that a failure leaves nothing half made; then a
+# cluster on this machine. operations/init.sh types its commands for machines with the package.
+# shellcheck disable=SC2016 # other shells expand these
+. "$(dirname "$0")/../lib.sh"
+begin 9
+build=$(realpath "$build")
+. "$(dirname "$0")/lib.sh"
+PATH=$build:$PATH
+mkdir work && cd work || exit 1
+ln -s ../raftctl.log .
+
+# all_files: their names, modes and contents.
+all_files() {
+    find . -not -name raftctl.log -printf '%p %m\n' | sort
+    find . -type f -exec cksum {} + | sort
+}
+
+# refuses STATUS EXTENDED-REGEX ARGUMENT...: and changes no file.
+refuses() {
+    local before
+    before=$(all_files)
+    gives "$1" "$2" init "${@:3}"
+    equals "and changes nothing" "$before" "$(all_files)"
+}
+
+verifies() { # FOLDER OPENSSL-OPTION...
+    openssl verify -x509_strict -CAfile raftd-cluster/ca.pem "${@:2}" "raftd-cluster/$1/cert.pem" >/dev/null 2>&1
+}
+
+fails() {
+    ! "$@"
+}
+
+lasts_days() { # FOLDER DAYS
+    openssl x509 -in "raftd-cluster/$1/cert.pem" -noout -checkend $(($2 * 86400 - 43200)) >/dev/null &&
+        ! openssl x509 -in "raftd-cluster/$1/cert.pem" -noout -checkend $(($2 * 86400 + 43200)) >/dev/null
+}
+
+# ---- hosts that are refused ----
+
+for host in 'a;b' '$(id)' .. a/b root@alpha 10.0.0.256 10.1 4001 alpha:0 alpha:http 'fe80::1%eth0' bücher a..b \
+    "$(printf 'x%.0s' {1..64})"; do
+    refuses 64 'write a name or an IP address' "$host"
+done
+refuses 64 'write a name' -- -alpha
+refuses 64 '"\\x1b\[2J"' $'\e[2J'
+refuses 64 'name the machines' ,
+refuses 64 'nobody can reach' 0.0.0.0
+refuses 64 'at most 55535' alpha:55536
+refuses 64 'has that machine already' alpha beta ALPHA:4002
+refuses 64 'do not reach a loopback address' alpha localhost
+refuses 64 'has one of its ports' localhost 127.0.0.1
+refuses 64 'has one of its ports' localhost:4001 localhost:14001
+refuses 64 'at most 16 members' host{1..17}
+long=$(printf 'x%.0s' {1..62})
+refuses 64 'would be called kv' "kv.$long" "kv.$long.org"
+refuses 64 'its own use for the name admin' admin
+refuses 64 '-alias "a=b"' alpha -alias a=b
+refuses 64 'follows the wildcard' alpha -alias '*.org'
+refuses 64 'more than 32 names' alpha -alias "$(echo name{1..33})"
+refuses 64 'outlast their authority' alpha -ttl 11000d
+refuses 64 'without backslashes' alpha -dir 'a\tb'
+refuses 74 'no/such cannot be written' alpha -dir no/such
+refuses 74 'name the folder that raftctl init has made' renew
+
+# ---- the files ----
+
+umask 000
+gives 0 'for h in alpha beta gamma; do' init alpha beta gamma -alias 'kv,192.0.2.9,*.kv.example.org'
+umask 022
+equals "all is for the owner alone, whatever the umask" $'600\n700' "$(find raftd-cluster -printf '%m\n' | sort -u)"
+equals "and nothing else is made" "raftctl.log raftd-cluster" "$(echo *)"
+for name in beta kv localhost any.kv.example.org; do
+    check "a member's certificate names $name" verifies beta -purpose sslserver -verify_hostname $name
+done
+for address in 192.0.2.9 127.0.0.1 ::1; do check "and $address" verifies beta -verify_ip $address; done
+check "but no other member" fails verifies beta -verify_hostname alpha
+check "and is for servers alone" fails verifies beta -purpose sslclient
+check "the administrator's is for clients" verifies admin -purpose sslclient
+check "alone" fails verifies admin -purpose sslserver
+check "they last a year" lasts_days admin 365
+
+gives 0 'Wrote second,' init -dir second/ 'Alpha., https://beta:4001/' gamma:4001
+check "other spellings give the same options" cmp {raftd-cluster,second}/beta/raftd.env
+for file in ca.key alpha/secret admin/token; do check "but another $file" fails cmp -s {raftd-cluster,second}/$file; done
+gives 0 '^\{"dir":"most","expires":"2[0-9-]+T[^"]+","commands":\["for h in host1 .*"raftctl status"\]\}$' \
+    init -json -dir most host{1..16}
+rm -r most
+mkdir build && touch build/raftd_1_all.deb
+gives 0 'tar -c build/raftd\*\.deb' init -dir in-sources alpha
+rm -r build in-sources
+
+authority_in() { # SHELL FOLDER
+    env -i PATH="$PATH" "$1" -euc '. "$1/env" && echo "$RAFTCTL_CA"' "$1" "$2"
+}
+equals "sh sets itself up" "$PWD/second/admin/ca.pem" "$(authority_in sh second/admin)"
+mv second/admin moved
+for shell in bash zsh; do
+    ! command -v $shell >/dev/null || equals "$shell finds a moved folder" "$PWD/moved/ca.pem" "$(authority_in $shell moved)"
+done
+mv moved second/admin
+
+# ---- nothing is overwritten ----
+
+refuses 74 'raftd-cluster exists, and stays as it is' delta
+mkdir empty
+refuses 74 'empty exists' -dir empty alpha
+refuses 64 'has that machine already' add beta
+refuses 74 'raftd-cluster/beta exists' client beta read
+refuses 64 'its own use for the name admin' client admin read
+for name in ../web .web 'we b' "${long}xx"; do refuses 64 "a client's name has" client "$name" read; done
+for rights in raed read: admin:x 'read, write' 'read:a b' $'read:a\tb' read:%zz ''; do
+    refuses 64 'rights are' client web "$rights"
+done
+refuses 64 'no wildcards' client web 'read:config/*'
+refuses 64 '"delta": no machine or client has such a folder' renew alpha delta
+
+cp -p raftd-cluster/ca.key saved.key
+cp second/ca.key raftd-cluster
+refuses 74 'not that of its certificate' renew
+: >raftd-cluster/ca.key
+refuses 74 'not in PEM' client web read
+rm raftd-cluster/ca.key
+refuses 74 'ca.key: No such file' add delta
+mv saved.key raftd-cluster/ca.key
+
+# ---- nothing is half made ----
+
+# No file may grow beyond 1 KiB, so the writing fails after the first files.
+head -c 2000 /dev/zero | tr '\0' '#' >>raftd-cluster/beta/users
+for arguments in "-dir third $(echo {a..p}."$long")" 'client web read'; do
+    before=$(all_files)
+    # shellcheck disable=SC2086 # a list of words
+    matches "a write fails" 'File too large; nothing is changed.74$' "$(ulimit -f 1 && ctl init $arguments 2>&1; echo $?)"
+    equals "and no file is left of that run" "$before" "$(all_files)"
+done
+refuses 74 'alpha/users and beta/users differ' add delta
+cp raftd-cluster/{alpha,beta}/users
+
+# A file cannot be renamed into another file system, so the run fails after it has replaced some.
+other=
+for place in /dev/shm /tmp; do
+    [[ ! -w $place || $(stat -c %d $place) == "$(stat -c %d .)" ]] || other=$place
+done
+if [ -n "$other" ]; then
+    other=$(mktemp -d $other/raftd-e2e.XXXXXX)
+    mv raftd-cluster/beta "$other" && ln -s "$other/beta" raftd-cluster
+    refuses 74 'beta/cert.pem: .*nothing is changed' renew
+    rm raftd-cluster/beta && mv "$other/beta" raftd-cluster && rmdir "$other"
+else
+    echo "# there is no second file system here: no rename fails"
+fi
+
+# ---- later runs, on files that an editor has saved ----
+
+printf '\357\273\277%%6Fld read\r\n%s' "$(tail -n 1 raftd-cluster/alpha/users)" >users
+for host in alpha beta gamma; do cp users raftd-cluster/$host; done
+chmod 640 raftd-cluster/alpha/users
+sed -i '1s/^/\xef\xbb\xbf/; s/$/\r/' raftd-cluster/{servers,aliases,ca.key,ca.pem}
+refuses 74 'has old with other rights' client old write
+gives 0 'Wrote raftd-cluster/web' init client web read:a,write:b -ttl 30d
+equals "the user has a line of its own" "$(<users)"$'\nweb read:a,write:b' "$(<raftd-cluster/gamma/users)"
+equals "the file keeps its mode" 640 "$(stat -c %a raftd-cluster/alpha/users)"
+check "and the old one is kept" cmp users raftd-cluster/replaced/*/gamma/users
+check "the certificate has the time of -ttl" lasts_days web 30
+rm -r raftd-cluster/web
+gives 0 'Wrote raftd-cluster/web' init client web read:a,write:b
+equals "a folder that is made again adds no line" 1 "$(grep -c ^web raftd-cluster/beta/users)"
+
+for n in 1 2 3 4; do ctl init client "at-once-$n" - >/dev/null & done
+wait
+equals "runs at the same time lose no line" 4 "$(grep -c '^at-once-. -$' raftd-cluster/beta/users)"
+
+rm -r raftd-cluster/gamma
+gives 0 'for h in delta; do' init add delta
+equals "a machine without a folder has left" https://alpha:4001,https://beta:4001,https://delta:4001 \
+    "$(<raftd-cluster/web/servers)"
+check "the new one has the aliases" verifies delta -verify_hostname kv
+
+cp raftd-cluster/alpha/cert.pem alpha.pem
+echo balancer >>raftd-cluster/aliases
+gives 0 'for h in beta; do.*cert.pem: web' init renew beta web -ttl 90d
+check "a renewed member has the new time" lasts_days beta 90
+check "and the new alias" verifies beta -purpose sslserver -verify_hostname balancer
+check "a renewed client stays one" verifies web -purpose sslclient
+check "another member is not renewed" cmp alpha.pem raftd-cluster/alpha/cert.pem
+gives 0 'for h in alpha beta delta; do' init renew
+check "until all are, with new keys" [ "$(openssl pkey -in alpha.pem)" != "$(openssl pkey -in raftd-cluster/alpha/cert.pem)" ]
+check "the old file is kept" cmp alpha.pem raftd-cluster/replaced/*/alpha/cert.pem
+iconv -t UTF-16 users >raftd-cluster/beta/users
+refuses 74 'save it as UTF-8' client late read
+
+# ---- members on this machine ----
+
+# type_local ARGUMENT...: the command that starts members, and the one that sets up this shell.
+type_local() {
+    local pid
+    ctl init -dir local "$@" >init.out
+    sed -n '/raftctl status/d; s/^    //p' init.out >init.sh
+    # shellcheck source=/dev/null
+    . ./init.sh
+    for pid in $(jobs -p); do pids[$pid]=$pid; done
+}
+
+# The peer ports are 10000 above, where other tests have none.
+type_local "localhost:$(port 1)" "127.0.0.2:$(port 1)" "127.0.0.1:$(port 3)"
+for folder in local/*-*; do ln -s "$PWD/$folder/log" "$dir/node.${folder#*/}.log"; done
+eventually "three members form a cluster" 20 is_whole
+eventually "it takes a write" 20 ctl put k v
+type_local add "localhost:$(port 4)"
+eventually "a fourth has the key" 20 says '^v$' -servers "localhost:$(port 4)" get k
+gives 0 'read their new file users' init client -dir local reader read
+eventually "and admits a new client" 20 says '^v$' -servers "localhost:$(port 4)" -cert local/reader/cert.pem get k
+finish
