@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/address.h"
 #include "base/check.h"
@@ -176,7 +177,19 @@ static void refuse_wrong_option(const struct subcommand *table, const struct sub
 
 /* ---- the form of the subcommand ---- */
 
-/* The operands take the place of typed->words, whose array has room for all of argv. */
+static bool runs_command(const struct subcommand *s)
+{
+    return (s->traits & (ALLOWS_COMMAND | NEEDS_COMMAND)) != 0;
+}
+
+/* The array of typed->words has room for all of argv. */
+static void add_words_after_dashes(struct typed *typed)
+{
+    for (char **word = typed->after_dashes; *word != NULL; word++)
+        typed->words[typed->word_count++] = *word;
+}
+
+/* The operands take over the array of typed->words. */
 static void take_operands(const struct subcommand *named, struct typed *typed, struct arguments *args)
 {
     const int skipped = words_in_name(named);
@@ -184,13 +197,20 @@ static void take_operands(const struct subcommand *named, struct typed *typed, s
     *args = (struct arguments){.operands = typed->words, .operand_count = typed->word_count - skipped};
     typed->words = NULL;
     memmove(args->operands, args->operands + skipped, (size_t)args->operand_count * sizeof *args->operands);
-    if ((named->traits & (ALLOWS_COMMAND | NEEDS_COMMAND)) == 0) {
-        for (char **word = typed->after_dashes; *word != NULL; word++)
-            args->operands[args->operand_count++] = *word;
-    } else if (typed->after_dashes[0] != NULL) {
-        args->command = typed->after_dashes;
-    }
     args->operands[args->operand_count] = NULL;
+    if (runs_command(named) && typed->after_dashes[0] != NULL)
+        args->command = typed->after_dashes;
+}
+
+/* In release 0.2.0 -to was short for -token-file, and scripts may use it so. */
+static void keep_meaning_of_to(const struct subcommand *s, struct typed *typed)
+{
+    const char *value = typed->values[OPTION_TO];
+
+    if (value == NULL || (s->own_options & TAKES_TO) != 0 || access(value, F_OK) != 0)
+        return;
+    typed->values[OPTION_TOKEN_FILE] = value;
+    typed->values[OPTION_TO] = NULL;
 }
 
 static bool fits(const struct subcommand *s, const struct typed *typed, const struct arguments *args)
@@ -384,8 +404,13 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
         exit(EXIT_USAGE);
     }
 
+    if (!runs_command(named)) {
+        add_words_after_dashes(&typed);
+        named = find_name(table, typed.words); /* the second word of the name may be among them */
+    }
     take_operands(named, &typed, args);
     const struct subcommand *form = choose_form(table, named, &typed, args);
+    keep_meaning_of_to(form, &typed);
     check_options(table, form, &typed);
     if (!option_is_given(&typed, OPTION_SERVERS))
         typed.values[OPTION_SERVERS] = DEFAULT_SERVERS;

@@ -49,9 +49,12 @@ get app/ --prefix|get -prefix app/
 END
 gives 64 '^raftctl: unknown subcommand "frobnicate"'$'\nusage:.*raftctl help' frobnicate
 gives 64 'unrecognized option --password:' status --password=secret
-for kept in -c -ti -o; do # abbreviations of release 0.2.0
-    gives 0 sha256: token "a$kept" $kept 5
+touch 5
+for kept in -c -ti -to; do # abbreviations of release 0.2.0
+    gives 0 sha256: token a $kept 5
 done
+gives 64 'get does not take -to' get a -to 10m
+gives 64 '"members remove" with these' members -- remove
 
 # ---- the examples ----
 
