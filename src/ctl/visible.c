@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 
@@ -89,10 +90,21 @@ static void print_quoted_character(struct view character)
 void visible_print_quoted(struct view text, size_t most)
 {
     struct view rest = text;
+    size_t left = most;
 
     putchar('"');
-    for (size_t i = 0; i < most && rest.size > 0; i++)
-        print_quoted_character(take_character(&rest));
+    while (left > 0 && rest.size > 0) {
+        const size_t plain = text_plain_length(view_of(rest.data, MIN(rest.size, left)));
+
+        if (plain == 0) {
+            print_quoted_character(take_character(&rest));
+            left--;
+            continue;
+        }
+        fwrite(rest.data, 1, plain, stdout); /* many times faster than one at a time */
+        rest = view_of(rest.data + plain, rest.size - plain);
+        left -= plain;
+    }
     putchar('"');
     if (rest.size > 0)
         printf("... (%zu bytes)", text.size);

@@ -386,7 +386,8 @@ const char *json_line_document(const struct json_line *c, struct view text)
     if (*first.at != '{')
         return csv_fault(line, text);
     if (c->after_object && c->at < c->end && *c->at == '{')
-        return "objects follow each other without a newline. curl -d removes them: use --data-binary @FILE";
+        return "objects follow each other without a newline. curl -d removes them: use --data-binary @FILE; if the "
+               "file lacks them, jq -c . FILE adds them";
     if (!c->after_object && c->at == c->end && is_foreign(text)) /* an object of many lines */
         return JSON_LINE_FOREIGN;
     return NULL;

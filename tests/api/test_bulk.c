@@ -185,7 +185,8 @@ START_TEST(other_formats_are_refused_by_name)
         FORM("[" A "," B "]\n", "it is a JSON array: jq -c '.[]' FILE"),
         FORM("[\n  {\n", "it is a JSON array: jq -c '.[]' FILE"),
         FORM("{\n  \"key\": \"a\",\n  \"value\": \"1\"\n}\n", "the object does not end in its line: jq -c . FILE"),
-        FORM(A B, "objects follow each other without a newline. curl -d removes them: use --data-binary @FILE"),
+        FORM(A B, "objects follow each other without a newline. curl -d removes them: use --data-binary @FILE; if the "
+                  "file lacks them, jq -c . FILE adds them"),
         FORM("key,value\r\na,1\r\n", "it looks like CSV"),
         FORM("key;value\na,1\n", "delimiter=\";\""),
         FORM("key;value\na;gr\xfc\xdf dich\n", "in WINDOWS-1252, not UTF-8"),
