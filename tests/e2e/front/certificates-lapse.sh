@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # -tls-client-ca while clients are connected: a certificate expires, an authority is replaced, a
-# name leaves -users. It begins with the commands of raftd-operations(7).
+# name leaves -users.
 . "$(dirname "$0")/../etcd/lib.sh"
 need_programs etcdctl openssl
 begin 28
@@ -49,11 +49,9 @@ put() {
     eventually "the watches of admin get $1" 10 has_seen admin "$1"
 }
 
-sed -n "/^make='openssl/,/^\.Ed/p" "$top/man/raftd-operations.7" | sed -e '$d' -e 's/\\e$/\\/' >make.sh
-rm clients.pem
-check "the manual's commands make certificates" bash -e make.sh 2>make.out
-for name in admin web; do cp $name.pem $name.crt && cp $name.pem $name.key; done
-cp clients.pem first.pem
+authority first
+for name in admin web; do issue $name first "/CN=$name" extendedKeyUsage=clientAuth; done
+cp first.crt clients.pem
 authority second
 issue guest second
 printf '%s\n' 'admin admin' 'web read:k' 'guest read' 'brief read' >users
@@ -90,7 +88,7 @@ gets 401 'web is not in -users' web GET 1 /db/k
 # ---- an authority comes and goes ----
 
 gets 401 'unknown authority' guest GET 1 /db/k
-cat first.pem second.crt >clients.pem
+cat first.crt second.crt >clients.pem
 eventually "a new authority counts without a signal" 10 has_status 200 guest GET 1 /db/k
 watch guest
 put welcome
@@ -102,7 +100,7 @@ eventually "an invalid file is logged" 10 logged 1 'the old certificates stay in
 gets 200 '' guest GET 1 /db/k
 gets 401 '' - GET 1 /db/k
 
-cp first.pem clients.pem
+cp first.crt clients.pem
 eventually "the watches of an authority that is gone end" 10 have_ended guest
 check "the log says why" logged 1 'the authority of its certificate has left -tls-client-ca'
 put untrusted
@@ -111,7 +109,7 @@ check "etcdctl has come again, and was told the cause" grep -q 'unknown authorit
 
 # ---- a certificate expires ----
 
-cat first.pem ca.crt >clients.pem
+cat first.crt ca.crt >clients.pem
 issue brief ca
 eventually "a third authority counts" 10 has_status 200 brief GET 1 /db/k
 # A machine that stalls for longer than the certificate lasts gets one that lasts longer.

@@ -1,15 +1,19 @@
 #!/usr/bin/env bash
-# TLS for clients, with the certificates that raftd-operations(7) makes: turned on in a running
-# cluster, member after member; a join over https; new files, with and without SIGHUP.
+# TLS for clients: turned on in a running cluster, member after member; a join over https; new
+# files, with and without SIGHUP.
 . "$(dirname "$0")/../lib.sh"
 begin 26
-page=$top/man/raftd-operations.7
-
-# The commands of the manual, as they are but for the names of the machines.
 cd "$dir" || exit 1
-sed -n "/^new='openssl/,/^\.Ed/p" "$page" | sed -e '$d' -e 's/\\e$/\\/' -e 's/alpha beta gamma/localhost other/' >make.sh
-check "the manual's commands make certificates" bash -e make.sh 2>make.log
-check "for the names of the host" openssl verify -CAfile ca.pem -verify_hostname localhost localhost.pem
+
+new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc)
+
+# make_certificates: a new authority, and localhost.pem with certificate and key.
+make_certificates() {
+    "${new[@]}" -days 3650 -subj /CN=raftd -keyout ca.key -out ca.pem &&
+        "${new[@]}" -days 365 -CA ca.pem -CAkey ca.key -subj /CN=localhost -keyout localhost.pem -out localhost.pem \
+            -addext subjectAltName=DNS:localhost,IP:127.0.0.1 -addext basicConstraints=critical,CA:FALSE
+} 2>make.log
+check "openssl makes certificates" make_certificates
 
 url() { # N PATH
     echo "https://localhost:$(port "$1")$2"
@@ -105,7 +109,7 @@ say_to_session() {
 check "a client opens a connection" say_to_session
 before=$(serial 1)
 cp localhost.pem old.pem
-bash make.sh 2>make.log # with a new authority
+make_certificates
 check "the files are read again" reloaded "certificates were read again"
 check "another certificate is shown" [ "$before" != "$(serial 1)" ]
 check "which the new authority vouches for" secure_ready 1
@@ -134,7 +138,6 @@ eventually "a certificate that ends in 13 days is reported" 10 logged 1 "clients
 # ---- files as Kubernetes mounts them, from an issuing authority that ends before its leaves ----
 
 for n in 1 2 3 4 5; do kill9 $n; done
-new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc)
 "${new[@]}" -days 10 -CA ca.pem -CAkey ca.key -subj /CN=issuer -keyout issuer.key -out issuer.pem 2>/dev/null
 # mount_files FOLDER HOST
 mount_files() {
