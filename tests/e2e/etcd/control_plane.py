@@ -14,7 +14,7 @@ from cases import TIMEOUT, case, run, same, until
 
 CACHED, DIRECT = int(os.environ["CACHED_PORT"]), int(os.environ["DIRECT_PORT"])
 DIR = pathlib.Path(os.environ["DIR"])
-TLS = ssl.create_default_context(cafile=DIR / "ca.crt")
+TLS = ssl.create_default_context(cafile=DIR / "raftd-cluster/ca.pem")
 SHOP = "/api/v1/namespaces/shop/"
 MAPS, PODS, EVENTS = SHOP + "configmaps", SHOP + "pods", SHOP + "events"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/shop/deployments"

@@ -15,6 +15,7 @@ cd "$dir" || exit 1
 check "the program compiles" go build -o recipes "$top/tests/e2e/etcd/recipes.go"
 [ $not_oks = 0 ] || finish
 use_certificates
+add_client recipes write
 start_certified_cluster
 ./recipes "$(endpoints https://)" >cases 2>node.recipes.log </dev/null &
 helpers+=($!)

@@ -32,7 +32,7 @@ kill_parts() { # NAME...
 
 start_api_server() { # NAME PORT OPTION...
     start_part "$1" kube-apiserver --secure-port="$2" --bind-address=127.0.0.1 --advertise-address=127.0.0.1 \
-        --endpoint-reconciler-type=none --tls-cert-file=raftd.crt --tls-private-key-file=raftd.key \
+        --endpoint-reconciler-type=none --tls-cert-file="$RAFTD_TLS_CERT" --tls-private-key-file="$RAFTD_TLS_CERT" \
         --token-auth-file=tokens --authorization-mode=RBAC --service-cluster-ip-range=10.96.0.0/24 \
         --service-account-issuer=https://localhost --service-account-key-file=accounts.key \
         --service-account-signing-key-file=accounts.key --disable-admission-plugins=TaintNodesByCondition \
@@ -42,7 +42,7 @@ start_api_server() { # NAME PORT OPTION...
 is_serving() { # NAME PORT
     pause 0.5
     runs "${parts[$1]}" || { not_ok "the API server $1 runs" && finish; }
-    curl -sf -m "$patience" -o /dev/null --cacert ca.crt -H "Authorization: Bearer $ADMIN_TOKEN" "https://localhost:$2/readyz"
+    curl -sf -m "$patience" -o /dev/null --cacert "$RAFTD_TLS_CA" -H "Authorization: Bearer $ADMIN_TOKEN" "https://localhost:$2/readyz"
 }
 
 await_api_server() { # NAME PORT
@@ -64,7 +64,7 @@ apiVersion: v1
 kind: Config
 current-context: test
 contexts: [{name: test, context: {cluster: test, user: admin}}]
-clusters: [{name: test, cluster: {server: "https://localhost:$CACHED_PORT", certificate-authority: ca.crt}}]
+clusters: [{name: test, cluster: {server: "https://localhost:$CACHED_PORT", certificate-authority: raftd-cluster/ca.pem}}]
 users: [{name: admin, user: {token: $ADMIN_TOKEN}}]
 END
 
@@ -85,7 +85,7 @@ nodeRegistration: {name: localhost, criSocket: "unix://$dir/none"}
 END
 KUBEADM_INIT_DRYRUN_DIR=$dir kubeadm init phase control-plane apiserver --dry-run --config kubeadm.yml
 equals "kubeadm gives the API server the options of the manual" "$(printf '%s\n' "${store[@]}" | sort)" \
-    "$(grep -o -e '--etcd-.*' kube-apiserver.yaml | sed 's|/etc/kubernetes/pki/raftd/||' | sort)"
+    "$(grep -o -e '--etcd-.*' kube-apiserver.yaml | sed 's|/etc/kubernetes/pki/raftd/|raftd-cluster/kube-apiserver/|' | sort)"
 
 # ---- on etcd ----
 start_etcd
@@ -113,7 +113,7 @@ has_three_voters() {
 }
 eventually "all have a vote" 20 has_three_voters
 equals "a client without a certificate is kept out" 401 \
-    "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' --cacert ca.crt "https://localhost:$(port 1)/db/?prefix=/registry/")"
+    "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' --cacert "$RAFTD_TLS_CA" "https://localhost:$(port 1)/db/?prefix=/registry/")"
 
 start_api_server cached "$CACHED_PORT" "${store[@]}"
 start_api_server direct "$DIRECT_PORT" "${store[@]}" --watch-cache=false

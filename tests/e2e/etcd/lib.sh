@@ -81,15 +81,25 @@ form_cluster() {
 
 # ---- members with client certificates, as in the section KUBERNETES of raftd-etcd(7) ----
 
-# use_certificates: makes them in the current directory, for all members that start afterwards.
+# use_certificates: makes raftd-cluster in the current directory. All members that start afterwards
+# have the files of its first one, which fit any member on localhost.
 use_certificates() {
-    check "the manual makes certificates" bash -e -c "exec 2>openssl.out; $(example 'The certificates')"
-    eval "$(example 'The members' | grep '^export ')"
+    local member option
+    member=raftd-cluster/localhost-$(port 1)
+    check "the manual makes certificates" env PATH="${raftd%/*}:$PATH" bash -ec "exec >init.out; $(example 'The members')"
+    while IFS= read -r option; do
+        export "${option%%=*}=$PWD/$member/${option#*=}"
+    done < <(grep -E '^RAFTD_(SECRET|USERS|TLS_)' "$member/raftd.env")
 }
 
-# certified N PATH [CURL-OPTION...]: prints the answer to a client with a certificate, or fails.
+# add_client NAME RIGHTS: its folder is raftd-cluster/NAME.
+add_client() {
+    check "$1 gets a certificate" "${raftd%/*}/raftctl" init client "$@"
+}
+
+# certified N PATH [CURL-OPTION...]: prints the answer to the administrator, or fails.
 certified() {
-    curl -sf -m "$patience" --cacert ca.crt --cert client.crt --key client.key "${@:3}" \
+    curl -sf -m "$patience" --cacert raftd-cluster/ca.pem --cert raftd-cluster/admin/cert.pem "${@:3}" \
         "https://localhost:$(port "$1")$2"
 }
 
@@ -168,6 +178,6 @@ run_cases() {
 
 # example HEADING: the code below that heading of raftd-etcd(7), with the ports of this test.
 example() {
-    sed -n "/^\.S[hs] $1\$/,/^\.Ed/p" "$top/man/raftd-etcd.7" | sed -e '1,/^\.Bd/d' -e '$d' -e 's/\\e/\\/g' \
+    sed -n "/^\.S[hs] $1\$/,/^\.Ed/p" "$top/man/raftd-etcd.7" | sed -e '1,/^\.Bd/d' -e '$d' -e 's/\\e/\\/g; s/^\\&//' \
         -e "s/\b4001\b/$(port 1)/g; s/\b4002\b/$(port 2)/g; s/\b4003\b/$(port 3)/g; s/\b2379\b/$(port 9)/g"
 }

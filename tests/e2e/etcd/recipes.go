@@ -64,7 +64,8 @@ func repeat(call func() error) {
 }
 
 func connect() *clientv3.Client {
-	files := transport.TLSInfo{TrustedCAFile: "ca.crt", CertFile: "client.crt", KeyFile: "client.key"}
+	const folder = "raftd-cluster/recipes/"
+	files := transport.TLSInfo{TrustedCAFile: folder + "ca.pem", CertFile: folder + "cert.pem", KeyFile: folder + "cert.pem"}
 	config := clientv3.Config{Endpoints: strings.Split(os.Args[1], ","), TLS: must(files.ClientConfig())}
 	config.TLS.ServerName = "localhost"
 	return must(clientv3.New(config))

@@ -75,6 +75,7 @@ has_all() { # N
 }
 
 use_certificates
+add_client vault write:/vault/
 start_certified_cluster
 start_vault 0
 read -r unseal_key root_token < <(at 0 sys/init -d '{"secret_shares":1,"secret_threshold":1}' | jq -r '.keys[0] + " " + .root_token')
