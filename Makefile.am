@@ -31,9 +31,9 @@ libbase_a_SOURCES = \
 	src/base/err.c src/base/err.h src/base/histogram.c src/base/histogram.h \
 	src/base/failpoint.h \
 	src/base/mutants.h \
-	src/base/logger_text.c src/base/logger_text.h \
 	src/base/notifier.c src/base/notifier.h \
 	src/base/eventcount.c src/base/eventcount.h \
+	src/base/log_field.c src/base/log_field.h \
 	src/base/logger.c src/base/logger.h \
 	src/base/logger_message.c src/base/logger_message.h \
 	src/base/prefix_table.c src/base/prefix_table.h \
@@ -165,6 +165,7 @@ libnet_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libserver.a
 libserver_a_SOURCES = \
 	src/server/tasks/applier.c \
+	src/server/tasks/audit.c src/server/tasks/audit.h \
 	src/server/tasks/scrubber.c \
 	src/server/state/reconfig.c src/server/state/reconfig.h \
 	src/server/state/rejoin.c src/server/state/rejoin.h \
@@ -433,7 +434,7 @@ include tests/Makefile.inc
 dist_man_MANS = man/raftd.8 man/raftd-etcd.7 man/raftd-http.7 man/raftd-operations.7 man/raftd-profiles.7 \
 	man/raftd-protocol.7
 dist_doc_DATA = README LICENSE
-dist_pkgdata_DATA = scripts/alerts/raftd.rules.yml
+dist_pkgdata_DATA = scripts/alerts/raftd.rules.yml scripts/alerts/raftd.dashboard.json
 
 # The walk-throughs of other systems call raftd by these names (raftd-profiles(7)).
 profilenames = raftexample raft

@@ -20,6 +20,7 @@ struct exchange *exchange_new(struct http_request *request)
     x->port = request->context;
     x->api = x->port->api;
     x->scratch = scratch_of(request);
+    bytes_init(&x->txn_key, BYTES_NO_LIMIT);
     bytes_init(&x->txn_conditions, BYTES_NO_LIMIT);
     request->state = x;
     return x;
@@ -35,6 +36,7 @@ void exchange_free(struct http_request *request)
     struct exchange *x = request->state;
 
     call_free(x->call);
+    bytes_clear(&x->txn_key);
     bytes_clear(&x->txn_conditions);
     free(x);
 }

@@ -69,6 +69,10 @@ static void append_store(struct bytes *out, const struct service_status *s)
     metric_gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store's file.");
     metric_gauge(out, "raftd_store_max_bytes", s->store_max, "Maximum size of the store: -max-db-size.");
     metric_gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
+    if (s->disk_size != 0) {
+        metric_gauge(out, "raftd_disk_free_bytes", s->disk_free, "Space that raftd can use on the disk of DATADIR.");
+        metric_gauge(out, "raftd_disk_size_bytes", s->disk_size, "Size of that file system.");
+    }
     /* Prometheus stores floating-point numbers, which hold so many bits of the hash exactly. */
     metric_gauge(out, "raftd_map_hash", s->store_hash & ((UINT64_C(1) << 52) - 1),
                  "The lower 52 bits of the store's hash: equal on members that have applied the same entries.");

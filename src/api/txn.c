@@ -66,6 +66,10 @@ static void add_line(struct exchange *x, struct lines *lines, const struct pairs
 {
     const struct record *r = &item->pair;
 
+    if (lines->count == 0) {
+        bytes_append(&x->txn_key, r->key.data, r->key.size);
+        x->key = bytes_view(&x->txn_key);
+    }
     bytes_append(&lines->keys, r->key.data, r->key.size);
     lines->count++;
     lines->key_at[lines->count] = lines->keys.size;

@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "base/logger_text.h"
+#include "base/log_field.h"
 
 #define SHOWN_MIN_US 50 /* a shorter part of the time would be shown as 0.0 */
 
@@ -39,11 +39,11 @@ static void append_subject(struct bytes *line, const struct ended_request *reque
     if (request->lease != 0)
         bytes_printf(line, " lease=\"%" PRIx64 "\"", request->lease);
     if (request->key.size > 0)
-        logger_text_append(line, "key", request->key);
+        log_field_append(line, "key", request->key);
     else if (request->path.size > 0)
-        logger_text_append(line, "path", request->path);
+        log_field_append(line, "path", request->path);
     if (request->range_end.size > 0)
-        logger_text_append(line, "range_end", request->range_end);
+        log_field_append(line, "range_end", request->range_end);
 }
 
 void request_line_log(enum log_level level, const char *event, const struct ended_request *request)

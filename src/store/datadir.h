@@ -69,6 +69,12 @@ enum datadir_path {
 };
 #define DATADIR_PATHS (DATADIR_LOCK + 1)
 const char *datadir_path(const struct datadir *d, enum datadir_path which);
+
+/* Of the file system that has the directory. Any thread. Both are 0 if it does not tell. */
+struct datadir_disk {
+    uint64_t free_bytes, size_bytes;
+};
+struct datadir_disk datadir_disk(const struct datadir *d);
 /* ERR_CORRUPT if a member has no log. With an empty log it could vote twice in a term and would
  * have forgotten entries that it acknowledged [paper 5.1, figure 2: persistent state]. To be called
  * before log_store_open, which makes a missing log. */

@@ -440,7 +440,8 @@ struct service_status {
     const char *role; /* "leader", "follower", "precandidate", "candidate", "learner", "joining" */
     uint64_t cluster, id, leader, term, commit, applied, durable, log_first, log_last;
     uint64_t keys, store_used, store_file, store_max, log_file;
-    uint64_t store_quota; /* the store_used at which sets are refused */
+    uint64_t disk_free, disk_size; /* of the file system of DATADIR; size 0: not known */
+    uint64_t store_quota;          /* the store_used at which sets are refused */
     /* The history, which store_used does not count. The floor is 0 before the changeover, its time
      * if the history reaches back to the beginning of the cluster. */
     uint64_t history_floor, history_floor_ms, history_bytes;

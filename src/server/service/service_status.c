@@ -7,6 +7,7 @@
 #include "server/service/long_read.h"
 #include "server/service/service_private.h"
 #include "server/state/deliver.h"
+#include "store/datadir.h"
 #include "store/kv_store.h"
 #include "store/log_store.h"
 
@@ -25,6 +26,7 @@ static const char *role_text(const struct shared *s, const struct raft_status *s
 
 void service_status(struct node *n, struct service_status *out)
 {
+    const struct datadir_disk disk = datadir_disk(n->datadir);
     struct kv_stats stats = {0};
     struct raft_status status;
     struct shared *s = NULL;
@@ -61,6 +63,8 @@ void service_status(struct node *n, struct service_status *out)
     out->records_damaged = s->integrity.damaged;
     out->counters = s->counters;
     node_unlock(n, &s);
+    out->disk_free = disk.free_bytes;
+    out->disk_size = disk.size_bytes;
     out->keys = stats.keys;
     out->store_used = stats.bytes_used;
     out->store_file = stats.bytes_file;

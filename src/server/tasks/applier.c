@@ -27,6 +27,7 @@
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
+#include "server/tasks/audit.h"
 #include "store/dump_file.h"
 #include "store/kv_store.h"
 #include "store/log_store.h"
@@ -59,6 +60,7 @@ struct applier_job {
     enum applier_step step;
     bool again;             /* answered before: by the decider, or before a rollback */
     raft_index first, last; /* as requested; the entries applied end at first + count - 1 */
+    raft_index audited;     /* the last entry that audit_entry has seen */
     unsigned count;
     struct entry *entries[APPLY_ENTRIES_MAX];
     bool awaited[APPLY_ENTRIES_MAX]; /* by a client of this member */
@@ -261,6 +263,15 @@ static void applier_load(struct applier_job *j)
         (void)dump_file_remove(j->c.incoming_path);
 }
 
+/* Each entry once, although a rollback has it applied again. */
+static void audit_applied(struct applier_job *j)
+{
+    for (unsigned i = 0; i < j->count; i++)
+        if (j->first + i > j->audited)
+            audit_entry(j->entries[i], &j->results[i]);
+    j->audited = MAX(j->audited, j->first + j->count - 1);
+}
+
 static void applier_apply(struct applier_job *j)
 {
     if (j->count == 0) {
@@ -272,6 +283,8 @@ static void applier_apply(struct applier_job *j)
     }
     if (j->err == 0)
         j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
+    if (j->err == 0)
+        audit_applied(j);
 }
 
 static void applier_commit(struct applier_job *j)

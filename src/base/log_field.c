@@ -1,4 +1,4 @@
-#include "base/logger_text.h"
+#include "base/log_field.h"
 
 #include <stdbool.h>
 #include <string.h>
@@ -48,12 +48,12 @@ static struct view append_first(struct bytes *line, struct view text)
     return view_of(text.data + 1, text.size - 1);
 }
 
-void logger_text_append(struct bytes *line, const char *name, struct view text)
+void log_field_append(struct bytes *line, const char *name, struct view text)
 {
     size_t end;
 
     bytes_printf(line, " %s=\"", name);
-    end = line->size + LOGGER_TEXT_MAX;
+    end = line->size + LOG_FIELD_MAX;
     while (text.size > 0 && line->size + ESCAPE_SIZE <= end)
         text = append_first(line, text);
     bytes_append_text(line, text.size > 0 ? "\\...\"" : "\"");
