@@ -48,6 +48,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} uses more than 80% of -max-db-size"}
+      - alert: RaftdDiskNearlyFull
+        expr: raftd_disk_free_bytes / raftd_disk_size_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "less than 10% of the disk of {{ $labels.instance }} is free"}
       - alert: RaftdDiskSlow
         expr: histogram_quantile(0.99, rate(raftd_log_sync_duration_seconds_bucket[5m])) > 0.1
         for: 10m
@@ -58,10 +63,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "requests take nearly all of -threads at {{ $labels.instance }}"}
-      # Reads are left out: a follower answers the health check GET /leader with 503.
+      # Clients of etcd's API mostly give up before a write has failed.
       - alert: RaftdWritesFail
-        expr: sum by (job, instance) (rate(raftd_http_requests_total{method!~"GET|HEAD",code="5xx"}[5m]))
-          / sum by (job, instance) (rate(raftd_http_requests_total{method!~"GET|HEAD"}[5m])) > 0.05
+        expr: sum by (job, instance) (rate(raftd_calls_total{kind="write",outcome=~"failed|abandoned"}[5m]))
+          / sum by (job, instance) (rate(raftd_calls_total{kind="write",outcome!="redirected"}[5m])) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "more than 5% of the writes fail at {{ $labels.instance }}"}

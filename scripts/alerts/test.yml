@@ -122,9 +122,13 @@ tests:
             exp_annotations: {summary: "requests take nearly all of -threads at a"}
   - interval: 1m
     input_series:
-      - {series: 'raftd_http_requests_total{job="raftd",instance="a",method="PUT",code="5xx"}', values: 0x20 10+10x20}
-      - {series: 'raftd_http_requests_total{job="raftd",instance="a",method="PUT",code="2xx"}', values: 0+100x41}
-      - {series: 'raftd_http_requests_total{job="raftd",instance="a",method="GET",code="5xx"}', values: 0+100x41}
+      - {series: 'raftd_calls_total{job="raftd",instance="a",kind="write",outcome="failed"}', values: 0x20 10+10x20}
+      - {series: 'raftd_calls_total{job="raftd",instance="a",kind="write",outcome="ok"}', values: 0+100x41}
+      - {series: 'raftd_calls_total{job="raftd",instance="a",kind="write",outcome="refused"}', values: 0+50x41}
+      - {series: 'raftd_calls_total{job="raftd",instance="a",kind="write",outcome="redirected"}', values: 0+1000x41}
+      - {series: 'raftd_calls_total{job="raftd",instance="a",kind="other",outcome="failed"}', values: 0+100x41}
+      - {series: 'raftd_calls_total{job="raftd",instance="b",kind="write",outcome="abandoned"}', values: 0x20 10+10x20}
+      - {series: 'raftd_calls_total{job="raftd",instance="b",kind="write",outcome="ok"}', values: 0+100x41}
     alert_rule_test:
       - {alertname: RaftdWritesFail, eval_time: 20m, exp_alerts: []}
       - alertname: RaftdWritesFail
@@ -132,6 +136,19 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
             exp_annotations: {summary: "more than 5% of the writes fail at a"}
+          - exp_labels: {severity: warning, job: raftd, instance: b}
+            exp_annotations: {summary: "more than 5% of the writes fail at b"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_disk_free_bytes{job="raftd",instance="a"}', values: 110x20 90x20}
+      - {series: 'raftd_disk_size_bytes{job="raftd",instance="a"}', values: 1000x41}
+    alert_rule_test:
+      - {alertname: RaftdDiskNearlyFull, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdDiskNearlyFull
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a}
+            exp_annotations: {summary: "less than 10% of the disk of a is free"}
   - interval: 1m
     input_series:
       - {series: 'raftd_member_users_agree{job="raftd",instance="a",member="b"}', values: 1x20 0x20}
