@@ -22,5 +22,7 @@ check_PROGRAMS += tests/api/test_kv
 tests_api_test_kv_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_profiles
 tests_api_test_profiles_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_slow_requests
+tests_api_test_slow_requests_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_users
 tests_api_test_users_LDADD = $(api_test_libs)

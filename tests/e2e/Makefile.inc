@@ -24,7 +24,7 @@ tests_e2e_tools_iofault_so_SOURCES = tests/e2e/tools/iofault.c
 tests_e2e_tools_iofault_so_CFLAGS = $(AM_CFLAGS) -fPIC
 tests_e2e_tools_iofault_so_LDFLAGS = -shared
 tests_e2e_tools_iofault_so_LDADD = -ldl
-tests/e2e/store/hung-disk.log tests/e2e/store/hung-store.log tests/e2e/store/io-faults.log: \
+tests/e2e/etcd/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-store.log tests/e2e/store/io-faults.log: \
 	tests/e2e/tools/iofault.so$(EXEEXT)
 
 # Disks of which the power can be cut.

@@ -104,7 +104,7 @@ if grep -q '^0\{31\}1 ' /proc/net/if_inet6 2>/dev/null; then
     eventually "a second joins it and reads" 15 has_body 6 "$(at 8)/six"
     launch 9 "$raft" -raft "[::1]:$(peer_port 9)" -api "127.0.0.1:$(port 9)" -state_dir "$dir/9" -join "[::1]:$(peer_port 7)"
     eventually "a shaj13 too" 15 has_body '6\n' "$(at 9)/six"
-    check "they meet there alone" [ "$(grep -c 'address=127' "$dir/node.8.log")" = 0 ]
+    check "they meet there alone" [ "$(grep -v 'slow request' "$dir/node.8.log" | grep -c 'address=127')" = 0 ]
 else
     ok "this machine has no IPv6 loopback"
 fi
