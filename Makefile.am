@@ -87,6 +87,7 @@ libwire_a_SOURCES = \
 	src/wire/history.c src/wire/history.h \
 	src/wire/integrity.c src/wire/integrity.h \
 	src/wire/space_report.c src/wire/space_report.h \
+	src/wire/survey.c src/wire/survey.h \
 	src/wire/json_line.c src/wire/json_line.h \
 	src/wire/key.c src/wire/key.h \
 	src/wire/right.c src/wire/right.h \
@@ -174,6 +175,9 @@ libserver_a_SOURCES = \
 	src/server/state/countdowns.c src/server/state/countdowns.h src/server/tasks/expirer.c \
 	src/server/state/elapsed.c src/server/state/elapsed.h \
 	src/server/state/change_lists.c src/server/state/change_lists.h \
+	src/server/state/surveys.c src/server/state/surveys.h \
+	src/server/service/service_survey.c src/server/service/service_survey.h \
+	src/server/service/service_leases.c src/server/service/service_locks.c src/server/service/service_leases.h \
 	src/server/state/stall.c src/server/state/stall.h \
 	src/server/state/successor.c src/server/state/successor.h \
 	src/server/state/deliver.c src/server/state/deliver.h \
@@ -242,6 +246,7 @@ libfront_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/api_common ----
 noinst_LIBRARIES += libapi_common.a
 libapi_common_a_SOURCES = \
+	src/api_common/activity.c src/api_common/activity.h src/api_common/tally.c src/api_common/tally.h \
 	src/api_common/answer.c src/api_common/answer.h \
 	src/api_common/answer_counts.c src/api_common/answer_counts.h \
 	src/api_common/call_counts.c src/api_common/call_counts.h \
@@ -264,6 +269,8 @@ libapi_common_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libapi.a
 libapi_a_SOURCES = \
 	src/api/access.c src/api/access.h \
+	src/api/activity.c src/api/activity_reply.c src/api/activity_reply.h \
+	src/api/activity_rows.c src/api/activity_rows.h src/api/activity_watches.c src/api/activity_watches.h \
 	src/api/api.h \
 	src/api/backup.c \
 	src/api/body.c src/api/body.h \

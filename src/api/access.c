@@ -167,6 +167,8 @@ bool access_admit(struct exchange *x)
 
 void access_log_authority(const struct exchange *x)
 {
+    if (x->action->call == PLAIN_ACTIVITY) /* it changes nothing, and comes every two seconds */
+        return;
     switch (x->authority) {
     case AUTHORITY_NONE:
         break;

@@ -19,7 +19,8 @@ enum plain_call {
     PLAIN_UNDO,
     PLAIN_RESTORE,
     PLAIN_RENEW,
-    PLAIN_MEMBERS, /* changes of the members or of the leader */
+    PLAIN_MEMBERS,  /* changes of the members or of the leader */
+    PLAIN_ACTIVITY, /* it waits for a member that hangs, which is no slowness of this one */
     PLAIN_WAIT,
     PLAIN_WATCH
 };

@@ -33,6 +33,8 @@ static const struct route admin_list[] = {
         {ON_PUT, api_backup_put, FOR_ADMIN, .place = IN_WORKER, .call = PLAIN_RESTORE, .parameters = NONE}}},
     {"/status", PATH_EXACTLY, ALLOW_READ, .is_read_by_page = true, .actions = {
         {ON_READ, api_info_status, FOR_USER, .place = IN_LOOP}}},
+    {"/activity", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_activity_get, FOR_ADMIN, .place = IN_WORKER, .call = PLAIN_ACTIVITY, .parameters = NONE}}},
     {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_info_livez, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {

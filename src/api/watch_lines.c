@@ -1,6 +1,7 @@
 #include "api/watch_lines.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,6 +20,7 @@ struct watcher {
     struct api_context *api;
     struct stream *stream;
     struct user user;
+    char ip[ADDRESS_IP_MAX];
     uint64_t progress_ms; /* when the revision is sent even without a change */
     bool is_to_end;       /* at the next revision: the server stops, or has no leader */
     bool has_ended;       /* the present piece is the last */
@@ -189,6 +191,13 @@ static void serve(struct watch *watch, uint64_t until_us)
 
 /* ---- the stream ---- */
 
+static struct watch_client client_of(const struct watch *watch)
+{
+    const struct watcher *w = watch->owner;
+
+    return (struct watch_client){.api = "plain", .ip = w->ip, .user = w->user.name};
+}
+
 static void *begin(struct http_request *request, struct stream *stream)
 {
     const struct exchange *x = request->state;
@@ -197,11 +206,13 @@ static void *begin(struct http_request *request, struct stream *stream)
     memcpy(w->prefix, x->key.data, x->key.size);
     w->watch.owner = w;
     w->watch.serve = serve;
+    w->watch.client = client_of;
     w->watch.keys = (struct watched_keys){view_of(w->prefix, x->key.size), KEY_SPAN_ALL};
     w->watch.index = x->watch_since;
     w->api = x->api;
     w->stream = stream;
     w->user = x->user;
+    snprintf(w->ip, sizeof w->ip, "%s", http_request_ip(request));
     postpone_progress(w);
     watches_add(&w->api->watches, &w->watch);
     return w;

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "api_common/activity.h"
 #include "base/check.h"
+#include "base/clock.h"
 
 #define KEPT_MAX_BYTES 65536 /* of a buffer between two requests */
 
@@ -30,6 +32,7 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
     calls_init(&api->calls, node, api->loop, &api->scratch->result);
     watches_init(&api->watches, node, api->loop);
     slow_requests_init(&api->slow, api->loop);
+    api->activity = activity_new(clock_now_us(), clock_random());
     return api;
 }
 
@@ -41,6 +44,7 @@ void api_context_free(struct api_context *api)
         bytes_clear(&api->scratches[i].value);
         bytes_clear(&api->scratches[i].text);
     }
+    activity_free(api->activity);
     slow_requests_clear(&api->slow);
     calls_free_spares(&api->calls);
     free(api->scratches);

@@ -46,6 +46,7 @@ struct api_context {
     struct calls calls;
     struct watches watches;
     struct call_counts call_counts;
+    struct activity *activity;
     struct slow_requests slow; /* other threads may copy them */
 
     /* One for each thread that runs handlers: first the event loop, then the workers. */

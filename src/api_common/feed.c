@@ -53,6 +53,11 @@ bool watch_has_had_all(const struct watch *w)
     return w->open == 0 && w->index >= w->until;
 }
 
+uint64_t watch_lag(const struct watch *w)
+{
+    return w->until > w->index ? w->until - w->index : 0;
+}
+
 /* Returns whether the watch has had all its changes. If so, it moves on as far as the feed is. */
 static bool catch_up(struct feed *f, struct watch *w)
 {

@@ -28,11 +28,18 @@
 
 struct hold;
 
+/* The client of a watch, for /activity. The texts last as the watch does. */
+struct watch_client {
+    const char *api; /* "plain" or "etcd" */
+    const char *ip, *user;
+};
+
 struct watch {
     /* Set by its owner, who zeroes the rest. */
     void *owner;
     /* For watches.c: sends what feed_next gives, until about that time by clock_now_us. */
     void (*serve)(struct watch *w, uint64_t until_us);
+    struct watch_client (*client)(const struct watch *w); /* NULL: the member has opened it */
     struct watched_keys keys;
     bool wants_previous; /* no change for it may lack the previous record */
     raft_index index;    /* it has had all changes up to this entry */
@@ -105,6 +112,8 @@ void feed_remove(struct feed *f, struct watch *w);
 bool feed_advance(struct feed *f);
 void feed_make_due(struct feed *f, struct watch *w);
 bool feed_has_due(const struct feed *f);
+/* By how many entries the watch is behind the last one that may have a change for it. */
+uint64_t watch_lag(const struct watch *w);
 struct watch *feed_take_due(struct feed *f); /* NULL: none is due */
 
 enum feed_step {

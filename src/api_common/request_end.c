@@ -1,5 +1,6 @@
 #include "api_common/request_end.h"
 
+#include "api_common/activity.h"
 #include "api_common/context.h"
 #include "api_common/request_line.h"
 #include "api_common/slow_requests.h"
@@ -13,9 +14,30 @@ static bool is_slow(const struct api_context *api, const struct ended_request *r
     return threshold_ms != 0 && request->duration_us >= 1000 * threshold_ms && ended_request_is_timed(request);
 }
 
+/* A wait has no time that counts, and its client may leave without a fault. */
+static void count_activity(struct activity *activity, const struct ended_request *request)
+{
+    const bool is_timed = ended_request_is_timed(request);
+    const bool has_failed = request->outcome == OUTCOME_FAILED || (request->outcome == OUTCOME_ABANDONED && is_timed);
+    const bool has_user = request->user != NULL && request->user->name[0] != '\0';
+    const struct counted_request counted = {
+        .client = view_of_text(request->ip),
+        .user = has_user ? view_of_text(request->user->name) : view_of(NULL, 0),
+        .key = request->key,
+        .load = {.requests = 1,
+                 .failed = has_failed,
+                 .bytes_in = request->bytes_in,
+                 .bytes_out = request->bytes_out,
+                 .time_us = is_timed ? request->duration_us : 0},
+    };
+
+    activity_count(activity, request->ended_us, &counted);
+}
+
 void request_ended(struct api_context *api, const struct ended_request *request)
 {
     call_counts_note_end(request->type, request->outcome);
+    count_activity(api->activity, request);
     if (ended_request_is_timed(request))
         call_counts_note_time(request->type, request->duration_us, request->spent);
     if (is_slow(api, request)) {

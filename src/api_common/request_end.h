@@ -1,5 +1,5 @@
 /* request_end.h -- the one place where a client's request ends, in either API and on any transport:
- * it is counted for /metrics, and logged if it was slow or with -trace.
+ * it is counted for /metrics and /activity, and logged if it was slow or with -trace.
  *
  * A request ends when the kernel has taken the last of its answer, or when its client has gone. It
  * ends once, in the event loop of the member that the client has asked, also if that member has

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "api/activity_reply.h"
 #include "base/check.h"
 #include "etcd/etcd.h"
 
@@ -50,6 +51,7 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
     a->http = http_new(&http);
     a->context = api_context_new(&o->api, node, a->http);
     a->etcd = etcd_new(a->context);
+    a->replier = activity_replier_new(a->context);
     err = listen_for_clients(a, o, why);
     if (err == 0 && o->admin_port != 0)
         err = listen_for_administrators(a, o, why);
@@ -68,6 +70,7 @@ void apis_stop(struct apis *a)
     if (a == NULL)
         return;
     http_stop(a->http);
+    activity_replier_free(a->replier);
     etcd_free(a->etcd);
     api_context_free(a->context);
     http_free(a->http);

@@ -85,6 +85,14 @@ static struct range_watch *new_watch(const struct txn_step *range)
     return w;
 }
 
+static struct watch_client client_of(const struct watch *in_feed)
+{
+    const struct range_watch *w = in_feed->owner;
+    const struct rpc_caller *caller = &w->stream->rpc->caller;
+
+    return (struct watch_client){.api = "etcd", .ip = caller->ip, .user = caller->user.name};
+}
+
 struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_watch_create *q,
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us))
@@ -97,7 +105,8 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     w->filters = q->filters;
     w->wants_progress = q->progress_notify;
     w->takes_fragments = q->fragment;
-    w->in_feed = (struct watch){.owner = w, .serve = serve, .wants_previous = q->prev_kv, .index = index};
+    w->in_feed =
+        (struct watch){.owner = w, .serve = serve, .client = client_of, .wants_previous = q->prev_kv, .index = index};
     w->in_feed.keys = (struct watched_keys){key_range_prefix(&w->range), {w->range.key, w->range.end}};
     schedule_notification(w);
 

@@ -72,6 +72,7 @@ struct node {
     atomic_bool leaving;      /* stopping: long work without the lock ends soon */
     atomic_bool stopping;     /* the same for the work of tasks, which go on until node_close */
     atomic_bool inbox_filled; /* spares the event loop the lock */
+    atomic_bool is_surveyed;  /* the same for the questions of shared.surveys */
     atomic_uint backups;      /* under way */
     int listener;
     /* Used with accept_mutex, which is never taken under the lock. */

@@ -153,6 +153,17 @@ static int deliver_forwarded(struct shared *s, struct receiver *r, enum frame_ty
     return 0;
 }
 
+static int deliver_survey(struct shared *s, struct receiver *r, enum frame_type type, struct view payload)
+{
+    const int err = surveys_receive(s, r->hello.from, type, payload);
+
+    if (err == 0 && type == FRAME_SURVEY) {
+        atomic_store(&r->node->is_surveyed, true);
+        requests_wake_loop(s);
+    }
+    return err;
+}
+
 /* Receives and delivers one frame. Large ones are decoded, and written, without the lock. */
 static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, int idle_ms)
 {
@@ -183,6 +194,8 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         err = snapshot_came(s, clock_now_ms(), &r->hello, &chunk);
     else if (is_forwarded(type))
         err = deliver_forwarded(s, r, type);
+    else if (type == FRAME_SURVEY || type == FRAME_SURVEY_REPLY)
+        err = deliver_survey(s, r, type, payload);
     else
         err = deliver_short_frame(s, &r->hello, type, payload);
     node_unlock(r->node, &s);

@@ -90,18 +90,54 @@ static int update_index(struct key_cursor *index, const struct record *old, cons
     return err;
 }
 
-int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key)
+static int split_index_key(struct view found, struct leased_key *out)
+{
+    if (found.size <= LEASE_SIZE || found.size > LEASE_SIZE + COMMAND_KEY_MAX)
+        return ERR_CORRUPT;
+    out->lease = codec_get_u64(found.data);
+    out->key = view_of(found.data + LEASE_SIZE, found.size - LEASE_SIZE);
+    return 0;
+}
+
+static int seek_in_index(struct key_cursor *index, struct leased_key from, struct leased_key *out)
 {
     struct index_key buffer;
-    const int err = key_cursor_seek(&c->index, index_key(lease, from, &buffer));
-    const struct view found = c->index.key;
+    const int err = key_cursor_seek(index, index_key(from.lease, from.key, &buffer));
+
+    return err == 0 ? split_index_key(index->key, out) : err;
+}
+
+int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key)
+{
+    struct leased_key found;
+    const int err = seek_in_index(&c->index, (struct leased_key){lease, from}, &found);
 
     if (err != 0)
         return err;
-    if (found.size <= LEASE_SIZE || found.size > LEASE_SIZE + COMMAND_KEY_MAX)
-        return ERR_CORRUPT;
-    *key = view_of(found.data + LEASE_SIZE, found.size - LEASE_SIZE);
-    return codec_get_u64(found.data) == lease ? 0 : ERR_NOT_FOUND;
+    *key = found.key;
+    return found.lease == lease ? 0 : ERR_NOT_FOUND;
+}
+
+int kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struct leased_key *out)
+{
+    int err = 0;
+
+    env_work_begin(t->store->env);
+    err = seek_in_index(&t->cursors.index, from, out);
+    env_work_end(t->store->env);
+    return err;
+}
+
+int kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out)
+{
+    int err = 0;
+
+    env_work_begin(t->store->env);
+    err = key_cursor_next(&t->cursors.index);
+    if (err == 0)
+        err = split_index_key(t->cursors.index.key, out);
+    env_work_end(t->store->env);
+    return err;
 }
 
 /* ---- records ---- */

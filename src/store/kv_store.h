@@ -250,6 +250,16 @@ int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct reco
 /* The first key with a time to live that is not less than `from`; errors as above.
  * Its key is valid until the next call. */
 int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out);
+/* A walk over the index of leases, which reads no record. First come the keys with a time to live
+ * of their own, as of the lease 0, and then those of each lease, from KV_FIRST_LEASE on. The seek
+ * finds the first that is not less. Errors as above; a key is valid until the next call. */
+#define KV_FIRST_LEASE (UINT64_C(1) << 56) /* ids are in the order of their little-endian bytes */
+struct leased_key {
+    uint64_t lease;
+    struct view key;
+};
+int kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struct leased_key *out);
+int kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out);
 
 /* Runs a client's transaction that only reads (kv_txn_read). Each record costs its
  * size and a little more. ERR_TIMEOUT: the budget allows no more. */

@@ -43,6 +43,7 @@
 #define PROTOCOL_VERSION_TLS      3 /* the first that encrypts links with a secret */
 #define PROTOCOL_VERSION_REJOIN   4 /* the first whose leaders know -rejoin */
 #define PROTOCOL_VERSION_SPACE    4 /* the first with FRAME_SPACE */
+#define PROTOCOL_VERSION_SURVEYS  4 /* the first with FRAME_SURVEY and FRAME_SURVEY_REPLY */
 
 enum frame_type {
     FRAME_HELLO = 1,
@@ -61,7 +62,9 @@ enum frame_type {
     /* Forwarded requests and their answers: any number of PARTs, then the last piece. */
     FRAME_FORWARD_PART = 12,
     FRAME_FORWARD = 13,
-    FRAME_SPACE = 14 /* space_report.h; since version 4 */
+    FRAME_SPACE = 14,  /* space_report.h; since version 4 */
+    FRAME_SURVEY = 15, /* survey.h; since version 4 */
+    FRAME_SURVEY_REPLY = 16
 };
 
 struct frame_header {

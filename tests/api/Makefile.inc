@@ -5,11 +5,16 @@ tests_api_libsupport_a_SOURCES = \
 	tests/api/client.c tests/api/client.h \
 	tests/api/fake_service.c tests/api/fake_service.h \
 	tests/api/fake_history.c tests/api/fake_history.h \
+	tests/api/fake_survey.c tests/api/fake_survey.h \
 	src/cmd/apis.c src/server/service/service_json.c
 # The support stands twice: its client is above the APIs, and its service below.
 api_test_libs = tests/api/libsupport.a $(api_layers) tests/api/libsupport.a libnet.a libwire.a libbase.a \
 	$(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
 
+check_PROGRAMS += tests/api/test_activity
+tests_api_test_activity_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/api/test_activity_counts
+tests_api_test_activity_counts_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_backup
 tests_api_test_backup_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/api/test_bulk

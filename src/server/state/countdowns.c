@@ -370,6 +370,18 @@ uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record
     return k->end > now ? k->end - now : 0;
 }
 
+void countdowns_visit_slot(const struct shared *s, uint64_t tick, countdown_visitor *visit, void *context)
+{
+    const struct countdown_list *slot = &s->countdowns.slots[tick % COUNTDOWNS_SLOTS];
+    struct record r = {.revision = 0};
+
+    for (const struct countdown *k = LIST_FIRST(slot); k != NULL; k = LIST_NEXT(k, in_slot)) {
+        record_set_name(&r, k->name);
+        r.ttl_ms = k->ttl_ms;
+        visit(context, &r, k->end);
+    }
+}
+
 /* ---- expiry ---- */
 
 /* The steps that delete the key, unless it has another revision by the time they are applied. */

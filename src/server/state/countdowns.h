@@ -114,6 +114,11 @@ struct command countdowns_renewal_command(const struct record *r);
 bool countdowns_may_log_renewal(const struct shared *s, raft_term term);
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r);
 
+/* Shows `visit` the countdowns in one slot of the wheel, as records with name and time to live,
+ * each with its end. Those of tick T end before T * COUNTDOWNS_SLOT_MS, or whole turns later. */
+typedef void countdown_visitor(void *context, const struct record *r, raft_time end);
+void countdowns_visit_slot(const struct shared *s, uint64_t tick, countdown_visitor *visit, void *context);
+
 /* Ends at most `most` countdowns whose time is over, and appends the steps (wire/txn.h) that delete
  * their keys. */
 void countdowns_expire(struct shared *s, raft_time now, unsigned most, struct bytes *steps);

@@ -97,6 +97,8 @@ void shared_close(struct shared *s)
     bytes_clear(&s->inbox);
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
         bytes_clear(&s->outboxes[i]);
+    for (unsigned i = 0; i <= SURVEYS_OWN_SLOT; i++)
+        surveys_clear_slot(s, i);
     raft_free(s->raft);
     s->raft = NULL;
 }

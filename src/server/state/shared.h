@@ -26,6 +26,7 @@
 #include "server/state/snapshot_transfer.h"
 #include "server/state/space.h"
 #include "server/state/stall.h"
+#include "server/state/surveys.h"
 #include "server/state/tail.h"
 #include "store/kv_store.h"
 #include "wire/frame.h"
@@ -183,6 +184,7 @@ struct shared {
     struct membership membership;
     struct peer peers[RAFT_MEMBERS_MAX];
     struct bytes outboxes[RAFT_MEMBERS_MAX]; /* of service_send, by the slots of `peers` */
+    struct surveys surveys;
     struct counters counters;
 };
 

@@ -20,6 +20,7 @@
 #include "store/dump_file.h"
 #include "store/log_store.h"
 #include "wire/message.h"
+#include "wire/survey.h"
 
 #define HEAD_BYTES_MAX     4096u /* of a frame, without its entries or the bytes of a chunk */
 #define SEND_BYTES_MAX     (256u << 10)
@@ -41,6 +42,7 @@ enum sender_step {
     SENDER_LOAD,
     SENDER_CHUNK,   /* reads the bytes of a chunk into the frame, and sends it */
     SENDER_FORWARD, /* a piece of the outbox, by turns with other frames */
+    SENDER_SURVEY,  /* a question or a reply, by turns with other frames */
     SENDER_SEND,
     SENDER_REST /* of a frame that the socket did not take at once */
 };
@@ -65,6 +67,7 @@ struct sender_job {
     struct bytes outbox;
     size_t forwarded; /* bytes of that */
     struct chunk chunk;
+    uint64_t survey; /* the number of the one that the frame belongs to */
     raft_time began;
     raft_time round_trip_due;
     uint32_t round_trip_us; /* that is still to be counted; 0: none */
@@ -77,7 +80,7 @@ static void sender_init(void *job)
     struct sender_job *j = job;
 
     j->link = link_new();
-    bytes_init(&j->frame, HEAD_BYTES_MAX + CHUNK_BYTES_MAX);
+    bytes_init(&j->frame, HEAD_BYTES_MAX + MAX(CHUNK_BYTES_MAX, SURVEY_REPLY_MAX_BYTES));
 }
 
 static void sender_clear(void *job)
@@ -120,7 +123,7 @@ static raft_time sender_due(const struct shared *s, unsigned which)
         return 0;
     if (p->id == 0 || shared_is_ending(s) || s->lifecycle.phase == PHASE_JOINING || is_removed_candidate(s))
         return RAFT_NEVER;
-    if (p->loaded || p->forwarding || s->outboxes[which].size > 0)
+    if (p->loaded || p->forwarding || s->outboxes[which].size > 0 || surveys_have_frame(s, which))
         return 0;
     due = raft_send_due(s->raft, p->id);
     if (p->look_at != 0 && p->look_at < due)
@@ -195,12 +198,20 @@ static bool is_turn_of_outbox(const struct shared *s, raft_time now, const struc
     return raft_send_due(s->raft, p->id) > now && snapshot_due(s, p) > now;
 }
 
+static bool is_turn_of_survey(const struct shared *s, raft_time now, const struct peer *p, const struct sender_job *j)
+{
+    if (!surveys_have_frame(s, j->c.which))
+        return false;
+    return j->step != SENDER_SURVEY || raft_send_due(s->raft, p->id) > now;
+}
+
 /* Chooses the most urgent step, and encodes its frame. */
 static enum sender_step take_step(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)
 {
     if (p->stale_link) {
         p->forwarding = false;
         bytes_clear(&s->outboxes[j->c.which]);
+        surveys_clear_slot(s, j->c.which);
         return SENDER_CLOSE;
     }
     if (!p->loaded && p->greet_at <= now && is_greeted(s, p)) {
@@ -209,6 +220,10 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
     }
     if (!p->loaded && is_turn_of_outbox(s, now, p, j))
         return take_forwarded(s, p, j);
+    if (!p->loaded && is_turn_of_survey(s, now, p, j)) {
+        j->survey = surveys_next_frame(s, j->c.which, &j->type, &j->frame);
+        return SENDER_SURVEY;
+    }
     p->look_at = 0;
     /* Hash reports are rare and short, so entries may wait for them. */
     if (!p->loaded && integrity_due(s, p) <= now && integrity_next(s, now, p, &j->type, &j->frame))
@@ -262,6 +277,8 @@ static bool is_understood(const struct sender_job *j)
         return link_welcomed(j->link)->version >= PROTOCOL_VERSION_HASHES;
     if (j->type == FRAME_SPACE)
         return link_welcomed(j->link)->version >= PROTOCOL_VERSION_SPACE;
+    if (j->type == FRAME_SURVEY)
+        return link_welcomed(j->link)->version >= PROTOCOL_VERSION_SURVEYS;
     return true;
 }
 
@@ -414,6 +431,7 @@ static void sender_work(void *job)
     case SENDER_FORWARD:
         j->err = send_forwarded(j);
         break;
+    case SENDER_SURVEY:
     case SENDER_SEND:
     case SENDER_REST:
         j->err = send_frame(j);
@@ -464,6 +482,15 @@ static void note_sent(struct shared *s, raft_time now, struct peer *p, struct se
     count_sent(s, p, j);
 }
 
+/* The survey need not wait for a member that has not got its question. */
+static void note_question(struct shared *s, const struct sender_job *j)
+{
+    if (j->err != 0)
+        surveys_miss(s, j->c.which, j->survey, SURVEY_UNREACHABLE);
+    else if (!is_understood(j))
+        surveys_miss(s, j->c.which, j->survey, SURVEY_OLDER_RELEASE);
+}
+
 static void sender_done(struct shared *s, raft_time now, void *job)
 {
     struct sender_job *j = job;
@@ -500,6 +527,11 @@ static void sender_done(struct shared *s, raft_time now, void *job)
         break;
     case SENDER_FORWARD:
         p->forwarding = j->outbox.size > 0;
+        note_sent(s, now, p, j);
+        break;
+    case SENDER_SURVEY:
+        if (j->type == FRAME_SURVEY)
+            note_question(s, j);
         note_sent(s, now, p, j);
         break;
     case SENDER_SEND:

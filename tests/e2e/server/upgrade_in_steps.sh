@@ -34,6 +34,11 @@ long_keys() {
     matches "a bulk write with one $1" "$2" "$status $body"
 }
 
+# activity_has N PATTERN
+activity_has() {
+    look "$1" /activity && [[ $body =~ $2 ]]
+}
+
 three_releases() {
     build_release 0.1.0
     run "$first" 1
@@ -48,6 +53,7 @@ three_releases() {
     eventually "a time to live waits for the oldest member alone" 10 \
         refuses '/db/k?ttl=1h' 'format 4.* remove n3$'
     long_keys "waits for both old members" '^503 .*format 5.* remove n2, n3$'
+    eventually "the activity names both old members as such" 10 activity_has 1 '("state":"older_release".*){2}'
     eventually "three releases have the same store" 10 shows 1 "$all_agree"
 
     run "$new" 3

@@ -1,0 +1,153 @@
+#include "server/state/surveys.h"
+
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "server/state/shared.h"
+#include "wire/survey.h"
+
+static void replace_bytes(struct bytes *b, struct view content)
+{
+    bytes_clear(b);
+    bytes_init(b, SURVEY_REPLY_MAX_BYTES);
+    bytes_append(b, content.data, content.size);
+}
+
+/* False: that server is no other member. */
+static bool find_peer_slot(const struct shared *s, raft_id id, unsigned *slot)
+{
+    const struct peer *p = peer_find(s, id);
+
+    if (id == 0 || p == NULL || p->non_member)
+        return false;
+    *slot = (unsigned)(p - s->peers);
+    return true;
+}
+
+/* ---- the member that asks ---- */
+
+uint64_t surveys_begin(struct shared *s, uint64_t now_us)
+{
+    struct surveys *all = &s->surveys;
+
+    all->last_number = MAX(all->last_number + 1, now_us);
+    all->open_count++;
+    for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)
+        if (s->peers[i].id != 0 && !s->peers[i].non_member)
+            all->slots[i].to_ask = all->last_number;
+    all->slots[SURVEYS_OWN_SLOT].asked = all->last_number;
+    return all->last_number;
+}
+
+static void settle(struct surveys *all, unsigned slot, uint64_t number, enum survey_outcome outcome, struct view reply)
+{
+    struct survey_slot *to = &all->slots[slot];
+
+    if (all->open_count == 0 || number < to->settled || number > all->last_number)
+        return;
+    to->settled = number;
+    to->outcome = outcome;
+    replace_bytes(&to->heard, reply);
+}
+
+const struct survey_slot *surveys_heard(const struct shared *s, raft_id member, uint64_t number)
+{
+    unsigned slot = SURVEYS_OWN_SLOT;
+
+    if (member != s->self.id && !find_peer_slot(s, member, &slot))
+        return NULL;
+    return s->surveys.slots[slot].settled >= number ? &s->surveys.slots[slot] : NULL;
+}
+
+void surveys_end(struct shared *s)
+{
+    CHECK(s->surveys.open_count > 0);
+    s->surveys.open_count--;
+    if (s->surveys.open_count > 0)
+        return;
+    for (unsigned i = 0; i <= SURVEYS_OWN_SLOT; i++)
+        bytes_clear(&s->surveys.slots[i].heard);
+}
+
+/* ---- the member that is asked ---- */
+
+void surveys_take_questions(struct shared *s)
+{
+    for (unsigned i = 0; i <= SURVEYS_OWN_SLOT; i++) {
+        s->surveys.slots[i].replying = s->surveys.slots[i].asked;
+        s->surveys.slots[i].asked = 0;
+    }
+}
+
+void surveys_reply(struct shared *s, struct view reply)
+{
+    for (unsigned i = 0; i <= SURVEYS_OWN_SLOT; i++) {
+        struct survey_slot *slot = &s->surveys.slots[i];
+
+        if (slot->replying == 0)
+            continue;
+        if (i == SURVEYS_OWN_SLOT) {
+            settle(&s->surveys, i, slot->replying, SURVEY_REPLIED, reply);
+        } else {
+            slot->to_reply = slot->replying;
+            replace_bytes(&slot->unsent, reply);
+        }
+        slot->replying = 0;
+    }
+}
+
+/* ---- senders and receivers ---- */
+
+bool surveys_have_frame(const struct shared *s, unsigned slot)
+{
+    return s->surveys.slots[slot].to_ask != 0 || s->surveys.slots[slot].to_reply != 0;
+}
+
+uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *type, struct bytes *payload)
+{
+    struct survey_slot *from = &s->surveys.slots[slot];
+    struct survey_frame frame;
+
+    CHECK(surveys_have_frame(s, slot));
+    if (from->to_reply != 0) {
+        *type = FRAME_SURVEY_REPLY;
+        frame = (struct survey_frame){.number = from->to_reply, .reply = bytes_view(&from->unsent)};
+        from->to_reply = 0;
+    } else {
+        *type = FRAME_SURVEY;
+        frame = (struct survey_frame){.number = from->to_ask};
+        from->to_ask = 0;
+    }
+    survey_frame_encode(&frame, payload);
+    bytes_clear(&from->unsent);
+    return frame.number;
+}
+
+void surveys_miss(struct shared *s, unsigned slot, uint64_t number, enum survey_outcome reason)
+{
+    settle(&s->surveys, slot, number, reason, view_of(NULL, 0));
+}
+
+int surveys_receive(struct shared *s, raft_id from, enum frame_type type, struct view payload)
+{
+    struct survey_frame frame;
+    unsigned slot = 0;
+    const int err = survey_frame_decode(payload, &frame);
+
+    if (err != 0)
+        return err;
+    if (!find_peer_slot(s, from, &slot))
+        return 0;
+    if (type == FRAME_SURVEY)
+        s->surveys.slots[slot].asked = frame.number;
+    else
+        settle(&s->surveys, slot, frame.number, SURVEY_REPLIED, frame.reply);
+    return 0;
+}
+
+void surveys_clear_slot(struct shared *s, unsigned slot)
+{
+    bytes_clear(&s->surveys.slots[slot].heard);
+    bytes_clear(&s->surveys.slots[slot].unsent);
+    s->surveys.slots[slot] = (struct survey_slot){.settled = 0};
+}

@@ -1,0 +1,65 @@
+#include "fake_survey.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "server/service/service_leases.h"
+
+static struct {
+    _Atomic enum survey_outcome outcome;
+    const char *_Atomic text;
+} replies[SERVICE_MEMBERS_MAX];
+
+void fake_survey_set(unsigned member, enum survey_outcome outcome, const char *text)
+{
+    replies[member].outcome = outcome;
+    replies[member].text = text;
+}
+
+struct service_survey *service_survey(struct node *n)
+{
+    struct service_survey *survey = xcalloc(1, sizeof *survey);
+
+    service_cluster(n, &survey->cluster);
+    for (unsigned i = 0; i < survey->cluster.count; i++) {
+        survey->replies[i].outcome = replies[i].outcome;
+        bytes_init(&survey->replies[i].text, BYTES_NO_LIMIT);
+        if (replies[i].text != NULL)
+            bytes_append_text(&survey->replies[i].text, replies[i].text);
+    }
+    return survey;
+}
+
+void service_survey_free(struct service_survey *survey)
+{
+    for (unsigned i = 0; i < survey->cluster.count; i++)
+        bytes_clear(&survey->replies[i].text);
+    free(survey);
+}
+
+bool service_survey_take_questions(struct node *n)
+{
+    (void)n;
+    return false;
+}
+
+void service_survey_reply(struct node *n, struct view reply)
+{
+    (void)n;
+    (void)reply;
+    DIE("a reply without a question");
+}
+
+bool service_list_leases(struct node *n, struct service_leases *out)
+{
+    (void)n;
+    (void)out;
+    return false;
+}
+
+bool service_list_locks(struct node *n, struct service_locks *out)
+{
+    (void)n;
+    (void)out;
+    return false;
+}
