@@ -420,6 +420,8 @@ raftctl_SOURCES = \
 	src/ctl/subcommand.h \
 	src/ctl/tls_files.c src/ctl/tls_files.h \
 	src/ctl/token.c src/ctl/token.h \
+	src/ctl/top.c src/ctl/top_cells.c src/ctl/top_cells.h src/ctl/top_grid.c src/ctl/top_grid.h \
+	src/ctl/top_screen.c src/ctl/top_screen.h src/ctl/top_tables.c src/ctl/top_tables.h \
 	src/ctl/ttl.c \
 	src/ctl/undo.c \
 	src/ctl/visible.c src/ctl/visible.h \

@@ -373,6 +373,8 @@ static void parse_values(const struct subcommand *s, const struct typed *typed, 
     args->to = parse_when(typed, OPTION_TO);
     args->before = parse_before(typed);
     args->prefix = typed->values[OPTION_PREFIX];
+    args->sort = typed->values[OPTION_SORT];
+    args->once = option_is_given(typed, OPTION_ONCE);
     args->out = typed->values[OPTION_OUT];
     args->dir = typed->values[OPTION_DIR];
     args->alias = typed->values[OPTION_ALIAS];

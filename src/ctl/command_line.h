@@ -18,9 +18,10 @@ struct arguments {
     char **operands;  /* after the name; NULL ends them */
     int operand_count;
     char **command; /* the words after "--", which NULL ends; NULL: there is no command */
-    bool json, stale, if_absent, yes, force, all, diff, dry_run, lines;
+    bool json, stale, if_absent, yes, force, all, diff, dry_run, lines, once;
     const char *out;          /* the file of -out; NULL: not given */
     const char *dir, *alias;  /* NULL: not given */
+    const char *sort;         /* NULL: not given */
     uint64_t if_etag;         /* 0: not given */
     uint64_t ttl_ms;          /* 0: not given */
     const char *prefix;       /* NULL: not given */

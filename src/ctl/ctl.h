@@ -19,6 +19,7 @@ int run_status(struct ctl *ctl);        /* status.c */
 int run_info(struct ctl *ctl);          /* info.c */
 int run_metrics(struct ctl *ctl);       /* info.c */
 int run_ready(struct ctl *ctl);         /* ready.c */
+int run_top(struct ctl *ctl);           /* top.c */
 int run_get(struct ctl *ctl);           /* keys.c */
 int run_get_prefix(struct ctl *ctl);    /* prefix.c */
 int run_del_prefix(struct ctl *ctl);    /* prefix.c */

@@ -38,6 +38,8 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_DIFF] = {"diff", NULL, "show the lines that were removed and added", .own = TAKES_DIFF},
     [OPTION_LIMIT] = {"limit", "N", "how many rows to print", .own = TAKES_LIMIT},
     [OPTION_BEFORE] = {"before", "N", "only changes before this revision", .own = TAKES_BEFORE},
+    [OPTION_SORT] = {"sort", "ORDER", "by requests, bytes or time", .own = TAKES_SORT},
+    [OPTION_ONCE] = {"once", NULL, "print once, even on a terminal", .own = TAKES_ONCE},
     [OPTION_OUT] = {"out", "FILE", "write the token to this new file", .own = TAKES_OUT},
     [OPTION_LINES] = {"lines", NULL, "as lines of JSON, which other tools can read", .own = TAKES_LINES},
     [OPTION_DIR] = {"dir", "DIR", "the cluster's folder; raftd-cluster", .own = TAKES_DIR},

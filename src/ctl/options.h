@@ -30,6 +30,8 @@ enum option_id {
     OPTION_DIFF,
     OPTION_LIMIT,
     OPTION_BEFORE,
+    OPTION_SORT,
+    OPTION_ONCE,
     OPTION_OUT,
     OPTION_LINES,
     OPTION_DIR,
@@ -60,6 +62,8 @@ enum own_option {
     TAKES_FORCE = 1 << 14,
     TAKES_DRY_RUN = 1 << 15,
     TAKES_LINES = 1 << 16,
+    TAKES_SORT = 1 << 20,
+    TAKES_ONCE = 1 << 21,
     TAKES_DIR = 1 << 24,
     TAKES_ALIAS = 1 << 25,
 };

@@ -73,6 +73,20 @@ void visible_print_text(const char *text)
     visible_print(view_of_text(text));
 }
 
+void visible_append(struct bytes *out, struct view text)
+{
+    while (text.size > 0) {
+        const struct view character = take_character(&text);
+
+        if (is_harmless(character) && character.data[0] != '\t') {
+            bytes_append(out, character.data, character.size);
+            continue;
+        }
+        for (size_t i = 0; i < character.size; i++)
+            bytes_printf(out, "\\x%02x", character.data[i]);
+    }
+}
+
 static void print_quoted_character(struct view character)
 {
     const int first = character.data[0];

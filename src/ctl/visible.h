@@ -10,8 +10,9 @@
 
 #include "base/bytes.h"
 
-void visible_print(struct view text);      /* within a line: a tab stays */
-void visible_print_text(const char *text); /* the same */
+void visible_print(struct view text);                     /* within a line: a tab stays */
+void visible_print_text(const char *text);                /* the same */
+void visible_append(struct bytes *out, struct view text); /* for a column: no tab stays */
 /* In quotes, with \n, \t, \" and \\. Of a text with more characters than `most` it prints the
  * beginning, and then the size. */
 void visible_print_quoted(struct view text, size_t most);
