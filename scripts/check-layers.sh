@@ -26,7 +26,7 @@ api_common: base/* wire/* net/certificate.h net/http_list.h server/service/servi
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h api_common/* '"$of_front"'
 etcd:   base/* wire/* server/service/service.h api_common/* '"$of_front"'
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h api_common/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
-ctl:    base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/record.h wire/members.h wire/right.h
+ctl:    base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/reader.h wire/record.h wire/members.h wire/right.h
 '
 
 # header outside libc: the only files that may include it.
