@@ -302,15 +302,45 @@ libapi_a_SOURCES = \
 	src/api/time_left.c \
 	src/api/txn.c \
 	src/api/undo.c \
+	src/api/user.c \
 	src/api/watch.c \
 	src/api/watch_lines.c src/api/watch_lines.h
 libapi_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
-nodist_libapi_a_SOURCES = page_html.c
-CLEANFILES += page_html.c
-EXTRA_DIST += src/api/page.html scripts/embed-page.sh
-page_html.c: $(srcdir)/src/api/page.html $(srcdir)/scripts/embed-page.sh
-	$(AM_V_GEN)$(srcdir)/scripts/embed-page.sh $(srcdir)/src/api/page.html >$@.new && mv $@.new $@
+console_files = \
+	src/api/console/activity_tab.js \
+	src/api/console/api.js \
+	src/api/console/bytes.js \
+	src/api/console/cluster_tab.js \
+	src/api/console/console.css \
+	src/api/console/deletion.js \
+	src/api/console/dialog.js \
+	src/api/console/diff.js \
+	src/api/console/dom.js \
+	src/api/console/editor.js \
+	src/api/console/graphs.js \
+	src/api/console/health.js \
+	src/api/console/history_tab.js \
+	src/api/console/icon.svg \
+	src/api/console/index.html \
+	src/api/console/key_panel.js \
+	src/api/console/keys_tab.js \
+	src/api/console/live.js \
+	src/api/console/main.js \
+	src/api/console/members.js \
+	src/api/console/raft_tab.js \
+	src/api/console/route.js \
+	src/api/console/samples.js \
+	src/api/console/session.js \
+	src/api/console/undo.js \
+	src/api/console/value.js \
+	src/api/console/words.js \
+	src/api/console/writes.js
+nodist_libapi_a_SOURCES = page_files.c
+CLEANFILES += page_files.c
+EXTRA_DIST += $(console_files) scripts/embed-page.sh
+page_files.c: $(console_files) $(srcdir)/scripts/embed-page.sh
+	$(AM_V_GEN)(cd $(srcdir) && scripts/embed-page.sh $(console_files)) >$@.new && mv $@.new $@
 
 # ---- src/etcd ----
 noinst_LIBRARIES += libetcd.a

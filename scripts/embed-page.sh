@@ -1,26 +1,33 @@
 #!/bin/sh
-# embed-page.sh FILE: prints the page and its policy as C, for make. The policy lets a browser
-# use the page's one script and one style, by their hashes, and load nothing else. Members come and
-# go while the page is open, so it may connect to any address.
+# embed-page.sh FILE...: prints the files of the console as C, for make.
 set -eu
-page=$1
 
-# hash_of ELEMENT: of the text between its tags, each of which has a line of its own.
-hash_of() {
-    sed -n "/^<$1>\$/,/^<\/$1>\$/p" "$page" | sed '1s/.*//; $d' | sha256sum | cut -c 1-64 |
-        tr a-f A-F | basenc -d --base16 | base64 | grep .
+type_of() {
+    case $1 in
+    *.html) echo 'text/html; charset=utf-8' ;;
+    *.css) echo 'text/css; charset=utf-8' ;;
+    *.js) echo 'text/javascript; charset=utf-8' ;;
+    *.svg) echo 'image/svg+xml' ;;
+    *) echo "$1: embed-page.sh knows no type for this file" >&2 && return 1 ;;
+    esac
 }
 
-script=$(hash_of script)
-style=$(hash_of style)
-cat <<END
-#include "api/page.h"
+echo '#include "api/page.h"'
+number=0
+for file; do
+    number=$((number + 1))
+    bytes=$(od -An -v -tu1 "$file")
+    echo "static const uint8_t file_${number}[] = {"
+    echo "$bytes" | sed 's/[0-9][0-9]*/&,/g'
+    echo '};'
+done
 
-const char page_policy[] =
-    "default-src 'none'; script-src 'sha256-$script'; style-src 'sha256-$style'; img-src data:; "
-    "connect-src *; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-static const uint8_t html[] = {
-$(od -An -v -tu1 "$page" | sed 's/[0-9][0-9]*/&,/g')
-};
-const struct view page_html = {.data = html, .size = sizeof html};
-END
+echo 'const struct page_file page_files[] = {'
+number=0
+for file; do
+    number=$((number + 1))
+    type=$(type_of "$file")
+    echo "    {\"${file##*/}\", \"$type\", {.data = file_$number, .size = sizeof file_$number}},"
+done
+echo '};'
+echo "const size_t page_file_count = $number;"

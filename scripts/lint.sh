@@ -108,35 +108,12 @@ lint_flake8() {
     debian_tool flake8 --config scripts/flake8.cfg "${files[@]}"
 }
 
-# script_of PAGE: prints its JavaScript, and all other lines empty, so that line numbers stay true.
-script_of() {
-    if grep '<script' "$1" | grep -qv '^<script[^>]*>$'; then
-        die "$1: the tags of a script need lines of their own"
-    fi
-    awk '/^<\/script>$/ { inside = 0 } { print inside ? $0 : "" } /^<script/ { inside = 1 }' "$1"
-}
-
-# copy_javascript DIRECTORY: copies all JavaScript there, under its path; that of PAGE.html becomes
-# PAGE.html.js.
-copy_javascript() {
-    local page
-    while IFS= read -r -d '' page; do
-        mkdir -p "$1/${page%/*}"
-        script_of "$page" >"$1/$page.js"
-    done < <(files_named '*.html')
-    files_named '*.js' | xargs -0 -r cp --parents -t "$1"
-}
-
 # on_javascript TOOL [ARGUMENT...]: runs it with the names of all JavaScript files.
-on_javascript() (
-    local copies files
-    copies=$(mktemp -d)
-    trap 'rm -rf "$copies"' EXIT
-    copy_javascript "$copies"
-    cd "$copies" || exit 1
-    mapfile -d '' files < <(find . -type f -printf '%P\0' | sort -z)
+on_javascript() {
+    local files
+    mapfile -d '' files < <(files_named '*.js' | sort -z)
     debian_tool "$@" "${files[@]}"
-)
+}
 
 # The default format of reports needs packages that eslint only recommends.
 lint_eslint() {

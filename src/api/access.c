@@ -24,12 +24,25 @@ static struct view credentials_of(const struct exchange *x)
     return x->head->fields.headers[HEADER_AUTHORIZATION];
 }
 
-/* A 401 needs a challenge, and HTTP has none for certificates. Basic would make a browser ask for a
- * password where none counts. */
+/* Only browsers send Accept-Language, and they ask for HTML when a person has typed the address. */
+static bool is_from_script_in_browser(const struct exchange *x)
+{
+    if (http_request_header(x->request, HEADER_ACCEPT_LANGUAGE) == NULL)
+        return false;
+    return client_prefers(x->request, TYPE_JSON, "text/html") || client_prefers(x->request, TYPE_NDJSON, "text/html");
+}
+
+/* A 401 needs a challenge, and HTTP has none for certificates. Basic makes a browser ask for a
+ * password: in vain where none counts, and on top of the console's own form. */
 static void add_challenge(struct exchange *x)
 {
-    http_reply_header(x->request, "WWW-Authenticate",
-                      users_in_use() ? "Basic realm=\"raftd\", Bearer realm=\"raftd\"" : "Certificate realm=\"raftd\"");
+    const char *challenge = "Basic realm=\"raftd\", Bearer realm=\"raftd\"";
+
+    if (!users_in_use())
+        challenge = "Certificate realm=\"raftd\"";
+    else if (is_from_script_in_browser(x))
+        challenge = "Bearer realm=\"raftd\"";
+    http_reply_header(x->request, "WWW-Authenticate", challenge);
 }
 
 /* A certificate does not help a client that sends a wrong token. */

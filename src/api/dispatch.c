@@ -123,9 +123,8 @@ static void serve(struct http_request *request)
 {
     struct exchange *x = exchange_new(request);
     const struct route *route = request->head.fault.text == NULL ? find_route(x) : NULL;
+    const bool is_of_member_page = route != NULL && page_admit(x, route->page);
 
-    if (route != NULL && route->is_read_by_page)
-        page_allow_origin(x);
     if (!screen_head(request) || !screen_stopping(request))
         return;
     if (route == NULL) {
@@ -138,7 +137,7 @@ static void serve(struct http_request *request)
         return;
     }
     x->family = x->action->call;
-    if (!is_safe(x->head->method) && !screen_site(request))
+    if (!is_safe(x->head->method) && !is_of_member_page && !screen_site(request))
         return;
     if (access_awaits_body(x))
         exchange_in_worker(x, admit_and_handle);

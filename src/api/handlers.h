@@ -22,6 +22,7 @@ exchange_step api_members_add, api_members_update, api_members_remove, api_membe
 exchange_step api_info_root, api_info_status, api_info_livez, api_info_readyz, api_info_leader;
 exchange_step api_metrics_get;
 exchange_step api_activity_get;
-exchange_step api_page_get;
+exchange_step api_user_get;
+exchange_step api_page_get, api_page_get_file, api_page_redirect;
 
 #endif

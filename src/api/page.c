@@ -1,4 +1,4 @@
-/* The page asks every member itself, so that it outlasts the one that served it. */
+/* The console asks every member itself, so that it outlasts the one that served it. */
 #include "api/page.h"
 
 #include <stdlib.h>
@@ -6,7 +6,6 @@
 #include <strings.h>
 
 #include "api/handlers.h"
-#include "api/routes.h"
 #include "base/address.h"
 #include "base/check.h"
 #include "front/reply.h"
@@ -14,13 +13,63 @@
 #define HTTP_PORT  80
 #define HTTPS_PORT 443
 
+#define PREFLIGHT_KEPT_S 600
+
+/* Members come and go while the console is open, so it may connect to any address. With the last
+ * two directives a browser refuses to make HTML or a script of any text. */
+#define POLICY                                                                                                         \
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src *; base-uri 'none'; "        \
+    "form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
+
+/* ---- its files ---- */
+
+/* NULL: there is none of that name. */
+static const struct page_file *find_file(struct view name)
+{
+    for (size_t i = 0; i < page_file_count; i++) {
+        if (view_equal(name, view_of_text(page_files[i].name)))
+            return &page_files[i];
+    }
+    return NULL;
+}
+
+static void send_file(struct exchange *x, const struct page_file *file)
+{
+    http_reply_header(x->request, "Content-Security-Policy", POLICY);
+    http_reply_header(x->request, "X-Content-Type-Options", "nosniff");
+    answer_send(x->request, &(struct answer){.status = 200, .type = file->type, .body = file->content});
+}
+
 void api_page_get(struct exchange *x)
 {
-    http_reply_header(x->request, "Content-Security-Policy", page_policy);
-    http_reply_header(x->request, "X-Content-Type-Options", "nosniff");
+    const struct page_file *file = find_file(view_of_text("index.html"));
+
+    CHECK(file != NULL);
     http_reply_header(x->request, "Vary", "Accept");
-    answer_send(x->request, &(struct answer){.status = 200, .type = "text/html; charset=utf-8", .body = page_html});
+    send_file(x, file);
 }
+
+/* The addresses in the page are relative, since a proxy may serve it below another path. They are
+ * right at / and at /ui. */
+void api_page_redirect(struct exchange *x)
+{
+    http_reply_header(x->request, "Location", "../ui");
+    answer_send(x->request, &(struct answer){.status = 307});
+}
+
+void api_page_get_file(struct exchange *x)
+{
+    const struct page_file *file = find_file(x->rest);
+
+    if (file == NULL)
+        answer_error(x->request, 404, "no_such_path", "no such path: the console is at /ui");
+    else if (strcmp(file->name, "index.html") == 0)
+        api_page_redirect(x);
+    else
+        send_file(x, file);
+}
+
+/* ---- its requests to other members ---- */
 
 static const char *host_of(const struct address *a)
 {
@@ -61,17 +110,33 @@ static bool is_member(struct node *node, const char *origin)
     return found;
 }
 
-void page_allow_origin(struct exchange *x)
+static bool allows_method(enum page_access access, enum http_method method)
+{
+    switch (access) {
+    case PAGE_NEVER:
+        break;
+    case PAGE_READS:
+        return method == METHOD_GET || method == METHOD_OPTIONS;
+    case PAGE_WRITES:
+        return method == METHOD_POST || method == METHOD_OPTIONS;
+    }
+    return false;
+}
+
+bool page_admit(struct exchange *x, enum page_access access)
 {
     const char *origin = http_request_header(x->request, HEADER_ORIGIN);
 
     if (origin == NULL || x->port->routes != &raftd_routes)
-        return;
-    if (x->head->method != METHOD_GET && x->head->method != METHOD_OPTIONS)
-        return;
-    if (!is_member(x->api->node, origin))
-        return;
+        return false;
+    if (!allows_method(access, x->head->method) || !is_member(x->api->node, origin))
+        return false;
     http_reply_header(x->request, "Access-Control-Allow-Origin", origin);
+    /* Without it the browser would show no client certificate. */
+    http_reply_header(x->request, "Access-Control-Allow-Credentials", "true");
     http_reply_header(x->request, "Access-Control-Allow-Headers", "Authorization");
+    http_reply_header(x->request, "Access-Control-Expose-Headers", "Raftd-Index, Raftd-Node");
+    http_reply_number(x->request, "Access-Control-Max-Age", PREFLIGHT_KEPT_S);
     http_reply_header(x->request, "Vary", "Origin");
+    return true;
 }

@@ -1,15 +1,26 @@
-/* page.h -- /ui, and the answers that it may read at other members. */
+/* page.h -- /ui: the files of the console, and the requests that it may send to other members. */
 #ifndef API_PAGE_H
 #define API_PAGE_H
 
+#include <stdbool.h>
+#include <stddef.h>
+
 #include "api/exchange.h"
+#include "api/routes.h"
 #include "base/bytes.h"
 
-/* Made from page.html by scripts/embed-page.sh. */
-extern const struct view page_html;
-extern const char page_policy[]; /* its Content-Security-Policy */
+struct page_file {
+    const char *name;
+    const char *type; /* Content-Type */
+    struct view content;
+};
 
-/* Lets the browser show the answer to the page that has asked, if a member has served that page. */
-void page_allow_origin(struct exchange *x);
+/* Made from api/console by scripts/embed-page.sh. */
+extern const struct page_file page_files[];
+extern const size_t page_file_count;
+
+/* Whether the request is from a console that a member has served, and one that `access` allows. If
+ * so, the browser is told to show the answer to it. */
+bool page_admit(struct exchange *x, enum page_access access);
 
 #endif

@@ -4,7 +4,8 @@
 #include "api/api.h"
 #include "api/handlers.h"
 
-#define LISTING     "prefix, after, limit, stale, at, watch, since"
+#define WATCH       "prefix, after, limit, stale, at, watch, since"
+#define LISTING     WATCH ", folders, contains, preview"
 #define HISTORY     "prefix, revision, before, limit, summary, keys, previous, stale"
 #define UNDO        "revision, prefix, all, to, seen, dry-run"
 #define RECONFIGURE "dry-run, force"
@@ -15,7 +16,7 @@
 
 /* clang-format off */
 static const struct route admin_list[] = {
-    {"/cluster", PATH_EXACTLY, ALLOW_READ, .is_read_by_page = true, .actions = {
+    {"/cluster", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_cluster_get, FOR_USER, .place = IN_LOOP}}},
     {"/cluster/members", PATH_EXACTLY, "GET, HEAD, POST, OPTIONS", .actions = {
         {ON_READ, api_cluster_get_members, FOR_USER, .place = IN_LOOP},
@@ -31,7 +32,7 @@ static const struct route admin_list[] = {
     {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
         {ON_READ, api_backup_get, FOR_USER, .place = IN_WORKER, .call = PLAIN_BACKUP},
         {ON_PUT, api_backup_put, FOR_ADMIN, .place = IN_WORKER, .call = PLAIN_RESTORE, .parameters = NONE}}},
-    {"/status", PATH_EXACTLY, ALLOW_READ, .is_read_by_page = true, .actions = {
+    {"/status", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_info_status, FOR_USER, .place = IN_LOOP}}},
     {"/activity", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_activity_get, FOR_ADMIN, .place = IN_WORKER, .call = PLAIN_ACTIVITY, .parameters = NONE}}},
@@ -41,7 +42,7 @@ static const struct route admin_list[] = {
         {ON_READ, api_info_readyz, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/leader", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_info_leader, FOR_ANYBODY, .place = IN_LOOP}}},
-    {"/metrics", PATH_EXACTLY, ALLOW_READ, .actions = {
+    {"/metrics", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_metrics_get, FOR_USER, .place = IN_LOOP}}},
 };
 
@@ -52,28 +53,28 @@ static const struct route raftd_list[] = {
         {ON_PATCH, api_kv_write, FOR_USER, .place = IN_LOOP, .call = PLAIN_RENEW, .parameters = NONE},
         {ON_DELETE, api_kv_write, FOR_USER, .place = IN_LOOP, .call = PLAIN_DELETE, .parameters = NONE}}},
     /* PUT only gets here to be told that the key is missing. */
-    {"/db/", PATH_EXACTLY, "GET, HEAD, POST, DELETE, OPTIONS", .is_read_by_page = true, .actions = {
-        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .call = PLAIN_WATCH, .parameters = LISTING,
+    {"/db/", PATH_EXACTLY, "GET, HEAD, POST, DELETE, OPTIONS", .page = PAGE_READS, .actions = {
+        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .call = PLAIN_WATCH, .parameters = WATCH,
          .applies = watch_is_asked_for},
         {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .call = PLAIN_LIST, .parameters = LISTING},
         {ON_POST | ON_PUT, api_bulk_write, FOR_USER, .place = IN_WORKER, .call = PLAIN_BULK, .parameters = NONE},
         {ON_DELETE, api_txn_delete_prefix, FOR_USER, .place = IN_WORKER, .call = PLAIN_DELETE_PREFIX,
          .parameters = "prefix, all, dry-run"}}},
     {"/db", PATH_EXACTLY, ALLOW_READ, .actions = {
-        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .call = PLAIN_WATCH, .parameters = LISTING,
+        {ON_READ, api_watch_get, FOR_USER, .place = IN_LOOP, .call = PLAIN_WATCH, .parameters = WATCH,
          .applies = watch_is_asked_for},
         {ON_READ, api_listing_get, FOR_USER, .place = IN_WORKER, .call = PLAIN_LIST, .parameters = LISTING}}},
     {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
         {ON_READ, api_time_left_get, FOR_USER, .place = IN_WORKER, .call = PLAIN_GET, .parameters = NONE}}},
-    {"/txn", PATH_EXACTLY, ALLOW_POST, .actions = {
+    {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_txn_post, FOR_USER, .place = IN_LOOP, .call = PLAIN_TXN, .parameters = NONE}}},
-    {"/history/", PATH_AND_REST, ALLOW_READ, .actions = {
+    {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_history_get_key, FOR_USER, .place = IN_WORKER, .call = PLAIN_HISTORY, .parameters = HISTORY}}},
-    {"/history/", PATH_EXACTLY, ALLOW_READ, .actions = {
+    {"/history/", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .call = PLAIN_HISTORY, .parameters = HISTORY}}},
     {"/history", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_history_get_prefix, FOR_USER, .place = IN_WORKER, .call = PLAIN_HISTORY, .parameters = HISTORY}}},
-    {"/undo", PATH_EXACTLY, ALLOW_POST, .actions = {
+    {"/undo", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_undo_post, FOR_USER, .place = IN_WORKER, .call = PLAIN_UNDO, .parameters = UNDO}}},
     {"/cluster/identity", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_members_get_identity, FOR_ANYBODY, .place = IN_LOOP}}},
@@ -81,8 +82,14 @@ static const struct route raftd_list[] = {
         {ON_POST, api_members_invite, FOR_ADMIN_OR_SERVER, .place = IN_WORKER, .call = PLAIN_MEMBERS}}},
     {"/join", PATH_EXACTLY, ALLOW_POST, .actions = {
         {ON_POST, api_members_join, FOR_ADMIN, .place = IN_WORKER, .call = PLAIN_MEMBERS, .parameters = NONE}}},
+    {"/user", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_user_get, FOR_USER, .place = IN_LOOP}}},
     {"/ui", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_page_get, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/ui/", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_page_redirect, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/ui/", PATH_AND_REST, ALLOW_READ, .actions = {
+        {ON_READ, api_page_get_file, FOR_ANYBODY, .place = IN_LOOP}}},
     {"/", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_info_root, FOR_ANYBODY, .place = IN_LOOP}}},
 };

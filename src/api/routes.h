@@ -52,12 +52,15 @@ enum path_match {
     PATH_AND_REST /* at least one more byte follows, in x->rest */
 };
 
+/* The requests that the console of another member may send to a route (page.c). */
+enum page_access { PAGE_NEVER, PAGE_READS, PAGE_WRITES };
+
 struct route {
     const char *path;
     enum path_match match;
     const char *allow;                        /* the header Allow, for OPTIONS and for 405 */
     struct action actions[ROUTE_ACTIONS_MAX]; /* the first that applies handles the request */
-    bool is_read_by_page;                     /* /ui at another member may read it (page.c) */
+    enum page_access page;
 };
 
 struct route_table {

@@ -49,7 +49,7 @@ static void list_keys(struct exchange *x)
     if (scan == NULL)
         return;
     begin_answer(x);
-    if (!listing_write(x, scan, FORM_PAIRS, LISTING_NO_LIMIT))
+    if (!listing_write(x, scan, &(struct listing_query){.form = FORM_PAIRS, .limit = LISTING_NO_LIMIT}))
         return;
     x->watch_since = x->scratch->result.stamp.index;
     watch_lines_append_revision(rest, x->watch_since);

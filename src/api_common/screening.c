@@ -4,8 +4,8 @@
  * - Such a page cannot change anything. Browsers state the origin of a request in Sec-Fetch-Site,
  *   older ones in Origin, which must then be the host that the request is sent to. Programs send
  *   neither and are not affected. A page from another port of the same host belongs to another
- *   site. Such a page cannot read anything either, because raftd sends Access-Control headers only
- *   to the page of a member (api/page.c).
+ *   site. Such a page cannot read anything either, because it gets no Access-Control headers. The
+ *   console of another member is the one exception, for some routes (api/page.c).
  * - DNS rebinding: a page can point its own host name at this machine after it was loaded, and then
  *   counts as the same site. So a server for this machine alone (api_options.local_only) answers
  *   browsers only if they use a name that no other person can own: localhost, an address, or a name

@@ -251,6 +251,19 @@ bool users_may_range(const struct user *u, enum right right, struct view begin, 
     return may;
 }
 
+void users_visit_prefixes(const struct user *u, enum right right, users_prefix_visitor *visit, void *context)
+{
+    if (!users_in_use()) {
+        if (may_without_file(u))
+            visit(context, ALL_KEYS);
+        return;
+    }
+    pthread_mutex_lock(&lock);
+    for (const struct permission *g = first_permission(u, right); g != NULL; g = next_permission(right, g))
+        visit(context, permission_prefix(g));
+    pthread_mutex_unlock(&lock);
+}
+
 /* ---- why a user may not ---- */
 
 static void append_keys(struct bytes *out, const char *before, struct view prefix)

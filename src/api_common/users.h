@@ -49,6 +49,10 @@ bool users_identify(struct view credentials, const struct certificate *certifica
 bool users_may(const struct user *u, enum right right, struct view key);
 /* The same for the keys begin..end. An `end` that is empty, or one byte 0, is no bound. */
 bool users_may_range(const struct user *u, enum right right, struct view begin, struct view end);
+/* Calls `visit` with each prefix to which the user has at least that right, in ascending order. It
+ * runs under a lock, so it must call no function of this file. */
+typedef void users_prefix_visitor(void *context, struct view prefix);
+void users_visit_prefixes(const struct user *u, enum right right, users_prefix_visitor *visit, void *context);
 /* The name as log lines have it: "-" for an unknown user. */
 struct shown_name users_log_name(const struct user *u);
 /* For a client without any right. False: it needs a token, and certificates have no part in that.

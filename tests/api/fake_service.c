@@ -509,6 +509,12 @@ bool service_scan_next(struct service_scan *s, struct record *out)
     return true;
 }
 
+void service_scan_pass(struct service_scan *s, struct view prefix)
+{
+    while (s->at < s->node->count && view_starts_with(key_of(&s->node->pairs[s->at]), prefix))
+        s->at++;
+}
+
 /* The fake has no leases. */
 bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint64_t *ttl_ms)
 {

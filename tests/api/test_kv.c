@@ -567,6 +567,68 @@ START_TEST(listings_as_text)
 }
 END_TEST
 
+static void fill_folders(struct world *w)
+{
+    static const char *const keys[] = {"a", "a/", "a//x", "a/1", "a/b/1", "a/b/2", "a0", "z/Web/1", "z/web/2"};
+
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+        fake_set(w->node, text(keys[i]), text("v 1"));
+}
+
+START_TEST(listings_of_folders_and_searches)
+{
+    static const struct {
+        const char *path, *body;
+    } cases[] = {
+        {"/db/?folders", "a\na/\na0\nz/\n"},         {"/db/?folders&prefix=a/", "a/\na//\na/1\na/b/\n"},
+        {"/db/?folders&prefix=a/b", "a/b/\n"},       {"/db/?folders&after=a/", "a0\nz/\n"},
+        {"/db/?folders&after=a/1", "a0\nz/\n"},      {"/db/?folders&after=a&limit=2", "a/\na0\n"},
+        {"/db/?contains=wEB", "z/Web/1\nz/web/2\n"}, {"/db/?contains=1&after=a/1&limit=1", "a/b/1\n"},
+        {"/db/?contains=a&prefix=a/", ""},           {"/db/?contains=2&folders", "a/\nz/\n"},
+        {"/db/?contains=longer+than+all", ""},
+    };
+    struct world *w = start_world(4, &patient);
+
+    fill_folders(w);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const struct answer *a = send_request(w, "GET", cases[i].path, NULL, NULL);
+
+        ck_assert_msg(a->status == 200 && strcmp(a->body, cases[i].body) == 0, "%s: %s", cases[i].path, a->body);
+    }
+    end_world(w);
+}
+END_TEST
+
+START_TEST(folders_and_previews_in_json)
+{
+    struct world *w = start_world(4, &patient);
+
+    fill_folders(w);
+    ck_assert_str_eq(
+        send_request(w, "GET", "/db/?folders&limit=2&preview=2", "Accept: application/json\r\n", NULL)->body,
+        "{\"items\":[{\"key\":\"a\",\"etag\":101,\"size\":3,\"preview\":\"v%20\"},{\"folder\":\"a/\"}],"
+        "\"next\":\"a/\"}\n");
+    ck_assert_str_eq(send_request(w, "GET", "/db/?folders&after=a0", "Accept: application/x-ndjson\r\n", NULL)->body,
+                     "{\"folder\":\"z/\"}\n");
+    ck_assert_int_eq(send_request(w, "GET", "/db/?preview=1025", "Accept: application/json\r\n", NULL)->status, 400);
+    ck_assert_int_eq(request_status(w, "GET", "/db/?preview=2"), 400);
+    ck_assert_int_eq(request_status(w, "GET", "/db/?watch&folders"), 400);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(a_folder_costs_one_record)
+{
+    struct world *w = start_world(4, &patient);
+
+    fill_folders(w);
+    w->fake->scan_breaks = 5;
+    ck_assert_int_eq(request_status(w, "GET", "/db/"), 503);
+    ck_assert_int_eq(request_status(w, "GET", "/db/?folders"), 200);
+    end_world(w);
+}
+END_TEST
+
 START_TEST(listings_as_json_and_pairs)
 {
     static const char *const ranked[][2] = {
@@ -722,5 +784,6 @@ TEST_MAIN("http_kv", statuses_of_writes_and_their_etags, a_read_has_the_raw_valu
           keys_are_bytes_decoded_once, a_listed_key_can_be_put_after_db, listed_keys_have_no_segments_of_dots,
           the_limits_of_a_key, bad_percent_encoding_is_refused, another_member_redirects_to_the_leader,
           each_refusal_has_its_status, without_leader_or_quorum_requests_fail_with_the_reason, listings_as_text,
+          listings_of_folders_and_searches, folders_and_previews_in_json, a_folder_costs_one_record,
           listings_as_json_and_pairs, base64_pads, bad_queries_of_listings, a_long_listing_is_streamed,
           pairs_of_large_values_are_whole, an_interrupted_listing_ends_with_an_error)

@@ -284,6 +284,45 @@ static struct world *start_with_users(enum profile profile)
     return start_world_of(profile, 4, &http_limits_default);
 }
 
+START_TEST(a_user_is_told_its_rights)
+{
+    struct world *w = start_world(4, &patient);
+
+    ck_assert_str_eq(send_request(w, "GET", "/user", NULL, NULL)->body,
+                     "{\"name\":null,\"admin\":true,\"read\":[\"\"],\"write\":[\"\"]}\n");
+    ck_assert_int_eq(load(V(USERS)), 0);
+    ck_assert_str_eq(send_request(w, "GET", "/user", "Authorization: Bearer w\r\n", NULL)->body,
+                     "{\"name\":\"web\",\"admin\":false,\"read\":[\"c/\",\"s/\"],\"write\":[\"s/\"]}\n");
+    ck_assert_str_eq(send_request(w, "GET", "/user", "Authorization: Bearer a\r\n", NULL)->body,
+                     "{\"name\":\"root\",\"admin\":true,\"read\":[\"\"],\"write\":[\"\"]}\n");
+    end_world(w);
+}
+END_TEST
+
+/* The browser would ask for a password on top of the console's own form. */
+START_TEST(a_script_in_a_browser_gets_no_basic_challenge)
+{
+    static const struct {
+        const char *headers;
+        bool has_basic;
+    } cases[] = {
+        {"Accept: application/json\r\nAccept-Language: en\r\n", false},
+        {"Accept: application/x-ndjson\r\nAccept-Language: en\r\n", false},
+        {"Accept: text/html,*/*;q=0.8\r\nAccept-Language: en\r\n", true},
+        {"Accept: application/json\r\n", true},
+    };
+    struct world *w = start_with_users(PROFILE_RAFTD);
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const char *challenge = field(send_request(w, "GET", "/user", cases[i].headers, NULL), "WWW-Authenticate");
+
+        ck_assert_ptr_nonnull(strstr(challenge, "Bearer"));
+        ck_assert_msg((strstr(challenge, "Basic") != NULL) == cases[i].has_basic, "%s", cases[i].headers);
+    }
+    end_world(w);
+}
+END_TEST
+
 START_TEST(routes_of_raftd)
 {
     struct world *w = start_with_users(PROFILE_RAFTD);
@@ -293,6 +332,8 @@ START_TEST(routes_of_raftd)
     admits(w, "GET", "/leader", NULL, "-xmrwa");
     admits(w, "GET", "/status", NULL, "mrwa");
     admits(w, "GET", "/metrics", NULL, "mrwa");
+    admits(w, "GET", "/user", NULL, "mrwa");
+    admits(w, "GET", "/ui/main.js", NULL, "-xmrwa");
     admits(w, "GET", "/cluster", NULL, "mrwa");
     admits(w, "GET", "/cluster/members", NULL, "mrwa");
     admits(w, "GET", "/db/%63%2Fk", NULL, "rwa");
@@ -443,6 +484,7 @@ TEST_MAIN("users", without_a_file_all_is_allowed, an_invalid_file_changes_nothin
           the_hash_is_that_of_release_0_2_0, a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range,
           a_prefix_may_be_as_long_as_a_key, without_a_file_a_valid_certificate_has_all_rights,
           a_common_name_has_the_present_rights_of_its_line, a_token_wins_over_a_certificate,
-          only_certificates_make_a_line_without_a_token_valid, routes_of_raftd,
+          only_certificates_make_a_line_without_a_token_valid, a_user_is_told_its_rights,
+          a_script_in_a_browser_gets_no_basic_challenge, routes_of_raftd,
           the_undo_of_a_revision_needs_the_right_to_each_key, routes_of_other_profiles,
           the_secret_is_for_changes_of_members_alone, a_reload_counts_for_requests_that_wait_for_a_worker)

@@ -90,6 +90,35 @@ START_TEST(a_listing_is_a_snapshot)
 }
 END_TEST
 
+START_TEST(a_scan_passes_over_the_keys_of_a_prefix)
+{
+    static const char *const keys[] = {"a/2", "a/3", "a0", "\xffx", "\xffy"};
+    struct server *s = &servers[0];
+    struct service_scan *scan = NULL;
+    struct record r;
+    bool complete = false;
+
+    begin_test();
+    bootstrap(new_server(0));
+    set_until_accepted(s, "a/1", "x");
+    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+        set_until_accepted(s, keys[i], "x");
+    service_scan_open(s->node, view_of_text(""), view_of_text(""), SERVICE_LINEARIZABLE, TIMEOUT_MS, &scan, &result);
+    ck_assert_int_eq(result.code, SERVICE_OK);
+    ck_assert(service_scan_next(scan, &r));
+    service_scan_pass(scan, view_of_text("a/"));
+    ck_assert(service_scan_next(scan, &r));
+    ck_assert(view_equal(r.key, view_of_text("a0")));
+    ck_assert(service_scan_next(scan, &r));
+    service_scan_pass(scan, view_of_text("\xff"));
+    ck_assert(!service_scan_next(scan, &r));
+    service_scan_close(scan, &complete);
+    ck_assert(complete);
+    close_server(s);
+    end_test();
+}
+END_TEST
+
 static struct service_undo_plan plan_undo(struct server *s, const struct service_undo *undo)
 {
     struct service_undo_plan plan;
@@ -579,8 +608,9 @@ START_TEST(a_taken_port_is_refused)
 }
 END_TEST
 
-TEST_MAIN("node", one_server_serves_and_recovers, a_listing_is_a_snapshot, an_undo_stays_within_what_was_checked,
-          an_undo_that_does_not_fit_is_refused, three_members_serve_the_same_data, two_members_go_on_without_the_leader,
-          a_leader_that_drains_hands_over, without_a_quorum_every_request_ends,
-          a_write_that_waits_at_a_stop_has_an_unknown_outcome, a_member_that_failed_refuses, many_clients_at_once,
-          hostile_connections_delay_no_member, a_thread_that_makes_a_sleeping_task_due_runs_it, a_taken_port_is_refused)
+TEST_MAIN("node", one_server_serves_and_recovers, a_listing_is_a_snapshot, a_scan_passes_over_the_keys_of_a_prefix,
+          an_undo_stays_within_what_was_checked, an_undo_that_does_not_fit_is_refused,
+          three_members_serve_the_same_data, two_members_go_on_without_the_leader, a_leader_that_drains_hands_over,
+          without_a_quorum_every_request_ends, a_write_that_waits_at_a_stop_has_an_unknown_outcome,
+          a_member_that_failed_refuses, many_clients_at_once, hostile_connections_delay_no_member,
+          a_thread_that_makes_a_sleeping_task_due_runs_it, a_taken_port_is_refused)

@@ -200,6 +200,9 @@ void service_scan_open(struct node *n, struct view prefix, struct view after, en
                        unsigned deadline_ms, struct service_scan **out, struct service_result *r);
 /* False at the end. The views are valid until the next call. */
 bool service_scan_next(struct service_scan *s, struct record *out);
+/* Lets the scan pass over its remaining keys that begin with `prefix`, which the last record's key
+ * does. That record stays valid. A scan of the past cannot seek, and gives them all the same. */
+void service_scan_pass(struct service_scan *s, struct view prefix);
 /* The full time to live of the record's lease, as of the scan; 0: it has none. If the store cannot
  * be read, the scan ends incomplete, and the result is false. */
 bool service_scan_lease_ttl(struct service_scan *s, const struct record *r, uint64_t *ttl_ms);

@@ -15,9 +15,10 @@
 struct service_scan {
     struct long_read read;
     struct bytes prefix;
-    bool ended;     /* no more records follow */
-    bool complete;  /* all records were given; not for lack of time or after an error */
-    unsigned given; /* records */
+    bool ended;          /* no more records follow */
+    bool complete;       /* all records were given; not for lack of time or after an error */
+    unsigned given;      /* records */
+    struct bytes passed; /* the next read seeks past the keys with this prefix; empty: none */
 
     /* Of the past. */
     struct kv_past *past; /* NULL: it reads the present */
@@ -30,6 +31,7 @@ static struct service_scan *scan_new(struct view prefix)
     struct service_scan *s = xcalloc(1, sizeof *s);
 
     bytes_init(&s->prefix, SERVICE_KEY_MAX);
+    bytes_init(&s->passed, SERVICE_KEY_MAX);
     bytes_init(&s->after, SERVICE_KEY_MAX);
     bytes_init(&s->end, SERVICE_KEY_MAX);
     bytes_append(&s->prefix, prefix.data, prefix.size);
@@ -83,12 +85,37 @@ void service_scan_open_at(struct node *n, struct view prefix, struct view after,
     *out = s;
 }
 
+void service_scan_pass(struct service_scan *s, struct view prefix)
+{
+    bytes_reset(&s->passed);
+    bytes_append(&s->passed, prefix.data, prefix.size);
+}
+
+/* ERR_NOT_FOUND: no key can follow. */
+static int seek_past_prefix(struct service_scan *s)
+{
+    uint8_t buffer[SERVICE_KEY_MAX];
+    const struct view end = txn_prefix_end(bytes_view(&s->passed), buffer);
+
+    bytes_reset(&s->passed);
+    if (view_equal(end, TXN_END_OF_KEYS))
+        return ERR_NOT_FOUND;
+    return kv_read_txn_seek(s->read.txn, end, false);
+}
+
+static int read_next_present(struct service_scan *s, struct record *out)
+{
+    const int err = s->passed.size > 0 ? seek_past_prefix(s) : 0;
+
+    return err != 0 ? err : kv_read_txn_next(s->read.txn, out);
+}
+
 static int read_next(struct service_scan *s, struct record *out)
 {
     int err = 0;
 
     if (s->past == NULL)
-        return kv_read_txn_next(s->read.txn, out);
+        return read_next_present(s, out);
     err = kv_past_next(s->past, out);
     if (err == 0 && view_equal(out->key, bytes_view(&s->after)))
         err = kv_past_next(s->past, out);
@@ -149,6 +176,7 @@ void service_scan_close(struct service_scan *s, bool *complete)
     kv_past_close(s->past);
     long_read_close(&s->read);
     bytes_clear(&s->prefix);
+    bytes_clear(&s->passed);
     bytes_clear(&s->after);
     bytes_clear(&s->end);
     free(s);

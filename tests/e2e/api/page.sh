@@ -1,14 +1,21 @@
 #!/usr/bin/env bash
-# GET /ui: which origins may read, and the page in Chromium (page.py).
+# The console as a server sees it: its files, and the origins that may read and write. The tests
+# of ../console run it in a browser.
 . "$(dirname "$0")/../lib.sh"
 begin 9
 
 start_cluster 2
 answers GET 1 /ui 200
-check "it is the file" cmp "$dir/body" "$top/src/api/page.html"
-check "which is below 40 KB" [ "$(wc -c <"$dir/body")" -lt 40000 ]
-matches "its policy has hashes" "^default-src 'none'; script-src 'sha256-[^ ]+'; style-src 'sha256-[^ ]+';" \
+check "it is the file" cmp "$dir/body" "$top/src/api/console/index.html"
+matches "its policy allows only its own scripts and styles" "^default-src 'none'; script-src 'self'; style-src 'self';" \
     "$(header Content-Security-Policy)"
+for file in "$top"/src/api/console/*.{js,css,svg}; do
+    http GET 1 "/ui/${file##*/}"
+    check "${file##*/} is in the program" cmp "$dir/body" "$file"
+done
+answers GET 1 /ui/ 307
+equals "the page has one address" ../ui "$(header Location)"
+answers GET 1 /ui/none.js 404
 answers GET 1 / 200
 matches "programs get the paths" '^raftd: .* /ui' "$body"
 
@@ -18,7 +25,7 @@ allows() {
     equals "$2 $3 from ${4:0:40} may be read by '$1'" "$1" "$(header Access-Control-Allow-Origin)"
 }
 member=http://localhost:$(port 2)
-for path in /status /cluster '/db/?prefix=a'; do
+for path in /status /cluster /metrics '/db/?prefix=a' /history/ /history/a; do
     allows "$member" GET "$path" "$member"
     allows "$member" OPTIONS "$path" "$member"
 done
@@ -30,13 +37,15 @@ for origin in "http://localhost:$(port 3)" "https://localhost:$(port 2)" "http:/
     allows "" GET /status "$origin"
 done
 allows "" GET /backup "$member"
-allows "" POST /db/ "$member"
-equals "another member's page cannot write" 403 "$status"
 
-for tool in python3 chromium chromedriver; do
-    command -v $tool >/dev/null && continue
-    [ $not_oks = 0 ] || finish
-    skip "the page was not tried in a browser: $tool is missing (apt-get install chromium-driver)"
+for path in /txn /undo; do
+    allows "$member" POST $path "$member"
+    check "another member's page may send it" [ "$status" != 403 ]
+    allows "" POST $path "http://localhost:$(port 3)"
+    equals "no other page may" 403 "$status"
 done
-check "the page works in Chromium" python3 "$top/tests/e2e/api/page.py" "$raftd" "$dir" "$(port 5)" $slow
+for path in /db/ /db/key /cluster/leader; do
+    allows "" POST $path "$member"
+    equals "not even a member's page may send it" 403 "$status"
+done
 finish

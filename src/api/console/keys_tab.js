@@ -1,0 +1,175 @@
+// The tab Keys: one page of a folder or of a search, and the chosen key.
+import {ask, parse} from './api.js';
+import {decode, folderOf, shown, toText, typed} from './bytes.js';
+import {confirmFolderDeletion} from './deletion.js';
+import {badge, button, el, emptyState, fill, icon, notice} from './dom.js';
+import {editKey} from './editor.js';
+import {keyPanel} from './key_panel.js';
+import {keepFresh} from './live.js';
+import {readUrl} from './members.js';
+import {go, link} from './route.js';
+import {mayRead, mayWrite, readableWithin, user} from './session.js';
+import {count, duration, size} from './words.js';
+
+/**
+ * @typedef {import('./bytes.js').Bytes} Bytes
+ * @typedef {{prefix: Bytes, search?: Bytes, after?: Bytes, key?: Bytes}} Place
+ * @typedef {{key: string, etag: number, size?: number, preview?: string, ttl?: number, lease_ttl?: number}} Item
+ * @typedef {{items: (Item | {folder: string})[], next?: string}} Page
+ */
+
+const PAGE_ITEMS = 100, PREVIEW_BYTES = 80;
+
+/** @type {Map<string, string>} A listing only goes forwards, so this has the page before each. */
+const pagesBefore = new Map();
+
+/** @param {Bytes} prefix */
+function crumbs(prefix) {
+  const ends = [...prefix.matchAll(/[^/]*\/|[^/]+$/g)].map(part => (part.index ?? 0) + part[0].length);
+  return [el('a', {href: link('keys')}, 'Keys'), ...ends.map((end, i) => el('a',
+    {class: 'mono', href: link('keys', {prefix: prefix.slice(0, end)})}, shown(prefix.slice(ends[i - 1], end))))];
+}
+
+/** @param {Place} place */
+const actions = ({prefix}) => [
+  mayRead(prefix) && el('a', {class: 'button', href: link('history', {prefix})}, 'History'),
+  prefix.endsWith('/') && mayWrite(prefix) && button('Delete folder', () => confirmFolderDeletion(prefix), 'risky'),
+  mayWrite(prefix) && button('New key', () => editKey({key: prefix, value: '', etag: 0}), 'primary'),
+];
+
+/** @type {(place: Place, name: Bytes) => string} Without the folder that is open. */
+const nameWithin = (place, name) => shown(name.slice(folderOf(place.prefix).length) || name);
+
+/** @type {(place: Place, folder: Bytes) => HTMLElement} */
+const folderRow = (place, folder) => el('li', '', el('a', {href: link('keys', {prefix: folder})},
+  icon('folder'), el('span', 'name', nameWithin(place, folder))));
+
+/** @param {Item} item */
+function previewOf(item) {
+  const bytes = decode(item.preview ?? ''), isCut = bytes.length < (item.size ?? 0);
+  const text = toText(isCut ? bytes.replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, '') : bytes);
+  return text === null ? el('i', '', 'binary') : text;
+}
+
+/** @type {(place: Place, item: Item, isFresh: boolean) => HTMLElement} */
+function keyRow(place, item, isFresh) {
+  const key = decode(item.key), ttl = item.ttl ?? item.lease_ttl;
+  return el('li', isFresh ? 'fresh' : '',
+    el('a', {href: link('keys', {...place, key}), 'aria-current': key === place.key && 'true'},
+      icon('key'), el('span', 'name', nameWithin(place, key)), el('span', 'preview', previewOf(item)),
+      ttl !== undefined && badge('plain', `${item.ttl ? 'ttl' : 'lease'} ${duration(1000 * ttl)}`),
+      el('span', 'size', item.size !== undefined && size(item.size))));
+}
+
+/** @param {Place} place */
+function nothingFound({prefix, search, after}) {
+  if (after) return emptyState('No more keys');
+  if (search) return emptyState('No key matches', `No name${prefix && ` in ${shown(prefix)}`} has “${shown(search)}”.`);
+  return emptyState(prefix ? 'No keys in this folder' : 'No keys yet', 'New keys appear here as they are written.');
+}
+
+/** @type {(place: Place, page: Page) => import('./dom.js').Child[]} */
+function pager({prefix, search, after}, page) {
+  const here = link('keys', {prefix, search, after});
+  const next = page.next && link('keys', {prefix, search, after: decode(page.next)});
+  const folders = page.items.filter(item => 'folder' in item).length, keys = page.items.length - folders;
+  const amounts = [folders > 0 && count(folders, 'folder'), keys > 0 && count(keys, 'key')].filter(Boolean).join(', ');
+  /** @type {(label: string, href?: string) => HTMLElement} */
+  const step = (label, href) => el('a', {class: 'button', href, 'aria-disabled': !href && 'true'}, label);
+  if (next) pagesBefore.set(next, here);
+  if (!after && !next) return [amounts && el('span', 'soft', amounts)];
+  return [el('span', 'soft', amounts && `${amounts} on this page`), el('span', 'spacer'),
+    step('First', after ? link('keys', {prefix, search}) : undefined), step('Previous', pagesBefore.get(here)),
+    step('Next', next)];
+}
+
+/** @param {KeyboardEvent} event */
+function moveInList(event) {
+  const row = /** @type {HTMLElement} */ (event.target).closest('li');
+  const neighbour = {ArrowDown: row?.nextElementSibling, ArrowUp: row?.previousElementSibling}[event.key];
+  if (!neighbour) return;
+  event.preventDefault();
+  neighbour.querySelector('a')?.focus();
+}
+
+/** @type {(parameters: import('./route.js').Parameters) => Place} One watch must cover list and key. */
+function placeOf({prefix, search, after, key}) {
+  if (key && (prefix === undefined && !search || !key.startsWith(prefix ?? ''))) {
+    const folder = folderOf(key);
+    return {prefix: mayRead(folder) ? folder : user.read.find(own => key.startsWith(own)) ?? folder, after, key};
+  }
+  return {prefix: prefix ?? '', search, after, key};
+}
+
+/** @type {import('./route.js').Tab} */
+export function keysTab(root) {
+  const path = el('h1', 'crumbs'), tools = el('div', 'row'), problem = el('div', {role: 'alert'});
+  const field = el('input', {id: 'search', type: 'search', autocapitalize: 'off', spellcheck: 'false'});
+  const form = el('form', {class: 'row search', role: 'search'}, field, el('button', '', 'Search'));
+  const rows = el('div', {id: 'list', onkeydown: moveInList}), footer = el('div', {id: 'pager', class: 'row'});
+  const panel = el('section', {id: 'panel', class: 'card', 'aria-label': 'The chosen key'});
+  const columns = el('div', 'keys', el('section', {class: 'card', 'aria-label': 'Keys'}, form, rows, footer), panel);
+  let listed = '';
+  root.append(el('div', 'row heading', path, el('span', 'spacer'), tools), problem, columns);
+
+  /** @type {(place: Place, signal: AbortSignal) => () => Promise<number>} As keyPanel. */
+  function listLoader(place, signal) {
+    const {prefix, search, after} = place;
+    let shownUpTo = Infinity;
+    return async () => {
+      const answer = await ask(readUrl('db/', {prefix, after, contains: search, folders: search ? undefined : '1',
+        limit: String(PAGE_ITEMS), preview: String(PREVIEW_BYTES)}), {signal});
+      /** @type {Page} */
+      const page = parse(answer.text);
+      drawList(page.items.map(item => 'folder' in item ?
+        folderRow(place, decode(item.folder)) : keyRow(place, item, item.etag > shownUpTo)), nothingFound(place));
+      fill(footer, ...pager(place, page));
+      shownUpTo = answer.index;
+      return answer.index;
+    };
+  }
+
+  /** @type {(items: HTMLElement[], otherwise: HTMLElement) => void} */
+  function drawList(items, otherwise) {
+    const hadFocus = rows.contains(document.activeElement), isOther = rows.hasAttribute('aria-busy');
+    fill(rows, items.length > 0 ? el('ul', '', ...items) : otherwise);
+    rows.removeAttribute('aria-busy');
+    if (isOther) rows.scrollTop = 0;
+    if (isOther && hadFocus) rows.querySelector('a')?.focus();
+  }
+
+  /** @param {Place} place */
+  function drawFrame(place) {
+    const {prefix, search, after} = place, label = prefix ? `Search in ${shown(prefix)}` : 'Search all keys';
+    const address = link('keys', {prefix, search, after});
+    fill(path, ...crumbs(prefix));
+    fill(tools, ...actions(place));
+    fill(problem);
+    columns.classList.toggle('with-key', Boolean(place.key));
+    if (address === listed) return;
+    listed = address;
+    rows.setAttribute('aria-busy', 'true');
+    Object.assign(field, {value: shown(search ?? ''), placeholder: label, ariaLabel: label});
+    form.hidden = !mayRead(prefix);
+    form.onsubmit = event => {
+      event.preventDefault();
+      go('keys', {prefix, search: typed(field.value)});
+    };
+    field.oninput = () => field.value === '' && go('keys', {prefix});
+  }
+
+  return (parameters, signal) => {
+    const place = placeOf(parameters), {prefix, key} = place;
+    drawFrame(place);
+    if (!mayRead(prefix)) {
+      columns.classList.remove('with-key');
+      drawList(readableWithin(prefix).map(own => folderRow(place, own)),
+        emptyState('No right to these keys', `${user.name} may not read them.`));
+      fill(footer, el('span', 'soft', `Only the keys that ${user.name} may read are shown.`));
+      return;
+    }
+    const loaders = [listLoader(place, signal), ...key ? [keyPanel(panel, key, listed, signal)] : []];
+    keepFresh(prefix, signal, async () => Math.min(...await Promise.all(loaders.map(load => load()))),
+      failure => fill(problem, failure && notice('bad', failure.message)));
+  };
+}

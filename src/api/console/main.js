@@ -1,0 +1,147 @@
+// The frame of the console: signing in, the header, and the tab that the address names.
+import {activityTab} from './activity_tab.js';
+import {HOME, askJson, asFailure, pause} from './api.js';
+import {shown} from './bytes.js';
+import {clusterTab} from './cluster_tab.js';
+import {button, byId, el, fill, notice} from './dom.js';
+import {findings} from './health.js';
+import {historyTab} from './history_tab.js';
+import {keysTab} from './keys_tab.js';
+import {cluster, followMembers, isReached, members, onMembers} from './members.js';
+import {narrate, raftTab} from './raft_tab.js';
+import {currentRoute, link} from './route.js';
+import {takeSamples} from './samples.js';
+import {setToken, setUser, token, user} from './session.js';
+
+const UNAUTHORIZED = 401;
+const RETRY_MS = 2000;
+
+/** @type {{name: string, title: string, make: import('./route.js').Tab}[]} */
+const TABS = [
+  {name: 'cluster', title: 'Cluster', make: clusterTab},
+  {name: 'keys', title: 'Keys', make: keysTab},
+  {name: 'history', title: 'History', make: historyTab},
+  {name: 'activity', title: 'Activity', make: activityTab},
+  {name: 'raft', title: 'Raft', make: raftTab},
+];
+
+const main = byId('main');
+
+// ---- signing in ----
+
+/** @type {(failure: import('./api.js').Failure) => Promise<void>} It ends when there is a token to try. */
+const askForToken = failure => new Promise(resolve => {
+  const field = el('input', {id: 'token', type: 'password', required: true, pattern: '\\s*[!-~]+\\s*',
+    title: 'A token has only letters, digits and signs of ASCII.', autocomplete: 'current-password'});
+  const isAboutCertificate = !/valid token/.test(failure.message);
+  /** @param {Event} event */
+  const onsubmit = event => {
+    event.preventDefault();
+    setToken(field.value.trim());
+    resolve();
+  };
+  main.replaceChildren(el('form', {class: 'card sign-in', onsubmit}, el('h1', '', 'Sign in'),
+    el('div', {role: 'alert'}, isAboutCertificate ? notice('bad', failure.message) :
+      token && notice('bad', 'The cluster does not accept this token.')),
+    el('div', 'field', el('label', {for: 'token'}, 'Token'), field),
+    el('p', 'soft', 'It is sent to the members alone, and kept until you close this tab.'),
+    el('button', 'primary', 'Sign in')));
+  setToken('');
+  field.focus();
+});
+
+/** Ends when the cluster has said which user this is. */
+async function signIn() {
+  for (;;) {
+    const failure = await askJson(HOME + 'user').then(setUser, asFailure);
+    if (!failure) return;
+    if (failure.status === UNAUTHORIZED) {
+      await askForToken(failure);
+    } else {
+      main.replaceChildren(notice('bad', failure.message));
+      await pause(RETRY_MS);
+    }
+  }
+}
+
+// Loading the page again leaves nothing of what the user could see.
+function signOut() {
+  setToken('');
+  location.reload();
+}
+
+// ---- the frame ----
+
+function homeBanner() {
+  const other = members().find(isReached);
+  return cluster.homeFailure && other && notice('warn',
+    'The member that served this page does not answer, so it cannot write keys or show Activity. ',
+    el('a', {href: `${other.reachedAt}ui${location.hash}`}, `Go on at ${other.name}`), '.');
+}
+
+function drawHeader() {
+  const [{tone, title, detail}] = findings(), isTold = ['cluster', 'raft'].includes(main.dataset.tab ?? '');
+  fill(byId('state'), el('a', {class: `state ${tone}`, href: link('cluster'), role: 'status'}, el('span', '', title)));
+  fill(byId('user'), user.name && el('bdi', '', user.name), token && button('Sign out', signOut, 'quiet'));
+  fill(byId('banner'), homeBanner() || tone === 'bad' && !isTold && notice('bad', el('b', '', `${title}. `), detail));
+}
+
+/** @param {AbortSignal} session */
+function followAddress(session) {
+  /** @type {import('./route.js').View} */
+  let view;
+  let visit = new AbortController();
+
+  function show() {
+    const {tab: name, parameters} = currentRoute(), tab = TABS.find(t => t.name === name) ?? TABS[0];
+    const subject = parameters.key ?? parameters.prefix;
+    visit.abort();
+    visit = new AbortController();
+    if (main.dataset.tab !== tab.name) {
+      main.dataset.tab = tab.name;
+      main.replaceChildren();
+      view = tab.make(main);
+    }
+    document.title = [subject && shown(subject), tab.title, 'raftd'].filter(Boolean).join(' · ');
+    fill(byId('tabs'), ...TABS.map(t => el('a', {href: link(t.name), 'aria-current': t === tab && 'page'}, t.title)));
+    drawHeader();
+    view(parameters, visit.signal);
+  }
+
+  addEventListener('hashchange', show, {signal: session});
+  session.addEventListener('abort', () => visit.abort());
+  show();
+}
+
+/** @param {KeyboardEvent} event */
+function focusSearch(event) {
+  const isTyping = event.target instanceof Element && event.target.closest('input, textarea, select, dialog');
+  if (event.key !== '/' || isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
+  event.preventDefault();
+  document.getElementById('search')?.focus();
+}
+
+/** Ends when the cluster has ceased to accept the user. */
+async function runSession() {
+  const session = new AbortController(), {signal} = session;
+  const ended = new Promise(resolve => signal.addEventListener('abort', resolve));
+  await followMembers(signal);
+  takeSamples(signal);
+  onMembers(narrate, signal);
+  followAddress(signal);
+  onMembers(drawHeader, signal);
+  onMembers(() => cluster.homeFailure?.status === UNAUTHORIZED && session.abort(), signal);
+  await ended;
+}
+
+async function run() {
+  addEventListener('keydown', focusSearch);
+  for (;;) {
+    await signIn();
+    await runSession();
+    delete main.dataset.tab;
+    for (const id of ['tabs', 'state', 'user', 'banner']) fill(byId(id));
+  }
+}
+
+run();

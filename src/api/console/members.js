@@ -1,0 +1,191 @@
+// Keeps asking the members for their state, and knows which of them this browser reaches. That says
+// nothing about their health, which health.js judges.
+import {HOME, ask, askJson, asFailure, parse, pause, sleep} from './api.js';
+import {query} from './route.js';
+import {user} from './session.js';
+
+/**
+ * The answers of /status and /cluster, as far as the console reads them.
+ * @typedef {{id: number, cluster: number, name: string, version: string, role: string, term: number,
+ *   leader: string | null, leader_id: number | null, keys: number, log_last: number, commit: number,
+ *   applied: number, store_used: number, store_max: number, uptime_ms: number, ready: boolean, reason?: string,
+ *   history: {floor: number, floor_time: string | null, bytes: number} | null}} Status
+ * @typedef {{cluster: number, term: number, commit: number, leader_id: number | null, members: Listed[]}} Overview
+ * @typedef {{id: number, name: string, role: string, voter: boolean, client: string, version?: string,
+ *   tls?: boolean, active?: boolean, match?: number, lag?: number, last_contact_ms?: number | null,
+ *   unheard_ms?: number, map_agrees?: boolean, users_agree?: boolean}} Listed
+ */
+/**
+ * @typedef {object} Member
+ * @property {number} id
+ * @property {string} name
+ * @property {Listed} listed Its entry in the newest list of members.
+ * @property {string} url It is empty for a member that has not joined yet.
+ * @property {string} [reachedAt] The address at which it answers this browser, while it does.
+ * @property {Status} [status] The last one that it has sent.
+ * @property {Overview} [overview] The last one that it has sent.
+ * @property {number} [seen] The time of that status.
+ * @typedef {Member & {reachedAt: string, status: Status, seen: number}} Reached
+ */
+/**
+ * The member at HOME reaches the others over its own links, and tells an administrator.
+ * @typedef {{member: string, members: {id: number, state: string}[]}} Witness
+ */
+
+export const USUAL_POLL_MS = 1000;
+const TIMEOUT_MS = 4000, RETRY_MS = 2000, WITNESS_POLL_MS = 5000;
+const BALANCED_MS = 5000; // so long a member counts as reached while others answer at its address
+
+/**
+ * @typedef {object} Cluster
+ * @property {number} pollMs
+ * @property {import('./api.js').Failure | null} homeFailure Of the last request there.
+ * @property {boolean} isDirect HOME is a member's own address. Seen from any other, such as a
+ *   tunnel's, those of the members may belong to strangers, who must not get the token.
+ * @property {Overview | null} newest
+ * @property {Witness | null} witness Only while this browser does not reach the leader.
+ */
+/** @type {Cluster} */
+export const cluster = {pollMs: USUAL_POLL_MS, homeFailure: null, isDirect: false, newest: null, witness: null};
+
+/** @type {Map<number, Member>} */
+const byId = new Map();
+/** @type {Set<string>} The addresses that are being asked. */
+const busy = new Set();
+const events = new EventTarget();
+
+export const members = () => [...byId.values()].sort((a, b) => a.name.localeCompare(b.name, 'en', {numeric: true}));
+/** @type {(m: Member) => m is Reached} */
+export const isReached = m => m.reachedAt !== undefined;
+export const voters = () => members().filter(m => m.listed.voter);
+export const majority = () => Math.floor(voters().length / 2) + 1;
+
+/** @returns {Member | undefined} The one that leads in the latest term, by the word of any member. */
+export function leader() {
+  const statuses = members().filter(isReached).map(m => m.status);
+  const term = Math.max(...statuses.map(s => s.term));
+  const named = byId.get(statuses.find(s => s.term === term && s.leader_id)?.leader_id ?? 0);
+  const hasResigned = named && isReached(named) && named.status.term === term && named.status.role !== 'leader';
+  return hasResigned ? undefined : named;
+}
+
+/** @returns {Overview | undefined} Only the leader's own has the state of every member. */
+export function leadersOverview() {
+  const m = leader();
+  return m && isReached(m) && m.overview?.leader_id === m.id ? m.overview : undefined;
+}
+
+/** The server for reads: HOME, unless another member is better off. */
+function reader() {
+  const reached = members().filter(isReached), ready = reached.filter(m => m.status.ready);
+  const urls = (ready.length > 0 ? ready : reached).map(m => m.reachedAt);
+  return urls.length === 0 || urls.includes(HOME) ? HOME : urls[0];
+}
+
+/**
+ * The address for a read of keys or of the history. Without a leader that is stale.
+ * @type {(path: string, parameters: import('./route.js').Parameters) => string}
+ */
+export const readUrl = (path, parameters) =>
+  reader() + path + query({...parameters, stale: cluster.newest && !leader() ? '1' : undefined});
+
+/** @type {(listener: () => void, signal?: AbortSignal) => void} Calls it at once, and after each answer. */
+export function onMembers(listener, signal) {
+  events.addEventListener('change', listener, {signal});
+  listener();
+}
+
+// ---- asking ----
+
+/** @param {string} url */
+const withLocalhost = url => url.replace(/\/\/127\.0\.0\.1(?=[:/])/, '//localhost');
+/** @param {string} url */
+const isHome = url => withLocalhost(url) === withLocalhost(HOME);
+
+/** @param {Listed} listed */
+function urlOf(listed) {
+  // A follower may not know yet that another speaks TLS, and the token must not travel without it.
+  const scheme = listed.tls || location.protocol === 'https:' ? 'https' : 'http';
+  try {
+    return new URL(`${scheme}://${listed.client}`).href;
+  } catch {
+    return '';
+  }
+}
+
+/** @param {Overview} overview Its list of members counts, unless another is further on. */
+function adopt(overview) {
+  const {newest} = cluster;
+  if (newest && (overview.term - newest.term || overview.commit - newest.commit) < 0) return;
+  cluster.newest = overview;
+  for (const id of byId.keys()) if (!overview.members.some(listed => listed.id === id)) byId.delete(id);
+  for (const listed of overview.members) {
+    const {id, name} = listed;
+    byId.set(id, Object.assign(byId.get(id) ?? {}, {id, name, listed, url: urlOf(listed)}));
+  }
+  if (members().some(m => isHome(m.url))) cluster.isDirect = true;
+}
+
+/** @type {(url: string, before?: number) => void} Of the members last seen there before that time. */
+function forgetReach(url, before = Infinity) {
+  for (const m of members().filter(isReached))
+    if (m.reachedAt === url && m.seen < before) Object.assign(m, {reachedAt: undefined});
+}
+
+/** @type {(url: string, status: Status, overview: Overview, sender: string | null) => void} */
+function takeAnswers(url, status, overview, sender) {
+  if (cluster.newest && overview.cluster !== cluster.newest.cluster) {
+    if (url === HOME && overview.members.length > 0) location.reload();
+    forgetReach(url);
+    return;
+  }
+  if (overview.members.length > 0) adopt(overview);
+  // Through a load balancer the two answers may come from two members.
+  for (const m of members()) {
+    if (m.name === (sender ?? status.name)) m.overview = overview;
+    if (m.id === status.id) Object.assign(m, {status, seen: Date.now(), reachedAt: url});
+  }
+  forgetReach(url, Date.now() - BALANCED_MS);
+}
+
+/** @param {string} url */
+async function poll(url) {
+  let failure = null;
+  busy.add(url);
+  try {
+    const status = await askJson(url + 'status', {timeoutMs: TIMEOUT_MS});
+    const overview = await ask(url + 'cluster', {timeoutMs: TIMEOUT_MS});
+    takeAnswers(url, status, parse(overview.text), overview.member);
+  } catch (error) {
+    failure = asFailure(error);
+    forgetReach(url);
+  }
+  if (url === HOME) cluster.homeFailure = failure;
+  events.dispatchEvent(new Event('change'));
+  if (failure) await sleep(RETRY_MS);
+  busy.delete(url);
+}
+
+/** @param {AbortSignal} signal */
+async function askWitness(signal) {
+  for (await pause(USUAL_POLL_MS); !signal.aborted; await pause(WITNESS_POLL_MS)) {
+    const isNeeded = user.admin && !leadersOverview();
+    const witness = isNeeded ? await askJson(HOME + 'activity', {signal}).catch(() => null) : null;
+    Object.assign(cluster, {witness});
+  }
+}
+
+/** @param {AbortSignal} signal */
+async function keepPolling(signal) {
+  for (; !signal.aborted; await pause(cluster.pollMs)) {
+    const others = cluster.isDirect ? members().map(m => m.url).filter(url => url && !isHome(url)) : [];
+    for (const url of [HOME, ...others]) if (!busy.has(url)) poll(url);
+  }
+}
+
+/** @param {AbortSignal} signal It returns when HOME has been asked once, and goes on until the signal. */
+export async function followMembers(signal) {
+  await poll(HOME);
+  keepPolling(signal);
+  askWitness(signal);
+}

@@ -1,0 +1,86 @@
+"""The tabs Cluster and Raft, while the members of raftd dev fail. Run by cluster.sh."""
+import contextlib
+import subprocess
+
+from harness import (Cluster, browser, click, directory, eventually, first_port, fits, go, has, raftd,
+                     refuses_markup, shows, text, visit)
+
+members = Cluster()
+
+
+@contextlib.contextmanager
+def dev():
+    """Yields a function that types a line at the prompt."""
+    with open(directory + "/node.dev.log", "ab") as log, subprocess.Popen(
+            [raftd, "dev", "-dir", directory + "/dev", "-port", str(first_port)], text=True, stdin=subprocess.PIPE,
+            stdout=log) as process:
+        for members.member in "cba":
+            members.curl("/readyz")
+        yield lambda line: print(line, file=process.stdin, flush=True)
+
+
+def healthy():
+    visit(members.urls["a"] + "/")
+    leader = shows("#headline", r"All 3 members are healthy\s+(\w) leads\. The cluster can lose 1 voter")[1]
+    shows("#members", r"(healthy.*Version\s+\d+\.\d+.*){3}")
+
+    def has_measured():
+        members.put("load", "x")
+        members.get("load")
+        return text("#graphs").count("peak") >= 5
+    eventually("the graphs have rates, latencies and the size", has_measured)
+    assert has("#graphs path.line")
+    assert "raftd dev" not in text("body")
+    assert refuses_markup(), "the policy lets no text become HTML"
+    fits("healthy")
+    return leader
+
+
+def election(type_line, old):
+    """The page outlasts the member that has served it."""
+    visit(members.urls[old].replace("localhost", "127.0.0.1") + "/ui/#/raft")
+    shows("#logs", "(appended.*){3}")
+    shows("main", "raftd dev")
+    type_line("kill " + old)
+    new = shows("#summary", rf"^([^{old}]) leads in term")[1]
+    shows("#events", f"{new} has won the election of term")
+    eventually("the old leader lacks an entry", lambda: has(".log.old .missing"))
+    fits("election")
+
+    click("Cluster")
+    shows("#headline", f"^{old} is down.*would stop if one more voter failed")
+    shows(".member.bad", f"^{old}.*down.*The leader has not heard from it")
+    shows("#banner", "The member that served this page does not answer")
+    fits("down")
+
+    members.member = new
+    go("#/keys?prefix=app/")
+    shows("#list", "No keys in this folder")
+    members.put("app/after", "2")
+    members.member = min(set("abc") - {old, new})
+    members.get("app/after")
+    shows("#list", r"after\s+2")
+    return new
+
+
+def minority(type_line, old, new):
+    type_line("pause " + new)
+    shows("#state", "No leader")
+    visit(members.urls[members.member] + "/ui#/keys?key=app/after")
+    shows("#banner", "No leader.*may be out of date.*2 of 3 voters")
+    shows("#panel", "Revision")
+    click("Cluster")
+    shows("#headline", "No leader: [abc] and [abc] are down")
+    fits("minority")
+    type_line("start " + old)
+    type_line("resume " + new)
+    shows("#headline", "All 3 members are healthy")
+    click("Raft")
+    shows("#logs", r"applied (\d+)\n.*applied \1\n.*applied \1$")
+
+
+with browser():
+    with dev() as prompt:
+        first = healthy()
+        minority(prompt, first, election(prompt, first))
+    shows("#state", "This browser reaches no member")

@@ -1,0 +1,207 @@
+"""The tabs Keys and History. Run by keys.sh, in which a leads and b is a learner."""
+import base64
+import json
+
+from harness import (CONTROL, DOWN, ENTER, Cluster, browser, click, driver, enter, eventually, find, fits, go, has,
+                     press, script, shows, submit, text, visit)
+
+members = Cluster()
+DIRECT = members.urls["b"] + "/ui"
+TUNNEL = DIRECT.replace("localhost", "alias.localhost")  # from there the console asks no other member
+MARKUP = "<img src=x><b>bold</b>"
+
+
+def line_of(key):
+    return json.loads(members.curl(f"/db/?prefix={key}&limit=1", "-H", "Accept: application/x-ndjson"))
+
+
+def open_key(key, pattern):
+    go("#/keys?key=" + key)
+    shows("#panel", pattern)
+
+
+def folders_pages_and_search():
+    members.put_many([f"many/{i:04}" for i in range(250)] + [f"deep/{i}/x/{j}" for i in range(3) for j in range(200)])
+    visit(TUNNEL + "#/keys")
+    shows("#list", r"^deep/\s+many/$")
+    click("many/")
+    shows("#list", r"^0000\s.*\n0099\s[^0]*$")
+    click("Next")
+    shows("#list", r"^0100\s.*\n0199\s")
+    click("Next")
+    shows("#pager", "50 keys on this page")
+    click("Previous")
+    shows("#list", r"^0100\s")
+    visit(script("return location.href"))
+    shows("#list", r"^0100\s")
+
+    click("Keys", ".crumbs")
+    shows("#list", "^deep/")
+    press("/")
+    assert script("return document.activeElement.id") == "search"
+    enter("#search", "X/199" + ENTER)
+    shows("#list", r"^deep/0/x/199\s.*deep/1/x/199\s.*deep/2/x/199\s[^/]*$")
+    driver(find("#list a") + "/value", text=DOWN + ENTER)
+    shows("#panel", "^deep/1/x/199")
+    fits("search")
+
+
+def values():
+    members.put("v/%3Ci%3Ek%C3%A4se%FF%E2%80%AE", MARKUP)
+    members.put("v/json", '{"id":12345678901234567890,"list":[]}')
+    members.put("v/binary", b"\x89PNG\x00\xff")
+    members.put("v/" + "long" * 100, "x" * 300000)
+    go("#/keys?prefix=v/")
+    click(r"<i>käse\xff\xe2\x80\xae")
+    shows("#panel .value", f"^{MARKUP}$")
+    assert not has("main img, main .name *, main .value *")
+    click("json")
+    shows("#panel .value", r'^{\n  "id": 12345678901234567890,\n  "list": \[\]\n}$')
+    click("binary")
+    shows("#panel .value", r"89 50 4e 47 00 ff +\.PNG\.\.")
+    open_key("v/" + "long" * 100, "This is the beginning")
+    fits("long")
+    click("Close")
+    shows("#list", MARKUP)
+    fits("list")
+
+    click("json")
+    members.put("v/json", "changed elsewhere")
+    shows("#panel .value", "changed elsewhere")
+    members.put("v/new?ttl=1h", "1")
+    shows("#list", r"new\s+1\s+ttl 60 min")
+    members.curl("/db/?prefix=v/json", "-X", "DELETE")
+    shows("#panel", "There is no such key")
+
+
+def editing():
+    go("#/keys?prefix=app/")
+    click("New key")
+    enter("#key", "app/colour")
+    enter("#value", "blü" + CONTROL + ENTER)
+    submit("")
+    shows("#panel", "app/colour.*by 127.0.0.1.*blü")
+    assert members.get("app/colour") == "blü".encode()
+
+    click("New key")
+    enter("#key", "app/colour")
+    submit("Not saved: this key exists")
+    click("Cancel")
+
+    click("Edit")
+    enter("#value", "mine")
+    members.put("app/colour", "theirs")
+    submit("Not saved: the key was changed")
+    shows("dialog .diff", "theirs\nmine")
+    assert members.get("app/colour") == b"theirs"
+    fits("conflict")
+    submit("")
+    assert members.get("app/colour") == b"mine"
+
+    shows("#panel .value", "mine")
+    click("Delete", "#panel")
+    members.put("app/colour", "again")
+    submit("Not deleted")
+    assert members.get("app/colour") == b"again"
+    submit("")
+    assert members.keys("app/") == []
+
+
+def edits_keep_the_rest():
+    for value in b"\xef\xbb\xbfone\r\ntwo\r\n", b"one\r\ntwo\n", b"\x00\xff":
+        members.put("app/exact", value)
+        before = line_of("app/exact")["etag"]
+        open_key("app/exact", rf"ETag\)\s+{before}\s")
+        click("Edit")
+        submit("")
+        assert line_of("app/exact")["etag"] > before and members.get("app/exact") == value
+
+    lease = json.loads(members.curl("/v3/lease/grant", data=b'{"TTL":3600}'))["ID"]
+    put = {"key": base64.b64encode(b"app/held").decode(), "lease": lease}
+    members.curl("/v3/kv/put", data=json.dumps(put).encode())
+    open_key("app/held", "Lease of")
+    click("Edit")
+    enter("#value", "still held")
+    submit("")
+    assert line_of("app/held")["lease_ttl"] == 3600
+
+
+def folder_deletion():
+    go("#/keys?prefix=deep/")
+    click("Delete folder")
+    submit("Delete 600 keys")
+    members.put("deep/late", "1")
+    submit("Not deleted")
+    assert len(members.keys("deep/")) == 601
+    submit("")
+    assert members.keys("deep/") == [] and len(members.keys("many/")) == 250
+
+
+def writes_that_need_the_leader():
+    open_key("v/new", "Time to live")
+    click("Edit")
+    submit("this needs the leader")
+    assert has(f"dialog a[href='{members.urls['a']}/ui#/keys?key=v/new']")
+
+    visit(DIRECT + "#/keys?key=v/new")
+    click("Edit")
+    enter("#value", "2")
+    submit("")
+    assert line_of("v/new").items() >= {"value": "2", "ttl": 3600}.items()
+
+
+def history():
+    newest = "#revisions details:first-child"
+    click("History", "#tabs")
+    enter("#search", "deep/" + ENTER)
+    shows(newest, r"601 deleted\s+deep/0/x/0 and 600 others\s+127.0.0.1.*More keys")
+    click("Undo…", newest)
+    submit("601 keys will get the former value")
+    assert members.keys("deep/") == []
+    fits("undo")
+    submit("")
+    assert len(members.keys("deep/")) == 601
+    shows(newest, "601 created")
+
+    members.put("h/config", '{"a":1,"b":"old"}')
+    members.put("h/config", '{"a":1,"b":"<b>new</b>"}')
+    go("#/history?key=h/config")
+    shows(newest + " del", '^  "b": "old"$')
+    shows(newest + " ins", '^  "b": "<b>new</b>"$')
+    fits("history")
+    click("Restore…", newest)
+    shows("dialog", "Edit key")
+    submit("")
+    assert members.get("h/config") == b'{"a":1,"b":"old"}'
+
+    members.put("h/other", "1")
+    go("#/history?prefix=h/")
+    shows(newest, "created.*h/other")
+    click("Roll back to here…", "#revisions details:nth-child(2)")
+    submit("1 key will be deleted")
+    members.put("h/late", "1")
+    submit("Nothing was undone")
+    assert members.keys("h/") == ["h/config", "h/late", "h/other"]
+    submit("")
+    assert members.keys("h/") == ["h/config"]
+
+
+def many_windows():
+    """With a watch for each, they would take all six connections that the browser has to a host."""
+    for _ in range(7):
+        driver("/window", handle=driver("/window/new", type="tab")["handle"])
+        driver("/url", url=DIRECT + "#/keys?prefix=h/")
+        shows("#list", "config")
+    members.put("h/last", "1")
+    eventually("the last window is live", lambda: "last" in text("#list"))
+
+
+with browser():
+    folders_pages_and_search()
+    values()
+    editing()
+    edits_keep_the_rest()
+    folder_deletion()
+    writes_that_need_the_leader()
+    history()
+    many_windows()

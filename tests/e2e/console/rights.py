@@ -1,0 +1,84 @@
+"""Tokens, a leader that the browser does not trust, and the tab Activity. Run by rights.sh.
+
+Further arguments: the hash of the one key that the browser trusts, and the process id of c.
+"""
+import os
+import signal
+import sys
+
+from harness import (ENTER, Cluster, browser, click, directory, enter, fits, go, has, script, shows, submit, text,
+                     visit)
+
+trusted_key, pid_of_c = sys.argv[5], int(sys.argv[6])
+members = Cluster("https", ["--cacert", directory + "/ca.crt", "-H", "Authorization: Bearer token-of-root"])
+CONSOLE = members.urls["b"] + "/ui"
+
+
+def signing_in():
+    visit(CONSOLE + "#/keys")
+    enter("#token", "wrong" + ENTER)
+    shows("main", "does not accept this token")
+    fits("sign-in")
+    enter("#token", " token-of-web " + ENTER)
+    shows("#user", "web")
+    visit(CONSOLE + "#/keys")
+    shows("#user", "web")
+    assert script("return localStorage.length + document.cookie.length") == 0
+
+
+def rights():
+    shows("#list", "^app/$")
+    click("app/")
+    click("colour")
+    shows("#panel", "Your right.*blue")
+    assert not {"Edit", "Delete", "New key", "Delete folder"} & set(text("button").split("\n"))
+    go("#/keys?prefix=app/own/")
+    click("New key")
+    enter("#key", "elsewhere")
+    submit("web may not write")
+    enter("#key", "app/own/note")
+    submit("")
+    go("#/history?prefix=app/own/")
+    shows("#revisions", r"app/own/note\s+web\s+127.0.0.1")
+    go("#/history")
+    shows("main", "web may not read all of these keys.*app/")
+    click("Activity")
+    shows("main", "Activity needs the right admin")
+
+
+def untrusted_leader():
+    click("Cluster")
+    shows("#headline", r"^The certificate of b ends in \d days")
+    shows("#members", r"^a\s+leader\s+healthy.*Certificate ends.*\nc\s+learner\s+unknown")
+    shows("#reach", "does not reach a and c.*may not trust")
+    assert not has(".member.bad")
+    fits("untrusted")
+
+
+def activity():
+    click("Sign out")
+    enter("#token", "token-of-root" + ENTER)
+    click("Activity")
+    members.put("lock/%3Cb%3Ebackup?ttl=1h", "<i>me</i>")
+    members.put_many(f"bulk/{i}" for i in range(5000))
+    shows("[aria-label='Leases and keys that expire']", r"lock/<b>backup.* of 60 min")
+    shows("[aria-label='By user']", "root")
+    shows("[aria-label='By client']", "127.0.0.1")
+    shows("[aria-label='Slow requests']", r"root.*\d m?s")
+    members.put("app/colour", "red")
+    shows("[aria-label='By prefix']", "app/")
+    fits("activity")
+
+    os.kill(pid_of_c, signal.SIGKILL)
+    shows("#activity", "The figures of c are missing")
+    click("Cluster")
+    shows("#headline", "^c is down.*It does not answer b")
+
+
+members.put("app/colour", "blue")
+members.put("secret", "1")
+with browser("--ignore-certificate-errors-spki-list=" + trusted_key):
+    signing_in()
+    rights()
+    untrusted_leader()
+    activity()
