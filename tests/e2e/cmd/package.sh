@@ -1,16 +1,9 @@
 #!/usr/bin/env bash
 # The Debian package on three machines, each of them a scratch root: it is installed, started as its
-# unit says, upgraded from the released commit if git has that, removed and purged.
-if [ -z "${RAFTD_TEST_MOUNTS:-}" ]; then
-    # A mount namespace of its own, which ends with the test.
-    if ! unshare --mount true 2>/dev/null; then
-        echo "SKIPPED: it needs root, for mounts of its own"
-        exit 77
-    fi
-    RAFTD_TEST_MOUNTS=private exec unshare --mount --propagation private "$0"
-fi
-. "$(dirname "$0")/../lib.sh"
-begin 23
+# unit says, upgraded from the released commit if git has that, removed and purged. Three more
+# machines get it by the commands of raftctl init.
+. "$(dirname "$0")/../operations/machines.sh"
+begin_machines
 service=/lib/systemd/system/raftd.service
 
 # ---- packages, which stay in the build tree for the next run ----
@@ -55,22 +48,7 @@ fi
 equals "the server does not need libcurl" "" "$(dpkg-deb -f "$package" Depends | grep curl)"
 equals "the client needs nothing of the server" "" "$(dpkg-deb -f "$client" Depends | grep -E 'raftd|lmdb|civetweb')"
 
-# ---- machines ----
-
-# Not below $dir, because that is deleted at the end: a mount of other files must never be in it.
-machines=/mnt
-mount -t tmpfs machines "$machines" 2>"$dir/mount.log" || skip "no scratch root: $(cat "$dir/mount.log")"
-
-# make_machine N: its root shows the files of this machine, and keeps all changes in memory.
-make_machine() {
-    local root=$machines/$1 changes=$machines/changes.$1
-    mkdir -p "$root" "$changes/upper" "$changes/work" &&
-        mount -t overlay machine "$root" \
-            -o "lowerdir=/,upperdir=$changes/upper,workdir=$changes/work" &&
-        mount -t proc proc "$root/proc" && mount -t tmpfs run "$root/run" &&
-        mount -t tmpfs dev "$root/dev" &&
-        mknod -m 666 "$root/dev/null" c 1 3 && mknod -m 666 "$root/dev/urandom" c 1 9
-}
+# ---- machines 1 to 3, which are in the network of the test ----
 
 # on N COMMAND...: runs it on that machine, as root.
 on() {
@@ -147,7 +125,7 @@ EOF
 }
 
 for n in 1 2 3; do
-    make_machine $n 2>"$dir/mount.log" || skip "no scratch root: $(cat "$dir/mount.log")"
+    make_root $n || skip "no scratch root"
     check "the package is installed on machine $n" install_on $n "$first"
     configure $n
 done
@@ -175,7 +153,7 @@ if [ "$first" != "$package" ]; then
         rm -r "${machines:?}/$n"/var/lib/raftd/*
         : >"$dir/notified.$n"
     done
-    rm "$dir"/node.*.log
+    rm "$dir"/node.[123].log
 fi
 
 # ---- a new cluster ----
@@ -224,4 +202,17 @@ check "the data stay" [ -e "$machines/1/var/lib/raftd/raftd" ]
 matches "the client works without it" sha256: "$(on 1 raftctl token web)"
 check "the client is purged" on 1 dpkg --no-triggers -P raftd-client
 check "and gone" [ ! -e "$machines/1/usr/bin/raftctl" ]
-finish
+
+# ---- a secured cluster ----
+
+cp "$package" "$client" .
+set_up_cluster alpha beta gamma
+eventually "it takes a write" 20 raftctl put k v
+equals "dpkg's conffile is unchanged" "" "$(ssh root@alpha dpkg --verify raftd | grep /etc/)"
+check "the package is installed again without a question" ssh root@alpha 'dpkg --no-triggers -i raftd_*.deb' </dev/null
+check "the service stops" ssh root@alpha systemctl stop raftd
+matches "raftd -check reads the files of raftctl init" 'a start goes on as member alpha' \
+    "$(ssh root@alpha sh <<<"$check_line" 2>&1)"
+check "it starts again" ssh root@alpha systemctl start raftd
+eventually "and its member is back" 30 has_ready_voters 3
+finish_machines
