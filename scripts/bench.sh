@@ -3,11 +3,11 @@
 # keys, large objects, and lists beside writes. Each round measures both in turn; the table has
 # medians. tests/bench/README has the method and the results.
 #
-#   scripts/bench.sh [-rounds N] [-seconds N] [-etcd PROGRAM] [-raftd PROGRAM] [small|objects|million]...
+#   scripts/bench.sh [-rounds N] [-seconds N] [-etcd PROGRAM] [-raftd PROGRAM] [STORE...]
 #
-# -rounds (3), -seconds of each measurement (4). -etcd: by default the newest that Debian has, which
-# is unpacked in the build directory. -raftd: by default the one of this tree. The names choose among
-# the stores: 10 000 keys of 256 bytes, 30 000 of 4000 bytes, a million of 256 bytes.
+# -rounds (3), -seconds of each measurement (4). -etcd: by default the newest that Debian has,
+# which is unpacked in the build directory. -raftd: by default the one of this tree. The stores are
+# small (10 000 keys of 256 bytes), objects (30 000 of 4000) and million (of 256); by default all.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -123,7 +123,7 @@ generate() { # PORT STORE MODE [OPTION...]
     chrt -b 0 "$generator" "$1" "$3" ${contents[$2]} seconds="$seconds" "${@:4}"
 }
 
-# Prints the processors' ticks in all and idle, and the disk's sectors written and milliseconds busy.
+# Prints the processors' ticks in all and idle, and the disk's sectors written and ms busy.
 counters() {
     awk '/^cpu / { printf "%d %d ", $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9, $5 + $6 }' /proc/stat
     awk -v device="$(stat -c '%Hd %Ld' "$scratch")" '$1 " " $2 == device { written = $10; busy = $13 }
@@ -143,8 +143,8 @@ sample_memory() { # PID...
     done
 }
 
-# measure SYSTEM STORE LOAD BESIDE: prints calls a second, p99 in ms, errors, the largest memory of a
-# member in MB, per cent busy of processors and of the disk, and MB a second to the disk.
+# measure SYSTEM STORE LOAD BESIDE: prints calls a second, p99 in ms, errors, the largest memory of
+# a member in MB, per cent busy of processors and of the disk, and MB a second to the disk.
 # shellcheck disable=SC2086 # lists of words
 measure() {
     local port before after line beside=0

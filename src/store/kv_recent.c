@@ -9,7 +9,7 @@
 #include "store/kv_store.h"
 #include "wire/command.h"
 
-#define BYTES_MAX      (6u << 20) /* of the open transaction, and of what is decided during its commit */
+#define BYTES_MAX      (6u << 20) /* of the open transaction, and all that is decided meanwhile */
 #define ENTRY_KEYS_MAX 1024u      /* more would keep readers from the lock */
 #define BUCKETS        16384u     /* as many as small items fit */
 
