@@ -73,8 +73,19 @@ static bool lives_elsewhere(const struct member *m, const struct hello *h)
     return strcmp(m->peer, h->peer) != 0 || strcmp(m->client, h->client) != 0 || m->profile != h->profile;
 }
 
+/* A voter without a leader asks for votes, and so learns whether it was removed. A learner would
+ * send nothing. */
+static bool is_learner_without_leader(const struct shared *s)
+{
+    const struct member *self = membership_find(&s->membership, s->self.id);
+
+    return raft_leader(s->raft) == 0 && self != NULL && self->role == RAFT_LEARNER;
+}
+
 bool peers_must_greet(const struct shared *s)
 {
+    if (is_learner_without_leader(s))
+        return true;
     /* The configuration in force may still be truncated, and the next leader may know only the one
      * before it. */
     return s->address.moved ||

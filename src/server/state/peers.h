@@ -71,7 +71,7 @@ void peer_note_received(struct shared *s, raft_id id, size_t bytes);
 void peers_assign(struct shared *s);
 
 /* Whether some member may not know this server's address: senders then greet all members, until a
- * committed configuration has the address. */
+ * committed configuration has the address. So do those of a learner that knows no leader. */
 bool peers_must_greet(const struct shared *s);
 /* A hello tells the present addresses of its sender. They are used at once: with two members of
  * which one moved, no leader could be elected that would commit the move. */

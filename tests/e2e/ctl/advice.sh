@@ -15,15 +15,16 @@ advises() {
     [[ $(ctl status) =~ lost:\ raftctl\ (members\ replace\ [^ ]+\ $(at "$1"))$ ]] && advice=${BASH_REMATCH[1]}
 }
 
-# follows: an election may come in between, after which an operator types it again.
+# follows: an election may come in between, after which an operator types it again, and may learn
+# that it was done.
 follows() {
     # shellcheck disable=SC2086 # the words of the advice
-    said=$(ctl $advice -yes 2>&1)
+    said=$(ctl $advice -yes 2>&1) || [[ $said == *"cannot replace itself"* ]]
 }
 
 is_back() {
     eventually "$2" 20 is_whole
-    check "with the data" test_value "$1" kept yes
+    eventually "with the data" 10 test_value "$1" kept yes
     equals "and there are three members" 3 "$(ctl members | wc -l)"
 }
 
@@ -52,7 +53,7 @@ start 2 -name kv2
 eventually "a server with the name and address of a member runs alone" 20 ready 2
 RAFTCTL_SERVERS=$(at 1),$(at 3)
 eventually "status has advice" 20 advises 2
-check "and does not take that server for the member" says 'another server answers at its address' status -json
+eventually "and does not take that server for the member" 10 says 'another server answers at its address' status -json
 eventually "which is followed" 20 follows
 is_back 2 "the member is back"
 

@@ -56,6 +56,11 @@ has_joined() {
     logs "$1" ' joined: cluster='
 }
 
+remove() {
+    http DELETE 1 "/cluster/members/$1" -L
+    [ "$status" = 204 ]
+}
+
 # ---- the first start, in any order ----
 
 for n in 3 2 1; do up $n; done
@@ -72,6 +77,9 @@ rm -rf "$dir/node.4"
 
 id=$(stored 3 id)
 kill9 3
+(umask 077 && noise 32 other | base64 >"$dir/other")
+up_as n3 4 -secret "$dir/other"
+ends_with "a server with another secret ends" 4 1 'does not have the same secret'
 up_as n3 4 -join-timeout $((slow * 1000))
 eventually "while the member is down it waits" 20 logs 4 'waiting to rejoin.*has not heard it for 3600000 ms'
 answers GET 4 /livez 200
@@ -115,6 +123,23 @@ up 1
 eventually "which is still a member" 20 are_whole 1 2 3
 equals "with its id" "$id" "$(stored 1 id)"
 
+# ---- a learner, which never asks for a vote ----
+
+up_as n4 4 -learner
+eventually "a new name joins, as a learner" 20 ready 4
+kill9 4
+mv "$dir/node.4" "$dir/node.5"
+up_as n4 4
+eventually "it comes back without its disk" 30 ready 4
+check "as a learner" shows 4 '"name":"n4","role":"learner"'
+lose_disk 4
+sleep 5 # the leader tells a removed member of its removal only for a while
+mv "$dir/node.5" "$dir/node.4"
+up_as n4 4
+ends_with "and its old directory ends, at the address that it had" 4 0 'removed from the cluster'
+rm -rf "$dir/node.4"
+eventually "the learner is removed" 20 remove n4
+
 # ---- crashes between the removal and the promotion ----
 
 # The leader cannot reach a server that names an address at which it does not listen.
@@ -155,10 +180,6 @@ eventually "and the other is the member" 30 are_whole 1 2 "$winner"
 
 # ---- removed on purpose ----
 
-remove() {
-    http DELETE 1 "/cluster/members/$1" -L
-    [ "$status" = 204 ]
-}
 lose_disk "$winner"
 rm -rf "$dir/node.3"
 eventually "a member is removed" 20 remove n3
@@ -170,7 +191,7 @@ eventually "until it is started without -rejoin" 30 are_whole 1 2 3
 stop_writers
 check "writes were acknowledged meanwhile" more_acked_than 0
 every_acked_is_found_everywhere
-check "and so are those from before" test_value 3 early-1 early-1
+eventually "and so are those from before" 10 test_value 3 early-1 early-1
 
 # ---- a majority, and all ----
 

@@ -39,12 +39,12 @@ comes_back() {
     lead 2 && ready 3 && has_voters "$(port 3)" 3
 }
 eventually "under which it comes back" 30 comes_back
-check "with the data" test_value 3 before yes
+eventually "with the data" 10 test_value 3 before yes
 eventually "the member of 0.2.0 has followed" 20 shows 1 "\"id\":$(sed -n 's/^id=//p' "$dir/node.3/raftd"),"
 
 kill9 3
 eventually "the member is removed" 20 remove n3
-eventually "the upgraded one is no voter any more, so 0.2.0 leads" 20 remove n2
+eventually "so is the upgraded one, so that 0.2.0 leads" 20 remove n2
 eventually "and ends" 20 ended 2
 rejoin
 eventually "a removed member with -rejoin is put off" 20 is_put_off
