@@ -70,7 +70,7 @@ def each_query_has_data_and_the_labels_of_its_legend():
         for target in missing:
             print("no data:", target["expr"], file=sys.stderr)
     until(lambda: shown("Members down") == [0] and shown("Leader") == [1])
-    assert 28 * 86400 < shown("Certificate ends in")[0] <= 30 * 86400
+    assert 28 * 86400 < until(lambda: shown("Certificate ends in"))[0] <= 30 * 86400
     same(len({panel["id"] for panel in DASHBOARD["panels"]}), len(DASHBOARD["panels"]))
 
 
@@ -89,8 +89,8 @@ def the_variables_find_the_cluster():
 def the_disk_is_that_of_the_data_directory():
     """Other programs change how much is free."""
     size = shutil.disk_usage(os.environ["DIR"]).total
-    same({value for _, value in query("raftd_disk_size_bytes")}, {size})
-    assert all(0 < value < size for _, value in query("raftd_disk_free_bytes"))
+    same({value for _, value in until(lambda: query("raftd_disk_size_bytes"))}, {size})
+    assert all(0 < value < size for _, value in until(lambda: query("raftd_disk_free_bytes")))
 
 
 @case()

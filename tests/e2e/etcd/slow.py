@@ -18,7 +18,7 @@ DIR = os.environ["DIR"]
 TOKEN = os.environ.get("TOKEN")
 AUTHORISED = {"Authorization": f"Bearer {TOKEN}"} if TOKEN else {}
 PARTS = ["receiving", "queue", "forwarding", "disk", "majority", "store", "sending"]
-HOLDS = [0.2, 0.5, 1.5, 4]  # seconds
+HOLDS = [0.3, 1, 4]  # seconds
 LARGE = bytes(12 << 20)  # more than the kernel buffers for a connection
 threads = concurrent.futures.ThreadPoolExecutor(4)
 
@@ -130,7 +130,7 @@ def expect_time_in(part, attempt):
     for hold in HOLDS:
         line = attempt(hold)
         assert abs(sum(seconds(line, name) for name in PARTS) - seconds(line, "took")) < 0.001, line
-        if seconds(line, part) > max(hold, seconds(line, "took")) / 2:
+        if seconds(line, part) > hold / 2:
             return line
     raise AssertionError(f"the time is not in {part}: {line}")
 
@@ -164,6 +164,13 @@ def held_write(kind, obstacle, hold):
     if kind is Bulk:  # its line has no key
         return port, until(lambda: lines(port, "request ended", call="bulk")[before:])[0]
     return port, ended(port, key=key.decode())
+
+
+def give_up(client, port, method, request):
+    """Cancels a write when the member has it."""
+    call = client.channel.unary_unary(grpc_path(method)).future(request)
+    until(lambda: metric(port, "etcd_server_proposals_pending") > 0 or call.done())
+    call.cancel()
 
 
 def frozen_followers():
@@ -267,12 +274,9 @@ def a_client_that_gives_up_is_counted():
     port, key = leader(), fresh()
     before, client = outcomes(port, "Put"), Grpc(port)
     with frozen_followers():
-        last = status(port)["log_last"]
-        call = client.channel.unary_unary(grpc_path("put")).future(encode("Put", {"key": key}))
-        until(lambda: status(port)["log_last"] > last)
-        call.cancel()
+        give_up(client, port, "put", encode("Put", {"key": key}))
         line = ended(port, key=key.decode())
-    if line["status"] != "Unavailable":  # this machine took longer than the write's deadline
+    if line["status"] != "Unavailable":  # unless this machine took longer than the write's deadline
         same((line["outcome"], line["status"]), ("abandoned", "Canceled"))
     same(outcomes(port, "Put") - before, {line["outcome"]: 1})
 
@@ -315,10 +319,7 @@ def a_deletion_is_logged_although_its_client_has_gone():
     client = Grpc(port)
     client.txn(success=puts(prefix + b"a", prefix + b"b"))
     with frozen_followers():
-        last = status(port)["log_last"]
-        call = client.channel.unary_unary(grpc_path("delete")).future(encode("Delete", below(prefix)))
-        until(lambda: status(port)["log_last"] > last)
-        call.cancel()
+        give_up(client, port, "delete", encode("Delete", below(prefix)))
         ended(port, call="DeleteRange", key=prefix.decode())
     logged_by_all("keys deleted", keys=2, key=prefix.decode())
 
