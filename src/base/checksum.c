@@ -4,8 +4,14 @@
 
 #include "base/check.h"
 
+/* The same function with the widest registers of the processor. Only some builds of the library
+ * have it; otherwise its address is NULL. */
+__attribute__((weak)) XXH64_hash_t XXH3_64bits_withSeed_dispatch(const void *data, size_t size, XXH64_hash_t seed);
+
 uint64_t checksum(const void *data, size_t size, uint64_t seed)
 {
+    if (XXH3_64bits_withSeed_dispatch != NULL)
+        return XXH3_64bits_withSeed_dispatch(data, size, seed);
     return XXH3_64bits_withSeed(data, size, seed);
 }
 
