@@ -7,12 +7,13 @@
 #include "base/check.h"
 #include "front/client.h"
 #include "front/http2_private.h"
-#include "front/reply.h"
 
 #define UNUSED          __attribute__((unused))
 #define STREAMS_MAX     4096
 #define RESETS_A_SECOND 10000 /* programs cancel thousands of requests when they shut down */
-#define PIECES_MAX      4     /* of 64 KB each way; then other clients have their turn */
+/* So much goes each way, and then other clients have their turn. */
+#define PIECES_MAX     4 /* of 64 KB, received */
+#define SENT_BYTES_MAX (256u << 10)
 
 struct http2 {
     struct client *client;
@@ -284,13 +285,15 @@ static bool receive_frames(struct client *c)
 }
 
 /* Sends many frames with one system call. False: nghttp2 has failed. */
-static bool send_piece(struct client *c)
+static bool send_frames(struct client *c)
 {
     struct bytes *out = &c->loop->http->threads[0].out;
     ssize_t size = 0;
 
+    if (c->socket.output.size > 0)
+        return true;
     bytes_reset(out);
-    while (out->size < REPLY_PIECE_BYTES) {
+    while (out->size < SENT_BYTES_MAX) {
         const uint8_t *frame = NULL;
 
         size = nghttp2_session_mem_send(c->http2->session, &frame);
@@ -301,17 +304,6 @@ static bool send_piece(struct client *c)
     if (out->size > 0)
         client_write(c, bytes_view(out));
     return size >= 0;
-}
-
-static bool send_frames(struct client *c)
-{
-    for (unsigned piece = 0; piece < PIECES_MAX; piece++) {
-        if (c->socket.output.size > 0 || !nghttp2_session_want_write(c->http2->session))
-            break;
-        if (!send_piece(c))
-            return false;
-    }
-    return true;
 }
 
 bool http2_advance(struct client *c)
