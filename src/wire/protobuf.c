@@ -146,6 +146,15 @@ bool pb_take(struct view *list, struct view *item)
 
 /* ---- encoding ---- */
 
+static size_t varint_size(uint64_t value)
+{
+    size_t size = 1;
+
+    for (; value >= 0x80; value >>= 7)
+        size++;
+    return size;
+}
+
 static void put_tagged(struct bytes *out, unsigned tag, uint64_t value)
 {
     uint8_t both[2 * VARINT_MAX];
@@ -178,6 +187,30 @@ void pb_encode(struct bytes *out, const struct pb_field *fields, const void *mes
     }
 }
 
+/* As put_tagged. The wire type takes only bits that the tag has anyway. */
+static size_t tagged_size(const struct pb_field *f, uint64_t value)
+{
+    return varint_size((uint64_t)WIRE_TYPES * f->number) + varint_size(value);
+}
+
+size_t pb_size(const struct pb_field *fields, const void *message)
+{
+    size_t offset = 0, size = 0;
+
+    for (const struct pb_field *f = fields; f->number != 0; f++) {
+        const void *member = (const uint8_t *)message + offset;
+        const struct view *view = member;
+        const int64_t *number = member;
+
+        if (is_number(f) && *number != 0)
+            size += tagged_size(f, (uint64_t)*number);
+        else if (!is_number(f) && view->size > 0)
+            size += tagged_size(f, view->size) + view->size;
+        offset += member_size(f);
+    }
+    return size;
+}
+
 size_t pb_open(struct bytes *out, const struct pb_field *field)
 {
     put_tagged(out, WIRE_TYPES * field->number + WIRE_LENGTH, 0);
@@ -206,10 +239,17 @@ const struct pb_field *pb_field(const struct pb_field *fields, const char *name)
     return f;
 }
 
+/* With the size known before, the content need not be moved as in pb_close. */
 void pb_nest(struct bytes *out, const struct pb_field *field, const void *message)
 {
-    size_t opened = pb_open(out, field);
-
+    put_tagged(out, WIRE_TYPES * field->number + WIRE_LENGTH, pb_size(field->fields, message));
     pb_encode(out, field->fields, message);
-    pb_close(out, opened);
+    CHECK(!out->overflow);
+}
+
+size_t pb_nested_size(const struct pb_field *field, const void *message)
+{
+    const size_t size = pb_size(field->fields, message);
+
+    return tagged_size(field, size) + size;
 }

@@ -34,6 +34,7 @@ bool pb_take(struct view *list, struct view *item);
 
 /* Appends the fields that are not 0 or empty; of a repeated one a single item. */
 void pb_encode(struct bytes *out, const struct pb_field *fields, const void *message);
+size_t pb_size(const struct pb_field *fields, const void *message); /* that pb_encode appends */
 void pb_put_number(struct bytes *out, unsigned number, uint64_t value);
 
 /* All that is appended between these two is the content of the field. */
@@ -41,5 +42,6 @@ size_t pb_open(struct bytes *out, const struct pb_field *field);
 void pb_close(struct bytes *out, size_t opened);
 const struct pb_field *pb_field(const struct pb_field *fields, const char *name); /* must exist */
 void pb_nest(struct bytes *out, const struct pb_field *field, const void *message);
+size_t pb_nested_size(const struct pb_field *field, const void *message); /* that pb_nest appends */
 
 #endif
