@@ -130,6 +130,8 @@ libstore_a_SOURCES = \
 	src/store/kv_excerpt.c src/store/kv_excerpt.h \
 	src/store/kv_leases.c src/store/kv_leases.h \
 	src/store/kv_floor.c src/store/kv_floor.h src/store/kv_history.h src/store/kv_past.c src/store/kv_past.h \
+	src/store/kv_bookmarks.c src/store/kv_bookmarks.h src/store/kv_count.c src/store/kv_count.h \
+	src/store/kv_range.c src/store/kv_range.h \
 	src/store/kv_replay.c src/store/kv_undo.c src/store/kv_undo.h \
 	src/store/kv_rows.c \
 	src/store/kv_recent.c src/store/kv_recent.h \
@@ -201,6 +203,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_calls.c src/server/service/service_members.c \
 	src/server/service/service_cluster.c src/server/service/service_invited.c \
 	src/server/service/creations.c src/server/service/creations.h \
+	src/server/service/service_range.c src/server/service/service_range.h \
 	src/server/service/service_restore.c src/server/service/service_scan.c \
 	src/server/service/service_private.h src/server/service/service_reads.c \
 	src/server/service/long_read.c src/server/service/long_read.h \
@@ -362,6 +365,7 @@ libetcd_a_SOURCES = \
 	src/etcd/kv_check.c src/etcd/kv_check.h \
 	src/etcd/kv_op.c src/etcd/kv_op.h \
 	src/etcd/kv_plan.c src/etcd/kv_plan.h \
+	src/etcd/kv_list.c src/etcd/kv_list.h \
 	src/etcd/kv_response.c src/etcd/kv_response.h \
 	src/etcd/lease.c src/etcd/lease.h src/etcd/lease_rights.c src/etcd/lease_rights.h \
 	src/etcd/lock.c src/etcd/lock.h \

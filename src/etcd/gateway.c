@@ -25,10 +25,28 @@ static bool is_stream(const struct rpc *r)
     return r->method->shape != RPC_UNARY;
 }
 
+static bool has_parts(const struct rpc *r)
+{
+    return r->parts.size > 0;
+}
+
 /* ---- the answer ---- */
 
-static void encode(const struct rpc *r, struct bytes *out)
+static void encode_part(struct rpc *r, struct bytes *out)
 {
+    message_part_to_json(r->method->response, bytes_view(&r->answer), &r->parts.last_field, out);
+    if (!r->parts.is_last)
+        return;
+    message_end_json(r->method->response, r->parts.last_field, out);
+    bytes_append_char(out, '\n');
+}
+
+static void encode(struct rpc *r, struct bytes *out)
+{
+    if (has_parts(r)) {
+        encode_part(r, out);
+        return;
+    }
     if (is_stream(r))
         bytes_append_text(out, "{\"result\":");
     message_to_json(r->method->response, bytes_view(&r->answer), out);
@@ -77,7 +95,7 @@ static void begin_pieces(struct http_request *request, const struct rpc *r, stru
 {
     answer_add_headers(request, TYPE_JSON, NULL);
     answer_add_no_buffering(request);
-    if (is_stream(r))
+    if (is_stream(r) || has_parts(r))
         http_reply_begin(request, 200);
     else
         http_reply_begin_sized(request, 200, output.size);
@@ -117,6 +135,11 @@ static void end_pieces(struct http_request *request, const struct rpc *r)
 {
     struct bytes *line = &scratch_of(request)->text;
 
+    /* An object that has begun has no place for an error. */
+    if (r->status != GRPC_OK && has_parts(r)) {
+        http_reply_break_off(request);
+        return;
+    }
     bytes_reset(line);
     if (r->status != GRPC_OK)
         append_error_line(r, line);

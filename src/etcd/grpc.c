@@ -39,9 +39,16 @@ static bool is_content_type(struct view value)
 
 /* ---- the answer ---- */
 
-static void encode(const struct rpc *r, struct bytes *out)
+static void encode(struct rpc *r, struct bytes *out)
 {
-    rpc_append_frame(out, bytes_view(&r->answer));
+    if (r->parts.sent == 0)
+        rpc_begin_frame(out, r->parts.size > 0 ? r->parts.size : r->answer.size);
+    if (out->size > 0) {
+        bytes_append(out, r->answer.data, r->answer.size);
+        return;
+    }
+    bytes_clear(out); /* a later part needs no copy */
+    *out = bytes_move(&r->answer);
 }
 
 static void fill_head(struct http2_field fields[HEAD_FIELDS])

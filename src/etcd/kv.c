@@ -1,47 +1,21 @@
 /* The steps of a request run in one of two places. If they write, they go through the log, and the
  * applier runs them. If they only read, they run in a thread of the pool, after a barrier. The two
  * most frequent requests take the shorter way of the plain API: a Put without options is a set, and
- * the Range of one key is a get. */
+ * the Range of one key is a get. A Range of many keys in their order is left to kv_list.c. */
 #include "etcd/kv.h"
 
 #include "api_common/users.h"
 #include "base/check.h"
 #include "etcd/key_range.h"
 #include "etcd/kv_check.h"
+#include "etcd/kv_list.h"
 #include "etcd/kv_plan.h"
 #include "etcd/kv_response.h"
-#include "etcd/lease.h"
 #include "etcd/lease_rights.h"
 #include "wire/command.h"
 #include "wire/record.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
-
-/* The store runs no step if one of them lacks something. Then the rpc fails here. */
-static bool steps_have_run(struct rpc *r)
-{
-    const struct command_result *result = &r->result->applied;
-
-    if (result->outcome != COMMAND_ABSENT)
-        return true;
-    switch (result->absent) {
-    case COMMAND_NO_KEY: /* whose value or lease a Put was to keep */
-        rpc_fail(r, GRPC_INVALID, "key not found");
-        break;
-    case COMMAND_NO_LEASE:
-        rpc_fail(r, GRPC_NOT_FOUND, LEASE_NOT_FOUND);
-        break;
-    case COMMAND_PAST_REVISION:
-        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_COMPACTED);
-        break;
-    case COMMAND_FUTURE_REVISION:
-        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
-        break;
-    case COMMAND_NO_ROOM: /* only an undo has this reason */
-        CHECK(false);
-    }
-    return false;
-}
 
 /* ---- all writes ---- */
 
@@ -49,7 +23,7 @@ static bool write_is_applied(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return false;
-    return steps_have_run(r);
+    return kv_response_check_absent(r);
 }
 
 /* For a write whose steps always have an output. If there is none, it was too long for the applier.
@@ -75,7 +49,7 @@ static void read_range(struct rpc *r)
     CHECK(rpc_is_offloaded(r));
     if (!rpc_read_steps(r))
         return;
-    if (!steps_have_run(r))
+    if (!kv_response_check_absent(r))
         return;
     kv_response_to_range(r);
 }
@@ -84,7 +58,10 @@ static void after_range_barrier(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
-    rpc_offload(r, read_range);
+    if (kv_list_serves(r))
+        kv_list_begin(r);
+    else
+        rpc_offload(r, read_range);
 }
 
 /* Whether the result of rpc_get is enough to answer, without a walk through the history. */
@@ -236,7 +213,7 @@ static void read_txn_steps(struct rpc *r)
     CHECK(rpc_is_offloaded(r));
     if (!rpc_read_steps(r))
         return;
-    if (!steps_have_run(r))
+    if (!kv_response_check_absent(r))
         return;
     kv_response_to_reading_txn(r);
 }

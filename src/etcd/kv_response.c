@@ -10,6 +10,8 @@
 
 #include "base/check.h"
 #include "etcd/kv_op.h"
+#include "etcd/lease.h"
+#include "wire/command.h"
 #include "wire/txn_output.h"
 
 struct response {
@@ -38,16 +40,28 @@ static void append_header(struct bytes *out, const struct etcd_header *header)
     pb_nest(out, &etcd_empty[0], header);
 }
 
+static struct etcd_key_value key_value_of(const struct record *record)
+{
+    return (struct etcd_key_value){.key = record->key,
+                                   .create_revision = (int64_t)record->created,
+                                   .mod_revision = (int64_t)record->revision,
+                                   .version = (int64_t)record->version,
+                                   .value = record->value,
+                                   .lease = (int64_t)record_shown_lease(record)};
+}
+
 void kv_response_append_record(struct bytes *out, const struct pb_field *field, const struct record *record)
 {
-    const struct etcd_key_value kv = {.key = record->key,
-                                      .create_revision = (int64_t)record->created,
-                                      .mod_revision = (int64_t)record->revision,
-                                      .version = (int64_t)record->version,
-                                      .value = record->value,
-                                      .lease = (int64_t)record_shown_lease(record)};
+    const struct etcd_key_value kv = key_value_of(record);
 
     pb_nest(out, field, &kv);
+}
+
+size_t kv_response_record_size(const struct pb_field *field, const struct record *record)
+{
+    const struct etcd_key_value kv = key_value_of(record);
+
+    return pb_nested_size(field, &kv);
 }
 
 /* ---- Range ---- */
@@ -72,7 +86,7 @@ static bool is_within(uint64_t revision, int64_t least, int64_t most)
     return most == 0 || (int64_t)revision <= most;
 }
 
-static bool passes_filters(const struct etcd_range_request *q, const struct record *record)
+bool kv_response_passes_filters(const struct etcd_range_request *q, const struct record *record)
 {
     return is_within(record->revision, q->min_mod_revision, q->max_mod_revision) &&
            is_within(record->created, q->min_create_revision, q->max_create_revision);
@@ -118,7 +132,7 @@ static struct txn_item take_filtered(struct response *response, const struct etc
     struct txn_item item = take_item(response);
 
     while (item.kind == TXN_ITEM_RECORD) {
-        if (passes_filters(q, &item.record))
+        if (kv_response_passes_filters(q, &item.record))
             bytes_append(kept, &item.record, sizeof item.record);
         item = take_item(response);
     }
@@ -232,6 +246,31 @@ static void append_txn(struct response *response, const struct etcd_txn_request 
 }
 
 /* ---- whole requests ---- */
+
+bool kv_response_check_absent(struct rpc *r)
+{
+    const struct command_result *result = &r->result->applied;
+
+    if (result->outcome != COMMAND_ABSENT)
+        return true;
+    switch (result->absent) {
+    case COMMAND_NO_KEY: /* whose value or lease a Put was to keep */
+        rpc_fail(r, GRPC_INVALID, "key not found");
+        break;
+    case COMMAND_NO_LEASE:
+        rpc_fail(r, GRPC_NOT_FOUND, LEASE_NOT_FOUND);
+        break;
+    case COMMAND_PAST_REVISION:
+        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_COMPACTED);
+        break;
+    case COMMAND_FUTURE_REVISION:
+        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
+        break;
+    case COMMAND_NO_ROOM: /* only an undo has this reason */
+        CHECK(false);
+    }
+    return false;
+}
 
 void kv_response_to_range(struct rpc *r)
 {

@@ -11,6 +11,10 @@
 #include "wire/protobuf.h"
 #include "wire/record.h"
 
+/* The store runs no step if one of them lacks something. Then this fails the rpc, and returns
+ * false. */
+bool kv_response_check_absent(struct rpc *r);
+
 /* Each is a step that appends the response for r->request to r->answer, in the event loop or
  * offloaded. r->fetched must have the whole output. */
 void kv_response_to_range(struct rpc *r);
@@ -23,8 +27,10 @@ void kv_response_to_writing_txn(struct rpc *r);
  * order than that of their keys. It does both before it applies the limit. */
 bool kv_response_filters(const struct etcd_range_request *q);
 bool kv_response_sorts(const struct etcd_range_request *q);
+bool kv_response_passes_filters(const struct etcd_range_request *q, const struct record *record);
 
 /* Appends the record as that field, which is an etcd_key_value. */
 void kv_response_append_record(struct bytes *out, const struct pb_field *field, const struct record *record);
+size_t kv_response_record_size(const struct pb_field *field, const struct record *record);
 
 #endif

@@ -345,39 +345,55 @@ static bool take_item_of(const struct pb_field *f, struct view *rest, struct pb_
     return false;
 }
 
-/* `rest` is the part of the message after the first item. */
-static void write_array(const struct pb_field *f, const struct pb_item *first, struct view rest, struct bytes *out)
+static void end_field(const struct pb_field *fields, unsigned number, struct bytes *out)
 {
-    struct pb_item item;
-
-    bytes_append_char(out, '[');
-    write_value(f, first, out);
-    while (take_item_of(f, &rest, &item)) {
-        bytes_append_char(out, ',');
-        write_value(f, &item, out);
+    for (const struct pb_field *f = fields; f->number != 0; f++) {
+        if (f->number == number && f->repeated)
+            bytes_append_char(out, ']');
     }
-    bytes_append_char(out, ']');
+}
+
+/* Writes what stands between the last value and one of the field `f`. */
+static void begin_value(const struct pb_field *fields, const struct pb_field *f, unsigned last_field, struct bytes *out)
+{
+    if (last_field == f->number) {
+        bytes_append_char(out, ',');
+        return;
+    }
+    end_field(fields, last_field, out);
+    bytes_append_text(out, last_field == 0 ? "{\"" : ",\"");
+    bytes_append_text(out, f->name);
+    bytes_append_text(out, f->repeated ? "\":[" : "\":");
 }
 
 /* Handlers append fields in any order, and the items of an array need not be neighbours. So the
- * message is searched once for each field of its table. */
+ * part is searched once for each field of its table. */
+void message_part_to_json(const struct pb_field *fields, struct view part, unsigned *last_field, struct bytes *out)
+{
+    for (const struct pb_field *f = fields; f->number != 0; f++) {
+        struct view rest = part;
+        struct pb_item item;
+
+        while (take_item_of(f, &rest, &item)) {
+            begin_value(fields, f, *last_field, out);
+            write_value(f, &item, out);
+            *last_field = f->number;
+            if (!f->repeated)
+                break;
+        }
+    }
+}
+
+void message_end_json(const struct pb_field *fields, unsigned last_field, struct bytes *out)
+{
+    end_field(fields, last_field, out);
+    bytes_append_text(out, last_field == 0 ? "{}" : "}");
+}
+
 void message_to_json(const struct pb_field *fields, struct view message, struct bytes *out)
 {
-    const char *separator = "";
+    unsigned last_field = 0;
 
-    bytes_append_char(out, '{');
-    for (const struct pb_field *f = fields; f->number != 0; f++) {
-        struct view rest = message;
-        struct pb_item first;
-
-        if (!take_item_of(f, &rest, &first))
-            continue;
-        bytes_printf(out, "%s\"%s\":", separator, f->name);
-        separator = ",";
-        if (f->repeated)
-            write_array(f, &first, rest, out);
-        else
-            write_value(f, &first, out);
-    }
-    bytes_append_char(out, '}');
+    message_part_to_json(fields, message, &last_field, out);
+    message_end_json(fields, last_field, out);
 }

@@ -18,5 +18,9 @@ int message_from_json(const struct pb_field *fields, struct view json, struct by
 int message_list_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why);
 /* Appends one object, without a line break. */
 void message_to_json(const struct pb_field *fields, struct view message, struct bytes *out);
+/* The same in steps, for parts that have whole fields, in the order of the table. *last_field is
+ * the number of the last field so far, and 0 at first. */
+void message_part_to_json(const struct pb_field *fields, struct view part, unsigned *last_field, struct bytes *out);
+void message_end_json(const struct pb_field *fields, unsigned last_field, struct bytes *out);
 
 #endif

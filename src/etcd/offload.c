@@ -8,6 +8,7 @@
 
 #include "base/budget.h"
 #include "base/check.h"
+#include "base/clock.h"
 #include "etcd/rpc.h"
 #include "etcd/rpc_private.h"
 #include "etcd/transport.h"
@@ -59,6 +60,8 @@ static struct budget budget_of(const struct rpc *r)
                             .asked_ms = r->course.began_us / 1000,
                             .is_cancelled = &r->course.is_closed};
 
+    if (r->parts.sent > 0) /* the client's pace is not the read's */
+        budget.asked_ms = clock_now_ms();
     budget.until_ms = budget.asked_ms + READ_MAX_MS;
     if (r->caller.deadline_us != 0)
         budget.until_ms = MIN(budget.until_ms, howmany(r->caller.deadline_us, 1000));
@@ -197,7 +200,13 @@ static void begin_read(struct rpc *r)
     bytes_reset(&r->fetched);
 }
 
-static bool end_read(struct rpc *r)
+struct budget *rpc_budget(struct rpc *r)
+{
+    CHECK(rpc_is_offloaded(r));
+    return &r->course.budget;
+}
+
+bool rpc_check_read(struct rpc *r)
 {
     if (!rpc_check_deadline(r))
         return false;
@@ -211,9 +220,12 @@ static bool end_read(struct rpc *r)
         rpc_fail(r, GRPC_EXHAUSTED, "raftd reads at most 256 MiB at once: read the range in parts, with a limit");
         return false;
     }
-    if (!rpc_check_result(r))
-        return false;
-    return rpc_has_room(r, r->fetched.size);
+    return rpc_check_result(r);
+}
+
+static bool end_read(struct rpc *r)
+{
+    return rpc_check_read(r) && rpc_has_room(r, r->fetched.size);
 }
 
 bool rpc_read_steps(struct rpc *r)

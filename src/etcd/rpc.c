@@ -261,12 +261,17 @@ void rpc_close(struct rpc *r)
 
 /* ---- input ---- */
 
-void rpc_append_frame(struct bytes *out, struct view message)
+void rpc_begin_frame(struct bytes *out, uint64_t bytes)
 {
-    const uint32_t size = htobe32((uint32_t)message.size);
+    const uint32_t size = htobe32((uint32_t)bytes);
 
     bytes_append_char(out, NOT_COMPRESSED);
     bytes_append(out, &size, sizeof size);
+}
+
+void rpc_append_frame(struct bytes *out, struct view message)
+{
+    rpc_begin_frame(out, message.size);
     bytes_append(out, message.data, message.size);
 }
 
@@ -377,12 +382,43 @@ void rpc_answer(struct rpc *r, const void *response)
         pb_encode(&r->answer, r->method->response, response);
 }
 
+bool rpc_can_send_parts(const struct rpc *r)
+{
+    return has_client(r) && r->method->shape == RPC_UNARY;
+}
+
+void rpc_begin_parts(struct rpc *r, uint64_t size)
+{
+    CHECK(rpc_can_send_parts(r));
+    r->parts = (struct rpc_parts){.size = size};
+}
+
+void rpc_end_parts(struct rpc *r)
+{
+    r->parts.is_last = true;
+}
+
+/* Records that were measured and then read may differ if the store is damaged, or was replaced. */
+static void check_part(struct rpc *r)
+{
+    const uint64_t end = r->parts.sent + r->answer.size;
+
+    if (end > r->parts.size || (r->parts.is_last && end < r->parts.size))
+        rpc_fail(r, GRPC_UNAVAILABLE, "the store of this member has changed during the answer: ask again");
+}
+
 void rpc_send(struct rpc *r)
 {
+    const size_t size = r->answer.size;
+
+    if (r->parts.size > 0)
+        check_part(r);
     if (!has_client(r) || r->answer.size == 0 || r->status != GRPC_OK)
         return;
     rpc_counts_note_response(r);
     r->caller.transport->encode(r, &r->output.queued);
+    if (r->parts.size > 0)
+        r->parts.sent += size;
     bytes_clear(&r->answer);
 }
 

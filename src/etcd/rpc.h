@@ -193,6 +193,14 @@ struct rpc_output {
     uint64_t progress_ms; /* when the client last took some, or had little to take */
 };
 
+/* A response that is sent in parts, each of which is whole fields of it. */
+struct rpc_parts {
+    uint64_t size;       /* of the whole response in protobuf; 0: it has no parts */
+    uint64_t sent;       /* of the parts before r->answer */
+    bool is_last;        /* r->answer ends it */
+    unsigned last_field; /* for the transport: the number of the last field in those parts */
+};
+
 /* The way of a request to the leader. forward.c owns it. */
 struct rpc_forwarding {
     LIST_ENTRY(rpc) same_bucket; /* in etcd.unanswered, while RPC_FORWARDED */
@@ -248,6 +256,7 @@ struct rpc {
     struct rpc_course course;
     struct rpc_input input;
     struct rpc_output output;
+    struct rpc_parts parts;
     struct rpc_forwarding forwarding;
     struct rpc_lease_check lease_check;
     struct rpc_report report;
@@ -261,6 +270,12 @@ struct rpc {
 void rpc_answer(struct rpc *r, const void *response);
 /* Sends r->answer at once, for a step that makes several responses. */
 void rpc_send(struct rpc *r);
+/* The only response of an rpc may be sent in parts, with its fields in the order of their table.
+ * After rpc_begin_parts, r->answer is one part each time that it is sent; after rpc_end_parts it is
+ * the last. If they do not add up to `size`, the rpc fails. */
+bool rpc_can_send_parts(const struct rpc *r);
+void rpc_begin_parts(struct rpc *r, uint64_t size);
+void rpc_end_parts(struct rpc *r);
 /* Ends the rpc with this text after "etcdserver: ". Only the first failure counts. */
 void rpc_fail(struct rpc *r, enum grpc_status status, const char *text);
 void rpc_fail_without_prefix(struct rpc *r, enum grpc_status status, const char *text);
@@ -327,6 +342,10 @@ bool rpc_read_steps(struct rpc *r);                  /* r->fetched: the output o
 bool rpc_read_leased(struct rpc *r, uint64_t lease); /* r->fetched: the keys that have the lease */
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);
 bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys);
+/* For a step that reads by other means: its budget, and the check of r->result after that read,
+ * with `false` as above. r->answer is kept for the next pool. */
+struct budget *rpc_budget(struct rpc *r);
+bool rpc_check_read(struct rpc *r);
 
 /* ---- streams ---- */
 

@@ -37,9 +37,10 @@ struct etcd {
 };
 
 struct rpc_transport {
-    /* Appends r->answer as the client reads it, also in a thread of the pool. NULL: there is no
-     * client, and the one answer stays in r->answer. */
-    void (*encode)(const struct rpc *r, struct bytes *out);
+    /* Appends r->answer as the client reads it, also in a thread of the pool. It may be one of
+     * r->parts, and may be emptied. NULL: there is no client, and the one answer stays in
+     * r->answer. */
+    void (*encode)(struct rpc *r, struct bytes *out);
     /* The rpc has output, or has ended. It may be closed from here. */
     rpc_step *wake;
     /* No whole request waits, so the client may send more. NULL: all input comes at once. */
@@ -75,6 +76,7 @@ void rpc_add_request(struct rpc *r, struct view request);
 void rpc_submit(struct rpc *r, struct view request);
 /* Appends a message with the five bytes that gRPC puts before it. */
 void rpc_append_frame(struct bytes *out, struct view message);
+void rpc_begin_frame(struct bytes *out, uint64_t bytes); /* only those, for so long a message */
 
 /* ---- output ---- */
 

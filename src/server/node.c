@@ -99,7 +99,7 @@ static int start_threads(struct node *n, struct why *why)
 static int open_stores(struct node *n, struct why *why)
 {
     const char *path = datadir_path(n->datadir, DATADIR_KV);
-    const unsigned readers = (unsigned)n->options.threads + READERS_EXTRA;
+    const unsigned readers = (unsigned)n->options.threads + READERS_EXTRA + NODE_PAUSED_RANGES;
     struct why damage = {""};
     int err = datadir_check_log(n->datadir, why);
 

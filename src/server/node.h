@@ -27,6 +27,8 @@
 #define NODE_RECEIVERS   (RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS + 2)
 /* Nonces that were given out for requests about members (service_secret.c), and not used yet. */
 #define NODE_NONCES 64
+/* Ranges that keep a read transaction between two steps (service_range.h). */
+#define NODE_PAUSED_RANGES 256
 
 /* Which thread has a task's job. */
 enum task_state {
@@ -74,6 +76,7 @@ struct node {
     atomic_bool inbox_filled; /* spares the event loop the lock */
     atomic_bool is_surveyed;  /* the same for the questions of shared.surveys */
     atomic_uint backups;      /* under way */
+    atomic_uint paused_ranges;
     int listener;
     /* Used with accept_mutex, which is never taken under the lock. */
     struct accept_queue *accept_queue;
@@ -88,6 +91,8 @@ struct node {
     /* No log line about a connection without the secret before that. */
     raft_time unauthenticated_logged_at;
     struct eventcount eventcounts[REQUEST_EVENTCOUNTS]; /* where requests wait; no lock */
+    struct eventcount publications;                     /* where readers wait; no lock */
+    raft_index last_published;                          /* store.published at the last unlock */
     /* For the event loop, which has many requests; no lock. */
     struct notifier notifier;
     uint64_t leaderless_until; /* us: until then its calls do not look for a leader again */
@@ -153,6 +158,9 @@ void node_unlock_unchanged(struct node *n, struct shared **s);
  * is not queued, and its fields belong to the caller. It waits up to 5 minutes longer for a
  * committed entry while the applier makes progress, since a million keys take seconds. */
 void node_await(struct node *n, struct request *r, raft_time until);
+/* Has the applier commit soon, and waits without the lock until the store has published the applied
+ * entry `index`. False: clock_now_ms has reached `until` first. */
+bool node_await_published(struct node *n, raft_index index, raft_time until);
 /* Releases the lock until clock_now_ms is `until`, to wait for something that wakes no thread. */
 void node_pause(struct node *n, struct shared *s, raft_time until);
 

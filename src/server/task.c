@@ -21,6 +21,7 @@ struct deferred {
     uint32_t tasks;       /* tasks to wake: a bit for each of node.tasks */
     uint32_t eventcounts; /* eventcounts to advance, and the notifier */
     uint32_t jobs;        /* tasks whose non-blocking part this thread runs */
+    bool has_published;   /* readers may wait for that */
 };
 
 _Static_assert(NODE_TASKS_MAX <= 32 && REQUEST_NOTIFIER < 32, "struct deferred has a bit for each");
@@ -68,6 +69,8 @@ static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
     requests_advance(s, clock_now_us());
     o.eventcounts = s->requests.finished;
     s->requests.finished = 0;
+    o.has_published = s->store.wanted > n->last_published && s->store.published != n->last_published;
+    n->last_published = s->store.published;
     for (unsigned i = 0; i < n->task_count; i++) {
         struct task *r = &n->tasks[i];
         bool sleeps_too_long, may_lend;
@@ -113,6 +116,8 @@ static uint32_t run_deferred(struct node *n, struct deferred o)
     for (unsigned i = 0; i < REQUEST_EVENTCOUNTS && o.eventcounts != 0; i++)
         if (o.eventcounts >> i & 1)
             eventcount_advance(&n->eventcounts[i]);
+    if (o.has_published)
+        eventcount_advance(&n->publications);
     if (o.eventcounts >> REQUEST_NOTIFIER & 1)
         notifier_notify(&n->notifier);
     return left;
@@ -213,6 +218,25 @@ void node_await(struct node *n, struct request *r, raft_time until)
             request_abandon(s, r);
         node_unlock(n, &s);
         until = clock_now_ms() + STALL_LOOK_MS;
+    }
+}
+
+bool node_await_published(struct node *n, raft_index index, raft_time until)
+{
+    const struct timespec at = time_of(until);
+
+    for (;;) {
+        const unsigned seen = eventcount_read(&n->publications);
+        struct shared *s = node_lock(n);
+        const bool is_published = s->store.published >= index;
+
+        if (index > s->store.wanted)
+            s->store.wanted = index;
+        node_unlock(n, &s);
+        if (is_published)
+            return true;
+        if (!eventcount_wait(&n->publications, seen, &at))
+            return false;
     }
 }
 

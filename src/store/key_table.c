@@ -315,6 +315,55 @@ static int settle(struct key_cursor *c, int err, struct row *r)
     return arrive(c, err, r);
 }
 
+/* ---- backwards ---- */
+
+/* As step, for MDB_PREV or MDB_LAST. */
+static int step_back(struct key_cursor *c, MDB_cursor_op op, struct row *r)
+{
+    int err = get_row(c, op, r);
+
+    while (err == 0 && is_old_lease(c, r->key))
+        err = get_row(c, MDB_PREV, r);
+    return err != 0 || is_short_key(c, r) ? err : check_row(c, r);
+}
+
+/* To the last row whose key is less than r->key. */
+static int step_before(struct key_cursor *c, struct row *r)
+{
+    const int err = get_row(c, MDB_SET_RANGE, r);
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    return step_back(c, err == 0 ? MDB_PREV : MDB_LAST, r);
+}
+
+/* To the last row of a link. A link without any is damage. */
+static int enter_last(struct key_cursor *c, struct row *r)
+{
+    const uint64_t next_id = htobe64(id_of(r) + 1);
+    int err = enter(c, r->key, id_of(r));
+
+    if (err != 0)
+        return err;
+    memcpy(c->path->wanted, &next_id, ID_SIZE);
+    r->key = view_of(c->path->wanted, ID_SIZE);
+    err = step_before(c, r);
+    return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+}
+
+/* As settle, to the last key. */
+static int settle_back(struct key_cursor *c, int err, struct row *r)
+{
+    while (err == ERR_NOT_FOUND && c->depth > 0) {
+        err = leave(c, r);
+        if (err == 0)
+            err = step_back(c, MDB_PREV, r);
+    }
+    while (err == 0 && is_link(c, r->key))
+        err = enter_last(c, r);
+    return arrive(c, err, r);
+}
+
 /* ---- reading ---- */
 
 int key_cursor_find(struct key_cursor *c, struct view key)
@@ -345,6 +394,27 @@ int key_cursor_next(struct key_cursor *c)
     if (err == 0 && is_short_key(c, &r))
         return arrive(c, 0, &r);
     return settle(c, err, &r);
+}
+
+int key_cursor_seek_before(struct key_cursor *c, struct view end)
+{
+    struct row r = {.key = end};
+    int err = end.size > 0 ? descend(c, end, MDB_SET, &r) : go_to_heads(c);
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return arrive(c, err, &r);
+    if (end.size == 0)
+        return settle_back(c, step_back(c, MDB_LAST, &r), &r);
+    r.key = row_key_of(c, end);
+    return settle_back(c, step_before(c, &r), &r);
+}
+
+int key_cursor_previous(struct key_cursor *c)
+{
+    struct row r = {.key = c->key};
+
+    CHECK(c->heads != NULL); /* a search must come first */
+    return settle_back(c, step_back(c, MDB_PREV, &r), &r);
 }
 
 void key_cursor_close(struct key_cursor *c)

@@ -55,6 +55,11 @@ int key_cursor_find(struct key_cursor *c, struct view key);  /* as key_table_get
 int key_cursor_seek(struct key_cursor *c, struct view from); /* to the least key that is not less */
 int key_cursor_next(struct key_cursor *c);                   /* it must be at a key */
 
+/* The same two in the other direction: to the greatest key that is less than `end`, or of all if
+ * that is empty. After ERR_CORRUPT they cannot go on. */
+int key_cursor_seek_before(struct key_cursor *c, struct view end);
+int key_cursor_previous(struct key_cursor *c);
+
 /* After these three it is at no key. The first two add or replace a key of 1 to prefix_size +
  * COMMAND_KEY_MAX bytes; the caller fills the `size` bytes at *room before any other write. */
 int key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **room);

@@ -38,8 +38,8 @@ int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct histo
 
 /* ---- the keys as of a revision (kv_past.c) ---- */
 
-/* A cursor over the keys of `keys`, in their order. marks_can_read must hold for the revision. The
- * bytes of `keys` must outlive it. It takes a few megabytes at most. */
+/* A cursor over the keys of `keys`, in their order. marks_can_read must hold for the revision. It
+ * takes a few megabytes at most. */
 struct kv_past;
 struct kv_past *kv_past_open(struct kv_read_txn *t, struct budget *budget, raft_index revision, struct key_span keys);
 /* The record is valid until the next call. ERR_NOT_FOUND at the end. */

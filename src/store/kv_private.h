@@ -74,6 +74,7 @@ struct kv_read_txn {
     struct kv_cursors cursors;
     struct kv_state state;
     uint64_t state_number; /* of the reader, when `state` was read */
+    unsigned file;         /* as in struct kv_version (kv_bookmarks.h) */
     unsigned table;        /* the table that it reads */
     bool waiting;          /* the cursor is at the pair that kv_read_txn_next returns next */
     bool at_end;
@@ -122,6 +123,7 @@ struct kv_store {
     atomic_ullong file_size, file_growth, file_run;
     atomic_ullong pending;         /* bytes that the open transaction may add to the file */
     struct kv_read_txn *read_txns; /* one for each reader of the environment */
+    struct kv_bookmarks *bookmarks;
 };
 
 static inline void kv_count_step(struct kv_store *s)

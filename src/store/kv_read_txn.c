@@ -8,8 +8,17 @@
 #include "store/kv_txn.h"
 #include "wire/txn.h"
 
+/* A number for the file of a reader that has begun since env.moves was `before`. */
+static unsigned file_of_reader(struct env *env, unsigned before)
+{
+    const bool is_known = before % 2 == 0 && atomic_load(&env->moves) == before;
+
+    return is_known ? before + 1 : 0;
+}
+
 int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
+    const unsigned moves = atomic_load(&s->env->moves);
     struct env_reader *r;
     struct kv_state state;
     struct kv_read_txn *t;
@@ -29,6 +38,7 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
     }
     *t = (struct kv_read_txn){
         .store = s, .reader = r, .state = state, .state_number = r->state_number, .table = state.restoring.live};
+    t->file = file_of_reader(s->env, moves);
     kv_cursors_open(&t->cursors, s->env, r->txn, t->table);
     *out = t;
     return 0;
@@ -123,7 +133,20 @@ int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
     return t->at_end ? 0 : err;
 }
 
-int kv_read_txn_next(struct kv_read_txn *t, struct record *out)
+/* Reads as much of the record at the cursor as the flags of `find` ask for. */
+static int read_at_cursor(struct kv_read_txn *t, unsigned flags, struct record *out)
+{
+    const struct key_cursor *c = &t->cursors.records;
+    uint64_t hash = 0;
+
+    if ((flags & (KV_FIND_KEY | KV_FIND_HEAD)) == 0)
+        return split(t, c->key, &c->value, out);
+    if (c->key.size > RECORD_KEY_MAX || !env_holds(t->reader, c->value.mv_data, c->value.mv_size))
+        return ERR_CORRUPT;
+    return (flags & KV_FIND_KEY) != 0 ? 0 : kv_record_head(c->key, &c->value, out, &hash);
+}
+
+static int read_next(struct kv_read_txn *t, unsigned flags, struct record *out)
 {
     struct key_cursor *c = &t->cursors.records;
     int err = 0;
@@ -132,15 +155,36 @@ int kv_read_txn_next(struct kv_read_txn *t, struct record *out)
         return ERR_NOT_FOUND;
     env_work_begin(t->store->env);
     if (!t->waiting)
-        err = key_cursor_next(c);
+        err = (flags & KV_FIND_BEFORE) != 0 ? key_cursor_previous(c) : key_cursor_next(c);
     t->waiting = false;
     t->at_end = err == ERR_NOT_FOUND;
     if (!t->at_end)
         out->key = c->key;
     if (err == 0)
-        err = split(t, c->key, &c->value, out);
+        err = read_at_cursor(t, flags, out);
     env_work_end(t->store->env);
     return err;
+}
+
+int kv_read_txn_next(struct kv_read_txn *t, struct record *out)
+{
+    return read_next(t, KV_FIND_FROM, out);
+}
+
+/* As kv_read_txn_seek, for KV_FIND_BEFORE. */
+static int seek_before(struct kv_read_txn *t, struct view end)
+{
+    int err = 0;
+
+    env_work_begin(t->store->env);
+    if (end.size > 0)
+        err = move_cursor(t, end, false); /* it notices damage on the way to that place */
+    if (err == 0 || err == ERR_NOT_FOUND)
+        err = key_cursor_seek_before(&t->cursors.records, end);
+    env_work_end(t->store->env);
+    t->at_end = err == ERR_NOT_FOUND;
+    t->waiting = err == 0;
+    return t->at_end ? 0 : err;
 }
 
 /* The first record from `from` on that has this lease; 0: that has a time to live of its own. */
@@ -197,22 +241,33 @@ int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct reco
 /* ---- struct kv_tables, for transactions that only read ---- */
 
 #define FIND_WORK 512u /* finding a record takes as long as checking some hundred bytes of it */
+#define KEY_WORK  64u  /* the same for the next key alone */
 
 static int find_record(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
 {
     if ((flags & KV_FIND_LEASE) != 0)
         return find_lease(t, key, flags, out);
-    if ((flags & KV_FIND_FROM) == 0)
+    if ((flags & (KV_FIND_FROM | KV_FIND_BEFORE)) == 0)
         return kv_read_txn_get(t, key, out);
     if (t->only_lease != 0)
         return find_leased(t, t->only_lease, key, out);
     if ((flags & KV_FIND_NEXT) == 0) {
-        int err = kv_read_txn_seek(t, key, false);
+        const int err = (flags & KV_FIND_BEFORE) != 0 ? seek_before(t, key) : kv_read_txn_seek(t, key, false);
 
         if (err != 0)
             return err;
     }
-    return kv_read_txn_next(t, out);
+    return read_next(t, flags, out);
+}
+
+/* `found` is NULL if there is no such record. */
+static uint64_t work_of(unsigned flags, const struct record *found)
+{
+    if ((flags & KV_FIND_KEY) != 0)
+        return KEY_WORK;
+    if ((flags & KV_FIND_HEAD) != 0 || found == NULL)
+        return FIND_WORK;
+    return FIND_WORK + found->value.size;
 }
 
 static int find(void *context, struct view key, unsigned flags, struct record *out)
@@ -222,7 +277,7 @@ static int find(void *context, struct view key, unsigned flags, struct record *o
 
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
-    if (t->budget != NULL && !budget_spend(t->budget, FIND_WORK + (err == 0 ? out->value.size : 0)))
+    if (t->budget != NULL && !budget_spend(t->budget, work_of(flags, err == 0 ? out : NULL)))
         return ERR_TIMEOUT;
     return err;
 }

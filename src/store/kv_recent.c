@@ -208,6 +208,27 @@ bool kv_recent_find(struct kv_recent *r, struct record_name name, struct bytes *
     return item != NULL;
 }
 
+static bool has_key_of(const struct item *bucket, struct key_span keys)
+{
+    for (const struct item *item = bucket; item != NULL; item = item->next) {
+        if (!item->record.is_lease && key_span_has(keys, item->record.key))
+            return true;
+    }
+    return false;
+}
+
+bool kv_recent_touches(struct kv_recent *r, struct key_span keys, struct kv_as_of *as_of)
+{
+    bool touches = false;
+
+    pthread_mutex_lock(&r->lock);
+    for (unsigned i = 0; i < BUCKETS && !touches; i++)
+        touches = has_key_of(r->buckets[i], keys);
+    *as_of = (struct kv_as_of){.applied = r->upto, .store_revision = r->store_revision};
+    pthread_mutex_unlock(&r->lock);
+    return touches;
+}
+
 struct kv_recent *kv_recent_new(raft_index committed)
 {
     struct kv_recent *r = xcalloc(1, sizeof *r);

@@ -28,6 +28,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "base/failpoint.h"
+#include "store/kv_bookmarks.h"
 #include "store/kv_command.h"
 #include "store/kv_private.h"
 
@@ -207,6 +208,7 @@ int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct 
     s->reserve = MIN(MAX(s->max_size / 16, RESERVE_MIN), RESERVE_MAX);
     err = open_env(s, path, readers, why);
     s->recent = kv_recent_new(s->state.applied.index);
+    s->bookmarks = kv_bookmarks_new();
     if (err == 0)
         *out = s;
     else
@@ -222,6 +224,7 @@ void kv_store_close(struct kv_store *s)
     CHECK(s->open.txn == NULL);
     env_close(s->env);
     kv_recent_free(s->recent);
+    kv_bookmarks_free(s->bookmarks);
     free(s->read_txns);
     free(s);
 }

@@ -6,8 +6,10 @@
 #define STORE_KV_TABLES_H
 
 #include <stdint.h>
+#include <string.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 #include "wire/changes.h"
 #include "wire/history.h"
 #include "wire/record.h"
@@ -17,6 +19,13 @@
 #define KV_FIND_VERIFIED 2u /* a decision depends on it: ERR_CORRUPT if it is damaged */
 #define KV_FIND_NEXT     4u /* a hint with FROM: it follows the one that was found last */
 #define KV_FIND_LEASE    8u /* among the leases; without it, among the keys of clients */
+/* In a read transaction, in the place of FROM: the last record whose key is less; of all, if the
+ * key is empty. NEXT then says that it precedes the one that was found last. */
+#define KV_FIND_BEFORE 16u
+/* Hints with FROM or BEFORE, in the place of VERIFIED: the caller needs only the key, or all but
+ * the bytes of the value. Without them a read transaction verifies each record. */
+#define KV_FIND_KEY  32u
+#define KV_FIND_HEAD 64u
 
 enum row_side {
     ROW_FROM,  /* the first row whose place is not less */
@@ -77,6 +86,20 @@ struct kv_tables {
     int (*renew)(void *context, const struct record *r);
     struct kv_rows rows; /* all zero: these tables have no history */
 };
+
+/* Finds the record that follows the one found last, which has that key. `flags` include FROM. */
+static inline int kv_tables_find_after(const struct kv_tables *tables, struct view key, unsigned flags,
+                                       struct record *out)
+{
+    uint8_t after[RECORD_KEY_MAX + 1];
+
+    if (key.size >= sizeof after)
+        return ERR_CORRUPT;
+    /* The least key that is greater than another is that one with a byte 0 at its end. */
+    memcpy(after, key.data, key.size);
+    after[key.size] = 0;
+    return tables->find(tables->context, view_of(after, key.size + 1), flags | KV_FIND_NEXT, out);
+}
 
 /* The tables of a read transaction, which spend the budget (NULL: none) until the next call. */
 struct budget;

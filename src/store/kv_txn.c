@@ -4,12 +4,11 @@
  * something has no effect, although no change can be taken back. */
 #include "store/kv_txn.h"
 
-#include <string.h>
-
 #include "base/check.h"
 #include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv_applying.h"
+#include "store/kv_count.h"
 #include "store/kv_past.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
@@ -32,39 +31,32 @@ static unsigned among(const struct txn_step *step)
     return step->is_lease ? KV_FIND_LEASE : 0;
 }
 
-/* As kv_applying_find, for the first record of the step's range whose key is not less than
- * `from`. */
-static int find_from(struct kv_applying *a, const struct txn_step *step, struct view from, unsigned flags,
-                     struct record *out)
+/* For the result of a `find` in the step's range: makes *r all zero unless it is a record of it. */
+static int keep_within(const struct txn_step *step, int err, struct record *r)
 {
-    int err = kv_applying_find(a, from, flags | among(step) | KV_FIND_FROM, out);
-
-    if (!txn_range_has(step, out->key))
-        *out = (struct record){.revision = 0};
-    return err;
+    if (err != 0 || !txn_range_has(step, r->key))
+        *r = (struct record){.revision = 0};
+    return err == ERR_NOT_FOUND ? 0 : err;
 }
 
 static int find_first(struct kv_applying *a, const struct txn_step *step, unsigned flags, struct record *out)
 {
+    const struct kv_tables *t = a->tables;
+
     if (is_of_one_key(step))
         return kv_applying_find(a, step->key, flags | among(step), out);
-    return find_from(a, step, step->key, flags, out);
+    return keep_within(step, t->find(t->context, step->key, flags | among(step) | KV_FIND_FROM, out), out);
 }
 
 /* Replaces *r by the record that follows it in the step's range; all zero: there is none. */
 static int find_next(struct kv_applying *a, const struct txn_step *step, struct record *r)
 {
-    uint8_t after[RECORD_KEY_MAX + 1];
-
     if (is_of_one_key(step)) {
         *r = (struct record){.revision = 0};
         return 0;
     }
-    /* The least key that is greater than another is that one with a byte 0 at its end. */
-    CHECK(r->key.size < sizeof after);
-    memcpy(after, r->key.data, r->key.size);
-    after[r->key.size] = 0;
-    return find_from(a, step, view_of(after, r->key.size + 1), KV_FIND_VERIFIED | KV_FIND_NEXT, r);
+    return keep_within(step, kv_tables_find_after(a->tables, r->key, KV_FIND_VERIFIED | among(step) | KV_FIND_FROM, r),
+                       r);
 }
 
 /* ---- the first pass: which steps run ---- */
@@ -269,12 +261,32 @@ static void take_record(struct kv_applying *a, const struct txn_step *step, stru
     (*count)++;
 }
 
+/* Whether a READ that has taken so many records leaves the others to count_range. */
+static bool only_counts(const struct txn_step *step, uint64_t taken)
+{
+    return taken == step->limit && !is_of_one_key(step) && !step->is_lease;
+}
+
+static int count_range(struct kv_applying *a, const struct txn_step *step, raft_index revision, uint64_t *out)
+{
+    const struct key_span keys = {step->key, step->end};
+    struct key_count count = {.revision = a->marks->store_revision};
+    int err = kv_count_live(a->tables, keys, &count.keys);
+
+    if (err == 0)
+        err = kv_count_move(a->tables, keys, revision, &count);
+    *out = count.keys;
+    return err;
+}
+
 static int read_present(struct kv_applying *a, const struct txn_step *step, uint64_t *count)
 {
     struct record r;
     int err = find_first(a, step, KV_FIND_VERIFIED, &r);
 
     while (record_exists(&r) && !a->output->overflow) {
+        if (only_counts(step, *count))
+            return count_range(a, step, a->marks->store_revision, count);
         take_record(a, step, r, count);
         err = find_next(a, step, &r);
     }
@@ -294,7 +306,7 @@ static int read_past(struct kv_applying *a, const struct txn_step *step, uint64_
     }
     err = kv_rows_settle(&a->tables->rows);
     past = kv_past_new(a->tables, step->store_revision, (struct key_span){step->key, step->end});
-    while (err == 0 && !a->output->overflow) {
+    while (err == 0 && !a->output->overflow && !only_counts(step, *count)) {
         struct record r;
 
         err = kv_past_next(past, &r);
@@ -302,6 +314,8 @@ static int read_past(struct kv_applying *a, const struct txn_step *step, uint64_
             take_record(a, step, r, count);
     }
     kv_past_close(past);
+    if (err == 0 && only_counts(step, *count))
+        return count_range(a, step, step->store_revision, count);
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 

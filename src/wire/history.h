@@ -65,6 +65,8 @@ struct key_span {
 #define KEY_SPAN_ALL ((struct key_span){.end = {(const uint8_t *)"", 1}})
 bool key_span_is_single(struct key_span span);
 bool key_span_has(struct key_span span, struct view key);
+/* Returns the span with views of *room, whose content it replaces. */
+struct key_span key_span_copy(struct key_span span, struct bytes *room);
 
 /* ---- what the store makes of its rows (store/kv_history.h) ---- */
 

@@ -26,6 +26,11 @@ bool marks_can_read(const struct marks *m, raft_index revision)
     return revision >= (marks_have_history(m) ? m->floor : m->store_revision);
 }
 
+bool marks_can_show(const struct marks *m, raft_index revision)
+{
+    return revision != 0 && revision <= m->store_revision && marks_can_read(m, revision);
+}
+
 bool marks_can_follow(const struct marks *m, raft_index index)
 {
     return marks_have_history(m) && index >= m->first - 1;

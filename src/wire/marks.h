@@ -48,6 +48,8 @@ unsigned marks_format(const struct marks *m);
 bool marks_have_history(const struct marks *m);
 /* Whether the keys can be read as of that revision, which is not above the store's. */
 bool marks_can_read(const struct marks *m, raft_index revision);
+/* The same for any revision. Format 3 has none. */
+bool marks_can_show(const struct marks *m, raft_index revision);
 /* Whether the history has all changes after that index, so that a watch can go on from there. */
 bool marks_can_follow(const struct marks *m, raft_index index);
 

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/notifier.h"
+#include "server/service/service_range.h"
 #include "wire/old_lease.h"
 #include "wire/reader.h"
 #include "wire/txn.h"
@@ -571,6 +572,64 @@ void service_read_steps(struct node *n, uint64_t index, struct view steps, struc
 {
     (void)n, (void)index, (void)steps, (void)budget, (void)output;
     r->code = SERVICE_BUSY;
+}
+
+struct service_range *service_range_open(struct node *n, uint64_t index, const struct service_range_query *query,
+                                         struct budget *budget, struct service_result *r)
+{
+    (void)n, (void)index, (void)query, (void)budget;
+    r->code = SERVICE_BUSY;
+    return NULL;
+}
+
+/* No range opens, so only service_range_close is ever called. */
+uint64_t service_range_count(const struct service_range *range)
+{
+    (void)range;
+    abort();
+}
+
+bool service_range_next(struct service_range *range, struct record *out, struct service_result *r)
+{
+    (void)range, (void)out, (void)r;
+    abort();
+}
+
+bool service_range_skim(struct service_range *range, struct record *out, struct service_result *r)
+{
+    return service_range_next(range, out, r);
+}
+
+void service_range_mark(struct service_range *range)
+{
+    CHECK(range == NULL);
+}
+
+void service_range_return(struct service_range *range)
+{
+    CHECK(range == NULL);
+}
+
+bool service_range_pause(struct service_range *range)
+{
+    (void)range;
+    abort();
+}
+
+void service_range_tick(struct service_range *range)
+{
+    CHECK(range == NULL);
+}
+
+bool service_range_resume(struct service_range *range, struct budget *budget)
+{
+    (void)range, (void)budget;
+    abort();
+}
+
+void service_range_close(struct service_range *range)
+{
+    CHECK(range == NULL);
 }
 
 void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,

@@ -41,7 +41,9 @@ static struct bytes filler = {.limit = NO_LIMIT};
 static struct {
     int fd;
     struct bytes received;
-} posted = {-1, {.limit = NO_LIMIT}};
+    enum { IN_HEAD, BETWEEN_CHUNKS, IN_CHUNK } place;
+    struct bytes message; /* as far as earlier chunks have had it */
+} posted = {.fd = -1, .received.limit = NO_LIMIT, .message.limit = NO_LIMIT};
 
 /* The gRPC stream, on a connection of its own. */
 static struct {
@@ -97,7 +99,9 @@ static void close_post(void)
     if (posted.fd >= 0)
         close(posted.fd);
     posted.fd = -1;
+    posted.place = IN_HEAD;
     bytes_clear(&posted.received);
+    bytes_clear(&posted.message);
 }
 
 static void close_member(void)
@@ -284,7 +288,25 @@ static void set_answer(json_t *line)
     json_decref(line);
 }
 
-/* The lines of the head and those around chunks end with CR LF; each other one is a message. */
+/* For a line that ends with CR LF, without these. */
+static void take_framing(struct view line)
+{
+    switch (posted.place) {
+    case IN_HEAD:
+        if (line.size == 0)
+            posted.place = BETWEEN_CHUNKS;
+        break;
+    case BETWEEN_CHUNKS:
+        posted.place = IN_CHUNK;
+        break;
+    case IN_CHUNK:
+        bytes_append(&posted.message, line.data, line.size);
+        posted.place = BETWEEN_CHUNKS;
+        break;
+    }
+}
+
+/* The lines of the head and those around chunks end with CR LF; each other one ends a message. */
 bool receive_line(void)
 {
     struct bytes *in = &posted.received;
@@ -298,8 +320,13 @@ bool receive_line(void)
         if (end == NULL)
             continue;
         found = end > in->data && end[-1] != '\r';
-        if (found)
-            set_answer(parse(view_of(in->data, (size_t)(end - in->data))));
+        if (found) {
+            bytes_append(&posted.message, in->data, (size_t)(end - in->data));
+            set_answer(parse(bytes_view(&posted.message)));
+            bytes_reset(&posted.message);
+        } else if (end > in->data) {
+            take_framing(view_of(in->data, (size_t)(end - in->data) - 1));
+        }
         bytes_consume(in, (size_t)(end - in->data) + 1);
     }
     return true;

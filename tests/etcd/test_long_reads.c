@@ -14,8 +14,9 @@
 #include "base/clock.h"
 #include "etcd_test.h"
 
-#define ENDLESS      "endless"
-#define ENDLESS_JSON "{\"key\":\"ZW5kbGVzcw==\", \"range_end\":\"Zg==\"}" /* up to "f" */
+#define ENDLESS "endless"
+/* Up to "f". A sorted range is read by steps. */
+#define ENDLESS_JSON "{\"key\":\"ZW5kbGVzcw==\", \"range_end\":\"Zg==\", \"sort_target\":\"MOD\"}"
 #define LONG_THREADS 2
 #define CLIENTS      8
 #define MEDIUM_KEYS  5000 /* too many for the pool of short reads */
@@ -118,7 +119,7 @@ START_TEST(shorter_reads_and_backups_pass_long_reads)
     await_long_reads(LONG_THREADS);
     post("kv/range", "{'key':<x/>, 'range_end':<x0>}");
     expect("{}");
-    post("kv/range", "{'key':<k/>, 'range_end':<k0>, 'count_only':true}");
+    post("kv/range", "{'key':<k/>, 'range_end':<k0>, 'min_mod_revision':1000000}");
     expect("{'count':%d}", MEDIUM_KEYS);
     post("maintenance/snapshot", "{}");
     ck_assert_ptr_nonnull(field_at("blob"));

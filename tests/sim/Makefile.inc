@@ -31,6 +31,7 @@ libsim_a_SOURCES = \
 	src/store/kv_applying.c src/store/kv_applying.h src/store/kv_tables.h src/store/kv_txn.c src/store/kv_txn.h \
 	src/store/kv_decide.c \
 	src/store/kv_floor.c src/store/kv_floor.h src/store/kv_history.h src/store/kv_past.c src/store/kv_past.h \
+	src/store/kv_count.c src/store/kv_count.h \
 	src/store/kv_replay.c src/store/kv_undo.c src/store/kv_undo.h \
 	src/store/kv_recent.c src/store/kv_recent.h \
 	src/store/kv_excerpt.c src/store/kv_excerpt.h \

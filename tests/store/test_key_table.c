@@ -183,6 +183,16 @@ static void check_walk(struct view from, unsigned steps)
         check_at(key_cursor_next(&cursor), at);
 }
 
+/* A place before the first item wraps round, and so is none. */
+static void check_walk_back(struct view end, unsigned steps)
+{
+    unsigned at = (end.size > 0 ? place_of(end) : model_count) - 1;
+
+    check_at(key_cursor_seek_before(&cursor, end), at);
+    for (unsigned i = 0; i < steps && at < model_count; i++)
+        check_at(key_cursor_previous(&cursor), --at);
+}
+
 static void model_put(const struct item *item, unsigned at, bool exists)
 {
     if (!exists) {
@@ -235,6 +245,7 @@ static void read_something(void)
     key = key_of(&item);
     at = place_of(key);
     check_walk(key, 3);
+    check_walk_back(key, 3);
     if (at == model_count || !view_equal(key_of(model[at]), key)) {
         CHECK(get(key, &value) == ERR_NOT_FOUND);
         CHECK(key_cursor_find(&cursor, key) == ERR_NOT_FOUND);
@@ -260,6 +271,7 @@ START_TEST(a_table_is_a_sorted_list_and_ends_without_rows)
         commit();
         begin();
         check_walk(view_of(NULL, 0), MODEL_MAX);
+        check_walk_back(view_of(NULL, 0), MODEL_MAX);
         ck_assert_uint_eq(keys(), model_count);
     }
     ck_assert_uint_gt(rows(TAILS), model_count);
@@ -338,6 +350,8 @@ START_TEST(a_lease_of_format_4_is_no_key_but_a_key_may_have_its_bytes)
     ck_assert_int_eq(key_cursor_seek(&cursor, bytes), ERR_NOT_FOUND);
     ck_assert_int_eq(key_cursor_seek(&cursor, view_of(NULL, 0)), 0);
     ck_assert_int_eq(key_cursor_next(&cursor), ERR_NOT_FOUND);
+    ck_assert_int_eq(key_cursor_seek_before(&cursor, view_of(NULL, 0)), 0);
+    ck_assert(view_equal(cursor.key, view_of_text("a")));
 
     ck_assert_int_eq(mdb_del(table.txn, env_table(table.env, HEADS), &key, NULL), 0);
     put(bytes, 2);

@@ -35,35 +35,25 @@ enum service_code service_of_store(struct node *n, int err, struct view key, str
 
 /* ---- transactions that only read ---- */
 
-/* Opens a read transaction that shows the applied entry `index`. ERR_TIMEOUT: the applier has not
- * published it in time. */
-static int open_at(struct node *n, raft_index index, const struct budget *budget, struct kv_read_txn **out)
-{
-    raft_time until = budget->asked_ms + SERVICE_DEADLINE_MS;
-    struct shared *s = node_lock(n);
-    bool is_published = false;
+#define CANCEL_LOOK_MS 100 /* between two looks whether a read that waits has been cancelled */
 
-    s->store.wanted = MAX(s->store.wanted, index); /* has the applier commit soon */
-    while (s->store.published < index && clock_now_ms() < until && !budget_has_ended(budget))
-        node_pause(n, s, clock_now_ms() + 1);
-    is_published = s->store.published >= index;
-    node_unlock(n, &s);
-    if (!is_published)
-        return ERR_TIMEOUT;
+int service_open_after(struct node *n, raft_index index, const struct budget *budget, struct kv_read_txn **out)
+{
+    const raft_time until = MIN(budget->asked_ms + SERVICE_DEADLINE_MS, budget->until_ms);
+
+    while (!node_await_published(n, index, MIN(until, clock_now_ms() + CANCEL_LOOK_MS))) {
+        if (clock_now_ms() >= until || budget_has_ended(budget))
+            return ERR_TIMEOUT;
+    }
     return kv_read_txn_open(n->kv, out);
 }
 
-/* The revisions that some steps read. */
-struct revisions {
-    raft_index oldest, newest;
-};
-
 /* False: a step compares or reads the present, or none reads anything. */
-static bool reads_only_past(struct view steps, struct revisions *out)
+static bool reads_only_past(struct view steps, struct service_revisions *out)
 {
     struct txn_step step;
 
-    *out = (struct revisions){.oldest = UINT64_MAX, .newest = 0};
+    *out = (struct service_revisions){.oldest = UINT64_MAX, .newest = 0};
     while (txn_take(&steps, &step)) {
         if (step.kind == TXN_SKIP)
             continue;
@@ -75,8 +65,7 @@ static bool reads_only_past(struct view steps, struct revisions *out)
     return out->newest != 0;
 }
 
-/* The published store may not know of the latest compaction. */
-static bool is_still_kept(struct node *n, raft_index revision)
+bool service_keeps_revision(struct node *n, raft_index revision)
 {
     struct shared *s = node_lock(n);
     const bool is_kept = marks_have_history(&s->store.marks) && marks_can_read(&s->store.marks, revision);
@@ -85,42 +74,57 @@ static bool is_still_kept(struct node *n, raft_index revision)
     return is_kept;
 }
 
-/* As open_at. But the past does not change, so steps that read nothing else take the published
- * store if that has their revisions. A client that pages through a list then causes no commits. */
+/* The past does not change, so a client that pages through a list causes no commits. But the
+ * published store may not know of the latest compaction. */
+static bool has_past(struct node *n, const struct kv_read_txn *t, const struct service_revisions *past)
+{
+    const struct marks *marks = kv_read_txn_marks(t);
+
+    return marks_have_history(marks) && marks->store_revision >= past->newest &&
+           service_keeps_revision(n, past->oldest);
+}
+
+int service_open_published(struct node *n, raft_index index, const struct service_revisions *past,
+                           struct kv_read_txn **out)
+{
+    struct kv_read_txn *t = NULL;
+    const int err = kv_read_txn_open(n->kv, &t);
+
+    if (err != 0)
+        return err;
+    if (kv_read_txn_applied(t) >= index || (past != NULL && has_past(n, t, past))) {
+        *out = t;
+        return 0;
+    }
+    kv_read_txn_close(t);
+    return ERR_NOT_FOUND;
+}
+
 static int open_for_steps(struct node *n, raft_index index, struct view steps, const struct budget *budget,
                           struct kv_read_txn **out)
 {
-    struct kv_read_txn *published = NULL;
-    struct revisions revisions;
-    int err = 0;
+    struct service_revisions past;
+    const int err = service_open_published(n, index, reads_only_past(steps, &past) ? &past : NULL, out);
 
-    if (!reads_only_past(steps, &revisions) || !is_still_kept(n, revisions.oldest))
-        return open_at(n, index, budget, out);
-    err = kv_read_txn_open(n->kv, &published);
-    if (err != 0)
-        return err;
-
-    const struct marks *marks = kv_read_txn_marks(published);
-    if (marks_have_history(marks) && marks->store_revision >= revisions.newest) {
-        *out = published;
-        return 0;
-    }
-    kv_read_txn_close(published);
-    return open_at(n, index, budget, out);
+    return err == ERR_NOT_FOUND ? service_open_after(n, index, budget, out) : err;
 }
 
-/* Closes `t`, which may be NULL, and sets the result of a read that has ended with `err`. */
-static void end_read(struct node *n, struct kv_read_txn *t, int err, struct service_result *r)
+void service_note_read(struct node *n, const struct kv_read_txn *t, int err, struct service_result *r)
 {
     if (t != NULL) {
         r->store_revision = kv_read_txn_store_revision(t);
         r->floor = kv_read_txn_marks(t)->floor;
     }
-    kv_read_txn_close(t);
     if (err == ERR_TIMEOUT)
         r->code = SERVICE_UNKNOWN;
     else
         r->code = service_of_store(n, err, view_of(NULL, 0), r);
+}
+
+static void end_read(struct node *n, struct kv_read_txn *t, int err, struct service_result *r)
+{
+    service_note_read(n, t, err, r);
+    kv_read_txn_close(t);
 }
 
 void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
@@ -138,7 +142,7 @@ void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct 
                          struct service_result *r)
 {
     struct kv_read_txn *t = NULL;
-    int err = open_at(n, index, budget, &t);
+    int err = service_open_after(n, index, budget, &t);
 
     if (err == 0)
         err = kv_read_txn_leased(t, lease, budget, output, &r->applied);
@@ -149,7 +153,7 @@ void service_read_hash(struct node *n, uint64_t index, const struct budget *budg
                        struct service_result *r)
 {
     struct kv_read_txn *t = NULL;
-    int err = open_at(n, index, budget, &t);
+    int err = service_open_after(n, index, budget, &t);
 
     if (err == 0)
         *hash = kv_read_txn_records_hash(t);
@@ -191,7 +195,7 @@ void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budge
                             struct service_result *r)
 {
     struct kv_read_txn *t = NULL;
-    int err = open_at(n, index, budget, &t);
+    int err = service_open_after(n, index, budget, &t);
 
     if (err == 0)
         err = hash_keys(t, budget, keys);
@@ -263,7 +267,7 @@ bool service_read_excerpt(struct node *n, const atomic_bool *is_cancelled, struc
     if (is_quarantined(n))
         return false;
     budget.is_cancelled = is_cancelled;
-    err = open_at(n, e->needed, &budget, &t);
+    err = service_open_after(n, e->needed, &budget, &t);
     if (err == 0)
         err = kv_excerpt_read(t, &budget, e);
     end_read(n, t, err, &result);

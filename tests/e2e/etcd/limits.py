@@ -24,16 +24,19 @@ def answers_are_bounded_and_a_watch_gets_all_old_values():
 @case()
 def unread_answers_are_bounded_and_small_calls_go_on():
     port, p = follower(), fresh()
-    c, request = Grpc(port), to_json(below(p))
+    c, request = Grpc(port), to_json(dict(below(p), sort_target=3))
     for i in range(48):
         c.set(p + b"%d" % i, bytes(MIB))
     with contextlib.ExitStack() as unread:
-        answers = []
-        for _ in range(7):  # 64 MiB each, in base64
+        def status_of_unread(body):
             connection = unread.enter_context(contextlib.closing(connect(port)))
-            connection.request("POST", "/v3/kv/range", request)
-            answers.append(unread.enter_context(connection.getresponse()))
-        same([answer.status for answer in answers[:3] + answers[-1:]], [200, 200, 200, 429])
+            connection.request("POST", "/v3/kv/range", body)
+            return unread.enter_context(connection.getresponse()).status
+
+        # 64 MiB each, in base64. Only those that are sorted wait in memory.
+        same([status_of_unread(to_json(below(p))) for _ in range(7)], [200] * 7)
+        statuses = [status_of_unread(request) for _ in range(7)]
+        same(statuses[:3] + statuses[-1:], [200, 200, 200, 429])
         same(c.set(p + b"small"), c.get(p + b"small").mod_revision)
     until(lambda: plain(port, "POST", "/v3/kv/range", request).status == 200)
     c.delete(**below(p))

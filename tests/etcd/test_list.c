@@ -1,0 +1,269 @@
+/* Ranges of many keys: responses in parts, clients that read slowly, and the commits that a range
+ * needs. tests/store/test_range.c has pages and their work. */
+#include <stdio.h>
+#include <string.h>
+
+#include "../suite.h"
+#include "base/clock.h"
+#include "etcd_test.h"
+#include "server/service/service_range.h"
+#include "store/kv_range.h"
+
+#define KEYS        30
+#define VALUE_BYTES 100000 /* three keys fill a part, and all outgrow the pool for short reads */
+
+static _Atomic raft_index read_revision; /* of the store in which a range has gone on last */
+
+/* The linker sends the calls of kv_range_move here (Makefile.inc). */
+typedef void range_move(struct kv_range *r, struct kv_read_txn *t, struct budget *budget);
+range_move real_range_move __asm__("__real_kv_range_move");
+range_move noted_range_move __asm__("__wrap_kv_range_move");
+
+void noted_range_move(struct kv_range *r, struct kv_read_txn *t, struct budget *budget)
+{
+    read_revision = kv_read_txn_store_revision(t);
+    real_range_move(r, t, budget);
+}
+
+static long revisions[KEYS];
+
+static void start_with_keys(size_t value_bytes)
+{
+    start_member();
+    for (int i = 0; i < KEYS; i++) {
+        char key[8];
+
+        snprintf(key, sizeof key, "k/%02d", i);
+        revisions[i] = put(key, letters(value_bytes));
+    }
+}
+
+/* ---- responses ---- */
+
+enum { BY_GATEWAY, BY_GRPC };
+
+static void ask(int transport, const char *fields)
+{
+    if (transport == BY_GATEWAY) {
+        post("kv/range", "{'key':<k/>, 'range_end':<k0>, %s}", fields);
+        return;
+    }
+    open_stream("/etcdserverpb.KV/Range");
+    send_message("{'key':<k/>, 'range_end':<k0>, %s}", fields);
+    receive_message();
+    close_stream();
+}
+
+/* The keys first..last, in either order, with their whole values. */
+static void expect_keys(int first, int last, bool has_more)
+{
+    const int step = first <= last ? 1 : -1, count = (last - first) * step + 1;
+
+    ck_assert_int_eq(json_array_size(field_at("kvs")), count);
+    for (int i = 0; i < count; i++) {
+        char path[40];
+
+        snprintf(path, sizeof path, "kvs.%d.mod_revision", i);
+        ck_assert_int_eq(number_at(path), revisions[first + i * step]);
+        snprintf(path, sizeof path, "kvs.%d.value", i);
+        ck_assert_uint_eq(json_string_length(field_at(path)), (VALUE_BYTES + 2) / 3 * 4);
+    }
+    ck_assert_int_eq(number_at("count"), KEYS);
+    ck_assert(json_is_true(field_at("more")) == has_more);
+}
+
+static void expect_responses(int transport)
+{
+    char fields[100];
+
+    start_with_keys(VALUE_BYTES);
+    ask(transport, "'limit':0");
+    expect_keys(0, KEYS - 1, false);
+    ask(transport, "'limit':3"); /* the last part has no key */
+    expect_keys(0, 2, true);
+    ask(transport, "'limit':7, 'sort_order':'DESCEND'");
+    expect_keys(KEYS - 1, KEYS - 7, true);
+    snprintf(fields, sizeof fields, "'min_mod_revision':%ld, 'limit':5", revisions[KEYS - 6]);
+    ask(transport, fields);
+    expect_keys(KEYS - 6, KEYS - 2, true);
+    snprintf(fields, sizeof fields, "'max_mod_revision':%ld, 'limit':5", revisions[4]);
+    ask(transport, fields);
+    expect_keys(0, 4, false);
+
+    erase("k/05");
+    put("k/06", "new");
+    put("k/06a", "new");
+    snprintf(fields, sizeof fields, "'revision':%ld", revisions[KEYS - 1]);
+    ask(transport, fields);
+    expect_keys(0, KEYS - 1, false);
+    stop_member();
+}
+
+START_TEST(a_response_in_parts_is_one_message)
+{
+    expect_responses(BY_GRPC);
+}
+END_TEST
+
+START_TEST(a_response_in_parts_is_one_object)
+{
+    expect_responses(BY_GATEWAY);
+}
+END_TEST
+
+/* The first part of keys without values reads more than the first pool allows. */
+START_TEST(a_list_goes_on_in_the_next_pool)
+{
+    start_with_keys(VALUE_BYTES);
+    ask(BY_GRPC, "'keys_only':true");
+    ck_assert_int_eq(json_array_size(field_at("kvs")), KEYS);
+    ck_assert_int_eq(number_at("kvs.29.mod_revision"), revisions[KEYS - 1]);
+    stop_member();
+}
+END_TEST
+
+/* ---- between two parts ---- */
+
+static struct budget budget;
+
+static struct service_range *open_range(void)
+{
+    const struct service_range_query query = {.keys = {view_of_text("k/"), view_of_text("k0")}};
+    struct service_range *range = NULL;
+
+    budget = budget_unlimited();
+    range = service_range_open(member->node, (uint64_t)revisions[KEYS - 1], &query, &budget, &result);
+    ck_assert_ptr_nonnull(range);
+    return range;
+}
+
+static void expect_all_and_close(struct service_range *range)
+{
+    struct record r;
+
+    for (int i = 0; i < KEYS; i++) {
+        ck_assert(service_range_next(range, &r, &result));
+        ck_assert_int_eq(r.revision, revisions[i]);
+    }
+    ck_assert(!service_range_next(range, &r, &result));
+    ck_assert_int_eq(result.code, SERVICE_NOT_FOUND);
+    service_range_close(range);
+}
+
+static void await_published(long index)
+{
+    ck_assert(node_await_published(member->node, (raft_index)index, clock_now_ms() + TIMEOUT_MS));
+}
+
+START_TEST(a_range_that_waits_lets_go_of_old_pages)
+{
+    const uint64_t until_ms = clock_now_ms() + TIMEOUT_MS;
+    struct service_range *range = NULL;
+    long latest = 0;
+
+    start_with_keys(1);
+    range = open_range();
+    ck_assert(service_range_pause(range));
+    erase("k/05");
+    latest = put("k/06", "new");
+    while (read_revision != (raft_index)latest && clock_now_ms() < until_ms) {
+        sleep_ms(10);
+        ck_assert(service_range_resume(range, &budget));
+    }
+    ck_assert_int_eq(read_revision, latest);
+    expect_all_and_close(range);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_range_outlasts_a_compaction)
+{
+    struct service_range *range = NULL;
+
+    start_with_keys(1);
+    range = open_range();
+    ck_assert(service_range_pause(range));
+    post("kv/compaction", "{'revision':%ld}", erase("k/05"));
+    await_published(put("k/06", "new"));
+    sleep_ms(200); /* for the exchange that must not happen */
+    ck_assert(service_range_resume(range, &budget));
+    expect_all_and_close(range);
+    stop_member();
+}
+END_TEST
+
+START_TEST(ranges_that_wait_leave_read_transactions_to_others)
+{
+    struct service_range *ranges[NODE_PAUSED_RANGES];
+
+    start_with_keys(VALUE_BYTES);
+    for (int i = 0; i < NODE_PAUSED_RANGES; i++) {
+        ranges[i] = open_range();
+        ck_assert(service_range_pause(ranges[i]));
+    }
+    ask(BY_GRPC, "'limit':1");
+    expect_keys(0, 0, true);
+    ask(BY_GRPC, "'limit':5");
+    expect_error(RESOURCE_EXHAUSTED, "too many requests");
+    for (int i = 0; i < NODE_PAUSED_RANGES; i++)
+        service_range_close(ranges[i]);
+    ask(BY_GRPC, "'limit':5");
+    expect_keys(0, 4, true);
+    stop_member();
+}
+END_TEST
+
+/* ---- commits ---- */
+
+/* The last entry for which a reader has asked the applier to commit. */
+static raft_index wanted_index(void)
+{
+    struct shared *s = node_lock(member->node);
+    const raft_index wanted = s->store.wanted;
+
+    node_unlock(member->node, &s);
+    return wanted;
+}
+
+START_TEST(a_range_needs_no_commit_for_writes_of_other_keys)
+{
+    start_with_keys(1);
+    await_published(revisions[KEYS - 1]);
+    for (int i = 0; i < 20; i++) {
+        const long latest = put("other", "");
+
+        post("kv/range", "{'key':<k/>, 'range_end':<k0>, 'count_only':true, 'revision':%ld}", i % 2 * latest);
+        expect("{'header':{'revision':%ld}, 'count':%d}", latest, KEYS);
+    }
+    ck_assert_int_eq(wanted_index(), revisions[KEYS - 1]);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_range_shows_each_write_of_its_own_keys)
+{
+    start_with_keys(1);
+    for (int i = 0; i < 20; i++) {
+        const long latest = i % 2 == 0 ? put("k/new", "") : erase("k/new");
+
+        post("kv/range", "{'key':<k/>, 'range_end':<k0>, 'count_only':true, 'revision':%ld}", i / 10 * latest);
+        expect("{'count':%d}", KEYS + 1 - i % 2);
+    }
+    stop_member();
+}
+END_TEST
+
+/* Without a wake-up each of these would sleep until its limit, and fail. */
+START_TEST(a_commit_wakes_the_reader_that_waits_for_it)
+{
+    start_member();
+    for (int i = 0; i < 20; i++)
+        await_published(put("key", ""));
+    stop_member();
+}
+END_TEST
+
+TEST_MAIN("etcd lists", a_response_in_parts_is_one_message, a_response_in_parts_is_one_object,
+          a_list_goes_on_in_the_next_pool, a_range_that_waits_lets_go_of_old_pages, a_range_outlasts_a_compaction,
+          ranges_that_wait_leave_read_transactions_to_others, a_range_needs_no_commit_for_writes_of_other_keys,
+          a_range_shows_each_write_of_its_own_keys, a_commit_wakes_the_reader_that_waits_for_it)

@@ -1,0 +1,527 @@
+/* Ranges in pages: their records and counts against a model, and the work that they take. */
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "store/kv_range.h"
+#include "store_test.h"
+#include "wire/txn.h"
+#include "wire/txn_output.h"
+
+#define T(text) view_of_text(text)
+#define CLUSTER 7u
+#define KEYS    6000u
+#define PAGE    100u
+/* Above the work for a small record. The next key alone takes an eighth of that, a row a fourth. */
+#define RECORD_WORK 600u
+
+/* The revision of each key; 0: it is absent. */
+struct state {
+    raft_index revision;
+    raft_index keys[KEYS];
+};
+
+static struct kv_store *s;
+static raft_index last;
+static struct state now;
+static size_t key_size;
+static bool has_history;
+static uint64_t work; /* of all reads */
+
+/* Valid until the next call. */
+static struct view key_of(unsigned number)
+{
+    static char key[COMMAND_KEY_MAX];
+
+    memset(key, 'k', key_size);
+    snprintf(key + key_size - 6, 7, "%06u", number % 1000000);
+    return view_of(key, key_size);
+}
+
+static void apply_entry(struct entry *e)
+{
+    struct command_result result;
+
+    CHECK(kv_store_apply(s, &e, 1, &result, NULL, NULL) == 0);
+    entry_unref(e);
+}
+
+static void apply(struct command c)
+{
+    c.has_envelope = has_history;
+    c.envelope = (struct envelope){.origin.time_ms = 1, .history_room = UINT64_MAX};
+    apply_entry(command_at(++last, 1, &c));
+}
+
+static void begin_store(const char *name, uint64_t format)
+{
+    ck_assert_int_eq(kv_store_open(temp_path(name), 1u << 30, 4, &s, NULL), 0);
+    apply_entry(config_at(1, 1, 1));
+    apply_entry(command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = format}));
+    has_history = format == FORMAT_HISTORY;
+    last = 2;
+    memset(&now, 0, sizeof now);
+}
+
+static void setup(void)
+{
+    temp_make();
+    key_size = 8;
+    work = 0;
+    begin_store("kv", FORMAT_HISTORY);
+}
+
+static void teardown(void)
+{
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    kv_store_close(s);
+    temp_remove(temp_path(""));
+}
+
+static void set_to(unsigned number, struct view value)
+{
+    apply((struct command){.op = COMMAND_SET, .key = key_of(number), .value = value});
+    now.keys[number] = last;
+    now.revision = last;
+}
+
+/* Its value is its revision. */
+static void set(unsigned number)
+{
+    const raft_index revision = last + 1;
+
+    set_to(number, view_of(&revision, sizeof revision));
+}
+
+static void erase(unsigned number)
+{
+    if (now.keys[number] == 0)
+        return;
+    apply((struct command){.op = COMMAND_DELETE, .key = key_of(number)});
+    now.keys[number] = 0;
+    now.revision = last;
+}
+
+static void fill(unsigned count)
+{
+    for (unsigned i = 0; i < count; i++)
+        set(i);
+}
+
+static void change_some(unsigned count)
+{
+    for (unsigned i = 0; i < count; i++) {
+        if (random_below(4) == 0)
+            erase(random_below(KEYS));
+        else
+            set(random_below(KEYS));
+    }
+}
+
+static struct kv_read_txn *read_txn(void)
+{
+    struct kv_read_txn *t = NULL;
+
+    CHECK(kv_store_commit(s) == 0);
+    CHECK(kv_read_txn_open(s, &t) == 0);
+    return t;
+}
+
+static void dump(void)
+{
+    static const atomic_bool never;
+    struct dump_id id;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_store_dump(s, CLUSTER, temp_path("fresh"), temp_path("dump"), &never, &id), 0);
+}
+
+static void load(void)
+{
+    static const atomic_bool never;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_store_load(s, CLUSTER, temp_path("dump"), &never), 0);
+}
+
+/* ---- a client that lists ---- */
+
+struct list {
+    const struct state *state;
+    bool descends;
+    bool is_disturbed;           /* by writes and by budgets that run out, within a page */
+    unsigned begin, end;         /* the numbers of the keys that are to come */
+    struct bytes key, range_end; /* of its next page */
+
+    struct kv_read_txn *txn;
+    struct kv_range *range;
+    struct budget budget;
+};
+
+static void assign(struct bytes *to, struct view content)
+{
+    to->limit = BYTES_NO_LIMIT;
+    bytes_reset(to);
+    bytes_append(to, content.data, content.size);
+}
+
+static struct list list_of(const struct state *state, bool descends)
+{
+    struct list l = {.state = state, .descends = descends, .end = KEYS};
+
+    assign(&l.key, T("k"));
+    assign(&l.range_end, TXN_END_OF_KEYS);
+    return l;
+}
+
+static void clear_list(struct list *l)
+{
+    bytes_clear(&l->key);
+    bytes_clear(&l->range_end);
+}
+
+static uint64_t keys_left(const struct list *l)
+{
+    uint64_t count = 0;
+
+    for (unsigned i = l->begin; i < l->end; i++)
+        count += l->state->keys[i] != 0;
+    return count;
+}
+
+/* The number of the next key in the model, which must have one. */
+static unsigned take_number(struct list *l)
+{
+    for (;;) {
+        const unsigned number = l->descends ? --l->end : l->begin++;
+
+        CHECK(number < KEYS);
+        if (l->state->keys[number] != 0)
+            return number;
+    }
+}
+
+static void move_on(struct list *l)
+{
+    kv_read_txn_close(l->txn);
+    change_some(random_below(10));
+    l->txn = read_txn();
+    l->budget = budget_unlimited();
+    l->budget.work_max = 20000 + random_below(200000);
+    CHECK(kv_range_can_move(l->range, l->txn));
+    kv_range_move(l->range, l->txn, &l->budget);
+}
+
+static void expect_next(struct list *l, int (*read)(struct kv_range *, struct record *), unsigned number)
+{
+    const raft_index revision = l->state->keys[number];
+    struct record r;
+    int err = read(l->range, &r);
+
+    for (unsigned tries = 0; err == ERR_TIMEOUT && tries < 1000; tries++) {
+        move_on(l);
+        err = read(l->range, &r);
+    }
+    CHECK(err == 0);
+    CHECK(view_equal(r.key, key_of(number)));
+    CHECK(r.revision == revision);
+    CHECK(view_equal(r.value, view_of(&revision, sizeof revision)));
+}
+
+static void look_ahead(struct list *l, uint64_t count)
+{
+    struct list ahead = *l;
+
+    kv_range_mark(l->range);
+    for (uint64_t i = 0; i < count; i++)
+        expect_next(l, kv_range_skim, take_number(&ahead));
+    kv_range_return(l->range);
+}
+
+/* Returns whether keys are left. */
+static bool read_page(struct list *l, uint64_t limit)
+{
+    const struct kv_range_query query = {
+        {bytes_view(&l->key), bytes_view(&l->range_end)}, l->state->revision, l->descends};
+    const uint64_t left = keys_left(l);
+
+    l->txn = read_txn();
+    l->budget = budget_unlimited();
+    CHECK(kv_range_open(l->txn, &l->budget, &query, &l->range) == 0);
+    ck_assert_uint_eq(kv_range_count(l->range), left);
+    for (uint64_t i = 0; i < MIN(limit, left); i++) {
+        unsigned number = 0;
+
+        if (l->is_disturbed && random_below(500) == 0)
+            move_on(l);
+        if (l->is_disturbed && random_below(500) == 0)
+            look_ahead(l, random_below((uint32_t)(left - i) + 1));
+        number = take_number(l);
+        expect_next(l, kv_range_next, number);
+        assign(l->descends ? &l->range_end : &l->key, key_of(number));
+        if (!l->descends)
+            bytes_append_char(&l->key, '\0');
+    }
+    work += l->budget.work;
+    kv_range_close(l->range);
+    kv_read_txn_close(l->txn);
+    return left > limit;
+}
+
+/* ---- results ---- */
+
+/* The keys are so long that the former ones need several walks. */
+START_TEST(pages_agree_with_the_model)
+{
+    static struct state earlier, later;
+    struct list lists[3];
+    bool goes_on[3] = {true, true, true};
+
+    random_seed(1 + (uint32_t)_i);
+    key_size = _i == 0 ? 470 : 600;
+    fill(KEYS);
+    change_some(500);
+    earlier = now;
+    change_some(2 * KEYS);
+    later = now;
+    lists[0] = list_of(&earlier, _i == 1);
+    lists[1] = list_of(&later, _i == 1);
+    lists[2] = list_of(&earlier, _i != 1);
+    for (unsigned round = 0; goes_on[0] || goes_on[1] || goes_on[2]; round++) {
+        struct list *l = &lists[round % 3];
+
+        l->is_disturbed = true;
+        if (goes_on[round % 3])
+            goes_on[round % 3] = read_page(l, 1 + random_below(1000));
+        change_some(random_below(50));
+        if (round == 10) { /* the old records move to other places */
+            apply((struct command){.op = COMMAND_FLOOR, .floor = earlier.revision});
+            dump();
+            load();
+        }
+    }
+    for (unsigned i = 0; i < 3; i++)
+        clear_list(&lists[i]);
+}
+END_TEST
+
+static void expect_first_page(const struct state *state)
+{
+    struct list l = list_of(state, false);
+
+    (void)read_page(&l, 1);
+    clear_list(&l);
+}
+
+START_TEST(a_count_serves_earlier_and_later_revisions)
+{
+    static struct state states[4];
+
+    random_seed(3);
+    fill(KEYS);
+    for (unsigned i = 0; i < 4; i++) {
+        change_some(20);
+        states[i] = now;
+    }
+    expect_first_page(&states[2]);
+    work = 0;
+    for (unsigned i = 0; i < 20; i++)
+        expect_first_page(&states[random_below(4)]);
+    ck_assert_uint_lt(work, 20 * 50 * RECORD_WORK);
+}
+END_TEST
+
+START_TEST(no_count_outlasts_its_history)
+{
+    fill(1000);
+    expect_first_page(&now);
+    erase(500);
+    set(1);
+    apply((struct command){.op = COMMAND_FLOOR, .floor = last});
+    expect_first_page(&now);
+}
+END_TEST
+
+START_TEST(no_count_outlasts_a_restore)
+{
+    fill(1000);
+    expect_first_page(&now);
+    apply((struct command){.op = COMMAND_RESTORE_BEGIN});
+    apply((struct command){.op = COMMAND_RESTORE_END, .restore_begin = last});
+    memset(&now, 0, sizeof now);
+    now.revision = last;
+    expect_first_page(&now);
+}
+END_TEST
+
+/* As for a member whose store has diverged. */
+START_TEST(no_count_outlasts_a_snapshot_with_the_same_revisions)
+{
+    static struct state right;
+
+    fill(1000);
+    right = now;
+    dump();
+    kv_store_close(s);
+    begin_store("diverged", FORMAT_HISTORY);
+    fill(999);
+    set(0);
+    ck_assert_uint_eq(now.revision, right.revision);
+    expect_first_page(&now);
+    load();
+    expect_first_page(&right);
+}
+END_TEST
+
+START_TEST(without_a_history_a_count_lasts_until_the_next_write)
+{
+    struct list l = list_of(&now, _i == 1);
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    kv_store_close(s);
+    begin_store("old", FORMAT_ATTRIBUTES);
+    fill(1000);
+    ck_assert(read_page(&l, PAGE));
+    work = 0;
+    ck_assert(read_page(&l, PAGE));
+    ck_assert_uint_lt(work, PAGE * RECORD_WORK);
+    erase(500);
+    ck_assert(!read_page(&l, KEYS));
+    clear_list(&l);
+}
+END_TEST
+
+/* Changes the first byte of the key wherever the closed store has it. */
+static void damage(struct view key, uint8_t byte)
+{
+    const int fd = open(temp_path("kv/data.mdb"), O_RDWR | O_CLOEXEC);
+    struct stat status;
+    uint8_t *file = NULL, *at = NULL;
+
+    ck_assert_int_eq(fstat(fd, &status), 0);
+    file = mmap(NULL, (size_t)status.st_size, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+    ck_assert(file != MAP_FAILED);
+    while ((at = memmem(file, (size_t)status.st_size, key.data, key.size)) != NULL)
+        *at = byte;
+    munmap(file, (size_t)status.st_size);
+    close(fd);
+}
+
+START_TEST(a_damaged_key_does_not_end_a_count)
+{
+    const struct kv_range_query query = {.keys = {T("k"), T("l")}, .revision = 2 + 1000};
+    struct kv_range *range = NULL;
+    struct kv_read_txn *t = NULL;
+
+    fill(1000);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    kv_store_close(s);
+    damage(key_of(301), 'o');
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &s, NULL), 0);
+    t = read_txn();
+    ck_assert_int_eq(kv_range_open(t, NULL, &query, &range), ERR_CORRUPT);
+    kv_read_txn_close(t);
+}
+END_TEST
+
+/* ---- work ---- */
+
+START_TEST(a_read_counts_without_the_values)
+{
+    static const uint8_t value[100000];
+    struct bytes steps = {.limit = BYTES_NO_LIMIT}, output = {.limit = BYTES_NO_LIMIT};
+    struct txn_step read = {.kind = TXN_READ, .key = T("k"), .end = T("l"), .limit = 1};
+    struct budget budget = budget_unlimited();
+    struct command_result result;
+    struct kv_read_txn *t = NULL;
+    struct txn_item item;
+    struct view rest;
+
+    for (unsigned i = 0; i < 50; i++)
+        set_to(i, view_of(value, sizeof value));
+    read.store_revision = _i == 0 ? 0 : last;
+    erase(7);
+    txn_append(&steps, &read);
+    t = read_txn();
+    ck_assert_int_eq(kv_read_txn_run(t, bytes_view(&steps), &budget, &output, &result), 0);
+    kv_read_txn_close(t);
+    rest = bytes_view(&output);
+    ck_assert(txn_output_take(&rest, &item) && txn_output_take(&rest, &item));
+    ck_assert_uint_eq(item.count, _i == 0 ? 49 : 50);
+    ck_assert_uint_lt(budget.work, 3 * sizeof value);
+    bytes_clear(&steps);
+    bytes_clear(&output);
+}
+END_TEST
+
+/* Each key is counted once and read once, and each later row is walked twice. */
+START_TEST(a_list_at_one_revision_takes_linear_work_beside_writes)
+{
+    static struct state listed;
+    struct list l = list_of(&listed, _i == 1);
+
+    random_seed(4);
+    fill(KEYS);
+    listed = now;
+    change_some(KEYS / 2);
+    while (read_page(&l, PAGE))
+        change_some(20);
+    ck_assert_uint_lt(work, 2 * KEYS * RECORD_WORK);
+    clear_list(&l);
+}
+END_TEST
+
+START_TEST(so_does_a_list_whose_pages_read_the_present)
+{
+    struct list l = list_of(&now, false);
+
+    random_seed(5);
+    fill(KEYS);
+    while (read_page(&l, PAGE))
+        change_some(20);
+    ck_assert_uint_lt(work, 2 * KEYS * RECORD_WORK);
+    clear_list(&l);
+}
+END_TEST
+
+/* Only the first read counts the keys. */
+START_TEST(the_last_key_of_a_range_is_a_search)
+{
+    fill(KEYS - 5);
+    for (unsigned i = 0; i < 5; i++) {
+        struct list l = list_of(&now, true);
+
+        set(KEYS - 5 + i);
+        work = 0;
+        ck_assert(read_page(&l, 1));
+        ck_assert_uint_lt(work, i == 0 ? KEYS * RECORD_WORK / 8 : 3 * RECORD_WORK);
+        clear_list(&l);
+    }
+}
+END_TEST
+
+static void add(TCase *c)
+{
+    tcase_add_loop_test(c, pages_agree_with_the_model, 0, 2);
+    tcase_add_test(c, a_count_serves_earlier_and_later_revisions);
+    tcase_add_test(c, no_count_outlasts_its_history);
+    tcase_add_test(c, no_count_outlasts_a_restore);
+    tcase_add_test(c, no_count_outlasts_a_snapshot_with_the_same_revisions);
+    tcase_add_loop_test(c, without_a_history_a_count_lasts_until_the_next_write, 0, 2);
+    tcase_add_test(c, a_damaged_key_does_not_end_a_count);
+    tcase_add_loop_test(c, a_read_counts_without_the_values, 0, 2);
+    tcase_add_loop_test(c, a_list_at_one_revision_takes_linear_work_beside_writes, 0, 2);
+    tcase_add_test(c, so_does_a_list_whose_pages_read_the_present);
+    tcase_add_test(c, the_last_key_of_a_range_is_a_search);
+}
+
+int main(void)
+{
+    return run_tests("range", setup, teardown, add);
+}
