@@ -56,6 +56,19 @@ static void append_prefixes(json_t *rows, const struct tally_sums *sums, unsigne
     }
 }
 
+static json_t *rows_of_users(const struct activity_sums *sums)
+{
+    json_t *rows = rows_of_names(&sums->by[BY_USER], "user");
+
+    if (sums->without_user.requests > 0) {
+        json_t *row = json_pack("{s:s}", "user", "");
+
+        row_add_load(row, &sums->without_user);
+        json_array_append_new(rows, row);
+    }
+    return rows;
+}
+
 static void add_loads(json_t *reply, const struct activity_sums *sums)
 {
     json_t *total = json_object(), *prefixes = json_array();
@@ -66,7 +79,7 @@ static void add_loads(json_t *reply, const struct activity_sums *sums)
     json_add_number(reply, "window_ms", sums->window_ms);
     json_object_set_new(reply, "total", total);
     json_object_set_new(reply, "clients", rows_keep_heaviest(rows_of_names(&sums->by[BY_CLIENT], "client")));
-    json_object_set_new(reply, "users", rows_keep_heaviest(rows_of_names(&sums->by[BY_USER], "user")));
+    json_object_set_new(reply, "users", rows_keep_heaviest(rows_of_users(sums)));
     json_object_set_new(reply, "prefixes", rows_keep_heaviest(prefixes));
 }
 

@@ -5,16 +5,16 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "base/checksum.h"
 
 #define SLICE_US  (UINT64_C(1000) * ACTIVITY_WINDOW_MS / TALLY_SLICES)
-#define NEVER_0   (UINT64_C(1) << 63) /* in each hash */
+#define SPREAD    UINT64_C(0x9e3779b97f4a7c15) /* 2^64 divided by the golden ratio */
 #define SEPARATOR '/'
 
 struct activity {
     uint64_t began_us, seed;
     uint64_t slice_ends_us;
-    struct load_slices total;
+    /* Together they are the total. Requests without a user need no row of a tally. */
+    struct load_slices with_user, without_user;
     struct tally tallies[ACTIVITY_TALLIES];
 };
 _Static_assert(sizeof(struct activity) < 400 << 10, "raftd-http(7) names this bound");
@@ -40,18 +40,47 @@ static void advance(struct activity *a, uint64_t now_us)
     const uint64_t ended = (now_us - a->slice_ends_us) / SLICE_US + 1;
 
     for (uint64_t slice = 0; slice < MIN(ended, TALLY_SLICES + 1); slice++) {
-        load_slices_advance(&a->total);
+        load_slices_advance(&a->with_user);
+        load_slices_advance(&a->without_user);
         for (unsigned i = 0; i < ACTIVITY_TALLIES; i++)
             tally_advance(&a->tallies[i]);
     }
     a->slice_ends_us += ended * SLICE_US;
 }
 
+static inline uint64_t mix(uint64_t hash, uint64_t word)
+{
+    return (hash ^ (hash >> 32) ^ word) * SPREAD;
+}
+
+static inline uint64_t word_at(const uint8_t *bytes)
+{
+    uint64_t word = 0;
+
+    memcpy(&word, bytes, sizeof word);
+    return word;
+}
+
+/* Never 0. A call of checksum costs three times as much, and would be a third of all counting. */
+static inline uint64_t hash_of(struct view name, uint64_t seed)
+{
+    const size_t word_size = sizeof(uint64_t);
+    uint64_t hash = (seed + name.size) * SPREAD, last = 0;
+
+    if (name.size >= word_size) {
+        for (size_t at = 0; at + word_size < name.size; at += word_size)
+            hash = mix(hash, word_at(name.data + at));
+        last = word_at(name.data + name.size - word_size);
+    } else {
+        for (size_t at = 0; at < name.size; at++)
+            last = last << 8 | name.data[at];
+    }
+    return mix(hash, last) | 1;
+}
+
 static inline void count(struct activity *a, enum activity_tally by, struct view name, const struct load *load)
 {
-    const uint64_t hash = name.size > 0 ? checksum(name.data, name.size, a->seed) : 0;
-
-    tally_count(&a->tallies[by], hash | NEVER_0, name, load);
+    tally_count(&a->tallies[by], hash_of(name, a->seed), name, load);
 }
 
 /* The key up to its first separator from `from` on, or all of it. */
@@ -72,17 +101,21 @@ static inline void count_prefixes(struct activity *a, struct view whole_key, con
         count(a, BY_SECOND_PREFIX, prefix_of(key, first.size), load);
 }
 
-void activity_count(struct activity *a, uint64_t now_us, const struct counted_request *request)
+void activity_count(struct activity *a, uint64_t now_us, const struct counted_request *restrict request)
 {
-    const struct load load = request->load;
+    const struct load *load = &request->load;
 
     if (now_us >= a->slice_ends_us)
         advance(a, now_us);
-    load_add(&a->total.present, &load);
-    count(a, BY_CLIENT, request->client, &load);
-    count(a, BY_USER, request->user, &load);
+    count(a, BY_CLIENT, request->client, load);
+    if (request->user.size > 0) {
+        load_add(&a->with_user.present, load);
+        count(a, BY_USER, request->user, load);
+    } else {
+        load_add(&a->without_user.present, load);
+    }
     if (request->key.size > 0)
-        count_prefixes(a, request->key, &load);
+        count_prefixes(a, request->key, load);
 }
 
 void activity_sum_up(struct activity *a, uint64_t now_us, struct activity_sums *out)
@@ -92,7 +125,9 @@ void activity_sum_up(struct activity *a, uint64_t now_us, struct activity_sums *
 
     const double oldest_share = (double)(a->slice_ends_us - now_us) / (double)SLICE_US;
     out->window_ms = MIN((now_us - a->began_us) / 1000 + 1, ACTIVITY_WINDOW_MS);
-    out->total = load_slices_sum(&a->total, oldest_share);
+    out->without_user = load_slices_sum(&a->without_user, oldest_share);
+    out->total = load_slices_sum(&a->with_user, oldest_share);
+    load_add(&out->total, &out->without_user);
     for (unsigned i = 0; i < ACTIVITY_TALLIES; i++)
         tally_sum_up(&a->tallies[i], oldest_share, &out->by[i]);
 }

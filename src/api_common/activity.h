@@ -16,7 +16,7 @@ enum activity_tally { BY_CLIENT, BY_USER, BY_FIRST_PREFIX, BY_SECOND_PREFIX };
 #define ACTIVITY_TALLIES (BY_SECOND_PREFIX + 1)
 
 struct activity;
-/* Times are by clock_now_us. Clients cannot aim at a bucket unless they know `seed`. */
+/* Times are by clock_now_us. With a random `seed`, other names share a bucket at each member. */
 struct activity *activity_new(uint64_t now_us, uint64_t seed);
 void activity_free(struct activity *a); /* NULL is fine */
 
@@ -26,11 +26,11 @@ struct counted_request {
     struct view key;    /* or prefix, or the beginning of a range; empty: it names none */
     struct load load;
 };
-void activity_count(struct activity *a, uint64_t now_us, const struct counted_request *request);
+void activity_count(struct activity *a, uint64_t now_us, const struct counted_request *restrict request);
 
 struct activity_sums {
     uint64_t window_ms; /* ACTIVITY_WINDOW_MS, or the time since the start */
-    struct load total;
+    struct load total, without_user;
     struct tally_sums by[ACTIVITY_TALLIES];
 };
 void activity_sum_up(struct activity *a, uint64_t now_us, struct activity_sums *out);

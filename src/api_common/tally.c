@@ -37,24 +37,23 @@ struct load load_slices_sum(const struct load_slices *s, double oldest_share)
 
 /* ---- rows ---- */
 
-unsigned tally_admit(struct tally *t, uint64_t hash, struct view name)
+void tally_admit(struct tally_bucket *bucket, uint64_t hash, struct view name, const struct load *load)
 {
-    const unsigned number = hash % TALLY_BUCKETS;
-    struct tally_bucket *bucket = &t->buckets[number];
     unsigned lightest = 0;
 
+#pragma GCC unroll 4
     for (unsigned way = 1; way < TALLY_WAYS; way++)
         if (bucket->weights[way] < bucket->weights[lightest])
             lightest = way;
     bucket->hashes[lightest] = hash;
+    bucket->weights[lightest] += load_weight(load);
 
-    struct tally_row *row = &t->rows[number * TALLY_WAYS + lightest];
-    row->slices.present = (struct load){.requests = 0};
+    struct tally_row *row = &bucket->rows[lightest];
+    row->slices.present = *load;
     row->slices.past_count = 0;
     row->name_size = MIN(name.size, TALLY_NAME_BYTES);
     if (name.size > 0)
         memcpy(row->name, name.data, row->name_size);
-    return lightest;
 }
 
 /* A row keeps only the weight of its own requests, so one that has left the window is free. */
@@ -67,8 +66,8 @@ void tally_advance(struct tally *t)
 
         if (bucket->hashes[way] == 0) /* its memory stays untouched */
             continue;
-        load_slices_advance(&t->rows[i].slices);
-        window = load_slices_sum(&t->rows[i].slices, 1);
+        load_slices_advance(&bucket->rows[way].slices);
+        window = load_slices_sum(&bucket->rows[way].slices, 1);
         bucket->weights[way] = load_weight(&window);
         if (window.requests == 0)
             bucket->hashes[way] = 0;
@@ -79,7 +78,7 @@ void tally_sum_up(const struct tally *t, double oldest_share, struct tally_sums 
 {
     out->count = 0;
     for (unsigned i = 0; i < TALLY_ROWS; i++) {
-        const struct tally_row *row = &t->rows[i];
+        const struct tally_row *row = &t->buckets[i / TALLY_WAYS].rows[i % TALLY_WAYS];
         struct tally_sum *sum = &out->list[out->count];
 
         if (t->buckets[i / TALLY_WAYS].hashes[i % TALLY_WAYS] == 0)

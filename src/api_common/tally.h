@@ -15,17 +15,18 @@
 
 #include "base/bytes.h"
 
-#define TALLY_BUCKETS    64u
-#define TALLY_WAYS       4u /* rows of a bucket */
-#define TALLY_ROWS       (TALLY_BUCKETS * TALLY_WAYS)
-#define TALLY_NAME_BYTES 64u /* that are kept of a name */
-#define TALLY_SLICES     6u  /* of the window, beside the present one */
+#define TALLY_BUCKET_BITS 6
+#define TALLY_BUCKETS     (1u << TALLY_BUCKET_BITS)
+#define TALLY_WAYS        4u /* rows of a bucket */
+#define TALLY_ROWS        (TALLY_BUCKETS * TALLY_WAYS)
+#define TALLY_NAME_BYTES  64u /* that are kept of a name */
+#define TALLY_SLICES      6u  /* of the window, beside the present one */
 
 struct load {
     uint64_t requests, failed, bytes_in, bytes_out, time_us;
 };
 
-static inline void load_add(struct load *sum, const struct load *more)
+static inline void load_add(struct load *restrict sum, const struct load *restrict more)
 {
     sum->requests += more->requests;
     sum->failed += more->failed;
@@ -50,34 +51,39 @@ void load_slices_advance(struct load_slices *s); /* begins the next slice */
 /* The oldest slice has partly left the window, so only this share of it counts, from 0 to 1. */
 struct load load_slices_sum(const struct load_slices *s, double oldest_share);
 
-/* All zero is empty. */
-struct tally {
-    struct tally_bucket {
-        uint64_t hashes[TALLY_WAYS];  /* of the whole names; 0: the row is free */
-        uint64_t weights[TALLY_WAYS]; /* of the window, and what was inherited in this slice */
-    } buckets[TALLY_BUCKETS];
+struct tally_bucket {
+    uint64_t hashes[TALLY_WAYS];  /* of the whole names; 0: the row is free */
+    uint64_t weights[TALLY_WAYS]; /* of the window, and what was inherited in this slice */
     struct tally_row {
         size_t name_size;
         uint8_t name[TALLY_NAME_BYTES];
         struct load_slices slices;
-    } rows[TALLY_ROWS];
+    } rows[TALLY_WAYS];
 };
 
-/* For tally_count: gives a row to a name that has none, and returns its way. */
-unsigned tally_admit(struct tally *t, uint64_t hash, struct view name);
+/* All zero is empty. */
+struct tally {
+    struct tally_bucket buckets[TALLY_BUCKETS];
+};
 
-/* It is inline because each request calls it up to four times. `hash`, of the name, is not 0. */
+/* For tally_count: gives a row to a name that has none, and counts the load there. */
+void tally_admit(struct tally_bucket *bucket, uint64_t hash, struct view name, const struct load *load);
+
+/* It is inline because each request calls it up to four times. `hash`, of the name, is not 0, and
+ * its highest bits choose the bucket. */
 static inline void tally_count(struct tally *t, uint64_t hash, struct view name, const struct load *load)
 {
-    const unsigned bucket = hash % TALLY_BUCKETS;
-    unsigned way = 0;
+    struct tally_bucket *bucket = &t->buckets[hash >> (64 - TALLY_BUCKET_BITS)];
 
-    while (way < TALLY_WAYS && t->buckets[bucket].hashes[way] != hash)
-        way++;
-    if (way == TALLY_WAYS)
-        way = tally_admit(t, hash, name);
-    t->buckets[bucket].weights[way] += load_weight(load);
-    load_add(&t->rows[bucket * TALLY_WAYS + way].slices.present, load);
+#pragma GCC unroll 4
+    for (unsigned way = 0; way < TALLY_WAYS; way++) {
+        if (bucket->hashes[way] == hash) {
+            bucket->weights[way] += load_weight(load);
+            load_add(&bucket->rows[way].slices.present, load);
+            return;
+        }
+    }
+    tally_admit(bucket, hash, name, load);
 }
 
 void tally_advance(struct tally *t); /* begins the next slice */

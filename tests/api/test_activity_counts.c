@@ -49,7 +49,7 @@ START_TEST(a_few_names_are_counted_exactly)
 
     const struct load web = load_of(BY_USER, "web");
     ck_assert_mem_eq(&web, (&(struct load){2, 1, 110, 220, 330}), sizeof web);
-    ck_assert_uint_eq(load_of(BY_USER, "").requests, 1);
+    ck_assert_uint_eq(sums.without_user.requests, 1);
     ck_assert_uint_eq(load_of(BY_CLIENT, "10.0.0.2").requests, 2);
     ck_assert_uint_eq(sums.by[BY_FIRST_PREFIX].count, 1); /* the last request names no key */
     ck_assert_uint_eq(sums.total.requests, 3);

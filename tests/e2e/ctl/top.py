@@ -96,6 +96,7 @@ def forwarded_calls_count_once_for_their_client():
         for port in PORTS:
             etcd(port, "kv/put", {"key": encoded(prefix + "a/b"), "value": encoded("v" * 10000)}, source=client)
         expect_success(PORTS[1], "GET", f"/db/{prefix}a/b", source=client)
+        expect_success(PORTS[0], "GET", "/livez")  # which looks for no user
         # The member makes several calls in the client's name for each of these two.
         key = etcd(PORTS[2], "lock/lock", {"name": encoded(prefix + "lock")}, source=client)["key"]
         etcd(PORTS[2], "lock/unlock", {"key": key}, source=client)
@@ -106,6 +107,7 @@ def forwarded_calls_count_once_for_their_client():
             assert 30000 < load["bytes_in"] < 50000 and 10000 < load["bytes_out"] < 20000 and load["time_us"], load
             assert only_row(answer, "prefixes", prefix=prefix + "a/", depth=2)["requests"] == 4
             assert only_row(answer, "users", user="web")["requests"] >= 6
+            assert only_row(answer, "users", user="")["requests"] >= 1
             assert sum(member["requests"] for member in answer["members"]) == answer["total"]["requests"]
     eventually(attempt)
 
