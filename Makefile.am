@@ -272,7 +272,7 @@ libapi_common_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libapi.a
 libapi_a_SOURCES = \
 	src/api/access.c src/api/access.h \
-	src/api/activity.c src/api/activity_reply.c src/api/activity_reply.h \
+	src/api/activity.c src/api/activity_reply.c \
 	src/api/activity_rows.c src/api/activity_rows.h src/api/activity_watches.c src/api/activity_watches.h \
 	src/api/api.h \
 	src/api/backup.c \

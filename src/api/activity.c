@@ -1,5 +1,5 @@
 /* GET /activity: the member that is asked surveys all members, and merges their replies
- * (activity_reply.h). So a client needs to reach only one, as a browser often does. */
+ * (activity_reply.c). So a client needs to reach only one, as a browser often does. */
 #include <jansson.h>
 
 #include "api/activity_rows.h"

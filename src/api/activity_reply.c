@@ -1,10 +1,14 @@
-#include "api/activity_reply.h"
-
+/* Replies to the surveys of all members with the activity of this one.
+ *
+ * A reply has the fields of GET /activity, but neither "members" nor any "member". Only a leader's
+ * has leases and locks. The event loop copies what it alone may read; a thread of its own does the
+ * rest, for one reply at a time. */
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "api/activity_rows.h"
 #include "api/activity_watches.h"
+#include "api/api.h"
 #include "api/json_body.h"
 #include "api_common/activity.h"
 #include "api_common/slow_requests.h"

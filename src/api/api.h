@@ -20,4 +20,10 @@ struct api_port api_admin_port(struct api_context *api); /* -admin: no keys, and
 
 extern const struct http_protocol api_protocol; /* it claims every path */
 
+/* Replies to the members' surveys for /activity. It adds a part to the event loop, which must not
+ * run yet. */
+struct activity_replier;
+struct activity_replier *activity_replier_new(struct api_context *api);
+void activity_replier_free(struct activity_replier *r); /* after http_stop; NULL is fine */
+
 #endif

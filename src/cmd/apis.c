@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "api/activity_reply.h"
 #include "base/check.h"
 #include "etcd/etcd.h"
 
