@@ -58,6 +58,17 @@ void cell_leased_key(struct bytes *out, struct cell c)
     cell_key(out, other_field(c, field_exists(c.row, "lease") ? "first_key" : "key"));
 }
 
+/* etcd's locks have no value, and without users their leases name nobody. */
+void cell_holder(struct bytes *out, struct cell c)
+{
+    if (field_has_text(c.row, "holder") || !field_exists(c.row, "lease")) {
+        cell_key(out, other_field(c, "holder"));
+        return;
+    }
+    bytes_append_text(out, "lease ");
+    cell_name(out, other_field(c, "lease"));
+}
+
 void cell_member(struct bytes *out, struct cell c)
 {
     cell_name(out, other_field(c, "name"));

@@ -60,7 +60,7 @@ static const struct table tables[TOP_TABLES] = {
     [TOP_LOCKS] = {"locks", "lock_count", "No locks.", .needs_leader = true, .columns = {
         {"LOCK", cell_key, "name", NAME},
         {"LEFT", cell_time_ms, "left_ms", NUMBER(8)}, {"TTL", cell_time_ms, "ttl_ms", NUMBER(7)},
-        {"WAITING", cell_count, "waiting", NUMBER(0)}, {"HOLDER", cell_key, "holder", TEXT}}},
+        {"WAITING", cell_count, "waiting", NUMBER(0)}, {"HOLDER", cell_holder, NULL, TEXT}}},
     [TOP_LEASES] = {"leases", "lease_count", "No leases.", .needs_leader = true, .columns = {
         {"LEASED KEY", cell_leased_key, NULL, NAME},
         {"LEFT", cell_time_ms, "left_ms", NUMBER(8)}, {"TTL", cell_time_ms, "ttl_ms", NUMBER(7)},

@@ -79,6 +79,17 @@ START_TEST(members_without_a_reply_are_named_above_the_tables)
 }
 END_TEST
 
+START_TEST(a_lock_without_a_holder_shows_its_lease)
+{
+    json_t *activity =
+        json_loads("{\"locks\":[{\"holder\":\"\",\"lease\":\"4d\"},{\"holder\":\"a%20b\",\"lease\":\"4e\"}]}", 0, NULL);
+    const char *text = show(activity, only(TOP_LOCKS));
+
+    ck_assert_ptr_nonnull(strstr(text, "  lease 4d\n"));
+    ck_assert_ptr_nonnull(strstr(text, "  a b\n"));
+}
+END_TEST
+
 /* Each text of each row has an escape sequence, a tab, a new line and a mark of direction. */
 static json_t *awkward_activity(size_t row_count)
 {
@@ -147,4 +158,5 @@ START_TEST(wide_characters_keep_the_columns_in_line)
 END_TEST
 
 TEST_MAIN("top", loads_have_units_and_the_order_that_was_asked_for, members_without_a_reply_are_named_above_the_tables,
-          keys_and_names_stay_text, all_tables_fit_a_small_terminal, wide_characters_keep_the_columns_in_line)
+          a_lock_without_a_holder_shows_its_lease, keys_and_names_stay_text, all_tables_fit_a_small_terminal,
+          wide_characters_keep_the_columns_in_line)
