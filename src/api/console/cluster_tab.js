@@ -3,7 +3,7 @@ import {badge, el, factList, fill, icon} from './dom.js';
 import {graphs, spanMs} from './graphs.js';
 import {conditionOf, findings, seenByLeader, versionOf} from './health.js';
 import {cluster, isReached, leader, members, onMembers} from './members.js';
-import {readings} from './samples.js';
+import {readings, showSamples} from './samples.js';
 import {age, count, day, list, moment, number, size} from './words.js';
 
 /** @typedef {import('./members.js').Member} Member */
@@ -85,5 +85,9 @@ export function clusterTab(root) {
     fill(span, `in the last ${age(spanMs())}`);
     fill(curves, ...graphs());
   }
-  return (_, signal) => onMembers(draw, signal);
+
+  return (_, signal) => {
+    showSamples(signal);
+    onMembers(draw, signal);
+  };
 }

@@ -4,6 +4,7 @@ import {openDialog} from './dialog.js';
 import {diffView} from './diff.js';
 import {button, choice, el, fill, notice} from './dom.js';
 import {go} from './route.js';
+import {mayWrite, user} from './session.js';
 import {indent, isJson, jsonFault, looksLikeJson, toHex} from './value.js';
 import {size} from './words.js';
 import {readPair, writeKey} from './writes.js';
@@ -32,7 +33,7 @@ function asEditableText(value) {
  * @returns {{element: HTMLElement, area: HTMLElement, read: () => Bytes | null}} null: bad digits.
  */
 function valueField(initial) {
-  const area = el('textarea', {id: 'value', rows: 12, spellcheck: 'false', 'aria-describedby': 'value-hint'});
+  const area = el('textarea', {id: 'value', spellcheck: 'false', 'aria-describedby': 'value-hint'});
   const file = el('input', {type: 'file', hidden: true, onchange: takeFile});
   const tools = el('div', 'row'), hint = el('p', {id: 'value-hint', class: 'soft'});
   /** @type {'Text' | 'Hex'} */
@@ -131,6 +132,9 @@ export function editKey(pair, draft = pair.value) {
   async function save() {
     const key = typed(name.value), value = field.read();
     if (value === null) return field.area.focus();
+    if (!mayWrite(key))
+      return dialog.tell(
+        notice('bad', `${user.name} may write only keys that begin with ${user.write.map(shown).join(' or ')}`));
     const old = key === seen.key ? seen : {key, value: '', etag: 0};
     if (!await writeKey(old, value, Number(ttl.value))) return showConflict(old, await readPair(key), value);
     dialog.finish(`Saved ${shown(key)}`);

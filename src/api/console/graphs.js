@@ -1,6 +1,6 @@
 // The small graphs of the tab Cluster.
 import {el, svg} from './dom.js';
-import {KEPT_MS, SAMPLE_MS, samples} from './samples.js';
+import {KEPT_MS, UNSEEN_SAMPLE_MS, samples} from './samples.js';
 import {count, duration, number, size} from './words.js';
 
 /**
@@ -9,7 +9,7 @@ import {count, duration, number, size} from './words.js';
  */
 
 const WIDTH = 300, HEIGHT = 60, HEADROOM = 1.15;
-const LEAST_SPAN_MS = 30000, GAP_MS = 4 * SAMPLE_MS;
+const LEAST_SPAN_MS = 30000, GAP_MS = 1.5 * UNSEEN_SAMPLE_MS;
 
 /** @param {number} n */
 const perSecond = n => `${number(Math.round(n * 10) / 10)} /s`;

@@ -7,7 +7,7 @@ import {editKey} from './editor.js';
 import {keyPanel} from './key_panel.js';
 import {keepFresh} from './live.js';
 import {readUrl} from './members.js';
-import {go, link} from './route.js';
+import {link} from './route.js';
 import {mayRead, mayWrite, readableWithin, user} from './session.js';
 import {count, duration, size} from './words.js';
 
@@ -19,6 +19,7 @@ import {count, duration, size} from './words.js';
  */
 
 const PAGE_ITEMS = 100, PREVIEW_BYTES = 80;
+const TYPING_PAUSE_MS = 300;
 
 /** @type {Map<string, string>} A listing only goes forwards, so this has the page before each. */
 const pagesBefore = new Map();
@@ -105,11 +106,15 @@ function placeOf({prefix, search, after, key}) {
 export function keysTab(root) {
   const path = el('h1', 'crumbs'), tools = el('div', 'row'), problem = el('div', {role: 'alert'});
   const field = el('input', {id: 'search', type: 'search', autocapitalize: 'off', spellcheck: 'false'});
-  const form = el('form', {class: 'row search', role: 'search'}, field, el('button', '', 'Search'));
+  const form = el('form', {class: 'row search', role: 'search'}, field);
   const rows = el('div', {id: 'list', onkeydown: moveInList}), footer = el('div', {id: 'pager', class: 'row'});
   const panel = el('section', {id: 'panel', class: 'card', 'aria-label': 'The chosen key'});
   const columns = el('div', 'keys', el('section', {class: 'card', 'aria-label': 'Keys'}, form, rows, footer), panel);
-  let listed = '';
+  /** @type {Place} */
+  let open = {prefix: ''};
+  let listed = ''; // the address of the list that is shown
+  let searchedFor = ''; // an address that comes from the field, whose user may have typed on since
+  let typingTimer = 0;
   root.append(el('div', 'row heading', path, el('span', 'spacer'), tools), problem, columns);
 
   /** @type {(place: Place, signal: AbortSignal) => () => Promise<number>} As keyPanel. */
@@ -121,8 +126,9 @@ export function keysTab(root) {
         limit: String(PAGE_ITEMS), preview: String(PREVIEW_BYTES)}), {signal});
       /** @type {Page} */
       const page = parse(answer.text);
-      drawList(page.items.map(item => 'folder' in item ?
-        folderRow(place, decode(item.folder)) : keyRow(place, item, item.etag > shownUpTo)), nothingFound(place));
+      const folders = page.items.flatMap(item => 'folder' in item ? folderRow(place, decode(item.folder)) : []);
+      const keys = page.items.flatMap(item => 'key' in item ? keyRow(place, item, item.etag > shownUpTo) : []);
+      drawList([...folders, ...keys], nothingFound(place));
       fill(footer, ...pager(place, page));
       shownUpTo = answer.index;
       return answer.index;
@@ -149,17 +155,42 @@ export function keysTab(root) {
     if (address === listed) return;
     listed = address;
     rows.setAttribute('aria-busy', 'true');
-    Object.assign(field, {value: shown(search ?? ''), placeholder: label, ariaLabel: label});
+    Object.assign(field, {placeholder: label, ariaLabel: label});
     form.hidden = !mayRead(prefix);
-    form.onsubmit = event => {
-      event.preventDefault();
-      go('keys', {prefix, search: typed(field.value)});
-    };
-    field.oninput = () => field.value === '' && go('keys', {prefix});
+    if (address !== searchedFor) {
+      clearTimeout(typingTimer);
+      field.value = shown(search ?? '');
+    }
+    searchedFor = '';
   }
+
+  // A search replaces the one before it in the browser's history.
+  function searchNow() {
+    clearTimeout(typingTimer);
+    searchedFor = link('keys', {prefix: open.prefix, search: typed(field.value)});
+    if (open.search) location.replace(searchedFor);
+    else location.assign(searchedFor);
+  }
+
+  // A member goes on with a search whose client has left, so the next one waits for its answer.
+  function searchSoon() {
+    clearTimeout(typingTimer);
+    typingTimer = setTimeout(() => {
+      if (!root.contains(field)) return;
+      if (rows.hasAttribute('aria-busy')) searchSoon();
+      else searchNow();
+    }, TYPING_PAUSE_MS);
+  }
+
+  field.oninput = searchSoon;
+  form.onsubmit = event => {
+    event.preventDefault();
+    searchNow();
+  };
 
   return (parameters, signal) => {
     const place = placeOf(parameters), {prefix, key} = place;
+    open = place;
     drawFrame(place);
     if (!mayRead(prefix)) {
       columns.classList.remove('with-key');

@@ -27,13 +27,25 @@ import {isReached, leadersOverview, members} from './members.js';
  * @property {number} lag
  */
 
-export const SAMPLE_MS = 2000, KEPT_MS = 5 * 60000;
+// The answer has some 150 KB, so it is fetched less often while no graph is shown.
+const SAMPLE_MS = 2000;
+export const UNSEEN_SAMPLE_MS = 20000, KEPT_MS = 5 * 60000;
 const TIMEOUT_MS = 4000;
 
 /** @type {Sample[]} The oldest is first. */
 export const samples = [];
 /** @type {Map<number, Reading>} The last of each member, by its id. */
 export const readings = new Map();
+
+let areSeen = false;
+
+/** @param {AbortSignal} signal The graphs are shown until then. */
+export function showSamples(signal) {
+  areSeen = true;
+  signal.addEventListener('abort', () => {
+    areSeen = false;
+  });
+}
 
 /** @type {(numbers: number[]) => number} */
 const sum = numbers => numbers.reduce((a, b) => a + b, 0);
@@ -96,7 +108,9 @@ async function read(url, signal) {
 
 /** @param {AbortSignal} signal */
 export async function takeSamples(signal) {
-  for (; !signal.aborted; await pause(SAMPLE_MS)) {
+  for (let last = 0; !signal.aborted; await pause(SAMPLE_MS)) {
+    if (!areSeen && Date.now() - last < UNSEEN_SAMPLE_MS) continue;
+    last = Date.now();
     const urls = new Set(members().filter(isReached).map(m => m.reachedAt));
     const pairs = (await Promise.all([...urls].map(url => read(url, signal)))).flat();
     if (pairs.length > 0) addSample(pairs);

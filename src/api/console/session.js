@@ -42,5 +42,6 @@ export const mayRead = key => user.read.some(prefix => key.startsWith(prefix));
 /** @param {Bytes} key Or a prefix. */
 export const mayWrite = key => user.write.some(prefix => key.startsWith(prefix));
 
-/** @type {(prefix: Bytes) => Bytes[]} The prefixes within it that the user may read. */
-export const readableWithin = prefix => [...new Set(user.read)].filter(own => own.startsWith(prefix));
+/** @type {(prefix: Bytes) => Bytes[]} The shortest prefixes within it that the user may read. */
+export const readableWithin = prefix => user.read.filter((own, i) =>
+  own.startsWith(prefix) && !user.read.slice(0, i).some(earlier => own.startsWith(earlier)));

@@ -39,7 +39,7 @@ def folders_pages_and_search():
     shows("#list", "^deep/")
     press("/")
     assert script("return document.activeElement.id") == "search"
-    enter("#search", "X/199" + ENTER)
+    enter("#search", "X/199")
     shows("#list", r"^deep/0/x/199\s.*deep/1/x/199\s.*deep/2/x/199\s[^/]*$")
     driver(find("#list a") + "/value", text=DOWN + ENTER)
     shows("#panel", "^deep/1/x/199")

@@ -35,7 +35,7 @@ def rights():
     go("#/keys?prefix=app/own/")
     click("New key")
     enter("#key", "elsewhere")
-    submit("web may not write")
+    submit("web may write only keys that begin with app/own/")
     enter("#key", "app/own/note")
     submit("")
     go("#/history?prefix=app/own/")
@@ -69,7 +69,7 @@ def activity():
     shows("[aria-label='By prefix']", "app/")
     fits("activity")
 
-    os.kill(pid_of_c, signal.SIGKILL)
+    os.kill(pid_of_c, signal.SIGTERM)
     shows("#activity", "The figures of c are missing")
     click("Cluster")
     shows("#headline", "^c is down.*It does not answer b")

@@ -5,11 +5,20 @@
 begin 11
 . "$top/tests/e2e/console/lib.sh"
 cd "$dir" || exit 1
-. "$top/tests/e2e/front/lib.sh"
+umask 077
 
-authority ca
-issue others ca /CN=others subjectAltName=DNS:localhost
-to='3 days' issue b ca /CN=b subjectAltName=DNS:localhost
+# certify NAME DAYS: NAME.crt and NAME.key. The certificate is its own authority.
+certify() {
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days "$2" -subj "/CN=$1" \
+        -addext subjectAltName=DNS:localhost -keyout "$1.key" -out "$1.crt" 2>>openssl.out
+    cat "$1.crt" >>ca.crt
+}
+is_ready() {
+    curl -sf -m "$ask_seconds" --cacert ca.crt -o /dev/null "https://localhost:$(port "$1")/readyz"
+}
+
+certify others 30
+certify b 3
 trusted=$(openssl pkey -in b.key -pubout -outform der | openssl dgst -sha256 -binary | base64)
 openssl rand -hex 32 >secret
 for user in 'root admin' 'web read:app/,write:app/own/'; do
@@ -18,10 +27,10 @@ done >users
 
 export RAFTD_USERS=users RAFTD_SECRET=secret RAFTD_TLS_CA=ca.crt RAFTD_SLOW_REQUEST=1
 start 1 -name a -tls-cert others.crt -tls-key others.key
-eventually "a is ready" 10 has_status 200 - GET 1 /readyz
+eventually "a is ready" 10 is_ready 1
 start 2 -name b -tls-cert b.crt -tls-key b.key -learner -join "localhost:$(port 1)"
-eventually "b is ready" 10 has_status 200 - GET 2 /readyz
+eventually "b is ready" 10 is_ready 2
 start 3 -name c -tls-cert others.crt -tls-key others.key -learner -join "localhost:$(port 1)"
-eventually "c is ready" 10 has_status 200 - GET 3 /readyz
+eventually "c is ready" 10 is_ready 3
 in_browser "the console keeps to rights, and calls no healthy member down" rights.py "$trusted" "${pids[3]}"
 finish
