@@ -524,8 +524,8 @@ int run_init_renew(struct ctl *ctl)
     for (int i = 0; i < ctl->args.operand_count; i++)
         check_folder(s, ctl->args.operands[i]);
     steps_say(&s->steps,
-              "Wrote new certificates and keys. The old ones are valid until they end, and are kept in\n"
-              "%s/" DRAFT_REPLACED ".",
+              "Wrote new certificates and keys. The old ones are valid until they end,\n"
+              "and are kept in %s/" DRAFT_REPLACED ".",
               s->dir);
     renew_machines(s, &ctl->args);
     renew_clients(s, &ctl->args);

@@ -44,7 +44,7 @@ struct draft {
     int lock;              /* NOT_OPEN: `dir` is new */
     struct path temporary; /* while it is committed */
     struct path replaced;  /* this run's folder below DRAFT_REPLACED; "": it replaces nothing */
-    STAILQ_HEAD(, file) files;
+    STAILQ_HEAD(files, file) files;
     TAILQ_HEAD(moves, move) moves;
 };
 

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -12,7 +13,7 @@
 #include "ctl/init_layout.h"
 #include "ctl/output.h"
 
-#define PLAIN_IN_SHELL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./@"
+#define PLAIN_IN_SHELL "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./@:"
 #define GOES_ON        " \\\n    "
 
 /* The archive carries the owners, by name. The service may read its files, but not change them. */
@@ -102,7 +103,7 @@ static void install(struct steps *s, const struct machines *list)
     if (are_here || are_built)
         steps_say(s, "Install the package:");
     else
-        steps_say(s, "Put the packages that scripts/package.sh builds into this directory, and install them:");
+        steps_say(s, "Put the packages of scripts/package.sh into this directory, and install them:");
     bytes_printf(&command,
                  "tar -c %s | ssh root@$h" GOES_ON "'tar -x && apt-get update && apt-get install -y ./%s'; done",
                  packages, packages);
@@ -138,15 +139,29 @@ static void start_in_place(struct steps *s, const struct machines *list)
     add_command(s, &command);
 }
 
-static void show_cluster(struct steps *s)
+/* As short as raftctl takes it. */
+static void append_server(struct bytes *out, const struct address *a)
+{
+    const bool is_plain = a->port == CLIENT_PORT && strchr(a->host, ':') == NULL;
+    char address[ADDRESS_MAX];
+
+    bytes_append_char(out, ' ');
+    steps_quote(out, is_plain ? a->host : address_format(a, address, sizeof address));
+}
+
+/* Until the members have found each other, status would report an outage. */
+static void show_cluster(struct steps *s, const struct machines *list)
 {
     struct bytes command = {.limit = BYTES_NO_LIMIT};
 
-    steps_say(s, "Set up this shell for raftctl, etcdctl and raftcurl (curl with the certificates), and look:");
+    steps_say(s, "Set up this shell for raftctl, etcdctl and raftcurl, and wait for the members:");
     bytes_append_text(&command, ". ");
     steps_quote(&command, path_of(s->dir, LAYOUT_ADMIN "/" LAYOUT_ENV).text);
     add_command(s, &command);
-    bytes_append_text(&command, "raftctl status");
+    bytes_append_text(&command, "raftctl ready -timeout 1m");
+    for (unsigned i = 0; i < list->count; i++)
+        append_server(&command, &list->all[i].address);
+    bytes_append_text(&command, " && raftctl status");
     add_command(s, &command);
 }
 
@@ -158,16 +173,16 @@ void steps_start(struct steps *s, const struct machines *list)
         install(s, list);
         start_services(s, list);
     }
-    show_cluster(s);
+    show_cluster(s, list);
 }
 
 void steps_copy(struct steps *s, const struct machines *list, const char *file)
 {
     if (machines_are_local(list)) {
-        steps_say(s, "The members read their new file %s within seconds, and go on running.", file);
+        steps_say(s, "The members read their new file %s by themselves, and need no restart.", file);
         return;
     }
-    steps_say(s, "Copy the file %s to the machines. Their members read it within seconds, and go on running:", file);
+    steps_say(s, "Copy the file %s to the machines, whose members need no restart:", file);
     send_files(s, list, file, "tar -C " LAYOUT_ON_MACHINE " -xm");
 }
 
@@ -180,9 +195,10 @@ static struct timestamp end_of_certificates(const struct steps *s)
 
 void steps_print_text(const struct steps *s)
 {
+    const struct timestamp end = end_of_certificates(s);
+
     output_write(&s->text);
-    printf("\nThe new certificates end on %.10s. Run \"raftctl init renew\" before that.\n",
-           end_of_certificates(s).text);
+    printf("\nThe new certificates end on %.10s: before that, run raftctl init renew.\n", end.text);
 }
 
 void steps_print_json(const struct steps *s)

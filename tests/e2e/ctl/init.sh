@@ -84,7 +84,7 @@ check "they last a year" lasts_days admin 365
 gives 0 'Wrote second,' init -dir second/ 'Alpha., https://beta:4001/' gamma:4001
 check "other spellings give the same options" cmp {raftd-cluster,second}/beta/raftd.env
 for file in ca.key alpha/secret admin/token; do check "but another $file" fails cmp -s {raftd-cluster,second}/$file; done
-gives 0 '^\{"dir":"most","expires":"2[0-9-]+T[^"]+","commands":\["for h in host1 .*"raftctl status"\]\}$' \
+gives 0 '^\{"dir":"most","expires":"2[0-9-]+T[^"]+","commands":\["for h in host1 .* && raftctl status"\]\}$' \
     init -json -dir most host{1..16}
 rm -r most
 mkdir build && touch build/raftd_1_all.deb
@@ -193,13 +193,13 @@ refuses 74 'save it as UTF-8' client late read
 
 # ---- members on this machine ----
 
-# type_local ARGUMENT...: the command that starts members, and the one that sets up this shell.
+# type_local ARGUMENT...: types what it prints, except for the status, which an election may fail.
 type_local() {
     local pid
     ctl init -dir local "$@" >init.out
-    sed -n '/raftctl status/d; s/^    //p' init.out >init.sh
+    sed -n 's/ && raftctl status$//; s/^    //p' init.out >init.sh
     # shellcheck source=/dev/null
-    . ./init.sh
+    check "the printed commands wait until the members are ready" . ./init.sh
     for pid in $(jobs -p); do pids[$pid]=$pid; done
 }
 

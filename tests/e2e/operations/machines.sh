@@ -115,13 +115,13 @@ make_packages() (
 # ---- the administrator ----
 
 # type_printed FILE: runs the commands that raftctl init has printed there, which are the indented
-# lines, in this shell. As a person would, it asks for the status until the members have found each
-# other. The output is in $dir/typed.out.
+# lines, in this shell. An election may fail the status, so that is repeated. The output is in
+# $dir/typed.out.
 type_printed() {
     local line more
     while IFS= read -r -u 3 line; do
         while [[ $line == *\\ ]] && IFS= read -r -u 3 more; do line+=$'\n'$more; done
-        if [[ $line == 'raftctl status' ]]; then
+        if [[ $line == *'raftctl status' ]]; then
             eventually "$line" 30 type_line "$line"
         else
             check "${line%%$'\n'*}" type_line "$line"
