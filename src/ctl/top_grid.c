@@ -5,6 +5,7 @@
 #include <sys/param.h>
 #include <wchar.h>
 
+#include "base/check.h"
 #include "base/text.h"
 
 #define GAP           2u /* between columns */
@@ -122,6 +123,7 @@ void grid_append(struct bytes *out, const struct grid *grid, unsigned width)
     struct bytes line = {.limit = BYTES_NO_LIMIT};
     unsigned widths[GRID_COLUMNS_MAX] = {0};
 
+    CHECK(grid->column_count > 0);
     measure(grid, widths);
     narrow(grid, widths, width);
     while (cells.size > 0) {

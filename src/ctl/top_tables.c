@@ -35,9 +35,9 @@ struct table {
 
 /* clang-format off */
 /* The tables with loads have their columns in the same places. */
-#define NAME {ALIGN_TEXT, 16}
-#define TEXT {ALIGN_TEXT, 0}
-#define NUMBER(least_width) {ALIGN_NUMBER, least_width}
+#define NAME .layout = {ALIGN_TEXT, 16}
+#define TEXT .layout = {ALIGN_TEXT, 0}
+#define NUMBER(least_width) .layout = {ALIGN_NUMBER, least_width}
 #define LOAD_COLUMNS \
     {"REQUESTS", cell_count, "requests", NUMBER(8)}, {"PER S", cell_rate, "requests", NUMBER(5)}, \
     {"FAILED", cell_count, "failed", NUMBER(6)}, \
