@@ -502,7 +502,7 @@ EXTRA_DIST += \
 	.clang-format .clang-tidy .shellcheckrc .ci/run \
 	scripts/lib.sh scripts/members.sh scripts/quickstart scripts/test scripts/tests-of.sh \
 	scripts/alerts/test.yml scripts/cppcheck.cfg scripts/eslint.json scripts/flake8.cfg scripts/fuzz.sh \
-	scripts/package.sh scripts/debian \
+	scripts/package.sh scripts/debian scripts/containers \
 	scripts/bench.sh scripts/cluster.sh scripts/crash-loop.sh scripts/check-comments.sh scripts/history-bench.sh scripts/http-bench.sh scripts/install-bench.sh scripts/lint.sh scripts/soak.sh \
 	scripts/power-hunt.sh scripts/scale-bench.sh scripts/start-bench.sh scripts/valgrind.sh scripts/walkthroughs.sh
 

@@ -1,0 +1,135 @@
+# Three members with TLS, a secret and users, in any namespace. They need the Secrets raftd and
+# raftd-admin; raftd-operations(7), CONTAINERS, has the commands.
+
+# For clients: the members that are ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: raftd
+  labels: {app.kubernetes.io/name: raftd}
+spec:
+  selector: {app.kubernetes.io/name: raftd}
+  ports:
+    - {name: client, port: 4001}
+---
+# A name for each member. None is ready before it has found the others by these names.
+apiVersion: v1
+kind: Service
+metadata:
+  name: raftd-members
+  labels: {app.kubernetes.io/name: raftd}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {app.kubernetes.io/name: raftd}
+  ports:
+    - {name: client, port: 4001}
+    - {name: peer, port: 14001}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: raftd
+  labels: {app.kubernetes.io/name: raftd}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: raftd}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: raftd
+  labels: {app.kubernetes.io/name: raftd}
+spec:
+  serviceName: raftd-members
+  replicas: 3 # RAFTD_CLUSTER names them all
+  # One pod alone never gets ready, so the next must not wait for that.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {app.kubernetes.io/name: raftd}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: raftd}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 4001
+        runAsGroup: 4001
+        fsGroup: 4001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      # Only preferred, so that a cluster of one node can try this file.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {app.kubernetes.io/name: raftd}
+      containers:
+        - name: raftd
+          image: raftd:0.3.0
+          env:
+            - name: RAFTD_NAME
+              valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - name: NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - {name: DOMAIN, value: "raftd-members.$(NAMESPACE).svc"}
+            - {name: RAFTD_HOST, value: "$(RAFTD_NAME).$(DOMAIN)"}
+            - name: RAFTD_CLUSTER
+              value: https://raftd-0.$(DOMAIN),raftd-1.$(DOMAIN),raftd-2.$(DOMAIN)
+            - {name: RAFTD_REJOIN, value: "1"}
+            - {name: RAFTD_JOIN_TIMEOUT, value: 10m}
+            - {name: RAFTD_SECRET, value: /etc/raftd/secret}
+            - {name: RAFTD_USERS, value: /etc/raftd/users}
+            - {name: RAFTD_TLS_CERT, value: /etc/raftd/cert.pem}
+            - {name: RAFTD_TLS_CA, value: /etc/raftd/ca.pem}
+            - {name: RAFTD_TLS_CLIENT_CA, value: /etc/raftd/ca.pem}
+            # For kubectl exec raftd-0 -- raftctl status
+            - {name: RAFTCTL_SERVERS, value: "$(RAFTD_CLUSTER)"}
+            - {name: RAFTCTL_CA, value: /etc/raftctl/ca.pem}
+            - {name: RAFTCTL_CERT, value: /etc/raftctl/cert.pem}
+          ports:
+            - {name: client, containerPort: 4001}
+            - {name: peer, containerPort: 14001}
+          startupProbe:
+            httpGet: {path: /livez, port: client, scheme: HTTPS}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 150
+          # Not /readyz: a restart does not help a member that lacks a majority.
+          livenessProbe:
+            httpGet: {path: /livez, port: client, scheme: HTTPS}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: client, scheme: HTTPS}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 3
+          resources:
+            requests: {cpu: 100m, memory: 256Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/raftd}
+            - {name: member, mountPath: /etc/raftd, readOnly: true}
+            - {name: admin, mountPath: /etc/raftctl, readOnly: true}
+      # raftd refuses a secret or key that all users can read. 288 is mode 0440.
+      volumes:
+        - {name: member, secret: {secretName: raftd, defaultMode: 288}}
+        - {name: admin, secret: {secretName: raftd-admin, defaultMode: 288}}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 10Gi}

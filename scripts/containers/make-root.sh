@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# Collects the files of the container image on a Debian system, as root: the programs, their
+# libraries, the public authorities, the user raftd and its data directory.
+#
+#   make-root.sh DIRECTORY PROGRAM...
+set -euo pipefail
+
+[ $# -ge 2 ] || { echo "usage: make-root.sh DIRECTORY PROGRAM..." >&2 && exit 64; }
+root=$1
+shift
+id=4001 # USER in the Containerfile
+authorities=/etc/ssl/certs/ca-certificates.crt
+umask 022
+
+mkdir -p "$root"/{dev,etc/raftd,proc,sys,usr/bin,usr/lib/ssl,var/lib/dpkg/status.d}
+install -d -m 1777 "$root/tmp" "$root/var/tmp"
+install -d -m 700 -o $id -g $id "$root/var/lib/raftd"
+echo "raftd:x:$id:$id::/var/lib/raftd:/usr/sbin/nologin" >"$root/etc/passwd"
+echo "raftd:x:$id:" >"$root/etc/group"
+echo "hosts: files dns" >"$root/etc/nsswitch.conf"
+
+install "$@" "$root/usr/bin"
+install -D -m 644 "$(dirname "$0")/../../LICENSE" "$root/usr/share/doc/raftd/copyright"
+mapfile -t libraries < <(ldd "$@" | grep -oP '/\S+(?= \(0x)' | sort -u)
+cp --dereference --parents "${libraries[@]}" $authorities /etc/os-release "$root"
+ln -s $authorities "$root/usr/lib/ssl/cert.pem"
+
+# packages_of FILE...: dpkg knows some libraries below /lib and others below /usr/lib, so it is
+# asked for both, and complains of one.
+packages_of() {
+    realpath "$@" | sed 's|^/usr||; p; s|^|/usr|' | { xargs dpkg-query --search 2>/dev/null || true; } |
+        grep -v '^diversion' | sed 's/: .*//' | sort -u
+}
+
+# The versions of the libraries, where scanners for vulnerabilities look, and their licences.
+mapfile -t packages < <(packages_of "${libraries[@]}")
+dpkg-query --status "${packages[@]}" |
+    awk -v RS= -v folder="$root/var/lib/dpkg/status.d" '{ print >(folder "/" $2) }'
+for package in "${packages[@]}"; do
+    licence=/usr/share/doc/${package%:*}/copyright
+    [ ! -e "$licence" ] || install -D -m 644 "$licence" "$root$licence"
+done
+cp -R --parents /usr/share/common-licenses "$root"
