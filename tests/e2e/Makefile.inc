@@ -2,6 +2,7 @@
 
 EXTRA_DIST += tests/e2e/lib.sh tests/e2e/etcd/README tests/e2e/etcd/alerts.yml tests/e2e/etcd/recipes.go \
 	tests/e2e/operations/stand-ins/ssh tests/e2e/operations/stand-ins/systemctl \
+	tests/e2e/operations/README tests/e2e/operations/stand-ins/journalctl \
 	$(srcdir)/tests/e2e/*/*.sh $(srcdir)/tests/e2e/*/*.py
 
 # make check-e2e [E2E_TESTS='TEST...'] [E2E_JOBS=N]

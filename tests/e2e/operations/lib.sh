@@ -1,23 +1,123 @@
-# lib.sh -- for the tests of the recipes in raftd-operations(7).
+# lib.sh -- types the examples of raftd-operations(7). Source it after machines.sh or ../lib.sh.
 # shellcheck shell=bash
-. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
-raftd=$(realpath "$raftd")
-PATH=$(dirname "$raftd"):$PATH:/usr/sbin
+# shellcheck disable=SC2034,SC2154 # variables of ../lib.sh, and for the tests
+operations=$top/tests/e2e/operations
+programs=$(realpath -m "${TEST_PROGRAMS:-$build/programs}")
+python=/usr/bin/python3
+export PYTHONDONTWRITEBYTECODE=1 SLOW=$slow
 
-# begin_recipe SLOT PROGRAM...: as `begin`; changes to a directory with the files of the rendered
-# page. In them alpha, beta and gamma are the members 1 to 3, and port 4000 is that of number 4.
-begin_recipe() {
+need_tools() {
     local tool
-    for tool in mandoc "${@:2}"; do
-        command -v "$tool" >/dev/null || skip "$tool is not installed"
+    for tool; do
+        command -v "$tool" >/dev/null || skip "$tool is missing: see scripts/test and tests/unpack.sh"
     done
-    begin "$1"
+}
+
+# example NAME: prints the block of the page that has this name.
+example() {
+    sed -n "/^\.\\\\\" example: $1\$/,/^\.Ed/{ /^\./d; s/^\\\\&//; s/\\\\e/\\\\/g; p; }" "$top/man/raftd-operations.7"
+}
+
+# save_example NAME [SED-SCRIPT]: as a file of that name.
+save_example() {
+    local text
+    text=$(example "$1" | sed "${2:-}")
+    echo "$text" >"$1"
+}
+
+# open_terminal: from now on the commands read from a terminal, on which every answer is y.
+keyboard=/dev/null
+open_terminal() {
+    read -r keyboard < <(exec $python "$operations/terminal.py")
+    helpers+=($!)
+}
+
+# type_command COMMAND: in this shell. As a person would, it repeats a raftctl that an election has
+# kept from its work (status 3 or 4).
+type_command() {
+    local status end=$((SECONDS + patience))
+    while :; do
+        eval "$1" >"$dir/typed.last" 2>&1 <"$keyboard"
+        status=$?
+        [[ $1 == *raftctl* && $1 != for* && $status == [34] && $SECONDS -lt $end ]] || break
+        pause 0.5
+    done
+    cat "$dir/typed.last" >>"$dir/typed.all"
+    return $status
+}
+
+# type_example NAME [SED-SCRIPT]: each command of that block must succeed, or the test ends. The
+# script puts real revisions in the place of the page's. `typed` is all that the commands printed.
+type_example() {
+    local line commands=() command
+    while IFS= read -r line; do
+        if [[ $line == ' '* || $line == done* ]]; then commands[-1]+=$'\n'$line; else commands+=("$line"); fi
+    done < <(example "$1" | sed "${2:-}")
+    [ ${#commands[@]} -gt 0 ] || { not_ok "the page has the example $1" && finish; }
+    : >"$dir/typed.all"
+    for command in "${commands[@]}"; do
+        if type_command "$command"; then
+            ok "$1: ${command%%$'\n'*}"
+        else
+            not_ok "$1: status $? of $command"
+            tail -n 40 "$dir/typed.all"
+            finish
+        fi
+    done
+    typed=$(<"$dir/typed.all")
+}
+
+# prints TEXT COMMAND...
+prints() {
+    pause 0.2
+    [ "$("${@:2}")" = "$1" ]
+}
+
+# ---- the members, as the command or function raftctl finds them ----
+
+# id_of NAME: of that member.
+id_of() {
+    raftctl members list -json | grep -oP "\"id\":\K[0-9]+(?=,\"name\":\"$1\")"
+}
+
+has_new_id() { # NAME OLD-ID
+    local id
+    pause 0.2
+    id=$(id_of "$1") && [[ $2 =~ ^[0-9]+$ && $id =~ ^[0-9]+$ && $id != "$2" ]]
+}
+
+# await_cluster WHAT: three voters are ready, or the test ends.
+await_cluster() {
+    eventually "$1" 30 has_ready_voters 3
+    [ "$not_oks" = 0 ] || finish
+}
+
+# ---- containers ----
+
+# begin_containers: in place of `begin`, in the namespaces of machines.sh. It changes to $dir, which
+# looks like the top of the source tree, and types the page's command for the image.
+begin_containers() {
+    need_tools ip nsenter dpkg-query $python
+    begin 6
     cd "$dir" || exit 1
-    mandoc -Tutf8 "$top/man/raftd-operations.7" |
-        sed "s/alpha,beta,gamma/alpha:4001,beta:4001,gamma:4001/; s/localhost:4000/127.0.0.1:$(port 4)/
-            s/-h alpha/-h 127.0.0.1 -p $(port 1) -peer-port $(peer_port 1)/
-            s/alpha:4001/127.0.0.1:$(port 1)/; s/beta:4001/127.0.0.1:$(port 2)/; s/gamma:4001/127.0.0.1:$(port 3)/" |
-        awk '/^ +# [a-z-]+\.[a-z]+$/ { file = $2; margin = index($0, "#") }
-            match($0, /[^ ]/) && RSTART < margin { file = "" }
-            file != "" { print substr($0, margin) >file }'
+    umask 022
+    mount -t tmpfs run /run || skip "no /run of its own"
+    { ip link set lo up && ip link add name hub up type bridge && ip address add 10.89.0.1/24 dev hub; } ||
+        skip "no network of its own"
+    $python "$operations/engine.py" names &
+    helpers+=($!)
+    eventually "the containers have a name server" 10 [ -e /run/engine/names ]
+    ln -s "$top/scripts" scripts
+    type_example image
+    check "the tag of the image is the version" [ -d "/run/engine/images/raftd:$(raftd -version | awk '{ print $2; exit }')" ]
+}
+
+docker() {
+    $python "$operations/docker.py" "$@"
+}
+
+finish_containers() {
+    equals "no container has ended by itself, and all have stopped in an orderly way" "stopped with 0" \
+        "$(sort -u /run/engine/exits)"
+    finish
 }

@@ -1,0 +1,108 @@
+#!/usr/bin/env bash
+# The work of an ordinary day in raftd-operations(7), typed on the cluster of its first section.
+. "$(dirname "$0")/machines.sh"
+. "$(dirname "$0")/lib.sh"
+need_tools $python
+begin_machines
+open_terminal
+set_up_cluster
+
+put() { # KEY VALUE: sets `revision`
+    eventually "$1 is written" 10 type_command "raftctl -json put $1 $2"
+    revision=$(tr -dc 0-9 <typed.last)
+}
+
+has() { # KEY VALUE
+    eventually "$1 is $2" 10 prints "$2" raftctl get "$1"
+}
+
+processes() {
+    cat "$machines"/{alpha,beta,gamma}/run/raftd.pid
+}
+
+# were_restarted PROCESSES
+were_restarted() {
+    equals "all three have a new process" 6 "$({ echo "$1" && processes; } | sort -u | wc -l)"
+    await_cluster "and are ready"
+}
+
+# ---- how it is ----
+
+install -D "$operations/stand-ins/journalctl" "$machines/alpha/usr/local/bin/journalctl"
+type_example look
+matches "status says how many may fail" 'can lose [01] more member' "$typed"
+echo 'slow request: none that was real' >>node.alpha.log # journalctl fails without a match
+type_example slow
+matches "the metrics have the time for the disk" 'raftd_call_phase_seconds_total\{[^}]*"disk"' "$typed"
+type_example space
+matches "both sizes are there" 'raftd_store_used_bytes [0-9]+.*[KM].*/var/lib/raftd' "$typed"
+
+# ---- mistakes ----
+
+put app/colour blue
+put app/colour wrong
+type_example undo "s/4711/$revision/"
+matches "the history names the user, and the diff the values" "$revision .*admin.*-blue.*\+wrong" "$typed"
+has app/colour blue
+put app/size large
+good=$revision
+put app/colour wrong
+put app/size wrong
+type_example undo-prefix "s/4710/$good/"
+has app/colour blue
+has app/size large
+
+put password old
+leaked=$revision
+put password new
+type_example compact 2d
+next=$(tr -dc 0-9 <<<"$typed")
+type_example compact "1d; s/4712/$next/"
+matches "the old secret cannot be read any more" 'does not reach back' \
+    "$(type_command "raftctl get -at $leaked password"; cat typed.last)"
+
+# ---- options, and a new version ----
+
+type_example rejoin
+before=$(processes)
+type_example timeouts
+were_restarted "$before"
+matches "the members have the options" 'RAFTD_HEARTBEAT=200ms' "$(tr '\0' ' ' <"/proc/$(processes | tail -n 1)/environ")"
+
+type_example record
+await_cluster "alpha is back"
+eventually "and has recorded that" 10 [ -s "$machines/alpha/var/lib/raftd/recording" ]
+type_example replay
+matches "the replay has found every state as recorded" 'as recorded' "$typed"
+
+# As debhelper has the real package do; cmd/package.sh upgrades that one.
+echo '/usr/local/bin/systemctl restart raftd' >>"$machines/raftd/DEBIAN/postinst"
+sed -i 's/^Version: 1$/Version: 2/' "$machines/raftd/DEBIAN/control"
+rm raftd_*.deb
+dpkg-deb --root-owner-group -Znone -b "$machines/raftd" raftd_2_all.deb >/dev/null
+before=$(processes)
+type_example upgrade
+were_restarted "$before"
+
+# ---- members ----
+
+type_example verify
+await_cluster "beta is back"
+
+# gamma has -rejoin by now, which must not be what brings it back.
+ssh root@gamma "sed -i /^RAFTD_REJOIN/d /etc/default/raftd"
+old_id=$(wait_for "$patience" id_of gamma)
+type_example replace
+eventually "gamma is a new member" 10 has_new_id gamma "$old_id"
+await_cluster "and the third voter"
+eventually "with the keys" 10 prints blue raftctl -servers gamma get -stale app/colour
+
+raftctl init add delta >add.out
+type_printed add.out
+type_example remove
+await_cluster "three voters are left"
+equals "delta is in gamma's place" "alpha beta delta" "$(raftctl members list | cut -f 1 | xargs)"
+type_example learner
+matches "delta was a learner" 'delta.learner' "$typed"
+await_cluster "and is a voter again"
+finish_machines

@@ -1,0 +1,64 @@
+#!/usr/bin/env bash
+# The Containerfile, built by buildah as raftd-operations(7) builds it with docker. No registry is
+# asked: the base is a Debian 12 that debootstrap makes from this machine's archive, or the root in
+# RAFTD_TEST_BASE. It takes some minutes.
+. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/lib.sh"
+need_tools buildah debootstrap
+[ "$(id -u)" = 0 ] || skip "it needs root, for debootstrap"
+TMPDIR=/var/tmp begin 6 # /dev/shm may allow neither devices nor programs
+export BUILDAH_ISOLATION=chroot BUILDAH_FORMAT=docker
+
+buildah() {
+    command buildah --root "$dir/storage" --runroot "$dir/run" --storage-driver vfs "$@"
+}
+
+docker() { # build OPTION...
+    buildah build --pull-never "${@:2}"
+}
+
+inside() {
+    buildah run --volume "$dir/data:/var/lib/raftd" --env RAFTD_PORT="$(port 1)" \
+        --env RAFTD_PEER_PORT="$(peer_port 1)" --env RAFTCTL_SERVERS="localhost:$(port 1)" member -- "$@"
+}
+
+setting() { # TEMPLATE
+    buildah inspect --type image --format "$1" "$image"
+}
+
+base_root=${RAFTD_TEST_BASE:-$dir/base}
+if [ ! -e "$base_root" ]; then
+    # shellcheck disable=SC2016 # a field of apt
+    archive=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | head -n 1)
+    debootstrap --variant=minbase bookworm "$base_root" "$archive" >"$dir/node.base.log" 2>&1 ||
+        skip "debootstrap fails: $(tail -n 1 "$dir/node.base.log")"
+fi
+buildah from --name base scratch && buildah add --quiet base "$base_root" / &&
+    buildah commit --quiet --rm base "$(sed -n 's/^ARG BASE=//p' "$top/scripts/containers/Containerfile")"
+
+cd "$top" || exit 1
+type_example image
+cd "$dir" || exit 1
+[ $not_oks = 0 ] || finish
+image=raftd:$("$raftd" -version | awk '{ print $2; exit }')
+buildah from --pull-never --name member "$image"
+root=$(buildah mount member)
+check "the image has less than 40 MB: $(du -sm "$root" | cut -f 1)" [ "$(du -sm "$root" | cut -f 1)" -lt 40 ]
+equals "and two programs" "raftctl raftd" "$(cd "$root/usr/bin" && echo *)"
+equals "its data directory belongs to its user" "$(setting '{{.Docker.Config.User}}')" \
+    "$(stat -c %u:%g "$root/var/lib/raftd")"
+cp -a "$root/var/lib/raftd" data
+
+read -ra health < <(setting '{{range slice .Docker.Config.Healthcheck.Test 1}}{{.}} {{end}}')
+read -ra command < <(setting '{{range .Docker.Config.Cmd}}{{.}} {{end}}')
+inside "${health[@]}"
+equals "the health check fails without a member" 3 $?
+inside "${command[@]}" >node.1.log 2>&1 </dev/null &
+eventually "and succeeds with one" 30 inside "${health[@]}"
+check "raftctl writes" inside raftctl put colour blue
+check "and the member has the key" test_value 1 colour blue
+pid=$(ss -Hltnp "sport = $(port 1)" | grep -oP 'pid=\K[0-9]+' | head -n 1)
+equals "the member does not run as root" 4001 "$(stat -c %u "/proc/$pid")"
+kill -TERM "$pid"
+check "it stops in an orderly way" wait $!
+finish
