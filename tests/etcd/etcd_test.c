@@ -244,7 +244,7 @@ const char *letters(size_t count)
 
 /* ---- sockets ---- */
 
-static int connect_to_member(void)
+int connect_to_member(void)
 {
     const struct timeval patience = {.tv_sec = TIMEOUT_MS / 1000};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);

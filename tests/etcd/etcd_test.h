@@ -65,6 +65,7 @@ void await_watches(unsigned count);
 
 /* ---- requests ---- */
 
+int connect_to_member(void); /* a socket, for a test that speaks HTTP itself */
 /* The token that later requests carry; NULL: none. */
 void use_token(const char *text);
 /* Later streams say that they are to fail while there is no leader. */

@@ -1,7 +1,10 @@
 /* Ranges of many keys: responses in parts, clients that read slowly, and the commits that a range
  * needs. tests/store/test_range.c has pages and their work. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "../suite.h"
 #include "base/clock.h"
@@ -25,10 +28,24 @@ void noted_range_move(struct kv_range *r, struct kv_read_txn *t, struct budget *
     real_range_move(r, t, budget);
 }
 
+/* The same for kv_range_next, which gives this error in the place of the key "k/20". */
+static atomic_int late_error;
+typedef int range_next(struct kv_range *r, struct record *out);
+range_next real_range_next __asm__("__real_kv_range_next");
+range_next failing_range_next __asm__("__wrap_kv_range_next");
+
+int failing_range_next(struct kv_range *r, struct record *out)
+{
+    const int err = real_range_next(r, out);
+
+    return err == 0 && view_equal(out->key, view_of_text("k/20")) ? late_error : err;
+}
+
 static long revisions[KEYS];
 
 static void start_with_keys(size_t value_bytes)
 {
+    late_error = 0;
     start_member();
     for (int i = 0; i < KEYS; i++) {
         char key[8];
@@ -118,6 +135,43 @@ START_TEST(a_list_goes_on_in_the_next_pool)
     ask(BY_GRPC, "'keys_only':true");
     ck_assert_int_eq(json_array_size(field_at("kvs")), KEYS);
     ck_assert_int_eq(number_at("kvs.29.mod_revision"), revisions[KEYS - 1]);
+    stop_member();
+}
+END_TEST
+
+START_TEST(an_error_after_the_first_part_ends_the_call)
+{
+    start_with_keys(VALUE_BYTES);
+    late_error = ERR_IO;
+    ask(BY_GRPC, "'limit':0");
+    ck_assert_int_eq(number_at("code"), INTERNAL);
+    late_error = ERR_NOT_FOUND; /* the parts are less than was measured */
+    ask(BY_GRPC, "'limit':0");
+    ck_assert_int_eq(number_at("code"), UNAVAILABLE);
+    stop_member();
+}
+END_TEST
+
+START_TEST(the_gateway_then_sends_no_last_chunk)
+{
+    static const char body[] = "{\"key\":\"ay8=\", \"range_end\":\"azA=\"}"; /* the prefix "k/" */
+    static char answer[2 * KEYS * VALUE_BYTES];
+    ssize_t size = 0;
+    int fd = -1;
+
+    start_with_keys(VALUE_BYTES);
+    late_error = ERR_IO;
+    fd = connect_to_member();
+    ck_assert_int_gt(dprintf(fd, "POST /v3/kv/range HTTP/1.1\r\nHost: localhost\r\nContent-Length: %zu\r\n\r\n%s",
+                             strlen(body), body),
+                     0);
+    for (ssize_t more = 1; more > 0; size += more) {
+        more = TEMP_FAILURE_RETRY(recv(fd, answer + size, sizeof answer - (size_t)size, 0));
+        ck_assert_int_ge(more, 0);
+    }
+    ck_assert_mem_eq(answer, "HTTP/1.1 200 ", 13);
+    ck_assert_ptr_null(memmem(answer, (size_t)size, "\n0\r\n", 4));
+    close(fd);
     stop_member();
 }
 END_TEST
@@ -264,6 +318,7 @@ START_TEST(a_commit_wakes_the_reader_that_waits_for_it)
 END_TEST
 
 TEST_MAIN("etcd lists", a_response_in_parts_is_one_message, a_response_in_parts_is_one_object,
-          a_list_goes_on_in_the_next_pool, a_range_that_waits_lets_go_of_old_pages, a_range_outlasts_a_compaction,
+          a_list_goes_on_in_the_next_pool, an_error_after_the_first_part_ends_the_call,
+          the_gateway_then_sends_no_last_chunk, a_range_that_waits_lets_go_of_old_pages, a_range_outlasts_a_compaction,
           ranges_that_wait_leave_read_transactions_to_others, a_range_needs_no_commit_for_writes_of_other_keys,
           a_range_shows_each_write_of_its_own_keys, a_commit_wakes_the_reader_that_waits_for_it)
