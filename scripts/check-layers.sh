@@ -18,20 +18,20 @@ net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
 server/state:   base/* raft/raft.h wire/* net/secret.h store/kv_store.h server/service/service.h
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/dump_file.h store/file.h server/task.h server/event.h server/state/*
-server/service: base/* raft/raft.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/kv_excerpt.h store/dump_file.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
+server/service: base/* raft/raft.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/kv_excerpt.h store/kv_range.h store/dump_file.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
 api_common: base/* wire/* net/certificate.h net/http_list.h server/service/service.h '"$of_front"'
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_survey.h api_common/* '"$of_front"'
-etcd:   base/* wire/* server/service/service.h api_common/* '"$of_front"'
+etcd:   base/* wire/* server/service/service.h server/service/service_range.h api_common/* '"$of_front"'
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h api_common/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
 ctl:    base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/reader.h wire/record.h wire/members.h wire/right.h
 '
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/env* src/store/kv_recent.c src/store/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c src/api_common/slow_requests.h
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/env* src/store/kv_bookmarks.c src/store/kv_recent.c src/store/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c src/api_common/slow_requests.h
 civetweb.h: src/front/workers.c
 nghttp2/nghttp2.h: src/front/http2.c
 jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h

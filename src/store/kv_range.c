@@ -98,6 +98,11 @@ static void leave_rest(struct kv_range *r)
 
 /* ---- the range ---- */
 
+bool kv_range_is_changing(struct kv_store *s, struct key_span keys, struct kv_as_of *as_of)
+{
+    return kv_recent_touches(s->recent, keys, as_of);
+}
+
 static struct kv_past *new_cursor(const struct kv_tables *tables, const struct kv_range_query *q)
 {
     if (q->descends)

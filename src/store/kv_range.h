@@ -23,6 +23,10 @@ struct kv_range_query {
     bool descends;
 };
 
+/* Whether a change that is not committed is known to be of one of these keys. If none is, a read
+ * transaction that begins after this call shows them as they are at *as_of, or later. */
+bool kv_range_is_changing(struct kv_store *s, struct key_span keys, struct kv_as_of *as_of);
+
 struct kv_range;
 int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_range_query *query,
                   struct kv_range **out);

@@ -45,8 +45,7 @@ struct kv_as_of kv_recent_as_of(struct kv_recent *r);
  * read transaction that begins after this call shows the current value. Sets *as_of in any case. */
 bool kv_recent_find(struct kv_recent *r, struct record_name name, struct bytes *value, struct record *out,
                     struct kv_as_of *as_of);
-/* Whether a listed change is of one of these keys. If none is, a read transaction that begins after
- * this call shows them as they are at *as_of, or later. */
+/* Whether a listed change is of one of these keys. Sets *as_of in any case. */
 bool kv_recent_touches(struct kv_recent *r, struct key_span keys, struct kv_as_of *as_of);
 
 #endif

@@ -9,7 +9,6 @@
 #include "base/err.h"
 #include "server/service/service_private.h"
 #include "store/kv_range.h"
-#include "store/kv_recent.h"
 #include "store/kv_store.h"
 
 #define EXCHANGE_MS 100 /* the age at which a read transaction is exchanged */
@@ -30,7 +29,7 @@ static bool needs_no_commit(struct node *n, raft_index index, const struct servi
 {
     struct kv_as_of as_of;
 
-    if (kv_recent_touches(kv_store_recent(n->kv), q->keys, &as_of) || as_of.applied < index)
+    if (kv_range_is_changing(n->kv, q->keys, &as_of) || as_of.applied < index)
         return false;
     return q->revision == 0 || (q->revision <= as_of.store_revision && service_keeps_revision(n, q->revision));
 }
