@@ -50,10 +50,13 @@ const ABSENCES = {
  * @param {Column<Row>[]} columns
  * @param {Row[]} rows
  */
-const table = (columns, rows) => el('table', '',
-  el('thead', '', el('tr', '', ...columns.map(([title, , kind]) => el('th', {scope: 'col', class: kind}, title)))),
-  el('tbody', '', ...rows.map(row => el('tr', '',
-    ...columns.map(([title, cell, kind]) => el('td', {class: kind, 'data-title': title}, cell(row)))))));
+function table(columns, rows) {
+  const used = columns.filter(([, cell]) => rows.some(cell));
+  return el('table', '',
+    el('thead', '', el('tr', '', ...used.map(([title, , kind]) => el('th', {scope: 'col', class: kind}, title)))),
+    el('tbody', '', ...rows.map(row => el('tr', '',
+      ...used.map(([title, cell, kind]) => el('td', {class: kind, 'data-title': title}, cell(row)))))));
+}
 
 /**
  * @template Row
@@ -102,9 +105,10 @@ function loadSections(a, order, most) {
   ], [...rows].sort((x, y) => measure(y) - measure(x)));
   return [
     by('Prefix', a.prefixes, row => keyLink('prefix', row.prefix) || el('i', 'soft', 'none')),
-    by('Client', a.clients, row => el('span', 'mono', row.client)),
-    by('User', a.users, row => row.user ? el('bdi', '', row.user) : el('i', 'soft', 'none')),
-    by('Member', a.members.filter(m => m.state === 'ok'), row => el('span', '', row.name)),
+    el('div', 'stack',
+      by('Client', a.clients, row => el('span', 'mono', row.client)),
+      by('User', a.users, row => row.user ? el('bdi', '', row.user) : el('i', 'soft', 'none')),
+      by('Member', a.members.filter(m => m.state === 'ok'), row => el('span', '', row.name))),
   ];
 }
 
@@ -130,15 +134,17 @@ function watchedKeys({prefix, key, end}) {
   return el('span', '', keyLink('key', key), end && el('span', 'mono', ` … ${shown(decode(end))}`));
 }
 
+/** @type {(a: Activity, most: number) => HTMLElement} */
+const watchSection = (a, most) => section({title: 'Watches', total: a.watch_count, none: 'No watch is open.', most}, [
+  ['Keys', watchedKeys], ['From', who], ['At', watch => watch.member], ['API', watch => watch.api],
+  ['Revisions behind', watch => number(watch.lag), 'number'],
+], a.watches);
+
 /** @type {(a: Activity, most: number) => HTMLElement[]} */
 function holdingSections(a, most) {
   /** @param {string} none */
   const ifKnown = none => a.leases_known ? none : 'Only the leader knows them, and none has answered.';
   return [
-    section({title: 'Watches', total: a.watch_count, none: 'No watch is open.', most}, [
-      ['Keys', watchedKeys], ['From', who], ['At', watch => watch.member], ['API', watch => watch.api],
-      ['Revisions behind', watch => number(watch.lag), 'number'],
-    ], a.watches),
     section({title: 'Locks', total: a.lock_count, none: ifKnown('No lock is held.'), most}, [
       ['Lock', lock => el('span', 'mono', shown(decode(lock.name)))],
       ['Holder', lock => el('span', 'mono', shown(decode(lock.holder)))],
@@ -156,15 +162,16 @@ const report = (a, order, most) => [
   el('div', '', ...a.members.filter(m => m.state !== 'ok').map(m =>
     notice('warn', `The figures of ${m.name} are missing: it ${ABSENCES[m.state] ?? m.state}.`))),
   el('section', {class: 'card totals', 'aria-label': 'Totals'}, factList([
-    [`Requests in the last ${age(a.window_ms)}`, `${number(Number(perSecond(a, a.total.requests).toFixed(1)))} /s`],
+    ['Requests', `${number(Number(perSecond(a, a.total.requests).toFixed(1)))} /s`],
     ['Failed', number(a.total.failed)],
     ['In', `${size(perSecond(a, a.total.bytes_in))}/s`],
     ['Out', `${size(perSecond(a, a.total.bytes_out))}/s`],
     ['Mean time', meanTime(a.total)],
     ['Watches', number(a.watch_count)],
   ])),
-  el('div', 'grid wide', ...loadSections(a, order, most)),
+  el('div', 'grid wide loads', ...loadSections(a, order, most)),
   slowSection(a, most),
+  watchSection(a, most),
   el('div', 'grid wide', ...holdingSections(a, most)),
 ];
 
@@ -175,7 +182,8 @@ export function activityTab(root) {
   let isPaused = false;
   /** @type {Activity | null} */
   let activity = null;
-  root.append(el('div', 'row heading', el('h1', '', 'Activity'), el('span', 'spacer'), tools), problem, body);
+  const span = el('span', 'soft');
+  root.append(el('div', 'row heading', el('h1', '', 'Activity'), span, el('span', 'spacer'), tools), problem, body);
 
   return async ({by, rows}, signal) => {
     if (!user.admin) {
@@ -192,6 +200,7 @@ export function activityTab(root) {
     /** @param {Activity | null} [fresh] */
     function draw(fresh = activity) {
       activity = fresh;
+      fill(span, fresh && `in the last ${age(fresh.window_ms)}`);
       fill(tools, choice('Sort by', orders, order, name => go('activity', {by: name.toLowerCase(), rows})),
         el('a', {class: 'button', href: link('activity', {by, rows: rows ? undefined : 'all'})},
           rows ? 'Fewer rows' : 'All rows'),

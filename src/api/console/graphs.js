@@ -5,7 +5,7 @@ import {count, duration, number, size} from './words.js';
 
 /**
  * @typedef {import('./samples.js').Sample} Sample
- * @typedef {{title: string, help: string, figure: keyof Sample, format: (n: number) => string}} Graph
+ * @typedef {{title: string, help: string, figure: keyof Sample, format: (n: number) => string, none?: string}} Graph
  */
 
 const WIDTH = 300, HEIGHT = 60, HEADROOM = 1.15;
@@ -18,8 +18,8 @@ const perSecond = n => `${number(Math.round(n * 10) / 10)} /s`;
 const GRAPHS = [
   {title: 'Writes', help: 'entries committed', figure: 'entriesPerSecond', format: perSecond},
   {title: 'Reads', help: 'requests', figure: 'readsPerSecond', format: perSecond},
-  {title: 'Write latency', help: 'mean', figure: 'writeMs', format: duration},
-  {title: 'Disk latency', help: 'mean flush of the log', figure: 'flushMs', format: duration},
+  {title: 'Write latency', help: 'mean', figure: 'writeMs', format: duration, none: 'no writes'},
+  {title: 'Disk latency', help: 'mean flush of the log', figure: 'flushMs', format: duration, none: 'no writes'},
   {title: 'Size', help: 'without the history', figure: 'storeBytes', format: size},
   {title: 'Lag', help: 'slowest live member', figure: 'lag', format: n => count(n, 'entry', 'entries')},
 ];
@@ -54,13 +54,14 @@ function curve({figure}, known, peak) {
 
 /** @param {Graph} graph */
 function card(graph) {
-  const {title, help, figure, format} = graph;
+  const {title, help, figure, format, none = 'unknown'} = graph;
   const known = samples.filter(sample => Number.isFinite(sample[figure]));
   const last = samples[samples.length - 1]?.[figure], peak = Math.max(0, ...known.map(sample => sample[figure]));
   return el('figure', 'card graph',
     el('figcaption', '', el('b', '', title), el('span', 'soft', help)),
-    el('div', 'figure', el('strong', '', Number.isFinite(last) ? format(last) : '–'),
-      el('span', 'soft', peak > 0 && `peak ${format(peak)}`)),
+    el('div', 'figure', Number.isFinite(last) ? el('strong', '', format(last)) :
+      el('strong', 'soft', samples.length > 0 ? none : 'measuring…'),
+    el('span', 'soft', peak > 0 && `peak ${format(peak)}`)),
     curve(graph, known, peak));
 }
 

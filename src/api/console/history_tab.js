@@ -50,7 +50,7 @@ function changeView(change) {
   const before = change.previous ? valueOf(change.previous) : null, after = change.deleted ? null : valueOf(change);
   return el('div', 'change',
     el('div', 'row', el('a', {class: 'mono', href: link('keys', {key})}, shown(key)), el('span', 'spacer'),
-      before !== null && mayWrite(key) && button('Restore…', () => restore(key, before), 'quiet')),
+      before !== null && mayWrite(key) && button('Restore old value…', () => restore(key, before), 'quiet')),
     diffView(before, after));
 }
 

@@ -81,7 +81,7 @@ function homeBanner() {
 
 function drawHeader() {
   const [{tone, title, detail}] = findings(), isTold = ['cluster', 'raft'].includes(main.dataset.tab ?? '');
-  fill(byId('state'), el('a', {class: `state ${tone}`, href: link('cluster'), role: 'status'}, el('span', '', title)));
+  fill(byId('state'), el('a', {class: `state ${tone}`, href: link('cluster')}, el('span', '', title)));
   fill(byId('user'), user.name && el('bdi', '', user.name), token && button('Sign out', signOut, 'quiet'));
   fill(byId('banner'), homeBanner() || tone === 'bad' && !isTold && notice('bad', el('b', '', `${title}. `), detail));
 }

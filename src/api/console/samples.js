@@ -83,7 +83,7 @@ function addSample(pairs) {
   /** @param {Counter} name */
   const rates = name => gains(name).map((gain, i) => gain * 1000 / (pairs[i][1].time - pairs[i][0].time));
   const commits = pairs.map(([before]) => before.commit); // a member that catches up gains more
-  const lags = leadersOverview()?.members.filter(m => m.active).map(m => m.lag ?? 0);
+  const lags = leadersOverview()?.members.filter(m => m.active && m.match).map(m => m.lag ?? 0);
   samples.push({
     time: Date.now(),
     entriesPerSecond: rates('commit')[commits.indexOf(Math.max(...commits))],

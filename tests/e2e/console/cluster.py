@@ -41,9 +41,13 @@ def election(type_line, old):
     visit(members.urls[old].replace("localhost", "127.0.0.1") + "/ui/#/raft")
     shows("#logs", "(appended.*){3}")
     shows("main", "raftd dev")
+    leading = shows("#summary", r"^(\w) leads")[1]
     type_line("kill " + old)
     new = shows("#summary", rf"^([^{old}]) leads in term")[1]
-    shows("#events", f"{new} has won the election of term")
+    if leading == old:  # else the members have had an election of their own meanwhile
+        shows("#events", f"{new} has won the election of term")
+    members.member = new
+    members.put("load", "y")
     eventually("the old leader lacks an entry", lambda: has(".log.old .missing"))
     fits("election")
 
@@ -53,7 +57,6 @@ def election(type_line, old):
     shows("#banner", "The member that served this page does not answer")
     fits("down")
 
-    members.member = new
     go("#/keys?prefix=app/")
     shows("#list", "No keys in this folder")
     members.put("app/after", "2")

@@ -169,7 +169,7 @@ def history():
     shows(newest + " del", '^  "b": "old"$')
     shows(newest + " ins", '^  "b": "<b>new</b>"$')
     fits("history")
-    click("Restore…", newest)
+    click("Restore old value…", newest)
     shows("dialog", "Edit key")
     submit("")
     assert members.get("h/config") == b'{"a":1,"b":"old"}'

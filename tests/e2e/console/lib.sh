@@ -4,7 +4,6 @@
 for tool in python3 chromium chromedriver; do
     command -v $tool >/dev/null || skip "$tool is missing (apt-get install chromium-driver)"
 done
-use_memory
 
 # in_browser WHAT FILE [ARGUMENT...]: runs a test that uses harness.py. Its members a, b and c are
 # 1, 2 and 3.

@@ -1,6 +1,6 @@
 """Tokens, a leader that the browser does not trust, and the tab Activity. Run by rights.sh.
 
-Further arguments: the hash of the one key that the browser trusts, and the process id of c.
+Further arguments: the hash of the one key that the browser trusts, and the process ids of b and c.
 """
 import os
 import signal
@@ -9,7 +9,7 @@ import sys
 from harness import (ENTER, Cluster, browser, click, directory, enter, fits, go, has, script, shows, submit, text,
                      visit)
 
-trusted_key, pid_of_c = sys.argv[5], int(sys.argv[6])
+trusted_key, pid_of_b, pid_of_c = sys.argv[5], int(sys.argv[6]), int(sys.argv[7])
 members = Cluster("https", ["--cacert", directory + "/ca.crt", "-H", "Authorization: Bearer token-of-root"])
 CONSOLE = members.urls["b"] + "/ui"
 
@@ -75,6 +75,15 @@ def activity():
     shows("#headline", "^c is down.*It does not answer b")
 
 
+def revocation():
+    with open(directory + "/users", encoding="ascii") as file:
+        others = [line for line in file if not line.startswith("root")]
+    with open(directory + "/users", "w", encoding="ascii") as file:
+        file.writelines(others)
+    os.kill(pid_of_b, signal.SIGHUP)
+    shows("main", "^Sign in.*does not accept this token")
+
+
 members.put("app/colour", "blue")
 members.put("secret", "1")
 with browser("--ignore-certificate-errors-spki-list=" + trusted_key):
@@ -82,3 +91,4 @@ with browser("--ignore-certificate-errors-spki-list=" + trusted_key):
     rights()
     untrusted_leader()
     activity()
+    revocation()

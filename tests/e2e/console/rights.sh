@@ -32,5 +32,6 @@ start 2 -name b -tls-cert b.crt -tls-key b.key -learner -join "localhost:$(port 
 eventually "b is ready" 10 is_ready 2
 start 3 -name c -tls-cert others.crt -tls-key others.key -learner -join "localhost:$(port 1)"
 eventually "c is ready" 10 is_ready 3
-in_browser "the console keeps to rights, and calls no healthy member down" rights.py "$trusted" "${pids[3]}"
+in_browser "the console keeps to rights, and calls no healthy member down" rights.py \
+    "$trusted" "${pids[2]}" "${pids[3]}"
 finish
