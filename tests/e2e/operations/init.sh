@@ -1,21 +1,16 @@
 #!/usr/bin/env bash
-# The commands that raftctl init prints, typed as they are: a cluster of names with its clients, one
-# more machine and renewed certificates; then one of IPv4, IPv6 and other ports.
+# SETTING UP A CLUSTER in raftd-operations(7), with the commands that raftctl init prints: a cluster
+# of names, a client, one more machine, renewed certificates; then IPv4, IPv6 and other ports.
 # shellcheck disable=SC2016 # other shells expand these
 . "$(dirname "$0")/machines.sh"
-command -v etcdctl >/dev/null || skip "etcdctl is missing: see tests/unpack.sh"
+. "$(dirname "$0")/lib.sh"
+need_tools etcdctl $python
 begin_machines
 
-# init ARGUMENT...: types it, and what it prints.
-init() {
-    raftctl init "$@" >init.out
-    equals "raftctl init $* succeeds" 0 $?
+# type_its_output: of the example that was typed last.
+type_its_output() {
+    echo "$typed" >init.out
     type_printed init.out
-}
-
-# prints TEXT COMMAND...: for `eventually`, since any request may meet an election.
-prints() {
-    [ "$("${@:2}" 2>>commands.err)" = "$1" ] || { pause 0.2 && false; }
 }
 
 status_of() { # CURL-ARGUMENT...
@@ -39,7 +34,12 @@ files_of() { # MACHINE
 # ---- five commands ----
 
 set_up_cluster alpha beta gamma
-equals "it prints four commands" 4 "$(grep -c '^    [^ ]' init.out)"
+equals "the manual has the same commands" "$(example setup)" \
+    "raftctl init alpha beta gamma"$'\n'"$(sed -n 's/^    //p' init.out)"
+uses_all_clients() {
+    [[ $(eval "$(example clients)" 2>/dev/null) == *bluecolour$'\n'blue ]] || { pause 0.2 && false; }
+}
+eventually "the manual's three clients agree" 20 uses_all_clients
 all_clients_work https://beta:4001
 equals "the service may read its files, and has no key of the authority" \
     "$(printf '%s root raftd 640\n' ca.pem cert.pem raftd.env secret users)" "$(files_of alpha | head -n 5)"
@@ -58,7 +58,7 @@ equals "a probe on the machine may use localhost" 0 \
     "$(ssh root@gamma 'curl -sf -o /dev/null --cacert /etc/raftd/ca.pem https://localhost:4001/livez; echo $?')"
 
 before=$(files_of alpha)
-copy=$(raftctl init -dir other -json alpha | python3 -c 'import json, sys; print(json.load(sys.stdin)["commands"][1])')
+copy=$(raftctl init -dir other -json alpha | $python -c 'import json, sys; print(json.load(sys.stdin)["commands"][1])')
 type_line "$copy"
 matches "the files of another cluster are refused there" 'File exists' "$(<typed.out)"
 equals "and change nothing" "$before" "$(files_of alpha)"
@@ -70,17 +70,20 @@ as_web() {
     (. elsewhere/env && raftctl "$@")
 }
 
-init client web read:a,write:session/
+eventually "a key is written" 20 raftctl put config/a 1
+type_example client
+type_its_output
 cp -r raftd-cluster/web elsewhere
 for host in alpha beta gamma; do
-    eventually "$host admits the client" 20 prints https://beta:4001 as_web -servers $host get a
+    eventually "$host admits the client" 20 prints 1 as_web -servers $host get config/a
 done
 eventually "which writes within its rights" 20 as_web put session/1 x
-matches "and not beyond" 'web may not write' "$(as_web put a x 2>&1)"
+matches "and not beyond" 'web may not write' "$(as_web put config/a x 2>&1)"
 
 # ---- one more machine ----
 
-init add delta
+type_example add
+type_its_output
 eventually "four voters are ready" 30 has_ready_voters 4
 matches "the administrator's shell knows it" 'https://delta:4001$' "$RAFTCTL_SERVERS"
 eventually "it admits the client" 20 prints x as_web -servers delta get session/1
@@ -109,7 +112,8 @@ old_serial=$(serial_at alpha)
 keep_asking alpha beta gamma delta &
 helpers+=($!)
 eventually "a client asks the members in turn" 20 more_acked_than 3
-init renew -ttl 730d
+type_example renew
+type_its_output
 for host in alpha beta gamma delta; do
     eventually "$host shows its new certificate" 20 \
         prints "$(openssl x509 -in raftd-cluster/$host/cert.pem -noout -serial)" serial_at $host
@@ -138,6 +142,7 @@ equals "the members have names and addresses" \
 for url in https://192.0.2.1:4002 'https://[2001:db8::3]:5001'; do
     all_clients_work "$url"
 done
-init add -dir "$folder" '[2001:db8::5]:4005'
+raftctl init add -dir "$folder" '[2001:db8::5]:4005' >init.out
+type_printed init.out
 eventually "four voters are ready" 30 has_ready_voters 4
 finish_machines
