@@ -29,7 +29,6 @@ static void begin_write(void)
 {
     const struct command set = {.op = COMMAND_SET, .key = view_of_text("k"), .value = view_of_text("v")};
 
-    member_open(&m, 1, 3, CLOSED_PORT);
     lead_with_entries(&m, 1);
     begin();
     request_begin_batched_write(&m.s, &r, command_entry(&set));
@@ -124,7 +123,6 @@ END_TEST
 
 START_TEST(a_read_waits_for_the_majority)
 {
-    member_open(&m, 1, 3, CLOSED_PORT);
     lead_with_entries(&m, 1);
     begin();
     ck_assert(request_begin_read(&m.s, &r));
@@ -143,7 +141,6 @@ START_TEST(a_read_waits_for_the_disk_and_the_store_to_have_what_it_must_see)
 {
     raft_index index;
 
-    member_open(&m, 1, 3, CLOSED_PORT);
     lead_with_entries(&m, 1);
     index = propose_set(&m, "k", "v");
     deliver_ack(&m, 2, index);
