@@ -24,6 +24,19 @@ static uint64_t ask_for_floor(struct client *client)
     return (uint64_t)field_number(history, "floor");
 }
 
+/* For the sake of Kubernetes the gateway also answers OK to a user who may not compact. */
+static void check_right(struct client *client)
+{
+    client_ask_or_exit(client, &(struct request){.http.path = "/user"});
+    json_auto_t *user = fields_parse(&client->body);
+    const json_t *prefixes = json_object_get(user, "write");
+
+    for (size_t i = 0; i < json_array_size(prefixes); i++)
+        if (json_string_length(json_array_get(prefixes, i)) == 0)
+            return;
+    errx(EXIT_REFUSED, "compact needs the right to write all keys");
+}
+
 static void send_compaction(struct client *client, uint64_t revision)
 {
     char body[48];
@@ -36,8 +49,8 @@ static void send_compaction(struct client *client, uint64_t revision)
     client_ask_or_exit(client, &r);
 }
 
-/* For the sake of Kubernetes the gateway also answers OK to a user who may not compact, so only
- * the floor tells. A follower shows it a moment after the answer. */
+/* The right may have been taken away since check_right, so only the floor tells. A follower shows
+ * it a moment after the answer. */
 static uint64_t await_floor(struct client *client, uint64_t revision)
 {
     const uint64_t deadline_ms = clock_now_ms() + client->options.timeout_ms;
@@ -49,7 +62,7 @@ static uint64_t await_floor(struct client *client, uint64_t revision)
             return floor;
         usleep(PAUSE_US);
     } while (clock_now_ms() < deadline_ms);
-    errx(EXIT_REFUSED, "the floor has not risen: compact needs the right to write all keys");
+    errx(EXIT_UNKNOWN, "the outcome is unknown: the floor has not risen yet; raftctl info shows it");
 }
 
 int run_compact(struct ctl *ctl)
@@ -61,6 +74,7 @@ int run_compact(struct ctl *ctl)
         errx(EXIT_USAGE, "compact takes a revision, as raftctl history shows it; not \"%s\"", args->operands[0]);
     uint64_t floor = ask_for_floor(&ctl->client);
     if (floor < revision) {
+        check_right(&ctl->client);
         if (!args->json)
             printf("The changes before revision %" PRIu64 " will be forgotten, and cannot be read or undone.\n",
                    revision);

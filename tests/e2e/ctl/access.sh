@@ -70,7 +70,9 @@ done
 gives 2 'up to 1 are written.*line 2 on: web may not' -token-file web.token import - \
     <<<$'{"key":"web/first","value":"1"}\n{"key":"a","value":"1"}'
 revision=$(ctl put a 1 -json | tr -cd 0-9)
-gives 2 'needs the right to write all keys' -token-file web.token compact "$revision" -yes -timeout $((2 * slow))
+for answer in -yes -dry-run; do
+    gives 2 '^raftctl: compact needs the right to write all keys$' -token-file web.token compact "$revision" $answer
+done
 gives 0 'begins with revision' compact "$revision" -yes
 RAFTCTL_TOKEN_FILE='' gives 0 'is ready' ready
 gives 2 certificate ready -ca other.pem
