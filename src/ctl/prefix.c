@@ -129,6 +129,26 @@ static void show_dry_run(struct ctl *ctl, const struct operand *prefix)
         printf("This will delete all that the cluster has: %s\n", output_keys(count).text);
 }
 
+/* There is no history during an upgrade from 0.2.0, and a full disk moves its floor up to the
+ * deletion. The deletion is done, so a lack of an answer is no error. */
+static bool can_be_undone(struct client *client, long revision)
+{
+    if (client_ask(client, &(struct request){.http.path = "/status"}) != OUTCOME_DONE)
+        return false;
+    json_auto_t *status = fields_parse(&client->body);
+    const json_t *history = json_object_get(status, "history");
+
+    return json_is_object(history) && field_number(history, "floor") < revision;
+}
+
+static void print_deleted(struct client *client, uint64_t count, long revision)
+{
+    if (can_be_undone(client, revision))
+        printf("Deleted %s. To take this back: raftctl undo %ld\n", output_keys(count).text, revision);
+    else
+        printf("Deleted %s.\n", output_keys(count).text);
+}
+
 int run_del_prefix(struct ctl *ctl)
 {
     struct operand prefix = operand_parse_prefix(&ctl->args);
@@ -143,8 +163,7 @@ int run_del_prefix(struct ctl *ctl)
     if (count == 0) /* another client was faster, and "revision" is that one's */
         exit_without_keys(&prefix);
     if (!ctl->args.json)
-        printf("Deleted %s. To take this back: raftctl undo %ld\n", output_keys(count).text,
-               field_number(result, "revision"));
+        print_deleted(&ctl->client, count, field_number(result, "revision"));
     operand_clear(&prefix);
     return EXIT_DONE;
 }

@@ -42,15 +42,20 @@ answers GET 1 /db/l 404
 
 # ---- raftctl ----
 
-# refused_at N WORD...: prints the message of raftctl, and its exit status.
-refused_at() {
+# raftctl_at N WORD...: prints the message of raftctl, and its exit status.
+raftctl_at() {
     "$build/raftctl" -servers "localhost:$(port "$1")" -timeout "$patience" "${@:2}" 2>&1
     echo "status $?"
 }
 for words in "get a -at $first" "get none -at $first" "ls -at $first" 'history a' "undo $first -yes"; do
     # shellcheck disable=SC2086 # a list of words
-    matches "the old member is no use for $words" '^raftctl: [^ ]* keeps no history.*status 2$' "$(refused_at 1 $words)"
+    matches "the old member is no use for $words" '^raftctl: [^ ]* keeps no history.*status 2$' "$(raftctl_at 1 $words)"
     # shellcheck disable=SC2086 # a list of words
-    matches "and the new one waits for it" '^raftctl: .*format 5.*status 3$' "$(refused_at 2 $words)"
+    matches "and the new one waits for it" '^raftctl: .*format 5.*status 3$' "$(raftctl_at 2 $words)"
+done
+for n in 1 2; do
+    answers PUT 2 /db/gone/a 201 -L -d 1
+    matches "without a history member $n gets no advice to undo" $'\nDeleted 1 key\\.\nstatus 0$' \
+        "$(raftctl_at $n del -prefix gone/ -yes)"
 done
 finish
