@@ -135,6 +135,7 @@ start 5 -name a -join "$(at 1)"
 gives 0 'is ready' ready "$(at 5)"
 eventually "members list sorts by name" 10 says $'^a\t.*\nkv1\t.*\nkv2\t.*\nkv3\t.*\nkv10\t' members list
 gives 0 '^\{"members":\[\{[^}]*"name":"a"' members list -json
+eventually "all five have a vote" 20 says 'after this: 4 voters' members remove a -dry-run
 gives 0 'after this: 4 voters' members remove a -dry-run
 gives 2 . members move kv1 "$(at 6)" -yes
 stop 4
