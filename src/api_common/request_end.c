@@ -19,10 +19,9 @@ static void count_activity(struct activity *activity, const struct ended_request
 {
     const bool is_timed = ended_request_is_timed(request);
     const bool has_failed = request->outcome == OUTCOME_FAILED || (request->outcome == OUTCOME_ABANDONED && is_timed);
-    const bool has_user = request->user != NULL && request->user->name[0] != '\0';
     const struct counted_request counted = {
         .client = view_of_text(request->ip),
-        .user = has_user ? view_of_text(request->user->name) : view_of(NULL, 0),
+        .user = view_of_text(users_proven_name(request->user)),
         .key = request->key,
         .load = {.requests = 1,
                  .failed = has_failed,

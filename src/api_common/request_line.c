@@ -6,14 +6,6 @@
 
 #define SHOWN_MIN_US 50 /* a shorter part of the time would be shown as 0.0 */
 
-static void append_caller(struct bytes *line, const struct ended_request *request)
-{
-    static const struct user nobody;
-    const struct user *user = request->user != NULL ? request->user : &nobody;
-
-    bytes_printf(line, " address=%s user=%s", request->address, users_log_name(user).text);
-}
-
 static void append_outcome(struct bytes *line, const struct ended_request *request)
 {
     bytes_printf(line, " outcome=%s", outcome_names[request->outcome]);
@@ -52,7 +44,7 @@ void request_line_log(enum log_level level, const char *event, const struct ende
 
     bytes_printf(&line, "call=%s", request->type->name);
     append_times(&line, request);
-    append_caller(&line, request);
+    bytes_printf(&line, " address=%s user=%s", request->address, users_log_name(request->user).text);
     append_outcome(&line, request);
     append_subject(&line, request);
     log_at(level, "%s: %.*s", event, (int)line.size, (const char *)line.data);

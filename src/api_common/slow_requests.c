@@ -34,8 +34,7 @@ static void keep(struct slow_requests *all, const struct ended_request *request)
     };
 
     snprintf(copy.ip, sizeof copy.ip, "%s", request->ip);
-    if (request->user != NULL && request->user->fault == NULL)
-        snprintf(copy.user, sizeof copy.user, "%s", request->user->name);
+    snprintf(copy.user, sizeof copy.user, "%s", users_proven_name(request->user));
     copy_key(&copy.key, request->key);
     copy_key(&copy.range_end, request->range_end);
     pthread_mutex_lock(&all->lock);

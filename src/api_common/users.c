@@ -173,11 +173,16 @@ bool users_identify(struct view credentials, const struct certificate *certifica
     return users_may(out, RIGHT_STATUS, NO_KEY);
 }
 
+const char *users_proven_name(const struct user *u)
+{
+    return u != NULL && u->fault == NULL ? u->name : "";
+}
+
 struct shown_name users_log_name(const struct user *u)
 {
-    const bool is_known = u->name[0] != '\0' && u->fault == NULL;
+    const char *name = users_proven_name(u);
 
-    return certificate_show_name(is_known ? u->name : "-");
+    return certificate_show_name(name[0] != '\0' ? name : "-");
 }
 
 /* ---- what a user may do ---- */

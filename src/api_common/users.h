@@ -53,7 +53,9 @@ bool users_may_range(const struct user *u, enum right right, struct view begin, 
  * runs under a lock, so it must call no function of this file. */
 typedef void users_prefix_visitor(void *context, struct view prefix);
 void users_visit_prefixes(const struct user *u, enum right right, users_prefix_visitor *visit, void *context);
-/* The name as log lines have it: "-" for an unknown user. */
+/* "" for NULL, an unknown user, and a refused certificate, in which anybody can have any name. */
+const char *users_proven_name(const struct user *u);
+/* That name as log lines have it, and "-" for none. */
 struct shown_name users_log_name(const struct user *u);
 /* For a client without any right. False: it needs a token, and certificates have no part in that.
  * Else *why has the cause and the next step, in at most 230 bytes of ASCII without quotes. */

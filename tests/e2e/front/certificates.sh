@@ -76,6 +76,10 @@ gets 401 'an authority that has expired' orphan GET 1 /db/a
 gets 401 'no authority' by-leaf GET 1 /db/a
 gets 401 'several common names' twice GET 1 /db/a
 check "the log has the cause" logged 1 'reason="the client certificate of app is for servers alone'
+issue forged other /CN=forged
+gets 401 'of forged is from an unknown authority' forged GET 1 /db/a
+gets 200 '"users":' root GET 1 /activity
+equals "a refused certificate names no user in /activity" "" "$(jq '.users[] | select(.user == "forged")' body)"
 
 equals "etcdctl writes through a follower" OK "$(etcdctl_as app "$follower" put b 1)"
 equals "in its name" app "$(last_writer b)"
