@@ -237,6 +237,9 @@ static void log_refusal(const struct shared *s, raft_id from, const struct refus
 {
     const struct member *m = membership_find(&s->membership, from);
 
+    /* A new member receives old configurations first, with members that have been replaced. */
+    if (r->reason == REFUSAL_WRONG_ID && s->membership.latest_index < s->self.joined)
+        return;
     if (r->reason == REFUSAL_NOT_READY)
         log_info("peer not ready: peer=%llu reason=\"%s\"", (unsigned long long)from, r->text);
     else if (r->reason == REFUSAL_DUPLICATE)
