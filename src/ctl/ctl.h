@@ -45,4 +45,8 @@ int run_init_add(struct ctl *ctl);      /* init.c */
 int run_init_client(struct ctl *ctl);   /* init.c */
 int run_init_renew(struct ctl *ctl);    /* init.c */
 
+/* client_ask_or_exit for a path that lists the members. A server that waits to join knows none, so
+ * then the others are asked. */
+void members_ask_or_exit(struct client *client, const char *path);
+
 #endif

@@ -13,12 +13,28 @@
 
 #define BODY_MAX_BYTES 1000 /* more than any name and address */
 
+static bool names_members(const struct bytes *body)
+{
+    json_auto_t *answer = fields_parse(body);
+
+    return json_array_size(json_object_get(answer, "members")) > 0;
+}
+
+void members_ask_or_exit(struct client *client, const char *path)
+{
+    const struct request get = {.http.path = path};
+
+    client_ask_or_exit(client, &get);
+    for (unsigned asked = 1; asked < client->options.server_count && !names_members(&client->body); asked++) {
+        client_next_server(client);
+        client_ask_or_exit(client, &get);
+    }
+}
+
 /* The caller owns the answer, which ctl->client.body has as text. */
 static json_t *ask_for_members(struct ctl *ctl)
 {
-    const struct request list = {.http.path = "/cluster/members"};
-
-    client_ask_or_exit(&ctl->client, &list);
+    members_ask_or_exit(&ctl->client, "/cluster/members");
     return fields_parse(&ctl->client.body);
 }
 

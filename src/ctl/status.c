@@ -103,9 +103,7 @@ static bool comes_from_leader(const json_t *cluster)
 
 static void survey_init(struct survey *survey, struct client *client)
 {
-    const struct request get = {.http.path = "/cluster"};
-
-    client_ask_or_exit(client, &get);
+    members_ask_or_exit(client, "/cluster");
     *survey = (struct survey){.first = fields_parse(&client->body)};
     add_statuses(client, members_of(survey->first));
     survey->witness = choose_witness(members_of(survey->first));
@@ -195,6 +193,11 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
     const char *not_ready = field_text(json_object_get(survey->witness, "status"), "reason");
     bool lacks_space = strstr(not_ready, "no space") != NULL; /* /status has no field for this */
 
+    if (json_array_size(members_of(survey->first)) == 0) {
+        bytes_append_text(verdict, "nothing can be written from here: the servers that answer have not joined a "
+                                   "cluster yet; start the others, or name one in -servers");
+        return false;
+    }
     if (!leader_answers && leader_is_known) {
         bytes_append_text(verdict, "nothing can be written from here: there is a leader, but it does not answer at its "
                                    "address; try again, or from a member's machine");

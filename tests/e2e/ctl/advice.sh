@@ -28,9 +28,18 @@ is_back() {
     equals "and there are three members" 3 "$(ctl members | wc -l)"
 }
 
+start 1 -name kv1 -cluster "$RAFTCTL_SERVERS" -join-timeout 1h
+eventually "a server that waits for the others is no lost majority" 20 says 'have not joined a cluster yet' status
+kill9 1
 start_named -threads 8
 gives 0 '^$' put kept yes
 gives 2 'itself' members replace kv3 "$(at 3)" -yes
+
+start 4 -join "$(at 9)" -join-timeout 1h
+eventually "another server waits to join" 20 look 4 /livez
+eventually "status passes over it" 20 says 'can lose 1 more' status -servers "$(at 4),$(at 1)"
+eventually "and so does members" 20 says 'kv3' members -servers "$(at 4),$(at 1)"
+kill9 4
 
 # ---- with its usual options, after the command ----
 
@@ -45,6 +54,8 @@ eventually "as status does" 20 says 'can lose 0 more members; start kv3 with an 
 check "it may be typed twice" wait_for "$patience" follows
 start 3 -name kv3 -cluster "$RAFTCTL_SERVERS"
 is_back 3 "the member is back"
+equals "and has not taken itself for an intruder at its own address" 0 \
+    "$(grep -c 'answers in the place of a member' "$dir/node.3.log")"
 
 # ---- as a cluster of its own, before the command ----
 
