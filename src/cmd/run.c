@@ -44,7 +44,7 @@
  * the members. Mapping, clearing and unmapping each block took more than half of the time of a
  * PUT. */
 #define MMAP_OPEN_BYTES (8 << 20)
-#define KEPT_FREE_BYTES (16 << 20) /* of the heap, before memory is returned to the kernel */
+#define KEPT_FREE_BYTES (6 << 20) /* of the heap, before memory is returned to the kernel */
 
 struct run {
     struct options *options;
