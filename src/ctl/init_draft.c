@@ -314,7 +314,9 @@ static _Noreturn void give_up(const struct draft *d, const char *path)
 
 /* Takes back the moves before `failed`. That brings the old files back into the temporary folder
  * before they are needed. */
-static void undo_moves(const struct draft *d, const struct move *failed)
+__attribute__((noinline)) /* its paths and those of its caller are too many for one frame */
+static void
+undo_moves(const struct draft *d, const struct move *failed)
 {
     const struct path old = path_of(d->temporary.text, d->replaced.text);
 

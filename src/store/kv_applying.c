@@ -158,10 +158,10 @@ int kv_applying_renew(struct kv_applying *a, struct view key, const struct recor
 int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old)
 {
     uint8_t copy[RECORD_KEY_MAX]; /* the write may move the original */
-    const struct record gone = {.key = view_of(copy, key.size), .revision = a->index, .is_lease = old->is_lease};
+    struct record gone = {.revision = a->index, .is_lease = old->is_lease};
 
     CHECK(key.size <= sizeof copy);
-    memcpy(copy, key.data, key.size);
+    gone.key = view_of(memcpy(copy, key.data, key.size), key.size);
     a->result->deleted++;
     return write_change(a, a->deletion, old, &gone);
 }
