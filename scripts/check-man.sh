@@ -40,7 +40,17 @@ altered_headings() {
     done
 }
 
-complaints=$(lint; words_as_macros; nested_quotes; altered_headings)
+# Each block of raftd-operations(7) has a name, by which a test takes it.
+untyped_examples() {
+    local page=man/raftd-operations.7 name
+    awk '/^\.Bd/ && before !~ /^\.\\" (example: |output)/ { print FILENAME ":" FNR ": this block has no name" }
+        { before = $0 }' $page
+    sed -n 's/^\.\\" example: //p' $page | while read -r name; do
+        grep -rqE "example $name( |\)|\$)" tests/e2e || echo "$page: no test takes the example $name"
+    done
+}
+
+complaints=$(lint; words_as_macros; nested_quotes; altered_headings; untyped_examples)
 if [ -n "$complaints" ]; then
     echo "$complaints"
     exit 1

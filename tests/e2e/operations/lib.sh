@@ -48,11 +48,12 @@ type_command() {
 
 # type_example NAME [SED-SCRIPT]: each command of that block must succeed, or the test ends. The
 # script puts real revisions in the place of the page's. `typed` is all that the commands printed.
+# A wait of ten minutes is cut short, so that a test that is stuck ends soon.
 type_example() {
     local line commands=() command
     while IFS= read -r line; do
         if [[ $line == ' '* || $line == done* ]]; then commands[-1]+=$'\n'$line; else commands+=("$line"); fi
-    done < <(example "$1" | sed "${2:-}")
+    done < <(example "$1" | sed "s/-timeout 10m/-timeout ${patience}s/; ${2:-}")
     [ ${#commands[@]} -gt 0 ] || { not_ok "the page has the example $1" && finish; }
     : >"$dir/typed.all"
     for command in "${commands[@]}"; do
