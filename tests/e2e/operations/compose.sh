@@ -57,9 +57,9 @@ has_own_copy alpha second 2
 docker compose down
 for member in alpha beta gamma; do docker volume rm raftd_$member; done
 for member in gamma beta; do
-    : >node.$member.log
+    : >"$dir/node.$member.log"
     docker compose up -d $member
-    eventually "$member waits for the others" 10 grep -q 'Listening at' node.$member.log
+    eventually "$member waits for the others" 10 grep -q 'Listening at' "$dir/node.$member.log"
 done
 check "and is not healthy" fails_in beta 3 raftctl ready -timeout 1s
 check "alpha comes last" docker compose up -d --wait

@@ -75,8 +75,8 @@ eventually "and has recorded that" 10 [ -s "$machines/alpha/var/lib/raftd/record
 type_example replay
 matches "the replay has found every state as recorded" 'as recorded' "$typed"
 
-# As debhelper has the real package do; cmd/package.sh upgrades that one.
-echo '/usr/local/bin/systemctl restart raftd' >>"$machines/raftd/DEBIAN/postinst"
+# Like the real package, which cmd/package.sh upgrades, it restarts the service after an upgrade.
+echo "[ -z \"\$2\" ] || /usr/local/bin/systemctl restart raftd" >>"$machines/raftd/DEBIAN/postinst"
 sed -i 's/^Version: 1$/Version: 2/' "$machines/raftd/DEBIAN/control"
 rm raftd_*.deb
 dpkg-deb --root-owner-group -Znone -b "$machines/raftd" raftd_2_all.deb >/dev/null

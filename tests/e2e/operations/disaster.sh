@@ -20,7 +20,7 @@ all_have() { # KEY VALUE
 }
 
 cluster_id() {
-    raftctl members list -json >/dev/null && raftcurl -sf https://alpha:4001/cluster | grep -oP '"cluster":\K[0-9]+'
+    raftcurl -sf https://alpha:4001/cluster | grep -oP '"cluster":\K[0-9]+'
 }
 
 is_new_cluster() {
@@ -43,6 +43,8 @@ type_example compare
 equals "equal stores show no difference" "" "$(comm -3 <(sort alpha.json) <(sort beta.json) | grep '"key"')"
 check "and the files have the keys" grep -q '"colour"' beta.json
 
+# The page has turned -rejoin on by now, which must keep nobody out of a new cluster.
+type_example rejoin
 type_example new-cluster
 is_new_cluster
 all_have colour blue

@@ -33,16 +33,19 @@ open_terminal() {
 }
 
 # type_command COMMAND: in this shell. As a person would, it repeats a raftctl that an election has
-# kept from its work (status 3 or 4).
+# kept from its work (status 3 or 4). After status 4 the work may be done, and the repetition
+# refused; the test looks at the result in any case.
 type_command() {
-    local status end=$((SECONDS + patience))
+    local status may_be_done='' end=$((SECONDS + patience))
     while :; do
         eval "$1" >"$dir/typed.last" 2>&1 <"$keyboard"
         status=$?
         [[ $1 == *raftctl* && $1 != for* && $status == [34] && $SECONDS -lt $end ]] || break
+        [ $status = 3 ] || may_be_done=yes
         pause 0.5
     done
     cat "$dir/typed.last" >>"$dir/typed.all"
+    [[ $may_be_done && $status == [12] ]] && return 0
     return $status
 }
 

@@ -6,7 +6,7 @@ need_tools tofu
 export TF_CLI_CONFIG_FILE=/dev/null TF_CLI_ARGS=-no-color
 begin_machines
 set_up_cluster
-eventually "the backend's member is a follower" 10 raftctl members lead beta
+eventually "the backend's member is a follower" 10 raftctl members lead beta -yes
 
 for value in first second; do
     mkdir $value && cd $value || exit 1
