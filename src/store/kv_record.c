@@ -237,12 +237,26 @@ int kv_record_split(struct view key, const MDB_val *data, struct record *out)
 
 /* ---- struct kv_tables ---- */
 
+/* A count verifies its first record, and then goes from row to row: a search for the key after a
+ * damaged one would leave out others, or go back and never end. */
+static bool is_step_of_count(unsigned flags)
+{
+    return (flags & KV_FIND_KEY) != 0 && (flags & KV_FIND_NEXT) != 0;
+}
+
+static int move_to_key(struct key_cursor *c, struct view key, unsigned flags)
+{
+    if (is_step_of_count(flags))
+        return key_cursor_next(c);
+    return (flags & KV_FIND_FROM) != 0 ? key_cursor_seek(c, key) : key_cursor_find(c, key);
+}
+
 /* The cursor stays at the record, and write_change needs its hash and its place in the index of
  * leases. An absent key has neither. */
 static int find_key(struct kv_store *s, struct view key, unsigned flags, struct record *out)
 {
     struct key_cursor *c = &s->open.cursors.records;
-    int err = (flags & KV_FIND_FROM) != 0 ? key_cursor_seek(c, key) : key_cursor_find(c, key);
+    int err = move_to_key(c, key, flags);
 
     s->open.found.lease = 0;
     s->open.found.ttl_ms = 0;
@@ -250,7 +264,7 @@ static int find_key(struct kv_store *s, struct view key, unsigned flags, struct 
     if (err == 0)
         err = kv_record_head(c->key, &c->value, &s->open.found, &s->open.found_hash);
     *out = s->open.found;
-    if (err != 0 || (flags & KV_FIND_VERIFIED) == 0)
+    if (err != 0 || is_step_of_count(flags) || (flags & (KV_FIND_VERIFIED | KV_FIND_KEY)) == 0)
         return err;
     return kv_record_verify(out, s->open.found_hash);
 }

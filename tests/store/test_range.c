@@ -430,6 +430,34 @@ START_TEST(a_damaged_key_does_not_end_a_count)
 }
 END_TEST
 
+/* A search for the key after a damaged one would leave out others, or go back and never end. */
+START_TEST(nor_does_it_mislead_the_count_of_an_entry)
+{
+    const struct txn_step read = {.kind = TXN_READ, .key = T("k"), .end = TXN_END_OF_KEYS, .limit = 0};
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+    struct changes *changes = NULL;
+    struct command_result result;
+    struct entry *e = NULL;
+    struct txn_item end;
+    struct view output;
+
+    fill(1000);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    kv_store_close(s);
+    damage(key_of(301), 'o');
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &s, NULL), 0);
+    txn_append(&steps, &read);
+    e = command_at(++last, 1, &(struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)});
+    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, &changes), 0);
+    output = view_of(changes->outputs.data + result.output_at, result.output_size);
+    ck_assert(txn_output_take(&output, &end));
+    ck_assert_uint_eq(end.count, 1000);
+    changes_unref(changes);
+    entry_unref(e);
+    bytes_clear(&steps);
+}
+END_TEST
+
 /* ---- work ---- */
 
 START_TEST(a_read_counts_without_the_values)
@@ -515,6 +543,7 @@ static void add(TCase *c)
     tcase_add_test(c, no_count_outlasts_a_snapshot_with_the_same_revisions);
     tcase_add_loop_test(c, without_a_history_a_count_lasts_until_the_next_write, 0, 2);
     tcase_add_test(c, a_damaged_key_does_not_end_a_count);
+    tcase_add_test(c, nor_does_it_mislead_the_count_of_an_entry);
     tcase_add_loop_test(c, a_read_counts_without_the_values, 0, 2);
     tcase_add_loop_test(c, a_list_at_one_revision_takes_linear_work_beside_writes, 0, 2);
     tcase_add_test(c, so_does_a_list_whose_pages_read_the_present);
