@@ -41,6 +41,16 @@ int failing_range_next(struct kv_range *r, struct record *out)
     return err == 0 && view_equal(out->key, view_of_text("k/20")) ? late_error : err;
 }
 
+/* The same for clock_now_ms. Only the thread of the test skips time, so the member sees no jump. */
+static _Thread_local uint64_t skipped_ms;
+uint64_t real_clock_now_ms(void) __asm__("__real_clock_now_ms");
+uint64_t skipping_clock_now_ms(void) __asm__("__wrap_clock_now_ms");
+
+uint64_t skipping_clock_now_ms(void)
+{
+    return real_clock_now_ms() + skipped_ms;
+}
+
 static long revisions[KEYS];
 
 static void start_with_keys(size_t value_bytes)
@@ -230,6 +240,22 @@ START_TEST(a_range_that_waits_lets_go_of_old_pages)
 }
 END_TEST
 
+static bool resumes_after(struct service_range *range, uint64_t ms)
+{
+    bool resumes = false;
+
+    skipped_ms = ms;
+    resumes = service_range_resume(range, &budget);
+    skipped_ms = 0;
+    return resumes;
+}
+
+static void compact_beyond_range(void)
+{
+    post("kv/compaction", "{'revision':%ld}", erase("k/05"));
+    await_published(put("k/06", "new"));
+}
+
 START_TEST(a_range_outlasts_a_compaction)
 {
     struct service_range *range = NULL;
@@ -237,11 +263,25 @@ START_TEST(a_range_outlasts_a_compaction)
     start_with_keys(1);
     range = open_range();
     ck_assert(service_range_pause(range));
-    post("kv/compaction", "{'revision':%ld}", erase("k/05"));
-    await_published(put("k/06", "new"));
-    sleep_ms(200); /* for the exchange that must not happen */
-    ck_assert(service_range_resume(range, &budget));
+    compact_beyond_range();
+    ck_assert(resumes_after(range, 200)); /* an exchange is due, and must not happen */
     expect_all_and_close(range);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_range_expires_only_if_its_revision_is_lost)
+{
+    struct service_range *range = NULL;
+
+    start_with_keys(1);
+    range = open_range();
+    ck_assert(service_range_pause(range));
+    ck_assert(resumes_after(range, SERVICE_SCAN_MS));
+    compact_beyond_range();
+    ck_assert(!resumes_after(range, UINT64_C(2) * SERVICE_SCAN_MS));
+    service_range_close(range);
+    ck_assert_uint_eq(member->node->paused_ranges, 0);
     stop_member();
 }
 END_TEST
@@ -320,5 +360,6 @@ END_TEST
 TEST_MAIN("etcd lists", a_response_in_parts_is_one_message, a_response_in_parts_is_one_object,
           a_list_goes_on_in_the_next_pool, an_error_after_the_first_part_ends_the_call,
           the_gateway_then_sends_no_last_chunk, a_range_that_waits_lets_go_of_old_pages, a_range_outlasts_a_compaction,
-          ranges_that_wait_leave_read_transactions_to_others, a_range_needs_no_commit_for_writes_of_other_keys,
-          a_range_shows_each_write_of_its_own_keys, a_commit_wakes_the_reader_that_waits_for_it)
+          a_range_expires_only_if_its_revision_is_lost, ranges_that_wait_leave_read_transactions_to_others,
+          a_range_needs_no_commit_for_writes_of_other_keys, a_range_shows_each_write_of_its_own_keys,
+          a_commit_wakes_the_reader_that_waits_for_it)
