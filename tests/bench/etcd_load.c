@@ -232,10 +232,14 @@ static bool check_page(struct caller *c, struct view answer)
 
         if (key >= options.keys || record.mod_revision > c->list.revision)
             return false;
+        if (seen + count > 0 && view_compare(record.key, view_of(c->list.from, KEY_SIZE)) <= 0)
+            return false;
         load.mod_revisions[key] = record.mod_revision;
         memcpy(c->list.from, record.key.data, KEY_SIZE);
     }
     if (response.count != left || count != MIN(left, PAGE_KEYS))
+        return false;
+    if ((response.more != 0) != (count < left))
         return false;
     if (response.more)
         c->list.seen = seen + count;
