@@ -82,7 +82,16 @@ static bool has_served(const struct service_member *m, const struct address *pag
 
     if (address_parse(m->client, &member) != 0)
         return false;
-    return strcasecmp(host_of(&member), host_of(page)) == 0 && member.port == page->port && m->tls == page->tls;
+    return strcasecmp(host_of(&member), host_of(page)) == 0 && member.port == page->port;
+}
+
+/* Anybody on the network can forge a page without TLS, which must not get the use of its visitor's
+ * certificate. m->tls is also false for a member that this one has not heard. */
+static bool has_right_scheme(const struct exchange *x, const struct service_member *m, const struct address *page)
+{
+    if (x->request->http->speaks_tls)
+        return page->tls;
+    return page->tls == m->tls;
 }
 
 static bool parse_origin(const char *origin, struct address *out)
@@ -94,7 +103,7 @@ static bool parse_origin(const char *origin, struct address *out)
     return address_parse_url(origin, is_https ? HTTPS_PORT : HTTP_PORT, out) == 0;
 }
 
-static bool is_member(struct node *node, const char *origin)
+static bool is_member(const struct exchange *x, const char *origin)
 {
     struct service_cluster *c;
     struct address page;
@@ -103,9 +112,9 @@ static bool is_member(struct node *node, const char *origin)
     if (!parse_origin(origin, &page))
         return false;
     c = xmalloc(sizeof *c);
-    service_cluster(node, c);
+    service_cluster(x->api->node, c);
     for (unsigned i = 0; i < c->count && !found; i++)
-        found = has_served(&c->members[i], &page);
+        found = has_served(&c->members[i], &page) && has_right_scheme(x, &c->members[i], &page);
     free(c);
     return found;
 }
@@ -129,7 +138,7 @@ bool page_admit(struct exchange *x, enum page_access access)
 
     if (origin == NULL || x->port->routes != &raftd_routes)
         return false;
-    if (!allows_method(access, x->head->method) || !is_member(x->api->node, origin))
+    if (!allows_method(access, x->head->method) || !is_member(x, origin))
         return false;
     http_reply_header(x->request, "Access-Control-Allow-Origin", origin);
     /* Without it the browser would show no client certificate. */

@@ -16,6 +16,14 @@ certify() {
 is_ready() {
     curl -sf -m "$ask_seconds" --cacert ca.crt -o /dev/null "https://localhost:$(port "$1")/readyz"
 }
+# allowed_at_b ORIGIN: prints the origin if its pages may read there.
+allowed_at_b() {
+    curl -s -m "$ask_seconds" --cacert ca.crt -o /dev/null -D - -X OPTIONS -H "Origin: $1" \
+        "https://localhost:$(port 2)/db/" | sed -n 's/^Access-Control-Allow-Origin: \(.*\)\r$/\1/p'
+}
+b_allows() {
+    [ "$(allowed_at_b "$1")" = "$1" ]
+}
 
 certify others 30
 certify b 3
@@ -32,6 +40,8 @@ start 2 -name b -tls-cert b.crt -tls-key b.key -learner -join "localhost:$(port 
 eventually "b is ready" 10 is_ready 2
 start 3 -name c -tls-cert others.crt -tls-key others.key -learner -join "localhost:$(port 1)"
 eventually "c is ready" 10 is_ready 3
+eventually "b, which need not have heard c, admits its page" 10 b_allows "https://localhost:$(port 3)"
+equals "but none without TLS" "" "$(allowed_at_b "http://localhost:$(port 3)")"
 in_browser "the console keeps to rights, and calls no healthy member down" rights.py \
     "$trusted" "${pids[2]}" "${pids[3]}"
 finish
