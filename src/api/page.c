@@ -36,7 +36,6 @@ static const struct page_file *find_file(struct view name)
 static void send_file(struct exchange *x, const struct page_file *file)
 {
     http_reply_header(x->request, "Content-Security-Policy", POLICY);
-    http_reply_header(x->request, "X-Content-Type-Options", "nosniff");
     answer_send(x->request, &(struct answer){.status = 200, .type = file->type, .body = file->content});
 }
 

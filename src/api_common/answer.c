@@ -19,6 +19,19 @@ bool client_prefers(const struct http_request *r, const char *type, const char *
     return http_list_prefers(r->head.fields.headers[HEADER_ACCEPT], type, other);
 }
 
+bool client_is_browser(const struct http_request *r)
+{
+    return http_request_header(r, HEADER_ACCEPT_LANGUAGE) != NULL;
+}
+
+/* A page of another site needs no Access-Control header to load a value as a script, a style or an
+ * image. It would learn whether the key exists, and of a value such as "name=1" all. */
+static void forbid_embedding(struct http_request *r)
+{
+    http_reply_header(r, "Cross-Origin-Resource-Policy", "same-origin");
+    http_reply_header(r, "X-Content-Type-Options", "nosniff");
+}
+
 void answer_add_headers(struct http_request *r, const char *type, const struct service_stamp *stamp)
 {
     struct service_stamp present;
@@ -33,6 +46,8 @@ void answer_add_headers(struct http_request *r, const char *type, const struct s
     http_reply_number(r, "Raftd-Index", stamp->index);
     if (http_request_reads(r))
         http_reply_header(r, "Cache-Control", "no-cache");
+    if (client_is_browser(r))
+        forbid_embedding(r);
     if (type != NULL)
         http_reply_header(r, "Content-Type", type);
 }

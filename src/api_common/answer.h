@@ -20,6 +20,9 @@
 #define TYPE_NDJSON "application/x-ndjson"
 #define TYPE_BYTES  "application/octet-stream"
 
+/* Browsers send Accept-Language, and a page cannot suppress it. Few other programs do. */
+bool client_is_browser(const struct http_request *r);
+
 struct answer {
     int status;
     const char *type; /* Content-Type; NULL: none */

@@ -70,10 +70,8 @@ static bool is_public_name(const char *host)
 static bool may_be_rebound(const struct http_request *r)
 {
     const char *host = http_request_header(r, HEADER_HOST);
-    /* Only browsers send Accept-Language, and a page cannot suppress it. */
-    const bool is_of_browser = http_request_header(r, HEADER_ACCEPT_LANGUAGE) != NULL;
 
-    if (!scratch_of(r)->api->options.local_only || !is_of_browser)
+    if (!scratch_of(r)->api->options.local_only || !client_is_browser(r))
         return false;
     return host != NULL && is_public_name(host);
 }

@@ -186,6 +186,16 @@ def history():
     assert members.keys("h/") == ["h/config"]
 
 
+def other_sites():
+    """A text from another host name stands for their page, since it has no policy."""
+    members.put("settings", "leaked=42")
+    visit(TUNNEL.replace("/ui", "/livez"))
+    outcome = driver("/execute/async", args=[members.urls["a"] + "/db/settings"], script="""
+        const [src, done] = arguments, end = event => done(event.type + ' ' + window.leaked);
+        document.body.append(Object.assign(document.createElement('script'), {src, onload: end, onerror: end}));""")
+    assert outcome == "error undefined", outcome
+
+
 def many_windows():
     """With a watch for each, they would take all six connections that the browser has to a host."""
     for _ in range(7):
@@ -204,4 +214,5 @@ with browser():
     folder_deletion()
     writes_that_need_the_leader()
     history()
+    other_sites()
     many_windows()
