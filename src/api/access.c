@@ -24,12 +24,9 @@ static struct view credentials_of(const struct exchange *x)
     return x->head->fields.headers[HEADER_AUTHORIZATION];
 }
 
-/* Only browsers send Accept-Language, and they ask for HTML when a person has typed the address. */
-static bool is_from_script_in_browser(const struct exchange *x)
+static bool is_from_console(const struct exchange *x)
 {
-    if (http_request_header(x->request, HEADER_ACCEPT_LANGUAGE) == NULL)
-        return false;
-    return client_prefers(x->request, TYPE_JSON, "text/html") || client_prefers(x->request, TYPE_NDJSON, "text/html");
+    return view_equal(x->head->fields.headers[HEADER_REQUESTED_WITH], view_of_text("raftd-console"));
 }
 
 /* A 401 needs a challenge, and HTTP has none for certificates. Basic makes a browser ask for a
@@ -40,7 +37,7 @@ static void add_challenge(struct exchange *x)
 
     if (!users_in_use())
         challenge = "Certificate realm=\"raftd\"";
-    else if (is_from_script_in_browser(x))
+    else if (is_from_console(x))
         challenge = "Bearer realm=\"raftd\"";
     http_reply_header(x->request, "WWW-Authenticate", challenge);
 }

@@ -142,7 +142,7 @@ bool page_admit(struct exchange *x, enum page_access access)
     http_reply_header(x->request, "Access-Control-Allow-Origin", origin);
     /* Without it the browser would show no client certificate. */
     http_reply_header(x->request, "Access-Control-Allow-Credentials", "true");
-    http_reply_header(x->request, "Access-Control-Allow-Headers", "Authorization");
+    http_reply_header(x->request, "Access-Control-Allow-Headers", "Authorization, X-Requested-With");
     http_reply_header(x->request, "Access-Control-Expose-Headers", "Raftd-Index, Raftd-Node");
     http_reply_number(x->request, "Access-Control-Max-Age", PREFLIGHT_KEPT_S);
     http_reply_header(x->request, "Vary", "Origin");

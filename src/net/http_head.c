@@ -26,6 +26,7 @@ static const char *const header_names[HEADERS] = {
     [HEADER_ORIGIN] = "Origin",
     [HEADER_AUTHORIZATION] = "Authorization",
     [HEADER_SEC_FETCH_SITE] = "Sec-Fetch-Site",
+    [HEADER_REQUESTED_WITH] = "X-Requested-With",
     [HEADER_TE] = "TE",
     [HEADER_GRPC_TIMEOUT] = "Grpc-Timeout",
     [HEADER_METADATA_TOKEN] = "Grpc-Metadata-Token",

@@ -30,6 +30,7 @@ enum http_header {
     HEADER_ORIGIN,
     HEADER_AUTHORIZATION,
     HEADER_SEC_FETCH_SITE,
+    HEADER_REQUESTED_WITH,
     HEADER_TE,
     HEADER_GRPC_TIMEOUT,
     HEADER_METADATA_TOKEN, /* these three have the metadata of gRPC, for etcd's gateway */

@@ -299,15 +299,17 @@ START_TEST(a_user_is_told_its_rights)
 }
 END_TEST
 
-/* The browser would ask for a password on top of the console's own form. */
-START_TEST(a_script_in_a_browser_gets_no_basic_challenge)
+/* The browser would ask for a password on top of the console's own form. Some libraries send
+ * their password only after this challenge. */
+START_TEST(only_the_console_gets_no_basic_challenge)
 {
     static const struct {
         const char *headers;
         bool has_basic;
     } cases[] = {
-        {"Accept: application/json\r\nAccept-Language: en\r\n", false},
-        {"Accept: application/x-ndjson\r\nAccept-Language: en\r\n", false},
+        {"X-Requested-With: raftd-console\r\n", false},
+        {"X-Requested-With: XMLHttpRequest\r\n", true},
+        {"Accept: application/json\r\nAccept-Language: en,*\r\n", true},
         {"Accept: text/html,*/*;q=0.8\r\nAccept-Language: en\r\n", true},
         {"Accept: application/json\r\n", true},
     };
@@ -485,6 +487,6 @@ TEST_MAIN("users", without_a_file_all_is_allowed, an_invalid_file_changes_nothin
           a_prefix_may_be_as_long_as_a_key, without_a_file_a_valid_certificate_has_all_rights,
           a_common_name_has_the_present_rights_of_its_line, a_token_wins_over_a_certificate,
           only_certificates_make_a_line_without_a_token_valid, a_user_is_told_its_rights,
-          a_script_in_a_browser_gets_no_basic_challenge, routes_of_raftd,
-          the_undo_of_a_revision_needs_the_right_to_each_key, routes_of_other_profiles,
-          the_secret_is_for_changes_of_members_alone, a_reload_counts_for_requests_that_wait_for_a_worker)
+          only_the_console_gets_no_basic_challenge, routes_of_raftd, the_undo_of_a_revision_needs_the_right_to_each_key,
+          routes_of_other_profiles, the_secret_is_for_changes_of_members_alone,
+          a_reload_counts_for_requests_that_wait_for_a_worker)

@@ -61,7 +61,8 @@ export async function exchange(url, options, read) {
   const connection = new AbortController(), end = () => connection.abort();
   const timer = setTimeout(end, signal?.aborted ? 0 : timeoutMs);
   /** @type {Record<string, string>} */
-  const headers = token ? {Accept: accept, Authorization: `Bearer ${token}`} : {Accept: accept};
+  const headers = {Accept: accept, 'X-Requested-With': 'raftd-console'}; // so a 401 asks for no password
+  if (token) headers.Authorization = `Bearer ${token}`;
   signal?.addEventListener('abort', end);
   try {
     const response = await fetch(url, {
