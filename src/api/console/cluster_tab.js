@@ -20,7 +20,8 @@ function lagOf(m) {
   const listed = seenByLeader(m);
   // A new leader knows nothing of the log of a member that it has not reached.
   if (!listed?.match || m === leader()) return undefined;
-  return listed.lag ? count(listed.lag, 'entry', 'entries') : 'none';
+  if (listed.lag) return count(listed.lag, 'entry', 'entries');
+  return listed.active ? 'none' : undefined;
 }
 
 /** @param {Member} m */

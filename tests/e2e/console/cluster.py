@@ -3,7 +3,7 @@ import contextlib
 import subprocess
 
 from harness import (Cluster, browser, click, directory, eventually, first_port, fits, go, has, raftd,
-                     refuses_markup, shows, text, visit)
+                     refuses_markup, script, shows, text, visit)
 
 members = Cluster()
 
@@ -34,6 +34,35 @@ def healthy():
     assert refuses_markup(), "the policy lets no text become HTML"
     fits("healthy")
     return leader
+
+
+def shows_headline_if(path, pattern, replacement, headline):
+    """The console gets the members' answers for `path` with the pattern replaced."""
+    script("""const [path, pattern, replacement] = arguments;
+        window.realFetch ??= window.fetch.bind(window);
+        window.fetch = async (url, options) => {
+            const answer = await realFetch(url, options);
+            if (!url.endsWith(path)) return answer;
+            return new Response((await answer.text()).replace(new RegExp(pattern, 'gm'), replacement), answer);
+        };""", path, pattern, replacement)
+    shows("#headline h1", headline)
+
+
+def rare_faults():
+    """Real ones would need a damaged store, a full disk or another release."""
+    silent = r'"last_contact_ms":\d+,"active":true'
+    shows_headline_if("/cluster", silent, '"last_contact_ms":5000,"active":false', "are cut off$")
+    assert "none" not in text(".member.bad"), "no lag of 0 for a member that is not heard"
+    shows_headline_if("/cluster", '"active":true', '"active":true,"map_agrees":false', "are damaged$")
+    shows_headline_if("/cluster", r'"commit":\d+', '"commit":5000', "are behind$")
+    shows_headline_if("/status", '"ready":true', '"ready":false,"reason":"x"', "are not ready$")
+    shows_headline_if("/status", r'"store_used":\d+(.*)"store_max":\d+', '"store_used":90$1"store_max":100',
+                      "^The store is 90 % full$")
+    shows_headline_if("/status", r'"version":"[^"]*"(?=.*"name":"c")', '"version":"0.0.1"',
+                      r"^The members run 0\.0\.1 and \d")
+    shows_headline_if("/metrics", "^(raftd_disk_free_bytes) .*", "$1 1000", "^The disk of [abc] is nearly full$")
+    shows_headline_if("/metrics", "$(?![^])", "raftd_tls_certificate_expiry_timestamp_seconds 1\n",
+                      "^The certificate of [abc] has ended$")
 
 
 def election(type_line, old):
@@ -85,5 +114,6 @@ def minority(type_line, old, new):
 with browser():
     with dev() as prompt:
         first = healthy()
+        rare_faults()
         minority(prompt, first, election(prompt, first))
     shows("#state", "This browser reaches no member")
