@@ -90,7 +90,7 @@ END_TEST
 
 /* ---- lines ---- */
 
-struct outcome {
+struct lines_read {
     int err;
     bool end;
     unsigned pairs;
@@ -101,7 +101,7 @@ struct outcome {
     char fault[400];
 };
 
-static void append_item(struct outcome *o, const struct record *pair)
+static void append_item(struct lines_read *o, const struct record *pair)
 {
     o->pairs++;
     o->key_size = pair->key.size;
@@ -112,10 +112,10 @@ static void append_item(struct outcome *o, const struct record *pair)
         memcpy(o->value, pair->value.data, pair->value.size);
 }
 
-static struct outcome read_lines(struct view in, size_t piece)
+static struct lines_read read_lines(struct view in, size_t piece)
 {
     struct reader *r = reader_of_pieces(&(struct pieces){in, piece});
-    struct outcome o = {0};
+    struct lines_read o = {0};
     struct record pair;
 
     reader_begin_backup(r);
@@ -134,7 +134,7 @@ START_TEST(a_backup_in_lines_can_be_read_again)
 {
     struct world *w = start_world(4, &patient);
     const struct answer *a;
-    struct outcome o;
+    struct lines_read o;
 
     fill(w, 5000);
     a = send_request(w, "GET", "/backup", "Accept: application/x-ndjson\r\n", NULL);
@@ -160,7 +160,7 @@ START_TEST(lines_carry_any_bytes)
     uint8_t key[SERVICE_KEY_MAX], value[256];
     static const char *const texts[] = {"", "plain", "\"\\\n\t\x01", "\xc3\xa9\xe2\x82\xac", "\xff"};
     struct bytes out;
-    struct outcome o;
+    struct lines_read o;
 
     bytes_init(&out, 1 << 20);
     for (unsigned i = 0; i < 256; i++)
@@ -186,7 +186,7 @@ END_TEST
 
 static void expect_fault(const char *text, const char *fault)
 {
-    struct outcome o = read_lines(view_of_text(text), 1000);
+    struct lines_read o = read_lines(view_of_text(text), 1000);
 
     ck_assert_msg(o.err == ERR_MALFORMED, "%s", text);
     ck_assert_msg(strstr(o.fault, fault) != NULL, "\"%s\" for %s", o.fault, text);
@@ -196,7 +196,7 @@ static void expect_fault(const char *text, const char *fault)
 
 START_TEST(malformed_backups_are_refused_with_their_line)
 {
-    struct outcome o = read_lines(view_of_text(HEAD "{\"key\":\"a\",\"value\":\"1\"}\n{\"count\":1}\n"), 1000);
+    struct lines_read o = read_lines(view_of_text(HEAD "{\"key\":\"a\",\"value\":\"1\"}\n{\"count\":1}\n"), 1000);
 
     ck_assert_int_eq(o.err, 0); /* the minimum that other tools must write */
     ck_assert(o.end);
@@ -310,7 +310,7 @@ START_TEST(a_backup_may_have_a_bom_crlf_and_empty_lines)
         const char *before, *between, *after;
     } forms[] = {{"", "\n", "\n"}, {"", "\n", ""}, {"\xef\xbb\xbf", "\r\n", "\r\n"}, {"\n\n", "\n \r\n\n", "\n\n\n"}};
     char text[400], last[60];
-    struct outcome o;
+    struct lines_read o;
     int size = snprintf(text, sizeof text, "%s\n%s\n", first, second);
 
     snprintf(last, sizeof last, "{\"count\":1,\"xxh3\":\"%016" PRIx64 "\"}", checksum(text, (size_t)size, 0));
