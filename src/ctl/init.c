@@ -394,23 +394,47 @@ static struct bytes read_common_file(const struct setup *s, const char *name)
     return content;
 }
 
+/* After the loss of its data a member founds a cluster if no other one of its list has any. So the
+ * list must name the new members, too. */
+static void update_options(struct setup *s, const struct machine *m)
+{
+    const struct path path = path_of(m->folder, LAYOUT_OPTIONS);
+    struct bytes buffer;
+    const struct view old = read_text(s, path.text, &buffer);
+
+    if (!layout_update_options(old, &s->machines, draft_replace_file(s->draft, path.text)))
+        warnx("%s/%s has no line that begins with RAFTD_CLUSTER=: add the new members to its list by hand", s->dir,
+              path.text);
+    bytes_clear(&buffer);
+}
+
 int run_init_add(struct ctl *ctl)
 {
     struct setup *s = setup_load(&ctl->args);
+    struct machines *present = xcalloc(1, sizeof *present);
     struct view clients = bytes_view(&s->clients);
     struct common common;
 
     for (int i = 0; i < COMMON_FILES; i++)
         common.files[i] = read_common_file(s, common_names[i]);
+    *present = s->machines;
     const struct machines added = take_machines(s, &ctl->args);
 
+    for (unsigned i = 0; i < present->count; i++)
+        update_options(s, &present->all[i]);
     layout_write_servers(&s->machines, draft_replace_file(s->draft, LAYOUT_SERVERS));
     for (const char *name = next_client(&clients); name != NULL; name = next_client(&clients))
         layout_write_servers(&s->machines, draft_replace_file(s->draft, path_of(name, LAYOUT_SERVERS).text));
     for (unsigned i = 0; i < added.count; i++)
         draft_add_folder(s->draft, added.all[i].folder);
     add_machine_files(s, &added, &common);
-    steps_say(&s->steps, "Wrote a folder for each new member into %s. The others need no change.", s->dir);
+    steps_say(&s->steps,
+              "Wrote a folder for each new member into %s, and the new list into the options of\n"
+              "the others: with the old one, a member that loses its data could found a second cluster.",
+              s->dir);
+    if (!machines_are_local(present))
+        steps_copy(&s->steps, present, LAYOUT_OPTIONS);
+    free(present);
     steps_start(&s->steps, &added);
     return setup_finish(s, &ctl->args);
 }

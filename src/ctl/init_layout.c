@@ -3,8 +3,11 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "ctl/init_draft.h"
 #include "ctl/init_steps.h"
+
+#define CLUSTER_IS "RAFTD_CLUSTER="
 
 bool layout_reserves(const char *name)
 {
@@ -18,6 +21,12 @@ bool layout_reserves(const char *name)
     return false;
 }
 
+static void write_cluster(const struct machines *cluster, struct bytes *out)
+{
+    bytes_append_text(out, CLUSTER_IS);
+    layout_write_servers(cluster, out);
+}
+
 void layout_write_options(const struct machine *m, const struct machines *cluster, struct bytes *out)
 {
     const bool is_local = machines_are_local(cluster);
@@ -27,8 +36,7 @@ void layout_write_options(const struct machine *m, const struct machines *cluste
     bytes_printf(out, "RAFTD_NAME=%s\n", m->name);
     bytes_printf(out, "RAFTD_HOST=%s\n", m->address.host);
     bytes_printf(out, "RAFTD_PORT=%u\n", (unsigned)m->address.port);
-    bytes_append_text(out, "RAFTD_CLUSTER=");
-    layout_write_servers(cluster, out);
+    write_cluster(cluster, out);
     bytes_printf(out, "RAFTD_SECRET=%s" LAYOUT_SECRET "\n", place);
     bytes_printf(out, "RAFTD_USERS=%s" LAYOUT_USERS "\n", place);
     bytes_printf(out, "RAFTD_TLS_CERT=%s" LAYOUT_CERTIFICATE "\n", place);
@@ -38,6 +46,24 @@ void layout_write_options(const struct machine *m, const struct machines *cluste
         bytes_printf(out, "RAFTD_BIND=%s\n", m->address.host);
         bytes_append_text(out, "RAFTD_DATADIR=data\n");
     }
+}
+
+bool layout_update_options(struct view old, const struct machines *cluster, struct bytes *out)
+{
+    bool has_list = false;
+
+    while (old.size > 0) {
+        const struct view line = text_cut(&old, '\n');
+        struct view rest = line;
+
+        if (text_skip(&rest, CLUSTER_IS)) {
+            write_cluster(cluster, out);
+            has_list = true;
+        } else {
+            bytes_printf(out, "%.*s\n", (int)line.size, (const char *)line.data);
+        }
+    }
+    return has_list;
 }
 
 void layout_write_servers(const struct machines *cluster, struct bytes *out)

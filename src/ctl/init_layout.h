@@ -36,5 +36,7 @@ bool layout_reserves(const char *name);
 void layout_write_options(const struct machine *m, const struct machines *cluster, struct bytes *out);
 void layout_write_servers(const struct machines *cluster, struct bytes *out);
 void layout_write_env(const char *absolute_folder, struct bytes *out);
+/* Appends the options `old`, with `cluster` as their list of members. False: they have no list. */
+bool layout_update_options(struct view old, const struct machines *cluster, struct bytes *out);
 
 #endif

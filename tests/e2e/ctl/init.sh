@@ -173,7 +173,11 @@ wait
 equals "runs at the same time lose no line" 4 "$(grep -c '^at-once-. -$' raftd-cluster/beta/users)"
 
 rm -r raftd-cluster/gamma
-gives 0 'for h in delta; do' init add delta
+echo RAFTD_REJOIN=1 >>raftd-cluster/alpha/raftd.env
+expected=$(sed s/gamma/delta/ raftd-cluster/alpha/raftd.env)
+sed -i /^RAFTD_CLUSTER/d raftd-cluster/beta/raftd.env
+gives 0 'beta/raftd.env has no line.*for h in alpha beta; do.* -c raftd.env .*for h in delta; do' init add delta
+equals "another member gets the new list, and keeps its other options" "$expected" "$(<raftd-cluster/alpha/raftd.env)"
 equals "a machine without a folder has left" https://alpha:4001,https://beta:4001,https://delta:4001 \
     "$(<raftd-cluster/web/servers)"
 check "the new one has the aliases" verifies delta -verify_hostname kv
@@ -212,4 +216,12 @@ type_local add "localhost:$(port 4)"
 eventually "a fourth has the key" 20 says '^v$' -servers "localhost:$(port 4)" get k
 gives 0 'read their new file users' init client -dir local reader read
 eventually "and admits a new client" 20 says '^v$' -servers "localhost:$(port 4)" -cert local/reader/cert.pem get k
+
+# ---- the founder of a cluster that has grown loses its data ----
+
+founder=grown/localhost-$(port 5)
+ctl init -dir grown "localhost:$(port 5)" >/dev/null
+ctl init add -dir grown "localhost:$(port 6)" >/dev/null
+said=$(cd "$founder" && timeout "$patience" raftd -env-file raftd.env -join-timeout 100 2>&1)
+matches "a member without data founds no cluster while one that was added is down" 'no cluster was formed' "$said"
 finish

@@ -85,6 +85,7 @@ matches "and not beyond" 'web may not write' "$(as_web put config/a x 2>&1)"
 type_example add
 type_its_output
 eventually "four voters are ready" 30 has_ready_voters 4
+check "the others have it in their list" ssh root@alpha 'grep -q ^RAFTD_CLUSTER=.*delta /etc/raftd/raftd.env'
 matches "the administrator's shell knows it" 'https://delta:4001$' "$RAFTCTL_SERVERS"
 eventually "it admits the client" 20 prints x as_web -servers delta get session/1
 
