@@ -291,10 +291,18 @@ class Run:
         seen = {(s.get("map_index"), s.get("map_hash")) for s in (m.status() for m in self.cluster.inside())}
         return len(seen) == 1 and None not in next(iter(seen))
 
+    def await_operator(self):
+        """Each step of its last change has the whole patience: a rejoin starts many processes."""
+        operator = self.operator
+        while not operator.idle():
+            steps = operator.steps
+            if self.until("a change of members is not done", lambda: operator.idle() or operator.steps > steps) is None:
+                return
+
     def heal(self):
         writer = Client(self.cluster, IDS - 1, self.options.seed, self.trouble)
         first = self.until("no write succeeds", lambda: writer.change("healed", "set"))
-        self.until("a change of members is not done", self.operator.idle)
+        self.await_operator()
         ready = self.until("not all members are ready", lambda: all(m.ready() for m in self.cluster.inside()))
         self.note(f"healed: first write after {first} s, all ready after {ready} s more")
         if first is None or first > 5 * self.slow:

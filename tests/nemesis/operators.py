@@ -17,6 +17,7 @@ class Operator(threading.Thread):
         self.rng = random.Random(f"{seed} operator")
         self.stopping = threading.Event()
         self.done = 0
+        self.steps = 0  # waits that have ended; a change has a few
         self.changes = []
         if "members" in groups:
             self.changes += [self.add_and_remove, self.lose_disk, self.demote_and_promote, self.move, self.hand_over]
@@ -66,6 +67,7 @@ class Operator(threading.Thread):
     def until_ready(self, member):
         while not member.ready():
             time.sleep(0.1)
+        self.steps += 1
 
     # ---- changes ----
 
@@ -129,6 +131,7 @@ class Operator(threading.Thread):
         """Waits until it is in the cluster."""
         while not (status := member.status()).get("cluster"):
             time.sleep(0.02)
+        self.steps += 1
         return status["id"]
 
     def turn_up(self, member):
@@ -145,6 +148,7 @@ class Operator(threading.Thread):
             while member.process is not None:
                 time.sleep(0.05)
             refused = "removed from its cluster or replaced" in (member.last_error() or "")
+        self.steps += 1
         with member.lock:
             member.delete_directory()
             member.volume += 1
