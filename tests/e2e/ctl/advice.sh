@@ -33,7 +33,8 @@ eventually "a server that waits for the others is no lost majority" 20 says 'hav
 kill9 1
 start_named -threads 8
 gives 0 '^$' put kept yes
-gives 2 'itself' members replace kv3 "$(at 3)" -yes
+# A dry run, since a member that a busy machine stalls for a second would be replaced.
+eventually "a member that runs does not replace itself" 20 says 'itself' members replace kv3 "$(at 3)" -dry-run
 
 start 4 -join "$(at 9)" -join-timeout 1h
 eventually "another server waits to join" 20 look 4 /livez

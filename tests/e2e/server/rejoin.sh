@@ -10,15 +10,21 @@ export RAFTD_SECRET=$dir/secret RAFTD_REJOIN=1 RAFTD_THREADS=8 RAFTD_JOIN_TIMEOU
 export RAFTD_REJOIN_AFTER=1h RAFTD_LOG_MAX_ENTRIES=200
 list=localhost:$(port 1),localhost:$(port 2),localhost:$(port 3)
 
+# new_log N: `finish` still reads the old one, for reports of sanitizers.
+new_log() {
+    [ ! -e "$dir/node.$1.log" ] || cat "$dir/node.$1.log" >>"$dir/earlier.log"
+    : >"$dir/node.$1.log"
+}
+
 # up N [OPTION...]: the command line of each start of the members 1 to 3.
 up() {
-    : >"$dir/node.$1.log"
+    new_log "$1"
     start "$1" -name "n$1" -cluster "$list" "${@:2}"
 }
 
 # up_as NAME N [OPTION...]: a server at another address.
 up_as() {
-    : >"$dir/node.$2.log"
+    new_log "$2"
     start "$2" -name "$1" -join "$list" "${@:3}"
 }
 
