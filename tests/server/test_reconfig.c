@@ -114,7 +114,7 @@ START_TEST(names_and_addresses_are_unique)
     a_leader_of(3, 3);
 
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_CONFLICT);
-    ck_assert_ptr_nonnull(strstr(r.text, "/cluster/members/n2"));
+    ck_assert_ptr_nonnull(strstr(r.text, "raftctl members replace n2 127.0.0.1:"));
     c = a_server(9, "n9", 1002);
     ck_assert_int_eq(judged(RECONFIG_ADD, NULL, &c), SERVICE_CONFLICT);
     ck_assert_ptr_nonnull(strstr(r.text, "127.0.0.1:1002 belongs to member n2"));

@@ -100,13 +100,13 @@ static enum service_code check_addresses(const struct shared *s, const struct me
 
 /* ---- add ---- */
 
-static enum service_code refuse_name(const struct shared *s, const struct member *m, struct service_result *r)
+static enum service_code refuse_name(const struct member *m, struct service_result *r)
 {
-    return reconfig_refuse(r, SERVICE_CONFLICT,
-                           "the name %s belongs to member %llu; if that one is gone for good, or has lost its DATADIR: "
-                           "curl -L -X DELETE http%s://%s/cluster/members/%s, and start this one again; else choose "
-                           "another name with -name",
-                           m->name, (unsigned long long)m->id, s->self.about.tls ? "s" : "", s->self.client, m->name);
+    return reconfig_refuse(
+        r, SERVICE_CONFLICT,
+        "the name %s belongs to member %llu; if that one is gone for good, or has lost its DATADIR: "
+        "raftctl members replace %s %s, and start this one again; else choose another name with -name",
+        m->name, (unsigned long long)m->id, m->name, m->client);
 }
 
 /* The entry that a new server would take: that with its name, or else one that is expected at its
@@ -141,7 +141,7 @@ static enum service_code take_place(const struct shared *s, raft_time now, struc
     if (is_rejoined || (is_replaced && has_made_way(s, now, place, c->asked->peer)))
         members_vacate(&c->next, place, clock_random_id(), clock_wall_ns());
     if (!member_is_expected(place))
-        return refuse_name(s, place, c->r);
+        return refuse_name(place, c->r);
     members_set_id(&c->next, place, c->asked->id); /* a learner: no vote is lost with its id */
     return SERVICE_OK;
 }
@@ -203,7 +203,7 @@ static enum service_code plan_add(const struct shared *s, raft_time now, struct 
     if (code != SERVICE_OK)
         return code;
     if (m != NULL && namesake != NULL && namesake != m)
-        return refuse_name(s, namesake, c->r);
+        return refuse_name(namesake, c->r);
     c->r->created = m == NULL;
     m = members_by_id(&c->next, asked->id);
     if (old != NULL && old != m) {

@@ -200,11 +200,11 @@ rm -rf "$dir/node.7"
 timeout "$patience" "$raftd" -p "$(port 7)" -peer-port "$(peer_port 7)" -name m7 -join "localhost:$(port 6)" "$dir/node.7" >"$dir/lost.log" 2>&1
 equals "without its DATADIR it cannot join under its old name" 1 $?
 equals "it prints the reason in one line" 1 "$(grep -c '^raftd: ' "$dir/lost.log")"
-matches "and what to do" 'm7.*DELETE.*cluster/members/m7' "$(grep '^raftd: ' "$dir/lost.log")"
+matches "and what to do" "raftctl members replace m7 localhost:$(port 7)," "$(grep '^raftd: ' "$dir/lost.log")"
 rm -rf "$dir/node.7"
 timeout "$patience" "$raftd" -p "$(port 7)" -peer-port "$(peer_port 7)" -name new7 -join "localhost:$(port 6)" "$dir/node.7" >"$dir/lost.log" 2>&1
 equals "nor at its old address" 1 $?
-matches "and the same is to be done" "localhost:$(port 7).*DELETE.*cluster/members/m7" "$(grep '^raftd: ' "$dir/lost.log")"
+matches "and that its old member has to go" "localhost:$(port 7).*DELETE.*cluster/members/m7" "$(grep '^raftd: ' "$dir/lost.log")"
 rm -rf "$dir/node.7"
 start 7 -name m7
 eventually "started without -join it is a cluster of its own" 5 ready 7
