@@ -135,6 +135,8 @@ START_TEST(unknown_options_are_refused)
     ck_assert_wrong("unknown option --por=1", "--por=1", "dir"); /* no abbreviations */
     ck_assert_wrong("unknown option -PORT: did you mean -port?", "-PORT", "1", "dir");
     ck_assert_wrong("unknown option -=1; -help", "-=1", "dir");
+    ck_assert_wrong("--data-dir: the data directory is the last word", "--data-dir", "dir");
+    ck_assert_wrong("raftd's -cluster HOST:PORT", "--initial-cluster=a=http://a:2380", "dir");
     ck_assert_wrong("did you mean -join?", "-jion", "a", "dir");
     ck_assert_wrong("-port wants a value", "dir", "-port");
     ck_assert_wrong("-name wants a value", "-name=", "dir");

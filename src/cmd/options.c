@@ -177,14 +177,27 @@ static bool next_word(enum profile p, struct words *w)
     return true;
 }
 
-/* For etcd's options about TLS, and other likely names. NULL: it is none of them. */
+/* For etcd's usual options, and other likely names. NULL: it is none of them. */
 static const char *advice_for_foreign(struct view name)
 {
     static const char clients[] = "raftd's -tls-client-ca FILE names the authorities, and demands their certificates";
     static const char members[] = "members need no certificates: -secret FILE admits them and encrypts their links";
+    static const char listening[] = "raftd listens at -port and -peer-port, on the address of -bind";
+    static const char advertising[] = "raftd tells others its -host, with -port and -peer-port";
+    static const char compaction[] = "the history is limited by -history-time and -history-size";
     static const struct {
         const char *name, *advice;
     } foreign[] = {
+        {"data-dir", "the data directory is the last word, as in raftd -port 4001 /var/lib/raftd"},
+        {"listen-client-urls", listening},
+        {"listen-peer-urls", listening},
+        {"advertise-client-urls", advertising},
+        {"initial-advertise-peer-urls", advertising},
+        {"initial-cluster", "raftd's -cluster HOST:PORT,... lists the members, by their client ports"},
+        {"initial-cluster-state", "-cluster forms a new cluster or joins the one that exists"},
+        {"quota-backend-bytes", "raftd calls it -max-db-size"},
+        {"auto-compaction-retention", compaction},
+        {"auto-compaction-mode", compaction},
         {"client-cert-auth", clients},
         {"trusted-ca-file", clients},
         {"client-ca-file", clients},

@@ -51,7 +51,7 @@ static const struct option options[] = {
     {BALSA, KIND_TEXT, "raft-volume-dir", AT(datadir), "DIR", .text = "directory of its data"},
 
     {ALL, KIND_NUMBER, "admin", AT(admin_port), "PORT", 1, 65535,
-     .text = "port for /cluster, /backup, /status, /metrics, /livez, /readyz and /leader alone"},
+     .text = "port for /cluster, /backup, /status, /activity, /metrics, /livez, /readyz and /leader alone"},
 
     {RAFTD, KIND_TEXT, "join", AT(join), "HOST[:PORT][,...]",
      .text = "join the cluster of any of these members, by client (4001) or peer port"},
