@@ -147,10 +147,27 @@ static void describe_unknown_option(const struct subcommand *named, const char *
         warnx("unrecognized option %.*s", shown, word);
 }
 
+static bool lacks_value_of_prefix(const struct typed *typed)
+{
+    return typed->fault == FAULT_LACKS_VALUE && view_equal(option_name_in(typed->wrong), view_of_text("prefix"));
+}
+
+/* etcdctl's watch needs --prefix, wherever that stands. */
+static void refuse_needless_prefix(const struct subcommand *table, const struct subcommand *named,
+                                   const struct typed *typed)
+{
+    if (named == NULL || (named->traits & ALLOWS_EMPTY_OPERAND) == 0)
+        return;
+    if (!option_is_given(typed, OPTION_PREFIX) && !lacks_value_of_prefix(typed))
+        return;
+    warnx("the operand of %s is always a prefix: leave -prefix out", named->name);
+    exit_with_usage(table, named->name);
+}
+
 /* For etcdctl --prefix has no value, and makes a prefix of the key. */
 static void describe_missing_value(const struct typed *typed)
 {
-    if (view_equal(option_name_in(typed->wrong), view_of_text("prefix")) && typed->word_count == 2)
+    if (lacks_value_of_prefix(typed) && typed->word_count == 2)
         warnx("the prefix follows its option: did you mean %s -prefix %s?", typed->words[0], typed->words[1]);
     else
         warnx("%s needs a value after it", typed->wrong);
@@ -253,10 +270,13 @@ static void check_options(const struct subcommand *table, const struct subcomman
         /* After a subcommand -version may be a value, or be meant as -verbose. */
         const bool is_common = ctl_options[id].own == 0 && id != OPTION_VERSION;
 
-        if (option_is_given(typed, id) && !is_own && !is_common) {
+        if (!option_is_given(typed, id) || is_own || is_common)
+            continue;
+        if (id == OPTION_REVISION && (s->own_options & TAKES_AT) != 0) /* etcdctl's --rev */
+            warnx("%s does not take -revision: did you mean -at?", s->name);
+        else
             warnx("%s does not take -%s with these arguments", s->name, ctl_options[id].name);
-            exit_with_usage(table, s->name);
-        }
+        exit_with_usage(table, s->name);
     }
 }
 
@@ -400,6 +420,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     answer_question(table, &typed);
     if (named == NULL && typed.word_count > 0)
         refuse_name(table, typed.words);
+    refuse_needless_prefix(table, named, &typed);
     refuse_wrong_option(table, named, &typed);
     if (named == NULL) {
         help_print_usage(stderr, table, NULL);

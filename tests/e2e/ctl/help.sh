@@ -46,7 +46,10 @@ put a b --if_absent|-if-absent
 status -cacert a|-ca
 del -recurse a|-prefix
 get app/ --prefix|get -prefix app/
+get a --rev 5|-at
 END
+gives 64 'watch is always a prefix: leave -prefix out' watch app/ --prefix
+gives 64 'ls is always a prefix: leave -prefix out' ls --prefix app/
 gives 64 '^raftctl: unknown subcommand "frobnicate"'$'\nusage:.*raftctl help' frobnicate
 gives 64 'unrecognized option --password:' status --password=secret
 touch 5

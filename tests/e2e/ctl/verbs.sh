@@ -137,7 +137,7 @@ check "and may agree" on_terminal y "'$raftctl' members demote kv3"
 eventually "kv3 is a learner" 10 says kv3.learner members
 gives 0 '"voters":3' members promote kv3 -yes -json
 eventually "and a voter again" 10 has_voters "$(port 2)" 3
-gives 2 'no such member' members remove kv9 -yes
+gives 2 'no such member; raftctl members list' members remove kv9 -yes
 for n in 4 5; do
     start $n -name kv$n
     eventually "server $n is ready" 10 ready $n
