@@ -14,7 +14,7 @@
 enum column_width { TERM_WIDTH = 5, APPLIED_WIDTH = 10, BEHIND_WIDTH = 7, KEYS_WIDTH = 8, STORE_WIDTH = 9 };
 
 struct table {
-    int name_width, address_width;
+    int name_width, address_width, applied_width;
     enum status_source source;
 };
 
@@ -26,6 +26,19 @@ static int width_of(const char *heading, const json_t *members, const char *name
     for (size_t i = 0; i < json_array_size(members); i++)
         width = MAX(width, strlen(field_text(json_array_get(members, i), name)));
     return (int)width;
+}
+
+/* In a cluster that was made from a backup the index has 13 digits or more. */
+static int width_of_applied(const json_t *members)
+{
+    int width = APPLIED_WIDTH;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *status = json_object_get(json_array_get(members, i), "status");
+
+        width = MAX(width, snprintf(NULL, 0, " %ld", field_number(status, "applied")));
+    }
+    return width;
 }
 
 static void print_unknown(int width)
@@ -97,7 +110,7 @@ static void print_row(const struct table *table, const json_t *member)
     printf("%-*s  %-12s", table->name_width, field_text(member, "name"), field_text(status, "role"));
     printf("  %-*s  %-7s", table->address_width, field_text(member, "client"), field_text(status, "version"));
     print_number(TERM_WIDTH, status, "term");
-    print_number(APPLIED_WIDTH, status, "applied");
+    print_number(table->applied_width, status, "applied");
     print_number(BEHIND_WIDTH, knows_lag ? member : NULL, "lag");
     print_number(KEYS_WIDTH, status, "keys");
     print_store(status);
@@ -110,11 +123,12 @@ void status_table_print(const json_t *members, enum status_source source)
     const struct table table = {
         .name_width = width_of("MEMBER", members, "name"),
         .address_width = width_of("ADDRESS", members, "client"),
+        .applied_width = width_of_applied(members),
         .source = source,
     };
 
-    printf("%-*s  ROLE          %-*s  VERSION  TERM    APPLIED  BEHIND     KEYS     STORE  NOTE\n", table.name_width,
-           "MEMBER", table.address_width, "ADDRESS");
+    printf("%-*s  ROLE          %-*s  VERSION  TERM %*s  BEHIND     KEYS     STORE  NOTE\n", table.name_width, "MEMBER",
+           table.address_width, "ADDRESS", table.applied_width, "APPLIED");
     for (size_t i = 0; i < json_array_size(members); i++)
         print_row(&table, json_array_get(members, i));
 }

@@ -148,6 +148,12 @@ gives 0 'after this' members replace kv4 "$(at 5)" -yes
 eventually "the replaced member ends" 20 ended 4
 gives 0 'after this: 3 voters' members remove kv5 -yes
 eventually "so does the removed one" 20 ended 5
+check "a new cluster is made from the backup" "$raftd" restore all.dump "$dir/node.6"
+start 6
+eventually "its member is ready" 10 ready 6
+eventually "and shows its long index" 10 says "[0-9]{13}.*can lose" -servers "$(at 6)" status
+equals "which ends below its heading" 1 \
+    "$(ctl -servers "$(at 6)" status | sed -nE "s/(APPLIED|[0-9]{13,}) .*/\1/p" | awk "{ print length }" | uniq | wc -l)"
 
 # ---- completion ----
 
