@@ -1,6 +1,7 @@
 /* service_cluster.c -- the list of members, with all that this one knows about each. */
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "server/service/service_private.h"
@@ -51,6 +52,7 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
     const struct peer *p = peer_find(s, out->id); /* NULL: this member */
     const raft_time heard_at = p != NULL ? p->heard_at : 0;
     struct raft_progress progress = {.match = status.durable, .heard = now, .active = true};
+    raft_time missed_since = 0;
 
     out->tracked = out->id == s->self.id || raft_progress(s->raft, now, out->id, &progress);
     if (!out->tracked) {
@@ -59,9 +61,11 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
     } else if (progress.heard == 0 && heard_at >= s->leader.heard_at) {
         progress.heard = heard_at; /* it has not answered this leader, but spoke in the election */
     }
-    /* Followers send each other nothing, so an older message does not date a failure. */
-    if (progress.heard < s->leader.heard_at && now > s->leader.heard_at)
-        out->unheard_ms = now - s->leader.heard_at;
+    /* Followers send each other nothing, so an older message does not date a failure. A member
+     * that was added later has been missed only since then. */
+    missed_since = MAX(s->leader.heard_at, progress.since);
+    if (progress.heard < s->leader.heard_at && now > missed_since)
+        out->unheard_ms = now - missed_since;
     out->match = progress.match;
     if (out->tracked && status.last > progress.match)
         out->lag = status.last - progress.match;

@@ -248,10 +248,9 @@ static void log_refusal(const struct shared *s, raft_id from, const struct refus
         log_error("peer refused us: peer=%llu reason=\"%s\"", (unsigned long long)from, r->text);
     else if (m != NULL)
         log_error("%s answers in the place of a member, which perhaps lost its DATADIR: member=%s address=%s "
-                  "reason=\"%s\" to-do=\"curl -L -X DELETE http%s://%s/cluster/members/%s, then start it with -join "
-                  "and a new DATADIR\"",
+                  "reason=\"%s\" to-do=\"raftctl members replace %s %s\"",
                   r->reason == REFUSAL_CLUSTER ? "a server of another cluster" : "another member", m->name, m->peer,
-                  r->text, s->self.about.tls ? "s" : "", s->self.client, m->name);
+                  r->text, m->name, m->client);
 }
 
 void deliver_refusal(struct shared *s, raft_id from, const struct refusal *r, enum refusal_reason before,

@@ -49,9 +49,16 @@ start 3 -name kv3 -cluster "$RAFTCTL_SERVERS"
 eventually "without -rejoin a member that has lost its data ends" 20 ended 3
 equals "with status 1" 1 "$exit_status"
 eventually "status has advice" 20 advises 3
+replaced_at=$SECONDS
 eventually "which is followed" 20 follows
 matches "and names the next step" 'kv3 takes its place again when it is started with an empty DATADIR' "$said"
 eventually "as status does" 20 says 'can lose 0 more members; start kv3 with an empty DATADIR' status
+is_missed_since_its_replacement() {
+    local unheard_ms
+    unheard_ms=$(curl -s -m "$patience" "$(at "$(leader)")/cluster" | grep -o '"unheard_ms":[0-9]*') || return 1
+    [ "${unheard_ms#*:}" -le $(((SECONDS - replaced_at + 1) * 1000)) ]
+}
+eventually "the new member is not missed for longer than it exists" 20 is_missed_since_its_replacement
 check "it may be typed twice" wait_for "$patience" follows
 start 3 -name kv3 -cluster "$RAFTCTL_SERVERS"
 is_back 3 "the member is back"
