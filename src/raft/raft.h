@@ -132,9 +132,9 @@ struct raft_message {
 
 /* ---- start: recover the state from disk, then raft_start ---- */
 
-/* A member without any state. Never NULL: the process ends if there is no memory (it allocates a
- * few dozen KB, once). `seed` is for its only source of random numbers. Election timeouts are drawn
- * from election_ms .. 2 x election_ms [paper 5.2]; heartbeat_ms must be shorter. */
+/* A member without any state. NULL: there is no memory (it allocates a few dozen KB, once).
+ * `seed` is for its only source of random numbers. Election timeouts are drawn from election_ms ..
+ * 2 x election_ms [paper 5.2]; heartbeat_ms must be shorter. */
 struct raft *raft_new(raft_id self, uint64_t seed, raft_time election_ms, raft_time heartbeat_ms);
 void raft_free(struct raft *r); /* NULL is fine */
 

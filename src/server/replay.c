@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/check.h"
 #include "base/err.h"
 #include "base/timestamp.h"
 #include "server/event.h"
@@ -176,6 +177,8 @@ static void run_inputs(struct replay *p, struct recording_reader *r)
 static void load(struct replay *p, const struct recording_head *h)
 {
     p->raft = raft_new(1, 0, 2, 1); /* any values: the recorded state replaces them */
+    if (p->raft == NULL)
+        DIE("out of memory");
     if (!raft_load(p->raft, recorded, h->numbers) || replay_hash(p) != h->hash)
         fault(p, "the state cannot be decoded by raftd %s: raftd %s wrote it", PACKAGE_VERSION, h->version);
     else if (h->first == 0)

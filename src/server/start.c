@@ -168,6 +168,8 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->elapsed_period_ms = ELAPSED_PERIOD_MS;
     s->lifecycle.phase = self->cluster == 0 ? PHASE_JOINING : PHASE_SERVING;
     s->raft = raft_new(self->id, seed, o->election_ms, o->heartbeat_ms);
+    if (s->raft == NULL)
+        DIE("out of memory: allow more (ulimit -v, ulimit -d)");
     err = restore(s, log, kv, position, now, why);
     free(position);
     if (err != 0)
