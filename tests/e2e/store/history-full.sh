@@ -98,6 +98,7 @@ answers DELETE 4 "/db/?prefix=key-" 200
 eventually "there is space again" 10 has_free_mib 4 24
 
 equals "more overwrites" 100 "$(overwrite 4 100)"
+answers GET 4 "/db/?prefix=same" 200 # a listing waits for their commit, which needs the disk
 fill 4
 answers PUT 4 /db/waits 201 -T "$dir/value"
 answers GET 4 /db/same 200
