@@ -23,17 +23,20 @@ struct deciding {
     struct bytes value;      /* of the record that was found last */
 };
 
-/* The recent changes have no order of keys, and no index of leases. So a range or a lease is an
- * error, which leaves the entry to the applier. */
+/* The recent changes have no order of keys, and no index of leases. So a range is an error, which
+ * leaves the entry to the applier. So is a lease, unless a put only asks whether it exists. */
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct deciding *d = context;
     bool is_range = (flags & KV_FIND_FROM) != 0, is_lease = (flags & KV_FIND_LEASE) != 0;
+    bool needs_only_key = (flags & KV_FIND_KEY) != 0;
     struct kv_as_of ignored;
 
-    if (is_range || is_lease)
+    if (is_range || (is_lease && !needs_only_key))
         return ERR_INVALID;
     bytes_reset(&d->value);
+    if (is_lease)
+        return kv_store_get_lease(d->store, key, &d->value, out, &ignored);
     return kv_store_get(d->store, key, &d->value, out, &ignored);
 }
 
@@ -44,7 +47,7 @@ static bool is_about_single_keys(enum command_op op)
     case COMMAND_SET:
     case COMMAND_SET_TTL:
     case COMMAND_DELETE:
-    case COMMAND_TXN: /* unless a step has a range or a lease, which `find` notices */
+    case COMMAND_TXN: /* unless a step is of a range or of a lease, which `find` notices */
     case COMMAND_EXPIRE:
     case COMMAND_RENEW:
     case COMMAND_ELAPSED:

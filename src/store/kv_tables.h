@@ -22,8 +22,8 @@
 /* In a read transaction, in the place of FROM: the last record whose key is less; of all, if the
  * key is empty. NEXT then says that it precedes the one that was found last. */
 #define KV_FIND_BEFORE 16u
-/* Hints with FROM or BEFORE, in the place of VERIFIED: the caller needs only the key, or all but
- * the bytes of the value. Without them a read transaction verifies each record. */
+/* Hints with FROM, BEFORE or LEASE, in the place of VERIFIED: the caller needs only the key, or all
+ * but the bytes of the value. Without them a read transaction verifies each record. */
 #define KV_FIND_KEY  32u
 #define KV_FIND_HEAD 64u
 

@@ -119,7 +119,7 @@ static int check_put(struct kv_applying *a, const struct txn_step *step)
     }
     if (step->lease == 0)
         return 0;
-    err = t->find(t->context, record_lease_key(step->lease, buffer), KV_FIND_LEASE, &r);
+    err = t->find(t->context, record_lease_key(step->lease, buffer), KV_FIND_LEASE | KV_FIND_KEY, &r);
     if (err == ERR_NOT_FOUND)
         return kv_applying_lacks(a, COMMAND_NO_LEASE);
     return err;

@@ -463,6 +463,17 @@ raft_index kv_store_readable(const struct kv_store *s)
 }
 
 /* The simulator's clients use no leases. */
+int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                       struct kv_as_of *as_of)
+{
+    (void)s;
+    (void)key;
+    (void)value;
+    (void)out;
+    (void)as_of;
+    return ERR_NOT_FOUND;
+}
+
 int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out)
 {
     (void)t;

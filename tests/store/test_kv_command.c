@@ -577,6 +577,46 @@ START_TEST(the_decider_answers_as_the_applier_does)
 }
 END_TEST
 
+/* The outcome of one step by the decider, which the applier must repeat; -1: it is left to that. */
+static int decide_and_apply(struct txn_step step)
+{
+    struct entry *e = txn_entry(&step, 1);
+    struct command_result early, late;
+    struct changes *decided = NULL;
+    const unsigned count = kv_store_decide(s, 4, &e, 1, &early, &decided);
+
+    ck_assert_int_eq(kv_store_apply(s, &e, 1, &late, NULL, NULL), 0);
+    changes_unref(decided);
+    entry_unref(e);
+    if (count == 0)
+        return -1;
+    ck_assert_int_eq(early.outcome, late.outcome);
+    ck_assert_uint_eq(early.store_revision, late.store_revision);
+    return (int)early.outcome;
+}
+
+/* Else all writes would wait for each commit of the store as soon as one of them has a lease. */
+START_TEST(the_decider_knows_whether_the_lease_of_a_put_exists)
+{
+    const struct txn_step put = {.kind = TXN_PUT, .key = T("a"), .lease = 77};
+    int done = 0;
+
+    change_over();
+    done = decide_and_apply(PUT("b", "1"));
+    ck_assert_int_ne(done, -1);
+    ck_assert_int_eq(decide_and_apply(put), COMMAND_NO_LEASE);
+    ck_assert_int_eq(decide_and_apply(grant(77)), -1);
+    ck_assert_int_eq(decide_and_apply(put), done);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(decide_and_apply(put), done);
+    ck_assert_int_eq(decide_and_apply((struct txn_step){.kind = TXN_DELETE, .key = grant(77).key, .is_lease = true}),
+                     -1);
+    ck_assert_int_eq(decide_and_apply(put), COMMAND_NO_LEASE); /* the revocation is not committed */
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(decide_and_apply(put), COMMAND_NO_LEASE);
+}
+END_TEST
+
 START_TEST(a_change_is_listed_with_its_number_and_the_previous_record)
 {
     change_over();
@@ -655,6 +695,7 @@ static void add(TCase *t)
     tcase_add_test(t, entries_and_read_transactions_give_the_same_ranges);
     tcase_add_test(t, a_transaction_that_lacks_something_says_what_and_does_nothing);
     tcase_add_test(t, a_read_transaction_has_its_own_revision_and_the_keys_of_a_lease);
+    tcase_add_test(t, the_decider_knows_whether_the_lease_of_a_put_exists);
     tcase_add_test(t, the_decider_answers_as_the_applier_does);
     tcase_add_test(t, a_change_is_listed_with_its_number_and_the_previous_record);
     tcase_add_test(t, a_lease_raises_the_revision_only_by_its_keys);
