@@ -604,16 +604,16 @@ START_TEST(the_decider_knows_whether_the_lease_of_a_put_exists)
     change_over();
     done = decide_and_apply(PUT("b", "1"));
     ck_assert_int_ne(done, -1);
-    ck_assert_int_eq(decide_and_apply(put), COMMAND_NO_LEASE);
+    ck_assert_int_eq(decide_and_apply(put), COMMAND_ABSENT);
     ck_assert_int_eq(decide_and_apply(grant(77)), -1);
     ck_assert_int_eq(decide_and_apply(put), done);
     ck_assert_int_eq(kv_store_commit(s), 0);
     ck_assert_int_eq(decide_and_apply(put), done);
     ck_assert_int_eq(decide_and_apply((struct txn_step){.kind = TXN_DELETE, .key = grant(77).key, .is_lease = true}),
                      -1);
-    ck_assert_int_eq(decide_and_apply(put), COMMAND_NO_LEASE); /* the revocation is not committed */
+    ck_assert_int_eq(decide_and_apply(put), COMMAND_ABSENT); /* the revocation is not committed */
     ck_assert_int_eq(kv_store_commit(s), 0);
-    ck_assert_int_eq(decide_and_apply(put), COMMAND_NO_LEASE);
+    ck_assert_int_eq(decide_and_apply(put), COMMAND_ABSENT);
 }
 END_TEST
 
