@@ -284,12 +284,21 @@ static struct world *start_with_users(enum profile profile)
     return start_world_of(profile, 4, &http_limits_default);
 }
 
-START_TEST(a_user_is_told_its_rights)
+/* It runs before any case loads a file, since the sanitizers have one process for all cases. */
+START_TEST(without_a_file_a_client_is_told_that_it_may_do_all)
 {
     struct world *w = start_world(4, &patient);
 
     ck_assert_str_eq(send_request(w, "GET", "/user", NULL, NULL)->body,
                      "{\"name\":null,\"admin\":true,\"read\":[\"\"],\"write\":[\"\"]}\n");
+    end_world(w);
+}
+END_TEST
+
+START_TEST(a_user_is_told_its_rights)
+{
+    struct world *w = start_world(4, &patient);
+
     ck_assert_int_eq(load(V(USERS)), 0);
     ck_assert_str_eq(send_request(w, "GET", "/user", "Authorization: Bearer w\r\n", NULL)->body,
                      "{\"name\":\"web\",\"admin\":false,\"read\":[\"c/\",\"s/\"],\"write\":[\"s/\"]}\n");
@@ -482,11 +491,11 @@ START_TEST(a_reload_counts_for_requests_that_wait_for_a_worker)
 }
 END_TEST
 
-TEST_MAIN("users", without_a_file_all_is_allowed, an_invalid_file_changes_nothing, the_hash_is_that_of_the_meaning,
-          the_hash_is_that_of_release_0_2_0, a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range,
-          a_prefix_may_be_as_long_as_a_key, without_a_file_a_valid_certificate_has_all_rights,
-          a_common_name_has_the_present_rights_of_its_line, a_token_wins_over_a_certificate,
-          only_certificates_make_a_line_without_a_token_valid, a_user_is_told_its_rights,
-          only_the_console_gets_no_basic_challenge, routes_of_raftd, the_undo_of_a_revision_needs_the_right_to_each_key,
-          routes_of_other_profiles, the_secret_is_for_changes_of_members_alone,
-          a_reload_counts_for_requests_that_wait_for_a_worker)
+TEST_MAIN("users", without_a_file_all_is_allowed, without_a_file_a_client_is_told_that_it_may_do_all,
+          an_invalid_file_changes_nothing, the_hash_is_that_of_the_meaning, the_hash_is_that_of_release_0_2_0,
+          a_user_has_the_present_rights_of_its_token, rights_add_up_over_a_range, a_prefix_may_be_as_long_as_a_key,
+          without_a_file_a_valid_certificate_has_all_rights, a_common_name_has_the_present_rights_of_its_line,
+          a_token_wins_over_a_certificate, only_certificates_make_a_line_without_a_token_valid,
+          a_user_is_told_its_rights, only_the_console_gets_no_basic_challenge, routes_of_raftd,
+          the_undo_of_a_revision_needs_the_right_to_each_key, routes_of_other_profiles,
+          the_secret_is_for_changes_of_members_alone, a_reload_counts_for_requests_that_wait_for_a_worker)
