@@ -14,8 +14,8 @@ static _Noreturn void give_up(enum exit_status status, const char *server, const
 {
     output_flush();
     if (answer->contact == CONTACT_ANSWERED)
-        errx(status, "%s: %s", server, answer->why.text);
-    errx(status, "%s", answer->why.text); /* it names the server */
+        errx((int)status, "%s: %s", server, answer->why.text);
+    errx((int)status, "%s", answer->why.text); /* it names the server */
 }
 
 /* The server is asked at least once, however long the others have taken. */
