@@ -249,11 +249,11 @@ static bool check_page(struct caller *c, struct view answer)
 enum { FILL, PUT, GET, UPDATE, LIST, MODES };
 
 static const struct mode modes[MODES] = {
-    [FILL] = {"fill", "/etcdserverpb.KV/Txn", make_fill, has_revision},
+    [FILL] = {"fill", "/etcdserverpb.KV/Txn", make_fill, has_revision, .writes_one_key = false},
     [PUT] = {"put", "/etcdserverpb.KV/Put", make_put, has_revision, .writes_one_key = true},
-    [GET] = {"get", "/etcdserverpb.KV/Range", make_get, check_get},
+    [GET] = {"get", "/etcdserverpb.KV/Range", make_get, check_get, .writes_one_key = false},
     [UPDATE] = {"update", "/etcdserverpb.KV/Txn", make_update, check_update, .writes_one_key = true},
-    [LIST] = {"list", "/etcdserverpb.KV/Range", make_page, check_page},
+    [LIST] = {"list", "/etcdserverpb.KV/Range", make_page, check_page, .writes_one_key = false},
 };
 
 /* ---- callers ---- */
