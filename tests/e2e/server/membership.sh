@@ -210,7 +210,7 @@ start 7 -name m7
 eventually "started without -join it is a cluster of its own" 5 ready 7
 eventually "the others log that" 5 logged 5 'another cluster'
 equals "and once" 1 "$(log_count 5 'another cluster')"
-matches "and what to do" 'm7.*DELETE' "$(grep -i 'another cluster' "$dir/node.5.log")"
+matches "and what to do" "raftctl members replace m7 localhost:$(port 7)" "$(grep -i 'another cluster' "$dir/node.5.log")"
 answers PUT 5 /db/undisturbed 201 -d yes
 equals "no leader was changed" "$term" "$(term_of 5)"
 stop 7
