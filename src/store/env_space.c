@@ -66,13 +66,22 @@ bool env_disk_is_full(const char *path)
     return full || dir_free(path) < AHEAD_MIN;
 }
 
+/* A file at the limit on the size of files says nothing about its disk. It stays at that limit for
+ * good, and can still use its free pages. */
+static bool disk_refuses_growth(int fd, uint64_t size)
+{
+    if (env_file_growth(size) < AHEAD_MAX)
+        return false;
+    return !can_allocate(fd, size, AHEAD_MAX);
+}
+
 uint64_t env_disk_free(struct env *e)
 {
     struct env_file *f = env_file_use(e);
     struct stat st;
 
     if (atomic_load(&e->cannot_grow) && fstat(f->fd, &st) == 0)
-        atomic_store(&e->cannot_grow, !can_allocate(f->fd, (uint64_t)st.st_size, AHEAD_MAX));
+        atomic_store(&e->cannot_grow, disk_refuses_growth(f->fd, (uint64_t)st.st_size));
     env_file_release(f);
     return atomic_load(&e->cannot_grow) ? 0 : dir_free(e->path);
 }

@@ -68,7 +68,7 @@ eventually "a member whose files may not grow at will is ready" 5 ready 3
 prlimit --pid "${pids[3]}" --fsize=25165824
 fill_and_check 3 file
 eventually "writes take the place of deleted values" 10 writes_again 3 file-again
-for size in 50000 300000 200000; do # free pages lie between others, and the end of the file is used up
+for size in 50000 300000 200000 300000; do # free pages lie between others, and the end of the file is used up
     noise "$size" >"$dir/value"
     eventually "the space of the deleted values can be used again" 10 writes_again 3 file-again
     taken=$(write_until_full 3 size)
@@ -78,8 +78,16 @@ done
 noise 262144 again >"$dir/value"
 stop 3
 
+unmount_disk() {
+    local status=$?
+    kill_own "${pids[@]}"
+    wait 2>/dev/null
+    umount "$dir/node.2"
+    return "$status"
+}
+
 if mkdir "$dir/node.2" && mount -t tmpfs -o size=40m tmpfs "$dir/node.2" 2>/dev/null; then
-    trap 'kill -KILL "${pids[2]:-}" 2>/dev/null; sleep 0.1; umount "$dir/node.2"; cleanup' EXIT
+    trap 'unmount_disk; cleanup' EXIT
     start 2
     eventually "a member on a small disk is ready" 5 ready 2
     head -c 16000000 /dev/zero >"$dir/node.2/lost+found" # a name that raftd tolerates beside its own
