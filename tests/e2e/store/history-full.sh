@@ -99,8 +99,13 @@ eventually "there is space again" 10 has_free_mib 4 24
 
 equals "more overwrites" 100 "$(overwrite 4 100)"
 answers GET 4 "/db/?prefix=same" 200 # a listing waits for their commit, which needs the disk
-fill 4
+# Two megabytes are within the disk's reserve: too little for a set, enough to drop the history.
+fallocate -l $(($(df -k --output=avail "$dir/node.4" | tail -n 1) - 2048))K "$dir/node.4/lost+found"
 answers PUT 4 /db/waits 201 -T "$dir/value"
+# Without any space even that may fail, if all free pages of the store are holes.
+fill 4
+matches "on a disk without a byte a write is taken or refused" '^(201|507)$' \
+    "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' -T "$dir/value" "localhost:$(port 4)/db/last")"
 answers GET 4 /db/same 200
 check "the value is whole" cmp -s "$dir/value" "$dir/body"
 empty 4
