@@ -1,5 +1,5 @@
-/* Where the time of a waiting request goes: the test holds the disk, the majority and the applier
- * back in turn, each for another time, by a clock of its own. */
+/* The phases of a waiting request: the test holds the disk, the majority and the applier back in
+ * turn, each for another time, by a clock of its own. */
 #include "server/state/request_times.h"
 
 #include "../suite.h"
