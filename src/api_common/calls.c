@@ -9,6 +9,10 @@
 
 #define COLD_MS    1000
 #define SPARES_MAX 256
+/* A turn ends so many calls, and sends their answers. So the first clients of a batch go on while
+ * the others are answered, and the event loop has their next requests without a sleep. */
+#define ENDED_TOGETHER 16u
+#define BACKLOG_US     1000u /* then a turn ends all calls, since turns may be long */
 
 /* ---- the beginning ---- */
 
@@ -138,20 +142,37 @@ static void look_at_due(struct calls *all, const struct call_list *list)
     }
 }
 
-static void end_finished(struct calls *all)
+/* Ends the call that has finished first, unless that goes on with another try. False: there is
+ * none. */
+static bool end_next(struct calls *all)
 {
-    struct service_call *taken;
+    struct service_call *taken = service_calls_take(all->node);
+    struct call *call = NULL;
 
-    while ((taken = service_calls_take(all->node)) != NULL) {
-        struct call *call = service_call_owner(taken);
+    if (taken == NULL)
+        return false;
+    call = service_call_owner(taken);
+    if (service_call_ended(all->node, taken, call->value, all->result)) {
+        close_call(call);
+        call->ended(call->owner);
+    } else {
+        note_due(all, taken);
+    }
+    return true;
+}
 
-        if (service_call_ended(all->node, taken, call->value, all->result)) {
-            close_call(call);
-            call->ended(call->owner);
-        } else {
-            note_due(all, taken);
+static void end_finished(struct calls *all, uint64_t now_us)
+{
+    const bool is_overdue = all->backlog_us != 0 && now_us >= all->backlog_us + BACKLOG_US;
+
+    for (unsigned ended = 0; ended < ENDED_TOGETHER || is_overdue; ended++) {
+        if (!end_next(all)) {
+            all->backlog_us = 0;
+            return;
         }
     }
+    if (all->backlog_us == 0)
+        all->backlog_us = now_us;
 }
 
 /* ---- reads that wait for the disk ---- */
@@ -181,13 +202,16 @@ static void count_disk_faults(struct calls *all)
 static void turn(void *calls)
 {
     struct calls *all = calls;
+    const uint64_t now_us = clock_now_us();
 
     service_note_turn(all->node);
-    if (clock_now_us() >= all->due_us) {
+    if (all->unbegun_count >= ENDED_TOGETHER) /* their round or write runs while others end */
+        begin_all(all);
+    if (now_us >= all->due_us) {
         all->due_us = LOOP_NEVER;
         look_at_due(all, &all->open);
     }
-    end_finished(all);
+    end_finished(all, now_us);
     if (all->has_read)
         count_disk_faults(all);
     all->has_read = false;
@@ -197,7 +221,9 @@ static uint64_t due_us(const void *calls)
 {
     const struct calls *all = calls;
 
-    return all->unbegun_count > 0 ? LOOP_AT_ONCE : all->due_us;
+    if (all->unbegun_count > 0 || all->backlog_us != 0)
+        return LOOP_AT_ONCE;
+    return all->due_us;
 }
 
 static void tick(void *calls)
