@@ -510,6 +510,44 @@ START_TEST(clients_answered_together_form_one_batch)
 }
 END_TEST
 
+/* The size of the first batch of readers that ask together, once the leader knows them and its
+ * rounds take so long. */
+static unsigned first_batch_of_readers(unsigned readers, uint64_t round_us)
+{
+    struct request *r = xcalloc(readers, sizeof *r);
+    uint64_t now_us = 0;
+    unsigned size = 0;
+
+    lead_with_entries(&m, 0);
+    now_us = 1000 * m.now;
+    for (unsigned round = 0; round < 30; round++) {
+        for (unsigned i = 0; i < readers; i++) {
+            ck_assert(request_begin_read(&m.s, &r[i]));
+            requests_advance(&m.s, now_us += 1);
+        }
+        size = 0;
+        for (unsigned i = 0; i < readers; i++)
+            size += r[i].ticket == r[0].ticket;
+        for (unsigned answers = 0; m.s.requests.waiting > 0; answers++) {
+            ck_assert_uint_lt(answers, 100);
+            m.now = now_us / 1000;
+            deliver_ack(&m, 2, status_of(&m).last);
+            requests_advance(&m.s, now_us += round_us);
+        }
+    }
+    free(r);
+    member_destroy(&m);
+    return size;
+}
+
+/* If the members are far apart, readers that miss the first round would wait twice as long. */
+START_TEST(a_few_reads_are_a_batch_while_rounds_are_short)
+{
+    ck_assert_uint_eq(first_batch_of_readers(64, 200), 16);
+    ck_assert_uint_gt(first_batch_of_readers(64, 20000), 48);
+}
+END_TEST
+
 /* The client's thread polls when it was told to, or a little later. */
 static void look(const struct request *r)
 {
@@ -823,9 +861,10 @@ TEST_MAIN("request", a_write_is_done_when_its_entry_is_applied, a_write_is_lost_
           writes_of_one_bucket_do_not_disturb_each_other, an_abandoned_write_is_forgotten,
           a_committed_write_awaits_an_applier_that_works, a_single_write_is_proposed_at_once,
           a_batch_waits_for_most_of_the_expected_clients, clients_answered_together_form_one_batch,
-          a_batch_is_proposed_after_its_window, a_batch_is_proposed_when_the_one_before_it_is_done,
-          a_batch_is_lost_with_the_leadership, a_batch_during_a_handover_is_lost_at_once,
-          a_write_in_a_batch_may_be_abandoned, too_many_unfinished_writes_are_refused, no_read_begins_without_a_leader,
+          a_few_reads_are_a_batch_while_rounds_are_short, a_batch_is_proposed_after_its_window,
+          a_batch_is_proposed_when_the_one_before_it_is_done, a_batch_is_lost_with_the_leadership,
+          a_batch_during_a_handover_is_lost_at_once, a_write_in_a_batch_may_be_abandoned,
+          too_many_unfinished_writes_are_refused, no_read_begins_without_a_leader,
           a_single_voter_confirms_its_reads_itself, a_read_waits_for_a_quorum_and_for_the_store,
           later_rounds_do_not_delay_a_read, a_read_of_one_key_waits_for_no_commit_of_the_store,
           a_read_of_one_key_waits_for_a_bulk_write, reads_are_lost_with_the_leadership,

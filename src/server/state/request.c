@@ -18,6 +18,9 @@
 /* More clients than that go in two halves: one is answered while the other is on the disks. */
 #define EXPECTED_MAX  128u
 #define EXPECTED_UNIT 16u
+/* So many reads pay for the messages of a round. It then runs while the event loop serves others. */
+#define ROUND_READS    16u
+#define SHORT_ROUND_US 1000u
 /* Renewals come by the timers of their clients, not together. Each counts for more than one client,
  * so their batches grow as long as they fill in time. */
 #define RENEWAL_UNIT      19u
@@ -92,11 +95,13 @@ static unsigned expected_clients(const struct request_batch *g)
     return (g->expected + EXPECTED_UNIT / 2) / EXPECTED_UNIT;
 }
 
-/* Whether nearly all expected clients are there, or half of them if they are many. */
+/* Whether the batch need not wait for more clients. */
 static bool has_enough(const struct request_batch *g)
 {
     unsigned expected = expected_clients(g);
 
+    if (g->has_short_rounds && g->count >= ROUND_READS)
+        return true;
     if (expected > EXPECTED_MAX)
         return g->count >= expected / 2;
     return g->count >= expected - expected / 16;
@@ -552,6 +557,12 @@ void requests_give_up(struct shared *s)
         end_all(s, &s->requests.writes[i], REQUEST_UNKNOWN);
 }
 
+static void note_round(struct requests *q, const struct request *confirmed)
+{
+    if (confirmed->batch == &q->new_reads)
+        q->new_reads.has_short_rounds = q->clock.now_us < confirmed->times.sent_us + SHORT_ROUND_US;
+}
+
 /* Notes the index that a read needs as soon as it is known. The core names ever later indexes for
  * the same ticket: a read that followed them would never be served while a leader writes all the
  * time. */
@@ -568,6 +579,7 @@ static void confirm_reads(struct shared *s)
             break;
         case RAFT_READ_READY:
             request_times_note_confirmed(s, r);
+            note_round(&s->requests, r);
             s->requests.unconfirmed = r->next;
             break;
         }
