@@ -443,6 +443,55 @@ START_TEST(large_values_wait_for_their_commit_a_few_megabytes_at_a_time)
 }
 END_TEST
 
+/* Clients go on writing that value during a commit of the store. Returns how many of them the
+ * decider answers. */
+static unsigned answers_during_commit(void *decider, const char *value)
+{
+    struct request r = {.state = REQUEST_DONE};
+    unsigned answers = 0;
+    char key[16];
+
+    propose_set(&m, "k", "v");
+    ck_assert(write_round());
+    ck_assert(apply_round());
+    m.s.store.wanted = m.s.store.applied;
+    applier_ops.take(&m.s, m.now, m.applier);
+    for (; r.state == REQUEST_DONE; answers += r.state == REQUEST_DONE) {
+        ck_assert_uint_lt(answers, 1000);
+        snprintf(key, sizeof key, "k%u", answers);
+        request_begin_write(&m.s, &r, propose_set(&m, key, value), status_of(&m).term);
+        ck_assert(write_round());
+        run_task(&m, &decider_ops, 0, decider);
+    }
+    applier_ops.work(m.applier);
+    applier_ops.done(&m.s, m.now, m.applier);
+    run_all(&m);
+    ck_assert_int_eq(r.state, REQUEST_DONE);
+    return answers;
+}
+
+START_TEST(the_decider_leads_by_a_few_megabytes_in_each_commit)
+{
+    enum { SIZE = 64 << 10 };
+    char *value = calloc(1, SIZE + 1);
+    void *decider = NULL;
+
+    memset(value, 'v', SIZE);
+    member_open_small(&m, 1u << 30, 64u << 20);
+    run_all(&m);
+    decider = task_job_new(&decider_ops, m.applier); /* a job begins with its context */
+    for (unsigned commit = 0; commit < 3; commit++) {
+        const unsigned answers = answers_during_commit(decider, value);
+
+        ck_assert_uint_gt(answers * SIZE, 1u << 20);
+        ck_assert_uint_lt(answers * SIZE, 2u << 20);
+    }
+    task_job_free(&decider_ops, decider);
+    free(value);
+    member_destroy(&m);
+}
+END_TEST
+
 START_TEST(a_full_store_is_tried_again)
 {
     raft_index applied = 0;
@@ -956,9 +1005,9 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           a_leader_that_has_asked_in_vain_asks_the_others_in_turn, a_late_write_does_not_make_its_successor_durable,
           a_full_disk_is_tried_again, the_applier_answers_with_results, ranges_are_read_only_for_a_client_that_waits,
           the_applier_reads_what_left_memory, large_values_wait_for_their_commit_a_few_megabytes_at_a_time,
-          a_full_store_is_tried_again, a_small_store_has_space_for_all_accepted_writes,
-          a_stop_leaves_the_backlog_in_the_log, the_applier_notices_our_removal,
-          an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,
+          the_decider_leads_by_a_few_megabytes_in_each_commit, a_full_store_is_tried_again,
+          a_small_store_has_space_for_all_accepted_writes, a_stop_leaves_the_backlog_in_the_log,
+          the_applier_notices_our_removal, an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,
           blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
           old_entries_are_loaded_then_sent, entries_loaded_for_an_earlier_term_do_not_go_out,
           a_slot_gets_another_member_during_work, nothing_is_sent_while_joining_or_after_a_failure,

@@ -120,6 +120,8 @@ struct shared {
         raft_index wanted; /* a reader waits until this entry is published */
         bool may_decide;   /* the applier commits, and the decider may answer in its place */
         bool deciding;     /* the decider does; the applier waits */
+        /* Of the entries that the decider has answered and the applier has not applied yet. */
+        uint64_t decided_bytes;
         /* The oldest and newest apply of the open transaction. */
         raft_time unpublished_since, unpublished_last;
         uint64_t unpublished_bytes;   /* its size */

@@ -35,6 +35,7 @@
 #define APPLY_ENTRIES_MAX 1024u
 #define APPLY_BYTES_MAX   (1u << 20) /* in memory twice: with the values that they replace */
 #define DECIDED_MAX       2048u
+#define DECIDED_BYTES_MAX (1536u << 10)
 #define NO_SPACE_RETRY_MS 1000
 #define IDLE_MS           20
 #define COMMIT_MS         500
@@ -387,15 +388,29 @@ static bool has_lost_history(const struct applier_job *j)
            command_op_of(e) != COMMAND_FORMAT;
 }
 
+static uint64_t bytes_of_entries(const struct applier_job *j)
+{
+    uint64_t bytes = 0;
+
+    for (unsigned i = 0; i < j->count; i++)
+        bytes += j->entries[i]->size;
+    return bytes;
+}
+
 static void applier_applied(struct shared *s, raft_time now, struct applier_job *j)
 {
+    const uint64_t bytes = bytes_of_entries(j);
+
     if (s->store.applied == s->store.published) {
         s->store.unpublished_since = now;
         s->store.unpublished_bytes = 0;
     }
     s->store.unpublished_last = now;
-    for (unsigned i = 0; i < j->count; i++)
-        s->store.unpublished_bytes += j->entries[i]->size;
+    s->store.unpublished_bytes += bytes;
+    if (j->again) /* after a rollback these may be more than the decider's entries */
+        s->store.decided_bytes -= MIN(bytes, s->store.decided_bytes);
+    else
+        s->store.decided_bytes = 0;
     s->store.applied = j->first + j->count - 1;
     integrity_applied(s, j->first, j->count, j->hashes);
     if (has_lost_history(j))
@@ -544,13 +559,16 @@ const struct task_ops applier_ops = {
 
 /* ---- the decider ---- */
 
-/* It goes at most DECIDED_MAX entries beyond the applier, because listings wait for that one. */
+/* It goes at most DECIDED_MAX entries beyond the applier, because listings wait for that one. Their
+ * values stay in memory, and under a steady load a larger lead would answer no client sooner. */
 static raft_time decider_due(const struct shared *s, unsigned which)
 {
     (void)which;
     if (!s->store.may_decide || s->requests.waiting == 0 || apply_due(s) == RAFT_NEVER || snapshot_has_come(s))
         return RAFT_NEVER;
     if (raft_applied_index(s->raft) - s->store.applied >= DECIDED_MAX)
+        return RAFT_NEVER;
+    if (s->store.decided_bytes >= DECIDED_BYTES_MAX)
         return RAFT_NEVER;
     return raft_apply_due(s->raft);
 }
@@ -590,6 +608,7 @@ static void decider_done(struct shared *s, raft_time now, void *job)
     stall_job_ends(s, STALL_DECIDER);
     s->store.deciding = false;
     if (j->count > 0) {
+        s->store.decided_bytes += bytes_of_entries(j);
         announce(s, now, j);
     } else { /* the next entry has to wait for the applier */
         s->store.may_decide = false;
