@@ -43,7 +43,9 @@ static void prepare_process(void)
     /* getaddrinfo cannot be interrupted, and a stop waits for it. So a name server that does not
      * answer gets 1 s. */
     (void)setenv("RES_OPTIONS", "timeout:1 attempts:1", 0);
-    mallopt(M_ARENA_MAX, 2); /* an arena for each of hundreds of threads would waste memory */
+    /* Each arena keeps the most that it ever held. The applier and the decider allocate the same
+     * things in turn, so even a second one costs several megabytes. */
+    mallopt(M_ARENA_MAX, 1);
     mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
     if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur < files.rlim_max) {
         files.rlim_cur = files.rlim_max;
