@@ -28,6 +28,9 @@
 #define LARGE_BYTES     (64u << 10) /* for larger entries the path of pages does not matter */
 /* Larger writes go to LMDB at once: writing them twice costs more than flushes. */
 #define JOURNALED_MAX (JOURNAL_HALF_SIZE / 2)
+/* The pages of a checkpoint are adjacent, so a disk takes so many nearly as fast as a few, and
+ * each piece costs a wait. */
+#define CHECKPOINT_PIECE_BYTES (512u << 10)
 
 /* A generation of the journal that is not checkpointed, merged into one write. */
 struct generation {
@@ -188,7 +191,7 @@ int log_store_checkpoint(struct log_store *s)
     pthread_mutex_lock(&s->table_lock);
     file_flush = (struct file_flush){
         .size = env_file_size(s->table.env) + JOURNAL_HALF_SIZE,
-        .piece = FILE_FLUSH_BYTES,
+        .piece = CHECKPOINT_PIECE_BYTES,
         .urgent = &s->urgent,
     };
     err = checkpoint_closed(s);
