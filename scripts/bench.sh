@@ -33,10 +33,12 @@ done
 [ ${#stores[@]} -gt 0 ] || stores=(small objects million)
 
 declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256')
-# The store, the name in the table, the load that is measured, and the load beside it.
+# The store, the name in the table, the load that is measured, and the load beside it. A fifth
+# field, "bare", puts tests/bench/bare_write.c in the place of raftd.
 loads='
 small|Put|put|
 small|Put, one at a time|put calls=1|
+small|the same, bare|put calls=1||bare
 small|Put beside a list|put|list calls=1
 small|Range of a key|get|
 small|Put under a lease|put lease=1|
@@ -53,7 +55,7 @@ home=$scratch/members
 results=$scratch/results
 generator=$build/tests/bench/etcd_load
 . "$top/scripts/members.sh"
-declare -A pids=([raftd]='' [etcd]='')
+declare -A pids=([raftd]='' [etcd]='' [bare]='')
 
 kill_member() {
     end_member "$1" KILL
@@ -123,9 +125,10 @@ generate() { # PORT STORE MODE [OPTION...]
     chrt -b 0 "$generator" "$1" "$3" ${contents[$2]} seconds="$seconds" "${@:4}"
 }
 
-# Prints the processors' ticks in all and idle, and the disk's sectors written and ms busy.
+# Prints the processors' ticks in all, idle, and taken by the host of a virtual machine, and the
+# disk's sectors written and ms busy.
 counters() {
-    awk '/^cpu / { printf "%d %d ", $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9, $5 + $6 }' /proc/stat
+    awk '/^cpu / { printf "%d %d %d ", $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9, $5 + $6, $9 }' /proc/stat
     awk -v device="$(stat -c '%Hd %Ld' "$scratch")" '$1 " " $2 == device { written = $10; busy = $13 }
         END { printf "%.0f %.0f\n", written, busy }' /proc/diskstats
 }
@@ -144,47 +147,52 @@ sample_memory() { # PID...
 }
 
 # measure SYSTEM STORE LOAD BESIDE: prints calls a second, p99 in ms, errors, the largest memory of
-# a member in MB, per cent busy of processors and of the disk, and MB a second to the disk.
+# a member in MB, per cent busy of processors and of the disk, MB a second to the disk, and the per
+# cent of the processors' time that the host took.
 # shellcheck disable=SC2086 # lists of words
 measure() {
     local port before after line beside=0
-    port=$(wait_for 30 leader_of "$1") || die "$1 has no leader"
+    [ "$1" = bare ] || port=$(wait_for 30 leader_of "$1") || die "$1 has no leader"
     sync -f "$scratch"
     rm -f "$scratch/ended"
     sample_memory ${pids[$1]} >"$scratch/memory" &
     [ -z "$4" ] || generate "$port" "$2" $4 seconds=$((seconds + 1)) >"$scratch/beside" &
     before=$(counters)
-    line=$(generate "$port" "$2" $3) || die "the load '$3' on $1 has failed"
+    if [ "$1" = bare ]; then
+        line=$("$build/tests/bench/bare_write" "$scratch" "$seconds") || die "bare_write has failed"
+    else
+        line=$(generate "$port" "$2" $3) || die "the load '$3' on $1 has failed"
+    fi
     after=$(counters)
     touch "$scratch/ended"
     wait
     [ -z "$4" ] || read -r _ _ _ _ _ beside <"$scratch/beside" || die "the load '$4' on $1 has failed"
     awk -v memory="$(sort -n "$scratch/memory" | tail -n 1)" -v beside="$beside" -v processors="$(nproc)" '{
-        ticks = $11 - $7; seconds = ticks / 100 / processors
-        print $1, $3, $6 + beside, memory / 1024, 100 - 100 * ($12 - $8) / ticks, ($14 - $10) / 10 / seconds,
-            ($13 - $9) / 2048 / seconds }' <<<"$line $before $after"
+        ticks = $12 - $7; seconds = ticks / 100 / processors
+        print $1, $3, $6 + beside, memory / 1024, 100 - 100 * ($13 - $8 + $14 - $9) / ticks, ($16 - $11) / 10 / seconds,
+            ($15 - $10) / 2048 / seconds, 100 * ($14 - $9) / ticks }' <<<"$line $before $after"
 }
 
 # ---- the table ----
 
-median() { # of an expression of awk over the rounds: raftd has $1 to $7, etcd $8 to $14
+median() { # of an expression of awk over the rounds: raftd has $1 to $8, etcd $9 to $16
     awk "{ print $1 }" "$results" | sort -g |
         awk '{ all[NR] = $1 } END { print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2 }'
 }
 
 # shellcheck disable=SC2016 # expressions of awk
 print_line() { # NAME
-    printf '%-20s %7.0f %7.1f %6.1f %7.1f %7.1f %6.0f %5.0f %5.0f %5.0f %5.0f %6s\n' "$1" \
-        "$(median '$1')" "$(median '$8')" "$(median '$8 ? $1 / $8 : 0')" "$(median '$2')" "$(median '$9')" \
-        "$(cut -d ' ' -f 4 "$results" | sort -g | tail -n 1)" "$(cut -d ' ' -f 11 "$results" | sort -g | tail -n 1)" \
-        "$(median '$5')" "$(median '$6')" "$(median '$7')" \
-        "$(awk '{ ours += $3; theirs += $10 } END { print ours "/" theirs }' "$results")"
+    printf '%-20s %7.0f %7.1f %6.1f %7.1f %7.1f %6.0f %5.0f %5.0f %5.0f %5.0f %6.0f %6s\n' "$1" \
+        "$(median '$1')" "$(median '$9')" "$(median '$9 ? $1 / $9 : 0')" "$(median '$2')" "$(median '$10')" \
+        "$(cut -d ' ' -f 4 "$results" | sort -g | tail -n 1)" "$(cut -d ' ' -f 12 "$results" | sort -g | tail -n 1)" \
+        "$(median '$5')" "$(median '$6')" "$(median '$7')" "$(median '$8')" \
+        "$(awk '{ ours += $3; theirs += $11 } END { print ours "/" theirs }' "$results")"
 }
 
 # shellcheck disable=SC2086 # lists of words
 install_packages $packages_to_build $packages_to_run
 build_tree "$build"
-quietly "make in tests/bench" make -C "$build" tests/bench/etcd_load
+quietly "make in tests/bench" make -C "$build" tests/bench/etcd_load tests/bench/bare_write
 if [ -z "$etcd" ]; then
     etcd=$build/newest-etcd/usr/bin/etcd
     [ -x "$etcd" ] || unpack_newest_etcd "$build/newest-etcd"
@@ -194,7 +202,7 @@ export LC_ALL=C
 say "$("$raftd" -version | head -n 1), $("$etcd" --version | head -n 1); $rounds x $seconds s each"
 say "$(nproc) processors, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $(stat -f -c %T "$scratch")"
 say "                      calls a second           p99 ms       memory MB   under raftd, busy"
-say "                       raftd    etcd  ratio   raftd    etcd  raftd  etcd  CPU% disk%  MB/s errors"
+say "                       raftd    etcd  ratio   raftd    etcd  raftd  etcd  CPU% disk%  MB/s steal% errors"
 for store in "${stores[@]}"; do
     start_members 3
     pids[raftd]="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
@@ -203,10 +211,10 @@ for store in "${stores[@]}"; do
         port=$(wait_for 30 leader_of $system) || die "$system has no leader"
         [[ $(generate "$port" "$store" fill calls=4) == *' 0' ]] || die "$system has not taken all keys"
     done
-    while IFS='|' read -r of_store name load beside; do
+    while IFS='|' read -r of_store name load beside system; do
         [ "$of_store" = "$store" ] || continue
         for ((round = 1; round <= rounds; round++)); do
-            ours=$(measure raftd "$store" "$load" "$beside")
+            ours=$(measure "${system:-raftd}" "$store" "$load" "$beside")
             theirs=$(measure etcd "$store" "$load" "$beside")
             echo "$ours $theirs"
         done >"$results"

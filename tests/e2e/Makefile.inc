@@ -47,4 +47,4 @@ EXTRA_PROGRAMS += tests/e2e/tools/spoil_map
 tests_e2e_tools_spoil_map_SOURCES = tests/e2e/tools/spoil_map.c tests/store/spoil.c tests/store/spoil.h
 tests_e2e_tools_spoil_map_LDADD = libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)
 tests/e2e/store/integrity.log: tests/e2e/tools/spoil_map$(EXEEXT)
-tests/e2e/etcd/load.log: tests/bench/etcd_load$(EXEEXT)
+tests/e2e/etcd/load.log: tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT)

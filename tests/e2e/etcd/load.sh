@@ -22,4 +22,6 @@ equals "each page of a list beside updates has its keys and its count" 0 "$(erro
 wait $!
 equals "each update holds, and has one event" 0 "$(<"$dir/errors")"
 equals "keys are written under a lease" 0 "$(errors_of put lease=1)"
+matches "the baseline without a server makes writes" '^[1-9][0-9]*\.[0-9]* .* 0$' \
+    "$("${raftd%/*}/tests/bench/bare_write" "$dir" 1)"
 finish
