@@ -1,5 +1,5 @@
-/* kv_decide.c -- gives the results of entries while the applier commits, and so has the store's one
- * write transaction.
+/* kv_decide.c -- gives the results of entries while the applier commits or catches up, and so has
+ * the store's one write transaction.
  *
  * The decider runs the same kv_command_apply as the applier, on tables of its own: they read a key
  * as a client does (kv_store_get), and write nothing. The changes of each entry go to the recent

@@ -90,9 +90,10 @@ int kv_store_commit(struct kv_store *s);
 bool kv_store_has_trash(const struct kv_store *s);
 /* Bytes of the pages that the open transaction has added to the history; same thread. */
 uint64_t kv_store_history_pending(const struct kv_store *s);
-/* For another thread, during kv_store_commit: gives results and changes as kv_store_apply will for
- * a store of that format, and shows them to kv_store_get. Returns for how many entries: it stops at
- * the first that is not about single keys, and at any error. */
+/* For another thread, during kv_store_commit or while entries are applied that readers see already:
+ * gives results and changes as kv_store_apply will for a store of that format, and shows them to
+ * kv_store_get. Returns for how many entries: it stops at the first that is not about single keys,
+ * and at any error. */
 unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes);
 

@@ -443,28 +443,72 @@ START_TEST(large_values_wait_for_their_commit_a_few_megabytes_at_a_time)
 }
 END_TEST
 
-/* Clients go on writing that value during a commit of the store. Returns how many of them the
- * decider answers. */
-static unsigned answers_during_commit(void *decider, const char *value)
+/* Whether the decider answers a write, for which `r` waits. */
+static bool is_decided(void *decider, struct request *r, const char *key, const char *value)
 {
-    struct request r = {.state = REQUEST_DONE};
-    unsigned answers = 0;
-    char key[16];
+    request_begin_write(&m.s, r, propose_set(&m, key, value), status_of(&m).term);
+    ck_assert(write_round());
+    run_task(&m, &decider_ops, 0, decider);
+    return r->state == REQUEST_DONE;
+}
 
+static void begin_commit(void)
+{
     propose_set(&m, "k", "v");
     ck_assert(write_round());
     ck_assert(apply_round());
     m.s.store.wanted = m.s.store.applied;
     applier_ops.take(&m.s, m.now, m.applier);
-    for (; r.state == REQUEST_DONE; answers += r.state == REQUEST_DONE) {
-        ck_assert_uint_lt(answers, 1000);
-        snprintf(key, sizeof key, "k%u", answers);
-        request_begin_write(&m.s, &r, propose_set(&m, key, value), status_of(&m).term);
-        ck_assert(write_round());
-        run_task(&m, &decider_ops, 0, decider);
-    }
+}
+
+static void finish_applier(void)
+{
     applier_ops.work(m.applier);
     applier_ops.done(&m.s, m.now, m.applier);
+}
+
+START_TEST(the_decider_answers_until_the_applier_has_caught_up)
+{
+    struct request first = {0}, second = {0}, third = {0};
+    void *decider = NULL;
+
+    member_open_small(&m, 1u << 30, 64u << 20);
+    run_all(&m);
+    decider = task_job_new(&decider_ops, m.applier); /* a job begins with its context */
+    begin_commit();
+    ck_assert(is_decided(decider, &first, "new", "1"));
+    finish_applier();
+
+    applier_ops.take(&m.s, m.now, m.applier);
+    ck_assert(is_decided(decider, &second, "new", "2"));
+    ck_assert_int_eq(first.result.outcome, COMMAND_CREATED);
+    ck_assert_int_eq(second.result.outcome, COMMAND_REPLACED);
+    finish_applier();
+    ck_assert(apply_round());
+
+    ck_assert(!is_decided(decider, &third, "new", "3"));
+    run_all(&m);
+    ck_assert_int_eq(third.state, REQUEST_DONE);
+    task_job_free(&decider_ops, decider);
+    member_destroy(&m);
+}
+END_TEST
+
+/* Clients go on writing that value during a commit of the store. Returns how many of them the
+ * decider answers. */
+static unsigned answers_during_commit(void *decider, const char *value)
+{
+    struct request r = {0};
+    unsigned answers = 0;
+    char key[16] = "k0";
+
+    begin_commit();
+    while (is_decided(decider, &r, key, value)) {
+        answers++;
+        ck_assert_uint_lt(answers, 1000);
+        snprintf(key, sizeof key, "k%u", answers);
+    }
+    finish_applier();
     run_all(&m);
     ck_assert_int_eq(r.state, REQUEST_DONE);
     return answers;
@@ -479,7 +523,7 @@ START_TEST(the_decider_leads_by_a_few_megabytes_in_each_commit)
     memset(value, 'v', SIZE);
     member_open_small(&m, 1u << 30, 64u << 20);
     run_all(&m);
-    decider = task_job_new(&decider_ops, m.applier); /* a job begins with its context */
+    decider = task_job_new(&decider_ops, m.applier);
     for (unsigned commit = 0; commit < 3; commit++) {
         const unsigned answers = answers_during_commit(decider, value);
 
@@ -1005,9 +1049,10 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           a_leader_that_has_asked_in_vain_asks_the_others_in_turn, a_late_write_does_not_make_its_successor_durable,
           a_full_disk_is_tried_again, the_applier_answers_with_results, ranges_are_read_only_for_a_client_that_waits,
           the_applier_reads_what_left_memory, large_values_wait_for_their_commit_a_few_megabytes_at_a_time,
-          the_decider_leads_by_a_few_megabytes_in_each_commit, a_full_store_is_tried_again,
-          a_small_store_has_space_for_all_accepted_writes, a_stop_leaves_the_backlog_in_the_log,
-          the_applier_notices_our_removal, an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,
+          the_decider_answers_until_the_applier_has_caught_up, the_decider_leads_by_a_few_megabytes_in_each_commit,
+          a_full_store_is_tried_again, a_small_store_has_space_for_all_accepted_writes,
+          a_stop_leaves_the_backlog_in_the_log, the_applier_notices_our_removal,
+          an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,
           blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
           old_entries_are_loaded_then_sent, entries_loaded_for_an_earlier_term_do_not_go_out,
           a_slot_gets_another_member_during_work, nothing_is_sent_while_joining_or_after_a_failure,

@@ -18,7 +18,7 @@
 /* More clients than that go in two halves: one is answered while the other is on the disks. */
 #define EXPECTED_MAX  128u
 #define EXPECTED_UNIT 16u
-/* So many reads pay for the messages of a round. It then runs while the event loop serves others. */
+/* So many reads pay for the messages of a round. It runs while the event loop serves others. */
 #define ROUND_READS    16u
 #define SHORT_ROUND_US 1000u
 /* Renewals come by the timers of their clients, not together. Each counts for more than one client,

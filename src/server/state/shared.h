@@ -118,7 +118,7 @@ struct shared {
         /* The applier has committed its LMDB transaction, so scans and backups show it. */
         raft_index published;
         raft_index wanted; /* a reader waits until this entry is published */
-        bool may_decide;   /* the applier commits, and the decider may answer in its place */
+        bool may_decide;   /* the applier commits or catches up, so the decider may answer */
         bool deciding;     /* the decider does; the applier waits */
         /* Of the entries that the decider has answered and the applier has not applied yet. */
         uint64_t decided_bytes;

@@ -11,7 +11,8 @@
  * again and again.
  *
  * A commit takes many milliseconds. Meanwhile a second task, the decider, answers from memory
- * (kv_store_decide); the applier then applies those entries without answering again.
+ * (kv_store_decide); the applier then applies those entries without answering again, and the
+ * decider goes on during that, too.
  *
  * Entries that left memory are read from the log in `work`, so a member that was away catches up at
  * disk speed. */
@@ -224,6 +225,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     if (j->again) {
         j->first = s->store.applied + 1;
         j->last = status.applied;
+        s->store.may_decide = !is_short_of_space(s); /* these entries change nothing for readers */
     } else {
         raft_next_apply(s->raft, &j->first, &j->last);
     }
@@ -582,7 +584,7 @@ static void decider_take(struct shared *s, raft_time now, void *job)
     CHECK(s->store.may_decide);
     stall_job_begins(s, STALL_DECIDER);
     s->store.deciding = true;
-    j->format = marks_format(&s->store.marks);
+    j->format = s->changeover.format; /* after a rollback the store may still lack a changeover */
     raft_next_apply(s->raft, &j->first, &j->last);
     j->last = MIN(j->last, j->first + APPLY_ENTRIES_MAX - 1);
     j->count = tail_borrow(&s->tail, j->first, (unsigned)(j->last - j->first + 1), APPLY_BYTES_MAX, j->entries, &bytes);
