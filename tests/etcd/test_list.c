@@ -58,7 +58,7 @@ static void start_with_keys(size_t value_bytes)
     late_error = 0;
     start_member();
     for (int i = 0; i < KEYS; i++) {
-        char key[8];
+        char key[16];
 
         snprintf(key, sizeof key, "k/%02d", i);
         revisions[i] = put(key, letters(value_bytes));
