@@ -514,7 +514,7 @@ static unsigned answers_during_commit(void *decider, const char *value)
     return answers;
 }
 
-START_TEST(the_decider_leads_by_a_few_megabytes_in_each_commit)
+START_TEST(the_decider_leads_by_a_megabyte_in_each_commit)
 {
     enum { SIZE = 64 << 10 };
     char *value = calloc(1, SIZE + 1);
@@ -527,8 +527,7 @@ START_TEST(the_decider_leads_by_a_few_megabytes_in_each_commit)
     for (unsigned commit = 0; commit < 3; commit++) {
         const unsigned answers = answers_during_commit(decider, value);
 
-        ck_assert_uint_gt(answers * SIZE, 1u << 20);
-        ck_assert_uint_lt(answers * SIZE, 2u << 20);
+        ck_assert_uint_eq(answers * SIZE, 1u << 20);
     }
     task_job_free(&decider_ops, decider);
     free(value);
@@ -1049,7 +1048,7 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           a_leader_that_has_asked_in_vain_asks_the_others_in_turn, a_late_write_does_not_make_its_successor_durable,
           a_full_disk_is_tried_again, the_applier_answers_with_results, ranges_are_read_only_for_a_client_that_waits,
           the_applier_reads_what_left_memory, large_values_wait_for_their_commit_a_few_megabytes_at_a_time,
-          the_decider_answers_until_the_applier_has_caught_up, the_decider_leads_by_a_few_megabytes_in_each_commit,
+          the_decider_answers_until_the_applier_has_caught_up, the_decider_leads_by_a_megabyte_in_each_commit,
           a_full_store_is_tried_again, a_small_store_has_space_for_all_accepted_writes,
           a_stop_leaves_the_backlog_in_the_log, the_applier_notices_our_removal,
           an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,

@@ -36,7 +36,7 @@
 #define APPLY_ENTRIES_MAX 1024u
 #define APPLY_BYTES_MAX   (1u << 20) /* in memory twice: with the values that they replace */
 #define DECIDED_MAX       2048u
-#define DECIDED_BYTES_MAX (1536u << 10)
+#define DECIDED_BYTES_MAX (1u << 20)
 #define NO_SPACE_RETRY_MS 1000
 #define IDLE_MS           20
 #define COMMIT_MS         500
