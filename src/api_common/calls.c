@@ -13,6 +13,9 @@
  * the others are answered, and the event loop has their next requests without a sleep. */
 #define ENDED_TOGETHER 16u
 #define BACKLOG_US     1000u /* then a turn ends all calls, since turns may be long */
+/* So many new calls begin before others end, so that their round or write runs meanwhile. Fewer
+ * wait for the loop's flush, which may find more. */
+#define BEGUN_EARLY 16u
 
 /* ---- the beginning ---- */
 
@@ -205,7 +208,7 @@ static void turn(void *calls)
     const uint64_t now_us = clock_now_us();
 
     service_note_turn(all->node);
-    if (all->unbegun_count >= ENDED_TOGETHER) /* their round or write runs while others end */
+    if (all->unbegun_count >= BEGUN_EARLY)
         begin_all(all);
     if (now_us >= all->due_us) {
         all->due_us = LOOP_NEVER;
