@@ -168,9 +168,10 @@ measure() {
     wait
     [ -z "$4" ] || read -r _ _ _ _ _ beside <"$scratch/beside" || die "the load '$4' on $1 has failed"
     awk -v memory="$(sort -n "$scratch/memory" | tail -n 1)" -v beside="$beside" -v processors="$(nproc)" '{
-        ticks = $12 - $7; seconds = ticks / 100 / processors
-        print $1, $3, $6 + beside, memory / 1024, 100 - 100 * ($13 - $8 + $14 - $9) / ticks, ($16 - $11) / 10 / seconds,
-            ($15 - $10) / 2048 / seconds, 100 * ($14 - $9) / ticks }' <<<"$line $before $after"
+        ticks = $12 - $7; idle = $13 - $8; stolen = $14 - $9; sectors = $15 - $10; disk_ms = $16 - $11
+        seconds = ticks / 100 / processors
+        print $1, $3, $6 + beside, memory / 1024, 100 - 100 * (idle + stolen) / ticks, disk_ms / 10 / seconds,
+            sectors / 2048 / seconds, 100 * stolen / ticks }' <<<"$line $before $after"
 }
 
 # ---- the table ----
