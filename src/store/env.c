@@ -2,6 +2,7 @@
 #include "store/env.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -182,17 +183,31 @@ static bool is_unusable(struct env *e)
     return rc == MDB_PANIC;
 }
 
-int env_write_end(struct env *e, MDB_txn *txn, int err)
+static int commit(struct env *e, MDB_txn *txn)
 {
-    if (err != 0) {
-        mdb_txn_abort(txn);
-        return env_write_failed(e, err);
-    }
+    int err = 0;
+
     env_work_begin(e); /* a commit reads the list of free pages and may change others */
     err = env_error(e, mdb_txn_commit(txn));
     env_work_end(e);
     if (err == ERR_NO_SPACE && is_unusable(e))
-        err = ERR_IO;
+        return ERR_IO;
+    return err;
+}
+
+bool env_format_is_changing(struct env *e)
+{
+    return atomic_load(&e->format_changes) % 2 != 0;
+}
+
+int env_write_end(struct env *e, MDB_txn *txn, int err)
+{
+    if (err == 0)
+        err = commit(e, txn);
+    else
+        mdb_txn_abort(txn);
+    if (env_format_is_changing(e))
+        atomic_fetch_add(&e->format_changes, 1);
     return env_write_failed(e, err);
 }
 
@@ -223,6 +238,29 @@ static int begin_or_renew(struct env_reader *r)
     return rc;
 }
 
+/* Whether the reader may see tables whose handles it has not got. `changes_before`: format_changes
+ * before it began. A reader of the state before the new format never waits for that commit. */
+static bool may_lack_handles(struct env *e, const struct env_reader *r, unsigned changes_before)
+{
+    if (atomic_load(&e->format_changes) != changes_before)
+        return true;
+    return changes_before % 2 != 0 && mdb_txn_id(r->txn) >= atomic_load(&e->format_txn);
+}
+
+/* Returns LMDB's code. */
+static int begin_with_handles(struct env *e, struct env_reader *r)
+{
+    for (;;) {
+        const unsigned changes = atomic_load(&e->format_changes);
+        const int rc = begin_or_renew(r);
+
+        if (rc != 0 || !may_lack_handles(e, r, changes))
+            return rc;
+        mdb_txn_reset(r->txn);
+        sched_yield(); /* the writer has only a few instructions left */
+    }
+}
+
 int env_read_begin(struct env *e, struct env_reader **out)
 {
     struct env_reader *r;
@@ -243,7 +281,7 @@ int env_read_begin(struct env *e, struct env_reader **out)
     pthread_mutex_unlock(&e->lock);
     if (r == NULL)
         return ERR_NO_RESOURCES;
-    rc = begin_or_renew(r);
+    rc = begin_with_handles(e, r);
     if (rc == 0)
         *out = r;
     else

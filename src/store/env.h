@@ -14,6 +14,8 @@
  *  - A full disk shows as EIO more often than as ENOSPC, because LMDB turns a short write into EIO.
  *  - After a failed write of the meta page the environment is unusable (MDB_PANIC) until the
  *    process ends.
+ *  - Readers see a commit a moment before they get the handles of the tables that it has made. A
+ *    reader that began in between could never open these, so env_read_begin begins it again.
  *
  * raftd's own records are in the unnamed database, beside LMDB's records of the named ones: every
  * commit rewrites that page anyway. All integers in them are little-endian; only keys of
@@ -100,6 +102,9 @@ struct env {
     /* the file could not grow at the last attempt: a quota, or a full disk */
     atomic_bool cannot_grow;
     atomic_uint moves; /* odd during env_swap */
+    /* odd from env_put_format to the end of its transaction, whose id is `format_txn` */
+    atomic_uint format_changes;
+    atomic_size_t format_txn;
     /* the permanent error of a failed write: ERR_IO or ERR_CORRUPT; 0: none */
     atomic_int failed;
 

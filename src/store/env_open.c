@@ -362,5 +362,9 @@ void env_close(struct env *e)
 
 int env_put_format(struct env *e, MDB_txn *txn, uint64_t format)
 {
+    if (!env_format_is_changing(e)) {
+        atomic_store(&e->format_txn, mdb_txn_id(txn));
+        atomic_fetch_add(&e->format_changes, 1);
+    }
     return env_error(e, put_format(txn, &e->options, format));
 }

@@ -12,6 +12,7 @@
 /* env.c */
 int env_error_at(const char *path, int rc);   /* env_error for the environment at `path` */
 int env_write_failed(struct env *e, int err); /* returns err, and keeps it if it is permanent */
+bool env_format_is_changing(struct env *e);   /* in the writer's open transaction */
 struct env_file *env_file_use(struct env *e); /* keeps the file open until env_file_release */
 void env_file_release(struct env_file *f);
 void env_reader_clear(struct env_reader *r); /* ends its transaction for good */
