@@ -131,6 +131,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     change_lists_reset(s, position->applied.index);
     integrity_begin(s, position);
     peers_assign(s);
+    peers_announce_start(s);
     raft_start(s->raft, now, state.last, position->applied.index);
     return 0;
 }

@@ -82,6 +82,12 @@ static bool is_learner_without_leader(const struct shared *s)
     return raft_leader(s->raft) == 0 && self != NULL && self->role == RAFT_LEARNER;
 }
 
+void peers_announce_start(struct shared *s)
+{
+    for (struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
+        p->greeting_owed = p->id != 0;
+}
+
 bool peers_must_greet(const struct shared *s)
 {
     if (is_learner_without_leader(s))

@@ -100,10 +100,12 @@ static void sender_interrupt(void *job)
     link_interrupt(j->link);
 }
 
-/* Whether p must learn this member's new address. A non-member must if it leads: its configuration
- * may be one that this member lacks. */
+/* Whether p must learn of this member's start, or its new address. A non-member must learn that if
+ * it leads: its configuration may be one that this member lacks. */
 static bool is_greeted(const struct shared *s, const struct peer *p)
 {
+    if (p->greeting_owed)
+        return true;
     return (!p->non_member || p->leads) && peers_must_greet(s);
 }
 
@@ -216,6 +218,7 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
     }
     if (!p->loaded && p->greet_at <= now && is_greeted(s, p)) {
         p->greet_at = now + GREET_MS;
+        p->greeting_owed = false;
         return SENDER_GREET;
     }
     if (!p->loaded && is_turn_of_outbox(s, now, p, j))
@@ -442,6 +445,8 @@ static void sender_work(void *job)
 /* Notes whether the peer has taken the hello or frame, and why it has refused. */
 static void note_link(struct shared *s, raft_time now, struct peer *p, const struct sender_job *j)
 {
+    if (j->err == 0 && !p->connected)
+        log_info("peer reached: peer=%llu address=%s", (unsigned long long)j->hello.to, p->address);
     if (j->err == ERR_REFUSED) {
         if (p->refused != j->refusal.reason)
             p->refused_since = now;
@@ -469,8 +474,6 @@ static void note_sent(struct shared *s, raft_time now, struct peer *p, struct se
 {
     const unsigned long long to = j->hello.to;
 
-    if (j->err == 0 && !p->connected)
-        log_info("peer reached: peer=%llu address=%s", to, p->address);
     if (j->err != 0 && j->err != ERR_REFUSED && p->connected)
         log_warn("peer lost: peer=%llu address=%s error=\"%s\"", to, p->address, err_text(j->err));
     note_link(s, now, p, j);

@@ -34,9 +34,17 @@ check "a plain cluster takes writes" write_until key plain 1 2 3
 
 # ---- turned on, one after the other ----
 
+second_leads() {
+    secure -L -d "$second" "$(url 2 /cluster/leader)" &&
+        [ "$(secure -o /dev/null -w '%{http_code}' -X PUT -d x "$(url 2 /db/key)")" != 307 ]
+}
+second=$(curl -s -m "$patience" "localhost:$(port 2)/status" | sed -nE 's/.*"name": ?"([^"]*)".*/\1/p')
+
 # Each member has its turn as a follower, between plain and encrypted ones, and a write through it
-# arrives wherever the leader is.
+# arrives wherever the leader is. Members 1 and 3 both follow when 3 restarts, so they exchange no
+# messages of Raft.
 for n in 1 2 3; do
+    ((n < 3)) || eventually "member 2 leads" 10 second_leads
     stop $n
     start $n "${with_tls[@]}"
     eventually "member $n speaks TLS" 10 secure_ready $n
@@ -46,10 +54,10 @@ for n in 1 2 3; do
         check "so does one through the plain member $m" secure -L -X PUT -d "from $m" "http://localhost:$(port $m)/db/key"
     done
 done
-leader_is_known() {
+knows_that_all_speak_tls() {
     [ "$(secure "$(url 1 /cluster)" | grep -oE '"tls": ?true' | wc -l)" = 3 ]
 }
-eventually "/cluster says that all speak TLS" 10 leader_is_known
+eventually "/cluster of a follower says that all speak TLS" 10 knows_that_all_speak_tls
 for n in 1 2 3; do
     [ "$(curl -s --cacert ca.pem -o /dev/null -w '%{http_code}' -X PUT -d x "$(url $n /db/key)")" = 307 ] || continue
     matches "a redirection leads to https" "^https://localhost:" \
