@@ -242,9 +242,10 @@ static int begin_or_renew(struct env_reader *r)
  * before it began. A reader of the state before the new format never waits for that commit. */
 static bool may_lack_handles(struct env *e, const struct env_reader *r, unsigned changes_before)
 {
-    if (atomic_load(&e->format_changes) != changes_before)
+    if (changes_before % 2 != 0 && mdb_txn_id(r->txn) >= atomic_load(&e->format_txn))
         return true;
-    return changes_before % 2 != 0 && mdb_txn_id(r->txn) >= atomic_load(&e->format_txn);
+    /* Last, so that format_txn was not that of a later change. */
+    return atomic_load(&e->format_changes) != changes_before;
 }
 
 /* Returns LMDB's code. */
