@@ -653,6 +653,7 @@ struct listener {
     atomic_uint count;
     struct raft_message received[RECEIVED_MAX];
     raft_term first_term[RECEIVED_MAX]; /* of the first entry of an append; 0: none */
+    atomic_uint hellos;
 };
 
 static void note(struct listener *e, const struct incoming *in)
@@ -692,6 +693,7 @@ static void *listener_run(void *arg)
            socket_accept(e->listener, &fd) == 0) {
         if (link_accept(link, fd, NULL, TIMEOUT_MS, &hello) != 0)
             continue;
+        atomic_fetch_add(&e->hellos, 1);
         if (link_welcome(link, &(struct welcome){.version = 1, .id = hello.to}, TIMEOUT_MS) == 0)
             listen_to(e, link, in);
     }
@@ -758,6 +760,30 @@ START_TEST(an_unreachable_peer_is_tried_again_later)
     ck_assert_uint_gt(sender_ops.due(&m.s, slot_of(&m, 2)), m.now);
     ck_assert_uint_le(sender_ops.due(&m.s, slot_of(&m, 2)), m.now + ELECTION_MS);
     ck_assert_int_eq(m.s.lifecycle.failure, 0);
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(a_follower_connects_once_after_its_start)
+{
+    struct listener *e = listener_open();
+
+    member_open(&m, 1, 3, e->port);
+    open_sender(2);
+    ck_assert(send_round(2));
+    ck_assert_uint_eq(atomic_load(&e->hellos), 1);
+    ck_assert_uint_gt(sender_ops.due(&m.s, slot_of(&m, 2)), m.now);
+    member_destroy(&m);
+    listener_close(e);
+}
+END_TEST
+
+START_TEST(a_follower_does_not_retry_after_its_start)
+{
+    member_open(&m, 1, 3, CLOSED_PORT);
+    open_sender(2);
+    ck_assert(send_round(2));
+    ck_assert_uint_gt(sender_ops.due(&m.s, slot_of(&m, 2)), m.now);
     member_destroy(&m);
 }
 END_TEST
@@ -1051,7 +1077,8 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           the_decider_answers_until_the_applier_has_caught_up, the_decider_leads_by_a_megabyte_in_each_commit,
           a_full_store_is_tried_again, a_small_store_has_space_for_all_accepted_writes,
           a_stop_leaves_the_backlog_in_the_log, the_applier_notices_our_removal,
-          an_unreachable_peer_is_tried_again_later, entries_go_out_of_the_tail,
+          an_unreachable_peer_is_tried_again_later, a_follower_connects_once_after_its_start,
+          a_follower_does_not_retry_after_its_start, entries_go_out_of_the_tail,
           blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
           old_entries_are_loaded_then_sent, entries_loaded_for_an_earlier_term_do_not_go_out,
           a_slot_gets_another_member_during_work, nothing_is_sent_while_joining_or_after_a_failure,

@@ -85,7 +85,7 @@ static bool is_learner_without_leader(const struct shared *s)
 void peers_announce_start(struct shared *s)
 {
     for (struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
-        p->greeting_owed = p->id != 0;
+        p->announcement_owed = p->id != 0;
 }
 
 bool peers_must_greet(const struct shared *s)

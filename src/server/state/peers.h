@@ -44,7 +44,8 @@ struct peer {
     bool found;
     /* When to send it a hello with this member's new address; the sender alone. */
     raft_time greet_at;
-    bool greeting_owed; /* since this member's start (peers_announce_start); the sender clears it */
+    /* The sender has not tried to reach it since this member started; the sender clears it. */
+    bool announcement_owed;
     /* Its last hello; of a non-member only `peer`. If the addresses differ from the configuration
      * (`moved`), they are used at once, and the leader's timer proposes them. */
     struct hello told;
@@ -71,7 +72,7 @@ void peer_note_received(struct shared *s, raft_id id, size_t bytes);
  * is another one. */
 void peers_assign(struct shared *s);
 
-/* Has each member greeted once, so that it learns the version and the TLS of this start. Two
+/* Makes each sender open its link, which tells the peer the version and the TLS of this start. Two
  * followers might otherwise never connect. There is no second attempt: a member that does not run
  * has forgotten what it was told before. */
 void peers_announce_start(struct shared *s);

@@ -39,6 +39,7 @@ enum sender_step {
     SENDER_NOTHING,
     SENDER_CLOSE,
     SENDER_GREET,
+    SENDER_ANNOUNCE, /* opens the link after a start, if no frame has done that */
     SENDER_LOAD,
     SENDER_CHUNK,   /* reads the bytes of a chunk into the frame, and sends it */
     SENDER_FORWARD, /* a piece of the outbox, by turns with other frames */
@@ -100,12 +101,10 @@ static void sender_interrupt(void *job)
     link_interrupt(j->link);
 }
 
-/* Whether p must learn of this member's start, or its new address. A non-member must learn that if
- * it leads: its configuration may be one that this member lacks. */
+/* Whether p must learn this member's new address. A non-member must if it leads: its configuration
+ * may be one that this member lacks. */
 static bool is_greeted(const struct shared *s, const struct peer *p)
 {
-    if (p->greeting_owed)
-        return true;
     return (!p->non_member || p->leads) && peers_must_greet(s);
 }
 
@@ -126,6 +125,8 @@ static raft_time sender_due(const struct shared *s, unsigned which)
     if (p->id == 0 || shared_is_ending(s) || s->lifecycle.phase == PHASE_JOINING || is_removed_candidate(s))
         return RAFT_NEVER;
     if (p->loaded || p->forwarding || s->outboxes[which].size > 0 || surveys_have_frame(s, which))
+        return 0;
+    if (p->announcement_owed)
         return 0;
     due = raft_send_due(s->raft, p->id);
     if (p->look_at != 0 && p->look_at < due)
@@ -218,7 +219,6 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
     }
     if (!p->loaded && p->greet_at <= now && is_greeted(s, p)) {
         p->greet_at = now + GREET_MS;
-        p->greeting_owed = false;
         return SENDER_GREET;
     }
     if (!p->loaded && is_turn_of_outbox(s, now, p, j))
@@ -246,6 +246,8 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
         chunk_taken_encode(&p->answer, &j->frame);
         return SENDER_SEND;
     }
+    if (p->announcement_owed)
+        return SENDER_ANNOUNCE;
     if (!snapshot_next(s, now, p, &j->chunk, &j->bytes))
         return take_message(s, now, p, j);
     j->type = FRAME_CHUNK;
@@ -423,6 +425,9 @@ static void sender_work(void *job)
         link_close(j->link); /* only the hello that begins a link has our address */
         j->err = open_link(j);
         break;
+    case SENDER_ANNOUNCE:
+        j->err = open_link(j);
+        break;
     case SENDER_LOAD:
         j->err = log_store_read(j->c.log, j->first, j->load_to, SEND_BYTES_MAX, RAFT_APPEND_MAX, j->entries, &j->count);
         break;
@@ -445,8 +450,6 @@ static void sender_work(void *job)
 /* Notes whether the peer has taken the hello or frame, and why it has refused. */
 static void note_link(struct shared *s, raft_time now, struct peer *p, const struct sender_job *j)
 {
-    if (j->err == 0 && !p->connected)
-        log_info("peer reached: peer=%llu address=%s", (unsigned long long)j->hello.to, p->address);
     if (j->err == ERR_REFUSED) {
         if (p->refused != j->refusal.reason)
             p->refused_since = now;
@@ -455,6 +458,7 @@ static void note_link(struct shared *s, raft_time now, struct peer *p, const str
     } else if (j->err == 0 || j->step == SENDER_GREET) {
         p->refused = 0;
     }
+    p->announcement_owed = false;
     p->connected = j->err == 0;
     if (j->err != 0)
         peer_note_miss(s, p);
@@ -474,6 +478,8 @@ static void note_sent(struct shared *s, raft_time now, struct peer *p, struct se
 {
     const unsigned long long to = j->hello.to;
 
+    if (j->err == 0 && !p->connected)
+        log_info("peer reached: peer=%llu address=%s", to, p->address);
     if (j->err != 0 && j->err != ERR_REFUSED && p->connected)
         log_warn("peer lost: peer=%llu address=%s error=\"%s\"", to, p->address, err_text(j->err));
     note_link(s, now, p, j);
@@ -510,6 +516,10 @@ static void sender_done(struct shared *s, raft_time now, void *job)
         note_link(s, now, p, j);
         if (j->err == 0)
             peers_note_leader(s, link_welcomed(j->link)->leader, link_welcomed(j->link)->leader_peer);
+        break;
+    case SENDER_ANNOUNCE:
+        /* A refusal means nothing yet: this member may have missed changes of the members. */
+        p->announcement_owed = false;
         break;
     case SENDER_LOAD:
         p->loaded = j->err == 0;
