@@ -135,14 +135,15 @@ static bool lacks_previous(struct machine *m, const struct watch *watch)
 }
 
 /* A wrong value with the right checksum reaches watches, as it does reads, until members compare
- * their hashes. So the values of a key that has had one are not checked. */
-static void excuse_value(const struct machine *m, struct record *r, uint8_t value[8])
+ * their hashes. So the values of a key that has had one are not checked. The store had the record
+ * at `seen_at`; at its own revision a record of a restore was only staged. */
+static void excuse_value(const struct machine *m, struct record *r, raft_index seen_at, uint8_t value[8])
 {
     const unsigned key = record_exists(r) ? key_number(r->key) : 0;
 
     if (!record_exists(r) || (m->kv.ever_wrong & 1u << key) == 0)
         return;
-    codec_put_u64(value, model_record(m->world, key, r->revision).value);
+    codec_put_u64(value, model_record(m->world, key, seen_at).value);
     r->value = view_of(value, 8);
 }
 
@@ -157,8 +158,8 @@ static void take_change(struct machine *m, struct watcher *c, struct key_change 
         return;
     }
     w->tally.changes_watched++;
-    excuse_value(m, &change->record, value);
-    excuse_value(m, &change->previous, previous_value);
+    excuse_value(m, &change->record, change->record.revision, value);
+    excuse_value(m, &change->previous, change->record.revision - 1, previous_value);
     check_change(w, &c->stream, change);
     if (c->watch.wants_previous)
         check_previous(w, change);
