@@ -188,6 +188,10 @@ enum env_trimmed {
  * MDB_NOMETASYNC pages freed by the last transaction are kept. Only for the writer, between
  * transactions. */
 enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most);
+/* One call of env_trim may find only pages that are holes already. This repeats it, without a limit
+ * on the file, until the disk needs no more or all free pages have been tried. It is brief too; the
+ * next call goes on where it stopped. */
+void env_trim_all(struct env *e, uint64_t used);
 
 /* Whether the name of its file has another file, for another reason than env_swap. Any thread. */
 bool env_is_replaced(struct env *e);

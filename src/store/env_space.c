@@ -32,6 +32,7 @@
 #define TRIM_LEAST    (1u << 20)  /* bytes; less is not worth the work */
 #define TRIM_MS       20u         /* longest time at once, because the writer has other work */
 #define SLACK         (32u << 20) /* beyond `most`: pages move, and are free for a while */
+#define NO_SIZE_LIMIT (UINT64_MAX - SLACK)
 
 /* ---- the disk ---- */
 
@@ -257,4 +258,18 @@ enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most)
     env_work_end(e);
     env_read_end(e, r);
     return env_disk_size(e) + TRIM_LEAST <= size ? ENV_TRIM_GAINED : ENV_TRIM_IN_VAIN;
+}
+
+void env_trim_all(struct env *e, uint64_t used)
+{
+    const uint64_t until = clock_now_ms() + TRIM_MS;
+    /* A pass that is under way has missed the pages that were freed since it began. */
+    unsigned passes = e->trim_next == 0 ? 1 : 2;
+
+    while (env_trim(e, used, NO_SIZE_LIMIT) != ENV_TRIM_NEEDLESS) {
+        if (e->trim_next == 0)
+            passes--;
+        if (passes == 0 || clock_now_ms() >= until)
+            return;
+    }
 }

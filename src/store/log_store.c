@@ -194,7 +194,10 @@ int log_store_checkpoint(struct log_store *s)
         .piece = CHECKPOINT_PIECE_BYTES,
         .urgent = &s->urgent,
     };
-    err = checkpoint_closed(s);
+    if (log_store_wants_checkpoint(s))
+        err = checkpoint_closed(s);
+    else
+        err = log_table_return_pages(&s->table);
     file_flush = (struct file_flush){.urgent = NULL};
     pthread_mutex_unlock(&s->table_lock);
     return err;

@@ -90,8 +90,9 @@ raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from);
 /* Whether half the journal awaits a checkpoint. If log_store_checkpoint does not come before the
  * other half is full, a write has to do its work. For the writer's thread. */
 bool log_store_wants_checkpoint(struct log_store *s);
-/* Moves that half to LMDB, in one transaction; 0 also if there is nothing to do. ERR_NO_SPACE: try
- * again. Other errors as for log_store_write. */
+/* Moves that half to LMDB, in one transaction; 0 also if there is none. In either case it returns
+ * free pages to a disk that needs them. ERR_NO_SPACE: try again. Other errors as for
+ * log_store_write. */
 int log_store_checkpoint(struct log_store *s);
 
 /* Reads entries first .. last, at most max_count and max_bytes, but at least one; the caller gets a

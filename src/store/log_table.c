@@ -22,8 +22,7 @@
 
 /* for senders, the applier and a snapshot transfer; a further reader gets ERR_NO_RESOURCES */
 #define LOG_READERS   32u
-#define NO_SIZE_LIMIT (UINT64_MAX / 2) /* for env_trim, which adds to it */
-#define PACED_ENTRIES 64u              /* between two calls of file_pace, which reads the clock */
+#define PACED_ENTRIES 64u /* between two calls of file_pace, which reads the clock */
 
 static_assert(sizeof(size_t) == sizeof(raft_index), "MDB_INTEGERKEY takes a size_t");
 
@@ -263,6 +262,19 @@ static int change_tables(struct log_table *t, MDB_txn *txn, const struct log_wri
     return rc == 0 ? put_entries(c, w, base) : rc;
 }
 
+/* The process before may have been killed in a commit that shows but is not durable. A power cut
+ * would then bring back a state that needs the pages which that commit has freed. */
+int log_table_return_pages(struct log_table *t)
+{
+    const int err = t->is_synced ? 0 : env_sync(t->env);
+
+    if (err != 0)
+        return err;
+    t->is_synced = true;
+    env_trim_all(t->env, t->use.bytes);
+    return 0;
+}
+
 int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed)
 {
     struct log_use use = {.base = base.index};
@@ -288,7 +300,7 @@ int log_table_write(struct log_table *t, const struct log_write *w, struct raft_
     if (err == 0)
         t->use = use;
     if (err == 0 || err == ERR_NO_SPACE)
-        env_trim(t->env, t->use.bytes, NO_SIZE_LIMIT);
+        env_trim_all(t->env, t->use.bytes);
     FAILPOINT("log-table-committed");
     return err;
 }

@@ -387,10 +387,54 @@ START_TEST(a_full_member_needs_more_space_to_recover)
 }
 END_TEST
 
+/* ---- the log on a small disk ---- */
+
+#define LARGE (256u << 10) /* bytes of a value */
+
+/* So many large values are in the log of all members, and in the store. */
+static void write_large(unsigned count)
+{
+    static char value[LARGE + 1];
+
+    memset(value, 'v', LARGE);
+    for (unsigned i = 0; i < count; i++) {
+        const raft_index index = propose_set(&m, "large", value);
+
+        ck_assert_uint_ne(index, 0);
+        run_all(&m);
+        deliver_ack(&m, 2, index);
+        deliver_ack(&m, 3, index);
+        run_all(&m);
+    }
+}
+
+/* raftd-operations(7), DISK SPACE. A member that refuses sets does not write its log. */
+START_TEST(an_idle_log_returns_its_free_pages_when_the_disk_runs_short)
+{
+    free_bytes(1ull << 40);
+    lead_with_entries(&m, 10);
+    write_large(120);
+    m.s.log.max_bytes = 2u << 20;
+    snapshotter_rounds();
+    run_all(&m);
+    write_large(1);
+    ck_assert_uint_lt(m.s.log.bytes, 40 * LARGE);
+    ck_assert_uint_gt(log_store_disk_size(m.log), 120 * LARGE);
+
+    free_bytes(4u << 20);
+    for (unsigned looks = 0; log_store_disk_size(m.log) > 56 * LARGE; looks++) {
+        ck_assert_uint_lt(looks, 100);
+        look();
+        run_task(&m, &checkpointer_ops, 0, m.checkpointer);
+    }
+    member_destroy(&m);
+}
+END_TEST
+
 TEST_MAIN("snapshotter", a_short_log_is_not_compacted, a_long_log_loses_its_first_half, bytes_count_as_well_as_entries,
           the_log_stays_if_the_store_cannot_be_synced, only_entries_that_the_store_committed_are_compacted,
           a_snapshot_that_was_just_installed_is_not_counted_yet, a_snapshot_is_written_for_a_member_that_needs_it,
           no_snapshot_is_written_before_the_store_has_committed_enough, a_dump_does_not_fill_the_disk,
           a_failed_dump_stops_the_member, a_partial_snapshot_goes_once_the_log_has_caught_up,
           a_leader_without_space_hands_over, a_leader_stays_where_all_are_full,
-          a_full_member_needs_more_space_to_recover)
+          a_full_member_needs_more_space_to_recover, an_idle_log_returns_its_free_pages_when_the_disk_runs_short)

@@ -102,8 +102,9 @@ struct shared {
         raft_time compact_at;            /* no sooner than that; the snapshotter */
         /* The synced store's position at the last compaction, for a log line. */
         raft_index last_snapshot;
-        raft_time delete_at;           /* no write that only deletes before that; the writer */
-        bool checkpoint_wanted;        /* the journal is half full; writer and checkpointer */
+        raft_time delete_at; /* no write that only deletes before that; the writer */
+        /* The journal is half full, or the disk nearly; writer, snapshotter and checkpointer. */
+        bool checkpoint_wanted;
         raft_time retry_checkpoint_at; /* after one that found no space; 0: now */
     } log;
 

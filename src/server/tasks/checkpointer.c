@@ -1,5 +1,5 @@
 /* checkpointer.c -- the task that moves the entries of the log's journal to LMDB in the background
- * (log_store.h). */
+ * (log_store.h). On a disk with little space it also returns the free pages of an idle log. */
 #include "base/err.h"
 #include "server/state/shared.h"
 #include "server/task.h"

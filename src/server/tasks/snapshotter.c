@@ -24,7 +24,8 @@
 #define PIN_MS        1000u      /* compaction waits so long for the transfer of a new snapshot */
 #define LOOK_MS       1000u      /* between two checks whether the snapshot file is still needed */
 #define DUMP_RETRY_MS 1000u
-#define ROOM_LOOK_MS  1000u /* between two checks of the free space */
+#define ROOM_LOOK_MS  1000u        /* between two checks of the free space */
+#define DISK_LOW      (256u << 20) /* bytes: with less, each check has the log return its free pages */
 
 /* The most urgent first. */
 enum snapshotter_step {
@@ -265,6 +266,9 @@ static void snapshotter_looked(struct shared *s, raft_time now, const struct sna
     /* Half of what the log has and could have: that holds while it grows, until the next look. */
     s->space.for_log = j->disk_left / 2 + s->log.bytes / 2;
     s->space.compacting_until = space_comes(s) ? now + SPACE_MS : 0;
+    /* A write of the log returns them too, but while sets are refused none may come. */
+    if (j->disk_left < DISK_LOW)
+        s->log.checkpoint_wanted = true;
     retention_note_space(s, &j->space);
     retention_review_reports(s, now);
     if (s->space.full == j->full)
