@@ -431,10 +431,36 @@ START_TEST(an_idle_log_returns_its_free_pages_when_the_disk_runs_short)
 }
 END_TEST
 
+/* The entries that the log has after 25 MB of writes in one pause between compactions. */
+static uint64_t entries_after_a_burst(uint64_t disk_free)
+{
+    uint64_t entries = 0;
+
+    free_bytes(disk_free);
+    lead_with_entries(&m, 10);
+    m.s.log.max_bytes = 2u << 20;
+    for (unsigned i = 0; i < 100; i++) {
+        write_large(1);
+        m.s.log.compact_at = m.now + 1;
+        snapshotter_rounds();
+    }
+    entries = status_of(&m).last - status_of(&m).base.index;
+    member_destroy(&m);
+    return entries;
+}
+
+START_TEST(a_burst_of_writes_ends_the_pause_between_compactions_on_a_small_disk)
+{
+    ck_assert_uint_lt(entries_after_a_burst(40u << 20), 60);
+    ck_assert_uint_ge(entries_after_a_burst(1ull << 40), 100);
+}
+END_TEST
+
 TEST_MAIN("snapshotter", a_short_log_is_not_compacted, a_long_log_loses_its_first_half, bytes_count_as_well_as_entries,
           the_log_stays_if_the_store_cannot_be_synced, only_entries_that_the_store_committed_are_compacted,
           a_snapshot_that_was_just_installed_is_not_counted_yet, a_snapshot_is_written_for_a_member_that_needs_it,
           no_snapshot_is_written_before_the_store_has_committed_enough, a_dump_does_not_fill_the_disk,
           a_failed_dump_stops_the_member, a_partial_snapshot_goes_once_the_log_has_caught_up,
           a_leader_without_space_hands_over, a_leader_stays_where_all_are_full,
-          a_full_member_needs_more_space_to_recover, an_idle_log_returns_its_free_pages_when_the_disk_runs_short)
+          a_full_member_needs_more_space_to_recover, an_idle_log_returns_its_free_pages_when_the_disk_runs_short,
+          a_burst_of_writes_ends_the_pause_between_compactions_on_a_small_disk)

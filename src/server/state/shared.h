@@ -99,7 +99,8 @@ struct shared {
     struct {
         uint64_t max_entries, max_bytes; /* beyond either, the older half is compacted */
         uint64_t bytes, entries;         /* on disk; the writer */
-        raft_time compact_at;            /* no sooner than that; the snapshotter */
+        raft_time compact_at;            /* the end of the pause after a compaction; the snapshotter */
+        uint64_t written;                /* bytes since that pause began; writer and snapshotter */
         /* The synced store's position at the last compaction, for a log line. */
         raft_index last_snapshot;
         raft_time delete_at; /* no write that only deletes before that; the writer */

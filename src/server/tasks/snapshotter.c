@@ -18,6 +18,8 @@
 
 #define COMPACT_MS    250u       /* between two compactions: each syncs the store */
 #define SHORT_MS      10u        /* the same while space is short: a fast client fills it quickly */
+#define GROWTH_PART   8u         /* of the disk's space for the log: so much growth ends either pause */
+#define GROWTH_LEAST  (1u << 20) /* bytes; less does not */
 #define SPACE_MS      1000u      /* how long sets wait for the space that a compaction frees */
 #define LEAVING_LEAST (1u << 20) /* bytes: the writer leaves a few entries undeleted */
 #define LOG_TAIL      32u        /* entries that stay for slow peers while the disk has space */
@@ -62,6 +64,15 @@ static bool compaction_is_wanted(const struct shared *s, const struct raft_statu
     if (integrity_is_quarantined(s))
         return false;
     return kept > s->log.max_entries || kept * space_of_entry(s) > space_for_log(s);
+}
+
+/* During a whole pause a fast client can write more than a small disk has, however low the limits
+ * of the log are. */
+static raft_time compaction_due(const struct shared *s)
+{
+    if (s->log.written < MAX(s->space.for_log / GROWTH_PART, GROWTH_LEAST))
+        return s->log.compact_at;
+    return s->snapshot.dump.ready ? MIN(s->log.compact_at, s->snapshot.dump.offer_at + PIN_MS) : 0;
 }
 
 /* Whether log entries will be deleted for want of space: by the core, or by the writer, which
@@ -160,7 +171,7 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
     if (needed && !serves && s->store.published >= least)
         due[SNAPSHOTTER_DUMP] = dump->retry_at;
     if (compaction_is_wanted(s, &status))
-        due[SNAPSHOTTER_COMPACT] = s->log.compact_at;
+        due[SNAPSHOTTER_COMPACT] = compaction_due(s);
 }
 
 static raft_time snapshotter_due(const struct shared *s, unsigned which)
@@ -199,6 +210,7 @@ static void snapshotter_take(struct shared *s, raft_time now, void *job)
     } else if (j->step == SNAPSHOTTER_COMPACT) {
         j->target = compaction_target(s, raft_last_index(s->raft));
         s->log.compact_at = now + (space_is_short(s) ? SHORT_MS : COMPACT_MS);
+        s->log.written = 0;
         if (space_is_short(s))
             s->space.compacting_until = now + SPACE_MS;
     }

@@ -24,6 +24,7 @@ struct writer_job {
     struct raft_write write;
     struct entry *entries[TAIL_ENTRIES_MAX]; /* references, of write.first .. write.last */
     unsigned count;
+    uint64_t bytes; /* of those entries */
     bool frees_space, paced;
     uint64_t log_bytes, log_entries, took_us;
     bool wants_checkpoint;
@@ -61,16 +62,16 @@ static void writer_take(struct shared *s, raft_time now, void *job)
 {
     struct writer_job *j = job;
     struct raft_write *w = &j->write;
-    uint64_t bytes = 0;
 
     stall_job_begins(s, STALL_WRITER);
     raft_next_write(s->raft, now, w);
+    j->bytes = 0;
     j->frees_space = s->space.full;
     j->paced = w->first <= w->last && paces_deletions(s);
     if (w->first <= w->last) {
         /* All entries that are not on disk are in the tail. */
         j->count =
-            tail_borrow(&s->tail, w->first, (unsigned)(w->last - w->first + 1), WRITE_BYTES_MAX, j->entries, &bytes);
+            tail_borrow(&s->tail, w->first, (unsigned)(w->last - w->first + 1), WRITE_BYTES_MAX, j->entries, &j->bytes);
         CHECK(j->count > 0);
         w->last = w->first + j->count - 1;
     }
@@ -127,6 +128,7 @@ static void writer_done(struct shared *s, raft_time now, void *job)
             s->space.look_at = 0; /* the snapshotter looks whether that is enough */
         s->log.bytes = j->log_bytes;
         s->log.entries = j->log_entries;
+        s->log.written += j->bytes;
         s->space.retry_write_at = 0;
         space_changed(s);
         if (!BROKEN(WROTE_TOO_SOON))
