@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <time.h>
 
@@ -439,6 +440,33 @@ START_TEST(large_values_wait_for_their_commit_a_few_megabytes_at_a_time)
     ck_assert_uint_gt(most_open * SIZE, 1u << 20);
     ck_assert_uint_lt(most_open * SIZE, 4u << 20);
     free(value);
+    member_destroy(&m);
+}
+END_TEST
+
+/* With a pause after each megabyte it would fall behind a fast leader, and its log would fill the
+ * disk. The clock stands still. */
+START_TEST(a_follower_pauses_only_when_it_has_applied_its_backlog)
+{
+    enum { SIZE = 256 << 10, COUNT = 12, LAST = COUNT + 1 };
+    static char value[SIZE];
+
+    member_open(&m, 1, 3, CLOSED_PORT);
+    for (raft_index i = 2; i <= LAST + 1; i++) {
+        struct entry *e = set_at(i, 2, "k", value, SIZE);
+
+        deliver_append(&m, 2, 2, (struct raft_pos){i - 1, i == 2 ? 1 : 2}, MIN(i, LAST), &e, 1);
+        entry_unref(e);
+        ck_assert(write_round());
+    }
+    m.now += HEARTBEAT_MS;
+    while (apply_round())
+        ;
+    ck_assert_uint_eq(m.s.store.applied, LAST);
+
+    deliver_append(&m, 2, 2, (struct raft_pos){LAST + 1, 2}, LAST + 1, NULL, 0);
+    ck_assert(!apply_round());
+    run_all(&m);
     member_destroy(&m);
 }
 END_TEST
@@ -1074,12 +1102,12 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           a_leader_that_has_asked_in_vain_asks_the_others_in_turn, a_late_write_does_not_make_its_successor_durable,
           a_full_disk_is_tried_again, the_applier_answers_with_results, ranges_are_read_only_for_a_client_that_waits,
           the_applier_reads_what_left_memory, large_values_wait_for_their_commit_a_few_megabytes_at_a_time,
-          the_decider_answers_until_the_applier_has_caught_up, the_decider_leads_by_a_megabyte_in_each_commit,
-          a_full_store_is_tried_again, a_small_store_has_space_for_all_accepted_writes,
-          a_stop_leaves_the_backlog_in_the_log, the_applier_notices_our_removal,
-          an_unreachable_peer_is_tried_again_later, a_follower_connects_once_after_its_start,
-          a_follower_does_not_retry_after_its_start, entries_go_out_of_the_tail,
-          blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
+          a_follower_pauses_only_when_it_has_applied_its_backlog, the_decider_answers_until_the_applier_has_caught_up,
+          the_decider_leads_by_a_megabyte_in_each_commit, a_full_store_is_tried_again,
+          a_small_store_has_space_for_all_accepted_writes, a_stop_leaves_the_backlog_in_the_log,
+          the_applier_notices_our_removal, an_unreachable_peer_is_tried_again_later,
+          a_follower_connects_once_after_its_start, a_follower_does_not_retry_after_its_start,
+          entries_go_out_of_the_tail, blocking_work_of_a_sender_is_left_to_its_thread, a_closed_link_loses_no_message,
           old_entries_are_loaded_then_sent, entries_loaded_for_an_earlier_term_do_not_go_out,
           a_slot_gets_another_member_during_work, nothing_is_sent_while_joining_or_after_a_failure,
           stores_of_two_members_are_refused, a_restart_finds_the_last_two_configurations)

@@ -153,7 +153,7 @@ static raft_time commit_due(const struct shared *s)
  * batch. */
 static bool is_awaited(const struct shared *s, const struct raft_status *status)
 {
-    return status->role == RAFT_LEADER || s->requests.waiting > 0 ||
+    return status->role == RAFT_LEADER || s->requests.waiting > 0 || s->store.has_backlog ||
            status->commit - status->applied >= APPLY_ENTRIES_MAX;
 }
 
@@ -414,6 +414,7 @@ static void applier_applied(struct shared *s, raft_time now, struct applier_job 
     else
         s->store.decided_bytes = 0;
     s->store.applied = j->first + j->count - 1;
+    s->store.has_backlog = s->store.applied < j->last;
     integrity_applied(s, j->first, j->count, j->hashes);
     if (has_lost_history(j))
         retention_note_loss(s, now, j->marks.floor);
