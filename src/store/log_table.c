@@ -23,6 +23,9 @@
 /* for senders, the applier and a snapshot transfer; a further reader gets ERR_NO_RESOURCES */
 #define LOG_READERS   32u
 #define PACED_ENTRIES 64u /* between two calls of file_pace, which reads the clock */
+/* Bytes of free pages that an idle log keeps. A disk without a byte would gain little by them, and
+ * the next deletion of entries needs pages that have blocks. */
+#define IDLE_KEPT (3u << 20)
 
 static_assert(sizeof(size_t) == sizeof(raft_index), "MDB_INTEGERKEY takes a size_t");
 
@@ -271,7 +274,7 @@ int log_table_return_pages(struct log_table *t)
     if (err != 0)
         return err;
     t->is_synced = true;
-    env_trim_all(t->env, t->use.bytes);
+    env_trim_all(t->env, t->use.bytes + IDLE_KEPT);
     return 0;
 }
 

@@ -422,7 +422,7 @@ START_TEST(an_idle_log_returns_its_free_pages_when_the_disk_runs_short)
     ck_assert_uint_gt(log_store_disk_size(m.log), 120 * LARGE);
 
     free_bytes(4u << 20);
-    for (unsigned looks = 0; log_store_disk_size(m.log) > 56 * LARGE; looks++) {
+    for (unsigned looks = 0; log_store_disk_size(m.log) > 60 * LARGE; looks++) {
         ck_assert_uint_lt(looks, 100);
         look();
         run_task(&m, &checkpointer_ops, 0, m.checkpointer);
