@@ -24,6 +24,10 @@ small_disk 3 128m
 fill() {
     cat /dev/zero >>"$dir/node.$1/lost+found" 2>/dev/null
 }
+# fill_but N KIB: the same, but so much stays free.
+fill_but() {
+    fallocate -l $(($(df -k --output=avail "$dir/node.$1" | tail -n 1) - $2))K "$dir/node.$1/lost+found"
+}
 empty() {
     rm "$dir/node.$1/lost+found"
 }
@@ -94,13 +98,14 @@ look 4 /status
 check "when a key is refused (after $taken), the history has given its space back" \
     [ $(($(number store_file) - $(number store_used))) -lt 6000000 ]
 check "and is gone" [ "$(number bytes)" -lt 262144 ]
+check "the log has left more than half of the disk to the keys" [ "$taken" -gt 128 ]
 answers DELETE 4 "/db/?prefix=key-" 200
 eventually "there is space again" 10 has_free_mib 4 24
 
 equals "more overwrites" 100 "$(overwrite 4 100)"
 answers GET 4 "/db/?prefix=same" 200 # a listing waits for their commit, which needs the disk
 # Two megabytes are within the disk's reserve: too little for a set, enough to drop the history.
-fallocate -l $(($(df -k --output=avail "$dir/node.4" | tail -n 1) - 2048))K "$dir/node.4/lost+found"
+fill_but 4 2048
 answers PUT 4 /db/waits 201 -T "$dir/value"
 # Without any space even that may fail, if all free pages of the store are holes.
 fill 4
@@ -133,7 +138,7 @@ eventually "the follower has other keys" 20 has_keys 3 100000
 kill -STOP "${pids[3]}"
 answers POST 1 "/undo?revision=$deletion" 200
 equals "the undo restores all keys" 50000 "$(number restored)"
-fill 3
+fill_but 3 3072 # without a byte the log may refuse the entry, and the store would never see it
 kill -CONT "${pids[3]}"
 eventually "the follower has no space for it" 20 has_logged 3 "no space for the store"
 eventually "the leader drops the history for the follower" 20 has_no_history 1
