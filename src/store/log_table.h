@@ -38,7 +38,7 @@ int log_table_raise_format(struct log_table *t, unsigned format);
  * the note that the journal is checkpointed up to `checkpointed`. With w->reset, `base` is
  * w->base. Errors as for log_store_write. */
 int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed);
-/* Returns free pages to a disk that needs them, as each write does, but keeps a few. 0 or ERR_IO. */
+/* As each write does, returns free pages to a disk that needs them; keeps a few. 0 or ERR_IO. */
 int log_table_return_pages(struct log_table *t);
 
 /* As log_store_read, for committed entries. */

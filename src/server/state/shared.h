@@ -99,7 +99,7 @@ struct shared {
     struct {
         uint64_t max_entries, max_bytes; /* beyond either, the older half is compacted */
         uint64_t bytes, entries;         /* on disk; the writer */
-        raft_time compact_at;            /* the end of the pause after a compaction; the snapshotter */
+        raft_time compact_at;            /* compaction pauses until then; the snapshotter */
         uint64_t written;                /* bytes since that pause began; writer and snapshotter */
         /* The synced store's position at the last compaction, for a log line. */
         raft_index last_snapshot;

@@ -18,7 +18,7 @@
 
 #define COMPACT_MS    250u       /* between two compactions: each syncs the store */
 #define SHORT_MS      10u        /* the same while space is short: a fast client fills it quickly */
-#define GROWTH_PART   8u         /* of the disk's space for the log: so much growth ends either pause */
+#define GROWTH_PART   8u         /* of space.for_log: so much growth ends either pause */
 #define GROWTH_LEAST  (1u << 20) /* bytes; less does not */
 #define SPACE_MS      1000u      /* how long sets wait for the space that a compaction frees */
 #define LEAVING_LEAST (1u << 20) /* bytes: the writer leaves a few entries undeleted */
@@ -27,7 +27,7 @@
 #define LOOK_MS       1000u      /* between two checks whether the snapshot file is still needed */
 #define DUMP_RETRY_MS 1000u
 #define ROOM_LOOK_MS  1000u        /* between two checks of the free space */
-#define DISK_LOW      (256u << 20) /* bytes: with less, each check has the log return its free pages */
+#define DISK_LOW      (256u << 20) /* bytes: with less, each check has the log return pages */
 
 /* The most urgent first. */
 enum snapshotter_step {
