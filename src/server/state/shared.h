@@ -122,7 +122,7 @@ struct shared {
         raft_index wanted; /* a reader waits until this entry is published */
         bool may_decide;   /* the applier commits or catches up, so the decider may answer */
         bool deciding;     /* the decider does; the applier waits */
-        bool has_backlog;  /* the last batch had no room for all entries that were committed */
+        bool has_backlog;  /* the last batch had no room for all entries that it asked for */
         /* Of the entries that the decider has answered and the applier has not applied yet. */
         uint64_t decided_bytes;
         /* The oldest and newest apply of the open transaction. */
