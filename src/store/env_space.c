@@ -178,8 +178,10 @@ static size_t punch(struct env *e, const MDB_val *pages, size_t i)
 
     while (i + run <= count && number_at(pages, i + run) + run == last)
         run++;
-    e->no_holes = fallocate(e->file->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE,
-                            (off_t)((last - run + 1) * e->page_size), (off_t)(run * e->page_size)) != 0;
+    /* A hole may need a block for the extents of the file. So a lack of space is not permanent. */
+    if (fallocate(e->file->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)((last - run + 1) * e->page_size),
+                  (off_t)(run * e->page_size)) != 0)
+        e->no_holes = err_from_errno(errno) != ERR_NO_SPACE;
     return run;
 }
 

@@ -186,7 +186,7 @@ static int with_table_lock(struct log_store *s, int (*step)(struct log_store *))
 /* In one go a checkpoint would take processor and disk from the journal for several ms. */
 int log_store_checkpoint(struct log_store *s)
 {
-    int err;
+    int err = 0;
 
     pthread_mutex_lock(&s->table_lock);
     file_flush = (struct file_flush){
@@ -197,7 +197,7 @@ int log_store_checkpoint(struct log_store *s)
     if (log_store_wants_checkpoint(s))
         err = checkpoint_closed(s);
     else
-        err = log_table_return_pages(&s->table);
+        log_table_return_pages(&s->table);
     file_flush = (struct file_flush){.urgent = NULL};
     pthread_mutex_unlock(&s->table_lock);
     return err;

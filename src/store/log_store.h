@@ -88,7 +88,7 @@ int log_store_write(struct log_store *s, const struct log_write *w);
 raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from);
 
 /* Whether half the journal awaits a checkpoint. If log_store_checkpoint does not come before the
- * other half is full, a write has to do its work. For the writer's thread. */
+ * other half is full, a write has to do its work. Any thread. */
 bool log_store_wants_checkpoint(struct log_store *s);
 /* Moves that half to LMDB, in one transaction; 0 also if there is none. In either case it returns
  * free pages to a disk that needs them. ERR_NO_SPACE: try again. Other errors as for

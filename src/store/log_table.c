@@ -23,8 +23,8 @@
 /* for senders, the applier and a snapshot transfer; a further reader gets ERR_NO_RESOURCES */
 #define LOG_READERS   32u
 #define PACED_ENTRIES 64u /* between two calls of file_pace, which reads the clock */
-/* Bytes of free pages that an idle log keeps. A disk without a byte would gain little by them, and
- * the next deletion of entries needs pages that have blocks. */
+/* Bytes of free pages that an idle log keeps, unless they adjoin others. A disk without a byte
+ * would gain little by them, and the next deletion of entries needs pages that have blocks. */
 #define IDLE_KEPT (3u << 20)
 
 static_assert(sizeof(size_t) == sizeof(raft_index), "MDB_INTEGERKEY takes a size_t");
@@ -180,6 +180,11 @@ int log_table_open(struct log_table *t, const char *path, uint64_t max_size, str
     err = env_open(path, &options, &t->env, why);
     if (err != 0)
         return err;
+    /* The process before may have been killed in a commit that shows but is not durable. A power
+     * cut would then bring back a state that needs the pages which that commit has freed. */
+    err = env_sync(t->env);
+    if (err != 0)
+        return why_set(why, err, "%s cannot be flushed: %s; check the disk", path, err_text(err));
     t->format = (unsigned)t->env->format;
     env_work_begin(t->env);
     err = load(t, s);
@@ -265,17 +270,9 @@ static int change_tables(struct log_table *t, MDB_txn *txn, const struct log_wri
     return rc == 0 ? put_entries(c, w, base) : rc;
 }
 
-/* The process before may have been killed in a commit that shows but is not durable. A power cut
- * would then bring back a state that needs the pages which that commit has freed. */
-int log_table_return_pages(struct log_table *t)
+void log_table_return_pages(struct log_table *t)
 {
-    const int err = t->is_synced ? 0 : env_sync(t->env);
-
-    if (err != 0)
-        return err;
-    t->is_synced = true;
     env_trim_all(t->env, t->use.bytes + IDLE_KEPT);
-    return 0;
 }
 
 int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed)

@@ -24,7 +24,6 @@ struct log_table {
         uint64_t base, entries, bytes;
     } use;
     unsigned format;
-    bool is_synced; /* log_table_return_pages has flushed the file since it was opened */
 };
 
 /* Reads hard state, base and t->journal. Names the record that is wrong in *why. */
@@ -38,8 +37,8 @@ int log_table_raise_format(struct log_table *t, unsigned format);
  * the note that the journal is checkpointed up to `checkpointed`. With w->reset, `base` is
  * w->base. Errors as for log_store_write. */
 int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed);
-/* As each write does, returns free pages to a disk that needs them; keeps a few. 0 or ERR_IO. */
-int log_table_return_pages(struct log_table *t);
+/* As each write does, returns free pages to a disk that needs them; keeps a few. */
+void log_table_return_pages(struct log_table *t);
 
 /* As log_store_read, for committed entries. */
 int log_table_read(struct log_table *t, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,

@@ -138,11 +138,21 @@ static void begin_early(off_t offset)
     ck_assert_int_eq(kv_read_txn_open(s, &early.view), 0);
 }
 
+static struct {
+    bool lack_space; /* for the extents that a hole adds */
+    unsigned tried;
+} holes;
+
 int fallocate(int fd, int mode, off_t offset, off_t len)
 {
     int (*real)(int, int, off_t, off_t);
 
     find_real("fallocate", &real);
+    holes.tried += (mode & FALLOC_FL_PUNCH_HOLE) != 0;
+    if ((mode & FALLOC_FL_PUNCH_HOLE) != 0 && holes.lack_space) {
+        errno = ENOSPC;
+        return -1;
+    }
     if ((mode & FALLOC_FL_PUNCH_HOLE) != 0 || within_quota(offset, (size_t)len) == (size_t)len)
         return real(fd, mode, offset, len);
     errno = EDQUOT;
@@ -311,6 +321,21 @@ START_TEST(the_log_reports_each_fault)
     }
     ck_assert_uint_ge(io, 30);
     ck_assert_uint_ge(no_space, 10);
+}
+END_TEST
+
+/* A killed process may have left a commit that is not durable, and whose freed pages must not
+ * become holes. */
+START_TEST(the_log_is_flushed_before_its_first_write)
+{
+    struct log_store *s = NULL;
+    struct why why = {""};
+
+    log_store_close(open_log());
+    arm(1, EIO);
+    ck_assert_int_eq(log_store_open(temp_path("log"), MAP_SIZE, &s, &why), ERR_IO);
+    ck_assert(disarm());
+    ck_assert_ptr_nonnull(strstr(why.text, "/log cannot be flushed"));
 }
 END_TEST
 
@@ -492,6 +517,31 @@ START_TEST(a_reader_keeps_its_pages_when_the_disk_is_short)
 }
 END_TEST
 
+/* The number of holes that the store tries when its large values are deleted. */
+static unsigned holes_of_a_deletion(struct kv_store *s, raft_index *applied)
+{
+    set_large(s, applied, 1, false);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    holes.tried = 0;
+    set_large(s, applied, 1, true);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    return holes.tried;
+}
+
+START_TEST(a_hole_that_lacks_space_is_not_the_last)
+{
+    struct kv_store *s = open_map();
+    raft_index applied = 0;
+
+    disk_is_short = true;
+    holes.lack_space = true;
+    ck_assert_uint_gt(holes_of_a_deletion(s, &applied), 0);
+    holes.lack_space = false;
+    ck_assert_uint_gt(holes_of_a_deletion(s, &applied), 0);
+    kv_store_close(s);
+}
+END_TEST
+
 /* A commit that frees much is followed by an empty one. Whichever of their calls finds the disk
  * full, entries are applied once. */
 START_TEST(a_large_deletion_is_applied_once)
@@ -601,11 +651,13 @@ END_TEST
 static void add(TCase *t)
 {
     tcase_add_test(t, the_log_reports_each_fault);
+    tcase_add_test(t, the_log_is_flushed_before_its_first_write);
     tcase_add_test(t, the_store_reports_each_fault);
     tcase_add_test(t, a_failed_sync_of_the_store_is_permanent);
     tcase_add_test(t, each_flush_reports_a_lost_write);
     tcase_add_test(t, a_quota_counts_as_a_full_disk);
     tcase_add_test(t, a_reader_keeps_its_pages_when_the_disk_is_short);
+    tcase_add_test(t, a_hole_that_lacks_space_is_not_the_last);
     tcase_add_test(t, a_large_deletion_is_applied_once);
     tcase_add_test(t, a_start_reports_each_fault);
     tcase_add_test(t, the_identity_is_old_or_new);
