@@ -59,18 +59,6 @@ static struct {
 
 /* ---- the member ---- */
 
-/* The socket stays bound and does not listen, which keeps the port for the member. */
-static void reserve_port(void)
-{
-    socklen_t size = sizeof address;
-
-    address = (struct sockaddr_in){.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    reserved_port = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    ck_assert_int_eq(setsockopt(reserved_port, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
-    ck_assert_int_eq(bind(reserved_port, (struct sockaddr *)&address, size), 0);
-    ck_assert_int_eq(getsockname(reserved_port, (struct sockaddr *)&address, &size), 0);
-}
-
 /* After a linearizable read the member leads, and has applied all of its log. */
 static void await_member(void)
 {
@@ -115,7 +103,7 @@ static void close_member(void)
 static void configure_member(void)
 {
     begin_test();
-    reserve_port();
+    reserved_port = reserve_port(&address);
     new_server(0);
     member->options.profile = PROFILE_RAFTD;
     member->options.max_db_size = 256u << 20;

@@ -21,16 +21,37 @@ void sleep_ms(unsigned ms)
     nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000L}, NULL);
 }
 
-/* A port that was free a moment ago. */
-static uint16_t free_port(void)
+int reserve_port(struct sockaddr_in *at)
 {
-    struct sockaddr_in at = {0};
-    socklen_t size = sizeof at;
-    int fd = -1;
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    socklen_t size = sizeof *at;
 
-    ck_assert_int_eq(socket_listen("127.0.0.1", 0, &fd, NULL), 0);
-    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&at, &size), 0);
-    socket_close(fd);
+    *at = (struct sockaddr_in){.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)), 0);
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)at, size), 0);
+    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)at, &size), 0);
+    return fd;
+}
+
+/* The sockets that keep the peer ports of `servers`; -1: none. */
+static int reserved_peer_ports[] = {-1, -1, -1};
+
+static void release_peer_port(size_t i)
+{
+    if (reserved_peer_ports[i] >= 0)
+        socket_close(reserved_peer_ports[i]);
+    reserved_peer_ports[i] = -1;
+}
+
+/* Another than the server had before. */
+static uint16_t new_peer_port(const struct server *s)
+{
+    const size_t i = (size_t)(s - servers);
+    struct sockaddr_in at;
+    const int fd = reserve_port(&at);
+
+    release_peer_port(i);
+    reserved_peer_ports[i] = fd;
     return ntohs(at.sin_port);
 }
 
@@ -50,6 +71,8 @@ void begin_test(void)
 
 void end_test(void)
 {
+    for (size_t i = 0; i < sizeof servers / sizeof servers[0]; i++)
+        release_peer_port(i);
     temp_remove(temp_path(""));
 }
 
@@ -70,7 +93,7 @@ struct server *new_server(unsigned i)
     memcpy(identity.name, s->name, sizeof identity.name);
     ck_assert_int_eq(datadir_open(temp_path(s->name), "test", &s->datadir, &why), 0);
     ck_assert_int_eq(datadir_save(s->datadir, &identity, &why), 0);
-    s->options = (struct options){.peer_port = free_port(),
+    s->options = (struct options){.peer_port = new_peer_port(s),
                                   .election_ms = ELECTION_MS,
                                   .heartbeat_ms = HEARTBEAT_MS,
                                   /* So the peer port serves members by itself. */
@@ -104,7 +127,7 @@ void reopen_at_new_port(struct server *s)
 {
     struct why why = {""};
 
-    s->options.peer_port = free_port();
+    s->options.peer_port = new_peer_port(s);
     snprintf(s->options.peer, ADDRESS_MAX, "127.0.0.1:%u", (unsigned)s->options.peer_port);
     ck_assert_int_eq(datadir_open(temp_path(s->name), "test", &s->datadir, &why), 0);
     open_node(s);

@@ -4,6 +4,7 @@
 #define NODE_TEST_H
 
 #include <check.h>
+#include <netinet/in.h>
 
 #include "server/node.h"
 #include "server/service/service.h"
@@ -25,6 +26,9 @@ extern struct server servers[3];
 extern struct service_result result; /* of the last call */
 
 void sleep_ms(unsigned ms);
+/* Returns a socket that is bound to a free port of the loopback and does not listen. While it is
+ * open, a member can listen there, and other tests cannot get the port. */
+int reserve_port(struct sockaddr_in *at);
 /* A temporary directory for all servers; the signal for news is blocked. */
 void begin_test(void);
 void end_test(void);
