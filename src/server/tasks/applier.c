@@ -153,8 +153,11 @@ static raft_time commit_due(const struct shared *s)
  * batch. */
 static bool is_awaited(const struct shared *s, const struct raft_status *status)
 {
-    return status->role == RAFT_LEADER || s->requests.waiting > 0 || s->store.has_backlog ||
-           status->commit - status->applied >= APPLY_ENTRIES_MAX;
+    if (status->role == RAFT_LEADER || s->requests.waiting > 0)
+        return true;
+    if (s->store.has_backlog) /* a batch also ends at APPLY_BYTES_MAX */
+        return true;
+    return status->commit - status->applied >= APPLY_ENTRIES_MAX;
 }
 
 static raft_time apply_due(const struct shared *s)

@@ -66,13 +66,23 @@ static bool compaction_is_wanted(const struct shared *s, const struct raft_statu
     return kept > s->log.max_entries || kept * space_of_entry(s) > space_for_log(s);
 }
 
+/* Compaction waits until then for the transfer of the snapshot that is ready. */
+static raft_time pinned_until(const struct shared *s)
+{
+    return s->snapshot.dump.offer_at + PIN_MS;
+}
+
 /* During a whole pause a fast client can write more than a small disk has, however low the limits
  * of the log are. */
 static raft_time compaction_due(const struct shared *s)
 {
-    if (s->log.written < MAX(s->space.for_log / GROWTH_PART, GROWTH_LEAST))
+    const uint64_t most_growth = MAX(s->space.for_log / GROWTH_PART, GROWTH_LEAST);
+
+    if (s->log.written < most_growth)
         return s->log.compact_at;
-    return s->snapshot.dump.ready ? MIN(s->log.compact_at, s->snapshot.dump.offer_at + PIN_MS) : 0;
+    if (s->snapshot.dump.ready) /* growth ends the pause, but not the pin */
+        return MIN(s->log.compact_at, pinned_until(s));
+    return 0;
 }
 
 /* Whether log entries will be deleted for want of space: by the core, or by the writer, which
@@ -260,7 +270,7 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
         s->snapshot.dump.retry_at = 0;
         /* By then all members that answer have reported whether their stores differ. */
         s->snapshot.dump.offer_at = shared_has_other_voter(s) ? now + s->report_ms + s->report_ms / 4 : now;
-        s->log.compact_at = s->snapshot.dump.offer_at + PIN_MS;
+        s->log.compact_at = pinned_until(s);
         log_info("snapshot written for members that fell behind: index=%llu bytes=%llu",
                  (unsigned long long)j->id.pos.index, (unsigned long long)j->id.size);
     } else if (j->err == ERR_IO || j->err == ERR_CORRUPT) {
