@@ -16,7 +16,7 @@ base:
 wire:   base/* raft/raft.h raft/field.h raft/input.h
 net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
-server/state:   base/* raft/raft.h wire/* net/secret.h store/kv_store.h server/service/service.h
+server/state:   base/* raft/raft.h wire/* net/secret.h store/kv_store.h server/service/service.h server/service/condition.h
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/dump_file.h store/file.h server/task.h server/event.h server/state/*
 server/service: base/* raft/raft.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/kv_excerpt.h store/kv_range.h store/dump_file.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h

@@ -5,15 +5,18 @@
  *   "store_used","store_file","store_max","log_file"
  *   (bytes),"history" (null, or {"floor","floor_time","bytes"}),
  *   "uptime_ms","requests_waiting","map_hash" (16 hexadecimal digits, because JSON parsers
- *   would round a number),"map_index","map_trusted","ready","reason"}; "reason" only if it is not
- *   ready.
+ *   would round a number),"map_index","map_trusted","conditions","ready","reason"}; "reason" only
+ *   if it is not ready. A condition is {"code","severity","stops_writes","message"}.
  * - /livez is 200 `alive`. /readyz is 200 `ready`, or 503 with the reason. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "api/handlers.h"
 #include "api/json_body.h"
 #include "api/refusal.h"
+#include "api_common/users.h"
+#include "base/check.h"
 #include "base/timestamp.h"
 
 static json_t *history_of(const struct service_status *s)
@@ -28,6 +31,26 @@ static json_t *history_of(const struct service_status *s)
                         s->history_floor_ms != 0 ? json_string(timestamp_of(s->history_floor_ms).text) : json_null());
     json_add_number(history, "bytes", s->history_bytes);
     return history;
+}
+
+static json_t *conditions_of(struct exchange *x)
+{
+    const bool is_admin = users_may(&x->user, RIGHT_ADMIN, NO_KEY);
+    struct conditions *all = xmalloc(sizeof *all);
+    json_t *list = json_array();
+
+    service_conditions(x->api->node, all);
+    for (enum condition c = 0; c < CONDITIONS; c++) {
+        const struct condition_kind *kind = &condition_kinds[c];
+        const char *message = is_admin || kind->public_message == NULL ? all->messages[c].text : kind->public_message;
+
+        if (condition_holds(all, c))
+            json_array_append_new(list, json_pack("{s:s, s:s, s:b, s:s}", "code", kind->code, "severity",
+                                                  condition_severity(c), "stops_writes", kind->stops_writes, "message",
+                                                  message));
+    }
+    free(all);
+    return list;
 }
 
 void api_info_status(struct exchange *x)
@@ -65,6 +88,7 @@ void api_info_status(struct exchange *x)
     json_object_set_new(object, "map_hash", s.store_hash_index != 0 ? json_string(hash) : json_null());
     json_add_number(object, "map_index", s.store_hash_index);
     json_object_set_new(object, "map_trusted", json_boolean(!s.store_quarantined));
+    json_object_set_new(object, "conditions", conditions_of(x));
     json_object_set_new(object, "ready", json_boolean(ready));
     if (!ready)
         json_object_set_new(object, "reason", json_string(why));

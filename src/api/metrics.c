@@ -94,6 +94,18 @@ static void append_history(struct bytes *out, const struct service_status *s)
     metric_gauge(out, "raftd_history_bytes", s->history_bytes, "Size of the history, as -history-size counts it.");
 }
 
+static void append_conditions(struct bytes *out, struct node *node)
+{
+    struct conditions *all = xmalloc(sizeof *all);
+
+    service_conditions(node, all);
+    metric_family(out, "raftd_condition", "gauge", "Whether this member has that trouble; /status has the message.");
+    for (enum condition c = 0; c < CONDITIONS; c++)
+        bytes_printf(out, "raftd_condition{code=\"%s\",severity=\"%s\"} %d\n", condition_kinds[c].code,
+                     condition_severity(c), condition_holds(all, c));
+    free(all);
+}
+
 /* ---- members: each of these returns a gauge of one member, or NOT_KNOWN ---- */
 
 #define NOT_KNOWN (-1.0)
@@ -262,6 +274,7 @@ void api_metrics_get(struct exchange *x)
     append_raft(out, &status);
     append_store(out, &status);
     append_history(out, &status);
+    append_conditions(out, x->api->node);
     append_members(out, x->api->node);
     append_connections(out, x->api);
     append_requests(out, x->api);

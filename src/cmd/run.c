@@ -259,6 +259,17 @@ static int join_cluster(struct run *r, struct why *why)
     return err;
 }
 
+/* After a reload of the files of `option`, which has failed if *why has a text. */
+static void report_reload(struct run *r, enum condition refused, const char *option, const struct why *why)
+{
+    struct why message = {""};
+
+    if (why->text[0] != '\0')
+        why_set(&message, 0, "a file of %s was refused, and would stop the next start; correct it: %s", option,
+                why->text);
+    node_set_condition(r->node, refused, message.text);
+}
+
 /* Reads the file of -secret again. If it is invalid, the old secret stays in use. */
 static void reload_secret(struct run *r)
 {
@@ -266,7 +277,9 @@ static void reload_secret(struct run *r)
 
     if (r->options->secret == NULL)
         return;
-    if (load_secret(r, &why) != 0) {
+    const int err = load_secret(r, &why);
+    report_reload(r, CONDITION_SECRET_FILE_REFUSED, "-secret", &why);
+    if (err != 0) {
         log_error("the old secret stays in use: error=\"%s\"", why.text);
         return;
     }
@@ -280,7 +293,9 @@ static void reload_users(struct run *r)
 
     if (r->options->users == NULL)
         return;
-    if (load_users(r, &why) != 0) {
+    const int err = load_users(r, &why);
+    report_reload(r, CONDITION_USERS_FILE_REFUSED, "-users", &why);
+    if (err != 0) {
         log_error("the users stay as they were: %s", why.text);
         return;
     }
@@ -295,7 +310,9 @@ static void reload_tls(struct run *r)
 
     if (r->options->tls_cert == NULL && r->options->tls_ca == NULL)
         return;
-    if (load_tls(r, &why) != 0) {
+    const int err = load_tls(r, &why);
+    report_reload(r, CONDITION_TLS_FILES_REFUSED, "-tls-*", &why);
+    if (err != 0) {
         log_error("the old certificates stay in use: error=\"%s\"", why.text);
         return;
     }

@@ -6,6 +6,7 @@
 #include "ctl/exit_status.h"
 #include "ctl/fields.h"
 #include "ctl/status_table.h"
+#include "ctl/visible.h"
 
 /* Any key will do for a read that is expected to fail. */
 #define ANY_KEY_PATH "/db/%00"
@@ -185,13 +186,25 @@ static void append_advice(struct bytes *verdict, const json_t *missing)
         bytes_printf(verdict, "; start %s with an empty DATADIR, and -cluster or -join", name);
 }
 
+/* The reason for which the leader with this /status sets no key; NULL: there is none. */
+static const char *find_obstacle(const json_t *status)
+{
+    const json_t *conditions = json_object_get(status, "conditions");
+
+    for (size_t i = 0; i < json_array_size(conditions); i++)
+        if (field_is_true(json_array_get(conditions, i), "stops_writes"))
+            return field_text(json_array_get(conditions, i), "message");
+    if (conditions == NULL && strstr(field_text(status, "reason"), "no space") != NULL) /* up to 0.3.0 */
+        return "no space on the disk or in the store; see journalctl -u raftd";
+    return NULL;
+}
+
 /* Writes the last line of the status, and returns whether the cluster can be written to. */
 static bool judge(struct bytes *verdict, struct client *client, const struct survey *survey, struct votes votes)
 {
     bool leader_answers = survey->of_leader != NULL;
     bool leader_is_known = field_number(survey->first, "leader_id") != 0;
-    const char *not_ready = field_text(json_object_get(survey->witness, "status"), "reason");
-    bool lacks_space = strstr(not_ready, "no space") != NULL; /* /status has no field for this */
+    const char *obstacle = find_obstacle(json_object_get(survey->witness, "status"));
 
     if (json_array_size(members_of(survey->first)) == 0) {
         bytes_append_text(verdict, "nothing can be written from here: the servers that answer have not joined a "
@@ -215,8 +228,9 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
         bytes_append_text(verdict, "; see journalctl -u raftd");
         return false;
     }
-    if (lacks_space) {
-        bytes_printf(verdict, "nothing can be written: %s; see journalctl -u raftd", not_ready);
+    if (obstacle != NULL) {
+        bytes_append_text(verdict, "nothing can be written: ");
+        visible_append(verdict, view_of_text(obstacle));
         return false;
     }
     bytes_printf(verdict, "can lose %d more member%s", votes.can_lose, votes.can_lose == 1 ? "" : "s");

@@ -1,4 +1,4 @@
-/* The table of the subcommand status: a row for each member. */
+/* The table of the subcommand status: a row for each member, and a line for each condition. */
 #include "ctl/status_table.h"
 
 #include <stdbool.h>
@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "ctl/fields.h"
+#include "ctl/visible.h"
 
 #define SHOWN_KIB_MAX     9999 /* a larger store is shown in MiB */
 #define SHOWN_SECONDS_MAX 119  /* a longer silence is shown in minutes */
@@ -118,6 +119,19 @@ static void print_row(const struct table *table, const json_t *member)
     putchar('\n');
 }
 
+void status_print_conditions(const json_t *status)
+{
+    const json_t *conditions = json_object_get(status, "conditions");
+
+    for (size_t i = 0; i < json_array_size(conditions); i++) {
+        const json_t *condition = json_array_get(conditions, i);
+
+        printf("%s: %s: ", field_text(condition, "severity"), field_text(status, "name"));
+        visible_print_text(field_text(condition, "message"));
+        printf(" [%s]\n", field_text(condition, "code"));
+    }
+}
+
 void status_table_print(const json_t *members, enum status_source source)
 {
     const struct table table = {
@@ -131,4 +145,6 @@ void status_table_print(const json_t *members, enum status_source source)
            table.address_width, "ADDRESS", table.applied_width, "APPLIED");
     for (size_t i = 0; i < json_array_size(members); i++)
         print_row(&table, json_array_get(members, i));
+    for (size_t i = 0; i < json_array_size(members); i++)
+        status_print_conditions(json_object_get(json_array_get(members, i), "status"));
 }

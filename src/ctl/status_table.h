@@ -9,5 +9,7 @@
 enum status_source { STATUS_FROM_LEADER, STATUS_FROM_OTHER };
 
 void status_table_print(const json_t *members, enum status_source source);
+/* The lines for the conditions in one member's /status, which may be NULL. */
+void status_print_conditions(const json_t *status);
 
 #endif

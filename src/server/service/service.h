@@ -16,6 +16,7 @@
 #include "base/profile.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
+#include "server/service/condition.h"
 #include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/entry.h"
@@ -463,6 +464,7 @@ struct service_status {
     struct counters counters;
 };
 void service_status(struct node *n, struct service_status *out); /* at once */
+void service_conditions(struct node *n, struct conditions *out); /* at once */
 /* The event loop calls this in each turn. From the first call on it is woken through
  * service_notifier now and then, and the member counts as stalled if it makes no turn. */
 void service_note_turn(struct node *n);

@@ -16,6 +16,7 @@
 #include "server/service/service.h"
 #include "server/state/change_lists.h"
 #include "server/state/changeover.h"
+#include "server/state/conditions.h"
 #include "server/state/countdowns.h"
 #include "server/state/envelopes.h"
 #include "server/state/integrity.h"
@@ -175,9 +176,10 @@ struct shared {
     raft_time report_ms, scrub_ms;
     /* COUNTDOWNS_SHORT_MS and ELAPSED_PERIOD_MS; in simulations less, but alike on all members. */
     raft_time short_ttl_ms, elapsed_period_ms;
-    raft_time rejoin_after_ms;  /* -rejoin-after */
-    struct integrity integrity; /* the applier, the scrubber, receivers */
-    struct stall stall;         /* the timer, and the threads that it watches */
+    raft_time rejoin_after_ms;    /* -rejoin-after */
+    struct integrity integrity;   /* the applier, the scrubber, receivers */
+    struct stall stall;           /* the timer, and the threads that it watches */
+    struct conditions conditions; /* those that were raised; any thread */
     struct changeover changeover;
     struct envelopes envelopes; /* also used without the lock */
     struct countdowns countdowns;

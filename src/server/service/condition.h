@@ -1,0 +1,52 @@
+/* condition.h -- the trouble that a member reports of itself, in /status and /metrics, and so in
+ * raftctl status, the console and an alert.
+ *
+ * A new condition needs a name here, a row in server/state/conditions.c, which also says how it is
+ * raised, and an item in raftd-operations(7), CONDITIONS. A code never changes its meaning. */
+#ifndef SERVER_SERVICE_CONDITION_H
+#define SERVER_SERVICE_CONDITION_H
+
+#include <stdbool.h>
+
+#include "base/err.h"
+
+/* In the order in which they are shown: the gravest first. */
+enum condition {
+    CONDITION_STORE_QUARANTINED,
+    CONDITION_STALLED,
+    CONDITION_NO_SPACE,
+
+    CONDITION_LITTLE_SPACE,
+
+    CONDITION_USERS_FILE_REFUSED,
+    CONDITION_SECRET_FILE_REFUSED,
+    CONDITION_TLS_FILES_REFUSED,
+
+    CONDITIONS
+};
+
+struct condition_kind {
+    const char *code;
+    bool is_critical;  /* the member fails at some of its work. Otherwise it will later */
+    bool stops_writes; /* no key can be set while this member leads */
+    /* If the message may quote a file: the one for users who are no administrators. */
+    const char *public_message;
+};
+extern const struct condition_kind condition_kinds[CONDITIONS];
+
+/* For each condition the cause and the next step, as UTF-8 on one line; "": it does not hold. */
+struct conditions {
+    struct why messages[CONDITIONS];
+};
+
+static inline bool condition_holds(const struct conditions *all, enum condition c)
+{
+    return all->messages[c].text[0] != '\0';
+}
+
+static inline const char *condition_severity(enum condition c)
+{
+    return condition_kinds[c].is_critical ? "critical" : "warning";
+}
+
+#endif

@@ -1,0 +1,95 @@
+#include "server/state/conditions.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "server/state/shared.h"
+
+const struct condition_kind condition_kinds[CONDITIONS] = {
+    [CONDITION_STORE_QUARANTINED] = {"store_quarantined", .is_critical = true},
+    [CONDITION_STALLED] = {"stalled", .is_critical = true},
+    [CONDITION_NO_SPACE] = {"no_space", .is_critical = true, .stops_writes = true},
+
+    [CONDITION_LITTLE_SPACE] = {"little_space"},
+
+    [CONDITION_USERS_FILE_REFUSED] = {"users_file_refused",
+                                      .public_message = "the file of -users was refused, and would stop the next "
+                                                        "start; an administrator is told why"},
+    [CONDITION_SECRET_FILE_REFUSED] = {"secret_file_refused"},
+    [CONDITION_TLS_FILES_REFUSED] = {"tls_files_refused"},
+};
+
+/* A message may quote a path, a file or another server, and may have been cut within a letter. */
+static void make_one_line(char *text)
+{
+    while (*text != '\0') {
+        const size_t length = text_utf8_length(view_of_text(text));
+
+        if (length == 0 || (uint8_t)*text < ' ')
+            *text++ = '?';
+        else
+            text += length;
+    }
+}
+
+bool conditions_raise(struct conditions *all, enum condition c, const char *format, ...)
+{
+    const bool is_new = !condition_holds(all, c);
+    struct why *message = &all->messages[c];
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(message->text, sizeof message->text, format, args);
+    va_end(args);
+    CHECK(condition_holds(all, c));
+    make_one_line(message->text);
+    return is_new;
+}
+
+bool conditions_clear(struct conditions *all, enum condition c)
+{
+    const bool held = condition_holds(all, c);
+
+    all->messages[c].text[0] = '\0';
+    return held;
+}
+
+/* ---- those that follow from the state ---- */
+
+static void add_space(const struct shared *s, const struct kv_space *space, struct conditions *out)
+{
+    const bool lacks_quorum = raft_leader(s->raft) == s->self.id && !raft_quorum_has_room(s->raft);
+    const bool is_at_limit = space->for_set < space->on_disk;
+    const char *place = is_at_limit ? "within -max-db-size" : "on the disk";
+    const char *remedy = is_at_limit ? "delete keys, or raise -max-db-size" : "delete keys, or make room on the disk";
+
+    if (s->space.exhausted)
+        conditions_raise(out, CONDITION_NO_SPACE,
+                         "no space on the disk or in the store; make room on the disk, or raise -max-db-size");
+    else if (space->for_set == 0 || (s->space.full && lacks_quorum))
+        conditions_raise(out, CONDITION_NO_SPACE, "no space is left %s, so keys can only be deleted; %s", place,
+                         remedy);
+    else if (lacks_quorum)
+        conditions_raise(
+            out, CONDITION_NO_SPACE,
+            "too many other members have no space, so keys can only be deleted; delete keys, or make room there");
+    else if (s->space.full)
+        conditions_raise(out, CONDITION_LITTLE_SPACE,
+                         "little space is left %s, and no key can be set if that holds for a majority; %s", place,
+                         remedy);
+}
+
+void conditions_now(const struct shared *s, const struct kv_space *space, struct conditions *out)
+{
+    *out = s->conditions;
+    if (s->integrity.quarantined)
+        conditions_raise(out, CONDITION_STORE_QUARANTINED,
+                         "the store is quarantined: %s; unless a leader replaces it soon, see raftd-operations(7), "
+                         "DAMAGED AND DIVERGED STORES",
+                         s->integrity.reason);
+    if (stall_is_noticed(s))
+        conditions_raise(out, CONDITION_STALLED, "%s; check the disk", s->stall.reason);
+    add_space(s, space, out);
+}
