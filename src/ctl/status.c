@@ -194,7 +194,8 @@ static const char *find_obstacle(const json_t *status)
     for (size_t i = 0; i < json_array_size(conditions); i++)
         if (field_is_true(json_array_get(conditions, i), "stops_writes"))
             return field_text(json_array_get(conditions, i), "message");
-    if (conditions == NULL && strstr(field_text(status, "reason"), "no space") != NULL) /* up to 0.3.0 */
+    /* Members up to 0.3.0 have no conditions. */
+    if (conditions == NULL && strstr(field_text(status, "reason"), "no space") != NULL)
         return "no space on the disk or in the store; see journalctl -u raftd";
     return NULL;
 }
