@@ -72,6 +72,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     marks_restart(&r->position.marks, r->position.applied.index, clock_wall_ns() / 1000000);
     r->position.marks.elapsed_ms = r->backup->header.marks.elapsed_ms;
     r->position.marks.times_from_ms = r->position.marks.elapsed_ms;
+    r->position.marks.hash_key = (struct hash_key){clock_random(), clock_random()};
     r->identity.joined = r->position.applied.index;
     members->count = 1;
     /* The first start sets its addresses. */

@@ -181,6 +181,7 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
         err = shared_recover(s, o, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
     s->self.secret = *secret;
     s->envelopes.wall_ms = read_wall_ms;
+    s->changeover.hash_key = (struct hash_key){clock_random(), clock_random()};
     s->lifecycle.wall_ns = clock_wall_ns() - clock_now_ms() * 1000000;
     if (err == 0)
         incoming_recover(s, datadir_path(d, DATADIR_INCOMING));
@@ -357,7 +358,8 @@ int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
     if (err != 0)
         return err;
     first[0] = first_configuration(o, &identity);
-    first[1] = command_entry(&(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT});
+    first[1] = command_entry(&(struct command){
+        .op = COMMAND_FORMAT, .format = KV_STORE_FORMAT, .hash_key = {clock_random(), clock_random()}});
     entry_stamp(first[0], (struct raft_pos){1, 1});
     entry_stamp(first[1], (struct raft_pos){2, 1});
     err = log_store_write(log, &(struct log_write){.hard = {.term = 1}, .first = 1, .last = 2, .entries = first});

@@ -87,7 +87,7 @@ static int apply(struct kv_applying *a, const struct command *c)
         return apply_many(a, c->value);
     case COMMAND_FORMAT:
         if (c->format > marks_format(a->marks)) /* a second changeover has no effect */
-            marks_change_over(a->marks, (unsigned)c->format, a->index, c->envelope.origin.time_ms);
+            marks_change_over(a->marks, (unsigned)c->format, a->index, c->envelope.origin.time_ms, c->hash_key);
         return 0;
     case COMMAND_TXN:
     case COMMAND_EXPIRE:

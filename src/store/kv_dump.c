@@ -106,8 +106,10 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     h->position = p.applied;
     h->config_index = p.config_index;
     h->marks = p.marks;
-    if (kind == DUMP_OF_BACKUP)
+    if (kind == DUMP_OF_BACKUP) {
         marks_note_restore(&h->marks, p.marks.store_revision);
+        h->marks.hash_key = (struct hash_key){0, 0}; /* it stays among the members */
+    }
     h->members = p.members;
     h->restoring = kind == DUMP_OF_SNAPSHOT ? t->state.restoring.begin : 0;
     d.encoder = dump_encode_header(h, &piece);

@@ -10,7 +10,7 @@
  * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
  * u64 index of the snapshot loaded last; "restoring" see kv_restore.c. Format 5 adds the tables of
  * the history (kv_rows.c), and the record "history": the marks (wire/marks.h), u64 bytes and u64
- * sum of the dropped rows, u64 end of the stream of old records.
+ * sum of the dropped rows, u64 end of the stream of old records, and in format 6 the key for hashes.
  *
  * The address space is many times larger. A value of several pages needs adjacent pages; the end of
  * the file has some even if the free pages are scattered, so a committed entry can always be
@@ -74,7 +74,7 @@ const struct env_options kv_env_options = {
         },
 };
 
-#define HISTORY_STATE_SIZE (MARKS_HISTORY_SIZE + 3 * 8)
+#define HISTORY_STATE_SIZE (MARKS_HISTORY_SIZE + 3 * 8 + HASH_KEY_SIZE)
 
 static void walk_history_state(struct codec *c, struct kv_state *state)
 {
@@ -82,6 +82,8 @@ static void walk_history_state(struct codec *c, struct kv_state *state)
     codec_u64(c, &state->marks.dropped.bytes);
     codec_u64(c, &state->marks.dropped.sum);
     codec_u64(c, &state->stream_end);
+    if (c->decoding ? c->in.size > 0 : hash_key_is_set(state->marks.hash_key))
+        hash_key_walk(c, &state->marks.hash_key);
 }
 
 static int read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state *state)
@@ -281,7 +283,7 @@ static int change_tables(struct kv_store *s, unsigned format)
 {
     const int err = env_put_format(s->env, s->open.txn, format);
 
-    if (err != 0 || format != FORMAT_HISTORY)
+    if (err != 0 || format < FORMAT_HISTORY || marks_have_history(&s->open.state.marks))
         return err;
     return kv_leases_change_over(s);
 }

@@ -23,7 +23,7 @@
 
 /* The format of a log is the highest that a command written to it has needed (command_format). */
 #define LOG_STORE_FIRST  3
-#define LOG_STORE_FORMAT 5
+#define LOG_STORE_FORMAT 6
 
 struct log_store;
 

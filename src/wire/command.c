@@ -57,10 +57,10 @@ unsigned command_format(const struct entry *e)
 
     if (entry_type(e) != RAFT_COMMAND || payload.size == 0)
         return FORMAT_OLDEST;
+    if (command_op_of(e) == COMMAND_FORMAT && command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
+        return (unsigned)c.format;
     if ((payload.data[0] & ENVELOPED) != 0)
         return FORMAT_HISTORY;
-    if (command_op_of(e) == COMMAND_FORMAT && command_decode(payload, &c) == 0)
-        return (unsigned)c.format;
     return command_op_of(e) >= COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
 }
 
@@ -144,6 +144,11 @@ static bool may_have_value(enum command_op op)
     return op == COMMAND_SET || op == COMMAND_SET_TTL || has_records(op) || has_steps(op);
 }
 
+static bool has_hash_key(const struct command *c)
+{
+    return c->op == COMMAND_FORMAT && c->format >= FORMAT_LEAPS;
+}
+
 /* Each encoded command has one number after its condition. This is the field that it stands for. */
 static uint64_t *reference_of(struct command *c)
 {
@@ -212,6 +217,8 @@ static void walk_command(struct codec *c, struct command *command)
     codec_view(c, &command->value, VALUE_MAX);
     if (op == COMMAND_UNDO)
         walk_undo(c, &command->undo);
+    if (has_hash_key(command))
+        hash_key_walk(c, &command->hash_key);
 
     codec_require(c, op >= COMMAND_SET && op <= COMMAND_OP_LAST);
     codec_require(c, op <= COMMAND_EXPIRE || command->has_envelope);
@@ -241,6 +248,8 @@ static uint32_t encoded_size(struct command *c)
         size += ENVELOPE_SIZE + origin_size(&c->envelope.origin);
     if (c->op == COMMAND_UNDO)
         size += UNDO_SIZE + c->undo.prefix.size;
+    if (has_hash_key(c))
+        size += HASH_KEY_SIZE;
     return (uint32_t)size;
 }
 

@@ -17,7 +17,7 @@
 #include "wire/marks.h"
 #include "wire/record.h"
 
-#define COMMAND_FORMAT_NEWEST FORMAT_HISTORY /* of the store */
+#define COMMAND_FORMAT_NEWEST FORMAT_LEAPS /* of the store */
 /* A result tells of so many comparisons whether they held. */
 #define COMMAND_COMPARES_TOLD 128u
 
@@ -96,6 +96,7 @@ struct command {
     struct view value;        /* of a SET or SET_TTL, and as noted above */
     uint64_t ttl_ms;          /* SET_TTL */
     uint64_t format;          /* FORMAT */
+    struct hash_key hash_key; /* FORMAT, from FORMAT_LEAPS on */
     raft_index restore_begin; /* RESTORE_PART, _END, _ABANDON: the index of their _BEGIN */
     uint64_t records;         /* RESTORE_PART: how many came before it; RESTORE_END: all */
     raft_index floor;         /* FLOOR, COMPACT */

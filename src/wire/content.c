@@ -44,8 +44,9 @@ uint64_t content_row_hash(const struct history_row *row, const struct record *ol
 uint64_t content_marks_hash(const struct marks *m)
 {
     const uint64_t numbers[] = {m->floor, m->first, m->compacted, m->elapsed_ms, m->times_from_ms, m->kept.sum};
+    const uint64_t seed = m->hash_key.low ^ m->hash_key.high; /* so damage to the key is found */
 
-    return marks_have_history(m) ? hash_numbers(numbers, sizeof numbers / sizeof *numbers, 0) : 0;
+    return marks_have_history(m) ? hash_numbers(numbers, sizeof numbers / sizeof *numbers, seed) : 0;
 }
 
 uint64_t content_config_hash(raft_index index, const struct members *members)

@@ -13,7 +13,7 @@
 
 #define PREFIX_SIZE   16u
 #define FORMAT_MAX    0xffffu /* the high bytes are 0 in all formats */
-#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX + MARKS_HISTORY_SIZE)
+#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX + MARKS_HISTORY_SIZE + HASH_KEY_SIZE)
 #define ROW_SIZE_SIZE 4u
 #define ROW_MAX       (ENTRY_PAYLOAD_MAX + (64u << 10)) /* a value, and all else of a row */
 #define HEAD_SIZE     14u                               /* of a record, and of the trailer */
@@ -52,8 +52,10 @@ static void walk_header(struct codec *c, uint32_t format, struct dump_header *h,
     codec_view(c, members, MEMBERS_SIZE_MAX);
     if (format > DUMP_FORMAT_OLDEST)
         codec_u64(c, &h->marks.store_revision);
-    if (format == DUMP_FORMAT)
+    if (format >= DUMP_FORMAT_HISTORY)
         marks_walk_history(c, &h->marks);
+    if (format == DUMP_FORMAT)
+        hash_key_walk(c, &h->marks.hash_key);
 
     codec_require(c, h->config_index <= h->position.index && h->restoring <= h->position.index);
     codec_require(c, h->marks.store_revision <= h->position.index);
@@ -144,7 +146,7 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
     bytes_clear(&members);
     CHECK(!out->overflow);
     codec_put_u32(out->data + before + PREFIX_SIZE - 4, (uint32_t)(out->size - before - PREFIX_SIZE));
-    e.has_old_leases = prefix.format < DUMP_FORMAT;
+    e.has_old_leases = prefix.format < DUMP_FORMAT_HISTORY;
     e.hash = content_config_hash(h->config_index, &h->members);
     sum_from(&e, before);
     return e;
@@ -258,7 +260,7 @@ bool dump_read_header(struct reader *r)
     walk_header(&c, prefix.format, &r->header, &members);
     if (codec_finish(&c) != 0 || members_decode(members, &r->header.members) != 0)
         return corrupt(r, "the header does not decode");
-    r->has_old_leases = prefix.format < DUMP_FORMAT;
+    r->has_old_leases = prefix.format < DUMP_FORMAT_HISTORY;
     r->hash = content_config_hash(r->header.config_index, &r->header.members);
     return true;
 }
@@ -328,7 +330,7 @@ static bool is_possible(const struct reader *r, const struct head *head, const s
         return false;
     if (record_extension_size(head->revision) != 0 && !is_extension(record))
         return false;
-    return format_of(&r->header.marks) == DUMP_FORMAT || is_possible_before(r, head, record);
+    return marks_have_history(&r->header.marks) || is_possible_before(r, head, record);
 }
 
 static bool take_record(struct reader *r, const struct head *head, struct record *out)

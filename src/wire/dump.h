@@ -3,16 +3,17 @@
  *     header   u64 magic "RFDDUMP1", u32 format, u32 size of the rest of it; u64 cluster, u64 index
  *              and u64 term of the last entry applied, u64 index of the configuration entry, u64
  *              index of the begin of an unfinished restore (0: none), and the configuration (u32
- *              size, members.h); from format 3 on then u64 revision of the store, and in format 4
- *              the other marks (marks.h)
+ *              size, members.h); from format 3 on then u64 revision of the store, from format 4 on
+ *              the marks of the history (marks.h), in format 5 the key for hashes. A backup has no
+ *              such key, and so is of format 4
  *     history  rows (history.h), until they have the bytes that the marks name; a backup has none.
  *              u32 size of the rest; u64 revision, u64 number, u8 kind, the key (u32 size), the
  *              origin if the number is 0, u64 revision of the old record; unless that is 0, its
  *              extension and its value (u32 size)
  *     records  u16 key size (not 0), u32 value size, u64 revision of the key, from format
  *              3 on its extension (record.h), key, value; keys in memcmp order, then the leases
- *              in the same order. In format 4 a lease has bit 15 in its key size, in format 3 a
- *              long key (old_lease.h)
+ *              in the same order. From format 4 on a lease has bit 15 in its key size, in format 3
+ *              a long key (old_lease.h)
  *     staged   only with an unfinished restore: u16 0, u32 0, u64 count of records so far; then the
  *              staged records (command.h) in the same form, with an order of their own
  *     trailer  u16 0, u32 0, u64 count of records (of the staged ones, if there is a restore), u64
@@ -30,14 +31,15 @@
 #include "wire/members.h"
 #include "wire/record.h"
 
-#define DUMP_MAGIC         "RFDDUMP1"
-#define DUMP_FORMAT        4                      /* of a store of format 5 */
-#define DUMP_FORMAT_OLDEST 2                      /* of one of format 3 */
-#define DUMP_LEAST_BYTES   (16 + 40 + 4 + 1 + 30) /* the shortest dump */
-#define DUMP_MOST_BYTES    (UINT64_C(1) << 62)
-#define DUMP_SEAL_BLOCK    512u
-#define DUMP_SEAL_SIZE     32u
-#define DUMP_NO_BACKUP     "it is a snapshot of a member during a restore, not a backup"
+#define DUMP_MAGIC          "RFDDUMP1"
+#define DUMP_FORMAT         5                      /* of a store of format 6 */
+#define DUMP_FORMAT_HISTORY 4                      /* of one of format 5 */
+#define DUMP_FORMAT_OLDEST  2                      /* of one of format 3 */
+#define DUMP_LEAST_BYTES    (16 + 40 + 4 + 1 + 30) /* the shortest dump */
+#define DUMP_MOST_BYTES     (UINT64_C(1) << 62)
+#define DUMP_SEAL_BLOCK     512u
+#define DUMP_SEAL_SIZE      32u
+#define DUMP_NO_BACKUP      "it is a snapshot of a member during a restore, not a backup"
 
 struct dump_header {
     uint64_t cluster;

@@ -35,11 +35,12 @@
 /* Limit before the handshake: unknown peers cannot cause large allocations. */
 #define FRAME_GREETING_MAX        4096
 #define PROTOCOL_VERSION_MIN      1
-#define PROTOCOL_VERSION_MAX      4
+#define PROTOCOL_VERSION_MAX      5
 #define PROTOCOL_VERSION_HASHES   2 /* the first with FRAME_HASH and FRAME_HASH_MISMATCH */
 #define PROTOCOL_VERSION_ABOUT    3 /* the first with FRAME_ABOUT */
 #define PROTOCOL_VERSION_FORMAT_4 3 /* the first whose members take store format 4 */
 #define PROTOCOL_VERSION_FORMAT_5 4 /* the same for format 5 */
+#define PROTOCOL_VERSION_FORMAT_6 5 /* the same for format 6 */
 #define PROTOCOL_VERSION_TLS      3 /* the first that encrypts links with a secret */
 #define PROTOCOL_VERSION_REJOIN   4 /* the first whose leaders know -rejoin */
 #define PROTOCOL_VERSION_SPACE    4 /* the first with FRAME_SPACE */

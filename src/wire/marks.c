@@ -9,8 +9,23 @@
  * Beyond it the clock was wrong, and must not mislabel all that follows. */
 #define DISORDER_MAX_MS 60000u
 
+bool hash_key_is_set(struct hash_key key)
+{
+    return key.low != 0 || key.high != 0;
+}
+
+void hash_key_walk(struct codec *c, struct hash_key *key)
+{
+    codec_u64(c, &key->low);
+    codec_u64(c, &key->high);
+
+    codec_require(c, hash_key_is_set(*key));
+}
+
 unsigned marks_format(const struct marks *m)
 {
+    if (hash_key_is_set(m->hash_key))
+        return FORMAT_LEAPS;
     if (marks_have_history(m))
         return FORMAT_HISTORY;
     return m->store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
@@ -58,18 +73,20 @@ void marks_note_restore(struct marks *m, raft_index index)
         m->store_revision = index;
 }
 
-void marks_change_over(struct marks *m, unsigned format, raft_index index, uint64_t time_ms)
+void marks_change_over(struct marks *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key)
 {
     /* Format 3 does not know when a key was last changed, so that may be the entry before. */
     const raft_index last_change = m->store_revision != 0 ? m->store_revision : MAX(index, 2) - 1;
 
     CHECK(format > marks_format(m));
-    if (format == FORMAT_HISTORY) {
+    if (format >= FORMAT_HISTORY && !marks_have_history(m)) {
         marks_restart(m, last_change, time_ms);
         if (last_change == 1) /* a new cluster, whose first entry changes no key */
             m->first = 1;
     }
     m->store_revision = index;
+    m->hash_key = key;
+    CHECK(marks_format(m) == format);
 }
 
 void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms)

@@ -1,6 +1,6 @@
 /* marks.h -- the numbers that a store has besides its records: its revision, the extent of its
- * history, and the leaders' counter of time. All are 0 in store format 3, and all but the revision
- * in format 4. Entries move them, so they are equal on all members at each index. */
+ * history, the leaders' counter of time, and the cluster's key for hashes. Those that its format
+ * does not have are 0. Entries move them, so they are equal on all members at each index. */
 #ifndef WIRE_MARKS_H
 #define WIRE_MARKS_H
 
@@ -14,6 +14,15 @@
 #define FORMAT_OLDEST     3u
 #define FORMAT_ATTRIBUTES 4u /* versions, times to live, leases, transactions */
 #define FORMAT_HISTORY    5u /* the history, long keys, the envelope of commands */
+#define FORMAT_LEAPS      6u /* leaps of the log, the key for hashes */
+
+/* A secret of the cluster, for the HMAC of a hash (content.h). All zero: none. */
+struct hash_key {
+    uint64_t low, high;
+};
+#define HASH_KEY_SIZE 16u
+bool hash_key_is_set(struct hash_key key);
+void hash_key_walk(struct codec *c, struct hash_key *key); /* one that is set */
 
 /* Of some rows of the history (history.h). */
 struct history_totals {
@@ -39,6 +48,8 @@ struct marks {
     uint64_t changed_ms;        /* of the last change of any key */
     struct history_totals kept; /* of the rows from `first` on */
 
+    struct hash_key hash_key; /* from FORMAT_LEAPS on */
+
     /* Of the rows before `first`. It counts from the last snapshot that this member has loaded, so
      * unlike the others it differs between members, and is in no dump. */
     struct history_totals dropped;
@@ -58,8 +69,9 @@ bool marks_can_follow(const struct marks *m, raft_index index);
 void marks_restart(struct marks *m, raft_index revision, uint64_t time_ms);
 /* All keys have been replaced at this index, in a store of any format. */
 void marks_note_restore(struct marks *m, raft_index index);
-/* The changeover to a higher format is the entry `index`, which becomes an empty revision. */
-void marks_change_over(struct marks *m, unsigned format, raft_index index, uint64_t time_ms);
+/* The changeover to a higher format is the entry `index`, which becomes an empty revision. `key`
+ * is set from FORMAT_LEAPS on. */
+void marks_change_over(struct marks *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key);
 /* Notes what the envelope of an entry says about the time; 0: it does not say. */
 void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms);
 

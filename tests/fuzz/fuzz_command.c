@@ -105,7 +105,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (!has_its_form)
             return 0; /* command_entry would give other bytes */
     } else if (c.op == COMMAND_FORMAT) {
-        CHECK(c.format == FORMAT_ATTRIBUTES || c.format == FORMAT_HISTORY);
+        CHECK(c.format >= FORMAT_ATTRIBUTES && c.format <= FORMAT_LEAPS);
+        CHECK(hash_key_is_set(c.hash_key) == (c.format == FORMAT_LEAPS));
     } else if (c.op > COMMAND_EXPIRE) {
         CHECK(c.has_envelope);
     } else {

@@ -58,12 +58,19 @@ START_TEST(the_leader_goes_to_the_highest_format_that_all_take)
     ck_assert_int_eq(changeover_state(&m.s, 4), SERVICE_OK);
     ck_assert_int_eq(changeover_state(&m.s, 5), SERVICE_OLD_FORMAT);
 
-    tell(2, 6); /* a later release */
+    tell(2, 7); /* a later release */
     pass(WAIT_MS * 3 / 4, 3);
     ck_assert_uint_eq(format(), 4);
     pass(WAIT_MS, 3);
     ck_assert_uint_eq(format(), 5);
+    ck_assert(!hash_key_is_set(m.s.store.marks.hash_key));
+
+    tell(3, 6);
+    pass(3 * WAIT_MS, 3);
+    ck_assert_uint_eq(format(), 6);
     ck_assert_uint_eq(changeover_due(&m.s), RAFT_NEVER);
+    member_reopen(&m);
+    ck_assert_uint_eq(m.s.store.marks.hash_key.high, 4);
     member_destroy(&m);
 }
 END_TEST
@@ -98,7 +105,7 @@ static void expect_least_protocol(uint16_t store_format, uint16_t least)
     struct hello h = hello_from(2, 1);
     struct refusal refusal = {0};
 
-    lead(store_format, 5);
+    lead(store_format, 6);
     pass(2 * WAIT_MS, 3);
     member_reopen(&m);
     ck_assert_uint_eq(format(), store_format);
@@ -120,6 +127,12 @@ END_TEST
 START_TEST(format_5_needs_protocol_4)
 {
     expect_least_protocol(5, 4);
+}
+END_TEST
+
+START_TEST(format_6_needs_protocol_5)
+{
+    expect_least_protocol(6, 5);
 }
 END_TEST
 
@@ -177,6 +190,6 @@ END_TEST
 
 TEST_MAIN("changeover", the_leader_goes_to_the_highest_format_that_all_take,
           a_member_that_is_upgraded_again_has_a_whole_wait_to_go_back, a_silent_member_delays_every_format,
-          format_4_needs_protocol_3, format_5_needs_protocol_4,
+          format_4_needs_protocol_3, format_5_needs_protocol_4, format_6_needs_protocol_5,
           before_the_changeover_only_commands_that_need_one_have_an_envelope,
           afterwards_each_has_one_with_the_time_of_its_making)

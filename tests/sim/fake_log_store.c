@@ -81,7 +81,8 @@ void disk_log_form(struct log_store *s, const struct members *m)
 {
     form_with(s, members_entry(m));
     if (s->machine->world->config.format_entry)
-        form_with(s, command_entry(&(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT}));
+        form_with(
+            s, command_entry(&(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT, .hash_key = {1, 2}}));
 }
 
 void disk_log_clear(struct log_store *s)

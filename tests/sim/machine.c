@@ -419,6 +419,7 @@ static void choose_format(struct machine *m)
 {
     struct world *w = m->world;
 
+    m->shared.changeover.hash_key = (struct hash_key){m->slot + 1, m->generation};
     if (w->config.changeover_ms != 0)
         m->shared.changeover.wait_ms = w->config.changeover_ms;
     if (!w->healed && w->checker.format_proposed < KV_STORE_FORMAT && sim_chance(w, w->config.older)) {

@@ -197,15 +197,16 @@ static void move_floor(struct turn *t, raft_index floor, raft_index first)
     }
 }
 
-static void change_over(struct turn *t, uint64_t format)
+static void change_over(struct turn *t, const struct command *c)
 {
     struct marks *m = &t->model->marks;
     const raft_index last_change = m->store_revision != 0 ? m->store_revision : t->index - 1;
 
-    if (format <= marks_format(m))
+    if (c->format <= marks_format(m))
         return;
-    if (format == FORMAT_HISTORY)
+    if (c->format >= FORMAT_HISTORY && marks_format(m) < FORMAT_HISTORY)
         move_floor(t, last_change, last_change == 1 ? 1 : last_change + 1);
+    m->hash_key = c->hash_key;
     m->store_revision = t->index;
 }
 
@@ -385,7 +386,7 @@ static void apply_command(struct turn *t, const struct command *c)
         break;
     case COMMAND_FORMAT:
         tally->changeovers += t->world->checker.format_proposed != 0;
-        change_over(t, c->format);
+        change_over(t, c);
         break;
     case COMMAND_FLOOR:
         apply_floor(t, c->floor);

@@ -108,6 +108,8 @@ void changeover_note_format(struct shared *s, unsigned format)
 
 uint16_t changeover_least_protocol(unsigned format)
 {
+    if (format >= FORMAT_LEAPS)
+        return PROTOCOL_VERSION_FORMAT_6;
     if (format >= FORMAT_HISTORY)
         return PROTOCOL_VERSION_FORMAT_5;
     return format >= FORMAT_ATTRIBUTES ? PROTOCOL_VERSION_FORMAT_4 : PROTOCOL_VERSION_MIN;

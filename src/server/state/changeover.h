@@ -18,8 +18,9 @@ struct changeover {
     /* Of the cluster, as far as this member has applied. Unlike the store's marks it does not go
      * back when a commit fails for want of space. */
     unsigned format;
-    raft_time wait_ms; /* CHANGEOVER_WAIT_MS; in tests less */
-    raft_time look_at; /* when the timer looks at the members next */
+    struct hash_key hash_key; /* random: the cluster's, if this member proposes FORMAT_LEAPS */
+    raft_time wait_ms;        /* CHANGEOVER_WAIT_MS; in tests less */
+    raft_time look_at;        /* when the timer looks at the members next */
     /* Of its last look. */
     raft_term term;
     unsigned common_format; /* the highest that all members take */

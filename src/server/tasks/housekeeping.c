@@ -206,6 +206,7 @@ void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out
     if (changeover_due(s) <= now) {
         /* The look also sets the time of the next one, so it is not left out for another entry. */
         out->format = changeover_look(s, now);
+        out->hash_key = s->changeover.hash_key;
         if (out->format != 0 && out->kind == HOUSEKEEPING_NONE)
             out->kind = HOUSEKEEPING_FORMAT;
     }
@@ -230,7 +231,8 @@ struct entry *housekeeping_entry(const struct envelopes *envelopes, const struct
                                 &(struct command){.op = COMMAND_RESTORE_ABANDON, .restore_begin = plan->restoring});
         break;
     case HOUSEKEEPING_FORMAT:
-        entry = envelopes_entry(envelopes, &(struct command){.op = COMMAND_FORMAT, .format = plan->format});
+        entry = envelopes_entry(
+            envelopes, &(struct command){.op = COMMAND_FORMAT, .format = plan->format, .hash_key = plan->hash_key});
         break;
     }
     return entry;

@@ -24,10 +24,11 @@ enum housekeeping_kind {
 /* The plan for one entry. */
 struct housekeeping {
     enum housekeeping_kind kind;
-    struct members members;  /* CONFIG: the next configuration */
-    raft_index config_index; /* CONFIG: the configuration that `members` was made from */
-    raft_index restoring;    /* ABANDON: the restore */
-    unsigned format;         /* FORMAT: of the store */
+    struct members members;   /* CONFIG: the next configuration */
+    raft_index config_index;  /* CONFIG: the configuration that `members` was made from */
+    raft_index restoring;     /* ABANDON: the restore */
+    unsigned format;          /* FORMAT: of the store */
+    struct hash_key hash_key; /* FORMAT */
 };
 
 /* When housekeeping_plan has work, or `latest` if that is earlier. */

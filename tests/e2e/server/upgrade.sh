@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A rolling upgrade from release 0.1.0 under load, in which one member goes back, and the changeover
-# from format 3 to 5 a minute later. It runs twice at the same time: with and without -secret.
+# from format 3 to 6 a minute later. It runs twice at the same time: with and without -secret.
 . "$(dirname "$0")/lib.sh"
 has_release 0.1.0 || skip "the history of git has no release 0.1.0 here"
 if [ $# -eq 0 ]; then
@@ -80,7 +80,7 @@ eventually "the member that went back has the same store" 10 shows "$(leader)" "
 began=$SECONDS
 run "$new" 3
 for n in 1 2 3; do
-    eventually "member $n goes over to format 5" 70 shows $n '"format":5'
+    eventually "member $n goes over to format 6" 70 shows $n '"format":6'
 done
 check "not within a minute" test $((SECONDS - began)) -ge 60
 check "the key gets a second version" write_until again 5 1
@@ -89,7 +89,7 @@ new_requests "succeeds" '^20[01] '
 equals "their keys are there" 3 "$(listing 3 new/ | grep -c '"value":"1"')"
 
 stop 3
-matches "the release refuses the directory" 'format 5.*format 3' "$(refusal_of "$old" 3 "$dir/node.3")"
+matches "the release refuses the directory" 'format 6.*format 3' "$(refusal_of "$old" 3 "$dir/node.3")"
 run "$new" 3
 matches "the release cannot join" '409.*upgrade the server' \
     "$(refusal_of "$old" 4 "$dir/old" -name n4 -join "localhost:$(port 1)")"
@@ -97,7 +97,7 @@ look 1 /cluster
 check "and is not listed" test "${body/\"n4\"/}" = "$body"
 eventually "all stores are equal" 10 shows "$(leader)" "$all_agree"
 run "$new" 4 -join "localhost:$(port 1)"
-check "a new member gets the format with its snapshot" shows 4 '"format":5'
+check "a new member gets the format with its snapshot" shows 4 '"format":6'
 stop_writers
 every_acked_is_found_everywhere
 new_backups "is restored" '^200 '

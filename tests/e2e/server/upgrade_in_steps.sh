@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Upgrades that involve release 0.2.0, two clusters at the same time. "three": members of three
 # releases go over to format 4, the highest that all take. "two": a cluster of 0.2.0 goes over to
-# format 5 under load, after which the history names the clients.
+# format 6 under load, after which the history names the clients.
 . "$(dirname "$0")/lib.sh"
 has_release 0.2.0 || skip "the history of git has no release 0.2.0 here"
 if [ $# -eq 0 ]; then
@@ -108,7 +108,7 @@ two_releases() {
     check "raftd restore takes one" "$new" restore "$dir/body" "$dir/node.6"
     raftd=$new start 6
     eventually "and it starts" 10 ready 6
-    check "its cluster has format 5 at once" shows 6 '"format":5'
+    check "its cluster has format 6 at once" shows 6 '"format":6'
     stop 6
     stop 1
     cp -a "$dir/node.1" "$dir/node.7"
@@ -121,10 +121,10 @@ two_releases() {
     began=$SECONDS
     run "$new" 3
     for n in 1 2 3; do
-        eventually "member $n goes over to format 5" 70 shows "$n" '"format":5'
+        eventually "member $n goes over to format 6" 70 shows "$n" '"format":6'
     done
     check "not within a minute" test $((SECONDS - began)) -ge 60
-    eventually "so does the recovered cluster" 70 shows 7 '"format":5'
+    eventually "so does the recovered cluster" 70 shows 7 '"format":6'
     stop 7
     equals "backups have the new format" 4 "$(dump_format 2)"
     long_keys "succeeds" '^20[01] '
@@ -134,7 +134,7 @@ two_releases() {
     equals "and no change of before" 1 "$(grep -c . <<<"$body")"
 
     stop 3
-    matches "0.2.0 refuses the directory" 'format 5.*format 4' "$(refusal_of "$second" 3 "$dir/node.3")"
+    matches "0.2.0 refuses the directory" 'format 6.*format 4' "$(refusal_of "$second" 3 "$dir/node.3")"
     run "$new" 3
     matches "and cannot join" '409.*upgrade the server' \
         "$(refusal_of "$second" 4 "$dir/old" -name n4 -join "localhost:$(port 1)")"

@@ -119,7 +119,7 @@ stop 4
 # ---- the changeover ----
 
 for n in 1 2; do
-    eventually "member $n goes over to format 5" 70 shows $n '"format":5'
+    eventually "member $n goes over to format 6" 70 shows $n '"format":6'
     equals "it has the leases" "7 8 9" "$(leases $n)"
     eventually "and does not count them as keys" 10 has_keys $n 3
 done
