@@ -23,6 +23,7 @@ libbase_a_SOURCES = \
 	src/base/address.c src/base/address.h \
 	src/base/budget.c src/base/budget.h \
 	src/base/bytes.c src/base/bytes.h \
+	src/base/chain.c src/base/chain.h \
 	src/base/check.c src/base/check.h \
 	src/base/chunks.c src/base/chunks.h \
 	src/base/checksum.c src/base/checksum.h \
@@ -36,6 +37,7 @@ libbase_a_SOURCES = \
 	src/base/log_field.c src/base/log_field.h \
 	src/base/logger.c src/base/logger.h \
 	src/base/logger_message.c src/base/logger_message.h \
+	src/base/pem.c src/base/pem.h \
 	src/base/prefix_table.c src/base/prefix_table.h \
 	src/base/sd_notify.c src/base/sd_notify.h \
 	src/base/stopwatch.c src/base/stopwatch.h \

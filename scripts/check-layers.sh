@@ -40,8 +40,8 @@ lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
 openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/store/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c src/ctl/init_authority.c
 openssl/crypto.h: src/net/secret.c src/api_common/users_file.c
-openssl/ssl.h: src/net/tls.c
-openssl/err.h: src/net/tls.c src/net/certificate.c src/ctl/init_authority.c
+openssl/ssl.h: src/net/tls.c src/ctl/http.c
+openssl/err.h: src/base/chain.c src/net/tls.c src/net/certificate.c src/ctl/init_authority.c
 netdb.h:    src/net/*
 '
 

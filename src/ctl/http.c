@@ -4,13 +4,16 @@
 #include <curl/curl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <openssl/ssl.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/chain.h"
 #include "base/check.h"
+#include "base/pem.h"
 #include "base/text.h"
 #include "ctl/fields.h"
 
@@ -220,7 +223,43 @@ static enum contact contact_after(CURLcode failure)
     return CONTACT_LOST;
 }
 
+static bool is_damaged(const char *file, struct why *damage)
+{
+    return file != NULL && pem_find_damage(file, damage);
+}
+
+static void read_failure(const struct transfer *t, const struct http_server *server, CURLcode failure,
+                         struct http_answer *answer)
+{
+    struct why damage;
+
+    if (failure == CURLE_PEER_FAILED_VERIFICATION && server->ca_file == NULL)
+        http_fail(answer, CONTACT_UNFIT, "%s: %s; -ca names the authority of the members", server->address, t->error);
+    else if (failure == CURLE_SSL_CACERT_BADFILE && is_damaged(server->ca_file, &damage))
+        http_fail(answer, CONTACT_UNFIT, "-ca %s: %s", server->ca_file, damage.text);
+    else if (failure == CURLE_SSL_CERTPROBLEM && is_damaged(server->cert_file, &damage))
+        http_fail(answer, CONTACT_UNFIT, "-cert %s: %s", server->cert_file, damage.text);
+    else
+        http_fail(answer, contact_after(failure), "%s: %s", server->address, t->error);
+}
+
 /* ---- the request ---- */
+
+static CURLcode use_chain_verify(CURL *curl, void *ssl_context, void *unused)
+{
+    (void)curl;
+    SSL_CTX_set_cert_verify_callback(ssl_context, chain_verify, unused);
+    return CURLE_OK;
+}
+
+/* With another library for TLS, libcurl's context is no SSL_CTX. */
+static bool curl_has_our_openssl(void)
+{
+    const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
+
+    return library != NULL &&
+           view_starts_with(view_of_text(library), view_of_text("OpenSSL/" OPENSSL_MSTR(OPENSSL_VERSION_MAJOR) "."));
+}
 
 static void set_server(CURL *curl, const struct http_server *server, const char *path)
 {
@@ -235,6 +274,8 @@ static void set_server(CURL *curl, const struct http_server *server, const char 
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
     curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
     curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, server->token);
+    if (curl_has_our_openssl())
+        curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, use_chain_verify);
     if (server->ca_file != NULL) {
         curl_easy_setopt(curl, CURLOPT_CAINFO, server->ca_file);
         curl_easy_setopt(curl, CURLOPT_CAPATH, NULL); /* the system's authorities */
@@ -311,10 +352,8 @@ void http_ask(const struct http_server *server, const struct http_request *r, st
     CURLcode result = curl_easy_perform(t.curl);
     if (result == CURLE_OK || t.stream_has_begun)
         read_answer(&t, server->address, answer);
-    else if (result == CURLE_PEER_FAILED_VERIFICATION && server->ca_file == NULL)
-        http_fail(answer, CONTACT_UNFIT, "%s: %s; -ca names the authority of the members", server->address, t.error);
     else
-        http_fail(answer, contact_after(result), "%s: %s", server->address, t.error);
+        read_failure(&t, server, result, answer);
     answer->has_broken_off = t.stream_has_begun && result != CURLE_OK;
     curl_easy_cleanup(t.curl);
     curl_slist_free_all(headers);

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/pem.h"
 #include "ctl/exit_status.h"
 
 static struct stat check_readable(const char *option, const char *path)
@@ -35,6 +36,14 @@ static FILE *open_regular(const char *option, const char *path)
     return file;
 }
 
+static void check_undamaged(const char *option, const char *path)
+{
+    struct why damage;
+
+    if (pem_find_damage(path, &damage))
+        errx(EXIT_LOCAL_ERROR, "%s %s: %s", option, path, damage.text);
+}
+
 static void check_pair(const char *cert_file, const char *key_file)
 {
     static char no_password[] = ""; /* OpenSSL would ask at the terminal */
@@ -49,6 +58,10 @@ static void check_pair(const char *cert_file, const char *key_file)
     EVP_PKEY_free(key);
     fclose(certificates);
     fclose(keys);
+    if (!has_certificate || !has_key)
+        check_undamaged("-cert", cert_file);
+    if (!has_key && key_file != NULL)
+        check_undamaged("-key", key_file);
     if (!has_certificate)
         errx(EXIT_LOCAL_ERROR, "-cert %s has no certificate in PEM: openssl x509 converts others", cert_file);
     if (!has_key && key_file == NULL)

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/bytes.h"
+#include "base/chain.h"
 #include "base/check.h"
 #include "base/err.h"
 #include "base/text.h"
@@ -141,7 +142,7 @@ struct certificate *certificate_new(X509_STORE_CTX *chain)
 
     ERR_set_mark(); /* the handshake would take an error in the thread's queue for its own */
     c->fault = read_name(X509_STORE_CTX_get0_cert(chain), c->name);
-    if (X509_verify_cert(chain) != 1)
+    if (chain_verify(chain, NULL) != 1)
         c->fault = fault_of_chain(chain);
     ERR_pop_to_mark();
     if (c->fault == NULL)

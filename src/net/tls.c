@@ -10,8 +10,10 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "base/chain.h"
 #include "base/check.h"
 #include "base/err.h"
+#include "base/pem.h"
 #include "net/socket.h"
 
 #define RECORD_SIZE     16384      /* the largest */
@@ -33,9 +35,12 @@ static int load_failed(const char *what, const char *path, struct why *why)
 {
     const unsigned long error = ERR_peek_error();
     const char *reason = ERR_reason_error_string(error);
+    struct why damage;
 
     if (ERR_SYSTEM_ERROR(error))
         reason = err_text(err_from_errno(ERR_GET_REASON(error)));
+    else if (pem_find_damage(path, &damage))
+        reason = damage.text;
     else if (ERR_GET_LIB(error) == ERR_LIB_X509 && ERR_GET_REASON(error) == X509_R_NO_CERTIFICATE_OR_CRL_FOUND)
         reason = "no certificate in PEM is in it: openssl x509 converts others";
     else if (ERR_GET_LIB(error) != ERR_LIB_X509 && ERR_GET_LIB(error) != ERR_LIB_SSL)
@@ -139,6 +144,7 @@ static int load_authorities(SSL_CTX *ssl, const struct tls_files *f, struct why 
     CHECK(f->ca == NULL || f->client_ca == NULL);
     if (f->client_ca != NULL)
         return ask_for_certificates(ssl, f->client_ca, why);
+    SSL_CTX_set_cert_verify_callback(ssl, chain_verify, NULL);
     if (f->ca == NULL)
         SSL_CTX_set_default_verify_paths(ssl);
     else if (SSL_CTX_load_verify_file(ssl, f->ca) != 1)
@@ -174,6 +180,20 @@ void tls_context_free(struct tls_context *c)
     SSL_CTX_free((SSL_CTX *)c);
 }
 
+/* The last end of the certificates with the name and the key of `x`: each can stand for it. */
+static int64_t renewed_end_of(const X509 *x, const STACK_OF(X509) * all)
+{
+    int64_t end_s = certificate_end_of(x);
+
+    for (int i = 0; i < sk_X509_num(all); i++) {
+        const X509 *other = sk_X509_value(all, i);
+
+        if (X509_subject_name_cmp(x, other) == 0 && EVP_PKEY_eq(X509_get0_pubkey(x), X509_get0_pubkey(other)) == 1)
+            end_s = MAX(end_s, certificate_end_of(other));
+    }
+    return end_s;
+}
+
 int64_t tls_context_expiry(struct tls_context *c)
 {
     const X509 *certificate = SSL_CTX_get0_certificate((const SSL_CTX *)c);
@@ -185,7 +205,7 @@ int64_t tls_context_expiry(struct tls_context *c)
     end_s = certificate_end_of(certificate);
     SSL_CTX_get0_chain_certs((SSL_CTX *)c, &chain);
     for (int i = 0; i < sk_X509_num(chain); i++)
-        end_s = MIN(end_s, certificate_end_of(sk_X509_value(chain, i)));
+        end_s = MIN(end_s, renewed_end_of(sk_X509_value(chain, i), chain));
     return end_s;
 }
 

@@ -22,7 +22,8 @@ struct tls_files {
  * expired certificate is no error. */
 int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why);
 void tls_context_free(struct tls_context *c); /* NULL is fine */
-/* When the first certificate of the chain ends, in seconds since 1970; 0: there is none. */
+/* When the first certificate of the chain ends that has no renewed form in it, in seconds since
+ * 1970; 0: there is none. */
 int64_t tls_context_expiry(struct tls_context *c);
 /* Whether there is a certificate, and it names `host`: a name or an address. */
 bool tls_context_is_for(const struct tls_context *c, const char *host);

@@ -28,6 +28,11 @@ authority() {
 # and `to`.
 issue() {
     openssl req -new "${new_key[@]}" -subj "${3:-/CN=$1}" ${4:+-addext "$4"} -keyout "$1.key" -out request 2>>openssl.out
+    sign "$1" "$2"
+}
+
+# sign NAME AUTHORITY: NAME.crt, with the subject and the key of the last `issue`.
+sign() {
     openssl ca -config issue.conf -batch -notext -preserveDN -cert "$2.crt" -keyfile "$2.key" -in request -out "$1.crt" \
         -startdate "$(date -u -d "${from:-1 hour ago}" +%Y%m%d%H%M%SZ)" \
         -enddate "$(date -u -d "${to:-30 days}" +%Y%m%d%H%M%SZ)" 2>>openssl.out || not_ok "openssl makes $1.crt"
