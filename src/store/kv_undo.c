@@ -18,11 +18,17 @@
 #define LONG_VALUE_BYTES 2000u
 #define PAGE_BYTES       4096u
 
-/* The keys of some rows, as sorted hashes of type uint64_t. It is filled when it is first asked,
- * which most undos never do. */
+#define WINDOW_ROWS (512u << 10) /* 17 bytes of memory each, while they are sorted */
+
+/* The keys of those rows after a revision that meet a condition. They may be too many for memory.
+ * So the set has answers only for the keys of a window of the undo's rows, and one walk fills it
+ * for each window. Most undos never ask it. */
 struct key_set {
-    bool is_filled;
-    struct bytes hashes;
+    raft_index after;
+    bool (*belongs)(const struct undo *, const struct history_row *);
+    struct history_place window_end;
+    struct bytes hashes;    /* uint64_t, sorted: of the keys in the window */
+    struct bytes is_in_set; /* bool, for each of them */
 };
 
 struct undoing {
@@ -34,9 +40,9 @@ struct undoing {
     void *context;
     struct undo_plan plan;
 
-    struct key_set deleted_later; /* is_later_deletion */
-    struct key_set existed_then;  /* has_record_of_then */
-    struct bytes key, buffer;     /* of the row in hand, and its old record */
+    struct key_set deleted_later, existed_then;
+    struct history_place place; /* of the row in hand */
+    struct bytes key, buffer;   /* its key, and its old record */
 };
 
 /* ---- rows ---- */
@@ -85,44 +91,98 @@ static uint64_t hash_of(struct view key)
     return checksum(key.data, key.size, 0);
 }
 
-/* Unless the set is filled: gives it the keys of those rows after `revision` that belong to it. */
-static int fill_set(const struct undoing *u, struct key_set *set, raft_index revision,
-                    bool (*belongs)(const struct undo *, const struct history_row *))
+/* The last revision whose rows are undone. */
+static raft_index last_revision(const struct undoing *u)
 {
-    struct history_place next = {revision + 1, 0};
+    return u->undo->scope == UNDO_REVISION ? u->undo->revision : u->store_revision;
+}
+
+/* ---- sets of keys ---- */
+
+/* NULL: the key is not in the window. */
+static uint8_t *answer_for(const struct key_set *set, struct view key)
+{
+    const uint64_t hash = hash_of(key);
+    const uint8_t *found = NULL;
+
+    if (set->is_in_set.size == 0)
+        return NULL;
+    found = bsearch(&hash, set->hashes.data, set->is_in_set.size, sizeof hash, compare_hashes);
+    return found != NULL ? set->is_in_set.data + (size_t)(found - set->hashes.data) / sizeof hash : NULL;
+}
+
+/* The window begins with the row in hand. */
+static int open_window(const struct undoing *u, struct key_set *set)
+{
     int err = 0;
 
-    if (set->is_filled)
-        return 0;
-    while (err == 0) {
+    bytes_reset(&set->hashes);
+    bytes_reset(&set->is_in_set);
+    set->window_end = u->place;
+    while (err == 0 && set->is_in_set.size < WINDOW_ROWS) {
         struct history_row row;
 
-        err = take_row(u, &next, u->store_revision, &row);
-        if (err == 0 && belongs(u->undo, &row)) {
-            const uint64_t hash = hash_of(row.key);
-
-            bytes_append(&set->hashes, &hash, sizeof hash);
+        err = take_row(u, &set->window_end, last_revision(u), &row);
+        if (err == 0) {
+            bytes_append(&set->hashes, &(uint64_t){hash_of(row.key)}, sizeof(uint64_t));
+            bytes_append(&set->is_in_set, &(uint8_t){false}, 1);
         }
     }
-    if (set->hashes.size > 0)
-        qsort(set->hashes.data, set->hashes.size / sizeof(uint64_t), sizeof(uint64_t), compare_hashes);
-    set->is_filled = true;
+    if (set->is_in_set.size > 0)
+        qsort(set->hashes.data, set->is_in_set.size, sizeof(uint64_t), compare_hashes);
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static bool set_has(const struct key_set *set, struct view key)
+static int take_row_of_set(const struct undoing *u, const struct key_set *set, struct history_place *next,
+                           struct history_row *row)
 {
-    const uint64_t hash = hash_of(key);
-    const size_t count = set->hashes.size / sizeof hash;
+    for (;;) {
+        const int err = take_row(u, next, u->store_revision, row);
 
-    return count > 0 && bsearch(&hash, set->hashes.data, count, sizeof hash, compare_hashes) != NULL;
+        if (err != 0 || set->belongs(u->undo, row))
+            return err;
+    }
+}
+
+static int fill_set(const struct undoing *u, struct key_set *set)
+{
+    struct history_place next = {set->after + 1, 0};
+    struct history_row row;
+    int err = take_row_of_set(u, set, &next, &row);
+
+    if (err == ERR_NOT_FOUND) { /* the set is empty, and needs no windows */
+        set->window_end = (struct history_place){u->store_revision + 1, 0};
+        return 0;
+    }
+    if (err != 0)
+        return err;
+    next = row.place;
+    err = open_window(u, set);
+    while (err == 0) {
+        uint8_t *answer = NULL;
+
+        err = take_row_of_set(u, set, &next, &row);
+        if (err == 0)
+            answer = answer_for(set, row.key);
+        if (answer != NULL)
+            *answer = true;
+    }
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+/* For the key of the row in hand. */
+static int set_has(const struct undoing *u, struct key_set *set, struct view key, bool *out)
+{
+    const int err = history_place_compare(u->place, set->window_end) < 0 ? 0 : fill_set(u, set);
+    const uint8_t *answer = answer_for(set, key);
+
+    *out = answer != NULL && *answer;
+    return err;
 }
 
 /* A key that is absent has no revision, so only the rows tell whether it has changed. */
 static int has_changed(struct undoing *u, struct view key, const struct record *now, bool *out)
 {
-    int err = 0;
-
     *out = false;
     if (unchanged_since(u->undo) == 0 || BROKEN(UNDO_OVER_CHANGES))
         return 0;
@@ -130,9 +190,7 @@ static int has_changed(struct undoing *u, struct view key, const struct record *
         *out = now->revision > unchanged_since(u->undo);
         return 0;
     }
-    err = fill_set(u, &u->deleted_later, unchanged_since(u->undo), is_later_deletion);
-    *out = set_has(&u->deleted_later, key);
-    return err;
+    return set_has(u, &u->deleted_later, key, out);
 }
 
 /* ---- one key ---- */
@@ -208,6 +266,7 @@ static int undo_key(struct undoing *u, struct view key, const struct record *the
 /* The row's key is copied, since other rows are found and appended meanwhile. */
 static struct view hold_key(struct undoing *u, const struct history_row *row)
 {
+    u->place = row->place;
     bytes_reset(&u->key);
     bytes_append(&u->key, row->key.data, row->key.size);
     return bytes_view(&u->key);
@@ -229,12 +288,13 @@ static int undo_creation(struct undoing *u, const struct history_row *row)
 {
     const struct view key = hold_key(u, row);
     struct record now;
+    bool existed = false;
     int err = u->tables->find(u->tables->context, key, KV_FIND_VERIFIED, &now);
 
     if (err != 0 || now.created != row->place.revision)
         return err == ERR_NOT_FOUND ? 0 : err;
-    err = fill_set(u, &u->existed_then, u->undo->revision, has_record_of_then);
-    if (err != 0 || (set_has(&u->existed_then, key) && !BROKEN(UNDO_DELETES_RECREATED)))
+    err = set_has(u, &u->existed_then, key, &existed);
+    if (err != 0 || (existed && !BROKEN(UNDO_DELETES_RECREATED)))
         return err;
     return undo_key(u, key, &(struct record){.revision = 0});
 }
@@ -245,14 +305,13 @@ static int undo_rows(struct undoing *u)
 {
     const struct undo *undo = u->undo;
     const bool of_revision = undo->scope == UNDO_REVISION;
-    const raft_index last = of_revision ? undo->revision : u->store_revision;
     struct history_place next = {of_revision ? undo->revision : undo->revision + 1, 0};
     int err = 0;
 
     while (err == 0) {
         struct history_row row;
 
-        err = take_row(u, &next, last, &row);
+        err = take_row(u, &next, last_revision(u), &row);
         if (err != 0)
             break;
         if (of_revision || has_record_of_then(undo, &row))
@@ -265,10 +324,17 @@ static int undo_rows(struct undoing *u)
 
 static int run_pass(struct undoing *u)
 {
-    struct bytes *const buffers[] = {&u->deleted_later.hashes, &u->existed_then.hashes, &u->key, &u->buffer};
+    struct bytes *const buffers[] = {&u->deleted_later.hashes,
+                                     &u->deleted_later.is_in_set,
+                                     &u->existed_then.hashes,
+                                     &u->existed_then.is_in_set,
+                                     &u->key,
+                                     &u->buffer};
     const size_t count = sizeof buffers / sizeof *buffers;
     int err = 0;
 
+    u->deleted_later = (struct key_set){.after = unchanged_since(u->undo), .belongs = is_later_deletion};
+    u->existed_then = (struct key_set){.after = u->undo->revision, .belongs = has_record_of_then};
     for (size_t i = 0; i < count; i++)
         bytes_init(buffers[i], BYTES_NO_LIMIT);
     err = undo_rows(u);
