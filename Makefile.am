@@ -115,9 +115,10 @@ libstore_a_SOURCES = \
 	src/store/dump_file.c src/store/dump_file.h \
 	src/store/env.c src/store/env.h \
 	src/store/env_open.c src/store/env_private.h \
-	src/store/env_reopen.c \
 	src/store/env_shadow.c \
 	src/store/env_space.c \
+	src/store/env_spill.c \
+	src/store/env_split.c \
 	src/store/file.c src/store/file.h \
 	src/store/flush.c \
 	src/store/guard.c src/store/guard.h \

@@ -27,6 +27,8 @@ enum err {
     ERR_NO_RESOURCES, /* out of descriptors, threads, reader slots, address space */
     ERR_REFUSED,      /* the other side refused the request */
     ERR_STOPPED,      /* this process is stopping */
+    ERR_AGAIN,        /* a transaction was undone; the same one will succeed if it is repeated */
+    ERR_INTERNAL,     /* a library has failed in a way that raftd did not foresee */
     ERR_INVALID       /* an invalid argument of the user */
 };
 

@@ -23,7 +23,12 @@
 
 /* ---- errors ---- */
 
-int env_error_at(const char *path, int rc)
+/* The last error of this thread. */
+static _Thread_local struct {
+    int rc, err;
+} last;
+
+static int translate(const char *path, int rc)
 {
     switch (rc) {
     case 0:
@@ -46,9 +51,31 @@ int env_error_at(const char *path, int rc)
     case MDB_TXN_FULL:
     case MDB_DBS_FULL:
         return ERR_NO_RESOURCES;
-    default: /* also MDB_PANIC */
-        return rc > 0 ? err_from_errno(rc) : ERR_IO;
+    case MDB_PANIC: /* the write of a meta page has failed */
+        return ERR_IO;
+    case ENV_REPEAT:
+        return ERR_AGAIN;
+    default:
+        return rc > 0 ? err_from_errno(rc) : ERR_INTERNAL;
     }
+}
+
+int env_error_at(const char *path, int rc)
+{
+    const int err = translate(path, rc);
+
+    if (err != 0) {
+        last.rc = rc;
+        last.err = err;
+    }
+    return err;
+}
+
+const char *env_error_text(int err)
+{
+    if (err != last.err || err == ERR_NO_SPACE) /* LMDB calls a short write an I/O error */
+        return err_text(err);
+    return mdb_strerror(last.rc);
 }
 
 int env_error(struct env *e, int rc)
@@ -188,7 +215,7 @@ static int commit(struct env *e, MDB_txn *txn)
     int err = 0;
 
     env_work_begin(e); /* a commit reads the list of free pages and may change others */
-    err = env_error(e, mdb_txn_commit(txn));
+    err = env_error(e, env_split_commit(e, txn));
     env_work_end(e);
     if (err == ERR_NO_SPACE && is_unusable(e))
         return ERR_IO;
@@ -202,13 +229,51 @@ bool env_format_is_changing(struct env *e)
 
 int env_write_end(struct env *e, MDB_txn *txn, int err)
 {
+    env_spill_end(txn);
     if (err == 0)
         err = commit(e, txn);
     else
         mdb_txn_abort(txn);
+    if (err == 0)
+        e->committed_changes += e->writing.changes;
+    memset(&e->writing, 0, sizeof e->writing);
     if (env_format_is_changing(e))
         atomic_fetch_add(&e->format_changes, 1);
     return env_write_failed(e, err);
+}
+
+int env_write(struct env *e, env_writer *write, void *context)
+{
+    int err = ERR_AGAIN;
+
+    while (err == ERR_AGAIN) {
+        MDB_txn *txn = NULL;
+
+        err = env_write_begin(e, &txn);
+        if (err == 0)
+            err = env_write_end(e, txn, write(context, txn));
+    }
+    return err;
+}
+
+int env_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags)
+{
+    int rc = env_spill(e, mdb_cursor_txn(c), value->mv_size);
+
+    if (rc == 0)
+        rc = env_split_put(e, c, key, value, flags);
+    e->writing.changes++;
+    return rc;
+}
+
+int env_delete(struct env *e, MDB_cursor *c)
+{
+    int rc = env_spill(e, mdb_cursor_txn(c), 0);
+
+    if (rc == 0)
+        rc = env_split_delete(e, c);
+    e->writing.changes++;
+    return rc;
 }
 
 /* ---- reading ---- */

@@ -1,6 +1,7 @@
 /* env.h -- one LMDB environment: making, opening, reading and writing it, and what its errors mean.
  * Private to store/. env_open.c makes and opens it, env.c has its transactions, env_space.c its
- * disk space, and env_shadow.c replaces it as a whole.
+ * disk space, env_spill.c and env_split.c make each valid change succeed, and env_shadow.c replaces
+ * it as a whole.
  *
  * Properties of LMDB 0.9.24 (measured) that this module deals with:
  *  - The size of the memory map is fixed at open: mdb_env_set_mapsize under a reader or after a
@@ -16,6 +17,15 @@
  *    process ends.
  *  - Readers see a commit a moment before they get the handles of the tables that it has made. A
  *    reader that began in between could never open these, so env_read_begin begins it again.
+ *
+ * The errors that LMDB has for valid data, and why a write does not end in them:
+ *    MDB_PAGE_FULL     env_split.c. It needs 32 rows in a page, which the unnamed database never
+ *                      has, and a row that is not the last, which the log never writes.
+ *    MDB_TXN_FULL      too many changed pages in memory: env_spill.c
+ *    MDB_MAP_FULL      the map is many times the limit of the store (kv_store.c)
+ *    MDB_BAD_VALSIZE   key_table.c cuts long keys, no key is empty, and values are far below 4 GB
+ *    MDB_CURSOR_FULL   a tree of 32 levels, which has two thousand million leaves at the least
+ *    MDB_READERS_FULL, MDB_DBS_FULL   readers and tables are counted when the environment opens
  *
  * raftd's own records are in the unnamed database, beside LMDB's records of the named ones: every
  * commit rewrites that page anyway. All integers in them are little-endian; only keys of
@@ -85,6 +95,12 @@ struct env_file {
     atomic_uint users;  /* the environment, readers and syncs; the last one closes it */
 };
 
+/* What failed splits have taught the writer (env_split.c). */
+struct env_splits {
+    uint64_t trials_begin, trials_end; /* the changes with these numbers are tried first */
+    unsigned failed_commits;           /* in a row */
+};
+
 /* Only the files env*.c change it. */
 struct env {
     /* changed by the writer, under the lock; so the writer reads it without */
@@ -107,6 +123,15 @@ struct env {
     atomic_size_t format_txn;
     /* the permanent error of a failed write: ERR_IO or ERR_CORRUPT; 0: none */
     atomic_int failed;
+
+    /* Writer only. A change is a call of env_put or env_delete. They are numbered through all
+     * transactions, so a change that is repeated has the same number again. */
+    uint64_t committed_changes;
+    struct {
+        uint64_t changes;
+        uint64_t long_bytes; /* of the values of several pages that it has in memory */
+    } writing;               /* the open write transaction */
+    struct env_splits splits;
 
     pthread_mutex_t lock; /* a leaf: guards the readers below */
     struct env_reader *idle;
@@ -138,11 +163,23 @@ MDB_val env_val(struct view v); /* LMDB does not write through it, though its ty
 /* Translates an LMDB or errno code. ERR_IO and ERR_CORRUPT of a write are permanent
  * (env_write_begin). */
 int env_error(struct env *e, int rc);
+/* LMDB's or the system's own words for `err`, if that is what env_error has returned last in this
+ * thread; else err_text. */
+const char *env_error_text(int err);
 
 /* Begins a write transaction. After a write that ended in ERR_IO or ERR_CORRUPT every call returns
  * that, because the state on the disk is unknown. */
 int env_write_begin(struct env *e, MDB_txn **out);
-int env_write_end(struct env *e, MDB_txn *txn, int err); /* commits if err is 0, else aborts */
+/* Commits if err is 0, else aborts. After ERR_AGAIN the writer repeats the transaction. */
+int env_write_end(struct env *e, MDB_txn *txn, int err);
+/* Both, around `write`, which may thus be called more than once. Never ERR_AGAIN. */
+typedef int env_writer(void *context, MDB_txn *txn);
+int env_write(struct env *e, env_writer *write, void *context);
+
+/* As mdb_cursor_put and mdb_cursor_del, in little memory however large the transaction gets. They
+ * return a code for env_error, which may mean ERR_AGAIN. Afterwards the cursor must seek. */
+int env_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags);
+int env_delete(struct env *e, MDB_cursor *c);
 
 /* ERR_NO_RESOURCES: all readers are in use */
 int env_read_begin(struct env *e, struct env_reader **out);
@@ -196,14 +233,10 @@ void env_trim_all(struct env *e, uint64_t used);
 /* Whether the name of its file has another file, for another reason than env_swap. Any thread. */
 bool env_is_replaced(struct env *e);
 
-/* Gives back the memory that large transactions have left, by opening the file anew (env_reopen.c).
- * False: not now, since a reader is open. Only for the writer, between transactions. */
-bool env_free_page_memory(struct env *e);
-
 /* ---- shadow environment: filled separately, then swapped in ---- */
 
 /* Makes an empty shadow environment with the tables of e. Commits to it are not synced; env_swap
- * does that. This function and the following are for the writer of e. Errors as for env_open. */
+ * does that. It gives no ERR_AGAIN. This function and the following are for the writer of e. Errors as for env_open. */
 int env_open_shadow(struct env *e, struct env **out);
 /* Syncs the shadow and puts it in the place of e, on the disk by one rename. Open readers keep
  * what they see, new ones read the new environment, and a crash leaves one or the other. `shadow`

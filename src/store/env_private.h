@@ -4,10 +4,11 @@
 
 #include "store/env.h"
 
-#define FREE_DBI  0u /* LMDB's list of free pages, readable through mdb_stat */
-#define META_DBI  1u /* the unnamed database: what mdb_dbi_open gives for no name */
-#define FIRST_DBI 2u /* LMDB numbers the tables in the order in which they are opened */
-#define ENV_LOCK  "/lock.mdb"
+#define FREE_DBI   0u /* LMDB's list of free pages, readable through mdb_stat */
+#define META_DBI   1u /* the unnamed database: what mdb_dbi_open gives for no name */
+#define FIRST_DBI  2u /* LMDB numbers the tables in the order in which they are opened */
+#define ENV_LOCK   "/lock.mdb"
+#define ENV_REPEAT (MDB_KEYEXIST - 1) /* beside the codes of LMDB: it means ERR_AGAIN */
 
 /* env.c */
 int env_error_at(const char *path, int rc);   /* env_error for the environment at `path` */
@@ -31,5 +32,17 @@ void env_adopt(struct env *e, struct env_file *f);
 bool env_disk_is_full(const char *path);
 /* Extends the file before LMDB needs it. 0 or ERR_IO; for the writer, between transactions. */
 int env_stay_ahead(struct env *e);
+
+/* env_spill.c */
+/* Before each change; returns LMDB's code. Views of the transaction's pages end with it. */
+int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size);
+void env_spill_end(MDB_txn *txn); /* before the commit or abort */
+
+/* env_split.c: as the functions of LMDB, but with ENV_REPEAT where a repetition gets past
+ * MDB_PAGE_FULL */
+int env_split_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags);
+int env_split_delete(struct env *e, MDB_cursor *c);
+int env_split_commit(struct env *e, MDB_txn *txn);
+void env_split_never_repeat(struct env *e); /* all changes get trials */
 
 #endif

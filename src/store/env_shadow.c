@@ -1,8 +1,7 @@
 /* env_shadow.c -- a shadow environment, which is filled and then swapped in.
  *
- * One large transaction in the existing environment would not do: LMDB keeps up to 512 MB of its
- * pages in memory, writes them all at once at the end, and leaves a file with space for old and new
- * content for good. */
+ * One large transaction in the existing environment would not do: it would be flushed all at once
+ * at its end, and leave a file with space for old and new content for good. */
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -14,6 +13,8 @@
 #include "store/env_private.h"
 #include "store/file.h"
 
+#define SMALL_PAGE 4096u
+
 int env_open_shadow(struct env *e, struct env **out)
 {
     const struct path path = path_add(e->path, ENV_SHADOW);
@@ -24,7 +25,12 @@ int env_open_shadow(struct env *e, struct env **out)
         return err;
     o.flags |= MDB_NOSYNC; /* what a crash leaves of it is removed */
     o.map_least += o.headroom;
-    return env_open(path.text, &o, out, NULL);
+    err = env_open(path.text, &o, out, NULL);
+    /* A snapshot is read once, so no transaction can be repeated. Its keys are appended, and in
+     * small pages the rows of its other tables are too large for a split to fail. */
+    if (err == 0 && (*out)->page_size > SMALL_PAGE)
+        env_split_never_repeat(*out);
+    return err;
 }
 
 void env_discard_shadow(struct env *e, struct env *shadow)

@@ -562,7 +562,7 @@ int key_table_clear(const struct key_table *t)
 static int put_row(struct key_cursor *c, struct view row_key, unsigned flags, size_t size, uint8_t **room)
 {
     MDB_val key = env_val(row_key), value = {.mv_size = size};
-    const int rc = mdb_cursor_put(level(c), &key, &value, flags | MDB_RESERVE);
+    const int rc = env_put(c->table.env, level(c), &key, &value, flags | MDB_RESERVE);
 
     if (rc == MDB_KEYEXIST)
         return ERR_EXISTS;
@@ -659,7 +659,7 @@ static int delete_empty_links(struct key_cursor *c)
             break;
         err = leave(c, &r);
         if (err == 0)
-            err = error_of(c, mdb_cursor_del(level(c), 0));
+            err = error_of(c, env_delete(c->table.env, level(c)));
     }
     if (err != 0 || c->depth == depth)
         return err;
@@ -670,7 +670,7 @@ static int delete_empty_links(struct key_cursor *c)
 
 int key_cursor_delete(struct key_cursor *c)
 {
-    const int err = error_of(c, mdb_cursor_del(level(c), 0));
+    const int err = error_of(c, env_delete(c->table.env, level(c)));
 
     return err == 0 && c->depth > 0 ? delete_empty_links(c) : err;
 }

@@ -340,13 +340,22 @@ int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_
     return replace(&(struct loading){.store = s, .r = backup, .as = as});
 }
 
+struct moving {
+    struct kv_store *store;
+    const struct kv_position *as;
+};
+
+static int write_move(void *context, MDB_txn *txn)
+{
+    const struct moving *m = context;
+
+    return put_installed(m->store, txn, m->as, &m->store->state);
+}
+
 int kv_store_move(struct kv_store *s, const struct kv_position *as)
 {
-    MDB_txn *txn;
-    int err = env_write_begin(s->env, &txn);
+    const int err = env_write(s->env, write_move, &(struct moving){s, as});
 
-    if (err == 0)
-        err = env_write_end(s->env, txn, put_installed(s, txn, as, &s->state));
     s->has_trash = marks_have_history(&as->marks);
     return err == 0 ? env_sync(s->env) : err;
 }

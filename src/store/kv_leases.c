@@ -134,12 +134,22 @@ int kv_leases_find(const struct kv_leases *l, struct view key, unsigned flags, s
 
 /* ---- writing ---- */
 
-/* Release 0.2.0 finds the leases that need a countdown in the index of leases. Returns LMDB's
- * code. */
+/* This function and the next return LMDB's code. */
+static int delete_if_there(struct env *e, MDB_cursor *c, MDB_val key)
+{
+    const int rc = mdb_cursor_get(c, &key, NULL, MDB_SET);
+
+    if (rc == MDB_NOTFOUND)
+        return 0;
+    return rc == 0 ? env_delete(e, c) : rc;
+}
+
+/* Release 0.2.0 finds the leases that need a countdown in the index of leases. */
 static int update_index(const struct kv_leases *l, const struct record *old, const struct record *next)
 {
     uint8_t buffer[OWN_TIME_SIZE + OLD_LEASE_KEY_SIZE] = {0};
     MDB_val key = {sizeof buffer, buffer}, none = {0, buffer};
+    MDB_cursor *index = NULL;
     int rc = 0;
 
     if (has_own_table(l))
@@ -147,10 +157,13 @@ static int update_index(const struct kv_leases *l, const struct record *old, con
     if ((old->ttl_ms != 0) == (next->ttl_ms != 0))
         return 0;
     old_lease_encode(record_name_of(next), buffer + OWN_TIME_SIZE);
-    if (next->ttl_ms != 0)
-        return mdb_put(l->txn, env_table(l->env, LEASES + l->table), &key, &none, 0);
-    rc = mdb_del(l->txn, env_table(l->env, LEASES + l->table), &key, NULL);
-    return rc == MDB_NOTFOUND ? 0 : rc; /* a damaged record may show a time that it never had */
+    rc = mdb_cursor_open(l->txn, env_table(l->env, LEASES + l->table), &index);
+    if (rc == 0 && next->ttl_ms != 0)
+        rc = env_put(l->env, index, &key, &none, 0);
+    else if (rc == 0)
+        rc = delete_if_there(l->env, index, key); /* a damaged record may show a time it never had */
+    mdb_cursor_close(index);
+    return rc;
 }
 
 static int write_at(const struct kv_leases *l, MDB_cursor *c, const struct key_change *change, uint64_t *sum)
@@ -166,9 +179,9 @@ static int write_at(const struct kv_leases *l, MDB_cursor *c, const struct key_c
         return err;
     *sum -= old_hash;
     if (change->kind == KEY_SET)
-        rc = kv_record_put(c, key, &change->record, 0, sum);
+        rc = kv_record_put(l->env, c, key, &change->record, 0, sum);
     else if (err == 0)
-        rc = mdb_cursor_del(c, 0);
+        rc = env_delete(l->env, c);
     if (rc == 0)
         rc = update_index(l, &old, &change->record);
     return env_error(l->env, rc);
@@ -194,7 +207,7 @@ int kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t
 
     if (err != 0)
         return err;
-    rc = kv_record_put(c, stored_key(l, r->key, buffer), r, MDB_APPEND, sum);
+    rc = kv_record_put(l->env, c, stored_key(l, r->key, buffer), r, MDB_APPEND, sum);
     mdb_cursor_close(c);
     if (rc == 0)
         rc = update_index(l, &(struct record){.revision = 0}, r);

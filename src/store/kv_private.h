@@ -111,7 +111,6 @@ struct kv_store {
     /* The same two for the history, which those leave out. */
     atomic_ullong history_used;
     uint64_t history_committed;
-    bool holds_page_memory;  /* of a large transaction (env_free_page_memory) */
     bool has_trash;          /* rows below the floor are left */
     unsigned returns_left;   /* further commits that may return free pages to the disk */
     atomic_ullong floor;     /* the highest that an applied entry has set, for struct kv_as_of */
@@ -163,9 +162,9 @@ void kv_cursors_close(struct kv_cursors *c);
 /* Writes a record, and adds its hash to *sum. Its key must be greater than all that are there:
  * ERR_EXISTS. */
 int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum);
-/* Writes the value of a record under that key of LMDB, with flags of mdb_cursor_put, and adds its
- * hash to *sum. Returns LMDB's code. */
-int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum);
+/* Writes the value of a record under that key of LMDB, as env_put does, and adds its hash to
+ * *sum. */
+int kv_record_put(struct env *e, MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum);
 /* The bytes of a stored value before those of the client. */
 struct kv_head {
     uint8_t bytes[RECORD_HEAD + RECORD_EXTENSION_SIZE];

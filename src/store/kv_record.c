@@ -160,7 +160,7 @@ static uint64_t fill(uint8_t *room, const struct kv_head *head, struct view valu
     return codec_get_u64(head->bytes + HASH_AT);
 }
 
-int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum)
+int kv_record_put(struct env *e, MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum)
 {
     struct kv_head head;
     MDB_val data;
@@ -168,7 +168,7 @@ int kv_record_put(MDB_cursor *c, MDB_val key, const struct record *r, unsigned f
 
     kv_record_encode_head(r, content_record_hash(r), &head);
     data = (MDB_val){.mv_size = head.size + r->value.size};
-    rc = mdb_cursor_put(c, &key, &data, flags | MDB_RESERVE);
+    rc = env_put(e, c, &key, &data, flags | MDB_RESERVE);
     if (rc == 0)
         *sum += fill(data.mv_data, &head, r->value);
     return rc;

@@ -269,8 +269,12 @@ static int put_piece(struct kv_row_sink sink, uint64_t number, struct view piece
 {
     uint8_t buffer[NUMBER_SIZE];
     MDB_val key = number_key(number, buffer), data = env_val(piece);
-    const int rc = mdb_put(sink.txn, env_table(sink.env, HISTORY_RECORDS), &key, &data, flags);
+    MDB_cursor *c = NULL;
+    int rc = mdb_cursor_open(sink.txn, env_table(sink.env, HISTORY_RECORDS), &c);
 
+    if (rc == 0)
+        rc = env_put(sink.env, c, &key, &data, flags);
+    mdb_cursor_close(c);
     sink.writer->pieces++;
     return rc == MDB_KEYEXIST ? ERR_CORRUPT : env_error(sink.env, rc);
 }
@@ -319,7 +323,7 @@ static int put_held_rows(struct kv_row_sink sink)
         const size_t size = codec_get_u32(held->data + at + PLACE_SIZE);
         MDB_val key = {PLACE_SIZE, held->data + at}, data = {size, held->data + at + HELD_HEAD_SIZE};
 
-        rc = mdb_cursor_put(c, &key, &data, MDB_APPEND);
+        rc = env_put(sink.env, c, &key, &data, MDB_APPEND);
         at += HELD_HEAD_SIZE + size;
     }
     mdb_cursor_close(c);
@@ -467,7 +471,7 @@ static int trim_table(struct kv_store *s, unsigned table, uint64_t end, uint64_t
             break;
         }
         kv_count_step(s);
-        rc = mdb_cursor_del(c, 0);
+        rc = env_delete(s->env, c);
     }
     mdb_cursor_close(c);
     return rc == MDB_NOTFOUND ? 0 : env_error(s->env, rc);

@@ -40,7 +40,6 @@
 /* bytes: a transaction that frees so much is followed by an empty one */
 #define EMPTY_COMMIT_MIN (16u << 20)
 #define LONG_FLUSH_PIECE (16u << 20) /* bytes: even a slow disk writes them in a few seconds */
-#define PAGE_MEMORY_KEPT (24u << 20) /* bytes that a transaction may leave allocated for the next */
 #define OWN_READERS      7u          /* for raftd itself: positions, statistics, tasks */
 
 /* The numbers of the records "position" and "restoring". Format 3 has no revision. */
@@ -511,14 +510,9 @@ struct marks kv_store_marks(const struct kv_store *s)
     return s->open.txn != NULL ? s->open.state.marks : s->state.marks;
 }
 
-static bool needs_empty_commit(const struct kv_store *s)
-{
-    return s->has_trash || s->returns_left > 0;
-}
-
 bool kv_store_has_trash(const struct kv_store *s)
 {
-    return needs_empty_commit(s) || s->holds_page_memory;
+    return s->has_trash || s->returns_left > 0;
 }
 
 static uint64_t all_committed(const struct kv_store *s)
@@ -531,8 +525,6 @@ static int commit_and_return_pages(struct kv_store *s)
     const uint64_t before = all_committed(s);
     int err = 0;
 
-    if (atomic_load(&s->pending) > PAGE_MEMORY_KEPT)
-        s->holds_page_memory = true;
     env_work_begin(s->env);
     plan_flush(s);
     err = commit(s);
@@ -553,12 +545,10 @@ int kv_store_commit(struct kv_store *s)
 {
     int err = 0;
 
-    if (s->open.txn == NULL && needs_empty_commit(s))
+    if (s->open.txn == NULL && kv_store_has_trash(s))
         err = open_begin(s);
     if (s->open.txn != NULL)
         err = commit_and_return_pages(s);
-    if (err == 0 && s->holds_page_memory)
-        s->holds_page_memory = !env_free_page_memory(s->env);
     return err;
 }
 

@@ -69,9 +69,9 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  * waits for entry i: then nothing is read that only its answer needs (kv_command.h).
  *
  * Any error undoes everything uncommitted, earlier calls included; those entries must be applied
- * again. ERR_NO_SPACE: try again when there is space. ERR_IO, ERR_CORRUPT (also if a condition
- * depends on a damaged record): the store cannot continue. Some pages are reserved for deletes,
- * which succeed when max_size already stops sets. */
+ * again. ERR_AGAIN: do so at once. ERR_NO_SPACE: when there is space. ERR_IO, ERR_CORRUPT (also if
+ * a condition depends on a damaged record), and any other: the store cannot continue. Some pages
+ * are reserved for deletes, which succeed when max_size already stops sets. */
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes);
 /* The same, as if clients waited for all entries. */
@@ -85,8 +85,7 @@ struct marks kv_store_marks(const struct kv_store *s); /* after the last entry; 
  * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
  * if nothing was applied. Errors as for kv_store_apply; same thread. */
 int kv_store_commit(struct kv_store *s);
-/* Whether such rows are left, or free pages that the disk needs, or the memory of a large
- * transaction; same thread. */
+/* Whether such rows are left, or free pages that the disk needs; same thread. */
 bool kv_store_has_trash(const struct kv_store *s);
 /* Bytes of the pages that the open transaction has added to the history; same thread. */
 uint64_t kv_store_history_pending(const struct kv_store *s);

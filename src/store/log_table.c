@@ -275,43 +275,66 @@ void log_table_return_pages(struct log_table *t)
     env_trim_all(t->env, t->use.bytes + IDLE_KEPT);
 }
 
-int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed)
-{
-    struct log_use use = {.base = base.index};
-    MDB_txn *txn;
-    int err = env_write_begin(t->env, &txn);
+struct writing {
+    struct log_table *table;
+    const struct log_write *write;
+    struct raft_pos base;
+    uint64_t checkpointed;
+    struct log_use use; /* afterwards */
+};
 
-    if (err != 0)
-        return err;
+static int write_tables(void *context, MDB_txn *txn)
+{
+    struct writing *w = context;
+    struct log_table *t = w->table;
+    int err = 0;
+
     env_work_begin(t->env);
-    err = env_error(t->env, change_tables(t, txn, w, base));
+    err = env_error(t->env, change_tables(t, txn, w->write, w->base));
     if (err == 0)
-        err = put_pair(t, txn, "hard", w->hard.term, w->hard.vote);
+        err = put_pair(t, txn, "hard", w->write->hard.term, w->write->hard.vote);
     if (err == 0)
-        err = put_pair(t, txn, "base", base.index, base.term);
+        err = put_pair(t, txn, "base", w->base.index, w->base.term);
     if (err == 0)
-        err = put_pair(t, txn, "journal", checkpointed, t->journal.salt);
+        err = put_pair(t, txn, "journal", w->checkpointed, t->journal.salt);
     if (err == 0)
-        err = env_count(t->env, txn, ENTRIES, &use.entries);
-    use.bytes = env_used(t->env, txn);
+        err = env_count(t->env, txn, ENTRIES, &w->use.entries);
+    w->use.bytes = env_used(t->env, txn);
     env_work_end(t->env);
     FAILPOINT("log-table-ready");
-    err = env_write_end(t->env, txn, err);
+    return err;
+}
+
+int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed)
+{
+    struct writing writing = {
+        .table = t, .write = w, .base = base, .checkpointed = checkpointed, .use.base = base.index};
+    const int err = env_write(t->env, write_tables, &writing);
+
     if (err == 0)
-        t->use = use;
+        t->use = writing.use;
     if (err == 0 || err == ERR_NO_SPACE)
         env_trim_all(t->env, t->use.bytes);
     FAILPOINT("log-table-committed");
     return err;
 }
 
+struct raising {
+    struct env *env;
+    unsigned format;
+};
+
+static int write_format(void *context, MDB_txn *txn)
+{
+    const struct raising *r = context;
+
+    return env_put_format(r->env, txn, r->format);
+}
+
 int log_table_raise_format(struct log_table *t, unsigned format)
 {
-    MDB_txn *txn;
-    int err = env_write_begin(t->env, &txn);
+    const int err = env_write(t->env, write_format, &(struct raising){t->env, format});
 
-    if (err == 0)
-        err = env_write_end(t->env, txn, env_put_format(t->env, txn, format));
     if (err == 0)
         t->format = format;
     return err;

@@ -784,39 +784,6 @@ START_TEST(many_changes_are_read_undone_and_deleted_in_pieces)
 }
 END_TEST
 
-/* Bytes that malloc has given out. A sanitizer has a malloc of its own, and then this is 0. */
-static size_t allocated(void)
-{
-    return mallinfo2().uordblks;
-}
-
-START_TEST(the_memory_of_a_large_deletion_is_given_back_when_no_reader_is_open)
-{
-    static const uint8_t value[1 << 20];
-    struct kv_read_txn *t = NULL;
-    raft_index full = 0;
-    size_t before = 0;
-
-    for (char key[] = "A"; key[0] < 'A' + 48; key[0]++) {
-        full = apply((struct command){.op = COMMAND_SET, .key = T(key), .value = view_of(value, sizeof value)});
-        commit();
-    }
-    t = read_txn();
-    before = allocated();
-    erase_range("A", "z");
-    commit();
-    commit();
-    ck_assert(kv_store_has_trash(s));
-    ck_assert_int_eq(kv_read_txn_get(t, T("A"), &(struct record){.revision = 0}), 0);
-    kv_read_txn_close(t);
-    commit();
-    ck_assert_uint_lt(allocated(), before + (8u << 20));
-
-    undo((struct undo){.scope = UNDO_PREFIX, .revision = full});
-    ck_assert_uint_eq(result.restored, 48);
-}
-END_TEST
-
 /* ---- power cuts ---- */
 
 #define CUT_KEYS 3000u
@@ -945,11 +912,11 @@ START_TEST(the_hash_covers_the_history_from_the_floor_on)
 }
 END_TEST
 
-/* LMDB writes pages out and frees them when a transaction has 131072 of them, as that of a large
- * deletion may. The value that is going into the history at that moment may be on such pages. */
+/* A large transaction writes its pages out and frees them (store/env_spill.c). The value that is
+ * going into the history at that moment may be on such pages. */
 START_TEST(a_value_outlasts_the_pages_that_it_is_read_from)
 {
-    enum { ROUNDS = 13, VALUES = 40 };
+    enum { ROUNDS = 3, VALUES = 40 };
     static const uint8_t value[1 << 20];
 
     mallopt(M_PERTURB, 'x');
@@ -970,13 +937,6 @@ START_TEST(a_value_outlasts_the_pages_that_it_is_read_from)
 }
 END_TEST
 
-/* LMDB 0.9.24 does not free the list of the pages that a very large transaction has written out. */
-const char *__lsan_default_suppressions(void); /* NOLINT: the leak checker looks for this name */
-const char *__lsan_default_suppressions(void)  /* NOLINT */
-{
-    return "leak:mdb_midl_alloc\n";
-}
-
 static void add(TCase *c)
 {
     tcase_add_test(c, the_history_agrees_with_the_model);
@@ -991,7 +951,6 @@ static void add(TCase *c)
     tcase_add_test(c, a_single_key_of_any_size_is_read_with_its_name);
     tcase_add_test(c, an_undo_beyond_its_bound_changes_nothing);
     tcase_add_test(c, many_changes_are_read_undone_and_deleted_in_pieces);
-    tcase_add_test(c, the_memory_of_a_large_deletion_is_given_back_when_no_reader_is_open);
     tcase_add_test(c, a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history);
     tcase_add_test(c, a_value_outlasts_the_pages_that_it_is_read_from);
     tcase_add_test(c, a_damaged_row_is_found_and_can_be_dropped);

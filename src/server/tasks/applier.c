@@ -432,6 +432,8 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
         s->store.applied = s->store.published;
     if (j->step == APPLIER_APPLY && !j->again)
         raft_applied(s->raft, now, j->first - 1);
+    if (j->err == ERR_AGAIN)
+        return;
     if (j->err == ERR_CORRUPT && !j->of_log) {
         integrity_quarantine(s, "a record or page that an entry changes is damaged");
         if (integrity_is_quarantined(s))
