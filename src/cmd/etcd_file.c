@@ -11,11 +11,13 @@
 #include "base/check.h"
 #include "base/options.h"
 #include "base/text.h"
+#include "store/bbolt.h"
 #include "store/file.h"
 
 #define SORT_MEMORY      (4u << 20)
-#define QUIET_BYTES      (8u << 20) /* a smaller file takes a moment, and shows no progress */
-#define PERCENT_PER_LINE 10u        /* unless stderr is a terminal, where one line changes */
+#define QUIET_BYTES      (8u << 20)  /* a smaller file takes a moment, and shows no progress */
+#define PERCENT_PER_LINE 10u         /* unless stderr is a terminal, where one line changes */
+#define UNUSED_BYTES     (32u << 20) /* etcd extends its file by 16 MiB at a time */
 #define EXCESSES_SHOWN   20u
 #define KEY_SHOWN        100u /* bytes */
 
@@ -73,6 +75,23 @@ static void show_excess(void *context, const struct record *r)
     bytes_clear(&key);
 }
 
+/* Refuses a pipe that has brought far more than the pages which its heads count. */
+static int check_length(int copy, uint64_t size, struct why *why)
+{
+    struct bbolt file;
+
+    if (size <= UNUSED_BYTES)
+        return 0;
+    if (!bbolt_init(&file, copy, UINT64_MAX))
+        return why_set(why, file.err, "%s", file.fault.text);
+    if ((size - UNUSED_BYTES) / 2 > file.pages * file.page_size)
+        return why_set(why, ERR_CORRUPT,
+                       "it goes on far beyond the %" PRIu64 " bytes of its pages: send the snapshot alone, or name "
+                       "its file",
+                       file.pages * file.page_size);
+    return 0;
+}
+
 /* The pages of a tree are in any order, so a pipe is copied to a file first. */
 static int copy_pipe(struct etcd_file *f, const struct etcd_file_source *source, struct why *why)
 {
@@ -84,6 +103,8 @@ static int copy_pipe(struct etcd_file *f, const struct etcd_file_source *source,
         const struct view piece = reader_take(in, in->rest.size);
 
         err = file_write(f->copy, offset, piece.data, piece.size);
+        if (err == 0)
+            in->err = check_length(f->copy, in->offset, &in->fault);
     }
     if (err != 0)
         return why_set(why, err, "it cannot be copied to a temporary file in %.200s: %s",

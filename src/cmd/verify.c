@@ -41,17 +41,23 @@ static bool read_to_end(struct reader *r)
     return r->err == 0;
 }
 
-/* /tmp is often in memory. */
-static struct path scratch_prefix(void)
+/* /tmp is often in memory. A container with a read-only root has only /dev/shm. */
+static const char *scratch_directory(void)
 {
-    const char *directory = getenv("TMPDIR");
+    static const char *const usual[] = {"/var/tmp", "/tmp", "/dev/shm"};
+    const char *chosen = getenv("TMPDIR");
 
-    return path_add(directory != NULL && directory[0] != '\0' ? directory : "/var/tmp", "/raftd-verify");
+    if (chosen != NULL && chosen[0] != '\0')
+        return chosen;
+    for (size_t i = 0; i < sizeof usual / sizeof usual[0]; i++)
+        if (access(usual[i], W_OK | X_OK) == 0)
+            return usual[i];
+    return usual[0];
 }
 
 static bool verify_snapshot_of_etcd(const char *name, FILE *file, struct reader *peeked)
 {
-    const struct path scratch = scratch_prefix();
+    const struct path scratch = path_add(scratch_directory(), "/raftd-verify");
     struct etcd_file *f = etcd_file_open(
         &(struct etcd_file_source){.name = name, .stream = file, .peeked = peeked, .scratch = scratch.text});
     const bool whole = read_to_end(etcd_file_reader(f));

@@ -90,7 +90,7 @@ static bool draft_is_whole(const struct draft *draft, const struct arguments *ar
 {
     struct spool written;
 
-    spool_read_file(&written, draft->path);
+    spool_open_file(&written, draft->path);
     const bool is_whole = args->lines ? are_whole_lines(written.content) : is_whole_dump(written.content);
     spool_close(&written);
     return is_whole;

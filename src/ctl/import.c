@@ -33,9 +33,9 @@ static bool read_pair(struct reader *lines)
     return pairs_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
 }
 
-static bool is_backup(struct view content)
+static bool is_backup(struct spool *file)
 {
-    struct reader *backup = reader_of_view(content);
+    struct reader *backup = spool_reader(file);
     const bool has_header = reader_begin_backup(backup);
 
     reader_free(backup);
@@ -43,13 +43,13 @@ static bool is_backup(struct view content)
 }
 
 /* Returns the number of keys. */
-static uint64_t check_file(const struct spool *file)
+static uint64_t check_file(struct spool *file)
 {
     struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
 
-    if (is_backup(file->content))
+    if (is_backup(file))
         errx(EXIT_REFUSED, "%s is a backup: raftctl restore replaces all keys by it", file->name);
-    struct reader *lines = reader_of_view(file->content);
+    struct reader *lines = spool_reader(file);
     while (read_pair(lines))
         progress_note(&progress, (struct progress_count){lines->offset, file->content.size});
     progress_note(&progress, (struct progress_count){lines->offset, file->content.size});
@@ -135,8 +135,9 @@ int run_import(struct ctl *ctl)
     const struct arguments *args = &ctl->args;
     struct spool file;
 
-    spool_read_file(&file, args->operands[0]);
+    spool_open_file(&file, args->operands[0]);
     const uint64_t count = check_file(&file);
+    spool_map(&file);
     if (!args->dry_run)
         send_file(&ctl->client, &file, count);
     spool_close(&file);

@@ -25,9 +25,9 @@ struct content {
     uint64_t keys;
 };
 
-static bool begins_with_pair(struct view content)
+static bool begins_with_pair(struct spool *file)
 {
-    struct reader *lines = reader_of_view(content);
+    struct reader *lines = spool_reader(file);
     struct record pair;
     const bool has_pair = pairs_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
 
@@ -35,14 +35,14 @@ static bool begins_with_pair(struct view content)
     return has_pair;
 }
 
-static struct content check_backup(const struct spool *file)
+static struct content check_backup(struct spool *file)
 {
     struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
     struct record record;
 
-    if (begins_with_pair(file->content))
+    if (begins_with_pair(file))
         errx(EXIT_REFUSED, "%s is no backup, but has keys: raftctl import writes them", file->name);
-    struct reader *backup = reader_of_view(file->content);
+    struct reader *backup = spool_reader(file);
     if (reader_begin_backup(backup))
         while (reader_next(backup, &record))
             progress_note(&progress, (struct progress_count){backup->offset, file->content.size});
@@ -107,8 +107,9 @@ int run_restore(struct ctl *ctl)
 {
     struct spool file;
 
-    spool_read_file(&file, ctl->args.operands[0]);
+    spool_open_file(&file, ctl->args.operands[0]);
     const struct content backup = check_backup(&file);
+    spool_map(&file);
     const struct content present = ask_for_present(&ctl->client);
     print_plan(&ctl->args, backup, present);
     confirm_or_exit(&ctl->args, "Restore");

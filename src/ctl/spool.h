@@ -5,21 +5,29 @@
 #define CTL_SPOOL_H
 
 #include "base/bytes.h"
+#include "wire/reader.h"
 
 struct spool {
     const char *name; /* for messages */
     int fd;
-    struct view content; /* after spool_read_file or spool_map */
+    int stream;          /* that is still to be copied to `fd`; -1: none */
+    uint64_t appended;   /* bytes */
+    bool is_in_memory;   /* for want of a directory */
+    struct view content; /* of a regular file at once; else after spool_map */
 };
 
 /* The user's file; "-" is standard input. */
-void spool_read_file(struct spool *s, const char *path);
+void spool_open_file(struct spool *s, const char *path);
+/* Reads that file from its beginning; the caller frees the reader. A stream is copied only as far
+ * as it is read, so an invalid one need not end. */
+struct reader *spool_reader(struct spool *s);
 
 /* An empty one, for a stream. spool_append fits `take` of struct http_request. */
 void spool_open(struct spool *s);
 void spool_append(void *spool, struct view piece);
-void spool_map(struct spool *s);
 
+/* Makes `content` all of the data. A reader must have come to the end of the user's stream. */
+void spool_map(struct spool *s);
 void spool_close(struct spool *s);
 
 #endif

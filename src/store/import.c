@@ -19,6 +19,7 @@
 
 #define PIECE_BYTES    (256u << 10) /* read at once for the checksum */
 #define REVISION_SIZE  17u
+#define CHANGE_AT      9u /* in a revision: the number of the change in it */
 #define REVISION_LIMIT (ENTRY_POSITION_LIMIT / 2)
 #define MS_PER_S       1000
 
@@ -174,6 +175,14 @@ static bool sort(struct import *i, uint8_t kind, struct view key, struct view va
     return sorter_works(i, sorter_add(i->sorter, (struct sorter_pair){bytes_view(&i->sorted_key), value}));
 }
 
+/* etcdutl snapshot restore --bump-revision leaves it, and no compaction removes it. */
+static bool is_bump(const struct bbolt_pair *pair)
+{
+    if (pair->key.size != REVISION_SIZE || pair->value.size != 0)
+        return false;
+    return get_big_endian(pair->key.data + CHANGE_AT) == 0;
+}
+
 static bool visit_change(void *context, const struct bbolt_pair *pair)
 {
     struct import *i = context;
@@ -183,6 +192,8 @@ static bool visit_change(void *context, const struct bbolt_pair *pair)
 
     if (!note_revision(i, pair->key, place.offset))
         return false;
+    if (is_bump(pair))
+        return true;
     if (!decode_key_value(pair->value, &r))
         return bbolt_damaged(&i->file, place.offset, "a change of a key does not decode");
     i->facts.old_revisions++;

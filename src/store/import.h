@@ -5,7 +5,8 @@
  * member/snap/db lacks. Of its buckets these are read; their integers are big-endian:
  *
  *     key        u64 revision, "_", u64 number of the change in it, and "t" for a deletion
- *                -> the protobuf KeyValue of etcd's API; that of a deletion has only the key
+ *                -> the protobuf KeyValue of etcd's API; that of a deletion has only the key;
+ *                nothing, for the revision that a restore of etcd has leapt to
  *     lease      u64 id -> protobuf: 1 id, 2 time to live in seconds
  *     meta       scheduledCompactRev, finishedCompactRev -> a revision as in `key`
  *     auth       authEnabled -> one byte

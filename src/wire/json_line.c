@@ -319,20 +319,55 @@ static const struct {
     {",", CSV(",")},
 };
 
+#define PACKED(program, command) "it is compressed with " program ": unpack it with " command " FILE"
+#define TAR                      "it is a tar archive: unpack it with tar -xf FILE, and name the file that was in it"
+#define MARKUP                   "it is HTML or XML, perhaps the error page of a proxy: fetch it again with curl -f"
+#define MARK(bytes)              bytes, sizeof(bytes) - 1
+
+/* Formats that are known by the bytes at an offset. The first that fits counts. */
 static const struct {
-    const char *begin;
+    size_t offset;
+    const char *mark;
     size_t size;
     const char *fault;
 } documents[] = {
-    {"\x1f\x8b", 2, "it is compressed with gzip: unpack it with gunzip FILE"},
-    {"\x28\xb5\x2f\xfd", 4, "it is compressed with zstd: unpack it with unzstd FILE"},
-    {"PK\3\4", 4, "it is a ZIP archive or a workbook: unpack it with unzip FILE, or save the sheet as CSV"},
-    {"\xff\xfeR\0F\0D\0", 8, "it is a dump that the > of PowerShell has spoiled: fetch it again with curl -o FILE"},
-    {"\xff\xfe", 2, UTF_16("", "")},
-    {"\xfe\xff", 2, UTF_16("", "")},
-    {"{\0", 2, UTF_16(" without a byte-order mark", "LE")},
-    {"\0{", 2, UTF_16(" without a byte-order mark", "BE")},
+    {257, MARK("ustar\0"), TAR},
+    {257, MARK("ustar  \0"), TAR},
+    {0, MARK("\x1f\x8b"), PACKED("gzip", "gunzip")},
+    {0, MARK("\x28\xb5\x2f\xfd"), PACKED("zstd", "unzstd")},
+    {0, MARK("\3757zXZ\0"), PACKED("xz", "unxz")},
+    {4, MARK("1AY&SY"), PACKED("bzip2", "bunzip2")},
+    {0, MARK("\x04\x22\x4d\x18"), PACKED("lz4", "unlz4")},
+    {0, MARK("7z\xbc\xaf\x27\x1c"), PACKED("7-Zip", "7z x")},
+    {0, MARK("PK\3\4"), "it is a ZIP archive or a workbook: unpack it with unzip FILE, or save the sheet as CSV"},
+    {0, MARK("Salted__"), "it is encrypted: decrypt it with openssl enc -d"},
+    {0, MARK("age-encryption.org/"), "it is encrypted: decrypt it with age -d"},
+    {0, MARK("-----BEGIN PGP MESSAGE"), "it is encrypted: decrypt it with gpg -d"},
+    {0, MARK("SQLite format 3\0"),
+     "it is a database of SQLite: write its rows as lines {\"key\":\"K\",\"value\":\"V\"} for raftctl import"},
+    {16, MARK("\xed\xda\x0c\xed"), JSON_LINE_ETCD},
+    {16, MARK("\xde\xc0\xef\xbe"),
+     "it is a file of LMDB, as in a data directory: raftd verify and raftd recover take the whole directory, and "
+     "raftctl backup makes a backup"},
+    {0, MARK("RFDDUMP1"), "it is a backup, which raftctl restore and PUT /backup take"},
+    {0, MARK("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"),
+     "it has zeros in the place of data, as a crash or an unfinished copy leaves them: fetch or copy it again"},
+    {0, MARK("raftd: "), "it is an error message of raftd: read it, and fetch the file again with curl -f"},
+    {0, MARK("<!"), MARKUP},
+    {0, MARK("<html"), MARKUP},
+    {0, MARK("<?xml"), MARKUP},
+    {0, MARK("\xff\xfeR\0F\0D\0"),
+     "it is a dump that the > of PowerShell has spoiled: fetch it again with curl -o FILE"},
+    {0, MARK("\xff\xfe"), UTF_16("", "")},
+    {0, MARK("\xfe\xff"), UTF_16("", "")},
+    {0, MARK("{\0"), UTF_16(" without a byte-order mark", "LE")},
+    {0, MARK("\0{"), UTF_16(" without a byte-order mark", "BE")},
 };
+
+static bool has_at(struct view text, size_t offset, struct view mark)
+{
+    return offset < text.size && view_starts_with(view_of(text.data + offset, text.size - offset), mark);
+}
 
 static bool has(struct view text, const char *part)
 {
@@ -360,7 +395,7 @@ static bool is_utf8(struct view text)
 static const char *csv_fault(struct view line, struct view text)
 {
     if (memchr(line.data, '\0', line.size) != NULL)
-        return "it is no text";
+        return "it is no text, and has no format that raftd knows: file FILE may name it";
     if (has(line, "\":"))
         return NULL;
     for (size_t i = 0; i < sizeof csv_forms / sizeof csv_forms[0]; i++) {
@@ -376,7 +411,7 @@ const char *json_line_document(const struct json_line *c, struct view text)
     struct json_line first = {.at = text.data, .end = c->end};
 
     for (size_t i = 0; i < sizeof documents / sizeof documents[0]; i++)
-        if (view_starts_with(text, view_of(documents[i].begin, documents[i].size)))
+        if (has_at(text, documents[i].offset, view_of(documents[i].mark, documents[i].size)))
             return documents[i].fault;
     skip_space(&first);
     if (first.at == first.end)

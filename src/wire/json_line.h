@@ -46,6 +46,10 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
     "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, "         \
     "and raftd-http(7), EXAMPLES, has the jq line for consul"
 
+#define JSON_LINE_ETCD                                                                                                 \
+    "it is a snapshot of etcd, which only a new cluster takes: raftd restore FILE DATADIR makes one "                  \
+    "(raftd-etcd(7), MOVING FROM ETCD)"
+
 /* The error if the whole document has another format; NULL: no known one. `text`: the line and what
  * was read after it. */
 const char *json_line_document(const struct json_line *c, struct view text);

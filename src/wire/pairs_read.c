@@ -13,9 +13,12 @@
 #include "wire/old_lease.h"
 #include "wire/pairs.h"
 
-#define LINE_MAX_BYTES (256u << 20) /* in a backup: the largest value, with each byte escaped */
-#define ESCAPED_MAX    6            /* bytes that a byte of a value takes */
-#define QUOTED_MAX     40           /* bytes of an unknown name that an error repeats */
+#define LINE_MAX_BYTES   (256u << 20) /* in a backup: the largest value, with each byte escaped */
+#define HEADER_MAX_BYTES (1u << 20)   /* of the first line of a backup */
+#define SCANNED_BYTES    (64u << 10)  /* of a line, before it is asked whether it can be valid */
+#define BEGIN_BYTES      64           /* in which its opening brace is looked for then */
+#define ESCAPED_MAX      6            /* bytes that a byte of a value takes */
+#define QUOTED_MAX       40           /* bytes of an unknown name that an error repeats */
 /* Bytes of a line without its value: the key, and all else. */
 #define LINE_REST (ESCAPED_MAX * COMMAND_KEY_MAX + 4096)
 
@@ -129,6 +132,12 @@ static bool ends_backup_early(const struct line *l)
     return l->r->in_lines && !l->r->ended && !l->has_newline;
 }
 
+/* Only a backup has checksums. */
+static bool is_in_place_of_header(const struct line *l)
+{
+    return l->r->sum != NULL && !l->r->in_lines;
+}
+
 /* Fails at a line that is too long or invalid, and names its format if that is recognised. */
 static bool fail_to_parse(const struct line *l, const struct json_line *json)
 {
@@ -139,6 +148,8 @@ static bool fail_to_parse(const struct line *l, const struct json_line *json)
     other_format = json_line_document(json, line_and_rest(l));
     if (other_format != NULL)
         return fail(l, other_format);
+    if (l->is_too_long && is_in_place_of_header(l))
+        return fail(l, NO_HEADER);
     if (l->is_too_long)
         return reader_fail(l->r, ERR_TOO_LONG, "it is too long");
     return fail(l, json_line_fault(json));
@@ -158,15 +169,33 @@ static bool parse(struct line *l)
     return true;
 }
 
-/* Takes the bytes up to the next newline or the end. It stops to receive after `most` of them. */
+/* Whether a long line is invalid however it goes on. `piece` is the end of `so_far`. */
+static bool is_hopeless(struct view so_far, struct view piece)
+{
+    struct view begin;
+
+    if (so_far.size < SCANNED_BYTES)
+        return false;
+    if (memchr(piece.data, '\0', piece.size) != NULL)
+        return true;
+    begin = text_trim(trim(view_of(so_far.data, BEGIN_BYTES)), " \t\r");
+    return begin.size > 0 && begin.data[0] != '{';
+}
+
+/* Takes the bytes up to the next newline or the end. It stops to receive after `most` of them, and
+ * when they cannot become a JSON object. */
 static void take_line(struct reader *r, size_t most, struct line *l)
 {
     const uint8_t *newline = NULL;
     size_t size = 0;
 
     while (newline == NULL && size <= most && reader_has(r, size + 1)) {
-        newline = memchr(r->rest.data + size, '\n', r->rest.size - size);
-        size = newline != NULL ? (size_t)(newline - r->rest.data) : r->rest.size;
+        const struct view piece = view_of(r->rest.data + size, MIN(r->rest.size - size, SCANNED_BYTES));
+
+        newline = memchr(piece.data, '\n', piece.size);
+        size = newline != NULL ? (size_t)(newline - r->rest.data) : size + piece.size;
+        if (newline == NULL && is_hopeless(view_of(r->rest.data, size), piece))
+            break;
     }
     l->has_newline = newline != NULL;
     l->is_too_long = size > most;
@@ -283,7 +312,7 @@ bool pairs_read_header(struct reader *r)
 
     r->sum = checksum_stream_new(0);
     r->trimmed_sum = checksum_stream_new(0);
-    if (!read_line(r, LINE_MAX_BYTES, &l))
+    if (!read_line(r, HEADER_MAX_BYTES, &l))
         return fail(&l, CUT_OFF);
     if (!take_number(&l, RAFTD_BACKUP, &format))
         return false;

@@ -11,6 +11,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "wire/json_line.h"
 #include "wire/pairs.h"
 
 #define PIECE_BYTES    (64u << 10) /* received at once */
@@ -67,9 +68,7 @@ bool reader_begin_backup(struct reader *r)
     if (!reader_has(r, magic.size) && r->rest.size == 0)
         return reader_fail(r, ERR_CORRUPT, "it ends before a backup begins: it is empty");
     if (reader_has_bbolt(r))
-        return reader_fail(r, ERR_FORMAT,
-                           "it is a snapshot of etcd, which only a new cluster takes: raftd restore FILE DATADIR makes "
-                           "one (raftd-etcd(7), MOVING FROM ETCD)");
+        return reader_fail(r, ERR_FORMAT, JSON_LINE_ETCD);
     /* All else is read as lines, whose errors name other formats. */
     if (!view_starts_with(magic, view_of(r->rest.data, MIN(r->rest.size, magic.size))))
         return pairs_read_header(r);

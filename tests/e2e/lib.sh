@@ -58,6 +58,14 @@ use_memory() {
     E2E_DIRECTORY=$dir
 }
 
+# without_tmp COMMAND...: runs it as in a container with a read-only root. It fails on a
+# machine that allows no namespaces.
+without_tmp() {
+    # shellcheck disable=SC2016 # the other shell expands these
+    timeout "$patience" env -u TMPDIR unshare -rm sh -ec \
+        'for d in /tmp /var/tmp; do mount --rbind $d $d && mount -o remount,bind,ro $d; done; exec "$@"' sh "$@"
+}
+
 # take_slot N: the ports of that slot, or of the next one that no other test on this machine uses.
 # This process and the members that it starts hold the lock, so it outlasts a test that was killed
 # and left members behind.

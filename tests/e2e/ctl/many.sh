@@ -30,6 +30,10 @@ gives 0 'apple "1"$' get -all -stale
 ctl get -prefix app/ -json >app.jsonl
 gives 1 'no key begins with none/' get -prefix none/
 TMPDIR=none gives 74 'temporary file in none' get -all
+if without_tmp true; then
+    equals "a listing needs no /tmp" 'apple "1"' "$(without_tmp "$raftctl" get -prefix apple)"
+    matches "nor does a pipe" 'would import 3 keys' "$(without_tmp "$raftctl" import - -dry-run < <(cat app.jsonl))"
+fi
 for verb in get del; do
     gives 64 'write -all' $verb -prefix ''
     gives 64 'not both' $verb -prefix a -all
@@ -58,6 +62,17 @@ gives 2 'UTF-16.*iconv' import <(iconv -t UTF-16 app.jsonl)
 gives 1 'standard input has no keys' import -
 gives 74 'No such file' import none.jsonl
 gives 74 'Is a directory' import .
+
+# endless COMMAND ARGUMENT...: raftctl reads that output, with little memory and room for files.
+endless() {
+    (ulimit -f 2000 && { [ -n "$sanitized" ] || ulimit -d 100000; } && $1 | ctl "${@:2}" - 2>&1)
+}
+for verb in import restore; do
+    matches "$verb refuses an endless pipe at its first line" 'line 1: it is no JSON object' "$(endless yes $verb)"
+    matches "and one of zeros" 'line 1: it has zeros' "$(endless 'cat /dev/zero' $verb)"
+    gives 2 'line 1: it is a tar archive' $verb <(tar -c app.jsonl)
+done
+matches "or at a later line" 'line 4: it has zeros' "$(endless 'cat app.jsonl /dev/zero' import)"
 
 # These 9 MB are sent in three parts.
 awk 'BEGIN { for (i = 0; i < 9000; i++) printf "{\"key\":\"big/%05d\",\"value\":\"%01000d\"}\n\n", i, i }' >big.jsonl

@@ -59,6 +59,11 @@ at 9 compact --physical 5 >/dev/null
 save compacted
 matches "the revision outlasts the compaction of its change" '0 keys .* revision 5.Left out: [01] old' "$(said verify compacted)"
 
+# Of etcd 3.5.30: put a 1; snapshot save; etcdutl snapshot restore --bump-revision 1000000000
+# --mark-compacted; put b 2; put b 3; compact; defrag; snapshot save.
+matches "an etcd that was restored with a leap" '2 keys and 0 leases as of revision 1000000004 .*status 0$' \
+    "$(gunzip -c "$top/tests/e2e/etcd/bumped.db.gz" | said restore - bumped)"
+
 # ---- all kinds of keys ----
 check "etcd is filled" data fill 9
 data show 9 >expected
@@ -85,6 +90,17 @@ matches "also for verify" "$keys keys.*status 0\$" "$(gunzip -c full.gz | said v
 
 # ---- what is refused ----
 refused gzip full.gz gunzip
+tar -cf empty.tar empty
+refused tar empty.tar 'tar -xf'
+truncate -s 1G zeros
+(
+    [ -n "$sanitized" ] || ulimit -d 100000
+    said verify zeros
+    said restore - refused < <(cat zeros)
+) >zeros.out
+equals "zeros are named, in little memory" 2 "$(grep -c 'line 1: it has zeros' zeros.out)"
+matches "a pipe that goes on after the snapshot is not copied for ever" 'goes on far beyond.*status 1$' \
+    "$(ulimit -f 100000 && cat empty /dev/zero | said verify -)"
 answers HEAD 1 /backup 200
 cluster=$(header Raftd-Cluster)
 answers PUT 1 /backup 400 -H "If-Match: \"$cluster\"" -T full
@@ -94,6 +110,7 @@ matches "a directory in use stays" 'node.1.*status 1$' "$(said restore full node
 matches "as it was" 'sound.*status 0$' "$(said verify node.1)"
 matches "verify names its temporary directory" "temporary file in $dir/none: No such.*status 1\$" \
     "$(TMPDIR=$dir/none said verify full)"
+! without_tmp true || check "and needs no /tmp" without_tmp "$raftd" verify empty
 matches "a write that fails is named" 'cannot be written.*status 1$' "$(ulimit -f 3000 && said restore full refused)"
 check "and leaves nothing" test ! -e refused
 
