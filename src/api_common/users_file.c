@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 
 #include "base/check.h"
+#include "base/log_field.h"
 #include "base/logger.h"
 #include "base/text.h"
 #include "wire/old_lease.h"
@@ -131,14 +132,17 @@ static int add_permissions(const struct user *user, struct view rights, struct b
     return 0;
 }
 
-/* A star is a byte of a key like any other, so the right is valid, but hardly what was meant. */
-static void warn_of_wildcards(const struct user *user, const char *rights)
+static void warn_of_doubt(const struct user *user, struct view rights)
 {
-    if (strchr(rights, '*') == NULL)
+    const struct right_doubt *doubt = right_find_doubt(rights);
+    struct bytes field = {.limit = BYTES_NO_LIMIT};
+
+    if (doubt == NULL)
         return;
-    log_warn("a right has a prefix, in which * is no wildcard: user=%s rights=%s "
-             "to-do=\"write read:config/ for the keys below config/, read for all keys, or %%2A for a star\"",
-             certificate_show_name(user->name).text, rights);
+    log_field_append(&field, "rights", rights);
+    log_warn("a right has a prefix, in which %s: user=%s%.*s to-do=\"%s\"", doubt->cause,
+             certificate_show_name(user->name).text, (int)field.size, (const char *)field.data, doubt->remedy);
+    bytes_clear(&field);
 }
 
 /* Whether the line has no more words but those of a comment. */
@@ -208,7 +212,7 @@ static int parse_words(char *line, enum tokens tokens, struct bytes *all, struct
         return err;
     if (all->overflow)
         return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", PERMISSIONS_MAX);
-    warn_of_wildcards(&user, w.rights);
+    warn_of_doubt(&user, view_of_text(w.rights));
     return 0;
 }
 

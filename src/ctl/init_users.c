@@ -46,6 +46,9 @@ void init_users_check(const struct new_user *u)
     if (strchr(u->rights, '*') != NULL)
         errx(EXIT_USAGE,
              "a prefix has no wildcards: write read:config/ for the keys below config/, or %%2A for a star");
+    const struct right_doubt *doubt = right_find_doubt(view_of_text(u->rights));
+    if (doubt != NULL)
+        warnx("a right has a prefix, in which %s: %s", doubt->cause, doubt->remedy);
 }
 
 /* A line without a token may have its name percent-encoded. */

@@ -16,5 +16,12 @@ const char *right_name(enum right right);
 /* *prefix is decoded into `buffer`; it is empty if the right is for all keys. False: `text` is no
  * right. */
 bool right_parse(struct view text, enum right *right, uint8_t buffer[COMMAND_KEY_MAX], struct view *prefix);
+/* A valid right whose prefix is hardly what was meant. */
+struct right_doubt {
+    const char *cause;  /* follows "a right has a prefix, in which" */
+    const char *remedy; /* without quotation marks */
+};
+/* The first doubt about "RIGHT[,RIGHT...]"; NULL: there is none. */
+const struct right_doubt *right_find_doubt(struct view rights);
 
 #endif

@@ -44,6 +44,15 @@ matches "-check names the line" 'bad:1: unknown right raed:config/.status 1' "$(
 printf 'web read:a%%2A,read:config/* sha256:%064d\napp read:a%%2A sha256:%064d\n' 1 2 >"$dir/stars"
 matches "a star gets a warning" '^[^'$'\n'']*no wildcard: user=web .*status 0' "$(checked -users "$dir/stars")"
 equals "unless it is encoded" "" "$(checked -users "$dir/stars" | grep user=app)"
+warning_of() { # RIGHTS
+    printf 'web %s sha256:%064d\n' "$1" 1 >"$dir/doubtful"
+    checked -users "$dir/doubtful" | grep user=web
+}
+matches "so do quotation marks" 'quotation marks .* rights="read:.x22a/.x22" to-do=' "$(warning_of 'read:"a/"')"
+matches "a semicolon" 'a comma between rights' "$(warning_of 'read:a/;write:b/')"
+matches "a missing comma" 'another right begins' "$(warning_of read:c,read:a/write:b/)"
+matches "and a variable" 'no variable is replaced' "$(warning_of "write:\$APP/")"
+equals "but no ordinary prefix" "" "$(warning_of read:thread:1,write:a%3Bb%22,read)"
 matches "an open peer port needs a secret" 'needs -secret.*status [1-9]' "$(checked -users "$dir/users" -bind '*')"
 matches "so does joining" 'needs -secret.*status 64' "$(checked -users "$dir/users" -join "localhost:$(port 9)")"
 start 1 -users "$dir/missing"
