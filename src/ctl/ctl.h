@@ -42,6 +42,7 @@ int run_restore(struct ctl *ctl);       /* restore.c */
 int run_token(struct ctl *ctl);         /* token.c */
 int run_init(struct ctl *ctl);          /* init.c */
 int run_init_add(struct ctl *ctl);      /* init.c */
+int run_init_remove(struct ctl *ctl);   /* init.c */
 int run_init_client(struct ctl *ctl);   /* init.c */
 int run_init_renew(struct ctl *ctl);    /* init.c */
 

@@ -1,4 +1,4 @@
-/* The subcommands init, init add, init client and init renew: the folders of a secured cluster.
+/* The subcommands init, init add, remove, client and renew: the folders of a secured cluster.
  *
  * Each checks all that it is given, fills a draft, commits it, and prints the steps that remain.
  * None asks a server or looks up a name. */
@@ -36,8 +36,9 @@ struct setup {
     char *dir;
     struct draft *draft;
     struct authority authority;
-    time_t end; /* of new certificates */
+    time_t end; /* of new certificates; 0: this run makes none */
     struct machines machines;
+    struct machines gone; /* listed in LAYOUT_SERVERS, but without a folder */
     struct server_hosts aliases;
     struct bytes clients; /* the names of their folders, each with a NUL */
     struct steps steps;
@@ -147,12 +148,17 @@ static char *take_dir(const char *typed)
     return dir;
 }
 
-static struct setup *setup_new(const struct arguments *args)
+static time_t end_of_new_certificates(const struct arguments *args)
+{
+    return time(NULL) + (args->ttl_ms > 0 ? (time_t)((args->ttl_ms + 999) / 1000) : DEFAULT_TTL_S);
+}
+
+static struct setup *setup_new(const struct arguments *args, time_t end)
 {
     struct setup *s = xcalloc(1, sizeof *s);
 
     s->dir = take_dir(args->dir);
-    s->end = time(NULL) + (args->ttl_ms > 0 ? (time_t)((args->ttl_ms + 999) / 1000) : DEFAULT_TTL_S);
+    s->end = end;
     bytes_init(&s->clients, BYTES_NO_LIMIT);
     steps_init(&s->steps, s->dir, s->end);
     return s;
@@ -161,7 +167,7 @@ static struct setup *setup_new(const struct arguments *args)
 /* Writes the files, prints the steps, and frees `s`. */
 static int setup_finish(struct setup *s, const struct arguments *args)
 {
-    if (!authority_lasts_until(&s->authority, s->end))
+    if (s->end != 0 && !authority_lasts_until(&s->authority, s->end))
         errx(EXIT_USAGE, "the certificates would outlast their authority: give a shorter -ttl");
     draft_commit(s->draft);
     if (args->json)
@@ -217,6 +223,8 @@ static void load_machines(struct setup *s)
 
         if (draft_finds(s->draft, m.folder))
             add_machine(s, source.text, word, &m);
+        else
+            (void)machines_add(&s->gone, &m, NULL);
     }
     bytes_clear(&buffer);
     if (s->machines.count == 0)
@@ -259,7 +267,7 @@ static const char *next_client(struct view *clients)
 
 static struct setup *setup_load(const struct arguments *args)
 {
-    struct setup *s = setup_new(args);
+    struct setup *s = setup_new(args, end_of_new_certificates(args));
 
     s->draft = draft_open(s->dir);
     load_authority(s);
@@ -306,7 +314,7 @@ static struct path absolute(const char *path)
     struct path here;
 
     if (path[0] == '/')
-        return path_of("", path + 1);
+        return path_of("/", path + 1);
     if (getcwd(here.text, sizeof here.text) == NULL)
         err(EXIT_LOCAL_ERROR, "the current directory");
     return path_of(here.text, path);
@@ -351,7 +359,7 @@ static struct common new_common(const struct setup *s, const struct token *admin
 
 int run_init(struct ctl *ctl)
 {
-    struct setup *s = setup_new(&ctl->args);
+    struct setup *s = setup_new(&ctl->args, end_of_new_certificates(&ctl->args));
     const struct machines added = take_machines(s, &ctl->args);
     const struct token admin = token_new(); /* for the console, which shows no certificate */
 
@@ -403,16 +411,27 @@ static void update_options(struct setup *s, const struct machine *m)
     const struct view old = read_text(s, path.text, &buffer);
 
     if (!layout_update_options(old, &s->machines, draft_replace_file(s->draft, path.text)))
-        warnx("%s/%s has no line that begins with RAFTD_CLUSTER=: add the new members to its list by hand", s->dir,
+        warnx("%s/%s has no line that begins with RAFTD_CLUSTER=: change its list of members by hand", s->dir,
               path.text);
     bytes_clear(&buffer);
+}
+
+/* Writes s->machines into the options of those `present`, and into each list of servers. */
+static void update_lists(struct setup *s, const struct machines *present)
+{
+    struct view clients = bytes_view(&s->clients);
+
+    for (unsigned i = 0; i < present->count; i++)
+        update_options(s, &present->all[i]);
+    layout_write_servers(&s->machines, draft_replace_file(s->draft, LAYOUT_SERVERS));
+    for (const char *name = next_client(&clients); name != NULL; name = next_client(&clients))
+        layout_write_servers(&s->machines, draft_replace_file(s->draft, path_of(name, LAYOUT_SERVERS).text));
 }
 
 int run_init_add(struct ctl *ctl)
 {
     struct setup *s = setup_load(&ctl->args);
     struct machines *present = xcalloc(1, sizeof *present);
-    struct view clients = bytes_view(&s->clients);
     struct common common;
 
     for (int i = 0; i < COMMON_FILES; i++)
@@ -420,11 +439,7 @@ int run_init_add(struct ctl *ctl)
     *present = s->machines;
     const struct machines added = take_machines(s, &ctl->args);
 
-    for (unsigned i = 0; i < present->count; i++)
-        update_options(s, &present->all[i]);
-    layout_write_servers(&s->machines, draft_replace_file(s->draft, LAYOUT_SERVERS));
-    for (const char *name = next_client(&clients); name != NULL; name = next_client(&clients))
-        layout_write_servers(&s->machines, draft_replace_file(s->draft, path_of(name, LAYOUT_SERVERS).text));
+    update_lists(s, present);
     for (unsigned i = 0; i < added.count; i++)
         draft_add_folder(s->draft, added.all[i].folder);
     add_machine_files(s, &added, &common);
@@ -436,6 +451,57 @@ int run_init_add(struct ctl *ctl)
         steps_copy(&s->steps, present, LAYOUT_OPTIONS);
     free(present);
     steps_start(&s->steps, &added);
+    return setup_finish(s, &ctl->args);
+}
+
+/* ---- init remove ---- */
+
+/* The folder alone is left if an earlier run has crashed. */
+static void remove_machine(struct setup *s, struct view word)
+{
+    const struct machine m = parse_machine("the host", word);
+    const bool has_folder = draft_finds(s->draft, path_of(m.folder, LAYOUT_OPTIONS).text);
+    const bool was_listed = machines_remove(&s->machines, &m) || machines_remove(&s->gone, &m);
+    struct why why;
+
+    if (!was_listed && !has_folder) {
+        why_set(&why, ERR_NOT_FOUND, "%s/" LAYOUT_SERVERS " lists no such machine", s->dir);
+        refuse_word("the host", word, &why);
+    }
+    if (s->machines.count == 0)
+        errx(EXIT_USAGE, "no machine would be left: add another one first, or delete %s", s->dir);
+    if (draft_finds(s->draft, m.folder))
+        draft_retire_folder(s->draft, m.folder);
+    steps_say(&s->steps, "Unless that is done: raftctl members remove %s, and keep its server from starting.", m.name);
+}
+
+int run_init_remove(struct ctl *ctl)
+{
+    struct setup *s = setup_new(&ctl->args, 0);
+    unsigned removed = 0;
+
+    s->draft = draft_open(s->dir);
+    load_machines(s);
+    load_clients(s);
+    steps_say(&s->steps,
+              "Wrote the new list into the options of the other members, and into each file " LAYOUT_SERVERS ".\n"
+              "The old files and folders are kept in %s/" DRAFT_REPLACED ".",
+              s->dir);
+    for (int i = 0; i < ctl->args.operand_count; i++) {
+        struct view list = view_of_text(ctl->args.operands[i]);
+
+        for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
+            remove_machine(s, word);
+            removed++;
+        }
+    }
+    if (removed == 0)
+        errx(EXIT_USAGE, "name the machine, as in: raftctl init remove gamma");
+    update_lists(s, &s->machines);
+    steps_say(&s->steps, "Where a client runs with a copy of its folder, give it the new file " LAYOUT_SERVERS ".");
+    if (!machines_are_local(&s->machines))
+        steps_copy(&s->steps, &s->machines, LAYOUT_OPTIONS);
+    steps_show_cluster(&s->steps, &s->machines);
     return setup_finish(s, &ctl->args);
 }
 

@@ -32,10 +32,16 @@ struct file {
     STAILQ_ENTRY(file) link;
 };
 
-/* One rename from the temporary folder. */
+enum move_kind {
+    MOVE_ADDS,     /* from the temporary folder */
+    MOVE_REPLACES, /* from there, over a file */
+    MOVE_RETIRES   /* into this run's folder below DRAFT_REPLACED */
+};
+
+/* One rename. */
 struct move {
     char *name;
-    bool replaces;
+    enum move_kind kind;
     TAILQ_ENTRY(move) link;
 };
 
@@ -80,7 +86,7 @@ struct draft *draft_new(const char *dir)
 {
     if (exists(dir))
         errx(EXIT_LOCAL_ERROR,
-             "%s exists, and stays as it is: use init add, init client or init renew for its cluster, "
+             "%s exists, and stays as it is: use init add, remove, client or renew for its cluster, "
              "or name a new folder with -dir",
              dir);
     return allocate(dir, NOT_OPEN);
@@ -164,11 +170,12 @@ static struct file *add_file(struct draft *d, const char *name)
     return f;
 }
 
-static struct move *new_move(const char *name)
+static struct move *new_move(const char *name, enum move_kind kind)
 {
     struct move *m = xcalloc(1, sizeof *m);
 
     m->name = xstrdup(name);
+    m->kind = kind;
     return m;
 }
 
@@ -180,7 +187,28 @@ void draft_add_folder(struct draft *d, const char *name)
     if (draft_finds(d, name))
         errx(EXIT_LOCAL_ERROR, "%s exists, and stays as it is: choose another name, or see init renew",
              path_of(d->dir, name).text);
-    m = new_move(name);
+    m = new_move(name, MOVE_ADDS);
+    TAILQ_INSERT_TAIL(&d->moves, m, link);
+}
+
+/* Makes this run's folder below DRAFT_REPLACED, once. */
+static void add_replaced_folder(struct draft *d)
+{
+    if (d->replaced.text[0] != '\0')
+        return;
+    d->replaced = path_of(DRAFT_REPLACED, timestamp_of(clock_wall_ns() / 1000000).text);
+    draft_add_folder(d, draft_finds(d, DRAFT_REPLACED) ? d->replaced.text : DRAFT_REPLACED);
+}
+
+void draft_retire_folder(struct draft *d, const char *name)
+{
+    struct move *m = NULL;
+
+    for (m = TAILQ_FIRST(&d->moves); m != NULL; m = TAILQ_NEXT(m, link))
+        if (strcmp(m->name, name) == 0) /* the user has named it twice */
+            return;
+    add_replaced_folder(d);
+    m = new_move(name, MOVE_RETIRES);
     TAILQ_INSERT_TAIL(&d->moves, m, link);
 }
 
@@ -201,14 +229,10 @@ static struct bytes *add_file_like(struct draft *d, const char *name, const stru
 struct bytes *draft_replace_file(struct draft *d, const char *name)
 {
     const struct stat old = look_at_file(path_of(d->dir, name).text);
-    struct move *m = new_move(name);
+    struct move *m = new_move(name, MOVE_REPLACES);
 
-    m->replaces = true;
     TAILQ_INSERT_HEAD(&d->moves, m, link);
-    if (d->replaced.text[0] == '\0') {
-        d->replaced = path_of(DRAFT_REPLACED, timestamp_of(clock_wall_ns() / 1000000).text);
-        draft_add_folder(d, draft_finds(d, DRAFT_REPLACED) ? d->replaced.text : DRAFT_REPLACED);
-    }
+    add_replaced_folder(d);
     draft_read(d, name, add_file_like(d, path_of(d->replaced.text, name).text, &old));
     return add_file_like(d, name, &old);
 }
@@ -312,21 +336,37 @@ static _Noreturn void give_up(const struct draft *d, const char *path)
     exit(EXIT_LOCAL_ERROR);
 }
 
+/* The place of a file or folder below DRAFT_REPLACED; `top` is d->dir or the temporary folder. */
+static struct path kept_in(const char *top, const struct draft *d, const struct move *m)
+{
+    return path_of(top, path_of(d->replaced.text, m->name).text);
+}
+
+static struct path source_of(const struct draft *d, const struct move *m)
+{
+    return path_of(m->kind == MOVE_RETIRES ? d->dir : d->temporary.text, m->name);
+}
+
+static struct path target_of(const struct draft *d, const struct move *m)
+{
+    return m->kind == MOVE_RETIRES ? kept_in(d->dir, d, m) : path_of(d->dir, m->name);
+}
+
 /* Takes back the moves before `failed`. That brings the old files back into the temporary folder
  * before they are needed. */
 __attribute__((noinline)) /* its paths and those of its caller are too many for one frame */
 static void
 undo_moves(const struct draft *d, const struct move *failed)
 {
-    const struct path old = path_of(d->temporary.text, d->replaced.text);
-
     for (const struct move *m = TAILQ_PREV(failed, moves, link); m != NULL; m = TAILQ_PREV(m, moves, link)) {
-        const struct path place = path_of(d->dir, m->name);
-        const struct path aside = path_of(m->replaces ? old.text : d->temporary.text, m->name);
-        const int status = m->replaces ? rename(aside.text, place.text) : rename(place.text, aside.text);
+        const bool replaces = m->kind == MOVE_REPLACES;
+        const struct path place = target_of(d, m);
+        const struct path aside = replaces ? kept_in(d->temporary.text, d, m) : source_of(d, m);
+        const int status = replaces ? rename(aside.text, place.text) : rename(place.text, aside.text);
 
         if (status != 0)
-            err(EXIT_LOCAL_ERROR, "%s cannot be taken back; the old files are in %s", place.text, old.text);
+            err(EXIT_LOCAL_ERROR, "%s cannot be taken back; the old files are in %s/%s", place.text, d->temporary.text,
+                d->replaced.text);
     }
 }
 
@@ -339,9 +379,9 @@ static void sync_name(const char *path)
 static void move_all(const struct draft *d)
 {
     for (const struct move *m = TAILQ_FIRST(&d->moves); m != NULL; m = TAILQ_NEXT(m, link)) {
-        const struct path place = path_of(d->dir, m->name);
+        const struct path place = target_of(d, m);
 
-        if (rename(path_of(d->temporary.text, m->name).text, place.text) != 0) {
+        if (rename(source_of(d, m).text, place.text) != 0) {
             const int reason = errno;
 
             undo_moves(d, m);

@@ -2,7 +2,7 @@
  *
  * A draft collects them in memory. draft_commit writes them to a temporary folder, and then
  * renames each into its place; after a failure it takes back what it has moved. No signal but
- * SIGKILL interrupts that. Replaced files move first and new folders last, so after a crash the
+ * SIGKILL interrupts that. Replaced files move first and folders last, so after a crash the
  * same command can be run again. Errors end the process with EXIT_LOCAL_ERROR. */
 #ifndef CTL_INIT_DRAFT_H
 #define CTL_INIT_DRAFT_H
@@ -34,6 +34,8 @@ void draft_read(const struct draft *d, const char *name, struct bytes *out); /* 
 
 /* A folder that must not exist, in the draft of one that does. */
 void draft_add_folder(struct draft *d, const char *name);
+/* A folder that exists moves below DRAFT_REPLACED. The draft must replace a file, too. */
+void draft_retire_folder(struct draft *d, const char *name);
 /* Each returns the content, empty, for the caller to fill. A new file is in a new folder, and for
  * its owner alone. A replaced one keeps its owner and mode, and its old content stays below
  * DRAFT_REPLACED. */

@@ -171,6 +171,18 @@ int machines_add(struct machines *list, const struct machine *m, struct why *why
     return 0;
 }
 
+bool machines_remove(struct machines *list, const struct machine *m)
+{
+    for (unsigned i = 0; i < list->count; i++) {
+        if (strcmp(list->all[i].folder, m->folder) == 0) {
+            list->count--;
+            memmove(list->all + i, list->all + i + 1, (list->count - i) * sizeof *m);
+            return true;
+        }
+    }
+    return false;
+}
+
 bool machines_are_local(const struct machines *list)
 {
     CHECK(list->count > 0);

@@ -150,7 +150,7 @@ static void append_server(struct bytes *out, const struct address *a)
 }
 
 /* Until the members have found each other, status would report an outage. */
-static void show_cluster(struct steps *s, const struct machines *list)
+void steps_show_cluster(struct steps *s, const struct machines *list)
 {
     struct bytes command = {.limit = BYTES_NO_LIMIT};
 
@@ -173,7 +173,7 @@ void steps_start(struct steps *s, const struct machines *list)
         install(s, list);
         start_services(s, list);
     }
-    show_cluster(s, list);
+    steps_show_cluster(s, list);
 }
 
 void steps_copy(struct steps *s, const struct machines *list, const char *file)
@@ -198,13 +198,15 @@ void steps_print_text(const struct steps *s)
     const struct timestamp end = end_of_certificates(s);
 
     output_write(&s->text);
-    printf("\nThe new certificates end on %.10s: before that, run raftctl init renew.\n", end.text);
+    if (s->end != 0)
+        printf("\nThe new certificates end on %.10s: before that, run raftctl init renew.\n", end.text);
 }
 
 void steps_print_json(const struct steps *s)
 {
+    const struct timestamp end = end_of_certificates(s);
     json_t *all =
-        json_pack("{s:s, s:s, s:O}", "dir", s->dir, "expires", end_of_certificates(s).text, "commands", s->commands);
+        json_pack("{s:s, s:s?, s:O}", "dir", s->dir, "expires", s->end != 0 ? end.text : NULL, "commands", s->commands);
 
     json_dumpf(all, stdout, JSON_COMPACT);
     putchar('\n');

@@ -14,7 +14,7 @@
 
 struct steps {
     const char *dir;
-    time_t end;        /* of the new certificates */
+    time_t end;        /* of the new certificates; 0: there are none */
     struct bytes text; /* for people */
     json_t *commands;  /* for -json */
 };
@@ -27,6 +27,8 @@ void steps_clear(struct steps *s);
 /* Adds a paragraph. */
 void steps_say(struct steps *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* Sets up the shell, and waits for these members. */
+void steps_show_cluster(struct steps *s, const struct machines *list);
 /* Installs and starts the members, and shows the cluster. */
 void steps_start(struct steps *s, const struct machines *list);
 /* Takes one file of their folders to running members. */

@@ -95,6 +95,13 @@ authority_in() { # SHELL FOLDER
     env -i PATH="$PATH" "$1" -euc '. "$1/env" && echo "$RAFTCTL_CA"' "$1" "$2"
 }
 equals "sh sets itself up" "$PWD/second/admin/ca.pem" "$(authority_in sh second/admin)"
+gives 0 Wrote init -dir "$PWD/absolute" alpha
+gives 0 Wrote init client -dir "$PWD/absolute" web read
+for name in admin web; do
+    equals "also after an absolute -dir" "$PWD/absolute/$name/ca.pem" "$(cd / && authority_in sh "$OLDPWD/absolute/$name")"
+done
+gives 0 'quotation marks are part of the keys.*Wrote' init client -dir absolute quoted 'read:"a/"'
+rm -r absolute
 mv second/admin moved
 for shell in bash zsh; do
     ! command -v $shell >/dev/null || equals "$shell finds a moved folder" "$PWD/moved/ca.pem" "$(authority_in $shell moved)"
@@ -192,6 +199,21 @@ check "another member is not renewed" cmp alpha.pem raftd-cluster/alpha/cert.pem
 gives 0 'for h in alpha beta delta; do' init renew
 check "until all are, with new keys" [ "$(openssl pkey -in alpha.pem)" != "$(openssl pkey -in raftd-cluster/alpha/cert.pem)" ]
 check "the old file is kept" cmp alpha.pem raftd-cluster/replaced/*/alpha/cert.pem
+
+refuses 64 '"gamma": raftd-cluster/servers lists no such machine' remove beta gamma
+refuses 64 'lists no such machine' remove web
+refuses 64 'no machine would be left' remove alpha beta,delta
+gives 0 Wrote init add gamma epsilon
+rm -r raftd-cluster/epsilon
+gives 0 'members remove gamma.*for h in alpha beta delta; do.* -c raftd.env .*ready -timeout 1m alpha beta delta' \
+    init remove Gamma epsilon gamma:4001
+equals "removed machines are in no list, whether they had a folder or not" \
+    https://alpha:4001,https://beta:4001,https://delta:4001 \
+    "$(cat raftd-cluster/{.,admin,web}/servers <(sed -n s/^RAFTD_CLUSTER=//p raftd-cluster/*/raftd.env) | sort -u)"
+check "the folder is kept" test -f raftd-cluster/replaced/*/gamma/secret
+gives 0 Wrote init add gamma
+gives 0 '"expires":null' init remove gamma -json
+
 iconv -t UTF-16 users >raftd-cluster/beta/users
 refuses 74 'save it as UTF-8' client late read
 

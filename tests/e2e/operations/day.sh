@@ -100,6 +100,10 @@ eventually "with the keys" 10 prints blue raftctl -servers gamma get -stale app/
 raftctl init add delta >add.out
 type_printed add.out
 type_example remove
+echo "$typed" | sed -n '/^Wrote the new list/,$p' >remove.out
+type_printed remove.out
+check "all servers of this shell are ready" raftctl ready
+check "the others have a list without gamma" ssh root@alpha '! grep -q gamma /etc/raftd/raftd.env'
 await_cluster "three voters are left"
 equals "delta is in gamma's place" "alpha beta delta" "$(raftctl members list | cut -f 1 | xargs)"
 type_example learner
