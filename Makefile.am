@@ -390,8 +390,9 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc_waits.c \
 	src/etcd/transport.h \
 	src/etcd/watch.c src/etcd/watch.h \
+	src/etcd/watch_encoding.c src/etcd/watch_encoding.h \
 	src/etcd/watch_events.c src/etcd/watch_events.h \
-	src/etcd/watch_partial.c src/etcd/watch_partial.h \
+	src/etcd/watch_large.c src/etcd/watch_large.h \
 	src/etcd/watch_stream.c src/etcd/watch_stream.h
 libetcd_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 

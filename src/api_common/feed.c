@@ -336,18 +336,23 @@ void feed_put_back(struct feed *f, struct watch *w)
     CHECK(w->next.number > 0);
     w->next.number--;
     w->offset = f->given.offset;
-    if (w->hold != NULL)
+    if (w->hold != NULL) {
         feed_hold(f, w, w->hold->list, f->given.entry, w->hold->end);
-    else
-        feed_hold(f, w, f->changes, f->given.entry, end_of(f->changes));
+        return;
+    }
+    feed_hold(f, w, f->changes, f->given.entry, end_of(f->changes));
+    w->held_from = (struct history_place){w->open, 0};
 }
 
-void feed_rewind(struct feed *f, struct watch *w)
+void feed_rewind(struct feed *f, struct watch *w, uint64_t number)
 {
-    CHECK(w->open == w->index + 1);
+    CHECK(number <= w->next.number);
     feed_stop_waiting(f, w);
-    feed_release(f, w); /* an excerpt may begin within the revision */
-    w->next = (struct history_place){w->open, 0};
-    w->open = 0;
+    w->index = w->next.revision - 1;
+    w->open = w->next.revision;
+    w->next.number = number;
+    if (history_place_compare(w->next, w->held_from) < 0)
+        feed_release(f, w);
     w->list = 0;
+    w->offset = 0;
 }

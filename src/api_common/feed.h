@@ -54,7 +54,8 @@ struct watch {
     bool is_due;
     TAILQ_ENTRY(watch) due;
 
-    struct hold *hold; /* the list that is kept for it; NULL: none is */
+    struct hold *hold;              /* the list that is kept for it; NULL: none is */
+    struct history_place held_from; /* that has all its changes from this place on */
     LIST_ENTRY(watch) same_hold;
 
     bool prefers_store;     /* until an excerpt has brought it to the present */
@@ -128,8 +129,9 @@ enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out
 /* Right after a FEED_CHANGE: the watch is to get that change again, as when its client has taken
  * only a part of the value. It stays in memory if there is room, and else is read again. */
 void feed_put_back(struct feed *f, struct watch *w);
-/* The watch is to get all changes of its open revision again. */
-void feed_rewind(struct feed *f, struct watch *w);
+/* Within a revision, or right after FEED_REVISION: the watch is to get the changes of that revision
+ * again, from the one with this number on. */
+void feed_rewind(struct feed *f, struct watch *w, uint64_t number);
 
 /* ---- excerpts, one at a time ---- */
 

@@ -163,6 +163,7 @@ static void hand_over(struct feed *f, const struct excerpt *e, const struct exce
     w->prefers_store = !e->is_at_present;
     if (needs_list) {
         feed_hold(f, w, e->list, NULL, e->end);
+        w->held_from = reader->from;
         w->list = 0;
         w->offset = 0;
         wake(f, w);

@@ -79,7 +79,6 @@ struct etcd *etcd_new(struct api_context *api)
     e->last_number = clock_random();
     offload_init(e);
     errands_init(&e->errands);
-    watch_partials_init(&e->partials);
     rpc_counts_init(&e->counts, &api->call_counts);
     api->other_metrics = (struct metrics_part){.append = metrics_append, .context = e};
     loop_add_part(api->loop, &part, e);

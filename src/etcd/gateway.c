@@ -41,16 +41,27 @@ static void encode_part(struct rpc *r, struct bytes *out)
     bytes_append_char(out, '\n');
 }
 
+static void encode_line(struct rpc *r, struct bytes *out)
+{
+    const size_t frame = out->size;
+
+    rpc_begin_frame(out, 0);
+    bytes_append_text(out, JSON_LINE_BEGIN);
+    message_to_json(r->method->response, bytes_view(&r->answer), out);
+    bytes_append_text(out, JSON_LINE_END);
+    rpc_end_frame(out, frame);
+}
+
 static void encode(struct rpc *r, struct bytes *out)
 {
     if (has_parts(r)) {
         encode_part(r, out);
-        return;
+    } else if (is_stream(r)) {
+        encode_line(r, out);
+    } else {
+        message_to_json(r->method->response, bytes_view(&r->answer), out);
+        bytes_append_char(out, '\n');
     }
-    if (is_stream(r))
-        bytes_append_text(out, "{\"result\":");
-    message_to_json(r->method->response, bytes_view(&r->answer), out);
-    bytes_append_text(out, is_stream(r) ? "}\n" : "\n");
 }
 
 static void wake(struct rpc *r)
@@ -101,14 +112,24 @@ static void begin_pieces(struct http_request *request, const struct rpc *r, stru
         http_reply_begin_sized(request, 200, output.size);
 }
 
-/* Each line of a stream is one chunk, because some clients parse chunk by chunk. */
-static struct view first_piece(const struct rpc *r, struct view output)
+/* Each line of a stream is one chunk, because some clients parse chunk by chunk. Its frame has the
+ * size. Both return how much of the output they have taken. */
+static size_t send_piece_of_line(struct http_request *request, struct view output)
 {
-    struct view rest = output;
+    const size_t frame_bytes = request->reply.chunk_left == 0 ? FRAME_BYTES : 0;
+    const uint64_t left = frame_bytes > 0 ? rpc_frame_size(output.data) : request->reply.chunk_left;
+    const size_t size = MIN(MIN(output.size - frame_bytes, REPLY_PIECE_BYTES), left);
 
-    if (is_stream(r))
-        return view_of(output.data, text_cut(&rest, '\n').size + 1);
-    return view_of(output.data, MIN(output.size, REPLY_PIECE_BYTES));
+    http_reply_write_part(request, view_of(output.data + frame_bytes, size), left);
+    return frame_bytes + size;
+}
+
+static size_t send_piece_of_object(struct http_request *request, struct view output)
+{
+    const size_t size = MIN(output.size, REPLY_PIECE_BYTES);
+
+    (void)http_reply_write(request, view_of(output.data, size));
+    return size;
 }
 
 /* Sends as much as the client takes. Returns a short response that is left to be sent whole. */
@@ -116,7 +137,6 @@ static struct view send_pieces(struct http_request *request, struct rpc *r)
 {
     while (http_reply_flush(request)) {
         const struct view output = rpc_peek_output(r);
-        struct view piece;
 
         if (output.size == 0)
             break;
@@ -124,19 +144,19 @@ static struct view send_pieces(struct http_request *request, struct rpc *r)
             return output;
         if (!has_begun(request))
             begin_pieces(request, r, output);
-        piece = first_piece(r, output);
-        (void)http_reply_write(request, piece);
-        rpc_consume_output(r, piece.size);
+        rpc_consume_output(r,
+                           is_stream(r) ? send_piece_of_line(request, output) : send_piece_of_object(request, output));
     }
     return view_of_text("");
 }
 
 static void end_pieces(struct http_request *request, const struct rpc *r)
 {
+    const bool is_within_object = has_parts(r) || request->reply.chunk_left > 0;
     struct bytes *line = &scratch_of(request)->text;
 
     /* An object that has begun has no place for an error. */
-    if (r->status != GRPC_OK && has_parts(r)) {
+    if (r->status != GRPC_OK && is_within_object) {
         http_reply_break_off(request);
         return;
     }
@@ -270,7 +290,7 @@ static void read_metadata(const struct http_request *request, struct rpc *r)
 
 static void start_rpc(struct http_request *request, struct view method_path)
 {
-    static const struct rpc_transport transport = {.encode = encode, .wake = wake};
+    static const struct rpc_transport transport = {.encode = encode, .wake = wake, .has_json = true};
     static const struct http_deferral for_rpc = {.advance = advance, .tick = tick, .is_stream = true};
     static const struct http_deferral for_waiting = {
         .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};

@@ -40,7 +40,7 @@ static void append_header(struct bytes *out, const struct etcd_header *header)
     pb_nest(out, &etcd_empty[0], header);
 }
 
-static struct etcd_key_value key_value_of(const struct record *record)
+struct etcd_key_value kv_response_key_value(const struct record *record)
 {
     return (struct etcd_key_value){.key = record->key,
                                    .create_revision = (int64_t)record->created,
@@ -52,14 +52,14 @@ static struct etcd_key_value key_value_of(const struct record *record)
 
 void kv_response_append_record(struct bytes *out, const struct pb_field *field, const struct record *record)
 {
-    const struct etcd_key_value kv = key_value_of(record);
+    const struct etcd_key_value kv = kv_response_key_value(record);
 
     pb_nest(out, field, &kv);
 }
 
 size_t kv_response_record_size(const struct pb_field *field, const struct record *record)
 {
-    const struct etcd_key_value kv = key_value_of(record);
+    const struct etcd_key_value kv = kv_response_key_value(record);
 
     return pb_nested_size(field, &kv);
 }

@@ -29,6 +29,7 @@ bool kv_response_filters(const struct etcd_range_request *q);
 bool kv_response_sorts(const struct etcd_range_request *q);
 bool kv_response_passes_filters(const struct etcd_range_request *q, const struct record *record);
 
+struct etcd_key_value kv_response_key_value(const struct record *record); /* with views of it */
 /* Appends the record as that field, which is an etcd_key_value. */
 void kv_response_append_record(struct bytes *out, const struct pb_field *field, const struct record *record);
 size_t kv_response_record_size(const struct pb_field *field, const struct record *record);

@@ -12,6 +12,10 @@
 #include "base/err.h"
 #include "wire/protobuf.h"
 
+/* Around each message of a stream. */
+#define JSON_LINE_BEGIN "{\"result\":"
+#define JSON_LINE_END   "}\n"
+
 /* Appends the protobuf. An empty text is an empty message. ERR_MALFORMED, with *why. */
 int message_from_json(const struct pb_field *fields, struct view json, struct bytes *out, struct why *why);
 /* The same for one or more objects in a row. Appends a list of their messages, for pb_take. */

@@ -159,15 +159,6 @@ void rpc_offload(struct rpc *r, rpc_step *step)
     rpc_fail(r, GRPC_INTERNAL, "raftd cannot start a thread for the answer: see ulimit -u");
 }
 
-bool rpc_offload_longer(struct rpc *r, rpc_step *step)
-{
-    if (r->course.state != RPC_IDLE || r->status != GRPC_OK)
-        return false;
-    r->course.pool = RPC_POOL_MEDIUM;
-    rpc_offload(r, step);
-    return true;
-}
-
 void rpc_offload_member_change(struct rpc *r, rpc_step *step)
 {
     r->course.pool = RPC_POOL_MEMBERS;

@@ -19,10 +19,7 @@
 #include "wire/protobuf.h"
 #include "wire/txn_output.h"
 
-/* Before each message gRPC has a byte that says whether it is compressed, and its size. */
-#define FRAME_FLAG_BYTES 1
-#define FRAME_BYTES      (FRAME_FLAG_BYTES + sizeof(uint32_t))
-#define NOT_COMPRESSED   0
+#define NOT_COMPRESSED 0
 
 #define ETCD_REQUEST_BYTES (1536u << 10) /* the most that etcd takes by default */
 /* For a Txn that compares, puts and reads the longest key. */
@@ -269,6 +266,21 @@ void rpc_begin_frame(struct bytes *out, uint64_t bytes)
     bytes_append(out, &size, sizeof size);
 }
 
+void rpc_end_frame(struct bytes *out, size_t begin)
+{
+    const uint32_t size = htobe32((uint32_t)(out->size - begin - FRAME_BYTES));
+
+    memcpy(out->data + begin + FRAME_FLAG_BYTES, &size, sizeof size);
+}
+
+size_t rpc_frame_size(const uint8_t *frame)
+{
+    uint32_t size = 0;
+
+    memcpy(&size, frame + FRAME_FLAG_BYTES, sizeof size);
+    return be32toh(size);
+}
+
 void rpc_append_frame(struct bytes *out, struct view message)
 {
     rpc_begin_frame(out, message.size);
@@ -304,15 +316,6 @@ static bool is_receiving(const struct rpc *r)
     return !r->course.has_request;
 }
 
-/* The size of the message in a frame, of which at least FRAME_BYTES have come. */
-static size_t message_size(const uint8_t *frame)
-{
-    uint32_t size = 0;
-
-    memcpy(&size, frame + FRAME_FLAG_BYTES, sizeof size);
-    return be32toh(size);
-}
-
 /* Whether a request has come whole, and waits for its turn. */
 static bool has_backlog(const struct rpc *r)
 {
@@ -322,7 +325,7 @@ static bool has_backlog(const struct rpc *r)
 
     if (left < FRAME_BYTES)
         return false;
-    size = message_size(input->frames.data + input->taken);
+    size = rpc_frame_size(input->frames.data + input->taken);
     /* One that is too large will be refused, so the rest of it is not asked for. */
     return size > rpc_request_max(r->etcd) || left >= FRAME_BYTES + size;
 }
@@ -338,7 +341,7 @@ static bool take_request(struct rpc *r)
     if (left < FRAME_BYTES)
         return false;
     frame = input->frames.data + input->taken;
-    size = message_size(frame);
+    size = rpc_frame_size(frame);
     if (frame[0] != NOT_COMPRESSED) {
         rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd takes no compressed messages");
         return false;
@@ -420,6 +423,24 @@ void rpc_send(struct rpc *r)
     if (r->parts.size > 0)
         r->parts.sent += size;
     bytes_clear(&r->answer);
+}
+
+void rpc_begin_encoded(struct rpc *r, uint64_t size)
+{
+    CHECK(has_client(r));
+    CHECK(size <= INT32_MAX);
+    rpc_counts_note_response(r);
+    rpc_begin_frame(&r->output.queued, size);
+}
+
+struct bytes *rpc_encoded_output(struct rpc *r)
+{
+    return &r->output.queued;
+}
+
+bool rpc_is_idle(const struct rpc *r)
+{
+    return r->course.state == RPC_IDLE;
 }
 
 static bool output_has_room(const struct rpc *r)

@@ -324,8 +324,6 @@ bool rpc_has_old_format(const struct rpc *r);
 /* Runs `step` in a thread of the pool. It may answer and fail, but must not wait by
  * rpc_get, rpc_barrier or rpc_write. */
 void rpc_offload(struct rpc *r, rpc_step *step);
-/* The same in the second pool, for a step that takes long. False: the rpc is not idle. */
-bool rpc_offload_longer(struct rpc *r, rpc_step *step);
 /* The same in the pool for changes of members and of the leader, which wait for seconds. */
 void rpc_offload_member_change(struct rpc *r, rpc_step *step);
 /* The same in the pool for backups, where the later steps of the request run, too. */
@@ -354,6 +352,12 @@ void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state);
 /* Whether the client has taken enough for another response, and memory allows one. If not, the
  * hook `drained` or the next tick is the time to ask again. */
 bool rpc_may_send(const struct rpc *r);
+/* Whether no request waits for its next step, which would answer it. */
+bool rpc_is_idle(const struct rpc *r);
+/* Begins a response of `size` bytes in the client's own encoding. The handler appends those to
+ * rpc_encoded_output in any number of parts, and sends nothing else meanwhile. */
+void rpc_begin_encoded(struct rpc *r, uint64_t size);
+struct bytes *rpc_encoded_output(struct rpc *r);
 /* Marks the requests that have come whole and wait for their turn. A wait that begins after this is
  * late enough for all of them, so their handler need not make one for each. */
 void rpc_mark_input(struct rpc *r);

@@ -15,10 +15,12 @@
 #include "etcd/errand.h"
 #include "etcd/rpc.h"
 #include "etcd/rpc_counts.h"
-#include "etcd/watch_partial.h"
 #include "front/pool.h"
 
 #define UNANSWERED_BUCKETS 256
+/* Before each message gRPC has a byte that says whether it is compressed, and its size. */
+#define FRAME_FLAG_BYTES 1
+#define FRAME_BYTES      (FRAME_FLAG_BYTES + sizeof(uint32_t))
 
 /* The state that all rpcs share. */
 struct etcd {
@@ -29,9 +31,9 @@ struct etcd {
     struct rpc_list unanswered[UNANSWERED_BUCKETS]; /* those in RPC_FORWARDED, by their id */
     uint64_t last_number;                           /* of rpc_unique_number */
     size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
+    size_t partial_bytes;                           /* of all range_watch.partial (watch_stream.h) */
     uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
     struct errands errands;
-    struct watch_partials partials;
     struct rpc_counts counts;
     atomic_size_t held_bytes; /* of all rpcs; offloaded steps read it */
 };
@@ -39,12 +41,13 @@ struct etcd {
 struct rpc_transport {
     /* Appends r->answer as the client reads it, also in a thread of the pool. It may be one of
      * r->parts, and may be emptied. NULL: there is no client, and the one answer stays in
-     * r->answer. */
+     * r->answer. Each response of a stream is in a frame. */
     void (*encode)(struct rpc *r, struct bytes *out);
     /* The rpc has output, or has ended. It may be closed from here. */
     rpc_step *wake;
     /* No whole request waits, so the client may send more. NULL: all input comes at once. */
     rpc_step *ask_for_input;
+    bool has_json; /* its client reads JSON, not protobuf */
 };
 
 /* ---- the beginning ---- */
@@ -77,6 +80,8 @@ void rpc_submit(struct rpc *r, struct view request);
 /* Appends a message with the five bytes that gRPC puts before it. */
 void rpc_append_frame(struct bytes *out, struct view message);
 void rpc_begin_frame(struct bytes *out, uint64_t bytes); /* only those, for so long a message */
+void rpc_end_frame(struct bytes *out, size_t begin);     /* corrects the size in the frame at `begin` */
+size_t rpc_frame_size(const uint8_t *frame);             /* of its message */
 
 /* ---- output ---- */
 

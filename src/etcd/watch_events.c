@@ -1,136 +1,25 @@
-/* The events of a turn are gathered in the `answer` of the rpc, and then leave as one response. */
+/* The events of a turn are gathered in the `answer` of the rpc, and then leave as one response. A
+ * revision that does not fit there is left to watch_large.c. */
 #include "etcd/watch_events.h"
 
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "etcd/kv_response.h"
-#include "etcd/transport.h"
-#include "etcd/watch_partial.h"
+#include "etcd/watch_encoding.h"
+#include "etcd/watch_large.h"
 #include "wire/changes.h"
 
-#define FRAGMENT_BYTES     (1536u << 10) /* as in etcd */
-#define REVISION_BYTES_MAX (512u << 20)  /* of the events of one revision for one watch */
-#define REVISION_TOO_LARGE "raftd sends at most 512 MiB of events for one revision: read the keys again"
+#define REVISION_TOO_LARGE "a response has at most 2 GiB: read the keys again, or watch with fragment"
 
-/* A turn lets other clients in after so many revisions, or runs of other keys. Within a revision it
- * also ends after so many changes, or bytes of events. */
-#define TURN_STEPS_MAX   64u
-#define TURN_CHANGES_MAX 4096u
-#define TURN_BYTES_MAX   (4u << 20)
-
-/* ---- single events ---- */
-
-static bool is_wanted(const struct range_watch *w, const struct key_change *change)
-{
-    const enum etcd_watch_filter filter = change->kind == KEY_SET ? ETCD_FILTER_NOPUT : ETCD_FILTER_NODELETE;
-
-    return (w->filters & INT64_C(1) << filter) == 0;
-}
-
-static void append_event(struct bytes *out, const struct key_change *change, const struct record *previous)
-{
-    const size_t opened = pb_open(out, pb_field(etcd_watch_response, "events"));
-    struct etcd_event event = {.type = ETCD_EVENT_PUT};
-    struct record shown = change->record;
-
-    /* To etcd an expiry is a deletion, too. Either shows only the key and the revision. */
-    if (change->kind != KEY_SET) {
-        event.type = ETCD_EVENT_DELETE;
-        shown = (struct record){.key = change->record.key, .revision = change->record.revision};
-    }
-    pb_encode(out, etcd_event, &event);
-    kv_response_append_record(out, pb_field(etcd_event, "kv"), &shown);
-    if (record_exists(previous))
-        kv_response_append_record(out, pb_field(etcd_event, "prev_kv"), previous);
-    pb_close(out, opened);
-}
-
-static void gather_event(struct range_watch *w, const struct key_change *change)
-{
-    static const struct record none = {.revision = 0};
-
-    if (is_wanted(w, change))
-        append_event(&w->stream->rpc->answer, change, w->in_feed.wants_previous ? &change->previous : &none);
-}
-
-/* ---- responses ---- */
-
-/* Takes as many events as fit a fragment, and at least one. */
-static struct view take_fragment(struct view *events)
-{
-    struct view fragment = view_of(events->data, 0);
-    struct view rest = *events;
-    struct pb_item event;
-
-    while (pb_next(&rest, &event)) {
-        const size_t size = (size_t)(rest.data - fragment.data);
-
-        if (size > FRAGMENT_BYTES && fragment.size > 0)
-            break;
-        fragment.size = size;
-    }
-    *events = view_of(events->data + fragment.size, events->size - fragment.size);
-    return fragment;
-}
-
-/* A revision can be larger than a client takes in one message. Any thread. */
-static void send_large(struct rpc *r)
-{
-    const struct watch_stream *s = r->kept;
-    struct bytes all;
-    struct view rest;
-
-    if (!s->large.in_fragments) {
-        rpc_answer(r, &(struct etcd_watch_response){.watch_id = s->large.watch_id});
-        rpc_send(r);
-        return;
-    }
-    all = bytes_move(&r->answer);
-    rest = bytes_view(&all);
-    while (rest.size > 0) {
-        const struct view fragment = take_fragment(&rest);
-
-        bytes_append(&r->answer, fragment.data, fragment.size);
-        rpc_answer(r, &(struct etcd_watch_response){.watch_id = s->large.watch_id, .fragment = rest.size > 0});
-        rpc_send(r);
-    }
-    bytes_clear(&all);
-}
-
-/* The stream's other watches are in its queue, and are woken when the client has room. */
-static void after_large(struct rpc *r)
-{
-    watch_partial_wake_privileged(&r->etcd->partials);
-}
-
-/* The JSON for a million events takes seconds. */
-static void send_large_in_pool(struct rpc *r)
-{
-    send_large(r);
-    rpc_continue_in_loop(r, after_large);
-}
-
-enum sending { SEND_ANYWHERE, SEND_HERE /* another response follows at once */ };
-
-/* Without events the response is a progress notification. The rpc may be offloaded afterwards. */
-static void send_gathered(struct range_watch *w, enum sending where)
+/* Without events the response is a progress notification. */
+static void send_gathered(struct range_watch *w)
 {
     struct watch_stream *s = w->stream;
-    struct rpc *r = s->rpc;
     /* The watch may stand at an entry that changed no key, whose index is no revision. */
     const uint64_t revision = MIN(w->in_feed.index, watch_stream_feed(s)->store_revision);
 
     watch_stream_note_response(w);
-    if (r->answer.size <= FRAGMENT_BYTES) {
-        watch_stream_respond(s, revision, &(struct etcd_watch_response){.watch_id = w->id});
-        return;
-    }
-    r->header.revision = (int64_t)revision;
-    s->large.watch_id = w->id;
-    s->large.in_fragments = w->takes_fragments;
-    if (where == SEND_HERE || !rpc_offload_longer(r, send_large_in_pool))
-        send_large(r);
+    watch_stream_respond(s, revision, &(struct etcd_watch_response){.watch_id = w->id});
 }
 
 /* ---- the end of a watch ---- */
@@ -139,6 +28,7 @@ void watch_events_cancel(struct range_watch *w, struct etcd_watch_response why)
 {
     why.watch_id = w->id;
     why.canceled = true;
+    watch_large_end(w);
     watch_stream_respond(w->stream, watch_stream_feed(w->stream)->store_revision, &why);
     watch_stream_remove(w);
 }
@@ -151,6 +41,7 @@ static void cancel_with_floor(struct range_watch *w, struct view reason)
     const struct etcd_watch_response response = {
         .watch_id = w->id, .canceled = true, .compact_revision = (int64_t)first, .cancel_reason = reason};
 
+    watch_large_end(w);
     watch_stream_respond(w->stream, 0, &response);
     watch_stream_remove(w);
 }
@@ -165,19 +56,32 @@ void watch_events_cancel_as_compacted(struct range_watch *w)
 struct turn {
     enum feed_step last_step;
     unsigned steps, changes;
-    size_t kept_bytes;  /* of the answer, from earlier turns */
     size_t whole_bytes; /* of the answer, up to the end of its last revision */
+    bool is_overfull;   /* the open revision has an event that does not fit */
 };
 
 static bool turn_is_over(const struct range_watch *w, const struct turn *t)
 {
-    const size_t gathered = w->stream->rpc->answer.size;
-
     if (t->last_step == FEED_IDLE || t->last_step == FEED_WAITING || t->last_step == FEED_GONE)
         return true;
     if (w->in_feed.open == 0)
-        return t->steps >= TURN_STEPS_MAX || gathered >= RPC_UNSENT_MAX_BYTES;
-    return t->steps >= TURN_STEPS_MAX || t->changes >= TURN_CHANGES_MAX || gathered - t->kept_bytes >= TURN_BYTES_MAX;
+        return t->steps >= TURN_STEPS_MAX || w->stream->rpc->answer.size >= RPC_UNSENT_MAX_BYTES;
+    return t->steps >= TURN_STEPS_MAX || t->changes >= TURN_CHANGES_MAX || t->is_overfull;
+}
+
+static void gather_event(struct range_watch *w, const struct key_change *change, struct turn *t)
+{
+    struct bytes *answer = &w->stream->rpc->answer;
+    const size_t partial_bytes = answer->size - t->whole_bytes;
+    struct watch_event event;
+
+    if (!watch_stream_event(w, change, &event))
+        return;
+    if (partial_bytes == 0)
+        w->first_event = change->number;
+    t->is_overfull = partial_bytes + watch_event_size(&event) > watch_stream_turn_bytes(w->stream);
+    if (!t->is_overfull)
+        (void)watch_in_protobuf.append_event(&event, (struct event_window){.out = answer, .end = UINT64_MAX});
 }
 
 static struct turn gather_events(struct range_watch *w)
@@ -186,8 +90,9 @@ static struct turn gather_events(struct range_watch *w)
     struct feed *feed = watch_stream_feed(w->stream);
     struct turn t = {.last_step = FEED_SKIPPED};
 
-    watch_partial_take(w, answer);
-    t.kept_bytes = answer->size;
+    CHECK(answer->size == 0);
+    bytes_clear(answer);
+    *answer = watch_stream_take_partial(w);
     while (!turn_is_over(w, &t)) {
         struct key_change change;
 
@@ -195,7 +100,7 @@ static struct turn gather_events(struct range_watch *w)
         if (t.last_step == FEED_CHANGE) {
             /* The watch may be ahead of the feed. */
             feed->store_revision = MAX(feed->store_revision, change.record.revision);
-            gather_event(w, &change);
+            gather_event(w, &change, &t);
             t.changes++;
         } else {
             t.steps++;
@@ -244,60 +149,79 @@ static bool needs_room(const struct range_watch *w)
 
 static bool gets_turn(struct range_watch *w)
 {
-    const bool is_offloaded = rpc_is_offloaded(w->stream->rpc);
-
-    if (w->partial.awaits_privilege)
-        return false;
-    if (watch_partial_must_finish(w))
-        return !is_offloaded;
-    if (!is_offloaded && !needs_room(w))
+    if (w->stream->sender == NULL && !needs_room(w))
         return true;
-    if (watch_stream_take_turn(w))
-        return true;
-    watch_partial_pass_privilege(w); /* no watch is to wait for the client of another */
-    return false;
+    return watch_stream_take_turn(w);
 }
 
-/* The client gets the whole revisions first. */
-static void give_up(struct range_watch *w, const char *reason)
+/* While another watch is the sender, this one can neither send nor be cancelled. */
+static bool is_denied(const struct range_watch *w)
 {
-    if (w->stream->rpc->answer.size > 0)
-        send_gathered(w, SEND_HERE);
-    cancel_with_floor(w, view_of_text(reason));
+    const struct watch_stream *s = w->stream;
+
+    if (s->sender != NULL && s->sender != w)
+        return false;
+    return !watch_stream_may_read(s, &w->range);
+}
+
+static void continue_large(struct range_watch *w)
+{
+    switch (watch_large_continue(w)) {
+    case LARGE_GOES_ON:
+        feed_make_due(watch_stream_feed(w->stream), &w->in_feed);
+        break;
+    case LARGE_WAITING:
+        break;
+    case LARGE_GONE:
+        watch_events_cancel_as_compacted(w);
+        break;
+    case LARGE_TOO_LARGE:
+        cancel_with_floor(w, view_of_text(REVISION_TOO_LARGE));
+        break;
+    }
+}
+
+/* Returns whether the watch is current. Its client gets the whole revisions in any case. */
+static bool gather_and_send(struct range_watch *w)
+{
+    struct rpc *r = w->stream->rpc;
+    struct feed *feed = watch_stream_feed(w->stream);
+    const struct turn turn = gather_events(w);
+    const bool is_current = turn.last_step == FEED_IDLE && may_be_told_progress(w, feed);
+    struct bytes partial = take_partial(&r->answer, turn.whole_bytes);
+    bool has_more = turn.last_step != FEED_IDLE && turn.last_step != FEED_WAITING;
+
+    if (r->answer.size > 0 || (is_current && is_due_a_notification(w)))
+        send_gathered(w);
+    if (turn.last_step == FEED_GONE) {
+        bytes_clear(&partial);
+        watch_events_cancel_as_compacted(w);
+        return false;
+    }
+    if (turn.is_overfull || !watch_stream_keep_partial(w, &partial)) {
+        bytes_clear(&partial);
+        watch_large_begin(w);
+        has_more = true;
+    }
+    if (has_more)
+        feed_make_due(feed, &w->in_feed);
+    return is_current;
 }
 
 bool watch_events_send(struct range_watch *w)
 {
-    struct watch_stream *s = w->stream;
-    struct rpc *r = s->rpc;
-    struct feed *feed = watch_stream_feed(s);
-    struct bytes partial;
-    struct turn turn;
-    bool is_current = false;
-
-    if (!rpc_is_offloaded(r) && !watch_stream_may_read(s, &w->range)) {
+    if (is_denied(w)) {
         watch_events_cancel(w, (struct etcd_watch_response){.cancel_reason = view_of_text(WATCH_DENIED)});
         return false;
     }
     if (!gets_turn(w))
         return false;
-    if (r->status != GRPC_OK) /* it sends nothing more, and its watches are about to end */
+    if (w->stream->rpc->status != GRPC_OK) /* it sends nothing more, and its watches are about to end */
         return false;
-
-    turn = gather_events(w);
-    partial = take_partial(&r->answer, turn.whole_bytes);
-    if (turn.last_step == FEED_GONE || partial.size > REVISION_BYTES_MAX) {
-        bytes_clear(&partial);
-        give_up(w, turn.last_step == FEED_GONE ? "" : REVISION_TOO_LARGE);
-        return false;
-    }
-    is_current = turn.last_step == FEED_IDLE && may_be_told_progress(w, feed);
-    if (r->answer.size > 0 || (is_current && is_due_a_notification(w)))
-        send_gathered(w, SEND_ANYWHERE);
-    watch_partial_keep(w, partial);
-    if (turn.last_step != FEED_IDLE && turn.last_step != FEED_WAITING)
-        feed_make_due(feed, &w->in_feed);
-    return is_current && !rpc_is_offloaded(r);
+    if (w->large == NULL)
+        return gather_and_send(w);
+    continue_large(w);
+    return false;
 }
 
 /* A turn has its own limits, so it does not look at the time. */
@@ -308,6 +232,5 @@ void watch_events_serve(struct watch *in_feed, uint64_t until_us)
 
     (void)until_us;
     (void)watch_events_send(w);
-    if (!rpc_is_offloaded(r))
-        rpc_advance(r);
+    rpc_advance(r);
 }

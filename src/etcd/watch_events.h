@@ -15,8 +15,7 @@
 #define WATCH_DENIED "etcdserver: permission denied" /* as a cancel_reason */
 
 /* Gives the watch a turn, in which it sends its next events, in whole revisions. Returns whether it
- * has had all up to the revision of the feed. It may cancel the watch, which frees it. It may
- * also offload the rpc, for a large response, and then returns false. */
+ * has had all up to the revision of the feed. It may cancel the watch, which frees it. */
 bool watch_events_send(struct range_watch *w);
 /* The same as the function `serve` of a watch in the feed. */
 void watch_events_serve(struct watch *in_feed, uint64_t until_us);

@@ -11,8 +11,17 @@
 #include "api_common/watches.h"
 #include "base/check.h"
 #include "etcd/key_range.h"
+#include "etcd/transport.h"
+#include "etcd/watch_large.h"
 
 #define NEVER UINT64_MAX
+
+/* A client that reads nothing keeps the output of two turns. So turns are long only while all rpcs
+ * together hold less than AMPLE_HELD_BYTES. */
+#define LONG_TURN_BYTES   (1u << 20)
+#define SHORT_TURN_BYTES  RPC_UNSENT_MAX_BYTES
+#define AMPLE_HELD_BYTES  (12u << 20)
+#define PARTIAL_BYTES_MAX (8u << 20) /* of all watches together */
 
 struct feed *watch_stream_feed(const struct watch_stream *s)
 {
@@ -32,10 +41,46 @@ void watch_stream_respond(struct watch_stream *s, uint64_t revision, const struc
 {
     struct rpc *r = s->rpc;
 
-    CHECK(!rpc_is_offloaded(r));
     r->header.revision = (int64_t)revision;
     rpc_answer(r, response);
     rpc_send(r);
+}
+
+bool watch_stream_event(const struct range_watch *w, const struct key_change *change, struct watch_event *out)
+{
+    const enum etcd_watch_filter filter = change->kind == KEY_SET ? ETCD_FILTER_NOPUT : ETCD_FILTER_NODELETE;
+
+    if ((w->filters & INT64_C(1) << filter) != 0)
+        return false;
+    *out = watch_event_of(change);
+    if (!w->in_feed.wants_previous)
+        out->previous = (struct record){.revision = 0};
+    return true;
+}
+
+/* ---- memory ---- */
+
+size_t watch_stream_turn_bytes(const struct watch_stream *s)
+{
+    return atomic_load(&s->rpc->etcd->held_bytes) < AMPLE_HELD_BYTES ? LONG_TURN_BYTES : SHORT_TURN_BYTES;
+}
+
+bool watch_stream_keep_partial(struct range_watch *w, struct bytes *events)
+{
+    struct etcd *e = w->stream->rpc->etcd;
+
+    CHECK(w->partial.capacity == 0);
+    if (e->partial_bytes + events->capacity > PARTIAL_BYTES_MAX)
+        return false;
+    e->partial_bytes += events->capacity;
+    w->partial = bytes_move(events);
+    return true;
+}
+
+struct bytes watch_stream_take_partial(struct range_watch *w)
+{
+    w->stream->rpc->etcd->partial_bytes -= w->partial.capacity;
+    return bytes_move(&w->partial);
 }
 
 /* ---- the watches ---- */
@@ -100,6 +145,7 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     struct range_watch *w = new_watch(range);
 
     w->stream = s;
+    bytes_init(&w->partial, BYTES_NO_LIMIT);
     w->id = q->watch_id != 0 ? q->watch_id : choose_id(s);
     w->start_revision = q->start_revision;
     w->filters = q->filters;
@@ -118,10 +164,12 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     return w;
 }
 
-static void wake_first_in_queue(struct watch_stream *s)
+static void wake_next(struct watch_stream *s)
 {
-    if (!TAILQ_EMPTY(&s->queue))
-        feed_make_due(watch_stream_feed(s), &TAILQ_FIRST(&s->queue)->in_feed);
+    struct range_watch *next = s->sender != NULL ? s->sender : TAILQ_FIRST(&s->queue);
+
+    if (next != NULL)
+        feed_make_due(watch_stream_feed(s), &next->in_feed);
 }
 
 static void leave_queue(struct range_watch *w)
@@ -130,7 +178,7 @@ static void leave_queue(struct range_watch *w)
         return;
     TAILQ_REMOVE(&w->stream->queue, w, queue_link);
     w->is_queued = false;
-    wake_first_in_queue(w->stream);
+    wake_next(w->stream);
 }
 
 bool watch_stream_take_turn(struct range_watch *w)
@@ -138,7 +186,9 @@ bool watch_stream_take_turn(struct range_watch *w)
     struct watch_stream *s = w->stream;
     const bool is_next = TAILQ_EMPTY(&s->queue) || TAILQ_FIRST(&s->queue) == w;
 
-    if (is_next && !rpc_is_offloaded(s->rpc) && rpc_may_send(s->rpc)) {
+    if (s->sender == w) /* a request that was taken before the claim gets its answer first */
+        return rpc_is_idle(s->rpc) && rpc_may_send(s->rpc);
+    if (is_next && s->sender == NULL && rpc_may_send(s->rpc)) {
         leave_queue(w);
         return true;
     }
@@ -148,12 +198,29 @@ bool watch_stream_take_turn(struct range_watch *w)
     return false;
 }
 
+void watch_stream_claim(struct range_watch *w)
+{
+    CHECK(w->stream->sender == NULL);
+    CHECK(!w->is_queued);
+    w->stream->sender = w;
+}
+
+void watch_stream_release(struct range_watch *w)
+{
+    if (w->stream->sender != w)
+        return;
+    w->stream->sender = NULL;
+    wake_next(w->stream);
+}
+
 void watch_stream_remove(struct range_watch *w)
 {
     struct watch_stream *s = w->stream;
+    struct bytes partial = watch_stream_take_partial(w);
 
+    bytes_clear(&partial);
+    watch_large_end(w);
     leave_queue(w);
-    watch_partial_free(w);
     watches_remove(&s->rpc->api->watches, &w->in_feed);
     TAILQ_REMOVE(&s->watches, w, link);
     tdelete(w, &s->by_id, compare_ids);
@@ -182,12 +249,12 @@ static void wake_watches(struct rpc *r)
     for (struct range_watch *w = TAILQ_FIRST(&s->watches); w != NULL; w = TAILQ_NEXT(w, link))
         if (needs_a_turn(w))
             feed_make_due(watch_stream_feed(s), &w->in_feed);
-    wake_first_in_queue(s); /* it may have waited for memory */
+    wake_next(s); /* it may have waited for memory */
 }
 
 static void wake_for_room(struct rpc *r)
 {
-    wake_first_in_queue(r->kept);
+    wake_next(r->kept);
 }
 
 static bool has_watches(const struct rpc *r)
@@ -195,6 +262,13 @@ static bool has_watches(const struct rpc *r)
     const struct watch_stream *s = r->kept;
 
     return !TAILQ_EMPTY(&s->watches);
+}
+
+static bool has_sender(const struct rpc *r)
+{
+    const struct watch_stream *s = r->kept;
+
+    return s->sender != NULL;
 }
 
 static void free_stream(struct rpc *r)
@@ -214,11 +288,13 @@ static void free_stream(struct rpc *r)
 
 struct watch_stream *watch_stream_of(struct rpc *r)
 {
-    static const struct rpc_hooks hooks = {
-        .tick = wake_watches, .drained = wake_for_room, .goes_on = has_watches, .end = free_stream};
+    static const struct rpc_hooks hooks = {.tick = wake_watches,
+                                           .drained = wake_for_room,
+                                           .goes_on = has_watches,
+                                           .is_full = has_sender,
+                                           .end = free_stream};
     struct watch_stream *s = r->kept;
 
-    CHECK(!rpc_is_offloaded(r));
     if (s != NULL)
         return s;
     s = xcalloc(1, sizeof *s);

@@ -12,8 +12,15 @@
 #include "api_common/feed.h"
 #include "etcd/messages.h"
 #include "etcd/rpc.h"
-#include "etcd/watch_partial.h"
+#include "etcd/watch_encoding.h"
 #include "wire/txn.h"
+
+/* A turn lets other clients in after so many revisions, or runs of other keys. Within a revision it
+ * also ends after so many changes. */
+#define TURN_STEPS_MAX   64u
+#define TURN_CHANGES_MAX 4096u
+
+struct large_revision;
 
 struct range_watch {
     struct watch in_feed; /* its `owner` is this struct; its `index` says how far it has come */
@@ -21,8 +28,12 @@ struct range_watch {
     TAILQ_ENTRY(range_watch) link;
     TAILQ_ENTRY(range_watch) queue_link; /* while is_queued */
     bool is_queued;
-    struct watch_partial partial;
     uint64_t notify_at_ms; /* when it is due a progress notification; UINT64_MAX: never */
+
+    /* Of its open revision. */
+    uint64_t first_event;         /* the number of the change that is its first event */
+    struct bytes partial;         /* the events that earlier turns have gathered */
+    struct large_revision *large; /* NULL: it is gathered (watch_large.h) */
 
     /* From the request that created it. */
     int64_t id;
@@ -42,10 +53,8 @@ struct watch_stream {
      * and it wakes the next. So a busy watch cannot keep the others from a slow client, and a
      * response costs the same however many wait. */
     struct range_watch_list queue;
-    struct {
-        int64_t watch_id;
-        bool in_fragments;
-    } large; /* the response that the rpc's offloaded step sends */
+    /* It is sending a large revision, so the other watches and the requests wait. NULL: none is. */
+    struct range_watch *sender;
     /* Of the last barrier, whose entry is the rpc's read_index. */
     uint64_t barrier_revision; /* the store's */
     uint64_t barrier_ms;       /* when it ended */
@@ -61,9 +70,19 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us));
 void watch_stream_remove(struct range_watch *w); /* frees it */
-/* Whether the watch may send now: the rpc has room, and is not offloaded. If not, it joins the
- * queue, and is made due in its turn. */
+/* Whether the watch may send now: the rpc has room, and no other watch is its sender. If not, it is
+ * made due in its turn. */
 bool watch_stream_take_turn(struct range_watch *w);
+void watch_stream_claim(struct range_watch *w);   /* in its turn: it becomes the sender */
+void watch_stream_release(struct range_watch *w); /* if it is the sender */
+/* The bytes that a watch may make in one turn. They are few if the rpcs hold much memory. */
+size_t watch_stream_turn_bytes(const struct watch_stream *s);
+/* At the end of a turn: moves the events of the open revision to w->partial. False: all watches
+ * together have no room for them. */
+bool watch_stream_keep_partial(struct range_watch *w, struct bytes *events);
+struct bytes watch_stream_take_partial(struct range_watch *w);
+/* The event that the watch sends for the change. False: its filters leave that out. */
+bool watch_stream_event(const struct range_watch *w, const struct key_change *change, struct watch_event *out);
 /* After a response to the watch its next notification is due later. */
 void watch_stream_note_response(struct range_watch *w);
 

@@ -1,5 +1,6 @@
 #include "front/reply.h"
 
+#include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
@@ -222,6 +223,26 @@ bool http_reply_write(struct http_request *r, struct view piece)
     if (r->reply.framing == FRAMING_CHUNKS)
         piece = http_chunk(&r->thread->out, piece);
     return write_all(r, piece);
+}
+
+void http_reply_write_part(struct http_request *r, struct view part, uint64_t size)
+{
+    const bool has_chunks = r->reply.framing == FRAMING_CHUNKS;
+    struct bytes *out = &r->thread->out;
+
+    CHECK(http_reply_status(r) != 0);
+    bytes_reset(out);
+    if (r->reply.chunk_left == 0) {
+        r->reply.chunk_left = size;
+        if (has_chunks)
+            bytes_printf(out, "%" PRIx64 "\r\n", size);
+    }
+    CHECK(part.size <= r->reply.chunk_left);
+    r->reply.chunk_left -= part.size;
+    bytes_append(out, part.data, part.size);
+    if (has_chunks && r->reply.chunk_left == 0)
+        bytes_append_text(out, "\r\n");
+    (void)write_all(r, bytes_view(out));
 }
 
 void http_reply_end(struct http_request *r)

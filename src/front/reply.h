@@ -36,6 +36,9 @@ void http_reply_send(struct http_request *r, int status, struct view body);
 void http_reply_begin(struct http_request *r, int status);
 void http_reply_begin_sized(struct http_request *r, int status, uint64_t size);
 bool http_reply_write(struct http_request *r, struct view piece); /* false: the client has gone */
+/* For a client that needs a long piece as one chunk: the first part of a piece of `size` bytes, or
+ * while r->reply.chunk_left is not 0 the next one. */
+void http_reply_write_part(struct http_request *r, struct view part, uint64_t size);
 void http_reply_end(struct http_request *r);
 /* Closes the connection without the last chunk, so that the client sees that a part is missing. */
 void http_reply_break_off(struct http_request *r);

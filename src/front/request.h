@@ -99,6 +99,7 @@ struct request_reply {
     struct bytes headers; /* lines that were added for the head */
     enum reply_framing framing;
     uint64_t bytes;                       /* so far, with the head */
+    uint64_t chunk_left;                  /* bytes that http_reply_write_part still has to get */
     bool closes;                          /* the connection after it; the protocol may set this */
     bool is_probed;                       /* http_reply_probe has sent the first bytes */
     const struct stream_protocol *stream; /* the answer goes on without end (stream.h) */

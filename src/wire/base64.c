@@ -4,15 +4,12 @@
 #include <openssl/evp.h>
 #include <stdint.h>
 
-/* Each group of three bytes becomes four characters. */
-#define GROUP_BYTES      3
-#define GROUP_CHARACTERS 4
-#define CHARACTER_BITS   6
+#define CHARACTER_BITS 6
 
 void base64_encode(struct bytes *out, struct view in)
 {
-    const size_t groups = (in.size + GROUP_BYTES - 1) / GROUP_BYTES;
-    uint8_t *room = bytes_reserve(out, groups * GROUP_CHARACTERS + 1); /* OpenSSL adds a NUL */
+    const size_t groups = (in.size + BASE64_GROUP_BYTES - 1) / BASE64_GROUP_BYTES;
+    uint8_t *room = bytes_reserve(out, groups * BASE64_GROUP_CHARACTERS + 1); /* OpenSSL adds a NUL */
 
     if (room != NULL)
         out->size += (size_t)EVP_EncodeBlock(room, in.data, (int)in.size);
@@ -35,7 +32,7 @@ bool base64_decode(struct bytes *out, struct view in)
     if (decoded == NULL)
         return false;
     size = EVP_DecodeBlock(decoded, in.data, (int)in.size);
-    if (size < GROUP_BYTES)
+    if (size < BASE64_GROUP_BYTES)
         return false;
     size -= padding_of(in); /* which OpenSSL decodes to zero bytes */
     out->size += (size_t)size;
@@ -64,13 +61,13 @@ static int value_of(uint8_t c)
 
 static bool has_valid_end(size_t characters, size_t padding)
 {
-    const size_t in_last_group = characters % GROUP_CHARACTERS;
+    const size_t in_last_group = characters % BASE64_GROUP_CHARACTERS;
 
     if (in_last_group == 0)
         return padding == 0;
     if (in_last_group == 1) /* which is less than a byte */
         return false;
-    return padding == 0 || in_last_group + padding == GROUP_CHARACTERS;
+    return padding == 0 || in_last_group + padding == BASE64_GROUP_CHARACTERS;
 }
 
 bool base64_decode_tolerantly(struct bytes *out, struct view in)

@@ -6,6 +6,10 @@
 
 #include "base/bytes.h"
 
+/* Each group of three bytes becomes four characters. */
+#define BASE64_GROUP_BYTES      3
+#define BASE64_GROUP_CHARACTERS 4
+
 void base64_encode(struct bytes *out, struct view in);
 /* False: `in` is not what encoding gives, or `out` has no room for twice its size. */
 bool base64_decode(struct bytes *out, struct view in);

@@ -168,6 +168,11 @@ void pb_put_number(struct bytes *out, unsigned number, uint64_t value)
     put_tagged(out, WIRE_TYPES * number + WIRE_VARINT, value);
 }
 
+void pb_put_length(struct bytes *out, const struct pb_field *field, size_t size)
+{
+    put_tagged(out, WIRE_TYPES * field->number + WIRE_LENGTH, size);
+}
+
 void pb_encode(struct bytes *out, const struct pb_field *fields, const void *message)
 {
     size_t offset = 0;
@@ -180,7 +185,7 @@ void pb_encode(struct bytes *out, const struct pb_field *fields, const void *mes
         if (is_number(f) && *number != 0) {
             pb_put_number(out, f->number, (uint64_t)*number);
         } else if (!is_number(f) && view->size > 0) {
-            put_tagged(out, WIRE_TYPES * f->number + WIRE_LENGTH, view->size);
+            pb_put_length(out, f, view->size);
             bytes_append(out, view->data, view->size);
         }
         offset += member_size(f);
@@ -191,6 +196,11 @@ void pb_encode(struct bytes *out, const struct pb_field *fields, const void *mes
 static size_t tagged_size(const struct pb_field *f, uint64_t value)
 {
     return varint_size((uint64_t)WIRE_TYPES * f->number) + varint_size(value);
+}
+
+size_t pb_field_size(const struct pb_field *field, size_t content_size)
+{
+    return tagged_size(field, content_size) + content_size;
 }
 
 size_t pb_size(const struct pb_field *fields, const void *message)
@@ -205,7 +215,7 @@ size_t pb_size(const struct pb_field *fields, const void *message)
         if (is_number(f) && *number != 0)
             size += tagged_size(f, (uint64_t)*number);
         else if (!is_number(f) && view->size > 0)
-            size += tagged_size(f, view->size) + view->size;
+            size += pb_field_size(f, view->size);
         offset += member_size(f);
     }
     return size;
@@ -213,7 +223,7 @@ size_t pb_size(const struct pb_field *fields, const void *message)
 
 size_t pb_open(struct bytes *out, const struct pb_field *field)
 {
-    put_tagged(out, WIRE_TYPES * field->number + WIRE_LENGTH, 0);
+    pb_put_length(out, field, 0);
     return out->size;
 }
 
@@ -242,14 +252,12 @@ const struct pb_field *pb_field(const struct pb_field *fields, const char *name)
 /* With the size known before, the content need not be moved as in pb_close. */
 void pb_nest(struct bytes *out, const struct pb_field *field, const void *message)
 {
-    put_tagged(out, WIRE_TYPES * field->number + WIRE_LENGTH, pb_size(field->fields, message));
+    pb_put_length(out, field, pb_size(field->fields, message));
     pb_encode(out, field->fields, message);
     CHECK(!out->overflow);
 }
 
 size_t pb_nested_size(const struct pb_field *field, const void *message)
 {
-    const size_t size = pb_size(field->fields, message);
-
-    return tagged_size(field, size) + size;
+    return pb_field_size(field, pb_size(field->fields, message));
 }

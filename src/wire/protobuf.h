@@ -36,6 +36,9 @@ bool pb_take(struct view *list, struct view *item);
 void pb_encode(struct bytes *out, const struct pb_field *fields, const void *message);
 size_t pb_size(const struct pb_field *fields, const void *message); /* that pb_encode appends */
 void pb_put_number(struct bytes *out, unsigned number, uint64_t value);
+/* Begins a field with so many bytes of content, which the caller appends. */
+void pb_put_length(struct bytes *out, const struct pb_field *field, size_t size);
+size_t pb_field_size(const struct pb_field *field, size_t content_size); /* with tag and length */
 
 /* All that is appended between these two is the content of the field. */
 size_t pb_open(struct bytes *out, const struct pb_field *field);

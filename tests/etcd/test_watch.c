@@ -3,8 +3,12 @@
  * A test shows that an event is not sent by the next message, which must be a later one. */
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "../suite.h"
+#include "etcd/message_json.h"
+#include "etcd/watch_encoding.h"
 #include "etcd_test.h"
 
 #define WATCH       "/etcdserverpb.Watch/Watch"
@@ -157,27 +161,35 @@ START_TEST(a_revision_is_split_only_if_the_client_takes_fragments)
 }
 END_TEST
 
-/* Memory has 8 MiB of its previous records, and the store the rest. The watches need more than they
- * may keep together, so some have to wait, and begin again. */
-START_TEST(a_revision_that_takes_many_turns_comes_whole_to_each_watch)
-{
-    enum { KEYS = 24, WATCHES = 6 };
-    bool has_it[WATCHES] = {false};
-    char key[] = "a?", path[40];
+enum { LARGE_KEYS = 24 }; /* more than the sockets take, and than a list has of previous records */
 
-    start_member();
-    for (int i = 0; i < KEYS; i++) {
+static void put_many_large_keys(void)
+{
+    char key[] = "a?";
+
+    for (int i = 0; i < LARGE_KEYS; i++) {
         key[1] = (char)('a' + i);
         put(key, letters(VALUE_MAX));
     }
+}
+
+/* The watches share a stream, so each waits for the responses of those before it. */
+START_TEST(a_revision_that_takes_many_turns_comes_whole_to_each_watch)
+{
+    enum { WATCHES = 6 };
+    bool has_it[WATCHES] = {false};
+    char path[40];
+
+    start_member();
+    put_many_large_keys();
     watch(A_TO_Z ", 'prev_kv':true");
     for (int i = 1; i < WATCHES; i++)
         create(A_TO_Z ", 'prev_kv':true");
     post("kv/deleterange", "{" A_TO_Z "}");
     for (int i = 0; i < WATCHES; i++) {
         receive_message();
-        ck_assert_uint_eq(json_array_size(field_at("events")), KEYS);
-        for (int k = 0; k < KEYS; k++) {
+        ck_assert_uint_eq(json_array_size(field_at("events")), LARGE_KEYS);
+        for (int k = 0; k < LARGE_KEYS; k++) {
             snprintf(path, sizeof path, "events.%d.prev_kv.value", k);
             ck_assert_uint_gt(json_string_length(field_at(path)), VALUE_MAX);
         }
@@ -185,6 +197,152 @@ START_TEST(a_revision_that_takes_many_turns_comes_whole_to_each_watch)
         has_it[number_at("watch_id")] = true;
     }
     stop_member();
+}
+END_TEST
+
+/* Deletes the large keys, and returns when the watch 0 has sent its first fragment. */
+static long begin_fragments(void)
+{
+    long revision = 0;
+
+    put_many_large_keys();
+    watch(A_TO_Z ", 'prev_kv':true, 'fragment':true");
+    create("'key':<z>");
+    post("kv/deleterange", "{" A_TO_Z "}");
+    revision = number_at("header.revision");
+    receive_message();
+    ck_assert(json_is_true(field_at("fragment")));
+    return revision;
+}
+
+START_TEST(no_other_response_comes_between_fragments)
+{
+    long revision = 0;
+
+    start_member();
+    revision = begin_fragments();
+    send_message("{'create_request':{'key':<y>}}");
+    put("z", "");
+    for (int i = 1; i < LARGE_KEYS; i++) {
+        receive_message();
+        ck_assert_int_eq(number_at("header.revision"), revision);
+        ck_assert_int_eq(number_at("events.0.kv.mod_revision"), revision);
+        ck_assert_int_eq(json_is_true(field_at("fragment")), i < LARGE_KEYS - 1);
+    }
+    receive_message();
+    if (number_at("watch_id") == 1)
+        receive_message();
+    expect("{'watch_id':2, 'created':true}");
+    stop_member();
+}
+END_TEST
+
+static long raise_floor(void)
+{
+    const long floor = put("zz", "");
+
+    post("kv/compaction", "{'revision':%ld}", floor);
+    post("kv/range", "{" A_TO_Z "}"); /* it waits until the store shows the floor */
+    return floor;
+}
+
+START_TEST(a_watch_is_cancelled_between_fragments_if_the_floor_passes_them)
+{
+    long floor = 0;
+
+    start_member();
+    (void)begin_fragments();
+    floor = raise_floor();
+    do
+        receive_message();
+    while (json_is_true(field_at("fragment")));
+    expect("{'canceled':true, 'compact_revision':%ld}", floor);
+    stop_member();
+}
+END_TEST
+
+/* Reads until the text has come; NULL: to the end. */
+static void read_until(int fd, struct bytes *in, const char *text)
+{
+    while (text == NULL || in->size == 0 || memmem(in->data, in->size, text, strlen(text)) == NULL) {
+        const ssize_t size = read(fd, bytes_reserve(in, 65536), 65536);
+
+        ck_assert_int_ge(size, text != NULL ? 1 : 0);
+        if (size == 0)
+            return;
+        in->size += (size_t)size;
+    }
+}
+
+/* Within a response the member cannot say that the watch is cancelled. */
+START_TEST(a_stream_is_broken_off_if_the_floor_passes_a_response_that_has_begun)
+{
+    static const char body[] = "{\"create_request\":{\"key\":\"YQ==\",\"range_end\":\"eg==\",\"prev_kv\":true}}";
+    struct bytes in = {.limit = BYTES_NO_LIMIT};
+    int fd = -1;
+
+    start_member();
+    put_many_large_keys();
+    fd = connect_to_member();
+    ck_assert_int_gt(
+        dprintf(fd, "POST /v3/watch HTTP/1.1\r\nHost: localhost\r\nContent-Length: %zu\r\n\r\n%s", strlen(body), body),
+        0);
+    read_until(fd, &in, "created");
+    post("kv/deleterange", "{" A_TO_Z "}");
+    read_until(fd, &in, "events");
+    (void)raise_floor();
+    read_until(fd, &in, NULL);
+    ck_assert_uint_lt(in.size, LARGE_KEYS * VALUE_MAX);
+    ck_assert_int_ne(in.data[in.size - 1], '\n'); /* neither a line nor the last chunk */
+    close(fd);
+    bytes_clear(&in);
+    stop_member();
+}
+END_TEST
+
+static struct bytes response_in_windows(const struct watch_encoding *encoding, const struct watch_event *event,
+                                        size_t window_bytes)
+{
+    struct bytes fields = {.limit = BYTES_NO_LIMIT}, out = {.limit = BYTES_NO_LIMIT};
+    const uint64_t size = encoding->append_event(event, (struct event_window){.out = &out});
+
+    ck_assert_uint_eq(out.size, 0);
+    pb_encode(&fields, etcd_watch_response, &(struct etcd_watch_response){.watch_id = 1});
+    encoding->append_head(bytes_view(&fields), &out);
+    for (int i = 0; i < 2; i++)
+        for (uint64_t begin = 0; begin < size; begin += window_bytes)
+            (void)encoding->append_event(event, (struct event_window){&out, begin, begin + window_bytes, i == 0});
+    bytes_append_text(&out, encoding->tail);
+    bytes_clear(&fields);
+    return out;
+}
+
+START_TEST(the_windows_of_an_event_add_up_to_it_in_both_encodings)
+{
+    static const char expected_event[] =
+        "{\"type\":\"DELETE\",\"kv\":{\"key\":\"YQ==\",\"mod_revision\":\"9\",\"value\":\"b25lIHR3bw==\"},"
+        "\"prev_kv\":{\"key\":\"YQ==\",\"mod_revision\":\"8\",\"value\":\"dGhyZWUgZm91ciE=\"}}";
+    const struct watch_event event = {
+        .type = ETCD_EVENT_DELETE,
+        .record = {.key = view_of_text("a"), .value = view_of_text("one two"), .revision = 9},
+        .previous = {.key = view_of_text("a"), .value = view_of_text("three four!"), .revision = 8}};
+    char expected[500];
+
+    snprintf(expected, sizeof expected, "{\"result\":{\"watch_id\":\"1\",\"events\":[%s,%s]}}\n", expected_event,
+             expected_event);
+    for (size_t window_bytes = 1; window_bytes <= sizeof expected_event; window_bytes++) {
+        struct bytes json = response_in_windows(&watch_in_json, &event, window_bytes);
+        struct bytes protobuf = response_in_windows(&watch_in_protobuf, &event, window_bytes);
+
+        ck_assert(view_equal(bytes_view(&json), view_of_text(expected)));
+        bytes_reset(&json);
+        bytes_append_text(&json, JSON_LINE_BEGIN);
+        message_to_json(etcd_watch_response, bytes_view(&protobuf), &json);
+        bytes_append_text(&json, JSON_LINE_END);
+        ck_assert(view_equal(bytes_view(&json), view_of_text(expected)));
+        bytes_clear(&json);
+        bytes_clear(&protobuf);
+    }
 }
 END_TEST
 
@@ -496,7 +654,10 @@ END_TEST
 TEST_MAIN("etcd watch", a_watch_gets_the_later_changes_of_its_key, a_watch_gets_its_range_and_nothing_else,
           a_watch_of_all_keys_does_not_show_leases, an_expiry_is_a_deletion, a_filter_leaves_out_deletions,
           an_event_has_the_previous_record_if_asked, a_revision_is_split_only_if_the_client_takes_fragments,
-          a_revision_that_takes_many_turns_comes_whole_to_each_watch, a_watch_can_begin_in_the_history,
+          a_revision_that_takes_many_turns_comes_whole_to_each_watch, no_other_response_comes_between_fragments,
+          a_watch_is_cancelled_between_fragments_if_the_floor_passes_them,
+          a_stream_is_broken_off_if_the_floor_passes_a_response_that_has_begun,
+          the_windows_of_an_event_add_up_to_it_in_both_encodings, a_watch_can_begin_in_the_history,
           a_long_history_comes_in_several_responses_without_a_gap, a_watch_can_begin_in_the_future,
           a_watch_below_the_floor_is_cancelled_although_memory_has_its_changes,
           a_watch_begins_in_the_history_after_a_restart, a_watch_begins_at_the_latest_change_after_a_restart,

@@ -178,7 +178,7 @@ static void serve(struct machine *m, struct watcher *c)
     struct key_change change;
 
     if (c->watch.open != 0 && !w->healed && sim_chance(w, 100)) {
-        feed_rewind(m->feed, &c->watch);
+        feed_rewind(m->feed, &c->watch, 0);
         c->stream.had = 0;
     }
     for (uint64_t left = sim_between(w, 1, 24); left > 0 && has_more(step); left--) {
