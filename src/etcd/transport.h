@@ -31,7 +31,7 @@ struct etcd {
     struct rpc_list unanswered[UNANSWERED_BUCKETS]; /* those in RPC_FORWARDED, by their id */
     uint64_t last_number;                           /* of rpc_unique_number */
     size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
-    size_t partial_bytes;                           /* of all range_watch.partial (watch_stream.h) */
+    size_t partial_bytes;                           /* of all watches (watch_stream.h) */
     uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
     struct errands errands;
     struct rpc_counts counts;
@@ -80,7 +80,7 @@ void rpc_submit(struct rpc *r, struct view request);
 /* Appends a message with the five bytes that gRPC puts before it. */
 void rpc_append_frame(struct bytes *out, struct view message);
 void rpc_begin_frame(struct bytes *out, uint64_t bytes); /* only those, for so long a message */
-void rpc_end_frame(struct bytes *out, size_t begin);     /* corrects the size in the frame at `begin` */
+void rpc_end_frame(struct bytes *out, size_t begin);     /* sets the size of that at `begin` */
 size_t rpc_frame_size(const uint8_t *frame);             /* of its message */
 
 /* ---- output ---- */

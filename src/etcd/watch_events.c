@@ -216,7 +216,7 @@ bool watch_events_send(struct range_watch *w)
     }
     if (!gets_turn(w))
         return false;
-    if (w->stream->rpc->status != GRPC_OK) /* it sends nothing more, and its watches are about to end */
+    if (w->stream->rpc->status != GRPC_OK) /* it sends nothing more, and its watches end */
         return false;
     if (w->large == NULL)
         return gather_and_send(w);

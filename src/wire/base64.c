@@ -9,7 +9,7 @@
 void base64_encode(struct bytes *out, struct view in)
 {
     const size_t groups = (in.size + BASE64_GROUP_BYTES - 1) / BASE64_GROUP_BYTES;
-    uint8_t *room = bytes_reserve(out, groups * BASE64_GROUP_CHARACTERS + 1); /* OpenSSL adds a NUL */
+    uint8_t *room = bytes_reserve(out, groups * BASE64_GROUP_CHARACTERS + 1); /* and a NUL */
 
     if (room != NULL)
         out->size += (size_t)EVP_EncodeBlock(room, in.data, (int)in.size);
