@@ -216,6 +216,8 @@ static int open_member(struct run *r, struct why *why)
     if (err != 0)
         return err;
     logger_configure(o->log_level, o->log_format, datadir_identity(r->datadir)->name);
+    r->join.id = datadir_identity(r->datadir)->id;
+    r->join.name = datadir_identity(r->datadir)->name;
     first_start = datadir_identity(r->datadir)->joined == 0;
     log_info("%s: %s", first_start ? "Initializing Raft Server" : "Recovered from log", o->datadir);
     if (first_start)
@@ -248,8 +250,6 @@ static int join_cluster(struct run *r, struct why *why)
     struct joined joined = {0, 0};
     int err = 0;
 
-    r->join.id = datadir_identity(r->datadir)->id;
-    r->join.name = datadir_identity(r->datadir)->name;
     err = join_run(&r->join, &joined, why);
     if (err == 0)
         err = node_joined(r->node, joined.cluster, joined.index, why);

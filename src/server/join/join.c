@@ -280,6 +280,54 @@ void join_reconfigure(const struct secret *secret, const struct service_reconfig
 
 /* ---- the first start with -cluster ---- */
 
+/* The servers that have answered in one round, and this one. */
+struct roll {
+    unsigned count;
+    struct {
+        raft_id id;
+        char peer[ADDRESS_MAX];
+    } servers[RAFT_MEMBERS_MAX];
+};
+
+static void roll_add(struct roll *r, raft_id id, const char *peer)
+{
+    CHECK(r->count < RAFT_MEMBERS_MAX); /* the limit of -cluster */
+    r->servers[r->count].id = id;
+    snprintf(r->servers[r->count].peer, ADDRESS_MAX, "%s", peer);
+    r->count++;
+}
+
+/* The address counts, too: a server that has lost its disk again, or the one that succeeds it under
+ * its host name, has another id. */
+static bool roll_has(const struct roll *r, const struct join_self *one)
+{
+    for (unsigned i = 0; i < r->count; i++) {
+        if (r->servers[i].id == one->id)
+            return true;
+        if (one->peer[0] != '\0' && strcmp(r->servers[i].peer, one->peer) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* A stale name may lead to another server of the list, whose answer says nothing of this one. */
+static void ask_one(const struct join_request *j, struct address target, struct roll *roll, struct join_self *one,
+                    struct why *why)
+{
+    char at[ADDRESS_MAX];
+
+    join_identify(target, clock_now_ms() + ASK_MS, j->forming, one, why);
+    if (!one->free)
+        return;
+    if (!roll_has(roll, one)) {
+        roll_add(roll, one->id, one->peer);
+        return;
+    }
+    one->free = false;
+    why_set(why, 0, "one server, %s, answers at %s and at another address of -cluster: correct the list, or the DNS",
+            one->name, address_format(&target, at, sizeof at));
+}
+
 /* The first member of the list bootstraps the cluster, and the others join. There is only one
  * cluster then, unless the first member loses its data and bootstraps again. So it waits until each
  * other member has answered that it belongs to no cluster. A majority of the list would not do: of
@@ -297,8 +345,10 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
     struct why missing = {"the first member of the list has not bootstrapped it"}, told = {""};
 
     do {
+        struct roll roll = {.count = 0};
         bool all_free = true;
 
+        roll_add(&roll, j->id, j->peer);
         *taken = false;
         for (struct view rest = view_of_text(j->targets); rest.size > 0 && !*taken;) {
             struct join_self one = {.free = false};
@@ -306,7 +356,7 @@ int join_ask_others(const struct join_request *j, bool *taken, struct why *why)
             struct address target;
 
             if (join_next_target(&rest, &target) == 0)
-                join_identify(target, clock_now_ms() + ASK_MS, j->forming, &one, &answer);
+                ask_one(j, target, &roll, &one, &answer);
             if (!one.free) {
                 missing = answer;
                 all_free = false;

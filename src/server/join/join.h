@@ -26,8 +26,8 @@ struct join_request {
 };
 /* For the first start of members that were all given the same list of themselves. Asks the targets
  * until one answers that it is a member of a cluster (*taken), or, if this server bootstraps, all
- * answer that they are not. ERR_STOPPED; ERR_TIMEOUT: *why names a member that is missing. Called
- * without the lock. */
+ * answer that they are not, each for itself. ERR_STOPPED; ERR_TIMEOUT: *why names a member that is
+ * missing. Called without the lock. */
 int join_ask_others(const struct join_request *j, bool *taken, struct why *why);
 
 struct joined {

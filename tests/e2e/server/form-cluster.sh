@@ -116,6 +116,19 @@ equals "as the same cluster" "$id" "$(cluster_id 1)"
 equals "with what was written" y "$(curl -s -m "$patience" "localhost:$(port 1)/db/x")"
 for n in 1 2 3; do wipe $n; done
 
+# ---- one server does not answer for two ----
+
+# The third address of the list leads to the first member, or to the second.
+for twice in 1 2; do
+    aliased=127.0.0.1:$(port 1),127.0.0.1:$(port 2),localhost:$(port $twice)
+    : >"$dir/node.1.log"
+    for n in 1 2; do start $n -host 127.0.0.1 -cluster "$aliased" -name "n$n"; done
+    eventually "member $twice is found to answer for the third" 10 \
+        grep -q "one server, n$twice, answers at localhost:$(port $twice) and at another" "$dir/node.1.log"
+    equals "and no cluster is formed without that one" '"cluster":0' "$(cluster_id 1)"
+    for n in 1 2; do wipe $n; done
+done
+
 # ---- kill -9 while it is being formed ----
 
 for pause in 0.01 0.05 0.1 0.15 0.2 0.3; do
