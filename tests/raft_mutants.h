@@ -23,6 +23,7 @@
     X(SKIP_PREVIOUS, "an append is taken without the consistency check")                                               \
     X(COMMIT_BEYOND, "a follower commits beyond the entries that it compared")                                         \
     X(NEXT_BACK, "a stale refusal moves next back below match")                                                        \
+    X(LATE_REFUSAL_PROVES, "late refusals below match are taken for proof that a peer has lost entries")               \
     X(HINT_STUCK, "a refusal repeats the refused index instead of a hint")                                             \
     X(DURABLE_STAYS, "truncated entries still count as durable, and come back after a restart")                        \
     X(LATE_WRITE_VOUCHES, "a late write makes entries durable that replaced its own (D4)")                             \

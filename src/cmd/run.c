@@ -463,6 +463,18 @@ static void record_removal(struct run *r)
         log_error("removal not recorded: error=\"%s\"", why.text);
 }
 
+/* The next start refuses this DATADIR, or empties it for -rejoin. */
+static int record_old_copy(struct run *r, struct why *why)
+{
+    struct identity identity = *datadir_identity(r->datadir);
+
+    log_error("DATADIR is an older copy, so this member ends for good: name=%s id=%llu", identity.name,
+              (unsigned long long)identity.id);
+    identity.removed = true;
+    identity.is_old_copy = true;
+    return datadir_save(r->datadir, &identity, why);
+}
+
 static enum node_news run_member(struct run *r, struct why *why)
 {
     struct why cause = {""};
@@ -471,7 +483,11 @@ static enum node_news run_member(struct run *r, struct why *why)
 
     if (ending == NODE_REMOVED)
         record_removal(r);
-    if (ending == NODE_INVITED) {
+    if (ending == NODE_OLD_COPY && record_old_copy(r, why) != 0)
+        ending = NODE_FAILED;
+    if (ending == NODE_OLD_COPY) {
+        r->join.targets = r->options->join;
+    } else if (ending == NODE_INVITED) {
         r->join.targets = r->invitation.leader;
         r->join.learner = r->join.learner || r->invitation.learner;
         r->join.replaces = r->invitation.replaces;
@@ -526,7 +542,7 @@ bool run_server(struct options *o, struct why *why)
         users_take_certificates(o->users_hash);
     if (o->users != NULL && load_users(&r, why) != 0)
         return false;
-    while (ending == NODE_INVITED) /* it starts anew, to join that cluster */
+    while (ending == NODE_INVITED || ending == NODE_OLD_COPY) /* it starts anew, to join */
         ending = run_member(&r, why);
     return ending != NODE_FAILED;
 }

@@ -151,6 +151,14 @@ static void check_member(const struct options *o, const struct datadir *d, struc
 
 int start_check_identity(const struct options *o, const struct identity *i, struct why *why)
 {
+    if (i->is_old_copy && o->rejoin)
+        return 0;
+    if (i->is_old_copy)
+        return why_set(
+            why, ERR_INVALID,
+            "%s is an older copy, in which member %s has forgotten writes and votes: empty it, run \"raftctl "
+            "members replace %s %s\", and start again; or start with -rejoin",
+            o->datadir, i->name, i->name, o->client);
     if (!i->removed || o->joins_anew)
         return 0;
     if (o->rejoin)

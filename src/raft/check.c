@@ -118,6 +118,7 @@ static void check_peer(const struct raft *r, const struct progress *p)
     assert(p->next <= r->terms.last + 1);
     assert(p->next > r->terms.base.index);
     assert(p->round <= r->ticket);
+    assert(p->question <= r->ticket);
     assert(p->round_sent <= r->ticket);
     assert(p->commit_sent <= r->commit);
     assert(p->snapshot.index == 0 || p->state == RAFT_NEEDS_SNAPSHOT);

@@ -116,6 +116,8 @@ struct progress {
     /* For a leader (progress.c). match < next; entries match + 1 .. next - 1 are in flight. */
     enum raft_progress_state state;
     raft_index match, next;
+    uint64_t question;    /* the read round that checks a refusal below `match`; 0: none */
+    bool forgot;          /* it has lost entries that it had acknowledged, and is not counted */
     raft_time since;      /* when replication to it began */
     raft_time heard;      /* when it last answered; 0: not yet in this term */
     bool full;            /* its disk has no space, by its last response */
@@ -345,6 +347,8 @@ void follower_answer(const struct raft *r, const struct progress *p, struct raft
 void progress_begin(struct raft *r, struct progress *p);
 void progress_acked(struct raft *r, struct progress *p, raft_index index);
 void progress_refused(struct raft *r, struct progress *p, raft_index index, raft_term hint);
+/* A refusal below p->match, in response to read round `round`. */
+void progress_contradicted(struct raft *r, struct progress *p, uint64_t round);
 void progress_compacted(struct raft *r); /* the log was compacted */
 void progress_message(const struct raft *r, const struct progress *p, struct raft_message *m);
 bool progress_sending(struct raft *r, struct progress *p, const struct raft_message *m, uint32_t bytes);
@@ -365,6 +369,8 @@ raft_time thrifty_due(const struct progress *p);
 /* reads.c */
 void reads_lose(struct raft *r);    /* the leader has changed */
 void reads_confirm(struct raft *r); /* leader: after a response, or a new commit index */
+/* A ticket that no message has had yet; 0: no leader is known. */
+uint64_t reads_new_ticket(struct raft *r);
 void reads_tick(struct raft *r);
 raft_time reads_tick_due(const struct raft *r);
 void reads_asked(struct raft *r, struct progress *p, uint64_t ticket);

@@ -45,6 +45,7 @@ void follower_refuse_term(struct raft *r, raft_id from)
     p->ack.ok = false;
     p->ack.index = 0;
     p->ack.hint = 0;
+    p->ack.round = 0; /* `from` may lead this term, too, and this is no answer to its question */
 }
 
 static raft_index acknowledged(const struct raft *r)

@@ -59,7 +59,7 @@ raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type
 
 static bool may_take_over(const struct raft *r, const struct progress *p)
 {
-    return p->member && peer_is_voter(r, p);
+    return p->member && !p->forgot && peer_is_voter(r, p);
 }
 
 /* Whether `p` is a better transfer target than `q`: an active voter, then one with disk space, then
@@ -106,7 +106,7 @@ static void resign(struct raft *r)
 
 static uint64_t match_of(const struct progress *p)
 {
-    return p->match;
+    return p->forgot ? 0 : p->match;
 }
 
 /* Entries of earlier terms are committed only through a later one of this term [paper 5.4.2, figure
@@ -139,7 +139,7 @@ bool leader_serves(const struct raft *r, const struct progress *p)
 
 bool leader_heard(const struct raft *r, const struct progress *p)
 {
-    return r->now < most(p->heard, p->since) + r->election_ms;
+    return !p->forgot && r->now < most(p->heard, p->since) + r->election_ms;
 }
 
 /* Whether a removed peer has the entry that removed it, and was told that it is committed. */
@@ -152,10 +152,14 @@ void leader_answered(struct raft *r, const struct raft_message *m)
 {
     struct progress *p = progress_find(r, m->from);
 
-    if (p == NULL || !leader_serves(r, p))
+    if (p == NULL || !leader_serves(r, p) || p->forgot)
         return;
     if (m->appended.index > r->terms.last)
         return; /* this leader has sent no such entry */
+    if (!m->appended.ok && m->appended.index < p->match && !MUTANT(NEXT_BACK)) {
+        progress_contradicted(r, p, m->appended.round);
+        return;
+    }
     p->used = r->now;
     p->heard = r->now;
     p->full = m->appended.full;
@@ -271,7 +275,7 @@ raft_time leader_timeout_now_due(const struct raft *r, const struct progress *p)
         return 0;
     if (r->role != RAFT_LEADER || r->transfer_to != p->id)
         return RAFT_NEVER;
-    if (p->match != r->terms.last)
+    if (match_of(p) != r->terms.last)
         return RAFT_NEVER; /* the target could not win without the whole log */
     return p->timeout_now_at;
 }
@@ -290,7 +294,8 @@ bool raft_progress(const struct raft *r, raft_time now, raft_id peer, struct raf
         .next = p->next,
         .since = p->since,
         .heard = p->heard,
-        .active = p->heard != 0 && now < p->heard + r->election_ms,
+        .active = !p->forgot && p->heard != 0 && now < p->heard + r->election_ms,
+        .forgot = p->forgot,
         .full = p->full,
     };
     if (p->state == RAFT_NEEDS_SNAPSHOT)

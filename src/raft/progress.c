@@ -90,6 +90,8 @@ static void replicate(struct raft *r, struct progress *p)
 void progress_begin(struct raft *r, struct progress *p)
 {
     p->match = 0;
+    p->question = 0;
+    p->forgot = false;
     p->since = r->now;
     p->heard = 0;
     p->full = false;
@@ -133,6 +135,7 @@ void progress_acked(struct raft *r, struct progress *p, raft_index index)
     if (index < p->match)
         return; /* an old response; or the peer has not made all entries durable yet */
     p->match = index;
+    p->question = 0;
     p->next = most(p->next, index + 1);
     catch_up_round(r, p);
     switch (p->state) {
@@ -163,13 +166,31 @@ void progress_refused(struct raft *r, struct progress *p, raft_index index, raft
 
     if (p->state == RAFT_NEEDS_SNAPSHOT || index + 1 >= p->next)
         return;
-    if (index < p->match && !MUTANT(NEXT_BACK))
-        return;
     guess = terms_find(&r->terms, index, hint);
     if (!MUTANT(NEXT_BACK))
         guess = most(guess, p->match);
     progress_probe(r, p, guess + 1);
     raft_note(r, RAFT_EVENT_PROBE, p->id, guess);
+}
+
+/* Acknowledged entries are durable, so such a refusal is older than the acknowledgement, unless the
+ * peer runs on an older copy of its disk. A read round tells which: a response that has the round
+ * was made after the round began, and so after the acknowledgement.
+ *
+ * A peer that has lost entries may have lost votes, too [thesis 3.8]. So `match` is not lowered to
+ * let it catch up: it has to be replaced by a member with a new id. */
+void progress_contradicted(struct raft *r, struct progress *p, uint64_t round)
+{
+    if (p->question == 0) {
+        p->question = reads_new_ticket(r);
+        p->append_at = 0;
+        return;
+    }
+    if (round < p->question && !MUTANT(LATE_REFUSAL_PROVES))
+        return;
+    p->forgot = true;
+    thrifty_suspend(r);
+    raft_note(r, RAFT_EVENT_FORGOT, p->id, p->match);
 }
 
 /* ---- what to send ---- */
@@ -189,7 +210,7 @@ static bool may_send_entries(const struct progress *p)
 
 static unsigned entries_to_send(const struct raft *r, const struct progress *p)
 {
-    if (!may_send_entries(p))
+    if (p->forgot || !may_send_entries(p))
         return 0;
     return (unsigned)least(r->terms.last + 1 - p->next, RAFT_APPEND_MAX);
 }
@@ -250,6 +271,8 @@ raft_time progress_due(const struct raft *r, const struct progress *p)
 {
     if (!leader_serves(r, p))
         return RAFT_NEVER;
+    if (p->forgot)
+        return p->append_at; /* heartbeats alone, which keep it from elections */
     if (lacks_read_round(r, p))
         return least(p->append_at, thrifty_due(p));
     if (p->state != RAFT_REPLICATE)

@@ -323,6 +323,9 @@ struct raft_progress {
     raft_time heard; /* when it last answered; 0: never in this term */
     bool active;     /* within the last election timeout */
     bool full;       /* its disk has no space, by its last response */
+    /* It has lost entries up to `match`, as on an older copy of its disk. This leader ignores its
+     * responses and counts it in no quorum. The caller must stop it: it may have lost votes. */
+    bool forgot;
     /* RAFT_NEEDS_SNAPSHOT: it needs a snapshot at this position or later. */
     struct raft_pos snapshot;
 };
@@ -354,7 +357,8 @@ enum raft_event_type {
     RAFT_EVENT_SNAPSHOT,    /* leader: `peer` needs entries before `index`, which were compacted */
     RAFT_EVENT_TRANSFER,    /* leader: transfers leadership to `peer` */
     RAFT_EVENT_TIMEOUT_NOW, /* got TimeoutNow from leader `peer`: starts an election at once */
-    RAFT_EVENT_INSTALLED    /* installed a leader's snapshot at `index` */
+    RAFT_EVENT_INSTALLED,   /* installed a leader's snapshot at `index` */
+    RAFT_EVENT_FORGOT       /* leader: `peer` has lost entries that it acknowledged, to `index` */
 };
 struct raft_event {
     enum raft_event_type type;

@@ -84,7 +84,7 @@ static void ready(struct raft *r, uint64_t until, raft_index index)
     r->ready[r->ready_count++] = batch;
 }
 
-static uint64_t new_ticket(struct raft *r)
+uint64_t reads_new_ticket(struct raft *r)
 {
     if (r->leader == 0)
         return 0;
@@ -101,7 +101,7 @@ static uint64_t new_ticket(struct raft *r)
 uint64_t raft_read(struct raft *r, raft_time now)
 {
     INPUT(r, .verb = RAFT_DO_READ, .now = now);
-    return new_ticket(r);
+    return reads_new_ticket(r);
 }
 
 enum raft_read_state raft_read_poll(const struct raft *r, uint64_t ticket, raft_index *index)
@@ -164,7 +164,7 @@ void reads_asked(struct raft *r, struct progress *p, uint64_t ticket)
 {
     raft_index index;
 
-    if (!p->member || ticket == 0)
+    if (!p->member || p->forgot || ticket == 0)
         return;
     if (p->read_ticket != 0 && reads_answer(r, p, &index) != RAFT_READ_LOST)
         return;
@@ -174,7 +174,7 @@ void reads_asked(struct raft *r, struct progress *p, uint64_t ticket)
     if (is_quorum_with(r, p) && knows_commit(r))
         p->read_index = r->commit;
     if (p->read_index == 0)
-        p->own_ticket = new_ticket(r); /* the leader reads on behalf of the peer */
+        p->own_ticket = reads_new_ticket(r); /* the leader reads on behalf of the peer */
 }
 
 raft_time reads_answer_due(const struct raft *r, const struct progress *p)

@@ -27,13 +27,13 @@ static const struct raft_field changing_fields[] =
 static const struct raft_field count_fields[] =
     FIELDS(FIELD_UP_TO(raft, ready_count, READY_MAX), FIELD_UP_TO(raft, peer_count, PEERS_MAX));
 
-static const struct raft_field peer_fields[] =
-    FIELDS(P(id), P(member), P(used), P(not_before), P(voted.pending), P(voted.pre), P(voted.granted), P(voted.term),
-           P(ack.pending), P(ack.ok), P(ack.index), P(ack.hint), P(ack.round), P(ack.acked), P(ack.at), P(timeout_now),
-           P(granted), P(refused), P(grants), P(vote_at), P(state), P(match), P(next), P(since), P(heard), P(full),
-           P(append_at), P(commit_at), P(thrifty), P(thrifty_at), P(timeout_now_at), P(probed), P(commit_sent),
-           P(round), P(round_sent), P(read_ticket), P(read_index), P(own_ticket), P(snapshot.index), P(snapshot.term),
-           P(recovering), P(removed_at), P(removed_until), P(goal), P(goal_since), P(caught_up));
+static const struct raft_field peer_fields[] = FIELDS(
+    P(id), P(member), P(used), P(not_before), P(voted.pending), P(voted.pre), P(voted.granted), P(voted.term),
+    P(ack.pending), P(ack.ok), P(ack.index), P(ack.hint), P(ack.round), P(ack.acked), P(ack.at), P(timeout_now),
+    P(granted), P(refused), P(grants), P(vote_at), P(state), P(match), P(next), P(since), P(heard), P(full),
+    P(append_at), P(commit_at), P(thrifty), P(thrifty_at), P(timeout_now_at), P(probed), P(commit_sent), P(round),
+    P(round_sent), P(read_ticket), P(read_index), P(own_ticket), P(snapshot.index), P(snapshot.term), P(recovering),
+    P(removed_at), P(removed_until), P(goal), P(goal_since), P(caught_up), P(question), P(forgot));
 
 static const struct raft_field config_fields[] = FIELDS(FIELD_UP_TO(raft_config, count, RAFT_MEMBERS_MAX));
 static const struct raft_field member_fields[] = FIELDS(FIELD(raft_member, id), FIELD(raft_member, role));

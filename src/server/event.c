@@ -96,6 +96,10 @@ enum log_level event_format(const struct raft_event *e, const struct event_names
         return say(out, size, LOG_LEVEL_INFO, "leadership offered: from=%s term=%llu", peer, term);
     case RAFT_EVENT_INSTALLED:
         return say(out, size, LOG_LEVEL_INFO, "installed snapshot: index=%llu leader=%s", index, peer);
+    case RAFT_EVENT_FORGOT:
+        return say(out, size, LOG_LEVEL_ERROR,
+                   "a member runs on an older copy of its DATADIR, and is not counted: peer=%s acknowledged=%llu", peer,
+                   index);
     }
     return say(out, size, LOG_LEVEL_WARN, "unknown event: type=%d", (int)e->type);
 }

@@ -445,7 +445,7 @@ enum node_news node_news(struct node *n, struct why *failure, struct service_inv
     }
     if (s->lifecycle.failure != 0) {
         *failure = s->lifecycle.failure_why;
-        news = NODE_FAILED;
+        news = s->lifecycle.is_old_copy ? NODE_OLD_COPY : NODE_FAILED;
     } else if (s->lifecycle.removed) {
         news = NODE_REMOVED;
     } else if (n->invitation.cluster != 0) {

@@ -144,7 +144,7 @@ void node_set_condition(struct node *n, enum condition c, const char *message);
 
 /* For the thread that called node_open, also several times a second: a member whose files are gone
  * (datadir_check_files) fails here, and acknowledges nothing more. */
-enum node_news { NODE_NOTHING, NODE_FAILED, NODE_REMOVED, NODE_INVITED };
+enum node_news { NODE_NOTHING, NODE_FAILED, NODE_OLD_COPY, NODE_REMOVED, NODE_INVITED };
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation);
 
 /* The only way to a struct shared *. */

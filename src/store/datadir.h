@@ -33,6 +33,8 @@ struct identity {
     /* index of the configuration entry that added this member; 0: not a member */
     raft_index joined;
     bool removed; /* the member was removed and must never start again as this member */
+    /* with `removed`, which earlier releases heed: DATADIR lacks what the member acknowledged */
+    bool is_old_copy;
 };
 
 struct datadir;

@@ -19,13 +19,13 @@
 
 /* The file "raftd" has lines of key=value. The first is "format=N", the last "checksum=" and 16
  * hexadecimal digits over all bytes before it. "wipe=1" means that log and store are to be removed;
- * the next open finishes that. */
+ * the next open finishes that. Lines that a release does not know follow those that it does. */
 static size_t print_fields(char text[IDENTITY_MAX], const struct identity *i, bool wipe)
 {
-    return (size_t)snprintf(text, IDENTITY_MAX,
-                            "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64
-                            "\nremoved=%d\nwipe=%d\n",
-                            DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe);
+    return (size_t)snprintf(
+        text, IDENTITY_MAX,
+        "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64 "\nremoved=%d\nwipe=%d\n%s",
+        DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe, i->is_old_copy ? "old-copy=1\n" : "");
 }
 
 static char *print_checksum(char line[CHECKSUM_LINE + 1], const char *text, size_t size)
@@ -54,6 +54,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
     snprintf(i->name, sizeof i->name, "%.*s", (int)strcspn(name, "\n"), name);
     i->joined = strtoull(after(text, "\njoined="), NULL, 10);
     i->removed = *after(text, "\nremoved=") == '1';
+    i->is_old_copy = *after(text, "\nold-copy=") == '1';
     d->wipe = *after(text, "\nwipe=") == '1';
     printed = print_fields(expected, i, d->wipe);
     if (strncmp(text, expected, printed) != 0)

@@ -132,6 +132,6 @@ static void walk_refusal(struct codec *c, struct refusal *r)
     walk_printable(c, r->text, sizeof r->text);
     r->reason = (enum refusal_reason)reason;
 
-    codec_require(c, reason >= REFUSAL_VERSION && reason <= REFUSAL_SECRET);
+    codec_require(c, reason >= REFUSAL_VERSION && reason <= REFUSAL_OLD_COPY);
 }
 CODEC_DEFINE(refusal, walk_refusal)

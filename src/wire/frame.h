@@ -45,6 +45,7 @@
 #define PROTOCOL_VERSION_REJOIN   4 /* the first whose leaders know -rejoin */
 #define PROTOCOL_VERSION_SPACE    4 /* the first with FRAME_SPACE */
 #define PROTOCOL_VERSION_SURVEYS  4 /* the first with FRAME_SURVEY and FRAME_SURVEY_REPLY */
+#define PROTOCOL_VERSION_OLD_COPY 5 /* the first with REFUSAL_OLD_COPY */
 
 enum frame_type {
     FRAME_HELLO = 1,
@@ -130,7 +131,8 @@ enum refusal_reason {
     REFUSAL_WRONG_ID,  /* the member at this address has another id */
     REFUSAL_NOT_READY, /* joining or stopping: try again later */
     REFUSAL_DUPLICATE, /* a second process uses the same member id at another address */
-    REFUSAL_SECRET     /* the secrets differ, or only one side has one */
+    REFUSAL_SECRET,    /* the secrets differ, or only one side has one */
+    REFUSAL_OLD_COPY   /* the sender has lost entries that it had acknowledged; since version 5 */
 };
 struct refusal {
     enum refusal_reason reason;

@@ -519,7 +519,7 @@ START_TEST(only_voters_count_for_the_quorum_check)
     wait_ms(60);
     acked(r, 4, 1);
     ck_assert_uint_le(raft_tick_due(r), since + ELECTION);
-    receive(r, appended(.from = 2, .term = 1, .index = 0));
+    receive(r, appended(.from = 2, .term = 1, .index = 1, .hint = 1));
 
     ck_assert_uint_eq(raft_tick_due(r), now + ELECTION);
     raft_free(r);

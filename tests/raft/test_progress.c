@@ -145,6 +145,116 @@ START_TEST(stale_responses_change_nothing)
 }
 END_TEST
 
+/* Member 2 has acknowledged entry 6, which the leader's own disk lacks yet, and then refuses below
+ * it. Returns the round of the leader's question. */
+static uint64_t contradict(struct raft *r)
+{
+    struct raft_message question;
+
+    for (unsigned i = 0; i < 5; i++)
+        propose(r);
+    sent(r, 2);
+    acked(r, 2, 6);
+    receive(r, appended(.from = 2, .term = 1, .index = 2, .hint = 1));
+    question = sent(r, 2);
+    ck_assert_int_eq(question.type, RAFT_APPEND);
+    ck_assert_uint_eq(question.append.prev.index, 6);
+    return question.append.round;
+}
+
+/* Thesis 3.8: it has lost durable state, so it is in no quorum, whatever it says later. */
+START_TEST(a_peer_that_refuses_a_fresh_question_below_match_is_not_counted)
+{
+    struct raft *r = an_established_leader(.voters = 3, .term = 1);
+    const uint64_t round = contradict(r);
+    raft_index index = 0;
+    uint64_t ticket = 0;
+
+    receive(r, appended(.from = 2, .term = 1, .index = 2, .hint = 1, .round = round));
+    ck_assert(progress_of(r, 2).forgot);
+    ck_assert(!progress_of(r, 2).active);
+    ck_assert_uint_eq(progress_of(r, 2).match, 6);
+    write_all(r);
+    ck_assert_uint_eq(commit_of(r), 1);
+
+    ticket = raft_read(r, now);
+    receive(r, appended(.from = 2, .term = 1, .ok = true, .index = 6, .round = ticket));
+    ck_assert_uint_eq(commit_of(r), 1);
+    ck_assert_int_eq(raft_read_poll(r, ticket, &index), RAFT_READ_WAIT);
+    raft_transfer(r, now, 2);
+    ck_assert(!raft_is_transferring(r));
+
+    /* It gets heartbeats, but neither entries nor the response to a read. */
+    propose(r);
+    receive(r, (struct raft_message){.type = RAFT_READ_INDEX, .from = 2, .term = 1, .read.ticket = 9});
+    ck_assert_int_eq(sent(r, 2).type, 0);
+    wait_ms(HEARTBEAT);
+    ck_assert_uint_eq(raft_send_due(r, 2), now);
+    ck_assert_uint_eq(sent(r, 2).append.count, 0);
+
+    acked(r, 3, 6);
+    ck_assert_uint_eq(commit_of(r), 6);
+    raft_free(r);
+}
+END_TEST
+
+START_TEST(late_refusals_below_match_prove_nothing)
+{
+    struct raft *r = an_established_leader(.voters = 3, .term = 1);
+    const uint64_t round = contradict(r);
+
+    for (unsigned i = 0; i < 3; i++)
+        receive(r, appended(.from = 2, .term = 1, .index = 2, .hint = 1, .round = round - 1));
+    ck_assert(!progress_of(r, 2).forgot);
+
+    /* This refusal has the round, but a later acknowledgement has overtaken it. */
+    propose(r);
+    sent(r, 2);
+    acked(r, 2, 7);
+    receive(r, appended(.from = 2, .term = 1, .index = 6, .hint = 1, .round = round));
+    ck_assert(!progress_of(r, 2).forgot);
+    ck_assert(progress_of(r, 2).active);
+    raft_free(r);
+}
+END_TEST
+
+/* The peer would be sent a snapshot, and so catch up under its old id. */
+START_TEST(a_peer_that_needs_a_snapshot_is_questioned_too)
+{
+    struct raft *r = an_established_leader(.voters = 3, .term = 1);
+
+    for (unsigned i = 0; i < 50; i++)
+        propose(r);
+    write_all(r);
+    acked(r, 3, 51);
+    apply_all(r);
+    raft_compact(r, 51, 0);
+    ck_assert_int_eq(progress_of(r, 2).state, RAFT_NEEDS_SNAPSHOT);
+    receive(r, appended(.from = 2, .term = 1, .index = 0));
+    receive(r, appended(.from = 2, .term = 1, .index = 0, .round = sent(r, 2).append.round));
+    ck_assert(progress_of(r, 2).forgot);
+    raft_free(r);
+}
+END_TEST
+
+/* Its index is 0, and the sender of the late append may lead the present term, too. */
+START_TEST(the_refusal_of_an_old_term_answers_no_question)
+{
+    struct raft *r = a_follower(.voters = 3, .term = 2, .log = "12");
+    struct raft_message refusal;
+
+    receive(r, append(.from = 2, .term = 2, .prev = at(2, 2), .round = 77));
+    ck_assert_uint_eq(sent(r, 2).appended.round, 77);
+    tick(r); /* the leader is silent */
+    receive(r, append(.from = 2, .term = 1, .prev = at(1, 1)));
+    refusal = sent(r, 2);
+    ck_assert_int_eq(refusal.type, RAFT_APPENDED);
+    ck_assert(!refusal.appended.ok);
+    ck_assert_uint_eq(refusal.appended.round, 0);
+    raft_free(r);
+}
+END_TEST
+
 /* A repeated refusal does not begin the same probe again. */
 START_TEST(repeated_refusal_is_ignored)
 {
@@ -466,7 +576,9 @@ END_TEST
 
 RUN("progress", probe_is_one_at_a_time, probe_goes_on_after_its_entries, window_is_bounded_by_messages,
     window_is_bounded_by_bytes, heartbeats_go_on_with_a_full_window, lost_append_is_detected_by_a_refusal,
-    stale_responses_change_nothing, repeated_refusal_is_ignored, back_off_skips_terms,
+    stale_responses_change_nothing, a_peer_that_refuses_a_fresh_question_below_match_is_not_counted,
+    late_refusals_below_match_prove_nothing, a_peer_that_needs_a_snapshot_is_questioned_too,
+    the_refusal_of_an_old_term_answers_no_question, repeated_refusal_is_ignored, back_off_skips_terms,
     back_off_is_bounded_for_random_logs, unreachable_peer_is_probed_after_a_while, snapshot_then_replicate,
     outdated_snapshot_is_not_offered, log_is_compacted, log_is_kept_for_slow_peers,
     log_is_kept_for_the_receiver_of_a_snapshot, learner_catches_up_in_rounds, only_a_leader_has_the_progress_of_peers)

@@ -3,10 +3,12 @@
 #include "server/state/deliver.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "../store/store_test.h"
 #include "../suite.h"
+#include "base/check.h"
 #include "server_test.h"
 
 static struct test_member m;
@@ -377,6 +379,34 @@ START_TEST(entries_go_into_the_tail)
 }
 END_TEST
 
+/* A release that does not know the reason gets one that ends it, too. */
+START_TEST(a_leader_refuses_an_old_copy)
+{
+    struct raft_message refused = {.type = RAFT_APPENDED, .from = 2, .to = 1, .appended = {.index = 1, .hint = 1}};
+    struct hello h = hello_from(2, 1);
+    enum refusal_reason reason = 0;
+    struct conditions *all = xmalloc(sizeof *all);
+
+    member_open(&m, 1, 3, CLOSED_PORT);
+    lead_with_entries(&m, 5);
+    refused.term = status_of(&m).term;
+    ck_assert_int_eq(deliver(&m, &h, &refused, NULL, 0), 0);
+    ck_assert_int_eq(greet(&h, &reason), 0);
+    refused.appended.round = raft_read(m.s.raft, m.now);
+    ck_assert_int_eq(deliver(&m, &h, &refused, NULL, 0), ERR_REFUSED);
+    ck_assert_int_eq(greet(&h, &reason), ERR_REFUSED);
+    ck_assert_int_eq(reason, REFUSAL_OLD_COPY);
+    h.version_max = PROTOCOL_VERSION_OLD_COPY - 1;
+    ck_assert_int_eq(greet(&h, &reason), ERR_REFUSED);
+    ck_assert_int_eq(reason, REFUSAL_DUPLICATE);
+
+    conditions_now(&m.s, &(struct kv_space){.for_set = 1}, all);
+    ck_assert_ptr_nonnull(strstr(all->messages[CONDITION_OLD_COPY].text, "members replace n2 "));
+    free(all);
+    member_destroy(&m);
+}
+END_TEST
+
 /* A new leader sets the index that a member has to reach before it counts as caught up: after a
  * start, after a long silence, and when it is far behind. */
 START_TEST(a_member_has_caught_up_at_the_index_set_when_it_fell_behind)
@@ -527,4 +557,4 @@ TEST_MAIN("deliver", a_duplicate_member_stops, a_member_is_welcomed,
           messages_with_a_false_sender_are_malformed, entries_go_into_the_tail,
           a_member_has_caught_up_at_the_index_set_when_it_fell_behind, a_new_leader_replaces_what_is_not_committed,
           configurations_come_and_go_with_their_entries, a_truncation_that_appends_nothing_truncates_the_membership,
-          absurd_terms_are_refused)
+          absurd_terms_are_refused, a_leader_refuses_an_old_copy)

@@ -90,6 +90,14 @@ void disk_log_clear(struct log_store *s)
     truncate_from(s, s->base.index + 1);
 }
 
+void disk_log_set_back(struct log_store *s, raft_index last)
+{
+    CHECK(last >= s->base.index);
+    truncate_from(s, last + 1);
+    s->machine->reported_durable = last;
+    s->machine->is_old_copy = true;
+}
+
 static void write_all(struct log_store *s, const struct log_write *w)
 {
     check_log_write(s, w);

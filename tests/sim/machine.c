@@ -373,6 +373,9 @@ static void report_events(struct machine *m)
         if (e.type == RAFT_EVENT_REFUSED && e.peer == m->world->asks_again)
             sim_fail(m->world, "vote", "m%u refuses %llu the vote that it has", m->slot + 1,
                      (unsigned long long)e.peer);
+        if (e.type == RAFT_EVENT_FORGOT && !machine_by_id(m->world, e.peer)->is_old_copy)
+            sim_fail(m->world, "old copy", "m%u takes m%llu for an old copy, but that has lost nothing", m->slot + 1,
+                     (unsigned long long)e.peer);
         if (m->world->transcript != NULL)
             transcript_add(m->world, m, &e);
     }
@@ -396,6 +399,11 @@ void machine_touched(struct machine *m)
         clients_poll(w, m);
     operator_poll(w, m);
     check_times(m);
+    if (m->shared.lifecycle.is_old_copy) {
+        machine_stop(m, 0);
+        m->gone = true;
+        return;
+    }
     if (m->shared.lifecycle.failure != 0) {
         machine_stop(m, 0);
         /* Work that began before the healing may still fail; then an operator restarts the member

@@ -181,6 +181,8 @@ struct entry *disk_entry_at(const struct log_store *s, raft_index index); /* NUL
 /* writes entry 1, the first configuration, and the changeover if the run begins with it */
 void disk_log_form(struct log_store *s, const struct members *m);
 void disk_log_clear(struct log_store *s);
+/* deletes the entries after `last`, as an older copy of the disk does; the member must be down */
+void disk_log_set_back(struct log_store *s, raft_index last);
 
 struct store_record {
     raft_index revision; /* 0: no such key */
@@ -288,6 +290,7 @@ struct machine {
     bool up, paused;
     bool leaves, gone; /* removed: it stops soon; it never starts again */
     bool lost;         /* removed, and its disk is lost */
+    bool is_old_copy;  /* a test has set its disk back */
     /* incremented at each start and stop: events of an older generation are ignored */
     unsigned generation;
     uint64_t resume_at;

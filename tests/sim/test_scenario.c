@@ -328,6 +328,39 @@ START_TEST(a_member_returns)
 }
 END_TEST
 
+/* The copy is from before the member's first commit of its store, and lacks some entries or all but
+ * the first. Messages are repeated and reordered. */
+START_TEST(a_follower_from_an_old_copy_ends_and_is_replaced)
+{
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct world *w = a_world(seed % 2 == 0 ? 3 : 5, seed);
+        struct machine *leader = machine_leader(w), *old = a_follower(w);
+        const raft_term term = leader->seen.term;
+        struct raft_progress progress;
+
+        w->config.stream = false;
+        w->config.duplicate = 200;
+        machine_stop(old, 0);
+        run_ms(w, 500);
+        ck_assert(raft_progress(leader->shared.raft, machine_ms(leader), old->id, &progress));
+        disk_log_set_back(&old->log, seed % 4 < 2 ? progress.match - 1 : 1);
+        disk_store_clear(&old->kv);
+        machine_start(old);
+        run_ms(w, 2 * ELECTION_MS);
+        ck_assert(old->gone);
+        ck_assert_uint_lt(old->log.last, progress.match);
+        ck_assert(peer_is_old_copy(&leader->shared, old->id));
+
+        operator_lose_disk(w, old);
+        goes_on(w, 3000, 0);
+        ck_assert_uint_eq(leader->seen.term, term);
+        ck_assert_ptr_null(membership_find(&leader->shared.membership, old->id));
+        ck_assert_uint_eq(member_voters(&leader->shared.membership.latest), w->config.voters);
+        world_free(w);
+    }
+}
+END_TEST
+
 /* hashicorp/raft#524, logcabin#205: a member that was removed while it was isolated disturbs
  * nobody, and is told of its removal. */
 START_TEST(a_removed_member_disturbs_nobody)
@@ -594,6 +627,7 @@ int main(void)
     tcase_add_test(tests, a_log_that_contradicts_the_store);
     tcase_add_test(tests, all_disks_are_slow);
     tcase_add_test(tests, a_member_returns);
+    tcase_add_test(tests, a_follower_from_an_old_copy_ends_and_is_replaced);
     tcase_add_test(tests, a_removed_member_disturbs_nobody);
     tcase_add_test(tests, an_isolated_leader_steps_down);
     tcase_add_test(tests, one_of_two_members_moves);

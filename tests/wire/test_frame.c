@@ -230,7 +230,7 @@ START_TEST(a_refusal_comes_back_and_cannot_forge_log_lines)
     for (unsigned reason = 0; reason < 256; reason++) {
         b.data[0] = (uint8_t)reason;
         ck_assert_int_eq(refusal_decode(bytes_view(&b), &back),
-                         reason >= REFUSAL_VERSION && reason <= REFUSAL_SECRET ? 0 : ERR_MALFORMED);
+                         reason >= REFUSAL_VERSION && reason <= REFUSAL_OLD_COPY ? 0 : ERR_MALFORMED);
     }
     bytes_clear(&b);
 }

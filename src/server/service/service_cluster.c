@@ -66,9 +66,9 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
     missed_since = MAX(s->leader.heard_at, progress.since);
     if (progress.heard < s->leader.heard_at && now > missed_since)
         out->unheard_ms = now - missed_since;
-    out->match = progress.match;
-    if (out->tracked && status.last > progress.match)
-        out->lag = status.last - progress.match;
+    out->match = progress.forgot ? 0 : progress.match;
+    if (out->tracked && status.last > out->match)
+        out->lag = status.last - out->match;
     out->active = progress.active;
     out->last_contact_ms = ms_since(progress.heard, now);
 }

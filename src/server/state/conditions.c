@@ -12,6 +12,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_STALLED] = {"stalled", .is_critical = true},
     [CONDITION_NO_SPACE] = {"no_space", .is_critical = true, .stops_writes = true},
 
+    [CONDITION_OLD_COPY] = {"old_copy"},
     [CONDITION_LITTLE_SPACE] = {"little_space"},
 
     [CONDITION_USERS_FILE_REFUSED] = {"users_file_refused",
@@ -81,6 +82,18 @@ static void add_space(const struct shared *s, const struct kv_space *space, stru
                          remedy);
 }
 
+static void add_old_copy(const struct shared *s, struct conditions *out)
+{
+    const struct members *all = &s->membership.latest;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++)
+        if (peer_is_old_copy(s, m->id))
+            conditions_raise(out, CONDITION_OLD_COPY,
+                             "member %s was started on an older copy of its DATADIR, and is not counted; empty that, "
+                             "run \"raftctl members replace %s %s\", and start it again",
+                             m->name, m->name, m->client);
+}
+
 void conditions_now(const struct shared *s, const struct kv_space *space, struct conditions *out)
 {
     *out = s->conditions;
@@ -92,4 +105,5 @@ void conditions_now(const struct shared *s, const struct kv_space *space, struct
     if (stall_is_noticed(s))
         conditions_raise(out, CONDITION_STALLED, "%s; check the disk", s->stall.reason);
     add_space(s, space, out);
+    add_old_copy(s, out);
 }

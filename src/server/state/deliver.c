@@ -43,6 +43,16 @@ static int refuse_removed(struct shared *s, const struct hello *h, struct refusa
     return refuse(s, REFUSAL_NOT_A_MEMBER, out, "member %llu is not in the configuration", (unsigned long long)h->from);
 }
 
+/* An earlier release does not know that reason. It ends as a duplicate, and is told to delete its
+ * copy. */
+static int refuse_old_copy(struct shared *s, const struct hello *h, struct refusal *out)
+{
+    const bool is_known = h->version_max >= PROTOCOL_VERSION_OLD_COPY;
+
+    return refuse(s, is_known ? REFUSAL_OLD_COPY : REFUSAL_DUPLICATE, out,
+                  "member %s runs on an older copy of its DATADIR, which lacks acknowledged writes", h->name);
+}
+
 /* Each call gives another one, in turn; 0: there is none. */
 static raft_id next_other_voter(struct shared *s)
 {
@@ -95,6 +105,8 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
     /* Before the id is compared: all members that the sender knows may have been replaced. */
     if (h->from != s->self.id && was_removed(s, h))
         return refuse_removed(s, h, refusal);
+    if (peer_is_old_copy(s, h->from))
+        return refuse_old_copy(s, h, refusal);
     /* Even if the sender looks for another member here: members may have swapped addresses. */
     if (h->from != s->self.id)
         peers_note_hello(s, h);
@@ -198,6 +210,8 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
     if (m->type == RAFT_TIMEOUT_NOW && stall_is_noticed(s))
         return 0; /* the leader's transfer fails, and it tries another member */
     raft_receive(s->raft, now, m, &taken);
+    if (peer_is_old_copy(s, h->from))
+        return refuse_old_copy(s, h, refusal);
     if (m->type == RAFT_APPEND && m->from == raft_leader(s->raft) && m->term == raft_current_term(s->raft)) {
         s->leader.heard_at = now;
         /* This member has to catch up with a leader that is new to it, or far ahead. */
@@ -266,6 +280,11 @@ void deliver_refusal(struct shared *s, raft_id from, const struct refusal *r, en
         log_warn("removed from the cluster: told by peer=%llu", (unsigned long long)from);
         s->lifecycle.removed = true;
         requests_give_up(s); /* no leader answers its reads any more */
+    }
+    /* It has forgotten votes, too, so it must send nothing more. */
+    if (r->reason == REFUSAL_OLD_COPY) {
+        s->lifecycle.is_old_copy = true;
+        shared_fail(s, ERR_CORRUPT, r->text);
     }
     /* Two processes that vote as one member could elect two leaders in one term. The second is
      * refused by all members that hear the first, and ends. */

@@ -22,6 +22,13 @@ struct peer *peer_slot(struct shared *s, raft_id id)
     return p == NULL ? NULL : &s->peers[p - s->peers];
 }
 
+bool peer_is_old_copy(const struct shared *s, raft_id id)
+{
+    struct raft_progress progress;
+
+    return raft_progress(s->raft, 0, id, &progress) && progress.forgot;
+}
+
 void peer_note_about(struct shared *s, raft_id id, const struct about *about)
 {
     struct peer *p = peer_slot(s, id);

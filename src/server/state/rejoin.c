@@ -29,6 +29,8 @@ static bool is_lost(const struct shared *s, raft_time now, raft_id id)
 {
     if (reconfig_is_active(s, now, id))
         return false;
+    if (peer_is_old_copy(s, id))
+        return true;
     return now >= MAX(heard_at(s, now, id), progress_of(s, now, id).since) + s->rejoin_after_ms;
 }
 

@@ -68,6 +68,7 @@ struct shared {
         bool removed;    /* no member any more: main stops it with status 0 */
         int failure;     /* not 0: the stores cannot go on: main stops it with status 1 */
         struct why failure_why;
+        bool is_old_copy;       /* the cause of the failure, as the leader has told; senders */
         raft_index catch_up_to; /* ready for clients once that is applied; receivers (deliver.c) */
         /* The wall clock at the moment 0 of the tasks' clock, as of this start. */
         uint64_t wall_ns;

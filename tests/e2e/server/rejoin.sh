@@ -97,6 +97,41 @@ ends_with "and ends when the member is back" 4 1 'member n3 is running'
 mv "$dir/node.4" "$dir/waited" # it has an id, and no cluster
 equals "which has kept its id" "$id" "$(stored 3 id)"
 
+# ---- an old copy of a directory: its id ends, without the wait ----
+
+# set_back N: the follower gets the directory that it had before a write that it has acknowledged.
+set_back() {
+    stop "$1"
+    cp -a "$dir/node.$1" "$dir/copy"
+    up "$1"
+    eventually "member $1 is back after a copy of its directory was made" 20 ready "$1"
+    check "a write follows" write_until "after-copy" "$(stored "$1" id)" 1 2 3
+    eventually "and reaches it" 20 test_value "$1" after-copy "$(stored "$1" id)"
+    stop "$1"
+    rm -rf "$dir/node.$1"
+    mv "$dir/copy" "$dir/node.$1"
+}
+
+eventually "member 1 leads" 20 lead 1
+id=$(stored 3 id)
+set_back 3
+up 3 -rejoin=false
+ends_with "a follower on an old copy ends" 3 1 'is an older copy.*raftctl members replace n3 '
+look 1 /status
+matches "its leader has a condition" '"code":"old_copy"' "$body"
+check "and shows its lag" shows 1 '"name":"n3"[^}]*"lag":[1-9]'
+"$raftd" -check -p "$(port 3)" -peer-port "$(peer_port 3)" -rejoin=false "$dir/node.3" >"$dir/check.out" 2>&1
+check "it would not start again" grep -q 'is an older copy' "$dir/check.out"
+up 3
+eventually "with -rejoin it comes back" 30 are_whole 1 2 3
+check "under a new id" test "$(stored 3 id)" != "$id"
+id=$(stored 2 id)
+set_back 2
+up 2
+eventually "one that has -rejoin at once does so in the same process" 30 has_joined 2
+eventually "and gets its vote" 30 are_whole 1 2 3
+check "under a new id" test "$(stored 2 id)" != "$id"
+
 RAFTD_REJOIN_AFTER=1000
 for n in 1 2 3; do
     stop $n
