@@ -256,9 +256,10 @@ static CURLcode use_chain_verify(CURL *curl, void *ssl_context, void *unused)
 static bool curl_has_our_openssl(void)
 {
     const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
+    char ours[32];
 
-    return library != NULL &&
-           view_starts_with(view_of_text(library), view_of_text("OpenSSL/" OPENSSL_MSTR(OPENSSL_VERSION_MAJOR) "."));
+    snprintf(ours, sizeof ours, "OpenSSL/%d.", OPENSSL_VERSION_MAJOR);
+    return library != NULL && view_starts_with(view_of_text(library), view_of_text(ours));
 }
 
 static void set_server(CURL *curl, const struct http_server *server, const char *path)

@@ -337,7 +337,9 @@ static _Noreturn void give_up(const struct draft *d, const char *path)
 }
 
 /* The place of a file or folder below DRAFT_REPLACED; `top` is d->dir or the temporary folder. */
-static struct path kept_in(const char *top, const struct draft *d, const struct move *m)
+__attribute__((noinline)) /* its paths and those of its callers are too many for one frame */
+static struct path
+kept_in(const char *top, const struct draft *d, const struct move *m)
 {
     return path_of(top, path_of(d->replaced.text, m->name).text);
 }
@@ -354,7 +356,7 @@ static struct path target_of(const struct draft *d, const struct move *m)
 
 /* Takes back the moves before `failed`. That brings the old files back into the temporary folder
  * before they are needed. */
-__attribute__((noinline)) /* its paths and those of its caller are too many for one frame */
+__attribute__((noinline)) /* as kept_in */
 static void
 undo_moves(const struct draft *d, const struct move *failed)
 {
