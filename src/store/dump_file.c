@@ -90,12 +90,15 @@ struct reader *dump_file_reader(struct dump_file *f)
     return reader_new(from_file, f, f->size);
 }
 
+/* fread would wait for all `size` bytes of a slow pipe, whose first line may be invalid. */
 static size_t from_stream(struct reader *r, void *out, size_t size)
 {
-    size = fread(out, 1, size, r->context);
-    if (ferror(r->context))
-        r->err = why_set(&r->fault, ERR_IO, "it cannot be read: %s", strerror(errno));
-    return size;
+    const ssize_t got = read(fileno(r->context), out, size);
+
+    if (got >= 0)
+        return (size_t)got;
+    r->err = why_set(&r->fault, ERR_IO, "it cannot be read: %s", strerror(errno));
+    return 0;
 }
 
 struct reader *dump_stream_reader(FILE *stream)

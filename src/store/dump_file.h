@@ -27,7 +27,8 @@ int dump_file_open(struct dump_file *f, struct dump_id *id);
 int dump_file_read(struct dump_file *f, uint64_t offset, void *out,
                    size_t size);                    /* all of it, or ERR_CORRUPT, ERR_IO */
 uint64_t dump_file_size(const struct dump_file *f); /* 0 if it is not open */
-/* A new reader of an open file from its beginning, or of a stream. The caller keeps these. */
+/* A new reader of an open file from its beginning, or of a stream that stdio has not read
+ * from. The caller keeps these. */
 struct reader *dump_file_reader(struct dump_file *f);
 struct reader *dump_stream_reader(FILE *stream);
 

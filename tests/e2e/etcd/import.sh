@@ -99,6 +99,11 @@ truncate -s 1G zeros
     said restore - refused < <(cat zeros)
 ) >zeros.out
 equals "zeros are named, in little memory" 2 "$(grep -c 'line 1: it has zeros' zeros.out)"
+mkfifo open-pipe
+exec {pipe}<>open-pipe
+echo 'the first line is not all that comes' >&$pipe
+matches "a pipe is refused before it ends" 'line 1: it is no JSON object.*status 1$' "$(said verify open-pipe)"
+exec {pipe}>&-
 matches "a pipe that goes on after the snapshot is not copied for ever" 'goes on far beyond.*status 1$' \
     "$(ulimit -f 100000 && cat empty /dev/zero | said verify -)"
 answers HEAD 1 /backup 200
