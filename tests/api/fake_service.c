@@ -191,7 +191,7 @@ static bool begin(struct node *n, struct service_result *r)
     return begin_call(n, r);
 }
 
-static bool condition_holds(const struct service_write *w, const struct pair *p)
+static bool precondition_holds(const struct service_write *w, const struct pair *p)
 {
     switch (w->condition) {
     case COMMAND_ALWAYS:
@@ -220,7 +220,7 @@ static void do_write(struct node *n, const struct service_write *w, struct servi
         r->created = p == NULL;
         n->fake.writes++;
         n->index++;
-        if (!condition_holds(w, p)) {
+        if (!precondition_holds(w, p)) {
             r->code = SERVICE_CONDITION_FAILED;
         } else if (w->op == SERVICE_SET) {
             put(n, w->key, w->value, n->index);
