@@ -472,7 +472,8 @@ static void remove_machine(struct setup *s, struct view word)
         errx(EXIT_USAGE, "no machine would be left: add another one first, or delete %s", s->dir);
     if (draft_finds(s->draft, m.folder))
         draft_retire_folder(s->draft, m.folder);
-    steps_say(&s->steps, "Unless that is done: raftctl members remove %s, and keep its server from starting.", m.name);
+    steps_say(&s->steps, "If the cluster still has that member, run raftctl members remove %s; disable its service.",
+              m.name);
 }
 
 int run_init_remove(struct ctl *ctl)
