@@ -205,8 +205,29 @@ static bool is_of_kind(struct view format_record, const char *kind)
     return view_starts_with(format_record, view_of(kind, KIND_SIZE));
 }
 
-static int check_format(struct env *e, MDB_txn *txn, const struct env_options *o, struct why *why)
+/* Finds the mapping that has the address `within` in /proc/self/maps, because LMDB does not tell
+ * where its file is. Inode and device would not do: on btrfs and overlayfs they may differ from
+ * those of stat, and a file may be mapped twice. If this fails, addresses are not checked. */
+static void find_mapping(struct guard *g, const void *within)
 {
+    FILE *maps = fopen("/proc/self/maps", "re");
+    unsigned long long begin, end;
+
+    if (maps == NULL)
+        return;
+    while (g->base == NULL && fscanf(maps, "%llx-%llx%*[^\n]", &begin, &end) == 2) {
+        if (begin <= (uintptr_t)within && (uintptr_t)within < end) {
+            g->size = (size_t)(end - begin);
+            g->base = (const void *)(uintptr_t)begin;
+        }
+    }
+    fclose(maps);
+}
+
+/* The record of the format is the first that is read, so it also shows where f is mapped. */
+static int check_format(struct env *e, struct env_file *f, MDB_txn *txn, struct why *why)
+{
+    const struct env_options *o = &e->options;
     struct view value = {NULL, 0};
     int err = env_meta_get(e, txn, "format", &value);
 
@@ -214,6 +235,7 @@ static int check_format(struct env *e, MDB_txn *txn, const struct env_options *o
         return why_set(why, ERR_FORMAT, "%s is not a %s of raftd, or it is damaged", e->path, o->kind);
     if (err != 0 || value.size != KIND_SIZE + sizeof e->format)
         return why_set(why, ERR_CORRUPT, "%s is damaged: its format record is invalid", e->path);
+    find_mapping(&f->guard, value.data);
     e->format = codec_get_u64(value.data + KIND_SIZE);
     if (e->format > o->newest || e->format < o->oldest)
         return why_set(why, ERR_FORMAT,
@@ -223,19 +245,19 @@ static int check_format(struct env *e, MDB_txn *txn, const struct env_options *o
     return 0;
 }
 
-static int open_tables(struct env *e, MDB_env *mdb, struct why *why)
+static int open_tables(struct env *e, struct env_file *f, struct why *why)
 {
     const struct env_options *o = &e->options;
     MDB_txn *txn = NULL;
     MDB_dbi meta;
     int err = 0;
-    int rc = mdb_txn_begin(mdb, NULL, MDB_RDONLY, &txn);
+    int rc = mdb_txn_begin(f->mdb, NULL, MDB_RDONLY, &txn);
 
     if (rc == 0)
         rc = mdb_dbi_open(txn, NULL, 0, &meta);
     if (rc == 0) {
         CHECK(meta == META_DBI);
-        err = check_format(e, txn, o, why);
+        err = check_format(e, f, txn, why);
     }
     if (rc == 0 && err == 0)
         rc = open_handles(txn, o, e->format, 0);
@@ -250,33 +272,16 @@ static int open_tables(struct env *e, MDB_env *mdb, struct why *why)
     return err;
 }
 
-/* Finds the mapping of LMDB's file in /proc/self/maps, because LMDB does not tell. If that fails,
- * addresses are not checked. */
-static void find_mapping(struct guard *g, ino_t file, const void *other_mapping)
-{
-    FILE *maps = fopen("/proc/self/maps", "re");
-    unsigned long long begin, end, inode;
-
-    if (maps == NULL)
-        return;
-    while (g->base == NULL && fscanf(maps, "%llx-%llx %*s %*x %*x:%*x %llu%*[^\n]", &begin, &end, &inode) == 3) {
-        if (inode == file && begin != (uintptr_t)other_mapping) {
-            g->base = (const void *)(uintptr_t)begin;
-            g->size = (size_t)(end - begin);
-        }
-    }
-    fclose(maps);
-}
-
 void env_adopt(struct env *e, struct env_file *f)
 {
+    struct guard guard = e->options.guard;
     struct stat st;
 
+    guard.base = f->guard.base; /* that of a shadow is known */
+    guard.size = f->guard.size;
     guard_replace(&f->guard, NULL);
-    f->guard = e->options.guard;
+    f->guard = guard;
     e->ready = fstat(f->fd, &st) == 0 ? (uint64_t)st.st_size : 0;
-    if (e->ready > 0)
-        find_mapping(&f->guard, st.st_ino, e->file->guard.base);
     mdb_env_set_userctx(f->mdb, &f->guard);
     mdb_env_set_assert(f->mdb, on_assert);
     guard_replace(NULL, &f->guard);
@@ -304,7 +309,7 @@ int env_file_open(struct env *e, struct env_file *f, struct why *why)
     env_adopt(e, f);
     /* The reader slots of killed processes would keep old pages from being reused. */
     mdb_reader_check(f->mdb, NULL);
-    return open_tables(e, f->mdb, why);
+    return open_tables(e, f, why);
 }
 
 static int open_first_file(struct env *e, struct why *why)

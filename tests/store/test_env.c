@@ -1,6 +1,9 @@
 /* An environment, while one thread writes and another reads. */
+#include <fcntl.h>
 #include <sched.h>
 #include <stdatomic.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "base/err.h"
 #include "base/thread.h"
@@ -126,9 +129,35 @@ START_TEST(a_format_that_was_given_up_delays_no_reader)
 }
 END_TEST
 
+/* The other mapping has the inode of the environment's file, as a file of another disk may, and
+ * comes first in the list of mappings. */
+START_TEST(another_mapping_is_not_taken_for_its_own)
+{
+    struct env *e = open_first_format();
+    const struct env_options options = e->options;
+    const int fd = open(temp_path("env" ENV_DATA), O_RDONLY);
+    void *other = mmap((void *)(uintptr_t)0x10000000, 1, PROT_READ, MAP_SHARED, fd, 0);
+    struct env_reader *r = NULL;
+    struct view format;
+
+    ck_assert_ptr_ne(other, MAP_FAILED);
+    env_close(e);
+    ck_assert_int_eq(env_open(temp_path("env"), &options, &e, NULL), 0);
+    ck_assert_int_eq(env_read_begin(e, &r), 0);
+    ck_assert_int_eq(env_meta_get(e, r->txn, "format", &format), 0);
+    ck_assert(env_holds(r, format.data, format.size));
+    ck_assert(!env_holds(r, other, 1));
+    env_read_end(e, r);
+    env_close(e);
+    munmap(other, 1);
+    close(fd);
+}
+END_TEST
+
 static void tests(TCase *tc)
 {
     tcase_add_test(tc, a_reader_that_sees_a_format_can_open_its_tables);
+    tcase_add_test(tc, another_mapping_is_not_taken_for_its_own);
     tcase_add_test(tc, a_format_that_was_given_up_delays_no_reader);
 }
 
