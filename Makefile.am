@@ -109,6 +109,7 @@ libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/store ----
 noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
+	src/store/ballast.c src/store/ballast.h \
 	src/store/bbolt.c src/store/bbolt.h \
 	src/store/datadir.c src/store/datadir.h \
 	src/store/datadir_copy.c src/store/datadir_identity.c src/store/datadir_owner.c src/store/datadir_private.h \
@@ -120,7 +121,7 @@ libstore_a_SOURCES = \
 	src/store/env_spill.c \
 	src/store/env_split.c \
 	src/store/file.c src/store/file.h \
-	src/store/flush.c \
+	src/store/flush.c src/store/whole_write.c src/store/whole_write.h \
 	src/store/guard.c src/store/guard.h \
 	src/store/import.c src/store/import.h \
 	src/store/key_table.c src/store/key_table.h \

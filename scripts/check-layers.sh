@@ -20,7 +20,7 @@ server/state:   base/* raft/raft.h wire/* net/secret.h store/kv_store.h server/s
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/dump_file.h store/file.h server/task.h server/event.h server/state/*
 server/service: base/* raft/raft.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/kv_excerpt.h store/kv_range.h store/dump_file.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
-server: base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
+server: base/* raft/raft.h raft/input.h wire/* net/* store/ballast.h store/log_store.h store/kv_store.h store/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
 api_common: base/* wire/* net/certificate.h net/http_list.h server/service/service.h '"$of_front"'
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_survey.h api_common/* '"$of_front"'

@@ -21,6 +21,7 @@
 #include "server/start.h"
 #include "server/state/successor.h"
 #include "server/tasks/recorder.h"
+#include "store/ballast.h"
 #include "store/kv_store.h"
 #include "store/log_store.h"
 
@@ -116,6 +117,13 @@ static int open_stores(struct node *n, struct why *why)
     return err == 0 ? kv_store_open(path, n->options.max_db_size, readers, &n->kv, why) : err;
 }
 
+static void open_ballast(struct node *n)
+{
+    n->ballast = ballast_open(datadir_path(n->datadir, DATADIR_BALLAST));
+    log_store_use_ballast(n->log, n->ballast);
+    kv_store_use_ballast(n->kv, n->ballast);
+}
+
 /* A loopback address means the member itself to members on other machines. */
 static int check_reach(const struct shared *s, struct why *why)
 {
@@ -177,6 +185,8 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
     err = open_descriptors(n, secret, why);
     if (err == 0)
         err = open_stores(n, why);
+    if (err == 0)
+        open_ballast(n);
     if (err == 0)
         err = shared_recover(s, o, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
     s->self.secret = *secret;
@@ -319,6 +329,7 @@ void node_close(struct node *n)
         (void)kv_store_sync(n->kv, &settled);
     kv_store_close(n->kv);
     log_store_close(n->log);
+    ballast_close(n->ballast);
     notifier_close(&n->notifier);
     pthread_mutex_destroy(&n->accept_mutex);
     pthread_mutex_destroy(&n->mutex);

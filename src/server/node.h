@@ -70,6 +70,7 @@ struct node {
     struct datadir *datadir;
     struct log_store *log;
     struct kv_store *kv;
+    struct ballast *ballast; /* of both */
     uint64_t started_ms;
     atomic_bool leaving;      /* stopping: long work without the lock ends soon */
     atomic_bool stopping;     /* the same for the work of tasks, which go on until node_close */

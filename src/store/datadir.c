@@ -22,11 +22,13 @@
 
 #define IDENTITY_FRESH "raftd.new"
 #define LOCK_FILE      "lock"
+#define BALLAST_FILE   "ballast"
 #define SCRATCH_FILE   "scratch"
 
 static const char *const file_names[DATADIR_PATHS] = {
     [DATADIR_LOG] = "log",
     [DATADIR_KV] = "kv",
+    [DATADIR_BALLAST] = BALLAST_FILE,
     [DATADIR_DUMP] = "dump",
     [DATADIR_DUMP_FRESH] = "dump.new",
     [DATADIR_INCOMING] = "incoming",
@@ -93,6 +95,11 @@ static int refuse_any(const char *path, const char *name, struct why *why)
                    name);
 }
 
+static bool holds_no_data(const char *name)
+{
+    return strcmp(name, LOCK_FILE) == 0 || strcmp(name, IDENTITY_FRESH) == 0 || strcmp(name, BALLAST_FILE) == 0;
+}
+
 /* "log" and "kv" are made after the identity: where they exist without one, it was lost. */
 static int refuse_foreign(const char *path, const char *name, struct why *why)
 {
@@ -103,7 +110,7 @@ static int refuse_foreign(const char *path, const char *name, struct why *why)
             "\" with the identity of the member: restore that file, or remove the member from its cluster and join "
             "with another DATADIR; if this is not a data directory of raftd, choose a new or an empty one",
             path);
-    if (!datadir_is_name_of_file_system(name) && strcmp(name, LOCK_FILE) != 0 && strcmp(name, IDENTITY_FRESH) != 0)
+    if (!datadir_is_name_of_file_system(name) && !holds_no_data(name))
         return why_set(why, ERR_FORMAT,
                        "%s is not a data directory of raftd: it holds \"%.60s\" but no file \"" IDENTITY_FILE
                        "\"; choose a new or an empty directory",

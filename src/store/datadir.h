@@ -3,6 +3,7 @@
  *     DATADIR/            mode 0700, made with its parents
  *         raftd           text: format, cluster, id, name, joined, removed (replaced atomically)
  *         lock            process id, host and port of the owner
+ *         ballast         space for log and store on a full disk (ballast.h)
  *         log/            LMDB environment of the log (log_store.h)
  *         kv/             LMDB environment of the key-value store (kv_store.h)
  *         kv.doubt        why the store is quarantined, until a leader has sent a snapshot
@@ -61,6 +62,7 @@ const struct identity *datadir_identity(const struct datadir *d);
 enum datadir_path {
     DATADIR_LOG,
     DATADIR_KV,
+    DATADIR_BALLAST,
     DATADIR_DUMP,
     DATADIR_DUMP_FRESH,
     DATADIR_INCOMING,

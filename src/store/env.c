@@ -17,6 +17,7 @@
 #include "store/env_private.h"
 #include "store/file.h"
 #include "store/guard.h"
+#include "store/whole_write.h"
 
 #define CHECKSUM_SIZE 8u
 #define META_PAGES    2u /* at the start of each file of LMDB */
@@ -28,7 +29,7 @@ static _Thread_local struct {
     int rc, err;
 } last;
 
-static int translate(const char *path, int rc)
+static int translate(int rc)
 {
     switch (rc) {
     case 0:
@@ -37,8 +38,6 @@ static int translate(const char *path, int rc)
         return ERR_NOT_FOUND;
     case MDB_MAP_FULL:
         return ERR_NO_SPACE;
-    case EIO: /* also the result of a short write in LMDB */
-        return env_disk_is_full(path) ? ERR_NO_SPACE : ERR_IO;
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
@@ -60,9 +59,9 @@ static int translate(const char *path, int rc)
     }
 }
 
-int env_error_at(const char *path, int rc)
+int env_error_of(int rc)
 {
-    const int err = translate(path, rc);
+    const int err = translate(rc);
 
     if (err != 0) {
         last.rc = rc;
@@ -73,14 +72,15 @@ int env_error_at(const char *path, int rc)
 
 const char *env_error_text(int err)
 {
-    if (err != last.err || err == ERR_NO_SPACE) /* LMDB calls a short write an I/O error */
+    if (err != last.err)
         return err_text(err);
     return mdb_strerror(last.rc);
 }
 
 int env_error(struct env *e, int rc)
 {
-    return env_error_at(e->path, rc);
+    (void)e;
+    return env_error_of(rc);
 }
 
 /* ---- files and tables ---- */
@@ -195,6 +195,8 @@ int env_write_begin(struct env *e, MDB_txn **out)
         err = env_stay_ahead(e);
     if (err == 0)
         err = env_error(e, mdb_txn_begin(e->file->mdb, NULL, 0, out));
+    if (err == 0)
+        whole_write_ballast = e->ballast;
     return env_write_failed(e, err);
 }
 
@@ -237,6 +239,8 @@ int env_write_end(struct env *e, MDB_txn *txn, int err)
     if (err == 0)
         e->committed_changes += e->writing.changes;
     memset(&e->writing, 0, sizeof e->writing);
+    whole_write_ballast = NULL;
+    ballast_fill(e->ballast); /* with what the writes have left of its blocks */
     if (env_format_is_changing(e))
         atomic_fetch_add(&e->format_changes, 1);
     return env_write_failed(e, err);

@@ -12,7 +12,7 @@
  *    and close lock.mdb while the environment is open: that would drop LMDB's fcntl locks.
  *  - A value of several pages needs adjacent pages. LMDB moves none and the file never shrinks, so
  *    it grows beyond its content. Pages freed since the oldest reader began are not reused either.
- *  - A full disk shows as EIO more often than as ENOSPC, because LMDB turns a short write into EIO.
+ *  - LMDB turns a short write into EIO. It sees none, because of whole_write.c.
  *  - After a failed write of the meta page the environment is unusable (MDB_PANIC) until the
  *    process ends.
  *  - Readers see a commit a moment before they get the handles of the tables that it has made. A
@@ -41,6 +41,7 @@
 #include <stdatomic.h>
 
 #include "base/bytes.h"
+#include "store/ballast.h"
 #include "store/file.h"
 #include "store/guard.h"
 
@@ -114,7 +115,8 @@ struct env {
     /* where env_trim continues: a record of free pages, and the position in it; 0: at the start;
      * writer only */
     size_t trim_next, trim_at;
-    bool no_holes; /* the file system cannot punch holes; writer only */
+    atomic_bool no_holes;    /* the file system cannot punch holes */
+    struct ballast *ballast; /* for its write transactions; NULL: none */
     /* the file could not grow at the last attempt: a quota, or a full disk */
     atomic_bool cannot_grow;
     atomic_uint moves; /* odd during env_swap */
@@ -208,11 +210,11 @@ uint64_t env_disk_size(struct env *e);
 /* Free bytes on the disk; 0 also if a quota is used up; UINT64_MAX: unknown. */
 uint64_t env_disk_free(struct env *e);
 uint64_t env_file_size(struct env *e); /* how much of the file LMDB uses */
-/* By how many bytes a file of that size may grow (ulimit -f); UINT64_MAX: no limit. */
-uint64_t env_file_growth(uint64_t size);
 /* The longest run of free pages that the next transaction can use, within the first `size` bytes of
  * the file; in bytes. Reads the whole list of free pages. Any thread. */
 uint64_t env_free_run(struct env *e, uint64_t size);
+/* Before other threads use e. The ballast must live as long as e. */
+void env_use_ballast(struct env *e, struct ballast *b);
 /* Flushes what MDB_NOMETASYNC left unsynced; 0 or ERR_IO; any thread. */
 int env_sync(struct env *e);
 enum env_trimmed {
@@ -236,7 +238,8 @@ bool env_is_replaced(struct env *e);
 /* ---- shadow environment: filled separately, then swapped in ---- */
 
 /* Makes an empty shadow environment with the tables of e. Commits to it are not synced; env_swap
- * does that. It gives no ERR_AGAIN. This function and the following are for the writer of e. Errors as for env_open. */
+ * does that. It gives no ERR_AGAIN. This function and the following are for the writer of e. Errors
+ * as for env_open. */
 int env_open_shadow(struct env *e, struct env **out);
 /* Syncs the shadow and puts it in the place of e, on the disk by one rename. Open readers keep
  * what they see, new ones read the new environment, and a crash leaves one or the other. `shadow`

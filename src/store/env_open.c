@@ -18,10 +18,11 @@
 #include "store/file.h"
 #include "store/guard.h"
 
-#define RESERVED_SLOTS 8u /* reader slots beyond those of env.readers, for mdb_stat and the like */
-/* LMDB maps its lock file: on a full disk that would end in SIGBUS. */
-#define DISK_START_BYTES (256u << 10)
-#define KIND_SIZE        8u /* the record "format" has the kind, then the format */
+#define RESERVED_SLOTS   8u           /* reader slots beyond env.readers, for mdb_stat etc. */
+#define SLOT_BYTES       64u          /* of a reader in LMDB's lock file */
+#define LOCK_HEAD_BYTES  1024u        /* more than precedes them */
+#define DISK_START_BYTES (256u << 10) /* for a new environment */
+#define KIND_SIZE        8u           /* the record "format" has the kind, then the format */
 
 int env_remove(const char *path)
 {
@@ -52,7 +53,7 @@ static uint64_t map_least_for(const char *path, const struct env_options *o)
 
 static int why_open(struct why *why, const char *path, const struct env_options *o, int rc)
 {
-    int err = env_error_at(path, rc);
+    int err = env_error_of(rc);
 
     if (rc == ENOMEM)
         return why_set(why, err,
@@ -92,15 +93,36 @@ static int mdb_start_with(const char *path, const struct env_options *o, uint64_
     return rc;
 }
 
+/* LMDB maps its lock file without blocks: on a full disk a new reader would end in SIGBUS. Returns
+ * an errno. */
+static int allocate_lock_file(const char *path, const struct env_options *o)
+{
+    const off_t size = LOCK_HEAD_BYTES + (off_t)(o->readers + RESERVED_SLOTS) * SLOT_BYTES;
+    const struct path lock = path_add(path, ENV_LOCK);
+    struct stat st;
+    int fd = -1, rc = 0;
+
+    if (stat(lock.text, &st) == 0 && st.st_blocks * FILE_STAT_BLOCK >= size)
+        return 0;
+    fd = open(lock.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return errno;
+    rc = posix_fallocate(fd, 0, size);
+    close(fd);
+    return rc;
+}
+
 /* A limit on the address space of the process must leave some for other purposes, so the
  * environment then gets the minimum. */
 static int mdb_start(const char *path, const struct env_options *o, MDB_env **out)
 {
     const uint64_t least = map_least_for(path, o);
+    int rc = (o->flags & MDB_RDONLY) != 0 ? 0 : allocate_lock_file(path, o);
 
+    if (rc != 0)
+        return rc;
     if (o->map_size > least) {
-        const int rc = mdb_start_with(path, o, o->map_size, out);
-
+        rc = mdb_start_with(path, o, o->map_size, out);
         if (rc != ENOMEM)
             return rc;
     }
@@ -183,20 +205,17 @@ static int make(const char *path, const struct env_options *options, struct why 
 
 static int make_if_missing(struct env *e, const char *data, struct why *why)
 {
-    const bool writes = (e->options.flags & MDB_RDONLY) == 0;
     const uint64_t space = dir_free(path_parent(e->path).text);
 
-    if (writes && space == UINT64_MAX)
-        return file_failed(why, "look at the disk of", e->path);
-    if (writes && space < DISK_START_BYTES)
-        return why_set(why, ERR_NO_SPACE, "the disk of %s is full: raftd needs at least %u KiB free to start", e->path,
-                       DISK_START_BYTES >> 10);
     if (access(data, F_OK) == 0)
         return 0;
     if (errno != ENOENT)
         return file_failed(why, "open", data);
-    if (!writes)
+    if ((e->options.flags & MDB_RDONLY) != 0)
         return why_set(why, ERR_NOT_FOUND, "%s is not there", data);
+    if (space < DISK_START_BYTES)
+        return why_set(why, ERR_NO_SPACE, "the disk of %s is full: raftd needs at least %u KiB free to start", e->path,
+                       DISK_START_BYTES >> 10);
     return make(e->path, &e->options, why);
 }
 
@@ -323,6 +342,7 @@ static int open_first_file(struct env *e, struct why *why)
         return err;
     mdb_env_stat(e->file->mdb, &st);
     e->page_size = st.ms_psize;
+    env_probe_holes(e);
     return 0;
 }
 

@@ -11,7 +11,7 @@
 #define ENV_REPEAT (MDB_KEYEXIST - 1) /* beside the codes of LMDB: it means ERR_AGAIN */
 
 /* env.c */
-int env_error_at(const char *path, int rc);   /* env_error for the environment at `path` */
+int env_error_of(int rc);                     /* env_error without an environment */
 int env_write_failed(struct env *e, int err); /* returns err, and keeps it if it is permanent */
 bool env_format_is_changing(struct env *e);   /* in the writer's open transaction */
 struct env_file *env_file_use(struct env *e); /* keeps the file open until env_file_release */
@@ -28,8 +28,8 @@ int env_file_open(struct env *e, struct env_file *f, struct why *why);
 void env_adopt(struct env *e, struct env_file *f);
 
 /* env_space.c */
-/* Whether a short write to the environment at `path` was caused by lack of space. */
-bool env_disk_is_full(const char *path);
+/* Finds out whether the file system can punch holes, once the file is open. */
+void env_probe_holes(struct env *e);
 /* Extends the file before LMDB needs it. 0 or ERR_IO; for the writer, between transactions. */
 int env_stay_ahead(struct env *e);
 

@@ -6,14 +6,14 @@
  * stored, whatever the order of sizes and deletes.
  *
  * Pages that transaction F freed may still be needed by readers of an older state, and by a start
- * after a power cut that undid F. All others can become holes. */
+ * after a power cut that undid F. All others can become holes. LMDB uses them again like any free
+ * page, and so needs blocks even on a full disk: the ballast has them. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,7 +27,6 @@
 #define AHEAD_MIN     (64u << 10) /* of zeros: the file grows in multiples of this */
 #define AHEAD_MAX     (1u << 20)
 #define AHEAD_PART    8           /* between these, the file grows by an eighth */
-#define STAT_BLOCK    512         /* the unit of st_blocks */
 #define FIRST_PAGE_AT 1           /* in a record of free pages, after their count */
 #define TRIM_LEAST    (1u << 20)  /* bytes; less is not worth the work */
 #define TRIM_MS       20u         /* longest time at once, because the writer has other work */
@@ -35,15 +34,6 @@
 #define NO_SIZE_LIMIT (UINT64_MAX - SLACK)
 
 /* ---- the disk ---- */
-
-uint64_t env_file_growth(uint64_t size)
-{
-    struct rlimit limit;
-
-    if (getrlimit(RLIMIT_FSIZE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY)
-        return UINT64_MAX;
-    return limit.rlim_cur > size ? limit.rlim_cur - size : 0;
-}
 
 /* Whether the file can grow by so many bytes; a quota may forbid what the disk has. They stay
  * allocated after its end. True if the file system cannot tell. */
@@ -54,26 +44,18 @@ static bool can_allocate(int fd, uint64_t size, uint64_t bytes)
     return err_from_errno(errno) != ERR_NO_SPACE;
 }
 
-bool env_disk_is_full(const char *path)
-{
-    struct stat st;
-    bool full = false;
-    int fd = open(path_add(path, ENV_DATA).text, O_WRONLY | O_CLOEXEC);
-
-    if (fd >= 0 && fstat(fd, &st) == 0)
-        full = env_file_growth((uint64_t)st.st_size) < AHEAD_MIN || !can_allocate(fd, (uint64_t)st.st_size, AHEAD_MIN);
-    if (fd >= 0)
-        close(fd);
-    return full || dir_free(path) < AHEAD_MIN;
-}
-
 /* A file at the limit on the size of files says nothing about its disk. It stays at that limit for
  * good, and can still use its free pages. */
 static bool disk_refuses_growth(int fd, uint64_t size)
 {
-    if (env_file_growth(size) < AHEAD_MAX)
+    if (file_growth(size) < AHEAD_MAX)
         return false;
     return !can_allocate(fd, size, AHEAD_MAX);
+}
+
+void env_use_ballast(struct env *e, struct ballast *b)
+{
+    e->ballast = b;
 }
 
 uint64_t env_disk_free(struct env *e)
@@ -101,7 +83,7 @@ uint64_t env_disk_size(struct env *e)
 {
     struct env_file *f = env_file_use(e);
     struct stat st;
-    uint64_t size = fstat(f->fd, &st) == 0 ? (uint64_t)st.st_blocks * STAT_BLOCK : 0;
+    uint64_t size = fstat(f->fd, &st) == 0 ? (uint64_t)st.st_blocks * FILE_STAT_BLOCK : 0;
 
     env_file_release(f);
     return size;
@@ -128,17 +110,42 @@ int env_stay_ahead(struct env *e)
     if (end > info.me_mapsize)
         return 0;
     while (e->ready < end) {
-        ssize_t size = pwrite(e->file->fd, zeros, sizeof zeros, (off_t)e->ready);
+        const int err = file_write(e->file->fd, e->ready, zeros, sizeof zeros);
 
-        if (size < 0 && err_from_errno(errno) == ERR_IO)
-            return ERR_IO;
-        e->ready += size > 0 ? (uint64_t)size : 0;
-        if (size < (ssize_t)sizeof zeros) {
+        if (err == ERR_IO)
+            return err;
+        if (err != 0) {
             atomic_store(&e->cannot_grow, true);
             return 0;
         }
+        e->ready += sizeof zeros;
     }
     return 0;
+}
+
+/* Other errors pass: a hole may need a block for the extents of the file. */
+static void punch_hole(struct env *e, uint64_t offset, uint64_t size)
+{
+    if (fallocate(e->file->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)offset, (off_t)size) == 0)
+        ballast_fill(e->ballast);
+    else if (errno == EOPNOTSUPP || errno == ENOSYS)
+        atomic_store(&e->no_holes, true);
+}
+
+void env_probe_holes(struct env *e)
+{
+    if ((e->options.flags & MDB_RDONLY) == 0)
+        punch_hole(e, MAX(e->ready, env_file_size(e)), e->page_size); /* beyond the end */
+}
+
+/* XFS allocates blocks beyond the end of a file that grows, up to the size of the file, and may
+ * keep them as long as it is open. A truncation frees them, even if the size stays. */
+static void free_blocks_beyond_end(struct env *e)
+{
+    struct stat st;
+
+    if (fstat(e->file->fd, &st) == 0 && ftruncate(e->file->fd, st.st_size) == 0)
+        ballast_fill(e->ballast);
 }
 
 /* ---- LMDB's list of free pages: transaction -> count and page numbers, descending ---- */
@@ -178,10 +185,7 @@ static size_t punch(struct env *e, const MDB_val *pages, size_t i)
 
     while (i + run <= count && number_at(pages, i + run) + run == last)
         run++;
-    /* A hole may need a block for the extents of the file. So a lack of space is not permanent. */
-    if (fallocate(e->file->fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, (off_t)((last - run + 1) * e->page_size),
-                  (off_t)(run * e->page_size)) != 0)
-        e->no_holes = err_from_errno(errno) != ERR_NO_SPACE;
+    punch_hole(e, (last - run + 1) * e->page_size, run * e->page_size);
     return run;
 }
 
@@ -249,14 +253,18 @@ enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most)
     const uint64_t size = env_disk_size(e), kept = used + TRIM_LEAST;
     struct env_reader *r;
 
-    if (e->no_holes || size <= kept)
+    if (size <= kept)
         return ENV_TRIM_NEEDLESS;
     if (size - kept < env_disk_free(e) / 2 && size < most + SLACK)
         return ENV_TRIM_NEEDLESS; /* neither the disk nor the limit needs the space */
+    if (e->trim_next == 0)        /* once in a pass over the free pages */
+        free_blocks_beyond_end(e);
+    if (e->no_holes)
+        return ENV_TRIM_NEEDLESS;
     if (env_read_begin(e, &r) != 0)
         return ENV_TRIM_IN_VAIN;
     env_work_begin(e);
-    trim(e, r, size - kept);
+    trim(e, r, MAX(env_disk_size(e), kept) - kept);
     env_work_end(e);
     env_read_end(e, r);
     return env_disk_size(e) + TRIM_LEAST <= size ? ENV_TRIM_GAINED : ENV_TRIM_IN_VAIN;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -49,6 +50,15 @@ int file_explain(struct why *why, int err, const char *what, const char *path)
 int file_failed(struct why *why, const char *what, const char *path)
 {
     return file_explain(why, err_from_errno(errno), what, path);
+}
+
+uint64_t file_growth(uint64_t size)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_FSIZE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY)
+        return UINT64_MAX;
+    return limit.rlim_cur > size ? limit.rlim_cur - size : 0;
 }
 
 uint64_t dir_free(const char *path)

@@ -25,6 +25,9 @@ int file_explain(struct why *why, int err, const char *what, const char *path);
 /* The same for a system call that has just failed: its error is in errno. */
 int file_failed(struct why *why, const char *what, const char *path);
 
+#define FILE_STAT_BLOCK 512 /* the unit of st_blocks */
+/* By how many bytes a file of that size may grow (ulimit -f); UINT64_MAX: no limit. */
+uint64_t file_growth(uint64_t size);
 uint64_t dir_free(const char *path);   /* bytes on its disk; UINT64_MAX: unknown */
 int dir_sync(const char *path);        /* makes the names in it durable */
 int dir_sync_parent(const char *path); /* for a file or directory */

@@ -30,22 +30,46 @@ static uint64_t minus(uint64_t a, uint64_t b)
     return a > b ? a - b : 0;
 }
 
+static uint64_t space_in_run(const struct kv_store *s)
+{
+    return minus(atomic_load(&s->file_run), atomic_load(&s->pending) + SET_PAGES * s->env->page_size);
+}
+
 /* Space under a limit on the size of files. New values can take the place of deleted ones, but the
  * pages of a value must be adjacent: at the end of the file, or in a run of free pages. */
 static uint64_t space_in_file(const struct kv_store *s)
 {
     const uint64_t growth = atomic_load(&s->file_growth), pending = atomic_load(&s->pending);
     const uint64_t at_end = minus(growth, pending + DISK_RESERVE / 4);
-    const uint64_t in_run = minus(atomic_load(&s->file_run), pending + SET_PAGES * s->env->page_size);
     const uint64_t taken = kv_store_used(s) + kv_store_history_used(s);
     const uint64_t in_all = minus(atomic_load(&s->file_size) + growth, taken + DISK_RESERVE);
 
-    return growth == UINT64_MAX ? UINT64_MAX : MIN(MAX(at_end, in_run), in_all);
+    return growth == UINT64_MAX ? UINT64_MAX : MIN(MAX(at_end, space_in_run(s)), in_all);
+}
+
+/* Space in free pages that cannot become holes, and so never show as free space of the disk. A
+ * value also passes the log, which may have to take its blocks from the ballast. */
+static uint64_t space_in_kept_pages(const struct kv_store *s)
+{
+    const uint64_t taken = kv_store_used(s) + kv_store_history_used(s);
+
+    if (!s->env->no_holes || space_in_run(s) == 0)
+        return 0;
+    if (ballast_level(s->env->ballast) != BALLAST_AMPLE)
+        return 0;
+    return MIN(space_in_run(s), minus(env_disk_size(s->env), taken + DISK_RESERVE));
 }
 
 bool kv_file_ends(const struct kv_store *s)
 {
+    if (s->env->no_holes && atomic_load(&s->disk_free) < DISK_NEAR)
+        return true;
     return atomic_load(&s->file_growth) < 2 * DISK_RESERVE;
+}
+
+void kv_store_use_ballast(struct kv_store *s, struct ballast *b)
+{
+    env_use_ballast(s->env, b);
 }
 
 static void look_at_disk(struct kv_store *s)
@@ -58,10 +82,11 @@ void kv_update_free_space(struct kv_store *s)
 {
     const uint64_t size = env_file_size(s->env);
 
-    atomic_store(&s->file_size, size);
-    atomic_store(&s->file_growth, env_file_growth(size));
-    atomic_store(&s->file_run, kv_file_ends(s) ? env_free_run(s->env, size) : 0);
+    ballast_fill(s->env->ballast);
     look_at_disk(s);
+    atomic_store(&s->file_size, size);
+    atomic_store(&s->file_growth, file_growth(size));
+    atomic_store(&s->file_run, kv_file_ends(s) ? env_free_run(s->env, size) : 0);
 }
 
 uint64_t kv_store_history_pending(const struct kv_store *s)
@@ -96,6 +121,8 @@ void kv_return_pages(struct kv_store *s, uint64_t used_before)
         s->returns_left = RETURN_TRIES;
     else if (trimmed == ENV_TRIM_IN_VAIN && s->returns_left > 0)
         s->returns_left--;
+    if (ballast_level(s->env->ballast) != BALLAST_AMPLE)
+        env_trim_all(s->env, used);
 }
 
 bool kv_store_commits_early(const struct kv_store *s)
@@ -114,6 +141,14 @@ static uint64_t disk_left(struct kv_store *s)
     return atomic_load(&s->disk_free);
 }
 
+/* Without holes a deletion finds free pages that have blocks. */
+static bool lacks_ballast(const struct kv_store *s)
+{
+    if (s->env->no_holes || atomic_load(&s->disk_free) >= DISK_RESERVE)
+        return false;
+    return ballast_level(s->env->ballast) == BALLAST_SPENT;
+}
+
 /* A value is written to the log and to the store. A committed entry must be applied, or reads would
  * wait for it for ever, so the disk counts as full while some space is left. */
 struct kv_space kv_store_space(struct kv_store *s)
@@ -123,16 +158,23 @@ struct kv_space kv_store_space(struct kv_store *s)
     const uint64_t in_map = minus(s->max_size - s->reserve, taken + fixed);
     const uint64_t free = minus(disk_left(s), atomic_load(&s->pending));
     const uint64_t in_file = space_in_file(s);
-    const uint64_t on_disk = MIN(minus(free / 2, DISK_RESERVE / 2 + fixed), in_file);
+    const uint64_t in_free = minus(free / 2, DISK_RESERVE / 2 + fixed);
+    const uint64_t on_disk = MIN(MAX(in_free, space_in_kept_pages(s)), in_file);
 
     return (struct kv_space){
-        .for_set = MIN(in_map, on_disk), .on_disk = on_disk, .beside_data = minus(s->max_size, taken), .used = taken};
+        .for_set = MIN(in_map, on_disk),
+        .on_disk = on_disk,
+        .beside_data = minus(s->max_size, taken),
+        .used = taken,
+        .lacks_ballast = lacks_ballast(s),
+        .keeps_free_pages = s->env->no_holes,
+    };
 }
 
 uint64_t kv_store_disk_left(struct kv_store *s)
 {
     /* the log's file has the same limit as any other, and grows beyond its content */
-    const uint64_t free = disk_left(s), limit = env_file_growth(0) / 4;
+    const uint64_t free = disk_left(s), limit = file_growth(0) / 4;
 
     return MIN(free, limit);
 }

@@ -207,7 +207,13 @@ struct kv_space {
     uint64_t on_disk;     /* the same if there were no -max-db-size */
     uint64_t beside_data; /* what -max-db-size leaves to the history */
     uint64_t used;        /* kv_store_used at that time */
+    /* The disk is full and the ballast spent, so even a deletion might not be applied. */
+    bool lacks_ballast;
+    bool keeps_free_pages; /* the file system cannot punch holes */
 };
+struct ballast;
+/* Before other threads use s. The ballast must live as long as s. */
+void kv_store_use_ballast(struct kv_store *s, struct ballast *b);
 /* To be asked before a command is proposed. Any thread; may ask the file system. */
 struct kv_space kv_store_space(struct kv_store *s);
 /* How many sets in one entry fit into that space, wherever their keys belong, not counting their

@@ -13,6 +13,7 @@
 #include "store/log_journal.h"
 #include "store/log_state.h"
 #include "store/log_table.h"
+#include "store/whole_write.h"
 #include "wire/command.h"
 #include "wire/entry.h"
 
@@ -276,6 +277,11 @@ void log_store_close(struct log_store *s)
     free(s);
 }
 
+void log_store_use_ballast(struct log_store *s, struct ballast *b)
+{
+    env_use_ballast(s->table.env, b);
+}
+
 int log_store_state(struct log_store *s, struct log_state *out)
 {
     *out = s->state;
@@ -413,6 +419,17 @@ static int make_journal_space(struct log_store *s, uint64_t bytes)
     return err;
 }
 
+/* The journal has its blocks, but a file system that copies on write needs others. */
+static int append_to_journal(struct log_store *s, const struct log_write *w, struct raft_pos base)
+{
+    int err = 0;
+
+    whole_write_ballast = s->table.env->ballast;
+    err = log_journal_append(&s->journal, w, base);
+    whole_write_ballast = NULL;
+    return err;
+}
+
 /* If there is no space for a later record, the earlier ones stay: they are the beginning of the
  * write that will be tried again. */
 static int write_journal(struct log_store *s, const struct log_write *w, struct raft_pos base)
@@ -429,7 +446,7 @@ static int write_journal(struct log_store *s, const struct log_write *w, struct 
         part.last = count > 0 ? part.first + count - 1 : w->last;
         err = make_journal_space(s, bytes);
         if (err == 0)
-            err = log_journal_append(&s->journal, &part, base);
+            err = append_to_journal(s, &part, base);
         if (err != 0)
             return err;
         add_journaled(s, s->journal.generation, &part, base);

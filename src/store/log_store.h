@@ -25,6 +25,7 @@
 #define LOG_STORE_FIRST  3
 #define LOG_STORE_FORMAT 6
 
+struct ballast;
 struct log_store;
 
 /* Opens or makes the environment in `path`. max_size: bytes of address space, not of disk.
@@ -32,6 +33,8 @@ struct log_store;
  * see ulimit -v), ERR_IO, ERR_NO_SPACE, ERR_PERMISSION. */
 int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
 void log_store_close(struct log_store *s); /* NULL is fine */
+/* Before other threads use s. The ballast must live as long as s. */
+void log_store_use_ballast(struct log_store *s, struct ballast *b);
 
 /* Everything about a log but its entries. */
 struct log_state {

@@ -2,7 +2,8 @@
  * nothing acknowledged is lost, an error after which the state of the disk is unknown is permanent,
  * and the next process can start [TESTING 4c2, A7, C9, G6].
  *
- * This program replaces libc's pwrite, writev, write, fdatasync, fsync and rename. */
+ * This program replaces libc's write, fdatasync, fsync and rename, and the pwrite and writev below
+ * those of raftd. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,6 +16,7 @@
 
 #include "../records.h"
 #include "history.h"
+#include "store/whole_write.h"
 #include "store_test.h"
 
 #define MAP_SIZE (64u << 20)
@@ -106,8 +108,8 @@ static bool hears_of_loss(int fd)
     return write_back.lost;
 }
 
-/* A disk with little space, so that each commit punches holes for free pages. */
-static bool disk_is_short;
+#define DISK_SHORT (1u << 20) /* so little space that each commit punches holes for free pages */
+static uint64_t disk_free;    /* bytes that the disk reports at most */
 
 int statvfs(const char *file, struct statvfs *buf)
 {
@@ -116,8 +118,8 @@ int statvfs(const char *file, struct statvfs *buf)
 
     find_real("statvfs", &real);
     rc = real(file, buf);
-    if (disk_is_short)
-        buf->f_bavail = (1u << 20) / buf->f_frsize;
+    if (rc == 0 && buf->f_bavail > disk_free / buf->f_frsize)
+        buf->f_bavail = disk_free / buf->f_frsize;
     return rc;
 }
 
@@ -159,7 +161,7 @@ int fallocate(int fd, int mode, off_t offset, off_t len)
     return -1;
 }
 
-ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
+static ssize_t faulty_pwrite(int fd, const void *buf, size_t n, off_t offset)
 {
     ssize_t (*real)(int, const void *, size_t, off_t), done;
 
@@ -187,7 +189,7 @@ ssize_t write(int fd, const void *buf, size_t n)
     return fault.how == SHORT ? real(fd, buf, n / 2) : strike();
 }
 
-ssize_t writev(int fd, const struct iovec *iovec, int count)
+static ssize_t faulty_writev(int fd, const struct iovec *iovec, int count)
 {
     ssize_t (*real)(int, const struct iovec *, int);
 
@@ -234,6 +236,7 @@ int rename(const char *old, const char *new)
 static void setup(void)
 {
     temp_make();
+    disk_free = UINT64_MAX;
 }
 
 static void teardown(void)
@@ -299,6 +302,8 @@ START_TEST(the_log_reports_each_fault)
         ck_assert(err == ERR_IO || err == ERR_NO_SPACE || (err == 0 && fault.how != EIO));
         if (fault.how == EIO)
             ck_assert_int_eq(err, ERR_IO);
+        if (fault.how == SHORT)
+            ck_assert_int_eq(err, 0);
         if (err == ERR_IO) {
             more = h;
             ck_assert_int_eq(write_log(s, &more), ERR_IO); /* a second attempt must not succeed */
@@ -379,6 +384,8 @@ START_TEST(the_store_reports_each_fault)
         ck_assert(err == ERR_IO || err == ERR_NO_SPACE || (err == 0 && fault.how != EIO));
         if (fault.how == EIO)
             ck_assert_int_eq(err, ERR_IO);
+        if (fault.how == SHORT)
+            ck_assert_int_eq(err, 0);
         if (err == ERR_IO)
             ck_assert_int_eq(apply(s, &applied), ERR_IO);
         if (err == ERR_NO_SPACE)
@@ -444,8 +451,22 @@ static int set_next(struct kv_store *s, raft_index *applied)
     return err;
 }
 
-/* With a quota the disk still reports free space, and writes are cut short, which LMDB reports as
- * an input/output error. */
+/* A disk that fails is not taken for one that is only full. */
+START_TEST(an_io_error_on_a_full_disk_is_permanent)
+{
+    struct kv_store *s = open_map();
+    raft_index applied = 0;
+
+    ck_assert_int_eq(set_next(s, &applied), 0);
+    disk_free = 0;
+    arm(1, EIO);
+    ck_assert_int_eq(set_next(s, &applied), ERR_IO);
+    ck_assert(disarm());
+    kv_store_close(s);
+}
+END_TEST
+
+/* With a quota the disk still reports free space, and writes are cut short. */
 START_TEST(a_quota_counts_as_a_full_disk)
 {
     struct kv_store *s = open_map();
@@ -496,7 +517,7 @@ START_TEST(a_reader_keeps_its_pages_when_the_disk_is_short)
     struct view value;
     char key[16];
 
-    disk_is_short = true;
+    disk_free = DISK_SHORT;
     set_large(s, &applied, 1, false);
     ck_assert_int_eq(kv_store_commit(s), 0);
     set_large(s, &applied, 2, false);
@@ -533,7 +554,7 @@ START_TEST(a_hole_that_lacks_space_is_not_the_last)
     struct kv_store *s = open_map();
     raft_index applied = 0;
 
-    disk_is_short = true;
+    disk_free = DISK_SHORT;
     holes.lack_space = true;
     ck_assert_uint_gt(holes_of_a_deletion(s, &applied), 0);
     holes.lack_space = false;
@@ -655,6 +676,7 @@ static void add(TCase *t)
     tcase_add_test(t, the_store_reports_each_fault);
     tcase_add_test(t, a_failed_sync_of_the_store_is_permanent);
     tcase_add_test(t, each_flush_reports_a_lost_write);
+    tcase_add_test(t, an_io_error_on_a_full_disk_is_permanent);
     tcase_add_test(t, a_quota_counts_as_a_full_disk);
     tcase_add_test(t, a_reader_keeps_its_pages_when_the_disk_is_short);
     tcase_add_test(t, a_hole_that_lacks_space_is_not_the_last);
@@ -665,5 +687,6 @@ static void add(TCase *t)
 
 int main(void)
 {
+    whole_write_calls = (struct whole_write_calls){.pwrite = faulty_pwrite, .writev = faulty_writev};
     return run_tests("faults", setup, teardown, add);
 }

@@ -8,20 +8,36 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "../records.h"
 #include "history.h"
+#include "store/ballast.h"
 #include "store_test.h"
 
-#define MAP_SIZE  (1ull << 30)
-#define EXIT_SKIP 77
-#define DISK_SIZE "size=6m"
+#define MAP_SIZE   (1ull << 30)
+#define EXIT_SKIP  77
+#define DISK_SIZE  "size=6m"
+#define READERS    200u
+#define VALUE_SIZE 100000u
 
 static const char *directory;
 
+static bool has_no_holes; /* the file system cannot punch them */
+
+int fallocate(int fd, int mode, off_t offset, off_t len)
+{
+    if (!has_no_holes || (mode & FALLOC_FL_PUNCH_HOLE) == 0)
+        return (int)syscall(SYS_fallocate, fd, mode, offset, len);
+    errno = EOPNOTSUPP;
+    return -1;
+}
+
 static void setup(void)
 {
+    has_no_holes = false;
     directory = temp_make();
     ck_assert_int_eq(mount("raftd-test", directory, "tmpfs", 0, DISK_SIZE), 0);
 }
@@ -127,8 +143,30 @@ START_TEST(the_store_continues_when_there_is_space_again)
     ck_assert_int_eq(result.outcome, COMMAND_CREATED);
     kv_store_close(s);
     fill_disk(0);
-    ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, 2, &s, &why), ERR_NO_SPACE);
+    ck_assert_int_eq(kv_store_open(temp_path("other"), MAP_SIZE, 2, &s, &why), ERR_NO_SPACE);
     ck_assert_ptr_nonnull(strstr(why.text, "full"));
+}
+END_TEST
+
+/* Their slots are in several pages of LMDB's lock file. */
+static void open_all_readers_on_a_full_disk(void)
+{
+    struct kv_read_txn *readers[READERS];
+    struct kv_store *s = NULL;
+
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, READERS, &s, NULL), 0);
+    fill_disk(0);
+    for (unsigned i = 0; i < READERS; i++)
+        ck_assert_int_eq(kv_read_txn_open(s, &readers[i]), 0);
+    for (unsigned i = 0; i < READERS; i++)
+        kv_read_txn_close(readers[i]);
+    kv_store_close(s);
+}
+
+START_TEST(a_full_disk_stops_neither_a_reader_nor_the_next_start)
+{
+    open_all_readers_on_a_full_disk();
+    open_all_readers_on_a_full_disk();
 }
 END_TEST
 
@@ -167,6 +205,131 @@ START_TEST(a_dropped_history_returns_its_space_to_a_full_disk)
 }
 END_TEST
 
+/* A store with a ballast, on a disk of 32 MB. */
+struct served {
+    struct kv_store *store;
+    struct ballast *ballast;
+    raft_index applied;
+};
+
+static struct served open_served(void)
+{
+    struct served m = {.applied = 0};
+
+    ck_assert_int_eq(mount(NULL, directory, NULL, MS_REMOUNT, "size=32m"), 0);
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, 2, &m.store, NULL), 0);
+    m.ballast = ballast_open(temp_path("ballast"));
+    kv_store_use_ballast(m.store, m.ballast);
+    return m;
+}
+
+static void close_served(struct served *m)
+{
+    kv_store_close(m->store);
+    ballast_close(m->ballast);
+}
+
+/* Size 0 deletes the key. */
+static void change_key(struct served *m, unsigned number, size_t size)
+{
+    static const uint8_t value[VALUE_SIZE];
+    char key[16];
+
+    snprintf(key, sizeof key, "%u", number);
+    commit_command(m->store, ++m->applied,
+                   (struct command){.op = size == 0 ? COMMAND_DELETE : COMMAND_SET,
+                                    .key = view_of_text(key),
+                                    .value = view_of(value, size)});
+}
+
+/* Returns the number of keys that it has set. */
+static unsigned fill_store(struct served *m)
+{
+    unsigned count = 0;
+
+    while (kv_store_space(m->store).for_set > VALUE_SIZE)
+        change_key(m, count++, VALUE_SIZE);
+    return count;
+}
+
+/* Another program takes all that becomes free. The deletions write far more than the ballast has,
+ * most of it into holes, and the first set was accepted before the disk was full. */
+START_TEST(deletes_go_on_while_a_disk_is_kept_full)
+{
+    struct served m = open_served();
+    const unsigned large = fill_store(&m), small = 500;
+
+    for (unsigned i = 0; i < large; i++)
+        change_key(&m, i, 0);
+    for (unsigned i = 0; i < small; i++)
+        change_key(&m, i, 10);
+    fill_disk(0);
+    change_key(&m, 0, VALUE_SIZE);
+    for (unsigned i = 0; i < small; i++) {
+        fill_disk(0);
+        ck_assert(!kv_store_space(m.store).lacks_ballast);
+        change_key(&m, i, 0);
+    }
+    close_served(&m);
+}
+END_TEST
+
+START_TEST(a_spent_ballast_shows_until_there_is_space)
+{
+    struct served m = open_served();
+
+    ck_assert(ballast_release(m.ballast, MAP_SIZE));
+    fill_disk(0);
+    ck_assert(kv_store_space(m.store).lacks_ballast);
+    empty_disk();
+    ck_assert(!kv_store_is_full(m.store, VALUE_SIZE, true));
+    fill_disk(0);
+    ck_assert(!kv_store_space(m.store).lacks_ballast);
+    close_served(&m);
+}
+END_TEST
+
+START_TEST(without_holes_new_values_take_the_place_of_deleted_ones)
+{
+    struct served m;
+    unsigned first = 0, count = 0;
+
+    has_no_holes = true;
+    m = open_served();
+    ck_assert(kv_store_space(m.store).keeps_free_pages);
+    first = count = fill_store(&m);
+    for (unsigned round = 0; round < 3; round++) {
+        ck_assert(kv_store_is_full(m.store, VALUE_SIZE, false));
+        for (unsigned i = 0; i < count; i++)
+            change_key(&m, i, 0);
+        ck_assert(!kv_store_is_full(m.store, VALUE_SIZE, true));
+        count = fill_store(&m);
+        ck_assert_uint_gt(count, first / 2);
+    }
+    close_served(&m);
+}
+END_TEST
+
+/* XFS allocates them by itself. */
+START_TEST(blocks_beyond_the_end_of_the_log_return_to_the_disk)
+{
+    struct log_store *s = NULL;
+    struct stat st;
+    int fd = -1;
+
+    has_no_holes = _i == 1;
+    ck_assert_int_eq(mount(NULL, directory, NULL, MS_REMOUNT, "size=32m"), 0);
+    ck_assert_int_eq(log_store_open(temp_path("log"), MAP_SIZE, &s, NULL), 0);
+    fd = open(temp_path("log/data.mdb"), O_WRONLY);
+    ck_assert_int_eq(fstat(fd, &st), 0);
+    ck_assert_int_eq(fallocate(fd, FALLOC_FL_KEEP_SIZE, st.st_size, 24u << 20), 0);
+    close(fd);
+    ck_assert_int_eq(log_store_checkpoint(s), 0);
+    ck_assert_uint_lt(log_store_disk_size(s), 1u << 20);
+    log_store_close(s);
+}
+END_TEST
+
 START_TEST(a_full_disk_does_not_change_the_identity)
 {
     struct identity old = identity_history(1), new = identity_history(2);
@@ -195,6 +358,11 @@ static void add(TCase *t)
     tcase_add_test(t, the_log_continues_when_there_is_space_again);
     tcase_add_test(t, the_store_continues_when_there_is_space_again);
     tcase_add_test(t, a_dropped_history_returns_its_space_to_a_full_disk);
+    tcase_add_test(t, a_full_disk_stops_neither_a_reader_nor_the_next_start);
+    tcase_add_test(t, deletes_go_on_while_a_disk_is_kept_full);
+    tcase_add_test(t, a_spent_ballast_shows_until_there_is_space);
+    tcase_add_test(t, without_holes_new_values_take_the_place_of_deleted_ones);
+    tcase_add_loop_test(t, blocks_beyond_the_end_of_the_log_return_to_the_disk, 0, 2);
     tcase_add_test(t, a_full_disk_does_not_change_the_identity);
 }
 

@@ -14,6 +14,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
 
     [CONDITION_OLD_COPY] = {"old_copy"},
     [CONDITION_LITTLE_SPACE] = {"little_space"},
+    [CONDITION_NO_HOLES] = {"no_holes"},
 
     [CONDITION_USERS_FILE_REFUSED] = {"users_file_refused",
                                       .public_message = "the file of -users was refused, and would stop the next "
@@ -69,6 +70,9 @@ static void add_space(const struct shared *s, const struct kv_space *space, stru
     if (s->space.exhausted)
         conditions_raise(out, CONDITION_NO_SPACE,
                          "no space on the disk or in the store; make room on the disk, or raise -max-db-size");
+    else if (space->lacks_ballast)
+        conditions_raise(out, CONDITION_NO_SPACE,
+                         "no space is left on the disk, not even to delete keys; make room on the disk");
     else if (space->for_set == 0 || (s->space.full && lacks_quorum))
         conditions_raise(out, CONDITION_NO_SPACE, "no space is left %s, so keys can only be deleted; %s", place,
                          remedy);
@@ -106,4 +110,8 @@ void conditions_now(const struct shared *s, const struct kv_space *space, struct
         conditions_raise(out, CONDITION_STALLED, "%s; check the disk", s->stall.reason);
     add_space(s, space, out);
     add_old_copy(s, out);
+    if (space->keeps_free_pages)
+        conditions_raise(out, CONDITION_NO_HOLES,
+                         "the file system of DATADIR cannot punch holes, so the space of deleted keys never returns "
+                         "to the disk; move DATADIR to ext4 or XFS");
 }

@@ -76,9 +76,10 @@ struct shared {
 
     /* All that decides whether a write is answered with 507 (space.h). */
     struct {
-        uint64_t largest;  /* bytes of the largest key and value that clients may send */
-        bool full;         /* there is no space for one of those; the snapshotter looks */
-        raft_time look_at; /* when it looks next */
+        uint64_t largest;   /* bytes of the largest key and value that clients may send */
+        bool full;          /* there is no space for one of those; the snapshotter looks */
+        raft_time look_at;  /* when it looks next */
+        bool lacks_ballast; /* as in struct kv_space, at its last look */
         /* The last write to the log or the store failed for want of space. */
         bool exhausted;
         /* The log's next try after that; 0: it did not fail; the writer. */

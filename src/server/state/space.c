@@ -55,10 +55,16 @@ bool space_has(const struct shared *s, uint64_t size, const struct kv_space *spa
     return bytes_lacking(s, size, space->for_set, space->used) == 0;
 }
 
+/* Reads wait for a deletion that was answered, so it must be sure to find space. */
+static bool takes_deletes(const struct shared *s, const struct kv_space *space)
+{
+    return !s->space.exhausted && !space->lacks_ballast;
+}
+
 bool space_allows(struct shared *s, uint64_t size, const struct kv_space *space)
 {
     retention_note_space(s, space);
-    if (!s->space.exhausted && (size == 0 || space_has(s, size, space)))
+    if (takes_deletes(s, space) && (size == 0 || space_has(s, size, space)))
         return true;
     if (!s->space.full)
         s->space.look_at = 0;

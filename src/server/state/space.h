@@ -1,7 +1,7 @@
 /* space.h -- whether there is space for a write. Each reason for refusing a write of keys with 507
  * is here; backups and restores check the space for their files themselves.
  *
- * Four different things can run out:
+ * Five different things can run out:
  *
  *   full       The disk, or -max-db-size, has no space for the largest key and value. The
  *              snapshotter looks every second. Writes go on while they fit; a leader hands over to
@@ -9,6 +9,9 @@
  *
  *   exhausted  A write to the log or the store has failed for want of space. Writes are refused
  *              until a repeated try succeeds.
+ *
+ *   ballast    The disk is full, and the space that was kept for that case is spent
+ *              (store/ballast.h). Deletes are refused, too, so that reads go on.
  *
  *   space_has  This one write does not fit after what is on its way to the store.
  *

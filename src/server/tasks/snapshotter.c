@@ -291,6 +291,7 @@ static void snapshotter_looked(struct shared *s, raft_time now, const struct sna
     /* A write of the log returns them too, but while sets are refused none may come. */
     if (j->disk_left < DISK_LOW)
         s->log.checkpoint_wanted = true;
+    s->space.lacks_ballast = j->space.lacks_ballast;
     retention_note_space(s, &j->space);
     retention_review_reports(s, now);
     if (s->space.full == j->full)

@@ -112,6 +112,37 @@ if mkdir "$dir/node.2" && mount -t tmpfs -o size=40m tmpfs "$dir/node.2" 2>/dev/
     seq -f "own-%g" "$taken" | each DELETE 2 >/dev/null
     eventually "a disk filled by the store has space again when keys are deleted" 10 writes_again 2 own-again
     check "and not just a few" [ "$(write_until_full 2 own)" -ge $((taken / 2)) ]
+
+    # Another program takes all that becomes free, also while the member is down.
+    for ((i = 1; i <= 30; i++)); do
+        [ $i -ne 20 ] || kill9 2
+        cat /dev/zero >>"$dir/node.2/lost+found" 2>/dev/null
+        if [ $i -eq 20 ]; then
+            start 2
+            eventually "it starts on a disk without a free byte" 10 ready 2
+        fi
+        answers DELETE 2 "/db/own-$i" 204
+        answers GET 2 "/db/?prefix=own-" 200
+    done
+    stop 2
+    rm -r "$dir"/node.2/*
+
+    # Without a ballast a deletion might not be applied, and reads would wait for it.
+    start 2
+    eventually "a new member on that disk is ready" 5 ready 2
+    answers PUT 2 /db/key 201 -d value
+    stop 2
+    rm "$dir/node.2/ballast"
+    cat /dev/zero >"$dir/node.2/lost+found" 2>/dev/null
+    truncate -s -200K "$dir/node.2/lost+found"
+    start 2
+    eventually "it starts without space for its ballast" 10 ready 2
+    answers DELETE 2 /db/key 507
+    answers GET 2 /db/key 200
+    look 2 /status
+    matches "its status says why" "not even to delete keys" "$body"
+    rm "$dir/node.2/lost+found"
+    answers DELETE 2 /db/key 204
     stop 2
 else
     echo "SKIPPED: a full disk, as no tmpfs can be mounted here (it takes root)"

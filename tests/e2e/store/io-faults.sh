@@ -157,6 +157,7 @@ one_run() {
     fi
     case $way:$outcome in
     EIO:goes-on) eio_survived="$eio_survived $call" ;;
+    short:ended) [ "$call" -le "$startup_calls" ] || not_ok "$what: a short write is no reason to end" ;;
     delay300:ended) not_ok "$what: a slow call is no reason to end" ;;
     esac
     outcomes[$way:$outcome]=$((${outcomes[$way:$outcome]:-0} + 1))
