@@ -441,6 +441,42 @@ START_TEST(a_member_has_caught_up_at_the_index_set_when_it_fell_behind)
 }
 END_TEST
 
+static void apply_without_commit(void)
+{
+    while (run_task(&m, &writer_ops, 0, m.writer))
+        continue;
+    m.now += HEARTBEAT_MS; /* a follower applies at intervals */
+    ck_assert(run_task(&m, &applier_ops, 0, m.applier));
+    ck_assert_uint_eq(status_of(&m).applied, status_of(&m).last);
+    ck_assert_uint_lt(m.s.store.published, status_of(&m).last);
+}
+
+/* Stale and serializable reads would lack keys that the member has applied. */
+START_TEST(a_member_has_caught_up_only_when_its_store_shows_that)
+{
+    struct entry *e[2] = {noop_at(2, 2), set_at(3, 2, "k", "v", 1)};
+
+    member_open(&m, 1, 3, CLOSED_PORT);
+    deliver_append(&m, 2, 2, (struct raft_pos){1, 1}, 3, e, 2);
+    apply_without_commit();
+    ck_assert(!deliver_caught_up(&m.s));
+    ck_assert(run_task(&m, &applier_ops, 0, m.applier)); /* the commit waits for no timer */
+    ck_assert(deliver_caught_up(&m.s));
+    unref_all(e, 2);
+    member_destroy(&m);
+
+    /* No leader tells the only member how far to go. */
+    member_open(&m, 1, 1, CLOSED_PORT);
+    ck_assert(run_task(&m, &writer_ops, 0, m.writer));
+    ck_assert(run_task(&m, &timer_ops, 0, m.timer)); /* its no-op */
+    apply_without_commit();
+    ck_assert(!deliver_caught_up(&m.s));
+    run_all(&m);
+    ck_assert(deliver_caught_up(&m.s));
+    member_destroy(&m);
+}
+END_TEST
+
 /* Paper 5.3: a conflicting entry is deleted with all that follow it. */
 START_TEST(a_new_leader_replaces_what_is_not_committed)
 {
@@ -557,4 +593,4 @@ TEST_MAIN("deliver", a_duplicate_member_stops, a_member_is_welcomed,
           messages_with_a_false_sender_are_malformed, entries_go_into_the_tail,
           a_member_has_caught_up_at_the_index_set_when_it_fell_behind, a_new_leader_replaces_what_is_not_committed,
           configurations_come_and_go_with_their_entries, a_truncation_that_appends_nothing_truncates_the_membership,
-          absurd_terms_are_refused, a_leader_refuses_an_old_copy)
+          absurd_terms_are_refused, a_leader_refuses_an_old_copy, a_member_has_caught_up_only_when_its_store_shows_that)

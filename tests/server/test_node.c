@@ -38,6 +38,7 @@ START_TEST(one_server_serves_and_recovers)
     ck_assert_value(s, "k", "v");
     ck_assert_uint_eq(result.revision, revision);
     ck_assert_int_eq(get(s, "other", SERVICE_STALE, value, sizeof value), SERVICE_NOT_FOUND);
+    ck_assert(node_await_published(s->node, revision, clock_now_ms() + TIMEOUT_MS));
     ck_assert(service_ready(s->node, why, sizeof why));
     close_server(s);
 

@@ -186,8 +186,11 @@ bool deliver_caught_up(const struct shared *s)
 {
     struct raft_status status = raft_status(s->raft);
 
-    return status.applied >= s->lifecycle.catch_up_to && raft_term_at(s->raft, status.applied) == status.term &&
-           status.applied + LAG_MAX >= status.commit;
+    if (s->store.published < s->lifecycle.catch_up_to)
+        return false;
+    if (raft_term_at(s->raft, status.applied) != status.term)
+        return false;
+    return status.applied + LAG_MAX >= status.commit;
 }
 
 int deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
@@ -217,6 +220,8 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
         /* This member has to catch up with a leader that is new to it, or far ahead. */
         if (leader_before != m->from || m->append.commit > raft_applied_index(s->raft) + LAG_MAX)
             s->lifecycle.catch_up_to = m->append.commit;
+        /* The end of its log at the start may never be committed. */
+        s->lifecycle.catch_up_to = MIN(s->lifecycle.catch_up_to, m->append.commit);
     }
     if (m->type == RAFT_APPEND)
         keep_taken(s, in, &taken);

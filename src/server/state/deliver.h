@@ -19,9 +19,9 @@ int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welco
 int deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
                     struct refusal *refusal);
 
-/* Whether this member has applied what its leader had committed when it first heard from it, and
- * is at most LAG_MAX committed entries behind since. A member that has applied no entry of the
- * present term does not know yet what it lacks. */
+/* Whether all reads here show what the leader had committed when this member first heard from it,
+ * and it is at most LAG_MAX committed entries behind since. A member that has applied no entry of
+ * the present term does not know yet what it lacks. */
 #define LAG_MAX 1000
 bool deliver_caught_up(const struct shared *s);
 

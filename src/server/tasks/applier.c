@@ -125,6 +125,8 @@ static bool commit_is_awaited(const struct shared *s)
 {
     if (is_unpublished(s, s->requests.read_needs) || is_unpublished(s, s->store.wanted))
         return true;
+    if (is_unpublished(s, s->lifecycle.catch_up_to))
+        return true;
     return s->countdowns.search_at > s->store.published;
 }
 
