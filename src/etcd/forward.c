@@ -170,11 +170,19 @@ void forward_cancel(struct rpc *r)
 
 /* ---- at the follower: no answer, or not from a leader ---- */
 
+uint64_t forward_time_left(const struct rpc *r)
+{
+    const uint64_t deadline_ms = r->course.began_us / 1000 + DEADLINE_MS;
+    const uint64_t now_ms = r->api->loop->now_ms;
+
+    if (r->forwarding.id == 0)
+        return UINT64_MAX;
+    return deadline_ms > now_ms ? deadline_ms - now_ms : 0;
+}
+
 static bool is_past_deadline(const struct rpc *r)
 {
-    const uint64_t began_ms = r->course.began_us / 1000;
-
-    return r->api->loop->now_ms >= began_ms + DEADLINE_MS;
+    return forward_time_left(r) == 0;
 }
 
 /* The request begins again with its handler, since this member may have become the leader. If it

@@ -12,6 +12,9 @@
 void forward_request(struct rpc *r, uint64_t leader);
 /* For an rpc that is to leave RPC_FORWARDED: an answer that still comes is dropped. */
 void forward_cancel(struct rpc *r);
+/* Milliseconds until a request that has been forwarded must end, with all further tries and waits.
+ * UINT64_MAX: the present request has not been forwarded. */
+uint64_t forward_time_left(const struct rpc *r);
 /* For any rpc: gives up on a leader that does not answer, and tries again if that is safe. Call
  * rpc_advance after it. */
 void forward_tick(struct rpc *r);

@@ -518,6 +518,7 @@ static void begin_request(struct rpc *r)
     stopwatch_switch(&r->report.stopwatch, TIME_STORE, r->course.began_us);
     r->report.bytes_in += r->request_bytes.size;
     r->input.since_ms = now_ms(r);
+    r->forwarding.id = 0;
     r->forwarding.has_met_non_leader = false;
     if (is_counted(r))
         rpc_counts_note_request(r);

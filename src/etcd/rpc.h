@@ -204,7 +204,7 @@ struct rpc_parts {
 /* The way of a request to the leader. forward.c owns it. */
 struct rpc_forwarding {
     LIST_ENTRY(rpc) same_bucket; /* in etcd.unanswered, while RPC_FORWARDED */
-    uint64_t id;                 /* of the message; its answer has the same */
+    uint64_t id;                 /* of the message, and of its answer; 0: none was made yet */
     uint64_t leader;             /* the member that the message was sent to */
     uint64_t sent_ms;            /* when its last copy was sent */
     uint64_t repeat_ms;          /* after that, until a request that writes nothing is sent again */

@@ -1,6 +1,7 @@
 /* The reads and writes for which an rpc waits in the event loop (api_common/calls.h). */
 #include "api_common/calls.h"
 #include "base/check.h"
+#include "etcd/forward.h"
 #include "etcd/rpc.h"
 #include "etcd/rpc_private.h"
 
@@ -9,6 +10,7 @@ static void await_call(struct rpc *r, rpc_step *next)
     CHECK(r->course.state == RPC_IDLE);
     r->course.state = RPC_CALLING;
     r->course.next = next;
+    service_call_limit(r->course.call->service, forward_time_left(r));
     call_begin(r->course.call);
 }
 

@@ -374,6 +374,12 @@ void service_call_scan_barrier(struct service_call *c, enum service_consistency 
     service_call_barrier(c, consistency);
 }
 
+void service_call_limit(struct service_call *c, uint64_t ms)
+{
+    (void)c;
+    (void)ms;
+}
+
 void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms)
 {
     service_call_get(c, key, SERVICE_LINEARIZABLE);

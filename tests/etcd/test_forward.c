@@ -208,6 +208,37 @@ START_TEST(a_serializable_read_waits_for_a_write_that_the_member_lacks)
 }
 END_TEST
 
+static void hold_applier_until(raft_time until)
+{
+    struct shared *s = node_lock(member->node);
+
+    s->space.retry_apply_at = until;
+    node_unlock(member->node, &s);
+}
+
+/* The leader answers late, and the member does not get the write, as when it is cut off then. Its
+ * wait for the write has what is left of the 7 s, and no deadline of its own. */
+START_TEST(a_forwarded_write_has_one_deadline_for_all_its_waits)
+{
+    uint64_t answered_ms = 0;
+    int64_t id = 0;
+
+    start_follower();
+    hold_applier_until(RAFT_NEVER);
+    set_until_accepted(leader, "a", "1");
+    open_stream(TXN);
+    send_message(A_WRITE);
+    id = take_request().id;
+    sleep_ms(6500);
+    answered_ms = clock_now_ms();
+    answer(&(struct etcd_envelope){.id = id});
+    receive_message(); /* the answer, or on a busy machine the error for the deadline */
+    ck_assert_uint_lt(clock_now_ms() - answered_ms, SERVICE_DEADLINE_MS - 100);
+    hold_applier_until(0);
+    stop();
+}
+END_TEST
+
 /* ---- the renewals of a stream ---- */
 
 #define LEASES 600
@@ -262,5 +293,6 @@ TEST_MAIN("etcd forward", the_client_gets_the_answer_or_the_error_of_the_leader,
           a_renewal_is_repeated_and_the_answer_to_the_first_try_counts, a_write_is_sent_again_if_it_was_refused,
           the_outcome_of_a_write_is_unknown_if_its_leader_is_lost,
           a_serializable_read_waits_for_a_write_that_the_member_lacks,
+          a_forwarded_write_has_one_deadline_for_all_its_waits,
           renewals_do_not_wait_for_each_other_and_are_answered_in_order,
           a_renewal_that_fails_ends_its_stream_after_the_earlier_answers)

@@ -170,6 +170,8 @@ void service_call_get_lease(struct service_call *c, uint64_t id, enum service_co
  * revision, and with the index for service_read_steps in its stamp. */
 void service_call_barrier(struct service_call *c, enum service_consistency consistency);
 void service_call_scan_barrier(struct service_call *c, enum service_consistency consistency);
+/* After one of those: the call ends within so many ms, if that is less than SERVICE_DEADLINE_MS. */
+void service_call_limit(struct service_call *c, uint64_t ms);
 /* A read that ends when the key has another revision (0: there is no key), or else after `ms`. */
 void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms);
 /* Opens all of them; *stamp is the stamp of each, except for the index. */

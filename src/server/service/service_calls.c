@@ -259,6 +259,11 @@ void service_call_wait(struct service_call *c, struct view key, uint64_t revisio
     c->wait_until = clock_now_ms() + ms;
 }
 
+void service_call_limit(struct service_call *c, uint64_t ms)
+{
+    c->deadline_ms = (unsigned)MIN(c->deadline_ms, ms);
+}
+
 /* ---- where the time goes ---- */
 
 static void time_try(const struct service_call *c)
