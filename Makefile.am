@@ -185,6 +185,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_survey.c src/server/service/service_survey.h \
 	src/server/service/service_leases.c src/server/service/service_locks.c src/server/service/service_leases.h \
 	src/server/state/conditions.c src/server/state/conditions.h src/server/service/condition.h \
+	src/server/state/seeds.c src/server/state/seeds.h \
 	src/server/state/stall.c src/server/state/stall.h \
 	src/server/state/successor.c src/server/state/successor.h \
 	src/server/state/deliver.c src/server/state/deliver.h \

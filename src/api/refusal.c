@@ -12,6 +12,7 @@
 #include "base/timestamp.h"
 #include "front/reply.h"
 
+#define APART_TEXT      PREFIX "this member was restored beside another cluster, and refuses keys: see raftctl status"
 #define NOT_LEADER_TEXT "raft.Server: Not current leader" /* goraft's; scripts search for it */
 #define TOKEN_HINT      " (curl needs --location-trusted to send the token there)"
 #define PREFIX          "raftd: "
@@ -52,6 +53,7 @@ static const struct refusal {
     [SERVICE_INVALID] = {400, "invalid", FINAL, NULL, NULL},
     [SERVICE_CONFLICT] = {409, "conflict", FINAL, NULL, NULL},
     [SERVICE_QUARANTINED] = {503, "map_doubted", MAY_RETRY, NULL, NULL},
+    [SERVICE_RESTORED_APART] = {503, "restored_apart", MAY_RETRY, APART_TEXT, APART_TEXT},
     [SERVICE_OLD_FORMAT] = {503, "old_format", MAY_RETRY, NULL, NULL},
     [SERVICE_GONE] = {410, "gone", FINAL, NULL, NULL},
     [SERVICE_FAILED] = {500, "failed", FINAL, NULL, NULL},
@@ -245,6 +247,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_INVALID:
     case SERVICE_CONFLICT:
     case SERVICE_QUARANTINED:
+    case SERVICE_RESTORED_APART:
     case SERVICE_FAILED:
         break;
     }

@@ -239,6 +239,7 @@ static int open_member(struct run *r, struct why *why)
     err = serve_clients(r, why);
     if (err != 0)
         return err;
+    node_begin_seeking(r->node);
     r->new_cluster = false;
     log_info("Listening at: http%s://%s", o->tls_cert != NULL ? "s" : "", o->client);
     sd_notify_send("READY=1\nSTATUS=listening at http%s://%s", o->tls_cert != NULL ? "s" : "", o->client);

@@ -83,6 +83,8 @@ static const struct {
     /* Not etcd's "corrupt cluster": the client for Go takes that text for DataLoss, whatever the
      * status is, and asks no other member. */
     [SERVICE_QUARANTINED] = {GRPC_UNAVAILABLE, "the store of this member is quarantined: ask another member"},
+    [SERVICE_RESTORED_APART] = {GRPC_UNAVAILABLE,
+                                "this member was restored beside another cluster: see raftctl status"},
 };
 
 /* A member that joins has not applied the changeover either, however long ago its cluster has. Only

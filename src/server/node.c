@@ -225,6 +225,14 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms)
     node_unlock(n, &s);
 }
 
+void node_begin_seeking(struct node *n)
+{
+    struct shared *s = node_lock(n);
+
+    s->seeds.seek_at = 0;
+    node_unlock(n, &s);
+}
+
 /* ---- stop ---- */
 
 /* Whether another member was heard lately: a leader hears each at least once a heartbeat. */

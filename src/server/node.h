@@ -117,6 +117,9 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
 /* If this member is the only voter: returns once it leads and serves clients, or after timeout_ms.
  * Else returns at once, since an election takes other members. */
 void node_await_own_leadership(struct node *n, unsigned timeout_ms);
+/* Lets the seeker begin. Call it when the port for clients is open: of two servers that ask each
+ * other, one at least then gets an answer. */
+void node_begin_seeking(struct node *n);
 /* Before node_drain: a leader hands over, and stays as a follower that redirects clients. Writes
  * that come meanwhile wait for the next leader; bulk writes and a restore that have begun get half
  * of timeout_ms to end. Returns whether other members may still send clients here. */

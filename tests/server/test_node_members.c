@@ -482,7 +482,8 @@ static void seek(struct server *s, void *job, const char *seeds)
     struct shared *state = node_lock(s->node);
     bool due = false;
 
-    state->address.seeds = seeds;
+    if (state->seeds.list == NULL)
+        state->seeds = (struct seeds){.list = seeds};
     due = seeker_ops.due(state, 0) <= clock_now_ms();
     if (due)
         seeker_ops.take(state, clock_now_ms(), job);

@@ -56,9 +56,9 @@ void join_identify(struct address to, raft_time until, const char *forming, stru
 /* Takes the first address of a list HOST:PORT[,...], which moves on. ERR_INVALID. */
 int join_next_target(struct view *rest, struct address *out);
 
-/* The task that asks the servers of shared.address.seeds in turn: once after the start, to log one
- * of another cluster, and again while there is no leader. If a server is a member of this cluster,
- * it is then tried at the address that it gives. */
+/* The task that asks the servers of shared.seeds in turn: once after the start, and again while one
+ * belongs to another cluster, while that would stop this member (state/seeds.h), or while there is
+ * no leader. A member of this cluster is then tried at the address that it gives. */
 struct task_ops;
 extern const struct task_ops seeker_ops;
 

@@ -1,5 +1,7 @@
-/* seeker.c -- the task by which members find each other after all of them have moved. It asks the
- * servers that -join or -cluster names who they are (join.h). */
+/* seeker.c -- the task that asks the servers of -join or -cluster who they are (join.h). It finds
+ * members after all of them have moved, and servers of other clusters. */
+#include <sys/param.h>
+
 #include "base/address.h"
 #include "base/clock.h"
 #include "base/logger.h"
@@ -12,7 +14,8 @@
 
 struct seeker_job {
     struct task_context c;
-    struct view rest; /* of shared.address.seeds */
+    struct view rest;  /* of shared.seeds.list */
+    unsigned position; /* of `target` in that list */
     struct address target;
     struct join_self found; /* the server there */
     bool told;              /* a seed that belongs to another cluster was logged */
@@ -20,29 +23,28 @@ struct seeker_job {
 
 static raft_time seeker_due(const struct shared *s, unsigned which)
 {
-    raft_time first = s->leader.heard_at + SEEK_AFTER_MS;
-
     (void)which;
-    if (s->address.seeds == NULL || s->lifecycle.phase != PHASE_SERVING || shared_is_ending(s))
+    if (s->seeds.list == NULL || s->lifecycle.phase != PHASE_SERVING || shared_is_ending(s))
         return RAFT_NEVER;
-    if (!s->address.seeds_asked)
-        return s->address.seek_at;
+    if (!s->seeds.are_asked || seeds_is_restored_alone(s) || seeds_stranger(s) != NULL)
+        return s->seeds.seek_at;
     if (raft_leader(s->raft) != 0)
         return RAFT_NEVER;
-    return s->address.seek_at > first ? s->address.seek_at : first;
+    return MAX(s->seeds.seek_at, s->leader.heard_at + SEEK_AFTER_MS);
 }
 
 static void seeker_take(struct shared *s, raft_time now, void *job)
 {
     struct seeker_job *j = job;
 
-    s->address.seek_at = now + SEEK_MS;
-    if (j->rest.size == 0)
-        j->rest = view_of_text(s->address.seeds);
+    s->seeds.seek_at = seeds_delay_keys(s) ? now : now + SEEK_MS;
+    j->position++;
+    if (j->rest.size == 0) {
+        j->rest = view_of_text(s->seeds.list);
+        j->position = 0;
+    }
     if (join_next_target(&j->rest, &j->target) != 0)
-        s->address.seeds = NULL;
-    if (j->rest.size == 0)
-        s->address.seeds_asked = true;
+        s->seeds.list = NULL;
 }
 
 static void seeker_work(void *job)
@@ -52,22 +54,34 @@ static void seeker_work(void *job)
     join_identify(j->target, clock_now_ms() + j->c.election_ms, NULL, &j->found, NULL);
 }
 
+static void note_cluster(struct shared *s, struct seeker_job *j)
+{
+    const struct stranger *stranger = NULL;
+
+    if (j->found.id != 0)
+        seeds_note_answer(s, j->position, j->found.cluster, &j->target);
+    else
+        seeds_note_silence(s, j->position);
+    if (j->rest.size == 0)
+        s->seeds.are_asked = true;
+    stranger = seeds_stranger(s);
+    if (stranger == NULL || j->told)
+        return;
+    log_warn("-join or -cluster names a server of another cluster, and this server stays in its own: address=%s "
+             "cluster=%llu own-cluster=%llu to-do=\"to join that cluster, start this server with a new DATADIR\"",
+             stranger->address, (unsigned long long)stranger->cluster, (unsigned long long)s->self.cluster);
+    j->told = true;
+}
+
 static void seeker_done(struct shared *s, raft_time now, void *job)
 {
     struct seeker_job *j = job;
     struct join_self *f = &j->found;
     const struct member *m = membership_find(&s->membership, f->id);
     struct address known;
-    char at[ADDRESS_MAX];
 
     (void)now;
-    if (f->cluster != 0 && f->cluster != s->self.cluster && !j->told) {
-        log_warn("-join or -cluster names a server of another cluster, and this server stays in its own: address=%s "
-                 "cluster=%llu own-cluster=%llu to-do=\"to join that cluster, start this server with a new DATADIR\"",
-                 address_format(&f->at, at, sizeof at), (unsigned long long)f->cluster,
-                 (unsigned long long)s->self.cluster);
-        j->told = true;
-    }
+    note_cluster(s, j);
     if (f->cluster != s->self.cluster || f->id == s->self.id || raft_leader(s->raft) != 0)
         return;
     if (f->peer[0] == '\0' && m != NULL && address_parse(m->peer, &known) == 0) {

@@ -12,10 +12,12 @@
 
 /* In the order in which they are shown: the gravest first. */
 enum condition {
+    CONDITION_RESTORED_APART,
     CONDITION_STORE_QUARANTINED,
     CONDITION_STALLED,
     CONDITION_NO_SPACE,
 
+    CONDITION_OTHER_CLUSTER,
     CONDITION_OLD_COPY,
     CONDITION_LITTLE_SPACE,
     CONDITION_NO_HOLES,

@@ -68,7 +68,13 @@ enum service_code service_may_begin(const struct shared *s)
 {
     enum service_code code = service_leads(s);
 
-    return code == SERVICE_OK && s->lifecycle.hands_over ? SERVICE_NO_LEADER : code;
+    if (code != SERVICE_OK)
+        return code;
+    if (seeds_refuse_keys(s))
+        return SERVICE_RESTORED_APART;
+    if (s->lifecycle.hands_over || seeds_delay_keys(s))
+        return SERVICE_NO_LEADER;
+    return SERVICE_OK;
 }
 
 static bool leader_lacks_format(const struct shared *s, unsigned format)

@@ -45,6 +45,7 @@ enum service_code {
     SERVICE_INVALID,          /* an argument is invalid: text says which */
     SERVICE_CONFLICT,         /* the state forbids it, e.g. a reconfiguration: text says what */
     SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
+    SERVICE_RESTORED_APART,   /* a restored member beside another cluster refuses keys */
     SERVICE_OLD_FORMAT,       /* it needs a changeover, to `needed_format`; not applied */
     SERVICE_GONE,             /* the history does not reach back so far: see text and marks */
     SERVICE_FAILED            /* this server failed: text says what */

@@ -309,6 +309,10 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
         return service_may_begin(s);
     if (integrity_is_quarantined(s))
         return SERVICE_QUARANTINED;
+    if (seeds_refuse_keys(s))
+        return SERVICE_RESTORED_APART;
+    if (c->consistency == SERVICE_LINEARIZABLE && seeds_delay_keys(s))
+        return SERVICE_NO_QUORUM;
     if (c->consistency == SERVICE_STALE) {
         request_end(s, &c->request, REQUEST_DONE);
         return SERVICE_OK;

@@ -129,6 +129,10 @@ bool service_ready(struct node *n, char *why, unsigned size)
         snprintf(why, size, "not yet a member of a cluster");
     else if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.hands_over)
         snprintf(why, size, "stopping");
+    else if (seeds_refuse_keys(s))
+        seeds_explain_refusal(s, why, size);
+    else if (seeds_delay_keys(s))
+        snprintf(why, size, "it asks the servers of -cluster or -join whether they have other clusters");
     else if (s->integrity.quarantined)
         snprintf(why, size, "the store is quarantined: %s", s->integrity.reason);
     else if (stall_is_noticed(s))

@@ -8,10 +8,12 @@
 #include "server/state/shared.h"
 
 const struct condition_kind condition_kinds[CONDITIONS] = {
+    [CONDITION_RESTORED_APART] = {"restored_apart", .is_critical = true, .stops_writes = true},
     [CONDITION_STORE_QUARANTINED] = {"store_quarantined", .is_critical = true},
     [CONDITION_STALLED] = {"stalled", .is_critical = true},
     [CONDITION_NO_SPACE] = {"no_space", .is_critical = true, .stops_writes = true},
 
+    [CONDITION_OTHER_CLUSTER] = {"other_cluster"},
     [CONDITION_OLD_COPY] = {"old_copy"},
     [CONDITION_LITTLE_SPACE] = {"little_space"},
     [CONDITION_NO_HOLES] = {"no_holes"},
@@ -98,6 +100,37 @@ static void add_old_copy(const struct shared *s, struct conditions *out)
                              m->name, m->name, m->client);
 }
 
+static void add_stranger(const struct shared *s, struct conditions *out)
+{
+    const struct stranger *stranger = seeds_stranger(s);
+    struct why refusal;
+
+    if (stranger == NULL)
+        return;
+    if (seeds_refuse_keys(s)) {
+        seeds_explain_refusal(s, refusal.text, sizeof refusal.text);
+        conditions_raise(out, CONDITION_RESTORED_APART, "%s", refusal.text);
+    }
+    conditions_raise(out, CONDITION_OTHER_CLUSTER,
+                     "%s, of -cluster or -join, belongs to another cluster (%llu), so its clients see other keys; "
+                     "correct the list, or empty the DATADIR of the server that is in the wrong cluster",
+                     stranger->address, (unsigned long long)stranger->cluster);
+}
+
+/* The seeker rests while all is well, but a leader keeps connecting to each member. */
+static void add_displaced(const struct shared *s, struct conditions *out)
+{
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
+        const struct member *m = membership_find(&s->membership, p->id);
+
+        if (m != NULL && p->refused == REFUSAL_CLUSTER && raft_is_leader(s->raft))
+            conditions_raise(out, CONDITION_OTHER_CLUSTER,
+                             "a server of another cluster has answered in the place of member %s; empty its DATADIR, "
+                             "run \"raftctl members replace %s %s\", and start it again",
+                             m->name, m->name, m->client);
+    }
+}
+
 void conditions_now(const struct shared *s, const struct kv_space *space, struct conditions *out)
 {
     *out = s->conditions;
@@ -114,4 +147,6 @@ void conditions_now(const struct shared *s, const struct kv_space *space, struct
         conditions_raise(out, CONDITION_NO_HOLES,
                          "the file system of DATADIR cannot punch holes, so the space of deleted keys never returns "
                          "to the disk; move DATADIR to ext4 or XFS");
+    add_stranger(s, out);
+    add_displaced(s, out);
 }

@@ -24,6 +24,7 @@
 #include "server/state/peers.h"
 #include "server/state/request.h"
 #include "server/state/retention.h"
+#include "server/state/seeds.h"
 #include "server/state/snapshot_transfer.h"
 #include "server/state/space.h"
 #include "server/state/stall.h"
@@ -68,7 +69,7 @@ struct shared {
         bool removed;    /* no member any more: main stops it with status 0 */
         int failure;     /* not 0: the stores cannot go on: main stops it with status 1 */
         struct why failure_why;
-        bool is_old_copy;       /* the cause of the failure, as the leader has told; senders */
+        bool is_old_copy; /* the cause of the failure, as the leader has told; senders */
         /* Ready for clients once that is published: the log's end at the start, until a leader
          * tells; receivers (deliver.c). */
         raft_index catch_up_to;
@@ -157,16 +158,12 @@ struct shared {
         raft_time absurd_logged_at; /* no line about a peer's absurd term before that; receivers */
     } leader;
 
-    /* Members that moved, this one or all others. */
+    /* Whether this member has moved. */
     struct {
         /* The configuration, or the one before it, has an old address of this member. */
         bool moved, moved_lately;
-        /* HOST:PORT[,...] of members, from -join or -cluster; NULL: none. */
-        const char *seeds;
-        /* When to ask the next of them, while there is no leader (join.c). */
-        raft_time seek_at;
-        bool seeds_asked; /* each of them, once since the start; the seeker */
     } address;
+    struct seeds seeds;
 
     /* Snapshot transfers (snapshot_transfer.h). */
     struct {

@@ -56,7 +56,7 @@ static void log_silence(struct shared *s, raft_time now)
     char tried[500] = "";
     size_t used = 0;
 
-    if (s->address.seeds != NULL)
+    if (s->seeds.list != NULL)
         return; /* an operator has named some, and the seeker asks them */
     if (s->lifecycle.phase != PHASE_SERVING || s->leader.silence_logged == s->leader.heard_at)
         return;

@@ -1,0 +1,48 @@
+/* seeds.h -- the servers that -cluster or -join names, and which of them belong to other clusters.
+ * The seeker (server/join/join.h) asks them.
+ *
+ * Each raftd restore founds a cluster. A backup that is restored at each member, as for etcd,
+ * gives clusters of one member that name each other, and clients that take them for one. Such a
+ * member refuses keys until another member joins it, or the others have left their clusters. A
+ * cluster that was founded empty, or has ever had another member, only reports the stranger. */
+#ifndef SERVER_STATE_SEEDS_H
+#define SERVER_STATE_SEEDS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "base/address.h"
+#include "raft/raft.h"
+
+struct shared;
+
+struct stranger {
+    uint64_t cluster; /* 0: this seed is not known to belong to another cluster */
+    char address[ADDRESS_MAX];
+};
+
+/* The seeker writes all of it. */
+struct seeds {
+    const char *list;  /* HOST:PORT[,...]; NULL: none */
+    raft_time seek_at; /* no seed is asked before that */
+    bool are_asked;    /* each of them, once since the start */
+    /* By the position in the list. A longer list of -join has no strangers at its end. */
+    struct stranger strangers[RAFT_MEMBERS_MAX];
+};
+
+/* The seed at `position` has told its cluster; 0: it has none. */
+void seeds_note_answer(struct shared *s, unsigned position, uint64_t cluster, const struct address *at);
+void seeds_note_silence(struct shared *s, unsigned position);
+
+const struct stranger *seeds_stranger(const struct shared *s); /* any of them; NULL: none */
+/* Whether raftd restore or raftd recover has founded this cluster, and it has had no other member
+ * since. */
+bool seeds_is_restored_alone(const struct shared *s);
+/* Whether keys wait until each seed was asked. So of two such members that reach each other, one at
+ * most ever takes a write. */
+bool seeds_delay_keys(const struct shared *s);
+bool seeds_refuse_keys(const struct shared *s);
+/* Only if it does: the cause and the way out. */
+void seeds_explain_refusal(const struct shared *s, char *out, size_t size);
+
+#endif
