@@ -404,6 +404,7 @@ raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
 	src/cmd/env_file.c src/cmd/env_file.h \
 	src/cmd/etcd_file.c src/cmd/etcd_file.h \
 	src/cmd/file_watch.c src/cmd/file_watch.h \
+	src/cmd/left_out.c src/cmd/left_out.h \
 	src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \
 	src/cmd/options_help.c src/cmd/options_table.c src/cmd/options_table.h src/cmd/subcommand_guess.c \
 	src/cmd/new_cluster.c src/cmd/new_cluster.h \

@@ -5,11 +5,32 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/uio.h>
 #include <unistd.h>
+
+#define DIGITS_MAX 20 /* of a uint64_t */
+
+_Thread_local uint64_t check_entry;
+
+void check_name_entry(void)
+{
+    static char text[] = "raftd: that happened while an entry was applied; " CHECK_ENTRY_ADVICE;
+    char end[DIGITS_MAX + 1] = {[DIGITS_MAX] = '\n'};
+    size_t at = DIGITS_MAX;
+    ssize_t written = 0;
+
+    if (check_entry == 0)
+        return;
+    for (uint64_t rest = check_entry; rest > 0; rest /= 10)
+        end[--at] = (char)('0' + rest % 10);
+    written = writev(STDERR_FILENO, (struct iovec[]){{text, sizeof text - 1}, {end + at, sizeof end - at}}, 2);
+    (void)written; /* an error cannot be reported */
+}
 
 void check_failed(const char *condition, const char *file, int line)
 {
     dprintf(STDERR_FILENO, "raftd: %s:%d: assertion failed: %s\n", file, line, condition);
+    check_name_entry();
     abort();
 }
 
@@ -22,6 +43,7 @@ void check_die(const char *format, ...)
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
     dprintf(STDERR_FILENO, "raftd: %s\n", text);
+    check_name_entry();
     /* Not exit(): other threads are running, and atexit handlers would destroy what they use. */
     _exit(1);
 }

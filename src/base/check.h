@@ -10,6 +10,7 @@
 
 #include <assert.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Ends the process (abort) with file, line and the condition if it is false. */
 #define CHECK(condition)                                                                                               \
@@ -24,6 +25,13 @@
 
 _Noreturn void check_failed(const char *condition, const char *file, int line);
 _Noreturn void check_die(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+/* The index of the log entry that this thread applies; 0: none. If the process ends meanwhile, all
+ * members may end there at each start, and the operator needs the index. */
+extern _Thread_local uint64_t check_entry;
+#define CHECK_ENTRY_ADVICE "if all members fail there, see raftd-operations(7) on: raftd recover -before "
+/* Writes a line with it to stderr, unless it is 0. Also for a signal handler. */
+void check_name_entry(void);
 
 /* Allocate memory or end the process. Free it with free(). */
 void *xmalloc(size_t size);

@@ -1,5 +1,5 @@
 /* raftd recover: shows the DATADIR of a stopped server, and can make its member the only one of a
- * new cluster, after a majority was lost for good. */
+ * new cluster, after a majority was lost for good, or before an entry that no member can apply. */
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "cmd/left_out.h"
 #include "cmd/new_cluster.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
@@ -36,6 +37,7 @@ struct recovery {
     struct members members; /* of the latest configuration */
     raft_index config_index;
     struct kv_stats stats;
+    raft_index before; /* the first entry that is left out; 0: none is */
 };
 
 /* ---- reading ---- */
@@ -56,6 +58,8 @@ static int open_all(const char *path, struct recovery *r, struct why *why)
     err = datadir_check_log(r->datadir, why);
     if (err == 0)
         err = log_store_open(datadir_path(r->datadir, DATADIR_LOG), ENV_MAX_SIZE, &r->log, why);
+    if (err == 0 && r->before != 0)
+        err = kv_store_take_back(datadir_path(r->datadir, DATADIR_KV), why);
     if (err == 0)
         err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), ENV_MAX_SIZE, READERS, &r->kv, why);
     if (err != 0)
@@ -106,7 +110,13 @@ static void print_state(struct recovery *r)
                m->role == RAFT_VOTER ? "voter" : "learner", m->client, m->peer);
     }
     printf("\n");
-    /* The commit index is not stored. */
+}
+
+/* The commit index is not stored. */
+static void print_doubts(const struct recovery *r)
+{
+    const struct log_state *s = &r->state;
+
     if (s->last == r->position.applied.index + 1)
         printf("Entry %" PRIu64 " is in the log, but this member does not know whether it was committed. "
                "It is kept, and a new cluster applies it.\n",
@@ -123,27 +133,45 @@ static void print_state(struct recovery *r)
 
 /* ---- a new cluster ---- */
 
-/* Applies all entries of the log that the store lacks. */
-static int apply_log(struct recovery *r)
+static int apply_batch(struct recovery *r, raft_index last, struct why *why)
 {
     struct command_result results[BATCH];
     struct entry *entries[BATCH];
-    int err = 0;
+    unsigned count = 0;
+    int err = log_store_read(r->log, r->position.applied.index + 1, last, BATCH_BYTES, BATCH, entries, &count);
 
-    while (err == 0 && r->position.applied.index < r->state.last) {
-        unsigned count = 0;
+    if (err != 0)
+        return why_set(why, err, "the log cannot be read: %s", err_text(err));
+    err = kv_store_apply(r->kv, entries, count, results, NULL, NULL);
+    if (err == 0)
+        err = kv_store_commit(r->kv);
+    if (err != 0)
+        kv_store_explain(r->kv, err, why);
+    while (count > 0)
+        entry_unref(entries[--count]);
+    if (err != 0)
+        return err;
+    err = kv_store_position(r->kv, &r->position);
+    return err == 0 ? 0 : why_set(why, err, "the store cannot be read: %s", err_text(err));
+}
 
-        err = log_store_read(r->log, r->position.applied.index + 1, r->state.last, BATCH_BYTES, BATCH, entries, &count);
-        if (err == 0)
-            err = kv_store_apply(r->kv, entries, count, results, NULL, NULL);
-        if (err == 0)
-            err = kv_store_commit(r->kv);
-        if (err == 0)
-            err = kv_store_position(r->kv, &r->position);
-        while (count > 0)
-            entry_unref(entries[--count]);
+/* Applies the entries of the log that the store lacks. */
+static int apply_log(struct recovery *r, struct why *why)
+{
+    const raft_index last = r->before != 0 ? r->before - 1 : r->state.last;
+    /* The log rebuilds a store that was set aside. With -before the entry is at fault, not the
+     * store. */
+    const bool is_trusted = r->position.applied.index == 0 || r->before != 0;
+    int err = r->position.quarantined && is_trusted ? kv_store_end_quarantine(r->kv) : 0;
+
+    if (err != 0)
+        return why_set(why, err, "the quarantine of the store cannot be ended: %s", err_text(err));
+    while (r->position.applied.index < last) {
+        err = apply_batch(r, last, why);
+        if (err != 0 && err != ERR_AGAIN)
+            return err;
     }
-    return err;
+    return 0;
 }
 
 /* Makes r->members the configuration of the new cluster, with this member as its only voter. */
@@ -170,14 +198,10 @@ static int leap(struct recovery *r, raft_index index, struct why *why)
     raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
     struct log_write w = {.hard = {.term = term}, .base = {index, term}, .first = index + 1, .last = index};
     struct kv_position *p = &r->position;
-    int err = 0;
+    int err = apply_log(r, why);
 
-    /* The log rebuilds a store that was set aside. */
-    if (p->quarantined && p->applied.index == 0)
-        err = kv_store_end_quarantine(r->kv);
-
-    if (err == 0)
-        err = apply_log(r);
+    if (err != 0)
+        return err;
     p->applied = w.base;
     p->config_index = index;
     /* Clients may have seen changes that this member lacks, so no watch may go on from before. */
@@ -185,16 +209,29 @@ static int leap(struct recovery *r, raft_index index, struct why *why)
     marks_note_time(&p->marks, marks_have_history(&p->marks) ? clock_wall_ns() / 1000000 : 0, 0);
     marks_note_restore(&p->marks, index);
     p->members = r->members;
-    if (err == 0)
-        err = log_store_write(r->log, &w);
+    err = log_store_write(r->log, &w);
     if (err == 0)
         err = kv_store_move(r->kv, p);
     w.reset = true;
     if (err == 0)
         err = log_store_write(r->log, &w);
     if (err != 0)
-        return why_set(why, err, "the log cannot be applied to the store: %s", err_text(err));
+        return why_set(why, err, "the new cluster cannot be written: %s", err_text(err));
     return 0;
+}
+
+static int check_before(const struct recovery *r, struct why *why)
+{
+    const raft_index first = r->position.applied.index + 1, last = r->state.last;
+
+    if (r->before == 0 || (r->before >= first && r->before <= last))
+        return 0;
+    if (first > last)
+        return why_set(why, ERR_INVALID, "this member has applied all of its entries: leave -before out");
+    return why_set(why, ERR_INVALID,
+                   "-before takes one of the entries %" PRIu64 " to %" PRIu64
+                   ", which this member has and has not applied: its last log line names it",
+                   first, last);
 }
 
 /* The identity is written first. A crash after it leaves a member of a new cluster with the old
@@ -216,7 +253,11 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     if (r->position.applied.index < r->state.base.index)
         return why_set(why, ERR_INVALID, "the store is gone, and the log cannot rebuild it: recover another member");
     keep_only_self(r, &identity);
-    err = datadir_keep_copy(r->datadir, &has_store, copy, sizeof copy, why);
+    err = check_before(r, why);
+    if (err == 0)
+        err = datadir_keep_copy(r->datadir, &has_store, copy, sizeof copy, why);
+    if (err == 0 && r->before != 0)
+        err = left_out_save(r->log, r->before, r->state.last, copy, why);
     if (err != 0)
         return err;
     identity.cluster = clock_random_id();
@@ -236,20 +277,33 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     return 0;
 }
 
+/* `text` may be NULL. False: a line on stderr has the error. */
+static bool parse_before(const char *text, raft_index *out)
+{
+    if (text == NULL)
+        return true;
+    if (text_u64(text, UINT64_MAX, out) == 0 && *out != 0)
+        return true;
+    fprintf(stderr, "raftd: -before takes the number of an entry, which the log of a member names\n");
+    return false;
+}
+
 int recover_main(int argc, char **argv)
 {
     bool forced = false;
-    const char *above_text = NULL;
+    const char *above_text = NULL, *before_text = NULL;
     const struct subcommand command = {
         .name = "recover",
         .usage = "[options] DATADIR",
         .about = "Shows what a stopped server's DATADIR holds.",
         .options = {{"force-new-cluster", NULL, "make this member the only one of a new cluster", &forced, NULL},
-                    {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above_text}},
+                    {"above", "REVISION", NEW_CLUSTER_ABOVE_HELP, NULL, &above_text},
+                    {"before", "ENTRY", "leave out this entry, which no member can apply, and all later ones", NULL,
+                     &before_text}},
         .operands = {"DATADIR"},
     };
     struct recovery *r = NULL;
-    raft_index above = 0;
+    raft_index above = 0, before = 0;
     const char *datadir = NULL;
     struct why why = {""};
     int status = subcommand_parse(&command, argc, argv, &datadir);
@@ -259,14 +313,20 @@ int recover_main(int argc, char **argv)
         return status;
     if (!new_cluster_parse_above(above_text, &above))
         return SUBCOMMAND_USAGE;
-    if (above_text != NULL && !forced) {
-        fprintf(stderr, "raftd: -above has an effect only with -force-new-cluster\n");
+    if (!parse_before(before_text, &before))
+        return SUBCOMMAND_USAGE;
+    if ((above_text != NULL || before_text != NULL) && !forced) {
+        fprintf(stderr, "raftd: %s has an effect only with -force-new-cluster\n",
+                above_text != NULL ? "-above" : "-before");
         return SUBCOMMAND_USAGE;
     }
     r = xcalloc(1, sizeof *r);
+    r->before = before;
     err = open_all(datadir, r, &why);
     if (err == 0)
         print_state(r);
+    if (err == 0 && before == 0)
+        print_doubts(r);
     if (err == 0 && forced)
         err = force_new_cluster(r, above, &why);
     else if (err == 0)

@@ -60,17 +60,28 @@ static bool store_fits(const struct datadir *d)
     return (uint64_t)st.st_size < space / 2;
 }
 
+/* After the present time, or the next second of which there is no copy. */
+static int name_copy(const struct datadir *d, char *out, size_t size)
+{
+    for (time_t when = time(NULL);; when++) {
+        char name[48];
+        struct tm utc;
+        int err = 0;
+
+        strftime(name, sizeof name, "recover-%Y%m%dT%H%M%SZ", gmtime_r(&when, &utc));
+        err = path_join(out, size, d->path, name);
+        if (err != 0 || access(out, F_OK) != 0)
+            return err;
+    }
+}
+
 int datadir_keep_copy(struct datadir *d, bool *has_store, char *out, size_t size, struct why *why)
 {
-    const time_t now = time(NULL);
     struct path log, kv;
-    char name[48];
-    struct tm utc;
     int err;
 
     *has_store = store_fits(d);
-    strftime(name, sizeof name, "recover-%Y%m%dT%H%M%SZ", gmtime_r(&now, &utc));
-    if (path_join(out, size, d->path, name) != 0)
+    if (name_copy(d, out, size) != 0)
         return why_set(why, ERR_TOO_LONG, "the name of the data directory is too long");
     log = path_add(out, "/log");
     kv = path_add(out, "/kv");

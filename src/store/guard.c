@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/check.h"
+
 static _Atomic(struct guard *) watched[GUARDS_MAX];
 _Thread_local struct guard *guard_at_work;
 
@@ -31,6 +33,7 @@ void guard_end(const struct guard *g, const char *what)
     }
     for (unsigned i = 0; i < sizeof line / sizeof line[0]; i++)
         put(STDERR_FILENO, line[i]);
+    check_name_entry();
     _exit(EXIT_FAILURE);
 }
 

@@ -103,7 +103,9 @@ struct kv_store {
         uint64_t changes;      /* records that were set or deleted */
         struct kv_row_reader row_reader;
         struct kv_row_writer row_writer;
-    } open;                   /* the open transaction; for the applier only */
+    } open; /* the open transaction; for the applier only */
+    /* The entry that has failed last, or those of the commit; 0: the error had none. */
+    raft_index failed_first, failed_last;
     struct kv_recent *recent; /* its changes, for kv_store_get */
     atomic_ullong steps;      /* kv_store_steps */
     atomic_ullong used;       /* bytes, including the open transaction */

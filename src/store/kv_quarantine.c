@@ -86,6 +86,22 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why)
     return err == 0 ? 0 : why_set(why, err, "%s is damaged, and cannot be renamed: %s", path, err_text(err));
 }
 
+int kv_store_take_back(const char *path, struct why *why)
+{
+    const struct path aside = path_add(path, ASIDE);
+    struct kv_quarantine note;
+    int err = kv_quarantine_read(path, &note);
+
+    if (err == 0 && note.there && access(aside.text, F_OK) == 0) {
+        err = env_remove(path); /* the empty one that took its place */
+        if (err == 0)
+            err = file_result(rename(aside.text, path));
+    }
+    if (err == 0 && note.there)
+        err = write_note(path, QUARANTINED, note.reason);
+    return err == 0 ? 0 : why_set(why, err, "%s cannot be taken back: %s", aside.text, err_text(err));
+}
+
 int kv_store_remove(const char *path)
 {
     int err = env_remove(path);

@@ -18,6 +18,7 @@
  * pages: 8 for 1 MiB, 14 for 64 MiB. On the disk free pages become holes (env_space.c). */
 #include "store/kv_store.h"
 
+#include <inttypes.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -369,6 +370,8 @@ static int open_begin(struct kv_store *s)
     int err = 0;
 
     CHECK(s->open.txn == NULL);
+    s->failed_first = 0;
+    s->failed_last = 0;
     err = env_write_begin(s->env, &s->open.txn);
     if (err != 0)
         return err;
@@ -379,6 +382,7 @@ static int open_begin(struct kv_store *s)
 
 static int commit(struct kv_store *s)
 {
+    const raft_index last = s->open.state.applied.index;
     bool has_trash = false;
     int err = kv_rows_finish(s, &has_trash);
     struct kv_usage usage;
@@ -389,6 +393,10 @@ static int commit(struct kv_store *s)
     FAILPOINT("store-ready");
     err = open_end(s, err);
     FAILPOINT("store-committed");
+    if (err != 0 && last > s->state.applied.index) {
+        s->failed_first = s->state.applied.index + 1;
+        s->failed_last = last;
+    }
     if (err != 0)
         return err;
     s->has_trash = has_trash;
@@ -450,7 +458,13 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
     for (unsigned i = 0; err == 0 && i < count; i++) {
         struct bytes *output = awaited == NULL || awaited[i] ? &list->outputs : NULL;
 
+        check_entry = entry_pos(entries[i]).index;
         err = apply_entry(s, entries[i], list, output, &results[i]);
+        if (err != 0) {
+            s->failed_first = check_entry;
+            s->failed_last = check_entry;
+        }
+        check_entry = 0;
         if (hashes != NULL)
             hashes[i] = kv_state_hash(&s->open.state);
     }
@@ -550,6 +564,21 @@ int kv_store_commit(struct kv_store *s)
     if (s->open.txn != NULL)
         err = commit_and_return_pages(s);
     return err;
+}
+
+int kv_store_explain(const struct kv_store *s, int err, struct why *why)
+{
+    const char *const error = env_error_text(err);
+
+    if (s->failed_first == 0)
+        return why_set(why, err, "the store cannot be written: %s", error);
+    if (s->failed_first == s->failed_last)
+        return why_set(why, err, "entry %" PRIu64 " cannot be applied: %s; " CHECK_ENTRY_ADVICE "%" PRIu64,
+                       s->failed_first, error, s->failed_first);
+    return why_set(why, err,
+                   "entries %" PRIu64 " to %" PRIu64 " cannot be written to the store: %s; " CHECK_ENTRY_ADVICE
+                   "%" PRIu64,
+                   s->failed_first, s->failed_last, error, s->failed_first);
 }
 
 /* ---- position and size ---- */

@@ -85,6 +85,9 @@ struct marks kv_store_marks(const struct kv_store *s); /* after the last entry; 
  * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
  * if nothing was applied. Errors as for kv_store_apply; same thread. */
 int kv_store_commit(struct kv_store *s);
+/* For the error that one of these two has just returned: fills *why with the entry, and with the
+ * error in LMDB's or the system's own words. Returns err; same thread. */
+int kv_store_explain(const struct kv_store *s, int err, struct why *why);
 /* Whether such rows are left, or free pages that the disk needs; same thread. */
 bool kv_store_has_trash(const struct kv_store *s);
 /* Bytes of the pages that the open transaction has added to the history; same thread. */
@@ -170,6 +173,9 @@ int kv_store_end_quarantine(struct kv_store *s);
 /* For a store that kv_store_open calls ERR_CORRUPT: renames it, so that the next open makes an
  * empty one, quarantined for that reason. A call interrupted by a crash can be repeated. */
 int kv_store_set_aside(const char *path, const char *reason, struct why *why);
+/* The reverse, for a store that was set aside, or would be, because an entry crashed the process.
+ * It stays quarantined. 0 if there is no such store. */
+int kv_store_take_back(const char *path, struct why *why);
 /* Verifies the records after the key *after (empty: from the first): at most `most`, and not many
  * more than `bytes`. Sets *after to the last one checked. ERR_NOT_FOUND: the end of the store.
  * ERR_CORRUPT: the record of *after, or a page, is damaged (for a page *after is unchanged).

@@ -12,7 +12,7 @@ E2E_TESTS = $$($(srcdir)/scripts/tests-of.sh plain | grep -E '^tests/(e2e|nemesi
 check-e2e: e2e-tools
 	$(MAKE) $(AM_MAKEFLAGS) -j$(E2E_JOBS) check-some SOME="$$(echo $(E2E_TESTS))"
 e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \
-	tests/e2e/tools/spoil_map$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
+	tests/e2e/tools/bad_key.so$(EXEEXT) tests/e2e/tools/spoil_map$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
 .PHONY: check-e2e e2e-tools
 
 # A client that means no good.
@@ -28,6 +28,14 @@ tests_e2e_tools_iofault_so_LDFLAGS = -shared
 tests_e2e_tools_iofault_so_LDADD = -ldl
 tests/e2e/etcd/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-store.log tests/e2e/store/io-faults.log: \
 	tests/e2e/tools/iofault.so$(EXEEXT)
+
+# A key that LMDB cannot put; likewise.
+EXTRA_PROGRAMS += tests/e2e/tools/bad_key.so
+tests_e2e_tools_bad_key_so_SOURCES = tests/e2e/tools/bad_key.c
+tests_e2e_tools_bad_key_so_CFLAGS = $(AM_CFLAGS) -fPIC
+tests_e2e_tools_bad_key_so_LDFLAGS = -shared
+tests_e2e_tools_bad_key_so_LDADD = -ldl
+tests/e2e/cmd/failed-entry.log tests/e2e/operations/disaster.log: tests/e2e/tools/bad_key.so$(EXEEXT)
 
 # Disks of which the power can be cut.
 if FUSE

@@ -346,6 +346,12 @@ int kv_store_commit(struct kv_store *s)
     return 0;
 }
 
+int kv_store_explain(const struct kv_store *s, int err, struct why *why)
+{
+    (void)s;
+    return why_set(why, err, "the store cannot be written: %s", err_text(err));
+}
+
 /* More than any transaction changes, so the entries applied decide when to commit. */
 uint64_t kv_store_used(const struct kv_store *s)
 {

@@ -16,13 +16,21 @@ bool shared_has_other_voter(const struct shared *s)
     return member_voters(&s->membership.latest) > (self != NULL && self->role == RAFT_VOTER ? 1u : 0u);
 }
 
-void shared_fail(struct shared *s, int err, const char *what)
+void shared_fail_for(struct shared *s, int err, const struct why *why)
 {
     if (s->lifecycle.failure != 0)
         return;
     s->lifecycle.failure = err;
-    why_set(&s->lifecycle.failure_why, err, "%s: %s", what, err_text(err));
+    s->lifecycle.failure_why = *why;
     requests_give_up(s);
+}
+
+void shared_fail(struct shared *s, int err, const char *what)
+{
+    struct why why;
+
+    why_set(&why, err, "%s: %s", what, err_text(err));
+    shared_fail_for(s, err, &why);
 }
 
 raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, const struct members *members)

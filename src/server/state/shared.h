@@ -213,5 +213,6 @@ bool shared_is_ending(const struct shared *s);
 bool shared_has_other_voter(const struct shared *s); /* in the configuration in force */
 /* The first failure counts; waiting requests get UNKNOWN. */
 void shared_fail(struct shared *s, int err, const char *what);
+void shared_fail_for(struct shared *s, int err, const struct why *why); /* with the whole message */
 
 #endif

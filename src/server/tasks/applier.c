@@ -80,9 +80,9 @@ struct applier_job {
     uint64_t cluster;
     struct raft_pos offered;     /* the position at which the snapshot was offered */
     struct kv_position position; /* of the loaded snapshot */
-    const char *failed;          /* what `err` is about */
-    bool of_log;                 /* and it is about the log, not the store */
     int err;
+    struct why why; /* of `err`, unless the step is about a snapshot */
+    bool of_log;    /* it is about the log, not the store */
 };
 
 static void applier_clear(void *job)
@@ -284,15 +284,18 @@ static void applier_apply(struct applier_job *j)
 {
     if (j->count == 0) {
         j->err = log_store_read(j->c.log, j->first, j->last, APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, j->entries, &j->count);
-        if (j->err != 0) {
-            j->failed = "a committed entry cannot be read from the log";
-            j->of_log = true;
-        }
+        j->of_log = j->err != 0;
     }
-    if (j->err == 0)
-        j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
+    if (j->of_log) {
+        why_set(&j->why, j->err, "a committed entry cannot be read from the log, at entry %llu or later: %s",
+                (unsigned long long)j->first, err_text(j->err));
+        return;
+    }
+    j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
     if (j->err == 0)
         audit_applied(j);
+    else
+        kv_store_explain(j->c.kv, j->err, &j->why);
 }
 
 static void applier_commit(struct applier_job *j)
@@ -300,6 +303,8 @@ static void applier_commit(struct applier_job *j)
     const uint64_t began_us = clock_now_us(); /* for a metric alone */
 
     j->err = kv_store_commit(j->c.kv);
+    if (j->err != 0)
+        kv_store_explain(j->c.kv, j->err, &j->why);
     j->commit_us = clock_now_us() - began_us;
     j->space = kv_store_space(j->c.kv);
 }
@@ -309,7 +314,6 @@ static void applier_work(void *job)
     struct applier_job *j = job;
 
     j->err = 0;
-    j->failed = "the store cannot be written";
     j->of_log = false;
     switch (j->step) {
     case APPLIER_APPLY:
@@ -437,12 +441,12 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
     if (j->err == ERR_AGAIN)
         return;
     if (j->err == ERR_CORRUPT && !j->of_log) {
-        integrity_quarantine(s, "a record or page that an entry changes is damaged");
+        integrity_quarantine(s, j->why.text);
         if (integrity_is_quarantined(s))
             return;
     }
     if (j->err != ERR_NO_SPACE) {
-        shared_fail(s, j->err, j->failed);
+        shared_fail_for(s, j->err, &j->why);
         return;
     }
     if (s->space.retry_apply_at == 0)

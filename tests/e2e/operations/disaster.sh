@@ -90,4 +90,35 @@ type_example recover
 is_new_cluster
 all_have colour yellow
 check "the old files were copied" [ -d "$(echo "$machines"/alpha/var/lib/raftd/recover-*)" ]
+
+# ---- an entry that stops all members ----
+
+each_machine() { # COMMAND
+    local host
+    for host in alpha beta gamma; do check "$host: $1" ssh root@$host "$1"; done
+}
+
+each_machine 'systemctl stop raftd && cp -a /var/lib/raftd/kv /root/older'
+each_machine 'systemctl start raftd'
+await_cluster "the cluster runs again"
+put before 1
+put bad 2
+put later 3
+all_have later 3
+# With the older store each member applies these entries again, as after a power failure.
+each_machine 'systemctl stop raftd && rm -r /var/lib/raftd/kv && mv /root/older /var/lib/raftd/kv'
+for host in alpha beta gamma; do
+    install -m 755 "$build/tests/e2e/tools/bad_key.so" "$machines/$host/run"
+    printf '%s\n' BAD_KEY=bad LD_PRELOAD=/run/bad_key.so >>"$machines/$host/run/manager.env"
+    ssh root@$host systemctl start raftd
+done
+eventually "a member names the entry" 30 grep -q 'cannot be applied: MDB_CURSOR_FULL' "$dir"/node.*.log
+entry=$(grep -ohP 'entry \K[0-9]+(?= cannot be applied)' "$dir"/node.*.log | head -n 1)
+# The stand-in of systemctl fails if a member ends at that entry while it is being stopped.
+type_example failed-entry "s/4711/$entry/; s/stop raftd;/stop raftd || true;/"
+is_new_cluster
+all_have colour yellow
+all_have before 1
+all_have later 3
+equals "the failed write is left out" 1 "$(raftctl get bad 2>/dev/null || echo $?)"
 finish_machines
