@@ -35,6 +35,7 @@ libbase_a_SOURCES = \
 	src/base/notifier.c src/base/notifier.h \
 	src/base/eventcount.c src/base/eventcount.h \
 	src/base/log_field.c src/base/log_field.h \
+	src/base/log_limit.c src/base/log_limit.h \
 	src/base/logger.c src/base/logger.h \
 	src/base/logger_message.c src/base/logger_message.h \
 	src/base/pem.c src/base/pem.h \

@@ -1,7 +1,11 @@
 #include "api/access.h"
 
+#include <stdio.h>
+
 #include "api/body.h"
+#include "api/query.h"
 #include "api/routes.h"
+#include "base/log_limit.h"
 #include "base/logger.h"
 #include "base/text.h"
 #include "front/body.h"
@@ -10,11 +14,25 @@
 #define SIGNED_MAX_BYTES 65536 /* of a body with a MAC */
 #define A_TOKEN          "a valid token in \"Authorization: Bearer TOKEN\" (curl -L drops it: use --location-trusted)"
 
-static void log_request(const struct exchange *x, const char *event)
+/* Writes the line, unless `limit` leaves it out; NULL: there is none. `reason` may be NULL. */
+static void log_request(const struct exchange *x, struct log_limit *limit, const char *event, const char *reason)
 {
-    log_info("%s: user=%s address=%s status=%d method=%s path=%.*s", event, users_log_name(&x->user).text,
-             http_request_address(x->request), http_reply_status(x->request), method_names[x->head->method],
+    char field[sizeof(struct why) + sizeof " reason=\"\""] = "";
+
+    if (limit != NULL && !log_limit_admits(limit, clock_now_ms(), 0))
+        return;
+    if (reason != NULL)
+        snprintf(field, sizeof field, " reason=\"%s\"", reason);
+    log_info("%s: user=%s address=%s status=%d%s method=%s path=%.*s", event, users_log_name(&x->user).text,
+             http_request_address(x->request), http_reply_status(x->request), field, method_names[x->head->method],
              (int)x->head->path.size, (const char *)x->head->path.data);
+}
+
+static void log_refusal(const struct exchange *x, const char *reason)
+{
+    static struct log_limit limit = {.level = LOG_LEVEL_INFO, .subject = "refused requests"};
+
+    log_request(x, &limit, "request refused", reason);
 }
 
 /* ---- refusals ---- */
@@ -58,9 +76,7 @@ static bool refuse_certificate(struct exchange *x, const char *addition)
     if (x->user.fault != NULL) /* only a new connection can bring another certificate */
         x->request->reply.closes = true;
     answer_error(x->request, 401, "unauthorized", "%s%s", why.text, addition);
-    log_info("request refused: user=%s address=%s status=401 reason=\"%s\" method=%s path=%.*s",
-             users_log_name(&x->user).text, http_request_address(x->request), why.text, method_names[x->head->method],
-             (int)x->head->path.size, (const char *)x->head->path.data);
+    log_refusal(x, why.text);
     return true;
 }
 
@@ -70,7 +86,7 @@ static void ask_for_credentials(struct exchange *x)
     if (refuse_certificate(x, ""))
         return;
     answer_error(x->request, 401, "unauthorized", "this needs %s" A_TOKEN, alternative_to_token(x));
-    log_request(x, "request refused");
+    log_refusal(x, NULL);
 }
 
 /* `challenge`: a header line, without its end, that asks a server for a MAC. */
@@ -82,7 +98,7 @@ static void ask_for_secret(struct exchange *x, const char *challenge)
         return;
     answer_error(x->request, 401, "unauthorized", "a server that joins needs the members' -secret, a client %s" A_TOKEN,
                  alternative_to_token(x));
-    log_request(x, "request refused");
+    log_refusal(x, NULL);
 }
 
 /* Clears *reason. */
@@ -90,7 +106,7 @@ static void forbid(struct exchange *x, struct bytes *reason)
 {
     if (users_may(&x->user, RIGHT_STATUS, NO_KEY)) {
         answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
-        log_request(x, "request refused");
+        log_refusal(x, NULL);
     } else { /* a reload has removed the user */
         ask_for_credentials(x);
     }
@@ -175,18 +191,33 @@ bool access_admit(struct exchange *x)
     return false;
 }
 
+static bool has_changed_something(const struct exchange *x)
+{
+    bool is_dry_run = false;
+
+    (void)query_flag(x->head->query, "dry-run", &is_dry_run);
+    if (is_dry_run || http_request_reads(x->request))
+        return false;
+    return http_reply_status(x->request) / 100 == 2;
+}
+
 void access_log_authority(const struct exchange *x)
 {
+    static struct log_limit without_change = {.level = LOG_LEVEL_INFO, .subject = "administrative requests"};
+    struct log_limit *limit = NULL;
+
+    if (x->authority != AUTHORITY_NONE && !has_changed_something(x))
+        limit = &without_change;
     if (x->action->call == PLAIN_ACTIVITY) /* it changes nothing, and comes every two seconds */
         return;
     switch (x->authority) {
     case AUTHORITY_NONE:
         break;
     case AUTHORITY_ADMIN:
-        log_request(x, "request of an administrator");
+        log_request(x, limit, "request of an administrator", NULL);
         break;
     case AUTHORITY_SECRET:
-        log_request(x, "request of a server");
+        log_request(x, limit, "request of a server", NULL);
         break;
     }
 }

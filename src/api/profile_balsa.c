@@ -16,7 +16,7 @@
 #include "api_common/screening.h"
 #include "base/address.h"
 #include "base/check.h"
-#include "base/logger.h"
+#include "base/log_limit.h"
 #include "base/text.h"
 
 #define HERE "127.0.0.1" /* all nodes of balsa run on one machine */
@@ -91,7 +91,7 @@ static bool lacks_leadership(const struct service_result *result)
 static void finish(struct exchange *x, enum operation operation)
 {
     if (lacks_leadership(&x->scratch->result))
-        log_info("Not a leader, do nothing");
+        log_limited(LOG_LEVEL_INFO, "lines of handlers", "Not a leader, do nothing");
     answer_result(x, operation, 200);
 }
 
@@ -101,7 +101,7 @@ static void set(struct exchange *x)
     struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_ALWAYS, .origin = exchange_origin(x)};
     struct bytes *value = &x->scratch->value;
 
-    log_info("Set handler called");
+    log_limited(LOG_LEVEL_INFO, "lines of handlers", "Set handler called");
     if (!screen_site(x->request) || !take_key(x, RIGHT_WRITE))
         return;
     w.key = x->key;
@@ -110,8 +110,8 @@ static void set(struct exchange *x)
         return;
     service_write(x->api->node, &w, SERVICE_DEADLINE_MS, &x->scratch->result);
     if (x->scratch->result.code == SERVICE_OK)
-        log_debug("Create key %.*s with value %.*s", (int)w.key.size, (const char *)w.key.data, (int)w.value.size,
-                  (const char *)w.value.data);
+        log_limited(LOG_LEVEL_DEBUG, "lines of handlers", "Create key %.*s with value %.*s", (int)w.key.size,
+                    (const char *)w.key.data, (int)w.value.size, (const char *)w.value.data);
     finish(x, OPERATION_WRITE);
 }
 
@@ -146,7 +146,7 @@ static void remove_node(struct exchange *x)
 
 static void remove_either(struct exchange *x)
 {
-    log_info("Remove handler called");
+    log_limited(LOG_LEVEL_INFO, "lines of handlers", "Remove handler called");
     if (!screen_site(x->request))
         return;
     if (query_has(x->head->query, "nodeId"))
@@ -172,20 +172,20 @@ static void join(struct exchange *x)
     struct service_result *result = &x->scratch->result;
     struct service_reconfig reconfig = {.kind = RECONFIG_ADD, .profile = PROFILE_BALSA};
 
-    log_info("Join handler called");
+    log_limited(LOG_LEVEL_INFO, "lines of handlers", "Join handler called");
     if (!screen_site(x->request) || !take_node(x, reconfig.name) || !take_peer_port(x, reconfig.peer))
         return;
-    log_info("node is %s", reconfig.name);
-    log_info("Joining node %s on host %s", reconfig.name, reconfig.peer);
+    log_limited(LOG_LEVEL_INFO, "lines of handlers", "node is %s", reconfig.name);
+    log_limited(LOG_LEVEL_INFO, "lines of handlers", "Joining node %s on host %s", reconfig.name, reconfig.peer);
     if (is_member(x, reconfig.name, reconfig.peer)) { /* a repeated join changes nothing */
         answer_send(x->request, &(struct answer){.status = 200});
         return;
     }
     service_reconfigure(x->api->node, &reconfig, SERVICE_DEADLINE_MS, result);
     if (lacks_leadership(result))
-        log_info("not a leader");
+        log_limited(LOG_LEVEL_INFO, "lines of handlers", "not a leader");
     if (result->code != SERVICE_OK)
-        log_warn("Invalid voter");
+        log_limited(LOG_LEVEL_WARN, "lines of handlers", "Invalid voter");
     answer_result(x, OPERATION_MEMBERS, 200);
 }
 

@@ -31,7 +31,7 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
     api->scratch = &api->scratches[0];
     calls_init(&api->calls, node, api->loop, &api->scratch->result);
     watches_init(&api->watches, node, api->loop);
-    slow_requests_init(&api->slow, api->loop);
+    slow_requests_init(&api->slow);
     api->activity = activity_new(clock_now_us(), clock_random());
     return api;
 }

@@ -14,17 +14,35 @@ static bool is_slow(const struct api_context *api, const struct ended_request *r
     return threshold_ms != 0 && request->duration_us >= 1000 * threshold_ms && ended_request_is_timed(request);
 }
 
-/* A wait has no time that counts, and its client may leave without a fault. */
+/* A missing key and a condition that does not hold are ordinary results. A wait has no time that
+ * counts, and its client may leave without a fault. */
+static bool has_failed(const struct ended_request *request)
+{
+    const int status = request->http_status;
+
+    switch (request->outcome) {
+    case OUTCOME_OK:
+    case OUTCOME_REDIRECTED:
+        break;
+    case OUTCOME_REFUSED:
+        return status != 404 && status != 409 && status != 412;
+    case OUTCOME_FAILED:
+        return true;
+    case OUTCOME_ABANDONED:
+        return ended_request_is_timed(request);
+    }
+    return false;
+}
+
 static void count_activity(struct activity *activity, const struct ended_request *request)
 {
     const bool is_timed = ended_request_is_timed(request);
-    const bool has_failed = request->outcome == OUTCOME_FAILED || (request->outcome == OUTCOME_ABANDONED && is_timed);
     const struct counted_request counted = {
         .client = view_of_text(request->ip),
         .user = view_of_text(users_proven_name(request->user)),
         .key = request->key,
         .load = {.requests = 1,
-                 .failed = has_failed,
+                 .failed = has_failed(request),
                  .bytes_in = request->bytes_in,
                  .bytes_out = request->bytes_out,
                  .time_us = is_timed ? request->duration_us : 0},

@@ -28,8 +28,8 @@ struct ended_request {
     uint64_t lease;          /* that the request is about; 0: none */
     uint64_t bytes_in, bytes_out;
     enum outcome outcome;
-    const char *status; /* of etcd's API, by its name; NULL: `http_status` counts */
-    int http_status;    /* 0: no answer has begun */
+    const char *status; /* of etcd's API, by its name; NULL: `http_status` is shown */
+    int http_status;    /* or its equivalent; 0: no answer has begun */
     uint64_t ended_us;  /* by clock_now_us */
     uint64_t duration_us;
     const struct time_spent *spent; /* the parts of the duration */

@@ -1,15 +1,11 @@
 #include "api_common/slow_requests.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "api_common/request_line.h"
-#include "base/clock.h"
-#include "base/logger.h"
-
-/* ---- the last ones ---- */
+#include "base/log_limit.h"
 
 static void copy_key(struct slow_key *out, struct view key)
 {
@@ -54,65 +50,19 @@ unsigned slow_requests_copy(struct slow_requests *all, struct slow_request out[S
     return count;
 }
 
-/* ---- the log ---- */
-
-static void log_left_out(void *slow_requests)
-{
-    struct slow_requests *all = slow_requests;
-
-    if (all->period.left_out == 0)
-        return;
-    log_warn("slow requests left out of the log: count=%" PRIu64 " longest=%.1fms", all->period.left_out,
-             (double)all->period.longest_us / 1000);
-    all->period.left_out = 0;
-    all->period.longest_us = 0;
-}
-
-static void begin_period(struct slow_requests *all, uint64_t now_us)
-{
-    log_left_out(all);
-    all->period.ends_us = now_us + 1000 * (uint64_t)SLOW_PERIOD_MS;
-    all->period.lines = 0;
-}
-
 void slow_requests_add(struct slow_requests *all, const struct ended_request *request)
 {
+    static struct log_limit limit = {.level = LOG_LEVEL_WARN, .subject = "slow requests"};
+
     keep(all, request);
-    if (request->ended_us >= all->period.ends_us)
-        begin_period(all, request->ended_us);
-    if (all->period.lines < SLOW_LINES_MAX) {
-        all->period.lines++;
-        request_line_log(LOG_LEVEL_WARN, "slow request", request);
-        return;
-    }
-    all->period.left_out++;
-    all->period.longest_us = MAX(all->period.longest_us, request->duration_us);
+    if (log_limit_admits(&limit, request->ended_us / 1000, request->duration_us))
+        request_line_log(limit.level, "slow request", request);
 }
 
-/* ---- as a part of the event loop ---- */
-
-static uint64_t due_us(const void *slow_requests)
+void slow_requests_init(struct slow_requests *all)
 {
-    const struct slow_requests *all = slow_requests;
-
-    return all->period.left_out > 0 ? all->period.ends_us : LOOP_NEVER;
-}
-
-static void turn(void *slow_requests)
-{
-    struct slow_requests *all = slow_requests;
-
-    if (all->period.left_out > 0 && clock_now_us() >= all->period.ends_us)
-        log_left_out(all);
-}
-
-void slow_requests_init(struct slow_requests *all, struct loop *loop)
-{
-    static const struct loop_part part = {.turn = turn, .due_us = due_us, .stop = log_left_out};
-
     *all = (struct slow_requests){.count = 0};
     pthread_mutex_init(&all->lock, NULL);
-    loop_add_part(loop, &part, all);
 }
 
 void slow_requests_clear(struct slow_requests *all)

@@ -1,7 +1,6 @@
 /* slow_requests.h -- logs the requests that took at least -slow-request, and keeps the last ones.
  *
- * A disk that hangs makes all requests slow. So only the first SLOW_LINES_MAX of each period have a
- * line, and one more line counts the others when the period is over. */
+ * A disk that hangs makes all requests slow. So their lines are limited (base/log_limit.h). */
 #ifndef API_COMMON_SLOW_REQUESTS_H
 #define API_COMMON_SLOW_REQUESTS_H
 
@@ -11,10 +10,7 @@
 
 #include "api_common/request_end.h"
 #include "base/address.h"
-#include "front/loop.h"
 
-#define SLOW_LINES_MAX     20
-#define SLOW_PERIOD_MS     5000
 #define SLOW_REQUESTS_KEPT 32
 #define SLOW_KEY_MAX       128 /* bytes that are kept of a key */
 
@@ -41,18 +37,9 @@ struct slow_requests {
     pthread_mutex_t lock; /* guards the next two; only a slow request takes it */
     uint64_t count;       /* of all so far */
     struct slow_request last[SLOW_REQUESTS_KEPT];
-
-    /* The present period. The event loop alone uses it. */
-    struct {
-        uint64_t ends_us;
-        unsigned lines;
-        uint64_t left_out;
-        uint64_t longest_us; /* of those that were left out */
-    } period;
 };
 
-/* Adds a part to the event loop, which must not run yet. */
-void slow_requests_init(struct slow_requests *all, struct loop *loop);
+void slow_requests_init(struct slow_requests *all);
 void slow_requests_clear(struct slow_requests *all);
 
 /* In the event loop. */

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "base/log_limit.h"
 #include "base/logger.h"
 #include "base/sd_notify.h"
 #include "base/timestamp.h"
@@ -375,6 +376,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         int signal = sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = FILES_LOOK_MS * 1000000L});
 
         report_state(r);
+        log_limits_report(clock_now_ms());
         watch_certificate(r);
         if (signal == SIGTERM || signal == SIGINT)
             break;
@@ -412,6 +414,7 @@ static void close_member(struct run *r, uint64_t until)
         http_drain(r->apis->http, LAST_ANSWERS_MS);
     apis_stop(r->apis);
     node_close(r->node);
+    log_limits_report(UINT64_MAX);
     tls_context_free(r->tls);
     r->apis = NULL;
     r->node = NULL;

@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
-#include "base/logger.h"
+#include "base/log_limit.h"
 #include "etcd/forward.h"
 #include "etcd/rpc.h"
 #include "etcd/transport.h"
@@ -186,8 +186,8 @@ bool rpc_has_room(struct rpc *r, size_t bytes)
 void rpc_log_refusal(const struct rpc *r)
 {
     CHECK(!rpc_is_offloaded(r)); /* the client, which has the address, may be gone by then */
-    log_info("request refused: user=%s address=%s path=%s", users_log_name(&r->caller.user).text, r->caller.address,
-             r->method->grpc_path);
+    log_limited(LOG_LEVEL_INFO, "refused requests", "request refused: user=%s address=%s path=%s",
+                users_log_name(&r->caller.user).text, r->caller.address, r->method->grpc_path);
 }
 
 void rpc_deny(struct rpc *r)
@@ -206,8 +206,8 @@ static bool has_right(const struct user *user, enum right right, struct view key
 static void refuse_certificate(struct rpc *r, const struct why *why)
 {
     CHECK(!rpc_is_offloaded(r));
-    log_info("request refused: user=%s address=%s reason=\"%s\" path=%s", users_log_name(&r->caller.user).text,
-             r->caller.address, why->text, r->method->grpc_path);
+    log_limited(LOG_LEVEL_INFO, "refused requests", "request refused: user=%s address=%s reason=\"%s\" path=%s",
+                users_log_name(&r->caller.user).text, r->caller.address, why->text, r->method->grpc_path);
     rpc_fail(r, GRPC_UNAUTHENTICATED, why->text);
 }
 

@@ -117,6 +117,7 @@ void rpc_report_end(struct rpc *r)
         .bytes_out = r->report.bytes_out,
         .outcome = outcome_of(r),
         .status = grpc_code_names[r->report.status],
+        .http_status = rpc_http_status(r),
         .ended_us = stopwatch->since_us,
         .duration_us = time_spent_total_us(&stopwatch->spent),
         .spent = &stopwatch->spent,

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "base/err.h"
-#include "base/logger.h"
+#include "base/log_limit.h"
 #include "front/client.h"
 #include "net/certificate.h"
 #include "net/tls.h"
@@ -41,8 +41,8 @@ bool client_certificate_has_lapsed(struct client *c)
         reason = "the authority of its certificate has left -tls-client-ca";
     else
         return false;
-    log_info("a client is disconnected: name=%s address=%s reason=\"%s\"",
-             certificate_show_name(c->certificate->name).text, c->peer.address, reason);
+    log_limited(LOG_LEVEL_INFO, "disconnected clients", "a client is disconnected: name=%s address=%s reason=\"%s\"",
+                certificate_show_name(c->certificate->name).text, c->peer.address, reason);
     return true;
 }
 

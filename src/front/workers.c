@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/logger.h"
+#include "base/log_limit.h"
 #include "base/text.h"
 #include "front/http1.h"
 
@@ -153,7 +153,7 @@ static int on_log(const struct mg_connection *connection, const char *message)
         DIE("out of memory: no buffer for an HTTP thread");
     pthread_mutex_lock(&all->lock);
     if (!all->is_starting)
-        log_warn("http: message=\"%s\"", message);
+        log_limited(LOG_LEVEL_WARN, "messages of civetweb", "http: message=\"%s\"", message);
     else if (all->complaint.text[0] == '\0') /* the first message is closest to the cause */
         snprintf(all->complaint.text, sizeof all->complaint.text, "%s", message);
     pthread_mutex_unlock(&all->lock);

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/failpoint.h"
+#include "base/log_limit.h"
 #include "base/logger.h"
 #include "net/accept_queue.h"
 #include "net/link.h"
@@ -105,8 +106,8 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
     node_unlock(r->node, &s);
     if (err == 0)
         return link_welcome(r->link, &welcome, timeout_ms);
-    log_debug("peer refused: peer=%llu name=%s address=%s reason=\"%s\"", (unsigned long long)hello->from, hello->name,
-              hello->peer, refusal.text);
+    log_limited(LOG_LEVEL_DEBUG, "refused peers", "peer refused: peer=%llu name=%s address=%s reason=\"%s\"",
+                (unsigned long long)hello->from, hello->name, hello->peer, refusal.text);
     link_refuse(r->link, &refusal, timeout_ms);
     return err;
 }
@@ -232,7 +233,8 @@ static int serve(struct receiver *r, const struct pending_connection *c)
     while (err == 0)
         err = receive_one(r, in, timeout_ms, idle_ms);
     if (err != ERR_CLOSED && err != ERR_TIMEOUT && err != ERR_REFUSED)
-        log_warn("peer connection dropped: peer=%llu error=\"%s\"", (unsigned long long)r->hello.from, err_text(err));
+        log_limited(LOG_LEVEL_WARN, "dropped connections of peers", "peer connection dropped: peer=%llu error=\"%s\"",
+                    (unsigned long long)r->hello.from, err_text(err));
     bytes_clear(&r->forwarded);
     incoming_free(in);
     return err;

@@ -8,19 +8,21 @@
 #include <unistd.h>
 
 #include "../suite.h"
+#include "base/log_limit.h"
 #include "base/logger.h"
 
 #define SECOND_US UINT64_C(1000000)
 
-static struct loop loop;
 static struct slow_requests slow;
+static uint64_t origin_us; /* of the times of a test: the limit outlasts it, if tests share a process */
 static int log_file, real_stderr;
 static char logged[65536];
 
 static void begin(enum log_format format)
 {
-    loop = (struct loop){.part_count = 0};
-    slow_requests_init(&slow, &loop);
+    log_limits_report(UINT64_MAX);
+    origin_us += 100 * SECOND_US;
+    slow_requests_init(&slow);
     logger_configure(LOG_LEVEL_INFO, format, "n1");
     log_file = memfd_create("log", MFD_CLOEXEC);
     real_stderr = dup(STDERR_FILENO);
@@ -64,7 +66,7 @@ static void add(struct view key, uint64_t ended_us, uint64_t disk_us)
                                                      .bytes_in = 12,
                                                      .bytes_out = 34,
                                                      .status = "OK",
-                                                     .ended_us = ended_us,
+                                                     .ended_us = origin_us + ended_us,
                                                      .duration_us = time_spent_total_us(&spent),
                                                      .spent = &spent});
 }
@@ -113,33 +115,30 @@ END_TEST
 START_TEST(lines_beyond_the_limit_are_counted_when_the_next_period_begins)
 {
     begin(LOG_FORMAT_TEXT);
-    for (unsigned i = 0; i < SLOW_LINES_MAX + 7; i++)
+    for (unsigned i = 0; i < LOG_LIMIT_LINES + 7; i++)
         add(view_of_text("early"), SECOND_US + i, 900000 - 1000 * i);
-    add(view_of_text("late"), SECOND_US + 1000 * (uint64_t)SLOW_PERIOD_MS, 150000);
+    add(view_of_text("late"), SECOND_US + 1000 * (uint64_t)LOG_LIMIT_PERIOD_MS, 150000);
     end();
 
-    ck_assert_uint_eq(count_in_log("key=\"early\""), SLOW_LINES_MAX);
+    ck_assert_uint_eq(count_in_log("key=\"early\""), LOG_LIMIT_LINES);
     ck_assert_uint_eq(count_in_log("slow requests left out of the log: count=7 longest=880.2ms\n"), 1);
     ck_assert_uint_eq(count_in_log("key=\"late\""), 1);
 }
 END_TEST
 
-/* This period is over as soon as the machine has run for some seconds. */
 START_TEST(they_are_counted_also_if_no_other_request_comes)
 {
-    const struct loop_part *part;
-
     begin(LOG_FORMAT_TEXT);
-    part = loop.parts[0].hooks;
-    for (unsigned i = 0; i < SLOW_LINES_MAX + 1; i++)
-        add(view_of_text("k"), 1, 150000);
-    ck_assert_uint_eq(part->due_us(&slow), 1 + 1000 * (uint64_t)SLOW_PERIOD_MS);
-    part->turn(&slow);
-    part->turn(&slow);
-    ck_assert_uint_eq(part->due_us(&slow), LOOP_NEVER);
+    for (unsigned i = 0; i < LOG_LIMIT_LINES + 1; i++)
+        add(view_of_text("k"), 0, 150000);
+    log_limits_report(origin_us / 1000 + LOG_LIMIT_PERIOD_MS - 1);
+    add(view_of_text("k"), 0, 150000);
+    log_limits_report(origin_us / 1000 + LOG_LIMIT_PERIOD_MS);
+    log_limits_report(UINT64_MAX);
     end();
 
-    ck_assert_uint_eq(count_in_log("left out of the log: count=1 "), 1);
+    ck_assert_uint_eq(count_in_log("left out of the log"), 1);
+    ck_assert_uint_eq(count_in_log("left out of the log: count=2 "), 1);
 }
 END_TEST
 
@@ -156,7 +155,7 @@ START_TEST(the_last_ones_are_kept_also_without_a_line)
     end();
 
     for (unsigned i = 0; i < SLOW_REQUESTS_KEPT; i++)
-        ck_assert_uint_eq(last[i].ended_us, added - i);
+        ck_assert_uint_eq(last[i].ended_us, origin_us + added - i);
     ck_assert_str_eq(last[0].user, "web");
     ck_assert_str_eq(last[0].ip, "192.0.2.7");
     ck_assert_uint_eq(last[0].key.size, 1);

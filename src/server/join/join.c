@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "base/log_limit.h"
 #include "base/logger.h"
 #include "base/text.h"
 #include "net/http_call.h"
@@ -275,7 +276,8 @@ void join_reconfigure(const struct secret *secret, const struct service_reconfig
     else
         r->code = SERVICE_UNKNOWN;
     snprintf(r->text, sizeof r->text, "%s", why.text);
-    log_warn("the new leader did not make the change of members: leader=%s error=\"%s\"", leader, why.text);
+    log_limited(LOG_LEVEL_WARN, "failed changes of members",
+                "the new leader did not make the change of members: leader=%s error=\"%s\"", leader, why.text);
 }
 
 /* ---- the first start with -cluster ---- */

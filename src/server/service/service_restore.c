@@ -19,6 +19,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "base/log_limit.h"
 #include "base/logger.h"
 #include "server/service/creations.h"
 #include "server/service/service_private.h"
@@ -308,7 +309,7 @@ static void put_all(struct upload *u, struct service_result *r)
     if (good && put_part(u, in->count, r) && put_entry(u, COMMAND_RESTORE_END, r))
         log_restored(u, r->stamp.index);
     else
-        log_warn("a backup was not restored: keys-gathered=%" PRIu64, u->count);
+        log_limited(LOG_LEVEL_WARN, "failed restores", "a backup was not restored: keys-gathered=%" PRIu64, u->count);
     reader_free(in);
 }
 
