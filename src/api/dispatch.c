@@ -57,10 +57,17 @@ static const struct action *find_action(const struct exchange *x, const struct r
     return NULL;
 }
 
+static bool is_of_etcd_v2(struct view path)
+{
+    return view_equal(path, view_of_text("/v2")) || view_starts_with(path, view_of_text("/v2/"));
+}
+
 static void refuse_path(struct exchange *x)
 {
     if (view_equal(x->head->path, view_of_text("*"))) /* only OPTIONS can have it */
         answer_other_method(x->request, "GET, HEAD, POST, PUT, DELETE, OPTIONS");
+    else if (x->port->routes == &raftd_routes && is_of_etcd_v2(x->head->path))
+        answer_error(x->request, 404, "no_such_path", "etcd's API v2 is not served: use API v3; Patroni: etcd3");
     else if (x->port->routes == &raftd_routes)
         answer_error(x->request, 404, "no_such_path", "no such path: keys are below /db/, and GET / lists all paths");
     else

@@ -46,6 +46,15 @@ static const struct route admin_list[] = {
         {ON_READ, api_metrics_get, FOR_USER, .place = IN_LOOP}}},
 };
 
+static const struct route metrics_list[] = {
+    {"/metrics", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_metrics_get, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/livez", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_info_livez, FOR_ANYBODY, .place = IN_LOOP}}},
+    {"/readyz", PATH_EXACTLY, ALLOW_READ, .actions = {
+        {ON_READ, api_info_readyz, FOR_ANYBODY, .place = IN_LOOP}}},
+};
+
 static const struct route raftd_list[] = {
     {"/db/", PATH_AND_REST, "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS", .actions = {
         {ON_READ, api_kv_get, FOR_USER, .place = IN_LOOP, .call = PLAIN_GET},
@@ -121,4 +130,11 @@ struct api_port api_client_port(struct api_context *api, enum profile profile)
 struct api_port api_admin_port(struct api_context *api)
 {
     return make_port(api, PROFILE_RAFTD, &admin_routes);
+}
+
+struct api_port api_metrics_port(struct api_context *api)
+{
+    static const struct route_table routes = {metrics_list, sizeof metrics_list / sizeof metrics_list[0], NULL};
+
+    return make_port(api, PROFILE_RAFTD, &routes);
 }

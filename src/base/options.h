@@ -15,7 +15,9 @@
 struct options {
     enum profile profile;
     uint64_t port, peer_port;
-    uint64_t admin_port; /* 0: none */
+    uint64_t admin_port;            /* 0: none */
+    const char *metrics;            /* ADDR:PORT; NULL: none */
+    struct address metrics_address; /* the same, parsed. Host "": every address; port 0: none */
     const char *host;
     const char *bind;        /* NULL: loopback if `host` is a loopback name, else every address */
     const char *client_bind; /* the client port's address; "": every address; NULL: as `bind` */

@@ -36,6 +36,16 @@ static int listen_for_administrators(struct apis *a, const struct apis_options *
     return http_listen(a->http, o->admin_bind, &listener, why);
 }
 
+static int listen_for_monitors(struct apis *a, const struct apis_options *o, struct why *why)
+{
+    struct listener listener = {.port = o->metrics.port, .option = "-metrics", .is_plain = true};
+
+    a->metrics_port = api_metrics_port(a->context);
+    listener.http1[0] = (struct http_binding){&etcd_health_protocol, a->etcd};
+    listener.http1[1] = (struct http_binding){&api_protocol, &a->metrics_port};
+    return http_listen(a->http, o->metrics.host, &listener, why);
+}
+
 int apis_start(const struct apis_options *o, struct node *node, struct apis **out, struct why *why)
 {
     const struct http_options http = {
@@ -54,6 +64,8 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
     err = listen_for_clients(a, o, why);
     if (err == 0 && o->admin_port != 0)
         err = listen_for_administrators(a, o, why);
+    if (err == 0 && o->metrics.port != 0)
+        err = listen_for_monitors(a, o, why);
     if (err == 0)
         err = http_start(a->http, why);
     if (err != 0) {

@@ -7,6 +7,7 @@
 
 #include "api/api.h"
 #include "api_common/context.h"
+#include "base/address.h"
 #include "base/err.h"
 #include "base/profile.h"
 #include "front/http.h"
@@ -18,7 +19,8 @@ struct apis_options {
     uint16_t port;
     enum profile profile; /* of that port; only raftd's own has etcd's API */
     const char *admin_bind;
-    uint16_t admin_port; /* with the administrative routes alone; 0: none */
+    uint16_t admin_port;    /* with the administrative routes alone; 0: none */
+    struct address metrics; /* of -metrics. Host "": every address; port 0: none */
     unsigned workers;
     struct http_limits limits;
     struct tls_context *tls; /* it is taken over, also if the start fails; NULL: plain HTTP */
@@ -30,7 +32,7 @@ struct apis {
     struct api_context *context;
     struct etcd *etcd;
     struct activity_replier *replier;
-    struct api_port client_port, admin_port;
+    struct api_port client_port, admin_port, metrics_port;
 };
 
 /* Starts to listen and to answer. ERR_IN_USE and other errors, with *why. */

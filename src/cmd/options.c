@@ -191,6 +191,7 @@ static const char *advice_for_foreign(struct view name)
         {"data-dir", "the data directory is the last word, as in raftd -port 4001 /var/lib/raftd"},
         {"listen-client-urls", listening},
         {"listen-peer-urls", listening},
+        {"listen-metrics-urls", "raftd calls it -metrics ADDR:PORT"},
         {"advertise-client-urls", advertising},
         {"initial-advertise-peer-urls", advertising},
         {"initial-cluster", "raftd's -cluster HOST:PORT,... lists the members, by their client ports"},

@@ -198,6 +198,25 @@ static int check_admission(const struct options *o, struct why *why)
     return 0;
 }
 
+/* The address must be named, since that port keeps no client out. */
+static int take_metrics(struct options *o, struct why *why)
+{
+    struct address *a = &o->metrics_address;
+    const bool is_everywhere = strncmp(o->metrics, "*:", 2) == 0;
+
+    if (o->metrics[0] == ':' || address_parse(is_everywhere ? o->metrics + 1 : o->metrics, a) != 0)
+        return why_set(
+            why, ERR_INVALID,
+            "-metrics wants ADDR:PORT for plain HTTP, such as 127.0.0.1:2381, or *:2381 for every address, not \"%s\"",
+            o->metrics);
+    if (is_everywhere)
+        a->host[0] = '\0';
+    if (a->port == o->port || a->port == o->peer_port || a->port == o->admin_port)
+        return why_set(why, ERR_INVALID, "-metrics needs a port of its own: %u is for clients, members or -admin",
+                       a->port);
+    return 0;
+}
+
 /* Checks that apply to all profiles. */
 static int check_combinations(const struct options *o, struct why *why)
 {
@@ -386,5 +405,7 @@ int options_complete(struct options *o, struct why *why)
     o->log_format = strcmp(o->log_format_name, "json") == 0 ? LOG_FORMAT_JSON : LOG_FORMAT_TEXT;
     own_address(o, o->port, o->client);
     own_address(o, o->peer_port, o->peer);
+    if (o->metrics != NULL && take_metrics(o, why) != 0)
+        return ERR_INVALID;
     return check_combinations(o, why);
 }

@@ -52,6 +52,8 @@ static const struct option options[] = {
 
     {ALL, KIND_NUMBER, "admin", AT(admin_port), "PORT", 1, 65535,
      .text = "port for /cluster, /backup, /status, /activity, /metrics, /livez, /readyz and /leader alone"},
+    {ALL, KIND_TEXT, "metrics", AT(metrics), "ADDR:PORT",
+     .text = "serve /metrics, /health, /livez and /readyz there to anybody, without TLS"},
 
     {RAFTD, KIND_TEXT, "join", AT(join), "HOST[:PORT][,...]",
      .text = "join the cluster of any of these members, by client (4001) or peer port"},

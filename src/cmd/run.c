@@ -183,6 +183,7 @@ static int serve_clients(struct run *r, struct why *why)
         .profile = o->profile,
         .admin_bind = o->listen,
         .admin_port = (uint16_t)o->admin_port,
+        .metrics = o->metrics_address,
         .workers = (unsigned)o->threads,
         .limits = http_limits_default,
         .tls = r->tls,

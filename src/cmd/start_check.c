@@ -269,6 +269,7 @@ int start_check(const struct options *o)
         check_port(o->client_bind != NULL ? o->client_bind : o->listen, o->port, &v);
         check_port(o->listen, o->peer_port, &v);
         check_port(o->listen, o->admin_port, &v);
+        check_port(o->metrics_address.host, o->metrics_address.port, &v);
     }
     if (v.faults == 0)
         print_plan(o, d != NULL ? datadir_identity(d) : NULL);

@@ -1,4 +1,4 @@
-/* etcd.h -- etcd's API as two protocols for a port of the HTTP server. This is the only header of
+/* etcd.h -- etcd's API as protocols for a port of the HTTP server. This is the only header of
  * src/etcd that others include. */
 #ifndef ETCD_ETCD_H
 #define ETCD_ETCD_H
@@ -12,8 +12,9 @@
 struct etcd *etcd_new(struct api_context *api);
 void etcd_free(struct etcd *e); /* after http_stop; NULL is fine */
 
-/* The context of both is the struct etcd. */
+/* The context of each is the struct etcd. */
 extern const struct http2_protocol etcd_grpc_protocol;
 extern const struct http_protocol etcd_gateway_protocol; /* claims /v3/..., /version and /health */
+extern const struct http_protocol etcd_health_protocol;  /* claims /health alone */
 
 #endif

@@ -335,13 +335,18 @@ static bool is_version_path(struct view path)
     return view_equal(path, view_of_text("/version"));
 }
 
+static bool is_health_path(struct view path)
+{
+    return view_equal(path, view_of_text("/health"));
+}
+
 static bool claims(struct view path)
 {
     struct view rest;
 
     if (split_method_path(path, &rest) || grpc_is_path(path))
         return true;
-    return is_version_path(path) || view_equal(path, view_of_text("/health"));
+    return is_version_path(path) || is_health_path(path);
 }
 
 static void answer_version(struct http_request *request)
@@ -415,6 +420,15 @@ static void report_end(struct http_request *request)
 
 const struct http_protocol etcd_gateway_protocol = {
     .claims = claims,
+    .body_max = body_max,
+    .needs_whole_bodies = true,
+    .serve = serve,
+    .answered = answer_counts_note_http1,
+    .ended = report_end,
+};
+
+const struct http_protocol etcd_health_protocol = {
+    .claims = is_health_path,
     .body_max = body_max,
     .needs_whole_bodies = true,
     .serve = serve,

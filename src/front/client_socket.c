@@ -68,7 +68,7 @@ void client_note_events(struct client *c, uint32_t events)
 {
     struct client_socket *s = &c->socket;
 
-    if (c->loop->http->speaks_tls && s->tls == NULL)
+    if (c->listener->speaks_tls && s->tls == NULL)
         detect_tls(c);
     if ((events & (EPOLLIN | EPOLLRDHUP)) != 0)
         s->may_read = true;

@@ -89,6 +89,7 @@ int http_listen(struct http *h, const char *bind, const struct listener *listene
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
     h->listeners[h->listener_count] = *listener;
     h->listeners[h->listener_count].fd = fd;
+    h->listeners[h->listener_count].speaks_tls = h->speaks_tls && !listener->is_plain;
     h->listener_count++;
     return 0;
 }

@@ -21,7 +21,7 @@
 #include "base/notifier.h"
 #include "net/tls.h"
 
-#define HTTP_LISTENERS_MAX 2 /* -port and -admin */
+#define HTTP_LISTENERS_MAX 3 /* -port, -admin and -metrics */
 #define HTTP_PROTOCOLS_MAX 2 /* of HTTP/1.1 on one port */
 #define HTTP_DATE_SIZE     32
 
@@ -50,6 +50,7 @@ struct http_options {
 struct listener {
     uint16_t port;
     const char *option; /* that chooses the port, for the advice in errors */
+    bool is_plain;      /* it has no TLS, even if the server has */
     /* The first one that claims a request gets it. */
     struct http_binding {
         const struct http_protocol *protocol;
@@ -59,7 +60,9 @@ struct listener {
         const struct http2_protocol *protocol; /* NULL: the port does not speak HTTP/2 */
         void *context;
     } http2;
-    int fd; /* set by http_listen */
+    /* Set by http_listen. */
+    int fd;
+    bool speaks_tls;
 };
 
 /* The buffers of one thread that runs handlers. */

@@ -234,7 +234,7 @@ void request_reset(struct client *c)
     *r = (struct http_request){
         .http = h,
         .thread = &h->threads[0],
-        .lacks_tls = h->speaks_tls && c->socket.tls == NULL,
+        .lacks_tls = c->listener->speaks_tls && c->socket.tls == NULL,
         .client = c,
         .input = r->input,
         .head.text = r->head.text,

@@ -120,7 +120,7 @@ struct http_request {
     void *state;                          /* of the protocol, for this request */
     struct http_thread *thread;           /* that runs the present step */
     struct stopwatch stopwatch;           /* from the first step on */
-    bool lacks_tls;                       /* the server speaks TLS, but this client does not */
+    bool lacks_tls;                       /* the port speaks TLS, but this client does not */
     struct request_head head;
     struct request_body body;
     struct request_reply reply;
