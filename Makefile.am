@@ -165,6 +165,7 @@ libnet_a_SOURCES = \
 	src/net/link.c src/net/link.h \
 	src/net/link_handshake.c src/net/link_private.h \
 	src/net/secret.c src/net/secret.h \
+	src/net/validity.c src/net/validity.h \
 	src/net/socket.c src/net/socket.h \
 	src/net/tls.c src/net/tls.h
 libnet_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
@@ -208,6 +209,7 @@ libserver_a_SOURCES = \
 	src/server/service/service.c src/server/service/service.h \
 	src/server/service/service_backup.c src/server/service/service_bulk.c \
 	src/server/service/service_calls.c src/server/service/service_members.c \
+	src/server/service/service_conditions.c \
 	src/server/service/service_cluster.c src/server/service/service_invited.c \
 	src/server/service/creations.c src/server/service/creations.h \
 	src/server/service/service_range.c src/server/service/service_range.h \
@@ -404,6 +406,7 @@ bin_PROGRAMS += raftd
 raftd_SOURCES = src/cmd/apis.c src/cmd/apis.h \
 	src/cmd/env_file.c src/cmd/env_file.h \
 	src/cmd/etcd_file.c src/cmd/etcd_file.h \
+	src/cmd/tls_facts.c src/cmd/tls_facts.h \
 	src/cmd/file_watch.c src/cmd/file_watch.h \
 	src/cmd/left_out.c src/cmd/left_out.h \
 	src/cmd/main.c src/cmd/options.c src/cmd/options.h src/cmd/options_complete.c \

@@ -79,6 +79,12 @@ groups:
         expr: raftd_tls_certificate_expiry_timestamp_seconds - time() < 7 * 86400
         labels: {severity: warning}
         annotations: {summary: "the certificate of {{ $labels.instance }} ends within a week"}
+      # It has the severity of the condition. Those that are left out have a rule above, which also
+      # covers members of release 0.3.0.
+      - alert: RaftdCondition
+        expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends"} == 1
+        for: 1m
+        annotations: {summary: "{{ $labels.instance }} reports {{ $labels.code }}: raftctl status has the next step"}
       - alert: RaftdLogLinesDropped
         expr: increase(raftd_log_lines_dropped_total[15m]) > 0
         labels: {severity: warning}

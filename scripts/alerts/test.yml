@@ -179,3 +179,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a}
             exp_annotations: {summary: "a drops log lines: its stderr is read too slowly"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftd_condition{job="raftd",instance="a",code="no_space",severity="critical"}', values: 0x20 1x20}
+      - {series: 'raftd_condition{job="raftd",instance="a",code="users_differ",severity="warning"}', values: 1x41}
+    alert_rule_test:
+      - {alertname: RaftdCondition, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdCondition
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd, instance: a, code: no_space}
+            exp_annotations: {summary: "a reports no_space: raftctl status has the next step"}

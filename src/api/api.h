@@ -16,8 +16,9 @@ struct api_port {
     struct call_type *call_types[PLAIN_CALLS];
 };
 struct api_port api_client_port(struct api_context *api, enum profile profile);
-struct api_port api_admin_port(struct api_context *api);   /* -admin: no keys, and raftd's profile */
-struct api_port api_metrics_port(struct api_context *api); /* -metrics, but for /health */
+/* These two have no keys, and raftd's profile. */
+struct api_port api_admin_port(struct api_context *api);
+struct api_port api_metrics_port(struct api_context *api);
 
 extern const struct http_protocol api_protocol; /* it claims every path */
 

@@ -14,9 +14,9 @@
 #include "base/log_limit.h"
 #include "base/logger.h"
 #include "base/sd_notify.h"
-#include "base/timestamp.h"
 #include "cmd/apis.h"
 #include "cmd/file_watch.h"
+#include "cmd/tls_facts.h"
 #include "front/http.h"
 #include "net/http_call.h"
 #include "net/secret.h"
@@ -38,8 +38,6 @@
 #define ANSWER_FIRST_MS 50   /* an invited server answers the invitation before it stops to join */
 #define LEAD_FIRST_MS   2000 /* for the election in a cluster of one, before it listens */
 #define FILES_LOOK_MS   250  /* interval at which a member checks that its files still exist */
-#define DAY_S           86400
-#define EXPIRY_WARN_S   (14 * DAY_S)
 
 /* Set once the stores are open. A value of a megabyte is allocated a dozen times on its way through
  * the members. Mapping, clearing and unmapping each block took more than half of the time of a
@@ -51,11 +49,12 @@ struct run {
     struct options *options;
     struct join_request join; /* targets NULL: do not join. Its secret is that of the member */
     struct service_invitation invitation;
-    bool new_cluster;          /* this run has created the cluster, and does not listen yet */
-    struct tls_context *tls;   /* for the HTTP server, which takes it over; NULL: none */
-    int64_t certificate_end_s; /* since 1970; 0: there is no certificate */
-    uint64_t warn_at_ms;       /* no warning of that end before */
+    bool new_cluster;        /* this run has created the cluster, and does not listen yet */
+    struct tls_context *tls; /* for the HTTP server, which takes it over; NULL: none */
+    struct tls_facts tls_facts;
+    int64_t reload_tls_at_s; /* since 1970: a new certificate begins then; 0: none waits */
     struct file_watch secret_file, tls_files, users_file;
+    struct why users_refusal; /* it outlasts a node, as the users do; "": there is none */
     struct datadir *datadir;
     struct node *node;
     struct apis *apis;
@@ -131,35 +130,51 @@ static int bootstrap(struct run *r, struct why *why)
     return 0;
 }
 
-/* Reads the files of all options -tls-*. If one is invalid, nothing changes. An expired certificate
- * is taken at the start alone, since the other members need this one. */
-static int load_tls(struct run *r, struct why *why)
+/* The files of all options -tls-*. */
+struct tls_read {
+    struct tls_context *server, *trust; /* NULL: there is no such option */
+    struct tls_facts facts;
+};
+
+static int read_tls(struct run *r, struct tls_read *out, struct why *why)
 {
     const struct options *o = r->options;
     const struct tls_files for_clients = {.certificate = o->tls_cert, .key = o->tls_key, .client_ca = o->tls_client_ca};
-    struct tls_context *trust = NULL, *tls = NULL;
-    int64_t end_s = 0;
+    struct tls_context *trust = NULL, *server = NULL;
     int err = 0;
 
     file_watch_note_read(&r->tls_files);
+    r->reload_tls_at_s = 0;
     if (o->tls_ca != NULL)
         err = tls_context_new(&(struct tls_files){.ca = o->tls_ca}, &trust, why);
-    if (err == 0 && o->tls_cert != NULL) {
-        err = tls_context_new(&for_clients, &tls, why);
-        end_s = err == 0 ? tls_context_expiry(tls) : 0;
-        if (err == 0 && r->apis != NULL && end_s <= time(NULL))
-            err = why_set(why, ERR_INVALID, "the certificate %s has expired, or one of its chain", o->tls_cert);
-    }
+    if (err == 0 && o->tls_cert != NULL)
+        err = tls_context_new(&for_clients, &server, why);
     if (err != 0) {
         tls_context_free(trust);
-        tls_context_free(tls);
         return err;
     }
-    start_check_certificate(o, tls);
-    http_call_trust(trust);
-    r->tls = tls;
-    r->certificate_end_s = end_s;
+    *out = (struct tls_read){.server = server, .trust = trust, .facts = tls_facts_of(o, server, trust)};
     return 0;
+}
+
+/* Takes the contexts over. */
+static void use_tls(struct run *r, const struct tls_read *files)
+{
+    start_check_certificate(r->options, files->server);
+    http_call_trust(files->trust);
+    r->tls = files->server;
+    r->tls_facts = files->facts;
+}
+
+/* A start takes a certificate whatever its dates are, since the other members need this one. */
+static int load_tls(struct run *r, struct why *why)
+{
+    struct tls_read files;
+    const int err = read_tls(r, &files, why);
+
+    if (err == 0)
+        use_tls(r, &files);
+    return err;
 }
 
 static int load_secret(struct run *r, struct why *why)
@@ -172,6 +187,17 @@ static int load_users(struct run *r, struct why *why)
 {
     file_watch_note_read(&r->users_file);
     return users_load(r->options->users, r->options->users_hash, why);
+}
+
+/* After a reload of the files of `option`, which has failed if *why has a text. */
+static void report_reload(struct run *r, enum condition refused, const char *option, const struct why *why)
+{
+    struct why message = {""};
+
+    if (why->text[0] != '\0')
+        why_set(&message, 0, "a file of %s was refused, and would stop the next start; correct it: %s", option,
+                why->text);
+    node_set_condition(r->node, refused, message.text);
 }
 
 static int serve_clients(struct run *r, struct why *why)
@@ -236,6 +262,8 @@ static int open_member(struct run *r, struct why *why)
         log_info("loading WAL at term %llu and index %llu", (unsigned long long)status.term,
                  (unsigned long long)status.log_last);
     }
+    tls_facts_report(&r->tls_facts, o, time(NULL), r->node);
+    report_reload(r, CONDITION_USERS_FILE_REFUSED, "-users", &r->users_refusal);
     /* A client may write as soon as the port is open. */
     node_await_own_leadership(r->node, LEAD_FIRST_MS);
     err = serve_clients(r, why);
@@ -262,17 +290,6 @@ static int join_cluster(struct run *r, struct why *why)
     return err;
 }
 
-/* After a reload of the files of `option`, which has failed if *why has a text. */
-static void report_reload(struct run *r, enum condition refused, const char *option, const struct why *why)
-{
-    struct why message = {""};
-
-    if (why->text[0] != '\0')
-        why_set(&message, 0, "a file of %s was refused, and would stop the next start; correct it: %s", option,
-                why->text);
-    node_set_condition(r->node, refused, message.text);
-}
-
 /* Reads the file of -secret again. If it is invalid, the old secret stays in use. */
 static void reload_secret(struct run *r)
 {
@@ -297,6 +314,7 @@ static void reload_users(struct run *r)
     if (r->options->users == NULL)
         return;
     const int err = load_users(r, &why);
+    r->users_refusal = why;
     report_reload(r, CONDITION_USERS_FILE_REFUSED, "-users", &why);
     if (err != 0) {
         log_error("the users stay as they were: %s", why.text);
@@ -306,47 +324,67 @@ static void reload_users(struct run *r)
     log_info("the users were read again: file=%s", r->options->users);
 }
 
+/* Whether the dates of a new certificate keep it from replacing the one in use. One that begins
+ * later is read again then. */
+static bool holds_back(struct run *r, const struct tls_facts *next, struct why *message)
+{
+    const int64_t now_s = time(NULL);
+    const char *path = r->options->tls_cert;
+
+    if (path == NULL || tls_facts_are_valid(next, now_s))
+        return false;
+    if (next->end_s <= now_s) {
+        why_set(message, 0,
+                "the new certificate %s has expired, or one of its chain, and the next start would use it; replace it",
+                path);
+        return true;
+    }
+    if (!tls_facts_are_valid(&r->tls_facts, now_s))
+        return false;
+    r->reload_tls_at_s = next->begin_s;
+    why_set(message, 0,
+            "the new certificate %s is not valid before %s, and all files of -tls-* wait until then; do not restart "
+            "this member earlier, or check the clock",
+            path, tls_facts_time(next->begin_s).text);
+    return true;
+}
+
 /* Open connections keep the certificate that they began with. */
 static void reload_tls(struct run *r)
 {
-    struct why why = {""};
+    struct why refusal = {""}, delay = {""};
+    struct tls_read files = {.server = NULL};
 
     if (r->options->tls_cert == NULL && r->options->tls_ca == NULL)
         return;
-    const int err = load_tls(r, &why);
-    report_reload(r, CONDITION_TLS_FILES_REFUSED, "-tls-*", &why);
-    if (err != 0) {
-        log_error("the old certificates stay in use: error=\"%s\"", why.text);
-        return;
+    if (read_tls(r, &files, &refusal) != 0) {
+        log_error("the old certificates stay in use: error=\"%s\"", refusal.text);
+    } else if (holds_back(r, &files.facts, &delay)) {
+        log_error("the old certificates stay in use: error=\"%s\"", delay.text);
+        tls_context_free(files.server);
+        tls_context_free(files.trust);
+    } else {
+        use_tls(r, &files);
+        if (r->tls != NULL)
+            http_set_tls(r->apis->http, r->tls);
+        r->tls = NULL;
+        log_info("the certificates were read again");
     }
-    if (r->tls != NULL)
-        http_set_tls(r->apis->http, r->tls);
-    r->tls = NULL;
-    log_info("the certificates were read again");
+    report_reload(r, CONDITION_TLS_FILES_REFUSED, "-tls-*", &refusal);
+    node_set_condition(r->node, CONDITION_CERTIFICATE_HELD_BACK, delay.text);
 }
 
 static void reload_renewed_files(struct run *r)
 {
     const uint64_t now_ms = clock_now_ms();
+    const bool has_begun = r->reload_tls_at_s != 0 && time(NULL) >= r->reload_tls_at_s;
 
     if (file_watch_is_renewed(&r->secret_file, now_ms))
         reload_secret(r);
-    if (file_watch_is_renewed(&r->tls_files, now_ms))
+    if (file_watch_is_renewed(&r->tls_files, now_ms) || has_begun)
         reload_tls(r);
     if (file_watch_is_renewed(&r->users_file, now_ms))
         reload_users(r);
-}
-
-/* Logs once a day that the certificate ends. */
-static void watch_certificate(struct run *r)
-{
-    if (r->certificate_end_s == 0 || r->certificate_end_s > time(NULL) + EXPIRY_WARN_S)
-        return;
-    if (clock_now_ms() < r->warn_at_ms)
-        return;
-    r->warn_at_ms = clock_now_ms() + DAY_S * 1000;
-    log_warn("clients refuse the certificate from its end on: file=%s end=%s to-do=\"renew it and its chain\"",
-             r->options->tls_cert, timestamp_of(1000 * (uint64_t)r->certificate_end_s).text);
 }
 
 /* Reports the member's role to the service manager, if it has changed. */
@@ -378,7 +416,6 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
 
         report_state(r);
         log_limits_report(clock_now_ms());
-        watch_certificate(r);
         if (signal == SIGTERM || signal == SIGINT)
             break;
         if (signal == SIGHUP) {
@@ -387,6 +424,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
             reload_users(r);
         }
         reload_renewed_files(r);
+        tls_facts_report(&r->tls_facts, r->options, time(NULL), r->node);
         news = node_news(r->node, why, &r->invitation);
     }
     return news;

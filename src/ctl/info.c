@@ -7,6 +7,7 @@
 #include "ctl/exit_status.h"
 #include "ctl/fields.h"
 #include "ctl/output.h"
+#include "ctl/status_table.h"
 #include "ctl/when.h"
 
 #define LABEL "%-10s"
@@ -87,6 +88,7 @@ static void print_info(const json_t *status, const json_t *cluster)
            output_size((uint64_t)field_number(status, "store_max")).text);
     print_history(json_object_get(status, "history"));
     print_notes(json_object_get(cluster, "members"));
+    status_print_conditions(status);
 }
 
 int run_info(struct ctl *ctl)

@@ -156,3 +156,11 @@ void certificate_free(struct certificate *c)
         X509_free(c->authority);
     free(c);
 }
+
+struct shown_name certificate_show_subject(const X509 *x)
+{
+    char name[CERTIFICATE_NAME_SIZE] = "";
+
+    (void)read_name(x, name);
+    return certificate_show_name(name[0] != '\0' ? name : "-");
+}

@@ -38,5 +38,6 @@ struct shown_name {
     char text[CERTIFICATE_SHOWN_SIZE];
 };
 struct shown_name certificate_show_name(const char *name);
+struct shown_name certificate_show_subject(const X509 *x); /* its common name, or "-" */
 
 #endif

@@ -15,6 +15,7 @@
 #include "base/err.h"
 #include "base/pem.h"
 #include "net/socket.h"
+#include "net/validity.h"
 
 #define RECORD_SIZE     16384      /* the largest */
 #define READ_AHEAD_SIZE 65536      /* between members, whose large frames have several records */
@@ -180,20 +181,6 @@ void tls_context_free(struct tls_context *c)
     SSL_CTX_free((SSL_CTX *)c);
 }
 
-/* The last end of the certificates with the name and the key of `x`: each can stand for it. */
-static int64_t renewed_end_of(const X509 *x, const STACK_OF(X509) * all)
-{
-    int64_t end_s = certificate_end_of(x);
-
-    for (int i = 0; i < sk_X509_num(all); i++) {
-        const X509 *other = sk_X509_value(all, i);
-
-        if (X509_subject_name_cmp(x, other) == 0 && EVP_PKEY_eq(X509_get0_pubkey(x), X509_get0_pubkey(other)) == 1)
-            end_s = MAX(end_s, certificate_end_of(other));
-    }
-    return end_s;
-}
-
 int64_t tls_context_expiry(struct tls_context *c)
 {
     const X509 *certificate = SSL_CTX_get0_certificate((const SSL_CTX *)c);
@@ -205,7 +192,7 @@ int64_t tls_context_expiry(struct tls_context *c)
     end_s = certificate_end_of(certificate);
     SSL_CTX_get0_chain_certs((SSL_CTX *)c, &chain);
     for (int i = 0; i < sk_X509_num(chain); i++)
-        end_s = MIN(end_s, renewed_end_of(sk_X509_value(chain, i), chain));
+        end_s = MIN(end_s, validity_of(sk_X509_value(chain, i), chain).end_s);
     return end_s;
 }
 
@@ -218,6 +205,35 @@ bool tls_context_is_for(const struct tls_context *c, const char *host)
     if (X509_check_ip_asc(certificate, host, 0) == 1)
         return true;
     return X509_check_host(certificate, host, 0, 0, NULL) == 1;
+}
+
+int64_t tls_context_begin(struct tls_context *c)
+{
+    STACK_OF(X509) *chain = NULL;
+    int64_t begin_s = validity_of(SSL_CTX_get0_certificate((const SSL_CTX *)c), NULL).begin_s;
+
+    SSL_CTX_get0_chain_certs((SSL_CTX *)c, &chain);
+    for (int i = 0; i < sk_X509_num(chain); i++)
+        begin_s = MAX(begin_s, validity_of(sk_X509_value(chain, i), chain).begin_s);
+    return begin_s;
+}
+
+struct tls_authorities tls_context_authorities(const struct tls_context *c)
+{
+    STACK_OF(X509) *all = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store((const SSL_CTX *)c));
+    struct tls_authorities found = {.first_end_s = 0};
+
+    for (int i = 0; i < sk_X509_num(all); i++) {
+        const int64_t end_s = validity_of(sk_X509_value(all, i), all).end_s;
+
+        found.last_end_s = MAX(found.last_end_s, end_s);
+        if (i == 0 || end_s < found.first_end_s) {
+            found.first_end_s = end_s;
+            found.first_name = certificate_show_subject(sk_X509_value(all, i));
+        }
+    }
+    sk_X509_pop_free(all, X509_free);
+    return found;
 }
 
 bool tls_context_trusts(const struct tls_context *c, const struct certificate *client)

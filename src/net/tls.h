@@ -27,6 +27,14 @@ void tls_context_free(struct tls_context *c); /* NULL is fine */
 int64_t tls_context_expiry(struct tls_context *c);
 /* Whether there is a certificate, and it names `host`: a name or an address. */
 bool tls_context_is_for(const struct tls_context *c, const char *host);
+/* When the last certificate of the chain begins. There must be a certificate. */
+int64_t tls_context_begin(struct tls_context *c);
+/* When the authorities of `ca` or `client_ca` end (net/validity.h); 0: there is none. */
+struct tls_authorities {
+    int64_t first_end_s, last_end_s;
+    struct shown_name first_name;
+};
+struct tls_authorities tls_context_authorities(const struct tls_context *c);
 /* Whether the authority of this valid certificate is one of `client_ca`. */
 bool tls_context_trusts(const struct tls_context *c, const struct certificate *client);
 

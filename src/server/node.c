@@ -431,15 +431,17 @@ void node_set_users(struct node *n, const uint8_t *hash)
     node_unlock(n, &s);
 }
 
-void node_set_condition(struct node *n, enum condition c, const char *message)
+bool node_set_condition(struct node *n, enum condition c, const char *message)
 {
     struct shared *s = node_lock(n);
+    bool is_new = false;
 
     if (message[0] != '\0')
-        conditions_raise(&s->conditions, c, "%s", message);
+        is_new = conditions_raise(&s->conditions, c, "%s", message);
     else
         conditions_clear(&s->conditions, c);
-    node_unlock(n, &s);
+    node_unlock_unchanged(n, &s);
+    return is_new;
 }
 
 void node_set_secret(struct node *n, const struct secret *secret)

@@ -143,8 +143,9 @@ int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *
 void node_set_secret(struct node *n, const struct secret *secret);
 void node_set_users(struct node *n, const uint8_t *hash); /* other members are told */
 struct secret node_secret(struct node *n);
-/* Raises a condition (server/state/conditions.h), or clears it if the message is "". */
-void node_set_condition(struct node *n, enum condition c, const char *message);
+/* Raises a condition (server/state/conditions.h), or clears it if the message is "". Returns
+ * whether it is new. */
+bool node_set_condition(struct node *n, enum condition c, const char *message);
 
 /* For the thread that called node_open, also several times a second: a member whose files are gone
  * (datadir_check_files) fails here, and acknowledges nothing more. */

@@ -14,7 +14,7 @@
 #define SECOND_US UINT64_C(1000000)
 
 static struct slow_requests slow;
-static uint64_t origin_us; /* of the times of a test: the limit outlasts it, if tests share a process */
+static uint64_t origin_us; /* of the times of a test, since the limit outlasts a test */
 static int log_file, real_stderr;
 static char logged[65536];
 

@@ -1,7 +1,7 @@
 // The tab Cluster: a headline, the members, and graphs.
 import {badge, el, factList, fill, icon} from './dom.js';
 import {graphs, spanMs} from './graphs.js';
-import {conditionOf, findings, seenByLeader, versionOf} from './health.js';
+import {healthOf, findings, seenByLeader, versionOf} from './health.js';
 import {cluster, isReached, leader, members, onMembers} from './members.js';
 import {readings, showSamples} from './samples.js';
 import {age, count, day, list, moment, number, size} from './words.js';
@@ -26,7 +26,7 @@ function lagOf(m) {
 
 /** @param {Member} m */
 function memberCard(m) {
-  const {tone, word, reason} = conditionOf(m);
+  const {tone, word, reason} = healthOf(m);
   const status = isReached(m) ? m.status : undefined, reading = status && readings.get(m.id);
   return el('article', {class: `card member ${tone}`, 'aria-label': m.name},
     el('div', 'row', el('h3', '', m.name), el('span', m === leader() ? 'badge accent' : 'soft', roleOf(m)),
@@ -58,7 +58,7 @@ function totals() {
 
 /** Says which members lack figures, and that this is no fault of theirs. */
 function reachNote() {
-  const beyond = members().filter(m => m.url && !isReached(m) && conditionOf(m).tone !== 'bad');
+  const beyond = members().filter(m => m.url && !isReached(m) && healthOf(m).tone !== 'bad');
   if (beyond.length === 0 || !members().some(isReached)) return [];
   const cause = cluster.isDirect ?
     'A firewall may be in the way, or the browser may not trust the certificates.' :

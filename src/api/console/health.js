@@ -1,24 +1,23 @@
 // Judges the members and the cluster. Only a member's word makes another one "down": a browser may
 // fail to reach a healthy member, for a firewall or an authority that it does not trust.
 import {cluster, isReached, leader, leadersOverview, majority, members, voters} from './members.js';
-import {readings} from './samples.js';
-import {DAY, age, count, day, list, size} from './words.js';
+import {age, count, list} from './words.js';
 
 /**
  * @typedef {import('./dom.js').Tone} Tone
  * @typedef {import('./members.js').Member} Member
  * @typedef {import('./members.js').Listed} Listed
- * @typedef {{tone: Tone, word: string, reason?: string}} Condition
+ * @typedef {import('./members.js').Condition} Condition
+ * @typedef {{tone: Tone, word: string, reason?: string}} Health
  * @typedef {{tone: Tone, title: string, detail: string}} Finding
  */
 
 const BEHIND_ENTRIES = 1000; // as for /readyz
 const BRIEF_SILENCE_MS = 1000; // as from an election to the first answers
-const CERTIFICATE_WARNING_MS = 14 * DAY;
-const STORE_WARNING_SHARE = 0.8;
-const DISK_WARNING_SHARE = 0.1, DISK_WARNING_BYTES = 2 ** 30; // less than both is free
+// The leader's conditions of which healthByLeader tells, also if that is of release 0.3.0.
+const TOLD_AS_HEALTH = ['stores_differ', 'users_differ'];
 
-/** @type {Condition} */
+/** @type {Health} */
 const HEALTHY = {tone: 'good', word: 'healthy'};
 
 /** @type {(m: Member) => Listed | undefined} */
@@ -26,8 +25,13 @@ export const seenByLeader = m => leadersOverview()?.members.find(listed => liste
 /** @type {(m: Member) => string | undefined} */
 export const versionOf = m => isReached(m) ? m.status.version : (seenByLeader(m) ?? m.listed).version;
 
-/** @type {(m: Member, listed: Listed) => Condition | undefined} */
-function conditionByLeader(m, listed) {
+/** @type {(m: Member) => Condition[]} The gravest is first. */
+const conditionsOf = m => isReached(m) ? m.status.conditions?.filter(c => !TOLD_AS_HEALTH.includes(c.code)) ?? [] : [];
+/** @type {(c: Condition) => Tone} */
+const toneOf = c => c.severity === 'critical' ? 'bad' : 'warn';
+
+/** @type {(m: Member, listed: Listed) => Health | undefined} */
+function healthByLeader(m, listed) {
   if (!listed.active) {
     const silence = listed.last_contact_ms ?? listed.unheard_ms ?? 0;
     const atLeast = listed.last_contact_ms === null ? 'at least ' : '';
@@ -46,8 +50,8 @@ function conditionByLeader(m, listed) {
   return undefined;
 }
 
-/** @type {(m: Member) => Condition} For a member of which neither it nor the leader tells. */
-function conditionByOthers(m) {
+/** @type {(m: Member) => Health} For a member of which neither it nor the leader tells. */
+function healthByOthers(m) {
   const {witness} = cluster;
   const state = witness?.members.find(other => other.id === m.id)?.state;
   if (m === leader() || state === 'ok') return HEALTHY;
@@ -56,29 +60,31 @@ function conditionByOthers(m) {
   return {tone: 'plain', word: 'unknown'};
 }
 
-/** @type {(m: Member) => Condition} */
-export function conditionOf(m) {
+/** @type {(m: Member) => Health} */
+export function healthOf(m) {
   const listed = seenByLeader(m);
   if (!m.listed.client) return {tone: 'warn', word: 'expected', reason: 'It was added, and has not joined yet.'};
-  const fault = listed && conditionByLeader(m, listed);
+  const fault = listed && healthByLeader(m, listed);
   if (fault) return fault;
   if (isReached(m) && !m.status.ready)
     return {tone: 'warn', word: 'not ready', reason: `It says: ${m.status.reason}.`};
-  return listed || isReached(m) ? HEALTHY : conditionByOthers(m);
+  const [gravest] = conditionsOf(m);
+  if (gravest) return {tone: toneOf(gravest), word: 'needs care'};
+  return listed || isReached(m) ? HEALTHY : healthByOthers(m);
 }
 
 /** @returns {string} How many more voters may fail. */
 function reserve() {
-  if (voters().some(m => conditionOf(m).tone === 'plain')) return '';
-  const spare = voters().filter(m => !['down', 'cut off'].includes(conditionOf(m).word)).length - majority();
+  if (voters().some(m => healthOf(m).tone === 'plain')) return '';
+  const spare = voters().filter(m => !['down', 'cut off'].includes(healthOf(m).word)).length - majority();
   if (spare < 0) return `Writes fail, since they need ${majority()} of ${count(voters().length, 'voter')}.`;
   if (spare === 0) return 'Writes go on, but would stop if one more voter failed.';
   return `The cluster can lose ${count(spare, 'voter')} and go on.`;
 }
 
-/** @returns {Finding[]} One for the members of each condition. */
+/** @returns {Finding[]} One for the members in each state of health. */
 function findingsOfMembers() {
-  const ailing = members().map(m => ({name: m.name, ...conditionOf(m)})).filter(c => c.reason);
+  const ailing = members().map(m => ({name: m.name, ...healthOf(m)})).filter(c => c.reason);
   return [...new Set(ailing.map(c => c.word))].map(word => {
     const alike = ailing.filter(c => c.word === word), [{tone, reason}] = alike;
     const title = `${list(alike.map(c => c.name))} ${alike.length > 1 ? 'are' : 'is'} ${word}`;
@@ -86,29 +92,12 @@ function findingsOfMembers() {
   });
 }
 
-/** @type {(m: Member) => Finding[]} */
-function findingsOfCertificate(m) {
-  const end = readings.get(m.id)?.certificateEnd, left = Number(end) - Date.now();
-  if (!end || left > CERTIFICATE_WARNING_MS) return [];
-  const detail = `Its last day is ${day(end)}. Replace its file, and reload the member.`;
-  if (left <= 0) return [{tone: 'bad', title: `The certificate of ${m.name} has ended`, detail}];
-  return [{tone: 'warn', title: `The certificate of ${m.name} ends in ${age(left)}`, detail}];
-}
-
-/** @type {(m: Member) => Finding[]} */
-function findingsOfDisk(m) {
-  const {diskFreeBytes: free = Infinity, diskBytes: whole = 0} = readings.get(m.id) ?? {};
-  if (free >= Math.min(DISK_WARNING_SHARE * whole, DISK_WARNING_BYTES)) return [];
-  return [{tone: 'warn', title: `The disk of ${m.name} is nearly full`, detail: `${size(free)} are free.`}];
-}
-
-/** @returns {Finding[]} */
-function findingsOfStore() {
-  const full = members().filter(isReached).find(m => m.status.store_used > STORE_WARNING_SHARE * m.status.store_max);
-  if (!full) return [];
-  const {store_used: used, store_max: most} = full.status;
-  return [{tone: 'warn', title: `The store is ${Math.round(100 * used / most)} % full`,
-    detail: `${full.name} uses ${size(used)} of ${size(most)}. Delete keys, or raise -max-db-size.`}];
+/** @type {(m: Member) => Finding[]} A message is "CAUSE; NEXT STEP". */
+function findingsOfConditions(m) {
+  return conditionsOf(m).map(c => {
+    const [cause, ...rest] = c.message.split('; '), step = rest.join('; ');
+    return {tone: toneOf(c), title: `${m.name}: ${cause}`, detail: step && `${step[0].toUpperCase()}${step.slice(1)}.`};
+  });
 }
 
 /** @returns {Finding[]} */
@@ -120,7 +109,7 @@ function findingsOfVersions() {
 
 /** @returns {Finding} */
 function withoutLeader() {
-  const down = members().filter(m => conditionOf(m).word === 'down').map(m => m.name);
+  const down = members().filter(m => healthOf(m).word === 'down').map(m => m.name);
   const reached = members().filter(isReached).map(m => m.name);
   return {
     tone: 'bad',
@@ -132,7 +121,7 @@ function withoutLeader() {
 
 /** @type {(head: Member) => Finding} */
 function withoutFault(head) {
-  const unknown = members().filter(m => conditionOf(m).tone === 'plain').map(m => m.name);
+  const unknown = members().filter(m => healthOf(m).tone === 'plain').map(m => m.name);
   const total = members().length;
   if (unknown.length > 0)
     return {tone: 'good', title: `${head.name} leads, and has a majority`,
@@ -154,11 +143,9 @@ function withoutAnswer() {
 export function findings() {
   const head = leader();
   if (!members().some(isReached)) return [withoutAnswer()];
-  if (!head) return [withoutLeader()];
-  const faults = [
-    ...findingsOfMembers(), ...findingsOfStore(), ...members().flatMap(findingsOfDisk),
-    ...members().flatMap(findingsOfCertificate), ...findingsOfVersions(),
-  ];
+  const conditions = members().flatMap(findingsOfConditions);
+  if (!head) return [withoutLeader(), ...conditions];
+  const faults = [...findingsOfMembers(), ...conditions, ...findingsOfVersions()];
   if (faults.length === 0) return [withoutFault(head)];
   return [...faults.filter(f => f.tone === 'bad'), ...faults.filter(f => f.tone !== 'bad')];
 }

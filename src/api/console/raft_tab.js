@@ -1,6 +1,6 @@
 // The tab Raft: a lesson on terms, elections and logs, with this cluster as its example.
 import {badge, el, fill} from './dom.js';
-import {conditionOf} from './health.js';
+import {healthOf} from './health.js';
 import {USUAL_POLL_MS, cluster, isReached, leader, majority, members, onMembers, voters} from './members.js';
 import {link} from './route.js';
 import {count, moment} from './words.js';
@@ -94,7 +94,7 @@ const boxes = (s, last) => Array.from({length: BOXES}, (_, i) => {
 
 /** @type {(m: Member, last: number) => HTMLElement} */
 function memberCard(m, last) {
-  const {status} = m, {tone, word} = conditionOf(m), role = isReached(m) ? m.status.role : '';
+  const {status} = m, {tone, word} = healthOf(m), role = isReached(m) ? m.status.role : '';
   return el('article', {class: `card member ${tone}`, 'aria-label': m.name},
     el('div', 'row', el('h3', '', m.name), role && el('span', role === 'leader' ? 'badge accent' : 'badge plain', role),
       tone === 'bad' && badge(tone, word), el('span', 'spacer'), el('span', 'soft', status && `term ${status.term}`)),

@@ -13,7 +13,6 @@ import {isReached, leadersOverview, members} from './members.js';
  * @property {number} flushSeconds
  * @property {number} storeBytes
  * @property {number} [diskFreeBytes]
- * @property {number} [diskBytes]
  * @property {Date} [certificateEnd]
  */
 /**
@@ -70,7 +69,6 @@ function readingOf(text) {
     flushSeconds: value('raftd_log_sync_duration_seconds_sum'),
     storeBytes: value('raftd_store_used_bytes'),
     diskFreeBytes: value('raftd_disk_free_bytes'),
-    diskBytes: value('raftd_disk_size_bytes'),
     certificateEnd: certificateEnd ? new Date(certificateEnd * 1000) : undefined,
   };
 }

@@ -23,7 +23,7 @@ export const size = bytes => inUnits(bytes,
   [['TiB', 2 ** 40, 2 ** 40], ['GiB', 2 ** 30, 2 ** 30], ['MiB', 2 ** 20, 2 ** 20], ['KiB', 1024, 1024], ['B', 1, 0]]);
 
 const SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE;
-export const DAY = 24 * HOUR;
+const DAY = 24 * HOUR;
 
 /** @type {(ms: number) => string} */
 export const duration = ms => inUnits(ms,

@@ -75,15 +75,6 @@ void service_status(struct node *n, struct service_status *out)
     out->peer = n->options.peer;
 }
 
-void service_conditions(struct node *n, struct conditions *out)
-{
-    const struct kv_space space = kv_store_space(n->kv);
-    struct shared *s = node_lock(n);
-
-    conditions_now(s, &space, out);
-    node_unlock_unchanged(n, &s);
-}
-
 _Static_assert(SERVICE_MEMBERS_MAX >= RAFT_MEMBERS_MAX, "there is room for each slot");
 
 unsigned service_peers(struct node *n, struct service_peer out[SERVICE_MEMBERS_MAX])

@@ -1,8 +1,9 @@
 /* conditions.h -- the list of this member's conditions (server/service/condition.h).
  *
  * A condition gets there in one of two ways. One that follows from the shared state is worked out
- * by conditions_now, so it cannot be left behind. Any other is raised and cleared in
- * s->conditions by the code that finds it, without the lock by node_set_condition. Neither logs. */
+ * by conditions_now or service_conditions, so it cannot be left behind. Any other is raised and
+ * cleared in s->conditions by the code that finds it, without the lock by node_set_condition.
+ * None of these functions logs. */
 #ifndef SERVER_STATE_CONDITIONS_H
 #define SERVER_STATE_CONDITIONS_H
 
@@ -19,7 +20,7 @@ bool conditions_raise(struct conditions *all, enum condition c, const char *form
     __attribute__((format(printf, 3, 4)));
 bool conditions_clear(struct conditions *all, enum condition c); /* whether it held */
 
-/* All that hold. *space is from kv_store_space, a moment ago. */
+/* Those that were raised, and those of the state. *space is from kv_store_space, a moment ago. */
 void conditions_now(const struct shared *s, const struct kv_space *space, struct conditions *out);
 
 #endif

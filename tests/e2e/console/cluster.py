@@ -56,13 +56,12 @@ def rare_faults():
     shows_headline_if("/cluster", '"active":true', '"active":true,"map_agrees":false', "are damaged$")
     shows_headline_if("/cluster", r'"commit":\d+', '"commit":5000', "are behind$")
     shows_headline_if("/status", '"ready":true', '"ready":false,"reason":"x"', "are not ready$")
-    shows_headline_if("/status", r'"store_used":\d+(.*)"store_max":\d+', '"store_used":90$1"store_max":100',
-                      "^The store is 90 % full$")
+    shows_headline_if("/status", r'"conditions":\[\]',
+                      '"conditions":[{"code":"new","severity":"critical","message":"<b>cause</b>; step"}]',
+                      "^[abc]: <b>cause</b>$")
+    shows(".member.bad", "needs care")
     shows_headline_if("/status", r'"version":"[^"]*"(?=.*"name":"c")', '"version":"0.0.1"',
                       r"^The members run 0\.0\.1 and \d")
-    shows_headline_if("/metrics", "^(raftd_disk_free_bytes) .*", "$1 1000", "^The disk of [abc] is nearly full$")
-    shows_headline_if("/metrics", "$(?![^])", "raftd_tls_certificate_expiry_timestamp_seconds 1\n",
-                      "^The certificate of [abc] has ended$")
 
 
 def election(type_line, old):

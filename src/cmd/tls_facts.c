@@ -1,0 +1,103 @@
+#include "cmd/tls_facts.h"
+
+#include <stddef.h>
+
+#include "base/err.h"
+#include "base/logger.h"
+
+#define WARNING_S (14 * 86400) /* before an end */
+
+struct tls_facts tls_facts_of(const struct options *o, struct tls_context *server, const struct tls_context *trust)
+{
+    struct tls_facts f = {.begin_s = 0};
+
+    if (server != NULL) {
+        f.begin_s = tls_context_begin(server);
+        f.end_s = tls_context_expiry(server);
+        f.is_for_other_host = !tls_context_is_for(server, o->host);
+    }
+    if (o->tls_client_ca != NULL)
+        f.of_clients = tls_context_authorities(server);
+    if (trust != NULL)
+        f.of_members = tls_context_authorities(trust);
+    return f;
+}
+
+bool tls_facts_are_valid(const struct tls_facts *f, int64_t now_s)
+{
+    return f->begin_s <= now_s && now_s < f->end_s;
+}
+
+static bool ends_soon(int64_t end_s, int64_t now_s)
+{
+    return end_s != 0 && end_s <= now_s + WARNING_S;
+}
+
+static const char *verb_for(int64_t end_s, int64_t now_s)
+{
+    return end_s <= now_s ? "has ended" : "ends";
+}
+
+static void report_certificate(const struct tls_facts *f, const struct options *o, int64_t now_s, struct node *n)
+{
+    struct why invalid = {""}, ending = {""}, other_host = {""};
+
+    if (now_s < f->begin_s)
+        why_set(&invalid, 0, "clients refuse the certificate until it begins at %s; check the clock, or replace %s",
+                tls_facts_time(f->begin_s).text, o->tls_cert);
+    else if (f->end_s <= now_s)
+        why_set(&invalid, 0, "clients refuse the certificate, which has ended at %s; renew %s and its chain",
+                tls_facts_time(f->end_s).text, o->tls_cert);
+    else if (ends_soon(f->end_s, now_s))
+        why_set(&ending, 0, "the certificate ends at %s; renew %s and its chain", tls_facts_time(f->end_s).text,
+                o->tls_cert);
+    if (f->is_for_other_host)
+        why_set(&other_host, 0,
+                "the certificate is not for %s, so clients that are redirected here refuse it; make one that names "
+                "-host, or set -host to a name in %s",
+                o->host, o->tls_cert);
+    if (node_set_condition(n, CONDITION_CERTIFICATE_INVALID, invalid.text))
+        log_error("clients refuse the certificate: file=%s begin=%s end=%s", o->tls_cert,
+                  tls_facts_time(f->begin_s).text, tls_facts_time(f->end_s).text);
+    if (node_set_condition(n, CONDITION_CERTIFICATE_ENDS, ending.text))
+        log_warn("clients refuse the certificate from its end on: file=%s end=%s to-do=\"renew it and its chain\"",
+                 o->tls_cert, tls_facts_time(f->end_s).text);
+    node_set_condition(n, CONDITION_CERTIFICATE_OTHER_HOST, other_host.text);
+}
+
+/* Any authority in this file may be the only one of some client. */
+static void report_client_authority(const struct tls_authorities *a, const char *path, int64_t now_s, struct node *n)
+{
+    struct why message = {""};
+
+    if (ends_soon(a->first_end_s, now_s))
+        why_set(&message, 0,
+                "the clients' authority %s %s at %s, and so do its certificates; renew it, or take it out of %s if no "
+                "client needs it",
+                a->first_name.text, verb_for(a->first_end_s, now_s), tls_facts_time(a->first_end_s).text, path);
+    if (node_set_condition(n, CONDITION_CLIENT_AUTHORITY_ENDS, message.text))
+        log_warn("an authority of clients ends: file=%s name=%s end=%s", path, a->first_name.text,
+                 tls_facts_time(a->first_end_s).text);
+}
+
+/* This file may be the system's bundle, in which some authority has always ended. */
+static void report_member_authority(const struct tls_authorities *a, const char *path, int64_t now_s, struct node *n)
+{
+    struct why message = {""};
+
+    if (ends_soon(a->last_end_s, now_s))
+        why_set(&message, 0, "the last authority of -tls-ca %s at %s, and joining needs one; renew %s",
+                verb_for(a->last_end_s, now_s), tls_facts_time(a->last_end_s).text, path);
+    if (node_set_condition(n, CONDITION_MEMBER_AUTHORITY_ENDS, message.text))
+        log_warn("the last authority of members ends: file=%s end=%s", path, tls_facts_time(a->last_end_s).text);
+}
+
+void tls_facts_report(const struct tls_facts *f, const struct options *o, int64_t now_s, struct node *n)
+{
+    if (o->tls_cert != NULL)
+        report_certificate(f, o, now_s, n);
+    if (o->tls_client_ca != NULL)
+        report_client_authority(&f->of_clients, o->tls_client_ca, now_s, n);
+    if (o->tls_ca != NULL)
+        report_member_authority(&f->of_members, o->tls_ca, now_s, n);
+}

@@ -1,0 +1,66 @@
+/* service_conditions.c -- this member's conditions: those of its state (server/state/conditions.h),
+ * and those that follow from what service_status and service_cluster tell. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "server/service/service_private.h"
+#include "store/kv_store.h"
+
+#define STORE_WARNING_PERCENT 80
+/* A disk is nearly full if less than both is free. */
+#define DISK_WARNING_PERCENT 10
+#define DISK_WARNING_BYTES   (UINT64_C(1) << 30)
+
+static void add_forecasts(struct node *n, struct conditions *out)
+{
+    struct service_status s;
+
+    if (condition_holds(out, CONDITION_NO_SPACE) || condition_holds(out, CONDITION_LITTLE_SPACE))
+        return;
+    service_status(n, &s);
+    if (s.store_max != 0 && 100 * s.store_used > STORE_WARNING_PERCENT * s.store_max)
+        conditions_raise(out, CONDITION_STORE_NEARLY_FULL,
+                         "the store is %" PRIu64 "%% full; delete keys, or raise -max-db-size",
+                         100 * s.store_used / s.store_max);
+    if (s.disk_free < MIN(s.disk_size / 100 * DISK_WARNING_PERCENT, DISK_WARNING_BYTES))
+        conditions_raise(out, CONDITION_DISK_NEARLY_FULL,
+                         "the disk of DATADIR has only %" PRIu64 " MiB free; make room on it", s.disk_free >> 20);
+}
+
+/* Only a leader compares the members. Of several that differ, one is named. */
+static void add_comparisons(struct node *n, struct conditions *out)
+{
+    struct service_cluster *c = xmalloc(sizeof *c);
+    struct service_stamp stamp;
+
+    service_stamp(n, &stamp);
+    service_cluster(n, c);
+    for (const struct service_member *m = c->members; m < c->members + c->count; m++) {
+        if (c->leader != stamp.id || m->id == stamp.id)
+            continue;
+        if (m->store == SERVICE_STORE_DIFFERS)
+            conditions_raise(out, CONDITION_STORES_DIFFER,
+                             "the store of %s differs from this leader's; unless that ends soon, see "
+                             "raftd-operations(7), DAMAGED AND DIVERGED STORES",
+                             m->name);
+        if (m->users_compared && !m->users_agree)
+            conditions_raise(out, CONDITION_USERS_DIFFER,
+                             "%s has other users than this leader; give all members the same -users, and set "
+                             "-tls-client-ca at all or at none",
+                             m->name);
+    }
+    free(c);
+}
+
+void service_conditions(struct node *n, struct conditions *out)
+{
+    const struct kv_space space = kv_store_space(n->kv);
+    struct shared *s = node_lock(n);
+
+    conditions_now(s, &space, out);
+    node_unlock_unchanged(n, &s);
+    add_forecasts(n, out);
+    add_comparisons(n, out);
+}
