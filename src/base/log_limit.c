@@ -53,6 +53,8 @@ bool log_limit_admits(struct log_limit *l, uint64_t now_ms, uint64_t took_us)
 
     if (!logger_enabled(l->level))
         return false;
+    if (logger_enabled(LOG_LEVEL_TRACE))
+        return true;
     pthread_mutex_lock(&lock);
     if (now_ms >= l->ends_ms) {
         report_ended(now_ms);

@@ -1,8 +1,8 @@
 /* log_limit.h -- limits the rate of the log lines that a client can cause.
  *
  * Of each kind only the first LOG_LIMIT_LINES in a period are written. One more line counts the
- * others when the period is over. Any thread may use a limit. Lines of -trace and those that record
- * a change need none. */
+ * others when the period is over. Any thread may use a limit. Lines that record a change need none,
+ * and with -trace, where each request has a line anyway, none holds. */
 #ifndef BASE_LOG_LIMIT_H
 #define BASE_LOG_LIMIT_H
 
