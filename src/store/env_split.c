@@ -8,7 +8,7 @@
  * may replace a key in a branch page by a longer one.
  *
  * The same page splits well for a row among its tiny ones, or for a large one. So raftd puts large
- * rows there, the ballast, and deletes them again: the table has the same rows in other pages.
+ * rows there, the filler, and deletes them again: the table has the same rows in other pages.
  * LMDB does not show its pages, so place and number of these rows are found by trials, each in a
  * nested transaction that is aborted.
  *
@@ -23,10 +23,10 @@
 #include "store/env_private.h"
 
 #define ROW_KEY_MAX       511u
-#define BALLAST_BYTES_MAX (16u << 20) /* of its pages */
-#define VALUE_PART        4u          /* a row of ballast takes a quarter of a page, in the leaf */
+#define FILLER_BYTES_MAX (16u << 20) /* of its pages */
+#define VALUE_PART        4u          /* a row of filler takes a quarter of a page, in the leaf */
 #define TRIALS_MAX        65536u      /* for one change */
-#define TRIALS_A_SCALE    4u          /* after so many, the ballast may be twice as far and large */
+#define TRIALS_A_SCALE    4u          /* after so many, the filler may be twice as far and large */
 #define DISTANCE_BITS_MAX 32u
 #define COMMIT_TRIES_MAX  3u
 #define FREE_RECORD_PART  64u /* a record of page_size / 64 page numbers is an eighth of a page */
@@ -56,7 +56,7 @@ void env_split_never_repeat(struct env *e)
     e->splits = (struct env_splits){.trials_end = UINT64_MAX};
 }
 
-/* ---- ballast. The functions from here on return LMDB's code ---- */
+/* ---- filler. The functions from here on return LMDB's code ---- */
 
 /* A change, with a copy of its key. */
 struct trial {
@@ -67,7 +67,7 @@ struct trial {
     size_t value_size;
 };
 
-struct ballast {
+struct filler {
     uint64_t tag; /* its keys end with this number and those that follow */
     uint64_t rows;
     uint64_t distance;  /* in rows, from the key of the change */
@@ -83,15 +83,15 @@ static uint64_t of_any_size(uint64_t random, unsigned bits)
 }
 
 /* The first trial has none, and early ones have a few rows nearby. */
-static struct ballast ballast_of_trial(const struct env *e, uint64_t trial, uint64_t table_rows)
+static struct filler filler_of_trial(const struct env *e, uint64_t trial, uint64_t table_rows)
 {
     const unsigned scale = (unsigned)MIN(trial / TRIALS_A_SCALE, DISTANCE_BITS_MAX);
     const unsigned table_bits = 64 - (unsigned)__builtin_clzll(table_rows | 1);
-    const unsigned most_bits = (unsigned)__builtin_ctzll(BALLAST_BYTES_MAX / e->page_size) - 1;
+    const unsigned most_bits = (unsigned)__builtin_ctzll(FILLER_BYTES_MAX / e->page_size) - 1;
 
     if (trial == 0)
-        return (struct ballast){.rows = 0};
-    return (struct ballast){
+        return (struct filler){.rows = 0};
+    return (struct filler){
         .tag = checksum(&trial, sizeof trial, 0),
         .rows = of_any_size(checksum(&trial, sizeof trial, 1), MIN(scale / 2, most_bits)),
         .distance = of_any_size(checksum(&trial, sizeof trial, 2), MIN(scale, table_bits)) - 1,
@@ -99,8 +99,8 @@ static struct ballast ballast_of_trial(const struct env *e, uint64_t trial, uint
     };
 }
 
-/* Fills `key` with that of the row at the ballast's distance, or at that end of the table. */
-static int find_place(MDB_txn *txn, struct trial *t, const struct ballast *b, uint8_t key[ROW_KEY_MAX])
+/* Fills `key` with that of the row at the filler's distance, or at that end of the table. */
+static int find_place(MDB_txn *txn, struct trial *t, const struct filler *b, uint8_t key[ROW_KEY_MAX])
 {
     MDB_val row = {t->key_size, t->key};
     MDB_cursor *c = NULL;
@@ -121,7 +121,7 @@ static int find_place(MDB_txn *txn, struct trial *t, const struct ballast *b, ui
     return rc;
 }
 
-static MDB_val ballast_key(uint8_t place[ROW_KEY_MAX], uint64_t tag)
+static MDB_val filler_key(uint8_t place[ROW_KEY_MAX], uint64_t tag)
 {
     const uint64_t big_endian = htobe64(tag);
 
@@ -130,27 +130,27 @@ static MDB_val ballast_key(uint8_t place[ROW_KEY_MAX], uint64_t tag)
 }
 
 /* MDB_KEYEXIST: a client has chosen one of its keys. */
-static int add_and_remove(const struct env *e, MDB_txn *txn, struct trial *t, const struct ballast *b)
+static int add_and_remove(const struct env *e, MDB_txn *txn, struct trial *t, const struct filler *b)
 {
     uint8_t place[ROW_KEY_MAX];
     int rc = b->rows > 0 ? find_place(txn, t, b, place) : 0;
 
     for (uint64_t i = 0; rc == 0 && i < b->rows; i++) {
-        MDB_val key = ballast_key(place, b->tag + i), value = {.mv_size = e->page_size / VALUE_PART};
+        MDB_val key = filler_key(place, b->tag + i), value = {.mv_size = e->page_size / VALUE_PART};
 
         rc = mdb_put(txn, t->table, &key, &value, MDB_NOOVERWRITE | MDB_RESERVE);
         if (rc == 0)
             memset(value.mv_data, 0, value.mv_size);
     }
     for (uint64_t i = 0; rc == 0 && i < b->rows; i++) {
-        MDB_val key = ballast_key(place, b->tag + i);
+        MDB_val key = filler_key(place, b->tag + i);
 
         rc = mdb_del(txn, t->table, &key, NULL);
     }
     return rc;
 }
 
-static int try_with(const struct env *e, MDB_txn *txn, struct trial *t, const struct ballast *b)
+static int try_with(const struct env *e, MDB_txn *txn, struct trial *t, const struct filler *b)
 {
     MDB_val key = {t->key_size, t->key}, value = {.mv_size = t->value_size};
     MDB_txn *nested = NULL;
@@ -176,7 +176,7 @@ static int make_way(const struct env *e, MDB_txn *txn, struct trial *t)
     if (rc != 0)
         return rc;
     for (uint64_t trial = 0; trial < TRIALS_MAX; trial++) {
-        const struct ballast b = ballast_of_trial(e, trial, table.ms_entries);
+        const struct filler b = filler_of_trial(e, trial, table.ms_entries);
 
         rc = try_with(e, txn, t, &b);
         if (rc == 0)
@@ -255,7 +255,7 @@ int env_split_delete(struct env *e, MDB_cursor *c)
 static int enlarge_free_record(struct env *e, MDB_txn *txn)
 {
     const uint64_t pages = e->page_size / FREE_RECORD_PART * e->splits.failed_commits;
-    MDB_val key = env_val(view_of_text("ballast")), value = {.mv_size = pages * e->page_size};
+    MDB_val key = env_val(view_of_text("filler")), value = {.mv_size = pages * e->page_size};
     const int rc = mdb_put(txn, META_DBI, &key, &value, MDB_RESERVE);
 
     if (rc != 0)

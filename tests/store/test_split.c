@@ -297,7 +297,7 @@ static uint32_t grow_root(uint32_t number, uint32_t key_size, size_t children)
     return number;
 }
 
-/* Each tiny key in the root has a branch page and hundreds of leaves below it. So the ballast must
+/* Each tiny key in the root has a branch page and hundreds of leaves below it. So the filler must
  * be many rows, or go far from the change. */
 START_TEST(a_root_above_branch_pages_is_split)
 {
