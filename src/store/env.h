@@ -96,7 +96,7 @@ struct env_file {
     atomic_uint users;  /* the environment, readers and syncs; the last one closes it */
 };
 
-/* What failed splits have taught the writer (env_split.c). */
+/* The precautions of the writer after failed splits (env_split.c). */
 struct env_splits {
     uint64_t trials_begin, trials_end; /* the changes with these numbers are tried first */
     unsigned failed_commits;           /* in a row */

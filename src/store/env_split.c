@@ -23,7 +23,7 @@
 #include "store/env_private.h"
 
 #define ROW_KEY_MAX       511u
-#define FILLER_BYTES_MAX (16u << 20) /* of its pages */
+#define FILLER_BYTES_MAX  (16u << 20) /* of its pages */
 #define VALUE_PART        4u          /* a row of filler takes a quarter of a page, in the leaf */
 #define TRIALS_MAX        65536u      /* for one change */
 #define TRIALS_A_SCALE    4u          /* after so many, the filler may be twice as far and large */

@@ -161,7 +161,7 @@ static int update_index(const struct kv_leases *l, const struct record *old, con
     if (rc == 0 && next->ttl_ms != 0)
         rc = env_put(l->env, index, &key, &none, 0);
     else if (rc == 0)
-        rc = delete_if_there(l->env, index, key); /* a damaged record may show a time it never had */
+        rc = delete_if_there(l->env, index, key); /* a damaged record may show a wrong time */
     mdb_cursor_close(index);
     return rc;
 }
