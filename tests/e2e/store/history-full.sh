@@ -18,7 +18,8 @@ unmount_all() {
 }
 small_disk 4 64m || skip "full disks: no tmpfs can be mounted here (it takes root)"
 trap unmount_all EXIT
-small_disk 3 16m # at first, so that its ballast is too small for the undo below
+small_disk 3 128m
+mkdir "$dir/node.3/ballast" # so it has none: the undo below would fit into one
 
 # fill N: another program takes the last byte of that member's disk, in a file that raftd tolerates.
 fill() {
@@ -124,7 +125,6 @@ for n in 2 3; do
     start $n -join "localhost:$(port 1)" -log-max-size 2M
     eventually "member $n is ready" 10 ready $n
 done
-mount -o remount,size=128m "$dir/node.3"
 eventually "all have a vote" 10 has_voters "$(port 1)" 3
 look 3 /status
 [[ $body =~ \"name\":\"([^\"]+)\" ]] && small=${BASH_REMATCH[1]}
@@ -138,7 +138,7 @@ eventually "the follower has other keys" 20 has_keys 3 100000
 kill -STOP "${pids[3]}"
 answers POST 1 "/undo?revision=$deletion" 200
 equals "the undo restores all keys" 50000 "$(number restored)"
-fill_but 3 3072
+fill_but 3 3072 # without a byte the log may refuse the entry, and the store would never see it
 kill -CONT "${pids[3]}"
 eventually "the follower has no space for it" 20 has_logged 3 "no space for the store"
 eventually "the leader drops the history for the follower" 20 has_no_history 1
