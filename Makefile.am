@@ -182,6 +182,7 @@ libserver_a_SOURCES = \
 	src/server/state/envelopes.c src/server/state/envelopes.h \
 	src/server/state/countdowns.c src/server/state/countdowns.h src/server/tasks/expirer.c \
 	src/server/state/elapsed.c src/server/state/elapsed.h \
+	src/server/state/leap.c src/server/state/leap.h \
 	src/server/state/change_lists.c src/server/state/change_lists.h \
 	src/server/state/surveys.c src/server/state/surveys.h \
 	src/server/service/service_survey.c src/server/service/service_survey.h \
@@ -211,7 +212,6 @@ libserver_a_SOURCES = \
 	src/server/service/service_calls.c src/server/service/service_members.c \
 	src/server/service/service_conditions.c \
 	src/server/service/service_cluster.c src/server/service/service_invited.c \
-	src/server/service/creations.c src/server/service/creations.h \
 	src/server/service/service_range.c src/server/service/service_range.h \
 	src/server/service/service_restore.c src/server/service/service_scan.c \
 	src/server/service/service_private.h src/server/service/service_reads.c \

@@ -169,6 +169,13 @@ static void explain_quorum(struct exchange *x, struct draft *d)
 
 /* ---- an old format ---- */
 
+static const char *purpose_of_format(unsigned format)
+{
+    if (format == FORMAT_HISTORY)
+        return " (for the history, and for keys of more than 480 bytes)";
+    return format == FORMAT_LEAPS ? " (to go on above the revisions of another cluster's backup)" : "";
+}
+
 /* Names the members that the changeover waits for. */
 static void explain_format(struct exchange *x, struct draft *d)
 {
@@ -181,7 +188,7 @@ static void explain_format(struct exchange *x, struct draft *d)
     bytes_printf(&d->text,
                  "this needs store format %u%s, which a cluster takes a minute after all its members run a version "
                  "that knows it: ",
-                 needed, needed == FORMAT_HISTORY ? " (for the history, and for keys of more than 480 bytes)" : "");
+                 needed, purpose_of_format(needed));
     for (unsigned i = 0; i < c->count; i++) {
         if (c->members[i].delays_format == 0 || c->members[i].delays_format > needed)
             continue;

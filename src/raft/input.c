@@ -67,6 +67,9 @@ void raft_repeat(struct raft *r, const struct raft_input *in)
     case RAFT_DO_COMPACT:
         raft_compact(r, in->index, in->keep_max);
         break;
+    case RAFT_DO_LEAPED:
+        raft_leaped(r, in->now, in->index);
+        break;
     case RAFT_DO_NOTHING:
     case RAFT_VERB_END:
         break;

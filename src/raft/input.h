@@ -30,7 +30,8 @@
     X(WRITE_FAILED, "write-failed", HAS_NOW)                                                                           \
     X(APPLIED, "applied", HAS_NOW | HAS_INDEX)                                                                         \
     X(INSTALLED, "installed", HAS_NOW | HAS_POS | HAS_CONFIG | HAS_INDEX)                                              \
-    X(COMPACT, "compact", HAS_INDEX | HAS_AMOUNT)
+    X(COMPACT, "compact", HAS_INDEX | HAS_AMOUNT)                                                                      \
+    X(LEAPED, "leaped", HAS_NOW | HAS_INDEX)
 
 enum raft_has {
     HAS_NOW = 1,

@@ -117,6 +117,14 @@ void progress_compacted(struct raft *r)
             need_snapshot(r, &r->peers[i]);
 }
 
+/* A peer that has the leap's entry leaps by itself. The others refuse the probe. */
+void progress_leaped(struct raft *r)
+{
+    for (unsigned i = 0; i < r->peer_count; i++)
+        if (leader_serves(r, &r->peers[i]))
+            progress_probe(r, &r->peers[i], r->terms.last + 1);
+}
+
 /* Rounds of catching up [thesis 4.2.1]: a round ends when the peer has the entries that the log had
  * at its start. */
 static void catch_up_round(struct raft *r, struct progress *p)

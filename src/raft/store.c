@@ -1,5 +1,5 @@
 /* store.c -- the store as the core knows it: which entries it applies, a snapshot that replaces it,
- * and the compaction of the log that it allows. */
+ * a leap, and the compaction of the log that it allows. */
 #include "raft/core.h"
 
 /* ---- applying entries ---- */
@@ -59,7 +59,6 @@ static void keep_log_after(struct raft *r, struct raft_pos pos)
 
 static void discard_log(struct raft *r, struct raft_pos pos)
 {
-    assert(r->role != RAFT_LEADER); /* a leader's log has all committed entries */
     assert(r->commit <= pos.index);
     terms_reset(&r->terms, pos);
     /* Acknowledgements are void if they went to a leader whose log conflicts with a committed
@@ -68,6 +67,18 @@ static void discard_log(struct raft *r, struct raft_pos pos)
     for (unsigned i = 0; i < r->peer_count; i++)
         r->peers[i].ack.acked = least(r->peers[i].ack.acked, pos.index);
     disk_reset_log(r, pos);
+}
+
+/* The store is at `pos`, durably. */
+static void move_store(struct raft *r, struct raft_pos pos)
+{
+    r->keep = pos;
+    r->applied = pos.index;
+    r->applying = pos.index;
+    r->store_durable = pos.index;
+    /* A snapshot is committed, so every later leader has it. */
+    r->matched = most(r->matched, pos.index);
+    r->commit = most(r->commit, pos.index);
 }
 
 void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const struct raft_config *c,
@@ -79,20 +90,34 @@ void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const st
         config_installed(r, c, config_index); /* only a lost store knew it */
     if (pos.index <= r->applied)
         return;
-    if (log_continues_snapshot(r, pos))
+    if (log_continues_snapshot(r, pos)) {
         keep_log_after(r, pos);
-    else
+    } else {
+        assert(r->role != RAFT_LEADER); /* a leader's log has all committed entries */
         discard_log(r, pos);
-    r->keep = pos;
-    r->applied = pos.index;
-    r->applying = pos.index;
-    r->store_durable = pos.index;
-    /* A snapshot is committed, so every later leader has it. */
-    r->matched = most(r->matched, pos.index);
-    r->commit = most(r->commit, pos.index);
+    }
+    move_store(r, pos);
     if (!MUTANT(INSTALL_OLD_CONFIG))
         config_installed(r, c, config_index);
     raft_note(r, RAFT_EVENT_INSTALLED, r->leader, pos.index);
+    follower_wrote(r);
+}
+
+/* ---- a leap ---- */
+
+void raft_leaped(struct raft *r, raft_time now, raft_index index)
+{
+    const raft_index entry = r->applied + 1;
+    const struct raft_pos pos = {.index = index, .term = terms_at(&r->terms, entry)};
+
+    INPUT(r, .verb = RAFT_DO_LEAPED, .now = now, .index = index);
+    assert(r->apply_in_flight);
+    assert(index >= entry + RAFT_LEAP_MIN);
+    assert(r->latest.index < entry);
+    r->apply_in_flight = false;
+    discard_log(r, pos);
+    move_store(r, pos);
+    progress_leaped(r);
     follower_wrote(r);
 }
 

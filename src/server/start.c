@@ -35,7 +35,30 @@ static int restore_configs(struct shared *s, struct log_store *log, const struct
     return 0;
 }
 
-/* A crash came after a snapshot replaced the store and before the log was reset to follow it.
+/* Looks for a leap among the entries after `applied`. Only no-ops can follow one. */
+static int recover_leap(struct shared *s, struct log_store *log, const struct log_state *state, raft_index applied,
+                        struct why *why)
+{
+    bool is_noop = true;
+
+    for (raft_index i = state->last; is_noop && i > applied; i--) {
+        struct entry *e = NULL;
+        unsigned count = 0;
+        const int err = log_store_read(log, i, i, UINT64_MAX, 1, &e, &count);
+
+        if (err != 0)
+            return why_set(why, err,
+                           "the log's entry %llu cannot be read: %s; see raftd-operations(7), DAMAGED AND DIVERGED "
+                           "STORES",
+                           (unsigned long long)i, err_text(err));
+        is_noop = entry_type(e) == RAFT_NOOP;
+        leap_note_entry(s, e);
+        entry_unref(e);
+    }
+    return 0;
+}
+
+/* A crash came after a snapshot or a leap moved the store, before the log was reset to follow it.
  * Nothing was acknowledged in between that the store lacks; it must be as durable as the log's new
  * beginning first. */
 static int begin_log_anew(struct log_store *log, struct kv_store *kv, struct raft_pos pos, struct log_state *state)
@@ -115,6 +138,8 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     for (unsigned i = 0; i < state.run_count; i++)
         raft_recover_run(s->raft, state.runs[i]);
     err = restore_configs(s, log, &state, why);
+    if (err == 0)
+        err = recover_leap(s, log, &state, position->applied.index, why);
     if (err != 0)
         return err;
     tail_init(&s->tail, state.last);

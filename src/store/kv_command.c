@@ -102,6 +102,7 @@ static int apply(struct kv_applying *a, const struct command *c)
     case COMMAND_RENEW_LEASE:
         return apply_renewal(a, c);
     case COMMAND_ELAPSED:
+    case COMMAND_LEAP: /* a member calls kv_store_leap instead; raftd recover makes its own leap */
         return 0;
     case COMMAND_RESTORE_BEGIN:
     case COMMAND_RESTORE_PART:

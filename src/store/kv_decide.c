@@ -62,6 +62,7 @@ static bool is_about_single_keys(enum command_op op)
     case COMMAND_COMPACT:
     case COMMAND_UNDO:
     case COMMAND_RENEW_LEASE:
+    case COMMAND_LEAP:
         break;
     }
     return false;

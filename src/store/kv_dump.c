@@ -168,6 +168,14 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
 
 /* ---- from a file ---- */
 
+/* Writes a position that the log need not have: a start then begins the log anew. */
+static int put_position(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
+{
+    const int err = kv_put_state(s, txn, state);
+
+    return err == 0 ? env_numbers_put(s->env, txn, "installed", &state->applied.index, 1) : err;
+}
+
 /* Writes position and members, which do not come from the log, and notes them in *state. */
 static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_position *p, struct kv_state *state)
 {
@@ -177,12 +185,10 @@ static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_posit
     state->applied = p->applied;
     state->marks = p->marks;
     state->config = content_config_hash(p->config_index, &p->members);
-    err = kv_put_state(s, txn, state);
+    err = put_position(s, txn, state);
     members_encode(&p->members, &members);
     if (err == 0)
         err = kv_put_members(s, txn, p->config_index, bytes_view(&members));
-    if (err == 0)
-        err = env_numbers_put(s->env, txn, "installed", &p->applied.index, 1);
     bytes_clear(&members);
     return err;
 }
@@ -358,4 +364,37 @@ int kv_store_move(struct kv_store *s, const struct kv_position *as)
 
     s->has_trash = marks_have_history(&as->marks);
     return err == 0 ? env_sync(s->env) : err;
+}
+
+struct leaping {
+    struct kv_store *store;
+    const struct kv_state *state;
+};
+
+static int write_leap(void *context, MDB_txn *txn)
+{
+    const struct leaping *l = context;
+
+    return put_position(l->store, txn, l->state);
+}
+
+int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
+{
+    struct kv_state state = s->state;
+    struct command c;
+    int err = 0;
+
+    CHECK(s->open.txn == NULL);
+    CHECK(command_decode(entry_payload(e), &c) == 0);
+    command_note_time(&c, &state.marks);
+    state.applied = (struct raft_pos){.index = command_leap_of(e), .term = entry_pos(e).term};
+    env_work_begin(s->env);
+    err = env_write(s->env, write_leap, &(struct leaping){s, &state});
+    env_work_end(s->env);
+    if (err != 0)
+        return err;
+    s->state = state;
+    kv_recent_restart(s->recent, state.applied.index);
+    *hash = kv_state_hash(&state);
+    return env_sync(s->env);
 }

@@ -10,7 +10,7 @@
  * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
  * u64 index of the snapshot loaded last; "restoring" see kv_restore.c. Format 5 adds the tables of
  * the history (kv_rows.c), and the record "history": the marks (wire/marks.h), u64 bytes and u64
- * sum of the dropped rows, u64 end of the stream of old records, and in format 6 the key for hashes.
+ * sum of the dropped rows, u64 end of the stream of old records, in format 6 the hash key.
  *
  * The address space is many times larger. A value of several pages needs adjacent pages; the end of
  * the file has some even if the free pages are scattered, so a committed entry can always be

@@ -1,5 +1,7 @@
 #include "wire/command.h"
 
+#include <sys/param.h>
+
 #include "base/check.h"
 #include "base/codec.h"
 #include "base/err.h"
@@ -59,9 +61,23 @@ unsigned command_format(const struct entry *e)
         return FORMAT_OLDEST;
     if (command_op_of(e) == COMMAND_FORMAT && command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
         return (unsigned)c.format;
+    if (command_op_of(e) == COMMAND_LEAP)
+        return FORMAT_LEAPS;
     if ((payload.data[0] & ENVELOPED) != 0)
         return FORMAT_HISTORY;
     return command_op_of(e) >= COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
+}
+
+raft_index command_leap_of(const struct entry *e)
+{
+    const struct view payload = entry_payload(e);
+    struct command c;
+
+    if (entry_type(e) != RAFT_COMMAND || payload.size == 0 || command_op_of(e) != COMMAND_LEAP)
+        return 0;
+    if (command_decode(payload, &c) != 0)
+        return 0; /* the store refuses it */
+    return MAX(c.leap, entry_pos(e).index + RAFT_LEAP_MIN);
 }
 
 /* ---- its space in the store ---- */
@@ -158,6 +174,8 @@ static uint64_t *reference_of(struct command *c)
         return &c->format;
     if (c->op == COMMAND_FLOOR || c->op == COMMAND_COMPACT)
         return &c->floor;
+    if (c->op == COMMAND_LEAP)
+        return &c->leap;
     if (c->op == COMMAND_UNDO)
         return &c->undo.revision;
     return &c->expected;
@@ -232,6 +250,8 @@ static void walk_command(struct codec *c, struct command *command)
         codec_require(c, condition == COMMAND_ALWAYS);
     if (op == COMMAND_FORMAT)
         codec_require(c, command->format > FORMAT_OLDEST && command->format <= COMMAND_FORMAT_NEWEST);
+    if (op == COMMAND_LEAP)
+        codec_require(c, command->leap < ENTRY_POSITION_LIMIT / 2);
     if (op == COMMAND_SET_TTL)
         codec_require(c, command->ttl_ms <= RECORD_TTL_MAX_MS);
     if (op == COMMAND_RENEW_LEASE && c->err == 0)

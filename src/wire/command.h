@@ -53,9 +53,12 @@ enum command_op {
      * no change of the key. ABSENT: there is no such key, or it has no time of its own. */
     COMMAND_RENEW = 15,
     COMMAND_RENEW_LEASE = 16, /* the same; `key` is that of a lease */
-    COMMAND_ELAPSED = 17      /* has no effect but that of its envelope */
+    COMMAND_ELAPSED = 17,     /* has no effect but that of its envelope */
+
+    /* It needs FORMAT_LEAPS: store and log go on after the index `leap` (server/state/leap.h). */
+    COMMAND_LEAP = 18
 };
-#define COMMAND_OP_LAST COMMAND_ELAPSED
+#define COMMAND_OP_LAST COMMAND_LEAP
 
 /* The leader adds this to a command once it has applied the changeover to FORMAT_HISTORY. An entry
  * is made before it is proposed, so one without an envelope may follow the changeover. */
@@ -100,6 +103,7 @@ struct command {
     raft_index restore_begin; /* RESTORE_PART, _END, _ABANDON: the index of their _BEGIN */
     uint64_t records;         /* RESTORE_PART: how many came before it; RESTORE_END: all */
     raft_index floor;         /* FLOOR, COMPACT */
+    raft_index leap;          /* LEAP */
     struct undo undo;         /* UNDO */
     bool has_envelope;
     struct envelope envelope;
@@ -193,6 +197,9 @@ bool command_is_restore(const struct command *c);
 enum command_op command_op_of(const struct entry *e);
 /* The least store format that has this entry; of a COMMAND_FORMAT the one that it brings. */
 unsigned command_format(const struct entry *e);
+/* The index to which a COMMAND_LEAP leads, at least RAFT_LEAP_MIN above its own; 0 for any other
+ * entry. */
+raft_index command_leap_of(const struct entry *e);
 
 /* Notes the times of its envelope, if it has one and the store has the format for it. */
 void command_note_time(const struct command *c, struct marks *marks);

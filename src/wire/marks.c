@@ -9,6 +9,15 @@
  * Beyond it the clock was wrong, and must not mislabel all that follows. */
 #define DISORDER_MAX_MS 60000u
 
+#define INDEX_LEAP UINT64_C(1000000000000)
+
+/* The same data may have made a cluster before, of which they have no trace. The clock puts this
+ * cluster above that one, unless that has written more than one entry a millisecond since. */
+raft_index marks_index_above(raft_index last, uint64_t wall_ms)
+{
+    return last + INDEX_LEAP + wall_ms;
+}
+
 bool hash_key_is_set(struct hash_key key)
 {
     return key.low != 0 || key.high != 0;

@@ -16,6 +16,12 @@
 #define FORMAT_HISTORY    5u /* the history, long keys, the envelope of commands */
 #define FORMAT_LEAPS      6u /* leaps of the log, the key for hashes */
 
+/* The index after which a cluster goes on that takes the place of another, whose data end at
+ * `last`: that one may have given out later revisions, which clients use as fencing tokens. */
+raft_index marks_index_above(raft_index last, uint64_t wall_ms);
+/* Of `last`: half of the numbers that every parser of JSON keeps exact. */
+#define MARKS_ABOVE_MAX (UINT64_C(1) << 52)
+
 /* A secret of the cluster, for the HMAC of a hash (content.h). All zero: none. */
 struct hash_key {
     uint64_t low, high;

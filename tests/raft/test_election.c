@@ -80,6 +80,29 @@ START_TEST(a_voter_that_refuses_a_shorter_log_starts_an_election)
 }
 END_TEST
 
+/* A leap drops entries of later terms. The log that it has left behind may lack the leap itself. */
+START_TEST(a_log_that_has_leaped_is_newer_than_any_that_has_not)
+{
+    struct raft *r = a_follower(.self = 3, .voters = 3, .term = 4, .log = "12");
+    raft_index first, last;
+
+    receive(r, append(.from = 2, .term = 4, .prev = at(2, 2), .commit = 2));
+    raft_next_apply(r, &first, &last);
+    raft_applied(r, now, 1);
+    raft_next_apply(r, &first, &last);
+    raft_leaped(r, now, 2 + RAFT_LEAP_MIN);
+    raft_link_lost(r, now, 2);
+
+    receive(r, vote(.from = 1, .term = 5, .last = at(RAFT_UNFINISHED_MAX, 3)));
+    write_all(r);
+    ck_assert(!sent(r, 1).voted.granted);
+    receive(r, vote(.from = 2, .term = 5, .last = at(2 + 2 * RAFT_LEAP_MIN, 1)));
+    write_all(r);
+    ck_assert(sent(r, 2).voted.granted);
+    raft_free(r);
+}
+END_TEST
+
 /* All that refuse would start elections at the same time, and split the votes. */
 START_TEST(voters_that_refuse_a_shorter_log_start_elections_in_turn)
 {
@@ -666,4 +689,5 @@ RUN("election", prevote_raises_no_term, quorum_of_prevotes_makes_a_candidate, an
     terms_far_ahead_are_ignored, responses_of_non_members_are_ignored, lost_connection_of_the_leader_starts_an_election,
     voters_start_elections_in_turn_after_the_leader_ended, a_voter_that_refuses_a_shorter_log_starts_an_election,
     voters_that_refuse_a_shorter_log_start_elections_in_turn, an_election_is_soon_repeated_after_a_split_vote,
-    lost_connection_of_a_follower_changes_nothing, append_after_a_lost_connection_resets_the_election_timeout)
+    a_log_that_has_leaped_is_newer_than_any_that_has_not, lost_connection_of_a_follower_changes_nothing,
+    append_after_a_lost_connection_resets_the_election_timeout)

@@ -206,6 +206,22 @@ static void check_reset(struct log_store *s, const struct log_write *write)
     check_truncation(s, write);
 }
 
+/* A leap drops the entries after it, so these must be no-ops. */
+static void check_after_leap(struct log_store *s, const struct log_write *write, raft_index index)
+{
+    const struct entry *before = NULL;
+
+    if (entry_type(write->entries[index - write->first]) == RAFT_NOOP)
+        return;
+    for (raft_index i = index - 1; before == NULL || entry_type(before) == RAFT_NOOP; i--) {
+        if (i < write->first && (write->reset || i <= s->base.index))
+            return;
+        before = i >= write->first ? write->entries[i - write->first] : disk_entry_at(s, i);
+    }
+    if (command_leap_of(before) != 0)
+        sim_fail(s->machine->world, "leap", "m%u writes entry %" PRIu64 " after a leap", N(s->machine), index);
+}
+
 void check_log_write(struct log_store *s, const struct log_write *write)
 {
     struct world *w = s->machine->world;
@@ -237,6 +253,7 @@ void check_log_write(struct log_store *s, const struct log_write *write)
                      entry_pos(e).index, entry_pos(e).term, i);
         chain = sim_mix(chain, codec_get_u64(e->bytes));
         check_variant(s, e, chain, &config);
+        check_after_leap(s, write, i);
     }
 }
 
@@ -268,7 +285,9 @@ void check_applied(struct kv_store *s, const struct entry *e)
 
     if (pos.index > w->checker.committed)
         return; /* check_apply has reported it */
-    if (f->term != pos.term || (pos.index > m->log.base.index && f->chain != disk_chain_at(&m->log, pos.index)))
+    if (f->leap != 0 || command_leap_of(e) != 0)
+        sim_fail(w, "leap", "m%u applies entry %" PRIu64 " instead of leaping", N(m), pos.index);
+    else if (f->term != pos.term || (pos.index > m->log.base.index && f->chain != disk_chain_at(&m->log, pos.index)))
         sim_fail(w, "state machine safety", "m%u applies another entry %" PRIu64 " than was committed", N(m),
                  pos.index);
     else if (f->store_hash != (store_true_hash(&s->now) | 1))
@@ -276,6 +295,25 @@ void check_applied(struct kv_store *s, const struct entry *e)
                  N(m), pos.index);
     if (pos.index > w->checker.applied)
         w->checker.applied = pos.index;
+}
+
+/* The store leaps from the entry before a committed leap, and is the model's afterwards. */
+void check_leaped(struct kv_store *s, const struct entry *e)
+{
+    struct machine *m = s->machine;
+    struct world *w = m->world;
+    const struct raft_pos to = s->now.applied;
+    const raft_index entry = entry_pos(e).index;
+    const struct fact *f = fact(&w->checker, to.index);
+
+    if (to.index > w->checker.committed || f->leap != entry || f->term != to.term)
+        sim_fail(w, "leap", "m%u leaps to %" PRIu64 ", which is not committed", N(m), to.index);
+    else if (s->committed.applied.index != entry - 1)
+        sim_fail(w, "leap", "m%u leaps by entry %" PRIu64 " from %" PRIu64, N(m), entry, s->committed.applied.index);
+    else if (f->store_hash != (store_true_hash(&s->now) | 1))
+        sim_fail(w, "state machine safety", "m%u's store differs after the leap to %" PRIu64, N(m), to.index);
+    if (to.index > w->checker.applied)
+        w->checker.applied = to.index;
 }
 
 /* An installed snapshot must equal what all members had at that index. */
@@ -357,9 +395,11 @@ void check_message(struct machine *m, const struct raft_message *out)
 }
 
 /* The response may have been lost, so a candidate that repeats its request must get the same vote
- * again. This member's log has not grown meanwhile, because nobody leads. */
+ * again. This member's log has not grown meanwhile, because nobody leads, unless it has leaped. */
 bool check_repeats_vote(const struct machine *m, const struct raft_message *in)
 {
+    if (in->type == RAFT_VOTE && m->seen.last > in->vote.last.index + RAFT_LEAP_MIN / 2)
+        return false;
     return in->type == RAFT_VOTE && !in->vote.pre && in->term == m->seen.term && in->term == m->log.hard.term &&
            in->from == m->log.hard.vote && term_fact(&m->world->checker, in->term)->leader == 0;
 }
@@ -391,6 +431,8 @@ static void check_complete(struct machine *m, raft_term term)
 
     while (i > 0 && fact(c, i)->by >= term)
         i--;
+    if (fact(c, i)->leap != 0) /* the leap's entry stands for the indexes that it passes */
+        i = fact(c, i)->leap;
     if (i > m->seen.base.index && raft_term_at(m->shared.raft, i) != fact(c, i)->term)
         sim_fail(m->world, "leader completeness", "m%u leads term %" PRIu64 " without the committed entry %" PRIu64,
                  N(m), term, i);
@@ -436,17 +478,37 @@ static void check_quorum(struct machine *m, raft_index index, raft_term term)
                  majority(config));
 }
 
-/* The model takes a committed entry from any disk; check_quorum objects if none has it. */
-static void apply_to_model(struct world *w, raft_index index, struct fact *f)
+/* The model takes a committed entry from any disk; check_quorum objects if none has it. Returns the
+ * index at which the store is afterwards. */
+static raft_index apply_to_model(struct world *w, raft_index index, struct fact *f)
 {
     for (unsigned i = 0; i < w->machine_count; i++) {
         const struct entry *e = disk_entry_at(&w->machines[i].log, index);
 
         if (e != NULL && entry_pos(e).term == f->term) {
             model_apply(w, e, f);
-            return;
+            return command_leap_of(e) != 0 ? command_leap_of(e) : index;
         }
     }
+    return index;
+}
+
+/* The next entry of the leader m is committed, and with a leap all indexes that it passes. */
+static void commit_next(struct machine *m, raft_term by)
+{
+    struct checker *c = &m->world->checker;
+    const raft_index index = c->committed + 1;
+    struct fact *f = fact(c, index);
+    struct fact passed;
+
+    f->term = raft_term_at(m->shared.raft, index);
+    f->by = by;
+    f->chain = variant(c, index, f->term)->chain;
+    c->committed = apply_to_model(m->world, index, f);
+    passed = *f;
+    passed.leap = index;
+    for (raft_index i = c->committed; i > index; i--)
+        *fact(c, i) = passed;
 }
 
 /* Only a leader may raise the highest commit index; the others follow. */
@@ -471,15 +533,8 @@ void check_commit(struct machine *m, const struct raft_status *old, const struct
         if (term != now->term)
             sim_fail(w, "commit", "m%u commits %" PRIu64 " of term %" PRIu64 " by counting in term %" PRIu64, N(m),
                      now->commit, term, now->term);
-        for (raft_index i = c->committed + 1; i <= now->commit; i++) {
-            struct fact *f = fact(c, i);
-
-            f->term = raft_term_at(m->shared.raft, i);
-            f->by = now->term;
-            f->chain = variant(c, i, f->term)->chain;
-            apply_to_model(w, i, f);
-        }
-        c->committed = now->commit;
+        while (c->committed < now->commit)
+            commit_next(m, now->term);
         for (unsigned i = 0; i < w->machine_count; i++) {
             struct machine *other = &w->machines[i];
 
@@ -487,7 +542,7 @@ void check_commit(struct machine *m, const struct raft_status *old, const struct
                 check_complete(other, other->seen.term);
         }
     }
-    if (now->commit > now->base.index && fact(c, now->commit)->term != term)
+    if (now->commit > now->base.index && fact(c, now->commit)->leap == 0 && fact(c, now->commit)->term != term)
         sim_fail(w, "commit", "m%u commits another entry %" PRIu64 " than was committed", N(m), now->commit);
 }
 

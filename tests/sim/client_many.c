@@ -74,14 +74,21 @@ bool many_begin(struct world *w, struct client *c, struct machine *m, struct pen
 
 /* ---- a backup ---- */
 
+/* As for a backup of another cluster. The leap is the shortest, since the checker has a fact for
+ * each index. */
+static bool begins_with_leap(const struct world *w, const struct machine *m)
+{
+    return w->tally.leaps < w->config.leaps && m->shared.changeover.format >= FORMAT_LEAPS;
+}
+
 bool restore_begin(struct world *w, struct client *c, struct machine *m, struct pending *p)
 {
-    const struct command begin = {.op = COMMAND_RESTORE_BEGIN};
+    const struct command first = {.op = begins_with_leap(w, m) ? COMMAND_LEAP : COMMAND_RESTORE_BEGIN};
 
-    if (m->shared.store.client_restores || w->quiet != 0 || !propose(m, &p->request, &begin))
+    if (m->shared.store.client_restores || w->quiet != 0 || !propose(m, &p->request, &first))
         return false;
     m->shared.store.client_restores = true;
-    c->restore = (struct restore){.goes_on = true};
+    c->restore = (struct restore){.goes_on = true, .leaps = first.op == COMMAND_LEAP};
     p->op = w->op_count;
     p->ops = (unsigned)w->config.keys;
     for (unsigned key = 0; key < p->ops; key++)
@@ -139,6 +146,11 @@ bool restore_goes_on(struct client *c, struct machine *m, struct pending *p)
     const struct request *q = &p->request;
     bool staged = q->state == REQUEST_DONE && q->result.outcome == COMMAND_STAGED;
 
+    if (c->restore.leaps && q->state == REQUEST_DONE) {
+        c->restore.leaps = false;
+        if (propose(m, &p->request, &(struct command){.op = COMMAND_RESTORE_BEGIN}))
+            return true;
+    }
     if (c->restore.begin == 0)
         c->restore.begin = q->index;
     if (staged && next_entry(c, m, p))

@@ -352,6 +352,31 @@ int kv_store_explain(const struct kv_store *s, int err, struct why *why)
     return why_set(why, err, "the store cannot be written: %s", err_text(err));
 }
 
+/* The process may end between the commit and its sync. */
+int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
+{
+    struct command c;
+    int err = fails(s);
+
+    if (err != 0)
+        return err;
+    CHECK(s->now.applied.index == s->committed.applied.index);
+    CHECK(command_decode(entry_payload(e), &c) == 0);
+    command_note_time(&c, &s->now.marks);
+    s->now.applied = (struct raft_pos){command_leap_of(e), entry_pos(e).term};
+    s->now.installed = s->now.applied.index;
+    check_leaped(s, e);
+    push_undo(s);
+    state_replace(&s->committed, &s->now);
+    kv_recent_restart(s->recent, s->now.applied.index);
+    trace(s->machine->world, TRACE_STORE_COMMIT, s->machine, s->now.applied.index, 0, 0, 0);
+    *hash = s->now.hash;
+    if (disk_fails(s->machine))
+        return ERR_IO;
+    disk_store_synced(s);
+    return 0;
+}
+
 /* More than any transaction changes, so the entries applied decide when to commit. */
 uint64_t kv_store_used(const struct kv_store *s)
 {

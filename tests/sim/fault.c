@@ -144,6 +144,8 @@ void config_draw(struct sim_config *c, uint64_t seed)
         c->restores = (unsigned)sim_below(r, 60);
     c->log_bytes = sim_chance(r, 600) ? c->log_max * SIM_ENTRY_COST : SIM_LOG_BYTES;
     draw_features(c, r);
+    if (c->restores != 0 && sim_chance(r, 500))
+        c->leaps = sim_between(r, 1, 3);
 }
 
 /* ---- one fault ---- */

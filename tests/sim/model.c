@@ -343,6 +343,8 @@ static void apply_restore(struct turn *t, const struct command *c)
 
 static unsigned format_needed(const struct command *c)
 {
+    if (c->op == COMMAND_LEAP)
+        return FORMAT_LEAPS;
     if (c->has_envelope)
         return FORMAT_HISTORY;
     return c->op > COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
@@ -367,6 +369,9 @@ static void apply_command(struct turn *t, const struct command *c)
         break;
     case COMMAND_ELAPSED:
         tally->times_logged++;
+        break;
+    case COMMAND_LEAP:
+        tally->leaps++;
         break;
     case COMMAND_SET:
     case COMMAND_SET_TTL:

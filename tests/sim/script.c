@@ -70,6 +70,7 @@ static const struct field {
     FIELD(short_ttl_ms, 0, 1000),
     FIELD(watchers, 0, SIM_WATCHERS_MAX),
     FIELD(history_uses, 0, 1000),
+    FIELD(leaps, 0, 10),
 /* clang-format on */
 #undef FIELD
 };

@@ -126,6 +126,7 @@ struct sim_config {
     uint64_t short_ttl_ms; /* a longer time is long, and half of it is the period; 0: raftd's */
     uint64_t watchers;
     uint64_t history_uses; /* per mille of a client's turns */
+    uint64_t leaps;        /* so many restores begin with a leap that is committed, if they can */
 };
 
 /* One fault with the random choices that it made, so that it can be written to a script and
@@ -452,6 +453,9 @@ struct fact { /* about one index of the committed log */
     struct command_result result; /* by the model */
     uint32_t changed;             /* bits of keys */
     bool is_txn;
+    /* Of an index that a leap passes or reaches: the leap's entry, whose term and hashes it has.
+     * A log that has not leaped may have a no-op there. */
+    raft_index leap;
 };
 struct variant { /* an entry that was on some disk; by log matching, (index, term) identify it */
     raft_index index;
@@ -555,7 +559,8 @@ struct pending {
 };
 /* A restore of a backup, entry by entry (client_many.c). */
 struct restore {
-    bool goes_on, ends; /* ends: the entry in progress is the last one */
+    bool goes_on;
+    bool leaps, ends; /* the entry in progress is a leap; the last one */
     raft_index begin;
     uint64_t count; /* records in the entries so far */
     unsigned next;  /* the next key */
@@ -595,6 +600,7 @@ struct watcher {
 /* Counts of operations in a run; raftsim --stats prints them. */
 #define SIM_TALLIES(X)                                                                                                 \
     X(changeovers)                                                                                                     \
+    X(leaps)                                                                                                           \
     X(older_starts)                                                                                                    \
     X(decided)                                                                                                         \
     X(ttl_sets)                                                                                                        \
@@ -814,6 +820,7 @@ void check_log_write(struct log_store *s, const struct log_write *write);
 void check_apply(struct kv_store *s, struct entry *const *entries, unsigned count);
 void check_applied(struct kv_store *s, const struct entry *e);
 void check_installed(struct kv_store *s);
+void check_leaped(struct kv_store *s, const struct entry *e);
 void check_mismatch(const struct machine *m, const struct machine *leader, const struct hash_mismatch *v);
 void check_message(struct machine *m, const struct raft_message *out);
 /* whether a candidate repeats a request for a vote that it has */

@@ -528,6 +528,44 @@ START_TEST(a_restore_ends_with_its_leader)
 }
 END_TEST
 
+/* The leader leaps, and is cut off before others know of the commit. Its successor appends a no-op
+ * of a later term, and loses the third member. By terms alone the successor would win each election
+ * of the two that are left, and never commit: the other one has no place for that no-op. */
+START_TEST(a_log_that_has_leaped_wins_against_later_terms)
+{
+    for (uint64_t seed = 1; seed <= 5; seed++) {
+        struct sim_config config;
+        struct world *w = NULL;
+        struct machine *first = NULL, *second = NULL;
+
+        config_default(&config, seed);
+        config.format_entry = 1;
+        config.leaps = 1;
+        w = world_new(&config);
+        run_ms(w, 2000);
+        first = machine_leader(w);
+        w->config.restores = 1000;
+        while (w->tally.leaps == 0)
+            ck_assert_msg(world_step(w), "%s", w->failure);
+        w->config.restores = 0;
+        fault_partition(w, 1u << first->slot);
+        while (second == NULL || second == first || raft_wants_noop(second->shared.raft)) {
+            ck_assert_msg(world_step(w), "%s", w->failure);
+            second = machine_leader(w);
+        }
+        machine_stop(&w->machines[3 - first->slot - second->slot], 0);
+        ck_assert_uint_gt(first->seen.applied, RAFT_LEAP_MIN);
+        ck_assert_uint_lt(second->seen.applied, RAFT_LEAP_MIN);
+        net_heal(w);
+        run_ms(w, 5000);
+        ck_assert_uint_gt(second->seen.applied, RAFT_LEAP_MIN);
+        ck_assert_uint_eq(w->installs, 0);
+        goes_on(w, 2000, 0);
+        world_free(w);
+    }
+}
+END_TEST
+
 /* A member is quarantined, and its snapshot transfer takes long, while the leader's log is
  * compacted again and again. Its own log has the entries that follow, so the transfer need not
  * start again. */
@@ -634,6 +672,7 @@ int main(void)
     tcase_add_test(tests, a_member_joins_a_leader_that_moved);
     tcase_add_test(tests, a_member_that_moved_finds_an_unknown_leader);
     tcase_add_test(tests, a_restore_ends_with_its_leader);
+    tcase_add_test(tests, a_log_that_has_leaped_wins_against_later_terms);
     tcase_add_test(tests, a_snapshot_for_a_quarantined_member_outlives_the_leaders_log);
     tcase_add_test(tests, a_key_of_30_hours_ends_although_the_leader_changes_hourly);
     suite_add_tcase(suite, tests);

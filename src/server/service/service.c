@@ -14,7 +14,6 @@
 #include "wire/old_lease.h"
 
 _Static_assert(SERVICE_KEY_MAX == COMMAND_KEY_MAX, "one limit");
-_Static_assert(SERVICE_INDEX_LEAP == KV_INDEX_LEAP, "one number");
 _Static_assert(SERVICE_NAME_MAX == MEMBER_NAME_MAX, "one limit");
 _Static_assert(SERVICE_MEMBERS_MAX == RAFT_MEMBERS_MAX, "one limit");
 
@@ -61,6 +60,8 @@ enum service_code service_leads(const struct shared *s)
         return raft_leader(s->raft) != 0 ? SERVICE_NOT_LEADER : SERVICE_NO_LEADER;
     if (integrity_is_quarantined(s))
         return SERVICE_NO_LEADER; /* the timer hands over soon */
+    if (leap_is_pending(s))
+        return SERVICE_NO_LEADER; /* for a moment */
     return raft_is_transferring(s->raft) ? SERVICE_NO_LEADER : SERVICE_OK;
 }
 

@@ -6,8 +6,8 @@
  * so writes of other clients can come between them. Parts are gathered beside the store. Only the
  * end makes them visible, all at once, and it has no effect if a part was lost with a leader.
  *
- * From store format 5 on the keys keep their version, and the order of their creation
- * (creations.h). If the log is too short for that order, empty parts come first.
+ * If the backup is of another cluster, the log first leaps above its revisions (state/leap.h). So
+ * from store format 5 on the keys can keep their version and the revision of their creation.
  *
  * If the restore breaks off, the gathered parts are useless, and the timer of the leader
  * abandons it (shared.store.restoring). */
@@ -21,7 +21,6 @@
 #include "base/err.h"
 #include "base/log_limit.h"
 #include "base/logger.h"
-#include "server/service/creations.h"
 #include "server/service/service_private.h"
 #include "store/dump_file.h"
 #include "store/kv_store.h"
@@ -33,7 +32,7 @@
 #define VALUE_MAX     (COMMAND_PART_MAX - COMMAND_PART_OVERHEAD_MAX - RECORD_KEY_MAX)
 #define INDEX_BYTES   20u /* beside a key, in the index of leases */
 #define BUSY_PAUSE_MS 5
-#define FILLERS_MAX   2048u                      /* empty parts that are proposed together */
+#define NS_PER_MS     1000000
 #define FILE_REVISION (ENTRY_POSITION_LIMIT / 2) /* of each record in the file */
 
 struct upload {
@@ -45,12 +44,10 @@ struct upload {
     uint64_t leased;  /* keys that have a lease */
     uint64_t leases;
 
-    bool keeps_creations;       /* the store has format 5 */
-    struct creations creations; /* empty if all of them are in this cluster's past */
-    raft_index created_by;      /* the restored keys count as created up to this entry */
+    raft_index leap;      /* the index to which the log leaps first; 0: it need not */
+    bool keeps_creations; /* the store has format 5 */
 
     raft_index begin; /* the entry that began the restore */
-    raft_index last;  /* its last entry that is applied */
     uint64_t count;   /* records proposed before the current part */
     struct bytes part;
 };
@@ -110,14 +107,14 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     e = dump_encode_header(&header, &u->part);
     if (err == 0 && reader_begin_backup(in) && in->header.restoring != 0)
         reader_fail(in, ERR_FORMAT, DUMP_NO_BACKUP);
+    if (in->err == 0 && in->header.position.index > MAX(MARKS_ABOVE_MAX, r->stamp.index))
+        reader_fail(in, ERR_FORMAT, "its index is above 2^52, which leaves too few revisions after it");
     while (err == 0 && next_record(in, &record)) {
         count_record(u, &record);
         record.revision = FILE_REVISION;
         record.started_ms = 0;
         record.created = MIN(record.created, FILE_REVISION);
         record.version = MIN(record.version, RECORD_VERSION_MAX);
-        if (!record.is_lease && in->header.position.index > r->stamp.index)
-            creations_add(&u->creations, record.created);
         dump_encode_record(&e, &record);
         if (u->part.size >= DUMP_FILE_PIECE) {
             uint64_t began = clock_now_ms();
@@ -149,10 +146,27 @@ static uint64_t bytes_in_store(const struct upload *u)
     return bytes + u->leases * (2 * OLD_LEASE_KEY_SIZE + INDEX_BYTES);
 }
 
+/* The index to which the log must leap, since clients may know revisions of the backup's cluster
+ * that this one has not reached; 0: they cannot. */
+static raft_index leap_for(const struct dump_header *h, const struct service_stamp *here)
+{
+    const raft_index above = marks_index_above(h->position.index, clock_wall_ns() / NS_PER_MS);
+
+    if (h->cluster == 0 && h->position.index == 0)
+        return 0; /* lines that come from no cluster */
+    if (h->cluster == here->cluster && h->position.index <= here->index)
+        return 0;
+    return above > here->index ? above : 0;
+}
+
 /* Whether the store has the format and the space for the file. */
 static bool store_takes(struct upload *u, const struct dump_header *h, struct service_result *r)
 {
     r->needed_format = MAX(u->format, h->marks.store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST);
+    service_stamp(u->node, &r->stamp);
+    u->leap = leap_for(h, &r->stamp);
+    if (u->leap != 0)
+        r->needed_format = FORMAT_LEAPS;
     r->code = service_await_format(u->node, r->needed_format);
     service_stamp(u->node, &r->stamp);
     u->keeps_creations = r->stamp.format >= FORMAT_HISTORY;
@@ -205,7 +219,6 @@ static bool put_entry(struct upload *u, enum command_op op, struct service_resul
         return false;
     if (op == COMMAND_RESTORE_BEGIN)
         u->begin = q.index;
-    u->last = q.index;
     if (ends)
         r->stamp.index = q.index;
     if (q.result.outcome != (ends ? COMMAND_RESTORED : COMMAND_STAGED)) {
@@ -225,42 +238,15 @@ static bool put_part(struct upload *u, uint64_t count, struct service_result *r)
     return true;
 }
 
-/* Proposes up to `count` empty parts, for which nobody waits. */
-static void propose_fillers(struct upload *u, unsigned count)
+static bool put_leap(struct upload *u, struct service_result *r)
 {
-    struct entry *fillers[FILLERS_MAX];
-    struct shared *s = NULL;
-    unsigned proposed = 0;
+    const struct command c = {.op = COMMAND_LEAP, .envelope.origin = u->origin, .leap = u->leap};
+    struct request q = {0};
 
-    CHECK(count <= FILLERS_MAX);
-    CHECK(u->part.size == 0);
-    for (unsigned i = 0; i < count; i++)
-        fillers[i] = make_entry(u, COMMAND_RESTORE_PART);
-    s = node_lock(u->node);
-    if (service_leads(s) == SERVICE_OK) {
-        const raft_time now = clock_now_ms();
-
-        while (proposed < count && shared_propose(s, now, fillers[proposed], NULL) != 0)
-            proposed++;
-    }
-    node_unlock(u->node, &s);
-    for (unsigned i = proposed; i < count; i++)
-        entry_unref(fillers[i]);
-}
-
-/* Makes the log so long that each creation can have a revision of its own before the first key is
- * staged. Each round ends with a part that is awaited, and so notices any failure. */
-static bool make_room_for_creations(struct upload *u, struct service_result *r)
-{
-    const uint64_t needed = creations_sort(&u->creations);
-
-    while (u->last < needed) {
-        propose_fillers(u, (unsigned)MIN(needed - u->last - 1, FILLERS_MAX));
-        if (!put_entry(u, COMMAND_RESTORE_PART, r))
-            return false;
-    }
-    u->created_by = u->last;
-    return true;
+    r->code = propose_and_await(u->node, envelopes_entry(&u->node->shared.envelopes, &c), &q, &r->stamp);
+    if (r->code == SERVICE_UNKNOWN)
+        r->code = SERVICE_NO_QUORUM; /* the keys stay as they are in any case */
+    return r->code == SERVICE_OK;
 }
 
 static void append_to_part(struct upload *u, struct record record)
@@ -271,8 +257,6 @@ static void append_to_part(struct upload *u, struct record record)
     }
     if (record.is_lease)
         record.created = 0; /* no client sees it */
-    else
-        record.created = creations_place(&u->creations, record.created, u->created_by);
     command_part_append_whole(&u->part, &record);
 }
 
@@ -295,8 +279,6 @@ static void put_all(struct upload *u, struct service_result *r)
     bool good = dump_read_header(in) && put_entry(u, COMMAND_RESTORE_BEGIN, r);
     struct record record;
 
-    if (good && u->keeps_creations)
-        good = make_room_for_creations(u, r);
     while (good && next_record(in, &record)) {
         if (u->part.size + COMMAND_PART_OVERHEAD_MAX + record.key.size + record.value.size > PART_BYTES)
             good = put_part(u, in->count - 1, r);
@@ -324,10 +306,8 @@ void service_upload(struct node *n, struct origin origin, struct reader *backup,
         if (!service_try_again(n, r->code, until))
             return;
     u.file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
-    creations_init(&u.creations);
-    if (receive(&u, backup, r) && store_takes(&u, &backup->header, r))
+    if (receive(&u, backup, r) && store_takes(&u, &backup->header, r) && (u.leap == 0 || put_leap(&u, r)))
         put_all(&u, r);
-    creations_clear(&u.creations);
     bytes_clear(&u.part);
     dump_file_free(u.file);
     s = node_lock(n);

@@ -144,6 +144,7 @@ static void keep_taken(struct shared *s, struct incoming *in, const struct raft_
         }
         in->entries[taken->skip + i] = NULL;
         space_promise(s, index, e->extra_space);
+        leap_note_entry(s, e);
         tail_put(&s->tail, index, e);
     }
     if (reconfigured)
@@ -197,6 +198,7 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
                     struct refusal *refusal)
 {
     struct raft_message *m = &in->message;
+    const struct raft_message for_core = leap_translate(s, m);
     struct raft_taken taken = {0, 0, 0};
     const raft_id leader_before = raft_leader(s->raft);
 
@@ -212,7 +214,7 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
     s->counters.messages_received++;
     if (m->type == RAFT_TIMEOUT_NOW && stall_is_noticed(s))
         return 0; /* the leader's transfer fails, and it tries another member */
-    raft_receive(s->raft, now, m, &taken);
+    raft_receive(s->raft, now, &for_core, &taken);
     if (peer_is_old_copy(s, h->from))
         return refuse_old_copy(s, h, refusal);
     if (m->type == RAFT_APPEND && m->from == raft_leader(s->raft) && m->term == raft_current_term(s->raft)) {

@@ -284,7 +284,7 @@ static void propose_batch(struct shared *s, uint64_t now_us)
     if (g->list.first == NULL)
         return;
     status = raft_status(s->raft);
-    if (status.role != RAFT_LEADER || status.transferring)
+    if (status.role != RAFT_LEADER || status.transferring || leap_is_pending(s))
         end_all(s, &g->list, REQUEST_LOST);
     /* Entries proposed while a batch is being written wait for its end anyway, so the next batch
      * may grow here. */

@@ -2,6 +2,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "base/mutants.h"
 #include "server/state/space.h"
 
 bool shared_is_ending(const struct shared *s)
@@ -42,6 +43,8 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
 
     if (!tail_has_room(&s->tail, status.durable, e->size))
         return 0;
+    if (type != RAFT_NOOP && leap_is_pending(s) && !BROKEN(WRITE_AFTER_LEAP))
+        return 0;
     if (members != NULL)
         members_config(members, &config);
     index = raft_propose(s->raft, now, type, members != NULL ? &config : NULL);
@@ -50,6 +53,7 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
     command_amend(e, (struct amendment){.history_room = retention_room(s), .elapsed_ms = elapsed_log(s, now, e)});
     entry_stamp(e, (struct raft_pos){index, status.term});
     space_promise(s, index, e->extra_space);
+    leap_note_entry(s, e);
     tail_put(&s->tail, index, e);
     s->counters.proposals++;
     if (members != NULL) {

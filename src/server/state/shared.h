@@ -20,6 +20,7 @@
 #include "server/state/countdowns.h"
 #include "server/state/envelopes.h"
 #include "server/state/integrity.h"
+#include "server/state/leap.h"
 #include "server/state/membership.h"
 #include "server/state/peers.h"
 #include "server/state/request.h"
@@ -182,6 +183,7 @@ struct shared {
     struct stall stall;           /* the timer, and the threads that it watches */
     struct conditions conditions; /* those that were raised; any thread */
     struct changeover changeover;
+    struct leap leap;
     struct envelopes envelopes; /* also used without the lock */
     struct countdowns countdowns;
     struct change_lists change_lists;

@@ -51,6 +51,7 @@
 
 enum applier_step {
     APPLIER_APPLY,
+    APPLIER_LEAP, /* one entry, with a commit of its own (state/leap.h) */
     APPLIER_COMMIT,
     APPLIER_TRIM, /* a commit without entries */
     APPLIER_LOAD, /* a complete snapshot from a leader */
@@ -142,7 +143,7 @@ static raft_time commit_due(const struct shared *s)
     /* It has a limit of its own, since an earlier commit would write the same keys more often. */
     if (s->store.unpublished_history >= COMMIT_HISTORY_BYTES)
         return 0;
-    if (shared_is_ending(s) || snapshot_has_come(s))
+    if (shared_is_ending(s) || snapshot_has_come(s) || leap_is_next(s))
         return 0;
     if (commit_is_awaited(s))
         return 0;
@@ -225,7 +226,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
         s->snapshot.incoming.state = SNAPSHOT_LOADING;
         return;
     }
-    j->step = APPLIER_APPLY;
+    j->step = leap_is_next(s) ? APPLIER_LEAP : APPLIER_APPLY;
     j->again = s->store.applied < status.applied;
     if (j->again) {
         j->first = s->store.applied + 1;
@@ -236,6 +237,8 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     }
     CHECK(j->first == s->store.applied + 1);
     CHECK(j->first <= j->last);
+    if (leap_is_pending(s))
+        j->last = MIN(j->last, j->step == APPLIER_LEAP ? j->first : s->leap.entry.index - 1);
     wanted = (unsigned)MIN(j->last - j->first + 1, APPLY_ENTRIES_MAX);
     if (s->space.apply_most != 0 && s->space.apply_most < wanted)
         wanted = s->space.apply_most;
@@ -291,7 +294,12 @@ static void applier_apply(struct applier_job *j)
                 (unsigned long long)j->first, err_text(j->err));
         return;
     }
-    j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
+    if (j->step == APPLIER_LEAP) {
+        j->err = kv_store_leap(j->c.kv, j->entries[0], &j->hashes[0]);
+        FAILPOINT("store-leaped");
+    } else {
+        j->err = kv_store_apply_for(j->c.kv, j->entries, j->count, j->awaited, j->results, j->hashes, &j->changes);
+    }
     if (j->err == 0)
         audit_applied(j);
     else
@@ -317,6 +325,7 @@ static void applier_work(void *job)
     j->of_log = false;
     switch (j->step) {
     case APPLIER_APPLY:
+    case APPLIER_LEAP:
         applier_apply(j);
         break;
     case APPLIER_COMMIT:
@@ -353,6 +362,7 @@ static void note_config(struct shared *s, const struct entry *e)
  * leader's timer abandons it. */
 static void note_command(struct shared *s, const struct entry *e, const struct command_result *result)
 {
+    CHECK(command_op_of(e) != COMMAND_LEAP);
     if (result->outcome == COMMAND_STAGED)
         s->store.restoring = result->restore_begin;
     if (result->outcome == COMMAND_RESTORED || result->outcome == COMMAND_ABANDONED)
@@ -436,7 +446,7 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
 {
     if (!BROKEN(APPLY_ON))
         s->store.applied = s->store.published;
-    if (j->step == APPLIER_APPLY && !j->again)
+    if ((j->step == APPLIER_APPLY || j->step == APPLIER_LEAP) && !j->again)
         raft_applied(s->raft, now, j->first - 1);
     if (j->err == ERR_AGAIN)
         return;
@@ -468,6 +478,28 @@ static void applier_published(struct shared *s)
     if (s->space.full)
         s->space.look_at = 0; /* the commit may have freed pages */
     space_changed(s);
+}
+
+/* No key has changed at the indexes that were passed, so watches go on. */
+static void applier_leaped(struct shared *s, raft_time now, struct applier_job *j)
+{
+    const struct raft_pos entry = entry_pos(j->entries[0]);
+    const raft_index to = command_leap_of(j->entries[0]);
+
+    log_info("the log leaps above the revisions of a backup: from=%llu to=%llu", (unsigned long long)entry.index,
+             (unsigned long long)to);
+    raft_leaped(s->raft, now, to);
+    tail_reset(&s->tail, to);
+    s->store.applied = to;
+    s->store.has_backlog = false;
+    applier_published(s);
+    integrity_applied(s, to, 1, j->hashes);
+    requests_applied(s, entry.index, entry.term, &(struct command_result){.outcome = COMMAND_DONE}, NULL);
+    requests_superseded(s, to);
+    j->changes = changes_new(entry.index);
+    j->changes->last = to;
+    j->changes->store_revision = j->marks.store_revision;
+    change_lists_add(s, j->changes);
 }
 
 /* No entry depends on this commit, so a lack of space only puts it off. */
@@ -555,6 +587,8 @@ static void applier_done(struct shared *s, raft_time now, void *job)
         applier_failed(s, now, j);
     } else if (j->step == APPLIER_COMMIT) {
         applier_published(s);
+    } else if (j->step == APPLIER_LEAP) {
+        applier_leaped(s, now, j);
     } else {
         applier_applied(s, now, j);
     }

@@ -41,13 +41,14 @@ new_backups() {
 
 run "$new" 5
 answers PUT 5 '/db/restored?ttl=1h' 201 -d 1
-equals "a new cluster has the new format at once" 4 "$(dump_format 5)"
+check "a new cluster has the new format at once" shows 5 '"format":6'
+answers GET 5 /backup 200
 cp "$dir/body" "$dir/new.dump"
 answers GET 5 /backup 200 -H 'Accept: application/x-ndjson'
 cp "$dir/body" "$dir/new.lines"
 stop 5
 
-awaits_n3='^503 .*store format [45].* remove n3$'
+awaits_n3='^503 .*store format [4-6].* remove n3$'
 run "$old" 1
 run "$old" 2 -join "localhost:$(port 1)"
 run "$old" 3 -join "localhost:$(port 1)"
