@@ -28,5 +28,7 @@ bool access_may(struct exchange *x, enum right right, struct view key);
 void access_forbid(struct exchange *x, enum right right, struct view key);
 /* The same for keys that the user may not know of; `keys` stands for them in the sentence. */
 void access_forbid_unnamed(struct exchange *x, enum right right, const char *keys);
+/* Makes the hash of the store one that this client may see, or else unknown. */
+void access_fit_hash(const struct exchange *x, struct service_status *status);
 
 #endif

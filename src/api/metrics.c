@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "api/access.h"
 #include "api/handlers.h"
 #include "api_common/answer_counts.h"
 #include "api_common/call_counts.h"
@@ -270,6 +271,7 @@ void api_metrics_get(struct exchange *x)
     struct answer a = {.status = 200, .type = "text/plain; version=0.0.4; charset=utf-8"};
 
     service_status(x->api->node, &status);
+    access_fit_hash(x, &status);
     bytes_reset(out);
     append_raft(out, &status);
     append_store(out, &status);

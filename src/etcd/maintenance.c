@@ -93,15 +93,28 @@ void maintenance_handle_defragment(struct rpc *r)
 
 /* ---- Hash and HashKV ---- */
 
+/* Makes the hash one that this user may see. False: the rpc has failed. */
+static bool fit_to_user(struct rpc *r, struct content_hash *hash)
+{
+    if (users_may(&r->caller.user, RIGHT_READ, ALL_KEYS) || service_hide_hash(r->api->node, hash))
+        return true;
+    rpc_fail(r, GRPC_UNAVAILABLE,
+             "a hash for a user that may not read all keys needs store format 6, which raftd takes a minute after all "
+             "members are upgraded");
+    return false;
+}
+
 /* etcd's fields take the low 32 bits of these hashes. */
 static void read_hash(struct rpc *r)
 {
-    uint64_t hash = 0;
+    struct content_hash hash = {.kind = CONTENT_OF_RECORDS};
 
     CHECK(rpc_is_offloaded(r));
-    if (!rpc_read_hash(r, &hash))
+    if (!rpc_read_hash(r, &hash.value))
         return;
-    rpc_answer(r, &(struct etcd_hash_response){.hash = (uint32_t)hash});
+    hash.at = r->result->store_revision;
+    if (fit_to_user(r, &hash))
+        rpc_answer(r, &(struct etcd_hash_response){.hash = (uint32_t)hash.value});
 }
 
 static void after_hash_barrier(struct rpc *r)
@@ -126,6 +139,7 @@ static void read_hash_kv(struct rpc *r)
 {
     const int64_t wanted = r->request.at.revision;
     struct service_keys_hash keys = {.revision = (uint64_t)MAX(wanted, 0)};
+    struct content_hash hash = {.kind = CONTENT_OF_KEYS};
 
     CHECK(rpc_is_offloaded(r));
     if (!rpc_read_keys_hash(r, &keys))
@@ -134,7 +148,11 @@ static void read_hash_kv(struct rpc *r)
         rpc_fail(r, GRPC_OUT_OF_RANGE, wanted > r->header.revision ? ETCD_FUTURE : ETCD_COMPACTED);
         return;
     }
-    rpc_answer(r, &(struct etcd_hash_kv_response){.hash = (uint32_t)keys.hash,
+    hash.at = keys.revision != 0 ? keys.revision : r->result->store_revision;
+    hash.value = keys.hash;
+    if (!fit_to_user(r, &hash))
+        return;
+    rpc_answer(r, &(struct etcd_hash_kv_response){.hash = (uint32_t)hash.value,
                                                   .compact_revision = compact_revision_of(r->result->floor)});
 }
 

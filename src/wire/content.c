@@ -1,5 +1,8 @@
 #include "wire/content.h"
 
+#include <openssl/evp.h>
+#include <openssl/hmac.h>
+
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/codec.h"
@@ -60,4 +63,18 @@ uint64_t content_config_hash(raft_index index, const struct members *members)
     hash = checksum(encoded.data, encoded.size, index);
     bytes_clear(&encoded);
     return hash;
+}
+
+uint64_t content_hmac(struct hash_key key, struct content_hash hash)
+{
+    uint8_t secret[HASH_KEY_SIZE], message[3 * 8], mac[EVP_MAX_MD_SIZE];
+
+    CHECK(hash_key_is_set(key));
+    codec_put_u64(secret, key.low);
+    codec_put_u64(secret + 8, key.high);
+    codec_put_u64(message, hash.kind);
+    codec_put_u64(message + 8, hash.at);
+    codec_put_u64(message + 16, hash.value);
+    CHECK(HMAC(EVP_sha256(), secret, sizeof secret, message, sizeof message, mac, NULL) != NULL);
+    return codec_get_u64(mac);
 }

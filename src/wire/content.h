@@ -21,4 +21,16 @@ uint64_t content_row_hash(const struct history_row *row, const struct record *ol
  * before FORMAT_HISTORY. */
 uint64_t content_marks_hash(const struct marks *m);
 
+/* These hashes are sums, so two of them tell the hash of one record, and with it a value that can
+ * be guessed. The HMAC-SHA256 under the cluster's key tells only whether members agree. It covers
+ * the kind of the hash and its index or revision: else a client could write a record that cancels
+ * its guess, and see an earlier hash come back. */
+enum content_hash_kind { CONTENT_OF_STORE = 1, CONTENT_OF_RECORDS = 2, CONTENT_OF_KEYS = 3 };
+struct content_hash {
+    enum content_hash_kind kind;
+    raft_index at;
+    uint64_t value;
+};
+uint64_t content_hmac(struct hash_key key, struct content_hash hash);
+
 #endif

@@ -660,6 +660,13 @@ void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budge
     r->code = SERVICE_BUSY;
 }
 
+bool service_hide_hash(struct node *n, struct content_hash *hash)
+{
+    (void)n;
+    hash->value = 0;
+    return false;
+}
+
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms)
 {
     (void)n;

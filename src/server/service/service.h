@@ -19,13 +19,13 @@
 #include "server/service/condition.h"
 #include "wire/changes.h"
 #include "wire/command.h"
+#include "wire/content.h"
 #include "wire/entry.h"
 #include "wire/excerpt.h"
 
 #define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
 #define SERVICE_KEY_MAX     4096
 #define SERVICE_NAME_MAX    64
-#define SERVICE_INDEX_LEAP  UINT64_C(1000000000000) /* of raftd restore and recover */
 #define SERVICE_MEMBERS_MAX 16
 
 struct node;
@@ -236,6 +236,9 @@ struct service_keys_hash {
 };
 void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
                             struct service_result *r);
+/* For a client that may not read all keys: replaces hash->value by its HMAC (wire/content.h).
+ * False, and the value is 0, until the changeover to FORMAT_LEAPS has given the cluster a key. */
+bool service_hide_hash(struct node *n, struct content_hash *hash);
 
 /* Until a key that was read expires, at once. Errors as of a write: only a leader knows it. */
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);

@@ -491,7 +491,7 @@ static void explain(struct node *n, struct service_result *r)
         snprintf(r->text, sizeof r->text,
                  "the store of this member is quarantined (%s) until a leader has sent it a snapshot: ask another "
                  "member",
-                 s->integrity.reason);
+                 integrity_public_reason(s).text);
     node_unlock(n, &s);
 }
 

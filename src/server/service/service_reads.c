@@ -202,6 +202,16 @@ void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budge
     end_read(n, t, err, r);
 }
 
+bool service_hide_hash(struct node *n, struct content_hash *hash)
+{
+    struct shared *s = node_lock(n);
+    const struct hash_key key = s->store.marks.hash_key;
+
+    node_unlock_unchanged(n, &s);
+    hash->value = hash_key_is_set(key) ? content_hmac(key, *hash) : 0;
+    return hash_key_is_set(key);
+}
+
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms)
 {
     struct shared *s = node_lock(n);

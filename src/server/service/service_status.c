@@ -125,7 +125,7 @@ bool service_ready(struct node *n, char *why, unsigned size)
     else if (seeds_delay_keys(s))
         snprintf(why, size, "it asks the servers of -cluster or -join whether they have other clusters");
     else if (s->integrity.quarantined)
-        snprintf(why, size, "the store is quarantined: %s", s->integrity.reason);
+        snprintf(why, size, "the store is quarantined: %s", integrity_public_reason(s).text);
     else if (stall_is_noticed(s))
         snprintf(why, size, "stalled: %s", s->stall.reason);
     else if (s->space.exhausted)

@@ -148,7 +148,7 @@ void conditions_now(const struct shared *s, const struct kv_space *space, struct
         conditions_raise(out, CONDITION_STORE_QUARANTINED,
                          "the store is quarantined: %s; unless a leader replaces it soon, see raftd-operations(7), "
                          "DAMAGED AND DIVERGED STORES",
-                         s->integrity.reason);
+                         integrity_public_reason(s).text);
     if (stall_is_noticed(s))
         conditions_raise(out, CONDITION_STALLED, "%s; check the disk", s->stall.reason);
     add_space(s, space, out);

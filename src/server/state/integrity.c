@@ -106,6 +106,15 @@ void integrity_quarantine(struct shared *s, const char *reason)
     }
 }
 
+struct why integrity_public_reason(const struct shared *s)
+{
+    const char *reason = s->integrity.reason;
+    struct why shown = {""};
+
+    snprintf(shown.text, sizeof shown.text, "%.*s", (int)strcspn(reason, ":"), reason);
+    return shown;
+}
+
 void integrity_found_damage(struct shared *s, struct view key, char *text, size_t size)
 {
     struct bytes shown = {.limit = 3 * KEY_SHOWN};

@@ -83,6 +83,9 @@ void integrity_installed(struct shared *s, const struct kv_position *p);
 /* Quarantines this member's store for this reason, a line of the log. Waiting reads and writes get
  * no answer. */
 void integrity_quarantine(struct shared *s, const char *reason);
+/* The reason for clients: without the fields after its colon, which name hashes or a key and are
+ * for the log alone. */
+struct why integrity_public_reason(const struct shared *s);
 /* The same for the damaged record of `key`; writes the reason to `text`, too. */
 void integrity_found_damage(struct shared *s, struct view key, char *text, size_t size);
 void integrity_found_history_damage(struct shared *s, raft_index revision); /* near that one */

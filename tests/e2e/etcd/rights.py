@@ -3,9 +3,10 @@ import hashlib
 import json
 import os
 import pathlib
+import re
 import signal
 
-from cases import PIDS, case, follower, plain, run, same
+from cases import PIDS, PORTS, case, follower, plain, run, same, until
 from client import Gateway, Grpc, below, fails, puts
 
 
@@ -81,6 +82,40 @@ def rights_cover_each_key_and_range(client):
     denied(web.snapshot)
     assert list(reader.stream("snapshot", {}))
     same(admin.hashkv().body, before)
+
+
+def hashes(user, port, revision):
+    """Hash and HashKV, and the hashes of /status and /metrics with their indexes."""
+    headers = {"Authorization": "Bearer " + token(user)}
+    calls = [json.loads(plain(port, "POST", "/v3/maintenance/" + call, json.dumps(body), headers).body)["hash"]
+             for call, body in [("hash", {}), ("hashkv", {"revision": revision})]]
+    status = json.loads(plain(port, "GET", "/status", headers=headers).body)
+    text = plain(port, "GET", "/metrics", headers=headers).body
+    metrics = re.findall(rb"^raftd_map_hash(?:_index)? (.*)", text, re.M)
+    return calls + [status["map_hash"], metrics[0]], (status["map_index"], int(metrics[1]))
+
+
+@case()
+def a_user_that_may_not_read_all_keys_gets_an_hmac_for_a_hash():
+    admin, = login(Grpc, "admin")
+    revision = admin.put(key=b"secret", value=b"4711").header.revision
+    seen = {}
+
+    def all_are_at_one_index():
+        seen.update({user: [hashes(user, port, revision) for port in PORTS]
+                     for user in ["admin", "reader", "web", "monitor"]})
+        return len({indexes for answers in seen.values() for _, indexes in answers}) == 1
+    until(all_are_at_one_index)
+    (plain_hashes, _), (hmacs, _) = seen["admin"][0], seen["monitor"][0]
+    same([answer for answer, _ in seen["admin"] + seen["reader"]], [plain_hashes] * 6)
+    same([answer for answer, _ in seen["web"] + seen["monitor"]], [hmacs] * 6)
+    assert all(a != b for a, b in zip(plain_hashes, hmacs)), (plain_hashes, hmacs)
+
+    # The same keys at another revision: else a guess could be tested by a write that cancels it.
+    admin.put(key=b"own/passing")
+    later = admin.delete(key=b"own/passing").header.revision
+    for user, are_equal in [("admin", True), ("monitor", False)]:
+        same(hashes(user, follower(), revision)[0][1] == hashes(user, follower(), later)[0][1], are_equal)
 
 
 @case(Grpc, Gateway)

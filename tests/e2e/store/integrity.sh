@@ -147,11 +147,11 @@ start "$victim" "${limits[@]}"
 eventually "it is found" 20 says "$victim" 'a record is damaged: key=key-11'
 eventually "and it listens" 20 listens "$victim"
 answers GET "$victim" '/db/key-12?stale' 503
-matches "the answer names the reason" 'quarantined .*damaged' "$body"
+matches "the answer names the reason" 'quarantined .a record is damaged. until' "$body"
 answers GET "$victim" /db/key-12 503
 answers GET "$victim" '/db/?stale' 503
 answers GET "$victim" /readyz 503
-matches "so does /readyz" 'quarantined' "$body"
+matches "so does /readyz, without the key" 'quarantined: a record is damaged$' "$body"
 kill9 "$victim"
 start "$victim" "${limits[@]}"
 eventually "killed and started again, it listens" 20 listens "$victim"
