@@ -226,7 +226,8 @@ void access_fit_hash(const struct exchange *x, struct service_status *status)
 {
     struct content_hash hash = {.kind = CONTENT_OF_STORE, .at = status->store_hash_index, .value = status->store_hash};
 
-    if (users_may(&x->user, RIGHT_READ, ALL_KEYS))
+    /* The port of -metrics gives out no key, even where the other ports admit every client. */
+    if (x->action->access != FOR_ANYBODY && users_may(&x->user, RIGHT_READ, ALL_KEYS))
         return;
     if (!service_hide_hash(x->api->node, &hash))
         status->store_hash_index = 0;

@@ -59,4 +59,20 @@ lines=$(grep -c 'request refused' node.1.log)
 check "at most 20 refusals of each API in 5 s have a line ($lines)" [ "$lines" -le $((2 * 20 * periods)) ]
 equals "the others are counted" 400 \
     "$(awk -F= -v sum="$lines" '/refused requests left out of the log/ { sum += $NF } END { print sum }' node.1.log)"
+
+# ---- -metrics of a member that admits every client ----
+
+hash_at() { # N
+    http GET "$1" /metrics
+    grep '^raftd_map_hash' <<<"$body" | xargs
+}
+
+hides_hash() {
+    local shown hidden
+    shown=$(hash_at 3) hidden=$(hash_at 4)
+    [[ $hidden != *'_index 0' && ${shown#*_index} == "${hidden#*_index}" && $shown != "$hidden" ]]
+}
+
+start 3 -metrics "127.0.0.1:$(port 4)"
+eventually "the hash of the store is hidden there, too" 10 hides_hash
 finish
