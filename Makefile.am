@@ -187,7 +187,8 @@ libserver_a_SOURCES = \
 	src/server/state/surveys.c src/server/state/surveys.h \
 	src/server/service/service_survey.c src/server/service/service_survey.h \
 	src/server/service/service_leases.c src/server/service/service_locks.c src/server/service/service_leases.h \
-	src/server/state/conditions.c src/server/state/conditions.h src/server/service/condition.h \
+	src/server/state/conditions.c src/server/state/conditions.h \
+	src/server/service/condition.c src/server/service/condition.h \
 	src/server/state/seeds.c src/server/state/seeds.h \
 	src/server/state/stall.c src/server/state/stall.h \
 	src/server/state/successor.c src/server/state/successor.h \

@@ -3,7 +3,7 @@
 check_LIBRARIES += tests/api/libsupport.a
 tests_api_libsupport_a_SOURCES = \
 	tests/api/client.c tests/api/client.h \
-	tests/api/fake_service.c tests/api/fake_service.h \
+	tests/api/fake_service.c tests/api/fake_service.h src/server/service/condition.c \
 	tests/api/fake_history.c tests/api/fake_history.h \
 	tests/api/fake_survey.c tests/api/fake_survey.h \
 	src/cmd/apis.c src/server/service/service_json.c

@@ -1003,6 +1003,12 @@ unsigned service_peers(struct node *n, struct service_peer out[SERVICE_MEMBERS_M
     return 1;
 }
 
+void service_conditions(struct node *n, struct conditions *out)
+{
+    (void)n;
+    memset(out, 0, sizeof *out);
+}
+
 bool service_ready(struct node *n, char *why, unsigned size)
 {
     if (n->fake.not_ready)

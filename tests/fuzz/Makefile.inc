@@ -69,6 +69,7 @@ tests_fuzz_fuzz_etcd_LDADD = $(fuzz_runner) $(raftd_LDADD)
 FUZZ_TARGETS += tests/fuzz/fuzz_http
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c src/cmd/apis.c \
 	tests/api/fake_service.c tests/api/fake_history.c tests/api/fake_survey.c \
+	src/server/service/condition.c \
 	src/server/service/service_json.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_http_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=1
 tests_fuzz_fuzz_http_LDADD = $(api_layers) $(fuzz_libs) $(CIVETWEB_LIBS) $(NGHTTP2_LIBS)

@@ -1,8 +1,8 @@
 /* condition.h -- the trouble that a member reports of itself, in /status and /metrics, and so in
  * raftctl status, the console and an alert.
  *
- * A new condition needs a name here, a row in server/state/conditions.c, which also says how it is
- * raised, and an item in raftd-operations(7), CONDITIONS. A code never changes its meaning. */
+ * A new condition needs a name here, a row in condition.c, and an item in raftd-operations(7),
+ * CONDITIONS. server/state/conditions.h says how it is raised. A code never changes its meaning. */
 #ifndef SERVER_SERVICE_CONDITION_H
 #define SERVER_SERVICE_CONDITION_H
 
