@@ -182,6 +182,12 @@ struct marks kv_store_marks(const struct kv_store *s)
     return (struct marks){.store_revision = 0};
 }
 
+int kv_store_explain(const struct kv_store *s, int err, struct why *why)
+{
+    (void)s;
+    return why_set(why, err, "the store cannot be written: %s", err_text(err));
+}
+
 bool kv_store_has_trash(const struct kv_store *s)
 {
     (void)s;
