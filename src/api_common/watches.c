@@ -1,5 +1,7 @@
 #include "api_common/watches.h"
 
+#include <malloc.h>
+
 #include "base/check.h"
 #include "base/clock.h"
 #include "front/http.h"
@@ -10,6 +12,8 @@
 #define EVENT_US   20     /* ... and for each event of the last turn, to keep up with writers */
 #define OVERRUN_US 200    /* by which the last watch of a turn may exceed that */
 #define RETRY_US   100000 /* after an excerpt could not be read */
+
+#define TRIMMED_MIN_BYTES (8u << 20) /* of holds, after which the heap is trimmed */
 
 void watches_add(struct watches *all, struct watch *w)
 {
@@ -98,6 +102,17 @@ static void serve_due(struct watches *all, uint64_t until_us)
     pushers_send(pushers);
 }
 
+/* Holds that have ended leave gaps in the heap, which free() does not return to the kernel. */
+static void trim_after_holds(struct watches *all)
+{
+    if (all->feed.held_bytes >= TRIMMED_MIN_BYTES)
+        all->has_held_much = true;
+    if (!all->has_held_much || all->feed.held_bytes > 0 || all->feed.order != NULL)
+        return;
+    all->has_held_much = false;
+    (void)malloc_trim(0);
+}
+
 static void turn(void *watches)
 {
     struct watches *all = watches;
@@ -113,6 +128,7 @@ static void turn(void *watches)
         serve_due(all, until_us);
         order_excerpt(all);
     }
+    trim_after_holds(all);
 }
 
 static uint64_t due_us(const void *watches)

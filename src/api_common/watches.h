@@ -21,6 +21,7 @@ struct watches {
     struct feed feed;
     unsigned fed_at;      /* the notifier's count when the feed was last up to date */
     uint64_t followed_ms; /* when this member last had a leader, or had no watches */
+    bool has_held_much;   /* the feed has, since the heap was last trimmed */
     atomic_uint count;    /* feed.count, for any thread */
 
     struct pool pool;
