@@ -4,10 +4,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "base/check.h"
 
-#define CAPACITY_MIN 64
+#define CAPACITY_MIN        64
+#define DISCARDED_MIN_BYTES (256u << 10) /* fewer are not worth a system call */
 
 int view_compare(struct view a, struct view b)
 {
@@ -107,4 +111,32 @@ struct bytes bytes_move(struct bytes *b)
 
     bytes_init(b, moved.limit);
     return moved;
+}
+
+const uint8_t *bytes_discard(const uint8_t *begin, const uint8_t *end)
+{
+    uintptr_t page_bytes = 0;
+
+    if (end - begin < DISCARDED_MIN_BYTES)
+        return begin;
+    page_bytes = (uintptr_t)sysconf(_SC_PAGESIZE);
+    begin += (page_bytes - (uintptr_t)begin % page_bytes) % page_bytes;
+    end -= (uintptr_t)end % page_bytes;
+    (void)madvise((void *)(uintptr_t)begin, (size_t)(end - begin), MADV_DONTNEED);
+    return end;
+}
+
+void bytes_append_and_discard(struct bytes *b, struct view from)
+{
+    const uint8_t *kept = from.data;
+
+    if (from.size == 0 || bytes_reserve(b, from.size) == NULL)
+        return;
+    for (size_t done = 0; done < from.size;) {
+        const size_t size = MIN(from.size - done, 4 * DISCARDED_MIN_BYTES);
+
+        bytes_append(b, from.data + done, size);
+        done += size;
+        kept = bytes_discard(kept, from.data + done);
+    }
 }

@@ -59,6 +59,13 @@ void bytes_consume(struct bytes *b, size_t size);  /* removes bytes from the fro
 struct bytes bytes_move(struct bytes *b);          /* returns its memory, and leaves it empty */
 uint8_t *bytes_grow(struct bytes *b, size_t size); /* the slow path of bytes_reserve */
 
+/* For a long buffer that is read once, so that it and the result do not both take memory: returns
+ * its pages within begin..end to the kernel, unless they are few. Those bytes are lost. The result
+ * is the `begin` of the next call. */
+const uint8_t *bytes_discard(const uint8_t *begin, const uint8_t *end);
+/* Appends a part of another buffer, and discards it there. */
+void bytes_append_and_discard(struct bytes *b, struct view from);
+
 /* Space for `size` more bytes at the end; NULL on overflow. Add what you filled of it to
  * b->size. */
 static inline uint8_t *bytes_reserve(struct bytes *b, size_t size)

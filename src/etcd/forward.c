@@ -36,11 +36,20 @@
 static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envelope *message)
 {
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    struct etcd_envelope head = *message;
+    const bool is_answer = message->from == 0;
     bool is_sent;
 
     /* As an item of the one field of etcd_envelopes, which is a list. So the receiver can split
      * messages that arrive together. */
-    pb_nest(&encoded, etcd_envelopes, message);
+    pb_put_length(&encoded, etcd_envelopes, pb_size(etcd_envelope, message));
+    if (is_answer) /* it may be long, and is sent only once */
+        head.message.size = 0;
+    pb_encode(&encoded, etcd_envelope, &head);
+    if (head.message.size < message->message.size) {
+        pb_put_length(&encoded, pb_field(etcd_envelope, "message"), message->message.size);
+        bytes_append_and_discard(&encoded, message->message);
+    }
     is_sent = service_send(r->api->node, member, &encoded);
     bytes_clear(&encoded);
     return is_sent;
@@ -306,7 +315,7 @@ static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
     r->status = (enum grpc_status)answer->status;
     if (answer->error.size > 0)
         (void)text_copy(r->error, sizeof r->error, answer->error);
-    bytes_append(&r->answer, answer->message.data, answer->message.size);
+    bytes_append_and_discard(&r->answer, answer->message);
     if (r->status == GRPC_DENIED) /* the leader's own line lacks the client's address */
         rpc_log_refusal(r);
     /* The answer to a write waits until this member has applied it, too, so that even a stale read

@@ -19,6 +19,8 @@
 #include "front/reply.h"
 
 #define CLUSTER_VERSION "3.5.0"
+#define WHOLE_MAX_BYTES (4u << 20) /* of protobuf; a longer response is converted in parts */
+#define PART_BYTES      (256u << 10)
 
 static bool is_stream(const struct rpc *r)
 {
@@ -41,6 +43,25 @@ static void encode_part(struct rpc *r, struct bytes *out)
     bytes_append_char(out, '\n');
 }
 
+static void continue_object(struct rpc *r)
+{
+    if (!json_writer_write(r->parts.writer, PART_BYTES, &r->output.queued)) {
+        r->course.next = continue_object; /* in a pool, when the client has taken the part */
+        return;
+    }
+    bytes_append_char(&r->output.queued, '\n');
+    json_writer_free(r->parts.writer);
+    r->parts.writer = NULL;
+}
+
+static void begin_object(struct rpc *r)
+{
+    CHECK(r->course.next == NULL);
+    rpc_begin_parts(r, r->answer.size);
+    r->parts.writer = json_writer_new(r->method->response, &r->answer);
+    continue_object(r);
+}
+
 static void encode_line(struct rpc *r, struct bytes *out)
 {
     const size_t frame = out->size;
@@ -58,6 +79,8 @@ static void encode(struct rpc *r, struct bytes *out)
         encode_part(r, out);
     } else if (is_stream(r)) {
         encode_line(r, out);
+    } else if (r->answer.size > WHOLE_MAX_BYTES) {
+        begin_object(r);
     } else {
         message_to_json(r->method->response, bytes_view(&r->answer), out);
         bytes_append_char(out, '\n');

@@ -44,7 +44,7 @@ static void encode(struct rpc *r, struct bytes *out)
     if (r->parts.sent == 0)
         rpc_begin_frame(out, r->parts.size > 0 ? r->parts.size : r->answer.size);
     if (out->size > 0) {
-        bytes_append(out, r->answer.data, r->answer.size);
+        bytes_append_and_discard(out, bytes_view(&r->answer));
         return;
     }
     bytes_clear(out); /* a later part needs no copy */

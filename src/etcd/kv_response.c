@@ -17,19 +17,23 @@
 struct response {
     struct bytes *out;
     struct view output;        /* the items that no operation has taken yet */
+    const uint8_t *kept;       /* the output before this is discarded */
     struct etcd_header header; /* each operation of a Txn has one, too */
     bool writes;               /* the revision may change between the operations */
 };
 
 static struct response response_begin(struct rpc *r)
 {
-    return (struct response){.out = &r->answer, .output = bytes_view(&r->fetched), .header = r->header};
+    return (struct response){
+        .out = &r->answer, .output = bytes_view(&r->fetched), .kept = r->fetched.data, .header = r->header};
 }
 
+/* The item is valid until the next one is taken. */
 static struct txn_item take_item(struct response *response)
 {
     struct txn_item item;
 
+    response->kept = bytes_discard(response->kept, response->output.data);
     CHECK(txn_output_take(&response->output, &item));
     return item;
 }
@@ -114,57 +118,103 @@ static int compare_by(enum etcd_sort_target target, const struct record *a, cons
     return view_compare(a->key, b->key);
 }
 
-/* The keys decide between equal records, so that all members answer alike. */
-static int compare_records(const void *a, const void *b, void *request)
-{
-    const struct etcd_range_request *q = request;
-    int order = compare_by((enum etcd_sort_target)q->sort_target, a, b);
+struct sorting {
+    const struct etcd_range_request *request;
+    struct view output; /* the records are given by their offsets in it, as uint32_t */
+};
 
-    if (order == 0)
-        order = compare_by(ETCD_BY_KEY, a, b);
-    return q->sort_order == ETCD_SORT_DESCEND ? -order : order;
+static struct record record_at(const struct sorting *s, const uint32_t *offset)
+{
+    struct view rest = view_of(s->output.data + *offset, s->output.size - *offset);
+    struct txn_item item;
+
+    CHECK(txn_output_take(&rest, &item));
+    return item.record;
 }
 
-/* Takes the output of a READ, and returns its RANGE_END. *kept becomes an array of struct record,
- * with those that pass the filters. */
-static struct txn_item take_filtered(struct response *response, const struct etcd_range_request *q, struct bytes *kept)
+/* The keys decide between equal records, so that all members answer alike. */
+static int compare_records(const void *first, const void *second, void *sorting)
 {
-    struct txn_item item = take_item(response);
+    const struct sorting *s = sorting;
+    const struct record a = record_at(s, first), b = record_at(s, second);
+    int order = compare_by((enum etcd_sort_target)s->request->sort_target, &a, &b);
 
-    while (item.kind == TXN_ITEM_RECORD) {
-        if (kv_response_passes_filters(q, &item.record))
-            bytes_append(kept, &item.record, sizeof item.record);
-        item = take_item(response);
+    if (order == 0)
+        order = compare_by(ETCD_BY_KEY, &a, &b);
+    return s->request->sort_order == ETCD_SORT_DESCEND ? -order : order;
+}
+
+static size_t limit_of(const struct etcd_range_request *q)
+{
+    return q->limit > 0 ? (size_t)q->limit : SIZE_MAX;
+}
+
+static void append_kv(struct response *response, const struct etcd_range_request *q, struct record record)
+{
+    if (q->keys_only)
+        record.value.size = 0;
+    kv_response_append_record(response->out, pb_field(etcd_range_response, "kvs"), &record);
+}
+
+/* Both take the output of a READ, and return how many of its records pass the filters. *end becomes
+ * its RANGE_END. */
+static size_t append_in_order(struct response *response, const struct etcd_range_request *q, struct txn_item *end)
+{
+    size_t count = 0;
+
+    for (*end = take_item(response); end->kind == TXN_ITEM_RECORD; *end = take_item(response)) {
+        if (!kv_response_passes_filters(q, &end->record))
+            continue;
+        if (count < limit_of(q))
+            append_kv(response, q, end->record);
+        count++;
     }
-    CHECK(item.kind == TXN_ITEM_RANGE_END);
-    return item;
+    return count;
+}
+
+static size_t append_sorted(struct response *response, const struct etcd_range_request *q, struct txn_item *end)
+{
+    struct sorting sorting = {.request = q, .output = response->output};
+    struct bytes array = {.limit = BYTES_NO_LIMIT};
+    uint32_t *offsets = NULL;
+    size_t count = 0;
+
+    do {
+        const uint32_t offset = (uint32_t)(response->output.data - sorting.output.data);
+
+        CHECK(txn_output_take(&response->output, end));
+        if (end->kind == TXN_ITEM_RECORD && kv_response_passes_filters(q, &end->record))
+            bytes_append(&array, &offset, sizeof offset);
+    } while (end->kind == TXN_ITEM_RECORD);
+    offsets = (void *)array.data;
+    count = array.size / sizeof *offsets;
+    if (count > 1)
+        qsort_r(offsets, count, sizeof *offsets, compare_records, &sorting);
+    for (size_t i = 0; i < MIN(count, limit_of(q)); i++) {
+        const struct record record = record_at(&sorting, &offsets[i]);
+
+        append_kv(response, q, record);
+        (void)bytes_discard(record.value.data, record.value.data + record.value.size);
+    }
+    bytes_clear(&array);
+    return count;
 }
 
 static void append_range(struct response *response, struct etcd_range_request q)
 {
-    const struct pb_field *kvs = pb_field(etcd_range_response, "kvs");
-    const size_t limit = q.limit > 0 ? (size_t)q.limit : SIZE_MAX;
-    struct bytes kept = {.limit = BYTES_NO_LIMIT};
-    const struct txn_item end = take_filtered(response, &q, &kept);
-    struct record *records = (void *)kept.data;
-    const size_t count = kept.size / sizeof *records;
+    struct txn_item end;
+    const size_t count =
+        kv_response_sorts(&q) ? append_sorted(response, &q, &end) : append_in_order(response, &q, &end);
     struct etcd_header header = response->header;
 
-    if (count > 1 && kv_response_sorts(&q))
-        qsort_r(records, count, sizeof *records, compare_records, &q);
-    for (size_t i = 0; i < MIN(count, limit); i++) {
-        if (q.keys_only)
-            records[i].value.size = 0;
-        kv_response_append_record(response->out, kvs, &records[i]);
-    }
+    CHECK(end.kind == TXN_ITEM_RANGE_END);
     pb_encode(response->out, etcd_range_response,
-              &(struct etcd_range_response){.more = count > limit, .count = (int64_t)end.count});
+              &(struct etcd_range_response){.more = count > limit_of(&q), .count = (int64_t)end.count});
 
     /* In a Txn, a Range that comes before the first write has read the revision before the Txn. */
     if (response->writes)
         header.revision = (int64_t)end.store_revision;
     append_header(response->out, &header);
-    bytes_clear(&kept);
 }
 
 /* ---- Put and DeleteRange ---- */

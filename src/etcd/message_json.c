@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <stdlib.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -396,4 +397,86 @@ void message_to_json(const struct pb_field *fields, struct view message, struct 
 
     message_part_to_json(fields, message, &last_field, out);
     message_end_json(fields, last_field, out);
+}
+
+/* ---- a long message ---- */
+
+/* An object that has begun. */
+struct level {
+    const struct pb_field *fields;
+    struct view message;
+    const struct pb_field *field; /* that is being written */
+    struct view rest;             /* of the message, with the further items of that field */
+    unsigned last_field;
+};
+
+struct json_writer {
+    struct bytes message;
+    struct bytes levels; /* an array of struct level, with the innermost last */
+};
+
+static void begin_level(struct json_writer *w, const struct pb_field *fields, struct view message)
+{
+    const struct level level = {.fields = fields, .message = message, .field = fields, .rest = message};
+
+    bytes_append(&w->levels, &level, sizeof level);
+}
+
+struct json_writer *json_writer_new(const struct pb_field *fields, struct bytes *message)
+{
+    struct json_writer *w = xmalloc(sizeof *w);
+
+    w->message = bytes_move(message);
+    bytes_init(&w->levels, BYTES_NO_LIMIT);
+    begin_level(w, fields, bytes_view(&w->message));
+    return w;
+}
+
+static void go_to_next_field(struct level *l)
+{
+    l->field++;
+    l->rest = l->message;
+}
+
+static void write_next_item(struct json_writer *w, struct bytes *out)
+{
+    struct level *l = (void *)(w->levels.data + w->levels.size - sizeof *l);
+    const struct pb_field *f = l->field;
+    struct pb_item item;
+
+    if (f->number == 0) {
+        message_end_json(l->fields, l->last_field, out);
+        w->levels.size -= sizeof *l;
+        return;
+    }
+    if (!take_item_of(f, &l->rest, &item)) {
+        go_to_next_field(l);
+        return;
+    }
+    begin_value(l->fields, f, l->last_field, out);
+    l->last_field = f->number;
+    if (!f->repeated)
+        go_to_next_field(l);
+    if (f->type == PB_MESSAGE)
+        begin_level(w, f->fields, item.bytes);
+    else
+        write_value(f, &item, out);
+}
+
+bool json_writer_write(struct json_writer *w, size_t size, struct bytes *out)
+{
+    const size_t end = out->size + size;
+
+    while (w->levels.size > 0 && out->size < end)
+        write_next_item(w, out);
+    return w->levels.size == 0;
+}
+
+void json_writer_free(struct json_writer *w)
+{
+    if (w == NULL)
+        return;
+    bytes_clear(&w->message);
+    bytes_clear(&w->levels);
+    free(w);
 }

@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "etcd/forward.h"
+#include "etcd/message_json.h"
 #include "etcd/methods.h"
 #include "etcd/pipeline.h"
 #include "etcd/rpc_counts.h"
@@ -250,6 +251,7 @@ void rpc_close(struct rpc *r)
     bytes_clear(&r->answer);
     bytes_clear(&r->output.queued);
     bytes_clear(&r->output.sending);
+    json_writer_free(r->parts.writer);
     call_free(r->course.call);
     atomic_fetch_sub(&r->etcd->held_bytes, r->course.held_bytes);
     atomic_fetch_sub(&r->api->http->in_flight, 1);
@@ -497,6 +499,8 @@ void rpc_count_bytes(struct rpc *r)
 
     r->course.held_bytes = sizeof *r + r->input.frames.capacity + r->request_bytes.size + r->fetched.size +
                            r->output.queued.size + r->output.sending.size;
+    if (r->parts.writer != NULL)
+        r->course.held_bytes += r->parts.size;
     /* If it holds less than before, the difference wraps round, and so does the sum. */
     atomic_fetch_add(&r->etcd->held_bytes, r->course.held_bytes - before);
 }

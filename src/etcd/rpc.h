@@ -65,6 +65,7 @@ enum grpc_status {
 #define ETCD_COMPACTED "mvcc: required revision has been compacted"
 #define ETCD_FUTURE    "mvcc: required revision is a future revision"
 
+struct json_writer;
 struct rpc;
 typedef void rpc_step(struct rpc *r);
 
@@ -199,6 +200,8 @@ struct rpc_parts {
     uint64_t sent;       /* of the parts before r->answer */
     bool is_last;        /* r->answer ends it */
     unsigned last_field; /* for the transport: the number of the last field in those parts */
+    /* For the gateway, which makes the parts of a long r->answer itself; NULL: it does not. */
+    struct json_writer *writer;
 };
 
 /* The way of a request to the leader. forward.c owns it. */

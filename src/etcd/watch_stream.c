@@ -20,7 +20,7 @@
  * together hold less than AMPLE_HELD_BYTES. */
 #define LONG_TURN_BYTES   (1u << 20)
 #define SHORT_TURN_BYTES  RPC_UNSENT_MAX_BYTES
-#define AMPLE_HELD_BYTES  (12u << 20)
+#define AMPLE_HELD_BYTES  (8u << 20)
 #define PARTIAL_BYTES_MAX (8u << 20) /* of all watches together */
 
 struct feed *watch_stream_feed(const struct watch_stream *s)

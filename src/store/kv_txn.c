@@ -339,6 +339,8 @@ static int run_read(struct kv_applying *a, const struct txn_step *step)
     else
         err = read_present(a, step, &end.count);
     txn_output_add(a->output, &end);
+    if (a->output->overflow && a->output->size > 0) /* the writes that follow need the memory */
+        (void)bytes_discard(a->output->data + a->result->output_at, a->output->data + a->output->size);
     return err;
 }
 

@@ -510,7 +510,7 @@ bool requests_await(const struct shared *s, raft_index index)
 }
 
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,
-                      const struct bytes *outputs)
+                      struct bytes *outputs)
 {
     struct request *next = NULL;
 
@@ -526,7 +526,7 @@ void requests_applied(struct shared *s, raft_index index, raft_term term, const 
         if (result != NULL)
             r->result = *result;
         if (result != NULL && result->output_size > 0)
-            bytes_append(&r->output, outputs->data + result->output_at, result->output_size);
+            bytes_append_and_discard(&r->output, view_of(outputs->data + result->output_at, result->output_size));
         requests_note_answer(s, index);
         request_end(s, r, REQUEST_DONE);
     }

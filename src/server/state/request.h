@@ -155,9 +155,9 @@ void requests_wake_loop(struct shared *s);
 /* Whether a request waits for the result of the entry at `index`. Later none begins to. */
 bool requests_await(const struct shared *s, raft_index index);
 /* Entry `index` of `term` is applied with this result (NULL: it is no command). `outputs` are those
- * of its batch (wire/changes.h). */
+ * of its batch (wire/changes.h); its own is discarded there. */
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,
-                      const struct bytes *outputs);
+                      struct bytes *outputs);
 /* Wakes the waits for the keys that applied entries have changed. */
 void requests_changed(struct shared *s, const struct changes *changes);
 /* A snapshot as of `index` replaced the store, which does not tell the results of the entries up
