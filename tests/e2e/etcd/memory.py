@@ -1,0 +1,300 @@
+"""The cases of memory.sh. The watches are at the leader, which also answers the requests."""
+import base64
+import concurrent.futures
+import contextlib
+import json
+import os
+import random
+import shutil
+import socket
+import threading
+import zlib
+
+from cases import PIDS, TIMEOUT, case, connect, follower, leader, plain, run, same, status, until
+from client import Failure, Gateway, Grpc, below, failure, to_json
+
+MEMORY_MAX_MB = 128
+KEYS = [b"k/%05d" % i for i in range(int(os.environ["RAFTD_TEST_MEGABYTES"]))]
+NOISE = random.randbytes(1000 * 1000)
+ALL = below(b"k/")
+ANSWERED = 60  # keys; they fit the answer of a write
+STALLED = 200  # watches whose clients never read
+threads = concurrent.futures.ThreadPoolExecutor(20)
+
+
+def value_of(key):
+    return key + NOISE[len(key) + int(key[2:]) % 3:]  # base64 ends in each of its three ways
+
+
+# ---- the members' memory ----
+
+def own_megabytes(pid):
+    with open(f"/proc/{pid}/status") as lines:
+        return next(int(line.split()[1]) for line in lines if line.startswith("RssAnon:")) * 1024 // 1000000
+
+
+@contextlib.contextmanager
+def little_memory(what):
+    def sample():
+        while not has_ended.wait(0.01):
+            peaks[:] = map(max, peaks, map(own_megabytes, PIDS.values()))
+
+    peaks, has_ended = [0] * len(PIDS), threading.Event()
+    sampler = threads.submit(sample)
+    try:
+        yield
+        until(lambda: len({status(port)["applied"] for port in PIDS}) == 1)
+    finally:
+        has_ended.set()
+        sampler.result()
+        os.write(2, f"{what}: the members took {peaks} MB\n".encode())
+    assert 0 < max(peaks) < MEMORY_MAX_MB, f"the members took {peaks} MB"
+
+
+# ---- watches: each reader returns the keys that came, with the checksums of their values ----
+
+def summary_of(key, value, previous):
+    return key, zlib.crc32(value or b""), zlib.crc32(previous or b"")
+
+
+def read_grpc(stream, in_fragments):
+    summaries = []
+    while True:
+        answer = next(stream)
+        assert answer.events, answer
+        summaries += [summary_of(event.kv.key, event.kv.value, event.prev_kv and event.prev_kv.value)
+                      for event in answer.events]
+        if not answer.fragment:
+            return summaries
+        assert in_fragments and len(answer.events) == 1
+
+
+def open_http(port, path, body, segment_bytes):
+    """The lines of the answer, with the framing of its chunks."""
+    client = socket.socket()
+    client.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, segment_bytes)
+    client.settimeout(TIMEOUT)
+    client.connect(("127.0.0.1", port))
+    client.sendall(f"POST {path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(body)}\r\n\r\n".encode() + body)
+    with client:
+        lines = client.makefile("rb")
+    assert b" 200 " in lines.readline()
+    while lines.readline().strip():
+        pass
+    return lines
+
+
+def pieces_of_chunk(lines):
+    left = int(lines.readline(), 16)
+    while left > 0:
+        piece = lines.read(min(left, 1 << 20))
+        assert piece, "the answer is cut"
+        left -= len(piece)
+        yield piece
+    same(lines.read(2), b"\r\n")
+
+
+def read_result(lines):
+    """Some clients of the gateway need each line as one chunk."""
+    return json.loads(b"".join(pieces_of_chunk(lines)))["result"]
+
+
+def open_gateway(port, segment_bytes=0):
+    """With small segments the kernel buffers little for a client that does not read."""
+    lines = open_http(port, "/v3/watch", to_json({"create_request": {**ALL, "prev_kv": True}}), segment_bytes)
+    assert read_result(lines)["created"]
+    return lines
+
+
+def read_gateway(lines):
+    def field(event, record, name):
+        return base64.b64decode(event.get(record, {}).get(name, ""))
+
+    return [summary_of(field(event, "kv", "key"), field(event, "kv", "value"), field(event, "prev_kv", "value"))
+            for event in read_result(lines)["events"]]
+
+
+def checksum_of_line(lines):
+    checksum = 0
+    for piece in pieces_of_chunk(lines):
+        checksum = zlib.crc32(piece, checksum)
+    return checksum
+
+
+def open_plain(port):
+    connection = connect(port)
+    connection.request("GET", f"/db/?prefix=k/&watch&since={status(port)['applied']}")
+    return connection.getresponse()
+
+
+def read_plain(lines):
+    """The keys up to the end of their revision, or None if the watch is gone."""
+    keys = []
+    for line in map(json.loads, lines):
+        if "gone" in line:
+            return None
+        if "key" in line:
+            keys.append(line["key"].encode())
+        elif keys:
+            return keys
+
+
+@contextlib.contextmanager
+def watches_that_get(expected):
+    """The body of the `with` makes one revision with these events."""
+    port = leader()
+    with contextlib.ExitStack() as stack:
+        whole, split = [stack.enter_context(Grpc(port).watch(**ALL, prev_kv=True, fragment=fragment))
+                        for fragment in (False, True)]
+        parsed, *others = [stack.enter_context(open_gateway(port)) for _ in range(6)]
+        lines = stack.enter_context(open_plain(port))
+        for _ in range(STALLED):
+            stack.enter_context(open_gateway(port, segment_bytes=1000))
+        yield
+        readers = [threads.submit(read_grpc, whole, False), threads.submit(read_grpc, split, True),
+                   threads.submit(read_gateway, parsed)]
+        keys, checksums = threads.submit(read_plain, lines), threads.map(checksum_of_line, others)
+        same(len(set(checksums)), 1)
+        for reader in readers:
+            same(sorted(reader.result()), expected)
+        same(sorted(keys.result()), KEYS)
+
+
+def deletions():
+    return [summary_of(key, None, value_of(key)) for key in KEYS]
+
+
+def last_revision():
+    return Grpc(leader()).range(key=b"k").revision
+
+
+def count_keys(client):
+    return client.range(**ALL, count_only=True, serializable=True).count or 0
+
+
+@contextlib.contextmanager
+def all_or_nothing():
+    def count_until_end():
+        while not has_ended.wait(0.02):
+            with contextlib.suppress(Failure):  # it may time out while the member applies
+                counts.add(count_keys(client))
+
+    client, counts, has_ended = Grpc(follower()), set(), threading.Event()
+    reader = threads.submit(count_until_end)
+    try:
+        yield
+    finally:
+        has_ended.set()
+    reader.result()
+    assert counts <= {0, len(KEYS)}, counts
+
+
+# ---- answers with many keys ----
+
+def summaries_of(kvs):
+    return [summary_of(kv.key, kv.value, None) for kv in kvs]
+
+
+def records(keys):
+    return [summary_of(key, value_of(key), None) for key in keys]
+
+
+def size_of_answer(port, method, path, body=None):
+    with contextlib.closing(connect(port)) as connection:
+        connection.request(method, path, body)
+        answer = connection.getresponse()
+        same(answer.status, 200)
+        return sum(map(len, iter(lambda: answer.read(1 << 20), b"")))
+
+
+# ---- the cases, of which each needs what the one before has left ----
+
+@case()
+def the_keys_are_written():
+    client = Grpc(leader())
+    for key in KEYS:
+        client.set(key, value_of(key))
+    with contextlib.closing(connect(leader())) as connection, open(os.environ["DIR"] + "/backup", "wb") as backup:
+        connection.request("GET", "/backup")
+        shutil.copyfileobj(connection.getresponse(), backup)
+
+
+@case()
+def reads_of_many_keys_take_little_memory():
+    port, some = leader(), {"key": KEYS[0], "range_end": KEYS[ANSWERED]}
+    with little_memory("reads"):
+        assert size_of_answer(port, "POST", "/v3/kv/range", to_json(ALL)) > len(KEYS) * len(NOISE)
+        by_value = Gateway(port).range(**some, sort_target="VALUE", sort_order="DESCEND")
+        same(summaries_of(by_value.kvs), records(KEYS[:ANSWERED])[::-1])
+
+
+@case(Gateway, Grpc)
+def a_deletion_with_previous_values_takes_little_memory(kind):
+    """The gateway's is forwarded. Each member has one copy of an answer, in protobuf."""
+    keys, port = KEYS[:ANSWERED], follower() if kind is Gateway else leader()
+    deletion = {"request_delete_range": {"key": keys[0], "range_end": KEYS[ANSWERED], "prev_kv": True}}
+    with little_memory("previous values"):
+        answer = kind(port).txn(success=[deletion])
+    same(plain(leader(), "POST", f"/undo?revision={answer.revision}").status, 200)
+    same(summaries_of(answer.responses[0].response_delete_range.prev_kvs), records(keys))
+
+
+@case()
+def an_answer_that_is_too_large_takes_little_memory():
+    with little_memory("too large"):
+        same(failure(Gateway(leader()).delete, **ALL, prev_kv=True)[0], 13)
+    same(plain(leader(), "POST", f"/undo?revision={last_revision()}").status, 200)
+
+
+@case()
+def a_deletion_takes_little_memory():
+    with little_memory("deletion"), watches_that_get(deletions()), all_or_nothing():
+        same(Gateway(leader()).delete(**ALL).deleted, len(KEYS))
+
+
+@case()
+def an_undo_takes_little_memory():
+    port = leader()
+    undo = f"/undo?revision={last_revision()}"
+    puts = [summary_of(key, value_of(key), None) for key in KEYS]
+    with little_memory("undo"), watches_that_get(puts), all_or_nothing():
+        for path in undo + "&dry-run", undo:
+            same(json.loads(plain(port, "POST", path).body).get("restored"), len(KEYS))
+
+
+@case()
+def the_history_of_a_large_revision_takes_little_memory():
+    port = leader()
+    path = f"/history/?revision={last_revision()}&limit={min(len(KEYS), 1000)}"
+    with little_memory("history"):
+        assert size_of_answer(port, "GET", path) > 100 * len(NOISE)
+
+
+@case()
+def a_revocation_takes_little_memory():
+    client = Grpc(leader())
+    lease = client.grant(TTL=36000).ID
+    for key in KEYS:
+        client.set(key, ignore_value=True, lease=lease)
+    with little_memory("revocation"), watches_that_get(deletions()), all_or_nothing():
+        client.revoke(ID=lease)
+
+
+@case()
+def a_restore_takes_little_memory_and_ends_the_watches():
+    port = leader()
+    cluster = json.loads(plain(port, "GET", "/cluster").body)["cluster"]
+    with little_memory("restore"), contextlib.ExitStack() as stack, all_or_nothing():
+        gateways = [stack.enter_context(open_gateway(port)) for _ in range(6)]
+        stream = stack.enter_context(Grpc(port).watch(**ALL, prev_kv=True))
+        lines = stack.enter_context(open_plain(port))
+        backup = stack.enter_context(open(os.environ["DIR"] + "/backup", "rb"))
+        headers = {"If-Match": f'"{cluster}"', "Content-Length": os.path.getsize(backup.name)}
+        same(plain(port, "PUT", "/backup", backup, headers).status, 200)
+        assert all("compact_revision" in read_result(gateway) for gateway in gateways)
+        assert next(stream).compact_revision
+        same(read_plain(lines), None)
+    same(count_keys(Grpc(port)), len(KEYS))
+
+
+run()
