@@ -27,9 +27,10 @@ void message_to_json(const struct pb_field *fields, struct view message, struct 
 void message_part_to_json(const struct pb_field *fields, struct view part, unsigned *last_field, struct bytes *out);
 void message_end_json(const struct pb_field *fields, unsigned last_field, struct bytes *out);
 
-/* Converts a long message a part at a time, so that its JSON is never in memory as a whole. */
+/* Converts a long message a part at a time, so that its JSON is never in memory as a whole. The
+ * writer takes the memory of the message. */
 struct json_writer;
-struct json_writer *json_writer_new(const struct pb_field *fields, struct bytes *message); /* moves it */
+struct json_writer *json_writer_new(const struct pb_field *fields, struct bytes *message);
 /* Appends `size` bytes, or a field more. Returns whether the object has ended. */
 bool json_writer_write(struct json_writer *w, size_t size, struct bytes *out);
 void json_writer_free(struct json_writer *w); /* NULL is fine */

@@ -290,6 +290,33 @@ START_TEST(a_write_may_have_a_large_answer)
 }
 END_TEST
 
+/* Each copy of such an answer discards its source, and the gateway converts it in parts. */
+START_TEST(a_long_answer_comes_whole)
+{
+    struct bytes value = {.limit = BYTES_NO_LIMIT};
+
+    start_member();
+    put("a", letters(VALUE_MAX));
+    put("b", letters(VALUE_MAX));
+    post("kv/range", "{'key':<a>}");
+    bytes_append_text(&value, json_string_value(field_at("kvs.0.value")));
+    post("kv/txn", "{'success':[{'request_range':{'key':<a>, 'range_end':<c>, 'sort_order':'DESCEND'}},"
+                   "{'request_range':{'key':<a>, 'range_end':<c>}},"
+                   "{'request_delete_range':{'key':<a>, 'range_end':<c>, 'prev_kv':true}}]}");
+    for (int i = 0; i < 6; i++) {
+        char path[80];
+
+        snprintf(path, sizeof path, "responses.%d.%s.%d.value", i / 2,
+                 i < 4 ? "response_range.kvs" : "response_delete_range.prev_kvs", i % 2);
+        ck_assert(view_equal(view_of_text(json_string_value(field_at(path))), bytes_view(&value)));
+    }
+    ck_assert_str_eq(json_string_value(field_at("responses.0.response_range.kvs.0.key")), "Yg==");
+    ck_assert_int_eq(number_at("responses.2.response_delete_range.deleted"), 2);
+    bytes_clear(&value);
+    stop_member();
+}
+END_TEST
+
 /* raftd-etcd(7), LIMITS: 64 MiB. Each Range of this Txn reads the same value. */
 START_TEST(a_write_whose_answer_is_too_large_is_applied)
 {
@@ -315,4 +342,4 @@ TEST_MAIN("etcd kv", a_key_has_its_revisions_and_version, a_put_returns_the_prev
           a_range_is_sorted_before_its_limit_applies, a_range_is_filtered_before_its_limit_applies,
           a_wrong_range_is_refused, a_time_to_live_of_the_plain_api_shows_as_a_lease,
           a_delete_counts_its_keys_and_returns_them_if_asked, a_serializable_read_sees_a_long_deletion,
-          a_write_may_have_a_large_answer, a_write_whose_answer_is_too_large_is_applied)
+          a_write_may_have_a_large_answer, a_long_answer_comes_whole, a_write_whose_answer_is_too_large_is_applied)
