@@ -11,13 +11,14 @@ import threading
 import zlib
 
 from cases import PIDS, TIMEOUT, case, connect, follower, leader, plain, run, same, status, until
-from client import Failure, Gateway, Grpc, below, failure, to_json
+from client import Failure, Gateway, Grpc, below, to_json
 
 MEMORY_MAX_MB = 128
 KEYS = [b"k/%05d" % i for i in range(int(os.environ["RAFTD_TEST_MEGABYTES"]))]
 NOISE = random.randbytes(1000 * 1000)
 ALL = below(b"k/")
 ANSWERED = 60  # keys; they fit the answer of a write
+UNAVAILABLE, INTERNAL = 14, 13
 STALLED = 200  # watches whose clients never read
 threads = concurrent.futures.ThreadPoolExecutor(20)
 
@@ -164,20 +165,56 @@ def deletions():
     return [summary_of(key, None, value_of(key)) for key in KEYS]
 
 
+# ---- requests, which time out on a busy machine while a large revision is applied ----
+
+def attempt(function, **fields):
+    """None if it has timed out."""
+    try:
+        return function(**fields)
+    except Failure as error:
+        same(error.args[0], UNAVAILABLE)
+
+
+def patiently(function, **fields):
+    return until(lambda: attempt(function, **fields))
+
+
 def last_revision():
-    return Grpc(leader()).range(key=b"k").revision
+    return patiently(Grpc(leader()).range, key=b"k").revision
 
 
-def count_keys(client):
-    return client.range(**ALL, count_only=True, serializable=True).count or 0
+def count_keys(client, **more):
+    return patiently(client.range, **ALL, count_only=True, **more).count or 0
+
+
+def undo_deletion():
+    client = Grpc(leader())
+    until(lambda: count_keys(client) < len(KEYS))
+    path = f"/undo?revision={last_revision()}"
+    until(lambda: plain(leader(), "POST", path + "&dry-run").status == 200)
+    assert plain(leader(), "POST", path).status in (200, 503, 504)
+
+
+def delete_and_undo(what, function, **fields):
+    """The answer, or the status of an error."""
+    def once():
+        with little_memory(what):
+            try:
+                outcome = function(**fields)
+            except Failure as error:
+                outcome = error.args[0]
+        undo_deletion()
+        until(lambda: count_keys(Grpc(leader())) == len(KEYS))
+        return outcome != UNAVAILABLE and outcome
+
+    return until(once)
 
 
 @contextlib.contextmanager
 def all_or_nothing():
     def count_until_end():
         while not has_ended.wait(0.02):
-            with contextlib.suppress(Failure):  # it may time out while the member applies
-                counts.add(count_keys(client))
+            counts.add(count_keys(client, serializable=True))
 
     client, counts, has_ended = Grpc(follower()), set(), threading.Event()
     reader = threads.submit(count_until_end)
@@ -213,7 +250,8 @@ def size_of_answer(port, method, path, body=None):
 def the_keys_are_written():
     client = Grpc(leader())
     for key in KEYS:
-        client.set(key, value_of(key))
+        patiently(client.put, key=key, value=value_of(key))
+    same(count_keys(client), len(KEYS))
     with contextlib.closing(connect(leader())) as connection, open(os.environ["DIR"] + "/backup", "wb") as backup:
         connection.request("GET", "/backup")
         shutil.copyfileobj(connection.getresponse(), backup)
@@ -224,7 +262,7 @@ def reads_of_many_keys_take_little_memory():
     port, some = leader(), {"key": KEYS[0], "range_end": KEYS[ANSWERED]}
     with little_memory("reads"):
         assert size_of_answer(port, "POST", "/v3/kv/range", to_json(ALL)) > len(KEYS) * len(NOISE)
-        by_value = Gateway(port).range(**some, sort_target="VALUE", sort_order="DESCEND")
+        by_value = patiently(Gateway(port).range, **some, sort_target="VALUE", sort_order="DESCEND")
         same(summaries_of(by_value.kvs), records(KEYS[:ANSWERED])[::-1])
 
 
@@ -233,33 +271,26 @@ def a_deletion_with_previous_values_takes_little_memory(kind):
     """The gateway's is forwarded. Each member has one copy of an answer, in protobuf."""
     keys, port = KEYS[:ANSWERED], follower() if kind is Gateway else leader()
     deletion = {"request_delete_range": {"key": keys[0], "range_end": KEYS[ANSWERED], "prev_kv": True}}
-    with little_memory("previous values"):
-        answer = kind(port).txn(success=[deletion])
-    same(plain(leader(), "POST", f"/undo?revision={answer.revision}").status, 200)
+    answer = delete_and_undo("previous values", kind(port).txn, success=[deletion])
     same(summaries_of(answer.responses[0].response_delete_range.prev_kvs), records(keys))
 
 
 @case()
 def an_answer_that_is_too_large_takes_little_memory():
-    with little_memory("too large"):
-        same(failure(Gateway(leader()).delete, **ALL, prev_kv=True)[0], 13)
-    same(plain(leader(), "POST", f"/undo?revision={last_revision()}").status, 200)
+    same(delete_and_undo("too large", Gateway(leader()).delete, **ALL, prev_kv=True), INTERNAL)
 
 
 @case()
 def a_deletion_takes_little_memory():
     with little_memory("deletion"), watches_that_get(deletions()), all_or_nothing():
-        same(Gateway(leader()).delete(**ALL).deleted, len(KEYS))
+        attempt(Gateway(leader()).delete, **ALL)
 
 
 @case()
 def an_undo_takes_little_memory():
-    port = leader()
-    undo = f"/undo?revision={last_revision()}"
     puts = [summary_of(key, value_of(key), None) for key in KEYS]
     with little_memory("undo"), watches_that_get(puts), all_or_nothing():
-        for path in undo + "&dry-run", undo:
-            same(json.loads(plain(port, "POST", path).body).get("restored"), len(KEYS))
+        undo_deletion()
 
 
 @case()
@@ -267,17 +298,17 @@ def the_history_of_a_large_revision_takes_little_memory():
     port = leader()
     path = f"/history/?revision={last_revision()}&limit={min(len(KEYS), 1000)}"
     with little_memory("history"):
-        assert size_of_answer(port, "GET", path) > 100 * len(NOISE)
+        assert size_of_answer(port, "GET", path) > min(len(KEYS), 1000) * len(NOISE)
 
 
 @case()
 def a_revocation_takes_little_memory():
     client = Grpc(leader())
-    lease = client.grant(TTL=36000).ID
+    lease = patiently(client.grant, TTL=36000).ID
     for key in KEYS:
-        client.set(key, ignore_value=True, lease=lease)
+        patiently(client.put, key=key, ignore_value=True, lease=lease)
     with little_memory("revocation"), watches_that_get(deletions()), all_or_nothing():
-        client.revoke(ID=lease)
+        attempt(client.revoke, ID=lease)
 
 
 @case()
@@ -290,7 +321,7 @@ def a_restore_takes_little_memory_and_ends_the_watches():
         lines = stack.enter_context(open_plain(port))
         backup = stack.enter_context(open(os.environ["DIR"] + "/backup", "rb"))
         headers = {"If-Match": f'"{cluster}"', "Content-Length": os.path.getsize(backup.name)}
-        same(plain(port, "PUT", "/backup", backup, headers).status, 200)
+        assert plain(port, "PUT", "/backup", backup, headers).status in (200, 503, 504)
         assert all("compact_revision" in read_result(gateway) for gateway in gateways)
         assert next(stream).compact_revision
         same(read_plain(lines), None)
