@@ -2,7 +2,9 @@
  * signatures could take any time to check. OpenSSL judges each path that it finds. */
 #include "base/chain.h"
 
+#include <openssl/asn1.h>
 #include <openssl/err.h>
+#include <openssl/evp.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 #include <stdbool.h>
@@ -32,6 +34,23 @@ static bool contains(const STACK_OF(X509) * certificates, const X509 *x)
     return false;
 }
 
+/* Whether the file of authorities has the name and the key of `x` with a mark of
+ * openssl x509 -addreject. A trial would miss that, as it knows only the authority of its path. */
+static bool is_distrusted(const struct search *s, const X509 *x)
+{
+    STACK_OF(X509) *namesakes = X509_STORE_CTX_get1_certs(s->context, X509_get_subject_name(x));
+    bool found = false;
+
+    for (int i = 0; !found && i < sk_X509_num(namesakes); i++) {
+        X509 *each = sk_X509_value(namesakes, i);
+
+        if (sk_ASN1_OBJECT_num(X509_get0_reject_objects(each)) > 0)
+            found = EVP_PKEY_eq(X509_get0_pubkey(each), X509_get0_pubkey(x)) == 1;
+    }
+    sk_X509_pop_free(namesakes, X509_free);
+    return found;
+}
+
 static bool continues_path(struct search *s, X509 *x)
 {
     X509 *issuer = last_of(s->path);
@@ -43,7 +62,9 @@ static bool continues_path(struct search *s, X509 *x)
     if (contains(s->path, x))
         return false;
     s->signatures++;
-    return X509_verify(x, X509_get0_pubkey(issuer)) == 1;
+    if (X509_verify(x, X509_get0_pubkey(issuer)) != 1)
+        return false;
+    return !is_distrusted(s, x);
 }
 
 /* OpenSSL checks from the authority down, so the path with the least depth came furthest. */

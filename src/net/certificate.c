@@ -38,6 +38,8 @@ static const char *fault_of_chain(const X509_STORE_CTX *chain)
     case X509_V_ERR_INVALID_PURPOSE:
         return is_own ? "is for servers alone, or for another purpose: make one with extendedKeyUsage=clientAuth"
                       : "has an authority that may not sign for clients: see its extendedKeyUsage";
+    case X509_V_ERR_CERT_REJECTED:
+        return "has an authority that -tls-client-ca marks as not trusted for clients: get one from another authority";
     case X509_V_ERR_INVALID_CA:
     case X509_V_ERR_KEYUSAGE_NO_CERTSIGN:
         return "is signed by a certificate that is no authority: that needs basicConstraints=CA:TRUE and keyCertSign";

@@ -31,16 +31,43 @@ shows renewed middle.crt
 shows ended middle-ended.crt
 shows crossed middle-crossed.crt middle.crt
 
-cat old.crt new.crt ca.crt middle-ended.crt >clients.pem
+# detour NAME AUTHORITY ISSUER-EXTENSION [EXTENSION]: a client whose first issuer leads to no
+# authority, so only the search finds its chain.
+detour() {
+    issue "$1-issuer" "$2" '' "basicConstraints=CA:TRUE"$'\n'"$3"
+    sign decoy stranger
+    issue "$1" "$1-issuer" '' "${4:-}"
+    cat decoy.crt "$1-issuer.crt" "$2.crt" >>"$1.crt"
+}
+only_example='nameConstraints=permitted;DNS:example.org'
+detour within ca "$only_example" subjectAltName=DNS:app.example.org
+detour beyond ca "$only_example" subjectAltName=DNS:app.example.net
+detour of-web ca extendedKeyUsage=serverAuth
+detour of-signer ca keyUsage=digitalSignature
+detour with-root stranger ''
+issue last ca /CN=last basicConstraints=CA:TRUE,pathlen:0
+detour too-deep last ''
+detour rejected ca ''
+openssl x509 -in rejected-issuer.crt -addreject clientAuth -out distrusted.pem
+from='2 days ago' to='1 day ago' issue ended-root ca /CN=ended-root basicConstraints=CA:TRUE
+detour of-ended ended-root ''
+
+cat old.crt new.crt ca.crt middle-ended.crt distrusted.pem >clients.pem
 start 1 "${with_certificates[@]}" -secret secret
 eventually "the member is ready" 10 has_status 200 - GET 1 /readyz
-for name in of-old of-new renewed crossed; do gets 200 '' $name GET 1 /status; done
+for name in of-old of-new renewed crossed within; do gets 200 '' $name GET 1 /status; done
 gets 200 '' of-new GET 1 /status --tls-max 1.2
 gets 401 'unknown authority' of-stranger GET 1 /status
 gets 401 'has expired: renew it' expired GET 1 /status
 gets 401 'for servers alone' web-server GET 1 /status
 gets 401 'no authority' by-leaf GET 1 /status
 gets 401 'an authority that has expired' ended GET 1 /status
+gets 401 'an authority that has expired' of-ended GET 1 /status
+gets 401 'unknown authority' with-root GET 1 /status
+gets 401 'may not sign for clients' of-web GET 1 /status
+for name in beyond too-deep; do gets 401 'is not valid: openssl verify' $name GET 1 /status; done
+gets 401 'no authority' of-signer GET 1 /status
+gets 401 'marks as not trusted' rejected GET 1 /status
 
 # ---- the certificate of a member ----
 
@@ -58,6 +85,9 @@ gives 2 'certificate' put a 2 -ca stranger.crt
 gives 2 '127.0.0.1' put a 2 -ca clients.pem -servers "https://127.0.0.1:$(port 1)"
 start 2 -tls-cert cert.pem -tls-ca clients.pem -tls-client-ca clients.pem -secret secret -learner -join "$RAFTCTL_SERVERS"
 eventually "a server that trusts the same file joins" 20 has_status 200 of-new GET 2 /db/a
+start 3 -tls-cert cert.pem -tls-ca clients.pem -secret secret -learner -join "https://127.0.0.1:$(port 1)"
+eventually "but not by an address that the certificate lacks" 20 logged 3 'IP address mismatch'
+stop 3
 
 # ---- damaged files ----
 
