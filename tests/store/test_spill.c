@@ -55,7 +55,8 @@ static void setup(void)
     bytes_init(&scratch, BYTES_NO_LIMIT);
     s = open_store("kv");
     apply_entry(config_at(1, 1, 1));
-    apply_entry(command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT}));
+    apply_entry(
+        command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT, .hash_key = {1, 2}}));
     last = 2;
 }
 

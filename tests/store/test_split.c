@@ -438,8 +438,9 @@ static void open_store(const char *name)
 
 static void begin_store(long page)
 {
-    struct entry *first[] = {config_at(1, 1, 1),
-                             command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT})};
+    struct entry *first[] = {
+        config_at(1, 1, 1),
+        command_at(2, 1, &(struct command){.op = COMMAND_FORMAT, .format = KV_STORE_FORMAT, .hash_key = {1, 2}})};
 
     kernel_page = page;
     open_store("kv");
