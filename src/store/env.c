@@ -262,8 +262,10 @@ int env_write(struct env *e, env_writer *write, void *context)
 
 int env_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags)
 {
-    int rc = env_spill(e, mdb_cursor_txn(c), value->mv_size);
+    int rc = (flags & MDB_APPEND) == 0 ? env_spill_delete_longer(e, c, *key, value->mv_size) : 0;
 
+    if (rc == 0)
+        rc = env_spill(e, mdb_cursor_txn(c), value->mv_size);
     if (rc == 0)
         rc = env_split_put(e, c, key, value, flags);
     e->writing.changes++;

@@ -132,6 +132,7 @@ struct env {
     struct {
         uint64_t changes;
         uint64_t long_bytes; /* of the values of several pages that it has in memory */
+        bool spilled_long;   /* it has written such values out */
     } writing;               /* the open write transaction */
     struct env_splits splits;
 

@@ -39,12 +39,24 @@ int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size)
     if (e->writing.long_bytes >= LONG_BYTES_MAX) {
         rc = spill_beyond(e, txn, 0);
         e->writing.long_bytes = 0;
+        e->writing.spilled_long = true;
     } else if (e->writing.changes % LOOK_EVERY == LOOK_EVERY - 1) {
         rc = spill_beyond(e, txn, DIRTY_BYTES_MAX / e->page_size);
     }
     if (next_value_size > e->page_size)
         e->writing.long_bytes += next_value_size;
     return rc;
+}
+
+/* LMDB would read a spilled value back, and write the shorter one into its pages. */
+int env_spill_delete_longer(struct env *e, MDB_cursor *c, MDB_val key, size_t value_size)
+{
+    MDB_val old = {.mv_size = 0};
+    const int rc = e->writing.spilled_long ? mdb_cursor_get(c, &key, &old, MDB_SET) : MDB_NOTFOUND;
+
+    if (rc != 0)
+        return rc == MDB_NOTFOUND ? 0 : rc;
+    return old.mv_size / e->page_size > value_size / e->page_size ? env_delete(e, c) : 0;
 }
 
 /* ---- a leak of LMDB before 0.9.25 (its issue 9155), which Debian 12 has ---- */

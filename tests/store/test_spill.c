@@ -20,6 +20,7 @@ static raft_index last;
 static struct command_result result;
 static uint64_t hash; /* of the store after the last entry */
 static struct bytes scratch;
+static uint64_t history_room;
 
 static struct kv_store *open_store(const char *name)
 {
@@ -38,7 +39,7 @@ static void apply_entry(struct entry *e)
 static raft_index apply(struct command c)
 {
     c.has_envelope = true;
-    c.envelope = (struct envelope){.origin.time_ms = 1, .history_room = UINT64_MAX};
+    c.envelope = (struct envelope){.origin.time_ms = 1, .history_room = history_room};
     apply_entry(command_at(++last, 1, &c));
     return last;
 }
@@ -53,6 +54,7 @@ static void setup(void)
     crash_disk_in_memory();
     temp_make();
     bytes_init(&scratch, BYTES_NO_LIMIT);
+    history_room = UINT64_MAX;
     s = open_store("kv");
     apply_entry(config_at(1, 1, 1));
     apply_entry(
@@ -184,6 +186,33 @@ START_TEST(an_entry_that_changes_many_pages_takes_little_memory)
 }
 END_TEST
 
+/* LMDB would read each long value back, to write the short one into its pages. */
+START_TEST(long_values_of_the_same_transaction_are_replaced_in_little_memory)
+{
+    enum { KEYS = 56 };
+    const size_t before = allocated();
+    raft_index deletion = 0;
+    uint64_t used = 0;
+
+    set_keys((struct keys){0, KEYS, MB});
+    used = kv_store_used(s);
+    deletion = erase_from("k");
+    commit();
+    undo((struct undo){.scope = UNDO_REVISION, .revision = deletion});
+    history_room = 0;
+    bytes_reset(&scratch);
+    for (uint32_t i = 0; i < KEYS; i++) {
+        char key[16];
+
+        snprintf(key, sizeof key, "k%07u", i);
+        command_part_append(&scratch, &(struct record){.key = T(key), .value = T("v")});
+    }
+    apply((struct command){.op = COMMAND_SET_MANY, .value = bytes_view(&scratch)});
+    ck_assert_uint_lt(allocated(), before + MEMORY_MAX);
+    ck_assert_uint_lt(kv_store_used(s), used / KEYS);
+}
+END_TEST
+
 /* LMDB 0.9.24 would lose a megabyte with each. */
 START_TEST(large_transactions_leak_no_memory)
 {
@@ -288,6 +317,7 @@ static void add(TCase *c)
     tcase_add_loop_test(c, a_large_deletion_and_its_undo_take_little_memory_and_show_at_once, 0,
                         sizeof value_sizes / sizeof *value_sizes);
     tcase_add_test(c, an_entry_that_changes_many_pages_takes_little_memory);
+    tcase_add_test(c, long_values_of_the_same_transaction_are_replaced_in_little_memory);
     tcase_add_test(c, large_transactions_leak_no_memory);
     tcase_add_test(c, an_undo_of_more_keys_than_it_holds_knows_them_all);
     tcase_add_test(c, a_power_cut_while_pages_are_written_out_leaves_whole_revisions);
