@@ -1,10 +1,12 @@
 /* A member that does not lead hands requests to its leader (forward.c). The member and its link are
  * real. The test stands for the leader's event loop, and so chooses when an answer comes. */
+#include <stdatomic.h>
 #include <string.h>
 
 #include "../suite.h"
 #include "base/clock.h"
 #include "etcd/messages.h"
+#include "etcd/rpc.h"
 #include "etcd_test.h"
 #include "wire/protobuf.h"
 
@@ -216,11 +218,35 @@ static void hold_applier_until(raft_time until)
     node_unlock(member->node, &s);
 }
 
-/* The leader answers late, and the member does not get the write, as when it is cut off then. Its
- * wait for the write has what is left of the 7 s, and no deadline of its own. */
+static atomic_bool answers_late;
+static _Atomic uint64_t last_limit_ms;
+
+/* The linker sends the calls of rpc_barrier and service_call_limit here (Makefile.inc). */
+typedef void barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
+barrier real_barrier __asm__("__real_rpc_barrier");
+barrier late_barrier __asm__("__wrap_rpc_barrier");
+typedef void limit(struct service_call *c, uint64_t ms);
+limit real_limit __asm__("__real_service_call_limit");
+limit noted_limit __asm__("__wrap_service_call_limit");
+
+void late_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
+{
+    if (atomic_exchange(&answers_late, false))
+        r->course.began_us -= 8000000;
+    real_barrier(r, consistency, next);
+}
+
+void noted_limit(struct service_call *c, uint64_t ms)
+{
+    last_limit_ms = ms;
+    real_limit(c, ms);
+}
+
+/* The leader answers after 8 s, and the member does not get the write, as when it is cut off then.
+ * Its wait for the write has what is left of the 7 s, and no deadline of its own. */
 START_TEST(a_forwarded_write_has_one_deadline_for_all_its_waits)
 {
-    uint64_t answered_ms = 0;
+    struct bytes response = {.limit = BYTES_NO_LIMIT};
     int64_t id = 0;
 
     start_follower();
@@ -229,11 +255,13 @@ START_TEST(a_forwarded_write_has_one_deadline_for_all_its_waits)
     open_stream(TXN);
     send_message(A_WRITE);
     id = take_request().id;
-    sleep_ms(6500);
-    answered_ms = clock_now_ms();
-    answer(&(struct etcd_envelope){.id = id});
-    receive_message(); /* the answer, or on a busy machine the error for the deadline */
-    ck_assert_uint_lt(clock_now_ms() - answered_ms, SERVICE_DEADLINE_MS - 100);
+    answers_late = true;
+    pb_nest(&response, etcd_empty, &(struct etcd_header){.revision = (int64_t)result.stamp.index});
+    answer(&(struct etcd_envelope){.id = id, .message = bytes_view(&response)});
+    bytes_clear(&response);
+    expect_message("{}");
+    ck_assert(!answers_late);
+    ck_assert_uint_eq(last_limit_ms, 0);
     hold_applier_until(0);
     stop();
 }

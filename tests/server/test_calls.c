@@ -451,6 +451,22 @@ START_TEST(a_call_says_why_the_store_is_not_read)
 }
 END_TEST
 
+START_TEST(a_limit_shortens_the_deadline_of_a_call)
+{
+    begin_test();
+    bootstrap(new_server(0));
+    set_until_accepted(&servers[0], "k", "v");
+    read_from(0, "k");
+    service_call_limit(calls[0], 100);
+    service_calls_begin(servers[0].node, calls, 1, &result.stamp);
+    const uint64_t due_ms = service_call_due(calls[0]) / 1000;
+    ck_assert_uint_le(due_ms, clock_now_ms() + 100);
+    await_open(servers[0].node, 1);
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
 /* Its client is gone, but not its effect, and the call can be used anew. */
 START_TEST(an_abandoned_write_goes_on)
 {
@@ -663,6 +679,6 @@ TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_
           a_serializable_read_sees_a_bulk_write, a_serializable_read_waits_for_a_write_that_was_passed_on,
           a_follower_refuses_calls_at_once, calls_without_a_quorum_end, calls_wait_for_a_leader,
           a_write_that_meets_the_changeover_keeps_its_origin, a_call_says_why_the_store_is_not_read,
-          an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
-          a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
+          a_limit_shortens_the_deadline_of_a_call, an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes,
+          a_wait_ends_like_a_read, a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
           waits_cost_nothing_while_other_keys_change)
