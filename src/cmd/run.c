@@ -74,12 +74,32 @@ static int initialise_member(struct run *r, raft_id id, struct why *why)
     return datadir_wipe(r->datadir, &identity, why);
 }
 
+/* The other members may have been lost since the leader refused this one. Then an old copy is all
+ * that is left of the keys. */
+static int replace_old_copy(struct run *r, struct why *why)
+{
+    const struct identity *identity = datadir_identity(r->datadir);
+    int err = 0;
+
+    log_info("an older copy is emptied when another member answers: datadir=%s", r->options->datadir);
+    r->join.id = identity->id;
+    err = join_await_member(&r->join, identity->cluster);
+    if (err != 0)
+        return why_set(why, err,
+                       "%s is an older copy, and is kept because no other member of its cluster answers: start them, "
+                       "or see raftd-operations(7), A LOST MAJORITY",
+                       r->options->datadir);
+    return initialise_member(r, 0, why);
+}
+
 static int load_identity(struct run *r, struct why *why)
 {
     const struct identity *identity = datadir_identity(r->datadir);
 
     if (start_check_identity(r->options, identity, why) != 0)
         return ERR_INVALID;
+    if (identity->is_old_copy)
+        return replace_old_copy(r, why);
     /* A join that was interrupted goes on with the id that the cluster may know already. */
     if (identity->joined == 0 && r->join.targets != NULL)
         return initialise_member(r, identity->id, why);

@@ -231,6 +231,26 @@ void join_identify(struct address to, raft_time until, const char *forming, stru
                 address_format(&to, at, sizeof at), theirs, forming);
 }
 
+int join_await_member(const struct join_request *j, uint64_t cluster)
+{
+    const raft_time until = clock_now_ms() + j->timeout_ms;
+
+    do {
+        for (struct view rest = view_of_text(j->targets); rest.size > 0;) {
+            struct join_self one = {.cluster = 0};
+            struct address target;
+
+            if (join_next_target(&rest, &target) == 0)
+                join_identify(target, clock_now_ms() + ASK_MS, NULL, &one, NULL);
+            if (one.cluster == cluster && one.id != j->id)
+                return 0;
+        }
+        if (pause_or_stop(j, clock_now_ms() + ASK_PAUSE_MS))
+            return ERR_STOPPED;
+    } while (clock_now_ms() < until);
+    return ERR_TIMEOUT;
+}
+
 raft_id join_invite(const struct secret *secret, struct address to, const char *name,
                     const struct service_invitation *i, raft_time until, struct why *why)
 {

@@ -30,6 +30,10 @@ struct join_request {
  * missing. Called without the lock. */
 int join_ask_others(const struct join_request *j, bool *taken, struct why *why);
 
+/* Asks the targets until one is a member of `cluster`, and not this server. ERR_STOPPED;
+ * ERR_TIMEOUT. Called without the lock. */
+int join_await_member(const struct join_request *j, uint64_t cluster);
+
 struct joined {
     uint64_t cluster;
     raft_index index;

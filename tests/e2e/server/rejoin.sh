@@ -122,6 +122,10 @@ matches "its leader has a condition" '"code":"old_copy"' "$body"
 check "and shows its lag" shows 1 '"name":"n3"[^}]*"lag":[1-9]'
 "$raftd" -check -p "$(port 3)" -peer-port "$(peer_port 3)" -rejoin=false "$dir/node.3" >"$dir/check.out" 2>&1
 check "it would not start again" grep -q 'is an older copy' "$dir/check.out"
+new_log 3
+start 3 -name n3 -join "localhost:$(port 4)" -join-timeout 500ms
+ends_with "with -rejoin it ends while no other member answers" 3 1 'is kept because no other member'
+equals "and keeps what may be the last copy" "$id" "$(stored 3 id)"
 up 3
 eventually "with -rejoin it comes back" 30 are_whole 1 2 3
 check "under a new id" test "$(stored 3 id)" != "$id"
