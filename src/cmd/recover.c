@@ -264,6 +264,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     identity.joined = new_cluster_first_index(r->state.last, above);
     identity.removed = false;
     identity.is_old_copy = false;
+    identity.is_restored = false;
     err = datadir_save(r->datadir, &identity, why);
     if (err == 0)
         err = leap(r, identity.joined, why);

@@ -62,6 +62,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
 
     r->identity.cluster = clock_random_id();
     r->identity.id = clock_random_id();
+    r->identity.is_restored = true;
     if (name != NULL)
         snprintf(r->identity.name, sizeof r->identity.name, "%s", name);
     else

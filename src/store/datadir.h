@@ -36,6 +36,7 @@ struct identity {
     bool removed; /* the member was removed and must never start again as this member */
     /* with `removed`, which earlier releases heed: DATADIR lacks what the member acknowledged */
     bool is_old_copy;
+    bool is_restored; /* raftd restore has founded the cluster with this member */
 };
 
 struct datadir;

@@ -22,10 +22,11 @@
  * the next open finishes that. Lines that a release does not know follow those that it does. */
 static size_t print_fields(char text[IDENTITY_MAX], const struct identity *i, bool wipe)
 {
-    return (size_t)snprintf(
-        text, IDENTITY_MAX,
-        "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64 "\nremoved=%d\nwipe=%d\n%s",
-        DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe, i->is_old_copy ? "old-copy=1\n" : "");
+    return (size_t)snprintf(text, IDENTITY_MAX,
+                            "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64
+                            "\nremoved=%d\nwipe=%d\n%s%s",
+                            DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe,
+                            i->is_old_copy ? "old-copy=1\n" : "", i->is_restored ? "restored=1\n" : "");
 }
 
 static char *print_checksum(char line[CHECKSUM_LINE + 1], const char *text, size_t size)
@@ -55,6 +56,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
     i->joined = strtoull(after(text, "\njoined="), NULL, 10);
     i->removed = *after(text, "\nremoved=") == '1';
     i->is_old_copy = *after(text, "\nold-copy=") == '1';
+    i->is_restored = *after(text, "\nrestored=") == '1';
     d->wipe = *after(text, "\nwipe=") == '1';
     printed = print_fields(expected, i, d->wipe);
     if (strncmp(text, expected, printed) != 0)

@@ -33,15 +33,11 @@ const struct stranger *seeds_stranger(const struct shared *s)
     return NULL;
 }
 
-/* A member that bootstraps has joined with entry 1, and one that joins finds other members in each
- * configuration, present or removed. */
 bool seeds_is_restored_alone(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
-    if (all->count != 1 || all->gone_count != 0)
-        return false;
-    return all->list[0].id == s->self.id && s->self.joined > 1;
+    return s->self.is_restored && all->count == 1 && all->gone_count == 0;
 }
 
 bool seeds_delay_keys(const struct shared *s)

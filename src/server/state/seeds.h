@@ -4,7 +4,8 @@
  * Each raftd restore founds a cluster. A backup that is restored at each member, as for etcd,
  * gives clusters of one member that name each other, and clients that take them for one. Such a
  * member refuses keys until another member joins it, or the others have left their clusters. A
- * cluster that was founded empty, or has ever had another member, only reports the stranger. */
+ * cluster that was founded empty, or has ever had another member, only reports the stranger. So
+ * does one of raftd recover, whose list names members that may come back with their old data. */
 #ifndef SERVER_STATE_SEEDS_H
 #define SERVER_STATE_SEEDS_H
 
@@ -35,8 +36,7 @@ void seeds_note_answer(struct shared *s, unsigned position, uint64_t cluster, co
 void seeds_note_silence(struct shared *s, unsigned position);
 
 const struct stranger *seeds_stranger(const struct shared *s); /* any of them; NULL: none */
-/* Whether raftd restore or raftd recover has founded this cluster, and it has had no other member
- * since. */
+/* Whether raftd restore has founded this cluster, and it has had no other member since. */
 bool seeds_is_restored_alone(const struct shared *s);
 /* Whether keys wait until each seed was asked. So of two such members that reach each other, one at
  * most ever takes a write. */

@@ -60,6 +60,7 @@ struct shared {
         uint64_t cluster;                            /* 0: member of none yet */
         /* The configuration entry that made it a member. */
         raft_index joined;
+        bool is_restored; /* as in its identity */
     } self;
 
     struct {

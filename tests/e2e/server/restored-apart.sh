@@ -94,4 +94,14 @@ restore 3
 up 3
 eventually "the leader reports a member that was restored by itself" 10 leader_has_stranger
 check "and goes on" write_until still 1 1 2
+
+# ---- a recovered member beside one of its former cluster ----
+
+kill9 3
+stop 1
+check "the member that was restored is recovered" "$raftd" recover -force-new-cluster "$dir/node.1"
+up 1
+eventually "it reports the old member" 10 has 1 other_cluster 1
+eventually "and is ready" 10 ready 1
+answers PUT 1 /db/recovered 201 -d 1
 finish
