@@ -191,14 +191,17 @@ bool access_admit(struct exchange *x)
     return false;
 }
 
-static bool has_changed_something(const struct exchange *x)
+/* The method says nothing, since a GET changes the members in the profile balsa. */
+static bool may_have_changed_something(const struct exchange *x)
 {
+    const int status = http_reply_status(x->request);
     bool is_dry_run = false;
 
-    (void)query_flag(x->head->query, "dry-run", &is_dry_run);
-    if (is_dry_run || http_request_reads(x->request))
+    if (x->action->parameters != NULL) /* other routes ignore what they do not know */
+        (void)query_flag(x->head->query, "dry-run", &is_dry_run);
+    if (is_dry_run)
         return false;
-    return http_reply_status(x->request) / 100 == 2;
+    return status / 100 == 2 || status == 504; /* the outcome of the latter is unknown */
 }
 
 void access_log_authority(const struct exchange *x)
@@ -206,7 +209,7 @@ void access_log_authority(const struct exchange *x)
     static struct log_limit without_change = {.level = LOG_LEVEL_INFO, .subject = "administrative requests"};
     struct log_limit *limit = NULL;
 
-    if (x->authority != AUTHORITY_NONE && !has_changed_something(x))
+    if (x->authority != AUTHORITY_NONE && !may_have_changed_something(x))
         limit = &without_change;
     if (x->action->call == PLAIN_ACTIVITY) /* it changes nothing, and comes every two seconds */
         return;

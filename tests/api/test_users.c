@@ -6,6 +6,7 @@
 
 #include "../suite.h"
 #include "api_common/users.h"
+#include "base/log_limit.h"
 #include "base/text.h"
 #include "client.h"
 #include "fake_history.h"
@@ -435,6 +436,42 @@ START_TEST(routes_of_other_profiles)
 }
 END_TEST
 
+#define REPEATS (10 * LOG_LIMIT_LINES)
+
+/* How many of REPEATS such requests of an administrator have a line. */
+static unsigned lines_of(enum profile profile, const char *method, const char *path, enum service_code answer)
+{
+    const int real_stderr = dup(STDERR_FILENO);
+    FILE *log = fdopen(memfd_create("log", 0), "r");
+    struct world *w = start_with_users(profile);
+    unsigned count = 0;
+    char line[400];
+
+    w->fake->answer = answer;
+    ck_assert_int_ge(dup2(fileno(log), STDERR_FILENO), 0);
+    for (unsigned i = 0; i < REPEATS; i++)
+        send_request(w, method, path, "Authorization: Bearer a\r\n", NULL);
+    end_world(w);
+    dup2(real_stderr, STDERR_FILENO);
+    close(real_stderr);
+    rewind(log);
+    while (fgets(line, sizeof line, log) != NULL)
+        count += strstr(line, "request of an administrator") != NULL;
+    fclose(log);
+    return count;
+}
+
+START_TEST(each_request_that_may_have_changed_the_members_is_logged)
+{
+    ck_assert_uint_eq(lines_of(PROFILE_RAFTD, "DELETE", "/cluster/members/two", SERVICE_OK), REPEATS);
+    ck_assert_uint_eq(lines_of(PROFILE_RAFTD, "DELETE", "/cluster/members/two", SERVICE_UNKNOWN), REPEATS);
+    ck_assert_uint_eq(lines_of(PROFILE_BALSA, "GET", "/remove?nodeId=two", SERVICE_OK), REPEATS);
+    ck_assert_uint_eq(lines_of(PROFILE_RAFTEXAMPLE, "DELETE", "/2?dry-run=1", SERVICE_OK), REPEATS);
+    ck_assert_uint_lt(lines_of(PROFILE_RAFTD, "DELETE", "/cluster/members/two?dry-run=1", SERVICE_OK), REPEATS);
+    ck_assert_uint_lt(lines_of(PROFILE_RAFTD, "DELETE", "/cluster/members/two", SERVICE_NO_LEADER), REPEATS);
+}
+END_TEST
+
 START_TEST(the_secret_is_for_changes_of_members_alone)
 {
     struct world *w = start_with_users(PROFILE_RAFTD);
@@ -498,4 +535,5 @@ TEST_MAIN("users", without_a_file_all_is_allowed, without_a_file_a_client_is_tol
           a_token_wins_over_a_certificate, only_certificates_make_a_line_without_a_token_valid,
           a_user_is_told_its_rights, only_the_console_gets_no_basic_challenge, routes_of_raftd,
           the_undo_of_a_revision_needs_the_right_to_each_key, routes_of_other_profiles,
-          the_secret_is_for_changes_of_members_alone, a_reload_counts_for_requests_that_wait_for_a_worker)
+          each_request_that_may_have_changed_the_members_is_logged, the_secret_is_for_changes_of_members_alone,
+          a_reload_counts_for_requests_that_wait_for_a_worker)
