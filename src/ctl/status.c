@@ -186,11 +186,14 @@ static void append_advice(struct bytes *verdict, const json_t *missing)
         bytes_printf(verdict, "; start %s with an empty DATADIR, and -cluster or -join", name);
 }
 
-/* The reason for which the leader with this /status sets no key; NULL: there is none. */
-static const char *find_obstacle(const json_t *status)
+/* The reason for which that member leads but sets no key; NULL: there is none. */
+static const char *find_obstacle(const json_t *member)
 {
+    const json_t *status = json_object_get(member, "status");
     const json_t *conditions = json_object_get(status, "conditions");
 
+    if (!says_it_leads(member)) /* a full follower stops no write */
+        return NULL;
     for (size_t i = 0; i < json_array_size(conditions); i++)
         if (field_is_true(json_array_get(conditions, i), "stops_writes"))
             return field_text(json_array_get(conditions, i), "message");
@@ -205,7 +208,7 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
 {
     bool leader_answers = survey->of_leader != NULL;
     bool leader_is_known = field_number(survey->first, "leader_id") != 0;
-    const char *obstacle = find_obstacle(json_object_get(survey->witness, "status"));
+    const char *obstacle = find_obstacle(survey->witness);
 
     if (json_array_size(members_of(survey->first)) == 0) {
         bytes_append_text(verdict, "nothing can be written from here: the servers that answer have not joined a "

@@ -35,6 +35,11 @@ class Relay(http.server.BaseHTTPRequestHandler):
             body = re.sub(rb"localhost:\d+", sys.argv[3].encode(), body)
         if fault == "tunnel to a follower":
             body = body.replace(b'"active"', b'"unknown"')
+        if fault == "full follower":
+            body = re.sub(rb"localhost:\d+", self.headers["Host"].encode(), body)
+        if fault == "full follower" and self.path == "/status":
+            body = body.replace(b'"role":"leader"', b'"role":"follower"')
+            body = body.replace(b'"conditions":', b'"conditions":[{"code":"no_space","stops_writes":true}],"others":')
         if fault == "unjoined":
             body = re.sub(rb"localhost:\d+", b"", body)
         body = {"cut": body[:-9], "flip": body.replace(b"value", b"walue")}.get(fault, body)
@@ -71,6 +76,8 @@ for fault in tunnel unjoined; do
     echo $fault >fault
     gives 0 'no answer.*can lose 1 more member$' -servers "$(at 8)" status
 done
+echo full follower >fault # the only member whose /status comes
+gives 0 'no_space.*can lose 1 more member$' -servers "$(at 8)" status
 echo tunnel to a follower >fault
 gives 3 'from here: there is a leader' -servers "$(at 8)" status
 echo slow >fault
