@@ -58,6 +58,16 @@ int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
     return 0;
 }
 
+struct why users_doubt(void)
+{
+    struct why doubt;
+
+    pthread_mutex_lock(&lock);
+    doubt = loaded.doubt;
+    pthread_mutex_unlock(&lock);
+    return doubt;
+}
+
 void users_forget(void)
 {
     pthread_mutex_lock(&lock);

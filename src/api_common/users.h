@@ -33,7 +33,9 @@ struct user {
 void users_take_certificates(uint8_t hash[USERS_HASH_SIZE]);
 /* Replaces all users, unless the file is invalid. `hash` ignores comments, blanks and order. */
 int users_load(const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why);
-/* Takes both back, for tests that share a process. */
+/* FILE:LINE, cause and remedy for a right in use that is hardly what was meant; "": none is. */
+struct why users_doubt(void);
+/* Takes users and certificates back, for tests that share a process. */
 void users_forget(void);
 bool users_in_use(void);            /* a file is loaded, so tokens count */
 bool users_have_certificates(void); /* users_take_certificates was called */

@@ -132,13 +132,14 @@ static int add_permissions(const struct user *user, struct view rights, struct b
     return 0;
 }
 
-static void warn_of_doubt(const struct user *user, struct view rights)
+static void warn_of_doubt(const struct user *user, struct view rights, struct why *why)
 {
     const struct right_doubt *doubt = right_find_doubt(rights);
     struct bytes field = {.limit = BYTES_NO_LIMIT};
 
     if (doubt == NULL)
         return;
+    why_set(why, 0, "a right has a prefix, in which %s; %s", doubt->cause, doubt->remedy);
     log_field_append(&field, "rights", rights);
     log_warn("a right has a prefix, in which %s: user=%s%.*s to-do=\"%s\"", doubt->cause,
              certificate_show_name(user->name).text, (int)field.size, (const char *)field.data, doubt->remedy);
@@ -212,7 +213,7 @@ static int parse_words(char *line, enum tokens tokens, struct bytes *all, struct
         return err;
     if (all->overflow)
         return why_set(why, ERR_TOO_LONG, "all tokens together have more than %d rights", PERMISSIONS_MAX);
-    warn_of_doubt(&user, view_of_text(w.rights));
+    warn_of_doubt(&user, view_of_text(w.rights), why);
     return 0;
 }
 
@@ -224,6 +225,7 @@ static bool is_one_line(const char *line, size_t size)
     return text_size + strspn(line + text_size, LINE_ENDS) == size;
 }
 
+/* After a valid line *why has the doubt about it, if there is one. */
 static int parse_line(char *line, size_t size, enum tokens tokens, struct bytes *all, struct why *why)
 {
     if (!is_one_line(line, size))
@@ -236,7 +238,8 @@ static int parse_line(char *line, size_t size, enum tokens tokens, struct bytes 
 
 /* ---- the file ---- */
 
-static int parse_lines(FILE *file, const char *path, enum tokens tokens, struct bytes *all, struct why *why)
+static int parse_lines(FILE *file, const char *path, enum tokens tokens, struct bytes *all, struct why *doubt,
+                       struct why *why)
 {
     char *line = NULL;
     size_t capacity = 0;
@@ -244,12 +247,14 @@ static int parse_lines(FILE *file, const char *path, enum tokens tokens, struct 
 
     for (unsigned number = 1; err == 0; number++) {
         const ssize_t size = getline(&line, &capacity, file);
-        struct why fault;
+        struct why fault = {""};
 
         if (size <= 0)
             break;
         if (parse_line(line, (size_t)size, tokens, all, &fault) != 0)
             err = why_set(why, ERR_INVALID, "%s:%u: %s", path, number, fault.text);
+        else if (fault.text[0] != '\0' && doubt->text[0] == '\0')
+            why_set(doubt, 0, "%s:%u: %s", path, number, fault.text);
     }
     free(line);
     if (err != 0)
@@ -334,7 +339,7 @@ void users_file_encode(const struct permissions *p, struct bytes *out)
 int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why)
 {
     struct bytes all = {.limit = PERMISSIONS_MAX * sizeof(struct permission)};
-    struct permissions read;
+    struct permissions read = {.count = 0};
     FILE *file = NULL;
     int err = 0;
 
@@ -343,9 +348,10 @@ int users_file_read(const char *path, enum tokens tokens, struct permissions *ou
     file = fopen(path, "re");
     if (file == NULL)
         return why_set(why, err_from_errno(errno), "-users %s cannot be read: %s", path, strerror(errno));
-    err = parse_lines(file, path, tokens, &all, why);
+    err = parse_lines(file, path, tokens, &all, &read.doubt, why);
     fclose(file);
-    read = (struct permissions){.items = (struct permission *)all.data, .count = count_of(&all)};
+    read.items = (struct permission *)all.data;
+    read.count = count_of(&all);
     if (err != 0) {
         users_file_clear(&read);
         return err;

@@ -23,6 +23,7 @@ struct permissions {
     struct permission *items;          /* by token, then by name, then by prefix */
     const struct permission **by_name; /* the same by name, and then in that order */
     size_t count;
+    struct why doubt; /* about the first right that is hardly what was meant; "": there is none */
 };
 
 /* A line needs no token where a certificate can name its user. */

@@ -220,6 +220,12 @@ static void report_reload(struct run *r, enum condition refused, const char *opt
     node_set_condition(r->node, refused, message.text);
 }
 
+static void report_users(struct run *r)
+{
+    report_reload(r, CONDITION_USERS_FILE_REFUSED, "-users", &r->users_refusal);
+    node_set_condition(r->node, CONDITION_DOUBTFUL_RIGHT, users_doubt().text);
+}
+
 static int serve_clients(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
@@ -283,7 +289,7 @@ static int open_member(struct run *r, struct why *why)
                  (unsigned long long)status.log_last);
     }
     tls_facts_report(&r->tls_facts, o, time(NULL), r->node);
-    report_reload(r, CONDITION_USERS_FILE_REFUSED, "-users", &r->users_refusal);
+    report_users(r);
     /* A client may write as soon as the port is open. */
     node_await_own_leadership(r->node, LEAD_FIRST_MS);
     err = serve_clients(r, why);
@@ -335,7 +341,7 @@ static void reload_users(struct run *r)
         return;
     const int err = load_users(r, &why);
     r->users_refusal = why;
-    report_reload(r, CONDITION_USERS_FILE_REFUSED, "-users", &why);
+    report_users(r);
     if (err != 0) {
         log_error("the users stay as they were: %s", why.text);
         return;

@@ -19,6 +19,9 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_USERS_FILE_REFUSED] = {"users_file_refused",
                                       .public_message = "the file of -users was refused, and would stop the next "
                                                         "start; an administrator is told why"},
+    [CONDITION_DOUBTFUL_RIGHT] = {"doubtful_right", .public_message =
+                                                        "a right in the file of -users is hardly what was meant; an "
+                                                        "administrator is told which"},
     [CONDITION_SECRET_FILE_REFUSED] = {"secret_file_refused"},
     [CONDITION_TLS_FILES_REFUSED] = {"tls_files_refused"},
     [CONDITION_CERTIFICATE_HELD_BACK] = {"certificate_held_back"},

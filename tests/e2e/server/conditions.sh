@@ -51,6 +51,13 @@ RAFTCTL_SERVERS=https://localhost:$(port 1)
 start 1 "${with_all[@]}"
 eventually "a sound member has no condition" 10 has_none
 
+printf 'web read:"a/" sha256:%064d\n' 1 >>users
+shows doubtful_right '^warning: a: users:3: .*quotation marks are part of the keys; leave them out'
+ask_status -token-file report.token
+matches "others do not learn which" 'meant; an administrator is told which \[doubtful_right' "$said"
+cp users.good users
+eventually "a corrected right ends that" 10 has_none
+
 printf 'web hidden\xff sha256:%064d\n' 1 >>users
 shows users_file_refused '^warning: a: .*would stop the next start; correct it: users:3: unknown right hidden\? '
 matches "the last line and the exit status stay" '^0 can lose 0 more members$' "$status ${said##*$'\n'}"
