@@ -14,24 +14,20 @@ static bool is_slow(const struct api_context *api, const struct ended_request *r
     return threshold_ms != 0 && request->duration_us >= 1000 * threshold_ms && ended_request_is_timed(request);
 }
 
-/* A missing key and a condition that does not hold are ordinary results. A wait has no time that
- * counts, and its client may leave without a fault. */
+/* A wait has no time that counts, and its client may leave without a fault. */
 static bool has_failed(const struct ended_request *request)
+{
+    if (request->outcome == OUTCOME_ABANDONED)
+        return ended_request_is_timed(request);
+    return request->outcome == OUTCOME_FAILED;
+}
+
+/* A missing key and a condition that does not hold are ordinary results. */
+static bool is_refused(const struct ended_request *request)
 {
     const int status = request->http_status;
 
-    switch (request->outcome) {
-    case OUTCOME_OK:
-    case OUTCOME_REDIRECTED:
-        break;
-    case OUTCOME_REFUSED:
-        return status != 404 && status != 409 && status != 412;
-    case OUTCOME_FAILED:
-        return true;
-    case OUTCOME_ABANDONED:
-        return ended_request_is_timed(request);
-    }
-    return false;
+    return request->outcome == OUTCOME_REFUSED && status != 404 && status != 409 && status != 412;
 }
 
 static void count_activity(struct activity *activity, const struct ended_request *request)
@@ -43,6 +39,7 @@ static void count_activity(struct activity *activity, const struct ended_request
         .key = request->key,
         .load = {.requests = 1,
                  .failed = has_failed(request),
+                 .refused = is_refused(request),
                  .bytes_in = request->bytes_in,
                  .bytes_out = request->bytes_out,
                  .time_us = is_timed ? request->duration_us : 0},

@@ -23,13 +23,14 @@
 #define TALLY_SLICES      6u  /* of the window, beside the present one */
 
 struct load {
-    uint64_t requests, failed, bytes_in, bytes_out, time_us;
+    uint64_t requests, failed, refused, bytes_in, bytes_out, time_us;
 };
 
 static inline void load_add(struct load *restrict sum, const struct load *restrict more)
 {
     sum->requests += more->requests;
     sum->failed += more->failed;
+    sum->refused += more->refused;
     sum->bytes_in += more->bytes_in;
     sum->bytes_out += more->bytes_out;
     sum->time_us += more->time_us;

@@ -126,6 +126,19 @@ void cell_count(struct bytes *out, struct cell c)
         bytes_append_text(out, MISSING);
 }
 
+long load_failures(const json_t *load)
+{
+    return field_number(load, "failed") + field_number(load, "refused");
+}
+
+void cell_failures(struct bytes *out, struct cell c)
+{
+    if (field_exists(c.row, "failed"))
+        bytes_printf(out, "%ld", load_failures(c.row));
+    else
+        bytes_append_text(out, MISSING);
+}
+
 void cell_rate(struct bytes *out, struct cell c)
 {
     append_short(out, number_of(c) * 1000 / (double)c.window_ms, "");

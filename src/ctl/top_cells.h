@@ -18,5 +18,8 @@ typedef void cell_writer(struct bytes *out, struct cell c);
 cell_writer cell_name, cell_key, cell_count, cell_rate, cell_bytes, cell_time_us, cell_time_ms;
 /* These take what they need from the row. */
 cell_writer cell_member, cell_member_note, cell_mean_time, cell_keys, cell_leased_key, cell_holder, cell_longest_wait;
+cell_writer cell_failures;
+
+long load_failures(const json_t *load); /* its requests that failed or were refused */
 
 #endif

@@ -40,7 +40,7 @@ struct table {
 #define NUMBER(least_width) .layout = {ALIGN_NUMBER, least_width}
 #define LOAD_COLUMNS \
     {"REQUESTS", cell_count, "requests", NUMBER(8)}, {"PER S", cell_rate, "requests", NUMBER(5)}, \
-    {"FAILED", cell_count, "failed", NUMBER(6)}, \
+    {"FAILED", cell_failures, NULL, NUMBER(6)}, \
     {"IN", cell_bytes, "bytes_in", NUMBER(9)}, {"OUT", cell_bytes, "bytes_out", NUMBER(9)}, \
     {"TIME", cell_time_us, "time_us", NUMBER(7)}, {"MEAN", cell_mean_time, NULL, NUMBER(7), .needs_wide_screen = true}
 
@@ -122,7 +122,7 @@ static void add_head(struct page *p)
     cell_time_ms(&line, cell_of(p, p->activity, "window_ms"));
     bytes_printf(&line, ": %ld request%s, ", requests, text_plural((uint64_t)requests));
     cell_rate(&line, cell_of(p, total, "requests"));
-    bytes_printf(&line, " per second, %ld failed, ", field_number(total, "failed"));
+    bytes_printf(&line, " per second, %ld failed, ", load_failures(total));
     cell_bytes(&line, cell_of(p, total, "bytes_in"));
     bytes_append_text(&line, " in, ");
     cell_bytes(&line, cell_of(p, total, "bytes_out"));

@@ -1,5 +1,6 @@
 #include "etcd/rpc_report.h"
 
+#include "api_common/activity.h"
 #include "api_common/request_end.h"
 #include "base/clock.h"
 #include "etcd/kv_op.h"
@@ -125,4 +126,14 @@ void rpc_report_end(struct rpc *r)
     if (r->report.is_decoded)
         note_subject(&ended, r->method->request, &r->request);
     request_ended(r->api, &ended);
+}
+
+void rpc_report_refused_watch(const struct rpc *r, struct view key)
+{
+    const struct counted_request refused = {.client = view_of_text(r->caller.ip),
+                                            .user = view_of_text(users_proven_name(&r->caller.user)),
+                                            .key = key,
+                                            .load = {.requests = 1, .refused = 1}};
+
+    activity_count(r->api->activity, clock_now_us(), &refused);
 }

@@ -9,5 +9,7 @@
 
 /* For an rpc that has ended, and is not offloaded. */
 void rpc_report_end(struct rpc *r);
+/* For /activity alone: a watch of `key` is refused, and its stream goes on. */
+void rpc_report_refused_watch(const struct rpc *r, struct view key);
 
 #endif

@@ -7,6 +7,7 @@
 #include "api_common/feed.h"
 #include "base/check.h"
 #include "etcd/key_range.h"
+#include "etcd/rpc_report.h"
 #include "etcd/watch_events.h"
 #include "etcd/watch_stream.h"
 
@@ -38,11 +39,12 @@ static const char *find_fault(const struct watch_stream *s, const struct etcd_wa
 
 /* An error would end the other watches of the stream, too. So etcd answers that the watch is
  * created and cancelled at once. */
-static void refuse(struct watch_stream *s, const char *reason)
+static void refuse(struct watch_stream *s, struct view key, const char *reason)
 {
     const struct etcd_watch_response refusal = {
         .watch_id = NO_WATCH_ID, .created = true, .canceled = true, .cancel_reason = view_of_text(reason)};
 
+    rpc_report_refused_watch(s->rpc, key);
     watch_stream_respond(s, (uint64_t)s->rpc->header.revision, &refusal);
 }
 
@@ -69,12 +71,12 @@ static void create(struct watch_stream *s, const struct etcd_watch_create *q)
 
     if (!watch_stream_may_read(s, &range)) {
         rpc_log_refusal(r);
-        refuse(s, WATCH_DENIED);
+        refuse(s, q->key, WATCH_DENIED);
         return;
     }
     fault = find_fault(s, q, &range);
     if (fault != NULL) {
-        refuse(s, fault);
+        refuse(s, q->key, fault);
         return;
     }
     w = watch_stream_add(s, q, &range, start_index(r, q->start_revision), watch_events_serve);

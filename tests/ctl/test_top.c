@@ -39,11 +39,12 @@ static const char *table_in(const char *text)
 
 static json_t *three_clients(void)
 {
-    return json_loads("{\"window_ms\":60000,\"clients\":["
-                      "{\"client\":\"often\",\"requests\":6000,\"failed\":3,\"bytes_in\":999,\"time_us\":600000},"
-                      "{\"client\":\"large\",\"requests\":30,\"bytes_out\":5000000,\"time_us\":30},"
-                      "{\"client\":\"slow\",\"requests\":2,\"bytes_in\":1000,\"time_us\":150000000}]}",
-                      0, NULL);
+    return json_loads(
+        "{\"window_ms\":60000,\"clients\":["
+        "{\"client\":\"often\",\"requests\":6000,\"failed\":1,\"refused\":2,\"bytes_in\":999,\"time_us\":600000},"
+        "{\"client\":\"large\",\"requests\":30,\"bytes_out\":5000000,\"time_us\":30},"
+        "{\"client\":\"slow\",\"requests\":2,\"bytes_in\":1000,\"time_us\":150000000}]}",
+        0, NULL);
 }
 
 START_TEST(loads_have_units_and_the_order_that_was_asked_for)

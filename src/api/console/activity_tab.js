@@ -8,7 +8,8 @@ import {age, duration, number, size} from './words.js';
 
 /**
  * @typedef {import('./dom.js').Child} Child
- * @typedef {{requests: number, failed: number, bytes_in: number, bytes_out: number, time_us: number}} Load
+ * @typedef {{requests: number, failed: number, refused: number, bytes_in: number, bytes_out: number,
+ *   time_us: number}} Load
  * @typedef {{member: string, client: string, user: string}} Origin
  * @typedef {Origin & {api: string, prefix: string, key?: string, end?: string, lag: number}} Watch
  * @typedef {{lease?: string, key?: string, first_key?: string, ttl_ms: number, left_ms: number}} Lease
@@ -84,6 +85,8 @@ const timeLeft = ({left_ms: left, ttl_ms: ttl}) =>
 /** @type {(a: Activity, amount: number) => number} */
 const perSecond = (a, amount) => amount * 1000 / Math.max(1, a.window_ms);
 /** @param {Load} load */
+const failures = load => load.failed + load.refused;
+/** @param {Load} load */
 const meanTime = load => load.requests > 0 ? duration(load.time_us / load.requests / 1000) : '–';
 
 /** @type {(a: Activity, order: Order, most: number) => HTMLElement[]} */
@@ -98,7 +101,7 @@ function loadSections(a, order, most) {
   const by = (title, rows, name) => section({title: `By ${title.toLowerCase()}`, none: 'No requests.', most}, [
     [title, row => el('span', 'gauge', name(row), bar(measure(row) / (measure(a.total) || 1), 'Share of all'))],
     ['Requests/s', row => number(Number(perSecond(a, row.requests).toFixed(2))), 'number'],
-    ['Failed', row => el('span', row.failed > 0 ? 'failed' : 'soft', number(row.failed)), 'number'],
+    ['Failed', row => el('span', failures(row) > 0 ? 'failed' : 'soft', number(failures(row))), 'number'],
     ['In/s', row => size(perSecond(a, row.bytes_in)), 'number'],
     ['Out/s', row => size(perSecond(a, row.bytes_out)), 'number'],
     ['Mean time', meanTime, 'number'],
@@ -163,7 +166,7 @@ const report = (a, order, most) => [
     notice('warn', `The figures of ${m.name} are missing: it ${ABSENCES[m.state] ?? m.state}.`))),
   el('section', {class: 'card totals', 'aria-label': 'Totals'}, factList([
     ['Requests', `${number(Number(perSecond(a, a.total.requests).toFixed(1)))} /s`],
-    ['Failed', number(a.total.failed)],
+    ['Failed', number(failures(a.total))],
     ['In', `${size(perSecond(a, a.total.bytes_in))}/s`],
     ['Out', `${size(perSecond(a, a.total.bytes_out))}/s`],
     ['Mean time', meanTime(a.total)],

@@ -35,9 +35,9 @@ gets 404 'use API v3; Patroni: etcd3' - GET 1 /v2/machines
 
 # ---- a client that is refused ----
 
-failed() {
+total() { # FIELD
     as admin GET 1 /activity
-    grep -o '"total":{[^}]*' <<<"$body" | sed 's/.*"failed":\([0-9]*\).*/\1/'
+    grep -o '"total":{[^}]*' <<<"$body" | grep -o "\"$1\":[0-9]*" | cut -d: -f2
 }
 
 # flood PATH [CURL-OPTION...]: 200 requests without a certificate.
@@ -45,14 +45,15 @@ flood() {
     curl -s -m "$patience" --cacert ca.crt "${@:2}" "https://localhost:$(port 1)$1?[1-200]" >/dev/null
 }
 
-before=$(failed)
+before=$(total refused) failed=$(total failed)
 gets 404 '' admin GET 1 /db/missing
-check "a missing key is no failure" [ "$(failed)" -le "$before" ]
+check "a missing key is no refusal" [ "$(total refused)" -le "$before" ]
 SECONDS=0
 flood /db/k
-check "a refused request is one" [ "$(failed)" -ge $((before + 150)) ]
+check "a request without a right is one" [ "$(total refused)" -ge $((before + 150)) ]
 flood /v3/kv/range -d '{"key":"aw=="}'
-check "also in etcd's API" [ "$(failed)" -ge $((before + 300)) ]
+check "also in etcd's API" [ "$(total refused)" -ge $((before + 300)) ]
+check "none of them has failed for a reason in the cluster" [ "$(total failed)" -le "$failed" ]
 periods=$((SECONDS / 5 + 2))
 stop 1
 lines=$(grep -c 'request refused' node.1.log)

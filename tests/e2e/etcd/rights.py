@@ -34,6 +34,16 @@ def the_history_names_the_user_of_a_lock(client):
     same([json.loads(line)["user"] for line in lines.body.splitlines()], ["web"] * 2)
 
 
+@case(Grpc)
+def a_watch_without_the_right_counts_as_refused(client):
+    web, = login(client, "web")
+    with web.stream("watch", dict(create_request=dict(key=b"denied/k"))) as watch:
+        same(next(watch).body["canceled"], True)
+    prefixes = json.loads(plain(follower(), "GET", "/activity",
+                                headers={"Authorization": "Bearer " + token("admin")}).body)["prefixes"]
+    same([(row["refused"], row["failed"]) for row in prefixes if row["prefix"] == "denied/"], [(1, 0)])
+
+
 @case(Grpc, Gateway)
 def calls_need_a_token(client):
     nobody, stranger = client(follower()), client(follower(), token=token("stranger"))
