@@ -1,11 +1,13 @@
 #include "store/ballast.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -24,6 +26,7 @@ struct ballast {
     pthread_mutex_t lock; /* held while the following change */
     int fd;               /* -1: the file could not be opened yet */
     atomic_ullong size;
+    atomic_ullong for_root; /* blocks that the disk reserves for root; 0: none, or not seen yet */
 };
 
 static uint64_t size_for_disk(const char *directory)
@@ -36,6 +39,20 @@ static uint64_t size_for_disk(const char *directory)
     return size / STEP_LEAST * STEP_LEAST;
 }
 
+/* Bytes that root has taken from its reserve on ext4. Freed blocks refill that first, and until
+ * then reach no other user. The size of the reserve shows only while others have space, too. */
+static uint64_t owed_to_root(struct ballast *b)
+{
+    struct statfs fs;
+    uint64_t reserve = 0;
+
+    if (geteuid() == 0 || statfs(b->path.text, &fs) != 0 || fs.f_type != EXT4_SUPER_MAGIC)
+        return 0;
+    reserve = fs.f_bavail > 0 ? fs.f_bfree - fs.f_bavail : b->for_root;
+    b->for_root = reserve;
+    return (reserve - MIN(reserve, fs.f_bfree)) * (uint64_t)fs.f_bsize;
+}
+
 struct ballast *ballast_open(const char *path)
 {
     struct ballast *b = xcalloc(1, sizeof *b);
@@ -45,6 +62,7 @@ struct ballast *ballast_open(const char *path)
     b->fd = -1;
     CHECK(pthread_mutex_init(&b->lock, NULL) == 0);
     ballast_fill(b);
+    (void)owed_to_root(b); /* to see the reserve */
     return b;
 }
 
@@ -113,9 +131,14 @@ bool ballast_release(struct ballast *b, uint64_t bytes)
     return has_freed;
 }
 
-enum ballast_level ballast_level(const struct ballast *b)
+enum ballast_level ballast_level(struct ballast *b)
 {
-    if (b == NULL || b->size >= b->wanted / 2)
+    uint64_t owed = 0;
+
+    if (b == NULL)
         return BALLAST_AMPLE;
-    return b->size >= SIZE_LEAST ? BALLAST_LOW : BALLAST_SPENT;
+    owed = owed_to_root(b);
+    if (b->size >= owed + b->wanted / 2)
+        return BALLAST_AMPLE;
+    return b->size >= owed + SIZE_LEAST ? BALLAST_LOW : BALLAST_SPENT;
 }

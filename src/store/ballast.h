@@ -30,6 +30,7 @@ enum ballast_level {
     BALLAST_LOW,   /* less than half */
     BALLAST_AMPLE
 };
-enum ballast_level ballast_level(const struct ballast *b);
+/* Counts only the bytes that this process would get back. May ask the file system. */
+enum ballast_level ballast_level(struct ballast *b);
 
 #endif

@@ -3,12 +3,14 @@
  * in a mount namespace of its own. */
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -35,8 +37,29 @@ int fallocate(int fd, int mode, off_t offset, off_t len)
     return -1;
 }
 
+/* The disk passes for ext4, whose reserve for root has so many blocks left; 0: it does not. */
+static fsblkcnt_t left_to_root;
+static uid_t user;
+
+int statfs(const char *file, struct statfs *buf)
+{
+    const int rc = (int)syscall(SYS_statfs, file, buf);
+
+    if (rc == 0 && left_to_root != 0) {
+        buf->f_type = EXT4_SUPER_MAGIC;
+        buf->f_bfree += left_to_root;
+    }
+    return rc;
+}
+
+uid_t geteuid(void)
+{
+    return user;
+}
+
 static void setup(void)
 {
+    left_to_root = 0;
     has_no_holes = false;
     directory = temp_make();
     ck_assert_int_eq(mount("raftd-test", directory, "tmpfs", 0, DISK_SIZE), 0);
@@ -289,6 +312,25 @@ START_TEST(a_spent_ballast_shows_until_there_is_space)
 }
 END_TEST
 
+/* The ballast has 512 blocks. Run 0 is that of root, who gets all of them back. */
+START_TEST(a_ballast_that_would_only_refill_the_reserve_of_root_is_spent)
+{
+    struct served m;
+
+    user = (uid_t)_i;
+    left_to_root = 2000;
+    m = open_served();
+    fill_disk(0);
+    left_to_root = 1800;
+    ck_assert(!kv_store_space(m.store).lacks_ballast);
+    left_to_root = 1400;
+    ck_assert(kv_store_space(m.store).lacks_ballast == (user != 0));
+    left_to_root = 2000;
+    ck_assert(!kv_store_space(m.store).lacks_ballast);
+    close_served(&m);
+}
+END_TEST
+
 START_TEST(without_holes_new_values_take_the_place_of_deleted_ones)
 {
     struct served m;
@@ -361,6 +403,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_full_disk_stops_neither_a_reader_nor_the_next_start);
     tcase_add_test(t, deletes_go_on_while_a_disk_is_kept_full);
     tcase_add_test(t, a_spent_ballast_shows_until_there_is_space);
+    tcase_add_loop_test(t, a_ballast_that_would_only_refill_the_reserve_of_root_is_spent, 0, 2);
     tcase_add_test(t, without_holes_new_values_take_the_place_of_deleted_ones);
     tcase_add_loop_test(t, blocks_beyond_the_end_of_the_log_return_to_the_disk, 0, 2);
     tcase_add_test(t, a_full_disk_does_not_change_the_identity);
