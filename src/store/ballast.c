@@ -1,5 +1,6 @@
 #include "store/ballast.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <pthread.h>
@@ -79,9 +80,12 @@ void ballast_close(struct ballast *b)
 /* A copy of the data directory may have holes in the place of its blocks. Then it begins anew. */
 static void open_file(struct ballast *b)
 {
+    const int flags = O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC;
     struct stat st;
 
-    b->fd = open(b->path.text, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    b->fd = open(b->path.text, flags, 0600);
+    if (b->fd < 0 && errno == EACCES && unlink(b->path.text) == 0) /* left by a start as root */
+        b->fd = open(b->path.text, flags, 0600);
     if (b->fd < 0 || fstat(b->fd, &st) != 0)
         return;
     if (st.st_blocks * FILE_STAT_BLOCK >= st.st_size)

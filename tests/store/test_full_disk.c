@@ -312,6 +312,22 @@ START_TEST(a_spent_ballast_shows_until_there_is_space)
 }
 END_TEST
 
+START_TEST(a_ballast_that_root_has_left_is_replaced)
+{
+    struct ballast *b = NULL;
+
+    ck_assert_int_eq(chdir(directory), 0);
+    ck_assert_int_eq(chmod(".", 0777), 0);
+    ballast_close(ballast_open("./ballast"));
+    ck_assert_int_eq(seteuid(1), 0);
+    b = ballast_open("./ballast");
+    ck_assert_int_eq(seteuid(0), 0);
+    ck_assert_int_eq(ballast_level(b), BALLAST_AMPLE);
+    ballast_close(b);
+    ck_assert_int_eq(chdir("/"), 0);
+}
+END_TEST
+
 /* The ballast has 512 blocks. Run 0 is that of root, who gets all of them back. */
 START_TEST(a_ballast_that_would_only_refill_the_reserve_of_root_is_spent)
 {
@@ -403,6 +419,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_full_disk_stops_neither_a_reader_nor_the_next_start);
     tcase_add_test(t, deletes_go_on_while_a_disk_is_kept_full);
     tcase_add_test(t, a_spent_ballast_shows_until_there_is_space);
+    tcase_add_test(t, a_ballast_that_root_has_left_is_replaced);
     tcase_add_loop_test(t, a_ballast_that_would_only_refill_the_reserve_of_root_is_spent, 0, 2);
     tcase_add_test(t, without_holes_new_values_take_the_place_of_deleted_ones);
     tcase_add_loop_test(t, blocks_beyond_the_end_of_the_log_return_to_the_disk, 0, 2);
