@@ -38,7 +38,7 @@ jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.
 curl/curl.h: src/ctl/*
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/store/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c src/ctl/init_authority.c
+openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/store/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c src/ctl/init_authority.c src/wire/content.c src/base/chain.c
 openssl/crypto.h: src/net/secret.c src/api_common/users_file.c
 openssl/ssl.h: src/net/tls.c src/ctl/http.c
 openssl/err.h: src/base/chain.c src/net/tls.c src/net/certificate.c src/ctl/init_authority.c
