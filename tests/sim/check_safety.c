@@ -356,6 +356,8 @@ static void check_acknowledgement(struct machine *m, const struct raft_message *
     if (leader == NULL || !leader->up || leader->seen.role != RAFT_LEADER || leader->seen.term != out->term ||
         i < m->log.base.index || i < leader->seen.base.index)
         return;
+    if (i == m->log.base.index && i > leader->seen.last && leap_is_pending(&leader->shared))
+        return; /* m has leaped before its leader, and then lost its store */
     if (i > leader->seen.last || raft_term_at(leader->shared.raft, i) != disk_term_at(&m->log, i))
         sim_fail(w, "durability", "m%u acknowledges %" PRIu64 ", which its leader m%u has not like this", N(m), i,
                  N(leader));
