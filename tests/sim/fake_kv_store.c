@@ -307,11 +307,20 @@ static int fails(struct kv_store *s)
     return err;
 }
 
+/* The same, or a page that LMDB cannot split. */
+static int fails_or_repeats(struct kv_store *s)
+{
+    if (!sim_chance(s->machine->world, s->machine->world->config.repeats))
+        return fails(s);
+    state_replace(&s->now, &s->committed);
+    return ERR_AGAIN;
+}
+
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct machine *m = s->machine;
-    int err = fails(s);
+    int err = fails_or_repeats(s);
 
     if (err != 0)
         return err;
@@ -335,7 +344,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
 
 int kv_store_commit(struct kv_store *s)
 {
-    int err = fails(s);
+    int err = fails_or_repeats(s);
 
     if (err != 0 || s->now.applied.index == s->committed.applied.index)
         return err;

@@ -146,6 +146,8 @@ void config_draw(struct sim_config *c, uint64_t seed)
     draw_features(c, r);
     if (c->restores != 0 && sim_chance(r, 500))
         c->leaps = sim_between(r, 1, 3);
+    if (sim_chance(r, 100))
+        c->repeats = sim_between(r, 1, 100);
 }
 
 /* ---- one fault ---- */

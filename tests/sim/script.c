@@ -71,6 +71,7 @@ static const struct field {
     FIELD(watchers, 0, SIM_WATCHERS_MAX),
     FIELD(history_uses, 0, 1000),
     FIELD(leaps, 0, 10),
+    FIELD(repeats, 0, 500),
 /* clang-format on */
 #undef FIELD
 };

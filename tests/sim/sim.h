@@ -127,6 +127,7 @@ struct sim_config {
     uint64_t watchers;
     uint64_t history_uses; /* per mille of a client's turns */
     uint64_t leaps;        /* so many restores begin with a leap that is committed, if they can */
+    uint64_t repeats;      /* per mille of the applier's calls end in ERR_AGAIN */
 };
 
 /* One fault with the random choices that it made, so that it can be written to a script and
