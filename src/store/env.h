@@ -180,7 +180,8 @@ typedef int env_writer(void *context, MDB_txn *txn);
 int env_write(struct env *e, env_writer *write, void *context);
 
 /* As mdb_cursor_put and mdb_cursor_del, in little memory however large the transaction gets. They
- * return a code for env_error, which may mean ERR_AGAIN. Afterwards the cursor must seek. */
+ * return a code for env_error, which may mean ERR_AGAIN. Afterwards the cursor must seek.
+ * Views of all tables end with the call, so `key` and `value` must not be such views. */
 int env_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags);
 int env_delete(struct env *e, MDB_cursor *c);
 
