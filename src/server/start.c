@@ -153,7 +153,6 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     s->changeover = (struct changeover){.wait_ms = CHANGEOVER_WAIT_MS};
     changeover_note_format(s, marks_format(&position->marks));
     s->log.last_snapshot = state.base.index;
-    s->lifecycle.catch_up_to = state.last;
     change_lists_reset(s, position->applied.index);
     integrity_begin(s, position);
     peers_assign(s);

@@ -462,6 +462,17 @@ START_TEST(a_member_has_caught_up_only_when_its_store_shows_that)
     ck_assert(!deliver_caught_up(&m.s));
     ck_assert(run_task(&m, &applier_ops, 0, m.applier)); /* the commit waits for no timer */
     ck_assert(deliver_caught_up(&m.s));
+    member_destroy(&m);
+
+    /* A new leader does not know at first what its predecessors have committed. */
+    member_open(&m, 1, 3, CLOSED_PORT);
+    deliver_append(&m, 2, 2, (struct raft_pos){1, 1}, 1, NULL, 0);
+    run_all(&m);
+    deliver_append(&m, 2, 2, (struct raft_pos){1, 1}, 3, e, 2);
+    apply_without_commit();
+    ck_assert(!deliver_caught_up(&m.s));
+    ck_assert(run_task(&m, &applier_ops, 0, m.applier));
+    ck_assert(deliver_caught_up(&m.s));
     unref_all(e, 2);
     member_destroy(&m);
 

@@ -183,15 +183,29 @@ static bool has_absurd_term(struct shared *s, raft_time now, const struct hello 
     return true;
 }
 
+static bool is_of_this_term(const struct shared *s, raft_index index)
+{
+    return raft_term_at(s->raft, index) == raft_current_term(s->raft);
+}
+
 bool deliver_caught_up(const struct shared *s)
 {
     struct raft_status status = raft_status(s->raft);
 
     if (s->store.published < s->lifecycle.catch_up_to)
         return false;
-    if (raft_term_at(s->raft, status.applied) != status.term)
+    if (!is_of_this_term(s, s->store.published))
         return false;
     return status.applied + LAG_MAX >= status.commit;
+}
+
+bool deliver_awaits_commit(const struct shared *s)
+{
+    const raft_index goal = s->lifecycle.catch_up_to;
+
+    if (goal > s->store.published)
+        return goal <= s->store.applied;
+    return !is_of_this_term(s, s->store.published) && is_of_this_term(s, s->store.applied);
 }
 
 int deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
@@ -222,8 +236,6 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
         /* This member has to catch up with a leader that is new to it, or far ahead. */
         if (leader_before != m->from || m->append.commit > raft_applied_index(s->raft) + LAG_MAX)
             s->lifecycle.catch_up_to = m->append.commit;
-        /* The end of its log at the start may never be committed. */
-        s->lifecycle.catch_up_to = MIN(s->lifecycle.catch_up_to, m->append.commit);
     }
     if (m->type == RAFT_APPEND)
         keep_taken(s, in, &taken);

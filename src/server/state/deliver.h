@@ -20,10 +20,12 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
                     struct refusal *refusal);
 
 /* Whether all reads here show what the leader had committed when this member first heard from it,
- * and it is at most LAG_MAX committed entries behind since. A member that has applied no entry of
+ * and it is at most LAG_MAX committed entries behind since. A member whose store shows no entry of
  * the present term does not know yet what it lacks. */
 #define LAG_MAX 1000
 bool deliver_caught_up(const struct shared *s);
+/* Whether the store's open transaction has entries that deliver_caught_up waits for. */
+bool deliver_awaits_commit(const struct shared *s);
 
 /* Whether this member was removed. Its core may not know that; it stands for no election any
  * more. */

@@ -72,8 +72,7 @@ struct shared {
         int failure;     /* not 0: the stores cannot go on: main stops it with status 1 */
         struct why failure_why;
         bool is_old_copy; /* the cause of the failure, as the leader has told; senders */
-        /* Ready for clients once that is published: the log's end at the start, until a leader
-         * tells; receivers (deliver.c). */
+        /* Ready for clients once that is published; receivers (deliver.c). */
         raft_index catch_up_to;
         /* The wall clock at the moment 0 of the tasks' clock, as of this start. */
         uint64_t wall_ns;

@@ -25,6 +25,7 @@
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "base/mutants.h"
+#include "server/state/deliver.h"
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
@@ -126,7 +127,7 @@ static bool commit_is_awaited(const struct shared *s)
 {
     if (is_unpublished(s, s->requests.read_needs) || is_unpublished(s, s->store.wanted))
         return true;
-    if (is_unpublished(s, s->lifecycle.catch_up_to))
+    if (deliver_awaits_commit(s))
         return true;
     return s->countdowns.search_at > s->store.published;
 }
