@@ -93,8 +93,10 @@ void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const st
     if (log_continues_snapshot(r, pos)) {
         keep_log_after(r, pos);
     } else {
-        assert(r->role != RAFT_LEADER); /* a leader's log has all committed entries */
+        /* A leader's log has all committed entries, but the last of them may be a leap. */
+        assert(r->role != RAFT_LEADER || pos.index > r->terms.last + RAFT_LEAP_MIN / 2);
         discard_log(r, pos);
+        progress_leaped(r);
     }
     move_store(r, pos);
     if (!MUTANT(INSTALL_OLD_CONFIG))
