@@ -234,6 +234,20 @@ static int check_before(const struct recovery *r, struct why *why)
                    first, last);
 }
 
+/* The last index that the log knows of: other members may have made a leap that is in it. */
+static int read_last_index(const struct recovery *r, raft_index *out, struct why *why)
+{
+    struct entry *e = NULL;
+    const int err = log_read_leap(r->log, r->position.applied.index, r->state.last, &e, why);
+
+    *out = r->state.last;
+    if (e == NULL)
+        return err;
+    *out = command_leap_of(e);
+    entry_unref(e);
+    return 0;
+}
+
 /* The identity is written first. A crash after it leaves a member of a new cluster with the old
  * configuration: it reaches no other member, and the command can be repeated. In the other order it
  * would leave a second leader in the old cluster. */
@@ -241,6 +255,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
 {
     struct identity identity = *datadir_identity(r->datadir);
     char copy[4096];
+    raft_index last = 0;
     bool has_store = false;
     int err = 0;
 
@@ -255,13 +270,15 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     keep_only_self(r, &identity);
     err = check_before(r, why);
     if (err == 0)
+        err = read_last_index(r, &last, why);
+    if (err == 0)
         err = datadir_keep_copy(r->datadir, &has_store, copy, sizeof copy, why);
     if (err == 0 && r->before != 0)
         err = left_out_save(r->log, r->before, r->state.last, copy, why);
     if (err != 0)
         return err;
     identity.cluster = clock_random_id();
-    identity.joined = new_cluster_first_index(r->state.last, above);
+    identity.joined = new_cluster_first_index(last, above);
     identity.removed = false;
     identity.is_old_copy = false;
     identity.is_restored = false;

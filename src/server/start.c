@@ -35,26 +35,16 @@ static int restore_configs(struct shared *s, struct log_store *log, const struct
     return 0;
 }
 
-/* Looks for a leap among the entries after `applied`. Only no-ops can follow one. */
 static int recover_leap(struct shared *s, struct log_store *log, const struct log_state *state, raft_index applied,
                         struct why *why)
 {
-    bool is_noop = true;
+    struct entry *e = NULL;
+    const int err = log_read_leap(log, applied, state->last, &e, why);
 
-    for (raft_index i = state->last; is_noop && i > applied; i--) {
-        struct entry *e = NULL;
-        unsigned count = 0;
-        const int err = log_store_read(log, i, i, UINT64_MAX, 1, &e, &count);
-
-        if (err != 0)
-            return why_set(why, err,
-                           "the log's entry %llu cannot be read: %s; see raftd-operations(7), DAMAGED AND DIVERGED "
-                           "STORES",
-                           (unsigned long long)i, err_text(err));
-        is_noop = entry_type(e) == RAFT_NOOP;
-        leap_note_entry(s, e);
-        entry_unref(e);
-    }
+    if (e == NULL)
+        return err;
+    leap_note_entry(s, e);
+    entry_unref(e);
     return 0;
 }
 

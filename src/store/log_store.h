@@ -18,6 +18,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "wire/command.h"
 #include "wire/entry.h"
 #include "wire/members.h"
 
@@ -117,6 +118,33 @@ static inline int log_read_members(struct log_store *log, raft_index index, stru
     entry_unref(e);
     if (err != 0)
         return why_set(why, ERR_CORRUPT, "the log's configuration entry %" PRIu64 " does not decode", index);
+    return 0;
+}
+
+/* Reads the leap among the entries after `applied`; *out is NULL if there is none. Only no-ops can
+ * follow one (server/state/leap.h). */
+static inline int log_read_leap(struct log_store *log, raft_index applied, raft_index last, struct entry **out,
+                                struct why *why)
+{
+    bool is_noop = true;
+
+    *out = NULL;
+    for (raft_index i = last; is_noop && i > applied; i--) {
+        struct entry *e = NULL;
+        unsigned count = 0;
+        const int err = log_store_read(log, i, i, UINT64_MAX, 1, &e, &count);
+
+        if (err != 0)
+            return why_set(why, err,
+                           "the log's entry %" PRIu64 " cannot be read: %s; see raftd-operations(7), DAMAGED AND "
+                           "DIVERGED STORES",
+                           i, err_text(err));
+        is_noop = entry_type(e) == RAFT_NOOP;
+        if (command_leap_of(e) != 0)
+            *out = e;
+        else
+            entry_unref(e);
+    }
     return 0;
 }
 

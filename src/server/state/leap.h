@@ -21,7 +21,7 @@ struct leap {
     raft_index to;
 };
 
-/* For each entry that is added to the log, and at the start for its last one that is no no-op. */
+/* For each entry that is added to the log, and at the start for a leap that it has. */
 void leap_note_entry(struct shared *s, const struct entry *e);
 /* Whether the log has a leap that the store has not made. */
 bool leap_is_pending(const struct shared *s);

@@ -104,12 +104,18 @@ if grep -q failpoint:store-leaped "$raftd"; then
     FAILPOINT=$dir/failpoint start 4
     eventually "another cluster is ready" 10 ready 4
     answers PUT 4 /db/kept 201 -d 1
-    put_backup 4 "$dir/dump"
+    high=$((10 ** 14))
+    printf '{"raftd_backup":1,"index":%d}\n{"count":0}\n' $high >"$dir/high"
+    put_backup 4 "$dir/high"
     eventually "it ends when its store has leaped" 10 ended 4
     check "its directory is sound" "$raftd" verify "$dir/node.4"
+    cp -a "$dir/node.4" "$dir/unapplied"
+    rm -r "$dir/unapplied/kv"
+    joined=$("$raftd" recover -force-new-cluster "$dir/unapplied" | sed -n 's/.* by entry \([0-9]*\).*/\1/p')
+    check "raftd recover goes on above a leap that only the log has" test "$joined" -gt $((high + 2 * 10 ** 12))
     start 4
     eventually "it starts again" 10 ready 4
     answers PUT 4 /db/kept 204 -d 2
-    check "with its keys, and above the leap" test "$(etag)" -gt $((10 ** 12))
+    check "with its keys, and above the leap" test "$(etag)" -gt $high
 fi
 finish
