@@ -546,6 +546,34 @@ START_TEST(the_lists_of_changes_take_little_with_a_history_and_less_without_watc
 }
 END_TEST
 
+static void add_deletions(size_t bytes)
+{
+    static const uint8_t key[COMMAND_KEY_MAX];
+    const raft_index index = m.s.change_lists.last + 1;
+    const struct key_change change = {.kind = KEY_DELETED, .record = {.key = {key, sizeof key}, .revision = index}};
+    struct changes *c = changes_new(index);
+
+    c->last = index;
+    while (c->list.size < bytes)
+        changes_add(c, &change, NULL);
+    change_lists_add(&m.s, changes_finish(c));
+    changes_unref(c);
+}
+
+START_TEST(a_long_list_of_changes_stays_until_another_comes)
+{
+    member_open(&m, 1, 3, CLOSED_PORT);
+    m.s.store.marks = (struct marks){.store_revision = 1};
+    marks_restart(&m.s.store.marks, 1, 0);
+    add_deletions(CHANGES_BYTES_MAX * 3 / 4);
+    add_deletions(1);
+    ck_assert_uint_eq(m.s.change_lists.base, 0);
+    add_deletions(CHANGES_BYTES_MAX * 3 / 4);
+    ck_assert_uint_eq(m.s.change_lists.base, 1);
+    member_destroy(&m);
+}
+END_TEST
+
 TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_keeps_its_key,
           a_renewal_of_another_revision_keeps_nothing, a_deposed_leader_renews_nothing_while_it_still_has_countdowns,
           a_countdown_knows_its_key_as_of_the_applied_index,
@@ -556,4 +584,4 @@ TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_
           a_restored_key_counts_from_the_end_of_the_restore, the_counter_makes_up_for_the_time_of_a_full_disk,
           a_key_of_30_days_ends_although_the_member_restarts_daily,
           the_lists_of_changes_take_little_with_a_history_and_less_without_watches,
-          the_oldest_lists_of_changes_are_forgotten)
+          a_long_list_of_changes_stays_until_another_comes, the_oldest_lists_of_changes_are_forgotten)

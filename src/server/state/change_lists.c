@@ -68,7 +68,8 @@ static void grow(struct change_lists *l)
     l->lists = xrealloc(l->lists, l->capacity * sizeof(struct changes *));
 }
 
-/* The newest and the oldest list do not count, so that a large one stays for a while. */
+/* The newest and the oldest list have a limit of their own, so that a large one stays for a while.
+ * The applier needs as much again for the next. */
 static bool are_too_many(const struct shared *s)
 {
     const struct change_lists *l = &s->change_lists;
@@ -81,6 +82,8 @@ static bool are_too_many(const struct shared *s)
     bytes = l->bytes - size_of(oldest) - size_of(newest);
     if (!marks_have_history(&s->store.marks))
         return are_too_many_without_history(bytes, l->previous_bytes - oldest->previous_bytes - newest->previous_bytes);
+    if (size_of(oldest) + size_of(newest) > CHANGES_BYTES_MAX)
+        return true;
     return bytes > (are_read ? CHANGE_LISTS_BYTES_MAX : CHANGE_LISTS_UNREAD_BYTES_MAX);
 }
 
