@@ -11,7 +11,7 @@
 #define SKIPPED_MAX 256u /* changes in one call of feed_next */
 
 static const struct feed_limits limits = {
-    .held_bytes = 32u << 20, .excerpt_bytes = 2u << 20, .excerpt_rows = 250000, .entries_behind = 256};
+    .held_bytes = 16u << 20, .excerpt_bytes = 2u << 20, .excerpt_rows = 250000, .entries_behind = 256};
 
 void feed_init(struct feed *f, struct feed_source source)
 {
