@@ -1,4 +1,4 @@
-"""The cases of memory.sh. The watches are at the leader, which also answers the requests."""
+"""The cases of memory.sh."""
 import base64
 import concurrent.futures
 import contextlib
@@ -141,21 +141,18 @@ def read_plain(lines):
 
 
 @contextlib.contextmanager
-def watches_that_get(expected):
+def watches_that_get(expected, port, gateways, in_fragments):
     """The body of the `with` makes one revision with these events."""
-    port = leader()
     with contextlib.ExitStack() as stack:
-        whole, split = [stack.enter_context(Grpc(port).watch(**ALL, prev_kv=True, fragment=fragment))
-                        for fragment in (False, True)]
-        parsed, *others = [stack.enter_context(open_gateway(port)) for _ in range(6)]
+        stream = stack.enter_context(Grpc(port).watch(**ALL, prev_kv=True, fragment=in_fragments))
+        parsed, *others = [stack.enter_context(open_gateway(port)) for _ in range(gateways)]
         lines = stack.enter_context(open_plain(port))
         for _ in range(STALLED):
             stack.enter_context(open_gateway(port, segment_bytes=1000))
         yield
-        readers = [threads.submit(read_grpc, whole, False), threads.submit(read_grpc, split, True),
-                   threads.submit(read_gateway, parsed)]
+        readers = [threads.submit(read_grpc, stream, in_fragments), threads.submit(read_gateway, parsed)]
         keys, checksums = threads.submit(read_plain, lines), threads.map(checksum_of_line, others)
-        same(len(set(checksums)), 1)
+        same(len(set(checksums)), min(len(others), 1))
         for reader in readers:
             same(sorted(reader.result()), expected)
         same(sorted(keys.result()), KEYS)
@@ -282,14 +279,16 @@ def an_answer_that_is_too_large_takes_little_memory():
 
 @case()
 def a_deletion_takes_little_memory():
-    with little_memory("deletion"), watches_that_get(deletions()), all_or_nothing():
+    watches = watches_that_get(deletions(), leader(), gateways=6, in_fragments=False)
+    with little_memory("deletion"), watches, all_or_nothing():
         attempt(Gateway(leader()).delete, **ALL)
 
 
 @case()
 def an_undo_takes_little_memory():
     puts = [summary_of(key, value_of(key), None) for key in KEYS]
-    with little_memory("undo"), watches_that_get(puts), all_or_nothing():
+    watches = watches_that_get(puts, follower(), gateways=1, in_fragments=True)
+    with little_memory("undo"), watches, all_or_nothing():
         undo_deletion()
 
 
@@ -307,8 +306,9 @@ def a_revocation_takes_little_memory():
     lease = patiently(client.grant, TTL=36000).ID
     for key in KEYS:
         patiently(client.put, key=key, ignore_value=True, lease=lease)
-    with little_memory("revocation"), watches_that_get(deletions()), all_or_nothing():
+    with little_memory("revocation"), open_gateway(follower()) as lines, all_or_nothing():
         attempt(client.revoke, ID=lease)
+        same(sorted(read_gateway(lines)), deletions())
 
 
 @case()
