@@ -10,6 +10,7 @@
 #include "base/checksum.h"
 #include "base/err.h"
 #include "base/mutants.h"
+#include "base/options.h"
 #include "store/kv_history.h"
 
 /* The space that a record may take. Pages that are filled in the middle stay half empty, and a long
@@ -39,6 +40,7 @@ struct undoing {
     undo_visitor *visit;
     void *context;
     struct undo_plan plan;
+    uint64_t value_bytes; /* of the records that the plan restores */
 
     struct key_set deleted_later, existed_then;
     struct history_place place; /* of the row in hand */
@@ -232,6 +234,7 @@ static int plan_key(struct undoing *u, struct view key, const struct record *the
         return 0;
     } else if (record_exists(then)) {
         u->plan.bytes += bytes_of(then);
+        u->value_bytes += then->value.size;
         note(u, UNDO_RESTORE, key, &u->plan.restored);
     } else {
         note(u, UNDO_DELETE, key, &u->plan.deleted);
@@ -378,6 +381,9 @@ int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
     }
     if (first.plan.bytes > undo->bytes_max && !BROKEN(UNDO_UNBOUNDED))
         return kv_applying_lacks(a, COMMAND_NO_ROOM);
+    /* The list of changes would be filled in vain. Its last value may pass the limit. */
+    if (first.value_bytes > (uint64_t)CHANGES_BYTES_MAX + OPTIONS_VALUE_SIZE_MAX)
+        a->changes->unlisted = a->index;
     a->result->restored = first.plan.restored;
     a->result->skipped = first.plan.skipped;
     return run_pass(

@@ -87,7 +87,7 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
     const unsigned count = count_of_numbers(n[KIND_AND_FLAGS]);
     uint8_t *p = NULL;
 
-    if (c->list.size > CHANGES_BYTES_MAX) {
+    if (c->list.size > CHANGES_BYTES_MAX || c->unlisted == r->revision) {
         c->unlisted = r->revision;
         return;
     }

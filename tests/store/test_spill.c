@@ -167,6 +167,27 @@ START_TEST(a_large_deletion_and_its_undo_take_little_memory_and_show_at_once)
 }
 END_TEST
 
+START_TEST(an_undo_that_is_too_large_for_a_list_of_changes_fills_none)
+{
+    const struct undo u = {.scope = UNDO_REVISION,
+                           .revision = (set_keys((struct keys){0, 65, MB}), erase_from("k")),
+                           .bytes_max = UINT64_MAX};
+    struct entry *e = command_at(++last, 1,
+                                 &(struct command){.op = COMMAND_UNDO,
+                                                   .undo = u,
+                                                   .has_envelope = true,
+                                                   .envelope = {.origin.time_ms = 1, .history_room = history_room}});
+    struct changes *changes = NULL;
+
+    ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, &hash, &changes), 0);
+    ck_assert_uint_eq(result.restored, 65);
+    ck_assert_uint_eq(changes->unlisted, last);
+    ck_assert_uint_eq(changes->list.size, 0);
+    changes_unref(changes);
+    entry_unref(e);
+}
+END_TEST
+
 /* It writes next to nothing, but each of its keys is in another page. */
 START_TEST(an_entry_that_changes_many_pages_takes_little_memory)
 {
@@ -316,6 +337,7 @@ static void add(TCase *c)
 {
     tcase_add_loop_test(c, a_large_deletion_and_its_undo_take_little_memory_and_show_at_once, 0,
                         sizeof value_sizes / sizeof *value_sizes);
+    tcase_add_test(c, an_undo_that_is_too_large_for_a_list_of_changes_fills_none);
     tcase_add_test(c, an_entry_that_changes_many_pages_takes_little_memory);
     tcase_add_test(c, long_values_of_the_same_transaction_are_replaced_in_little_memory);
     tcase_add_test(c, large_transactions_leak_no_memory);
