@@ -67,6 +67,11 @@ struct trial {
     size_t value_size;
 };
 
+static MDB_val key_of(const struct trial *t)
+{
+    return env_val(view_of(t->key, t->key_size));
+}
+
 struct filler {
     uint64_t tag; /* its keys end with this number and those that follow */
     uint64_t rows;
@@ -100,9 +105,9 @@ static struct filler filler_of_trial(const struct env *e, uint64_t trial, uint64
 }
 
 /* Fills `key` with that of the row at the filler's distance, or at that end of the table. */
-static int find_place(MDB_txn *txn, struct trial *t, const struct filler *b, uint8_t key[ROW_KEY_MAX])
+static int find_place(MDB_txn *txn, const struct trial *t, const struct filler *b, uint8_t key[ROW_KEY_MAX])
 {
-    MDB_val row = {t->key_size, t->key};
+    MDB_val row = key_of(t);
     MDB_cursor *c = NULL;
     int rc = mdb_cursor_open(txn, t->table, &c);
 
@@ -130,7 +135,7 @@ static MDB_val filler_key(uint8_t place[ROW_KEY_MAX], uint64_t tag)
 }
 
 /* MDB_KEYEXIST: a client has chosen one of its keys. */
-static int add_and_remove(const struct env *e, MDB_txn *txn, struct trial *t, const struct filler *b)
+static int add_and_remove(const struct env *e, MDB_txn *txn, const struct trial *t, const struct filler *b)
 {
     uint8_t place[ROW_KEY_MAX];
     int rc = b->rows > 0 ? find_place(txn, t, b, place) : 0;
@@ -150,9 +155,9 @@ static int add_and_remove(const struct env *e, MDB_txn *txn, struct trial *t, co
     return rc;
 }
 
-static int try_with(const struct env *e, MDB_txn *txn, struct trial *t, const struct filler *b)
+static int try_with(const struct env *e, MDB_txn *txn, const struct trial *t, const struct filler *b)
 {
-    MDB_val key = {t->key_size, t->key}, value = {.mv_size = t->value_size};
+    MDB_val key = key_of(t), value = {.mv_size = t->value_size};
     MDB_txn *nested = NULL;
     int rc = mdb_txn_begin(e->file->mdb, txn, 0, &nested);
 
@@ -168,7 +173,7 @@ static int try_with(const struct env *e, MDB_txn *txn, struct trial *t, const st
 }
 
 /* Afterwards the change succeeds. */
-static int make_way(const struct env *e, MDB_txn *txn, struct trial *t)
+static int make_way(const struct env *e, MDB_txn *txn, const struct trial *t)
 {
     MDB_stat table;
     int rc = mdb_stat(txn, t->table, &table);
@@ -210,11 +215,13 @@ static int note_result(struct env *e, int rc)
 static int put_with_trials(struct env *e, MDB_cursor *c, const MDB_val *key, MDB_val *value, unsigned flags)
 {
     struct trial t = {.table = mdb_cursor_dbi(c), .value_size = value->mv_size};
+    MDB_val copy;
     int rc = copy_key(&t, key);
 
     if (rc == 0)
         rc = make_way(e, mdb_cursor_txn(c), &t);
-    return rc == 0 ? mdb_cursor_put(c, &(MDB_val){t.key_size, t.key}, value, flags) : rc;
+    copy = key_of(&t);
+    return rc == 0 ? mdb_cursor_put(c, &copy, value, flags) : rc;
 }
 
 int env_split_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags)
@@ -236,8 +243,9 @@ static int delete_with_trials(struct env *e, MDB_cursor *c)
         rc = copy_key(&t, &key);
     if (rc == 0)
         rc = make_way(e, mdb_cursor_txn(c), &t);
+    key = key_of(&t);
     if (rc == 0)
-        rc = mdb_cursor_get(c, &(MDB_val){t.key_size, t.key}, NULL, MDB_SET);
+        rc = mdb_cursor_get(c, &key, NULL, MDB_SET);
     return rc == 0 ? mdb_cursor_del(c, 0) : rc;
 }
 

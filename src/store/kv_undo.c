@@ -126,8 +126,10 @@ static int open_window(const struct undoing *u, struct key_set *set)
 
         err = take_row(u, &set->window_end, last_revision(u), &row);
         if (err == 0) {
-            bytes_append(&set->hashes, &(uint64_t){hash_of(row.key)}, sizeof(uint64_t));
-            bytes_append(&set->is_in_set, &(uint8_t){false}, 1);
+            const uint64_t hash = hash_of(row.key);
+
+            bytes_append(&set->hashes, &hash, sizeof hash);
+            bytes_append_char(&set->is_in_set, false);
         }
     }
     if (set->is_in_set.size > 0)
