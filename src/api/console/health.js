@@ -76,6 +76,8 @@ export function healthOf(m) {
 /** @returns {string} How many more voters may fail. */
 function reserve() {
   if (voters().some(m => healthOf(m).tone === 'plain')) return '';
+  const head = leader();
+  if (head && conditionsOf(head).some(c => c.stops_writes)) return '';
   const spare = voters().filter(m => !['down', 'cut off'].includes(healthOf(m).word)).length - majority();
   if (spare < 0) return `Writes fail, since they need ${majority()} of ${count(voters().length, 'voter')}.`;
   if (spare === 0) return 'Writes go on, but would stop if one more voter failed.';

@@ -60,6 +60,12 @@ def rare_faults():
                       '"conditions":[{"code":"new","severity":"critical","message":"<b>cause</b>; step"}]',
                       "^[abc]: <b>cause</b>$")
     shows(".member.bad", "needs care")
+    shows_headline_if("/status", r"\}$",  # of two fields with one name the last counts
+                      ',"ready":false,"reason":"x","conditions":'
+                      '[{"code":"new","severity":"critical","stops_writes":true,"message":"no writes; step"}]}',
+                      "^[abc]: no writes$")
+    shows("#headline", "are not ready")
+    assert "can lose" not in text("#headline"), "no reserve while the leader refuses writes"
     shows_headline_if("/status", r'"version":"[^"]*"(?=.*"name":"c")', '"version":"0.0.1"',
                       r"^The members run 0\.0\.1 and \d")
 
