@@ -457,9 +457,22 @@ int run_init_add(struct ctl *ctl)
 /* ---- init remove ---- */
 
 /* The folder alone is left if an earlier run has crashed. */
-static void remove_machine(struct setup *s, struct view word)
+/* A host alone stands for its machine, whatever port that has. */
+static struct machine parse_listed_machine(const struct setup *s, struct view word)
 {
     const struct machine m = parse_machine("the host", word);
+    const struct machine *listed = machines_find(&s->machines, &m);
+    struct why why;
+
+    if (listed == NULL || m.address.port == CLIENT_PORT || m.address.port == listed->address.port)
+        return m;
+    why_set(&why, ERR_NOT_FOUND, "that machine has the port %u", (unsigned)listed->address.port);
+    refuse_word("the host", word, &why);
+}
+
+static void remove_machine(struct setup *s, struct view word)
+{
+    const struct machine m = parse_listed_machine(s, word);
     const bool has_folder = draft_finds(s->draft, path_of(m.folder, LAYOUT_OPTIONS).text);
     const bool was_listed = machines_remove(&s->machines, &m) || machines_remove(&s->gone, &m);
     struct why why;

@@ -171,16 +171,25 @@ int machines_add(struct machines *list, const struct machine *m, struct why *why
     return 0;
 }
 
+const struct machine *machines_find(const struct machines *list, const struct machine *m)
+{
+    for (unsigned i = 0; i < list->count; i++)
+        if (strcmp(list->all[i].folder, m->folder) == 0)
+            return &list->all[i];
+    return NULL;
+}
+
 bool machines_remove(struct machines *list, const struct machine *m)
 {
-    for (unsigned i = 0; i < list->count; i++) {
-        if (strcmp(list->all[i].folder, m->folder) == 0) {
-            list->count--;
-            memmove(list->all + i, list->all + i + 1, (list->count - i) * sizeof *m);
-            return true;
-        }
-    }
-    return false;
+    const struct machine *found = machines_find(list, m);
+    size_t i = 0;
+
+    if (found == NULL)
+        return false;
+    i = (size_t)(found - list->all);
+    list->count--;
+    memmove(list->all + i, list->all + i + 1, (list->count - i) * sizeof *m);
+    return true;
 }
 
 bool machines_are_local(const struct machines *list)

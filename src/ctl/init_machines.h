@@ -31,7 +31,9 @@ bool machine_is_numeric(const char *host);
 
 /* ERR_INVALID: it cannot be in one cluster with the others. */
 int machines_add(struct machines *list, const struct machine *m, struct why *why);
-/* Removes the one with the folder of `m`. False: there is none. */
+/* The one with the folder of `m`; NULL: there is none. */
+const struct machine *machines_find(const struct machines *list, const struct machine *m);
+/* Removes that one. False: there is none. */
 bool machines_remove(struct machines *list, const struct machine *m);
 /* Local members have loopback addresses, and run in their folders without the package. Either all
  * of a list are local, or none. */

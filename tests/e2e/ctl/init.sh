@@ -202,6 +202,7 @@ check "the old file is kept" cmp alpha.pem raftd-cluster/replaced/*/alpha/cert.p
 
 refuses 64 '"gamma": raftd-cluster/servers lists no such machine' remove beta gamma
 refuses 64 'lists no such machine' remove web
+refuses 64 'has the port 4001' remove beta:4002
 refuses 64 'no machine would be left' remove alpha beta,delta
 gives 0 Wrote init add gamma epsilon
 rm -r raftd-cluster/epsilon
