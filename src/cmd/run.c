@@ -537,7 +537,7 @@ static int record_old_copy(struct run *r, struct why *why)
 {
     struct identity identity = *datadir_identity(r->datadir);
 
-    log_error("DATADIR is an older copy, so this member ends for good: name=%s id=%llu", identity.name,
+    log_error("DATADIR is an older copy, so this member leaves the cluster: name=%s id=%llu", identity.name,
               (unsigned long long)identity.id);
     identity.removed = true;
     identity.is_old_copy = true;

@@ -122,6 +122,8 @@ struct why advice_for(const struct http_answer *answer, struct advice_context co
         append(&why, "; ", "older keys and values are only in backups");
     } else if (has_code(answer, "old_format")) {
         append(&why, "; ", "raftctl status shows the version of each member");
+    } else if (has_code(answer, "no_space")) {
+        append(&why, "; ", "raftctl status shows what is full");
     } else if (has_code(answer, "no_such_member")) {
         append(&why, "; ", "raftctl members list shows their names");
     } else if (hint != NULL) {

@@ -220,7 +220,7 @@ static bool corrupt(struct reader *r, const char *fault)
 static bool need(struct reader *r, size_t size)
 {
     if (!reader_has(r, size))
-        return corrupt(r, "it ends before its trailer does");
+        return corrupt(r, "it ends before its trailer does: the file is cut off, so fetch it again");
     return true;
 }
 

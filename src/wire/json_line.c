@@ -1,6 +1,7 @@
 #include "wire/json_line.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/text.h"
 
@@ -394,7 +395,8 @@ static bool is_utf8(struct view text)
 
 static const char *csv_fault(struct view line, struct view text)
 {
-    if (memchr(line.data, '\0', line.size) != NULL)
+    /* A file of random bytes may have a short first line, without a zero. */
+    if (memchr(text.data, '\0', MAX(line.size, MIN(text.size, SNIFFED))) != NULL)
         return "it is no text, and has no format that raftd knows: file FILE may name it";
     if (has(line, "\":"))
         return NULL;

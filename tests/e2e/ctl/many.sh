@@ -93,6 +93,8 @@ for file in all.dump all.jsonl; do
     gives 2 'is a backup: raftctl restore' import $file
     gives 2 'nothing was changed: standard input, ' restore - -yes < <(head -c 100000 $file)
 done
+gives 2 'cut off, so fetch it again' restore - -yes < <(head -c 100000 all.dump)
+gives 2 'it is no text' import - < <(printf '\xe9,\x81\n\0')
 gives 2 'raftctl import' restore app.jsonl -yes
 ctl put later 1
 gives 3 "by the backup's 9004 keys.*cannot be undone.*-yes" restore all.dump

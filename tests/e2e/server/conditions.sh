@@ -137,6 +137,7 @@ equals "while it can be written" 0 "$status"
 eventually "at last all writes are refused" 30 refuses_a_byte
 shows no_space '^critical: .*keys can only be deleted; delete keys'
 matches "so status says, and exits with 3" '^3 nothing can be written: ' "$status ${said##*$'\n'}"
+matches "a refused put leads there" 'no space.*raftctl status' "$("$raftctl" put small x 2>&1)"
 answers DELETE 1 '/db/?prefix=k' 200 -L
 eventually "a deletion ends that" 20 has_none
 
