@@ -30,16 +30,28 @@ static bool shows_leap(const struct leap *leap, const struct raft_message *m)
     return m->type == RAFT_APPEND && m->append.prev.term == leap->entry.term && m->append.prev.index >= leap->to;
 }
 
-/* The core would refuse the append, and might name an index below a no-op that it has acknowledged:
- * the leader would take this member for an old copy. */
+/* Whether a follower has made the leap before its leader. */
+static bool acknowledges_leap(const struct leap *leap, const struct raft_message *m)
+{
+    return m->type == RAFT_APPENDED && m->appended.ok && m->appended.index >= leap->to;
+}
+
 struct raft_message leap_translate(const struct shared *s, const struct raft_message *m)
 {
-    struct raft_message heartbeat = *m;
+    struct raft_message for_core = *m;
 
-    if (!shows_leap(&s->leap, m) || !leap_is_pending(s))
-        return *m;
-    heartbeat.append.prev = s->leap.entry;
-    heartbeat.append.commit = s->leap.entry.index;
-    heartbeat.append.count = 0;
-    return heartbeat;
+    if (!leap_is_pending(s))
+        return for_core;
+    /* The core would refuse the append, and might name an index below a no-op that it has
+     * acknowledged: the leader would take this member for an old copy. */
+    if (shows_leap(&s->leap, m)) {
+        for_core.append.prev = s->leap.entry;
+        for_core.append.commit = s->leap.entry.index;
+        for_core.append.count = 0;
+    }
+    /* The core would not hear the follower, so a leader that cannot leap could not hand over to it.
+     * It may count for the no-ops that it lacks, since it votes for no log that has not leaped. */
+    if (acknowledges_leap(&s->leap, m))
+        for_core.appended.index = raft_last_index(s->raft);
+    return for_core;
 }

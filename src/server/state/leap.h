@@ -28,7 +28,8 @@ bool leap_is_pending(const struct shared *s);
 /* Whether that leap is the next entry for the store. */
 bool leap_is_next(const struct shared *s);
 /* A leader that has leaped cannot tell any more that the entry is committed, but its appends show
- * it. Such an append becomes the heartbeat that tells it. Other messages stay as they are. */
+ * it. Such an append becomes the heartbeat that tells it. The answer of a follower that has leaped
+ * before this leader acknowledges the whole log. Other messages stay as they are. */
 struct raft_message leap_translate(const struct shared *s, const struct raft_message *m);
 
 #endif
