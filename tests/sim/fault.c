@@ -486,7 +486,7 @@ static void fault_diverge(struct world *w)
     uint64_t count = sim_between(w, 40, 300);
     uint64_t duration = sim_between(w, 4, 24) * w->config.election_ms * 1000;
 
-    if (m == NULL || m->paused)
+    if (m == NULL || m->paused || leap_is_pending(&m->shared))
         return;
     net_heal(w);
     fault_partition(w, 1u << m->slot);
