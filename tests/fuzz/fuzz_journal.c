@@ -16,7 +16,7 @@
 #define RECORDS_MAX    512
 #define ENTRIES_MAX    4
 
-struct record {
+struct journal_record {
     uint64_t generation;
     uint32_t at, used; /* bytes: its offset in its half, and its size in whole sectors */
     struct raft_hard_state hard;
@@ -29,7 +29,7 @@ static struct world {
     int fd;
     struct log_journal journal;
     uint64_t checkpointed;
-    struct record records[RECORDS_MAX]; /* that are not in the tables yet */
+    struct journal_record records[RECORDS_MAX]; /* that are not in the tables yet */
     unsigned count, replayed;
     uint32_t end; /* of the current generation */
     raft_index last;
@@ -82,7 +82,7 @@ static struct entry *choose_entry(raft_index index)
     return e;
 }
 
-static uint32_t end_of(const struct record *r)
+static uint32_t end_of(const struct journal_record *r)
 {
     return r->at + (r->used + BLOCK - 1) / BLOCK * BLOCK;
 }
@@ -113,7 +113,7 @@ static void append(void)
     unsigned count = choose(&w.in, ENTRIES_MAX + 1);
     uint64_t bytes = 0;
     uint32_t used;
-    struct record *r;
+    struct journal_record *r;
 
     if (w.count == RECORDS_MAX)
         return;
@@ -131,13 +131,13 @@ static void append(void)
     CHECK(pread(w.fd, w.before, used, place(w.journal.generation, w.end)) == (ssize_t)used);
     CHECK(log_journal_append(&w.journal, &write, (struct raft_pos){0, 0}) == 0);
     r = &w.records[w.count++];
-    *r = (struct record){.generation = w.journal.generation,
-                         .at = w.end,
-                         .used = used,
-                         .hard = write.hard,
-                         .first = write.first,
-                         .last = write.last,
-                         .content = content_of(entries, count)};
+    *r = (struct journal_record){.generation = w.journal.generation,
+                                 .at = w.end,
+                                 .used = used,
+                                 .hard = write.hard,
+                                 .first = write.first,
+                                 .last = write.last,
+                                 .content = content_of(entries, count)};
     w.end = end_of(r);
     note_written(r->generation, w.end);
     w.last = write.last;
@@ -149,7 +149,7 @@ static void append(void)
 
 static int take(void *context, uint64_t generation, const struct log_write *write, struct raft_pos base)
 {
-    const struct record *r = &w.records[w.replayed++];
+    const struct journal_record *r = &w.records[w.replayed++];
 
     (void)context;
     for (raft_index i = write->first; i <= write->last; i++)
@@ -189,7 +189,7 @@ static void forget_last(void)
  * content. */
 static void tear(void)
 {
-    const struct record *r = &w.records[w.count - 1];
+    const struct journal_record *r = &w.records[w.count - 1];
     uint8_t now[SECTOR];
     bool torn = false;
 
@@ -210,7 +210,7 @@ static void tear(void)
 
 static void damage(void)
 {
-    const struct record *r = &w.records[choose_byte(&w.in) % w.count];
+    const struct journal_record *r = &w.records[choose_byte(&w.in) % w.count];
     off_t where = place(r->generation, r->at + (uint32_t)(choose_byte(&w.in) << 8 | choose_byte(&w.in)) % r->used);
     uint8_t byte;
 
