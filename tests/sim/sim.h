@@ -661,7 +661,7 @@ struct world {
     bool silent;           /* clients begin no more operations */
     unsigned quiet;        /* a key that is not written any more, plus one; 0: none */
     uint64_t overwrite_at; /* when an operator next overwrites the keys that differ */
-    uint64_t healed_at, leaders_at_heal;
+    uint64_t healed_at, leaders_at_heal, leaps_at_heal;
     /* The candidate whose repeated vote request is being delivered; 0: none. */
     raft_id asks_again;
     uint64_t handed_over; /* leadership transfers since the healing */
