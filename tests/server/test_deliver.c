@@ -387,7 +387,6 @@ START_TEST(a_leader_refuses_an_old_copy)
     enum refusal_reason reason = 0;
     struct conditions *all = xmalloc(sizeof *all);
 
-    member_open(&m, 1, 3, CLOSED_PORT);
     lead_with_entries(&m, 5);
     refused.term = status_of(&m).term;
     ck_assert_int_eq(deliver(&m, &h, &refused, NULL, 0), 0);

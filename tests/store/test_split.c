@@ -39,20 +39,6 @@ static bool has_fault(void)
     return kernel_page == 4096 || MDB_VERINT(major, minor, patch) < MDB_VERINT(0, 9, 30);
 }
 
-static void setup(void)
-{
-    const char *seed = getenv("SEED");
-
-    temp_make();
-    random_seed(seed != NULL ? (uint32_t)strtoul(seed, NULL, 10) : 1);
-}
-
-static void teardown(void)
-{
-    kernel_page = 0;
-    temp_remove(temp_path(""));
-}
-
 static uint32_t random_between(uint32_t least, uint32_t most)
 {
     return least + random_below(most - least + 1);
@@ -527,6 +513,22 @@ START_TEST(a_snapshot_with_such_a_mix_is_loaded)
     close_and_verify("loaded");
 }
 END_TEST
+
+static void setup(void)
+{
+    const char *seed = getenv("SEED");
+
+    temp_make();
+    memset(model, 0, sizeof model);
+    memset(&repeated, 0, sizeof repeated);
+    random_seed(seed != NULL ? (uint32_t)strtoul(seed, NULL, 10) : 1);
+}
+
+static void teardown(void)
+{
+    kernel_page = 0;
+    temp_remove(temp_path(""));
+}
 
 static void add(TCase *c)
 {
