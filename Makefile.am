@@ -110,47 +110,58 @@ libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/store ----
 noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
-	src/store/ballast.c src/store/ballast.h \
-	src/store/bbolt.c src/store/bbolt.h \
 	src/store/datadir.c src/store/datadir.h \
-	src/store/datadir_copy.c src/store/datadir_identity.c src/store/datadir_owner.c src/store/datadir_private.h \
-	src/store/dump_file.c src/store/dump_file.h \
-	src/store/env.c src/store/env.h \
-	src/store/env_open.c src/store/env_private.h \
-	src/store/env_shadow.c \
-	src/store/env_space.c \
-	src/store/env_spill.c \
-	src/store/env_split.c \
-	src/store/file.c src/store/file.h \
-	src/store/flush.c src/store/whole_write.c src/store/whole_write.h \
-	src/store/guard.c src/store/guard.h \
-	src/store/import.c src/store/import.h \
-	src/store/key_table.c src/store/key_table.h \
-	src/store/kv_quarantine.c \
-	src/store/kv_dump.c \
-	src/store/kv_private.h \
-	src/store/kv_command.c src/store/kv_command.h \
-	src/store/kv_applying.c src/store/kv_applying.h src/store/kv_tables.h src/store/kv_txn.c src/store/kv_txn.h \
-	src/store/kv_decide.c \
-	src/store/kv_excerpt.c src/store/kv_excerpt.h \
-	src/store/kv_leases.c src/store/kv_leases.h \
-	src/store/kv_floor.c src/store/kv_floor.h src/store/kv_history.h src/store/kv_past.c src/store/kv_past.h \
-	src/store/kv_bookmarks.c src/store/kv_bookmarks.h src/store/kv_count.c src/store/kv_count.h \
-	src/store/kv_range.c src/store/kv_range.h \
-	src/store/kv_replay.c src/store/kv_undo.c src/store/kv_undo.h \
-	src/store/kv_rows.c \
-	src/store/kv_recent.c src/store/kv_recent.h \
-	src/store/kv_record.c \
-	src/store/kv_restore.c \
-	src/store/kv_space.c \
-	src/store/kv_store.c src/store/kv_store.h \
-	src/store/kv_read_txn.c \
-	src/store/log_state.c src/store/log_state.h \
-	src/store/log_store.c src/store/log_store.h \
-	src/store/log_table.c src/store/log_table.h \
-	src/store/log_journal.c src/store/log_journal.h \
-	src/store/sorter.c src/store/sorter.h \
-	src/store/verify.c src/store/verify.h
+	src/store/datadir_copy.c \
+	src/store/datadir_identity.c \
+	src/store/datadir_owner.c \
+	src/store/datadir_private.h \
+	src/store/verify.c src/store/verify.h \
+	src/store/disk/ballast.c src/store/disk/ballast.h \
+	src/store/disk/dump_file.c src/store/disk/dump_file.h \
+	src/store/disk/file.c src/store/disk/file.h \
+	src/store/disk/flush.c \
+	src/store/disk/whole_write.c src/store/disk/whole_write.h \
+	src/store/import/bbolt.c src/store/import/bbolt.h \
+	src/store/import/import.c src/store/import/import.h \
+	src/store/import/sorter.c src/store/import/sorter.h \
+	src/store/kv/key_table.c src/store/kv/key_table.h \
+	src/store/kv/kv_applying.c src/store/kv/kv_applying.h \
+	src/store/kv/kv_bookmarks.c src/store/kv/kv_bookmarks.h \
+	src/store/kv/kv_command.c src/store/kv/kv_command.h \
+	src/store/kv/kv_count.c src/store/kv/kv_count.h \
+	src/store/kv/kv_decide.c \
+	src/store/kv/kv_dump.c \
+	src/store/kv/kv_excerpt.c src/store/kv/kv_excerpt.h \
+	src/store/kv/kv_floor.c src/store/kv/kv_floor.h \
+	src/store/kv/kv_history.h \
+	src/store/kv/kv_leases.c src/store/kv/kv_leases.h \
+	src/store/kv/kv_past.c src/store/kv/kv_past.h \
+	src/store/kv/kv_private.h \
+	src/store/kv/kv_quarantine.c \
+	src/store/kv/kv_range.c src/store/kv/kv_range.h \
+	src/store/kv/kv_read_txn.c \
+	src/store/kv/kv_recent.c src/store/kv/kv_recent.h \
+	src/store/kv/kv_record.c \
+	src/store/kv/kv_replay.c \
+	src/store/kv/kv_restore.c \
+	src/store/kv/kv_rows.c \
+	src/store/kv/kv_space.c \
+	src/store/kv/kv_store.c src/store/kv/kv_store.h \
+	src/store/kv/kv_tables.h \
+	src/store/kv/kv_txn.c src/store/kv/kv_txn.h \
+	src/store/kv/kv_undo.c src/store/kv/kv_undo.h \
+	src/store/lmdb/env.c src/store/lmdb/env.h \
+	src/store/lmdb/env_open.c \
+	src/store/lmdb/env_private.h \
+	src/store/lmdb/env_shadow.c \
+	src/store/lmdb/env_space.c \
+	src/store/lmdb/env_spill.c \
+	src/store/lmdb/env_split.c \
+	src/store/lmdb/guard.c src/store/lmdb/guard.h \
+	src/store/log/log_journal.c src/store/log/log_journal.h \
+	src/store/log/log_state.c src/store/log/log_state.h \
+	src/store/log/log_store.c src/store/log/log_store.h \
+	src/store/log/log_table.c src/store/log/log_table.h
 libstore_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
 # ---- src/net ----
@@ -358,48 +369,50 @@ page_files.c: $(console_files) $(srcdir)/scripts/embed-page.sh
 # ---- src/etcd ----
 noinst_LIBRARIES += libetcd.a
 libetcd_a_SOURCES = \
-	src/etcd/auth.c src/etcd/auth.h \
-	src/etcd/candidate.c src/etcd/candidate.h \
-	src/etcd/cluster.c src/etcd/cluster.h \
-	src/etcd/election.c src/etcd/election.h src/etcd/observer.c \
-	src/etcd/errand.c src/etcd/errand.h \
 	src/etcd/etcd.c src/etcd/etcd.h \
-	src/etcd/forward.c src/etcd/forward.h \
-	src/etcd/gateway.c \
-	src/etcd/grpc.c src/etcd/grpc.h \
-	src/etcd/health.c src/etcd/health.h \
-	src/etcd/json_numbers.c src/etcd/json_numbers.h \
-	src/etcd/key_range.c src/etcd/key_range.h \
-	src/etcd/key_watch.c src/etcd/key_watch.h \
-	src/etcd/kv.c src/etcd/kv.h \
-	src/etcd/kv_check.c src/etcd/kv_check.h \
-	src/etcd/kv_op.c src/etcd/kv_op.h \
-	src/etcd/kv_plan.c src/etcd/kv_plan.h \
-	src/etcd/kv_list.c src/etcd/kv_list.h \
-	src/etcd/kv_response.c src/etcd/kv_response.h \
-	src/etcd/lease.c src/etcd/lease.h src/etcd/lease_rights.c src/etcd/lease_rights.h \
-	src/etcd/lock.c src/etcd/lock.h \
-	src/etcd/maintenance.c src/etcd/maintenance.h \
-	src/etcd/message_json.c src/etcd/message_json.h \
-	src/etcd/messages.c src/etcd/messages.h \
 	src/etcd/methods.c src/etcd/methods.h \
 	src/etcd/metrics.c src/etcd/metrics.h \
-	src/etcd/offload.c \
-	src/etcd/pipeline.c src/etcd/pipeline.h \
-	src/etcd/recipe.c src/etcd/recipe.h \
-	src/etcd/rpc.c src/etcd/rpc.h \
-	src/etcd/rpc_counts.c src/etcd/rpc_counts.h \
-	src/etcd/rpc_deadline.c \
-	src/etcd/rpc_errors.c \
-	src/etcd/rpc_private.h \
-	src/etcd/rpc_report.c src/etcd/rpc_report.h \
-	src/etcd/rpc_waits.c \
-	src/etcd/transport.h \
-	src/etcd/watch.c src/etcd/watch.h \
-	src/etcd/watch_encoding.c src/etcd/watch_encoding.h \
-	src/etcd/watch_events.c src/etcd/watch_events.h \
-	src/etcd/watch_large.c src/etcd/watch_large.h \
-	src/etcd/watch_stream.c src/etcd/watch_stream.h
+	src/etcd/admin/auth.c src/etcd/admin/auth.h \
+	src/etcd/admin/cluster.c src/etcd/admin/cluster.h \
+	src/etcd/admin/health.c src/etcd/admin/health.h \
+	src/etcd/admin/maintenance.c src/etcd/admin/maintenance.h \
+	src/etcd/kv/kv.c src/etcd/kv/kv.h \
+	src/etcd/kv/kv_check.c src/etcd/kv/kv_check.h \
+	src/etcd/kv/kv_list.c src/etcd/kv/kv_list.h \
+	src/etcd/kv/kv_op.c src/etcd/kv/kv_op.h \
+	src/etcd/kv/kv_plan.c src/etcd/kv/kv_plan.h \
+	src/etcd/kv/kv_response.c src/etcd/kv/kv_response.h \
+	src/etcd/lease/lease.c src/etcd/lease/lease.h \
+	src/etcd/lease/lease_rights.c src/etcd/lease/lease_rights.h \
+	src/etcd/lock/candidate.c src/etcd/lock/candidate.h \
+	src/etcd/lock/election.c src/etcd/lock/election.h \
+	src/etcd/lock/errand.c src/etcd/lock/errand.h \
+	src/etcd/lock/key_watch.c src/etcd/lock/key_watch.h \
+	src/etcd/lock/lock.c src/etcd/lock/lock.h \
+	src/etcd/lock/observer.c \
+	src/etcd/lock/recipe.c src/etcd/lock/recipe.h \
+	src/etcd/message/json_numbers.c src/etcd/message/json_numbers.h \
+	src/etcd/message/key_range.c src/etcd/message/key_range.h \
+	src/etcd/message/message_json.c src/etcd/message/message_json.h \
+	src/etcd/message/messages.c src/etcd/message/messages.h \
+	src/etcd/rpc/forward.c src/etcd/rpc/forward.h \
+	src/etcd/rpc/offload.c \
+	src/etcd/rpc/pipeline.c src/etcd/rpc/pipeline.h \
+	src/etcd/rpc/rpc.c src/etcd/rpc/rpc.h \
+	src/etcd/rpc/rpc_counts.c src/etcd/rpc/rpc_counts.h \
+	src/etcd/rpc/rpc_deadline.c \
+	src/etcd/rpc/rpc_errors.c \
+	src/etcd/rpc/rpc_private.h \
+	src/etcd/rpc/rpc_report.c src/etcd/rpc/rpc_report.h \
+	src/etcd/rpc/rpc_waits.c \
+	src/etcd/rpc/transport.h \
+	src/etcd/transport/gateway.c \
+	src/etcd/transport/grpc.c src/etcd/transport/grpc.h \
+	src/etcd/watch/watch.c src/etcd/watch/watch.h \
+	src/etcd/watch/watch_encoding.c src/etcd/watch/watch_encoding.h \
+	src/etcd/watch/watch_events.c src/etcd/watch/watch_events.h \
+	src/etcd/watch/watch_large.c src/etcd/watch/watch_large.h \
+	src/etcd/watch/watch_stream.c src/etcd/watch/watch_stream.h
 libetcd_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 
 # ---- raftd ----
@@ -423,57 +436,60 @@ raftd_LDADD = $(api_layers) libserver.a libstore.a libnet.a libwire.a libraft.a 
 # ---- raftctl ----
 bin_PROGRAMS += raftctl
 raftctl_SOURCES = \
-	src/ctl/advice.c src/ctl/advice.h \
-	src/ctl/backup.c \
-	src/ctl/client.c src/ctl/client.h \
-	src/ctl/command_line.c src/ctl/command_line.h \
-	src/ctl/compact.c \
-	src/ctl/confirm.c src/ctl/confirm.h \
 	src/ctl/ctl.h \
-	src/ctl/diff.c src/ctl/diff.h \
-	src/ctl/exit_status.h \
-	src/ctl/family.c src/ctl/family.h \
-	src/ctl/fields.c src/ctl/fields.h \
-	src/ctl/help.c src/ctl/help.h \
-	src/ctl/history.c \
-	src/ctl/history_table.c src/ctl/history_table.h \
-	src/ctl/http.c src/ctl/http.h \
-	src/ctl/import.c \
-	src/ctl/info.c \
-	src/ctl/init.c \
-	src/ctl/init_authority.c src/ctl/init_authority.h \
-	src/ctl/init_draft.c src/ctl/init_draft.h \
-	src/ctl/init_layout.c src/ctl/init_layout.h \
-	src/ctl/init_machines.c src/ctl/init_machines.h \
-	src/ctl/init_steps.c src/ctl/init_steps.h \
-	src/ctl/init_users.c src/ctl/init_users.h \
-	src/ctl/job.c src/ctl/job.h \
-	src/ctl/keys.c \
-	src/ctl/lock.c \
-	src/ctl/lock_guard.c src/ctl/lock_guard.h \
-	src/ctl/meant.c src/ctl/meant.h \
-	src/ctl/members.c \
-	src/ctl/operand.c src/ctl/operand.h \
-	src/ctl/options.c src/ctl/options.h \
-	src/ctl/output.c src/ctl/output.h \
-	src/ctl/prefix.c \
-	src/ctl/progress.c src/ctl/progress.h \
 	src/ctl/raftctl.c \
-	src/ctl/ready.c \
-	src/ctl/restore.c \
-	src/ctl/spool.c src/ctl/spool.h \
-	src/ctl/status.c \
-	src/ctl/status_table.c src/ctl/status_table.h \
-	src/ctl/subcommand.h \
-	src/ctl/tls_files.c src/ctl/tls_files.h \
-	src/ctl/token.c src/ctl/token.h \
-	src/ctl/top.c src/ctl/top_cells.c src/ctl/top_cells.h src/ctl/top_grid.c src/ctl/top_grid.h \
-	src/ctl/top_screen.c src/ctl/top_screen.h src/ctl/top_tables.c src/ctl/top_tables.h \
-	src/ctl/ttl.c \
-	src/ctl/undo.c \
-	src/ctl/visible.c src/ctl/visible.h \
-	src/ctl/watch.c \
-	src/ctl/when.c src/ctl/when.h
+	src/ctl/args/command_line.c src/ctl/args/command_line.h \
+	src/ctl/args/help.c src/ctl/args/help.h \
+	src/ctl/args/meant.c src/ctl/args/meant.h \
+	src/ctl/args/operand.c src/ctl/args/operand.h \
+	src/ctl/args/options.c src/ctl/args/options.h \
+	src/ctl/args/subcommand.h \
+	src/ctl/args/tls_files.c src/ctl/args/tls_files.h \
+	src/ctl/args/when.c src/ctl/args/when.h \
+	src/ctl/backup/backup.c \
+	src/ctl/backup/import.c \
+	src/ctl/backup/restore.c \
+	src/ctl/client/advice.c src/ctl/client/advice.h \
+	src/ctl/client/client.c src/ctl/client/client.h \
+	src/ctl/client/fields.c src/ctl/client/fields.h \
+	src/ctl/client/http.c src/ctl/client/http.h \
+	src/ctl/client/token.c src/ctl/client/token.h \
+	src/ctl/cluster/info.c \
+	src/ctl/cluster/members.c \
+	src/ctl/cluster/ready.c \
+	src/ctl/cluster/status.c \
+	src/ctl/cluster/status_table.c src/ctl/cluster/status_table.h \
+	src/ctl/history/compact.c \
+	src/ctl/history/history.c \
+	src/ctl/history/history_table.c src/ctl/history/history_table.h \
+	src/ctl/history/undo.c \
+	src/ctl/init/init.c \
+	src/ctl/init/init_authority.c src/ctl/init/init_authority.h \
+	src/ctl/init/init_draft.c src/ctl/init/init_draft.h \
+	src/ctl/init/init_layout.c src/ctl/init/init_layout.h \
+	src/ctl/init/init_machines.c src/ctl/init/init_machines.h \
+	src/ctl/init/init_steps.c src/ctl/init/init_steps.h \
+	src/ctl/init/init_users.c src/ctl/init/init_users.h \
+	src/ctl/io/confirm.c src/ctl/io/confirm.h \
+	src/ctl/io/diff.c src/ctl/io/diff.h \
+	src/ctl/io/exit_status.h \
+	src/ctl/io/output.c src/ctl/io/output.h \
+	src/ctl/io/progress.c src/ctl/io/progress.h \
+	src/ctl/io/spool.c src/ctl/io/spool.h \
+	src/ctl/io/visible.c src/ctl/io/visible.h \
+	src/ctl/jobs/family.c src/ctl/jobs/family.h \
+	src/ctl/jobs/job.c src/ctl/jobs/job.h \
+	src/ctl/jobs/lock.c \
+	src/ctl/jobs/lock_guard.c src/ctl/jobs/lock_guard.h \
+	src/ctl/jobs/watch.c \
+	src/ctl/keys/keys.c \
+	src/ctl/keys/prefix.c \
+	src/ctl/keys/ttl.c \
+	src/ctl/top/top.c \
+	src/ctl/top/top_cells.c src/ctl/top/top_cells.h \
+	src/ctl/top/top_grid.c src/ctl/top/top_grid.h \
+	src/ctl/top/top_screen.c src/ctl/top/top_screen.h \
+	src/ctl/top/top_tables.c src/ctl/top/top_tables.h
 raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftctl_LDADD = libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 dist_man1_MANS = man/raftctl.1

@@ -16,11 +16,11 @@ base:
 wire:   base/* raft/raft.h raft/field.h raft/input.h
 net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
-server/state:   base/* raft/raft.h wire/* net/secret.h store/kv_store.h server/service/service.h server/service/condition.h
-server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/dump_file.h store/file.h server/task.h server/event.h server/state/*
-server/service: base/* raft/raft.h wire/* net/* store/log_store.h store/kv_store.h store/kv_history.h store/kv_excerpt.h store/kv_range.h store/dump_file.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
+server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h server/service/service.h server/service/condition.h
+server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/kv_history.h store/disk/dump_file.h store/disk/file.h server/task.h server/event.h server/state/*
+server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/kv_history.h store/kv/kv_excerpt.h store/kv/kv_range.h store/disk/dump_file.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_json.h
-server: base/* raft/raft.h raft/input.h wire/* net/* store/ballast.h store/log_store.h store/kv_store.h store/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
+server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
 api_common: base/* wire/* net/certificate.h net/http_list.h server/service/service.h '"$of_front"'
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_survey.h api_common/* '"$of_front"'
@@ -31,17 +31,17 @@ ctl:    base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h 
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/ballast.c src/store/env* src/store/kv_bookmarks.c src/store/kv_recent.c src/store/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c src/api_common/slow_requests.h
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c src/api_common/slow_requests.h
 civetweb.h: src/front/workers.c
 nghttp2/nghttp2.h: src/front/http2.c
 jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h
 curl/curl.h: src/ctl/*
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/etcd/maintenance.c src/net/secret.c src/store/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c src/ctl/init_authority.c src/wire/content.c src/base/chain.c
+openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/store/import/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/api_common/users.c src/ctl/init/init_authority.c src/wire/content.c src/base/chain.c
 openssl/crypto.h: src/net/secret.c src/api_common/users_file.c
-openssl/ssl.h: src/net/tls.c src/ctl/http.c
-openssl/err.h: src/base/chain.c src/net/tls.c src/net/certificate.c src/ctl/init_authority.c
+openssl/ssl.h: src/net/tls.c src/ctl/client/http.c
+openssl/err.h: src/base/chain.c src/net/tls.c src/net/certificate.c src/ctl/init/init_authority.c
 netdb.h:    src/net/*
 '
 
@@ -89,13 +89,18 @@ matches() {
     return 1
 }
 
-layer_of() {
-    local rest=${1#src/}
-    echo "${rest%/*}"
+# Sets `folder` to the layer of a path below src/. The folders of store, etcd and ctl are no layers
+# of their own.
+find_layer() {
+    case $1 in
+    store/* | etcd/* | ctl/*) folder=${1%%/*} ;;
+    *) folder=${1%/*} ;;
+    esac
 }
 
 check_own() { # file line layer header
-    [ "$3" = "${4%/*}" ] && return
+    find_layer "$4"
+    [ "$3" = "$folder" ] && return
     find_row "$edges" "$3"
     set -f
     # shellcheck disable=SC2086 # words are patterns
@@ -115,7 +120,7 @@ check_outside() { # file line layer header
     fi
 }
 
-# Prints "SYMBOL LAYER" for all that the libraries and cmd/ define. store/flush.c stands in for a
+# Prints "SYMBOL LAYER" for all that the libraries and cmd/ define. store/disk/flush.c stands in for a
 # function of libc, which any layer may call.
 list_definitions() {
     local file layer
@@ -144,7 +149,8 @@ seen=0
 for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch]; do
     [ -e "$file" ] || continue
     seen=$((seen + 1))
-    layer=$(layer_of "$file")
+    find_layer "${file#src/}"
+    layer=$folder
     if ! find_row "$edges" "$layer"; then
         refuse "$file: no such layer as $layer (scripts/check-layers.sh has the table)"
         continue

@@ -2,7 +2,7 @@
 #ifndef TESTS_RECORDS_H
 #define TESTS_RECORDS_H
 
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 
 static inline int view_get(struct kv_read_txn *v, struct view key, struct view *value, raft_index *index)
 {

@@ -11,8 +11,8 @@
 #include "base/check.h"
 #include "base/options.h"
 #include "base/text.h"
-#include "store/bbolt.h"
-#include "store/file.h"
+#include "store/disk/file.h"
+#include "store/import/bbolt.h"
 
 #define SORT_MEMORY      (4u << 20)
 #define QUIET_BYTES      (8u << 20)  /* a smaller file takes a moment, and shows no progress */

@@ -6,7 +6,7 @@
 
 #include "base/log_field.h"
 #include "base/text.h"
-#include "store/file.h"
+#include "store/disk/file.h"
 #include "wire/command.h"
 #include "wire/pairs.h"
 #include "wire/txn.h"

@@ -4,7 +4,7 @@
 #define CMD_LEFT_OUT_H
 
 #include "base/err.h"
-#include "store/log_store.h"
+#include "store/log/log_store.h"
 
 /* Writes those of entry `failed` to DIRECTORY/failed.jsonl, and those of the later entries up to
  * `last` to DIRECTORY/later.jsonl, durably. No entry is applied for that, so conditions count as

@@ -17,7 +17,7 @@
 #include "cmd/run.h"
 #include "cmd/subcommand.h"
 #include "server/node.h"
-#include "store/guard.h"
+#include "store/lmdb/guard.h"
 
 /* LMDB allocates megabytes of which it touches little. The threshold is fixed because glibc raises
  * it when the first such block is freed, and then takes such blocks from the heap and clears

@@ -16,9 +16,9 @@
 #include "cmd/new_cluster.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
-#include "store/file.h"
-#include "store/kv_store.h"
-#include "store/log_store.h"
+#include "store/disk/file.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
 #include "wire/entry.h"
 #include "wire/members.h"
 

@@ -12,7 +12,7 @@
 #include "cmd/subcommand.h"
 #include "raft/raft.h"
 #include "server/replay.h"
-#include "store/file.h"
+#include "store/disk/file.h"
 #include "wire/recording.h"
 
 static struct replay replay = {.verb = "none"}; /* on_abort reads it */

@@ -23,7 +23,7 @@
 #include "net/socket.h"
 #include "net/tls.h"
 #include "store/datadir.h"
-#include "store/file.h"
+#include "store/disk/file.h"
 #include "store/verify.h"
 
 static void print_error(void *context, const char *text)

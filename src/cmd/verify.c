@@ -16,8 +16,8 @@
 #include "cmd/etcd_file.h"
 #include "cmd/subcommand.h"
 #include "store/datadir.h"
-#include "store/dump_file.h"
-#include "store/file.h"
+#include "store/disk/dump_file.h"
+#include "store/disk/file.h"
 #include "store/verify.h"
 #include "wire/reader.h"
 

@@ -5,8 +5,8 @@
 #ifndef CTL_CTL_H
 #define CTL_CTL_H
 
-#include "ctl/client.h"
-#include "ctl/command_line.h"
+#include "ctl/args/command_line.h"
+#include "ctl/client/client.h"
 
 struct ctl {
     struct arguments args; /* what the user has asked for */

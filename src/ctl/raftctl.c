@@ -2,10 +2,10 @@
 #include <limits.h>
 #include <stddef.h>
 
+#include "ctl/args/options.h"
+#include "ctl/args/subcommand.h"
 #include "ctl/ctl.h"
-#include "ctl/options.h"
-#include "ctl/output.h"
-#include "ctl/subcommand.h"
+#include "ctl/io/output.h"
 
 /* In the order of the help. A new subcommand also belongs into man/raftctl.1 and
  * scripts/completion. */

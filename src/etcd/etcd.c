@@ -4,12 +4,12 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "etcd/errand.h"
-#include "etcd/forward.h"
+#include "etcd/lock/errand.h"
 #include "etcd/metrics.h"
-#include "etcd/rpc_counts.h"
-#include "etcd/rpc_private.h"
-#include "etcd/transport.h"
+#include "etcd/rpc/forward.h"
+#include "etcd/rpc/rpc_counts.h"
+#include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/transport.h"
 #include "front/loop.h"
 
 static void turn(void *etcd)

@@ -5,16 +5,16 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "etcd/auth.h"
-#include "etcd/cluster.h"
-#include "etcd/election.h"
-#include "etcd/health.h"
-#include "etcd/kv.h"
-#include "etcd/lease.h"
-#include "etcd/lock.h"
-#include "etcd/maintenance.h"
-#include "etcd/messages.h"
-#include "etcd/watch.h"
+#include "etcd/admin/auth.h"
+#include "etcd/admin/cluster.h"
+#include "etcd/admin/health.h"
+#include "etcd/admin/maintenance.h"
+#include "etcd/kv/kv.h"
+#include "etcd/lease/lease.h"
+#include "etcd/lock/election.h"
+#include "etcd/lock/lock.h"
+#include "etcd/message/messages.h"
+#include "etcd/watch/watch.h"
 
 #define METHOD_COUNT    (sizeof methods / sizeof methods[0])
 #define PATH_SHOWN_SIZE 100 /* of a client's path in an error, with the NUL */

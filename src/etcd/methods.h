@@ -5,7 +5,7 @@
 #include <stddef.h>
 
 #include "base/bytes.h"
-#include "etcd/rpc.h"
+#include "etcd/rpc/rpc.h"
 
 /* NULL: raftd does not serve it. */
 const struct rpc_method *method_of_grpc_path(struct view path);    /* /etcdserverpb.KV/Put */

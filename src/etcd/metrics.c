@@ -10,8 +10,8 @@
 #include "api_common/metric.h"
 #include "base/check.h"
 #include "etcd/methods.h"
-#include "etcd/rpc_counts.h"
-#include "etcd/transport.h"
+#include "etcd/rpc/rpc_counts.h"
+#include "etcd/rpc/transport.h"
 
 #define LABELS_SIZE 200
 

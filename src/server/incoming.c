@@ -3,7 +3,7 @@
 #include "base/err.h"
 #include "base/failpoint.h"
 #include "server/state/shared.h"
-#include "store/dump_file.h"
+#include "store/disk/dump_file.h"
 
 void incoming_recover(struct shared *s, const char *path)
 {

@@ -21,9 +21,9 @@
 #include "server/start.h"
 #include "server/state/successor.h"
 #include "server/tasks/recorder.h"
-#include "store/ballast.h"
-#include "store/kv_store.h"
-#include "store/log_store.h"
+#include "store/disk/ballast.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
 
 #define THREAD_STACK_BYTES (192u << 10)
 #define READERS_EXTRA      80 /* of the store, beside the workers */

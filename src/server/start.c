@@ -8,8 +8,8 @@
 #include "base/err.h"
 #include "base/logger.h"
 #include "server/state/shared.h"
-#include "store/kv_store.h"
-#include "store/log_store.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
 
 #define REPORT_MS 2000
 #define SCRUB_MS  500

@@ -16,9 +16,9 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "store/datadir_private.h"
-#include "store/env.h"
-#include "store/file.h"
-#include "store/kv_store.h"
+#include "store/disk/file.h"
+#include "store/kv/kv_store.h"
+#include "store/lmdb/env.h"
 
 #define IDENTITY_FRESH "raftd.new"
 #define LOCK_FILE      "lock"

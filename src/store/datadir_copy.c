@@ -9,8 +9,8 @@
 #include "base/text.h"
 #include "store/datadir.h"
 #include "store/datadir_private.h"
-#include "store/env.h"
-#include "store/file.h"
+#include "store/disk/file.h"
+#include "store/lmdb/env.h"
 
 #define COPY_BLOCK (64u << 10)
 

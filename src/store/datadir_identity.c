@@ -11,7 +11,7 @@
 #include "base/failpoint.h"
 #include "store/datadir.h"
 #include "store/datadir_private.h"
-#include "store/file.h"
+#include "store/disk/file.h"
 #include "wire/members.h"
 
 #define IDENTITY_MAX  4096u

@@ -13,7 +13,7 @@
 #include "base/err.h"
 #include "store/datadir.h"
 #include "store/datadir_private.h"
-#include "store/file.h"
+#include "store/disk/file.h"
 
 #define ROOT      0
 #define DEPTH_MAX 3 /* as in recover-TIME/log/journal */

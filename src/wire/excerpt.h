@@ -1,7 +1,7 @@
 /* excerpt.h -- a part of the store's history, with the changes that some watches need next.
  *
  * One walk over the rows serves all readers of an excerpt, however many they are. The feed orders
- * it (api_common/feed.h), and another thread fills it (store/kv_excerpt.h). */
+ * it (api_common/feed.h), and another thread fills it (store/kv/kv_excerpt.h). */
 #ifndef WIRE_EXCERPT_H
 #define WIRE_EXCERPT_H
 

@@ -51,7 +51,7 @@ START_TEST(signals_are_left_to_the_caller)
 }
 END_TEST
 
-/* Those that store/guard.c handles. */
+/* Those that store/lmdb/guard.c handles. */
 START_TEST(signals_of_a_damaged_store_are_not_blocked)
 {
     struct seen s;

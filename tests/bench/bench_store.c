@@ -10,8 +10,8 @@
 #include "../records.h"
 #include "base/check.h"
 #include "store/datadir.h"
-#include "store/kv_store.h"
-#include "store/log_store.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
 
 #define SIZE    (64ull << 30)
 #define VALUE   256u

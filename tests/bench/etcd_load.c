@@ -10,7 +10,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "etcd/messages.h"
+#include "etcd/message/messages.h"
 #include "grpc_client.h"
 #include "report.h"
 

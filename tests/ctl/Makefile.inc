@@ -1,12 +1,12 @@
 # Unit tests of src/ctl. All that needs a server is in tests/e2e/ctl.
 
 check_PROGRAMS += tests/ctl/test_diff
-tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/diff.c src/ctl/visible.c
+tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/io/diff.c src/ctl/io/visible.c
 tests_ctl_test_diff_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/ctl/test_top
-tests_ctl_test_top_SOURCES = tests/ctl/test_top.c src/ctl/fields.c src/ctl/top_cells.c src/ctl/top_grid.c \
-	src/ctl/top_tables.c src/ctl/output.c src/ctl/visible.c
+tests_ctl_test_top_SOURCES = tests/ctl/test_top.c src/ctl/client/fields.c src/ctl/top/top_cells.c src/ctl/top/top_grid.c \
+	src/ctl/top/top_tables.c src/ctl/io/output.c src/ctl/io/visible.c
 tests_ctl_test_top_LDADD = $(base_test_libs) $(JANSSON_LIBS)
 check_PROGRAMS += tests/ctl/test_when
-tests_ctl_test_when_SOURCES = tests/ctl/test_when.c src/ctl/when.c
+tests_ctl_test_when_SOURCES = tests/ctl/test_when.c src/ctl/args/when.c
 tests_ctl_test_when_LDADD = $(base_test_libs)

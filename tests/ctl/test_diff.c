@@ -6,8 +6,8 @@
 
 #include "../suite.h"
 #include "base/bytes.h"
-#include "ctl/diff.h"
-#include "ctl/visible.h"
+#include "ctl/io/diff.h"
+#include "ctl/io/visible.h"
 
 #define RANDOM_LINES_MAX 12
 

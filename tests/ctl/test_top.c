@@ -4,8 +4,8 @@
 
 #include "../suite.h"
 #include "base/text.h"
-#include "ctl/top_grid.h"
-#include "ctl/top_tables.h"
+#include "ctl/top/top_grid.h"
+#include "ctl/top/top_tables.h"
 
 static const struct top_view whole = {
     .tables = (1u << TOP_TABLES) - 1, .rows_max = 10, .width = GRID_ANY_WIDTH, .height = TOP_ANY_HEIGHT};

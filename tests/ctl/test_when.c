@@ -7,7 +7,7 @@
 #include "../suite.h"
 #include "base/clock.h"
 #include "base/timestamp.h"
-#include "ctl/when.h"
+#include "ctl/args/when.h"
 
 #define BERLIN "CET-1CEST,M3.5.0,M10.5.0/3"
 

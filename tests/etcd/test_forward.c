@@ -5,8 +5,8 @@
 
 #include "../suite.h"
 #include "base/clock.h"
-#include "etcd/messages.h"
-#include "etcd/rpc.h"
+#include "etcd/message/messages.h"
+#include "etcd/rpc/rpc.h"
 #include "etcd_test.h"
 #include "wire/protobuf.h"
 

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "etcd_test.h"
 #include "server/service/service_range.h"
-#include "store/kv_range.h"
+#include "store/kv/kv_range.h"
 
 #define KEYS        30
 #define VALUE_BYTES 100000 /* three keys fill a part, and all outgrow the pool for short reads */

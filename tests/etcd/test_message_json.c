@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "../suite.h"
-#include "etcd/message_json.h"
-#include "etcd/messages.h"
+#include "etcd/message/message_json.h"
+#include "etcd/message/messages.h"
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
 #define REFUSED      "refused"

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "../suite.h"
-#include "etcd/message_json.h"
-#include "etcd/watch_encoding.h"
+#include "etcd/message/message_json.h"
+#include "etcd/watch/watch_encoding.h"
 #include "etcd_test.h"
 
 #define WATCH       "/etcdserverpb.Watch/Watch"

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/logger.h"
 #include "net/link.h"
-#include "store/dump_file.h"
+#include "store/disk/dump_file.h"
 
 struct fake_faults fake_faults;
 

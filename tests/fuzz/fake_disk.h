@@ -4,8 +4,8 @@
 #ifndef TESTS_FUZZ_FAKE_DISK_H
 #define TESTS_FUZZ_FAKE_DISK_H
 
-#include "store/kv_store.h"
-#include "store/log_store.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
 #include "wire/frame.h"
 
 #define FAKE_DUMP_SIZE 1024 /* bytes of each snapshot */

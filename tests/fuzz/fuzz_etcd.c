@@ -16,7 +16,7 @@
 #include "base/logger.h"
 #include "choices.h"
 #include "cmd/apis.h"
-#include "etcd/transport.h"
+#include "etcd/rpc/transport.h"
 #include "fuzz.h"
 #include "scratch.h"
 #include "server/node.h"

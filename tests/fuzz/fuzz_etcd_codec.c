@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "etcd/message_json.h"
-#include "etcd/messages.h"
+#include "etcd/message/message_json.h"
+#include "etcd/message/messages.h"
 #include "fuzz.h"
 
 #define DEPTH_MAX 100 /* of messages; the JSON of deeper ones may be refused */

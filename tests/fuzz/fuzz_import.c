@@ -6,8 +6,8 @@
 #include "base/codec.h"
 #include "fuzz.h"
 #include "scratch.h"
-#include "store/file.h"
-#include "store/import.h"
+#include "store/disk/file.h"
+#include "store/import/import.h"
 
 #define HEAD_BEGIN   16u
 #define PAGE_SIZE_AT 24u

@@ -6,7 +6,7 @@
 #include "choices.h"
 #include "fuzz.h"
 #include "scratch.h"
-#include "store/log_journal.h"
+#include "store/log/log_journal.h"
 
 #define BLOCK          4096u
 #define SECTOR         512u

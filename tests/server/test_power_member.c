@@ -22,7 +22,7 @@
 #include "server/start.h"
 #include "server_test.h"
 #include "store/datadir.h"
-#include "store/guard.h"
+#include "store/lmdb/guard.h"
 
 /* A sanitizer would report the faults that guard.h handles. */
 #if defined __SANITIZE_ADDRESS__ || defined __SANITIZE_THREAD__

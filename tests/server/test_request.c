@@ -8,7 +8,7 @@
 #include "../suite.h"
 #include "base/check.h"
 #include "server_test.h"
-#include "store/kv_command.h"
+#include "store/kv/kv_command.h"
 
 static struct test_member m;
 

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "sim.h"
-#include "store/kv_history.h"
+#include "store/kv/kv_history.h"
 #include "wire/txn.h"
 
 #define RECENT_REVISIONS 20u

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "sim.h"
-#include "store/kv_excerpt.h"
+#include "store/kv/kv_excerpt.h"
 
 #define POLL_US 20000 /* while an excerpt cannot be read */
 

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "sim.h"
-#include "store/dump_file.h"
+#include "store/disk/dump_file.h"
 #include "wire/dump.h"
 
 struct dump_file {

@@ -1,4 +1,4 @@
-/* fake_history.c -- the rows of a store's history (store/kv_tables.h), in memory. A store has one
+/* fake_history.c -- the rows of a store's history (store/kv/kv_tables.h), in memory. A store has one
  * array of them, and each of its states knows how many are its own; so a rollback only takes that
  * number back. Rows below the floor stay until a snapshot is loaded. */
 #include <stdlib.h>

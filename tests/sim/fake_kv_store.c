@@ -1,6 +1,6 @@
 /* fake_kv_store.c -- kv_store.h in memory, for the few keys of the simulator's clients. A crash
  * undoes the open transaction; a power cut may also undo the last committed ones, each as a whole,
- * as MDB_NOMETASYNC allows. Reads of uncommitted changes use the real store/kv_recent.c. */
+ * as MDB_NOMETASYNC allows. Reads of uncommitted changes use the real store/kv/kv_recent.c. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "sim.h"
-#include "store/kv_command.h"
+#include "store/kv/kv_command.h"
 
 struct kv_read_txn {
     struct store_record records[SIM_KEYS_MAX];

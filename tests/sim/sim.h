@@ -19,9 +19,9 @@
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "store/kv_recent.h"
-#include "store/kv_tables.h"
-#include "store/log_store.h"
+#include "store/kv/kv_recent.h"
+#include "store/kv/kv_tables.h"
+#include "store/log/log_store.h"
 
 #define SIM_NEVER        UINT64_MAX
 #define WORLD_BEGINS     1000000u
@@ -196,7 +196,7 @@ struct store_record store_record_of(const struct record *r);
 struct record store_record_show(unsigned key, const struct store_record *slot, uint8_t value[8]);
 /* To a client, who does not see the start of a time to live. */
 bool store_records_look_alike(struct store_record a, struct store_record b);
-/* The staged records of a restore (store/kv_restore.c). */
+/* The staged records of a restore (store/kv/kv_restore.c). */
 struct staged_restore {
     raft_index begin; /* 0: no restore */
     uint64_t count;   /* of records */

@@ -7,8 +7,8 @@
 #include <stdint.h>
 
 #include "store/datadir.h"
-#include "store/kv_store.h"
-#include "store/log_store.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
 
 #define HISTORY_MAX       60000u /* indexes */
 #define HISTORY_BATCH_MAX 16u

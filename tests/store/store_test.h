@@ -7,8 +7,8 @@
 #include <stdint.h>
 
 #include "raft/raft.h"
-#include "store/kv_store.h"
-#include "store/log_store.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
 #include "wire/command.h"
 #include "wire/entry.h"
 #include "wire/members.h"

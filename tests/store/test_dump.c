@@ -10,7 +10,7 @@
 
 #include "../records.h"
 #include "base/check.h"
-#include "store/dump_file.h"
+#include "store/disk/dump_file.h"
 #include "store_test.h"
 
 #define MAP_SIZE (1ull << 28)

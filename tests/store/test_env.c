@@ -7,7 +7,7 @@
 
 #include "base/err.h"
 #include "base/thread.h"
-#include "store/env.h"
+#include "store/lmdb/env.h"
 #include "store_test.h"
 
 /* The moment at which a commit is visible and the handle of its table is not lasts less than a

@@ -16,7 +16,7 @@
 
 #include "../records.h"
 #include "history.h"
-#include "store/whole_write.h"
+#include "store/disk/whole_write.h"
 #include "store_test.h"
 
 #define MAP_SIZE (64u << 20)

@@ -16,7 +16,7 @@
 
 #include "../records.h"
 #include "history.h"
-#include "store/ballast.h"
+#include "store/disk/ballast.h"
 #include "store_test.h"
 
 #define MAP_SIZE   (1ull << 30)

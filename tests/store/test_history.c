@@ -11,7 +11,7 @@
 
 #include "base/codec.h"
 #include "crash_disk.h"
-#include "store/kv_history.h"
+#include "store/kv/kv_history.h"
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/txn.h"
@@ -912,7 +912,7 @@ START_TEST(the_hash_covers_the_history_from_the_floor_on)
 }
 END_TEST
 
-/* A large transaction writes its pages out and frees them (store/env_spill.c). The value that is
+/* A large transaction writes its pages out and frees them (store/lmdb/env_spill.c). The value that is
  * going into the history at that moment may be on such pages. */
 START_TEST(a_value_outlasts_the_pages_that_it_is_read_from)
 {

@@ -8,8 +8,8 @@
 
 #include "../records.h"
 #include "spoil.h"
-#include "store/dump_file.h"
-#include "store/guard.h"
+#include "store/disk/dump_file.h"
+#include "store/lmdb/guard.h"
 #include "store_test.h"
 
 #define MAP_SIZE (1ull << 28)

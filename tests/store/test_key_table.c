@@ -5,7 +5,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "store/key_table.h"
+#include "store/kv/key_table.h"
 #include "store_test.h"
 #include "wire/old_lease.h"
 

@@ -5,7 +5,7 @@
 
 #include "base/codec.h"
 #include "spoil.h"
-#include "store/dump_file.h"
+#include "store/disk/dump_file.h"
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/content.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "store/env.h"
+#include "store/lmdb/env.h"
 #include "store_test.h"
 
 #define LOG_SIZE (1ull << 30)

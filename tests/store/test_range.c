@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "store/kv_range.h"
+#include "store/kv/kv_range.h"
 #include "store_test.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"

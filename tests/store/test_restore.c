@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "../records.h"
-#include "store/dump_file.h"
+#include "store/disk/dump_file.h"
 #include "store/verify.h"
 #include "store_test.h"
 

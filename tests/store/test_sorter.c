@@ -4,7 +4,7 @@
 
 #include "base/codec.h"
 #include "base/err.h"
-#include "store/sorter.h"
+#include "store/import/sorter.h"
 #include "store_test.h"
 
 #define KEYS 3000u

@@ -1,11 +1,11 @@
-/* test_spill.c -- entries that change far more than fits into memory (store/env_spill.c). */
+/* test_spill.c -- entries that change far more than fits into memory (store/lmdb/env_spill.c). */
 #include <malloc.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/check.h"
 #include "crash_disk.h"
-#include "store/kv_history.h"
+#include "store/kv/kv_history.h"
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/txn.h"

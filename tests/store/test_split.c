@@ -1,4 +1,4 @@
-/* test_split.c -- mixes of tiny and large rows, whose pages LMDB cannot split (store/env_split.c),
+/* test_split.c -- mixes of tiny and large rows, whose pages LMDB cannot split (store/lmdb/env_split.c),
  * with each size of pages that Linux has. The tests also require that they have met such pages,
  * where this version of LMDB has the fault. SEED chooses other mixes, which may meet none. */
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-#include "store/env.h"
+#include "store/lmdb/env.h"
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/old_lease.h"

@@ -9,8 +9,8 @@
 #include "base/err.h"
 #include "base/timestamp.h"
 #include "server/service/service_private.h"
-#include "store/kv_history.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_history.h"
+#include "store/kv/kv_store.h"
 
 #define SLOTS 64u
 

@@ -10,7 +10,7 @@
 #include "server/node.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 #include "wire/old_lease.h"
 
 _Static_assert(SERVICE_KEY_MAX == COMMAND_KEY_MAX, "one limit");

@@ -12,7 +12,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "server/service/service_private.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 
 /* Bytes in a batch, unless one pair is larger. Entries of this size bypass the log's journal: their
  * bytes cost more than the flushes that it saves. */

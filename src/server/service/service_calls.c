@@ -20,7 +20,7 @@
 #include "base/failpoint.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 #include "wire/txn.h"
 
 #define SHORT_KEY_MAX       480u  /* a call has room for such a key, and allocates for others */

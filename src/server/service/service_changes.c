@@ -6,7 +6,7 @@
 #include "base/err.h"
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
-#include "store/kv_history.h"
+#include "store/kv/kv_history.h"
 
 struct service_changes {
     struct long_read read;

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "server/service/service_private.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 
 #define STORE_WARNING_PERCENT 80
 /* A disk is nearly full if less than both is free. */

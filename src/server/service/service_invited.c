@@ -4,7 +4,7 @@
 #include "base/logger.h"
 #include "server/service/service_private.h"
 #include "server/state/reconfig.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 
 #define SETTLE_MS 500 /* how long an invitation waits for requests in progress */
 #define LOOK_MS   5   /* between two looks whether they have ended */

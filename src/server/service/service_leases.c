@@ -8,7 +8,7 @@
 
 #include "base/clock.h"
 #include "server/service/service_private.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 
 struct walk {
     struct service_leases *out;

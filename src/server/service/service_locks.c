@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "server/service/service_leases.h"
 #include "server/service/service_private.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 
 #define RAFTCTL_PREFIX "lock/"
 

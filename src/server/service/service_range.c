@@ -8,8 +8,8 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "server/service/service_private.h"
-#include "store/kv_range.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_range.h"
+#include "store/kv/kv_store.h"
 
 #define EXCHANGE_MS 100 /* the age at which a read transaction is exchanged */
 

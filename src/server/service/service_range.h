@@ -32,7 +32,7 @@ struct service_range *service_range_open(struct node *n, uint64_t index, const s
                                          struct budget *budget, struct service_result *r);
 uint64_t service_range_count(const struct service_range *range);
 
-/* As in store/kv_range.h. False: r->code is NOT_FOUND at the end, or an error. */
+/* As in store/kv/kv_range.h. False: r->code is NOT_FOUND at the end, or an error. */
 bool service_range_next(struct service_range *range, struct record *out, struct service_result *r);
 void service_range_mark(struct service_range *range);
 bool service_range_skim(struct service_range *range, struct record *out, struct service_result *r);

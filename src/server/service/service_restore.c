@@ -2,7 +2,7 @@
  *
  * First the backup is verified and written to a file without a name, as a dump. Then the leader
  * proposes it as ordinary entries: a begin, parts of about a megabyte, an end (wire/command.h;
- * store/kv_restore.c applies them). Each one is committed and applied before the next is proposed,
+ * store/kv/kv_restore.c applies them). Each one is committed and applied before the next is proposed,
  * so writes of other clients can come between them. Parts are gathered beside the store. Only the
  * end makes them visible, all at once, and it has no effect if a part was lost with a leader.
  *
@@ -22,8 +22,8 @@
 #include "base/log_limit.h"
 #include "base/logger.h"
 #include "server/service/service_private.h"
-#include "store/dump_file.h"
-#include "store/kv_store.h"
+#include "store/disk/dump_file.h"
+#include "store/kv/kv_store.h"
 #include "wire/dump.h"
 #include "wire/old_lease.h"
 #include "wire/reader.h"

@@ -6,8 +6,8 @@
 #include "base/err.h"
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
-#include "store/kv_history.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_history.h"
+#include "store/kv/kv_store.h"
 #include "wire/txn.h"
 
 #define RECORDS_PER_LOOK 64u /* between two looks at the clock */

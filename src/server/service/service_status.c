@@ -8,8 +8,8 @@
 #include "server/service/service_private.h"
 #include "server/state/deliver.h"
 #include "store/datadir.h"
-#include "store/kv_store.h"
-#include "store/log_store.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
 
 static const char *role_text(const struct shared *s, const struct raft_status *status)
 {

@@ -11,7 +11,7 @@
 #include "server/service/service_private.h"
 #include "server/state/envelopes.h"
 #include "server/state/space.h"
-#include "store/kv_history.h"
+#include "store/kv/kv_history.h"
 
 /* Writes that come between plan and entry may add keys to an undo of a prefix. */
 #define MARGIN_BYTES (1u << 20)

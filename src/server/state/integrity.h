@@ -24,7 +24,7 @@
 #include <stdbool.h>
 
 #include "server/service/service.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 #include "wire/frame.h"
 #include "wire/integrity.h"
 

@@ -31,7 +31,7 @@
 #include "server/state/stall.h"
 #include "server/state/surveys.h"
 #include "server/state/tail.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 #include "wire/frame.h"
 
 enum phase {

@@ -11,7 +11,7 @@
  *              until a repeated try succeeds.
  *
  *   ballast    The disk is full, and the space that was kept for that case is spent
- *              (store/ballast.h). Deletes are refused, too, so that reads go on.
+ *              (store/disk/ballast.h). Deletes are refused, too, so that reads go on.
  *
  *   space_has  This one write does not fit after what is on its way to the store.
  *

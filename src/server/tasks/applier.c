@@ -4,7 +4,7 @@
  * A request is answered when its result is known, before the store's transaction commits: the log
  * has the entry on a majority of disks, and a restart applies again what a crash took back. So one
  * transaction takes many batches. Reads of one key find unpublished changes at once
- * (store/kv_recent.h), read transactions only after the commit. The applier commits when a
+ * (store/kv/kv_recent.h), read transactions only after the commit. The applier commits when a
  * confirmed read waits for that, and otherwise when nothing came for IDLE_MS, after COMMIT_MS, or
  * when changed pages may take COMMIT_BYTES of memory. Each commit writes every changed page and
  * flushes twice. So a commit that can wait saves most of the disk's work where the same keys change
@@ -30,9 +30,9 @@
 #include "server/state/space.h"
 #include "server/task.h"
 #include "server/tasks/audit.h"
-#include "store/dump_file.h"
-#include "store/kv_store.h"
-#include "store/log_store.h"
+#include "store/disk/dump_file.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
 
 #define APPLY_ENTRIES_MAX 1024u
 #define APPLY_BYTES_MAX   (1u << 20) /* in memory twice: with the values that they replace */

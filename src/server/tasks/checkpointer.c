@@ -3,7 +3,7 @@
 #include "base/err.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "store/log_store.h"
+#include "store/log/log_store.h"
 
 #define NO_SPACE_RETRY_MS 1000
 

@@ -9,7 +9,7 @@
 #include "base/err.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 #include "wire/command.h"
 
 #define KEYS_MAX 1024u /* of one piece */

@@ -14,7 +14,7 @@
 #include "server/state/shared.h"
 #include "server/state/stall.h"
 #include "server/state/successor.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 #include "wire/command.h"
 #include "wire/entry.h"
 #include "wire/members.h"

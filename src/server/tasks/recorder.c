@@ -18,7 +18,7 @@
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "store/file.h"
+#include "store/disk/file.h"
 #include "wire/recording.h"
 
 #define FLUSH_MS        250   /* a kill may lose the inputs of so long */

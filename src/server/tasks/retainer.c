@@ -11,8 +11,8 @@
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "store/kv_history.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_history.h"
+#include "store/kv/kv_store.h"
 #include "wire/command.h"
 
 #define OVERSIZE_MS  3600000u /* how long a revision stays that alone exceeds -history-size */

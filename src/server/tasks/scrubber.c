@@ -10,7 +10,7 @@
 #include "base/logger.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 
 #define SCRUB_RECORDS 512u
 #define SCRUB_BYTES   (1u << 20) /* of one step; the last value may exceed it */

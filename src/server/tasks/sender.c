@@ -17,8 +17,8 @@
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "store/dump_file.h"
-#include "store/log_store.h"
+#include "store/disk/dump_file.h"
+#include "store/log/log_store.h"
 #include "wire/message.h"
 #include "wire/survey.h"
 

@@ -13,8 +13,8 @@
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
-#include "store/dump_file.h"
-#include "store/kv_store.h"
+#include "store/disk/dump_file.h"
+#include "store/kv/kv_store.h"
 
 #define COMPACT_MS    250u       /* between two compactions: each syncs the store */
 #define SHORT_MS      10u        /* the same while space is short: a fast client fills it quickly */

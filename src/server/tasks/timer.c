@@ -9,7 +9,7 @@
 #include "server/state/deliver.h"
 #include "server/task.h"
 #include "server/tasks/housekeeping.h"
-#include "store/kv_store.h"
+#include "store/kv/kv_store.h"
 #include "wire/entry.h"
 
 #define SILENCE_MS 5000 /* without a message from any member, before that is logged */

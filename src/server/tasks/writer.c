@@ -13,7 +13,7 @@
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
-#include "store/log_store.h"
+#include "store/log/log_store.h"
 
 #define NO_SPACE_RETRY_MS 250
 #define IDLE_MS           20

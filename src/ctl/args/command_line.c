@@ -1,0 +1,451 @@
+/* The meaning of the command line: the choice of the subcommand, and the values of options. */
+#include "ctl/args/command_line.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/address.h"
+#include "base/check.h"
+#include "base/text.h"
+#include "ctl/args/help.h"
+#include "ctl/args/meant.h"
+#include "ctl/args/options.h"
+#include "ctl/args/tls_files.h"
+#include "ctl/client/token.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+
+#define DEFAULT_SERVERS "localhost"
+#define DEFAULT_TIMEOUT "10s"
+#define TIME_MAX_S      UINT64_C(9000000000) /* the longest time to live that a server takes */
+
+/* ---- the name ---- */
+
+static bool is_named(const struct subcommand *s, const char *name)
+{
+    return s->name != NULL && strcmp(s->name, name) == 0;
+}
+
+/* The first row whose name the words begin with; NULL: there is none. Two words go before one. */
+static const struct subcommand *find_name(const struct subcommand *table, char *const *words)
+{
+    char both[SUBCOMMAND_NAME_SIZE] = "";
+
+    if (words[0] == NULL || strchr(words[0], ' ') != NULL)
+        return NULL;
+    if (words[1] != NULL)
+        snprintf(both, sizeof both, "%s %s", words[0], words[1]);
+    for (const struct subcommand *s = table; s->name != NULL; s++)
+        if (is_named(s, both))
+            return s;
+    for (const struct subcommand *s = table; s->name != NULL; s++)
+        if (is_named(s, words[0]))
+            return s;
+    return NULL;
+}
+
+static int words_in_name(const struct subcommand *s)
+{
+    return strchr(s->name, ' ') != NULL ? 2 : 1;
+}
+
+/* NULL: no subcommand is known. The usage of all would push the message off the screen. */
+static _Noreturn void exit_with_usage(const struct subcommand *table, const char *name)
+{
+    if (name != NULL)
+        help_print_usage(stderr, table, name);
+    else
+        help_print_outline(stderr);
+    exit(EXIT_USAGE);
+}
+
+static _Noreturn void refuse_name(const struct subcommand *table, char *const *words)
+{
+    const char *meant = meant_subcommand(table, words[0], words[1]);
+
+    if (meant != NULL)
+        warnx("unknown subcommand \"%s\": did you mean %s?", words[0], meant);
+    else
+        warnx("unknown subcommand \"%s\"", words[0]);
+    exit_with_usage(table, meant);
+}
+
+/* ---- help and version, which need no valid option ---- */
+
+static _Noreturn void exit_after_output(void)
+{
+    output_flush();
+    exit(EXIT_DONE);
+}
+
+static bool begins_with(char *const *words, const char *word)
+{
+    return words[0] != NULL && strcmp(words[0], word) == 0;
+}
+
+static _Noreturn void explain(const struct subcommand *table, char *const *words)
+{
+    const struct subcommand *named = find_name(table, words);
+
+    if (words[0] == NULL || begins_with(words, "help") || begins_with(words, "version"))
+        help_print_overview(table);
+    else if (named != NULL)
+        help_print_subcommand(table, named->name);
+    else
+        refuse_name(table, words);
+    exit_after_output();
+}
+
+static void answer_question(const struct subcommand *table, const struct typed *typed)
+{
+    const struct subcommand *named = find_name(table, typed->words);
+
+    if (begins_with(typed->words, "help"))
+        explain(table, typed->words + 1);
+    if (option_is_given(typed, OPTION_HELP) && named != NULL)
+        explain(table, typed->words);
+    if (option_is_given(typed, OPTION_HELP)) {
+        help_print_usage(stdout, table, NULL);
+        exit_after_output();
+    }
+    if (begins_with(typed->words, "version") || (option_is_given(typed, OPTION_VERSION) && typed->word_count == 0)) {
+        printf("raftctl %s\nMIT licence\n", PACKAGE_VERSION);
+        exit_after_output();
+    }
+}
+
+/* ---- wrong options ---- */
+
+/* In `put key "$value"` a value such as -h or -j would pass for -help or -json, and the key would
+ * keep its old value or get an empty one. */
+static void refuse_doubtful_value(const struct subcommand *named, const struct typed *typed)
+{
+    if (named == NULL || typed->doubtful == NULL || (named->traits & READS_INPUT) == 0)
+        return;
+    if (typed->after_dashes[0] != NULL) /* that is the value */
+        return;
+    if (typed->word_count - words_in_name(named) == named->least_operands)
+        errx(EXIT_USAGE, "write -- before a value that begins with a dash, or write the option in full: %s",
+             typed->doubtful);
+}
+
+static void describe_unknown_option(const struct subcommand *named, const char *word)
+{
+    const struct view name = option_name_in(word);
+    const int shown = (int)strcspn(word, "="); /* the value may be a password */
+    unsigned own_options = 0;
+
+    for (const struct subcommand *s = named; s != NULL && is_named(s, named->name); s++)
+        own_options |= s->own_options;
+    const enum option_id meant = meant_option(name, own_options);
+    if (meant != OPTION_NONE)
+        warnx("unrecognized option %.*s: did you mean -%s?", shown, word, ctl_options[meant].name);
+    else
+        warnx("unrecognized option %.*s", shown, word);
+}
+
+static bool lacks_value_of_prefix(const struct typed *typed)
+{
+    return typed->fault == FAULT_LACKS_VALUE && view_equal(option_name_in(typed->wrong), view_of_text("prefix"));
+}
+
+/* etcdctl's watch needs --prefix, wherever that stands. */
+static void refuse_needless_prefix(const struct subcommand *table, const struct subcommand *named,
+                                   const struct typed *typed)
+{
+    if (named == NULL || (named->traits & ALLOWS_EMPTY_OPERAND) == 0)
+        return;
+    if (!option_is_given(typed, OPTION_PREFIX) && !lacks_value_of_prefix(typed))
+        return;
+    warnx("the operand of %s is always a prefix: leave -prefix out", named->name);
+    exit_with_usage(table, named->name);
+}
+
+/* For etcdctl --prefix has no value, and makes a prefix of the key. */
+static void describe_missing_value(const struct typed *typed)
+{
+    if (lacks_value_of_prefix(typed) && typed->word_count == 2)
+        warnx("the prefix follows its option: did you mean %s -prefix %s?", typed->words[0], typed->words[1]);
+    else
+        warnx("%s needs a value after it", typed->wrong);
+}
+
+static void refuse_wrong_option(const struct subcommand *table, const struct subcommand *named,
+                                const struct typed *typed)
+{
+    switch (typed->fault) {
+    case FAULT_NONE:
+        return;
+    case FAULT_UNKNOWN:
+        describe_unknown_option(named, typed->wrong);
+        break;
+    case FAULT_LACKS_VALUE:
+        describe_missing_value(typed);
+        break;
+    case FAULT_HAS_VALUE:
+        warnx("%s: this option takes no value", typed->wrong);
+        break;
+    }
+    exit_with_usage(table, named != NULL ? named->name : NULL);
+}
+
+/* ---- the form of the subcommand ---- */
+
+static bool runs_command(const struct subcommand *s)
+{
+    return (s->traits & (ALLOWS_COMMAND | NEEDS_COMMAND)) != 0;
+}
+
+/* The array of typed->words has room for all of argv. */
+static void add_words_after_dashes(struct typed *typed)
+{
+    for (char **word = typed->after_dashes; *word != NULL; word++)
+        typed->words[typed->word_count++] = *word;
+}
+
+/* The operands take over the array of typed->words. */
+static void take_operands(const struct subcommand *named, struct typed *typed, struct arguments *args)
+{
+    const int skipped = words_in_name(named);
+
+    *args = (struct arguments){.operands = typed->words, .operand_count = typed->word_count - skipped};
+    typed->words = NULL;
+    memmove(args->operands, args->operands + skipped, (size_t)args->operand_count * sizeof *args->operands);
+    args->operands[args->operand_count] = NULL;
+    if (runs_command(named) && typed->after_dashes[0] != NULL)
+        args->command = typed->after_dashes;
+}
+
+/* In release 0.2.0 -to was short for -token-file, and scripts may use it so. */
+static void keep_meaning_of_to(const struct subcommand *s, struct typed *typed)
+{
+    const char *value = typed->values[OPTION_TO];
+
+    if (value == NULL || (s->own_options & TAKES_TO) != 0 || access(value, F_OK) != 0)
+        return;
+    typed->values[OPTION_TOKEN_FILE] = value;
+    typed->values[OPTION_TO] = NULL;
+}
+
+static bool fits(const struct subcommand *s, const struct typed *typed, const struct arguments *args)
+{
+    const bool begins_empty = args->operand_count > 0 && args->operands[0][0] == '\0';
+    const bool has_prefix = option_is_given(typed, OPTION_PREFIX) || option_is_given(typed, OPTION_ALL);
+
+    if (args->operand_count < s->least_operands || args->operand_count > s->most_operands)
+        return false;
+    if (begins_empty && (s->traits & ALLOWS_EMPTY_OPERAND) == 0)
+        return false;
+    if (args->command == NULL && (s->traits & NEEDS_COMMAND) != 0)
+        return false;
+    if (!has_prefix && (s->traits & NEEDS_PREFIX) != 0)
+        return false;
+    return !(option_is_given(typed, OPTION_IF_ETAG) && option_is_given(typed, OPTION_IF_ABSENT));
+}
+
+static const struct subcommand *choose_form(const struct subcommand *table, const struct subcommand *named,
+                                            const struct typed *typed, const struct arguments *args)
+{
+    for (const struct subcommand *s = named; is_named(s, named->name); s++)
+        if (fits(s, typed, args))
+            return s;
+
+    /* The first operand may be the second word of a name. */
+    const char *meant = meant_subcommand(table, named->name, args->operands[0]);
+    if (words_in_name(named) == 1 && meant != NULL && !is_named(named, meant)) {
+        warnx("unknown subcommand \"%s %s\": did you mean %s?", named->name, args->operands[0], meant);
+        exit_with_usage(table, meant);
+    }
+    warnx("\"%s\" with these arguments is none of the following", named->name);
+    exit_with_usage(table, named->name);
+}
+
+static void check_options(const struct subcommand *table, const struct subcommand *s, const struct typed *typed)
+{
+    for (enum option_id id = 0; id < OPTION_COUNT; id++) {
+        const bool is_own = (s->own_options & ctl_options[id].own) != 0;
+        /* After a subcommand -version may be a value, or be meant as -verbose. */
+        const bool is_common = ctl_options[id].own == 0 && id != OPTION_VERSION;
+
+        if (!option_is_given(typed, id) || is_own || is_common)
+            continue;
+        if (id == OPTION_REVISION && (s->own_options & TAKES_AT) != 0) /* etcdctl's --rev */
+            warnx("%s does not take -revision: did you mean -at?", s->name);
+        else
+            warnx("%s does not take -%s with these arguments", s->name, ctl_options[id].name);
+        exit_with_usage(table, s->name);
+    }
+}
+
+/* ---- the values of options ---- */
+
+static uint64_t parse_time_ms(const struct typed *typed, enum option_id id)
+{
+    const char *text = typed->values[id];
+    uint64_t ms = 0;
+
+    if (text_seconds_to_ms(text, TIME_MAX_S * 1000, &ms) != 0 || ms == 0)
+        errx(EXIT_USAGE, "-%s takes a time such as 30s, 1.5s, 1h30m or 7d, not \"%s\"", ctl_options[id].name, text);
+    return ms;
+}
+
+/* 0: the option is not given. */
+static uint64_t parse_number(const struct typed *typed, enum option_id id)
+{
+    const char *text = typed->values[id];
+    uint64_t number = 0;
+
+    if (!option_is_given(typed, id))
+        return 0;
+    if (text_u64(text, INT64_MAX, &number) != 0 || number == 0)
+        errx(EXIT_USAGE, "-%s takes a number above 0, not \"%s\"", ctl_options[id].name, text);
+    return number;
+}
+
+static struct when parse_when(const struct typed *typed, enum option_id id)
+{
+    struct when when = {""};
+    struct why why;
+
+    if (option_is_given(typed, id) && when_parse(typed->values[id], &when, &why) != 0)
+        errx(EXIT_USAGE, "-%s %s, not \"%s\"", ctl_options[id].name, why.text, typed->values[id]);
+    return when;
+}
+
+/* The member checks the rest. */
+static const char *parse_before(const struct typed *typed)
+{
+    const char *text = typed->values[OPTION_BEFORE];
+
+    if (text == NULL)
+        return NULL;
+    if (!text_consists_of(text, "0123456789.") || strlen(text) >= ARGUMENT_BEFORE_SIZE)
+        errx(EXIT_USAGE, "-before takes a revision, or what history has printed for it, not \"%s\"", text);
+    return text;
+}
+
+/* False: `item` is no address, or there are too many. */
+static bool add_server(struct client_options *client, struct view item)
+{
+    char text[ADDRESS_MAX];
+    struct address address;
+
+    if (client->server_count == CLIENT_SERVERS_MAX)
+        return false;
+    if (text_copy(text, sizeof text, item) != 0)
+        return false;
+    if (address_parse_url(text + strspn(text, " "), CLIENT_PORT, &address) != 0)
+        return false;
+    address_format(&address, client->servers[client->server_count], ADDRESS_MAX);
+    client->server_count++;
+    if (address.tls)
+        client->only_tls = true;
+    return true;
+}
+
+static void parse_servers(const char *list, struct client_options *client)
+{
+    struct view rest = view_of_text(list);
+
+    do {
+        if (!add_server(client, text_cut(&rest, ',')))
+            errx(EXIT_USAGE, "-servers takes up to %d HOST:PORT with commas between them, not \"%s\"",
+                 CLIENT_SERVERS_MAX, list);
+    } while (rest.size > 0);
+}
+
+/* An https:// in -servers still holds: nothing is sent without TLS. */
+static void replace_servers(const struct arguments *args, struct client_options *client)
+{
+    client->server_count = 0;
+    for (int i = 0; i < args->operand_count; i++)
+        if (!add_server(client, view_of_text(args->operands[i])))
+            errx(EXIT_USAGE, "%s takes HOST:PORT, not \"%s\"", args->name, args->operands[i]);
+}
+
+static void parse_values(const struct subcommand *s, const struct typed *typed, struct arguments *args,
+                         struct client_options *client)
+{
+    *client = (struct client_options){
+        .ca_file = typed->values[OPTION_CA],
+        .cert_file = typed->values[OPTION_CERT],
+        .key_file = typed->values[OPTION_KEY],
+        .only_tls = option_is_given(typed, OPTION_CA) || option_is_given(typed, OPTION_CERT),
+        .timeout_ms = parse_time_ms(typed, OPTION_TIMEOUT),
+        .suggests_stale = (s->own_options & TAKES_STALE) != 0,
+    };
+    if (option_is_given(typed, OPTION_TTL))
+        args->ttl_ms = parse_time_ms(typed, OPTION_TTL);
+    parse_servers(typed->values[OPTION_SERVERS], client);
+    if ((s->traits & NAMES_SERVERS) != 0 && args->operand_count > 0)
+        replace_servers(args, client);
+    if (option_is_given(typed, OPTION_TOKEN_FILE) && (s->traits & ASKS_NO_SERVER) == 0)
+        token_read(typed->values[OPTION_TOKEN_FILE], client->token);
+    if ((s->traits & ASKS_NO_SERVER) == 0)
+        tls_files_check(client);
+    args->if_etag = parse_number(typed, OPTION_IF_ETAG);
+    args->limit = parse_number(typed, OPTION_LIMIT);
+    args->revision = parse_number(typed, OPTION_REVISION);
+    args->at = parse_when(typed, OPTION_AT);
+    args->to = parse_when(typed, OPTION_TO);
+    args->before = parse_before(typed);
+    args->prefix = typed->values[OPTION_PREFIX];
+    args->sort = typed->values[OPTION_SORT];
+    args->once = option_is_given(typed, OPTION_ONCE);
+    args->out = typed->values[OPTION_OUT];
+    args->dir = typed->values[OPTION_DIR];
+    args->alias = typed->values[OPTION_ALIAS];
+    args->json = option_is_given(typed, OPTION_JSON);
+    args->stale = option_is_given(typed, OPTION_STALE);
+    args->if_absent = option_is_given(typed, OPTION_IF_ABSENT);
+    args->yes = option_is_given(typed, OPTION_YES);
+    args->force = option_is_given(typed, OPTION_FORCE);
+    args->all = option_is_given(typed, OPTION_ALL);
+    args->dry_run = option_is_given(typed, OPTION_DRY_RUN);
+    args->lines = option_is_given(typed, OPTION_LINES);
+    args->diff = option_is_given(typed, OPTION_DIFF);
+}
+
+const struct subcommand *command_line_parse(int argc, char **argv, const struct subcommand *table,
+                                            struct arguments *args, struct client_options *client)
+{
+    struct typed typed;
+
+    options_read(argc, argv, &typed);
+    const struct subcommand *named = find_name(table, typed.words);
+    refuse_doubtful_value(named, &typed);
+    answer_question(table, &typed);
+    if (named == NULL && typed.word_count > 0)
+        refuse_name(table, typed.words);
+    refuse_needless_prefix(table, named, &typed);
+    refuse_wrong_option(table, named, &typed);
+    if (named == NULL) {
+        help_print_usage(stderr, table, NULL);
+        exit(EXIT_USAGE);
+    }
+
+    if (!runs_command(named)) {
+        add_words_after_dashes(&typed);
+        named = find_name(table, typed.words); /* the second word of the name may be among them */
+    }
+    take_operands(named, &typed, args);
+    const struct subcommand *form = choose_form(table, named, &typed, args);
+    keep_meaning_of_to(form, &typed);
+    check_options(table, form, &typed);
+    if (!option_is_given(&typed, OPTION_SERVERS))
+        typed.values[OPTION_SERVERS] = DEFAULT_SERVERS;
+    if (!option_is_given(&typed, OPTION_TIMEOUT))
+        typed.values[OPTION_TIMEOUT] = DEFAULT_TIMEOUT;
+    args->name = form->name;
+    parse_values(form, &typed, args, client);
+    return form;
+}
+
+void arguments_clear(struct arguments *args)
+{
+    free(args->operands);
+    args->operands = NULL;
+}

@@ -1,0 +1,39 @@
+/* command_line.h -- turns the command line and the environment into a subcommand with its
+ * arguments. Wrong usage ends the process with EXIT_USAGE. */
+#ifndef CTL_ARGS_COMMAND_LINE_H
+#define CTL_ARGS_COMMAND_LINE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "ctl/args/subcommand.h"
+#include "ctl/args/when.h"
+#include "ctl/client/client.h"
+
+#define ARGUMENT_BEFORE_SIZE 48 /* two numbers of 64 bits, a full stop and a NUL */
+
+/* The texts belong to argv. */
+struct arguments {
+    const char *name; /* of the subcommand, as in the table */
+    char **operands;  /* after the name; NULL ends them */
+    int operand_count;
+    char **command; /* the words after "--", which NULL ends; NULL: there is no command */
+    bool json, stale, if_absent, yes, force, all, diff, dry_run, lines, once;
+    const char *out;          /* the file of -out; NULL: not given */
+    const char *dir, *alias;  /* NULL: not given */
+    const char *sort;         /* NULL: not given */
+    uint64_t if_etag;         /* 0: not given */
+    uint64_t ttl_ms;          /* 0: not given */
+    const char *prefix;       /* NULL: not given */
+    const char *before;       /* REVISION or REVISION.NUMBER; NULL: not given */
+    uint64_t limit, revision; /* 0: not given */
+    struct when at, to;       /* "": not given */
+};
+
+/* Returns the row of `table` that fits. If the user asks for help or the version, it prints that
+ * and ends the process. */
+const struct subcommand *command_line_parse(int argc, char **argv, const struct subcommand *table,
+                                            struct arguments *args, struct client_options *client);
+void arguments_clear(struct arguments *args);
+
+#endif

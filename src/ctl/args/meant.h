@@ -1,0 +1,16 @@
+/* meant.h -- the name that the user probably meant: by a slip of the fingers, or from the habit of
+ * etcdctl, consul or the shell. raftctl only suggests it, since a guess must not change keys. */
+#ifndef CTL_ARGS_MEANT_H
+#define CTL_ARGS_MEANT_H
+
+#include "base/bytes.h"
+#include "ctl/args/options.h"
+#include "ctl/args/subcommand.h"
+
+/* `second` is the word after `first`, or NULL. Returns a name of the table, or NULL. */
+const char *meant_subcommand(const struct subcommand *table, const char *first, const char *second);
+/* Options of `own_options`, and those that all subcommands take, come first. OPTION_NONE: none is
+ * like it. */
+enum option_id meant_option(struct view name, unsigned own_options);
+
+#endif

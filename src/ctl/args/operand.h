@@ -1,0 +1,26 @@
+/* operand.h -- a key, prefix or name from the command line. The user's text is percent-decoded
+ * once, so that a key can have any bytes, and is then encoded in full for the URL. */
+#ifndef CTL_ARGS_OPERAND_H
+#define CTL_ARGS_OPERAND_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "ctl/args/command_line.h"
+#include "wire/key.h"
+
+#define OPERAND_ENCODED_MAX (3 * COMMAND_KEY_MAX + 1) /* "%XX" for each byte, and a NUL */
+
+struct operand {
+    uint8_t *decoded;
+    size_t decoded_size;
+    char *encoded;
+};
+
+/* Ends the process with EXIT_USAGE if the text is too long or wrongly encoded. */
+struct operand operand_parse(const char *text);
+/* That of -prefix, or the empty one for -all. One of the two must be given. */
+struct operand operand_parse_prefix(const struct arguments *args);
+void operand_clear(struct operand *operand);
+
+#endif

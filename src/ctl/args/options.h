@@ -1,0 +1,110 @@
+/* options.h -- the options of raftctl, and the words of its command line and environment before
+ * any of them is checked. command_line.h gives them their meaning. */
+#ifndef CTL_ARGS_OPTIONS_H
+#define CTL_ARGS_OPTIONS_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+
+/* In the order of the help. */
+enum option_id {
+    OPTION_SERVERS,
+    OPTION_TOKEN_FILE,
+    OPTION_CA,
+    OPTION_CERT,
+    OPTION_KEY,
+    OPTION_TIMEOUT,
+    OPTION_JSON,
+    OPTION_HELP,
+    OPTION_VERSION,
+    OPTION_PREFIX,
+    OPTION_ALL,
+    OPTION_AT,
+    OPTION_TO,
+    OPTION_STALE,
+    OPTION_TTL,
+    OPTION_IF_ETAG,
+    OPTION_IF_ABSENT,
+    OPTION_REVISION,
+    OPTION_DIFF,
+    OPTION_LIMIT,
+    OPTION_BEFORE,
+    OPTION_SORT,
+    OPTION_ONCE,
+    OPTION_OUT,
+    OPTION_LINES,
+    OPTION_DIR,
+    OPTION_ALIAS,
+    OPTION_YES,
+    OPTION_DRY_RUN,
+    OPTION_FORCE,
+    OPTION_COUNT,
+    OPTION_NONE = OPTION_COUNT
+};
+
+/* The options that only some subcommands take. */
+enum own_option {
+    TAKES_PREFIX = 1 << 0,
+    TAKES_ALL = 1 << 1,
+    TAKES_AT = 1 << 2,
+    TAKES_TO = 1 << 3,
+    TAKES_STALE = 1 << 4,
+    TAKES_TTL = 1 << 5,
+    TAKES_IF_ETAG = 1 << 6,
+    TAKES_IF_ABSENT = 1 << 7,
+    TAKES_REVISION = 1 << 8,
+    TAKES_DIFF = 1 << 9,
+    TAKES_LIMIT = 1 << 10,
+    TAKES_BEFORE = 1 << 11,
+    TAKES_OUT = 1 << 12,
+    TAKES_YES = 1 << 13,
+    TAKES_FORCE = 1 << 14,
+    TAKES_DRY_RUN = 1 << 15,
+    TAKES_LINES = 1 << 16,
+    TAKES_SORT = 1 << 20,
+    TAKES_ONCE = 1 << 21,
+    TAKES_DIR = 1 << 24,
+    TAKES_ALIAS = 1 << 25,
+};
+
+struct ctl_option {
+    const char *name;
+    const char *value;    /* its name in the help; NULL: the option takes none */
+    const char *text;     /* for the help */
+    unsigned own;         /* its enum own_option; 0: every subcommand takes it */
+    const char *variable; /* of the environment, which stands for it; NULL: there is none */
+    /* Release 0.2.0 had it, so no later option may make one of its abbreviations ambiguous. */
+    bool keeps_abbreviations;
+};
+
+extern const struct ctl_option ctl_options[OPTION_COUNT];
+
+enum option_fault { FAULT_NONE, FAULT_UNKNOWN, FAULT_LACKS_VALUE, FAULT_HAS_VALUE };
+
+/* The texts belong to argv and the environment. */
+struct typed {
+    /* NULL: the option is not given. One that takes no value has "". */
+    const char *values[OPTION_COUNT];
+    char **words; /* those that are no options, which NULL ends; free this array */
+    int word_count;
+    char **after_dashes; /* the words after "--", which NULL ends */
+
+    /* Reading ends at a wrong option. */
+    enum option_fault fault;
+    const char *wrong;
+    /* A wrong or abbreviated option after the last word, which may be meant as another word. */
+    const char *doubtful;
+};
+
+/* Options may stand anywhere before "--", with one dash or two, and may be abbreviated. */
+void options_read(int argc, char **argv, struct typed *typed);
+/* Of -NAME or --NAME, perhaps with =VALUE. */
+struct view option_name_in(const char *word);
+
+static inline bool option_is_given(const struct typed *typed, enum option_id id)
+{
+    return typed->values[id] != NULL;
+}
+
+#endif

@@ -1,0 +1,44 @@
+/* subcommand.h -- a row of the table in raftctl.c: one form of a subcommand, with its help. */
+#ifndef CTL_ARGS_SUBCOMMAND_H
+#define CTL_ARGS_SUBCOMMAND_H
+
+#include <stdbool.h>
+#include <string.h>
+
+#define SUBCOMMAND_NAME_SIZE 64 /* more than any name has */
+
+struct ctl;
+
+/* Without ALLOWS_COMMAND or NEEDS_COMMAND the words after "--" are further operands. */
+enum trait {
+    ALLOWS_COMMAND = 1 << 0,
+    NEEDS_COMMAND = 1 << 1,
+    ALLOWS_EMPTY_OPERAND = 1 << 2, /* the first one, which is a prefix */
+    ASKS_NO_SERVER = 1 << 3,       /* so the files of the options need not exist */
+    READS_INPUT = 1 << 4,          /* in place of its last operand, the value, if that is missing */
+    NEEDS_PREFIX = 1 << 5,         /* -prefix or -all */
+    NAMES_SERVERS = 1 << 6         /* its operands, if it has any, take the place of -servers */
+};
+
+/* A row without a name ends the table. Rows with the same name are neighbours, and differ in their
+ * number of operands. */
+struct subcommand {
+    const char *name; /* one word, or two: "members add" */
+    int (*run)(struct ctl *ctl);
+    int least_operands, most_operands;
+    unsigned own_options; /* of enum own_option */
+    unsigned traits;      /* of enum trait */
+    const char *usage;    /* follows the name; NULL: nothing does */
+    const char *summary;  /* a sentence of at most 60 characters */
+    const char *example;  /* a line for the shell; tests/e2e/ctl/help.sh runs it */
+};
+
+/* Whether `name` is the name of the row, or the first word of that. */
+static inline bool subcommand_belongs_to(const struct subcommand *s, const char *name)
+{
+    const size_t length = strlen(name);
+
+    return strncmp(s->name, name, length) == 0 && (s->name[length] == '\0' || s->name[length] == ' ');
+}
+
+#endif

@@ -1,0 +1,84 @@
+/* libcurl opens these files only when a server has answered, and blames the connection for them. */
+#include "ctl/args/tls_files.h"
+
+#include <err.h>
+#include <errno.h>
+#include <openssl/pem.h>
+#include <openssl/x509.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/pem.h"
+#include "ctl/io/exit_status.h"
+
+static struct stat check_readable(const char *option, const char *path)
+{
+    struct stat file;
+
+    if (access(path, R_OK) != 0 || stat(path, &file) != 0)
+        err(EXIT_LOCAL_ERROR, "%s %s", option, path);
+    if (S_ISDIR(file.st_mode))
+        errx(EXIT_LOCAL_ERROR, "%s %s: %s", option, path, strerror(EISDIR));
+    return file;
+}
+
+static FILE *open_regular(const char *option, const char *path)
+{
+    FILE *file = NULL;
+
+    if (!S_ISREG(check_readable(option, path).st_mode))
+        errx(EXIT_LOCAL_ERROR, "%s %s must be a regular file, since each request reads it", option, path);
+    file = fopen(path, "re");
+    if (file == NULL)
+        err(EXIT_LOCAL_ERROR, "%s %s", option, path);
+    return file;
+}
+
+static void check_undamaged(const char *option, const char *path)
+{
+    struct why damage;
+
+    if (pem_find_damage(path, &damage))
+        errx(EXIT_LOCAL_ERROR, "%s %s: %s", option, path, damage.text);
+}
+
+static void check_pair(const char *cert_file, const char *key_file)
+{
+    static char no_password[] = ""; /* OpenSSL would ask at the terminal */
+    FILE *certificates = open_regular("-cert", cert_file);
+    FILE *keys = open_regular("-key", key_file != NULL ? key_file : cert_file);
+    X509 *certificate = PEM_read_X509(certificates, NULL, NULL, no_password);
+    EVP_PKEY *key = PEM_read_PrivateKey(keys, NULL, NULL, no_password);
+    const bool has_certificate = certificate != NULL, has_key = key != NULL;
+    const bool matches = has_certificate && has_key && X509_check_private_key(certificate, key) == 1;
+
+    X509_free(certificate);
+    EVP_PKEY_free(key);
+    fclose(certificates);
+    fclose(keys);
+    if (!has_certificate || !has_key)
+        check_undamaged("-cert", cert_file);
+    if (!has_key && key_file != NULL)
+        check_undamaged("-key", key_file);
+    if (!has_certificate)
+        errx(EXIT_LOCAL_ERROR, "-cert %s has no certificate in PEM: openssl x509 converts others", cert_file);
+    if (!has_key && key_file == NULL)
+        errx(EXIT_LOCAL_ERROR, "-cert %s has no key without a password: name the file of the key with -key", cert_file);
+    if (!has_key)
+        errx(EXIT_LOCAL_ERROR, "-key %s has no key in PEM and without a password: openssl pkey converts others",
+             key_file);
+    if (!matches)
+        errx(EXIT_LOCAL_ERROR, "the key is not that of the first certificate in -cert %s: check -key", cert_file);
+}
+
+void tls_files_check(const struct client_options *o)
+{
+    if (o->key_file != NULL && o->cert_file == NULL)
+        errx(EXIT_USAGE, "-key is the private key of the certificate in -cert, which is missing");
+    if (o->ca_file != NULL)
+        (void)check_readable("-ca", o->ca_file);
+    if (o->cert_file != NULL)
+        check_pair(o->cert_file, o->key_file);
+}

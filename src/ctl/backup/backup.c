@@ -1,0 +1,158 @@
+/* The subcommand backup. It writes a draft beside the user's file, and renames the draft only when
+ * it is whole and on the disk. So an older backup survives every failure. */
+#include <endian.h>
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/checksum.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/progress.h"
+#include "ctl/io/spool.h"
+#include "wire/dump.h"
+#include "wire/reader.h"
+
+/* A member sends nothing until it has written the backup to its own disk. */
+#define SILENCE_LEAST_MS (10 * 60 * 1000)
+
+struct draft {
+    char path[PATH_MAX];
+    FILE *file;
+    struct progress progress;
+};
+
+/* Ends the process after a system call on the file `name` has failed. */
+static _Noreturn void draft_fail(struct draft *draft, const char *name)
+{
+    const int cause = errno;
+
+    progress_end(&draft->progress);
+    warnx("%s: %s", name, strerror(cause));
+    unlink(draft->path);
+    exit(EXIT_LOCAL_ERROR);
+}
+
+static void draft_open(struct draft *draft, const char *target)
+{
+    snprintf(draft->path, sizeof draft->path, "%s.XXXXXX", target);
+    int fd = mkstemp(draft->path);
+    if (fd < 0)
+        err(EXIT_LOCAL_ERROR, "%s", target);
+    draft->file = fdopen(fd, "w");
+    if (draft->file == NULL)
+        draft_fail(draft, target);
+}
+
+static void draft_append(void *context, struct view piece)
+{
+    struct draft *draft = context;
+
+    if (fwrite(piece.data, 1, piece.size, draft->file) != piece.size || fflush(draft->file) != 0)
+        draft_fail(draft, draft->path);
+}
+
+/* A dump ends with the checksum of all bytes before it (wire/dump.h). No more is read of it, so
+ * that the format of a later release is saved, too. */
+static bool is_whole_dump(struct view dump)
+{
+    uint64_t stated = 0;
+
+    if (dump.size < DUMP_LEAST_BYTES)
+        return false;
+    const size_t summed_size = dump.size - sizeof stated;
+    memcpy(&stated, dump.data + summed_size, sizeof stated);
+    return le64toh(stated) == checksum(dump.data, summed_size, 0);
+}
+
+static bool are_whole_lines(struct view lines)
+{
+    struct reader *backup = reader_of_view(lines);
+    struct record record;
+    bool has_more = reader_begin_backup(backup);
+
+    while (has_more)
+        has_more = reader_next(backup, &record);
+    const bool is_whole = backup->err == 0 && backup->in_lines;
+    reader_free(backup);
+    return is_whole;
+}
+
+static bool draft_is_whole(const struct draft *draft, const struct arguments *args)
+{
+    struct spool written;
+
+    spool_open_file(&written, draft->path);
+    const bool is_whole = args->lines ? are_whole_lines(written.content) : is_whole_dump(written.content);
+    spool_close(&written);
+    return is_whole;
+}
+
+static void sync_directory_of(const char *path)
+{
+    char copy[PATH_MAX]; /* dirname changes its argument */
+
+    snprintf(copy, sizeof copy, "%s", path);
+    const char *directory = dirname(copy);
+    int fd = open(directory, O_RDONLY);
+    if (fd < 0 || fsync(fd) != 0)
+        err(EXIT_LOCAL_ERROR, "%s", directory);
+    close(fd);
+}
+
+static void draft_commit(struct draft *draft, const char *target)
+{
+    if (fsync(fileno(draft->file)) != 0)
+        draft_fail(draft, target);
+    if (rename(draft->path, target) != 0)
+        draft_fail(draft, target);
+    fclose(draft->file);
+    sync_directory_of(target);
+}
+
+/* A rename would replace a device, a pipe or a link, where the user meant to write into it. */
+static bool may_be_replaced(const char *target)
+{
+    struct stat old;
+
+    if (strcmp(target, "-") == 0)
+        return false;
+    return lstat(target, &old) != 0 || S_ISREG(old.st_mode);
+}
+
+int run_backup(struct ctl *ctl)
+{
+    struct client *client = &ctl->client;
+    const char *target = ctl->args.operands[0];
+    struct draft draft = {.progress = {.label = "saving", .unit = PROGRESS_BYTES}};
+    struct request r = {.http = {.take = draft_append, .context = &draft, .progress = &draft.progress}};
+
+    if (!may_be_replaced(target))
+        errx(EXIT_USAGE, "%s is not a regular file", target);
+    draft_open(&draft, target);
+    r.http.limit_ms = MAX(client->options.timeout_ms, SILENCE_LEAST_MS);
+    if (ctl->args.lines)
+        r.http.wants = WANTS_LINES;
+    http_set_path(&r.http, "/backup?stale=%d", ctl->args.stale);
+    enum outcome outcome = client_ask(client, &r);
+    http_request_clear(&r.http);
+    progress_end(&draft.progress);
+    if (outcome != OUTCOME_DONE) {
+        unlink(draft.path);
+        client_exit(client, outcome);
+    }
+    if (!draft_is_whole(&draft, &ctl->args)) {
+        unlink(draft.path);
+        errx(EXIT_NOT_APPLIED, "the backup broke off or is damaged: %s stays as it was", target);
+    }
+    draft_commit(&draft, target);
+    return EXIT_DONE;
+}

@@ -1,0 +1,149 @@
+/* The subcommand import. It checks the whole file with the members' own reader, so a mistake in the
+ * last line writes nothing. Then it sends the file in parts, and a change of leader costs one. */
+#include <err.h>
+#include <inttypes.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/options.h"
+#include "base/text.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+#include "ctl/io/progress.h"
+#include "ctl/io/spool.h"
+#include "wire/pairs.h"
+#include "wire/reader.h"
+
+/* As much as a leader has on its way at a time. A part ends with the line that exceeds it. */
+#define PART_BYTES (4u << 20)
+/* More than a member allows for the body of a part, and for the writing of its last batch. */
+#define PART_ANSWER_MS 120000
+
+struct part {
+    struct view text;
+    uint64_t lines_before; /* in the file */
+};
+
+static bool read_pair(struct reader *lines)
+{
+    struct record pair;
+
+    return pairs_read_bulk(lines, OPTIONS_VALUE_SIZE_MAX, &pair);
+}
+
+static bool is_backup(struct spool *file)
+{
+    struct reader *backup = spool_reader(file);
+    const bool has_header = reader_begin_backup(backup);
+
+    reader_free(backup);
+    return has_header;
+}
+
+/* Returns the number of keys. */
+static uint64_t check_file(struct spool *file)
+{
+    struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
+
+    if (is_backup(file))
+        errx(EXIT_REFUSED, "%s is a backup: raftctl restore replaces all keys by it", file->name);
+    struct reader *lines = spool_reader(file);
+    while (read_pair(lines))
+        progress_note(&progress, (struct progress_count){lines->offset, file->content.size});
+    progress_note(&progress, (struct progress_count){lines->offset, file->content.size});
+    progress_end(&progress);
+    if (lines->err != 0)
+        errx(EXIT_REFUSED, "nothing was written: %s, %s", file->name, lines->fault.text);
+    if (lines->count == 0)
+        errx(EXIT_UNMET, "%s has no keys", file->name);
+
+    const uint64_t count = lines->count;
+    reader_free(lines);
+    return count;
+}
+
+/* The caller knows that another key follows. */
+static struct part take_part(struct reader *lines, struct view content)
+{
+    const uint64_t begin = lines->offset;
+    struct part part = {.lines_before = lines->line};
+    bool has_more = true;
+
+    while (has_more && lines->offset - begin < PART_BYTES)
+        has_more = read_pair(lines);
+    part.text = view_of(content.data + begin, (size_t)(lines->offset - begin));
+    return part;
+}
+
+/* A member begins its message with a line of the part, which is not that of the file. */
+static const char *without_line_number(const char *message)
+{
+    struct view rest = view_of_text(message);
+    const char *colon = strstr(message, ": ");
+
+    if (colon != NULL && (text_skip(&rest, "line ") || text_skip(&rest, "from line ")))
+        return colon + strlen(": ");
+    return message;
+}
+
+static _Noreturn void exit_in_part(struct client *client, enum outcome outcome, const struct spool *file,
+                                   const struct part *part)
+{
+    const uint64_t written = part->lines_before + client->answer.lines_written;
+    const struct why cause = client->answer.why;
+
+    why_set(&client->answer.why, 0, "%s, from line %" PRIu64 " on: %s", file->name, written + 1,
+            without_line_number(cause.text));
+    if (written > 0)
+        warnx("the import is incomplete: the lines up to %" PRIu64 " are written", written);
+    client_exit(client, outcome);
+}
+
+static void send_file(struct client *client, const struct spool *file, uint64_t count)
+{
+    struct progress progress = {.label = "importing", .unit = PROGRESS_KEYS};
+    struct reader *lines = reader_of_view(file->content);
+
+    progress_note(&progress, (struct progress_count){0, count});
+    while (lines->count < count) {
+        const struct part part = take_part(lines, file->content);
+        const struct request r = {
+            .http = {.method = "POST", .path = "/db/", .body = part.text, .body_type = "application/x-ndjson"},
+            .is_repeatable_write = true,
+            .answer_ms = PART_ANSWER_MS,
+        };
+
+        if (lines->err != 0 || part.text.size == 0) {
+            progress_end(&progress);
+            errx(EXIT_LOCAL_ERROR, "%s has changed during the import", file->name);
+        }
+        const enum outcome outcome = client_ask(client, &r);
+        if (outcome != OUTCOME_DONE) {
+            progress_end(&progress);
+            exit_in_part(client, outcome, file, &part);
+        }
+        progress_note(&progress, (struct progress_count){lines->count, count});
+    }
+    progress_end(&progress);
+    reader_free(lines);
+}
+
+int run_import(struct ctl *ctl)
+{
+    const struct arguments *args = &ctl->args;
+    struct spool file;
+
+    spool_open_file(&file, args->operands[0]);
+    const uint64_t count = check_file(&file);
+    spool_map(&file);
+    if (!args->dry_run)
+        send_file(&ctl->client, &file, count);
+    spool_close(&file);
+    if (args->json)
+        printf("{\"keys\":%" PRIu64 "}\n", count);
+    else
+        printf("%s %s.\n", args->dry_run ? "This would import" : "Imported", output_keys(count).text);
+    return EXIT_DONE;
+}

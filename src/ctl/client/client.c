@@ -1,0 +1,239 @@
+/* Requests to a cluster: the round of the servers, the way to the leader, and the outcome. */
+#include "ctl/client/client.h"
+
+#include <err.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "ctl/client/advice.h"
+#include "ctl/io/exit_status.h"
+
+#define PROBE_PATH         "/livez"
+#define PROBES_PER_TIMEOUT 4      /* so many members may hang before -timeout is over */
+#define ROUND_PAUSE_US     100000 /* after the last server, before the first is asked again */
+
+void client_init(struct client *c, const struct client_options *options)
+{
+    CHECK(options->server_count > 0);
+    *c = (struct client){.options = *options};
+    bytes_init(&c->body, BYTES_NO_LIMIT);
+}
+
+void client_clear(struct client *c)
+{
+    bytes_clear(&c->body);
+}
+
+void client_next_server(struct client *c)
+{
+    c->current = (c->current + 1) % c->options.server_count;
+}
+
+uint64_t client_probe_ms(const struct client *c)
+{
+    uint64_t share_ms = c->options.timeout_ms / PROBES_PER_TIMEOUT + 1; /* 0 would mean no limit */
+
+    return MIN(share_ms, CLIENT_ANSWER_MS);
+}
+
+/* ---- one member ---- */
+
+void client_ask_member(struct client *c, struct member_address member, const struct http_request *r)
+{
+    /* These two go to a server that is not yet known to be raftd, so they have no token. */
+    bool is_probe = strcmp(r->path, PROBE_PATH) == 0 || strcmp(r->path, CLIENT_READY_PATH) == 0;
+    bool sends_token = c->options.token[0] != '\0' && !is_probe;
+    const struct http_server server = {
+        .address = member.address,
+        .tls = member.tls || c->options.only_tls,
+        .ca_file = c->options.ca_file,
+        .cert_file = c->options.cert_file,
+        .key_file = c->options.key_file,
+        .token = sends_token ? c->options.token : NULL,
+    };
+    const struct advice_context context = {.is_read = r->method == NULL, .suggests_stale = c->options.suggests_stale};
+    struct http_answer *answer = &c->answer;
+
+    http_ask(&server, r, answer, &c->body);
+    if (answer->status == HTTP_TEMPORARY_REDIRECT && c->options.only_tls && !answer->leader_speaks_tls)
+        http_fail(answer, CONTACT_UNFIT, "the leader at %s does not speak TLS", answer->leader);
+    else if (answer->contact == CONTACT_ANSWERED && !http_is_success(answer))
+        answer->why = advice_for(answer, context);
+}
+
+/* Whether the member shows a sign of life. If not, c->answer says why the request is not sent. */
+static bool probe(struct client *c, struct member_address member, uint64_t request_limit_ms)
+{
+    const struct http_request livez = {.path = PROBE_PATH, .limit_ms = MIN(request_limit_ms, client_probe_ms(c))};
+    struct http_answer *answer = &c->answer;
+
+    client_ask_member(c, member, &livez);
+    if (answer->status == HTTP_OK)
+        return true;
+    /* A port with TLS answers plain HTTP with 400, and a port with a profile lacks the path. */
+    bool is_wrong_port = answer->status == HTTP_BAD_REQUEST || answer->status == HTTP_NOT_FOUND;
+    bool is_unfit = is_wrong_port || answer->contact == CONTACT_UNFIT;
+    http_fail(answer, is_unfit ? CONTACT_UNFIT : CONTACT_NOT_SENT, "%s", answer->why.text);
+    return false;
+}
+
+static uint64_t limit_of_attempt_ms(const struct request *r, uint64_t deadline_ms)
+{
+    uint64_t now_ms = clock_now_ms();
+    uint64_t limit_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 1; /* 0 would mean no limit */
+
+    if (r->http.take != NULL) /* a stream may go on after the deadline */
+        return r->http.limit_ms;
+    if (r->at_most_once) /* giving up early would leave the outcome unknown */
+        limit_ms = MAX(limit_ms, CLIENT_ANSWER_MS);
+    limit_ms = MAX(limit_ms, r->answer_ms);
+    if (r->http.limit_ms != 0)
+        limit_ms = MIN(limit_ms, r->http.limit_ms);
+    return limit_ms;
+}
+
+static bool is_about_keys(const struct request *r)
+{
+    return view_starts_with(view_of_text(r->http.path), view_of_text("/db/"));
+}
+
+/* A server of 0.2.0 lacks the paths of the history. It also ignores the parameter "at", so that its
+ * answer for a key is about the present; only for a listing it refuses that. */
+static bool shows_lack_of_history(const struct request *r, const struct http_answer *answer)
+{
+    if (!is_about_keys(r))
+        return answer->status == HTTP_NOT_FOUND;
+    if (answer->status == HTTP_BAD_REQUEST)
+        return strstr(answer->why.text, "unknown parameter \"at\"") != NULL;
+    return answer->at == 0 && (answer->status == HTTP_OK || answer->status == HTTP_NOT_FOUND);
+}
+
+/* The probe comes first, because a member that hangs would take all the time, and would leave the
+ * outcome of a write unknown. */
+static void attempt(struct client *c, struct member_address member, const struct request *r, uint64_t deadline_ms)
+{
+    struct http_request http = r->http;
+
+    http.limit_ms = limit_of_attempt_ms(r, deadline_ms);
+    if (!probe(c, member, http.limit_ms))
+        return;
+    client_ask_member(c, member, &http);
+    if (r->needs_history && shows_lack_of_history(r, &c->answer))
+        http_fail(&c->answer, CONTACT_UNFIT, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
+                  member.address);
+}
+
+/* ---- the round of the servers ---- */
+
+/* Asks the current server, and the leader if that server names one. */
+static void attempt_via_server(struct client *c, const struct request *r, uint64_t deadline_ms)
+{
+    attempt(c, (struct member_address){.address = c->options.servers[c->current]}, r, deadline_ms);
+    if (c->answer.status != HTTP_TEMPORARY_REDIRECT)
+        return;
+    const struct http_answer redirect = c->answer; /* the next attempt overwrites c->answer */
+    attempt(c, (struct member_address){.address = redirect.leader, .tls = redirect.leader_speaks_tls}, r, deadline_ms);
+}
+
+static bool is_unmet(const struct request *r, const struct http_answer *answer)
+{
+    if (answer->status == HTTP_NOT_FOUND)
+        return is_about_keys(r) || strcmp(answer->code, "no_such_key") == 0;
+    return answer->status == HTTP_PRECONDITION_FAILED;
+}
+
+/* The changeover may be days away, and the history then has nothing from before it. */
+static bool precedes_history(const struct request *r, const struct http_answer *answer)
+{
+    return r->needs_history && strcmp(answer->code, "old_format") == 0;
+}
+
+/* With 503 and 507 a member promises that it has written nothing. */
+static bool may_have_been_applied(const struct http_answer *answer)
+{
+    if (answer->status == HTTP_UNAVAILABLE || answer->status == HTTP_INSUFFICIENT_STORAGE)
+        return false;
+    return answer->contact == CONTACT_LOST || answer->status >= HTTP_INTERNAL_ERROR;
+}
+
+/* The words of a member explain more than a failed connection, and those of a member that lacks a
+ * majority (5xx) more than a redirection. */
+static bool explains_more(const struct http_answer *a, const struct http_answer *b)
+{
+    if (a->contact != b->contact)
+        return a->contact > b->contact;
+    return a->status > b->status;
+}
+
+enum outcome client_ask(struct client *c, const struct request *r)
+{
+    uint64_t deadline_ms = r->deadline_ms != 0 ? r->deadline_ms : clock_now_ms() + c->options.timeout_ms;
+    const struct http_answer *answer = &c->answer;
+    struct http_answer best = {.contact = CONTACT_NOT_SENT, .why = {"the time is over"}};
+    unsigned unfit_in_a_row = 0;
+    bool is_in_doubt = false;
+
+    for (unsigned failures = 0; clock_now_ms() < deadline_ms; failures++) {
+        attempt_via_server(c, r, deadline_ms);
+        unfit_in_a_row = answer->contact == CONTACT_UNFIT ? unfit_in_a_row + 1 : 0;
+        if (http_is_success(answer) || answer->status == HTTP_NOT_MODIFIED)
+            return OUTCOME_DONE;
+        if (is_unmet(r, answer))
+            return OUTCOME_UNMET;
+        if (unfit_in_a_row == c->options.server_count)
+            return OUTCOME_REFUSED;
+        if (http_is_client_error(answer) && answer->status != HTTP_TOO_MANY_REQUESTS)
+            return OUTCOME_REFUSED;
+        if (precedes_history(r, answer))
+            return OUTCOME_NOT_APPLIED;
+        if (answer->status == HTTP_INSUFFICIENT_STORAGE)
+            return OUTCOME_NOT_APPLIED;
+        if (r->at_most_once && may_have_been_applied(answer))
+            return OUTCOME_UNKNOWN;
+        /* The attempt may have used up the time, and yet the next leader is to get its chance. */
+        if (r->is_repeatable_write && !is_in_doubt && (may_have_been_applied(answer) || answer->lines_written > 0)) {
+            is_in_doubt = true;
+            deadline_ms = clock_now_ms() + c->options.timeout_ms;
+        }
+
+        if (failures == 0 || explains_more(answer, &best))
+            best = *answer;
+        client_next_server(c);
+        if (c->current == 0)
+            usleep(ROUND_PAUSE_US);
+    }
+    c->answer = best;
+    return is_in_doubt ? OUTCOME_UNKNOWN : OUTCOME_NOT_APPLIED;
+}
+
+void client_exit(const struct client *c, enum outcome outcome)
+{
+    const char *why = c->answer.why.text;
+
+    CHECK(outcome != OUTCOME_DONE);
+    switch (outcome) {
+    case OUTCOME_DONE:
+        break;
+    case OUTCOME_UNMET:
+        errx(EXIT_UNMET, "%s", why);
+    case OUTCOME_REFUSED:
+        errx(EXIT_REFUSED, "%s", why);
+    case OUTCOME_NOT_APPLIED:
+        errx(EXIT_NOT_APPLIED, "%s", why);
+    case OUTCOME_UNKNOWN:
+        errx(EXIT_UNKNOWN, "the outcome is unknown: %s", why);
+    }
+    abort();
+}
+
+void client_ask_or_exit(struct client *c, const struct request *r)
+{
+    enum outcome outcome = client_ask(c, r);
+
+    if (outcome != OUTCOME_DONE)
+        client_exit(c, outcome);
+}

@@ -1,0 +1,361 @@
+/* One request to one server: the options of libcurl, and the reading of the answer. */
+#include "ctl/client/http.h"
+
+#include <curl/curl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <openssl/ssl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/chain.h"
+#include "base/check.h"
+#include "base/pem.h"
+#include "base/text.h"
+#include "ctl/client/fields.h"
+
+/* A request while libcurl works on it. */
+struct transfer {
+    CURL *curl;
+    const struct http_request *request;
+    struct bytes *body;
+    bool stream_has_begun;
+    char error[CURL_ERROR_SIZE];
+};
+
+__attribute__((format(printf, 2, 0))) static void add_to_path(struct http_request *r, const char *format, va_list args)
+{
+    const size_t length = r->own_path != NULL ? strlen(r->own_path) : 0;
+    char *more = NULL;
+    const int added = vasprintf(&more, format, args);
+
+    CHECK(added >= 0);
+    r->own_path = xrealloc(r->own_path, length + (size_t)added + 1);
+    memcpy(r->own_path + length, more, (size_t)added + 1);
+    r->path = r->own_path;
+    free(more);
+}
+
+void http_set_path(struct http_request *r, const char *format, ...)
+{
+    va_list args;
+
+    CHECK(r->path == NULL);
+    va_start(args, format);
+    add_to_path(r, format, args);
+    va_end(args);
+}
+
+void http_add_to_path(struct http_request *r, const char *format, ...)
+{
+    va_list args;
+
+    CHECK(r->own_path != NULL);
+    va_start(args, format);
+    add_to_path(r, format, args);
+    va_end(args);
+}
+
+void http_request_clear(struct http_request *r)
+{
+    free(r->own_path);
+    r->own_path = NULL;
+    r->path = NULL;
+}
+
+void http_set_if_match(struct http_request *r, uint64_t etag)
+{
+    snprintf(r->condition, sizeof r->condition, "If-Match: \"%" PRIu64 "\"", etag);
+}
+
+void http_set_if_none_match(struct http_request *r, uint64_t etag)
+{
+    snprintf(r->condition, sizeof r->condition, "If-None-Match: \"%" PRIu64 "\"", etag);
+}
+
+void http_set_if_absent(struct http_request *r)
+{
+    snprintf(r->condition, sizeof r->condition, "If-None-Match: *");
+}
+
+void http_fail(struct http_answer *answer, enum contact contact, const char *format, ...)
+{
+    struct http_answer failed = {.contact = contact}; /* an argument may point into *answer */
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(failed.why.text, sizeof failed.why.text, format, args);
+    va_end(args);
+    *answer = failed;
+}
+
+bool http_is_success(const struct http_answer *answer)
+{
+    return answer->status / 100 == 2;
+}
+
+bool http_is_client_error(const struct http_answer *answer)
+{
+    return answer->status / 100 == 4;
+}
+
+/* ---- the answer ---- */
+
+static long status_of(CURL *curl)
+{
+    long status = 0;
+
+    curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    return status;
+}
+
+/* libcurl calls it with each piece of the body. `one` is always 1. */
+static size_t receive(char *data, size_t one, size_t size, void *context)
+{
+    struct transfer *t = context;
+
+    if (t->request->take != NULL && status_of(t->curl) == HTTP_OK) {
+        t->stream_has_begun = true;
+        t->request->take(t->request->context, view_of(data, size));
+    } else {
+        bytes_append(t->body, data, size);
+    }
+    return one * size;
+}
+
+/* libcurl calls it often, also while nothing moves. A total of 0 is not known. */
+static int note_progress(void *context, curl_off_t to_receive, curl_off_t received, curl_off_t to_send, curl_off_t sent)
+{
+    const struct transfer *t = context;
+
+    if (sent > 0)
+        progress_note(t->request->progress, (struct progress_count){(uint64_t)sent, (uint64_t)to_send});
+    else if (t->stream_has_begun)
+        progress_note(t->request->progress, (struct progress_count){(uint64_t)received, (uint64_t)to_receive});
+    return 0;
+}
+
+/* The value of the header with this name, counted from 0; "" if there is none. */
+static const char *nth_header(CURL *curl, const char *name, size_t n)
+{
+    const int last_request = -1;
+    struct curl_header *found = NULL;
+
+    if (curl_easy_header(curl, name, n, CURLH_HEADER, last_request, &found) != CURLHE_OK)
+        return "";
+    return found->value;
+}
+
+static const char *header(CURL *curl, const char *name)
+{
+    return nth_header(curl, name, 0);
+}
+
+/* "17" in quotes, or W/"17" from a proxy that compresses. 0: there is none. */
+static uint64_t parse_etag(const char *text)
+{
+    uint64_t etag = 0;
+
+    sscanf(text, "%*[W/\"]%" SCNu64, &etag);
+    return etag;
+}
+
+static void read_location(const char *url, struct http_answer *answer)
+{
+    struct view rest = view_of_text(url);
+
+    answer->leader_speaks_tls = text_skip(&rest, "https://");
+    if (answer->leader_speaks_tls || text_skip(&rest, "http://"))
+        text_copy(answer->leader, sizeof answer->leader, text_cut(&rest, '/'));
+}
+
+/* The body of an error is {"error":CODE,"message":TEXT}, or the text alone. */
+static void read_error(const struct bytes *body, struct http_answer *answer)
+{
+    json_auto_t *error = fields_parse(body);
+    struct view message = body->size > 0 ? bytes_view(body) : view_of_text("");
+
+    if (field_has_text(error, "error") && field_has_text(error, "message")) {
+        snprintf(answer->code, sizeof answer->code, "%s", field_text(error, "error"));
+        message = view_of_text(field_text(error, "message"));
+    }
+    struct view line = text_cut(&message, '\n');
+    answer->has_own_message = text_skip(&line, "raftd: ");
+    why_set(&answer->why, 0, "%.*s", (int)line.size, (const char *)line.data);
+}
+
+static void read_answer(const struct transfer *t, const char *address, struct http_answer *answer)
+{
+    long status = status_of(t->curl);
+
+    /* Every answer of raftd has this header. A proxy's 503 does not promise that nothing was
+     * written, as raftd's does. */
+    if (header(t->curl, "Raftd-Term")[0] == '\0') {
+        http_fail(answer, CONTACT_LOST, "%s: the answer %ld is not raftd's", address, status);
+        return;
+    }
+    *answer = (struct http_answer){
+        .contact = CONTACT_ANSWERED,
+        .status = status,
+        .etag = parse_etag(header(t->curl, "ETag")),
+        /* The first of these headers asks for a token. */
+        .offers_secret = nth_header(t->curl, "WWW-Authenticate", 1)[0] != '\0',
+    };
+    (void)text_u64(header(t->curl, "Raftd-At"), INT64_MAX, &answer->at);
+    (void)text_u64(header(t->curl, "Raftd-Written"), INT64_MAX, &answer->lines_written);
+    why_set(&answer->reason, 0, "%s", header(t->curl, "Raftd-Reason"));
+    read_location(header(t->curl, "Location"), answer);
+    if (!http_is_success(answer))
+        read_error(t->body, answer);
+}
+
+static enum contact contact_after(CURLcode failure)
+{
+    if (failure == CURLE_PEER_FAILED_VERIFICATION || failure == CURLE_SSL_CACERT_BADFILE)
+        return CONTACT_UNFIT;
+    if (failure == CURLE_SSL_CERTPROBLEM) /* with the file of -cert or -key */
+        return CONTACT_UNFIT;
+    if (failure == CURLE_COULDNT_CONNECT)
+        return CONTACT_NOT_SENT;
+    return CONTACT_LOST;
+}
+
+static bool is_damaged(const char *file, struct why *damage)
+{
+    return file != NULL && pem_find_damage(file, damage);
+}
+
+static void read_failure(const struct transfer *t, const struct http_server *server, CURLcode failure,
+                         struct http_answer *answer)
+{
+    struct why damage;
+
+    if (failure == CURLE_PEER_FAILED_VERIFICATION && server->ca_file == NULL)
+        http_fail(answer, CONTACT_UNFIT, "%s: %s; -ca names the authority of the members", server->address, t->error);
+    else if (failure == CURLE_SSL_CACERT_BADFILE && is_damaged(server->ca_file, &damage))
+        http_fail(answer, CONTACT_UNFIT, "-ca %s: %s", server->ca_file, damage.text);
+    else if (failure == CURLE_SSL_CERTPROBLEM && is_damaged(server->cert_file, &damage))
+        http_fail(answer, CONTACT_UNFIT, "-cert %s: %s", server->cert_file, damage.text);
+    else
+        http_fail(answer, contact_after(failure), "%s: %s", server->address, t->error);
+}
+
+/* ---- the request ---- */
+
+static CURLcode use_chain_verify(CURL *curl, void *ssl_context, void *unused)
+{
+    (void)curl;
+    SSL_CTX_set_cert_verify_callback(ssl_context, chain_verify, unused);
+    return CURLE_OK;
+}
+
+/* With another library for TLS, libcurl's context is no SSL_CTX. */
+static bool curl_has_our_openssl(void)
+{
+    const char *library = curl_version_info(CURLVERSION_NOW)->ssl_version;
+    char ours[32];
+
+    snprintf(ours, sizeof ours, "OpenSSL/%d.", OPENSSL_VERSION_MAJOR);
+    return library != NULL && view_starts_with(view_of_text(library), view_of_text(ours));
+}
+
+static void set_server(CURL *curl, const struct http_server *server, const char *path)
+{
+    struct bytes url = {.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&url, "%s://%s%s", server->tls ? "https" : "http", server->address, path);
+    bytes_append_char(&url, '\0');
+    curl_easy_setopt(curl, CURLOPT_URL, (const char *)url.data); /* libcurl copies it */
+    bytes_clear(&url);
+    curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L); /* "." and ".." are keys */
+    curl_easy_setopt(curl, CURLOPT_PROXY, "");      /* whatever the environment says */
+    curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+    curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
+    curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, server->token);
+    if (curl_has_our_openssl())
+        curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, use_chain_verify);
+    if (server->ca_file != NULL) {
+        curl_easy_setopt(curl, CURLOPT_CAINFO, server->ca_file);
+        curl_easy_setopt(curl, CURLOPT_CAPATH, NULL); /* the system's authorities */
+    }
+    if (server->cert_file != NULL) {
+        curl_easy_setopt(curl, CURLOPT_SSLCERT, server->cert_file);
+        curl_easy_setopt(curl, CURLOPT_SSLKEY, server->key_file);
+        curl_easy_setopt(curl, CURLOPT_KEYPASSWD, ""); /* OpenSSL would ask at the terminal */
+    }
+}
+
+static void set_limit(CURL *curl, const struct http_request *r)
+{
+    if (r->take == NULL) {
+        curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, (long)MIN(r->limit_ms, INT_MAX));
+        return;
+    }
+    /* libcurl's name for silence is a speed below one byte a second. */
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+    curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, (long)(r->limit_ms / 1000));
+}
+
+static struct curl_slist *headers_new(const struct http_request *r)
+{
+    struct curl_slist *headers = NULL;
+
+    switch (r->wants) {
+    case WANTS_JSON:
+        headers = curl_slist_append(headers, "Accept: application/json");
+        break;
+    case WANTS_LINES: /* and an error as JSON */
+        headers = curl_slist_append(headers, "Accept: application/x-ndjson, application/json;q=0.5");
+        break;
+    case WANTS_TEXT:
+        break;
+    }
+    if (r->body_type != NULL) {
+        char line[HTTP_HEADER_MAX];
+
+        snprintf(line, sizeof line, "Content-Type: %s", r->body_type);
+        headers = curl_slist_append(headers, line);
+    }
+    if (r->condition[0] != '\0')
+        headers = curl_slist_append(headers, r->condition);
+    return headers;
+}
+
+/* Each request has a connection of its own, because libcurl sends a request again if it fails on a
+ * connection that was used before. A write could then be applied twice. */
+void http_ask(const struct http_server *server, const struct http_request *r, struct http_answer *answer,
+              struct bytes *body)
+{
+    struct transfer t = {.curl = curl_easy_init(), .request = r, .body = body};
+    struct curl_slist *headers = headers_new(r);
+
+    bytes_reset(body);
+    set_server(t.curl, server, r->path);
+    set_limit(t.curl, r);
+    curl_easy_setopt(t.curl, CURLOPT_CUSTOMREQUEST, r->method);
+    curl_easy_setopt(t.curl, CURLOPT_HTTPHEADER, headers);
+    if (r->body.size > 0) {
+        curl_easy_setopt(t.curl, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)r->body.size);
+        curl_easy_setopt(t.curl, CURLOPT_POSTFIELDS, r->body.data);
+    }
+    curl_easy_setopt(t.curl, CURLOPT_ERRORBUFFER, t.error);
+    curl_easy_setopt(t.curl, CURLOPT_WRITEFUNCTION, receive);
+    curl_easy_setopt(t.curl, CURLOPT_WRITEDATA, &t);
+    if (r->progress != NULL) {
+        curl_easy_setopt(t.curl, CURLOPT_NOPROGRESS, 0L);
+        curl_easy_setopt(t.curl, CURLOPT_XFERINFOFUNCTION, note_progress);
+        curl_easy_setopt(t.curl, CURLOPT_XFERINFODATA, &t);
+    }
+
+    CURLcode result = curl_easy_perform(t.curl);
+    if (result == CURLE_OK || t.stream_has_begun)
+        read_answer(&t, server->address, answer);
+    else
+        read_failure(&t, server, result, answer);
+    answer->has_broken_off = t.stream_has_begun && result != CURLE_OK;
+    curl_easy_cleanup(t.curl);
+    curl_slist_free_all(headers);
+}

@@ -1,0 +1,105 @@
+/* Tokens: the file of -token-file, and the subcommand token, which makes one. */
+#include "ctl/client/token.h"
+
+#include <err.h>
+#include <fcntl.h>
+#include <openssl/sha.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+
+#define USER_NAME_SIGNS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.@"
+
+static bool is_token(const char *word)
+{
+    return strlen(word) == TOKEN_DIGITS && strspn(word, "0123456789abcdefABCDEF") == TOKEN_DIGITS;
+}
+
+/* The ">" of Windows PowerShell writes UTF-16, after its byte-order mark. */
+static bool is_utf16(const char *word)
+{
+    return strncmp(word, "\xff\xfe", 2) == 0 || strncmp(word, "\xfe\xff", 2) == 0;
+}
+
+void token_read(const char *path, char token[TOKEN_SIZE])
+{
+    char word[TOKEN_SIZE + 1] = ""; /* one more, so that a longer word does not pass for a token */
+    bool path_is_token = strspn(path, "0123456789abcdef") == TOKEN_DIGITS;
+    FILE *file = fopen(path, "r");
+
+    if (file == NULL && path_is_token) /* a token must not get into a log */
+        err(EXIT_USAGE, "-token-file takes a file, not the token");
+    if (file == NULL)
+        err(EXIT_LOCAL_ERROR, "-token-file %s", path);
+    /* The first fscanf skips the mark if an editor has written one. */
+    bool has_word = fscanf(file, TEXT_BYTE_ORDER_MARK) != EOF && fscanf(file, "%65s", word) == 1;
+    if (ferror(file))
+        err(EXIT_LOCAL_ERROR, "-token-file %s", path);
+    fclose(file);
+    if (is_utf16(word))
+        errx(EXIT_USAGE, "-token-file %s is UTF-16: save it as UTF-8, or make it with raftctl token -out", path);
+    if (!has_word || !is_token(word))
+        errx(EXIT_USAGE, "-token-file %s does not begin with a token of %d hexadecimal digits", path, TOKEN_DIGITS);
+    memcpy(token, word, TOKEN_SIZE);
+}
+
+/* The file has no line end, since some programs put all of it into their header. An existing file
+ * stays, because it may have the only copy of a token that is in use. */
+static void save_token(const char *path, const char *token)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+
+    if (fd < 0)
+        err(EXIT_LOCAL_ERROR, "-out %s", path);
+    if (dprintf(fd, "%s", token) != TOKEN_DIGITS || fsync(fd) != 0) {
+        warn("-out %s", path);
+        unlink(path);
+        exit(EXIT_LOCAL_ERROR);
+    }
+    close(fd);
+}
+
+struct token token_new(void)
+{
+    uint8_t random[TOKEN_DIGITS / 2];
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    struct token token;
+
+    if (getentropy(random, sizeof random) != 0)
+        err(EXIT_LOCAL_ERROR, "getentropy");
+    text_hex(token.text, random, sizeof random);
+    SHA256((const uint8_t *)token.text, TOKEN_DIGITS, digest);
+    text_hex(token.hash, digest, sizeof digest);
+    return token;
+}
+
+bool token_is_user_name(const char *name)
+{
+    return strlen(name) <= USER_NAME_MAX && text_consists_of(name, USER_NAME_SIGNS);
+}
+
+int run_token(struct ctl *ctl)
+{
+    const char *name = ctl->args.operands[0];
+    const struct token token = token_new();
+
+    if (ctl->args.out != NULL && strcmp(ctl->args.out, "-") == 0)
+        errx(EXIT_USAGE, "-out takes a file; without it the token is printed");
+    if (!token_is_user_name(name))
+        errx(EXIT_USAGE, "a name has up to %d letters, digits and -_.@", USER_NAME_MAX);
+    if (ctl->args.out != NULL) {
+        save_token(ctl->args.out, token.text);
+        printf(ctl->args.json ? "{\"line\":\"%s - sha256:%s\"}\n" : "%s - sha256:%s\n", name, token.hash);
+        return EXIT_DONE;
+    }
+    if (ctl->args.json)
+        printf("{\"token\":\"%s\",\"line\":\"%s - sha256:%s\"}\n", token.text, name, token.hash);
+    else
+        printf("%s\n%s - sha256:%s\n", token.text, name, token.hash);
+    return EXIT_DONE;
+}

@@ -1,0 +1,51 @@
+/* The subcommand ready: it waits until each of the servers may be used by clients. */
+#include <err.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+
+#define PAUSE_US 100000
+
+static _Noreturn void give_up(enum exit_status status, const char *server, const struct http_answer *answer)
+{
+    output_flush();
+    if (answer->contact == CONTACT_ANSWERED)
+        errx((int)status, "%s: %s", server, answer->why.text);
+    errx((int)status, "%s", answer->why.text); /* it names the server */
+}
+
+/* The server is asked at least once, however long the others have taken. */
+static void await_server(struct client *client, const char *server, uint64_t deadline_ms)
+{
+    const struct http_request readyz = {.path = CLIENT_READY_PATH, .limit_ms = client_probe_ms(client)};
+    const struct http_answer *answer = &client->answer;
+
+    do {
+        client_ask_member(client, (struct member_address){.address = server}, &readyz);
+        if (answer->status == HTTP_OK)
+            return;
+        if (answer->contact == CONTACT_UNFIT || http_is_client_error(answer))
+            give_up(EXIT_REFUSED, server, answer);
+        usleep(PAUSE_US);
+    } while (clock_now_ms() < deadline_ms);
+    give_up(EXIT_NOT_APPLIED, server, answer);
+}
+
+int run_ready(struct ctl *ctl)
+{
+    const struct client_options *options = &ctl->client.options;
+    const uint64_t deadline_ms = clock_now_ms() + options->timeout_ms;
+
+    for (unsigned i = 0; i < options->server_count; i++) {
+        await_server(&ctl->client, options->servers[i], deadline_ms);
+        if (!ctl->args.json)
+            printf("%s is ready\n", options->servers[i]);
+    }
+    if (ctl->args.json)
+        puts("{}");
+    return EXIT_DONE;
+}

@@ -1,0 +1,270 @@
+/* The subcommand status: it asks every member, and judges whether the cluster can be written to. */
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/client/fields.h"
+#include "ctl/cluster/status_table.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/visible.h"
+
+/* Any key will do for a read that is expected to fail. */
+#define ANY_KEY_PATH "/db/%00"
+
+/* The answers to GET /cluster. Each of their members has got its "status" or an "error". */
+struct survey {
+    json_t *first;         /* of the first server that answered */
+    json_t *of_leader;     /* only the leader knows who is active and who lags; NULL: none came */
+    const json_t *witness; /* a member of `first` that answered, if possible the leader; or NULL */
+};
+
+struct votes {
+    int can_lose;          /* further voters; negative if those that respond are no majority */
+    const json_t *missing; /* a member that does not respond, if possible a voter; NULL: all do */
+};
+
+static json_t *members_of(const json_t *cluster)
+{
+    return json_object_get(cluster, "members");
+}
+
+/* ---- asking ---- */
+
+/* Returns the JSON of a 200, which the caller owns. Otherwise it returns NULL, and client->answer
+ * says why. */
+static json_t *ask_member(struct client *client, const json_t *member, const char *path, uint64_t limit_ms)
+{
+    const struct member_address address = {.address = field_text(member, "client"),
+                                           .tls = field_is_true(member, "tls")};
+    const struct http_request get = {.path = path, .limit_ms = limit_ms};
+
+    if (!field_has_text(member, "client")) {
+        http_fail(&client->answer, CONTACT_NOT_SENT, "it has not joined yet");
+        return NULL;
+    }
+    client_ask_member(client, address, &get);
+    if (client->answer.status != HTTP_OK)
+        return NULL;
+    return fields_parse(&client->body);
+}
+
+static void add_status(struct client *client, json_t *member)
+{
+    const struct http_answer *answer = &client->answer;
+    json_auto_t *status = ask_member(client, member, "/status", client_probe_ms(client));
+
+    /* A member that has lost its data may run again, even as the leader of a cluster of its own. */
+    if (status != NULL && field_number(status, "id") != field_number(member, "id"))
+        json_object_set_new(member, "error", json_string("another server answers at its address"));
+    else if (status != NULL)
+        json_object_set(member, "status", status);
+    else if (answer->contact == CONTACT_UNFIT || answer->status >= HTTP_BAD_REQUEST)
+        json_object_set_new(member, "error", json_string(answer->why.text));
+    else
+        json_object_set_new(member, "error", json_string("no answer"));
+}
+
+static void add_statuses(struct client *client, json_t *members)
+{
+    for (size_t i = 0; i < json_array_size(members); i++)
+        add_status(client, json_array_get(members, i));
+}
+
+static bool says_it_leads(const json_t *member)
+{
+    return strcmp(field_text(json_object_get(member, "status"), "role"), "leader") == 0;
+}
+
+static const json_t *choose_witness(const json_t *members)
+{
+    const json_t *witness = NULL;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (says_it_leads(member) || (witness == NULL && field_exists(member, "status")))
+            witness = member;
+    }
+    return witness;
+}
+
+/* A follower says "active" of itself alone, so only the leader says it of the leader. */
+static bool comes_from_leader(const json_t *cluster)
+{
+    const json_t *members = members_of(cluster);
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (field_number(member, "id") == field_number(cluster, "leader_id") && field_is_true(member, "active"))
+            return true;
+    }
+    return false;
+}
+
+static void survey_init(struct survey *survey, struct client *client)
+{
+    members_ask_or_exit(client, "/cluster");
+    *survey = (struct survey){.first = fields_parse(&client->body)};
+    add_statuses(client, members_of(survey->first));
+    survey->witness = choose_witness(members_of(survey->first));
+    if (says_it_leads(survey->witness)) {
+        survey->of_leader = ask_member(client, survey->witness, "/cluster", client_probe_ms(client));
+        add_statuses(client, members_of(survey->of_leader));
+    }
+    /* Through a tunnel or proxy the members' own addresses may be out of reach. */
+    if (survey->of_leader == NULL && comes_from_leader(survey->first))
+        survey->of_leader = json_incref(survey->first);
+}
+
+static void survey_clear(struct survey *survey)
+{
+    json_decref(survey->first);
+    json_decref(survey->of_leader);
+}
+
+/* The best list that there is. */
+static json_t *survey_members(const struct survey *survey)
+{
+    return members_of(survey->of_leader != NULL ? survey->of_leader : survey->first);
+}
+
+/* ---- judging ---- */
+
+/* It responds to the leader, or without a leader to raftctl. */
+static bool responds(const struct survey *survey, const json_t *member)
+{
+    if (survey->of_leader != NULL)
+        return field_is_true(member, "active");
+    return !field_exists(member, "error");
+}
+
+static struct votes count_votes(const struct survey *survey)
+{
+    const json_t *members = survey_members(survey);
+    const json_t *missing = NULL;
+    int voters = 0;
+    int responding = 0;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (missing == NULL && !responds(survey, member))
+            missing = member;
+        if (!field_is_true(member, "voter"))
+            continue;
+        voters++;
+        if (responds(survey, member))
+            responding++;
+        else
+            missing = member;
+    }
+    int majority = voters / 2 + 1;
+    return (struct votes){.can_lose = responding - majority, .missing = missing};
+}
+
+/* Without a leader only the refusal of a read tells since when the other members are silent. */
+static void append_silences(struct bytes *verdict, struct client *client, const struct survey *survey)
+{
+    const struct http_answer *answer = &client->answer;
+
+    if (survey->of_leader != NULL || survey->witness == NULL)
+        return;
+    json_decref(ask_member(client, survey->witness, ANY_KEY_PATH, CLIENT_ANSWER_MS));
+    if (answer->status == HTTP_UNAVAILABLE && answer->reason.text[0] != '\0')
+        bytes_printf(verdict, "; %s", answer->reason.text);
+}
+
+static void append_advice(struct bytes *verdict, const json_t *missing)
+{
+    const char *name = field_text(missing, "name");
+
+    if (field_has_text(missing, "client"))
+        bytes_printf(verdict, "; start %s, or if its data are lost: raftctl members replace %s %s", name, name,
+                     field_text(missing, "client"));
+    else
+        bytes_printf(verdict, "; start %s with an empty DATADIR, and -cluster or -join", name);
+}
+
+/* The reason for which that member leads but sets no key; NULL: there is none. */
+static const char *find_obstacle(const json_t *member)
+{
+    const json_t *status = json_object_get(member, "status");
+    const json_t *conditions = json_object_get(status, "conditions");
+
+    if (!says_it_leads(member)) /* a full follower stops no write */
+        return NULL;
+    for (size_t i = 0; i < json_array_size(conditions); i++)
+        if (field_is_true(json_array_get(conditions, i), "stops_writes"))
+            return field_text(json_array_get(conditions, i), "message");
+    /* Members up to 0.3.0 have no conditions. */
+    if (conditions == NULL && strstr(field_text(status, "reason"), "no space") != NULL)
+        return "no space on the disk or in the store; see journalctl -u raftd";
+    return NULL;
+}
+
+/* Writes the last line of the status, and returns whether the cluster can be written to. */
+static bool judge(struct bytes *verdict, struct client *client, const struct survey *survey, struct votes votes)
+{
+    bool leader_answers = survey->of_leader != NULL;
+    bool leader_is_known = field_number(survey->first, "leader_id") != 0;
+    const char *obstacle = find_obstacle(survey->witness);
+
+    if (json_array_size(members_of(survey->first)) == 0) {
+        bytes_append_text(verdict, "nothing can be written from here: the servers that answer have not joined a "
+                                   "cluster yet; start the others, or name one in -servers");
+        return false;
+    }
+    if (!leader_answers && leader_is_known) {
+        bytes_append_text(verdict, "nothing can be written from here: there is a leader, but it does not answer at its "
+                                   "address; try again, or from a member's machine");
+        return false;
+    }
+    if (votes.can_lose < 0) {
+        bytes_append_text(verdict, "nothing can be written: no majority answers");
+        append_silences(verdict, client, survey);
+        bytes_append_text(verdict, "; start those that are down, or if they are lost: raftd recover");
+        return false;
+    }
+    if (!leader_answers) {
+        bytes_append_text(verdict, "nothing can be written: no leader answers");
+        append_silences(verdict, client, survey);
+        bytes_append_text(verdict, "; see journalctl -u raftd");
+        return false;
+    }
+    if (obstacle != NULL) {
+        bytes_append_text(verdict, "nothing can be written: ");
+        visible_append(verdict, view_of_text(obstacle));
+        return false;
+    }
+    bytes_printf(verdict, "can lose %d more member%s", votes.can_lose, votes.can_lose == 1 ? "" : "s");
+    if (votes.missing != NULL)
+        append_advice(verdict, votes.missing);
+    return true;
+}
+
+int run_status(struct ctl *ctl)
+{
+    struct survey survey;
+    struct bytes verdict;
+
+    survey_init(&survey, &ctl->client);
+    if (!ctl->args.json) /* before the verdict, which may take seconds */
+        status_table_print(survey_members(&survey), survey.of_leader != NULL ? STATUS_FROM_LEADER : STATUS_FROM_OTHER);
+
+    const struct votes votes = count_votes(&survey);
+    bytes_init(&verdict, BYTES_NO_LIMIT);
+    bool is_writable = judge(&verdict, &ctl->client, &survey, votes);
+    if (ctl->args.json) {
+        json_auto_t *all = json_pack("{s:b, s:i, s:s%, s:O}", "writable", is_writable, "can_lose", votes.can_lose,
+                                     "message", verdict.data, verdict.size, "members", survey_members(&survey));
+
+        json_dumpf(all, stdout, JSON_COMPACT);
+    } else {
+        fwrite(verdict.data, 1, verdict.size, stdout);
+    }
+    putchar('\n');
+    bytes_clear(&verdict);
+    survey_clear(&survey);
+    return is_writable ? EXIT_DONE : EXIT_NOT_APPLIED;
+}

@@ -1,0 +1,150 @@
+/* The table of the subcommand status: a row for each member, and a line for each condition. */
+#include "ctl/cluster/status_table.h"
+
+#include <stdbool.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "ctl/client/fields.h"
+#include "ctl/io/visible.h"
+
+#define SHOWN_KIB_MAX     9999 /* a larger store is shown in MiB */
+#define SHOWN_SECONDS_MAX 119  /* a longer silence is shown in minutes */
+
+enum column_width { TERM_WIDTH = 5, APPLIED_WIDTH = 10, BEHIND_WIDTH = 7, KEYS_WIDTH = 8, STORE_WIDTH = 9 };
+
+struct table {
+    int name_width, address_width, applied_width;
+    enum status_source source;
+};
+
+/* The width of a column with this heading, and with this field of each member. */
+static int width_of(const char *heading, const json_t *members, const char *name)
+{
+    size_t width = strlen(heading);
+
+    for (size_t i = 0; i < json_array_size(members); i++)
+        width = MAX(width, strlen(field_text(json_array_get(members, i), name)));
+    return (int)width;
+}
+
+/* In a cluster that was made from a backup the index has 13 digits or more. */
+static int width_of_applied(const json_t *members)
+{
+    int width = APPLIED_WIDTH;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *status = json_object_get(json_array_get(members, i), "status");
+
+        width = MAX(width, snprintf(NULL, 0, " %ld", field_number(status, "applied")));
+    }
+    return width;
+}
+
+static void print_unknown(int width)
+{
+    printf(" %*s", width, "-");
+}
+
+/* `object` is NULL if the number is not known. */
+static void print_number(int width, const json_t *object, const char *name)
+{
+    if (object == NULL)
+        print_unknown(width);
+    else
+        printf(" %*ld", width, field_number(object, name));
+}
+
+static void print_store(const json_t *status)
+{
+    const int digits = STORE_WIDTH - (int)strlen(" KiB");
+    long kib = field_number(status, "store_used") / 1024;
+
+    if (status == NULL)
+        print_unknown(STORE_WIDTH);
+    else if (kib <= SHOWN_KIB_MAX)
+        printf(" %*ld KiB", digits, kib);
+    else
+        printf(" %*ld MiB", digits, kib / 1024);
+}
+
+/* "last_contact_ms" is the time since a member's last answer. If it has never answered this leader,
+ * that is null, and "unheard_ms" says for how long it has been missed. */
+static long silence_ms(const json_t *member)
+{
+    return field_number(member, "last_contact_ms") + field_number(member, "unheard_ms");
+}
+
+static void print_silence(const json_t *member)
+{
+    const char *bound = field_number(member, "unheard_ms") != 0 ? "at least " : "";
+    long seconds = silence_ms(member) / 1000;
+
+    if (seconds <= SHOWN_SECONDS_MAX)
+        printf("  no answer for %s%ld s", bound, seconds);
+    else
+        printf("  no answer for %s%ld min", bound, seconds / 60);
+}
+
+static void print_note(const json_t *member)
+{
+    const json_t *status = json_object_get(member, "status");
+    const json_t *last_contact = json_object_get(member, "last_contact_ms");
+
+    if (silence_ms(member) > 0 && !field_is_true(member, "active"))
+        print_silence(member);
+    else if (status == NULL && json_is_null(last_contact))
+        printf("  no answer since the election");
+    else if (status == NULL)
+        printf("  %s", field_text(member, "error"));
+    else if (!field_is_true(status, "ready"))
+        printf("  %s", field_text(status, "reason"));
+}
+
+static void print_row(const struct table *table, const json_t *member)
+{
+    const json_t *status = json_object_get(member, "status");
+    /* A leader knows nothing of the log of a member that it has not reached. */
+    bool knows_lag = table->source == STATUS_FROM_LEADER && field_number(member, "match") != 0;
+
+    printf("%-*s  %-12s", table->name_width, field_text(member, "name"), field_text(status, "role"));
+    printf("  %-*s  %-7s", table->address_width, field_text(member, "client"), field_text(status, "version"));
+    print_number(TERM_WIDTH, status, "term");
+    print_number(table->applied_width, status, "applied");
+    print_number(BEHIND_WIDTH, knows_lag ? member : NULL, "lag");
+    print_number(KEYS_WIDTH, status, "keys");
+    print_store(status);
+    print_note(member);
+    putchar('\n');
+}
+
+void status_print_conditions(const json_t *status)
+{
+    const json_t *conditions = json_object_get(status, "conditions");
+
+    for (size_t i = 0; i < json_array_size(conditions); i++) {
+        const json_t *condition = json_array_get(conditions, i);
+
+        printf("%s: %s: ", field_text(condition, "severity"), field_text(status, "name"));
+        visible_print_text(field_text(condition, "message"));
+        printf(" [%s]\n", field_text(condition, "code"));
+    }
+}
+
+void status_table_print(const json_t *members, enum status_source source)
+{
+    const struct table table = {
+        .name_width = width_of("MEMBER", members, "name"),
+        .address_width = width_of("ADDRESS", members, "client"),
+        .applied_width = width_of_applied(members),
+        .source = source,
+    };
+
+    printf("%-*s  ROLE          %-*s  VERSION  TERM %*s  BEHIND     KEYS     STORE  NOTE\n", table.name_width, "MEMBER",
+           table.address_width, "ADDRESS", table.applied_width, "APPLIED");
+    for (size_t i = 0; i < json_array_size(members); i++)
+        print_row(&table, json_array_get(members, i));
+    for (size_t i = 0; i < json_array_size(members); i++)
+        status_print_conditions(json_object_get(json_array_get(members, i), "status"));
+}

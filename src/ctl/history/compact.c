@@ -1,0 +1,90 @@
+/* The subcommand compact: it raises the floor of the history, through the gateway of etcd's API. */
+#include <err.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "ctl/client/fields.h"
+#include "ctl/ctl.h"
+#include "ctl/io/confirm.h"
+#include "ctl/io/exit_status.h"
+
+#define PAUSE_US 100000
+
+static uint64_t ask_for_floor(struct client *client)
+{
+    client_ask_or_exit(client, &(struct request){.http.path = "/status"});
+    json_auto_t *status = fields_parse(&client->body);
+    const json_t *history = json_object_get(status, "history");
+
+    if (!json_is_object(history))
+        errx(EXIT_REFUSED, "this cluster keeps no history until all members run raftd 0.3.0 or later");
+    return (uint64_t)field_number(history, "floor");
+}
+
+/* For the sake of Kubernetes the gateway also answers OK to a user who may not compact. */
+static void check_right(struct client *client)
+{
+    client_ask_or_exit(client, &(struct request){.http.path = "/user"});
+    json_auto_t *user = fields_parse(&client->body);
+    const json_t *prefixes = json_object_get(user, "write");
+
+    for (size_t i = 0; i < json_array_size(prefixes); i++)
+        if (json_string_length(json_array_get(prefixes, i)) == 0)
+            return;
+    errx(EXIT_REFUSED, "compact needs the right to write all keys");
+}
+
+static void send_compaction(struct client *client, uint64_t revision)
+{
+    char body[48];
+    const int size = snprintf(body, sizeof body, "{\"revision\":%" PRIu64 "}", revision);
+    const struct request r = {
+        .http = {.method = "POST", .path = "/v3/kv/compaction", .body = view_of(body, (size_t)size)},
+        .at_most_once = true,
+    };
+
+    client_ask_or_exit(client, &r);
+}
+
+/* The right may have been taken away since check_right, so only the floor tells. A follower shows
+ * it a moment after the answer. */
+static uint64_t await_floor(struct client *client, uint64_t revision)
+{
+    const uint64_t deadline_ms = clock_now_ms() + client->options.timeout_ms;
+
+    do {
+        const uint64_t floor = ask_for_floor(client);
+
+        if (floor >= revision)
+            return floor;
+        usleep(PAUSE_US);
+    } while (clock_now_ms() < deadline_ms);
+    errx(EXIT_UNKNOWN, "the outcome is unknown: the floor has not risen yet; raftctl info shows it");
+}
+
+int run_compact(struct ctl *ctl)
+{
+    const struct arguments *args = &ctl->args;
+    uint64_t revision = 0;
+
+    if (text_u64(args->operands[0], INT64_MAX, &revision) != 0 || revision == 0)
+        errx(EXIT_USAGE, "compact takes a revision, as raftctl history shows it; not \"%s\"", args->operands[0]);
+    uint64_t floor = ask_for_floor(&ctl->client);
+    if (floor < revision) {
+        check_right(&ctl->client);
+        if (!args->json)
+            printf("The changes before revision %" PRIu64 " will be forgotten, and cannot be read or undone.\n",
+                   revision);
+        confirm_or_exit(args, "Compact");
+        send_compaction(&ctl->client, revision);
+        floor = await_floor(&ctl->client, revision);
+    }
+    if (args->json)
+        printf("{\"floor\":%" PRIu64 "}\n", floor);
+    else
+        printf("The history begins with revision %" PRIu64 ".\n", floor);
+    return EXIT_DONE;
+}

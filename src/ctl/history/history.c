@@ -1,0 +1,137 @@
+/* The subcommand history: asks for the changes page by page, the newest first. */
+#include <err.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <sys/param.h>
+
+#include "ctl/args/operand.h"
+#include "ctl/client/fields.h"
+#include "ctl/ctl.h"
+#include "ctl/history/history_table.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+
+#define DEFAULT_ROWS 20
+#define PAGE_ROWS    100 /* a page is in memory, with two values for each row */
+
+struct history {
+    const struct arguments *args;
+    struct operand subject; /* the key, or the prefix */
+    struct history_table table;
+    char before[ARGUMENT_BEFORE_SIZE]; /* where the next page begins; "": at the newest change */
+    uint64_t row_count;                /* that have been printed */
+};
+
+static enum history_rows rows_for(const struct arguments *args)
+{
+    if (args->operand_count > 0)
+        return HISTORY_OF_KEY;
+    if (args->diff || args->revision != 0)
+        return HISTORY_OF_KEYS;
+    return HISTORY_SUMMARIES;
+}
+
+static const char *subject_of(const struct arguments *args)
+{
+    if (args->operand_count > 0 && args->prefix != NULL)
+        errx(EXIT_USAGE, "history takes a key or -prefix, not both");
+    if (args->operand_count > 0)
+        return args->operands[0];
+    return args->prefix != NULL ? args->prefix : "";
+}
+
+static void set_path(const struct history *h, uint64_t rows, struct http_request *r)
+{
+    switch (h->table.rows) {
+    case HISTORY_OF_KEY:
+        http_set_path(r, "/history/%s?previous", h->subject.encoded);
+        break;
+    case HISTORY_OF_KEYS:
+        http_set_path(r, "/history/?prefix=%s&previous", h->subject.encoded);
+        break;
+    case HISTORY_SUMMARIES:
+        http_set_path(r, "/history/?prefix=%s&summary", h->subject.encoded);
+        break;
+    }
+    http_add_to_path(r, "&limit=%" PRIu64, rows);
+    if (h->args->revision != 0)
+        http_add_to_path(r, "&revision=%" PRIu64, h->args->revision);
+    if (h->before[0] != '\0')
+        http_add_to_path(r, "&before=%s", h->before);
+}
+
+/* Removes the last line if it names the next page. Returns whether it does. */
+static bool take_next(struct history *h, json_t *lines)
+{
+    const size_t count = json_array_size(lines);
+
+    if (count == 0 || !field_has_text(json_array_get(lines, count - 1), "next"))
+        return false;
+    snprintf(h->before, sizeof h->before, "%s", field_text(json_array_get(lines, count - 1), "next"));
+    json_array_remove(lines, count - 1);
+    return true;
+}
+
+static void print_as_json(const json_t *rows)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_dumpf(json_array_get(rows, i), stdout, JSON_COMPACT);
+        putchar('\n');
+    }
+}
+
+/* Returns whether there are older changes. */
+static bool print_page(struct history *h, struct client *client, uint64_t rows)
+{
+    struct request r = {.needs_history = true};
+
+    set_path(h, rows, &r.http);
+    client_ask_or_exit(client, &r);
+    http_request_clear(&r.http);
+
+    json_auto_t *lines = fields_parse_lines(&client->body);
+    if (lines == NULL)
+        errx(EXIT_NOT_APPLIED, "the answer is damaged: try again");
+    const bool has_more = take_next(h, lines);
+    if (h->args->json)
+        print_as_json(lines);
+    else
+        history_table_print(&h->table, lines);
+    output_flush();
+    h->row_count += json_array_size(lines);
+    return has_more;
+}
+
+static _Noreturn void exit_without_changes(const struct history *h)
+{
+    if (h->table.rows == HISTORY_OF_KEY)
+        errx(EXIT_UNMET,
+             "no such change of this key as far back as the history reaches; for all keys that begin so: -prefix %s",
+             h->subject.encoded);
+    errx(EXIT_UNMET, "no such change as far back as the history reaches");
+}
+
+int run_history(struct ctl *ctl)
+{
+    const struct arguments *args = &ctl->args;
+    const uint64_t limit = args->limit != 0 ? args->limit : DEFAULT_ROWS;
+    struct history h = {
+        .args = args,
+        .subject = operand_parse(subject_of(args)),
+        .table = {.rows = rows_for(args), .with_diffs = args->diff},
+    };
+    bool has_more = true;
+
+    if (args->before != NULL)
+        snprintf(h.before, sizeof h.before, "%s", args->before);
+    while (has_more && h.row_count < limit)
+        has_more = print_page(&h, &ctl->client, MIN(limit - h.row_count, PAGE_ROWS));
+    if (h.row_count == 0)
+        exit_without_changes(&h);
+    if (has_more && args->json)
+        printf("{\"next\":\"%s\"}\n", h.before);
+    else if (has_more)
+        warnx("there are more: add -before %s, or a greater -limit", h.before);
+    operand_clear(&h.subject);
+    return EXIT_DONE;
+}

@@ -1,0 +1,25 @@
+/* history_table.h -- the table that the subcommand history prints. A row is a line of /history in
+ * raftd-http(7): one change, or the summary of a revision. */
+#ifndef CTL_HISTORY_HISTORY_TABLE_H
+#define CTL_HISTORY_HISTORY_TABLE_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+enum history_rows {
+    HISTORY_OF_KEY,   /* changes of one key, with "previous" */
+    HISTORY_OF_KEYS,  /* the same of many keys, so each row names its key */
+    HISTORY_SUMMARIES /* one row for each revision */
+};
+
+struct history_table {
+    enum history_rows rows;
+    bool with_diffs; /* below each change, in place of the beginning of its value */
+    /* Zero at first. A later page may widen a column. */
+    int revision_width, user_width, client_width;
+};
+
+/* Prints an array of rows, and before the first of all the headings. */
+void history_table_print(struct history_table *table, const json_t *rows);
+
+#endif

@@ -1,0 +1,637 @@
+/* The subcommands init, init add, remove, client and renew: the folders of a secured cluster.
+ *
+ * Each checks all that it is given, fills a draft, commits it, and prints the steps that remain.
+ * None asks a server or looks up a name. */
+#include <dirent.h>
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "ctl/client/token.h"
+#include "ctl/ctl.h"
+#include "ctl/init/init_authority.h"
+#include "ctl/init/init_draft.h"
+#include "ctl/init/init_layout.h"
+#include "ctl/init/init_machines.h"
+#include "ctl/init/init_steps.h"
+#include "ctl/init/init_users.h"
+#include "ctl/io/exit_status.h"
+
+#define DEFAULT_TTL_S ((time_t)365 * 24 * 60 * 60)
+#define ALIASES_MAX   32
+#define SEPARATORS    ", \t\r\n" /* in a list of hosts */
+
+/* Probes and health checks ask a member on its own machine. */
+static const char *const loopback_hosts[] = {"localhost", "127.0.0.1", "::1"};
+#define LOOPBACK_HOSTS (sizeof loopback_hosts / sizeof loopback_hosts[0])
+_Static_assert(1 + LOOPBACK_HOSTS + ALIASES_MAX <= SERVER_HOSTS_MAX, "a certificate has room for all its hosts");
+
+/* One run. */
+struct setup {
+    char *dir;
+    struct draft *draft;
+    struct authority authority;
+    time_t end; /* of new certificates; 0: this run makes none */
+    struct machines machines;
+    struct machines gone; /* listed in LAYOUT_SERVERS, but without a folder */
+    struct server_hosts aliases;
+    struct bytes clients; /* the names of their folders, each with a NUL */
+    struct steps steps;
+};
+
+/* The files that all machines have in common. */
+enum { COMMON_AUTHORITY, COMMON_SECRET, COMMON_USERS, COMMON_FILES };
+static const char *const common_names[COMMON_FILES] = {LAYOUT_AUTHORITY, LAYOUT_SECRET, LAYOUT_USERS};
+struct common {
+    struct bytes files[COMMON_FILES];
+};
+
+/* ---- what the user has typed or saved ---- */
+
+/* A word that is right is ASCII, so other bytes are shown as numbers: they may be the mistake. */
+static _Noreturn void refuse_word(const char *source, struct view word, const struct why *why)
+{
+    fprintf(stderr, "raftctl: %s \"", source);
+    for (size_t i = 0; i < word.size && i < ADDRESS_MAX; i++) {
+        if (word.data[i] >= ' ' && word.data[i] <= '~')
+            fputc(word.data[i], stderr);
+        else
+            fprintf(stderr, "\\x%02x", word.data[i]);
+    }
+    fprintf(stderr, "\": %s\n", why->text);
+    exit(EXIT_USAGE);
+}
+
+static struct machine parse_machine(const char *source, struct view word)
+{
+    struct machine m;
+    struct why why;
+
+    if (machine_parse(word, &m, &why) != 0)
+        refuse_word(source, word, &why);
+    if (layout_reserves(m.folder))
+        errx(EXIT_USAGE, "raftctl init has its own use for the name %s: give the machine's full name or its address",
+             m.folder);
+    return m;
+}
+
+static void add_machine(struct setup *s, const char *source, struct view word, const struct machine *m)
+{
+    struct why why;
+
+    if (machines_add(&s->machines, m, &why) != 0)
+        refuse_word(source, word, &why);
+}
+
+/* Returns the new ones. */
+static struct machines take_machines(struct setup *s, const struct arguments *args)
+{
+    struct machines added = {.count = 0};
+
+    for (int i = 0; i < args->operand_count; i++) {
+        struct view list = view_of_text(args->operands[i]);
+
+        for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
+            const struct machine m = parse_machine("the host", word);
+
+            add_machine(s, "the host", word, &m);
+            added.all[added.count++] = m;
+        }
+    }
+    if (added.count == 0)
+        errx(EXIT_USAGE, "name the machines, as in: raftctl init alpha beta gamma");
+    return added;
+}
+
+static void add_host(struct server_hosts *hosts, const char *host)
+{
+    for (unsigned i = 0; i < hosts->count; i++)
+        if (strcmp(hosts->all[i].host, host) == 0)
+            return;
+    CHECK(hosts->count < SERVER_HOSTS_MAX);
+    snprintf(hosts->all[hosts->count++].host, sizeof hosts->all[0].host, "%s", host);
+}
+
+static void take_aliases(struct setup *s, const char *source, struct view list)
+{
+    for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
+        struct address alias;
+        struct why why;
+
+        if (machine_parse_alias(word, &alias, &why) != 0)
+            refuse_word(source, word, &why);
+        add_host(&s->aliases, alias.host);
+        if (s->aliases.count > ALIASES_MAX)
+            errx(EXIT_USAGE, "%s has more than %d names", source, ALIASES_MAX);
+    }
+}
+
+/* The name is printed in commands. There tar would take a backslash for an escape. */
+static char *take_dir(const char *typed)
+{
+    char *dir = xstrdup(typed != NULL ? typed : LAYOUT_DEFAULT_DIR);
+
+    for (size_t length = strlen(dir); length > 1 && dir[length - 1] == '/'; length--)
+        dir[length - 1] = '\0';
+    if (dir[0] == '\0' || dir[0] == '-')
+        errx(EXIT_USAGE, "-dir takes the name of a folder, which begins with no dash");
+    if (!text_is_utf8(view_of_text(dir)))
+        errx(EXIT_USAGE, "-dir takes a name in UTF-8");
+    for (const char *c = dir; *c != '\0'; c++)
+        if ((unsigned char)*c < ' ' || *c == '\\')
+            errx(EXIT_USAGE, "-dir takes a name without backslashes and control characters");
+    return dir;
+}
+
+static time_t end_of_new_certificates(const struct arguments *args)
+{
+    return time(NULL) + (args->ttl_ms > 0 ? (time_t)((args->ttl_ms + 999) / 1000) : DEFAULT_TTL_S);
+}
+
+static struct setup *setup_new(const struct arguments *args, time_t end)
+{
+    struct setup *s = xcalloc(1, sizeof *s);
+
+    s->dir = take_dir(args->dir);
+    s->end = end;
+    bytes_init(&s->clients, BYTES_NO_LIMIT);
+    steps_init(&s->steps, s->dir, s->end);
+    return s;
+}
+
+/* Writes the files, prints the steps, and frees `s`. */
+static int setup_finish(struct setup *s, const struct arguments *args)
+{
+    if (s->end != 0 && !authority_lasts_until(&s->authority, s->end))
+        errx(EXIT_USAGE, "the certificates would outlast their authority: give a shorter -ttl");
+    draft_commit(s->draft);
+    if (args->json)
+        steps_print_json(&s->steps);
+    else
+        steps_print_text(&s->steps);
+    steps_clear(&s->steps);
+    bytes_clear(&s->clients);
+    authority_clear(&s->authority);
+    draft_free(s->draft);
+    free(s->dir);
+    free(s);
+    return EXIT_DONE;
+}
+
+/* ---- a folder of an earlier run ---- */
+
+/* The result is in `buffer`, without the mark that an editor may have written. */
+static struct view read_text(const struct setup *s, const char *name, struct bytes *buffer)
+{
+    struct view text;
+
+    bytes_init(buffer, BYTES_NO_LIMIT);
+    draft_read(s->draft, name, buffer);
+    text = bytes_view(buffer);
+    (void)text_skip(&text, TEXT_BYTE_ORDER_MARK);
+    return text;
+}
+
+static void load_authority(struct setup *s)
+{
+    struct bytes key, certificate;
+    const struct view key_text = read_text(s, LAYOUT_AUTHORITY_KEY, &key);
+    const struct view certificate_text = read_text(s, LAYOUT_AUTHORITY, &certificate);
+    struct why why;
+
+    if (authority_load(&s->authority, key_text, certificate_text, &why) != 0)
+        errx(EXIT_LOCAL_ERROR, "%s: %s; put back " LAYOUT_AUTHORITY_KEY " and " LAYOUT_AUTHORITY " as they were",
+             s->dir, why.text);
+    bytes_clear(&key);
+    bytes_clear(&certificate);
+}
+
+/* A machine whose folder was deleted has left the cluster. */
+static void load_machines(struct setup *s)
+{
+    const struct path source = path_of(s->dir, LAYOUT_SERVERS);
+    struct bytes buffer;
+    struct view list = read_text(s, LAYOUT_SERVERS, &buffer);
+
+    for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
+        const struct machine m = parse_machine(source.text, word);
+
+        if (draft_finds(s->draft, m.folder))
+            add_machine(s, source.text, word, &m);
+        else
+            (void)machines_add(&s->gone, &m, NULL);
+    }
+    bytes_clear(&buffer);
+    if (s->machines.count == 0)
+        errx(EXIT_LOCAL_ERROR, "no machine of %s has its folder: put the folders back", source.text);
+}
+
+static void load_aliases(struct setup *s)
+{
+    struct bytes buffer;
+
+    take_aliases(s, path_of(s->dir, LAYOUT_ALIASES).text, read_text(s, LAYOUT_ALIASES, &buffer));
+    bytes_clear(&buffer);
+}
+
+static bool is_client(const struct setup *s, const char *name)
+{
+    return name[0] != '.' && token_is_user_name(name) && draft_finds(s->draft, path_of(name, LAYOUT_ENV).text);
+}
+
+static void load_clients(struct setup *s)
+{
+    struct dirent **entries = NULL;
+    const int count = scandir(s->dir, &entries, NULL, alphasort);
+
+    if (count < 0)
+        err(EXIT_LOCAL_ERROR, "%s", s->dir);
+    for (int i = 0; i < count; i++) {
+        if (is_client(s, entries[i]->d_name))
+            bytes_append(&s->clients, entries[i]->d_name, strlen(entries[i]->d_name) + 1);
+        free(entries[i]);
+    }
+    free(entries);
+}
+
+/* NULL: the list has ended. */
+static const char *next_client(struct view *clients)
+{
+    return clients->size > 0 ? (const char *)text_cut(clients, '\0').data : NULL;
+}
+
+static struct setup *setup_load(const struct arguments *args)
+{
+    struct setup *s = setup_new(args, end_of_new_certificates(args));
+
+    s->draft = draft_open(s->dir);
+    load_authority(s);
+    load_machines(s);
+    load_aliases(s);
+    load_clients(s);
+    return s;
+}
+
+/* ---- new folders ---- */
+
+static struct bytes *add_file(struct setup *s, const char *folder, const char *name)
+{
+    return draft_add_file(s->draft, path_of(folder, name).text);
+}
+
+static void certify_machine(const struct setup *s, const struct machine *m, struct bytes *out)
+{
+    struct server_hosts hosts = {.count = 0};
+
+    add_host(&hosts, m->address.host);
+    for (unsigned i = 0; i < s->aliases.count; i++)
+        add_host(&hosts, s->aliases.all[i].host);
+    for (size_t i = 0; i < LOOPBACK_HOSTS; i++)
+        add_host(&hosts, loopback_hosts[i]);
+    authority_certify_server(&s->authority, m->name, &hosts, s->end, out);
+}
+
+/* It clears `common`. */
+static void add_machine_files(struct setup *s, const struct machines *added, struct common *common)
+{
+    for (const struct machine *m = added->all; m < added->all + added->count; m++) {
+        layout_write_options(m, &s->machines, add_file(s, m->folder, LAYOUT_OPTIONS));
+        certify_machine(s, m, add_file(s, m->folder, LAYOUT_CERTIFICATE));
+        for (int i = 0; i < COMMON_FILES; i++)
+            bytes_append(add_file(s, m->folder, common_names[i]), common->files[i].data, common->files[i].size);
+    }
+    for (int i = 0; i < COMMON_FILES; i++)
+        bytes_clear(&common->files[i]);
+}
+
+static struct path absolute(const char *path)
+{
+    struct path here;
+
+    if (path[0] == '/')
+        return path_of("/", path + 1);
+    if (getcwd(here.text, sizeof here.text) == NULL)
+        err(EXIT_LOCAL_ERROR, "the current directory");
+    return path_of(here.text, path);
+}
+
+static void add_client_files(struct setup *s, const char *name)
+{
+    authority_write_certificate(&s->authority, add_file(s, name, LAYOUT_AUTHORITY));
+    authority_certify_client(&s->authority, name, s->end, add_file(s, name, LAYOUT_CERTIFICATE));
+    layout_write_servers(&s->machines, add_file(s, name, LAYOUT_SERVERS));
+    layout_write_env(absolute(path_of(s->dir, name).text).text, add_file(s, name, LAYOUT_ENV));
+}
+
+/* ---- init ---- */
+
+static void add_top_files(struct setup *s)
+{
+    struct bytes *aliases = draft_add_file(s->draft, LAYOUT_ALIASES);
+
+    for (unsigned i = 0; i < s->aliases.count; i++)
+        bytes_printf(aliases, "%s\n", s->aliases.all[i].host);
+    authority_write_key(&s->authority, draft_add_file(s->draft, LAYOUT_AUTHORITY_KEY));
+    authority_write_certificate(&s->authority, draft_add_file(s->draft, LAYOUT_AUTHORITY));
+    layout_write_servers(&s->machines, draft_add_file(s->draft, LAYOUT_SERVERS));
+    /* In a checkout no key gets into a commit. */
+    bytes_append_text(draft_add_file(s->draft, ".gitignore"), "*\n");
+}
+
+/* The members' secret has the form of a token. */
+static struct common new_common(const struct setup *s, const struct token *admin)
+{
+    struct common common;
+
+    for (int i = 0; i < COMMON_FILES; i++)
+        bytes_init(&common.files[i], BYTES_NO_LIMIT);
+    authority_write_certificate(&s->authority, &common.files[COMMON_AUTHORITY]);
+    bytes_printf(&common.files[COMMON_SECRET], "%s\n", token_new().text);
+    bytes_printf(&common.files[COMMON_USERS], "# NAME RIGHTS TOKENS: see raftd(8), USERS.\n%s admin sha256:%s\n",
+                 LAYOUT_ADMIN, admin->hash);
+    return common;
+}
+
+int run_init(struct ctl *ctl)
+{
+    struct setup *s = setup_new(&ctl->args, end_of_new_certificates(&ctl->args));
+    const struct machines added = take_machines(s, &ctl->args);
+    const struct token admin = token_new(); /* for the console, which shows no certificate */
+
+    if (ctl->args.alias != NULL)
+        take_aliases(s, "-alias", view_of_text(ctl->args.alias));
+    s->draft = draft_new(s->dir);
+    authority_create(&s->authority);
+    struct common common = new_common(s, &admin);
+
+    add_top_files(s);
+    add_machine_files(s, &added, &common);
+    add_client_files(s, LAYOUT_ADMIN);
+    bytes_append_text(add_file(s, LAYOUT_ADMIN, LAYOUT_TOKEN), admin.text);
+    steps_say(&s->steps,
+              "Wrote %s, with a folder for each member and one for you.\n"
+              "Keep it safe: its " LAYOUT_AUTHORITY_KEY " makes certificates that the cluster trusts.",
+              s->dir);
+    steps_start(&s->steps, &added);
+    return setup_finish(s, &ctl->args);
+}
+
+/* ---- init add ---- */
+
+/* Of files that differ nobody can tell which one the cluster has. */
+static struct bytes read_common_file(const struct setup *s, const char *name)
+{
+    const struct path first = path_of(s->machines.all[0].folder, name);
+    struct bytes content = {.limit = BYTES_NO_LIMIT}, other = {.limit = BYTES_NO_LIMIT};
+
+    draft_read(s->draft, first.text, &content);
+    for (unsigned i = 1; i < s->machines.count; i++) {
+        const struct path path = path_of(s->machines.all[i].folder, name);
+
+        draft_read(s->draft, path.text, &other);
+        if (!view_equal(bytes_view(&content), bytes_view(&other)))
+            errx(EXIT_LOCAL_ERROR, "%s and %s differ in %s: copy the right one over the other", first.text, path.text,
+                 s->dir);
+        bytes_clear(&other);
+    }
+    return content;
+}
+
+/* After the loss of its data a member founds a cluster if no other one of its list has any. So the
+ * list must name the new members, too. */
+static void update_options(struct setup *s, const struct machine *m)
+{
+    const struct path path = path_of(m->folder, LAYOUT_OPTIONS);
+    struct bytes buffer;
+    const struct view old = read_text(s, path.text, &buffer);
+
+    if (!layout_update_options(old, &s->machines, draft_replace_file(s->draft, path.text)))
+        warnx("%s/%s has no line that begins with RAFTD_CLUSTER=: change its list of members by hand", s->dir,
+              path.text);
+    bytes_clear(&buffer);
+}
+
+/* Writes s->machines into the options of those `present`, and into each list of servers. */
+static void update_lists(struct setup *s, const struct machines *present)
+{
+    struct view clients = bytes_view(&s->clients);
+
+    for (unsigned i = 0; i < present->count; i++)
+        update_options(s, &present->all[i]);
+    layout_write_servers(&s->machines, draft_replace_file(s->draft, LAYOUT_SERVERS));
+    for (const char *name = next_client(&clients); name != NULL; name = next_client(&clients))
+        layout_write_servers(&s->machines, draft_replace_file(s->draft, path_of(name, LAYOUT_SERVERS).text));
+}
+
+int run_init_add(struct ctl *ctl)
+{
+    struct setup *s = setup_load(&ctl->args);
+    struct machines *present = xcalloc(1, sizeof *present);
+    struct common common;
+
+    for (int i = 0; i < COMMON_FILES; i++)
+        common.files[i] = read_common_file(s, common_names[i]);
+    *present = s->machines;
+    const struct machines added = take_machines(s, &ctl->args);
+
+    update_lists(s, present);
+    for (unsigned i = 0; i < added.count; i++)
+        draft_add_folder(s->draft, added.all[i].folder);
+    add_machine_files(s, &added, &common);
+    steps_say(&s->steps,
+              "Wrote a folder for each new member into %s, and the new list into the options of\n"
+              "the others: with the old one, a member that loses its data could found a second cluster.",
+              s->dir);
+    if (!machines_are_local(present))
+        steps_copy(&s->steps, present, LAYOUT_OPTIONS);
+    free(present);
+    steps_start(&s->steps, &added);
+    return setup_finish(s, &ctl->args);
+}
+
+/* ---- init remove ---- */
+
+/* The folder alone is left if an earlier run has crashed. */
+/* A host alone stands for its machine, whatever port that has. */
+static struct machine parse_listed_machine(const struct setup *s, struct view word)
+{
+    const struct machine m = parse_machine("the host", word);
+    const struct machine *listed = machines_find(&s->machines, &m);
+    struct why why;
+
+    if (listed == NULL || m.address.port == CLIENT_PORT || m.address.port == listed->address.port)
+        return m;
+    why_set(&why, ERR_NOT_FOUND, "that machine has the port %u", (unsigned)listed->address.port);
+    refuse_word("the host", word, &why);
+}
+
+static void remove_machine(struct setup *s, struct view word)
+{
+    const struct machine m = parse_listed_machine(s, word);
+    const bool has_folder = draft_finds(s->draft, path_of(m.folder, LAYOUT_OPTIONS).text);
+    const bool was_listed = machines_remove(&s->machines, &m) || machines_remove(&s->gone, &m);
+    struct why why;
+
+    if (!was_listed && !has_folder) {
+        why_set(&why, ERR_NOT_FOUND, "%s/" LAYOUT_SERVERS " lists no such machine", s->dir);
+        refuse_word("the host", word, &why);
+    }
+    if (s->machines.count == 0)
+        errx(EXIT_USAGE, "no machine would be left: add another one first, or delete %s", s->dir);
+    if (draft_finds(s->draft, m.folder))
+        draft_retire_folder(s->draft, m.folder);
+    steps_say(&s->steps, "If the cluster still has that member, run raftctl members remove %s; disable its service.",
+              m.name);
+}
+
+int run_init_remove(struct ctl *ctl)
+{
+    struct setup *s = setup_new(&ctl->args, 0);
+    unsigned removed = 0;
+
+    s->draft = draft_open(s->dir);
+    load_machines(s);
+    load_clients(s);
+    steps_say(&s->steps,
+              "Wrote the new list into the options of the other members, and into each file " LAYOUT_SERVERS ".\n"
+              "The old files and folders are kept in %s/" DRAFT_REPLACED ".",
+              s->dir);
+    for (int i = 0; i < ctl->args.operand_count; i++) {
+        struct view list = view_of_text(ctl->args.operands[i]);
+
+        for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
+            remove_machine(s, word);
+            removed++;
+        }
+    }
+    if (removed == 0)
+        errx(EXIT_USAGE, "name the machine, as in: raftctl init remove gamma");
+    update_lists(s, &s->machines);
+    steps_say(&s->steps, "Where a client runs with a copy of its folder, give it the new file " LAYOUT_SERVERS ".");
+    if (!machines_are_local(&s->machines))
+        steps_copy(&s->steps, &s->machines, LAYOUT_OPTIONS);
+    steps_show_cluster(&s->steps, &s->machines);
+    return setup_finish(s, &ctl->args);
+}
+
+/* ---- init client ---- */
+
+/* The line may be there already, after a crash or if the client's folder was given away. */
+static void admit(struct setup *s, const struct machine *m, const struct new_user *user)
+{
+    const struct path path = path_of(m->folder, LAYOUT_USERS);
+    struct bytes users = {.limit = BYTES_NO_LIMIT};
+
+    draft_read(s->draft, path.text, &users);
+    switch (init_users_find(bytes_view(&users), user)) {
+    case USER_PRESENT:
+        break;
+    case USER_HAS_OTHER_LINE:
+        errx(EXIT_LOCAL_ERROR, "%s/%s has %s with other rights: give those, or choose another name", s->dir, path.text,
+             user->name);
+    case USER_ABSENT:
+        init_users_append(&users, user);
+        *draft_replace_file(s->draft, path.text) = bytes_move(&users);
+        break;
+    }
+    bytes_clear(&users);
+}
+
+int run_init_client(struct ctl *ctl)
+{
+    const struct new_user user = {.name = ctl->args.operands[0], .rights = ctl->args.operands[1]};
+
+    init_users_check(&user);
+    struct setup *s = setup_load(&ctl->args);
+
+    for (unsigned i = 0; i < s->machines.count; i++)
+        admit(s, &s->machines.all[i], &user);
+    draft_add_folder(s->draft, user.name);
+    add_client_files(s, user.name);
+    steps_say(&s->steps,
+              "Wrote %s/%s: give that folder to the client.\n"
+              "It has the authority in " LAYOUT_AUTHORITY ", and both certificate and key in " LAYOUT_CERTIFICATE ".",
+              s->dir, user.name);
+    steps_copy(&s->steps, &s->machines, LAYOUT_USERS);
+    return setup_finish(s, &ctl->args);
+}
+
+/* ---- init renew ---- */
+
+static bool is_chosen(const struct arguments *args, const char *folder)
+{
+    for (int i = 0; i < args->operand_count; i++)
+        if (strcmp(args->operands[i], folder) == 0)
+            return true;
+    return args->operand_count == 0;
+}
+
+static void check_folder(const struct setup *s, const char *name)
+{
+    struct why why;
+
+    for (unsigned i = 0; i < s->machines.count; i++)
+        if (strcmp(s->machines.all[i].folder, name) == 0)
+            return;
+    if (is_client(s, name))
+        return;
+    why_set(&why, ERR_NOT_FOUND, "no machine or client has such a folder in %s", s->dir);
+    refuse_word("the name", view_of_text(name), &why);
+}
+
+static struct bytes *replace_certificate(struct setup *s, const char *folder)
+{
+    return draft_replace_file(s->draft, path_of(folder, LAYOUT_CERTIFICATE).text);
+}
+
+static void renew_machines(struct setup *s, const struct arguments *args)
+{
+    struct machines renewed = {.count = 0};
+
+    for (const struct machine *m = s->machines.all; m < s->machines.all + s->machines.count; m++) {
+        if (is_chosen(args, m->folder)) {
+            certify_machine(s, m, replace_certificate(s, m->folder));
+            renewed.all[renewed.count++] = *m;
+        }
+    }
+    if (renewed.count > 0)
+        steps_copy(&s->steps, &renewed, LAYOUT_CERTIFICATE);
+}
+
+static void renew_clients(struct setup *s, const struct arguments *args)
+{
+    struct view clients = bytes_view(&s->clients);
+    struct bytes renewed = {.limit = BYTES_NO_LIMIT};
+
+    for (const char *name = next_client(&clients); name != NULL; name = next_client(&clients)) {
+        if (is_chosen(args, name)) {
+            authority_certify_client(&s->authority, name, s->end, replace_certificate(s, name));
+            bytes_printf(&renewed, " %s", name);
+        }
+    }
+    if (renewed.size > 0)
+        steps_say(&s->steps,
+                  "Where a client runs with a copy of its folder, give it the new " LAYOUT_CERTIFICATE ":%.*s",
+                  (int)renewed.size, (const char *)renewed.data);
+    bytes_clear(&renewed);
+}
+
+int run_init_renew(struct ctl *ctl)
+{
+    struct setup *s = setup_load(&ctl->args);
+
+    for (int i = 0; i < ctl->args.operand_count; i++)
+        check_folder(s, ctl->args.operands[i]);
+    steps_say(&s->steps,
+              "Wrote new certificates and keys. The old ones are valid until they end,\n"
+              "and are kept in %s/" DRAFT_REPLACED ".",
+              s->dir);
+    renew_machines(s, &ctl->args);
+    renew_clients(s, &ctl->args);
+    return setup_finish(s, &ctl->args);
+}

@@ -1,0 +1,241 @@
+#include "ctl/init/init_authority.h"
+
+#include <err.h>
+#include <inttypes.h>
+#include <openssl/err.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "ctl/init/init_machines.h"
+#include "ctl/io/exit_status.h"
+
+#define CURVE          "P-256"         /* every client of TLS 1.2 and 1.3 knows it */
+#define AUTHORITY_DAYS (30 * 365)      /* long, since a new one must reach every client */
+#define BACKDATED_S    (24L * 60 * 60) /* for machines whose clocks are behind this one's */
+#define SERIAL_BITS    127
+
+static void require(bool has_succeeded, const char *step)
+{
+    const char *reason = NULL;
+
+    if (has_succeeded)
+        return;
+    reason = ERR_reason_error_string(ERR_get_error());
+    errx(EXIT_LOCAL_ERROR, "OpenSSL cannot %s: %s", step, reason != NULL ? reason : "it gives no reason");
+}
+
+/* ---- the parts of a certificate ---- */
+
+static EVP_PKEY *new_key(void)
+{
+    EVP_PKEY *key = EVP_PKEY_Q_keygen(NULL, NULL, "EC", CURVE);
+
+    require(key != NULL, "make a key");
+    return key;
+}
+
+/* It is random, so the authority keeps no counter. */
+static void set_serial(X509 *x)
+{
+    BIGNUM *serial = BN_new();
+
+    require(serial != NULL, "make a number");
+    require(BN_rand(serial, SERIAL_BITS, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1, "draw a serial number");
+    require(BN_to_ASN1_INTEGER(serial, X509_get_serialNumber(x)) != NULL, "set the serial number");
+    BN_free(serial);
+}
+
+/* It still lacks its end, its extensions and the signature. */
+static X509 *new_certificate(const char *name, EVP_PKEY *key)
+{
+    X509 *x = X509_new();
+
+    require(x != NULL, "make a certificate");
+    require(X509_set_version(x, X509_VERSION_3) == 1, "set the version");
+    set_serial(x);
+    require(X509_NAME_add_entry_by_NID(X509_get_subject_name(x), NID_commonName, MBSTRING_UTF8,
+                                       (const unsigned char *)name, -1, -1, 0) == 1,
+            "set the name");
+    require(X509_gmtime_adj(X509_getm_notBefore(x), -BACKDATED_S) != NULL, "set the beginning");
+    require(X509_set_pubkey(x, key) == 1, "set the key");
+    return x;
+}
+
+/* `value` is in the language of x509v3_config(5). */
+static void extend(X509 *x, const struct authority *issuer, int nid, const char *value)
+{
+    X509V3_CTX context = {0};
+    X509_EXTENSION *extension = NULL;
+
+    X509V3_set_ctx(&context, issuer->certificate, x, NULL, NULL, 0);
+    extension = X509V3_EXT_nconf_nid(NULL, &context, nid, value);
+    require(extension != NULL, "make an extension");
+    require(X509_add_ext(x, extension, -1) == 1, "add an extension");
+    X509_EXTENSION_free(extension);
+}
+
+/* Strict clients, such as Python's, want the identifiers of both keys. */
+static void sign(X509 *x, const struct authority *issuer)
+{
+    require(X509_set_issuer_name(x, X509_get_subject_name(issuer->certificate)) == 1, "set the issuer");
+    extend(x, issuer, NID_subject_key_identifier, "hash");
+    if (x != issuer->certificate)
+        extend(x, issuer, NID_authority_key_identifier, "keyid");
+    require(X509_sign(x, issuer->key, EVP_sha256()) > 0, "sign a certificate");
+}
+
+/* ---- PEM ---- */
+
+static BIO *checked(BIO *memory)
+{
+    require(memory != NULL, "make a buffer");
+    return memory;
+}
+
+static void move_text(BIO *memory, struct bytes *out)
+{
+    char *text = NULL;
+    const long size = BIO_get_mem_data(memory, &text);
+
+    bytes_append(out, text, (size_t)size);
+    BIO_free(memory);
+}
+
+static void write_key(const EVP_PKEY *key, struct bytes *out)
+{
+    BIO *memory = checked(BIO_new(BIO_s_mem()));
+
+    require(PEM_write_bio_PrivateKey(memory, key, NULL, NULL, 0, NULL, NULL) == 1, "write a key");
+    move_text(memory, out);
+}
+
+static void write_certificate(const X509 *x, struct bytes *out)
+{
+    BIO *memory = checked(BIO_new(BIO_s_mem()));
+
+    require(PEM_write_bio_X509(memory, x) == 1, "write a certificate");
+    move_text(memory, out);
+}
+
+static BIO *new_reader(struct view text)
+{
+    return checked(BIO_new_mem_buf(text.size > 0 ? (const void *)text.data : "", (int)text.size));
+}
+
+/* ---- the authority ---- */
+
+void authority_create(struct authority *a)
+{
+    char name[sizeof "raftd authority 12345678"];
+
+    /* A client of two clusters finds each authority by its name. */
+    snprintf(name, sizeof name, "raftd authority %08" PRIx32, (uint32_t)clock_random());
+    a->key = new_key();
+    a->certificate = new_certificate(name, a->key);
+    require(X509_time_adj_ex(X509_getm_notAfter(a->certificate), AUTHORITY_DAYS, 0, NULL) != NULL, "set the end");
+    extend(a->certificate, a, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
+    extend(a->certificate, a, NID_key_usage, "critical,keyCertSign");
+    sign(a->certificate, a);
+}
+
+static int check_loaded(const struct authority *a, struct why *why)
+{
+    if (a->key == NULL)
+        return why_set(why, ERR_INVALID, "the authority's key is not in PEM, or has a password");
+    if (a->certificate == NULL)
+        return why_set(why, ERR_INVALID, "the authority's certificate is not in PEM");
+    if (X509_check_private_key(a->certificate, a->key) != 1)
+        return why_set(why, ERR_INVALID, "the authority's key is not that of its certificate");
+    return 0;
+}
+
+int authority_load(struct authority *a, struct view key, struct view certificate, struct why *why)
+{
+    static char no_password[] = ""; /* OpenSSL would ask at the terminal */
+    BIO *key_reader = new_reader(key), *certificate_reader = new_reader(certificate);
+    struct authority loaded = {
+        .key = PEM_read_bio_PrivateKey(key_reader, NULL, NULL, no_password),
+        .certificate = PEM_read_bio_X509(certificate_reader, NULL, NULL, no_password),
+    };
+
+    BIO_free(key_reader);
+    BIO_free(certificate_reader);
+    if (check_loaded(&loaded, why) != 0) {
+        authority_clear(&loaded);
+        return ERR_INVALID;
+    }
+    *a = loaded;
+    return 0;
+}
+
+void authority_clear(struct authority *a)
+{
+    X509_free(a->certificate);
+    EVP_PKEY_free(a->key);
+    *a = (struct authority){.key = NULL};
+}
+
+void authority_write_key(const struct authority *a, struct bytes *out)
+{
+    write_key(a->key, out);
+}
+
+void authority_write_certificate(const struct authority *a, struct bytes *out)
+{
+    write_certificate(a->certificate, out);
+}
+
+bool authority_lasts_until(const struct authority *a, time_t end)
+{
+    return ASN1_TIME_cmp_time_t(X509_get0_notAfter(a->certificate), end) >= 0;
+}
+
+/* ---- members and clients ---- */
+
+struct subject {
+    const char *name;
+    const char *purpose;
+    const char *hosts; /* NULL: it has none */
+};
+
+static void certify(const struct authority *a, const struct subject *s, time_t end, struct bytes *out)
+{
+    EVP_PKEY *key = new_key();
+    X509 *x = new_certificate(s->name, key);
+
+    require(ASN1_TIME_set(X509_getm_notAfter(x), end) != NULL, "set the end");
+    extend(x, a, NID_basic_constraints, "critical,CA:FALSE");
+    extend(x, a, NID_key_usage, "critical,digitalSignature");
+    extend(x, a, NID_ext_key_usage, s->purpose);
+    if (s->hosts != NULL)
+        extend(x, a, NID_subject_alt_name, s->hosts);
+    sign(x, a);
+    write_certificate(x, out);
+    write_key(key, out);
+    X509_free(x);
+    EVP_PKEY_free(key);
+}
+
+void authority_certify_server(const struct authority *a, const char *name, const struct server_hosts *hosts, time_t end,
+                              struct bytes *out)
+{
+    struct bytes list = {.limit = BYTES_NO_LIMIT};
+
+    for (unsigned i = 0; i < hosts->count; i++) {
+        const char *host = hosts->all[i].host;
+
+        bytes_printf(&list, "%s%s:%s", i > 0 ? "," : "", machine_is_numeric(host) ? "IP" : "DNS", host);
+    }
+    bytes_append_char(&list, '\0');
+    certify(a, &(struct subject){.name = name, .purpose = "serverAuth", .hosts = (const char *)list.data}, end, out);
+    bytes_clear(&list);
+}
+
+void authority_certify_client(const struct authority *a, const char *name, time_t end, struct bytes *out)
+{
+    certify(a, &(struct subject){.name = name, .purpose = "clientAuth"}, end, out);
+}

@@ -1,0 +1,44 @@
+/* init_authority.h -- the certificate authority of raftctl init, and the certificates that it
+ * signs. All texts are PEM. A failure of OpenSSL ends the process.
+ *
+ * One authority signs for members and for clients. The purpose in a certificate keeps them apart:
+ * a member's key admits nobody as a client, and a client's cannot pass for a member. */
+#ifndef CTL_INIT_INIT_AUTHORITY_H
+#define CTL_INIT_INIT_AUTHORITY_H
+
+#include <openssl/types.h>
+#include <stdbool.h>
+#include <time.h>
+
+#include "base/address.h"
+#include "base/bytes.h"
+#include "base/err.h"
+
+struct authority {
+    EVP_PKEY *key;
+    X509 *certificate;
+};
+
+/* The names and addresses by which clients may know a member. */
+#define SERVER_HOSTS_MAX 36
+struct server_hosts {
+    struct address all[SERVER_HOSTS_MAX]; /* the ports do not count */
+    unsigned count;
+};
+
+void authority_create(struct authority *a);
+/* ERR_INVALID: *why says which of the two is wrong. */
+int authority_load(struct authority *a, struct view key, struct view certificate, struct why *why);
+void authority_clear(struct authority *a);
+
+void authority_write_key(const struct authority *a, struct bytes *out);
+void authority_write_certificate(const struct authority *a, struct bytes *out);
+bool authority_lasts_until(const struct authority *a, time_t end);
+
+/* Each appends a certificate for a new key, and then that key: in one file the two are replaced at
+ * the same moment. */
+void authority_certify_server(const struct authority *a, const char *name, const struct server_hosts *hosts, time_t end,
+                              struct bytes *out);
+void authority_certify_client(const struct authority *a, const char *name, time_t end, struct bytes *out);
+
+#endif

@@ -1,0 +1,42 @@
+/* init_layout.h -- the files of raftctl init: their names, and the texts of those that are not
+ * keys or certificates. raftctl(1) lists them for the user.
+ *
+ * The folder is all that later runs know. Each folder in it is complete by itself, so that any
+ * tool can copy or mount it. */
+#ifndef CTL_INIT_INIT_LAYOUT_H
+#define CTL_INIT_INIT_LAYOUT_H
+
+#include "base/bytes.h"
+#include "ctl/init/init_machines.h"
+
+#define LAYOUT_DEFAULT_DIR "raftd-cluster"
+#define LAYOUT_ON_MACHINE  "/etc/raftd" /* raftd.service reads LAYOUT_OPTIONS there */
+
+/* At the top. */
+#define LAYOUT_AUTHORITY_KEY "ca.key"
+#define LAYOUT_ALIASES       "aliases"
+#define LAYOUT_ADMIN         "admin"
+/* At the top, and in the folders. */
+#define LAYOUT_AUTHORITY "ca.pem"
+#define LAYOUT_SERVERS   "servers"
+/* In the folders of machines and of clients. */
+#define LAYOUT_CERTIFICATE "cert.pem"
+/* In those of machines. */
+#define LAYOUT_OPTIONS "raftd.env"
+#define LAYOUT_SECRET  "secret"
+#define LAYOUT_USERS   "users"
+/* In those of clients. */
+#define LAYOUT_ENV   "env"
+#define LAYOUT_TOKEN "token" /* the administrator's alone */
+
+/* Whether the top has a use of its own for this name. */
+bool layout_reserves(const char *name);
+
+/* Each appends the text of a file. */
+void layout_write_options(const struct machine *m, const struct machines *cluster, struct bytes *out);
+void layout_write_servers(const struct machines *cluster, struct bytes *out);
+void layout_write_env(const char *absolute_folder, struct bytes *out);
+/* Appends the options `old`, with `cluster` as their list of members. False: they have no list. */
+bool layout_update_options(struct view old, const struct machines *cluster, struct bytes *out);
+
+#endif

@@ -1,0 +1,82 @@
+/* A member with an invalid file of users does not start again, so no such line may be written. */
+#include "ctl/init/init_users.h"
+
+#include <err.h>
+#include <stdbool.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "ctl/client/token.h"
+#include "ctl/init/init_layout.h"
+#include "ctl/io/exit_status.h"
+#include "wire/right.h"
+
+#define BLANKS " \t\r"
+
+static bool is_one_word(const char *text)
+{
+    for (const char *c = text; *c != '\0'; c++)
+        if ((unsigned char)*c <= ' ')
+            return false;
+    return text[0] != '\0';
+}
+
+static bool are_rights(const char *text)
+{
+    uint8_t buffer[COMMAND_KEY_MAX];
+    struct view prefix;
+    enum right right;
+
+    for (struct view rest = view_of_text(text); rest.size > 0;)
+        if (!right_parse(text_cut(&rest, ','), &right, buffer, &prefix))
+            return false;
+    return is_one_word(text);
+}
+
+void init_users_check(const struct new_user *u)
+{
+    if (!token_is_user_name(u->name) || u->name[0] == '.' || u->name[0] == '-')
+        errx(EXIT_USAGE, "a client's name has up to %d letters, digits and -_.@, and begins with no dash or dot",
+             USER_NAME_MAX);
+    if (layout_reserves(u->name))
+        errx(EXIT_USAGE, "raftctl init has its own use for the name %s: choose another", u->name);
+    if (!are_rights(u->rights))
+        errx(EXIT_USAGE, "rights are -, read, write, admin, read:PREFIX and write:PREFIX, with commas between them; "
+                         "in a prefix write %%20 for a blank, %%2C for a comma and %%25 for %%");
+    if (strchr(u->rights, '*') != NULL)
+        errx(EXIT_USAGE,
+             "a prefix has no wildcards: write read:config/ for the keys below config/, or %%2A for a star");
+    const struct right_doubt *doubt = right_find_doubt(view_of_text(u->rights));
+    if (doubt != NULL)
+        warnx("a right has a prefix, in which %s: %s", doubt->cause, doubt->remedy);
+}
+
+/* A line without a token may have its name percent-encoded. */
+static bool spells(struct view word, const char *name)
+{
+    uint8_t decoded[USER_NAME_MAX];
+    size_t size = 0;
+
+    if (text_percent_decode(word, decoded, sizeof decoded, &size) != 0)
+        return false;
+    return view_equal(view_of(decoded, size), view_of_text(name));
+}
+
+enum user_presence init_users_find(struct view file, const struct new_user *u)
+{
+    while (file.size > 0) {
+        struct view line = text_cut(&file, '\n');
+
+        (void)text_skip(&line, TEXT_BYTE_ORDER_MARK);
+        if (spells(text_word(&line, BLANKS), u->name))
+            return view_equal(text_word(&line, BLANKS), view_of_text(u->rights)) ? USER_PRESENT : USER_HAS_OTHER_LINE;
+    }
+    return USER_ABSENT;
+}
+
+void init_users_append(struct bytes *file, const struct new_user *u)
+{
+    if (file->size > 0 && file->data[file->size - 1] != '\n')
+        bytes_append_char(file, '\n');
+    bytes_printf(file, "%s %s\n", u->name, u->rights);
+}

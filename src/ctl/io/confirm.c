@@ -1,0 +1,42 @@
+/* Asks the user on the terminal. */
+#include "ctl/io/confirm.h"
+
+#include <err.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+
+#define NOT_CONFIRMED "nothing was changed: answer y on a terminal, or give -yes"
+
+static bool reply_is_yes(void)
+{
+    char reply[8];
+
+    if (fputs("? [y/N] ", stderr) == EOF)
+        return false;
+    if (fgets(reply, sizeof reply, stdin) == NULL)
+        return false;
+    return rpmatch(reply) == 1;
+}
+
+void confirm_or_exit(const struct arguments *args, const char *question, ...)
+{
+    va_list words;
+
+    output_flush();
+    if (args->dry_run)
+        exit(EXIT_DONE);
+    if (args->yes)
+        return;
+    if (!isatty(STDIN_FILENO))
+        errx(EXIT_NOT_APPLIED, NOT_CONFIRMED);
+    va_start(words, question);
+    vfprintf(stderr, question, words);
+    va_end(words);
+    if (!reply_is_yes())
+        errx(EXIT_NOT_APPLIED, NOT_CONFIRMED);
+}

@@ -1,0 +1,18 @@
+/* diff.h -- prints the lines in which two texts differ, much as diff -u does. */
+#ifndef CTL_IO_DIFF_H
+#define CTL_IO_DIFF_H
+
+#include "base/bytes.h"
+
+/* With more lines removed and added than this, all from the first difference to the last are
+ * printed as replaced. The search takes memory by the square of it. */
+#define DIFF_EDITS_MAX 1000
+
+struct diff_texts {
+    struct view before, after;
+};
+
+/* Each line is indented, and is safe on a terminal (visible.h). */
+void diff_print(struct diff_texts texts);
+
+#endif

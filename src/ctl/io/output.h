@@ -1,0 +1,27 @@
+/* output.h -- standard output. If any of it is lost, these end the process with EXIT_LOCAL_ERROR,
+ * so that a script does not go on with half a value. */
+#ifndef CTL_IO_OUTPUT_H
+#define CTL_IO_OUTPUT_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+
+void output_write(const struct bytes *data); /* and flushes */
+/* It notices the failure of an earlier printf, too. main calls it after the subcommand. */
+void output_flush(void);
+
+/* Amounts, for people. */
+struct output_text {
+    char text[48];
+};
+struct output_text output_keys(uint64_t count);   /* "1 key", "20 keys" */
+struct output_text output_size(uint64_t bytes);   /* "512 B", "1.5 MiB" */
+struct output_text output_time(uint64_t seconds); /* "1h30m", as -ttl takes it */
+
+static inline const char *output_keys_word(long count)
+{
+    return count == 1 ? "key" : "keys";
+}
+
+#endif

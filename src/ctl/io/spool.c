@@ -1,0 +1,160 @@
+/* Mapped files, and the nameless file for a stream. */
+#include "ctl/io/spool.h"
+
+#include <err.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "ctl/io/exit_status.h"
+
+#define USUAL_DIRECTORY "/tmp"
+#define MEMORY_MAX_MIB  256 /* raftctl may share the limit of a container with a member */
+#define NO_STREAM       (-1)
+
+/* NULL: the user has chosen none. */
+static const char *chosen_directory(void)
+{
+    const char *chosen = getenv("TMPDIR");
+
+    return chosen != NULL && chosen[0] != '\0' ? chosen : NULL;
+}
+
+static const char *temporary_directory(void)
+{
+    const char *chosen = chosen_directory();
+
+    return chosen != NULL ? chosen : USUAL_DIRECTORY;
+}
+
+static _Noreturn void fail_in_temporary_file(const struct spool *s)
+{
+    err(EXIT_LOCAL_ERROR, "a temporary file in %s (TMPDIR names another place)",
+        s->is_in_memory ? "memory" : temporary_directory());
+}
+
+void spool_open(struct spool *s)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/raftctl.XXXXXX", temporary_directory());
+    *s = (struct spool){.name = "the temporary file", .fd = mkstemp(path), .stream = NO_STREAM};
+    if (s->fd >= 0 && unlink(path) != 0)
+        fail_in_temporary_file(s);
+    /* A container may have no directory that can be written. */
+    if (s->fd < 0 && chosen_directory() == NULL) {
+        s->fd = memfd_create("raftctl", MFD_CLOEXEC);
+        s->is_in_memory = true;
+    }
+    if (s->fd < 0)
+        fail_in_temporary_file(s);
+}
+
+void spool_append(void *spool, struct view piece)
+{
+    struct spool *s = spool;
+
+    s->appended += piece.size;
+    if (s->is_in_memory && s->appended > (uint64_t)MEMORY_MAX_MIB << 20)
+        errx(EXIT_LOCAL_ERROR,
+             "more than %d MiB need a temporary file, and " USUAL_DIRECTORY " cannot be written: name a directory "
+             "in TMPDIR",
+             MEMORY_MAX_MIB);
+    while (piece.size > 0) {
+        const ssize_t written = write(s->fd, piece.data, piece.size);
+
+        if (written < 0)
+            fail_in_temporary_file(s);
+        piece = view_of(piece.data + written, piece.size - (size_t)written);
+    }
+}
+
+void spool_map(struct spool *s)
+{
+    struct stat file;
+
+    CHECK(s->stream == NO_STREAM);
+    if (s->content.data != NULL)
+        return;
+    if (fstat(s->fd, &file) != 0)
+        err(EXIT_LOCAL_ERROR, "%s", s->name);
+    s->content = view_of_text("");
+    if (file.st_size == 0) /* mmap refuses that */
+        return;
+    const void *data = mmap(NULL, (size_t)file.st_size, PROT_READ, MAP_SHARED, s->fd, 0);
+    if (data == MAP_FAILED)
+        err(EXIT_LOCAL_ERROR, "%s", s->name);
+    s->content = view_of(data, (size_t)file.st_size);
+}
+
+static size_t copy_piece(struct spool *s, void *out, size_t most)
+{
+    const ssize_t size = read(s->stream, out, most);
+
+    if (size < 0)
+        err(EXIT_LOCAL_ERROR, "%s", s->name);
+    spool_append(s, view_of(out, (size_t)size));
+    if (size == 0) {
+        close(s->stream);
+        s->stream = NO_STREAM;
+    }
+    return (size_t)size;
+}
+
+static size_t from_spool(struct reader *r, void *out, size_t most)
+{
+    struct spool *s = r->context;
+
+    if (r->received == s->appended && s->stream != NO_STREAM)
+        return copy_piece(s, out, most);
+    const ssize_t size = pread(s->fd, out, most, (off_t)r->received);
+    if (size < 0)
+        fail_in_temporary_file(s);
+    return (size_t)size;
+}
+
+struct reader *spool_reader(struct spool *s)
+{
+    return s->content.data != NULL ? reader_of_view(s->content) : reader_new(from_spool, s, 0);
+}
+
+/* Another program may have read the beginning of standard input, and that part does not count. */
+static bool can_be_mapped(int fd)
+{
+    struct stat file;
+
+    return fstat(fd, &file) == 0 && S_ISREG(file.st_mode) && lseek(fd, 0, SEEK_CUR) == 0;
+}
+
+void spool_open_file(struct spool *s, const char *path)
+{
+    const bool is_input = strcmp(path, "-") == 0;
+    const char *name = is_input ? "standard input" : path;
+    const int fd = is_input ? dup(STDIN_FILENO) : open(path, O_RDONLY);
+
+    if (fd < 0)
+        err(EXIT_LOCAL_ERROR, "%s", name);
+    if (can_be_mapped(fd)) {
+        *s = (struct spool){.name = name, .fd = fd, .stream = NO_STREAM};
+        spool_map(s);
+    } else {
+        spool_open(s);
+        s->name = name;
+        s->stream = fd;
+    }
+}
+
+void spool_close(struct spool *s)
+{
+    CHECK(s->stream == NO_STREAM);
+    if (s->content.size > 0)
+        munmap((void *)(uintptr_t)s->content.data, s->content.size);
+    close(s->fd);
+}

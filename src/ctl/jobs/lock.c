@@ -1,0 +1,297 @@
+/* The subcommand lock. A lock is a key with a time to live. raftctl creates it, renews it while the
+ * job runs, and deletes it. The job must be dead before the key can expire. */
+#include <err.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "ctl/args/operand.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/jobs/family.h"
+#include "ctl/jobs/job.h"
+#include "ctl/jobs/lock_guard.h"
+
+#define DEFAULT_TTL_MS 30000
+#define KEY_PREFIX     "lock/"
+#define VALUE_MAX      128
+
+/* Moments, in tenths of the time to live after a renewal was sent. The leader starts its countdown
+ * when the renewal arrives, which is later, so the key cannot expire before EXPIRES_AT. */
+enum moment {
+    RENEW_AT = 2,         /* the next renewal begins */
+    FIRST_GIVE_UP_AT = 5, /* the renewal before the job's start is not tried again */
+    LATEST_START_AT = 6,  /* after this, too little time is left to start the job */
+    GIVE_UP_AT = 8,       /* the lock counts as lost, and the job gets SIGTERM */
+    KILL_AT = 9,          /* the job gets SIGKILL */
+    EXPIRES_AT = 10
+};
+#define ATTEMPT_TENTHS 2                      /* for one server, so that others can be asked too */
+#define GRACE_TENTHS   (KILL_AT - GIVE_UP_AT) /* between SIGTERM and SIGKILL */
+
+struct lock {
+    struct client *client;
+    /* The key is percent-encoded. The value names this process, and is unique. */
+    char key[sizeof KEY_PREFIX + OPERAND_ENCODED_MAX];
+    char value[VALUE_MAX];
+    uint64_t tenth_ms;   /* of the time to live */
+    uint64_t etag;       /* of the key when it was last read; 0: there was no key */
+    uint64_t renewed_ms; /* when the last renewal that succeeded was sent */
+};
+
+static uint64_t tenths_ms(const struct lock *lock, unsigned tenths)
+{
+    return tenths * lock->tenth_ms;
+}
+
+static uint64_t time_of(const struct lock *lock, enum moment moment)
+{
+    return lock->renewed_ms + tenths_ms(lock, moment);
+}
+
+static void lock_init(struct lock *lock, struct ctl *ctl)
+{
+    struct operand name = operand_parse(ctl->args.operands[0]);
+    uint64_t ttl_ms = ctl->args.ttl_ms != 0 ? ctl->args.ttl_ms : DEFAULT_TTL_MS;
+    char host[HOST_NAME_MAX + 1] = "";
+
+    *lock = (struct lock){.client = &ctl->client, .tenth_ms = ttl_ms / EXPIRES_AT};
+    snprintf(lock->key, sizeof lock->key, KEY_PREFIX "%s", name.encoded);
+    operand_clear(&name);
+    gethostname(host, sizeof host);
+    snprintf(lock->value, sizeof lock->value, "%s, process %d, %016" PRIx64, host, getpid(), clock_random());
+}
+
+/* Sends the request, and clears it. */
+static enum outcome ask(struct lock *lock, struct request *r)
+{
+    const enum outcome outcome = client_ask(lock->client, r);
+
+    http_request_clear(&r->http);
+    return outcome;
+}
+
+/* ---- taking the lock ---- */
+
+/* Creates the key unless it exists. Even an unknown outcome is no failure here: the value is
+ * unique, so the read that follows tells who has the lock. */
+static void try_to_create(struct lock *lock, uint64_t deadline_ms)
+{
+    struct request put = {
+        .http = {.method = "PUT", .body = view_of_text(lock->value), .limit_ms = CLIENT_ANSWER_MS},
+        .at_most_once = true,
+        .deadline_ms = deadline_ms,
+    };
+
+    http_set_path(&put.http, "/db/%s?ttl=%" PRIu64 "ms", lock->key, tenths_ms(lock, EXPIRES_AT));
+    http_set_if_absent(&put.http);
+    enum outcome outcome = ask(lock, &put);
+    if (outcome == OUTCOME_REFUSED || outcome == OUTCOME_NOT_APPLIED)
+        client_exit(lock->client, outcome);
+    if (outcome == OUTCOME_UNKNOWN)
+        client_next_server(lock->client);
+}
+
+/* This read goes on after the deadline. Otherwise raftctl might end without knowing that it has the
+ * lock, which would stay taken until it expires. */
+static enum outcome read_after_create(struct lock *lock, uint64_t deadline_ms)
+{
+    uint64_t least_deadline_ms = clock_now_ms() + CLIENT_ANSWER_MS;
+    struct request get = {.http.limit_ms = CLIENT_ANSWER_MS, .deadline_ms = MAX(deadline_ms, least_deadline_ms)};
+
+    http_set_path(&get.http, "/db/%s", lock->key);
+    return ask(lock, &get);
+}
+
+/* The member answers when the key has changed, or with 304 after a time that is shorter than
+ * CLIENT_ANSWER_MS. */
+static enum outcome read_after_change(struct lock *lock, uint64_t deadline_ms)
+{
+    struct request get = {.http.limit_ms = CLIENT_ANSWER_MS, .deadline_ms = deadline_ms};
+
+    http_set_path(&get.http, "/db/%s?wait=5s", lock->key);
+    http_set_if_none_match(&get.http, lock->etag);
+    return ask(lock, &get);
+}
+
+static void note_holder(struct why *holder, const struct bytes *value)
+{
+    struct view rest = value->size > 0 ? bytes_view(value) : view_of_text("");
+    struct view line = text_cut(&rest, '\n');
+
+    why_set(holder, 0, "%.*s", (int)line.size, (const char *)line.data);
+}
+
+/* Returns when the key has our value, and ends the process if that is not so within -timeout. */
+static void acquire(struct lock *lock)
+{
+    struct client *client = lock->client;
+    uint64_t deadline_ms = clock_now_ms() + client->options.timeout_ms;
+    struct why holder = {""};
+
+    for (;;) {
+        bool is_taken = lock->etag != 0;
+        enum outcome outcome;
+
+        if (is_taken) {
+            outcome = read_after_change(lock, deadline_ms);
+        } else {
+            try_to_create(lock, deadline_ms);
+            outcome = read_after_create(lock, deadline_ms);
+        }
+        if (outcome == OUTCOME_NOT_APPLIED && is_taken)
+            errx(EXIT_NOT_APPLIED, "%s is held by %s", lock->key, holder.text);
+        if (outcome != OUTCOME_DONE && outcome != OUTCOME_UNMET)
+            client_exit(client, outcome);
+        lock->etag = client->answer.etag;
+        if (client->answer.status != HTTP_OK) /* the key is gone, or has not changed */
+            continue;
+        if (view_equal(bytes_view(&client->body), view_of_text(lock->value)))
+            return;
+        note_holder(&holder, &client->body);
+    }
+}
+
+/* ---- holding it ---- */
+
+/* The condition keeps the request from touching the key of a later holder. */
+static bool ask_as_holder(struct lock *lock, const char *method, uint64_t deadline_ms)
+{
+    uint64_t attempt_ms = tenths_ms(lock, ATTEMPT_TENTHS);
+    struct request r = {
+        .http = {.method = method, .limit_ms = MIN(attempt_ms, CLIENT_ANSWER_MS)},
+        .deadline_ms = deadline_ms,
+    };
+
+    http_set_path(&r.http, "/db/%s", lock->key);
+    http_set_if_match(&r.http, lock->etag);
+    return ask(lock, &r) == OUTCOME_DONE;
+}
+
+static bool renew(struct lock *lock, uint64_t deadline_ms)
+{
+    uint64_t sent_ms = clock_now_ms();
+
+    if (!ask_as_holder(lock, "PATCH", deadline_ms))
+        return false;
+    lock->renewed_ms = sent_ms;
+    return true;
+}
+
+/* Taking the lock may have used up any part of its time, so the job begins with a renewal. */
+static bool renew_before_start(struct lock *lock)
+{
+    if (!renew(lock, clock_now_ms() + tenths_ms(lock, FIRST_GIVE_UP_AT)))
+        return false;
+    return clock_now_ms() <= time_of(lock, LATEST_START_AT);
+}
+
+static void tell_job_of_loss(const struct lock *lock, struct family *family)
+{
+    family_signal(family, SIGTERM);
+    warnx("%s is lost: %s", lock->key, lock->client->answer.why.text);
+}
+
+/* Renews the lock, and tells the guard when to kill the job. False: the lock is lost. */
+static bool keep(struct lock *lock, struct family *family, const struct lock_guard *guard)
+{
+    if (renew(lock, time_of(lock, GIVE_UP_AT))) {
+        if (!lock_guard_set(guard, time_of(lock, KILL_AT)))
+            tell_job_of_loss(lock, family);
+        return true;
+    }
+    uint64_t end_of_grace_ms = clock_now_ms() + tenths_ms(lock, GRACE_TENTHS);
+    lock_guard_set(guard, MIN(end_of_grace_ms, time_of(lock, KILL_AT)));
+    tell_job_of_loss(lock, family);
+    return false;
+}
+
+/* Waits until `until_ms` or for one signal. SIGCHLD ends the wait; any other is for the job. */
+static void pass_on_signal(struct family *family, uint64_t until_ms)
+{
+    uint64_t now_ms = clock_now_ms();
+    uint64_t wait_ms = until_ms > now_ms ? until_ms - now_ms : 0;
+    const struct timespec limit = clock_timespec(wait_ms * 1000);
+    sigset_t all;
+
+    sigfillset(&all);
+    int caught = sigtimedwait(&all, NULL, &limit);
+    if (caught > 0 && caught != SIGCHLD)
+        family_signal(family, caught);
+}
+
+/* Keeps the lock and passes signals on until the job has ended. Returns the job's exit status. */
+static int supervise(struct lock *lock, struct family *family, const struct lock_guard *guard)
+{
+    bool is_held = true;
+    int status = 0;
+
+    while (waitpid(family->job, &status, WNOHANG) == 0) {
+        if (!is_held) {
+            pass_on_signal(family, clock_now_ms() + tenths_ms(lock, GRACE_TENTHS));
+            continue;
+        }
+        pass_on_signal(family, time_of(lock, RENEW_AT));
+        if (clock_now_ms() >= time_of(lock, RENEW_AT))
+            is_held = keep(lock, family, guard);
+    }
+    if (WIFEXITED(status))
+        return WEXITSTATUS(status);
+    return EXIT_SIGNAL_BASE + WTERMSIG(status);
+}
+
+static void release(struct lock *lock)
+{
+    const struct client *client = lock->client;
+    uint64_t patience_ms = MIN(client->options.timeout_ms, tenths_ms(lock, EXPIRES_AT));
+
+    if (ask_as_holder(lock, "DELETE", clock_now_ms() + patience_ms))
+        return;
+    if (http_is_client_error(&client->answer)) /* the key is gone, or belongs to another holder */
+        return;
+    warnx("%s stays until it expires: %s", lock->key, client->answer.why.text);
+}
+
+/* A signal must not end raftctl while it has the lock: pass_on_signal takes it for the job. */
+static void block_signals(void)
+{
+    sigset_t all;
+
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, NULL);
+}
+
+int run_lock(struct ctl *ctl)
+{
+    struct lock lock;
+    struct family family;
+    struct lock_guard guard;
+
+    lock_init(&lock, ctl);
+    acquire(&lock);
+    block_signals();
+    if (!renew_before_start(&lock))
+        errx(EXIT_NOT_APPLIED, "%s was lost before the command began: %s", lock.key, ctl->client.answer.why.text);
+    pid_t job = job_start(ctl->args.command, lock.key, lock.etag, JOB_IN_OWN_SESSION);
+    if (job == JOB_NOT_STARTED) {
+        release(&lock);
+        return EXIT_NO_COMMAND;
+    }
+    lock_guard_open(&guard, job, time_of(&lock, KILL_AT));
+    family_init(&family, job);
+    int status = supervise(&lock, &family, &guard);
+    bool has_ended = family_kill(&family); /* the job's children must not outlast the lock */
+    family_clear(&family);
+    lock_guard_close(&guard);
+    if (has_ended)
+        release(&lock);
+    else
+        warnx("%s stays until it expires: a process of the command has not ended", lock.key);
+    return status;
+}

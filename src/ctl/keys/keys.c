@@ -1,0 +1,184 @@
+/* The subcommands get, ls, put and del. */
+#include <err.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "ctl/args/operand.h"
+#include "ctl/client/fields.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+#include "wire/pairs.h"
+#include "wire/record.h"
+
+/* This is more than any -max-value-size, so the server refuses an input that is cut off here. */
+#define INPUT_MAX_BYTES (33 << 20)
+
+/* For each page of the past a member reads all changes since then, so the pages are large. */
+#define PAGE_KEYS       100000
+#define JSON_LIST_BEGIN "{\"items\":["
+
+static bool asks_for_past(const struct arguments *args)
+{
+    return args->at.text[0] != '\0';
+}
+
+static void print_pair(const struct operand *key, const struct client *client)
+{
+    const struct record pair = {
+        .key = view_of(key->decoded, key->decoded_size),
+        .value = bytes_view(&client->body),
+        .revision = client->answer.etag,
+    };
+    struct bytes line;
+
+    bytes_init(&line, BYTES_NO_LIMIT);
+    pairs_append(&line, &pair);
+    output_write(&line);
+    bytes_clear(&line);
+}
+
+static void print_value(const struct client *client)
+{
+    output_write(&client->body);
+    if (isatty(STDOUT_FILENO))
+        putchar('\n');
+}
+
+int run_get(struct ctl *ctl)
+{
+    struct operand key = operand_parse(ctl->args.operands[0]);
+    struct request get = {.needs_history = asks_for_past(&ctl->args)};
+
+    http_set_path(&get.http, "/db/%s?stale=%d", key.encoded, ctl->args.stale);
+    if (get.needs_history)
+        http_add_to_path(&get.http, "&at=%s", ctl->args.at.text);
+    client_ask_or_exit(&ctl->client, &get);
+    http_request_clear(&get.http);
+    if (ctl->args.json)
+        print_pair(&key, &ctl->client);
+    else
+        print_value(&ctl->client);
+    operand_clear(&key);
+    return EXIT_DONE;
+}
+
+/* `count` items have been printed before it. */
+static void print_item(const struct arguments *args, const json_t *item, size_t count)
+{
+    if (!args->json) {
+        puts(field_text(item, "key"));
+        return;
+    }
+    fputs(count == 0 ? JSON_LIST_BEGIN : ",", stdout);
+    json_dumpf(item, stdout, JSON_COMPACT);
+}
+
+/* The first answer tells which revision -at means, and all other pages are asked for at that. */
+static void list_past(struct ctl *ctl, const struct operand *prefix)
+{
+    struct when at = ctl->args.at;
+    struct operand after = operand_parse("");
+    size_t count = 0;
+
+    do {
+        struct request list = {.needs_history = true};
+
+        http_set_path(&list.http, "/db/?prefix=%s&stale=%d&at=%s&limit=%d&after=%s", prefix->encoded, ctl->args.stale,
+                      at.text, PAGE_KEYS, after.encoded);
+        client_ask_or_exit(&ctl->client, &list);
+        http_request_clear(&list.http);
+        snprintf(at.text, sizeof at.text, "%" PRIu64, ctl->client.answer.at);
+
+        json_auto_t *page = fields_parse(&ctl->client.body);
+        const json_t *items = json_object_get(page, "items");
+        if (items == NULL)
+            errx(EXIT_NOT_APPLIED, "the listing is damaged: try again");
+        for (size_t i = 0; i < json_array_size(items); i++)
+            print_item(&ctl->args, json_array_get(items, i), count++);
+        output_flush();
+        operand_clear(&after);
+        after = operand_parse(field_has_text(page, "next") ? field_text(page, "next") : "");
+    } while (after.decoded_size > 0);
+    operand_clear(&after);
+    if (ctl->args.json)
+        printf("%s]}\n", count == 0 ? JSON_LIST_BEGIN : "");
+}
+
+static void list_present(struct ctl *ctl, const struct operand *prefix)
+{
+    struct request list = {.http.wants = ctl->args.json ? WANTS_JSON : WANTS_TEXT};
+
+    http_set_path(&list.http, "/db/?prefix=%s&stale=%d", prefix->encoded, ctl->args.stale);
+    client_ask_or_exit(&ctl->client, &list);
+    http_request_clear(&list.http);
+    output_write(&ctl->client.body);
+}
+
+int run_ls(struct ctl *ctl)
+{
+    struct operand prefix = operand_parse(ctl->args.operand_count > 0 ? ctl->args.operands[0] : "");
+
+    if (asks_for_past(&ctl->args))
+        list_past(ctl, &prefix);
+    else
+        list_present(ctl, &prefix);
+    operand_clear(&prefix);
+    return EXIT_DONE;
+}
+
+/* Sends a PUT or DELETE of the key that is the first operand, with the options that are given. */
+static void write_key(struct ctl *ctl, const char *method, struct view value)
+{
+    const struct arguments *args = &ctl->args;
+    struct operand key = operand_parse(args->operands[0]);
+    struct request r = {.http = {.method = method, .body = value}, .at_most_once = true};
+
+    if (args->ttl_ms != 0)
+        http_set_path(&r.http, "/db/%s?ttl=%" PRIu64 "ms", key.encoded, args->ttl_ms);
+    else
+        http_set_path(&r.http, "/db/%s", key.encoded);
+    if (args->if_etag != 0)
+        http_set_if_match(&r.http, args->if_etag);
+    if (args->if_absent)
+        http_set_if_absent(&r.http);
+    client_ask_or_exit(&ctl->client, &r);
+    http_request_clear(&r.http);
+    operand_clear(&key);
+}
+
+static void read_input(struct bytes *value)
+{
+    uint8_t *space = bytes_reserve(value, INPUT_MAX_BYTES);
+
+    value->size = fread(space, 1, INPUT_MAX_BYTES, stdin);
+    if (ferror(stdin))
+        err(EXIT_LOCAL_ERROR, "standard input");
+}
+
+int run_put(struct ctl *ctl)
+{
+    const char *operand = ctl->args.operand_count > 1 ? ctl->args.operands[1] : "-";
+    struct bytes value;
+
+    bytes_init(&value, BYTES_NO_LIMIT);
+    if (strcmp(operand, "-") == 0)
+        read_input(&value);
+    else
+        bytes_append_text(&value, operand);
+    write_key(ctl, "PUT", bytes_view(&value));
+    bytes_clear(&value);
+    if (ctl->args.json)
+        printf("{\"etag\":%" PRIu64 "}\n", ctl->client.answer.etag);
+    return EXIT_DONE;
+}
+
+int run_del(struct ctl *ctl)
+{
+    write_key(ctl, "DELETE", view_of_text(""));
+    if (ctl->args.json)
+        puts("{}");
+    return EXIT_DONE;
+}

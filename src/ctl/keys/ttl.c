@@ -1,0 +1,49 @@
+/* The subcommand ttl: the time that a key has left. */
+#include <err.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/args/operand.h"
+#include "ctl/client/fields.h"
+#include "ctl/ctl.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+
+static void print_time_left(const json_t *answer)
+{
+    const uint64_t ttl_s = (uint64_t)field_number(answer, "ttl");
+    const uint64_t left_s = (uint64_t)field_number(answer, "left_ms") / 1000;
+
+    if (ttl_s == 0) {
+        puts("does not expire");
+        return;
+    }
+    printf("%s left of %s", output_time(left_s).text, output_time(ttl_s).text);
+    if (field_has_text(answer, "lease"))
+        printf(", by lease %s", field_text(answer, "lease"));
+    putchar('\n');
+}
+
+int run_ttl(struct ctl *ctl)
+{
+    struct client *client = &ctl->client;
+    struct operand key = operand_parse(ctl->args.operands[0]);
+    struct request r = {.at_most_once = false};
+
+    http_set_path(&r.http, "/ttl/%s", key.encoded);
+    operand_clear(&key);
+    const enum outcome outcome = client_ask(client, &r);
+    http_request_clear(&r.http);
+    if (strcmp(client->answer.code, "no_such_path") == 0)
+        errx(EXIT_REFUSED, "only raftd 0.3.0 or later tells the time that is left: upgrade all members");
+    if (outcome != OUTCOME_DONE)
+        client_exit(client, outcome);
+    if (ctl->args.json) {
+        output_write(&client->body);
+        return EXIT_DONE;
+    }
+    json_auto_t *answer = fields_parse(&client->body);
+    print_time_left(answer);
+    return EXIT_DONE;
+}

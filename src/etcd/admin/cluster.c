@@ -1,0 +1,252 @@
+#include "etcd/admin/cluster.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api_common/users.h"
+#include "base/check.h"
+#include "base/text.h"
+
+#define URL_SIZE  (sizeof "https://" + ADDRESS_MAX)
+#define NO_MEMBER 0
+
+#define MEMBER_NOT_FOUND "member not found"
+
+/* ---- MemberList ---- */
+
+/* A member tells its version and its use of TLS together. Until it has, it is taken to be set up as
+ * this one is. */
+static bool speaks_tls(const struct rpc *r, const struct service_member *m)
+{
+    if (m->version[0] == '\0')
+        return r->api->http->speaks_tls;
+    return m->tls;
+}
+
+/* Clients replace their endpoints by the clientURLs of the list. So a member has none if it has not
+ * joined yet, or if its profile lacks etcd's API. */
+static bool serves_etcd_clients(const struct service_member *m)
+{
+    return m->client[0] != '\0' && m->profile == PROFILE_RAFTD;
+}
+
+static void append_member(struct rpc *r, const struct service_member *m)
+{
+    struct etcd_member listed = {.ID = (int64_t)m->id, .name = view_of_text(m->name), .isLearner = !m->voter};
+    char peer_url[URL_SIZE];
+    char client_url[URL_SIZE];
+
+    snprintf(peer_url, sizeof peer_url, "http://%s", m->peer);
+    listed.peerURLs = view_of_text(peer_url);
+    if (serves_etcd_clients(m)) {
+        snprintf(client_url, sizeof client_url, "%s://%s", speaks_tls(r, m) ? "https" : "http", m->client);
+        listed.clientURLs = view_of_text(client_url);
+    }
+    pb_nest(&r->answer, pb_field(etcd_members_response, "members"), &listed);
+}
+
+static void answer_members_except(struct rpc *r, uint64_t id)
+{
+    struct service_cluster *cluster = xmalloc(sizeof *cluster);
+
+    service_cluster(r->api->node, cluster);
+    r->header.revision = 0; /* as in etcd */
+    rpc_answer(r, NULL);
+    for (unsigned i = 0; i < cluster->count; i++)
+        if (cluster->members[i].id != id)
+            append_member(r, &cluster->members[i]);
+    free(cluster);
+}
+
+/* The list does not come from the store, so it is given even if a read has failed. */
+static void answer_members(struct rpc *r)
+{
+    answer_members_except(r, NO_MEMBER);
+}
+
+static void after_linearizable_barrier(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    answer_members(r);
+}
+
+/* The stale barrier only fills in the header of the response. */
+void cluster_handle_member_list(struct rpc *r)
+{
+    if (r->request.members.linearizable)
+        rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
+    else
+        rpc_barrier(r, SERVICE_STALE, answer_members);
+}
+
+/* ---- all changes ---- */
+
+enum standing { NOT_A_MEMBER, LEARNER, VOTER };
+
+static enum standing standing_of(const struct rpc *r, int64_t id)
+{
+    struct service_cluster *cluster = xmalloc(sizeof *cluster);
+    enum standing standing = NOT_A_MEMBER;
+
+    service_cluster(r->api->node, cluster);
+    for (unsigned i = 0; i < cluster->count; i++)
+        if (cluster->members[i].id == (uint64_t)id)
+            standing = cluster->members[i].voter ? VOTER : LEARNER;
+    free(cluster);
+    return standing;
+}
+
+static void name_by_id(char name[SERVICE_NAME_MAX], int64_t id)
+{
+    snprintf(name, SERVICE_NAME_MAX, "%" PRIu64, (uint64_t)id);
+}
+
+/* After the barrier this member knows the present members, and their leader. */
+static void begin_change(struct rpc *r, rpc_step *next)
+{
+    if (rpc_may(r, RIGHT_ADMIN, NO_KEY, NO_KEY))
+        rpc_barrier(r, SERVICE_LINEARIZABLE, next);
+}
+
+/* The service's advice may end with a parameter of the plain API, which etcd's requests lack. */
+static void refuse_as_unsafe(struct rpc *r)
+{
+    char *parameter = strstr(r->result->text, ", or add force=1");
+
+    if (parameter != NULL)
+        *parameter = '\0';
+    rpc_fail(r, GRPC_PRECONDITION, r->result->text);
+}
+
+/* Within the offloaded step. False: the rpc has failed. */
+static bool change_is_made(struct rpc *r)
+{
+    CHECK(rpc_is_offloaded(r));
+    if (r->result->code == SERVICE_NOT_LEADER) /* only the event loop could forward the request */
+        r->result->code = SERVICE_LOST;
+    if (r->result->code == SERVICE_NOT_FOUND)
+        rpc_fail(r, GRPC_NOT_FOUND, MEMBER_NOT_FOUND);
+    else if (r->result->code == SERVICE_CONFLICT)
+        refuse_as_unsafe(r);
+    else
+        return rpc_check_result(r);
+    return false;
+}
+
+/* ---- MemberRemove ---- */
+
+static void answer_remaining_members(struct rpc *r)
+{
+    answer_members_except(r, (uint64_t)r->request.member.ID);
+}
+
+/* After the barrier this member's list lacks the other one. It cannot count on one for itself. */
+static void after_removal(struct rpc *r)
+{
+    if (r->request.member.ID == r->header.member_id)
+        answer_remaining_members(r);
+    else
+        rpc_barrier(r, SERVICE_LINEARIZABLE, answer_remaining_members);
+}
+
+static void remove_member(struct rpc *r)
+{
+    service_remove(r->api->node, (uint64_t)r->request.member.ID, SERVICE_DEADLINE_MS, r->result);
+    if (change_is_made(r))
+        rpc_continue_in_loop(r, after_removal);
+}
+
+/* The request is not forwarded: the answer would need the link between two members, of which one
+ * may be the one that it removes. */
+static void after_removal_barrier(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    if (standing_of(r, r->request.member.ID) == NOT_A_MEMBER)
+        rpc_fail(r, GRPC_NOT_FOUND, MEMBER_NOT_FOUND);
+    else
+        rpc_offload_member_change(r, remove_member);
+}
+
+void cluster_handle_member_remove(struct rpc *r)
+{
+    begin_change(r, after_removal_barrier);
+}
+
+/* ---- MemberPromote ---- */
+
+static void promote_member(struct rpc *r)
+{
+    struct service_reconfig promotion = {.kind = RECONFIG_UPDATE, .role = SERVICE_ROLE_VOTER};
+
+    name_by_id(promotion.name, r->request.member.ID);
+    service_reconfigure(r->api->node, &promotion, SERVICE_DEADLINE_MS, r->result);
+    /* Both reasons, a lag and no quorum afterwards, pass with time. Programs wait on this text. */
+    if (r->result->code == SERVICE_CONFLICT)
+        rpc_fail(r, GRPC_PRECONDITION, "can only promote a learner member which is in sync with leader");
+    else if (change_is_made(r))
+        answer_members(r);
+}
+
+static void after_promotion_barrier(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    switch (standing_of(r, r->request.member.ID)) {
+    case NOT_A_MEMBER:
+        rpc_fail(r, GRPC_NOT_FOUND, MEMBER_NOT_FOUND);
+        break;
+    case VOTER:
+        rpc_fail(r, GRPC_PRECONDITION, "can only promote a learner member");
+        break;
+    case LEARNER:
+        if (rpc_check_lead(r))
+            rpc_offload_member_change(r, promote_member);
+        break;
+    }
+}
+
+void cluster_handle_member_promote(struct rpc *r)
+{
+    begin_change(r, after_promotion_barrier);
+}
+
+/* ---- MoveLeader ---- */
+
+static void move_leader(struct rpc *r)
+{
+    char name[SERVICE_NAME_MAX];
+
+    name_by_id(name, r->request.move.targetID);
+    service_transfer(r->api->node, name, SERVICE_DEADLINE_MS, r->result);
+    if (!change_is_made(r))
+        return;
+    if (r->result->stamp.leader_id != (uint64_t)r->request.move.targetID) /* another has won */
+        rpc_fail(r, GRPC_UNAVAILABLE, "leader changed");
+    else
+        rpc_answer(r, NULL);
+}
+
+/* As in etcd, only the leader takes this request. */
+static void after_move_barrier(struct rpc *r)
+{
+    struct service_stamp present;
+
+    if (!rpc_check_result(r))
+        return;
+    service_stamp(r->api->node, &present);
+    if (present.leader_id != present.id)
+        rpc_fail(r, GRPC_PRECONDITION, "not leader");
+    else if (standing_of(r, r->request.move.targetID) != VOTER)
+        rpc_fail(r, GRPC_PRECONDITION, "bad leader transferee");
+    else
+        rpc_offload_member_change(r, move_leader);
+}
+
+void cluster_handle_move_leader(struct rpc *r)
+{
+    begin_change(r, after_move_barrier);
+}

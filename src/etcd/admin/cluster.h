@@ -1,0 +1,13 @@
+/* cluster.h -- etcd's calls about members: the service Cluster, and MoveLeader of Maintenance. */
+#ifndef ETCD_ADMIN_CLUSTER_H
+#define ETCD_ADMIN_CLUSTER_H
+
+#include "etcd/rpc/rpc.h"
+
+void cluster_handle_member_list(struct rpc *r);
+/* These three need the right admin. */
+void cluster_handle_member_remove(struct rpc *r);
+void cluster_handle_member_promote(struct rpc *r);
+void cluster_handle_move_leader(struct rpc *r);
+
+#endif

@@ -1,0 +1,276 @@
+/* Status, Alarm and Defragment have to work when nothing else does. Their stale barrier only
+ * fills in the header of the response, and they ignore its failure. */
+#include "etcd/admin/maintenance.h"
+
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "api_common/users.h"
+#include "base/check.h"
+#include "wire/dump.h"
+
+#define NOT_READY_TEXT_SIZE 300
+#define NEVER_COMPACTED     (-1)         /* as etcd's compact_revision */
+#define BLOB_BYTES          (256u << 10) /* of a backup, in one response */
+
+/* ---- Status ---- */
+
+static void answer_status(struct rpc *r)
+{
+    char why_not_ready[NOT_READY_TEXT_SIZE] = "";
+    struct service_status s;
+
+    service_status(r->api->node, &s);
+    (void)service_ready(r->api->node, why_not_ready, sizeof why_not_ready);
+    rpc_answer(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
+                                                 .dbSize = (int64_t)s.store_file,
+                                                 .leader = (int64_t)s.leader,
+                                                 .raftIndex = (int64_t)s.commit,
+                                                 .raftTerm = (int64_t)s.term,
+                                                 .raftAppliedIndex = (int64_t)s.applied,
+                                                 .errors = view_of_text(why_not_ready),
+                                                 .dbSizeInUse = (int64_t)(s.store_used + s.history_bytes),
+                                                 .isLearner = strcmp(s.role, "learner") == 0});
+}
+
+void maintenance_handle_status(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_STALE, answer_status);
+}
+
+/* ---- Alarm ---- */
+
+/* etcd keeps an alarm until an operator ends it. In raftd it lasts as long as its cause. */
+static enum etcd_alarm_type present_alarm(struct node *node)
+{
+    struct service_status s;
+
+    service_status(node, &s);
+    if (s.store_quarantined)
+        return ETCD_ALARM_CORRUPT;
+    if (s.full)
+        return ETCD_ALARM_NOSPACE;
+    return ETCD_ALARM_NONE;
+}
+
+static void answer_alarms(struct rpc *r)
+{
+    const struct etcd_alarm present = {.memberID = r->header.member_id, .alarm = present_alarm(r->api->node)};
+    const int64_t wanted = r->request.alarm.alarm; /* NONE asks for all types */
+
+    rpc_answer(r, NULL);
+    if (present.alarm == ETCD_ALARM_NONE)
+        return;
+    if (wanted == ETCD_ALARM_NONE || wanted == present.alarm)
+        pb_nest(&r->answer, pb_field(etcd_alarm_response, "alarms"), &present);
+}
+
+static void answer_with_header(struct rpc *r)
+{
+    rpc_answer(r, NULL);
+}
+
+/* The response to DEACTIVATE lists the alarms that it has ended, which are none. */
+void maintenance_handle_alarm(struct rpc *r)
+{
+    if (r->request.alarm.action == ETCD_ALARM_GET)
+        rpc_barrier(r, SERVICE_STALE, answer_alarms);
+    else if (r->request.alarm.action == ETCD_ALARM_DEACTIVATE)
+        rpc_barrier(r, SERVICE_STALE, answer_with_header);
+    else
+        rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd begins and ends its alarms by itself");
+}
+
+/* ---- Defragment ---- */
+
+/* The store returns free space by itself, so there is nothing to do. */
+void maintenance_handle_defragment(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_STALE, answer_with_header);
+}
+
+/* ---- Hash and HashKV ---- */
+
+/* Makes the hash one that this user may see. False: the rpc has failed. */
+static bool fit_to_user(struct rpc *r, struct content_hash *hash)
+{
+    if (users_may(&r->caller.user, RIGHT_READ, ALL_KEYS) || service_hide_hash(r->api->node, hash))
+        return true;
+    rpc_fail(r, GRPC_UNAVAILABLE,
+             "a hash for a user that may not read all keys needs store format 6, which raftd takes a minute after all "
+             "members are upgraded");
+    return false;
+}
+
+/* etcd's fields take the low 32 bits of these hashes. */
+static void read_hash(struct rpc *r)
+{
+    struct content_hash hash = {.kind = CONTENT_OF_RECORDS};
+
+    CHECK(rpc_is_offloaded(r));
+    if (!rpc_read_hash(r, &hash.value))
+        return;
+    hash.at = r->result->store_revision;
+    if (fit_to_user(r, &hash))
+        rpc_answer(r, &(struct etcd_hash_response){.hash = (uint32_t)hash.value});
+}
+
+static void after_hash_barrier(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    rpc_offload(r, read_hash);
+}
+
+void maintenance_handle_hash(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_barrier);
+}
+
+/* No change has the revision 1, so with that floor nothing is lost. */
+static int64_t compact_revision_of(uint64_t floor)
+{
+    return floor > 1 ? (int64_t)floor : NEVER_COMPACTED;
+}
+
+static void read_hash_kv(struct rpc *r)
+{
+    const int64_t wanted = r->request.at.revision;
+    struct service_keys_hash keys = {.revision = (uint64_t)MAX(wanted, 0)};
+    struct content_hash hash = {.kind = CONTENT_OF_KEYS};
+
+    CHECK(rpc_is_offloaded(r));
+    if (!rpc_read_keys_hash(r, &keys))
+        return;
+    if (r->result->code == SERVICE_NOT_FOUND) {
+        rpc_fail(r, GRPC_OUT_OF_RANGE, wanted > r->header.revision ? ETCD_FUTURE : ETCD_COMPACTED);
+        return;
+    }
+    hash.at = keys.revision != 0 ? keys.revision : r->result->store_revision;
+    hash.value = keys.hash;
+    if (!fit_to_user(r, &hash))
+        return;
+    rpc_answer(r, &(struct etcd_hash_kv_response){.hash = (uint32_t)hash.value,
+                                                  .compact_revision = compact_revision_of(r->result->floor)});
+}
+
+static void after_hash_kv_barrier(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    rpc_offload(r, read_hash_kv);
+}
+
+void maintenance_handle_hash_kv(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_LINEARIZABLE, after_hash_kv_barrier);
+}
+
+/* ---- Snapshot, which sends a backup ---- */
+
+/* etcdctl takes any file that ends with etcd's seal (wire/dump.h): zero bytes up to a multiple of
+ * DUMP_SEAL_BLOCK, and then the SHA-256 of all before it. */
+struct backup_stream {
+    struct service_backup *backup; /* NULL: it is not open yet, or has been sent */
+    EVP_MD_CTX *sha256;            /* of the bytes that have been sent */
+    uint64_t unsent_bytes;         /* of the backup and its padding */
+};
+
+static void free_backup_stream(struct rpc *r)
+{
+    struct backup_stream *s = r->kept;
+
+    service_backup_close(s->backup);
+    EVP_MD_CTX_free(s->sha256);
+    free(s);
+}
+
+/* Closing deletes the file, which takes long if that is large. So the pool does it, and the event
+ * loop only after a failure. */
+static void close_backup(struct rpc *r)
+{
+    struct backup_stream *s = r->kept;
+
+    CHECK(rpc_is_offloaded(r));
+    service_backup_close(s->backup);
+    s->backup = NULL;
+}
+
+static void answer_seal(struct rpc *r, struct backup_stream *s)
+{
+    uint8_t seal[DUMP_SEAL_BLOCK + DUMP_SEAL_SIZE] = {0};
+    const size_t padding = (size_t)s->unsent_bytes;
+
+    CHECK(padding < DUMP_SEAL_BLOCK);
+    CHECK(EVP_DigestUpdate(s->sha256, seal, padding) == 1);
+    CHECK(EVP_DigestFinal(s->sha256, seal + padding, NULL) == 1);
+    rpc_answer(r, &(struct etcd_snapshot_response){.blob = view_of(seal, padding + DUMP_SEAL_SIZE)});
+}
+
+static void answer_blob(struct rpc *r, struct backup_stream *s, struct view blob)
+{
+    CHECK(blob.size <= s->unsent_bytes);
+    CHECK(EVP_DigestUpdate(s->sha256, blob.data, blob.size) == 1);
+    s->unsent_bytes -= blob.size;
+    rpc_answer(r, &(struct etcd_snapshot_response){.remaining_bytes = (int64_t)s->unsent_bytes, .blob = blob});
+}
+
+/* Makes one response. The next waits until the client has taken it, so a slow client holds neither
+ * a thread nor more memory. */
+static void send_next_blob(struct rpc *r)
+{
+    struct backup_stream *s = r->kept;
+    bool has_blob = false;
+
+    CHECK(rpc_is_offloaded(r));
+    bytes_reset(&r->fetched);
+    has_blob = service_backup_read(s->backup, BLOB_BYTES, &r->fetched);
+    if (service_backup_failed(s->backup)) {
+        rpc_fail(r, GRPC_INTERNAL, "raftd cannot read the backup that it has written");
+        return;
+    }
+    if (has_blob) {
+        answer_blob(r, s, bytes_view(&r->fetched));
+        rpc_offload_when_sent(r, send_next_blob);
+    } else {
+        answer_seal(r, s);
+        rpc_offload_when_sent(r, close_backup);
+    }
+}
+
+static void open_backup(struct rpc *r)
+{
+    struct backup_stream *s = r->kept;
+
+    CHECK(rpc_is_offloaded(r));
+    service_backup_open(r->api->node, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &s->backup, r->result);
+    if (!rpc_check_result(r))
+        return;
+    s->unsent_bytes = roundup(service_backup_info(s->backup)->size, DUMP_SEAL_BLOCK);
+    s->sha256 = EVP_MD_CTX_new();
+    CHECK(s->sha256 != NULL);
+    CHECK(EVP_DigestInit(s->sha256, EVP_sha256()) == 1);
+    rpc_offload_when_sent(r, send_next_blob);
+}
+
+/* service_backup_open has a barrier of its own. This one fills in the header of the responses, and
+ * keeps a thread of the pool from waiting for a quorum that is not there. */
+static void after_backup_barrier(struct rpc *r)
+{
+    static const struct rpc_hooks hooks = {.end = free_backup_stream};
+
+    if (!rpc_check_result(r))
+        return;
+    rpc_keep(r, &hooks, xcalloc(1, sizeof(struct backup_stream)));
+    rpc_offload_backup(r, open_backup);
+}
+
+void maintenance_handle_snapshot(struct rpc *r)
+{
+    /* The empty key is the prefix of all keys. */
+    if (!rpc_may(r, RIGHT_READ, ALL_KEYS, NO_KEY))
+        return;
+    rpc_barrier(r, SERVICE_LINEARIZABLE, after_backup_barrier);
+}

@@ -1,0 +1,277 @@
+/* The steps of a request run in one of two places. If they write, they go through the log, and the
+ * applier runs them. If they only read, they run in a thread of the pool, after a barrier. The two
+ * most frequent requests take the shorter way of the plain API: a Put without options is a set, and
+ * the Range of one key is a get. A Range of many keys in their order is left to kv_list.c. */
+#include "etcd/kv/kv.h"
+
+#include "api_common/users.h"
+#include "base/check.h"
+#include "etcd/kv/kv_check.h"
+#include "etcd/kv/kv_list.h"
+#include "etcd/kv/kv_plan.h"
+#include "etcd/kv/kv_response.h"
+#include "etcd/lease/lease_rights.h"
+#include "etcd/message/key_range.h"
+#include "wire/command.h"
+#include "wire/record.h"
+#include "wire/txn.h"
+#include "wire/txn_output.h"
+
+/* ---- all writes ---- */
+
+static bool write_is_applied(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return false;
+    return kv_response_check_absent(r);
+}
+
+/* For a write whose steps always have an output. If there is none, it was too long for the applier.
+ * The client must not get "too many requests" here, which says that nothing was applied. */
+static void respond_to_write(struct rpc *r, rpc_step *respond)
+{
+    if (r->fetched.size > RPC_UNSENT_MAX_BYTES && rpc_memory_is_spent(r))
+        bytes_clear(&r->fetched);
+    if (r->fetched.size == 0) {
+        rpc_fail(r, GRPC_INTERNAL, "raftd has applied this request, but its answer is too large");
+        return;
+    }
+    if (r->fetched.size > RPC_LOOP_ANSWER_MAX_BYTES)
+        rpc_offload(r, respond);
+    else
+        respond(r);
+}
+
+/* ---- Range ---- */
+
+static void read_range(struct rpc *r)
+{
+    CHECK(rpc_is_offloaded(r));
+    if (!rpc_read_steps(r))
+        return;
+    if (!kv_response_check_absent(r))
+        return;
+    kv_response_to_range(r);
+}
+
+static void after_range_barrier(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    if (kv_list_serves(r))
+        kv_list_begin(r);
+    else
+        rpc_offload(r, read_range);
+}
+
+/* Whether the result of rpc_get is enough to answer, without a walk through the history. */
+static bool key_answers_request(const struct rpc *r, const struct etcd_range_request *q)
+{
+    const struct service_result *read = r->result;
+    const uint64_t revision = (uint64_t)q->revision;
+
+    if (q->revision <= 0 || revision == read->store_revision)
+        return true;
+    if (revision > read->store_revision)
+        return false;
+    /* This is more than a matter of the right error: a restore brings records with revisions at
+     * which the store did not have them, and the floor then moves to it. */
+    if (read->floor == 0 || revision < read->floor)
+        return false;
+    /* Only the history knows whether a key that is absent was there then. */
+    return record_exists(&read->found) && read->found.revision <= revision;
+}
+
+/* Replaces the value in r->fetched by the output that the READ of this key would have made, so that
+ * one function makes the response to every Range. */
+static void make_output_of_key(struct rpc *r)
+{
+    const struct record *record = &r->result->found;
+    const struct txn_item end = {.kind = TXN_ITEM_RANGE_END,
+                                 .count = record_exists(record) ? 1 : 0,
+                                 .store_revision = r->result->store_revision};
+    struct bytes value = bytes_move(&r->fetched); /* record->value is a view of it */
+
+    if (record_exists(record) && !r->request.range.count_only)
+        txn_output_add_record(&r->fetched, record);
+    txn_output_add(&r->fetched, &end);
+    bytes_clear(&value);
+}
+
+static void after_key_read(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    if (!key_answers_request(r, &r->request.range)) {
+        /* The read of the key has served as the barrier. */
+        bytes_clear(&r->fetched);
+        rpc_offload(r, read_range);
+        return;
+    }
+    if (!rpc_has_room(r, r->fetched.size))
+        return;
+    make_output_of_key(r);
+    kv_response_to_range(r);
+}
+
+void kv_handle_range(struct rpc *r)
+{
+    const struct etcd_range_request *q = &r->request.range;
+    const enum service_consistency consistency = q->serializable ? SERVICE_SERIALIZABLE : SERVICE_LINEARIZABLE;
+    const bool is_single_key = q->range_end.size == 0;
+
+    if (!kv_plan_range(r, q))
+        return;
+    /* The event loop reads a single key itself, unless such reads have had to wait for the disk. */
+    if (is_single_key && !rpc_reads_are_cold(r))
+        rpc_get(r, q->key, consistency, after_key_read);
+    else
+        rpc_barrier(r, consistency, after_range_barrier);
+}
+
+/* ---- Put ---- */
+
+static void after_put(struct rpc *r)
+{
+    if (!write_is_applied(r))
+        return;
+    if (r->request.put.prev_kv)
+        respond_to_write(r, kv_response_to_put);
+    else
+        rpc_answer(r, NULL);
+}
+
+static void write_put(struct rpc *r)
+{
+    rpc_write_steps(r, after_put);
+}
+
+static bool has_options(const struct etcd_put_request *q)
+{
+    return q->lease != 0 || q->prev_kv || q->ignore_value || q->ignore_lease;
+}
+
+static void put_as_set(struct rpc *r, const struct etcd_put_request *q)
+{
+    const struct txn_step as_step = {.kind = TXN_PUT, .key = q->key, .value = q->value};
+    const struct service_write set = {.op = SERVICE_SET, .key = q->key, .value = q->value};
+
+    if (!kv_check_sizes(r, &as_step))
+        return;
+    if (!kv_check_right(r, &as_step))
+        return;
+    rpc_write(r, &set, after_put);
+}
+
+void kv_handle_put(struct rpc *r)
+{
+    const struct etcd_put_request *q = &r->request.put;
+
+    /* Before store format 4 etcd's API is not served. The service would take a set then,
+     * but it refuses a transaction. */
+    if (!has_options(q) && !rpc_has_old_format(r)) {
+        put_as_set(r, q);
+        return;
+    }
+    if (!kv_plan_put(r, q))
+        return;
+    lease_rights_require_for_steps(r, write_put);
+}
+
+/* ---- DeleteRange ---- */
+
+static void after_delete(struct rpc *r)
+{
+    if (!write_is_applied(r))
+        return;
+    respond_to_write(r, kv_response_to_delete);
+}
+
+void kv_handle_delete_range(struct rpc *r)
+{
+    if (!kv_plan_delete(r, &r->request.erase))
+        return;
+    rpc_write_steps(r, after_delete);
+}
+
+/* ---- Txn ---- */
+
+static void after_txn_write(struct rpc *r)
+{
+    if (!write_is_applied(r))
+        return;
+    respond_to_write(r, kv_response_to_writing_txn);
+}
+
+static void write_txn(struct rpc *r)
+{
+    rpc_write_steps(r, after_txn_write);
+}
+
+static void read_txn_steps(struct rpc *r)
+{
+    CHECK(rpc_is_offloaded(r));
+    if (!rpc_read_steps(r))
+        return;
+    if (!kv_response_check_absent(r))
+        return;
+    kv_response_to_reading_txn(r);
+}
+
+static void after_txn_barrier(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    rpc_offload(r, read_txn_steps);
+}
+
+void kv_handle_txn(struct rpc *r)
+{
+    struct kv_needs needs;
+
+    if (!kv_plan_txn(r, &r->request.txn, &needs))
+        return;
+    if (needs.writes)
+        lease_rights_require_for_steps(r, write_txn);
+    else
+        rpc_barrier(r, needs.linearizable ? SERVICE_LINEARIZABLE : SERVICE_SERIALIZABLE, after_txn_barrier);
+}
+
+/* ---- Compact ---- */
+
+static void after_compact(struct rpc *r)
+{
+    if (!write_is_applied(r))
+        return;
+    rpc_answer(r, NULL);
+}
+
+/* Kubernetes and others compact as a matter of routine, and release 0.2.0 has answered every user.
+ * So a request that may have no effect is not refused. */
+static bool compact_takes_effect(const struct rpc *r)
+{
+    const bool has_history = r->result->floor != 0;
+
+    if (!has_history || r->request.at.revision <= 0)
+        return false;
+    return users_may(&r->caller.user, RIGHT_WRITE, ALL_KEYS);
+}
+
+static void after_compact_barrier(struct rpc *r)
+{
+    const int64_t revision = r->request.at.revision;
+
+    if (!rpc_check_result(r))
+        return;
+    if (revision > r->header.revision)
+        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_FUTURE);
+    else if (!compact_takes_effect(r))
+        rpc_answer(r, NULL);
+    else
+        rpc_write(r, &(struct service_write){.op = SERVICE_COMPACT, .floor = (uint64_t)revision}, after_compact);
+}
+
+void kv_handle_compact(struct rpc *r)
+{
+    rpc_barrier(r, SERVICE_LINEARIZABLE, after_compact_barrier);
+}

@@ -1,0 +1,242 @@
+/* The records go straight from the store into the response. A long response is sent in parts, each
+ * made while the client takes the one before. gRPC puts the size of a message before it, so after
+ * the first part the rest is measured, which reads no values.
+ *
+ * Each step goes on where the last one has ended, also after it has outgrown its pool. */
+#include "etcd/kv/kv_list.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "etcd/kv/kv_response.h"
+#include "etcd/message/key_range.h"
+#include "server/service/service_range.h"
+
+#define PART_BYTES         (256u << 10) /* a part ends with the record that reaches this size */
+#define PART_ROOM          (PART_BYTES + (16u << 10))
+#define RESPONSE_MAX_BYTES INT32_MAX /* of any message of protobuf */
+
+/* How far a walk through the range has come. */
+struct tally {
+    uint64_t records; /* that belong into the response */
+    bool has_more;    /* another one would, but for the limit */
+    bool has_ended;
+};
+
+struct list {
+    struct service_range *range; /* NULL: it is not open yet, or any more */
+    enum { LIST_FIRST_PART, LIST_MEASURING, LIST_LATER_PARTS } stage;
+    struct tally appended;
+    struct tally measured;
+    uint64_t rest_bytes; /* of the records that were measured */
+};
+
+bool kv_list_serves(const struct rpc *r)
+{
+    const struct etcd_range_request *q = &r->request.range;
+
+    return q->range_end.size > 0 && q->sort_target == ETCD_BY_KEY && rpc_can_send_parts(r);
+}
+
+/* ---- the records of the response ---- */
+
+typedef bool range_reader(struct service_range *range, struct record *out, struct service_result *r);
+
+static uint64_t limit_of(const struct etcd_range_request *q)
+{
+    return q->limit > 0 ? (uint64_t)q->limit : UINT64_MAX;
+}
+
+/* Ends the walk if the count shows that no further record is needed. */
+static void end_by_count(const struct etcd_range_request *q, const struct list *l, struct tally *t)
+{
+    if (q->count_only) {
+        t->has_ended = true;
+    } else if (t->records == limit_of(q) && !kv_response_filters(q)) {
+        t->has_ended = true;
+        t->has_more = service_range_count(l->range) > t->records;
+    }
+}
+
+/* False: the walk has ended, or else the read has failed. */
+static bool take_record(struct rpc *r, range_reader *read, struct tally *t, struct record *out)
+{
+    const struct etcd_range_request *q = &r->request.range;
+    const struct list *l = r->kept;
+
+    end_by_count(q, l, t);
+    if (t->has_ended)
+        return false;
+    do {
+        if (!read(l->range, out, r->result)) {
+            t->has_ended = r->result->code == SERVICE_NOT_FOUND;
+            return false;
+        }
+    } while (!kv_response_passes_filters(q, out));
+    if (t->records == limit_of(q)) {
+        t->has_ended = true;
+        t->has_more = true;
+        return false;
+    }
+    t->records++;
+    if (q->keys_only)
+        out->value.size = 0;
+    return true;
+}
+
+/* The fields that follow the records. */
+static struct etcd_range_response end_of(const struct list *l, const struct tally *t)
+{
+    return (struct etcd_range_response){.more = t->has_more, .count = (int64_t)service_range_count(l->range)};
+}
+
+/* These two return false if the read has failed. */
+static bool append_part(struct rpc *r, struct list *l)
+{
+    const struct pb_field *kvs = pb_field(etcd_range_response, "kvs");
+    struct record record;
+
+    while (r->answer.size < PART_BYTES) {
+        if (!take_record(r, service_range_next, &l->appended, &record))
+            return l->appended.has_ended;
+        kv_response_append_record(&r->answer, kvs, &record);
+    }
+    return true;
+}
+
+static bool measure_rest(struct rpc *r, struct list *l)
+{
+    const struct pb_field *kvs = pb_field(etcd_range_response, "kvs");
+    struct record record;
+
+    while (take_record(r, service_range_skim, &l->measured, &record))
+        l->rest_bytes += kv_response_record_size(kvs, &record);
+    return l->measured.has_ended;
+}
+
+/* ---- stages: after `false` the rpc has failed, or has outgrown its pool ---- */
+
+static bool open_range(struct rpc *r, struct list *l)
+{
+    const struct etcd_range_request *q = &r->request.range;
+    const struct txn_step bounds = key_range_step(TXN_READ, q->key, q->range_end);
+    const struct service_range_query query = {.keys = {bounds.key, bounds.end},
+                                              .revision = (uint64_t)MAX(q->revision, 0),
+                                              .descends = q->sort_order == ETCD_SORT_DESCEND};
+
+    l->range = service_range_open(r->api->node, r->read_index, &query, rpc_budget(r), r->result);
+    if (l->range == NULL) {
+        if (rpc_check_read(r))
+            CHECK(!kv_response_check_absent(r));
+        return false;
+    }
+    r->header.revision = MAX(r->header.revision, (int64_t)r->result->store_revision);
+    rpc_answer(r, NULL);
+    return true;
+}
+
+static bool resume_range(struct rpc *r, struct list *l)
+{
+    if (!service_range_resume(l->range, rpc_budget(r))) {
+        rpc_fail(r, GRPC_OUT_OF_RANGE, ETCD_COMPACTED);
+        return false;
+    }
+    (void)bytes_reserve(&r->answer, PART_ROOM);
+    return true;
+}
+
+static bool announce_size(struct rpc *r, struct list *l)
+{
+    const struct etcd_range_response end = end_of(l, &l->measured);
+    const uint64_t size = r->answer.size + l->rest_bytes + pb_size(etcd_range_response, &end);
+
+    if (size > RESPONSE_MAX_BYTES) {
+        rpc_fail(r, GRPC_EXHAUSTED, "a response has at most 2 GiB: read the range in parts, with a limit");
+        return false;
+    }
+    rpc_begin_parts(r, size);
+    return true;
+}
+
+/* Leaves the next part in r->answer. */
+static bool make_part(struct rpc *r, struct list *l)
+{
+    if (l->stage != LIST_MEASURING && !append_part(r, l))
+        return rpc_check_read(r);
+    if (l->appended.has_ended || l->stage == LIST_LATER_PARTS)
+        return true;
+    if (l->stage == LIST_FIRST_PART) {
+        l->stage = LIST_MEASURING;
+        l->measured = l->appended;
+        service_range_mark(l->range);
+    }
+    if (!measure_rest(r, l))
+        return rpc_check_read(r);
+    service_range_return(l->range);
+    l->stage = LIST_LATER_PARTS;
+    return announce_size(r, l);
+}
+
+/* This comes before the client gets the last part, so its next page finds the bookmark. */
+static void release_range(struct list *l)
+{
+    service_range_close(l->range);
+    l->range = NULL;
+}
+
+static void finish(struct rpc *r, struct list *l)
+{
+    const struct etcd_range_response end = end_of(l, &l->appended);
+
+    pb_encode(&r->answer, etcd_range_response, &end);
+    release_range(l);
+    if (l->stage == LIST_FIRST_PART)
+        (void)rpc_has_room(r, r->answer.size);
+    else
+        rpc_end_parts(r);
+}
+
+static void continue_list(struct rpc *r)
+{
+    struct list *l = r->kept;
+    const bool has_sent = l->stage == LIST_LATER_PARTS;
+    bool has_part = false;
+
+    CHECK(rpc_is_offloaded(r));
+    if (!(l->range == NULL ? open_range(r, l) : resume_range(r, l)))
+        return;
+    has_part = make_part(r, l);
+    if (has_part && l->appended.has_ended) {
+        finish(r, l);
+        return;
+    }
+    if (!service_range_pause(l->range))
+        rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
+    else if (has_part && (has_sent || rpc_has_room(r, r->answer.size)))
+        rpc_offload_when_sent(r, continue_list);
+}
+
+/* ---- in the event loop ---- */
+
+static void tick_list(struct rpc *r)
+{
+    const struct list *l = r->kept;
+
+    if (l->range != NULL)
+        service_range_tick(l->range);
+}
+
+static void free_list(struct rpc *r)
+{
+    release_range(r->kept);
+    free(r->kept);
+}
+
+void kv_list_begin(struct rpc *r)
+{
+    static const struct rpc_hooks hooks = {.tick = tick_list, .end = free_list};
+
+    rpc_keep(r, &hooks, xcalloc(1, sizeof(struct list)));
+    rpc_offload(r, continue_list);
+}

@@ -1,0 +1,165 @@
+/* The check of one lease takes up to three reads, of which the owner needs only the first:
+ *
+ *     1. its record, stale           asks no other member, so a renewal still takes one round
+ *     2. its record, linearizable    this member may not have had the grant before
+ *     3. its keys, offloaded         there may be any number of them
+ *
+ * A renewal tries the keys that are published between the first two.
+ *
+ * Read the functions from the end upwards. */
+#include "etcd/lease/lease_rights.h"
+
+#include "api_common/users.h"
+#include "base/check.h"
+#include "wire/txn.h"
+#include "wire/txn_output.h"
+
+#define NO_LEASE 0
+
+/* Without -users every client has this right. */
+static bool may_use_any_lease(const struct rpc *r)
+{
+    return users_may(&r->caller.user, RIGHT_WRITE, ALL_KEYS);
+}
+
+/* The value of a lease's record is the name of its owner. */
+static bool owns(const struct rpc *r, const struct record *lease)
+{
+    return record_exists(lease) && view_equal(lease->value, view_of_text(r->caller.user.name));
+}
+
+/* ---- by the keys of the lease ---- */
+
+/* Sets *may_write to whether the lease has keys, and the user may write each. */
+static bool read_keys(struct rpc *r, uint64_t id, bool *may_write)
+{
+    struct txn_item item;
+    struct view output;
+
+    if (!rpc_read_leased(r, id))
+        return false;
+    output = bytes_view(&r->fetched);
+    *may_write = false;
+    while (txn_output_take(&output, &item) && item.kind == TXN_ITEM_RECORD) {
+        *may_write = users_may(&r->caller.user, RIGHT_WRITE, item.record.key);
+        if (!*may_write)
+            break;
+    }
+    return true;
+}
+
+bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use)
+{
+    CHECK(rpc_is_offloaded(r));
+    if (may_use_any_lease(r) || owns(r, lease)) {
+        *may_use = true;
+        return true;
+    }
+    return read_keys(r, record_lease_id(lease->key), may_use);
+}
+
+/* ---- the leases of a request, one after the other ---- */
+
+/* The least id above `after` that a PUT names, so that each lease is checked once. */
+static uint64_t next_lease(struct view steps, uint64_t after)
+{
+    uint64_t least = NO_LEASE;
+    struct txn_step step;
+
+    while (txn_take(&steps, &step)) {
+        if (step.kind != TXN_PUT || step.lease <= after)
+            continue;
+        if (least == NO_LEASE || step.lease < least)
+            least = step.lease;
+    }
+    return least;
+}
+
+static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *next);
+static rpc_step after_stale_read;
+
+static void allow(struct rpc *r)
+{
+    bytes_reset(&r->fetched);
+    require(r, next_lease(bytes_view(&r->txn_steps), r->lease_check.id), after_stale_read, r->lease_check.next);
+}
+
+static void check_keys(struct rpc *r)
+{
+    bool may_write = false;
+
+    if (!read_keys(r, r->lease_check.id, &may_write))
+        return;
+    rpc_continue_in_loop(r, may_write ? allow : rpc_deny);
+}
+
+static void after_linearizable_read(struct rpc *r)
+{
+    const struct record *lease = &r->result->found;
+
+    if (!rpc_check_result(r))
+        return;
+    /* The request itself finds that a lease is missing, and answers as etcd does. */
+    if (!record_exists(lease) || owns(r, lease))
+        allow(r);
+    else
+        rpc_offload(r, check_keys); /* the read has served as the barrier */
+}
+
+static void read_linearizably(struct rpc *r)
+{
+    rpc_get_lease(r, r->lease_check.id, SERVICE_LINEARIZABLE, after_linearizable_read);
+}
+
+/* It can only allow: a refusal needs the present. */
+static void check_published_keys(struct rpc *r)
+{
+    bool may_write = false;
+
+    if (!read_keys(r, r->lease_check.id, &may_write))
+        return;
+    rpc_continue_in_loop(r, may_write ? allow : read_linearizably);
+}
+
+static void after_stale_read_for_renewal(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    if (owns(r, &r->result->found)) {
+        allow(r);
+        return;
+    }
+    r->read_index = 0; /* no entry has to be published first */
+    rpc_offload(r, check_published_keys);
+}
+
+static void after_stale_read(struct rpc *r)
+{
+    if (!rpc_check_result(r))
+        return;
+    if (owns(r, &r->result->found))
+        allow(r);
+    else
+        read_linearizably(r);
+}
+
+static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *next)
+{
+    CHECK(!rpc_is_offloaded(r));
+    if (id == NO_LEASE || may_use_any_lease(r)) {
+        next(r);
+        return;
+    }
+    r->lease_check = (struct rpc_lease_check){.id = id, .next = next};
+    rpc_get_lease(r, r->lease_check.id, SERVICE_STALE, after_read);
+}
+
+void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next)
+{
+    require(r, id, after_stale_read_for_renewal, next);
+}
+
+void lease_rights_require_for_steps(struct rpc *r, rpc_step *next)
+{
+    require(r, next_lease(bytes_view(&r->txn_steps), NO_LEASE), after_stale_read, next);
+}

@@ -1,0 +1,28 @@
+/* lease_rights.h -- the users who may use a lease: renew it, attach a key to it, or see it listed.
+ *
+ * These are its owner, who asked for it; the users who may write all keys; and, if it has keys, the
+ * users who may write all of those. The right is checked before the use, not in the same entry. */
+#ifndef ETCD_LEASE_LEASE_RIGHTS_H
+#define ETCD_LEASE_LEASE_RIGHTS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "etcd/rpc/rpc.h"
+#include "wire/record.h"
+
+/* In the event loop. These two run `next`, at once or after waits, if the user may use the lease or
+ * it does not exist. Otherwise the rpc fails. */
+
+/* A renewal keeps its lease only once it has reached the service. So this first tries the keys that
+ * the store has published, for which it need not wait however busy the applier is. A key that got
+ * the lease a moment ago may then not count. */
+void lease_rights_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next);
+/* For each lease that a PUT in r->txn_steps names, in whichever branch. */
+void lease_rights_require_for_steps(struct rpc *r, rpc_step *next);
+
+/* In an offloaded step: sets *may_use for the record of a lease, which must not be a view of
+ * r->fetched. False: as for rpc_read_leased. */
+bool lease_rights_read(struct rpc *r, const struct record *lease, bool *may_use);
+
+#endif

@@ -1,0 +1,13 @@
+/* election.h -- the service Election (recipe.h). Its leader is a client, not a member. */
+#ifndef ETCD_LOCK_ELECTION_H
+#define ETCD_LOCK_ELECTION_H
+
+#include "etcd/rpc/rpc.h"
+
+void election_handle_campaign(struct rpc *r);
+void election_handle_proclaim(struct rpc *r);
+void election_handle_resign(struct rpc *r);
+void election_handle_leader(struct rpc *r);
+void election_handle_observe(struct rpc *r); /* observer.c */
+
+#endif

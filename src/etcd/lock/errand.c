@@ -1,0 +1,198 @@
+#include "etcd/lock/errand.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "etcd/methods.h"
+#include "etcd/rpc/transport.h"
+#include "wire/protobuf.h"
+
+#define TURN_ERRANDS_MAX 256 /* then other clients have their turn */
+#define TIMED_OUT        "etcdserver: request timed out"
+
+static void set_state(struct errand *e, enum errand_state state)
+{
+    struct errands *all = &e->etcd->errands;
+
+    if (e->state != ERRAND_IDLE)
+        TAILQ_REMOVE(&all->by_state[e->state], e, link);
+    e->state = state;
+    if (state != ERRAND_IDLE)
+        TAILQ_INSERT_TAIL(&all->by_state[state], e, link);
+}
+
+/* ---- for the owner ---- */
+
+void errand_init(struct errand *e, const struct rpc *client, void *owner)
+{
+    *e = (struct errand){.etcd = client->etcd, .caller = client->caller, .owner = owner, .state = ERRAND_IDLE};
+    bytes_init(&e->request, BYTES_NO_LIMIT);
+    snprintf(e->address, sizeof e->address, "%s", client->caller.address);
+    e->caller.address = e->address;
+}
+
+void errand_begin(struct errand *e, const char *grpc_path, errand_ended *ended)
+{
+    CHECK(e->state == ERRAND_IDLE);
+    e->method = method_of_grpc_path(view_of_text(grpc_path));
+    CHECK(e->method != NULL);
+    e->ended = ended;
+    e->until_ms = e->etcd->api->loop->now_ms + ERRAND_PATIENCE_MS;
+    e->may_be_applied = false;
+    atomic_fetch_add(&e->etcd->api->http->in_flight, 1); /* a stopping server waits for it */
+    set_state(e, ERRAND_DUE);
+}
+
+static void add_time(struct errand *e, const struct rpc *try)
+{
+    for (unsigned use = 0; use < TIME_USES; use++)
+        e->spent.us[use] += try->report.stopwatch.spent.us[use];
+}
+
+static void close_try(struct errand *e)
+{
+    if (e->rpc == NULL)
+        return;
+    rpc_close(e->rpc);
+    if (rpc_has_ended(e->rpc)) /* else a thread of the pool still has it */
+        add_time(e, e->rpc);
+    e->rpc = NULL;
+}
+
+void errand_clear(struct errand *e)
+{
+    if (e->state != ERRAND_IDLE)
+        atomic_fetch_sub(&e->etcd->api->http->in_flight, 1);
+    set_state(e, ERRAND_IDLE);
+    close_try(e);
+    bytes_clear(&e->request);
+}
+
+/* ---- tries ---- */
+
+static void on_try_ended(struct rpc *r)
+{
+    set_state(r->caller.connection, ERRAND_DUE);
+}
+
+static void begin_try(struct errand *e)
+{
+    static const struct rpc_transport transport = {.wake = on_try_ended};
+
+    e->rpc = rpc_new(e->etcd, &transport, e);
+    e->rpc->method = e->method;
+    rpc_act_for(e->rpc, &e->caller);
+    set_state(e, ERRAND_RUNNING);
+    rpc_submit(e->rpc, bytes_view(&e->request));
+}
+
+static bool has_error(const struct rpc *r, const char *beginning)
+{
+    return view_starts_with(view_of_text(r->error), view_of_text(beginning));
+}
+
+/* The error may be the leader's, of which only status and text have come here. */
+static bool may_work_later(const struct rpc *r)
+{
+    static const char *const errors[] = {TIMED_OUT, "etcdserver: no leader", "etcdserver: leader changed",
+                                         "etcdserver: too many requests"};
+
+    for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++)
+        if (has_error(r, errors[i]))
+            return true;
+    return false;
+}
+
+static struct errand_outcome outcome_of(const struct errand *e, const struct rpc *r)
+{
+    struct errand_outcome outcome = {.status = r->status, .error = r->error, .response = bytes_view(&r->answer)};
+    struct etcd_empty response;
+
+    /* The other two statuses would tell the client that nothing was applied. */
+    if (e->may_be_applied && (r->status == GRPC_UNAVAILABLE || r->status == GRPC_EXHAUSTED))
+        return (struct errand_outcome){.status = GRPC_UNAVAILABLE, .error = TIMED_OUT};
+    if (r->status != GRPC_OK)
+        return outcome;
+    if (!pb_decode(etcd_empty, outcome.response, &response) ||
+        !pb_decode(etcd_header, response.header, &outcome.header))
+        return (struct errand_outcome){.status = GRPC_INTERNAL,
+                                       .error = "etcdserver: the leader's answer is not valid"};
+    outcome.index = MAX(r->read_index, (raft_index)outcome.header.revision);
+    return outcome;
+}
+
+/* The errand may be gone afterwards. */
+static void end_with(struct errand *e, const struct errand_outcome *outcome)
+{
+    struct rpc *last_try = e->rpc; /* it has the bytes of the outcome */
+
+    if (last_try != NULL && rpc_has_ended(last_try))
+        add_time(e, last_try);
+    e->rpc = NULL;
+    errand_clear(e);
+    e->ended(e->owner, outcome);
+    if (last_try != NULL)
+        rpc_close(last_try);
+}
+
+static void end_try(struct errand *e)
+{
+    struct errand_outcome outcome;
+
+    if (e->rpc->course.writes && has_error(e->rpc, TIMED_OUT))
+        e->may_be_applied = true;
+    if (may_work_later(e->rpc) && e->etcd->api->loop->now_ms < e->until_ms) {
+        close_try(e);
+        set_state(e, ERRAND_PAUSED);
+        return;
+    }
+    outcome = outcome_of(e, e->rpc);
+    end_with(e, &outcome);
+}
+
+/* ---- as a part of the event loop ---- */
+
+void errands_init(struct errands *all)
+{
+    for (unsigned state = 0; state < ERRAND_IDLE; state++)
+        TAILQ_INIT(&all->by_state[state]);
+}
+
+bool errands_are_due(const struct errands *all)
+{
+    return !TAILQ_EMPTY(&all->by_state[ERRAND_DUE]);
+}
+
+bool errands_need_tick(const struct errands *all)
+{
+    return !TAILQ_EMPTY(&all->by_state[ERRAND_PAUSED]);
+}
+
+void errands_serve(struct errands *all)
+{
+    for (unsigned count = 0; count < TURN_ERRANDS_MAX && errands_are_due(all); count++) {
+        struct errand *e = TAILQ_FIRST(&all->by_state[ERRAND_DUE]);
+
+        if (e->rpc == NULL)
+            begin_try(e);
+        else
+            end_try(e);
+    }
+}
+
+void errands_tick(struct errands *all)
+{
+    while (errands_need_tick(all))
+        set_state(TAILQ_FIRST(&all->by_state[ERRAND_PAUSED]), ERRAND_DUE);
+}
+
+void errands_stop(struct errands *all)
+{
+    static const struct errand_outcome stopped = {.status = GRPC_UNAVAILABLE, .error = "etcdserver: server stopped"};
+
+    for (unsigned state = 0; state < ERRAND_IDLE; state++)
+        while (!TAILQ_EMPTY(&all->by_state[state]))
+            end_with(TAILQ_FIRST(&all->by_state[state]), &stopped);
+}

@@ -1,0 +1,10 @@
+/* lock.h -- the service Lock (recipe.h). */
+#ifndef ETCD_LOCK_LOCK_H
+#define ETCD_LOCK_LOCK_H
+
+#include "etcd/rpc/rpc.h"
+
+void lock_handle_lock(struct rpc *r);
+void lock_handle_unlock(struct rpc *r);
+
+#endif

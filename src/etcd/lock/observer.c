@@ -1,0 +1,144 @@
+/* Observe: a response for the present leader of an election, and for each later leader or value.
+ *
+ * The observer reads the first candidate, and then watches its key until that is deleted. Without a
+ * candidate it watches all keys of the name, and the first that is set leads. As in etcd, it misses
+ * a leader that has come and gone before such a read. */
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "etcd/kv/kv_response.h"
+#include "etcd/lock/election.h"
+#include "etcd/lock/errand.h"
+#include "etcd/lock/key_watch.h"
+#include "etcd/lock/recipe.h"
+#include "wire/protobuf.h"
+
+struct observer {
+    struct rpc *rpc;
+    struct recipe_keys keys;
+    struct errand errand;
+    struct key_watch watch;
+    /* The mod_revision of the last response. 0: there was none, or its key is deleted. */
+    int64_t sent_revision;
+};
+
+static void after_read(void *observer, const struct errand_outcome *outcome)
+{
+    struct observer *o = observer;
+    struct rpc *r = o->rpc;
+    struct etcd_key_value leader;
+    struct view first;
+
+    if (!recipe_check_outcome(r, outcome)) {
+        rpc_resume(r);
+        return;
+    }
+    first = recipe_first_of(outcome->response);
+    if (first.size == 0) {
+        o->sent_revision = 0;
+        key_watch_open(&o->watch, bytes_view(&o->keys.prefix), bytes_view(&o->keys.end), outcome->index);
+        return;
+    }
+    CHECK(pb_decode(etcd_key_value, first, &leader));
+    key_watch_open(&o->watch, leader.key, NO_KEY, outcome->index);
+    if (leader.mod_revision == o->sent_revision)
+        return;
+    o->sent_revision = leader.mod_revision;
+    rpc_answer(r, &(struct etcd_leader_response){.kv = first});
+    rpc_send(r);
+    rpc_advance(r);
+}
+
+static void read_leader(struct observer *o)
+{
+    recipe_ask_for_first(&o->errand.request, &o->keys);
+    errand_begin(&o->errand, PATH_OF_RANGE, after_read);
+}
+
+/* A reload of -users can take the right away at any time. */
+static bool has_right(const struct observer *o)
+{
+    return rpc_may(o->rpc, RIGHT_READ, bytes_view(&o->keys.prefix), NO_KEY);
+}
+
+static void send_set(struct observer *o, const struct record *set)
+{
+    struct rpc *r = o->rpc;
+    const bool is_new_leader = o->sent_revision == 0;
+
+    if (!has_right(o))
+        return;
+    o->sent_revision = (int64_t)set->revision;
+    r->header.revision = o->sent_revision;
+    rpc_answer(r, NULL);
+    kv_response_append_record(&r->answer, pb_field(etcd_leader_response, "kv"), set);
+    rpc_send(r);
+    if (is_new_leader)
+        key_watch_open(&o->watch, set->key, NO_KEY, set->revision);
+}
+
+static void on_watch_due(struct key_watch *w)
+{
+    struct observer *o = w->owner;
+    struct record set;
+
+    if (!rpc_may_send(o->rpc))
+        return;
+    switch (key_watch_next(w, &set)) {
+    case KEY_NEWS_NONE:
+        break;
+    case KEY_NEWS_SET:
+        send_set(o, &set);
+        rpc_advance(o->rpc);
+        break;
+    case KEY_NEWS_DELETED:
+        o->sent_revision = 0;
+        read_leader(o);
+        break;
+    case KEY_NEWS_UNKNOWN:
+        read_leader(o);
+        break;
+    }
+}
+
+/* ---- the hooks of the rpc ---- */
+
+static void wake_for_room(struct rpc *r)
+{
+    struct observer *o = r->kept;
+
+    key_watch_make_due(&o->watch);
+}
+
+static void tick(struct rpc *r)
+{
+    if (has_right(r->kept))
+        wake_for_room(r); /* it may have waited for memory */
+}
+
+static void free_observer(struct rpc *r)
+{
+    struct observer *o = r->kept;
+
+    key_watch_close(&o->watch);
+    errand_clear(&o->errand);
+    recipe_keys_clear(&o->keys);
+    free(o);
+}
+
+void election_handle_observe(struct rpc *r)
+{
+    static const struct rpc_hooks hooks = {.tick = tick, .drained = wake_for_room, .end = free_observer};
+    struct recipe_keys keys;
+    struct observer *o = NULL;
+
+    if (!recipe_keys_init(&keys, r, r->request.leader.name, RIGHT_READ))
+        return;
+    o = xmalloc(sizeof *o);
+    *o = (struct observer){.rpc = r, .keys = keys};
+    o->watch = (struct key_watch){.watches = &r->api->watches, .on_due = on_watch_due, .owner = o};
+    errand_init(&o->errand, r, o);
+    rpc_keep(r, &hooks, o);
+    rpc_suspend(r);
+    read_leader(o);
+}

@@ -1,0 +1,137 @@
+#include "etcd/lock/recipe.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "etcd/kv/kv_check.h"
+#include "wire/protobuf.h"
+#include "wire/txn.h"
+
+/* ---- keys ---- */
+
+bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum right right)
+{
+    struct txn_step as_key = {.kind = TXN_READ};
+
+    *out = (struct recipe_keys){.prefix.limit = BYTES_NO_LIMIT, .end.limit = BYTES_NO_LIMIT};
+    bytes_append(&out->prefix, name.data, name.size);
+    bytes_append_char(&out->prefix, '/');
+    bytes_append(&out->end, name.data, name.size);
+    bytes_append_char(&out->end, '/' + 1);
+    as_key.key = bytes_view(&out->prefix);
+    if (kv_check_sizes(r, &as_key) && rpc_may(r, right, as_key.key, NO_KEY))
+        return true;
+    recipe_keys_clear(out);
+    return false;
+}
+
+void recipe_keys_clear(struct recipe_keys *keys)
+{
+    bytes_clear(&keys->prefix);
+    bytes_clear(&keys->end);
+}
+
+/* ---- messages ---- */
+
+void recipe_ask_for_first(struct bytes *request, const struct recipe_keys *keys)
+{
+    const struct etcd_range_request first = {.key = bytes_view(&keys->prefix),
+                                             .range_end = bytes_view(&keys->end),
+                                             .sort_target = ETCD_BY_CREATE,
+                                             .sort_order = ETCD_SORT_ASCEND,
+                                             .limit = 1};
+
+    pb_encode(request, etcd_range_request, &first);
+}
+
+struct view recipe_first_of(struct view range_response)
+{
+    struct etcd_range_response range;
+    struct view first;
+
+    CHECK(pb_decode(etcd_range_response, range_response, &range)); /* this member has made it */
+    if (!pb_take(&range.kvs, &first))
+        return view_of_text("");
+    return first;
+}
+
+void recipe_if(struct bytes *txn, const struct etcd_compare *condition)
+{
+    pb_nest(txn, pb_field(etcd_txn_request, "compare"), condition);
+}
+
+void recipe_then(struct bytes *txn, const char *op, const void *request)
+{
+    const size_t opened = pb_open(txn, pb_field(etcd_txn_request, "success"));
+
+    pb_nest(txn, pb_field(etcd_request_op, op), request);
+    pb_close(txn, opened);
+}
+
+/* ---- outcomes ---- */
+
+/* etcd passes every error of its inner requests on with the status 2. raftd keeps the statuses on
+ * which clients try again or log in, and that of a missing right. */
+static enum grpc_status status_for_client(enum grpc_status inner)
+{
+    if (inner == GRPC_INVALID || inner == GRPC_NOT_FOUND)
+        return GRPC_UNKNOWN;
+    return inner;
+}
+
+bool recipe_check_outcome(struct rpc *r, const struct errand_outcome *outcome)
+{
+    if (outcome->status != GRPC_OK) {
+        rpc_fail_without_prefix(r, status_for_client(outcome->status), outcome->error);
+        return false;
+    }
+    r->header = outcome->header;
+    return true;
+}
+
+/* ---- a method that is a single errand ---- */
+
+struct relay {
+    struct rpc *rpc;
+    struct errand errand;
+    recipe_respond *respond;
+};
+
+static void free_relay(struct rpc *r)
+{
+    struct relay *relay = r->kept;
+
+    errand_clear(&relay->errand);
+    stopwatch_split(&r->report.stopwatch, TIME_QUEUE, &relay->errand.spent);
+    free(relay);
+}
+
+static void after_relayed(void *owner, const struct errand_outcome *outcome)
+{
+    struct relay *relay = owner;
+
+    if (recipe_check_outcome(relay->rpc, outcome))
+        relay->respond(relay->rpc, outcome->response);
+    rpc_resume(relay->rpc);
+}
+
+void recipe_relay(struct rpc *r, const char *grpc_path, struct bytes *request, recipe_respond *respond)
+{
+    static const struct rpc_hooks hooks = {.end = free_relay};
+    struct relay *relay = xmalloc(sizeof *relay);
+
+    relay->rpc = r;
+    relay->respond = respond;
+    errand_init(&relay->errand, r, relay);
+    relay->errand.request = bytes_move(request);
+    errand_begin(&relay->errand, grpc_path, after_relayed);
+    r->course.writes = true; /* only the errand can say that nothing was applied */
+    rpc_keep(r, &hooks, relay);
+    rpc_suspend(r);
+}
+
+void recipe_respond_with_header(struct rpc *r, struct view response)
+{
+    (void)response;
+    rpc_answer(r, NULL);
+}

@@ -1,0 +1,346 @@
+/* messages.h -- the messages of etcd's API v3, with the numbers and names that etcd gives their
+ * fields.
+ *
+ * grep does not find `struct etcd_put_request`, because macros make it. wire/protobuf.h needs a
+ * struct and a table for each message, which must agree member by member, so both come from one
+ * list. M(name, fields) is a message, and F(number, type, name, more) is a field. The entry
+ *
+ *     M(lease_request,
+ *       F(1, INT, ID, )
+ *       F(2, BOOL, keys, ))
+ *
+ * expands at the end of this file to
+ *
+ *     struct etcd_lease_request {
+ *         int64_t ID;
+ *         int64_t keys;
+ *     };
+ *     extern const struct pb_field etcd_lease_request[];
+ *
+ * and in messages.c to the table that drives protobuf and JSON alike:
+ *
+ *     const struct pb_field etcd_lease_request[] = {
+ *         {.number = 1, .type = PB_INT, .name = "ID"},
+ *         {.number = 2, .type = PB_BOOL, .name = "keys"},
+ *         {.number = 0}};
+ *
+ * `more` sets further members of that struct pb_field; its comma stays if there are none. Numbers,
+ * booleans and enums become an int64_t. Bytes, texts and nested messages become a struct view, and
+ * a nested message stays encoded until a handler decodes it.
+ *
+ * Messages of etcd whose fields agree share an entry. Fields that raftd neither reads nor sends are
+ * left out. */
+#ifndef ETCD_MESSAGE_MESSAGES_H
+#define ETCD_MESSAGE_MESSAGES_H
+
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "wire/protobuf.h"
+
+/* The enums of the messages, in the order of the names in their `values`. */
+enum etcd_sort_order { ETCD_SORT_NONE, ETCD_SORT_ASCEND, ETCD_SORT_DESCEND };
+enum etcd_sort_target { ETCD_BY_KEY, ETCD_BY_VERSION, ETCD_BY_CREATE, ETCD_BY_MOD, ETCD_BY_VALUE };
+enum etcd_compare_result { ETCD_EQUAL, ETCD_GREATER, ETCD_LESS, ETCD_NOT_EQUAL };
+enum etcd_compare_target {
+    ETCD_TARGET_VERSION,
+    ETCD_TARGET_CREATE,
+    ETCD_TARGET_MOD,
+    ETCD_TARGET_VALUE,
+    ETCD_TARGET_LEASE
+};
+enum etcd_event_type { ETCD_EVENT_PUT, ETCD_EVENT_DELETE };
+enum etcd_watch_filter { ETCD_FILTER_NOPUT, ETCD_FILTER_NODELETE };
+enum etcd_alarm_action { ETCD_ALARM_GET, ETCD_ALARM_ACTIVATE, ETCD_ALARM_DEACTIVATE };
+enum etcd_alarm_type { ETCD_ALARM_NONE, ETCD_ALARM_NOSPACE, ETCD_ALARM_CORRUPT };
+enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_NOT_SERVING };
+
+/* clang-format off */
+
+/* The first field of each response of etcd's own services. */
+#define ETCD_HEADER(F) F(1, MESSAGE, header, .fields = etcd_header)
+
+/* `empty` is a response with nothing but the header, and a request without fields. */
+#define ETCD_COMMON_MESSAGES(M, F) \
+    M(header, \
+      F(1, INT, cluster_id, ) \
+      F(2, INT, member_id, ) \
+      F(3, INT, revision, )                /* of the store */ \
+      F(4, INT, raft_term, )) \
+    M(empty, \
+      ETCD_HEADER(F)) \
+    M(key_value, \
+      F(1, BYTES, key, ) \
+      F(2, INT, create_revision, ) \
+      F(3, INT, mod_revision, )            /* of its last change */ \
+      F(4, INT, version, )                 /* 1 at its creation, one more with each put */ \
+      F(5, BYTES, value, ) \
+      F(6, INT, lease, )) \
+    M(revision_request, \
+      F(1, INT, revision, ))
+
+/* A request_op has one of its four fields, and a response_op the one that answers it. */
+#define ETCD_KV_MESSAGES(M, F) \
+    M(range_request, \
+      F(1, BYTES, key, ) \
+      F(2, BYTES, range_end, )             /* key_range.h */ \
+      F(3, INT, limit, )                   /* 0: none */ \
+      F(4, INT, revision, )                /* read as of that one; 0: the present */ \
+      F(5, ENUM, sort_order, .values = "NONE ASCEND DESCEND") \
+      F(6, ENUM, sort_target, .values = "KEY VERSION CREATE MOD VALUE") \
+      F(7, BOOL, serializable, )           /* a stale read will do */ \
+      F(8, BOOL, keys_only, ) \
+      F(9, BOOL, count_only, ) \
+      F(10, INT, min_mod_revision, )       /* these four filter the keys; 0: no bound */ \
+      F(11, INT, max_mod_revision, ) \
+      F(12, INT, min_create_revision, ) \
+      F(13, INT, max_create_revision, )) \
+    M(range_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, kvs, .fields = etcd_key_value, .repeated = true) \
+      F(3, BOOL, more, )                   /* the limit has cut the list */ \
+      F(4, INT, count, ))                  /* of the range, before filters and limit */ \
+    M(put_request, \
+      F(1, BYTES, key, ) \
+      F(2, BYTES, value, ) \
+      F(3, INT, lease, ) \
+      F(4, BOOL, prev_kv, )                /* return the record that the put replaces */ \
+      F(5, BOOL, ignore_value, )           /* the key keeps its value */ \
+      F(6, BOOL, ignore_lease, ))          /* the key keeps its lease */ \
+    M(put_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, prev_kv, .fields = etcd_key_value)) \
+    M(delete_request, \
+      F(1, BYTES, key, ) \
+      F(2, BYTES, range_end, ) \
+      F(3, BOOL, prev_kv, )) \
+    M(delete_response, \
+      ETCD_HEADER(F) \
+      F(2, INT, deleted, ) \
+      F(3, MESSAGE, prev_kvs, .fields = etcd_key_value, .repeated = true)) \
+    M(compare, \
+      F(1, ENUM, result, .values = "EQUAL GREATER LESS NOT_EQUAL") \
+      F(2, ENUM, target, .values = "VERSION CREATE MOD VALUE LEASE") \
+      F(3, BYTES, key, ) \
+      F(4, INT, version, )                 /* `target` chooses among these five */ \
+      F(5, INT, create_revision, ) \
+      F(6, INT, mod_revision, ) \
+      F(7, BYTES, value, ) \
+      F(8, INT, lease, ) \
+      F(64, BYTES, range_end, )) \
+    M(request_op, \
+      F(1, MESSAGE, request_range, .fields = etcd_range_request) \
+      F(2, MESSAGE, request_put, .fields = etcd_put_request) \
+      F(3, MESSAGE, request_delete_range, .fields = etcd_delete_request) \
+      F(4, MESSAGE, request_txn, .fields = etcd_txn_request)) \
+    M(response_op, \
+      F(1, MESSAGE, response_range, .fields = etcd_range_response) \
+      F(2, MESSAGE, response_put, .fields = etcd_put_response) \
+      F(3, MESSAGE, response_delete_range, .fields = etcd_delete_response) \
+      F(4, MESSAGE, response_txn, .fields = etcd_txn_response)) \
+    M(txn_request, \
+      F(1, MESSAGE, compare, .fields = etcd_compare, .repeated = true) \
+      F(2, MESSAGE, success, .fields = etcd_request_op, .repeated = true) \
+      F(3, MESSAGE, failure, .fields = etcd_request_op, .repeated = true)) \
+    M(txn_response, \
+      ETCD_HEADER(F) \
+      F(2, BOOL, succeeded, ) \
+      F(3, MESSAGE, responses, .fields = etcd_response_op, .repeated = true))
+
+/* A watch_request has one of its three fields. */
+#define ETCD_WATCH_MESSAGES(M, F) \
+    M(watch_create, \
+      F(1, BYTES, key, ) \
+      F(2, BYTES, range_end, ) \
+      F(3, INT, start_revision, )          /* of the first event; 0: the next change */ \
+      F(4, BOOL, progress_notify, )        /* tell the revision while there is no event */ \
+      F(5, ENUMS, filters, .values = "NOPUT NODELETE") \
+      F(6, BOOL, prev_kv, )                /* events have the record before the change */ \
+      F(7, INT, watch_id, )                /* 0: the server chooses */ \
+      F(8, BOOL, fragment, ))              /* a revision may come in several responses */ \
+    M(watch_cancel, \
+      F(1, INT, watch_id, )) \
+    M(watch_request, \
+      F(1, MESSAGE, create_request, .fields = etcd_watch_create) \
+      F(2, MESSAGE, cancel_request, .fields = etcd_watch_cancel) \
+      F(3, MESSAGE, progress_request, .fields = etcd_empty)) \
+    M(event, \
+      F(1, ENUM, type, .values = "PUT DELETE") \
+      F(2, MESSAGE, kv, .fields = etcd_key_value) \
+      F(3, MESSAGE, prev_kv, .fields = etcd_key_value)) \
+    M(watch_response, \
+      ETCD_HEADER(F) \
+      F(2, INT, watch_id, ) \
+      F(3, BOOL, created, ) \
+      F(4, BOOL, canceled, ) \
+      F(5, INT, compact_revision, )        /* not 0: cancelled as the changes are not known */ \
+      F(6, TEXT, cancel_reason, ) \
+      F(7, BOOL, fragment, )               /* more events of this revision follow */ \
+      F(11, MESSAGE, events, .fields = etcd_event, .repeated = true))
+
+/* A lease_request serves LeaseRevoke, LeaseKeepAlive and LeaseTimeToLive, and is an item of the
+ * list of leases. Times to live are in seconds. */
+#define ETCD_LEASE_MESSAGES(M, F) \
+    M(grant_request, \
+      F(1, INT, TTL, ) \
+      F(2, INT, ID, ))                     /* 0: the server chooses */ \
+    M(lease_request, \
+      F(1, INT, ID, ) \
+      F(2, BOOL, keys, ))                  /* LeaseTimeToLive is to list them */ \
+    M(lease_response, \
+      ETCD_HEADER(F) \
+      F(2, INT, ID, ) \
+      F(3, INT, TTL, ) \
+      F(4, INT, grantedTTL, )              /* these two only for LeaseTimeToLive */ \
+      F(5, BYTES, keys, .repeated = true)) \
+    M(leases_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, leases, .fields = etcd_lease_request, .repeated = true))
+
+#define ETCD_LOCK_MESSAGES(M, F) \
+    M(lock_request, \
+      F(1, BYTES, name, ) \
+      F(2, INT, lease, )) \
+    M(lock_response, \
+      ETCD_HEADER(F) \
+      F(2, BYTES, key, )) \
+    M(unlock_request, \
+      F(1, BYTES, key, ))
+
+/* A proclaim_request also serves Resign, and a leader_request Observe. */
+#define ETCD_ELECTION_MESSAGES(M, F) \
+    M(leader_key, \
+      F(1, BYTES, name, ) \
+      F(2, BYTES, key, ) \
+      F(3, INT, rev, )                     /* the key's create_revision */ \
+      F(4, INT, lease, )) \
+    M(campaign_request, \
+      F(1, BYTES, name, ) \
+      F(2, INT, lease, ) \
+      F(3, BYTES, value, )) \
+    M(campaign_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, leader, .fields = etcd_leader_key)) \
+    M(proclaim_request, \
+      F(1, MESSAGE, leader, .fields = etcd_leader_key) \
+      F(2, BYTES, value, )) \
+    M(leader_request, \
+      F(1, BYTES, name, )) \
+    M(leader_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, kv, .fields = etcd_key_value))
+
+#define ETCD_CLUSTER_MESSAGES(M, F) \
+    M(member, \
+      F(1, INT, ID, ) \
+      F(2, TEXT, name, ) \
+      F(3, TEXT, peerURLs, .repeated = true) \
+      F(4, TEXT, clientURLs, .repeated = true) \
+      F(5, BOOL, isLearner, )) \
+    M(member_request, \
+      F(1, INT, ID, )) \
+    M(members_request, \
+      F(1, BOOL, linearizable, )) \
+    M(members_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, members, .fields = etcd_member, .repeated = true))
+
+#define ETCD_MAINTENANCE_MESSAGES(M, F) \
+    M(status_response, \
+      ETCD_HEADER(F) \
+      F(2, TEXT, version, ) \
+      F(3, INT, dbSize, ) \
+      F(4, INT, leader, ) \
+      F(5, INT, raftIndex, ) \
+      F(6, INT, raftTerm, ) \
+      F(7, INT, raftAppliedIndex, ) \
+      F(8, TEXT, errors, .repeated = true) \
+      F(9, INT, dbSizeInUse, ) \
+      F(10, BOOL, isLearner, )) \
+    M(move_leader_request, \
+      F(1, INT, targetID, )) \
+    M(alarm_request, \
+      F(1, ENUM, action, .values = "GET ACTIVATE DEACTIVATE") \
+      F(3, ENUM, alarm, .values = "NONE NOSPACE CORRUPT")) \
+    M(alarm, \
+      F(1, INT, memberID, ) \
+      F(2, ENUM, alarm, .values = "NONE NOSPACE CORRUPT")) \
+    M(alarm_response, \
+      ETCD_HEADER(F) \
+      F(2, MESSAGE, alarms, .fields = etcd_alarm, .repeated = true)) \
+    M(hash_response, \
+      ETCD_HEADER(F) \
+      F(2, SMALL, hash, )) \
+    M(hash_kv_response, \
+      ETCD_HEADER(F) \
+      F(2, SMALL, hash, ) \
+      F(3, INT, compact_revision, )) \
+    M(snapshot_response, \
+      ETCD_HEADER(F) \
+      F(2, INT, remaining_bytes, ) \
+      F(3, BYTES, blob, ))
+
+#define ETCD_AUTH_MESSAGES(M, F) \
+    M(authenticate_request, \
+      F(1, TEXT, name, ) \
+      F(2, TEXT, password, )) \
+    M(authenticate_response, \
+      ETCD_HEADER(F) \
+      F(2, TEXT, token, ))
+
+#define ETCD_HEALTH_MESSAGES(M, F) \
+    M(health_response, \
+      F(1, ENUM, status, .values = "UNKNOWN SERVING NOT_SERVING"))
+
+/* These are raftd's own, between members (forward.c). */
+#define ETCD_FORWARD_MESSAGES(M, F) \
+    M(envelope, \
+      F(1, INT, id, ) \
+      F(2, INT, from, ) \
+      F(3, TEXT, method, ) \
+      F(4, BYTES, user, ) \
+      F(5, BYTES, message, ) \
+      F(6, INT, status, ) \
+      F(7, TEXT, error, ) \
+      F(8, TEXT, client, ) \
+      F(9, BOOL, is_certified, ) \
+      F(10, INT, queue_us, )               /* these four: where the leader's time has gone */ \
+      F(11, INT, disk_us, ) \
+      F(12, INT, majority_us, ) \
+      F(13, INT, store_us, )) \
+    M(envelopes, \
+      F(1, MESSAGE, all, .fields = etcd_envelope, .repeated = true))
+
+#define ETCD_MESSAGES(M, F) \
+    ETCD_COMMON_MESSAGES(M, F) \
+    ETCD_KV_MESSAGES(M, F) \
+    ETCD_WATCH_MESSAGES(M, F) \
+    ETCD_LEASE_MESSAGES(M, F) \
+    ETCD_LOCK_MESSAGES(M, F) \
+    ETCD_ELECTION_MESSAGES(M, F) \
+    ETCD_CLUSTER_MESSAGES(M, F) \
+    ETCD_MAINTENANCE_MESSAGES(M, F) \
+    ETCD_AUTH_MESSAGES(M, F) \
+    ETCD_HEALTH_MESSAGES(M, F) \
+    ETCD_FORWARD_MESSAGES(M, F)
+
+/* The type of the member for each type of field. */
+#define ETCD_TYPE_INT     int64_t
+#define ETCD_TYPE_SMALL   int64_t
+#define ETCD_TYPE_BOOL    int64_t
+#define ETCD_TYPE_ENUM    int64_t
+#define ETCD_TYPE_ENUMS   int64_t
+#define ETCD_TYPE_BYTES   struct view
+#define ETCD_TYPE_TEXT    struct view
+#define ETCD_TYPE_MESSAGE struct view
+
+#define ETCD_STRUCT_MEMBER(number, type, name, ...) ETCD_TYPE_##type name;
+#define ETCD_STRUCT(name, members) \
+    struct etcd_##name { members }; \
+    extern const struct pb_field etcd_##name[];
+
+ETCD_MESSAGES(ETCD_STRUCT, ETCD_STRUCT_MEMBER)
+
+/* clang-format on */
+
+#endif

@@ -1,0 +1,383 @@
+/* Clients of etcd follow no redirections. So a member that does not lead, called the follower here,
+ * sends such a request to the leader as it came, and passes the leader's answer on:
+ *
+ *     client          follower                                  leader
+ *       | request --->  handler: the service says "not leader"
+ *       |               forward_request ---- message ---------> serve_request: a new rpc, whose
+ *       |                                                       handler does the work
+ *       | <--- answer   take_answer <------- message ---------- send_answer
+ *
+ * Both messages are a struct etcd_envelope, and have the same id. Only a request names its sender,
+ * which tells the two apart. A message arrives once or not at all.
+ *
+ * A write must not be applied twice. So it is sent again only if it cannot have been applied: it
+ * was never sent, or the member that got it has answered that it does not lead. If no answer comes,
+ * the client is told that the outcome is unknown. Other requests are simply sent again. */
+#include "etcd/rpc/forward.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "etcd/message/messages.h"
+#include "etcd/methods.h"
+#include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/transport.h"
+#include "wire/protobuf.h"
+
+/* Longer than the leader's own deadline, so that its more exact error has the time to arrive. */
+#define DEADLINE_MS     (SERVICE_DEADLINE_MS + 2000)
+#define FIRST_REPEAT_MS 500  /* without an answer, until a read or renewal is sent again */
+#define DEPOSED_MS      1000 /* that a write waits for a member that has lost the lead */
+
+/* ---- messages ---- */
+
+/* False: the message was not sent, as there is no link to that member or its queue is full. */
+static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envelope *message)
+{
+    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    struct etcd_envelope head = *message;
+    const bool is_answer = message->from == 0;
+    bool is_sent;
+
+    /* As an item of the one field of etcd_envelopes, which is a list. So the receiver can split
+     * messages that arrive together. */
+    pb_put_length(&encoded, etcd_envelopes, pb_size(etcd_envelope, message));
+    if (is_answer) /* it may be long, and is sent only once */
+        head.message.size = 0;
+    pb_encode(&encoded, etcd_envelope, &head);
+    if (head.message.size < message->message.size) {
+        pb_put_length(&encoded, pb_field(etcd_envelope, "message"), message->message.size);
+        bytes_append_and_discard(&encoded, message->message);
+    }
+    is_sent = service_send(r->api->node, member, &encoded);
+    bytes_clear(&encoded);
+    return is_sent;
+}
+
+/* A user travels as the hash of its token, followed by its name. The leader looks the rights up in
+ * its own file of users. One that is known by its certificate has zeros for the hash, and a client
+ * with neither has no bytes here. */
+static void encode_user(const struct rpc_caller *caller, struct bytes *out)
+{
+    if (!caller->has_token && !caller->user.is_certified)
+        return;
+    bytes_append(out, caller->user.token, sizeof caller->user.token);
+    bytes_append_text(out, caller->user.name);
+}
+
+/* Leaves the caller unknown unless the bytes have the size of a user. */
+static void decode_user(const struct etcd_envelope *request, struct rpc_caller *caller)
+{
+    const struct view in = request->user;
+    const size_t hash_size = sizeof caller->user.token;
+
+    if (in.size < hash_size || in.size - hash_size >= sizeof caller->user.name)
+        return;
+    caller->has_token = !request->is_certified;
+    caller->user.is_certified = request->is_certified;
+    memcpy(caller->user.token, in.data, hash_size);
+    memcpy(caller->user.name, in.data + hash_size, in.size - hash_size); /* zeroes follow it */
+}
+
+/* ---- at the leader ---- */
+
+/* An answer that is not sent is lost, like one on a link that breaks. The follower's ticks deal
+ * with both. */
+static void send_answer(struct rpc *r)
+{
+    const struct time_spent *spent = &r->report.stopwatch.spent;
+    const struct etcd_envelope answer = {
+        .id = r->caller.message_id,
+        .message = bytes_view(&r->answer),
+        .status = r->status,
+        .error = view_of_text(r->error),
+        .queue_us = (int64_t)spent->us[TIME_QUEUE],
+        .disk_us = (int64_t)spent->us[TIME_DISK],
+        .majority_us = (int64_t)spent->us[TIME_MAJORITY],
+        .store_us = (int64_t)spent->us[TIME_STORE],
+    };
+
+    CHECK(rpc_has_ended(r));
+    (void)send_message(r, r->caller.member, &answer);
+    rpc_close(r);
+}
+
+static void serve_request(struct etcd *e, const struct etcd_envelope *request)
+{
+    /* An rpc without a client keeps its answer, and wakes its transport when it has ended. */
+    static const struct rpc_transport transport = {.wake = send_answer};
+    struct rpc *r = rpc_new(e, &transport, NULL);
+
+    r->caller.member = (uint64_t)request->from;
+    r->caller.message_id = request->id;
+    decode_user(request, &r->caller);
+    (void)text_copy(r->caller.ip, sizeof r->caller.ip, request->client); /* else it stays empty */
+    rpc_set_method(r, method_of_grpc_path(request->method), request->method);
+    if (r->method != NULL && r->method->is_local) /* its many responses would not fit one answer */
+        rpc_fail(r, GRPC_UNIMPLEMENTED, "each member answers this itself");
+    rpc_submit(r, request->message); /* for an rpc that has failed, this sends the error */
+}
+
+/* ---- at the follower: sending ---- */
+
+static struct rpc_list *bucket_of(struct etcd *e, uint64_t id)
+{
+    return &e->unanswered[id % UNANSWERED_BUCKETS];
+}
+
+/* Sends the present request with the id and to the leader of this try. False as of send_message. */
+static bool send_request(struct rpc *r)
+{
+    struct rpc_forwarding *f = &r->forwarding;
+    struct bytes user = {.limit = BYTES_NO_LIMIT};
+    struct etcd_envelope request;
+    bool is_sent;
+
+    encode_user(&r->caller, &user);
+    request = (struct etcd_envelope){
+        .id = (int64_t)f->id,
+        .from = r->header.member_id, /* this member's id, from the wait that has led here */
+        .method = view_of_text(r->method->grpc_path),
+        .user = bytes_view(&user),
+        .is_certified = r->caller.user.is_certified,
+        .client = view_of_text(r->caller.ip),
+        .message = bytes_view(&r->request_bytes),
+    };
+    is_sent = send_message(r, f->leader, &request);
+    bytes_clear(&user);
+    return is_sent;
+}
+
+void forward_request(struct rpc *r, uint64_t leader)
+{
+    struct rpc_forwarding *f = &r->forwarding;
+
+    CHECK(r->course.state == RPC_IDLE);
+    CHECK(r->caller.member == 0);
+    /* Each try has a new id, so a late answer of an earlier leader is dropped. */
+    f->id = rpc_unique_number(r);
+    f->leader = leader;
+    f->leader_seen_ms = r->api->loop->now_ms;
+    f->sent_ms = r->api->loop->now_ms;
+    f->repeat_ms = FIRST_REPEAT_MS;
+    if (send_request(r)) {
+        r->course.state = RPC_FORWARDED;
+        stopwatch_switch_from_last(&r->report.stopwatch, TIME_FORWARDING);
+        LIST_INSERT_HEAD(bucket_of(r->etcd, f->id), r, forwarding.same_bucket);
+    } else {
+        r->course.state = RPC_AWAITING_LEADER;
+        stopwatch_switch_from_last(&r->report.stopwatch, TIME_MAJORITY);
+    }
+}
+
+void forward_cancel(struct rpc *r)
+{
+    CHECK(r->course.state == RPC_FORWARDED);
+    LIST_REMOVE(r, forwarding.same_bucket);
+}
+
+/* ---- at the follower: no answer, or not from a leader ---- */
+
+uint64_t forward_time_left(const struct rpc *r)
+{
+    const uint64_t deadline_ms = r->course.began_us / 1000 + DEADLINE_MS;
+    const uint64_t now_ms = r->api->loop->now_ms;
+
+    if (r->forwarding.id == 0)
+        return UINT64_MAX;
+    return deadline_ms > now_ms ? deadline_ms - now_ms : 0;
+}
+
+static bool is_past_deadline(const struct rpc *r)
+{
+    return forward_time_left(r) == 0;
+}
+
+/* The request begins again with its handler, since this member may have become the leader. If it
+ * has not, the handler's wait finds out who leads, and the request is forwarded there. */
+static void try_again(struct rpc *r)
+{
+    CHECK(r->course.state == RPC_AWAITING_LEADER);
+    if (is_past_deadline(r)) {
+        rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
+        return;
+    }
+    r->course.state = RPC_IDLE;
+    rpc_switch_time(r, TIME_STORE);
+    rpc_handle(r);
+}
+
+/* The request or its answer may have been lost with a link, but the leader may also be slow or far
+ * away. So the copy has the same id, and the first answer counts. The pauses double, so that copies
+ * do not add much to the work of a leader that is slow already. */
+static void repeat_if_overdue(struct rpc *r)
+{
+    struct rpc_forwarding *f = &r->forwarding;
+    const uint64_t now_ms = r->api->loop->now_ms;
+
+    CHECK(!r->course.writes);
+    if (now_ms < f->sent_ms + f->repeat_ms)
+        return;
+    if (!send_request(r)) /* the next tick may find a link */
+        return;
+    f->sent_ms = now_ms;
+    f->repeat_ms *= 2;
+}
+
+/* For a read or a renewal. */
+static void check_on_repeatable(struct rpc *r)
+{
+    struct service_stamp present;
+
+    service_stamp(r->api->node, &present);
+    if (present.leader_id != r->forwarding.leader) {
+        forward_cancel(r);
+        r->course.state = RPC_AWAITING_LEADER;
+        try_again(r);
+    } else if (is_past_deadline(r)) {
+        rpc_fail(r, GRPC_UNAVAILABLE, "request timed out");
+    } else {
+        repeat_if_overdue(r);
+    }
+}
+
+/* A write waits while its leader still leads, and a moment longer, in which a leader that has
+ * handed over can still answer. Both errors mean that the write may have been applied. */
+static void check_on_write(struct rpc *r)
+{
+    struct rpc_forwarding *f = &r->forwarding;
+    const uint64_t now_ms = r->api->loop->now_ms;
+    struct service_stamp present;
+
+    service_stamp(r->api->node, &present);
+    if (present.leader_id == f->leader)
+        f->leader_seen_ms = now_ms;
+    if (is_past_deadline(r))
+        rpc_fail(r, GRPC_UNAVAILABLE, "request timed out");
+    else if (now_ms >= f->leader_seen_ms + DEPOSED_MS)
+        rpc_fail(r, GRPC_UNAVAILABLE, "request timed out, possibly due to previous leader failure");
+}
+
+void forward_tick(struct rpc *r)
+{
+    if (r->course.state == RPC_AWAITING_LEADER)
+        try_again(r);
+    else if (r->course.state == RPC_FORWARDED && r->course.writes)
+        check_on_write(r);
+    else if (r->course.state == RPC_FORWARDED)
+        check_on_repeatable(r);
+}
+
+/* After a hand-over this member mostly knows the next leader already, so the first new try is made
+ * at once. Further ones wait for a tick, or they would spin until an election has ended. */
+static void take_not_leader(struct rpc *r)
+{
+    const bool is_first = !r->forwarding.has_met_non_leader;
+
+    r->course.state = RPC_AWAITING_LEADER;
+    r->forwarding.has_met_non_leader = true;
+    stopwatch_switch_from_last(&r->report.stopwatch, TIME_MAJORITY);
+    if (is_first)
+        try_again(r);
+}
+
+/* ---- at the follower: the leader's answer ---- */
+
+/* Of the store after the write, from the header of the leader's answer; 0: that has none. */
+static uint64_t revision_of_answer(const struct rpc *r)
+{
+    struct etcd_empty response;
+    struct etcd_header header;
+
+    if (!pb_decode(etcd_empty, bytes_view(&r->answer), &response))
+        return 0;
+    if (!pb_decode(etcd_header, response.header, &header))
+        return 0;
+    return (uint64_t)header.revision;
+}
+
+/* The write has been applied, so its answer goes to the client even if the barrier has failed. Then
+ * serializable reads have to wait for the write. rpc_advance sends r->answer when this step
+ * returns; a large one is encoded in the pool. */
+static void after_barrier(struct rpc *r)
+{
+    if (r->result->code != SERVICE_OK)
+        service_note_answer(r->api->node, revision_of_answer(r));
+    if (r->answer.size > RPC_LOOP_ANSWER_MAX_BYTES)
+        rpc_offload(r, rpc_send);
+}
+
+/* The error is complete with its prefix, so it is copied and not made by rpc_fail. */
+static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
+{
+    r->course.state = RPC_IDLE;
+    r->status = (enum grpc_status)answer->status;
+    if (answer->error.size > 0)
+        (void)text_copy(r->error, sizeof r->error, answer->error);
+    bytes_append_and_discard(&r->answer, answer->message);
+    if (r->status == GRPC_DENIED) /* the leader's own line lacks the client's address */
+        rpc_log_refusal(r);
+    /* The answer to a write waits until this member has applied it, too, so that even a stale read
+     * here shows the client its own write. */
+    if (r->course.writes && r->status == GRPC_OK)
+        rpc_barrier(r, SERVICE_LINEARIZABLE, after_barrier);
+}
+
+/* NULL: its client has gone, or it has given up on this try. */
+static struct rpc *find_unanswered(struct etcd *e, uint64_t id)
+{
+    struct rpc *r = LIST_FIRST(bucket_of(e, id));
+
+    while (r != NULL && r->forwarding.id != id)
+        r = LIST_NEXT(r, forwarding.same_bucket);
+    return r;
+}
+
+/* A leader of an older release tells nothing, so all stays with TIME_FORWARDING. */
+static void take_times(struct rpc *r, const struct etcd_envelope *answer)
+{
+    const struct time_spent at_leader = {.us = {[TIME_QUEUE] = (uint64_t)answer->queue_us,
+                                                [TIME_DISK] = (uint64_t)answer->disk_us,
+                                                [TIME_MAJORITY] = (uint64_t)answer->majority_us,
+                                                [TIME_STORE] = (uint64_t)answer->store_us}};
+
+    rpc_switch_time(r, TIME_STORE);
+    stopwatch_split(&r->report.stopwatch, TIME_FORWARDING, &at_leader);
+}
+
+static void take_answer(struct etcd *e, const struct etcd_envelope *answer)
+{
+    struct rpc *r = find_unanswered(e, (uint64_t)answer->id);
+
+    if (r == NULL)
+        return;
+    forward_cancel(r); /* no other answer is awaited */
+    take_times(r, answer);
+    if (answer->status == GRPC_NOT_LEADER)
+        take_not_leader(r);
+    else
+        take_outcome(r, answer);
+    rpc_advance(r);
+}
+
+/* ---- at both ---- */
+
+void forward_receive(struct etcd *e)
+{
+    struct bytes received = service_receive(e->api->node);
+    struct view list = bytes_view(&received);
+    struct view encoded;
+    struct etcd_envelope message;
+
+    /* After a message that does not decode, the rest is dropped as if it had been lost. */
+    while (pb_take(&list, &encoded) && pb_decode(etcd_envelope, encoded, &message)) {
+        const bool is_request = message.from != 0;
+
+        if (is_request)
+            serve_request(e, &message);
+        else
+            take_answer(e, &message);
+    }
+    bytes_clear(&received);
+}

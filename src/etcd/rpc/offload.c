@@ -1,0 +1,249 @@
+/* The steps of an rpc that would hold the event loop up: ranges, large answers, backups. They run
+ * in pools of threads.
+ *
+ * The length of a read is not known before it runs. So each begins in the pool for short ones, and
+ * begins again in the next pool when it has done the work that its pool allows. A read thus waits
+ * only for reads of about its own length, and a long one loses only a small part of its work. */
+#include <sys/param.h>
+
+#include "base/budget.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "etcd/rpc/rpc.h"
+#include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/transport.h"
+#include "front/pool.h"
+
+#define READ_MAX_MS 30000 /* from the request on; a read transaction keeps old pages from reuse */
+
+static const struct {
+    const char *name;
+    unsigned threads;
+    uint64_t read_work_max; /* base/budget.h */
+} pool_kinds[RPC_POOLS] = {
+    [RPC_POOL_SHORT] = {"etcd-short", 3, 2u << 20},     /* about 4000 small keys */
+    [RPC_POOL_MEDIUM] = {"etcd-medium", 2, 128u << 20}, /* about 250 000 */
+    [RPC_POOL_LONG] = {"etcd-long", 2, BUDGET_NO_LIMIT},
+    [RPC_POOL_MEMBERS] = {"etcd-members", 2, BUDGET_NO_LIMIT},
+    /* The service makes two backups at a time. The third thread refuses others at once. */
+    [RPC_POOL_BACKUPS] = {"etcd-backup", 3, BUDGET_NO_LIMIT},
+};
+
+void offload_init(struct etcd *e)
+{
+    for (unsigned i = 0; i < RPC_POOLS; i++)
+        pool_init(&e->pools[i], pool_kinds[i].name, pool_kinds[i].threads, e->api->loop->notifier);
+}
+
+void offload_serve(struct etcd *e)
+{
+    for (unsigned i = 0; i < RPC_POOLS; i++)
+        pool_serve(&e->pools[i]);
+}
+
+void offload_stop(struct etcd *e)
+{
+    for (unsigned i = 0; i < RPC_POOLS; i++)
+        pool_stop(&e->pools[i]);
+}
+
+bool rpc_is_offloaded(const struct rpc *r)
+{
+    return r->course.state == RPC_OFFLOADED;
+}
+
+/* ---- the way to the pool and back ---- */
+
+static struct budget budget_of(const struct rpc *r)
+{
+    struct budget budget = {.work_max = pool_kinds[r->course.pool].read_work_max,
+                            .asked_ms = r->course.began_us / 1000,
+                            .is_cancelled = &r->course.is_closed};
+
+    if (r->parts.sent > 0) /* the client's pace is not the read's */
+        budget.asked_ms = clock_now_ms();
+    budget.until_ms = budget.asked_ms + READ_MAX_MS;
+    if (r->caller.deadline_us != 0)
+        budget.until_ms = MIN(budget.until_ms, howmany(r->caller.deadline_us, 1000));
+    return budget;
+}
+
+/* In a thread of the pool, which also encodes the answer. */
+static void run_step(void *rpc)
+{
+    struct service_result result = {.code = SERVICE_OK}; /* the event loop goes on using its own */
+    struct rpc *r = rpc;
+    rpc_step *step = r->course.next;
+
+    r->course.next = NULL;
+    r->course.budget = budget_of(r);
+    r->result = &result;
+    rpc_switch_time(r, r->course.pool == RPC_POOL_MEMBERS ? TIME_MAJORITY : TIME_STORE);
+    stopwatch_set_for_thread(&r->report.stopwatch);
+    if (!atomic_load(&r->course.is_closed))
+        step(r);
+    r->result = &r->api->scratch->result;
+    bytes_clear(&r->fetched);
+    if (r->course.outgrows_pool)
+        r->course.next = step;
+    else
+        rpc_send(r);
+    stopwatch_set_for_thread(NULL);
+    rpc_switch_time(r, TIME_QUEUE);
+}
+
+static void move_to_next_pool(struct rpc *r)
+{
+    CHECK(r->course.pool < RPC_POOL_LONG);
+    r->course.outgrows_pool = false;
+    r->course.pool = r->course.pool == RPC_POOL_SHORT ? RPC_POOL_MEDIUM : RPC_POOL_LONG;
+    rpc_offload(r, r->course.next);
+}
+
+static void run_next_in_loop(struct rpc *r)
+{
+    rpc_step *step = r->course.next_in_loop;
+
+    r->course.next_in_loop = NULL;
+    if (step != NULL && r->status == GRPC_OK)
+        step(r);
+}
+
+/* In the event loop. */
+static void take_back(void *rpc)
+{
+    struct rpc *r = rpc;
+
+    CHECK(rpc_is_offloaded(r));
+    r->course.state = RPC_IDLE;
+    r->output.progress_ms = r->api->loop->now_ms;
+    rpc_switch_time(r, r->course.next != NULL ? TIME_SENDING : TIME_STORE);
+    if (atomic_load(&r->course.is_closed)) {
+        rpc_close(r);
+        return;
+    }
+    if (r->course.outgrows_pool) {
+        move_to_next_pool(r);
+    } else {
+        if (r->course.pool != RPC_POOL_BACKUPS)
+            r->course.pool = RPC_POOL_SHORT;
+        run_next_in_loop(r);
+    }
+    rpc_advance(r);
+}
+
+void offload_tick(struct rpc *r)
+{
+    CHECK(rpc_is_offloaded(r));
+    if (!rpc_is_overdue(r))
+        return;
+    if (!pool_withdraw(&r->etcd->pools[r->course.pool], &r->course.job))
+        return;
+    r->course.next = NULL;
+    (void)rpc_check_deadline(r);
+    take_back(r);
+}
+
+void rpc_offload(struct rpc *r, rpc_step *step)
+{
+    CHECK(r->course.state == RPC_IDLE);
+    rpc_count_bytes(r);
+    rpc_switch_time(r, TIME_QUEUE);
+    r->course.state = RPC_OFFLOADED;
+    r->course.next = step;
+    r->course.job = (struct job){.owner = r, .work = run_step, .done = take_back};
+    if (pool_add(&r->etcd->pools[r->course.pool], &r->course.job))
+        return;
+    r->course.state = RPC_IDLE;
+    r->course.next = NULL;
+    rpc_fail(r, GRPC_INTERNAL, "raftd cannot start a thread for the answer: see ulimit -u");
+}
+
+void rpc_offload_member_change(struct rpc *r, rpc_step *step)
+{
+    r->course.pool = RPC_POOL_MEMBERS;
+    rpc_offload(r, step);
+}
+
+void rpc_offload_backup(struct rpc *r, rpc_step *step)
+{
+    r->course.pool = RPC_POOL_BACKUPS;
+    rpc_offload(r, step);
+}
+
+void rpc_offload_when_sent(struct rpc *r, rpc_step *step)
+{
+    CHECK(rpc_is_offloaded(r));
+    r->course.next = step;
+}
+
+void rpc_continue_in_loop(struct rpc *r, rpc_step *step)
+{
+    CHECK(rpc_is_offloaded(r));
+    r->course.next_in_loop = step;
+}
+
+/* ---- reads of the store ---- */
+
+static void begin_read(struct rpc *r)
+{
+    CHECK(rpc_is_offloaded(r));
+    bytes_reset(&r->fetched);
+}
+
+struct budget *rpc_budget(struct rpc *r)
+{
+    CHECK(rpc_is_offloaded(r));
+    return &r->course.budget;
+}
+
+bool rpc_check_read(struct rpc *r)
+{
+    if (!rpc_check_deadline(r))
+        return false;
+    if (budget_is_exceeded(&r->course.budget)) {
+        r->course.outgrows_pool = true;
+        return false;
+    }
+    /* A read of the past may have used a store that is older than the barrier. */
+    r->header.revision = MAX(r->header.revision, (int64_t)r->result->store_revision);
+    if (r->result->code == SERVICE_OK && r->result->applied.output_too_long) {
+        rpc_fail(r, GRPC_EXHAUSTED, "raftd reads at most 256 MiB at once: read the range in parts, with a limit");
+        return false;
+    }
+    return rpc_check_result(r);
+}
+
+static bool end_read(struct rpc *r)
+{
+    return rpc_check_read(r) && rpc_has_room(r, r->fetched.size);
+}
+
+bool rpc_read_steps(struct rpc *r)
+{
+    begin_read(r);
+    service_read_steps(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->course.budget, &r->fetched,
+                       r->result);
+    return end_read(r);
+}
+
+bool rpc_read_leased(struct rpc *r, uint64_t lease)
+{
+    begin_read(r);
+    service_read_leased(r->api->node, r->read_index, lease, &r->course.budget, &r->fetched, r->result);
+    return end_read(r);
+}
+
+bool rpc_read_hash(struct rpc *r, uint64_t *hash)
+{
+    begin_read(r);
+    service_read_hash(r->api->node, r->read_index, &r->course.budget, hash, r->result);
+    return end_read(r);
+}
+
+bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys)
+{
+    begin_read(r);
+    service_read_keys_hash(r->api->node, r->read_index, &r->course.budget, keys, r->result);
+    return end_read(r);
+}

@@ -1,0 +1,141 @@
+#include "etcd/rpc/pipeline.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
+
+#include "base/check.h"
+#include "etcd/rpc/transport.h"
+
+/* Of the parts that are under way. The first limit allows a stream some thousands of renewals. */
+#define STREAM_MAX_BYTES (8u << 20)
+#define MEMBER_MAX_BYTES (64u << 20)
+
+struct part {
+    struct pipeline *pipeline;
+    struct rpc *rpc;
+    size_t bytes; /* its share of pipeline.bytes and of etcd.pipelined_bytes */
+    STAILQ_ENTRY(part) link;
+};
+
+struct pipeline {
+    struct rpc *stream;
+    STAILQ_HEAD(part_list, part) parts; /* in the order of their requests */
+    size_t bytes;
+    bool is_adding; /* so the stream is within rpc_advance, and goes on by itself */
+};
+
+static void drop_first(struct pipeline *p)
+{
+    struct part *first = STAILQ_FIRST(&p->parts);
+
+    STAILQ_REMOVE_HEAD(&p->parts, link);
+    p->bytes -= first->bytes;
+    p->stream->etcd->pipelined_bytes -= first->bytes;
+    rpc_close(first->rpc);
+    free(first);
+}
+
+/* ---- the hooks of the stream ---- */
+
+static bool has_parts(const struct rpc *stream)
+{
+    const struct pipeline *p = stream->kept;
+
+    return !STAILQ_EMPTY(&p->parts);
+}
+
+/* A stream without parts always gets one. So each makes progress, and a full one has a part whose
+ * end lets it go on. */
+static bool is_full(const struct rpc *stream)
+{
+    const struct pipeline *p = stream->kept;
+
+    if (!has_parts(stream))
+        return false;
+    return p->bytes >= STREAM_MAX_BYTES || stream->etcd->pipelined_bytes >= MEMBER_MAX_BYTES;
+}
+
+static void free_pipeline(struct rpc *stream)
+{
+    struct pipeline *p = stream->kept;
+
+    while (has_parts(stream))
+        drop_first(p);
+    free(p);
+}
+
+/* ---- answers ---- */
+
+/* The error of a part ends the stream, after the answers to the requests before it. */
+static void pass_on(struct rpc *stream, struct rpc *ended)
+{
+    CHECK(stream->status == GRPC_OK);
+    ended->report.is_answered = true;
+    ended->report.bytes_out = ended->answer.size;
+    stream->status = ended->status;
+    memcpy(stream->error, ended->error, sizeof stream->error);
+    bytes_append(&stream->answer, ended->answer.data, ended->answer.size);
+    rpc_send(stream);
+}
+
+static bool has_answer(const struct pipeline *p)
+{
+    const struct part *first = STAILQ_FIRST(&p->parts);
+
+    return first != NULL && rpc_has_ended(first->rpc);
+}
+
+/* An rpc without a client wakes its transport when it has ended, and keeps its answer. */
+static void on_part_ended(struct rpc *r)
+{
+    const struct part *ended = r->caller.connection;
+    struct pipeline *p = ended->pipeline;
+
+    if (!has_answer(p))
+        return;
+    while (has_answer(p) && p->stream->status == GRPC_OK) {
+        pass_on(p->stream, STAILQ_FIRST(&p->parts)->rpc);
+        drop_first(p);
+    }
+    if (!p->is_adding)
+        rpc_advance(p->stream);
+}
+
+/* ---- requests ---- */
+
+static struct pipeline *pipeline_of(struct rpc *stream)
+{
+    static const struct rpc_hooks hooks = {.goes_on = has_parts, .is_full = is_full, .end = free_pipeline};
+    struct pipeline *p = stream->kept;
+
+    if (p != NULL)
+        return p;
+    p = xcalloc(1, sizeof *p);
+    p->stream = stream;
+    STAILQ_INIT(&p->parts);
+    rpc_keep(stream, &hooks, p);
+    return p;
+}
+
+void pipeline_add(struct rpc *stream)
+{
+    static const struct rpc_transport transport = {.wake = on_part_ended};
+    struct pipeline *p = pipeline_of(stream);
+    struct part *part = xcalloc(1, sizeof *part);
+    struct rpc *r = rpc_new(stream->etcd, &transport, part);
+
+    CHECK(stream->course.state == RPC_IDLE);
+    r->method = stream->method;
+    r->report.is_part = true;
+    rpc_act_for(r, &stream->caller);
+
+    *part = (struct part){.pipeline = p, .rpc = r, .bytes = sizeof *r + stream->request_bytes.size};
+    STAILQ_INSERT_TAIL(&p->parts, part, link);
+    p->bytes += part->bytes;
+    stream->etcd->pipelined_bytes += part->bytes;
+
+    p->is_adding = true;
+    rpc_submit(r, bytes_view(&stream->request_bytes));
+    p->is_adding = false;
+}

@@ -1,0 +1,670 @@
+/* The course of an rpc: its beginning, its requests in turn, its output, and its end. */
+#include "etcd/rpc/rpc.h"
+
+#include <endian.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "etcd/message/message_json.h"
+#include "etcd/methods.h"
+#include "etcd/rpc/forward.h"
+#include "etcd/rpc/pipeline.h"
+#include "etcd/rpc/rpc_counts.h"
+#include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/rpc_report.h"
+#include "etcd/rpc/transport.h"
+#include "front/http2.h"
+#include "wire/protobuf.h"
+#include "wire/txn_output.h"
+
+#define NOT_COMPRESSED 0
+
+#define ETCD_REQUEST_BYTES (1536u << 10) /* the most that etcd takes by default */
+/* For a Txn that compares, puts and reads the longest key. */
+#define KEYS_BYTES   (16u << 10)
+#define MARGIN_BYTES (512u << 10) /* beyond a value that is larger than etcd's request */
+#define UNREAD_BYTES (256u << 10) /* of output that a client may leave unread for ever */
+
+static bool has_client(const struct rpc *r)
+{
+    return r->caller.transport->encode != NULL;
+}
+
+static bool is_counted(const struct rpc *r)
+{
+    return has_client(r) && r->method != NULL;
+}
+
+static uint64_t now_ms(const struct rpc *r)
+{
+    return r->api->loop->now_ms;
+}
+
+static enum http_stage server_stage(const struct rpc *r)
+{
+    return atomic_load(&r->api->http->stage);
+}
+
+static bool takes_many_requests(const struct rpc *r)
+{
+    return r->method != NULL && r->method->shape == RPC_BOTH_WAYS;
+}
+
+/* Whether this member has been without a leader for longer than an election takes. */
+static bool is_cut_off(const struct rpc *r)
+{
+    const uint64_t since_ms = r->etcd->leaderless_since_ms;
+
+    return since_ms != 0 && now_ms(r) >= since_ms + r->api->http->limits.leaderless_ms;
+}
+
+/* ---- the beginning ---- */
+
+size_t rpc_request_max(const struct etcd *e)
+{
+    const size_t value_max = (size_t)e->api->options.max_value_size;
+
+    if (value_max > ETCD_REQUEST_BYTES)
+        return value_max + MARGIN_BYTES;
+    return ETCD_REQUEST_BYTES + KEYS_BYTES;
+}
+
+/* Flow control lets one request and a window wait. Before them take_request leaves as many bytes
+ * that it has taken. */
+static size_t input_max(const struct etcd *e)
+{
+    return 2 * (FRAME_BYTES + rpc_request_max(e) + HTTP2_WINDOW_BYTES);
+}
+
+struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void *connection)
+{
+    struct rpc *r = xcalloc(1, sizeof *r);
+
+    r->api = e->api;
+    r->etcd = e;
+    r->caller = (struct rpc_caller){.transport = transport, .connection = connection, .address = "-"};
+    r->result = &r->api->scratch->result;
+    bytes_init(&r->request_bytes, BYTES_NO_LIMIT);
+    bytes_init(&r->txn_steps, BYTES_NO_LIMIT);
+    bytes_init(&r->fetched, TXN_OUTPUT_MAX);
+    bytes_init(&r->answer, BYTES_NO_LIMIT);
+    r->course.call = call_new(&r->api->calls, rpc_call_ended, r, &r->fetched, &r->report.stopwatch);
+    r->course.began_us = clock_now_us();
+    stopwatch_start(&r->report.stopwatch, TIME_RECEIVING, r->course.began_us);
+    bytes_init(&r->report.unknown_path, BYTES_NO_LIMIT);
+    bytes_init(&r->input.frames, input_max(e));
+    r->input.since_ms = now_ms(r);
+    bytes_init(&r->output.queued, BYTES_NO_LIMIT);
+    r->output.progress_ms = now_ms(r);
+    if (!has_client(r))
+        LIST_INSERT_HEAD(&e->clientless, r, course.link);
+    atomic_fetch_add(&r->api->http->in_flight, 1);
+    return r;
+}
+
+void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path)
+{
+    char text[RPC_ERROR_SIZE];
+
+    CHECK(r->method == NULL);
+    r->method = method;
+    if (is_counted(r))
+        rpc_counts_note_start(r);
+    if (method != NULL)
+        return;
+    bytes_append(&r->report.unknown_path, path.data, MIN(path.size, RPC_ERROR_SIZE));
+    method_explain_missing(path, text, sizeof text);
+    rpc_fail(r, GRPC_UNIMPLEMENTED, text);
+}
+
+void rpc_set_client(struct rpc *r, const char *address, const char *ip)
+{
+    const size_t size = strlen(ip) + 1;
+
+    CHECK(size <= sizeof r->caller.ip);
+    memcpy(r->caller.ip, ip, size);
+    r->caller.address = address;
+}
+
+void rpc_act_for(struct rpc *r, const struct rpc_caller *client)
+{
+    rpc_set_client(r, client->address, client->ip);
+    r->caller.user = client->user;
+    r->caller.has_token = client->has_token;
+}
+
+void rpc_set_credentials(struct rpc *r, struct view credentials, const struct certificate *certificate)
+{
+    r->caller.has_token = credentials.size > 0;
+    (void)users_identify(credentials, certificate, &r->caller.user);
+}
+
+/* These checks are made once. An rpc that has begun is ended by rpc_tick, if at all. */
+static void refuse_if_unavailable(struct rpc *r)
+{
+    if (!rpc_check_deadline(r))
+        return;
+    if (has_client(r) && server_stage(r) == HTTP_STOPPING)
+        rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
+    if (!r->caller.needs_leader || service_follows(r->api->node))
+        return;
+    /* The clients of a leader that has died come here during the election, and "no leader" would
+     * end their watches for good. So a new stream has the time that an open one has. */
+    if (!takes_many_requests(r) || is_cut_off(r))
+        rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
+}
+
+bool rpc_admit(struct rpc *r)
+{
+    if (!r->course.is_admitted)
+        refuse_if_unavailable(r);
+    r->course.is_admitted = true;
+    if (r->status != GRPC_OK)
+        return false;
+    if (!r->method->needs_no_token && !rpc_may(r, RIGHT_STATUS, NO_KEY, NO_KEY))
+        return false;
+    return rpc_has_room(r, r->input.frames.size);
+}
+
+void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state)
+{
+    CHECK(r->hooks == NULL);
+    CHECK(hooks->end != NULL);
+    r->hooks = hooks;
+    r->kept = state;
+}
+
+uint64_t rpc_unique_number(struct rpc *r)
+{
+    CHECK(!rpc_is_offloaded(r));
+    return ++r->etcd->last_number;
+}
+
+/* ---- the end ---- */
+
+void rpc_switch_time(struct rpc *r, enum time_use use)
+{
+    stopwatch_switch(&r->report.stopwatch, use, clock_now_us());
+}
+
+static void note_end(struct rpc *r)
+{
+    rpc_switch_time(r, TIME_SENDING);
+    r->report.status = rpc_counts_status(r);
+    if (is_counted(r))
+        rpc_counts_note_end(r);
+}
+
+/* Gives up all that the rpc waits for or keeps, except for its output. */
+static void end(struct rpc *r)
+{
+    const struct rpc_hooks *hooks = r->hooks;
+
+    CHECK(!rpc_is_offloaded(r));
+    if (r->course.state == RPC_CALLING)
+        call_abandon(r->course.call);
+    if (r->course.state == RPC_FORWARDED)
+        forward_cancel(r);
+    if (!rpc_has_ended(r))
+        note_end(r);
+    r->course.state = RPC_ENDED;
+    if (hooks != NULL)
+        hooks->end(r);
+    r->hooks = NULL;
+    r->kept = NULL;
+    bytes_clear(&r->input.frames);
+    r->input.taken = 0;
+}
+
+bool rpc_has_ended(const struct rpc *r)
+{
+    return r->course.state == RPC_ENDED;
+}
+
+static void keep_address(struct rpc *r)
+{
+    snprintf(r->report.address, sizeof r->report.address, "%s", r->caller.address);
+    r->caller.address = r->report.address;
+}
+
+/* If a step is offloaded, offload.c closes the rpc once more when that has returned. */
+void rpc_close(struct rpc *r)
+{
+    const bool was_closed = atomic_exchange(&r->course.is_closed, true);
+
+    if (!was_closed && !has_client(r))
+        LIST_REMOVE(r, course.link);
+    if (rpc_is_offloaded(r)) {
+        if (!was_closed)
+            keep_address(r);
+        return;
+    }
+    end(r);
+    rpc_report_end(r);
+    bytes_clear(&r->report.unknown_path);
+    bytes_clear(&r->request_bytes);
+    bytes_clear(&r->txn_steps);
+    bytes_clear(&r->fetched);
+    bytes_clear(&r->answer);
+    bytes_clear(&r->output.queued);
+    bytes_clear(&r->output.sending);
+    json_writer_free(r->parts.writer);
+    call_free(r->course.call);
+    atomic_fetch_sub(&r->etcd->held_bytes, r->course.held_bytes);
+    atomic_fetch_sub(&r->api->http->in_flight, 1);
+    loop_free_later(r->api->loop, &r->garbage, r);
+}
+
+/* ---- input ---- */
+
+void rpc_begin_frame(struct bytes *out, uint64_t bytes)
+{
+    const uint32_t size = htobe32((uint32_t)bytes);
+
+    bytes_append_char(out, NOT_COMPRESSED);
+    bytes_append(out, &size, sizeof size);
+}
+
+void rpc_end_frame(struct bytes *out, size_t begin)
+{
+    const uint32_t size = htobe32((uint32_t)(out->size - begin - FRAME_BYTES));
+
+    memcpy(out->data + begin + FRAME_FLAG_BYTES, &size, sizeof size);
+}
+
+size_t rpc_frame_size(const uint8_t *frame)
+{
+    uint32_t size = 0;
+
+    memcpy(&size, frame + FRAME_FLAG_BYTES, sizeof size);
+    return be32toh(size);
+}
+
+void rpc_append_frame(struct bytes *out, struct view message)
+{
+    rpc_begin_frame(out, message.size);
+    bytes_append(out, message.data, message.size);
+}
+
+void rpc_add_input(struct rpc *r, struct view frames)
+{
+    if (rpc_has_ended(r) || (r->course.has_request && !takes_many_requests(r)))
+        return;
+    bytes_append(&r->input.frames, frames.data, frames.size);
+}
+
+/* Such a request is there at once, so none of its time is for receiving. */
+void rpc_add_request(struct rpc *r, struct view request)
+{
+    stopwatch_switch_from_last(&r->report.stopwatch, TIME_STORE);
+    rpc_append_frame(&r->input.frames, request);
+}
+
+void rpc_submit(struct rpc *r, struct view request)
+{
+    rpc_add_request(r, request);
+    r->input.has_ended = true;
+    rpc_advance(r);
+}
+
+/* Whether a request has come in part, is due, or waits for its turn. */
+static bool is_receiving(const struct rpc *r)
+{
+    if (takes_many_requests(r))
+        return r->input.frames.size > 0;
+    return !r->course.has_request;
+}
+
+/* Whether a request has come whole, and waits for its turn. */
+static bool has_backlog(const struct rpc *r)
+{
+    const struct rpc_input *input = &r->input;
+    const size_t left = input->frames.size - input->taken;
+    size_t size;
+
+    if (left < FRAME_BYTES)
+        return false;
+    size = rpc_frame_size(input->frames.data + input->taken);
+    /* One that is too large will be refused, so the rest of it is not asked for. */
+    return size > rpc_request_max(r->etcd) || left >= FRAME_BYTES + size;
+}
+
+/* Moves the next request to r->request_bytes. False: none has come whole, or the rpc has failed. */
+static bool take_request(struct rpc *r)
+{
+    struct rpc_input *input = &r->input;
+    const size_t left = input->frames.size - input->taken;
+    const uint8_t *frame;
+    size_t size;
+
+    if (left < FRAME_BYTES)
+        return false;
+    frame = input->frames.data + input->taken;
+    size = rpc_frame_size(frame);
+    if (frame[0] != NOT_COMPRESSED) {
+        rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd takes no compressed messages");
+        return false;
+    }
+    if (size > rpc_request_max(r->etcd)) {
+        rpc_fail(r, GRPC_INVALID, "request is too large");
+        return false;
+    }
+    if (left < FRAME_BYTES + size)
+        return false;
+    bytes_reset(&r->request_bytes);
+    bytes_append(&r->request_bytes, frame + FRAME_BYTES, size);
+    input->taken += FRAME_BYTES + size;
+    input->is_marked = input->marked >= FRAME_BYTES + size;
+    input->marked = input->is_marked ? input->marked - (FRAME_BYTES + size) : 0;
+    /* Thousands of requests may wait, so the rest is not moved to the front each time. */
+    if (input->taken >= input->frames.size - input->taken) {
+        bytes_consume(&input->frames, input->taken);
+        input->taken = 0;
+    }
+    return true;
+}
+
+void rpc_mark_input(struct rpc *r)
+{
+    r->input.marked = r->input.frames.size - r->input.taken;
+}
+
+bool rpc_request_is_marked(const struct rpc *r)
+{
+    return r->input.is_marked;
+}
+
+/* ---- output ---- */
+
+void rpc_answer(struct rpc *r, const void *response)
+{
+    /* The header is the first field of every response, also of the one that has no other. */
+    pb_nest(&r->answer, etcd_empty, &r->header);
+    if (response != NULL)
+        pb_encode(&r->answer, r->method->response, response);
+}
+
+bool rpc_can_send_parts(const struct rpc *r)
+{
+    return has_client(r) && r->method->shape == RPC_UNARY;
+}
+
+void rpc_begin_parts(struct rpc *r, uint64_t size)
+{
+    CHECK(rpc_can_send_parts(r));
+    r->parts = (struct rpc_parts){.size = size};
+}
+
+void rpc_end_parts(struct rpc *r)
+{
+    r->parts.is_last = true;
+}
+
+/* Records that were measured and then read may differ if the store is damaged, or was replaced. */
+static void check_part(struct rpc *r)
+{
+    const uint64_t end = r->parts.sent + r->answer.size;
+
+    if (end > r->parts.size || (r->parts.is_last && end < r->parts.size))
+        rpc_fail(r, GRPC_UNAVAILABLE, "the store of this member has changed during the answer: ask again");
+}
+
+void rpc_send(struct rpc *r)
+{
+    const size_t size = r->answer.size;
+
+    if (r->parts.size > 0)
+        check_part(r);
+    if (!has_client(r) || r->answer.size == 0 || r->status != GRPC_OK)
+        return;
+    rpc_counts_note_response(r);
+    r->caller.transport->encode(r, &r->output.queued);
+    if (r->parts.size > 0)
+        r->parts.sent += size;
+    bytes_clear(&r->answer);
+}
+
+void rpc_begin_encoded(struct rpc *r, uint64_t size)
+{
+    CHECK(has_client(r));
+    CHECK(size <= INT32_MAX);
+    rpc_counts_note_response(r);
+    rpc_begin_frame(&r->output.queued, size);
+}
+
+struct bytes *rpc_encoded_output(struct rpc *r)
+{
+    return &r->output.queued;
+}
+
+bool rpc_is_idle(const struct rpc *r)
+{
+    return r->course.state == RPC_IDLE;
+}
+
+static bool output_has_room(const struct rpc *r)
+{
+    return r->output.queued.size < RPC_UNSENT_MAX_BYTES;
+}
+
+bool rpc_may_send(const struct rpc *r)
+{
+    return output_has_room(r) && !rpc_memory_is_spent(r);
+}
+
+bool rpc_has_output(const struct rpc *r)
+{
+    if (r->output.sent < r->output.sending.size)
+        return true;
+    return !rpc_is_offloaded(r) && r->output.queued.size > 0;
+}
+
+/* All of `sending` is sent, so the queued responses take its place, and there is room for more. */
+static void refill_output(struct rpc *r)
+{
+    bytes_clear(&r->output.sending);
+    r->output.sending = bytes_move(&r->output.queued);
+    r->output.sent = 0;
+    if (r->hooks != NULL && r->hooks->drained != NULL)
+        r->hooks->drained(r);
+    if (r->course.state == RPC_IDLE)
+        rpc_advance(r);
+}
+
+struct view rpc_peek_output(struct rpc *r)
+{
+    struct rpc_output *output = &r->output;
+
+    output->progress_ms = now_ms(r);
+    if (output->sent == output->sending.size && !rpc_is_offloaded(r))
+        refill_output(r);
+    if (output->sending.size == 0)
+        return view_of_text("");
+    return view_of(output->sending.data + output->sent, output->sending.size - output->sent);
+}
+
+void rpc_consume_output(struct rpc *r, size_t size)
+{
+    CHECK(size <= r->output.sending.size - r->output.sent);
+    r->output.sent += size;
+    r->report.bytes_out += size;
+}
+
+void rpc_count_bytes(struct rpc *r)
+{
+    const size_t before = r->course.held_bytes;
+
+    r->course.held_bytes = sizeof *r + r->input.frames.capacity + r->request_bytes.size + r->fetched.size +
+                           r->output.queued.size + r->output.sending.size;
+    if (r->parts.writer != NULL)
+        r->course.held_bytes += r->parts.size;
+    /* If it holds less than before, the difference wraps round, and so does the sum. */
+    atomic_fetch_add(&r->etcd->held_bytes, r->course.held_bytes - before);
+}
+
+/* ---- from one request to the next ---- */
+
+void rpc_handle(struct rpc *r)
+{
+    CHECK(loop_is_this_thread(r->api->loop));
+    CHECK(r->course.state == RPC_IDLE);
+    bytes_reset(&r->txn_steps);
+    r->method->handle(r);
+}
+
+static void begin_request(struct rpc *r)
+{
+    r->course.has_request = true;
+    r->course.began_us = clock_now_us();
+    stopwatch_switch(&r->report.stopwatch, TIME_STORE, r->course.began_us);
+    r->report.bytes_in += r->request_bytes.size;
+    r->input.since_ms = now_ms(r);
+    r->forwarding.id = 0;
+    r->forwarding.has_met_non_leader = false;
+    if (is_counted(r))
+        rpc_counts_note_request(r);
+    if (r->method->is_pipelined && has_client(r)) {
+        pipeline_add(r);
+        return;
+    }
+    r->report.is_decoded = rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request);
+    if (r->report.is_decoded)
+        rpc_handle(r);
+}
+
+static bool handler_goes_on(const struct rpc *r)
+{
+    return r->hooks != NULL && r->hooks->goes_on != NULL && r->hooks->goes_on(r);
+}
+
+static bool handler_is_full(const struct rpc *r)
+{
+    return r->hooks != NULL && r->hooks->is_full != NULL && r->hooks->is_full(r);
+}
+
+/* The client sends no more, and no whole request is left. */
+static void end_with_input(struct rpc *r)
+{
+    if (r->input.frames.size > 0 || !takes_many_requests(r))
+        rpc_fail(r, GRPC_INTERNAL, "the request is incomplete");
+    end(r);
+}
+
+/* Sends the answer of the last step, and does the next thing that an idle rpc can. Returns whether
+ * that was a request, after which there may be more to do. */
+static bool proceed(struct rpc *r)
+{
+    const bool had_room = output_has_room(r);
+
+    rpc_send(r);
+    if (r->course.next != NULL) {
+        if (had_room)
+            rpc_offload(r, r->course.next);
+        return false;
+    }
+    if (r->course.has_request && !takes_many_requests(r)) {
+        end(r);
+        return false;
+    }
+    if (had_room && !handler_is_full(r) && take_request(r)) {
+        begin_request(r);
+        return true;
+    }
+    if (r->input.frames.overflow)
+        rpc_fail(r, GRPC_EXHAUSTED, "too many requests");
+    else if (had_room && r->input.has_ended && !handler_goes_on(r))
+        end_with_input(r);
+    return false;
+}
+
+void rpc_advance(struct rpc *r)
+{
+    bool has_more = true;
+
+    CHECK(loop_is_this_thread(r->api->loop));
+    if (!r->course.is_admitted || is_receiving(r))
+        (void)rpc_admit(r);
+    while (has_more && r->course.state == RPC_IDLE && r->status == GRPC_OK)
+        has_more = proceed(r);
+    if (rpc_is_offloaded(r))
+        return;
+    if (r->status != GRPC_OK || rpc_has_ended(r))
+        end(r);
+    rpc_count_bytes(r);
+    if (r->caller.transport->ask_for_input != NULL && !has_backlog(r))
+        r->caller.transport->ask_for_input(r);
+    if (rpc_has_ended(r) || r->output.queued.size > 0)
+        r->caller.transport->wake(r);
+}
+
+/* ---- time ---- */
+
+static bool reads_too_slowly(struct rpc *r)
+{
+    struct rpc_output *output = &r->output;
+    const size_t unread = output->queued.size + output->sending.size - output->sent;
+    const bool holds_up_input = has_backlog(r) && !output_has_room(r);
+
+    if (unread < UNREAD_BYTES && !holds_up_input)
+        output->progress_ms = now_ms(r);
+    return now_ms(r) >= output->progress_ms + r->api->http->limits.stream_stall_ms;
+}
+
+static bool sends_too_slowly(struct rpc *r)
+{
+    const uint64_t allowed_ms = r->api->http->limits.body_ms + r->input.frames.size / HTTP_BYTES_A_MS;
+
+    if (!is_receiving(r) || has_backlog(r))
+        r->input.since_ms = now_ms(r);
+    return now_ms(r) >= r->input.since_ms + allowed_ms;
+}
+
+/* A stream or a wait for a lock has no end of its own that a stopping server could wait for. */
+static bool must_yield_to_stop(const struct rpc *r)
+{
+    const bool is_endless = takes_many_requests(r) || r->method->may_wait_for_ever;
+
+    return is_endless && has_client(r) && server_stage(r) != HTTP_SERVING;
+}
+
+/* A write is left to its own deadline, because "no leader" would say that it was not applied. */
+static bool has_lost_leader(const struct rpc *r)
+{
+    return r->caller.needs_leader && !r->course.writes && is_cut_off(r);
+}
+
+static void tick_running(struct rpc *r)
+{
+    if (!rpc_check_deadline(r)) {
+        rpc_advance(r);
+        return;
+    }
+    if (must_yield_to_stop(r))
+        rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
+    else if (has_lost_leader(r))
+        rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
+    else
+        forward_tick(r);
+    if (r->hooks != NULL && r->hooks->tick != NULL)
+        r->hooks->tick(r);
+    if (r->course.has_request || r->status != GRPC_OK)
+        rpc_advance(r);
+}
+
+bool rpc_tick(struct rpc *r)
+{
+    bool is_slow_reader, is_slow_sender;
+
+    if (rpc_is_offloaded(r)) {
+        offload_tick(r);
+        return true;
+    }
+    is_slow_reader = reads_too_slowly(r);
+    is_slow_sender = sends_too_slowly(r);
+    if (r->method != NULL && !rpc_has_ended(r))
+        tick_running(r);
+    return !is_slow_reader && !is_slow_sender;
+}

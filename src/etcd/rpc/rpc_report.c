@@ -1,0 +1,139 @@
+#include "etcd/rpc/rpc_report.h"
+
+#include "api_common/activity.h"
+#include "api_common/request_end.h"
+#include "base/clock.h"
+#include "etcd/kv/kv_op.h"
+#include "etcd/rpc/rpc_counts.h"
+#include "etcd/rpc/transport.h"
+#include "wire/protobuf.h"
+
+/* ---- the key or the lease that a request is about ---- */
+
+static void note_range(struct ended_request *ended, struct view key, struct view range_end)
+{
+    ended->key = key;
+    ended->range_end = range_end;
+}
+
+static void note_first_operation(struct ended_request *ended, struct view operations)
+{
+    struct view first;
+    struct kv_op op;
+
+    if (!pb_take(&operations, &first) || kv_op_decode(first, &op) != 0)
+        return;
+    switch (op.kind) {
+    case KV_OP_RANGE:
+        note_range(ended, op.request.range.key, op.request.range.range_end);
+        break;
+    case KV_OP_PUT:
+        ended->key = op.request.put.key;
+        break;
+    case KV_OP_DELETE:
+        note_range(ended, op.request.erase.key, op.request.erase.range_end);
+        break;
+    case KV_OP_TXN:
+        break;
+    }
+}
+
+static void note_txn(struct ended_request *ended, const struct etcd_txn_request *txn)
+{
+    struct view comparisons = txn->compare, first;
+    struct etcd_compare compare;
+
+    if (pb_take(&comparisons, &first) && pb_decode(etcd_compare, first, &compare))
+        note_range(ended, compare.key, compare.range_end);
+    else
+        note_first_operation(ended, txn->success);
+}
+
+static void note_leader_key(struct ended_request *ended, struct view encoded)
+{
+    struct etcd_leader_key leader;
+
+    if (pb_decode(etcd_leader_key, encoded, &leader))
+        ended->key = leader.key;
+}
+
+/* A stream of watches has many keys, and so none here. */
+static void note_subject(struct ended_request *ended, const struct pb_field *message, const union rpc_request *q)
+{
+    if (message == etcd_put_request)
+        ended->key = q->put.key;
+    else if (message == etcd_range_request)
+        note_range(ended, q->range.key, q->range.range_end);
+    else if (message == etcd_txn_request)
+        note_txn(ended, &q->txn);
+    else if (message == etcd_delete_request)
+        note_range(ended, q->erase.key, q->erase.range_end);
+    else if (message == etcd_lease_request)
+        ended->lease = (uint64_t)q->lease.ID;
+    else if (message == etcd_lock_request)
+        ended->key = q->lock.name;
+    else if (message == etcd_unlock_request)
+        ended->key = q->unlock.key;
+    else if (message == etcd_campaign_request)
+        ended->key = q->campaign.name;
+    else if (message == etcd_leader_request)
+        ended->key = q->leader.name;
+    else if (message == etcd_proclaim_request)
+        note_leader_key(ended, q->proclaim.leader);
+}
+
+/* ---- the end ---- */
+
+static enum outcome outcome_of(const struct rpc *r)
+{
+    if (!r->report.is_answered || r->status == GRPC_DEADLINE)
+        return OUTCOME_ABANDONED;
+    return outcome_of_status(rpc_http_status(r));
+}
+
+static bool is_reported(const struct rpc *r)
+{
+    if (r->report.is_part)
+        return true;
+    if (r->caller.transport->encode == NULL) /* it has no client */
+        return false;
+    return r->method == NULL || !r->method->is_pipelined || !r->course.has_request;
+}
+
+void rpc_report_end(struct rpc *r)
+{
+    struct stopwatch *stopwatch = &r->report.stopwatch;
+    struct ended_request ended;
+
+    if (!is_reported(r))
+        return;
+    stopwatch_switch(stopwatch, stopwatch->use, clock_now_us());
+    ended = (struct ended_request){
+        .type = rpc_counts_type(r),
+        .address = r->caller.address,
+        .ip = r->caller.ip,
+        .user = &r->caller.user,
+        .path = bytes_view(&r->report.unknown_path),
+        .bytes_in = r->report.bytes_in,
+        .bytes_out = r->report.bytes_out,
+        .outcome = outcome_of(r),
+        .status = grpc_code_names[r->report.status],
+        .http_status = rpc_http_status(r),
+        .ended_us = stopwatch->since_us,
+        .duration_us = time_spent_total_us(&stopwatch->spent),
+        .spent = &stopwatch->spent,
+    };
+    if (r->report.is_decoded)
+        note_subject(&ended, r->method->request, &r->request);
+    request_ended(r->api, &ended);
+}
+
+void rpc_report_refused_watch(const struct rpc *r, struct view key)
+{
+    const struct counted_request refused = {.client = view_of_text(r->caller.ip),
+                                            .user = view_of_text(users_proven_name(&r->caller.user)),
+                                            .key = key,
+                                            .load = {.requests = 1, .refused = 1}};
+
+    activity_count(r->api->activity, clock_now_us(), &refused);
+}

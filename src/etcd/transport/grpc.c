@@ -1,0 +1,266 @@
+/* gRPC: each stream of HTTP/2 is one rpc. Its path names the method, its body has the messages in
+ * frames, and its trailers have the status. A request that is not of gRPC is told to use HTTP/1.1,
+ * where the plain API is. */
+#include "etcd/transport/grpc.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "api_common/answer.h"
+#include "api_common/answer_counts.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "etcd/etcd.h"
+#include "etcd/methods.h"
+#include "etcd/rpc/transport.h"
+#include "front/http2.h"
+#include "front/reply.h"
+
+#define CONTENT_TYPE "application/grpc"
+#define HEAD_FIELDS  2
+
+struct grpc_stream {
+    struct http2_stream *stream;
+    struct rpc *rpc;
+    bool is_post;
+    bool has_content_type; /* that of gRPC */
+};
+
+/* Other subtypes, such as +json and -web, have other bytes in their bodies. */
+static bool is_content_type(struct view value)
+{
+    const struct view type = text_trim(text_cut(&value, ';'), " \t");
+
+    return text_equals_in_any_case(type, CONTENT_TYPE) || text_equals_in_any_case(type, CONTENT_TYPE "+proto");
+}
+
+/* ---- the answer ---- */
+
+static void encode(struct rpc *r, struct bytes *out)
+{
+    if (r->parts.sent == 0)
+        rpc_begin_frame(out, r->parts.size > 0 ? r->parts.size : r->answer.size);
+    if (out->size > 0) {
+        bytes_append_and_discard(out, bytes_view(&r->answer));
+        return;
+    }
+    bytes_clear(out); /* a later part needs no copy */
+    *out = bytes_move(&r->answer);
+}
+
+static void fill_head(struct http2_field fields[HEAD_FIELDS])
+{
+    fields[0] = (struct http2_field){":status", view_of_text("200")}; /* also for an error */
+    fields[1] = (struct http2_field){"content-type", view_of_text(CONTENT_TYPE)};
+}
+
+/* grpc-message has only printable ASCII; other bytes are percent-encoded. */
+static struct view encode_error(const char *error, struct bytes *out)
+{
+    bytes_reset(out);
+    for (const char *p = error; *p != '\0'; p++) {
+        if (*p >= ' ' && *p <= '~' && *p != '%')
+            bytes_append_char(out, *p);
+        else
+            bytes_printf(out, "%%%02X", (uint8_t)*p);
+    }
+    return bytes_view(out);
+}
+
+/* The duration of a stream or a wait says nothing about the server, so it counts as none. */
+static void count_answer(const struct rpc *r)
+{
+    uint64_t duration_us = 0;
+
+    if (r->method != NULL && rpc_counts_has_durations(r->method))
+        duration_us = clock_now_us() - r->course.began_us;
+    answer_counts_note(&r->api->scratch->counts, METHOD_POST, rpc_http_status(r), duration_us);
+}
+
+/* Sends the status, which closes the stream and the rpc. An rpc without a response has it in its
+ * head, and any other in its trailers. */
+static void finish(struct grpc_stream *s)
+{
+    struct rpc *r = s->rpc;
+    struct http2_field fields[HTTP2_FIELDS_MAX];
+    size_t count = 0;
+    char status[12] = "0";
+
+    if (!http2_has_responded(s->stream)) {
+        fill_head(fields);
+        count = HEAD_FIELDS;
+    }
+    if (r->status != GRPC_OK)
+        snprintf(status, sizeof status, "%d", r->status);
+    fields[count++] = (struct http2_field){"grpc-status", view_of_text(status)};
+    if (r->error[0] != '\0')
+        fields[count++] = (struct http2_field){"grpc-message", encode_error(r->error, &r->api->scratch->text)};
+    count_answer(r);
+    r->report.is_answered = true;
+    if (rpc_needs_new_connection(r))
+        http2_ask_to_reconnect(s->stream);
+    http2_finish(s->stream, fields, count);
+}
+
+static void wake(struct rpc *r)
+{
+    struct grpc_stream *s = r->caller.connection;
+    struct http2_field head[HEAD_FIELDS];
+
+    if (http2_has_responded(s->stream)) {
+        http2_resume(s->stream);
+    } else if (rpc_has_output(r)) {
+        fill_head(head);
+        http2_respond(s->stream, head, HEAD_FIELDS);
+    } else {
+        finish(s);
+    }
+}
+
+static enum http2_body on_read(void *state, uint8_t *buffer, size_t size, size_t *written)
+{
+    struct grpc_stream *s = state;
+    const struct view output = rpc_peek_output(s->rpc);
+
+    *written = MIN(size, output.size);
+    memcpy(buffer, output.data, *written);
+    rpc_consume_output(s->rpc, *written);
+    if (rpc_has_output(s->rpc))
+        return HTTP2_BODY_GOES_ON;
+    if (rpc_has_ended(s->rpc)) {
+        finish(s);
+        return HTTP2_BODY_ENDS;
+    }
+    return *written > 0 ? HTTP2_BODY_GOES_ON : HTTP2_BODY_PAUSES;
+}
+
+/* ---- the request ---- */
+
+static void ask_for_input(struct rpc *r)
+{
+    struct grpc_stream *s = r->caller.connection;
+
+    http2_ask_for_input(s->stream);
+}
+
+static void *on_open(void *etcd, struct http2_stream *stream)
+{
+    static const struct rpc_transport transport = {.encode = encode, .wake = wake, .ask_for_input = ask_for_input};
+    struct grpc_stream *s = xcalloc(1, sizeof *s);
+
+    s->stream = stream;
+    s->rpc = rpc_new(etcd, &transport, s);
+    rpc_set_client(s->rpc, http2_address(stream), http2_ip(stream));
+    rpc_set_credentials(s->rpc, view_of_text(""), http2_certificate(stream)); /* until a token */
+    return s;
+}
+
+/* Its path has named a method, or has made the rpc fail. */
+static bool has_path(const struct rpc *r)
+{
+    return r->method != NULL || r->status != GRPC_OK;
+}
+
+static void on_header(void *state, const char *name, struct view value)
+{
+    struct grpc_stream *s = state;
+    struct rpc *r = s->rpc;
+    /* etcd's own clients use the first name. */
+    const bool names_token = strcmp(name, "token") == 0 || strcmp(name, "authorization") == 0;
+
+    if (strcmp(name, ":path") == 0 && !has_path(r))
+        rpc_set_method(r, method_of_grpc_path(value), value);
+    else if (strcmp(name, ":method") == 0)
+        s->is_post = view_equal(value, view_of_text("POST"));
+    else if (strcmp(name, "content-type") == 0)
+        s->has_content_type = is_content_type(value);
+    else if (names_token && !r->caller.has_token)
+        rpc_set_credentials(r, value, http2_certificate(s->stream));
+    else if (strcmp(name, "grpc-timeout") == 0)
+        rpc_set_timeout(r, value);
+    else if (strcmp(name, "hasleader") == 0)
+        r->caller.needs_leader = view_equal(value, view_of_text("true"));
+}
+
+static void on_data(void *state, struct view data)
+{
+    struct grpc_stream *s = state;
+
+    rpc_add_input(s->rpc, data);
+}
+
+static void on_received(void *state, bool request_has_ended)
+{
+    struct grpc_stream *s = state;
+
+    if (!s->is_post || !s->has_content_type || !has_path(s->rpc)) {
+        rpc_fail(s->rpc, GRPC_UNIMPLEMENTED, "not a request of gRPC"); /* for its report */
+        s->rpc->report.is_answered = true;
+        http2_refuse(s->stream);
+        return;
+    }
+    s->rpc->input.has_ended = request_has_ended;
+    rpc_advance(s->rpc);
+}
+
+static bool on_tick(void *state)
+{
+    struct grpc_stream *s = state;
+
+    return rpc_tick(s->rpc);
+}
+
+static void on_close(void *state)
+{
+    struct grpc_stream *s = state;
+
+    rpc_close(s->rpc);
+    free(s);
+}
+
+const struct http2_protocol etcd_grpc_protocol = {
+    .open = on_open,
+    .header = on_header,
+    .data = on_data,
+    .received = on_received,
+    .read = on_read,
+    .tick = on_tick,
+    .close = on_close,
+};
+
+/* ---- in HTTP/1.1 ---- */
+
+#define NEEDS_HTTP2 "gRPC needs HTTP/2, but this call came in HTTP/1.1: have the proxy offer h2 alone (ALPN)"
+
+bool grpc_is_path(struct view path)
+{
+    static const char *const packages[] = {"/etcdserverpb.", "/grpc.health.", "/v3lockpb.", "/v3electionpb."};
+
+    for (size_t i = 0; i < sizeof packages / sizeof packages[0]; i++)
+        if (view_starts_with(path, view_of_text(packages[i])))
+            return true;
+    return false;
+}
+
+/* With TLS raftd chooses HTTP/1.1 if it is offered, because the plain API needs that. So a proxy
+ * that offers both protocols sends its calls here. */
+void grpc_refuse_http1(struct http_request *request)
+{
+    const struct view *headers = request->head.fields.headers;
+
+    if (request->head.method != METHOD_POST || !is_content_type(headers[HEADER_CONTENT_TYPE])) {
+        answer_error(request, 404, "no_such_path",
+                     "no such path: those of gRPC take only a POST of " CONTENT_TYPE " in HTTP/2");
+        return;
+    }
+    http_reply_number(request, "grpc-status", GRPC_UNIMPLEMENTED);
+    http_reply_header(request, "grpc-message", "raftd: " NEEDS_HTTP2);
+    /* Libraries of gRPC send this header. They show the message only for 200 without a body. */
+    if (headers[HEADER_TE].data != NULL)
+        answer_send(request, &(struct answer){.status = 200, .type = CONTENT_TYPE});
+    else
+        answer_error(request, 505, "bad_request", NEEDS_HTTP2);
+}

@@ -1,0 +1,224 @@
+/* The three requests on a stream of watches: create, cancel, and the request for progress, by which
+ * a client asks up to which revision all its watches have had their events. */
+#include "etcd/watch/watch.h"
+
+#include <sys/param.h>
+
+#include "api_common/feed.h"
+#include "base/check.h"
+#include "etcd/message/key_range.h"
+#include "etcd/rpc/rpc_report.h"
+#include "etcd/watch/watch_events.h"
+#include "etcd/watch/watch_stream.h"
+
+#define WATCHES_MAX 1000000 /* of both APIs on this member */
+#define NO_WATCH_ID (-1)    /* in a response that is about no single watch */
+
+/* ---- create ---- */
+
+/* An empty key stands for the first of all keys. */
+static struct txn_step range_of(const struct etcd_watch_create *q)
+{
+    return key_range_step(TXN_READ, q->key.size > 0 ? q->key : KEY_RANGE_FIRST_KEY, q->range_end);
+}
+
+/* The cancel_reason, in etcd's words. NULL: the watch can be created. */
+static const char *find_fault(const struct watch_stream *s, const struct etcd_watch_create *q,
+                              const struct txn_step *range)
+{
+    if (key_range_is_empty(range))
+        return "mvcc: watcher range is empty";
+    if (q->watch_id != 0 && watch_stream_find(s, q->watch_id) != NULL)
+        return "mvcc: duplicate watch ID provided on the WatchStream";
+    if (q->start_revision < 0)
+        return "etcdserver: " ETCD_COMPACTED;
+    if (watch_stream_feed(s)->count >= WATCHES_MAX)
+        return "etcdserver: too many requests";
+    return NULL;
+}
+
+/* An error would end the other watches of the stream, too. So etcd answers that the watch is
+ * created and cancelled at once. */
+static void refuse(struct watch_stream *s, struct view key, const char *reason)
+{
+    const struct etcd_watch_response refusal = {
+        .watch_id = NO_WATCH_ID, .created = true, .canceled = true, .cancel_reason = view_of_text(reason)};
+
+    rpc_report_refused_watch(s->rpc, key);
+    watch_stream_respond(s, (uint64_t)s->rpc->header.revision, &refusal);
+}
+
+/* The entry after which the watch begins. */
+static raft_index start_index(const struct rpc *r, int64_t start_revision)
+{
+    const raft_index start = (raft_index)start_revision;
+
+    if (start_revision == 0)
+        return r->read_index;
+    /* The entries after the store's revision, up to the barrier, have changed no key. A watch that
+     * begins among them can pass over them, wherever the floor is. */
+    if (start_revision > r->header.revision && start <= r->read_index)
+        return r->read_index;
+    return start - 1;
+}
+
+static void create(struct watch_stream *s, const struct etcd_watch_create *q)
+{
+    struct rpc *r = s->rpc;
+    const struct txn_step range = range_of(q);
+    struct range_watch *w = NULL;
+    const char *fault = NULL;
+
+    if (!watch_stream_may_read(s, &range)) {
+        rpc_log_refusal(r);
+        refuse(s, q->key, WATCH_DENIED);
+        return;
+    }
+    fault = find_fault(s, q, &range);
+    if (fault != NULL) {
+        refuse(s, q->key, fault);
+        return;
+    }
+    w = watch_stream_add(s, q, &range, start_index(r, q->start_revision), watch_events_serve);
+    watch_stream_respond(s, (uint64_t)r->header.revision,
+                         &(struct etcd_watch_response){.watch_id = w->id, .created = true});
+    if (q->start_revision != 0 && !feed_admits(watch_stream_feed(s), w->in_feed.index))
+        watch_events_cancel_as_compacted(w);
+}
+
+/* ---- progress and cancel ---- */
+
+/* As in etcd, the request gets no answer if a watch lags. The client asks again. */
+static void answer_progress(struct watch_stream *s)
+{
+    struct feed *feed = watch_stream_feed(s);
+    struct range_watch *w = NULL;
+    bool all_are_current = true;
+    bool feed_has_more = true;
+
+    while (feed_has_more)
+        feed_has_more = feed_advance(feed);
+
+    /* A turn may free its watch. */
+    w = TAILQ_FIRST(&s->watches);
+    while (w != NULL) {
+        struct range_watch *next = TAILQ_NEXT(w, link);
+
+        if (!watch_events_send(w))
+            all_are_current = false;
+        w = next;
+    }
+    if (all_are_current)
+        watch_stream_respond(s, feed->store_revision, &(struct etcd_watch_response){.watch_id = NO_WATCH_ID});
+}
+
+/* As in etcd, an unknown id gets no answer. */
+static void cancel(struct watch_stream *s, int64_t id)
+{
+    struct range_watch *w = watch_stream_find(s, id);
+
+    if (w != NULL)
+        watch_events_cancel(w, (struct etcd_watch_response){.canceled = true});
+}
+
+/* ---- the barrier before a create or a request for progress ---- */
+
+static bool is_create(const struct rpc *r)
+{
+    return r->request.watch.create_request.data != NULL;
+}
+
+static bool needs_barrier(const struct rpc *r)
+{
+    return is_create(r) || r->request.watch.progress_request.data != NULL;
+}
+
+/* All zero if the request is of another kind. */
+static struct etcd_watch_create create_request_of(const struct rpc *r)
+{
+    struct etcd_watch_create q;
+
+    /* watch_handle_request has decoded it before. */
+    CHECK(pb_decode(etcd_watch_create, r->request.watch.create_request, &q));
+    return q;
+}
+
+static void answer_as_of_barrier(struct watch_stream *s)
+{
+    struct rpc *r = s->rpc;
+    const struct etcd_watch_create q = create_request_of(r);
+
+    r->header.revision = (int64_t)s->barrier_revision; /* each response changes it */
+    if (is_create(r))
+        create(s, &q);
+    else
+        answer_progress(s);
+}
+
+static void after_barrier(struct rpc *r)
+{
+    struct watch_stream *s = watch_stream_of(r);
+    struct feed *feed = watch_stream_feed(s);
+
+    if (!rpc_check_result(r))
+        return;
+    /* The feed does not follow the store's revision while it has no watches. */
+    feed->store_revision = MAX(feed->store_revision, r->result->store_revision);
+    s->barrier_revision = r->result->store_revision;
+    s->barrier_ms = r->api->loop->now_ms;
+    answer_as_of_barrier(s);
+}
+
+static void after_linearizable_barrier(struct rpc *r)
+{
+    if (r->result->code == SERVICE_NO_QUORUM)
+        rpc_barrier(r, SERVICE_STALE, after_barrier);
+    else
+        after_barrier(r);
+}
+
+/* A new watch must not send a write that was acknowledged before it, and progress should include
+ * that write, so the barrier is linearizable. But clients of etcd expect to get a watch even from a
+ * member without a quorum, which begins it where its own store is. */
+static void await_present(struct rpc *r)
+{
+    rpc_mark_input(r);
+    if (service_follows(r->api->node))
+        rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
+    else
+        rpc_barrier(r, SERVICE_STALE, after_barrier);
+}
+
+/* The request came before the last round to the majority began, so it needs no other. It still has
+ * a stale barrier if the last one is old: the floor may have moved on while the client was slow. A
+ * request for progress always has one. It visits every watch of the stream, and the barrier lets
+ * other clients come between two such requests. */
+static void share_round(struct watch_stream *s)
+{
+    const bool is_fresh = s->barrier_ms == s->rpc->api->loop->now_ms;
+
+    if (is_fresh && is_create(s->rpc))
+        answer_as_of_barrier(s);
+    else
+        rpc_barrier(s->rpc, SERVICE_STALE, after_barrier);
+}
+
+void watch_handle_request(struct rpc *r)
+{
+    const struct etcd_watch_request *q = &r->request.watch;
+    struct watch_stream *s = watch_stream_of(r);
+    struct etcd_watch_create to_create;
+    struct etcd_watch_cancel to_cancel;
+
+    if (!rpc_decode(r, etcd_watch_create, q->create_request, &to_create))
+        return;
+    if (!rpc_decode(r, etcd_watch_cancel, q->cancel_request, &to_cancel))
+        return;
+
+    if (needs_barrier(r) && rpc_request_is_marked(r))
+        share_round(s);
+    else if (needs_barrier(r))
+        await_present(r);
+    else if (q->cancel_request.data != NULL)
+        cancel(s, to_cancel.watch_id);
+}

@@ -1,0 +1,148 @@
+#include "store/disk/ballast.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/statfs.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "store/disk/file.h"
+
+#define SIZE_MOST  (16u << 20)  /* bytes: one transaction of the applier, with its history */
+#define DISK_PART  16u          /* it takes no more of a small disk */
+#define SIZE_LEAST (256u << 10) /* for a few commits of deletions */
+#define STEP_MOST  (1u << 20)   /* bytes that one call allocates */
+#define STEP_LEAST (4u << 10)
+
+struct ballast {
+    struct path path;
+    uint64_t wanted;      /* bytes */
+    pthread_mutex_t lock; /* held while the following change */
+    int fd;               /* -1: the file could not be opened yet */
+    atomic_ullong size;
+    atomic_ullong for_root; /* blocks that the disk reserves for root; 0: none, or not seen yet */
+};
+
+static uint64_t size_for_disk(const char *directory)
+{
+    uint64_t size = MIN(SIZE_MOST, file_growth(0));
+    struct statvfs fs;
+
+    if (statvfs(directory, &fs) == 0 && fs.f_blocks != 0)
+        size = MIN(size, (uint64_t)fs.f_blocks * fs.f_frsize / DISK_PART);
+    return size / STEP_LEAST * STEP_LEAST;
+}
+
+/* Bytes that root has taken from its reserve on ext4. Freed blocks refill that first, and until
+ * then reach no other user. The size of the reserve shows only while others have space, too. */
+static uint64_t owed_to_root(struct ballast *b)
+{
+    struct statfs fs;
+    uint64_t reserve = 0;
+
+    if (geteuid() == 0 || statfs(b->path.text, &fs) != 0 || fs.f_type != EXT4_SUPER_MAGIC)
+        return 0;
+    reserve = fs.f_bavail > 0 ? fs.f_bfree - fs.f_bavail : b->for_root;
+    b->for_root = reserve;
+    return (reserve - MIN(reserve, fs.f_bfree)) * (uint64_t)fs.f_bsize;
+}
+
+struct ballast *ballast_open(const char *path)
+{
+    struct ballast *b = xcalloc(1, sizeof *b);
+
+    b->path = path_add(path, "");
+    b->wanted = size_for_disk(path_parent(path).text);
+    b->fd = -1;
+    CHECK(pthread_mutex_init(&b->lock, NULL) == 0);
+    ballast_fill(b);
+    (void)owed_to_root(b); /* to see the reserve */
+    return b;
+}
+
+void ballast_close(struct ballast *b)
+{
+    if (b == NULL)
+        return;
+    if (b->fd >= 0)
+        close(b->fd);
+    pthread_mutex_destroy(&b->lock);
+    free(b);
+}
+
+/* A copy of the data directory may have holes in the place of its blocks. Then it begins anew. */
+static void open_file(struct ballast *b)
+{
+    const int flags = O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC;
+    struct stat st;
+
+    b->fd = open(b->path.text, flags, 0600);
+    if (b->fd < 0 && errno == EACCES && unlink(b->path.text) == 0) /* left by a start as root */
+        b->fd = open(b->path.text, flags, 0600);
+    if (b->fd < 0 || fstat(b->fd, &st) != 0)
+        return;
+    if (st.st_blocks * FILE_STAT_BLOCK >= st.st_size)
+        atomic_store(&b->size, (uint64_t)st.st_size / STEP_LEAST * STEP_LEAST);
+}
+
+/* A call that asks for more than the disk has may get nothing, so the steps become smaller. */
+static void grow(struct ballast *b)
+{
+    uint64_t step = STEP_MOST;
+
+    while (b->size < b->wanted && step >= STEP_LEAST) {
+        const uint64_t bytes = MIN(step, b->wanted - b->size);
+
+        if (bytes <= file_growth(b->size) && posix_fallocate(b->fd, (off_t)b->size, (off_t)bytes) == 0)
+            b->size += bytes;
+        else
+            step /= 4;
+    }
+}
+
+void ballast_fill(struct ballast *b)
+{
+    if (b == NULL || b->size >= b->wanted)
+        return;
+    pthread_mutex_lock(&b->lock);
+    if (b->fd < 0)
+        open_file(b);
+    if (b->fd >= 0)
+        grow(b);
+    pthread_mutex_unlock(&b->lock);
+}
+
+bool ballast_release(struct ballast *b, uint64_t bytes)
+{
+    uint64_t kept = 0;
+    bool has_freed = false;
+
+    if (b == NULL)
+        return false;
+    pthread_mutex_lock(&b->lock);
+    kept = b->size - MIN(b->size, roundup(bytes, STEP_LEAST));
+    has_freed = kept < b->size && ftruncate(b->fd, (off_t)kept) == 0;
+    if (has_freed)
+        b->size = kept;
+    pthread_mutex_unlock(&b->lock);
+    return has_freed;
+}
+
+enum ballast_level ballast_level(struct ballast *b)
+{
+    uint64_t owed = 0;
+
+    if (b == NULL)
+        return BALLAST_AMPLE;
+    owed = owed_to_root(b);
+    if (b->size >= owed + b->wanted / 2)
+        return BALLAST_AMPLE;
+    return b->size >= owed + SIZE_LEAST ? BALLAST_LOW : BALLAST_SPENT;
+}

@@ -1,0 +1,194 @@
+#include "store/disk/file.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/err.h"
+
+#define WORK_US  250 /* between two pauses */
+#define PAUSE_US 1500
+
+_Thread_local struct file_flush file_flush;
+
+struct path path_add(const char *path, const char *suffix)
+{
+    struct path sum;
+
+    snprintf(sum.text, sizeof sum.text, "%s%s", path, suffix);
+    return sum;
+}
+
+struct path path_parent(const char *path)
+{
+    struct path copy = path_add(path, "");
+
+    return strlen(path) < PATH_MAX ? path_add(dirname(copy.text), "") : copy;
+}
+
+int file_result(long result)
+{
+    return result < 0 ? err_from_errno(errno) : 0;
+}
+
+int file_explain(struct why *why, int err, const char *what, const char *path)
+{
+    if (err == 0)
+        return 0;
+    return why_set(why, err, "cannot %s %s: %s", what, path, strerror(errno));
+}
+
+int file_failed(struct why *why, const char *what, const char *path)
+{
+    return file_explain(why, err_from_errno(errno), what, path);
+}
+
+uint64_t file_growth(uint64_t size)
+{
+    struct rlimit limit;
+
+    if (getrlimit(RLIMIT_FSIZE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY)
+        return UINT64_MAX;
+    return limit.rlim_cur > size ? limit.rlim_cur - size : 0;
+}
+
+uint64_t dir_free(const char *path)
+{
+    struct statvfs fs;
+
+    return statvfs(path, &fs) == 0 ? (uint64_t)fs.f_bavail * fs.f_frsize : UINT64_MAX;
+}
+
+int dir_sync(const char *path)
+{
+    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int err = 0;
+
+    if (fd < 0)
+        return err_from_errno(errno);
+    /* EINVAL: the file system cannot sync directories, so no more can be done. */
+    if (fsync(fd) != 0 && errno != EINVAL)
+        err = ERR_IO;
+    close(fd);
+    return err;
+}
+
+int dir_sync_parent(const char *path)
+{
+    return dir_sync(path_parent(path).text);
+}
+
+int file_create_nameless(const char *prefix, int *fd)
+{
+    struct path name = path_add(prefix, ".XXXXXX");
+    const int made = mkostemp(name.text, O_CLOEXEC);
+    int err = file_result(made);
+
+    if (err != 0)
+        return err;
+    err = file_result(unlink(name.text));
+    if (err == 0)
+        *fd = made;
+    else
+        close(made);
+    return err;
+}
+
+int file_remove(const char *path)
+{
+    if (unlink(path) != 0 && errno != ENOENT)
+        return err_from_errno(errno);
+    return 0;
+}
+
+int file_load(const char *path, void *out, size_t size)
+{
+    int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* a named pipe must not block */
+    size_t done = 0;
+    ssize_t n = 0;
+
+    if (fd < 0)
+        return err_from_errno(errno);
+    while (done < size) {
+        n = TEMP_FAILURE_RETRY(read(fd, (uint8_t *)out + done, size - done));
+        if (n <= 0)
+            break;
+        done += (size_t)n;
+    }
+    close(fd);
+    return n < 0 ? err_from_errno(errno) : (int)done;
+}
+
+int file_finish(int fd, int err)
+{
+    if (err == 0)
+        err = file_result(fsync(fd));
+    if (close(fd) != 0 && err == 0)
+        err = err_from_errno(errno);
+    return err;
+}
+
+int file_save(const char *path, const void *data, size_t size)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+
+    if (fd < 0)
+        return err_from_errno(errno);
+    return file_finish(fd, file_write(fd, 0, data, size));
+}
+
+int file_read(int fd, uint64_t offset, void *out, size_t size)
+{
+    for (size_t done = 0; done < size;) {
+        ssize_t n = TEMP_FAILURE_RETRY(pread(fd, (uint8_t *)out + done, size - done, (off_t)(offset + done)));
+
+        if (n <= 0)
+            return n == 0 ? ERR_CORRUPT : err_from_errno(errno);
+        done += (size_t)n;
+    }
+    return 0;
+}
+
+int file_write(int fd, uint64_t offset, const void *data, size_t size)
+{
+    for (size_t done = 0; done < size;) {
+        ssize_t n = TEMP_FAILURE_RETRY(pwrite(fd, (const uint8_t *)data + done, size - done, (off_t)(offset + done)));
+
+        if (n == 0)
+            errno = ENOSPC;
+        if (n <= 0)
+            return err_from_errno(errno);
+        done += (size_t)n;
+    }
+    return 0;
+}
+
+int file_write_out(int fd, uint64_t offset, uint64_t size)
+{
+    const unsigned all = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+
+    if (sync_file_range(fd, (off_t)offset, (off_t)size, all) == 0)
+        return 0;
+    if (errno == ENOSYS || errno == EINVAL || errno == ESPIPE)
+        return 0; /* the file system cannot do this, and a later sync does all the work */
+    return err_from_errno(errno);
+}
+
+void file_pace(void)
+{
+    if (file_flush.urgent == NULL || atomic_load(file_flush.urgent))
+        return;
+    if (clock_now_us() < file_flush.resumed_us + WORK_US)
+        return;
+    (void)usleep(PAUSE_US);
+    file_flush.resumed_us = clock_now_us();
+}

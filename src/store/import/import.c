@@ -1,0 +1,436 @@
+#include "store/import/import.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/checksum.h"
+#include "base/options.h"
+#include "store/disk/file.h"
+#include "store/import/bbolt.h"
+#include "store/import/sorter.h"
+#include "wire/entry.h"
+#include "wire/protobuf.h"
+
+#define PIECE_BYTES    (256u << 10) /* read at once for the checksum */
+#define REVISION_SIZE  17u
+#define CHANGE_AT      9u /* in a revision: the number of the change in it */
+#define REVISION_LIMIT (ENTRY_POSITION_LIMIT / 2)
+#define MS_PER_S       1000
+
+/* The first byte of a key of the sorter, so that leases follow all keys. The value of a key is a
+ * struct bbolt_extent, or empty if it is deleted; that of a lease is its time in milliseconds. */
+enum { SORTED_KEY, SORTED_LEASE };
+
+struct import {
+    struct import_options options;
+    struct import_facts facts;
+    struct bbolt file; /* it has the error of the import */
+    struct bbolt_bucket leases;
+    struct sorter *sorter;
+    struct bytes sorted_key, read;
+    uint64_t known_lease; /* the last one that was found */
+    uint64_t excesses;
+
+    enum { DUMP_NOT_BEGUN, DUMP_BEGUN, DUMP_ENDED } stage;
+    struct dump_encoder encoder;
+    struct bytes encoded;
+    size_t encoded_given; /* to the reader */
+};
+
+struct key_value {
+    struct view key;
+    int64_t created, revision, version;
+    struct view value;
+    int64_t lease;
+};
+
+static const struct pb_field key_value_fields[] = {{.number = 1, .type = PB_BYTES},
+                                                   {.number = 2, .type = PB_INT},
+                                                   {.number = 3, .type = PB_INT},
+                                                   {.number = 4, .type = PB_INT},
+                                                   {.number = 5, .type = PB_BYTES},
+                                                   {.number = 6, .type = PB_INT},
+                                                   {.number = 0}};
+
+struct lease {
+    int64_t id, ttl_s;
+};
+
+static const struct pb_field lease_fields[] = {
+    {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_INT}, {.number = 0}};
+
+static uint64_t get_big_endian(const uint8_t *bytes)
+{
+    uint64_t number = 0;
+
+    memcpy(&number, bytes, sizeof number);
+    return be64toh(number);
+}
+
+static void report(const struct import *i, enum import_step step, uint64_t done, uint64_t total)
+{
+    i->options.on_progress(i->options.context, step, (unsigned)(MIN(done, total) * 100 / total));
+}
+
+/* Takes the result of a function of the sorter. */
+static bool sorter_works(struct import *i, int err)
+{
+    if (err != 0 && i->file.err == 0)
+        i->file.err = why_set(&i->file.fault, err, "its keys cannot be sorted in a temporary file in %.200s: %s",
+                              path_parent(i->options.scratch).text, strerror(errno));
+    return err == 0;
+}
+
+/* ---- the checksum ---- */
+
+static bool sum_up(struct import *i, uint64_t size, uint8_t digest[DUMP_SEAL_SIZE])
+{
+    EVP_MD_CTX *sum = EVP_MD_CTX_new();
+
+    CHECK(sum != NULL);
+    CHECK(EVP_DigestInit(sum, EVP_sha256()) == 1);
+    for (uint64_t at = 0; at < size; at += PIECE_BYTES) {
+        if (!bbolt_read(&i->file, (struct bbolt_extent){at, MIN(PIECE_BYTES, size - at)}, &i->read))
+            break;
+        CHECK(EVP_DigestUpdate(sum, i->read.data, i->read.size) == 1);
+        report(i, IMPORT_CHECKSUM, at, size);
+    }
+    CHECK(EVP_DigestFinal(sum, digest, NULL) == 1);
+    EVP_MD_CTX_free(sum);
+    return i->file.err == 0;
+}
+
+static bool check_checksum(struct import *i)
+{
+    const uint64_t after_pages = i->options.size % i->file.page_size;
+    const struct bbolt_extent seal = {i->options.size - after_pages, after_pages};
+    uint8_t digest[DUMP_SEAL_SIZE];
+
+    if (seal.size == 0)
+        return true;
+    if (seal.size != sizeof digest)
+        return bbolt_fail(&i->file, ERR_CORRUPT,
+                          "it is cut off, or has bytes after its end: neither a page nor a checksum ends it; save or "
+                          "copy it again");
+    if (!sum_up(i, seal.offset, digest) || !bbolt_read(&i->file, seal, &i->read))
+        return false;
+    if (!view_equal(bytes_view(&i->read), view_of(digest, sizeof digest)))
+        return bbolt_fail(&i->file, ERR_CORRUPT,
+                          "it is damaged: the SHA-256 at its end is not that of its content; save or copy it again");
+    i->facts.has_checksum = true;
+    return true;
+}
+
+/* ---- from the buckets to the sorter ---- */
+
+/* Raises the store's revision to the one in these bytes. */
+static bool note_revision(struct import *i, struct view bytes, uint64_t offset)
+{
+    if (bytes.size < REVISION_SIZE || bytes.data[8] != '_' || get_big_endian(bytes.data) >= REVISION_LIMIT)
+        return bbolt_damaged(&i->file, offset, "a revision is impossible");
+    i->facts.revision = MAX(i->facts.revision, get_big_endian(bytes.data));
+    return true;
+}
+
+static bool decode_key_value(struct view bytes, struct record *out)
+{
+    struct key_value kv;
+
+    if (!pb_decode(key_value_fields, bytes, &kv) || kv.key.size == 0)
+        return false;
+    *out = (struct record){.key = kv.key,
+                           .value = kv.value,
+                           .revision = (uint64_t)kv.revision,
+                           .created = (uint64_t)kv.created,
+                           .version = (uint64_t)kv.version,
+                           .lease = (uint64_t)kv.lease};
+    return true;
+}
+
+static bool has_possible_numbers(const struct import *i, const struct record *r)
+{
+    if (r->version == 0 || r->version > RECORD_VERSION_MAX)
+        return false;
+    return r->created > 0 && r->created <= r->revision && r->revision <= i->facts.revision;
+}
+
+/* A key beyond the limit does no harm if it is deleted later, so it is sorted, too: by its
+ * beginning and a hash. */
+static bool sort(struct import *i, uint8_t kind, struct view key, struct view value)
+{
+    bytes_reset(&i->sorted_key);
+    bytes_append(&i->sorted_key, &kind, sizeof kind);
+    bytes_append(&i->sorted_key, key.data, MIN(key.size, COMMAND_KEY_MAX));
+    if (key.size > COMMAND_KEY_MAX) {
+        const uint64_t hash = checksum(key.data, key.size, 0);
+
+        bytes_append(&i->sorted_key, &hash, sizeof hash);
+    }
+    return sorter_works(i, sorter_add(i->sorter, (struct sorter_pair){bytes_view(&i->sorted_key), value}));
+}
+
+/* etcdutl snapshot restore --bump-revision leaves it, and no compaction removes it. */
+static bool is_bump(const struct bbolt_pair *pair)
+{
+    if (pair->key.size != REVISION_SIZE || pair->value.size != 0)
+        return false;
+    return get_big_endian(pair->key.data + CHANGE_AT) == 0;
+}
+
+static bool visit_change(void *context, const struct bbolt_pair *pair)
+{
+    struct import *i = context;
+    const struct bbolt_extent place = {pair->value_offset, pair->value.size};
+    const bool is_deletion = pair->key.size == REVISION_SIZE + 1 && pair->key.data[REVISION_SIZE] == 't';
+    struct record r;
+
+    if (!note_revision(i, pair->key, place.offset))
+        return false;
+    if (is_bump(pair))
+        return true;
+    if (!decode_key_value(pair->value, &r))
+        return bbolt_damaged(&i->file, place.offset, "a change of a key does not decode");
+    i->facts.old_revisions++;
+    report(i, IMPORT_REVISIONS, i->file.pages_read, i->file.pages);
+    if (is_deletion)
+        return sort(i, SORTED_KEY, r.key, view_of(NULL, 0));
+    if (pair->key.size != REVISION_SIZE || r.revision != get_big_endian(pair->key.data) || !has_possible_numbers(i, &r))
+        return bbolt_damaged(&i->file, place.offset, "the revisions or the version of a key are impossible");
+    return sort(i, SORTED_KEY, r.key, view_of(&place, sizeof place));
+}
+
+/* A lease begins with its full time, as after a restart of etcd. */
+static bool visit_lease(void *context, const struct bbolt_pair *pair)
+{
+    struct import *i = context;
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
+    struct lease lease;
+    uint64_t ttl_ms = 0;
+
+    if (pair->key.size != sizeof lease.id || !pb_decode(lease_fields, pair->value, &lease))
+        return bbolt_damaged(&i->file, pair->value_offset, "a lease does not decode");
+    if (lease.id == 0 || (uint64_t)lease.id != get_big_endian(pair->key.data) ||
+        lease.ttl_s > (int64_t)(RECORD_TTL_MAX_MS / MS_PER_S))
+        return bbolt_damaged(&i->file, pair->value_offset, "the id or the time of a lease is impossible");
+    ttl_ms = (uint64_t)MAX(lease.ttl_s, RECORD_TTL_MIN_MS / MS_PER_S) * MS_PER_S;
+    return sort(i, SORTED_LEASE, record_lease_key((uint64_t)lease.id, buffer), view_of(&ttl_ms, sizeof ttl_ms));
+}
+
+static bool count_pair(void *count, const struct bbolt_pair *pair)
+{
+    (void)pair;
+    ++*(uint64_t *)count;
+    return true;
+}
+
+/* These two leave their errors in i->file; a missing bucket or key is none. */
+static uint64_t count_pairs(struct import *i, const char *bucket_name)
+{
+    struct bbolt_bucket bucket;
+    uint64_t count = 0;
+
+    if (bbolt_find_bucket(&i->file, bucket_name, &bucket))
+        (void)bbolt_walk(&i->file, bucket, count_pair, &count);
+    return count;
+}
+
+static bool read_setting(struct import *i, const char *bucket_name, const char *key, struct bbolt_extent *place)
+{
+    struct bbolt_bucket bucket;
+
+    return bbolt_find_bucket(&i->file, bucket_name, &bucket) &&
+           bbolt_find(&i->file, bucket, view_of_text(key), place) && bbolt_read(&i->file, *place, &i->read);
+}
+
+static bool read_small_buckets(struct import *i)
+{
+    /* A compaction may have removed the last changes, if they were deletions. */
+    static const char *const compactions[] = {"scheduledCompactRev", "finishedCompactRev"};
+    struct bbolt_extent place;
+
+    for (size_t n = 0; n < sizeof compactions / sizeof compactions[0]; n++) {
+        if (read_setting(i, "meta", compactions[n], &place))
+            (void)note_revision(i, bytes_view(&i->read), place.offset);
+    }
+    if (read_setting(i, "auth", "authEnabled", &place))
+        i->facts.had_authentication = view_equal(bytes_view(&i->read), view_of_text("\1"));
+    i->facts.users = count_pairs(i, "authUsers");
+    i->facts.roles = count_pairs(i, "authRoles");
+    return i->file.err == 0;
+}
+
+static bool sort_all(struct import *i)
+{
+    struct bbolt_bucket changes;
+
+    if (!bbolt_find_bucket(&i->file, "key", &changes) || !bbolt_find_bucket(&i->file, "lease", &i->leases))
+        return bbolt_fail(&i->file, ERR_FORMAT,
+                          "it is a file of bbolt without etcd's buckets \"key\" and \"lease\": it is damaged, or of "
+                          "another program");
+    if (!sorter_works(i, sorter_new(i->options.scratch, i->options.sort_memory, &i->sorter)))
+        return false;
+    if (!bbolt_walk(&i->file, changes, visit_change, i) || !bbolt_walk(&i->file, i->leases, visit_lease, i))
+        return false;
+    return sorter_works(i, sorter_finish(i->sorter));
+}
+
+/* ---- from the sorter to the dump ---- */
+
+static void begin_dump(struct import *i)
+{
+    struct dump_header *h = NULL;
+
+    if (!bbolt_init(&i->file, i->options.fd, i->options.size) || !check_checksum(i))
+        return;
+    if (!sort_all(i) || !read_small_buckets(i))
+        return;
+    h = xcalloc(1, sizeof *h);
+    h->position = (struct raft_pos){.index = i->facts.revision, .term = 1};
+    marks_restart(&h->marks, i->facts.revision, 0);
+    i->encoder = dump_encode_header(h, &i->encoded);
+    i->stage = DUMP_BEGUN;
+    free(h);
+}
+
+static bool has_lease(struct import *i, uint64_t id)
+{
+    const uint64_t key = htobe64(id);
+    struct bbolt_extent place;
+
+    if (id != i->known_lease && !bbolt_find(&i->file, i->leases, view_of(&key, sizeof key), &place))
+        return false;
+    i->known_lease = id;
+    return true;
+}
+
+static void encode_key(struct import *i, struct bbolt_extent place)
+{
+    struct record r;
+
+    if (!bbolt_read(&i->file, place, &i->read))
+        return;
+    if (!decode_key_value(bytes_view(&i->read), &r) || !has_possible_numbers(i, &r)) {
+        (void)bbolt_damaged(&i->file, place.offset, "it has changed while it was read");
+        return;
+    }
+    if (r.key.size > COMMAND_KEY_MAX || r.value.size > OPTIONS_VALUE_SIZE_MAX) {
+        i->excesses++;
+        i->options.on_excess(i->options.context, &r);
+    }
+    if (i->excesses > 0) /* the other keys are only checked */
+        return;
+    /* etcd, too, keeps such a key for good. */
+    if (r.lease != 0 && !has_lease(i, r.lease)) {
+        r.lease = 0;
+        i->facts.lost_leases++;
+    }
+    i->facts.keys++;
+    i->facts.old_revisions--;
+    i->facts.largest_value = MAX(i->facts.largest_value, r.value.size);
+    dump_encode_record(&i->encoder, &r);
+}
+
+static void encode_sorted(struct import *i, struct sorter_pair pair)
+{
+    if (pair.key.data[0] == SORTED_LEASE) {
+        struct record lease = {
+            .key = view_of(pair.key.data + 1, pair.key.size - 1), .is_lease = true, .revision = i->facts.revision};
+
+        memcpy(&lease.ttl_ms, pair.value.data, sizeof lease.ttl_ms);
+        dump_encode_record(&i->encoder, &lease);
+        i->facts.leases++;
+    } else if (pair.value.size > 0) {
+        struct bbolt_extent place;
+
+        memcpy(&place, pair.value.data, sizeof place);
+        encode_key(i, place);
+    }
+}
+
+static void end_dump(struct import *i)
+{
+    (void)dump_encode_end(&i->encoder);
+    i->stage = DUMP_ENDED;
+    if (i->excesses > 0)
+        i->file.err = why_set(&i->file.fault, ERR_TOO_LONG,
+                              "keys beyond raftd's limits of %u bytes for a key and %u MiB for a value: %" PRIu64
+                              "; delete them in etcd, and save another snapshot",
+                              (unsigned)COMMAND_KEY_MAX, OPTIONS_VALUE_SIZE_MAX >> 20, i->excesses);
+}
+
+/* It may encode nothing. */
+static void continue_dump(struct import *i)
+{
+    struct sorter_pair pair;
+    const int err = sorter_next(i->sorter, &pair);
+
+    if (err == ERR_NOT_FOUND)
+        end_dump(i);
+    else if (sorter_works(i, err))
+        encode_sorted(i, pair);
+    i->options.on_progress(i->options.context, IMPORT_KEYS, sorter_percent_taken(i->sorter));
+}
+
+static size_t from_import(struct reader *r, void *out, size_t size)
+{
+    struct import *i = r->context;
+
+    if (i->encoded_given == i->encoded.size) {
+        bytes_reset(&i->encoded);
+        i->encoded_given = 0;
+    }
+    if (i->stage == DUMP_NOT_BEGUN)
+        begin_dump(i);
+    while (i->file.err == 0 && i->stage == DUMP_BEGUN && i->encoded.size == 0)
+        continue_dump(i);
+    if (i->file.err != 0) {
+        r->err = i->file.err;
+        r->fault = i->file.fault;
+        return 0;
+    }
+    size = MIN(size, i->encoded.size - i->encoded_given);
+    memcpy(out, i->encoded.data + i->encoded_given, size);
+    i->encoded_given += size;
+    return size;
+}
+
+struct import *import_new(const struct import_options *options)
+{
+    struct import *i = xcalloc(1, sizeof *i);
+
+    i->options = *options;
+    i->facts.revision = 1; /* that of an etcd without any write */
+    bytes_init(&i->sorted_key, BYTES_NO_LIMIT);
+    bytes_init(&i->read, BYTES_NO_LIMIT);
+    bytes_init(&i->encoded, BYTES_NO_LIMIT);
+    return i;
+}
+
+void import_free(struct import *i)
+{
+    if (i == NULL)
+        return;
+    if (i->stage == DUMP_BEGUN)
+        (void)dump_encode_end(&i->encoder);
+    sorter_free(i->sorter);
+    bytes_clear(&i->sorted_key);
+    bytes_clear(&i->read);
+    bytes_clear(&i->encoded);
+    free(i);
+}
+
+struct reader *import_reader(struct import *i)
+{
+    return reader_new(from_import, i, 0);
+}
+
+const struct import_facts *import_facts(const struct import *i)
+{
+    return &i->facts;
+}

@@ -1,0 +1,319 @@
+/* A merge sort. The file is a queue of runs: each is u64 size, and items in the order of their
+ * keys, without a key twice. The first runs are merged into one at the end, until one merge takes
+ * all. */
+#include "store/import/sorter.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/codec.h"
+#include "base/err.h"
+#include "store/disk/file.h"
+
+#define MERGED_MAX    64u /* runs at once */
+#define PIECE_BYTES   (12u << 10)
+#define RUN_HEAD_SIZE 8u
+/* An item is u64 count of the pairs that were added before it, u16 key size, u16 value size, key,
+ * value. */
+#define ITEM_HEAD_SIZE 12u
+#define ITEM_MAX       (ITEM_HEAD_SIZE + SORTER_PAIR_MAX)
+
+_Static_assert(ITEM_MAX <= PIECE_BYTES, "a piece holds any item");
+
+struct run {
+    uint64_t offset, end; /* in the file, of what is not yet read */
+    struct view rest;     /* of `piece`; it begins with a whole item, or the run has ended */
+    uint8_t piece[PIECE_BYTES];
+};
+
+struct sorter {
+    int fd;
+    size_t memory;
+    uint64_t added;
+    struct bytes held; /* items that are in no run yet */
+    size_t held_count;
+
+    uint64_t queue_begin, queue_end, queue_runs;
+    uint64_t written;     /* end of the run that is being written */
+    struct bytes writing; /* its bytes after that */
+
+    struct run *merged[MERGED_MAX]; /* those that have not ended, by their first items */
+    unsigned merged_count;
+    uint64_t merge_size, merge_taken; /* bytes */
+    struct bytes taken;               /* the last item of the merge */
+};
+
+static struct sorter_pair pair_of(const uint8_t *item)
+{
+    const struct view key = view_of(item + ITEM_HEAD_SIZE, codec_get_u16(item + 8));
+
+    return (struct sorter_pair){key, view_of(key.data + key.size, codec_get_u16(item + 10))};
+}
+
+static size_t size_of(const uint8_t *item)
+{
+    const struct sorter_pair pair = pair_of(item);
+
+    return ITEM_HEAD_SIZE + pair.key.size + pair.value.size;
+}
+
+static bool have_one_key(const uint8_t *a, const uint8_t *b)
+{
+    return view_equal(pair_of(a).key, pair_of(b).key);
+}
+
+/* Of two items with one key, the later comes first. */
+static int compare_items(const uint8_t *a, const uint8_t *b)
+{
+    const int order = view_compare(pair_of(a).key, pair_of(b).key);
+
+    if (order != 0)
+        return order;
+    return (codec_get_u64(a) < codec_get_u64(b)) - (codec_get_u64(a) > codec_get_u64(b));
+}
+
+int sorter_new(const char *scratch, size_t memory, struct sorter **out)
+{
+    struct sorter *s = NULL;
+    int fd = -1;
+    const int err = file_create_nameless(scratch, &fd);
+
+    if (err != 0)
+        return err;
+    s = xcalloc(1, sizeof *s);
+    s->fd = fd;
+    s->memory = memory;
+    s->written = RUN_HEAD_SIZE;
+    bytes_init(&s->held, BYTES_NO_LIMIT);
+    bytes_init(&s->writing, BYTES_NO_LIMIT);
+    bytes_init(&s->taken, BYTES_NO_LIMIT);
+    *out = s;
+    return 0;
+}
+
+void sorter_free(struct sorter *s)
+{
+    if (s == NULL)
+        return;
+    for (unsigned i = 0; i < s->merged_count; i++)
+        free(s->merged[i]);
+    bytes_clear(&s->held);
+    bytes_clear(&s->writing);
+    bytes_clear(&s->taken);
+    close(s->fd);
+    free(s);
+}
+
+/* ---- writing a run ---- */
+
+static int write_piece(struct sorter *s)
+{
+    const int err = file_write(s->fd, s->written, s->writing.data, s->writing.size);
+
+    s->written += s->writing.size;
+    bytes_reset(&s->writing);
+    return err;
+}
+
+static int write_item(struct sorter *s, const uint8_t *item)
+{
+    bytes_append(&s->writing, item, size_of(item));
+    return s->writing.size >= PIECE_BYTES ? write_piece(s) : 0;
+}
+
+static int end_run(struct sorter *s)
+{
+    uint8_t head[RUN_HEAD_SIZE];
+    int err = write_piece(s);
+
+    codec_put_u64(head, s->written - s->queue_end - sizeof head);
+    if (err == 0)
+        err = file_write(s->fd, s->queue_end, head, sizeof head);
+    s->queue_end = s->written;
+    s->queue_runs++;
+    s->written += sizeof head;
+    return err;
+}
+
+static int compare_pointers(const void *a, const void *b)
+{
+    return compare_items(*(const uint8_t *const *)a, *(const uint8_t *const *)b);
+}
+
+static int write_held(struct sorter *s)
+{
+    const uint8_t **items = (const uint8_t **)xcalloc(s->held_count, sizeof *items);
+    const uint8_t *item = s->held.data;
+    int err = 0;
+
+    for (size_t i = 0; i < s->held_count; i++) {
+        items[i] = item;
+        item += size_of(item);
+    }
+    qsort((void *)items, s->held_count, sizeof *items, compare_pointers);
+    for (size_t i = 0; i < s->held_count && err == 0; i++) {
+        if (i == 0 || !have_one_key(items[i - 1], items[i]))
+            err = write_item(s, items[i]);
+    }
+    free((void *)items);
+    bytes_reset(&s->held);
+    s->held_count = 0;
+    return err == 0 ? end_run(s) : err;
+}
+
+int sorter_add(struct sorter *s, struct sorter_pair pair)
+{
+    uint8_t head[ITEM_HEAD_SIZE];
+
+    CHECK(pair.key.size + pair.value.size <= SORTER_PAIR_MAX);
+    codec_put_u64(head, s->added++);
+    codec_put_u16(head + 8, (uint16_t)pair.key.size);
+    codec_put_u16(head + 10, (uint16_t)pair.value.size);
+    bytes_append(&s->held, head, sizeof head);
+    bytes_append(&s->held, pair.key.data, pair.key.size);
+    bytes_append(&s->held, pair.value.data, pair.value.size);
+    s->held_count++;
+    return s->held.size >= s->memory ? write_held(s) : 0;
+}
+
+/* ---- merging ---- */
+
+static bool has_item(const struct run *r)
+{
+    return r->rest.size >= ITEM_HEAD_SIZE && r->rest.size >= size_of(r->rest.data);
+}
+
+/* ERR_NOT_FOUND: the run has ended. */
+static int fill(const struct sorter *s, struct run *r)
+{
+    size_t size = 0;
+    int err = 0;
+
+    if (has_item(r))
+        return 0;
+    r->offset -= r->rest.size;
+    size = (size_t)MIN(sizeof r->piece, r->end - r->offset);
+    if (size == 0)
+        return ERR_NOT_FOUND;
+    err = file_read(s->fd, r->offset, r->piece, size);
+    if (err != 0)
+        return err;
+    r->offset += size;
+    r->rest = view_of(r->piece, size);
+    return has_item(r) ? 0 : ERR_CORRUPT;
+}
+
+/* Takes the run over: it gets its place in `merged`, where the least item is last, or is freed. */
+static int place(struct sorter *s, struct run *r)
+{
+    const int err = fill(s, r);
+    unsigned at = s->merged_count;
+
+    if (err != 0) {
+        free(r);
+        return err == ERR_NOT_FOUND ? 0 : err;
+    }
+    for (; at > 0 && compare_items(s->merged[at - 1]->rest.data, r->rest.data) < 0; at--)
+        s->merged[at] = s->merged[at - 1];
+    s->merged[at] = r;
+    s->merged_count++;
+    return 0;
+}
+
+static int merge_first_run(struct sorter *s)
+{
+    uint8_t head[RUN_HEAD_SIZE];
+    const int err = file_read(s->fd, s->queue_begin, head, sizeof head);
+    struct run *r = NULL;
+
+    if (err != 0)
+        return err;
+    r = xcalloc(1, sizeof *r);
+    r->offset = s->queue_begin + sizeof head;
+    r->end = r->offset + codec_get_u64(head);
+    s->merge_size += r->end - r->offset;
+    s->queue_begin = r->end;
+    s->queue_runs--;
+    return place(s, r);
+}
+
+static int begin_merge(struct sorter *s)
+{
+    int err = 0;
+
+    s->merge_size = 0;
+    s->merge_taken = 0;
+    while (err == 0 && s->queue_runs > 0 && s->merged_count < MERGED_MAX)
+        err = merge_first_run(s);
+    return err;
+}
+
+static const uint8_t *least_item(const struct sorter *s)
+{
+    return s->merged[s->merged_count - 1]->rest.data;
+}
+
+static int drop_least_item(struct sorter *s)
+{
+    struct run *r = s->merged[--s->merged_count];
+    const size_t size = size_of(r->rest.data);
+
+    r->rest = view_of(r->rest.data + size, r->rest.size - size);
+    s->merge_taken += size;
+    return place(s, r);
+}
+
+/* Makes `taken` the last item of the least key. */
+static int take_item(struct sorter *s)
+{
+    int err = 0;
+
+    bytes_reset(&s->taken);
+    bytes_append(&s->taken, least_item(s), size_of(least_item(s)));
+    while (err == 0 && s->merged_count > 0 && have_one_key(least_item(s), s->taken.data))
+        err = drop_least_item(s);
+    return err;
+}
+
+static int write_merge(struct sorter *s)
+{
+    int err = 0;
+
+    while (err == 0 && s->merged_count > 0) {
+        err = take_item(s);
+        if (err == 0)
+            err = write_item(s, s->taken.data);
+    }
+    return err == 0 ? end_run(s) : err;
+}
+
+int sorter_finish(struct sorter *s)
+{
+    int err = s->held_count > 0 ? write_held(s) : 0;
+
+    bytes_clear(&s->held);
+    if (err == 0)
+        err = begin_merge(s);
+    while (err == 0 && s->queue_runs > 0) {
+        err = write_merge(s);
+        if (err == 0)
+            err = begin_merge(s);
+    }
+    return err;
+}
+
+int sorter_next(struct sorter *s, struct sorter_pair *out)
+{
+    const int err = s->merged_count > 0 ? take_item(s) : ERR_NOT_FOUND;
+
+    if (err == 0)
+        *out = pair_of(s->taken.data);
+    return err;
+}
+
+unsigned sorter_percent_taken(const struct sorter *s)
+{
+    return s->merge_size > 0 ? (unsigned)(s->merge_taken * 100 / s->merge_size) : 100;
+}

@@ -1,0 +1,167 @@
+#include "store/kv/kv_applying.h"
+
+#include <string.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "base/mutants.h"
+#include "wire/old_lease.h"
+
+/* Previous records take the first part of a list of changes at most, so that the rest is left for
+ * the changes themselves. */
+#define PREVIOUS_BYTES_MAX (CHANGES_BYTES_MAX / 4)
+
+bool kv_applying_is_changed_over(const struct kv_applying *a)
+{
+    return marks_format(a->marks) >= FORMAT_ATTRIBUTES;
+}
+
+int kv_applying_lacks(struct kv_applying *a, enum command_absence what)
+{
+    a->result->outcome = COMMAND_ABSENT;
+    a->result->absent = what;
+    return 0;
+}
+
+int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out)
+{
+    int err = a->tables->find(a->tables->context, key, flags, out);
+
+    if (err != 0)
+        *out = (struct record){.revision = 0};
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+/* Only watches of etcd's API ask for the previous record, and format 3 does not have that API. */
+static void note_previous(const struct kv_applying *a, const struct record *old, struct key_change *change)
+{
+    if (!record_exists(old) || old->is_lease)
+        return;
+    if (kv_applying_is_changed_over(a) && a->changes->list.size + old->value.size <= PREVIOUS_BYTES_MAX)
+        change->previous = *old;
+    else
+        change->lacks_previous = true;
+}
+
+static bool raises_revision(const struct kv_applying *a, const struct record *changed)
+{
+    if (!changed->is_lease)
+        return true;
+    return marks_format(a->marks) < FORMAT_HISTORY && record_lease_id(changed->key) == OLD_LEASE_RAISING_ID;
+}
+
+static bool keeps_history(const struct kv_applying *a, const struct record *changed)
+{
+    if (!marks_have_history(a->marks) || a->tables->rows.append == NULL)
+        return false;
+    if (a->index < a->marks->first)
+        return false; /* an earlier change of this entry has found no room */
+    return !changed->is_lease;
+}
+
+static int append_row(struct kv_applying *a, const struct key_change *change, const struct record *old)
+{
+    const struct kv_rows *rows = &a->tables->rows;
+    struct history_row row = {.place = {a->index, change->number},
+                              .kind = change->kind,
+                              .key = change->record.key,
+                              .old.revision = old->revision,
+                              .origin = a->origin};
+
+    if (a->marks->kept.bytes + history_row_bytes(&row, old) > a->history_room && !BROKEN(ROOM_IGNORED)) {
+        marks_restart(a->marks, a->index, a->origin.time_ms);
+        return 0;
+    }
+    a->marks->changed_ms = a->origin.time_ms;
+    history_count_row(a->marks, &row, old);
+    return rows->append(rows->context, &row, old);
+}
+
+static int write_change(struct kv_applying *a, enum key_event kind, const struct record *old, const struct record *next)
+{
+    struct key_change change = {.kind = kind, .had_ttl = old->ttl_ms != 0, .record = *next};
+    int err = 0;
+
+    CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
+    change.keeps_revision = !raises_revision(a, next);
+    if (kv_applying_is_changed_over(a) && !change.keeps_revision)
+        a->marks->store_revision = a->index;
+
+    if (!next->is_lease)
+        change.number = a->changed_keys++;
+    note_previous(a, old, &change);
+
+    /* The change is listed first, because each write may overwrite or free the value of `old`. */
+    changes_add(a->changes, &change, a->entry);
+
+    if (keeps_history(a, next))
+        err = append_row(a, &change, old);
+    if (err != 0)
+        return err;
+    if (a->tables->write == NULL)
+        return 0;
+    return a->tables->write(a->tables->context, &change);
+}
+
+/* Whether a set makes the next version of `old`, not the first version of a new key. */
+static bool continues(const struct kv_applying *a, const struct record *old)
+{
+    if (!kv_applying_is_changed_over(a))
+        return false; /* format 3 has no versions */
+    if (old->created == 0)
+        return false; /* there is no such key */
+    /* A record that is older than the entry has smaller numbers, unless it is damaged. */
+    if (old->created > a->index)
+        return false;
+    if (marks_format(a->marks) < FORMAT_HISTORY)
+        return old->version <= a->index;
+    return old->version < RECORD_VERSION_MAX; /* a restore may have brought it from elsewhere */
+}
+
+int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next)
+{
+    if (!kv_applying_is_changed_over(a)) {
+        next.lease = 0;
+        next.ttl_ms = 0;
+    }
+    next.revision = a->index;
+    next.started_ms = next.ttl_ms != 0 && !BROKEN(SET_WITHOUT_START) ? a->marks->elapsed_ms : 0;
+    if (continues(a, old)) {
+        next.created = old->created;
+        next.version = old->version + 1;
+    } else {
+        next.created = a->index;
+        next.version = 1;
+    }
+    return write_change(a, KEY_SET, old, &next);
+}
+
+int kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old)
+{
+    struct bytes value = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
+    struct record next = *old;
+    int err = 0;
+
+    CHECK(old->ttl_ms != 0);
+    if (a->tables->renew == NULL || old->started_ms == a->marks->elapsed_ms)
+        return 0;
+    bytes_append(&value, old->value.data, old->value.size);
+    next.key = key;
+    next.value = bytes_view(&value);
+    if (!BROKEN(RENEWAL_WITHOUT_START))
+        next.started_ms = a->marks->elapsed_ms;
+    err = a->tables->renew(a->tables->context, &next);
+    bytes_clear(&value);
+    return err;
+}
+
+int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old)
+{
+    uint8_t copy[RECORD_KEY_MAX]; /* the write may move the original */
+    struct record gone = {.revision = a->index, .is_lease = old->is_lease};
+
+    CHECK(key.size <= sizeof copy);
+    gone.key = view_of(memcpy(copy, key.data, key.size), key.size);
+    a->result->deleted++;
+    return write_change(a, a->deletion, old, &gone);
+}

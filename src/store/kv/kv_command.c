@@ -1,0 +1,151 @@
+#include "store/kv/kv_command.h"
+
+#include "base/check.h"
+#include "base/err.h"
+#include "store/kv/kv_applying.h"
+#include "store/kv/kv_floor.h"
+#include "store/kv/kv_txn.h"
+#include "store/kv/kv_undo.h"
+
+/* A SET, SET_TTL or DELETE. */
+static int apply_one(struct kv_applying *a, const struct command *c)
+{
+    /* Without a condition a damaged record can be replaced or deleted. */
+    unsigned flags = c->condition != COMMAND_ALWAYS ? KV_FIND_VERIFIED : 0;
+    struct record old;
+    int err = kv_applying_find(a, c->key, flags, &old);
+
+    if (err != 0)
+        return err;
+    if (!command_decide(c, a->index, old.revision, a->result))
+        return 0;
+    if (c->op == COMMAND_DELETE)
+        return kv_applying_erase(a, c->key, &old);
+    return kv_applying_set(a, &old, (struct record){.key = c->key, .value = c->value, .ttl_ms = c->ttl_ms});
+}
+
+/* The record gets a new hash, so damage to it must be found before. */
+static int apply_renewal(struct kv_applying *a, const struct command *c)
+{
+    const unsigned flags = KV_FIND_VERIFIED | (c->op == COMMAND_RENEW_LEASE ? KV_FIND_LEASE : 0);
+    struct record old;
+    int err = kv_applying_find(a, c->key, flags, &old);
+
+    if (err != 0)
+        return err;
+    if (!command_decide(c, a->index, old.revision, a->result))
+        return 0;
+    *a->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = old.revision};
+    if (old.ttl_ms == 0)
+        return kv_applying_lacks(a, COMMAND_NO_KEY);
+    return kv_applying_renew(a, c->key, &old);
+}
+
+static int set_record(struct kv_applying *a, const struct record *r)
+{
+    struct record old;
+    int err = kv_applying_find(a, r->key, r->is_lease ? KV_FIND_LEASE : 0, &old);
+
+    if (err != 0)
+        return err;
+    return kv_applying_set(a, &old, *r);
+}
+
+/* The leader sorts the records, so those of one key are neighbours. Only the last of them is set,
+ * so that the key has one change. */
+static int apply_many(struct kv_applying *a, struct view records)
+{
+    struct record pending, next;
+
+    a->result->outcome = COMMAND_ALL_SET;
+    if (records.size == 0)
+        return 0;
+    if (command_part_take(&records, &pending) != 0)
+        return ERR_CORRUPT;
+    while (records.size > 0) {
+        if (command_part_take(&records, &next) != 0)
+            return ERR_CORRUPT;
+        if (!view_equal(pending.key, next.key)) {
+            int err = set_record(a, &pending);
+
+            if (err != 0)
+                return err;
+        }
+        pending = next;
+    }
+    return set_record(a, &pending);
+}
+
+static int apply(struct kv_applying *a, const struct command *c)
+{
+    switch (c->op) {
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_DELETE:
+        return apply_one(a, c);
+    case COMMAND_SET_MANY:
+        return apply_many(a, c->value);
+    case COMMAND_FORMAT:
+        if (c->format > marks_format(a->marks)) /* a second changeover has no effect */
+            marks_change_over(a->marks, (unsigned)c->format, a->index, c->envelope.origin.time_ms, c->hash_key);
+        return 0;
+    case COMMAND_TXN:
+    case COMMAND_EXPIRE:
+        return kv_txn_apply(a, c->value);
+    case COMMAND_FLOOR:
+        return kv_floor_apply(a, c->floor);
+    case COMMAND_COMPACT:
+        return kv_floor_compact(a, c->floor);
+    case COMMAND_UNDO:
+        return kv_undo_apply(a, &c->undo);
+    case COMMAND_RENEW:
+    case COMMAND_RENEW_LEASE:
+        return apply_renewal(a, c);
+    case COMMAND_ELAPSED:
+    case COMMAND_LEAP: /* a member calls kv_store_leap instead; raftd recover makes its own leap */
+        return 0;
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_PART:
+    case COMMAND_RESTORE_END:
+    case COMMAND_RESTORE_ABANDON:
+        break; /* kv_restore.c applies these */
+    }
+    return ERR_CORRUPT;
+}
+
+/* No leader proposes a command before the changeover to its format. If one is in the log all the
+ * same, it has no effect. */
+static bool comes_too_early(const struct kv_applying *a, const struct command *c)
+{
+    return c->op != COMMAND_FORMAT && command_format(a->entry) > marks_format(a->marks);
+}
+
+int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
+                     struct marks *marks, struct changes *changes, struct bytes *output, struct command_result *result)
+{
+    struct kv_applying a = {
+        .tables = tables,
+        .marks = marks,
+        .result = result,
+        .output = output,
+        .entry = e,
+        .index = entry_pos(e).index,
+        .deletion = c->op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED,
+        .changes = changes,
+        .origin = c->envelope.origin,
+        .history_room = c->has_envelope ? c->envelope.history_room : UINT64_MAX,
+    };
+    int err = 0;
+
+    CHECK(!command_is_restore(c));
+    *result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = a.index};
+    command_note_time(c, marks);
+    a.origin.time_ms = marks->latest_ms;
+    if (comes_too_early(&a, c))
+        result->outcome = COMMAND_FAILED_CONDITION;
+    else
+        err = apply(&a, c);
+    changes->store_revision = marks->store_revision;
+    result->store_revision = marks->store_revision;
+    return err;
+}

@@ -1,0 +1,22 @@
+/* kv_count.h -- counts the keys of a range (not a single key) without reading their values, on any
+ * tables (kv_tables.h). Errors are those of the tables. */
+#ifndef STORE_KV_KV_COUNT_H
+#define STORE_KV_KV_COUNT_H
+
+#include <stdint.h>
+
+#include "store/kv/kv_tables.h"
+#include "wire/history.h"
+
+/* The number of keys that a range has as of a revision. */
+struct key_count {
+    raft_index revision;
+    uint64_t keys;
+};
+
+int kv_count_live(const struct kv_tables *tables, struct key_span keys, uint64_t *out);
+/* Makes *count that of another revision, earlier or later, by the rows between the two. The tables
+ * must have these rows. */
+int kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_index revision, struct key_count *count);
+
+#endif

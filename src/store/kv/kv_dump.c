@@ -1,0 +1,400 @@
+/* kv_dump.c -- writes the store to a snapshot file, and loads one. */
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <time.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/err.h"
+#include "store/disk/dump_file.h"
+#include "store/kv/kv_private.h"
+
+#define REST_FACTOR 2u
+#define REST_MS     200u /* at most */
+
+void kv_dump_rest(uint64_t began, const atomic_bool *cancel)
+{
+    uint64_t rest = REST_FACTOR * (clock_now_ms() - began);
+
+    if (rest > 0 && cancel != NULL)
+        nanosleep(&(struct timespec){.tv_nsec = (long)MIN(rest, REST_MS) * 1000000L}, NULL);
+}
+
+/* ---- to a file ---- */
+
+struct dumping {
+    struct dump_encoder encoder;
+    struct dump_file *file;
+    const atomic_bool *cancel;
+    uint64_t piece_began; /* ms */
+};
+
+static int write_full_piece(struct dumping *d)
+{
+    int err = 0;
+
+    if (d->encoder.out->size < DUMP_FILE_PIECE)
+        return 0;
+    err = dump_file_append(d->file, d->encoder.out, d->cancel);
+    if (err == 0)
+        kv_dump_rest(d->piece_began, d->cancel);
+    d->piece_began = clock_now_ms();
+    return err;
+}
+
+static int write_row(void *context, const struct history_row *row, const struct record *old)
+{
+    struct dumping *d = context;
+
+    dump_encode_row(&d->encoder, row, old);
+    return write_full_piece(d);
+}
+
+/* Replaces *r, which is all zero at first, by the record that follows it: the keys, then the
+ * leases. */
+static int next_record(struct kv_read_txn *t, struct record *r)
+{
+    int err = 0;
+
+    if (r->is_lease)
+        return kv_read_txn_next_lease(t, r->key, r);
+    err = kv_read_txn_next(t, r);
+    return err == ERR_NOT_FOUND ? kv_read_txn_next_lease(t, view_of(NULL, 0), r) : err;
+}
+
+static int write_records(struct dumping *d, struct kv_read_txn *t)
+{
+    struct record record = {.revision = 0};
+    int err = kv_read_txn_seek(t, view_of(NULL, 0), false);
+
+    while (err == 0) {
+        err = next_record(t, &record);
+        if (err == ERR_NOT_FOUND)
+            return 0;
+        if (err != 0)
+            return err;
+        dump_encode_record(&d->encoder, &record);
+        err = write_full_piece(d);
+    }
+    return err;
+}
+
+/* A snapshot has the history and the records of a restore in progress, and a backup has not. */
+enum dump_kind { DUMP_OF_SNAPSHOT, DUMP_OF_BACKUP };
+
+/* Closes the read transaction as soon as the last record is encoded. */
+static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
+                   enum dump_kind kind, struct dump_id *out)
+{
+    struct bytes piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
+    struct kv_read_txn *t = NULL;
+    struct kv_position p = {0};
+    struct dump_header *h = NULL;
+    struct dumping d = {.file = file, .cancel = cancel, .piece_began = clock_now_ms()};
+    uint64_t sum = 0;
+    int err = kv_read_txn_open(s, &t);
+
+    if (err == 0)
+        err = kv_read_position(s, t->reader->txn, &p);
+    if (err != 0) {
+        kv_read_txn_close(t);
+        return err;
+    }
+    h = xcalloc(1, sizeof *h);
+    h->cluster = cluster;
+    h->position = p.applied;
+    h->config_index = p.config_index;
+    h->marks = p.marks;
+    if (kind == DUMP_OF_BACKUP) {
+        marks_note_restore(&h->marks, p.marks.store_revision);
+        h->marks.hash_key = (struct hash_key){0, 0}; /* it stays among the members */
+    }
+    h->members = p.members;
+    h->restoring = kind == DUMP_OF_SNAPSHOT ? t->state.restoring.begin : 0;
+    d.encoder = dump_encode_header(h, &piece);
+    if (kind == DUMP_OF_SNAPSHOT)
+        err = kv_rows_visit_all(t, write_row, &d);
+    if (err == 0)
+        err = write_records(&d, t);
+    /* A store whose content does not match its hash is not given to other members. */
+    if (err == 0 && d.encoder.hash + content_marks_hash(&p.marks) != p.hash)
+        err = ERR_CORRUPT;
+    /* With the records of a restore in progress, a member that gets the snapshot continues it. */
+    if (err == 0 && h->restoring != 0) {
+        struct kv_read_txn staged = {
+            .store = t->store, .reader = t->reader, .state = t->state, .table = kv_staging_table(&t->state.restoring)};
+
+        kv_cursors_open(&staged.cursors, s->env, t->reader->txn, staged.table);
+        dump_encode_staged(&d.encoder);
+        err = write_records(&d, &staged);
+        kv_cursors_close(&staged.cursors);
+    }
+    kv_read_txn_close(t);
+    sum = dump_encode_end(&d.encoder);
+    if (err == 0)
+        err = dump_file_append(file, &piece, cancel);
+    if (err == 0)
+        *out = (struct dump_id){.pos = p.applied, .size = dump_file_size(file), .checksum = sum};
+    free(h);
+    bytes_clear(&piece);
+    return err;
+}
+
+int kv_store_backup(struct kv_store *s, uint64_t cluster, struct dump_file *file, const atomic_bool *cancel,
+                    struct dump_id *out)
+{
+    return dump_to(s, cluster, file, cancel, DUMP_OF_BACKUP, out);
+}
+
+int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
+                  struct dump_id *out)
+{
+    struct dump_file *file = dump_file_new(fresh);
+    struct dump_id id;
+    int err = dump_file_create(file);
+
+    if (err == 0)
+        err = dump_to(s, cluster, file, cancel, DUMP_OF_SNAPSHOT, &id);
+    if (err == 0)
+        err = dump_file_publish(file, path);
+    dump_file_free(file);
+    if (err == 0)
+        *out = id;
+    else
+        (void)dump_file_remove(fresh); /* the next attempt begins again anyway */
+    return err;
+}
+
+/* ---- from a file ---- */
+
+/* Writes a position that the log need not have: a start then begins the log anew. */
+static int put_position(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
+{
+    const int err = kv_put_state(s, txn, state);
+
+    return err == 0 ? env_numbers_put(s->env, txn, "installed", &state->applied.index, 1) : err;
+}
+
+/* Writes position and members, which do not come from the log, and notes them in *state. */
+static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_position *p, struct kv_state *state)
+{
+    struct bytes members = {.limit = MEMBERS_SIZE_MAX};
+    int err = 0;
+
+    state->applied = p->applied;
+    state->marks = p->marks;
+    state->config = content_config_hash(p->config_index, &p->members);
+    err = put_position(s, txn, state);
+    members_encode(&p->members, &members);
+    if (err == 0)
+        err = kv_put_members(s, txn, p->config_index, bytes_view(&members));
+    bytes_clear(&members);
+    return err;
+}
+
+struct loading {
+    struct kv_store *store;
+    struct reader *r;
+    const atomic_bool *cancel;    /* NULL: nothing else needs the disk */
+    const struct kv_position *as; /* position and members that the store will have */
+    struct env *fresh;            /* the shadow environment being filled */
+    struct kv_state state;
+    struct kv_usage usage; /* once all is loaded */
+};
+
+static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cursors *partial, const struct record *r)
+{
+    const struct kv_leases leases = {.env = l->fresh,
+                                     .txn = live->records.table.txn,
+                                     .table = r->staged ? TABLE_2 : TABLE_1,
+                                     .format = marks_format(&l->as->marks)};
+    uint64_t *sum = r->staged ? &l->state.restoring.sum : &l->state.records;
+
+    if (r->staged)
+        l->state.restoring.count++;
+    if (r->is_lease)
+        return kv_leases_append(&leases, r, sum);
+    return kv_record_append(r->staged ? partial : live, r, sum);
+}
+
+/* Loads the rows of the history up to the offset `end` of the file. A store that is made from a
+ * backup begins without history, so it passes over those of a snapshot. */
+static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
+{
+    struct kv_row_writer writer = {.rows = 0};
+    const struct kv_row_sink sink = {l->fresh, txn, &writer, &l->state.stream_end};
+    struct history_row row;
+    struct record old;
+    int err = 0;
+
+    if (l->as->marks.kept.bytes == 0)
+        return 0;
+    while (l->r->offset < end && dump_read_row(l->r, &row, &old))
+        kv_rows_hold(sink, &row, &old, content_record_hash(&old));
+    err = l->r->err == 0 ? kv_rows_flush(sink) : l->r->err;
+    kv_rows_clear(&writer);
+    return err;
+}
+
+/* Loads records up to the end of a piece of the file, in one transaction. The last transaction also
+ * writes position and members. TABLE_1 becomes the live table. */
+static int load_piece(struct loading *l)
+{
+    uint64_t end = l->r->offset + DUMP_FILE_PIECE;
+    struct record record;
+    struct kv_cursors live, partial;
+    MDB_txn *txn;
+    int err = env_write_begin(l->fresh, &txn);
+
+    if (err != 0)
+        return err;
+    kv_cursors_open(&live, l->fresh, txn, TABLE_1);
+    kv_cursors_open(&partial, l->fresh, txn, TABLE_2);
+    if (l->r->count == 0)
+        err = env_put_format(l->fresh, txn, marks_format(&l->as->marks));
+    if (err == 0)
+        err = load_rows(l, txn, end);
+    while (err == 0 && !l->r->ended && l->r->offset < end) {
+        if (reader_next(l->r, &record))
+            err = load_record(l, &live, &partial, &record);
+        else
+            err = l->r->err;
+    }
+    kv_cursors_close(&live);
+    kv_cursors_close(&partial);
+    if (err == 0 && l->r->ended)
+        err = put_installed(l->store, txn, l->as, &l->state);
+    l->usage = kv_usage_of(l->fresh, txn);
+    return env_write_end(l->fresh, txn, err);
+}
+
+/* Loads all records; only the trailer shows whether the snapshot is valid. */
+static int load_all(struct loading *l)
+{
+    int err = 0;
+
+    while (err == 0 && !l->r->ended) {
+        uint64_t began = clock_now_ms();
+
+        if (l->cancel != NULL && atomic_load(l->cancel))
+            return ERR_STOPPED;
+        if (env_disk_free(l->fresh) < DUMP_FILE_RESERVE)
+            return ERR_NO_SPACE;
+        kv_count_step(l->store);
+        err = load_piece(l);
+        if (err == 0) /* so that the sync at the end is short */
+            err = file_write_out(l->fresh->file->fd, 0, 0);
+        if (err == 0)
+            kv_dump_rest(began, l->cancel);
+    }
+    return err;
+}
+
+static int replace(struct loading *l)
+{
+    struct kv_store *s = l->store;
+    int err = env_open_shadow(s->env, &l->fresh);
+
+    CHECK(s->open.txn == NULL);
+    l->state.restoring = (struct kv_restoring){.live = TABLE_1, .begin = l->r->header.restoring};
+    if (err == 0)
+        err = load_all(l);
+    if (err == 0) {
+        kv_note_floor(s, l->state.marks.floor);
+        err = env_swap(s->env, l->fresh);
+    }
+    env_discard_shadow(s->env, l->fresh);
+    if (err != 0)
+        return err;
+    s->state = l->state;
+    s->has_trash = false;
+    kv_note_committed(s, l->usage);
+    kv_recent_restart(s->recent, s->state.applied.index);
+    kv_update_free_space(s);
+    return atomic_load(&s->quarantined) ? kv_store_end_quarantine(s) : 0;
+}
+
+int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel)
+{
+    struct dump_file *file = dump_file_new(path);
+    int err = dump_file_open(file, NULL);
+    struct reader *r = dump_file_reader(file);
+    const struct dump_header *h = &r->header;
+
+    if (err == 0 && !dump_read_header(r))
+        err = r->err;
+    if (err == 0 && h->cluster != cluster)
+        err = ERR_INVALID;
+    if (err == 0) {
+        const struct kv_position as = {
+            .applied = h->position, .config_index = h->config_index, .members = h->members, .marks = h->marks};
+
+        err = replace(&(struct loading){.store = s, .r = r, .cancel = cancel, .as = &as});
+    }
+    reader_free(r);
+    dump_file_free(file);
+    return err;
+}
+
+int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as)
+{
+    if (backup->header.restoring != 0)
+        reader_fail(backup, ERR_FORMAT, DUMP_NO_BACKUP);
+    if (backup->err != 0)
+        return backup->err;
+    return replace(&(struct loading){.store = s, .r = backup, .as = as});
+}
+
+struct moving {
+    struct kv_store *store;
+    const struct kv_position *as;
+};
+
+static int write_move(void *context, MDB_txn *txn)
+{
+    const struct moving *m = context;
+
+    return put_installed(m->store, txn, m->as, &m->store->state);
+}
+
+int kv_store_move(struct kv_store *s, const struct kv_position *as)
+{
+    const int err = env_write(s->env, write_move, &(struct moving){s, as});
+
+    s->has_trash = marks_have_history(&as->marks);
+    return err == 0 ? env_sync(s->env) : err;
+}
+
+struct leaping {
+    struct kv_store *store;
+    const struct kv_state *state;
+};
+
+static int write_leap(void *context, MDB_txn *txn)
+{
+    const struct leaping *l = context;
+
+    return put_position(l->store, txn, l->state);
+}
+
+int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
+{
+    struct kv_state state = s->state;
+    struct command c;
+    int err = 0;
+
+    CHECK(s->open.txn == NULL);
+    CHECK(command_decode(entry_payload(e), &c) == 0);
+    command_note_time(&c, &state.marks);
+    state.applied = (struct raft_pos){.index = command_leap_of(e), .term = entry_pos(e).term};
+    env_work_begin(s->env);
+    err = env_write(s->env, write_leap, &(struct leaping){s, &state});
+    env_work_end(s->env);
+    if (err != 0)
+        return err;
+    s->state = state;
+    kv_recent_restart(s->recent, state.applied.index);
+    *hash = kv_state_hash(&state);
+    return env_sync(s->env);
+}

@@ -1,0 +1,212 @@
+/* kv_floor.c -- raises the floor, and finds the revisions that belong to a time or a size. The
+ * first row of each revision has its time and the totals of all rows before it, so none of this
+ * walks over rows. */
+#include "store/kv/kv_floor.h"
+
+#include <sys/param.h>
+
+#include "base/err.h"
+#include "base/mutants.h"
+#include "store/kv/kv_history.h"
+
+/* The first row of the first revision with changes from `revision` on. */
+static int find_revision(const struct kv_rows *rows, raft_index revision, struct history_row *out)
+{
+    int err = rows->find(rows->context, (struct history_place){revision, 0}, ROW_FROM, out);
+
+    if (err == 0 && out->place.number != 0)
+        return ERR_CORRUPT;
+    return err;
+}
+
+/* The totals of all rows before that revision, which is not below marks->first. */
+static int totals_before(const struct kv_rows *rows, const struct marks *marks, raft_index revision,
+                         struct history_totals *out)
+{
+    struct history_row row;
+    int err = find_revision(rows, revision, &row);
+
+    if (err == 0)
+        *out = row.before;
+    else if (err == ERR_NOT_FOUND)
+        *out = history_totals_of_all(marks);
+    else
+        return err;
+    return 0;
+}
+
+static int describe(const struct kv_rows *rows, const struct marks *marks, raft_index revision,
+                    struct history_revision *out)
+{
+    struct history_row last, first;
+    struct history_totals after;
+    int err = rows->find(rows->context, (struct history_place){revision, UINT64_MAX}, ROW_BEFORE, &last);
+
+    if (err == 0 && last.place.revision < marks->first)
+        return ERR_NOT_FOUND;
+    if (err == 0)
+        err = find_revision(rows, last.place.revision, &first);
+    if (err == 0)
+        err = totals_before(rows, marks, last.place.revision + 1, &after);
+    if (err != 0)
+        return err;
+    *out = (struct history_revision){.revision = last.place.revision,
+                                     .time_ms = first.origin.time_ms,
+                                     .changes = last.place.number + 1,
+                                     .bytes = after.bytes - first.before.bytes};
+    return 0;
+}
+
+/* ---- the commands ---- */
+
+static int raise_floor(const struct kv_rows *rows, struct marks *m, raft_index floor)
+{
+    struct history_revision last = {.time_ms = m->floor_ms};
+    struct history_totals dropped;
+    int err = 0;
+
+    if (floor <= m->floor)
+        return 0;
+    err = kv_rows_settle(rows);
+    if (err == 0)
+        err = describe(rows, m, floor, &last);
+    if (err == 0 || err == ERR_NOT_FOUND)
+        err = totals_before(rows, m, floor, &dropped);
+    if (err != 0)
+        return err;
+    m->kept.bytes -= dropped.bytes - m->dropped.bytes;
+    m->kept.sum -= dropped.sum - m->dropped.sum;
+    m->dropped = dropped;
+    m->floor = floor;
+    m->first = BROKEN(FLOOR_DROPS_ITS_CHANGES) ? floor + 1 : floor;
+    m->floor_ms = last.time_ms;
+    return 0;
+}
+
+/* It reads no row, so it also rids a store of damaged ones. */
+static void drop_all(struct marks *m)
+{
+    m->dropped = history_totals_of_all(m);
+    m->kept = (struct history_totals){0, 0};
+    m->floor = m->store_revision + 1;
+    m->first = m->floor;
+    m->floor_ms = m->changed_ms;
+}
+
+int kv_floor_apply(struct kv_applying *a, raft_index floor)
+{
+    struct marks *m = a->marks;
+    int err = 0;
+
+    if (floor > m->store_revision)
+        drop_all(m);
+    else
+        err = raise_floor(&a->tables->rows, m, floor);
+    if (m->first > m->store_revision)
+        m->store_revision = a->index;
+    return err;
+}
+
+int kv_floor_compact(struct kv_applying *a, raft_index floor)
+{
+    struct marks *m = a->marks;
+
+    if (floor <= m->compacted || (floor < m->floor && BROKEN(COMPACT_AT_ANY_FLOOR)))
+        return kv_applying_lacks(a, COMMAND_PAST_REVISION);
+    if (floor > m->store_revision)
+        return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
+    m->compacted = floor;
+    return raise_floor(&a->tables->rows, m, floor);
+}
+
+/* ---- searches ---- */
+
+/* The border between old and new revisions. A side is 0 if it has no revision with changes. */
+struct border {
+    raft_index last_old, first_new;
+};
+
+static int find_border(struct kv_read_txn *t, bool (*is_old)(const struct history_row *first, uint64_t limit),
+                       uint64_t limit, struct border *out)
+{
+    const struct kv_rows *rows = &kv_read_txn_tables(t, NULL)->rows;
+    const struct marks *marks = kv_read_txn_marks(t);
+    raft_index begin = marks->first, end = marks->store_revision + 1;
+    struct border border = {0, 0};
+
+    while (begin < end) {
+        const raft_index middle = begin + (end - begin) / 2;
+        struct history_row row;
+        int err = find_revision(rows, middle, &row);
+
+        if (err != 0 && err != ERR_NOT_FOUND)
+            return err;
+        if (err == ERR_NOT_FOUND || row.place.revision >= end) {
+            end = middle;
+        } else if (is_old(&row, limit)) {
+            border.last_old = row.place.revision;
+            begin = row.place.revision + 1;
+        } else {
+            border.first_new = row.place.revision;
+            end = middle;
+        }
+    }
+    *out = border;
+    return 0;
+}
+
+static bool was_made_by(const struct history_row *first, uint64_t time_ms)
+{
+    return first->origin.time_ms <= time_ms;
+}
+
+static bool begins_before(const struct history_row *first, uint64_t bytes)
+{
+    return first->before.bytes < bytes;
+}
+
+int kv_history_revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
+{
+    const struct marks *marks = kv_read_txn_marks(t);
+    struct border border;
+    int err = time_ms < marks->floor_ms ? ERR_NOT_FOUND : find_border(t, was_made_by, time_ms, &border);
+
+    if (err != 0)
+        return err;
+    *out = border.first_new == 0 ? marks->store_revision : MAX(border.last_old, marks->floor);
+    return 0;
+}
+
+int kv_history_floor_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
+{
+    struct border border;
+    int err = find_border(t, was_made_by, time_ms, &border);
+
+    if (err != 0)
+        return err;
+    if (border.last_old == 0)
+        *out = kv_read_txn_marks(t)->floor;
+    else if (border.first_new == border.last_old + 1)
+        *out = border.last_old; /* no other revision shows the keys as of that time */
+    else
+        *out = border.last_old + 1;
+    return 0;
+}
+
+int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
+{
+    const struct marks *marks = kv_read_txn_marks(t);
+    struct border border = {0, 0};
+    int err = 0;
+
+    if (marks->kept.bytes > bytes)
+        err = find_border(t, begins_before, history_totals_of_all(marks).bytes - bytes, &border);
+    if (err == 0)
+        *out = border.last_old != 0 ? border.last_old + 1 : marks->floor;
+    return err;
+}
+
+int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out)
+{
+    return describe(&kv_read_txn_tables(t, NULL)->rows, kv_read_txn_marks(t), revision, out);
+}

@@ -1,0 +1,84 @@
+/* kv_history.h -- what a read transaction of the store (kv_store.h) tells about the past.
+ *
+ * Rows are found by revision, not by key. So most of these walk all rows after some revision, at
+ * some 50 ns each: call them outside the event loop. Each takes a budget (ERR_TIMEOUT: it allows no
+ * more), and may return ERR_CORRUPT. They need a store of FORMAT_HISTORY. A read transaction has
+ * one open cursor at a time, which is closed before it. */
+#ifndef STORE_KV_KV_HISTORY_H
+#define STORE_KV_KV_HISTORY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/budget.h"
+#include "base/bytes.h"
+#include "store/kv/kv_store.h"
+#include "wire/command.h"
+#include "wire/history.h"
+
+/* ---- times and sizes (kv_floor.c); each is a binary search, and needs no budget ---- */
+
+/* The last revision that was made by that time; the store's revision if no change came later.
+ * ERR_NOT_FOUND: the time is before marks.floor_ms. */
+int kv_history_revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out);
+/* The highest floor that keeps all changes after that time, and reads as of it. The next two may
+ * give the store's revision plus 1, which COMMAND_FLOOR takes. With nothing to drop they give
+ * marks.floor. */
+int kv_history_floor_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out);
+/* The lowest floor with which marks.kept.bytes is at most `bytes`. */
+int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out);
+
+struct history_revision {
+    raft_index revision;
+    uint64_t time_ms;
+    uint64_t changes, bytes; /* its rows, and what they count in marks.kept.bytes */
+};
+/* The last revision with changes that is not above `revision`. ERR_NOT_FOUND: none is kept. */
+int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out);
+
+/* ---- the keys as of a revision (kv_past.c) ---- */
+
+/* A cursor over the keys of `keys`, in their order. marks_can_read must hold for the revision. It
+ * takes a few megabytes at most. */
+struct kv_past;
+struct kv_past *kv_past_open(struct kv_read_txn *t, struct budget *budget, raft_index revision, struct key_span keys);
+/* The record is valid until the next call. ERR_NOT_FOUND at the end. */
+int kv_past_next(struct kv_past *p, struct record *out);
+void kv_past_close(struct kv_past *p); /* NULL is fine */
+
+/* ---- the changes (kv_replay.c) ---- */
+
+struct history_query {
+    struct key_span keys; /* its bytes must outlive the cursor */
+    /* The changes at the places begin..end, as far as they are kept: the caller checks
+     * marks_can_follow. */
+    struct history_place begin, end;
+    /* NULL, or a further choice among the changes of `keys`. It is asked once for each, in order,
+     * but ahead of kv_replay_next, and also for changes that are then left to the rest. */
+    bool (*wants)(void *context, struct history_place place, struct view key);
+    void *context;
+    bool newest_first;
+    bool with_values;   /* the new record is looked for, which may walk far beyond `end` */
+    bool with_previous; /* the old record is read */
+    uint64_t rows_max;  /* to look at, of any key, before it ends early; 0: no limit */
+};
+#define HISTORY_END ((struct history_place){UINT64_MAX, 0})
+
+struct kv_replay;
+struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query);
+/* The change is valid until the next call. ERR_NOT_FOUND at the end, or after rows_max. */
+int kv_replay_next(struct kv_replay *r, struct history_change *out);
+/* Whether changes may be left that it has not given. *rest is then the `begin` of a query for them,
+ * or with newest_first its `end`. */
+bool kv_replay_rest(const struct kv_replay *r, struct history_place *rest);
+void kv_replay_close(struct kv_replay *r); /* NULL is fine */
+
+/* ---- undo (kv_undo.c) ---- */
+
+/* Works out what a COMMAND_UNDO would do, and shows each key to `visit`, which may be NULL. It
+ * ignores undo->bytes_max. ERR_NOT_FOUND: the history does not reach back so far. ERR_INVALID: it
+ * names a revision above the store's. */
+int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo, undo_visitor *visit,
+                         void *context, struct undo_plan *out);
+
+#endif

@@ -1,0 +1,279 @@
+#include "store/kv/kv_leases.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "store/kv/kv_private.h"
+#include "wire/old_lease.h"
+
+#define OWN_TIME_SIZE 8u /* in the index of leases, so many bytes 0 stand for a time to live */
+
+/* ---- the place of a lease ---- */
+
+static bool has_own_table(const struct kv_leases *l)
+{
+    return l->format >= FORMAT_HISTORY;
+}
+
+static int open_cursor(const struct kv_leases *l, MDB_cursor **out)
+{
+    const unsigned table = has_own_table(l) ? LEASE_RECORDS + l->table : l->table;
+
+    return env_error(l->env, mdb_cursor_open(l->txn, env_table(l->env, table), out));
+}
+
+static MDB_val stored_key(const struct kv_leases *l, struct view key, uint8_t buffer[OLD_LEASE_KEY_SIZE])
+{
+    if (has_own_table(l))
+        return env_val(key);
+    return env_val(old_lease_encode((struct record_name){.key = key, .is_lease = true}, buffer));
+}
+
+/* The reverse. ERR_NOT_FOUND: it is a client's key. */
+static int key_of_stored(const struct kv_leases *l, struct view stored, struct view *key)
+{
+    struct record_name name = {.key = stored, .is_lease = true};
+
+    if (!has_own_table(l)) {
+        if (stored.size <= OLD_KEY_MAX)
+            return ERR_NOT_FOUND;
+        name = old_lease_decode(stored);
+    }
+    if (!name.is_lease || name.key.size != RECORD_LEASE_KEY_SIZE)
+        return ERR_CORRUPT;
+    *key = name.key;
+    return 0;
+}
+
+/* Moves the cursor, and reads the lease there. ERR_NOT_FOUND: there is none, or a client's key. */
+static int move(const struct kv_leases *l, MDB_cursor *c, MDB_val key, MDB_cursor_op op, struct record *out,
+                uint64_t *hash)
+{
+    MDB_val data;
+    int err = env_error(l->env, mdb_cursor_get(c, &key, &data, op));
+
+    if (err == 0)
+        err = key_of_stored(l, view_of(key.mv_data, key.mv_size), &out->key);
+    if (err != 0)
+        return err;
+    if (l->reader != NULL && !env_holds(l->reader, data.mv_data, data.mv_size))
+        return ERR_CORRUPT;
+    err = kv_record_head(out->key, &data, out, hash);
+    out->is_lease = true;
+    return err;
+}
+
+/* ---- finding ---- */
+
+static int move_verified(const struct kv_leases *l, MDB_cursor *c, MDB_val key, MDB_cursor_op op, struct record *out)
+{
+    uint64_t hash = 0;
+    int err = move(l, c, key, op, out, &hash);
+
+    return err == 0 ? kv_record_verify(out, hash) : err;
+}
+
+/* LMDB has no checksums, so with a flipped bit in a key it looks in the wrong place. Then one of
+ * the two neighbours of that place is damaged or out of order. */
+static int confirm_absent(const struct kv_leases *l, MDB_cursor *c, struct view key)
+{
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    const MDB_val stored = stored_key(l, key, buffer);
+    struct record neighbour;
+    int err = move_verified(l, c, stored, MDB_SET_RANGE, &neighbour);
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    if (err == 0 && view_compare(neighbour.key, key) <= 0)
+        return ERR_CORRUPT;
+    err = move_verified(l, c, stored, err == 0 ? MDB_PREV : MDB_LAST, &neighbour);
+    if (err != 0)
+        return err;
+    return view_compare(neighbour.key, key) < 0 ? ERR_NOT_FOUND : ERR_CORRUPT;
+}
+
+static int find_from(const struct kv_leases *l, MDB_cursor *c, struct view from, struct record *out, uint64_t *hash)
+{
+    uint8_t least[RECORD_LEASE_KEY_SIZE] = {0}, buffer[OLD_LEASE_KEY_SIZE];
+    MDB_val stored;
+    int err = 0;
+
+    if (from.size > 0)
+        memcpy(least, from.data, MIN(from.size, sizeof least));
+    stored = stored_key(l, view_of(least, sizeof least), buffer);
+    out->key = view_of(NULL, 0);
+    err = move(l, c, stored, MDB_SET_RANGE, out, hash);
+    if (out->key.size > 0 && view_compare(out->key, from) < 0) /* `from` is that key and more */
+        return move(l, c, stored, MDB_NEXT, out, hash);
+    return err;
+}
+
+int kv_leases_find(const struct kv_leases *l, struct view key, unsigned flags, struct record *out)
+{
+    const bool is_range = (flags & KV_FIND_FROM) != 0;
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    MDB_cursor *c = NULL;
+    uint64_t hash = 0;
+    int err = open_cursor(l, &c);
+
+    if (err != 0)
+        return err;
+    if (is_range)
+        err = find_from(l, c, key, out, &hash);
+    else
+        err = move(l, c, stored_key(l, key, buffer), MDB_SET_KEY, out, &hash);
+    if (err == 0 && (flags & KV_FIND_VERIFIED) != 0)
+        err = kv_record_verify(out, hash);
+    if (err == ERR_NOT_FOUND && !is_range && l->reader != NULL)
+        err = confirm_absent(l, c, key);
+    mdb_cursor_close(c);
+    return err;
+}
+
+/* ---- writing ---- */
+
+/* This function and the next return LMDB's code. */
+static int delete_if_there(struct env *e, MDB_cursor *c, MDB_val key)
+{
+    const int rc = mdb_cursor_get(c, &key, NULL, MDB_SET);
+
+    if (rc == MDB_NOTFOUND)
+        return 0;
+    return rc == 0 ? env_delete(e, c) : rc;
+}
+
+/* Release 0.2.0 finds the leases that need a countdown in the index of leases. */
+static int update_index(const struct kv_leases *l, const struct record *old, const struct record *next)
+{
+    uint8_t buffer[OWN_TIME_SIZE + OLD_LEASE_KEY_SIZE] = {0};
+    MDB_val key = {sizeof buffer, buffer}, none = {0, buffer};
+    MDB_cursor *index = NULL;
+    int rc = 0;
+
+    if (has_own_table(l))
+        return 0;
+    if ((old->ttl_ms != 0) == (next->ttl_ms != 0))
+        return 0;
+    old_lease_encode(record_name_of(next), buffer + OWN_TIME_SIZE);
+    rc = mdb_cursor_open(l->txn, env_table(l->env, LEASES + l->table), &index);
+    if (rc == 0 && next->ttl_ms != 0)
+        rc = env_put(l->env, index, &key, &none, 0);
+    else if (rc == 0)
+        rc = delete_if_there(l->env, index, key); /* a damaged record may show a wrong time */
+    mdb_cursor_close(index);
+    return rc;
+}
+
+static int write_at(const struct kv_leases *l, MDB_cursor *c, const struct key_change *change, uint64_t *sum)
+{
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    const MDB_val key = stored_key(l, change->record.key, buffer);
+    struct record old = {.revision = 0};
+    uint64_t old_hash = 0;
+    const int err = move(l, c, key, MDB_SET_KEY, &old, &old_hash);
+    int rc = 0;
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    *sum -= old_hash;
+    if (change->kind == KEY_SET)
+        rc = kv_record_put(l->env, c, key, &change->record, 0, sum);
+    else if (err == 0)
+        rc = env_delete(l->env, c);
+    if (rc == 0)
+        rc = update_index(l, &old, &change->record);
+    return env_error(l->env, rc);
+}
+
+int kv_leases_write(const struct kv_leases *l, const struct key_change *change, uint64_t *sum)
+{
+    MDB_cursor *c = NULL;
+    int err = open_cursor(l, &c);
+
+    if (err == 0)
+        err = write_at(l, c, change, sum);
+    mdb_cursor_close(c);
+    return err;
+}
+
+int kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t *sum)
+{
+    uint8_t buffer[OLD_LEASE_KEY_SIZE];
+    MDB_cursor *c = NULL;
+    const int err = open_cursor(l, &c);
+    int rc = 0;
+
+    if (err != 0)
+        return err;
+    rc = kv_record_put(l->env, c, stored_key(l, r->key, buffer), r, MDB_APPEND, sum);
+    mdb_cursor_close(c);
+    if (rc == 0)
+        rc = update_index(l, &(struct record){.revision = 0}, r);
+    return rc == MDB_KEYEXIST ? ERR_EXISTS : env_error(l->env, rc);
+}
+
+int kv_leases_clear(const struct kv_leases *l)
+{
+    if (!has_own_table(l))
+        return 0;
+    return env_error(l->env, mdb_drop(l->txn, env_table(l->env, LEASE_RECORDS + l->table), 0));
+}
+
+int kv_leases_count(const struct kv_leases *l, uint64_t *count)
+{
+    *count = 0;
+    return has_own_table(l) ? env_count(l->env, l->txn, LEASE_RECORDS + l->table, count) : 0;
+}
+
+/* ---- the changeover ---- */
+
+/* Moves the first lease of `from`. ERR_NOT_FOUND: none is left. A damaged one is ERR_CORRUPT, since
+ * its new record would have a hash that fits the damage. */
+static int transfer_first(const struct kv_leases *from, const struct kv_leases *to, struct bytes *copy)
+{
+    struct key_change deletion = {.kind = KEY_DELETED};
+    struct view rest;
+    struct record r;
+    uint64_t sum = 0; /* the two writes cancel each other */
+    int err = kv_leases_find(from, view_of(NULL, 0), KV_FIND_FROM | KV_FIND_VERIFIED, &r);
+
+    if (err != 0)
+        return err;
+    bytes_reset(copy);
+    record_append(copy, &r); /* a write may move the original */
+    rest = bytes_view(copy);
+    CHECK(record_take(&rest, &r));
+    record_set_name(&deletion.record, record_name_of(&r));
+    err = kv_leases_write(from, &deletion, &sum);
+    return err == 0 ? kv_leases_append(to, &r, &sum) : err;
+}
+
+static struct kv_leases in_new_table(struct kv_leases l)
+{
+    l.format = FORMAT_HISTORY;
+    return l;
+}
+
+static int transfer_all(struct kv_store *s, unsigned table)
+{
+    const struct kv_leases from = kv_open_leases(s, table), to = in_new_table(from);
+    struct bytes copy = {.limit = BYTES_NO_LIMIT};
+    int err = 0;
+
+    while (err == 0) {
+        kv_count_step(s);
+        err = transfer_first(&from, &to, &copy);
+    }
+    bytes_clear(&copy);
+    return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+/* A restore in progress loses no lease, because its later parts count the records before them. */
+int kv_leases_change_over(struct kv_store *s)
+{
+    const int err = transfer_all(s, TABLE_1);
+
+    return err == 0 ? transfer_all(s, TABLE_2) : err;
+}

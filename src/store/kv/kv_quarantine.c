@@ -1,0 +1,202 @@
+/* kv_quarantine.c -- the note on disk that a store is quarantined, and the scrub that finds damaged
+ * records.
+ *
+ * The note is the file PATH.doubt: a line "doubted" or "unreadable", and a line with the reason.
+ * With an unreadable store LMDB may fail in any way (guard.h writes the same note), so it is not
+ * opened again, but moved to PATH.damaged and replaced by an empty one. Both are removed when a
+ * snapshot was loaded. */
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/err.h"
+#include "store/kv/kv_private.h"
+
+#define UNREADABLE  "unreadable"
+#define QUARANTINED "doubted"
+#define ASIDE       ".damaged"
+#define NOTE_MAX    (KV_REASON_MAX + 32) /* bytes of both lines */
+
+/* A crash in between leaves an empty file, which also means quarantined. */
+static int write_note(const char *path, const char *kind, const char *reason)
+{
+    char text[NOTE_MAX];
+    int size = snprintf(text, sizeof text, "%s\n%.*s\n", kind, KV_REASON_MAX, reason);
+    int err = file_save(path_add(path, KV_NOTE).text, text, (size_t)size);
+
+    return err == 0 ? dir_sync_parent(path) : err;
+}
+
+int kv_quarantine_read(const char *path, struct kv_quarantine *out)
+{
+    char text[NOTE_MAX] = "", *rest = text;
+    const int size = file_load(path_add(path, KV_NOTE).text, text, sizeof text - 1);
+    const char *kind = strsep(&rest, "\n");
+    const char *reason = strsep(&rest, "\n");
+
+    /* A note that the disk cannot read counts like an empty one. */
+    out->there = size >= 0 || (size == ERR_IO && access(path_add(path, KV_NOTE).text, F_OK) == 0);
+    out->unreadable = reason != NULL && strcmp(kind, UNREADABLE) == 0;
+    snprintf(out->reason, sizeof out->reason, "%s",
+             reason != NULL && reason[0] != '\0' ? reason : "the note about the reason is incomplete");
+    if (out->there || size == ERR_NOT_FOUND)
+        return 0;
+    return size; /* the error of file_load */
+}
+
+int kv_store_quarantine(struct kv_store *s, const char *reason)
+{
+    atomic_store(&s->quarantined, true);
+    return write_note(s->env->path, QUARANTINED, reason);
+}
+
+static int forget(const char *path)
+{
+    int err = env_remove(path_add(path, ASIDE).text);
+
+    if (err == 0)
+        err = file_remove(path_add(path, KV_NOTE).text);
+    return err == 0 ? dir_sync_parent(path) : err;
+}
+
+int kv_store_end_quarantine(struct kv_store *s)
+{
+    int err = forget(s->env->path);
+
+    if (err == 0)
+        atomic_store(&s->quarantined, false);
+    return err;
+}
+
+int kv_store_set_aside(const char *path, const char *reason, struct why *why)
+{
+    const struct path aside = path_add(path, ASIDE);
+    int err = write_note(path, UNREADABLE, reason);
+
+    if (err == 0 && access(path, F_OK) == 0) {
+        err = env_remove(aside.text); /* from an earlier time */
+        if (err == 0)
+            err = file_result(rename(path, aside.text));
+        if (err == 0)
+            err = dir_sync_parent(path);
+    }
+    if (err == 0)
+        err = write_note(path, QUARANTINED, reason);
+    return err == 0 ? 0 : why_set(why, err, "%s is damaged, and cannot be renamed: %s", path, err_text(err));
+}
+
+int kv_store_take_back(const char *path, struct why *why)
+{
+    const struct path aside = path_add(path, ASIDE);
+    struct kv_quarantine note;
+    int err = kv_quarantine_read(path, &note);
+
+    if (err == 0 && note.there && access(aside.text, F_OK) == 0) {
+        err = env_remove(path); /* the empty one that took its place */
+        if (err == 0)
+            err = file_result(rename(aside.text, path));
+    }
+    if (err == 0 && note.there)
+        err = write_note(path, QUARANTINED, note.reason);
+    return err == 0 ? 0 : why_set(why, err, "%s cannot be taken back: %s", aside.text, err_text(err));
+}
+
+int kv_store_remove(const char *path)
+{
+    int err = env_remove(path);
+
+    return err == 0 ? forget(path) : err;
+}
+
+/* ---- the scrub ---- */
+
+int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *looked)
+{
+    struct kv_read_txn *t = NULL;
+    struct record r = {.revision = 0};
+    uint64_t size = 0;
+    int err = kv_read_txn_open(s, &t);
+
+    *looked = 0;
+    if (err == 0)
+        err = kv_read_txn_seek(t, bytes_view(after), after->size > 0);
+    while (err == 0 && *looked < most && size < bytes) {
+        err = kv_read_txn_next(t, &r);
+        if (err == 0)
+            size += r.key.size + r.value.size;
+        if (err != ERR_NOT_FOUND)
+            (*looked)++;
+    }
+    if (err != ERR_NOT_FOUND && r.key.data != NULL) {
+        bytes_reset(after);
+        bytes_append(after, r.key.data, r.key.size);
+    }
+    kv_read_txn_close(t);
+    return err;
+}
+
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *looked)
+{
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(s, &t);
+
+    *looked = 0;
+    while (err == 0 && *looked < most) {
+        struct record r = {.revision = 0};
+
+        err = kv_read_txn_next_lease(t, bytes_view(after), &r);
+        if (err == ERR_NOT_FOUND)
+            break;
+        (*looked)++;
+        if (r.key.size > 0) {
+            bytes_reset(after);
+            bytes_append(after, r.key.data, r.key.size);
+        }
+    }
+    kv_read_txn_close(t);
+    return err;
+}
+
+/* ERR_NOT_FOUND: the pass is over. */
+static int scrub_row(const struct kv_rows *rows, struct kv_history_pass *pass, struct bytes *buffer)
+{
+    struct history_row row;
+    struct record old;
+    int err = pass->next.revision <= pass->last ? kv_rows_take(rows, &pass->next, &row) : ERR_NOT_FOUND;
+
+    bytes_reset(buffer);
+    return err == 0 ? kv_rows_old(rows, row.key, row.old, buffer, &old) : err;
+}
+
+int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
+                           unsigned *looked)
+{
+    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    struct kv_read_txn *t = NULL;
+    uint64_t size = 0;
+    int err = kv_read_txn_open(s, &t);
+
+    *looked = 0;
+    if (err != 0)
+        return err;
+    if (pass->last == 0)
+        pass->last = t->state.marks.store_revision;
+    if (pass->next.revision < t->state.marks.first)
+        pass->next = (struct history_place){t->state.marks.first, 0};
+    if (!marks_have_history(&t->state.marks))
+        err = ERR_NOT_FOUND;
+    while (err == 0 && *looked < most && size < bytes) {
+        err = scrub_row(&kv_read_txn_tables(t, NULL)->rows, pass, &buffer);
+        size += buffer.size;
+        if (err != ERR_NOT_FOUND)
+            (*looked)++;
+    }
+    if (err == ERR_CORRUPT) {
+        pass->damaged = pass->next.revision;
+        pass->next = (struct history_place){pass->damaged + 1, 0};
+    }
+    bytes_clear(&buffer);
+    kv_read_txn_close(t);
+    return err;
+}

@@ -1,0 +1,218 @@
+#include "store/kv/kv_range.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "store/kv/kv_bookmarks.h"
+#include "store/kv/kv_count.h"
+#include "store/kv/kv_past.h"
+#include "store/kv/kv_private.h"
+
+#define BOOKMARK_KEYS_MIN 256u /* fewer are counted so fast that a bookmark would be in the way */
+
+struct kv_range {
+    struct kv_bookmarks *bookmarks;
+    struct kv_range_query query; /* its keys are views of `bounds` */
+    struct bytes bounds;
+    struct kv_past *cursor;    /* NULL only while it opens */
+    struct kv_version version; /* that the cursor has read last */
+    uint64_t count, given;
+
+    bool is_marked;
+    struct bytes marked_edge;
+    uint64_t marked_given;
+};
+
+static struct kv_version version_of(const struct kv_read_txn *t)
+{
+    return (struct kv_version){.file = t->file, .store_revision = t->state.marks.store_revision};
+}
+
+/* ---- the count ---- */
+
+/* Whether the rows from that count on are fewer than those after the range's revision, together
+ * with the keys. Most revisions have one row. */
+static bool saves_work(const struct kv_range *r, struct key_count known, raft_index store_revision)
+{
+    const raft_index wanted = r->query.revision;
+    const uint64_t between = MAX(wanted, known.revision) - MIN(wanted, known.revision);
+
+    return between <= store_revision - wanted + known.keys;
+}
+
+/* `known` may be NULL. */
+static int count_keys(struct kv_range *r, const struct kv_tables *tables, raft_index store_revision,
+                      const struct key_count *known)
+{
+    struct key_count count = {.revision = store_revision};
+    int err = 0;
+
+    if (known != NULL && saves_work(r, *known, store_revision))
+        count = *known;
+    else
+        err = kv_count_live(tables, r->query.keys, &count.keys);
+    if (err == 0)
+        err = kv_count_move(tables, r->query.keys, r->query.revision, &count);
+    r->count = count.keys;
+    return err;
+}
+
+/* ---- bookmarks ---- */
+
+static void take_cursor(struct kv_range *r, const struct bookmark *b)
+{
+    if (b->count.revision != r->query.revision || b->descends != r->query.descends) {
+        kv_past_close(b->cursor);
+        return;
+    }
+    r->cursor = b->cursor;
+    r->version = b->made_in;
+}
+
+static void leave_count(const struct kv_range *r)
+{
+    if (r->count < BOOKMARK_KEYS_MIN)
+        return;
+    kv_bookmarks_add(r->bookmarks, r->query.keys,
+                     (struct bookmark){.count = {r->query.revision, r->count}, .made_in = r->version});
+}
+
+/* Hands the cursor over. */
+static void leave_rest(struct kv_range *r)
+{
+    struct key_span rest = r->query.keys;
+
+    if (r->query.descends)
+        rest.end = kv_past_edge(r->cursor);
+    else
+        rest.key = kv_past_edge(r->cursor);
+    kv_bookmarks_add(r->bookmarks, rest,
+                     (struct bookmark){.count = {r->query.revision, r->count - r->given},
+                                       .made_in = r->version,
+                                       .cursor = r->cursor,
+                                       .descends = r->query.descends});
+    r->cursor = NULL;
+}
+
+/* ---- the range ---- */
+
+bool kv_range_is_changing(struct kv_store *s, struct key_span keys, struct kv_as_of *as_of)
+{
+    return kv_recent_touches(s->recent, keys, as_of);
+}
+
+static struct kv_past *new_cursor(const struct kv_tables *tables, const struct kv_range_query *q)
+{
+    if (q->descends)
+        return kv_past_new_descending(tables, q->revision, q->keys);
+    return kv_past_new(tables, q->revision, q->keys);
+}
+
+int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_range_query *query,
+                  struct kv_range **out)
+{
+    const struct kv_tables *tables = kv_read_txn_tables(t, budget);
+    const struct marks *marks = &t->state.marks;
+    struct kv_range *r = xcalloc(1, sizeof *r);
+    struct bookmark b = {.cursor = NULL};
+    bool has_bookmark = false, is_later_page = false;
+    int err = 0;
+
+    CHECK(query->revision == marks->store_revision || marks_can_show(marks, query->revision));
+    r->bookmarks = t->store->bookmarks;
+    bytes_init(&r->bounds, BYTES_NO_LIMIT);
+    bytes_init(&r->marked_edge, BYTES_NO_LIMIT);
+    r->query = *query;
+    r->query.keys = key_span_copy(query->keys, &r->bounds);
+    has_bookmark = kv_bookmarks_take(r->bookmarks, query->keys, query->revision, t->file, marks, &b);
+    is_later_page = b.cursor != NULL;
+    if (is_later_page)
+        take_cursor(r, &b);
+    err = count_keys(r, tables, marks->store_revision, has_bookmark ? &b.count : NULL);
+    if (err != 0) {
+        kv_range_close(r);
+        return err;
+    }
+    if (r->cursor == NULL)
+        r->cursor = new_cursor(tables, query);
+    kv_range_move(r, t, budget);
+    if (!is_later_page) /* it may well be asked for again */
+        leave_count(r);
+    *out = r;
+    return 0;
+}
+
+uint64_t kv_range_count(const struct kv_range *r)
+{
+    return r->count;
+}
+
+int kv_range_next(struct kv_range *r, struct record *out)
+{
+    const int err = kv_past_next(r->cursor, out);
+
+    if (err == 0)
+        r->given++;
+    return err;
+}
+
+void kv_range_mark(struct kv_range *r)
+{
+    const struct view edge = kv_past_edge(r->cursor);
+
+    r->is_marked = true;
+    r->marked_given = r->given;
+    bytes_reset(&r->marked_edge);
+    bytes_append(&r->marked_edge, edge.data, edge.size);
+}
+
+int kv_range_skim(struct kv_range *r, struct record *out)
+{
+    CHECK(r->is_marked);
+    return kv_past_skim(r->cursor, out);
+}
+
+void kv_range_return(struct kv_range *r)
+{
+    CHECK(r->is_marked);
+    r->is_marked = false;
+    r->given = r->marked_given;
+    kv_past_return(r->cursor, bytes_view(&r->marked_edge));
+}
+
+bool kv_range_can_move(const struct kv_range *r, const struct kv_read_txn *t)
+{
+    return marks_can_show(&t->state.marks, r->query.revision);
+}
+
+/* Each file has the old records at other places, and an earlier state lacks some. */
+static bool has_same_rows(struct kv_version before, struct kv_version after)
+{
+    return after.file != 0 && after.file == before.file && after.store_revision >= before.store_revision;
+}
+
+void kv_range_move(struct kv_range *r, struct kv_read_txn *t, struct budget *budget)
+{
+    const struct kv_version version = version_of(t);
+
+    if (!has_same_rows(r->version, version))
+        kv_past_forget(r->cursor);
+    r->version = version;
+    kv_past_move(r->cursor, kv_read_txn_tables(t, budget), version.store_revision);
+}
+
+void kv_range_close(struct kv_range *r)
+{
+    if (r == NULL)
+        return;
+    if (r->is_marked)
+        kv_range_return(r);
+    if (r->given > 0 && r->given < r->count)
+        leave_rest(r);
+    kv_past_close(r->cursor);
+    bytes_clear(&r->bounds);
+    bytes_clear(&r->marked_edge);
+    free(r);
+}

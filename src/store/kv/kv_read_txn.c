@@ -1,0 +1,395 @@
+/* kv_read_txn.c -- reads of the store: read transactions, and the newest value of one key. */
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "store/kv/kv_private.h"
+#include "store/kv/kv_txn.h"
+#include "wire/txn.h"
+
+/* A number for the file of a reader that has begun since env.moves was `before`. */
+static unsigned file_of_reader(struct env *env, unsigned before)
+{
+    const bool is_known = before % 2 == 0 && atomic_load(&env->moves) == before;
+
+    return is_known ? before + 1 : 0;
+}
+
+int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
+{
+    const unsigned moves = atomic_load(&s->env->moves);
+    struct env_reader *r;
+    struct kv_state state;
+    struct kv_read_txn *t;
+    int err = env_read_begin(s->env, &r);
+
+    if (err != 0)
+        return err;
+    t = &s->read_txns[r->id];
+    /* Reading the state takes longer than reading a key, and most reads find it as before. */
+    if (t->state_number == r->state_number)
+        state = t->state;
+    else
+        err = kv_read_state(s, r->txn, &state);
+    if (err != 0) {
+        env_read_end(s->env, r);
+        return err;
+    }
+    *t = (struct kv_read_txn){
+        .store = s, .reader = r, .state = state, .state_number = r->state_number, .table = state.restoring.live};
+    t->file = file_of_reader(s->env, moves);
+    kv_cursors_open(&t->cursors, s->env, r->txn, t->table);
+    *out = t;
+    return 0;
+}
+
+void kv_read_txn_close(struct kv_read_txn *t)
+{
+    if (t == NULL)
+        return;
+    kv_cursors_close(&t->cursors);
+    mdb_cursor_close(t->rows.cursor); /* NULL is fine */
+    env_read_end(t->store->env, t->reader);
+}
+
+raft_index kv_read_txn_applied(const struct kv_read_txn *t)
+{
+    return t->state.applied.index;
+}
+
+raft_index kv_read_txn_store_revision(const struct kv_read_txn *t)
+{
+    return t->state.marks.store_revision;
+}
+
+const struct marks *kv_read_txn_marks(const struct kv_read_txn *t)
+{
+    return &t->state.marks;
+}
+
+uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t)
+{
+    return t->state.records;
+}
+
+static int split(struct kv_read_txn *t, struct view key, const MDB_val *data, struct record *out)
+{
+    return env_holds(t->reader, data->mv_data, data->mv_size) ? kv_record_split(key, data, out) : ERR_CORRUPT;
+}
+
+static int check_neighbour(void *context, struct view key, const MDB_val *data)
+{
+    struct record record;
+
+    return split(context, key, data, &record);
+}
+
+static int confirm_absent(struct kv_read_txn *t, struct view key)
+{
+    return key_table_confirm_absent(&t->cursors.records.table, key, check_neighbour, t);
+}
+
+int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
+{
+    struct env *env = t->store->env;
+    MDB_val data;
+    int err;
+
+    env_work_begin(env);
+    err = key_table_get(&t->cursors.records.table, key, &data);
+    if (err == 0)
+        err = split(t, key, &data, out);
+    else if (err == ERR_NOT_FOUND)
+        err = confirm_absent(t, key);
+    env_work_end(env);
+    return err;
+}
+
+/* Moves the cursor as kv_read_txn_seek does. ERR_NOT_FOUND: there is no such key. */
+static int move_cursor(struct kv_read_txn *t, struct view from, bool after)
+{
+    struct key_cursor *c = &t->cursors.records;
+    const int err = key_cursor_seek(c, from);
+    int confirmed = 0;
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    if (err == 0 && view_equal(c->key, from))
+        return after ? key_cursor_next(c) : 0;
+    confirmed = confirm_absent(t, from);
+    return confirmed == ERR_NOT_FOUND ? err : confirmed;
+}
+
+int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
+{
+    int err = 0;
+
+    env_work_begin(t->store->env);
+    err = move_cursor(t, from, after);
+    env_work_end(t->store->env);
+    t->at_end = err == ERR_NOT_FOUND;
+    t->waiting = err == 0;
+    return t->at_end ? 0 : err;
+}
+
+/* Reads as much of the record at the cursor as the flags of `find` ask for. */
+static int read_at_cursor(struct kv_read_txn *t, unsigned flags, struct record *out)
+{
+    const struct key_cursor *c = &t->cursors.records;
+    uint64_t hash = 0;
+
+    if ((flags & (KV_FIND_KEY | KV_FIND_HEAD)) == 0)
+        return split(t, c->key, &c->value, out);
+    if (c->key.size > RECORD_KEY_MAX || !env_holds(t->reader, c->value.mv_data, c->value.mv_size))
+        return ERR_CORRUPT;
+    return (flags & KV_FIND_KEY) != 0 ? 0 : kv_record_head(c->key, &c->value, out, &hash);
+}
+
+static int read_next(struct kv_read_txn *t, unsigned flags, struct record *out)
+{
+    struct key_cursor *c = &t->cursors.records;
+    int err = 0;
+
+    if (t->at_end)
+        return ERR_NOT_FOUND;
+    env_work_begin(t->store->env);
+    if (!t->waiting)
+        err = (flags & KV_FIND_BEFORE) != 0 ? key_cursor_previous(c) : key_cursor_next(c);
+    t->waiting = false;
+    t->at_end = err == ERR_NOT_FOUND;
+    if (!t->at_end)
+        out->key = c->key;
+    if (err == 0)
+        err = read_at_cursor(t, flags, out);
+    env_work_end(t->store->env);
+    return err;
+}
+
+int kv_read_txn_next(struct kv_read_txn *t, struct record *out)
+{
+    return read_next(t, KV_FIND_FROM, out);
+}
+
+/* As kv_read_txn_seek, for KV_FIND_BEFORE. */
+static int seek_before(struct kv_read_txn *t, struct view end)
+{
+    int err = 0;
+
+    env_work_begin(t->store->env);
+    if (end.size > 0)
+        err = move_cursor(t, end, false); /* it notices damage on the way to that place */
+    if (err == 0 || err == ERR_NOT_FOUND)
+        err = key_cursor_seek_before(&t->cursors.records, end);
+    env_work_end(t->store->env);
+    t->at_end = err == ERR_NOT_FOUND;
+    t->waiting = err == 0;
+    return t->at_end ? 0 : err;
+}
+
+/* The first record from `from` on that has this lease; 0: that has a time to live of its own. */
+static int find_leased(struct kv_read_txn *t, uint64_t lease, struct view from, struct record *out)
+{
+    int err;
+
+    env_work_begin(t->store->env);
+    err = kv_record_find_leased(&t->cursors, lease, from, &out->key);
+    env_work_end(t->store->env);
+    if (err != 0)
+        return err;
+    err = kv_read_txn_get(t, out->key, out);
+    if (err == ERR_NOT_FOUND)
+        return ERR_CORRUPT; /* the index of leases has a key that the table lacks */
+    if (err == 0 && lease == 0 && out->ttl_ms == 0)
+        return ERR_CORRUPT; /* the index says that the record has a time to live */
+    return err;
+}
+
+int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out)
+{
+    return find_leased(t, 0, from, out);
+}
+
+/* ---- leases ---- */
+
+static int find_lease(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
+{
+    const struct kv_leases leases = kv_read_leases(t);
+    int err = 0;
+
+    env_work_begin(leases.env);
+    err = kv_leases_find(&leases, key, flags | KV_FIND_VERIFIED, out);
+    env_work_end(leases.env);
+    return err;
+}
+
+int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out)
+{
+    return find_lease(t, key, 0, out);
+}
+
+int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out)
+{
+    uint8_t from[RECORD_LEASE_KEY_SIZE + 1] = {0};
+
+    CHECK(after.size < sizeof from);
+    if (after.size > 0)
+        memcpy(from, after.data, after.size);
+    return find_lease(t, view_of(from, after.size + 1), KV_FIND_FROM, out);
+}
+
+/* ---- struct kv_tables, for transactions that only read ---- */
+
+#define FIND_WORK 512u /* finding a record takes as long as checking some hundred bytes of it */
+#define KEY_WORK  64u  /* the same for the next key alone */
+
+static int find_record(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
+{
+    if ((flags & KV_FIND_LEASE) != 0)
+        return find_lease(t, key, flags, out);
+    if ((flags & (KV_FIND_FROM | KV_FIND_BEFORE)) == 0)
+        return kv_read_txn_get(t, key, out);
+    if (t->only_lease != 0)
+        return find_leased(t, t->only_lease, key, out);
+    if ((flags & KV_FIND_NEXT) == 0) {
+        const int err = (flags & KV_FIND_BEFORE) != 0 ? seek_before(t, key) : kv_read_txn_seek(t, key, false);
+
+        if (err != 0)
+            return err;
+    }
+    return read_next(t, flags, out);
+}
+
+/* `found` is NULL if there is no such record. */
+static uint64_t work_of(unsigned flags, const struct record *found)
+{
+    if ((flags & KV_FIND_KEY) != 0)
+        return KEY_WORK;
+    if ((flags & KV_FIND_HEAD) != 0 || found == NULL)
+        return FIND_WORK;
+    return FIND_WORK + found->value.size;
+}
+
+static int find(void *context, struct view key, unsigned flags, struct record *out)
+{
+    struct kv_read_txn *t = context;
+    const int err = find_record(t, key, flags, out);
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    if (t->budget != NULL && !budget_spend(t->budget, work_of(flags, err == 0 ? out : NULL)))
+        return ERR_TIMEOUT;
+    return err;
+}
+
+const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget *budget)
+{
+    t->budget = budget;
+    t->tables = (struct kv_tables){.context = t, .find = find, .rows = kv_rows_of_read_txn(t)};
+    return &t->tables;
+}
+
+int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
+                    struct command_result *result)
+{
+    return kv_txn_read(kv_read_txn_tables(t, budget), steps, &t->state.marks, output, result);
+}
+
+int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
+                       struct command_result *result)
+{
+    struct bytes steps = {.limit = ENTRY_PAYLOAD_MAX};
+    int err = 0;
+
+    CHECK(lease != 0);
+    txn_append(&steps, &(struct txn_step){.kind = TXN_READ, .end = TXN_END_OF_KEYS, .limit = TXN_NO_LIMIT});
+    t->only_lease = lease;
+    err = kv_read_txn_run(t, bytes_view(&steps), budget, output, result);
+    t->only_lease = 0;
+    bytes_clear(&steps);
+    return err;
+}
+
+/* ---- the newest value ---- */
+
+struct kv_recent *kv_store_recent(struct kv_store *s)
+{
+    return s->recent;
+}
+
+raft_index kv_store_readable(const struct kv_store *s)
+{
+    return kv_recent_upto(s->recent);
+}
+
+/* Raises *as_of, which is that of the recent changes, to what is committed. */
+static void include_committed(const struct kv_read_txn *t, struct kv_as_of *as_of)
+{
+    as_of->applied = MAX(as_of->applied, t->state.applied.index);
+    as_of->store_revision = MAX(as_of->store_revision, t->state.marks.store_revision);
+    as_of->floor = atomic_load(&t->store->floor);
+}
+
+int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
+{
+    struct kv_read_txn *t = NULL;
+    int err = 0;
+
+    *as_of = kv_recent_as_of(s->recent);
+    err = kv_read_txn_open(s, &t);
+    if (err != 0)
+        return err;
+    include_committed(t, as_of);
+    kv_read_txn_close(t);
+    return 0;
+}
+
+static int copy_committed(struct kv_read_txn *t, struct record_name name, struct bytes *value, struct record *out)
+{
+    int err = name.is_lease ? kv_read_txn_get_lease(t, name.key, out) : kv_read_txn_get(t, name.key, out);
+
+    if (err != 0)
+        return err;
+    bytes_append(value, out->value.data, out->value.size);
+    out->key = name.key;
+    out->value = bytes_view(value);
+    return 0;
+}
+
+/* The recent changes are asked first. A commit makes them visible to read transactions before it
+ * removes them from that list, so in this order no change is missed. */
+static int get_newest(struct kv_store *s, struct record_name name, struct bytes *value, struct record *out,
+                      struct kv_as_of *as_of)
+{
+    bool is_recent = kv_recent_find(s->recent, name, value, out, as_of);
+    struct kv_read_txn *t = NULL;
+    int err = 0;
+
+    /* A recent change of a key is later than all committed ones, so the list knows the store's
+     * revision. With the change of a lease alone, that revision may be a committed one. */
+    if (is_recent && !name.is_lease) {
+        as_of->floor = atomic_load(&s->floor);
+        return record_exists(out) ? 0 : ERR_NOT_FOUND;
+    }
+    err = kv_read_txn_open(s, &t);
+    if (err != 0)
+        return err;
+    if (!is_recent)
+        err = copy_committed(t, name, value, out);
+    else if (!record_exists(out))
+        err = ERR_NOT_FOUND;
+    include_committed(t, as_of);
+    kv_read_txn_close(t);
+    return err;
+}
+
+int kv_store_get(struct kv_store *s, struct view key, struct bytes *value, struct record *out, struct kv_as_of *as_of)
+{
+    return get_newest(s, (struct record_name){.key = key}, value, out, as_of);
+}
+
+int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
+                       struct kv_as_of *as_of)
+{
+    return get_newest(s, (struct record_name){.key = key, .is_lease = true}, value, out, as_of);
+}

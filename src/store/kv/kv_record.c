@@ -1,0 +1,338 @@
+/* kv_record.c -- one record of the store, and the hash that protects it.
+ *
+ * The hash of a record is the XXH3 of key, revision, attributes and value. It is in
+ * the record, because LMDB has no checksums, and verified when the record is read for a client, a
+ * snapshot or a condition. The hash of the store is the sum of all these, modulo 2^64, and of a
+ * hash of the configuration (wire/content.h). So it does not depend on the order of changes, costs
+ * one hash for each change (the hash of a replaced record is stored in it), and is equal on members
+ * that have applied the same entries.
+ *
+ * The index of leases finds the keys of a lease, and those with a time to live: its keys are u64
+ * lease (0: the record has a time of its own) and the record's key. It follows from the records, so
+ * neither the hash nor a dump has it. */
+#include <string.h>
+
+#include "base/check.h"
+#include "base/codec.h"
+#include "base/err.h"
+#include "store/kv/kv_private.h"
+
+#define LEASE_SIZE 8u
+#define HASH_AT    8u /* in a stored value, after the revision */
+/* For a record whose own cannot be read. It is not 0, so the key exists and can be replaced. */
+#define REVISION_UNKNOWN (~RECORD_EXTENDED)
+
+static_assert(LEASE_SIZE <= KEY_TABLE_PREFIX_MAX, "the index has a lease before each key");
+
+void kv_cursors_open(struct kv_cursors *c, struct env *env, MDB_txn *txn, unsigned table)
+{
+    const unsigned index = LEASES + table;
+
+    c->records = (struct key_cursor){.table = {env, txn, table, TAILS + table, 0}};
+    c->index = (struct key_cursor){.table = {env, txn, index, TAILS + index, LEASE_SIZE}};
+}
+
+void kv_cursors_close(struct kv_cursors *c)
+{
+    key_cursor_close(&c->records);
+    key_cursor_close(&c->index);
+}
+
+/* ---- the index of leases ---- */
+
+struct index_key {
+    uint8_t bytes[LEASE_SIZE + RECORD_KEY_MAX + 1]; /* a search may begin just after a key */
+};
+
+static struct view index_key(uint64_t lease, struct view key, struct index_key *buffer)
+{
+    CHECK(LEASE_SIZE + key.size <= sizeof buffer->bytes);
+    codec_put_u64(buffer->bytes, lease);
+    if (key.size > 0)
+        memcpy(buffer->bytes + LEASE_SIZE, key.data, key.size);
+    return view_of(buffer->bytes, LEASE_SIZE + key.size);
+}
+
+static bool is_indexed(const struct record *r)
+{
+    return r->lease != 0 || r->ttl_ms != 0;
+}
+
+static int remove_from_index(struct key_cursor *index, uint64_t lease, struct view key)
+{
+    struct index_key buffer;
+    const int err = key_cursor_find(index, index_key(lease, key, &buffer));
+
+    if (err == ERR_NOT_FOUND) /* a damaged record may name a lease that it never had */
+        return 0;
+    return err == 0 ? key_cursor_delete(index) : err;
+}
+
+static int add_to_index(struct key_cursor *index, uint64_t lease, struct view key)
+{
+    struct index_key buffer;
+    uint8_t *no_value = NULL;
+
+    return key_cursor_put(index, index_key(lease, key, &buffer), 0, &no_value);
+}
+
+/* For a key whose record changes from `old` to `next`. */
+static int update_index(struct key_cursor *index, const struct record *old, const struct record *next)
+{
+    int err = 0;
+
+    if (is_indexed(old) == is_indexed(next) && old->lease == next->lease)
+        return 0;
+    if (is_indexed(old))
+        err = remove_from_index(index, old->lease, next->key);
+    if (err == 0 && is_indexed(next))
+        err = add_to_index(index, next->lease, next->key);
+    return err;
+}
+
+static int split_index_key(struct view found, struct leased_key *out)
+{
+    if (found.size <= LEASE_SIZE || found.size > LEASE_SIZE + COMMAND_KEY_MAX)
+        return ERR_CORRUPT;
+    out->lease = codec_get_u64(found.data);
+    out->key = view_of(found.data + LEASE_SIZE, found.size - LEASE_SIZE);
+    return 0;
+}
+
+static int seek_in_index(struct key_cursor *index, struct leased_key from, struct leased_key *out)
+{
+    struct index_key buffer;
+    const int err = key_cursor_seek(index, index_key(from.lease, from.key, &buffer));
+
+    return err == 0 ? split_index_key(index->key, out) : err;
+}
+
+int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key)
+{
+    struct leased_key found;
+    const int err = seek_in_index(&c->index, (struct leased_key){lease, from}, &found);
+
+    if (err != 0)
+        return err;
+    *key = found.key;
+    return found.lease == lease ? 0 : ERR_NOT_FOUND;
+}
+
+int kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struct leased_key *out)
+{
+    int err = 0;
+
+    env_work_begin(t->store->env);
+    err = seek_in_index(&t->cursors.index, from, out);
+    env_work_end(t->store->env);
+    return err;
+}
+
+int kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out)
+{
+    int err = 0;
+
+    env_work_begin(t->store->env);
+    err = key_cursor_next(&t->cursors.index);
+    if (err == 0)
+        err = split_index_key(t->cursors.index.key, out);
+    env_work_end(t->store->env);
+    return err;
+}
+
+/* ---- records ---- */
+
+void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out)
+{
+    const uint64_t encoded = record_encode(r, out->bytes + RECORD_HEAD);
+
+    codec_put_u64(out->bytes, encoded);
+    codec_put_u64(out->bytes + HASH_AT, hash);
+    out->size = RECORD_HEAD + record_extension_size(encoded);
+}
+
+/* Returns the hash of the record. */
+static uint64_t fill(uint8_t *room, const struct kv_head *head, struct view value)
+{
+    memcpy(room, head->bytes, head->size);
+    if (value.size > 0)
+        memcpy(room + head->size, value.data, value.size);
+    return codec_get_u64(head->bytes + HASH_AT);
+}
+
+int kv_record_put(struct env *e, MDB_cursor *c, MDB_val key, const struct record *r, unsigned flags, uint64_t *sum)
+{
+    struct kv_head head;
+    MDB_val data;
+    int rc = 0;
+
+    kv_record_encode_head(r, content_record_hash(r), &head);
+    data = (MDB_val){.mv_size = head.size + r->value.size};
+    rc = env_put(e, c, &key, &data, flags | MDB_RESERVE);
+    if (rc == 0)
+        *sum += fill(data.mv_data, &head, r->value);
+    return rc;
+}
+
+/* `reserve` is key_cursor_put or key_cursor_append. */
+static int put_key(struct key_cursor *c, int (*reserve)(struct key_cursor *, struct view, size_t, uint8_t **),
+                   const struct record *r, uint64_t *sum)
+{
+    uint8_t *room = NULL;
+    struct kv_head head;
+    int err = 0;
+
+    kv_record_encode_head(r, content_record_hash(r), &head);
+    err = reserve(c, r->key, head.size + r->value.size, &room);
+    if (err == 0)
+        *sum += fill(room, &head, r->value);
+    return err;
+}
+
+int kv_record_append(struct kv_cursors *c, const struct record *r, uint64_t *sum)
+{
+    const int err = put_key(&c->records, key_cursor_append, r, sum);
+
+    return err == 0 && is_indexed(r) ? add_to_index(&c->index, r->lease, r->key) : err;
+}
+
+int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash)
+{
+    const uint8_t *bytes = data->mv_data;
+    uint64_t encoded = 0;
+    size_t size = 0;
+
+    if (data->mv_size < RECORD_HEAD || key.size > RECORD_KEY_MAX)
+        return ERR_CORRUPT;
+    encoded = codec_get_u64(bytes);
+    size = RECORD_HEAD + record_extension_size(encoded);
+    if (data->mv_size < size) { /* the record is damaged, as its hash will show */
+        encoded = REVISION_UNKNOWN;
+        size = RECORD_HEAD;
+    }
+    out->key = key;
+    out->value = view_of(bytes + size, data->mv_size - size);
+    out->is_lease = false;
+    out->staged = false;
+    record_decode(encoded, bytes + RECORD_HEAD, out);
+    *hash = codec_get_u64(bytes + HASH_AT);
+    return 0;
+}
+
+int kv_record_verify(const struct record *r, uint64_t hash)
+{
+    /* record_encode takes 0 for the default of these two, so the hash may not show this damage. */
+    if (r->version == 0 || r->created == 0)
+        return ERR_CORRUPT;
+    return content_record_hash(r) == hash ? 0 : ERR_CORRUPT;
+}
+
+int kv_record_split(struct view key, const MDB_val *data, struct record *out)
+{
+    uint64_t hash = 0;
+    int err = kv_record_head(key, data, out, &hash);
+
+    return err == 0 ? kv_record_verify(out, hash) : err;
+}
+
+/* ---- struct kv_tables ---- */
+
+/* A count verifies its first record, and then goes from row to row: a search for the key after a
+ * damaged one would leave out others, or go back and never end. */
+static bool is_step_of_count(unsigned flags)
+{
+    return (flags & KV_FIND_KEY) != 0 && (flags & KV_FIND_NEXT) != 0;
+}
+
+static int move_to_key(struct key_cursor *c, struct view key, unsigned flags)
+{
+    if (is_step_of_count(flags))
+        return key_cursor_next(c);
+    return (flags & KV_FIND_FROM) != 0 ? key_cursor_seek(c, key) : key_cursor_find(c, key);
+}
+
+/* The cursor stays at the record, and write_change needs its hash and its place in the index of
+ * leases. An absent key has neither. */
+static int find_key(struct kv_store *s, struct view key, unsigned flags, struct record *out)
+{
+    struct key_cursor *c = &s->open.cursors.records;
+    int err = move_to_key(c, key, flags);
+
+    s->open.found.lease = 0;
+    s->open.found.ttl_ms = 0;
+    s->open.found_hash = 0;
+    if (err == 0)
+        err = kv_record_head(c->key, &c->value, &s->open.found, &s->open.found_hash);
+    *out = s->open.found;
+    if (err != 0 || is_step_of_count(flags) || (flags & (KV_FIND_VERIFIED | KV_FIND_KEY)) == 0)
+        return err;
+    return kv_record_verify(out, s->open.found_hash);
+}
+
+static int find(void *context, struct view key, unsigned flags, struct record *out)
+{
+    struct kv_store *s = context;
+    const struct kv_leases leases = kv_open_leases(s, s->open.state.restoring.live);
+
+    kv_count_step(s);
+    if ((flags & KV_FIND_LEASE) != 0)
+        return kv_leases_find(&leases, key, flags, out);
+    return find_key(s, key, flags, out);
+}
+
+static int find_leased(void *context, uint64_t lease, struct view *key)
+{
+    struct kv_store *s = context;
+
+    return kv_record_find_leased(&s->open.cursors, lease, view_of(NULL, 0), key);
+}
+
+static int write_key(struct kv_store *s, const struct key_change *change)
+{
+    const struct record *r = &change->record;
+    struct kv_cursors *c = &s->open.cursors;
+    int err = 0;
+
+    s->open.state.records -= s->open.found_hash;
+    if (change->kind == KEY_SET)
+        err = put_key(&c->records, key_cursor_put, r, &s->open.state.records);
+    else
+        err = key_cursor_delete(&c->records);
+    if (err == 0 && kv_is_changed_over(&s->open.state)) /* format 3 has no index of leases */
+        err = update_index(&c->index, &s->open.found, r);
+    return err;
+}
+
+static int write_record(struct kv_store *s, const struct key_change *change)
+{
+    const struct kv_leases leases = kv_open_leases(s, s->open.state.restoring.live);
+
+    s->open.changes++;
+    if (change->kind == KEY_SET)
+        s->open.bytes += RECORD_HEAD + change->record.value.size;
+    if (change->record.is_lease)
+        return kv_leases_write(&leases, change, &s->open.state.records);
+    return write_key(s, change);
+}
+
+static int write_change(void *context, const struct key_change *change)
+{
+    struct kv_store *s = context;
+    int err = 0;
+
+    if (change->kind == KEY_SET)
+        s->open.grows = true;
+    err = write_record(s, change);
+    return err == 0 ? kv_rows_flush_if_many(s) : err;
+}
+
+/* A record grows once at most, by its start. So like a deletion this may take the whole reserve. */
+static int renew(void *context, const struct record *r)
+{
+    return write_record(context, &(struct key_change){.kind = KEY_SET, .record = *r});
+}
+
+struct kv_tables kv_record_tables(struct kv_store *s)
+{
+    return (struct kv_tables){s, find, find_leased, write_change, renew, kv_rows_of_store(s)};
+}

@@ -1,0 +1,335 @@
+/* kv_replay.c -- the changes of some keys, from the rows of the history.
+ *
+ * A row lacks the record that it has set. That is the live one, or the old record of the key's next
+ * row, which only a walk finds. So the cursor takes a window of rows at a time, and one walk over
+ * the later rows serves them all, as far as their values are asked for. */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "base/mutants.h"
+#include "store/kv/kv_history.h"
+#include "store/kv/kv_tables.h"
+
+/* The first window is small, since many readers want only a few changes. */
+#define FIRST_WINDOW_ROWS 128u
+#define WINDOW_GROWTH     16u
+#define WINDOW_ROWS_MAX   32768u
+#define WINDOW_KEY_BYTES  (2u << 20)
+
+struct item {
+    struct history_place place;
+    enum key_event kind;
+    struct history_old old;
+    struct history_old set; /* the record that it has set; revision 0: not found among the rows */
+    size_t key_size;
+    uint8_t key[];
+};
+
+struct kv_replay {
+    const struct kv_tables *tables;
+    struct history_query query; /* begin..end shrinks to the rows that no window has taken */
+    uint64_t rows_seen;
+    bool has_seen_all; /* up to the end of the query */
+
+    /* The window: items[next .. count] are still to be given. */
+    struct item **items;
+    size_t next, count, count_max;
+    /* The walk for their new records. */
+    struct item **by_name; /* the same items, by revision and key; NULL: it has not begun */
+    struct history_place walk_next;
+
+    raft_index origin_of; /* the revision whose origin is known; 0: none */
+    struct origin origin;
+    uint8_t user[ORIGIN_TEXT_MAX], client[ORIGIN_TEXT_MAX];
+    struct bytes value, previous; /* of the change that was given last */
+};
+
+static struct view key_of(const struct item *item)
+{
+    return view_of(item->key, item->key_size);
+}
+
+static struct history_place place_after(struct history_place place)
+{
+    return (struct history_place){place.revision, place.number + 1};
+}
+
+/* ---- the window ---- */
+
+static void clear_window(struct kv_replay *r)
+{
+    for (size_t i = 0; i < r->count; i++)
+        free(r->items[i]);
+    free(r->items);
+    free(r->by_name);
+    r->items = NULL;
+    r->by_name = NULL;
+    r->next = 0;
+    r->count = 0;
+}
+
+static bool is_out_of_rows(const struct kv_replay *r)
+{
+    return r->query.rows_max != 0 && r->rows_seen >= r->query.rows_max;
+}
+
+/* Takes the next row of any key out of begin..end. ERR_NOT_FOUND: there is none. */
+static int take_row(struct kv_replay *r, struct history_row *row)
+{
+    const struct kv_rows *rows = &r->tables->rows;
+    struct history_query *q = &r->query;
+    int err = 0;
+
+    if (q->newest_first)
+        err = rows->find(rows->context, q->end, ROW_BEFORE, row);
+    else
+        err = rows->find(rows->context, q->begin, ROW_FROM, row);
+    if (err != 0)
+        return err;
+    if (history_place_compare(row->place, q->begin) < 0 || history_place_compare(row->place, q->end) >= 0)
+        return ERR_NOT_FOUND;
+    if (q->newest_first)
+        q->end = row->place;
+    else
+        q->begin = place_after(row->place);
+    r->rows_seen++;
+    return 0;
+}
+
+/* A single key did not change between the revision of a record and the change that replaced it. */
+static void jump_back_to(struct kv_replay *r, raft_index revision)
+{
+    const struct history_place end = {revision + 1, 0};
+
+    if (revision != 0 && history_place_compare(end, r->query.end) < 0)
+        r->query.end = end;
+}
+
+static bool follows_one_key_back(const struct kv_replay *r)
+{
+    return r->query.newest_first && key_span_is_single(r->query.keys);
+}
+
+static void add_item(struct kv_replay *r, const struct history_row *row)
+{
+    struct item *item = xmalloc(sizeof *item + row->key.size);
+
+    *item = (struct item){.place = row->place, .kind = row->kind, .old = row->old, .key_size = row->key.size};
+    memcpy(item->key, row->key.data, row->key.size);
+    r->items[r->count++] = item;
+}
+
+static int fill_window(struct kv_replay *r)
+{
+    size_t key_bytes = 0;
+
+    clear_window(r);
+    r->items = xmalloc(r->count_max * sizeof(struct item *));
+    while (r->count < r->count_max && key_bytes < WINDOW_KEY_BYTES && !is_out_of_rows(r)) {
+        struct history_row row;
+        int err = take_row(r, &row);
+
+        if (err == ERR_NOT_FOUND) {
+            r->has_seen_all = true;
+            break;
+        }
+        if (err != 0)
+            return err;
+        if (!key_span_has(r->query.keys, row.key))
+            continue;
+        if (r->query.wants != NULL && !r->query.wants(r->query.context, row.place, row.key))
+            continue;
+        add_item(r, &row);
+        key_bytes += row.key.size;
+        if (follows_one_key_back(r))
+            jump_back_to(r, row.old.revision);
+    }
+    r->count_max = MIN(r->count_max * WINDOW_GROWTH, WINDOW_ROWS_MAX);
+    return 0;
+}
+
+/* ---- new records ---- */
+
+struct name {
+    raft_index revision;
+    struct view key;
+};
+
+static int compare_name(const void *wanted, const void *element)
+{
+    const struct name *name = wanted;
+    const struct item *item = *(struct item *const *)element;
+
+    if (name->revision != item->place.revision)
+        return name->revision < item->place.revision ? -1 : 1;
+    return view_compare(name->key, key_of(item));
+}
+
+static int compare_items(const void *a, const void *b)
+{
+    const struct item *item = *(struct item *const *)a;
+
+    return compare_name(&(struct name){item->place.revision, key_of(item)}, b);
+}
+
+/* A row of this key has this old record, which an item of the window may have set. */
+static void note_old(struct kv_replay *r, struct view key, struct history_old old)
+{
+    struct item **found = NULL;
+
+    if (old.revision < r->by_name[0]->place.revision || old.revision > r->by_name[r->count - 1]->place.revision)
+        return;
+    found = bsearch(&(struct name){old.revision, key}, r->by_name, r->count, sizeof(struct item *), compare_name);
+    if (found != NULL)
+        (*found)->set = old;
+}
+
+static void begin_walk(struct kv_replay *r)
+{
+    const struct item *newest = r->items[r->query.newest_first ? 0 : r->count - 1];
+    const struct item *oldest = r->items[r->query.newest_first ? r->count - 1 : 0];
+
+    r->by_name = xmalloc(r->count * sizeof(struct item *));
+    memcpy(r->by_name, r->items, r->count * sizeof(struct item *));
+    qsort(r->by_name, r->count, sizeof(struct item *), compare_items);
+    for (size_t i = 0; i < r->count; i++)
+        note_old(r, key_of(r->items[i]), r->items[i]->old);
+    /* Unless `wants` has left some out, the window has all rows of its keys up to its end. */
+    r->walk_next = place_after(r->query.wants != NULL ? oldest->place : newest->place);
+}
+
+static int walk_until_found(struct kv_replay *r, const struct item *item)
+{
+    if (r->by_name == NULL)
+        begin_walk(r);
+    while (item->set.revision == 0) {
+        struct history_row row;
+        int err = kv_rows_take(&r->tables->rows, &r->walk_next, &row);
+
+        if (err != 0)
+            return err == ERR_NOT_FOUND ? ERR_CORRUPT : err; /* the record must be somewhere */
+        note_old(r, row.key, row.old);
+    }
+    return 0;
+}
+
+static int find_new_record(struct kv_replay *r, const struct item *item, struct record *out)
+{
+    int err = 0;
+
+    if (item->set.revision == 0) {
+        err = r->tables->find(r->tables->context, key_of(item), KV_FIND_VERIFIED, out);
+        if (err == 0 && (out->revision == item->place.revision || BROKEN(REPLAY_LIVE_VALUE)))
+            return 0;
+        if (err == 0 || err == ERR_NOT_FOUND)
+            err = walk_until_found(r, item);
+    }
+    return err == 0 ? kv_rows_old(&r->tables->rows, key_of(item), item->set, &r->value, out) : err;
+}
+
+/* ---- the cursor ---- */
+
+static struct view copy_text(uint8_t buffer[ORIGIN_TEXT_MAX], struct view text)
+{
+    if (text.size > 0)
+        memcpy(buffer, text.data, text.size);
+    return view_of(buffer, text.size);
+}
+
+static int find_origin(struct kv_replay *r, raft_index revision)
+{
+    struct history_place place = {revision, 0};
+    struct history_row first;
+    int err = 0;
+
+    if (r->origin_of == revision)
+        return 0;
+    err = kv_rows_take(&r->tables->rows, &place, &first);
+    if (err != 0)
+        return err;
+    if (first.place.revision != revision || first.place.number != 0)
+        return ERR_CORRUPT;
+    r->origin_of = revision;
+    r->origin = (struct origin){.time_ms = first.origin.time_ms,
+                                .user = copy_text(r->user, first.origin.user),
+                                .client = copy_text(r->client, first.origin.client)};
+    return 0;
+}
+
+static int show_item(struct kv_replay *r, const struct item *item, struct history_change *out)
+{
+    int err = find_origin(r, item->place.revision);
+
+    *out = (struct history_change){.place = item->place,
+                                   .kind = item->kind,
+                                   .record = {.key = key_of(item), .revision = item->place.revision},
+                                   .previous = {.revision = item->old.revision},
+                                   .origin = r->origin};
+    if (err == 0 && r->query.with_previous)
+        err = kv_rows_old(&r->tables->rows, key_of(item), item->old, &r->previous, &out->previous);
+    if (err == 0 && r->query.with_values && item->kind == KEY_SET)
+        err = find_new_record(r, item, &out->record);
+    return err;
+}
+
+int kv_replay_next(struct kv_replay *r, struct history_change *out)
+{
+    int err = 0;
+
+    if (r->next == r->count && !r->has_seen_all)
+        err = fill_window(r);
+    if (err != 0)
+        return err;
+    if (r->next == r->count)
+        return ERR_NOT_FOUND;
+    err = show_item(r, r->items[r->next], out);
+    if (err == 0)
+        r->next++;
+    return err;
+}
+
+bool kv_replay_rest(const struct kv_replay *r, struct history_place *rest)
+{
+    if (r->next < r->count) {
+        const struct history_place place = r->items[r->next]->place;
+
+        *rest = r->query.newest_first ? place_after(place) : place;
+        return true;
+    }
+    *rest = r->query.newest_first ? r->query.end : r->query.begin;
+    return !r->has_seen_all;
+}
+
+struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query)
+{
+    const struct history_place first = {kv_read_txn_marks(t)->first, 0};
+    struct kv_replay *r = xcalloc(1, sizeof *r);
+    struct record live;
+
+    CHECK(marks_have_history(kv_read_txn_marks(t)));
+    r->tables = kv_read_txn_tables(t, budget);
+    r->query = *query;
+    if (history_place_compare(query->begin, first) < 0)
+        r->query.begin = first;
+    r->count_max = FIRST_WINDOW_ROWS;
+    bytes_init(&r->value, BYTES_NO_LIMIT);
+    bytes_init(&r->previous, BYTES_NO_LIMIT);
+    /* This only saves work, so it does not matter why a key is not found. */
+    if (key_span_is_single(query->keys) &&
+        r->tables->find(r->tables->context, query->keys.key, KV_FIND_VERIFIED, &live) == 0)
+        jump_back_to(r, live.revision);
+    return r;
+}
+
+void kv_replay_close(struct kv_replay *r)
+{
+    if (r == NULL)
+        return;
+    clear_window(r);
+    bytes_clear(&r->value);
+    bytes_clear(&r->previous);
+    free(r);
+}

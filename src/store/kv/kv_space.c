@@ -1,0 +1,193 @@
+/* kv_space.c -- how much the store can still take.
+ *
+ * Keys and values may take max_size bytes; the history is kept within the rest by the leader
+ * (server/state/retention.h). The last sixteenth of it (RESERVE_MIN .. RESERVE_MAX
+ * bytes) is a reserve, which kv_store_space does not offer for new sets, so that sets proposed
+ * before the store filled up can still be applied. A quarter of the reserve is for deletes only,
+ * and a store that already exceeds the limit gets a reserve on top. A nearly full disk is treated
+ * likewise. Space decides only when an entry is applied, never how: a member whose limit is lower
+ * than that of others stops with ERR_NO_SPACE at the entry that does not fit, and applies it after
+ * a start with a higher limit. */
+#include <stdatomic.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "store/kv/kv_private.h"
+
+#define SET_PAGES 8u /* of a set, besides the pages of its value: a path of the tree, split */
+/* for entries in flight, for deletes, and for extending files ahead */
+#define DISK_RESERVE (4u << 20)
+#define DISK_NEAR    (256u << 20) /* with less free space every set checks it again */
+#define DISK_LOOK_MS 100u         /* otherwise it is checked so often */
+#define SPACE_LEAST  (4u << 10)
+#define RETURN_LEAST (64u << 10) /* bytes that a commit must free for further ones to follow */
+#define RETURN_TRIES 10u         /* of these that return nothing */
+#define FREE_PART    2u          /* of the pages in use: more free ones are always returned */
+#define EARLY_PART   16u         /* of the space left: a larger transaction is committed early */
+
+static uint64_t minus(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : 0;
+}
+
+static uint64_t space_in_run(const struct kv_store *s)
+{
+    return minus(atomic_load(&s->file_run), atomic_load(&s->pending) + SET_PAGES * s->env->page_size);
+}
+
+/* Space under a limit on the size of files. New values can take the place of deleted ones, but the
+ * pages of a value must be adjacent: at the end of the file, or in a run of free pages. */
+static uint64_t space_in_file(const struct kv_store *s)
+{
+    const uint64_t growth = atomic_load(&s->file_growth), pending = atomic_load(&s->pending);
+    const uint64_t at_end = minus(growth, pending + DISK_RESERVE / 4);
+    const uint64_t taken = kv_store_used(s) + kv_store_history_used(s);
+    const uint64_t in_all = minus(atomic_load(&s->file_size) + growth, taken + DISK_RESERVE);
+
+    return growth == UINT64_MAX ? UINT64_MAX : MIN(MAX(at_end, space_in_run(s)), in_all);
+}
+
+/* Space in free pages that cannot become holes, and so never show as free space of the disk. A
+ * value also passes the log, which may have to take its blocks from the ballast. */
+static uint64_t space_in_kept_pages(const struct kv_store *s)
+{
+    const uint64_t taken = kv_store_used(s) + kv_store_history_used(s);
+
+    if (!s->env->no_holes || space_in_run(s) == 0)
+        return 0;
+    if (ballast_level(s->env->ballast) != BALLAST_AMPLE)
+        return 0;
+    return MIN(space_in_run(s), minus(env_disk_size(s->env), taken + DISK_RESERVE));
+}
+
+bool kv_file_ends(const struct kv_store *s)
+{
+    if (s->env->no_holes && atomic_load(&s->disk_free) < DISK_NEAR)
+        return true;
+    return atomic_load(&s->file_growth) < 2 * DISK_RESERVE;
+}
+
+void kv_store_use_ballast(struct kv_store *s, struct ballast *b)
+{
+    env_use_ballast(s->env, b);
+}
+
+static void look_at_disk(struct kv_store *s)
+{
+    atomic_store(&s->disk_free, env_disk_free(s->env));
+    atomic_store(&s->disk_looked_at, clock_now_ms());
+}
+
+void kv_update_free_space(struct kv_store *s)
+{
+    const uint64_t size = env_file_size(s->env);
+
+    ballast_fill(s->env->ballast);
+    look_at_disk(s);
+    atomic_store(&s->file_size, size);
+    atomic_store(&s->file_growth, file_growth(size));
+    atomic_store(&s->file_run, kv_file_ends(s) ? env_free_run(s->env, size) : 0);
+}
+
+uint64_t kv_store_history_pending(const struct kv_store *s)
+{
+    return s->open.txn != NULL ? minus(kv_store_history_used(s), s->history_committed) : 0;
+}
+
+/* The values that the open transaction has set, the pages that lead to them, and its history.
+ * Until the commit neither the disk nor the file shows any of it. */
+void kv_note_pending(struct kv_store *s)
+{
+    const uint64_t pages = (s->open.state.applied.index - s->state.applied.index) * s->env->page_size;
+    const uint64_t used = kv_store_used(s), grown = minus(used, s->committed);
+    const uint64_t data = MAX(s->open.bytes + MIN(pages, used), grown);
+
+    atomic_store(&s->pending, s->open.txn != NULL ? data + kv_store_history_pending(s) : 0);
+}
+
+/* Pages can be returned only two commits after they were freed, a short reader may hold them, and
+ * one call of env_trim is brief. So a store that has shrunk goes on for some commits, also without
+ * entries: writes may be waiting for that space. */
+void kv_return_pages(struct kv_store *s, uint64_t used_before)
+{
+    const uint64_t used = s->committed + s->history_committed;
+    /* The history's single pages break up runs of free ones, so the file creeps up for long. */
+    const uint64_t most = MIN(s->max_size, used + used / FREE_PART);
+    const enum env_trimmed trimmed = env_trim(s->env, used, most);
+
+    if (trimmed == ENV_TRIM_NEEDLESS)
+        s->returns_left = 0;
+    else if (used + RETURN_LEAST <= used_before)
+        s->returns_left = RETURN_TRIES;
+    else if (trimmed == ENV_TRIM_IN_VAIN && s->returns_left > 0)
+        s->returns_left--;
+    if (ballast_level(s->env->ballast) != BALLAST_AMPLE)
+        env_trim_all(s->env, used);
+}
+
+bool kv_store_commits_early(const struct kv_store *s)
+{
+    const uint64_t growth = atomic_load(&s->file_growth), run = atomic_load(&s->file_run);
+    const uint64_t in_file = MAX(growth, run), disk = atomic_load(&s->disk_free);
+
+    return atomic_load(&s->pending) > MIN(disk, in_file) / EARLY_PART;
+}
+
+/* The free space of the disk, which other programs may also use, as of a moment ago. */
+static uint64_t disk_left(struct kv_store *s)
+{
+    if (atomic_load(&s->disk_free) < DISK_NEAR || clock_now_ms() - atomic_load(&s->disk_looked_at) > DISK_LOOK_MS)
+        look_at_disk(s);
+    return atomic_load(&s->disk_free);
+}
+
+/* Without holes a deletion finds free pages that have blocks. */
+static bool lacks_ballast(const struct kv_store *s)
+{
+    if (s->env->no_holes || atomic_load(&s->disk_free) >= DISK_RESERVE)
+        return false;
+    return ballast_level(s->env->ballast) == BALLAST_SPENT;
+}
+
+/* A value is written to the log and to the store. A committed entry must be applied, or reads would
+ * wait for it for ever, so the disk counts as full while some space is left. */
+struct kv_space kv_store_space(struct kv_store *s)
+{
+    const uint64_t fixed = SET_PAGES * s->env->page_size;
+    const uint64_t taken = kv_store_used(s);
+    const uint64_t in_map = minus(s->max_size - s->reserve, taken + fixed);
+    const uint64_t free = minus(disk_left(s), atomic_load(&s->pending));
+    const uint64_t in_file = space_in_file(s);
+    const uint64_t in_free = minus(free / 2, DISK_RESERVE / 2 + fixed);
+    const uint64_t on_disk = MIN(MAX(in_free, space_in_kept_pages(s)), in_file);
+
+    return (struct kv_space){
+        .for_set = MIN(in_map, on_disk),
+        .on_disk = on_disk,
+        .beside_data = minus(s->max_size, taken),
+        .used = taken,
+        .lacks_ballast = lacks_ballast(s),
+        .keeps_free_pages = s->env->no_holes,
+    };
+}
+
+uint64_t kv_store_disk_left(struct kv_store *s)
+{
+    /* the log's file has the same limit as any other, and grows beyond its content */
+    const uint64_t free = disk_left(s), limit = file_growth(0) / 4;
+
+    return MIN(free, limit);
+}
+
+uint64_t kv_store_sets_in_space(struct kv_store *s, uint64_t space)
+{
+    return space / (SET_PAGES * s->env->page_size);
+}
+
+bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full)
+{
+    const uint64_t wanted = MAX(MIN(largest, (s->max_size - s->reserve) / 8), SPACE_LEAST);
+
+    kv_update_free_space(s);
+    return kv_store_space(s).for_set < (was_full ? wanted + wanted / 2 : wanted);
+}

@@ -1,0 +1,654 @@
+/* kv_store.c -- opens the store, applies entries in its open transaction, and commits that.
+ *
+ * Tables "map" and "map.2", one of which is live (kv_restore.c): key -> u64 revision,
+ * u64 hash, extension (wire/record.h), value. From format 4 on each has an index, "leases"
+ * and "leases.2" (kv_record.c). From format 5 on each of these has a table NAME.tails and may have
+ * a record NAME.links, for long keys (key_table.c). The leases of each of the first two are then in
+ * a table NAME.leases (kv_leases.c).
+ * Records: "position" u64 index and u64 term of the last entry
+ * applied, u64 sum of the hashes of all records, from format 4 on u64 revision of the store;
+ * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
+ * u64 index of the snapshot loaded last; "restoring" see kv_restore.c. Format 5 adds the tables of
+ * the history (kv_rows.c), and the record "history": the marks (wire/marks.h), u64 bytes and u64
+ * sum of the dropped rows, u64 end of the stream of old records, in format 6 the hash key.
+ *
+ * The address space is many times larger. A value of several pages needs adjacent pages; the end of
+ * the file has some even if the free pages are scattered, so a committed entry can always be
+ * applied. Robson's bound for a first-fit allocator is a factor of log2 of the largest value's
+ * pages: 8 for 1 MiB, 14 for 64 MiB. On the disk free pages become holes (env_space.c). */
+#include "store/kv/kv_store.h"
+
+#include <inttypes.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "base/codec.h"
+#include "base/err.h"
+#include "base/failpoint.h"
+#include "store/kv/kv_bookmarks.h"
+#include "store/kv/kv_command.h"
+#include "store/kv/kv_private.h"
+
+#define SIZE_MIN       (1u << 20)
+#define RESERVE_MIN    (512u << 10)
+#define RESERVE_MAX    (64u << 20)
+#define ADDRESS_FACTOR 16u
+#define ADDRESS_MORE   ((uint64_t)256 << 30)
+/* bytes: a transaction that frees so much is followed by an empty one */
+#define EMPTY_COMMIT_MIN (16u << 20)
+#define LONG_FLUSH_PIECE (16u << 20) /* bytes: even a slow disk writes them in a few seconds */
+#define OWN_READERS      7u          /* for raftd itself: positions, statistics, tasks */
+
+/* The numbers of the records "position" and "restoring". Format 3 has no revision. */
+enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
+enum { POSITION_NUMBERS_OLD = STORE_REVISION };
+enum { LIVE_TABLE, RESTORE_BEGIN, STAGED_COUNT, STAGED_HASH, RESTORING_NUMBERS };
+
+/* ---- opening ---- */
+
+const struct env_options kv_env_options = {
+    .kind = "raftdmap",
+    .format = KV_STORE_OLDEST,
+    .oldest = KV_STORE_OLDEST,
+    .newest = KV_STORE_FORMAT,
+    .flags = MDB_NOMETASYNC, /* after a power cut the log is applied again */
+    .table_count = 12,
+    .tables =
+        {
+            {"map", 0, 3},
+            {"map.2", 0, 3},
+            {"leases", 0, 4},
+            {"leases.2", 0, 4},
+            {"map.tails", 0, 5},
+            {"map.2.tails", 0, 5},
+            {"leases.tails", 0, 5},
+            {"leases.2.tails", 0, 5},
+            {"history.rows", 0, 5},
+            {"history.records", 0, 5},
+            {"map.leases", 0, 5},
+            {"map.2.leases", 0, 5},
+        },
+};
+
+#define HISTORY_STATE_SIZE (MARKS_HISTORY_SIZE + 3 * 8 + HASH_KEY_SIZE)
+
+static void walk_history_state(struct codec *c, struct kv_state *state)
+{
+    marks_walk_history(c, &state->marks);
+    codec_u64(c, &state->marks.dropped.bytes);
+    codec_u64(c, &state->marks.dropped.sum);
+    codec_u64(c, &state->stream_end);
+    if (c->decoding ? c->in.size > 0 : hash_key_is_set(state->marks.hash_key))
+        hash_key_walk(c, &state->marks.hash_key);
+}
+
+static int read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state *state)
+{
+    struct view value;
+    struct codec c;
+    int err = env_meta_get(s->env, txn, "history", &value);
+
+    if (err != 0)
+        return err == ERR_NOT_FOUND ? 0 : err; /* an older format has none */
+    c = codec_decoder(value);
+    walk_history_state(&c, state);
+    return codec_finish(&c) == 0 ? 0 : ERR_CORRUPT;
+}
+
+static int put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state state)
+{
+    struct bytes value = {.limit = HISTORY_STATE_SIZE};
+    struct codec c = codec_encoder(&value);
+    int err = 0;
+
+    walk_history_state(&c, &state);
+    CHECK(!value.overflow);
+    err = env_meta_put(s->env, txn, "history", bytes_view(&value));
+    bytes_clear(&value);
+    return err;
+}
+
+int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
+{
+    uint64_t p[POSITION_NUMBERS] = {0}, r[RESTORING_NUMBERS] = {0};
+    int err = env_numbers_get(s->env, txn, "position", p, POSITION_NUMBERS);
+
+    if (err == ERR_CORRUPT) /* the record has another size, as it has in format 3 */
+        err = env_numbers_get(s->env, txn, "position", p, POSITION_NUMBERS_OLD);
+    if (err == 0)
+        err = env_numbers_get(s->env, txn, "restoring", r, RESTORING_NUMBERS);
+    *out = (struct kv_state){
+        .applied = {p[APPLIED_INDEX], p[APPLIED_TERM]},
+        .records = p[RECORDS_HASH],
+        .marks.store_revision = p[STORE_REVISION],
+        .restoring = {(unsigned)r[LIVE_TABLE], r[RESTORE_BEGIN], r[STAGED_COUNT], r[STAGED_HASH]},
+    };
+    if (err == 0)
+        err = read_history_state(s, txn, out);
+    return r[LIVE_TABLE] > TABLE_2 ? ERR_CORRUPT : err;
+}
+
+struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn)
+{
+    const uint64_t history = kv_rows_used(e, txn);
+
+    return (struct kv_usage){.data = env_used(e, txn) - history, .history = history};
+}
+
+static void note_used(struct kv_store *s, struct kv_usage usage)
+{
+    atomic_store(&s->used, usage.data);
+    atomic_store(&s->history_used, usage.history);
+}
+
+void kv_note_committed(struct kv_store *s, struct kv_usage usage)
+{
+    s->committed = usage.data;
+    s->history_committed = usage.history;
+    note_used(s, usage);
+}
+
+static int load(struct kv_store *s)
+{
+    struct kv_position position;
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(s, &t);
+
+    if (err == 0)
+        err = kv_read_position(s, t->reader->txn, &position);
+    if (err == 0) {
+        s->state = t->state;
+        s->state.config = content_config_hash(position.config_index, &position.members);
+        kv_note_committed(s, kv_usage_of(s->env, t->reader->txn));
+        kv_note_floor(s, s->state.marks.floor);
+        s->has_trash = s->state.marks.dropped.bytes > 0; /* the first commit finds out */
+    }
+    kv_read_txn_close(t);
+    kv_update_free_space(s);
+    return err;
+}
+
+static int open_env(struct kv_store *s, const char *path, unsigned readers, struct why *why)
+{
+    struct env_options options = kv_env_options;
+    struct kv_quarantine note;
+    int err = kv_quarantine_read(path, &note);
+
+    if (err != 0)
+        return why_set(why, err, "%s" KV_NOTE " cannot be read: %s", path, err_text(err));
+    if (note.unreadable)
+        return why_set(why, ERR_CORRUPT, "%s is damaged: %s", path, note.reason);
+    s->note = path_add(path, KV_NOTE);
+    atomic_store(&s->quarantined, note.there);
+    options.headroom = s->reserve;
+    options.map_size = s->max_size * ADDRESS_FACTOR + ADDRESS_MORE;
+    options.map_least = s->max_size + s->reserve;
+    options.readers = readers + OWN_READERS;
+    options.guard.note = s->note.text;
+    options.guard.text = "unreadable\nit has an invalid page\n";
+    options.guard.advice = "the next start replaces it by a copy of the leader's";
+    err = env_open(path, &options, &s->env, why);
+    if (err != 0)
+        return err;
+    s->read_txns = xcalloc(options.readers, sizeof *s->read_txns);
+    env_work_begin(s->env);
+    err = load(s);
+    env_work_end(s->env);
+    return err == 0 ? 0 : why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
+}
+
+int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
+{
+    struct kv_store *s = xcalloc(1, sizeof *s);
+    int err;
+
+    s->max_size = MAX(max_size, SIZE_MIN);
+    s->reserve = MIN(MAX(s->max_size / 16, RESERVE_MIN), RESERVE_MAX);
+    err = open_env(s, path, readers, why);
+    s->recent = kv_recent_new(s->state.applied.index);
+    s->bookmarks = kv_bookmarks_new();
+    if (err == 0)
+        *out = s;
+    else
+        kv_store_close(s);
+    return err;
+}
+
+void kv_store_close(struct kv_store *s)
+{
+    if (s == NULL)
+        return;
+    /* a write transaction must end in the thread that began it, the applier's */
+    CHECK(s->open.txn == NULL);
+    env_close(s->env);
+    kv_recent_free(s->recent);
+    kv_bookmarks_free(s->bookmarks);
+    free(s->read_txns);
+    free(s);
+}
+
+int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
+{
+    struct kv_state state;
+    struct view value;
+    raft_index installed = 0;
+    int err = kv_read_state(s, txn, &state);
+
+    *out = (struct kv_position){.applied = state.applied, .marks = state.marks, .restoring = state.restoring.begin};
+    if (err == 0)
+        err = env_numbers_get(s->env, txn, "installed", &installed, 1);
+    if (err == 0)
+        err = env_meta_get(s->env, txn, "members", &value);
+    if (err == 0) {
+        struct codec c = codec_decoder(value);
+
+        codec_u64(&c, &out->config_index);
+        if (c.err != 0 || members_decode(c.in, &out->members) != 0)
+            return ERR_CORRUPT;
+    }
+    out->installed = installed != 0 && installed == out->applied.index;
+    state.config = content_config_hash(out->config_index, &out->members);
+    out->hash = kv_state_hash(&state);
+    return err == ERR_NOT_FOUND ? 0 : err; /* there is no configuration yet */
+}
+
+int kv_store_position(struct kv_store *s, struct kv_position *out)
+{
+    struct kv_quarantine note = {.there = false};
+    struct kv_position position;
+    struct env_reader *r;
+    int err = env_read_begin(s->env, &r);
+
+    if (err != 0)
+        return err;
+    err = kv_read_position(s, r->txn, &position);
+    env_read_end(s->env, r);
+    position.quarantined = atomic_load(&s->quarantined);
+    if (err == 0 && position.quarantined)
+        err = kv_quarantine_read(s->env->path, &note);
+    snprintf(position.quarantine_reason, sizeof position.quarantine_reason, "%s", note.reason);
+    if (err == 0)
+        *out = position;
+    return err;
+}
+
+/* ---- applying ---- */
+
+/* Gives the store the tables of a newer format. */
+static int change_tables(struct kv_store *s, unsigned format)
+{
+    const int err = env_put_format(s->env, s->open.txn, format);
+
+    if (err != 0 || format < FORMAT_HISTORY || marks_have_history(&s->open.state.marks))
+        return err;
+    return kv_leases_change_over(s);
+}
+
+/* A command that does not decode although all checksums are right stops the store: skipping it
+ * would make this member differ from those that understand it. */
+static int apply_command(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                         struct command_result *result)
+{
+    const struct kv_tables tables = kv_record_tables(s);
+    struct command c;
+    int err = 0;
+
+    if (command_decode(entry_payload(e), &c) != 0)
+        return ERR_CORRUPT;
+    if (command_is_restore(&c)) {
+        err = kv_apply_restore(s, &c, entry_pos(e).index, result);
+        if (result->outcome == COMMAND_RESTORED) /* all keys may have changed */
+            changes->unlisted = entry_pos(e).index;
+        return err;
+    }
+    if (c.op == COMMAND_FORMAT && c.format > marks_format(&s->open.state.marks))
+        err = change_tables(s, (unsigned)c.format);
+    if (err != 0)
+        return err;
+    return kv_command_apply(&tables, e, &c, &s->open.state.marks, changes, output, result);
+}
+
+static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
+{
+    struct members members;
+
+    if (members_decode(entry_payload(e), &members) != 0)
+        return ERR_CORRUPT;
+    s->open.state.config = content_config_hash(index, &members);
+    return kv_put_members(s, s->open.txn, index, entry_payload(e));
+}
+
+int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
+{
+    const struct kv_restoring *r = &state->restoring, *was = &s->state.restoring;
+    const uint64_t position[POSITION_NUMBERS] = {state->applied.index, state->applied.term, state->records,
+                                                 state->marks.store_revision};
+    const uint64_t restoring[RESTORING_NUMBERS] = {r->live, r->begin, r->count, r->sum};
+    /* Outside a restore the record "restoring" stays as it is, and need not be written. */
+    const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
+    int err = env_numbers_put(s->env, txn, "position", position,
+                              kv_is_changed_over(state) ? POSITION_NUMBERS : POSITION_NUMBERS_OLD);
+
+    if (err == 0 && restores)
+        err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);
+    if (err == 0 && marks_have_history(&state->marks))
+        err = put_history_state(s, txn, *state);
+    return err;
+}
+
+int kv_put_members(struct kv_store *s, MDB_txn *txn, raft_index index, struct view payload)
+{
+    struct bytes value = {.limit = INDEX_SIZE + ENTRY_PAYLOAD_MAX};
+    struct codec c = codec_encoder(&value);
+    int err;
+
+    codec_u64(&c, &index);
+    bytes_append(&value, payload.data, payload.size);
+    err = env_meta_put(s->env, txn, "members", bytes_view(&value));
+    bytes_clear(&value);
+    return err;
+}
+
+/* Ends the open transaction, and with it its cursors: commits if err is 0, else aborts. */
+static int open_end(struct kv_store *s, int err)
+{
+    kv_cursors_close(&s->open.cursors);
+    err = env_write_end(s->env, s->open.txn, err);
+    if (err == 0)
+        s->state = s->open.state;
+    kv_rows_clear(&s->open.row_writer);
+    memset(&s->open, 0, sizeof s->open);
+    return err;
+}
+
+static int open_begin(struct kv_store *s)
+{
+    int err = 0;
+
+    CHECK(s->open.txn == NULL);
+    s->failed_first = 0;
+    s->failed_last = 0;
+    err = env_write_begin(s->env, &s->open.txn);
+    if (err != 0)
+        return err;
+    s->open.state = s->state;
+    kv_cursors_open(&s->open.cursors, s->env, s->open.txn, s->state.restoring.live);
+    return 0;
+}
+
+static int commit(struct kv_store *s)
+{
+    const raft_index last = s->open.state.applied.index;
+    bool has_trash = false;
+    int err = kv_rows_finish(s, &has_trash);
+    struct kv_usage usage;
+
+    if (err == 0)
+        err = kv_put_state(s, s->open.txn, &s->open.state);
+    usage = kv_usage_of(s->env, s->open.txn);
+    FAILPOINT("store-ready");
+    err = open_end(s, err);
+    FAILPOINT("store-committed");
+    if (err != 0 && last > s->state.applied.index) {
+        s->failed_first = s->state.applied.index + 1;
+        s->failed_last = last;
+    }
+    if (err != 0)
+        return err;
+    s->has_trash = has_trash;
+    kv_note_committed(s, usage);
+    kv_recent_committed(s->recent, s->state.applied.index);
+    return 0;
+}
+
+/* Commits an empty transaction. LMDB reuses pages freed by a transaction only in the next but one,
+ * and only then can they be returned to the disk (env_trim). If these pages are the only free ones,
+ * the next transaction would fail for ever without an empty one in between. */
+static int commit_empty(struct kv_store *s)
+{
+    int err = open_begin(s);
+
+    return err == 0 ? commit(s) : err;
+}
+
+/* Sets *result only for a command. */
+static int apply_entry(struct kv_store *s, struct entry *e, struct changes *changes, struct bytes *output,
+                       struct command_result *result)
+{
+    struct raft_pos pos = entry_pos(e);
+
+    /* Each entry is applied exactly once, in order. */
+    CHECK(pos.index == s->open.state.applied.index + 1);
+    CHECK(pos.term >= s->open.state.applied.term);
+    s->open.state.applied = pos;
+    kv_count_step(s);
+    switch (entry_type(e)) {
+    case RAFT_COMMAND:
+        return apply_command(s, e, changes, output, result);
+    case RAFT_CONFIG:
+        return apply_config(s, e, pos.index);
+    case RAFT_NOOP:
+        return 0;
+    }
+    return ERR_CORRUPT;
+}
+
+/* Whether sets have taken the last quarter of the reserve, which is for deletes (kv_space.c). */
+static bool has_grown_too_far(const struct kv_store *s, uint64_t used)
+{
+    return s->open.grows && used + s->reserve / 4 > s->max_size;
+}
+
+int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+                       struct command_result *results, uint64_t *hashes, struct changes **changes)
+{
+    struct changes *list = NULL;
+    struct kv_usage usage = {0, 0};
+    int err = s->open.txn == NULL ? open_begin(s) : 0;
+
+    CHECK(count > 0);
+    if (err != 0)
+        return err;
+    env_work_begin(s->env);
+    list = changes_new(s->open.state.applied.index + 1);
+    for (unsigned i = 0; err == 0 && i < count; i++) {
+        struct bytes *output = awaited == NULL || awaited[i] ? &list->outputs : NULL;
+
+        check_entry = entry_pos(entries[i]).index;
+        err = apply_entry(s, entries[i], list, output, &results[i]);
+        if (err != 0) {
+            s->failed_first = check_entry;
+            s->failed_last = check_entry;
+        }
+        check_entry = 0;
+        if (hashes != NULL)
+            hashes[i] = kv_state_hash(&s->open.state);
+    }
+    if (err == 0) {
+        usage = kv_usage_of(s->env, s->open.txn); /* small records take far more than entries */
+        usage.history += kv_rows_held_bytes(&s->open.row_writer);
+        if (has_grown_too_far(s, usage.data))
+            err = ERR_NO_SPACE;
+    }
+    if (err == 0) {
+        note_used(s, usage);
+        kv_note_floor(s, s->open.state.marks.floor);
+        list->last = s->open.state.applied.index;
+        kv_recent_add(s->recent, entries, list, 0);
+        if (changes != NULL)
+            *changes = changes_ref(changes_finish(list));
+    } else {
+        err = open_end(s, err);
+    }
+    changes_unref(list);
+    kv_note_pending(s);
+    if (err == ERR_NO_SPACE) {
+        int worse = commit_empty(s);
+
+        if (worse != 0)
+            err = worse;
+    }
+    env_work_end(s->env);
+    return err;
+}
+
+/* Has the next flush of this thread write its pages in pieces (flush.c), if they are many. Small
+ * pieces take longer, which pays only if kv_store_decide can answer meanwhile. A long flush has at
+ * least large ones, so that its progress shows. */
+static void plan_flush(struct kv_store *s)
+{
+    const uint64_t history = kv_store_history_pending(s);
+    const uint64_t used = kv_store_used(s) + history, pending = atomic_load(&s->pending);
+    const uint64_t dirty = MIN(pending, used), file_size = atomic_load(&s->file_size);
+    /* Each change may be on a page of its own. */
+    const uint64_t dirty_at_most = MIN(s->open.bytes + s->open.changes * s->env->page_size + history, used);
+    const bool may_decide = kv_store_readable(s) >= s->open.state.applied.index;
+
+    if (dirty > 2 * FILE_FLUSH_BYTES && may_decide) {
+        /* The dirty pages are spread over the file, so a piece is as much longer as they are
+         * rarer. */
+        file_flush = (struct file_flush){
+            .size = file_size + dirty, .piece = used / dirty * FILE_FLUSH_BYTES, .steps = &s->steps};
+    } else if (dirty_at_most > 2 * (uint64_t)LONG_FLUSH_PIECE) {
+        file_flush =
+            (struct file_flush){.size = file_size + dirty_at_most, .piece = LONG_FLUSH_PIECE, .steps = &s->steps};
+    }
+}
+
+struct marks kv_store_marks(const struct kv_store *s)
+{
+    return s->open.txn != NULL ? s->open.state.marks : s->state.marks;
+}
+
+bool kv_store_has_trash(const struct kv_store *s)
+{
+    return s->has_trash || s->returns_left > 0;
+}
+
+static uint64_t all_committed(const struct kv_store *s)
+{
+    return s->committed + s->history_committed;
+}
+
+static int commit_and_return_pages(struct kv_store *s)
+{
+    const uint64_t before = all_committed(s);
+    int err = 0;
+
+    env_work_begin(s->env);
+    plan_flush(s);
+    err = commit(s);
+    file_flush = (struct file_flush){.size = 0};
+    if (err == 0 && (all_committed(s) + EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
+        (void)commit_empty(s); /* the commit is valid in any case */
+    /* also after ERR_NO_SPACE: LMDB may next take free pages that are holes, not those that have
+     * blocks */
+    if (err == 0 || err == ERR_NO_SPACE)
+        kv_return_pages(s, before);
+    env_work_end(s->env);
+    kv_update_free_space(s);
+    kv_note_pending(s); /* none: now the file shows it */
+    return err;
+}
+
+int kv_store_commit(struct kv_store *s)
+{
+    int err = 0;
+
+    if (s->open.txn == NULL && kv_store_has_trash(s))
+        err = open_begin(s);
+    if (s->open.txn != NULL)
+        err = commit_and_return_pages(s);
+    return err;
+}
+
+int kv_store_explain(const struct kv_store *s, int err, struct why *why)
+{
+    const char *const error = env_error_text(err);
+
+    if (s->failed_first == 0)
+        return why_set(why, err, "the store cannot be written: %s", error);
+    if (s->failed_first == s->failed_last)
+        return why_set(why, err, "entry %" PRIu64 " cannot be applied: %s; " CHECK_ENTRY_ADVICE "%" PRIu64,
+                       s->failed_first, error, s->failed_first);
+    return why_set(why, err,
+                   "entries %" PRIu64 " to %" PRIu64 " cannot be written to the store: %s; " CHECK_ENTRY_ADVICE
+                   "%" PRIu64,
+                   s->failed_first, s->failed_last, error, s->failed_first);
+}
+
+/* ---- position and size ---- */
+
+bool kv_store_is_replaced(struct kv_store *s)
+{
+    return env_is_replaced(s->env);
+}
+
+int kv_store_sync(struct kv_store *s, raft_index *synced)
+{
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(s, &t);
+    /* before the flush, which covers everything that is committed by now */
+    raft_index applied = err == 0 ? kv_read_txn_applied(t) : 0;
+
+    kv_read_txn_close(t);
+    if (err == 0)
+        err = env_sync(s->env);
+    FAILPOINT("store-synced");
+    if (err == 0)
+        *synced = applied;
+    return err;
+}
+
+int kv_store_stats(struct kv_store *s, struct kv_stats *out)
+{
+    uint64_t keys = 0, leases = 0;
+    struct kv_read_txn *t = NULL;
+    int err = kv_read_txn_open(s, &t);
+
+    if (err == 0)
+        err = key_table_count(&t->cursors.records.table, &keys);
+    if (err == 0) {
+        const struct kv_leases of_table = kv_read_leases(t);
+
+        err = kv_leases_count(&of_table, &leases);
+    }
+    kv_read_txn_close(t);
+    if (err != 0)
+        return err;
+    *out = (struct kv_stats){.keys = keys,
+                             .leases = leases,
+                             .bytes_used = kv_store_used(s),
+                             .bytes_file = env_disk_size(s->env),
+                             .bytes_max = s->max_size,
+                             .bytes_for_sets = s->max_size - s->reserve,
+                             .readers = s->env->open};
+    return 0;
+}
+
+uint64_t kv_store_steps(const struct kv_store *s)
+{
+    return atomic_load(&s->steps);
+}
+
+uint64_t kv_store_used(const struct kv_store *s)
+{
+    return atomic_load(&s->used);
+}
+
+uint64_t kv_store_history_used(const struct kv_store *s)
+{
+    return atomic_load(&s->history_used);
+}
+
+bool kv_store_has_client_data(struct kv_store *s)
+{
+    struct kv_stats stats;
+
+    /* on an error, assume that there is data to lose */
+    return kv_store_stats(s, &stats) != 0 || stats.keys + stats.leases > 0;
+}

@@ -1,0 +1,94 @@
+/* env_spill.c -- keeps the memory of a write transaction small, however much it changes.
+ *
+ * LMDB allocates each page that a transaction changes. If these become too many it spills them: it
+ * writes them to their places in the file, which no reader and no start looks at before the commit.
+ * So the transaction stays atomic. But LMDB waits with that until it has 131 071 pages or long
+ * values, which is 512 MB at the least, and it has no option for this limit.
+ *
+ * It spills before a put, if the size of the value would take it beyond the limit. So raftd asks
+ * for a put of a very large value that LMDB refuses right afterwards, without harm to the
+ * transaction: the key is the name of a table. */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "store/lmdb/env.h"
+#include "store/lmdb/env_private.h"
+
+#define DIRTY_BYTES_MAX (16u << 20) /* of single pages; the applier commits usual writes earlier */
+#define LONG_BYTES_MAX  (8u << 20)  /* of values of several pages, which LMDB counts as one each */
+#define LOOK_EVERY      64u         /* changes; each may add a path of pages */
+#define LMDB_DIRTY_MAX  131071u     /* its MDB_IDL_UM_MAX */
+#define LMDB_ESTIMATE   2u          /* it expects a put to change twice the pages of the value */
+
+/* Spills all pages that no cursor is at, if more than `allowed` are dirty. Returns LMDB's code. */
+static int spill_beyond(struct env *e, MDB_txn *txn, uint64_t allowed)
+{
+    MDB_val name = env_val(view_of_text(e->options.tables[0].name));
+    MDB_val too_large = {.mv_size = (LMDB_DIRTY_MAX - allowed) / LMDB_ESTIMATE * e->page_size};
+    const int rc = mdb_put(txn, META_DBI, &name, &too_large, MDB_RESERVE);
+
+    CHECK(rc != 0); /* else a commit would lose the table */
+    return rc == MDB_INCOMPATIBLE ? 0 : rc;
+}
+
+int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size)
+{
+    int rc = 0;
+
+    if (e->writing.long_bytes >= LONG_BYTES_MAX) {
+        rc = spill_beyond(e, txn, 0);
+        e->writing.long_bytes = 0;
+        e->writing.spilled_long = true;
+    } else if (e->writing.changes % LOOK_EVERY == LOOK_EVERY - 1) {
+        rc = spill_beyond(e, txn, DIRTY_BYTES_MAX / e->page_size);
+    }
+    if (next_value_size > e->page_size)
+        e->writing.long_bytes += next_value_size;
+    return rc;
+}
+
+/* LMDB would read a spilled value back, and write the shorter one into its pages. */
+int env_spill_delete_longer(struct env *e, MDB_cursor *c, MDB_val key, size_t value_size)
+{
+    MDB_val old = {.mv_size = 0};
+    const int rc = e->writing.spilled_long ? mdb_cursor_get(c, &key, &old, MDB_SET) : MDB_NOTFOUND;
+
+    if (rc != 0)
+        return rc == MDB_NOTFOUND ? 0 : rc;
+    return old.mv_size / e->page_size > value_size / e->page_size ? env_delete(e, c) : 0;
+}
+
+/* ---- a leak of LMDB before 0.9.25 (its issue 9155), which Debian 12 has ---- */
+
+/* The beginning of MDB_txn in those versions. */
+struct old_txn {
+    const void *parent, *child;
+    size_t next_page, id;
+    const MDB_env *env;
+    const void *free_pages, *loose_pages;
+    int loose_count;
+    size_t *spilled; /* their numbers; the allocation begins one number earlier */
+};
+
+static bool forgets_to_free(void)
+{
+    int major = 0, minor = 0, patch = 0;
+
+    mdb_version(&major, &minor, &patch);
+    return MDB_VERINT(major, minor, patch) < MDB_VERINT(0, 9, 25);
+}
+
+/* Without the list LMDB takes a spilled page for a committed one, and copies it before a change. */
+void env_spill_end(MDB_txn *txn)
+{
+    struct old_txn *old = (struct old_txn *)txn;
+
+    if (!forgets_to_free())
+        return;
+    if (old->id != mdb_txn_id(txn) || old->env != mdb_txn_env(txn))
+        return; /* a patched LMDB has other fields */
+    if (old->spilled != NULL)
+        free(old->spilled - 1);
+    old->spilled = NULL;
+}

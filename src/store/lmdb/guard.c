@@ -1,0 +1,88 @@
+#include "store/lmdb/guard.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/check.h"
+
+static _Atomic(struct guard *) watched[GUARDS_MAX];
+_Thread_local struct guard *guard_at_work;
+
+/* Everything below may run in a signal handler, so it makes only system calls. */
+
+static void put(int fd, const char *text)
+{
+    ssize_t written = write(fd, text, strlen(text));
+
+    (void)written; /* an error cannot be reported */
+}
+
+void guard_end(const struct guard *g, const char *what)
+{
+    const char *const line[] = {"raftd: ", g->path, " cannot be used: ", what, "; ", g->advice, "\n"};
+    int fd = g->note != NULL ? open(g->note, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600) : -1;
+
+    if (fd >= 0) {
+        put(fd, g->text);
+        (void)fsync(fd);
+    }
+    for (unsigned i = 0; i < sizeof line / sizeof line[0]; i++)
+        put(STDERR_FILENO, line[i]);
+    check_name_entry();
+    _exit(EXIT_FAILURE);
+}
+
+static const struct guard *guard_of(const void *address)
+{
+    for (unsigned i = 0; i < GUARDS_MAX; i++) {
+        const struct guard *g = atomic_load(&watched[i]);
+
+        if (g != NULL && g->base != NULL && (uintptr_t)address - (uintptr_t)g->base < g->size)
+            return g;
+    }
+    return NULL;
+}
+
+static void on_fault(int number, siginfo_t *info, void *context)
+{
+    const struct guard *g = guard_at_work != NULL ? guard_at_work : guard_of(info->si_addr);
+
+    (void)context;
+    if (number != SIGBUS) {
+        if (guard_at_work != NULL)
+            guard_end(guard_at_work, "it has an invalid page");
+        /* Not caused by a damaged file: a bug ends as usual, with a core dump if enabled. */
+        (void)signal(number, SIG_DFL);
+        return;
+    }
+    if (g != NULL)
+        guard_end(g, "it cannot be read: the disk fails, or the file was truncated or damaged");
+    put(STDERR_FILENO, "raftd: a file of DATADIR cannot be read: the disk fails, or the file was truncated; restore "
+                       "DATADIR, or join again with another one\n");
+    _exit(EXIT_FAILURE);
+}
+
+void guard_install(void)
+{
+    struct sigaction action = {.sa_sigaction = on_fault, .sa_flags = SA_SIGINFO};
+
+    sigemptyset(&action.sa_mask);
+    (void)sigaction(SIGBUS, &action, NULL);
+    (void)sigaction(SIGSEGV, &action, NULL);
+    (void)sigaction(SIGFPE, &action, NULL); /* LMDB divides by the page size in the file */
+}
+
+void guard_replace(struct guard *old, struct guard *fresh)
+{
+    for (unsigned i = 0; i < GUARDS_MAX; i++) {
+        struct guard *expected = old;
+
+        if (atomic_compare_exchange_strong(&watched[i], &expected, fresh))
+            return;
+    }
+}

@@ -1,0 +1,354 @@
+#include "store/log/log_journal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/checksum.h"
+#include "base/codec.h"
+#include "base/err.h"
+#include "base/failpoint.h"
+#include "store/disk/file.h"
+#include "wire/entry.h"
+
+#define FILE_NAME      "/journal"
+#define FILE_SIZE      (2 * JOURNAL_HALF_SIZE)
+#define BLOCK          4096u /* alignment that O_DIRECT needs on nearly any disk */
+#define SECTOR         512u  /* a disk writes one completely or not at all */
+#define SECTOR_PAYLOAD 504u  /* the rest is a checksum */
+#define HEADER_SIZE    88u
+#define CHECKSUM_SIZE  8u
+#define MAGIC          UINT64_C(0x6c6e6a6474666172) /* "raftdjnl" */
+
+struct header {
+    uint64_t checksum, magic, generation, salt, sequence;
+    struct raft_hard_state hard;
+    struct raft_pos base;
+    raft_index first;
+    uint32_t count, size;
+};
+
+static void walk_header(struct codec *c, struct header *h)
+{
+    codec_u64(c, &h->checksum);
+    codec_u64(c, &h->magic);
+    codec_u64(c, &h->generation);
+    codec_u64(c, &h->salt);
+    codec_u64(c, &h->sequence);
+    codec_u64(c, &h->hard.term);
+    codec_u64(c, &h->hard.vote);
+    codec_u64(c, &h->base.index);
+    codec_u64(c, &h->base.term);
+    codec_u64(c, &h->first);
+    codec_u32(c, &h->count);
+    codec_u32(c, &h->size);
+}
+
+static uint32_t sectors_of(uint64_t bytes)
+{
+    return (uint32_t)((HEADER_SIZE + bytes + SECTOR_PAYLOAD - 1) / SECTOR_PAYLOAD);
+}
+
+static uint32_t record_size(uint64_t bytes)
+{
+    return (sectors_of(bytes) * SECTOR + BLOCK - 1) / BLOCK * BLOCK;
+}
+
+static uint64_t half_offset(uint64_t generation)
+{
+    return generation % 2 * JOURNAL_HALF_SIZE;
+}
+
+/* ---- the file ---- */
+
+/* Gives up O_DIRECT, if the disk wants a larger alignment or a short write left an unaligned
+ * rest. */
+static bool leave_direct(int fd)
+{
+    int flags = fcntl(fd, F_GETFL);
+
+    if (flags < 0 || (flags & O_DIRECT) == 0)
+        return false;
+    return fcntl(fd, F_SETFL, flags & ~O_DIRECT) == 0;
+}
+
+int log_journal_make(const char *directory, struct why *why)
+{
+    static uint8_t zeros[FILE_SIZE]; /* not const, which would take space in the program's file */
+    const struct path path = path_add(directory, FILE_NAME);
+    int err = file_save(path.text, zeros, sizeof zeros);
+
+    if (err == 0)
+        err = dir_sync(directory);
+    return file_explain(why, err, "make", path.text);
+}
+
+/* Uses O_DIRECT if the file system can: a write is then one request to the disk and one flush. */
+int log_journal_open(struct log_journal *j, const char *directory, struct why *why)
+{
+    const struct path path = path_add(directory, FILE_NAME);
+
+    j->fd = open(path.text, O_CLOEXEC | O_WRONLY | O_DSYNC | O_DIRECT);
+    if (j->fd < 0 && errno == EINVAL)
+        j->fd = open(path.text, O_CLOEXEC | O_WRONLY | O_DSYNC);
+    if (j->fd >= 0)
+        j->block = xaligned(BLOCK, record_size(JOURNAL_RECORD_MAX));
+    return file_explain(why, file_result(j->fd), "open", path.text);
+}
+
+void log_journal_close(struct log_journal *j)
+{
+    if (j->block != NULL)
+        close(j->fd);
+    free(j->block);
+}
+
+/* ---- replay ---- */
+
+struct replay {
+    struct log_journal *j;
+    struct path path;
+    log_journal_take *take;
+    void *context;
+    struct header h;                                           /* of the record found last */
+    uint8_t record[HEADER_SIZE + JOURNAL_RECORD_MAX + SECTOR]; /* the content of its sectors */
+    uint8_t file[FILE_SIZE + 1];
+};
+
+/* The result of looking for a record. */
+enum found {
+    FOUND_RECORD,
+    /* older data, or a record that a crash left incomplete and that was never acknowledged */
+    FOUND_NONE,
+    FOUND_DAMAGE /* data that raftd never wrote */
+};
+
+static bool sector_is_sound(const struct log_journal *j, const uint8_t *sector)
+{
+    static const uint8_t zeros[SECTOR];
+
+    return codec_get_u64(sector + SECTOR_PAYLOAD) == checksum(sector, SECTOR_PAYLOAD, j->salt) ||
+           memcmp(sector, zeros, SECTOR) == 0;
+}
+
+/* Whether `h` can be the header of a record of that generation at `at`, rather than older data. */
+static bool header_belongs(const struct log_journal *j, const struct header *h, uint64_t generation, uint32_t at)
+{
+    if (h->magic != MAGIC || h->generation != generation || h->salt != j->salt)
+        return false;
+    return h->size <= JOURNAL_RECORD_MAX && record_size(h->size) <= JOURNAL_HALF_SIZE - at;
+}
+
+/* The checksum of a record whose entries have `size` bytes. */
+static uint64_t record_checksum(const uint8_t *record, uint32_t size)
+{
+    return checksum(record + CHECKSUM_SIZE, HEADER_SIZE - CHECKSUM_SIZE + size, 0);
+}
+
+static enum found find_record(struct replay *r, uint64_t generation, uint32_t at)
+{
+    const uint8_t *sector = r->file + half_offset(generation) + at;
+    struct codec c = codec_decoder(view_of(sector, HEADER_SIZE));
+    struct header *h = &r->h;
+
+    walk_header(&c, h);
+    if (!header_belongs(r->j, h, generation, at))
+        return sector_is_sound(r->j, sector) ? FOUND_NONE : FOUND_DAMAGE;
+    for (uint32_t i = 0; i < sectors_of(h->size); i++, sector += SECTOR) {
+        if (!sector_is_sound(r->j, sector))
+            return FOUND_DAMAGE;
+        memcpy(r->record + i * SECTOR_PAYLOAD, sector, SECTOR_PAYLOAD);
+    }
+    return record_checksum(r->record, h->size) == h->checksum ? FOUND_RECORD : FOUND_NONE;
+}
+
+/* The record's checksum is right: if it does not decode, raftd wrote nonsense. */
+static int hand_over_record(const struct replay *r, const struct header *h)
+{
+    struct view in = view_of(r->record + HEADER_SIZE, h->size);
+    struct entry **entries = NULL;
+    struct log_write w = {.hard = h->hard, .first = h->first, .last = h->first + h->count - 1};
+    int err = 0;
+
+    if (h->count > h->size / ENTRY_HEADER_SIZE || h->first == 0 || h->first > ENTRY_POSITION_LIMIT)
+        return ERR_CORRUPT;
+    entries = xcalloc(h->count + 1, sizeof(struct entry *));
+    w.entries = entries;
+    for (unsigned i = 0; err == 0 && i < h->count; i++)
+        if (entry_decode(&in, &entries[i]) != 0 || entry_pos(entries[i]).index != h->first + i)
+            err = ERR_CORRUPT;
+    if (in.size != 0)
+        err = ERR_CORRUPT;
+    if (err == 0)
+        err = r->take(r->context, h->generation, &w, h->base);
+    for (unsigned i = 0; i < h->count && entries[i] != NULL; i++)
+        entry_unref(entries[i]);
+    free(entries);
+    return err;
+}
+
+/* Whether a newer record follows. Only the last record written can be incomplete, so everything
+ * after one must be older. */
+static bool newer_record_follows(struct replay *r, uint64_t generation, uint32_t at)
+{
+    for (; at < JOURNAL_HALF_SIZE; at += BLOCK)
+        if (find_record(r, generation, at) == FOUND_RECORD && r->h.sequence >= r->j->sequence)
+            return true;
+    return false;
+}
+
+/* The oldest record of all may have any sequence number. */
+static bool is_next_record(const struct log_journal *j, const struct header *h)
+{
+    return j->end == 0 || h->sequence == j->sequence;
+}
+
+/* Replays a generation, and moves the journal's end past each record. */
+static int replay_half(struct replay *r, uint64_t generation, struct why *why)
+{
+    struct log_journal *j = r->j;
+    uint32_t at = 0;
+    unsigned number = 0;
+    enum found found = FOUND_NONE;
+    int err = 0;
+
+    for (; err == 0 && at < JOURNAL_HALF_SIZE; number++) {
+        found = find_record(r, generation, at);
+        if (found != FOUND_RECORD || !is_next_record(j, &r->h))
+            break;
+        err = hand_over_record(r, &r->h);
+        at += record_size(r->h.size);
+        *j = (struct log_journal){.salt = j->salt, .generation = generation, .sequence = r->h.sequence + 1, .end = at};
+    }
+    if (err == 0 && (found == FOUND_DAMAGE || newer_record_follows(r, generation, at)))
+        err = ERR_CORRUPT;
+    if (err != 0)
+        why_set(why, err, "%s is damaged: record %u of generation %llu: %s", r->path.text, number,
+                (unsigned long long)generation, err_text(err));
+    return err;
+}
+
+int log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id, log_journal_take *take,
+                       void *context, struct why *why)
+{
+    struct replay *r = xmalloc(sizeof *r);
+    int size, err;
+
+    *j = (struct log_journal){.salt = id.salt, .generation = id.checkpointed + 1};
+    r->j = j;
+    r->path = path_add(directory, FILE_NAME);
+    r->take = take;
+    r->context = context;
+    size = file_load(r->path.text, r->file, sizeof r->file);
+    if (size < 0)
+        err = file_explain(why, size == ERR_NOT_FOUND ? ERR_CORRUPT : size, "read", r->path.text);
+    else if (size != FILE_SIZE)
+        err = why_set(why, ERR_CORRUPT, "%s is damaged: it should have %u bytes", r->path.text, FILE_SIZE);
+    else
+        err = replay_half(r, id.checkpointed + 1, why);
+    if (err == 0 && j->end != 0)
+        err = replay_half(r, id.checkpointed + 2, why);
+    else if (err == 0 && newer_record_follows(r, id.checkpointed + 2, 0))
+        err = why_set(why, ERR_CORRUPT, "%s is damaged: generation %llu is missing", r->path.text,
+                      (unsigned long long)j->generation);
+    free(r);
+    return err;
+}
+
+/* ---- writing ---- */
+
+bool log_journal_has_space(const struct log_journal *j, uint64_t bytes)
+{
+    return bytes <= JOURNAL_RECORD_MAX && record_size(bytes) <= JOURNAL_HALF_SIZE - j->end;
+}
+
+bool log_journal_is_there(const struct log_journal *j)
+{
+    /* Not fstat: that reads the file's times, and then Linux gives the next write a new time, which
+     * has to be flushed with it: some 50 us more for each write. */
+    struct statx st;
+
+    if (statx(j->fd, "", AT_EMPTY_PATH, STATX_NLINK, &st) != 0)
+        return true; /* an error proves nothing */
+    return st.stx_nlink > 0;
+}
+
+void log_journal_next(struct log_journal *j)
+{
+    j->generation++;
+    j->end = 0;
+    j->unsure = false;
+}
+
+/* Spreads a record of that size over its sectors, from the end to the beginning, and adds their
+ * checksums. */
+static void add_sector_checksums(struct log_journal *j, uint32_t size)
+{
+    for (uint32_t i = size / SECTOR; i-- > 0;) {
+        uint8_t *sector = j->block + i * SECTOR;
+
+        memmove(sector, j->block + i * SECTOR_PAYLOAD, SECTOR_PAYLOAD);
+        codec_put_u64(sector + SECTOR_PAYLOAD, checksum(sector, SECTOR_PAYLOAD, j->salt));
+    }
+}
+
+/* Builds the record in j->block, with zeros up to the end of its last block. Returns its size. */
+static uint32_t build_record(struct log_journal *j, const struct log_write *w, struct raft_pos base)
+{
+    struct header h = {.magic = MAGIC,
+                       .generation = j->generation,
+                       .salt = j->salt,
+                       .sequence = j->sequence,
+                       .hard = w->hard,
+                       .base = base,
+                       .first = w->first};
+    struct bytes header = {.data = j->block, .capacity = HEADER_SIZE, .limit = HEADER_SIZE};
+    struct codec c = codec_encoder(&header);
+    uint32_t size = 0;
+
+    for (raft_index i = w->first; i <= w->last; i++) {
+        const struct entry *e = w->entries[i - w->first];
+
+        CHECK(e->size <= JOURNAL_RECORD_MAX - h.size);
+        memcpy(j->block + HEADER_SIZE + h.size, e->bytes, e->size);
+        h.size += e->size;
+        h.count++;
+    }
+    size = record_size(h.size);
+    /* at least up to the last sector */
+    memset(j->block + HEADER_SIZE + h.size, 0, size - HEADER_SIZE - h.size);
+    walk_header(&c, &h);
+    CHECK(codec_finish(&c) == 0);
+    codec_put_u64(j->block, record_checksum(j->block, h.size));
+    add_sector_checksums(j, size);
+    return size;
+}
+
+int log_journal_append(struct log_journal *j, const struct log_write *w, struct raft_pos base)
+{
+    const uint64_t offset = half_offset(j->generation) + j->end;
+    uint32_t size = 0;
+    int err;
+
+    CHECK(!w->reset);
+    if (j->failed)
+        return ERR_IO;
+    size = build_record(j, w, base);
+    CHECK(size <= JOURNAL_HALF_SIZE - j->end);
+    err = file_write(j->fd, offset, j->block, size);
+    if (err != 0 && errno == EINVAL && leave_direct(j->fd))
+        err = file_write(j->fd, offset, j->block, size);
+    j->unsure = err == ERR_NO_SPACE;
+    j->failed = err != 0 && !j->unsure;
+    if (err != 0)
+        return j->failed ? ERR_IO : err;
+    FAILPOINT("journal-written");
+    j->end += size;
+    j->sequence++;
+    return 0;
+}

@@ -1,0 +1,399 @@
+/* Tables: "entries" index -> the bytes of entry.h; "runs" index -> u64 term, for the first entry of
+ * each term after the base's; "configs" index -> nothing, for each configuration entry. Records:
+ * "hard" u64 term, u64 vote; "base" u64 index, u64 term; "journal" u64 generation up to which the
+ * journal is checkpointed, u64 salt of its records. */
+#include "store/log/log_table.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/bytes.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/codec.h"
+#include "base/err.h"
+#include "base/failpoint.h"
+#include "store/disk/file.h"
+#include "store/lmdb/env.h"
+#include "store/log/log_journal.h"
+#include "store/log/log_state.h"
+#include "store/log/log_store.h"
+#include "wire/entry.h"
+
+/* for senders, the applier and a snapshot transfer; a further reader gets ERR_NO_RESOURCES */
+#define LOG_READERS   32u
+#define PACED_ENTRIES 64u /* between two calls of file_pace, which reads the clock */
+/* Bytes of free pages that an idle log keeps, unless they adjoin others. A disk without a byte
+ * would gain little by them, and the next deletion of entries needs pages that have blocks. */
+#define IDLE_KEPT (3u << 20)
+
+static_assert(sizeof(size_t) == sizeof(raft_index), "MDB_INTEGERKEY takes a size_t");
+
+/* ---- opening ---- */
+
+raft_index log_index_of(const MDB_val *key)
+{
+    raft_index index = 0;
+
+    if (key->mv_size == sizeof index)
+        memcpy(&index, key->mv_data, sizeof index);
+    return index;
+}
+
+raft_term log_term_of(const MDB_val *data)
+{
+    return data->mv_size == sizeof(raft_term) ? codec_get_u64(data->mv_data) : 0;
+}
+
+/* A new log has no such record, which reads as zeros. */
+static int get_pair(struct log_table *t, MDB_txn *txn, const char *name, uint64_t pair[2], struct why *why)
+{
+    const int err = env_numbers_get(t->env, txn, name, pair, 2);
+
+    if (err != 0)
+        return why_set(why, err, "its record \"%s\" is wrong: %s", name, err_text(err));
+    return 0;
+}
+
+int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *s, struct why *why)
+{
+    uint64_t hard[2], base[2], journal[2];
+    struct view value;
+    int err = get_pair(t, txn, "hard", hard, why);
+
+    if (err == 0)
+        err = get_pair(t, txn, "base", base, why);
+    if (err == 0)
+        err = get_pair(t, txn, "journal", journal, why);
+    if (err != 0)
+        return err;
+    s->hard = (struct raft_hard_state){.term = hard[0], .vote = hard[1]};
+    s->base = (struct raft_pos){.index = base[0], .term = base[1]};
+    t->journal = (struct log_journal_id){.checkpointed = journal[0], .salt = journal[1]};
+    if (t->journal.salt == 0 && env_meta_get(t->env, txn, "journal", &value) != ERR_NOT_FOUND)
+        return why_set(why, ERR_CORRUPT, "its record \"journal\" has no salt");
+    return 0;
+}
+
+/* Adds the records of RUNS, or after them those of CONFIGS, to the state. */
+static int load_table(struct env *e, struct env_reader *r, unsigned table, struct log_state *s)
+{
+    for (;;) {
+        MDB_val key, data;
+        struct raft_pos pos = {.term = 0};
+        const int err = env_step(e, r, table, MDB_NEXT, &key, &data);
+
+        if (err != 0)
+            return err == ERR_NOT_FOUND ? 0 : err;
+        pos.index = log_index_of(&key);
+        if (pos.index <= s->base.index || pos.index > s->last)
+            return ERR_CORRUPT;
+        if (table == CONFIGS) {
+            log_state_add(s, pos, RAFT_CONFIG); /* with term 0 it begins no run */
+            continue;
+        }
+        pos.term = log_term_of(&data);
+        if (pos.term <= log_term(s, s->last))
+            return ERR_CORRUPT;
+        log_state_add(s, pos, RAFT_NOOP);
+    }
+}
+
+static int check_end(struct env *e, struct env_reader *r, MDB_cursor_op end, raft_index index)
+{
+    MDB_val key, data;
+    int err = env_step(e, r, ENTRIES, end, &key, &data);
+
+    if (err != 0)
+        return err;
+    return log_index_of(&key) == index ? 0 : ERR_CORRUPT;
+}
+
+static int load(struct log_table *t, struct log_state *s)
+{
+    struct env_reader *r;
+    int err = env_read_begin(t->env, &r);
+
+    if (err != 0)
+        return err;
+    err = log_table_read_records(t, r->txn, s, NULL);
+    t->use = (struct log_use){.base = s->base.index, .bytes = env_used(t->env, r->txn)};
+    if (err == 0)
+        err = env_count(t->env, r->txn, ENTRIES, &t->use.entries);
+    /* The entries must be base + 1 .. last without a gap, which their number proves. */
+    s->last = s->base.index + t->use.entries;
+    if (err == 0 && t->use.entries > 0)
+        err = check_end(t->env, r, MDB_FIRST, s->base.index + 1);
+    if (err == 0 && t->use.entries > 0)
+        err = check_end(t->env, r, MDB_LAST, s->last);
+    log_state_add(s, s->base, RAFT_NOOP); /* its term lasts until the first run of the table */
+    if (err == 0)
+        err = load_table(t->env, r, RUNS, s);
+    if (err == 0)
+        err = load_table(t->env, r, CONFIGS, s);
+    log_state_keep(s, s->base, s->last);
+    env_read_end(t->env, r);
+    return err;
+}
+
+static int put_pair(struct log_table *t, MDB_txn *txn, const char *name, uint64_t a, uint64_t b)
+{
+    return env_numbers_put(t->env, txn, name, (uint64_t[]){a, b}, 2);
+}
+
+/* Makes the journal and notes its salt. After that the log cannot be opened without it. */
+static int make_journal(struct log_table *t, const char *path, struct why *why)
+{
+    MDB_txn *txn;
+    int err = log_journal_make(path, why);
+
+    if (err != 0)
+        return err;
+    t->journal.salt = clock_random() | 1; /* not 0 */
+    err = env_write_begin(t->env, &txn);
+    if (err == 0)
+        err = env_write_end(t->env, txn, put_pair(t, txn, "journal", 0, t->journal.salt));
+    if (err != 0)
+        return why_set(why, err, "%s cannot be written: %s", path, err_text(err));
+    return 0;
+}
+
+const struct env_options log_env_options = {
+    .kind = "raftdlog",
+    .format = LOG_STORE_FIRST,
+    .newest = LOG_STORE_FORMAT,
+    .oldest = LOG_STORE_FIRST,
+    .flags = 0, /* every commit is synced: a vote or an acknowledged entry must never be lost */
+    .readers = LOG_READERS,
+    .guard.advice = "this member's log is damaged: " LOG_ADVICE,
+    .table_count = LOG_TABLES,
+    .tables = {[ENTRIES] = {"entries", MDB_INTEGERKEY, 0},
+               [RUNS] = {"runs", MDB_INTEGERKEY, 0},
+               [CONFIGS] = {"configs", MDB_INTEGERKEY, 0}}};
+
+int log_table_open(struct log_table *t, const char *path, uint64_t max_size, struct log_state *s, struct why *why)
+{
+    struct env_options options = log_env_options;
+    int err;
+
+    options.map_size = max_size;
+    err = env_open(path, &options, &t->env, why);
+    if (err != 0)
+        return err;
+    /* The process before may have been killed in a commit that shows but is not durable. A power
+     * cut would then bring back a state that needs the pages which that commit has freed. */
+    err = env_sync(t->env);
+    if (err != 0)
+        return why_set(why, err, "%s cannot be flushed: %s; check the disk", path, err_text(err));
+    t->format = (unsigned)t->env->format;
+    env_work_begin(t->env);
+    err = load(t, s);
+    env_work_end(t->env);
+    if (err != 0)
+        return why_set(why, err, "%s is inconsistent: %s", path, err_text(err));
+    return t->journal.salt == 0 ? make_journal(t, path, why) : 0;
+}
+
+/* ---- writing ---- */
+
+/* Deletes records from .. to, which must be at the end of the table that `op` goes to. This
+ * function and the next two return LMDB's code. */
+static int delete_range(MDB_cursor *c, raft_index from, raft_index to, MDB_cursor_op op)
+{
+    int rc = 0;
+
+    while (rc == 0) {
+        MDB_val key, data;
+        raft_index index;
+
+        rc = mdb_cursor_get(c, &key, &data, op);
+        if (rc != 0)
+            break;
+        index = log_index_of(&key);
+        if (index < from || index > to)
+            break;
+        if (index % PACED_ENTRIES == 0)
+            file_pace();
+        rc = mdb_cursor_del(c, 0);
+    }
+    return rc == MDB_NOTFOUND ? 0 : rc;
+}
+
+/* Appends the entries after the base; those that the same write deletes are skipped. */
+static int put_entries(MDB_cursor *const c[LOG_TABLES], const struct log_write *w, struct raft_pos base)
+{
+    MDB_val key, run;
+    int rc = mdb_cursor_get(c[RUNS], &key, &run, MDB_LAST);
+    raft_term before = rc == 0 ? log_term_of(&run) : base.term;
+
+    if (rc == MDB_NOTFOUND)
+        rc = 0;
+    for (raft_index i = MAX(w->first, base.index + 1); rc == 0 && i <= w->last; i++) {
+        struct entry *e = w->entries[i - w->first];
+        struct raft_pos pos = entry_pos(e);
+        MDB_val data = {.mv_size = e->size, .mv_data = e->bytes};
+        uint8_t term[8];
+
+        CHECK(pos.index == i);
+        if (pos.term < before) /* the table is damaged, for log_state_write checks the entries */
+            return MDB_CORRUPTED;
+        codec_put_u64(term, pos.term);
+        key = (MDB_val){sizeof pos.index, &pos.index};
+        rc = mdb_cursor_put(c[ENTRIES], &key, &data, MDB_APPEND);
+        if (rc == 0 && pos.term != before)
+            rc = mdb_cursor_put(c[RUNS], &key, &(MDB_val){sizeof term, term}, MDB_APPEND);
+        if (rc == 0 && entry_type(e) == RAFT_CONFIG)
+            rc = mdb_cursor_put(c[CONFIGS], &key, &(MDB_val){0, term}, MDB_APPEND);
+        before = pos.term;
+        if (i % PACED_ENTRIES == 0)
+            file_pace();
+    }
+    return rc;
+}
+
+/* Deletes before it writes, so that new entries can use the pages of deleted ones. */
+static int change_tables(struct log_table *t, MDB_txn *txn, const struct log_write *w, struct raft_pos base)
+{
+    MDB_cursor *c[LOG_TABLES]; /* they end with the transaction */
+    int rc = 0;
+
+    for (unsigned table = 0; rc == 0 && table < LOG_TABLES; table++) {
+        if (w->reset)
+            rc = mdb_drop(txn, env_table(t->env, table), 0);
+        if (rc == 0)
+            rc = mdb_cursor_open(txn, env_table(t->env, table), &c[table]);
+        if (rc == 0 && log_write_has_entries(w))
+            rc = delete_range(c[table], w->first, t->use.base + t->use.entries, MDB_LAST);
+        if (rc == 0)
+            rc = delete_range(c[table], t->use.base + 1, base.index, MDB_FIRST);
+    }
+    return rc == 0 ? put_entries(c, w, base) : rc;
+}
+
+void log_table_return_pages(struct log_table *t)
+{
+    env_trim_all(t->env, t->use.bytes + IDLE_KEPT);
+}
+
+struct writing {
+    struct log_table *table;
+    const struct log_write *write;
+    struct raft_pos base;
+    uint64_t checkpointed;
+    struct log_use use; /* afterwards */
+};
+
+static int write_tables(void *context, MDB_txn *txn)
+{
+    struct writing *w = context;
+    struct log_table *t = w->table;
+    int err = 0;
+
+    env_work_begin(t->env);
+    err = env_error(t->env, change_tables(t, txn, w->write, w->base));
+    if (err == 0)
+        err = put_pair(t, txn, "hard", w->write->hard.term, w->write->hard.vote);
+    if (err == 0)
+        err = put_pair(t, txn, "base", w->base.index, w->base.term);
+    if (err == 0)
+        err = put_pair(t, txn, "journal", w->checkpointed, t->journal.salt);
+    if (err == 0)
+        err = env_count(t->env, txn, ENTRIES, &w->use.entries);
+    w->use.bytes = env_used(t->env, txn);
+    env_work_end(t->env);
+    FAILPOINT("log-table-ready");
+    return err;
+}
+
+int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed)
+{
+    struct writing writing = {
+        .table = t, .write = w, .base = base, .checkpointed = checkpointed, .use.base = base.index};
+    const int err = env_write(t->env, write_tables, &writing);
+
+    if (err == 0)
+        t->use = writing.use;
+    if (err == 0 || err == ERR_NO_SPACE)
+        env_trim_all(t->env, t->use.bytes);
+    FAILPOINT("log-table-committed");
+    return err;
+}
+
+struct raising {
+    struct env *env;
+    unsigned format;
+};
+
+static int write_format(void *context, MDB_txn *txn)
+{
+    const struct raising *r = context;
+
+    return env_put_format(r->env, txn, r->format);
+}
+
+int log_table_raise_format(struct log_table *t, unsigned format)
+{
+    const int err = env_write(t->env, write_format, &(struct raising){t->env, format});
+
+    if (err == 0)
+        t->format = format;
+    return err;
+}
+
+/* ---- reading ---- */
+
+/* Decodes the record that must be the entry `index`. */
+static int decode_entry(struct env_reader *r, const MDB_val *key, const MDB_val *data, raft_index index,
+                        struct entry **out)
+{
+    struct view in = view_of(data->mv_data, data->mv_size);
+    struct entry *e = NULL;
+
+    if (!env_holds(r, in.data, in.size) || log_index_of(key) != index)
+        return ERR_CORRUPT;
+    if (entry_decode(&in, &e) != 0)
+        return ERR_CORRUPT;
+    if (entry_pos(e).index != index || in.size != 0) {
+        entry_unref(e);
+        return ERR_CORRUPT;
+    }
+    *out = e;
+    return 0;
+}
+
+int log_table_read(struct log_table *t, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
+                   struct entry **out, unsigned *count)
+{
+    MDB_val key = {sizeof first, &first}, data;
+    struct env_reader *r;
+    uint64_t bytes = 0;
+    unsigned n = 0;
+    int err = env_read_begin(t->env, &r);
+
+    CHECK(first <= last);
+    CHECK(max_count > 0);
+    if (err != 0)
+        return err;
+    env_work_begin(t->env);
+    while (n < max_count && first + n <= last) {
+        err = env_step(t->env, r, ENTRIES, n == 0 ? MDB_SET_KEY : MDB_NEXT, &key, &data);
+        if (err != 0)
+            break;
+        if (n > 0 && bytes + data.mv_size > max_bytes)
+            break;
+        err = decode_entry(r, &key, &data, first + n, &out[n]);
+        if (err != 0)
+            break;
+        bytes += data.mv_size;
+        n++;
+    }
+    env_work_end(t->env);
+    env_read_end(t->env, r);
+    if (err == ERR_NOT_FOUND && n > 0)
+        err = 0; /* the end of the log */
+    if (err == 0)
+        *count = n;
+    while (err != 0 && n > 0)
+        entry_unref(out[--n]);
+    return err;
+}
