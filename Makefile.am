@@ -81,7 +81,7 @@ libraft_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 noinst_LIBRARIES += libwire.a
 libwire_a_SOURCES = \
 	src/wire/base64.c src/wire/base64.h \
-	src/wire/changes.c src/wire/changes.h src/wire/excerpt.h \
+	src/wire/changes.c src/wire/changes.h src/wire/catch_up.h \
 	src/wire/command.c src/wire/command.h \
 	src/wire/content.c src/wire/content.h \
 	src/wire/dump.c src/wire/dump.h \
@@ -94,7 +94,7 @@ libwire_a_SOURCES = \
 	src/wire/json_line.c src/wire/json_line.h \
 	src/wire/key.c src/wire/key.h \
 	src/wire/right.c src/wire/right.h \
-	src/wire/marks.c src/wire/marks.h \
+	src/wire/metadata.c src/wire/metadata.h \
 	src/wire/members.c src/wire/members.h \
 	src/wire/message.c src/wire/message.h \
 	src/wire/old_lease.c src/wire/old_lease.h \
@@ -131,7 +131,7 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_count.c src/store/kv/kv_count.h \
 	src/store/kv/kv_decide.c \
 	src/store/kv/kv_dump.c \
-	src/store/kv/kv_excerpt.c src/store/kv/kv_excerpt.h \
+	src/store/kv/kv_catch_up.c src/store/kv/kv_catch_up.h \
 	src/store/kv/kv_floor.c src/store/kv/kv_floor.h \
 	src/store/kv/kv_history.h \
 	src/store/kv/kv_leases.c src/store/kv/kv_leases.h \
@@ -386,7 +386,7 @@ libetcd_a_SOURCES = \
 	src/etcd/lease/lease_rights.c src/etcd/lease/lease_rights.h \
 	src/etcd/lock/candidate.c src/etcd/lock/candidate.h \
 	src/etcd/lock/election.c src/etcd/lock/election.h \
-	src/etcd/lock/errand.c src/etcd/lock/errand.h \
+	src/etcd/lock/internal_request.c src/etcd/lock/internal_request.h \
 	src/etcd/lock/key_watch.c src/etcd/lock/key_watch.h \
 	src/etcd/lock/lock.c src/etcd/lock/lock.h \
 	src/etcd/lock/observer.c \

@@ -65,9 +65,9 @@
     X(WATCH_BELOW_FLOOR, "a watch may begin below the floor")                                                          \
     X(WATCH_SPLITS_REVISION, "the end of an excerpt counts as the end of a revision")                                  \
     X(WATCH_WITHOUT_PREVIOUS, "a watch that wants the previous record gets a change without it")                       \
-    X(EXCERPT_BELOW_FLOOR, "an excerpt is read although the floor has passed its beginning")                           \
-    X(EXCERPT_FIRST_ONLY, "an excerpt has only the first change for each watch")                                       \
-    X(EXCERPT_FOR_ALL, "a watch goes on with an excerpt that begins after its place")                                  \
+    X(CATCH_UP_BELOW_FLOOR, "an excerpt is read although the floor has passed its beginning")                          \
+    X(CATCH_UP_FIRST_ONLY, "an excerpt has only the first change for each watch")                                      \
+    X(CATCH_UP_FOR_ALL, "a watch goes on with an excerpt that begins after its place")                                 \
     X(WATCH_SLEEPS, "the event loop is not told of new changes")                                                       \
     X(PAST_ANY_VERSION, "a read of the past takes old records that are later than its revision")                       \
     X(PAST_SKIPS_A_REVISION, "a read of the past overlooks the changes of the next revision")                          \

@@ -98,11 +98,11 @@ static void append_change(struct history_answer *h)
     advance(h);
 }
 
-struct tally {
+struct change_counts {
     uint64_t created, changed, deleted, expired;
 };
 
-static void count_change(struct tally *t, const struct history_change *change)
+static void count_change(struct change_counts *t, const struct history_change *change)
 {
     switch (change->kind) {
     case KEY_SET:
@@ -125,7 +125,7 @@ static void append_revision(struct history_answer *h)
 {
     const uint64_t revision = h->change.place.revision;
     struct bytes first_key = {.limit = SERVICE_KEY_MAX};
-    struct tally t = {0};
+    struct change_counts t = {0};
 
     bytes_printf(h->out, "{\"revision\":%" PRIu64, revision);
     append_origin(h->out, &h->change.origin);

@@ -202,11 +202,11 @@ static void explain_format(struct exchange *x, struct draft *d)
 
 /* ---- the floor of the history ---- */
 
-static void describe_floor(const struct marks *marks, struct draft *d)
+static void describe_floor(const struct metadata *metadata, struct draft *d)
 {
-    bytes_printf(&d->fields, ",\"floor\":%" PRIu64, marks->floor);
-    if (marks->floor_ms != 0)
-        bytes_printf(&d->fields, ",\"floor_time\":\"%s\"", timestamp_of(marks->floor_ms).text);
+    bytes_printf(&d->fields, ",\"floor\":%" PRIu64, metadata->floor);
+    if (metadata->floor_ms != 0)
+        bytes_printf(&d->fields, ",\"floor_time\":\"%s\"", timestamp_of(metadata->floor_ms).text);
 }
 
 /* ---- all codes ---- */
@@ -246,7 +246,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
         explain_format(x, d);
         break;
     case SERVICE_GONE:
-        describe_floor(&result->marks, d);
+        describe_floor(&result->metadata, d);
         break;
     case SERVICE_OK:
     case SERVICE_BUSY:

@@ -69,8 +69,8 @@ static void refuse_as_gone(struct exchange *x)
 {
     struct service_result *result = &x->scratch->result;
 
-    result->marks = feed_reach(&x->api->watches.feed).marks;
-    if (!marks_have_history(&result->marks)) {
+    result->metadata = feed_reach(&x->api->watches.feed).metadata;
+    if (!metadata_has_history(&result->metadata)) {
         answer_error(x->request, 410, "gone",
                      "this member does not know the changes after revision %" PRIu64
                      ": ask another member, or again without since",
@@ -81,7 +81,7 @@ static void refuse_as_gone(struct exchange *x)
     snprintf(result->text, sizeof result->text,
              "the history does not have all changes after revision %" PRIu64 ", since its floor is revision %" PRIu64
              ": ask again without since",
-             x->watch_since, result->marks.floor);
+             x->watch_since, result->metadata.floor);
     refuse_result(x, OPERATION_READ);
 }
 

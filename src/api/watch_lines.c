@@ -97,13 +97,13 @@ static void append_revision(struct watcher *w, struct bytes *out)
 
 static void append_gone(struct watcher *w, struct bytes *out)
 {
-    const struct marks marks = feed_reach(feed_of(w)).marks;
+    const struct metadata metadata = feed_reach(feed_of(w)).metadata;
 
     w->has_ended = true;
     w->is_broken = is_within_line(w);
     bytes_append_text(out, "{\"gone\":true");
-    if (marks_have_history(&marks))
-        bytes_printf(out, ",\"floor\":%" PRIu64, marks.floor);
+    if (metadata_has_history(&metadata))
+        bytes_printf(out, ",\"floor\":%" PRIu64, metadata.floor);
     bytes_append_text(out, "}\n");
 }
 

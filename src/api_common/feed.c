@@ -11,7 +11,7 @@
 #define SKIPPED_MAX 256u /* changes in one call of feed_next */
 
 static const struct feed_limits limits = {
-    .held_bytes = 16u << 20, .excerpt_bytes = 2u << 20, .excerpt_rows = 250000, .entries_behind = 256};
+    .held_bytes = 16u << 20, .batch_bytes = 2u << 20, .batch_rows = 250000, .entries_behind = 256};
 
 void feed_init(struct feed *f, struct feed_source source)
 {
@@ -82,7 +82,8 @@ void feed_add(struct feed *f, struct watch *w)
     w->by_prefix = (struct prefix_item){.prefix = w->keys.prefix, .owner = w};
     prefix_table_add(&f->by_prefix, &w->by_prefix);
     w->until = f->index;
-    /* Each watch reads the lists by itself, and in the event loop. An excerpt is read for all. */
+    /* Each watch reads the lists by itself, and in the event loop. A catch-up batch is read for
+     * all. */
     w->prefers_store = w->index + f->limits.entries_behind < f->index;
     feed_make_due(f, w);
 }
@@ -185,7 +186,7 @@ static void pass_gap(struct feed *f)
     if (!BROKEN(WATCH_OVER_GAP))
         wake_for_gap(f, reach.last);
     f->index = reach.last;
-    f->store_revision = MAX(f->store_revision, reach.marks.store_revision);
+    f->store_revision = MAX(f->store_revision, reach.metadata.store_revision);
 }
 
 bool feed_advance(struct feed *f)
@@ -244,7 +245,7 @@ static struct history_place end_of(const struct changes *list)
 static enum feed_step turn_to_store(struct feed *f, struct watch *w)
 {
     feed_release(f, w);
-    return feed_await_excerpt(f, w) ? FEED_WAITING : FEED_GONE;
+    return feed_await_batch(f, w) ? FEED_WAITING : FEED_GONE;
 }
 
 static enum feed_step end_revision(struct watch *w)
@@ -319,7 +320,7 @@ enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out
         feed_use_hold(f, w->hold);
         return next_of_list(f, w, w->hold->list, w->hold->end, out);
     }
-    if (w->prefers_store && feed_await_excerpt(f, w))
+    if (w->prefers_store && feed_await_batch(f, w))
         return FEED_WAITING;
     if (!feed_load_changes(f, w->index))
         return turn_to_store(f, w);

@@ -4,7 +4,7 @@
  * to date reads the member's lists of changes. The feed looks at each of those once, and makes the
  * watches of its prefixes due; the others cost nothing. In a long list a watch jumps over the
  * changes of other keys (changes_skip). A watch whose next change is not in memory waits for an
- * excerpt of the store's history, which it shares with all others that wait.
+ * catch-up batch of the store's history, which it shares with all others that wait.
  *
  * One thread uses a feed and its watches. It has no clock and no I/O, so the simulator runs it,
  * too. */
@@ -19,9 +19,9 @@
 #include "base/bytes.h"
 #include "base/prefix_table.h"
 #include "server/service/service.h"
+#include "wire/catch_up.h"
 #include "wire/changes.h"
 #include "wire/entry.h"
-#include "wire/excerpt.h"
 #include "wire/history.h"
 
 #define FEED_ENTRIES 16u
@@ -58,9 +58,9 @@ struct watch {
     struct history_place held_from; /* that has all its changes from this place on */
     LIST_ENTRY(watch) same_hold;
 
-    bool prefers_store;     /* until an excerpt has brought it to the present */
+    bool prefers_store;     /* until a catch-up batch has brought it to the present */
     bool store_is_damaged;  /* at its place */
-    bool is_waiting;        /* for an excerpt */
+    bool is_waiting;        /* for a catch-up batch */
     struct watch **ordered; /* its place in feed.order; NULL: it has none */
     TAILQ_ENTRY(watch) waiting;
 };
@@ -70,7 +70,7 @@ TAILQ_HEAD(watch_queue, watch);
 /* feed_init sets them; tests take less. */
 struct feed_limits {
     uint64_t held_bytes; /* of all holds together */
-    uint64_t excerpt_bytes, excerpt_rows;
+    uint64_t batch_bytes, batch_rows;
     raft_index entries_behind; /* a new watch that is further behind begins with the store */
 };
 
@@ -98,7 +98,7 @@ struct feed {
     uint64_t held_bytes;
 
     struct watch_queue waiting; /* the one that has waited longest comes first */
-    struct order *order;        /* the excerpt that is being read; NULL: none is */
+    struct order *order;        /* the catch-up batch that is being read; NULL: none is */
     uint64_t order_count;
 };
 
@@ -122,7 +122,7 @@ enum feed_step {
     FEED_REVISION, /* all changes of entry w->index have come */
     FEED_SKIPPED,  /* it has passed changes of other keys */
     FEED_IDLE,     /* w->index is up to date, and the next change makes the watch due */
-    FEED_WAITING,  /* an excerpt makes the watch due; that may be within a revision */
+    FEED_WAITING,  /* a catch-up batch makes the watch due; that may be within a revision */
     FEED_GONE      /* the next changes are not known */
 };
 enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out);
@@ -133,13 +133,13 @@ void feed_put_back(struct feed *f, struct watch *w);
  * again, from the one with this number on. */
 void feed_rewind(struct feed *f, struct watch *w, uint64_t number);
 
-/* ---- excerpts, one at a time ---- */
+/* ---- catch-up batches, one at a time ---- */
 
-bool feed_wants_excerpt(const struct feed *f);
+bool feed_wants_batch(const struct feed *f);
 /* Any thread may fill it, while this one goes on with the feed. NULL: none is wanted, or the due
  * watches first have to use up earlier ones. */
-struct excerpt *feed_order_excerpt(struct feed *f);
+struct catch_up_batch *feed_order_batch(struct feed *f);
 /* Takes it back, filled or not, and makes the watches due that can go on. */
-void feed_take_excerpt(struct feed *f);
+void feed_take_batch(struct feed *f);
 
 #endif

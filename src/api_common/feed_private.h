@@ -16,7 +16,7 @@ bool watch_has_had_all(const struct watch *w); /* that the feed has seen */
 /* Keeps a list in memory for the watches that are in the middle of it. The feed may drop a hold at
  * any time: its watches have their places, and read from there again. */
 struct hold {
-    struct changes *list;     /* an excerpt, or one of the member's lists */
+    struct changes *list;     /* a catch-up batch, or one of the member's lists */
     struct entry *entry;      /* with the value that they have put back; NULL: none */
     struct history_place end; /* of the list */
     uint64_t bytes;
@@ -39,8 +39,8 @@ bool feed_make_room(struct feed *f, uint64_t bytes);
 
 /* ---- feed_store.c ---- */
 
-/* Has the watch wait for an excerpt. False: the store does not have its next changes. */
-bool feed_await_excerpt(struct feed *f, struct watch *w);
+/* Has the watch wait for a catch-up batch. False: the store does not have its next changes. */
+bool feed_await_batch(struct feed *f, struct watch *w);
 void feed_stop_waiting(struct feed *f, struct watch *w); /* if it waits */
 
 #endif

@@ -1,9 +1,9 @@
-/* The watches that wait for an excerpt of the store's history, and the orders for them.
+/* The watches that wait for a catch-up batch of the store's history, and the orders for them.
  *
- * An excerpt serves each waiting watch whose place it covers, and all of those go on from its end.
- * Every second one begins at the earliest place. That walk takes the other watches along as it
+ * A catch-up batch serves each waiting watch whose place it covers, and all of those go on from its
+ * end. Every second one begins at the earliest place. That walk takes the other watches along as it
  * reaches them, so ten thousand that resume together cost at most two walks of the history. The
- * excerpts in between begin with the watch that has waited longest, so none starves. */
+ * catch-up batches in between begin with the watch that has waited longest, so none starves. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -17,20 +17,20 @@
 #define ORDER_KEY_BYTES_MAX (4u << 20)
 
 struct order {
-    struct excerpt excerpt;
+    struct catch_up_batch batch;
     struct watch **watches; /* one for each reader; NULL: it does not wait any more */
     uint8_t keys[];         /* of the readers, since a watch may end at any time */
 };
 
 /* ---- waiting ---- */
 
-bool feed_await_excerpt(struct feed *f, struct watch *w)
+bool feed_await_batch(struct feed *f, struct watch *w)
 {
     const struct feed_reach reach = feed_reach(f);
 
     CHECK(!w->is_waiting);
     CHECK(w->hold == NULL);
-    w->prefers_store = !w->store_is_damaged && marks_can_follow(&reach.marks, w->index);
+    w->prefers_store = !w->store_is_damaged && metadata_can_follow(&reach.metadata, w->index);
     if (!w->prefers_store)
         return false;
     w->is_waiting = true;
@@ -51,7 +51,7 @@ void feed_stop_waiting(struct feed *f, struct watch *w)
 
 /* ---- the order ---- */
 
-bool feed_wants_excerpt(const struct feed *f)
+bool feed_wants_batch(const struct feed *f)
 {
     return f->order == NULL && !TAILQ_EMPTY(&f->waiting);
 }
@@ -71,18 +71,18 @@ static struct order *order_new(const struct feed *f)
     CHECK(count > 0);
     o = xmalloc(sizeof *o + key_bytes);
     o->watches = xcalloc(count, sizeof(struct watch *));
-    o->excerpt = (struct excerpt){.readers = xcalloc(count, sizeof(struct excerpt_reader)),
-                                  .reader_count = count,
-                                  .begin = watch_place(TAILQ_FIRST(&f->waiting)),
-                                  .rows_max = f->limits.excerpt_rows,
-                                  .bytes_max = f->limits.excerpt_bytes};
+    o->batch = (struct catch_up_batch){.readers = xcalloc(count, sizeof(struct catch_up_reader)),
+                                       .reader_count = count,
+                                       .begin = watch_place(TAILQ_FIRST(&f->waiting)),
+                                       .rows_max = f->limits.batch_rows,
+                                       .bytes_max = f->limits.batch_bytes};
     return o;
 }
 
 static void order_free(struct order *o)
 {
-    changes_unref(o->excerpt.list);
-    free(o->excerpt.readers);
+    changes_unref(o->batch.list);
+    free(o->batch.readers);
     free(o->watches);
     free(o);
 }
@@ -98,11 +98,11 @@ static struct view copy_view(uint8_t **room, struct view v)
 
 static void add_readers(struct order *o, struct watch *w)
 {
-    struct excerpt *e = &o->excerpt;
+    struct catch_up_batch *e = &o->batch;
     uint8_t *room = o->keys;
 
     for (size_t i = 0; i < e->reader_count; i++) {
-        struct excerpt_reader *reader = &e->readers[i];
+        struct catch_up_reader *reader = &e->readers[i];
 
         reader->keys.prefix = copy_view(&room, w->keys.prefix);
         reader->keys.span.key = copy_view(&room, w->keys.span.key);
@@ -116,21 +116,21 @@ static void add_readers(struct order *o, struct watch *w)
     }
 }
 
-static void begin_at_earliest(struct excerpt *e)
+static void begin_at_earliest(struct catch_up_batch *e)
 {
     for (size_t i = 0; i < e->reader_count; i++)
         if (history_place_compare(e->readers[i].from, e->begin) < 0)
             e->begin = e->readers[i].from;
 }
 
-struct excerpt *feed_order_excerpt(struct feed *f)
+struct catch_up_batch *feed_order_batch(struct feed *f)
 {
-    struct excerpt *e = NULL;
+    struct catch_up_batch *e = NULL;
 
-    if (!feed_wants_excerpt(f) || !feed_make_room(f, f->limits.excerpt_bytes))
+    if (!feed_wants_batch(f) || !feed_make_room(f, f->limits.batch_bytes))
         return NULL;
     f->order = order_new(f);
-    e = &f->order->excerpt;
+    e = &f->order->batch;
     add_readers(f->order, TAILQ_FIRST(&f->waiting));
     if (f->order_count++ % 2 == 0)
         begin_at_earliest(e);
@@ -146,16 +146,17 @@ static void wake(struct feed *f, struct watch *w)
     feed_make_due(f, w);
 }
 
-static bool covers(const struct excerpt *e, struct history_place place)
+static bool covers(const struct catch_up_batch *e, struct history_place place)
 {
     if (e->list == NULL)
         return false;
-    if (history_place_compare(place, e->begin) < 0 && !BROKEN(EXCERPT_FOR_ALL))
+    if (history_place_compare(place, e->begin) < 0 && !BROKEN(CATCH_UP_FOR_ALL))
         return false;
     return history_place_compare(place, e->end) < 0;
 }
 
-static void hand_over(struct feed *f, const struct excerpt *e, const struct excerpt_reader *reader, struct watch *w)
+static void hand_over(struct feed *f, const struct catch_up_batch *e, const struct catch_up_reader *reader,
+                      struct watch *w)
 {
     /* A watch with an open revision learns from the list where that ends. */
     const bool needs_list = history_place_compare(reader->first_change, e->end) < 0 || w->open != 0;
@@ -174,17 +175,17 @@ static void hand_over(struct feed *f, const struct excerpt *e, const struct exce
         wake(f, w);
         return;
     }
-    /* It has nothing to send, so it needs no turn before the next excerpt. */
+    /* It has nothing to send, so it needs no turn before the next catch-up batch. */
     TAILQ_REMOVE(&f->waiting, w, waiting);
     TAILQ_INSERT_TAIL(&f->waiting, w, waiting);
 }
 
-void feed_take_excerpt(struct feed *f)
+void feed_take_batch(struct feed *f)
 {
-    const struct excerpt *e = &f->order->excerpt;
+    const struct catch_up_batch *e = &f->order->batch;
 
     for (size_t i = 0; i < e->reader_count; i++) {
-        const struct excerpt_reader *reader = &e->readers[i];
+        const struct catch_up_reader *reader = &e->readers[i];
         struct watch *w = f->order->watches[i];
 
         if (w == NULL)

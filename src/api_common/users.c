@@ -292,7 +292,7 @@ static void append_keys(struct bytes *out, const char *before, struct view prefi
     bytes_append_text(out, prefix.size > KEY_SHOWN_MAX ? "\"..." : "\"");
 }
 
-static void append_permissioned(struct bytes *out, const struct user *u, enum right right)
+static void append_missing_right(struct bytes *out, const struct user *u, enum right right)
 {
     const char *separator = ", only";
 
@@ -336,11 +336,11 @@ void users_explain(const struct user *u, enum right right, struct view key, stru
         bytes_printf(out, "%s may not ", users_log_name(u).text);
         append_keys(out, right_name(right), key);
     }
-    append_permissioned(out, u, right);
+    append_missing_right(out, u, right);
 }
 
 void users_explain_unnamed(const struct user *u, enum right right, const char *keys, struct bytes *out)
 {
     bytes_printf(out, "%s may not %s %s", users_log_name(u).text, right_name(right), keys);
-    append_permissioned(out, u, right);
+    append_missing_right(out, u, right);
 }

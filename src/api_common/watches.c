@@ -11,7 +11,7 @@
 #define TURN_US    200    /* for watches in one turn ... */
 #define EVENT_US   20     /* ... and for each event of the last turn, to keep up with writers */
 #define OVERRUN_US 200    /* by which the last watch of a turn may exceed that */
-#define RETRY_US   100000 /* after an excerpt could not be read */
+#define RETRY_US   100000 /* after a catch-up batch could not be read */
 
 #define TRIMMED_MIN_BYTES (8u << 20) /* of holds, after which the heap is trimmed */
 
@@ -35,35 +35,35 @@ bool watches_are_cut_off(const struct watches *all)
     return all->loop->now_ms >= all->followed_ms + all->loop->http->limits.leaderless_ms;
 }
 
-/* ---- excerpts ---- */
+/* ---- catch-up batches ---- */
 
 /* In the thread of the pool. */
-static void read_excerpt(void *watches)
+static void read_batch(void *watches)
 {
     struct watches *all = watches;
 
-    all->has_failed = !service_read_excerpt(all->node, &all->loop->stopping, all->excerpt);
+    all->has_failed = !service_read_catch_up(all->node, &all->loop->stopping, all->batch);
 }
 
-static void take_excerpt(void *watches)
+static void take_batch(void *watches)
 {
     struct watches *all = watches;
 
-    feed_take_excerpt(&all->feed);
+    feed_take_batch(&all->feed);
     if (all->has_failed)
         all->read_at_us = clock_now_us() + RETRY_US;
 }
 
-static void order_excerpt(struct watches *all)
+static void order_batch(struct watches *all)
 {
-    if (!feed_wants_excerpt(&all->feed) || clock_now_us() < all->read_at_us)
+    if (!feed_wants_batch(&all->feed) || clock_now_us() < all->read_at_us)
         return;
-    all->excerpt = feed_order_excerpt(&all->feed);
-    if (all->excerpt == NULL)
+    all->batch = feed_order_batch(&all->feed);
+    if (all->batch == NULL)
         return;
     all->has_failed = true; /* unless the thread gets to it */
     if (!pool_add(&all->pool, &all->job))
-        take_excerpt(all);
+        take_batch(all);
 }
 
 /* ---- as a part of the event loop ---- */
@@ -126,7 +126,7 @@ static void turn(void *watches)
 
         advance_feed(all);
         serve_due(all, until_us);
-        order_excerpt(all);
+        order_batch(all);
     }
     trim_after_holds(all);
 }
@@ -140,7 +140,7 @@ static uint64_t due_us(const void *watches)
     /* Pushers that have no room notify the event loop when they have. */
     if (feed_has_due(&all->feed))
         return pushers_have_room(all->loop->pushers) ? LOOP_AT_ONCE : LOOP_NEVER;
-    if (feed_wants_excerpt(&all->feed))
+    if (feed_wants_batch(&all->feed))
         return all->read_at_us;
     return LOOP_NEVER;
 }
@@ -168,6 +168,6 @@ void watches_init(struct watches *all, struct node *node, struct loop *loop)
     all->loop = loop;
     feed_init(&all->feed, service_feed(node));
     pool_init(&all->pool, "watch-history", 1, loop->notifier);
-    all->job = (struct job){.owner = all, .work = read_excerpt, .done = take_excerpt};
+    all->job = (struct job){.owner = all, .work = read_batch, .done = take_batch};
     loop_add_part(loop, &part, all);
 }

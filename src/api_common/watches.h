@@ -2,7 +2,8 @@
  *
  * In each turn it lets the feed look at new changes, and calls `serve` of the watches that are due,
  * but only for a moment, so that other clients come between them. A thread of its own reads the
- * excerpts of the store's history. Only the event loop's thread may call these functions. */
+ * catch-up batches of the store's history. Only the event loop's thread may call these
+ * functions. */
 #ifndef API_COMMON_WATCHES_H
 #define API_COMMON_WATCHES_H
 
@@ -25,10 +26,10 @@ struct watches {
     atomic_uint count;    /* feed.count, for any thread */
 
     struct pool pool;
-    struct job job;          /* reads `excerpt` */
-    struct excerpt *excerpt; /* the one that the feed has ordered last */
-    bool has_failed;         /* the job's result */
-    uint64_t read_at_us;     /* no job begins before that */
+    struct job job;               /* reads `catch-up batch` */
+    struct catch_up_batch *batch; /* the one that the feed has ordered last */
+    bool has_failed;              /* the job's result */
+    uint64_t read_at_us;          /* no job begins before that */
 };
 
 void watches_init(struct watches *all, struct node *node, struct loop *loop);

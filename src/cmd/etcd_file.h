@@ -1,5 +1,6 @@
-/* etcd_file.h -- what raftd restore and raftd verify share for a snapshot of etcd (store/import/import.h):
- * getting at the file, the lines of progress, and the report of what is left out. */
+/* etcd_file.h -- what raftd restore and raftd verify share for a snapshot of etcd
+ * (store/import/import.h): getting at the file, the lines of progress, and the report of what is
+ * left out. */
 #ifndef CMD_ETCD_FILE_H
 #define CMD_ETCD_FILE_H
 

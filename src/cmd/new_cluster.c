@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "wire/marks.h"
+#include "wire/metadata.h"
 
 #define NS_PER_MS 1000000
 
@@ -26,5 +26,5 @@ bool new_cluster_parse_above(const char *text, raft_index *above)
 /* The leap also starts from -above, so that any revision of an earlier cluster will do there. */
 raft_index new_cluster_first_index(raft_index last, raft_index above)
 {
-    return marks_index_above(MAX(last, above), clock_wall_ns() / NS_PER_MS);
+    return metadata_index_above(MAX(last, above), clock_wall_ns() / NS_PER_MS);
 }

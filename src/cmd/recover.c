@@ -205,9 +205,9 @@ static int leap(struct recovery *r, raft_index index, struct why *why)
     p->applied = w.base;
     p->config_index = index;
     /* Clients may have seen changes that this member lacks, so no watch may go on from before. */
-    p->marks = kv_store_marks(r->kv);
-    marks_note_time(&p->marks, marks_have_history(&p->marks) ? clock_wall_ns() / 1000000 : 0, 0);
-    marks_note_restore(&p->marks, index);
+    p->metadata = kv_store_metadata(r->kv);
+    metadata_note_time(&p->metadata, metadata_has_history(&p->metadata) ? clock_wall_ns() / 1000000 : 0, 0);
+    metadata_note_restore(&p->metadata, index);
     p->members = r->members;
     err = log_store_write(r->log, &w);
     if (err == 0)

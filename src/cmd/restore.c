@@ -70,10 +70,10 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->position.applied =
         (struct raft_pos){.index = new_cluster_first_index(last.index, r->order->above), .term = last.term + 1};
     r->position.config_index = r->position.applied.index;
-    marks_restart(&r->position.marks, r->position.applied.index, clock_wall_ns() / 1000000);
-    r->position.marks.elapsed_ms = r->backup->header.marks.elapsed_ms;
-    r->position.marks.times_from_ms = r->position.marks.elapsed_ms;
-    r->position.marks.hash_key = (struct hash_key){clock_random(), clock_random()};
+    metadata_restart(&r->position.metadata, r->position.applied.index, clock_wall_ns() / 1000000);
+    r->position.metadata.elapsed_ms = r->backup->header.metadata.elapsed_ms;
+    r->position.metadata.times_from_ms = r->position.metadata.elapsed_ms;
+    r->position.metadata.hash_key = (struct hash_key){clock_random(), clock_random()};
     r->identity.joined = r->position.applied.index;
     members->count = 1;
     /* The first start sets its addresses. */

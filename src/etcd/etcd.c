@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "etcd/lock/errand.h"
+#include "etcd/lock/internal_request.h"
 #include "etcd/metrics.h"
 #include "etcd/rpc/forward.h"
 #include "etcd/rpc/rpc_counts.h"
@@ -18,7 +18,7 @@ static void turn(void *etcd)
 
     offload_serve(e);
     forward_receive(e);
-    errands_serve(&e->errands);
+    internal_requests_serve(&e->internal_requests);
 }
 
 /* The event loop would sleep through its ticks if it had no clients. It would then also miss that a
@@ -27,9 +27,10 @@ static uint64_t due_us(const void *etcd)
 {
     const struct etcd *e = etcd;
 
-    if (errands_are_due(&e->errands))
+    if (internal_requests_are_due(&e->internal_requests))
         return LOOP_AT_ONCE;
-    if (LIST_EMPTY(&e->clientless) && !errands_need_tick(&e->errands) && e->leaderless_since_ms == 0)
+    if (LIST_EMPTY(&e->clientless) && !internal_requests_need_tick(&e->internal_requests) &&
+        e->leaderless_since_ms == 0)
         return LOOP_NEVER;
     return 1000 * e->api->loop->next_tick_ms;
 }
@@ -48,7 +49,7 @@ static void tick(void *etcd)
     struct rpc *r = LIST_FIRST(&e->clientless);
 
     look_for_leader(e);
-    errands_tick(&e->errands);
+    internal_requests_tick(&e->internal_requests);
     while (r != NULL) {
         /* The tick may close the rpc, and with a part of a pipeline also the next ones. Those have
          * ended, and keep their memory and their link for this turn. */
@@ -63,7 +64,7 @@ static void stop(void *etcd)
 {
     struct etcd *e = etcd;
 
-    errands_stop(&e->errands);
+    internal_requests_stop(&e->internal_requests);
     while (!LIST_EMPTY(&e->clientless))
         rpc_close(LIST_FIRST(&e->clientless));
     offload_stop(e);
@@ -78,7 +79,7 @@ struct etcd *etcd_new(struct api_context *api)
     /* The leader may still answer requests that the last process of this member has forwarded. */
     e->last_number = clock_random();
     offload_init(e);
-    errands_init(&e->errands);
+    internal_requests_init(&e->internal_requests);
     rpc_counts_init(&e->counts, &api->call_counts);
     api->other_metrics = (struct metrics_part){.append = metrics_append, .context = e};
     loop_add_part(api->loop, &part, e);

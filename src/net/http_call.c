@@ -17,7 +17,7 @@
 #define RAW_MAX (4 * HTTP_HEAD_MAX_BYTES + 4 * HTTP_ANSWER_BODY_MAX)
 
 /* A request, the connection for it, and its response. */
-struct call {
+struct transfer {
     struct http_call *asked;
     struct view request;
     struct socket_wait wait;
@@ -57,7 +57,7 @@ static struct tls *start_tls(int fd, const char *host)
 /* ---- one request and its response ---- */
 
 /* `mac`: "" for none. */
-static int send_request(struct call *c, const char *mac)
+static int send_request(struct transfer *c, const char *mac)
 {
     char address[ADDRESS_MAX];
 
@@ -76,7 +76,7 @@ static int send_request(struct call *c, const char *mac)
     return tls_write_all(c->tls, c->fd, &(struct iovec){c->raw.data, c->raw.size}, 1, c->wait);
 }
 
-static int read_answer(struct call *c)
+static int read_answer(struct transfer *c)
 {
     int err = 0, parsed = HTTP_INCOMPLETE;
 
@@ -94,7 +94,7 @@ static int read_answer(struct call *c)
     return parsed == HTTP_INCOMPLETE ? err : parsed;
 }
 
-static int exchange(struct call *c, const char *mac)
+static int exchange(struct transfer *c, const char *mac)
 {
     int err = socket_connect(&c->asked->to, c->wait, &c->fd);
 
@@ -112,7 +112,7 @@ static int exchange(struct call *c, const char *mac)
 }
 
 /* Sends the request, and if a MAC is demanded once more with one. */
-static int exchange_authenticated(struct call *c)
+static int exchange_authenticated(struct transfer *c)
 {
     const struct authenticated_request signed_part = {view_of_text(c->asked->method), view_of_text(c->asked->target),
                                                       c->request};
@@ -155,7 +155,7 @@ static int follow(struct view location, struct http_call *p)
     return 0;
 }
 
-static bool redirects(const struct call *c)
+static bool redirects(const struct transfer *c)
 {
     if (c->answer.location.size == 0)
         return false;
@@ -164,7 +164,7 @@ static bool redirects(const struct call *c)
 }
 
 /* Returns the last status, or an error. */
-static int exchange_redirected(struct call *c)
+static int exchange_redirected(struct transfer *c)
 {
     for (unsigned hops = 0; hops <= REDIRECTS_MAX; hops++) {
         const int err = exchange_authenticated(c);
@@ -182,7 +182,7 @@ static int exchange_redirected(struct call *c)
     return ERR_UNREACHABLE;
 }
 
-static void explain(const struct call *c, int err, struct why *why)
+static void explain(const struct transfer *c, int err, struct why *why)
 {
     const struct http_call *asked = c->asked;
     const char *reason = c->fault != NULL ? c->fault : err_text(err);
@@ -197,7 +197,7 @@ static void explain(const struct call *c, int err, struct why *why)
 
 int http_call(struct http_call *asked, struct view request, struct bytes *body, struct why *why)
 {
-    struct call c = {
+    struct transfer c = {
         .asked = asked,
         .request = request,
         .wait = {.until_ms = asked->until_ms, .wake = -1},

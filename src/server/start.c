@@ -138,10 +138,10 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     s->store.published = position->applied.index;
     s->store.readable = position->applied.index;
     s->store.restoring = position->restoring;
-    s->store.marks = position->marks;
-    s->store.trim_at = position->marks.dropped.bytes > 0 ? 0 : RAFT_NEVER;
+    s->store.metadata = position->metadata;
+    s->store.trim_at = position->metadata.dropped.bytes > 0 ? 0 : RAFT_NEVER;
     s->changeover = (struct changeover){.wait_ms = CHANGEOVER_WAIT_MS};
-    changeover_note_format(s, marks_format(&position->marks));
+    changeover_note_format(s, metadata_format(&position->metadata));
     s->log.last_snapshot = state.base.index;
     change_lists_reset(s, position->applied.index);
     integrity_begin(s, position);

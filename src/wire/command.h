@@ -14,7 +14,7 @@
 #include "raft/raft.h"
 #include "wire/entry.h"
 #include "wire/history.h"
-#include "wire/marks.h"
+#include "wire/metadata.h"
 #include "wire/record.h"
 
 #define COMMAND_FORMAT_NEWEST FORMAT_LEAPS /* of the store */
@@ -64,7 +64,7 @@ enum command_op {
  * is made before it is proposed, so one without an envelope may follow the changeover. */
 struct envelope {
     struct origin origin;
-    /* If a change of the entry would make marks.kept.bytes more than this, the entry keeps no
+    /* If a change of the entry would make metadata.kept.bytes more than this, the entry keeps no
      * history, and the floor moves to it. So a deletion succeeds on a full disk. */
     uint64_t history_room;
     uint64_t elapsed_ms; /* the leaders' counter of monotonic time; 0: not known */
@@ -202,7 +202,7 @@ unsigned command_format(const struct entry *e);
 raft_index command_leap_of(const struct entry *e);
 
 /* Notes the times of its envelope, if it has one and the store has the format for it. */
-void command_note_time(const struct command *c, struct marks *marks);
+void command_note_time(const struct command *c, struct metadata *metadata);
 /* Decides a SET or DELETE: whether `c`, as entry `index`, changes a key whose revision is
  * `current` (0: no such key), and its result. */
 bool command_decide(const struct command *c, raft_index index, raft_index current, struct command_result *out);

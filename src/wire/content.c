@@ -44,12 +44,12 @@ uint64_t content_row_hash(const struct history_row *row, const struct record *ol
     return hash_numbers(numbers, sizeof numbers / sizeof *numbers, hash);
 }
 
-uint64_t content_marks_hash(const struct marks *m)
+uint64_t content_metadata_hash(const struct metadata *m)
 {
     const uint64_t numbers[] = {m->floor, m->first, m->compacted, m->elapsed_ms, m->times_from_ms, m->kept.sum};
     const uint64_t seed = m->hash_key.low ^ m->hash_key.high; /* so damage to the key is found */
 
-    return marks_have_history(m) ? hash_numbers(numbers, sizeof numbers / sizeof *numbers, seed) : 0;
+    return metadata_has_history(m) ? hash_numbers(numbers, sizeof numbers / sizeof *numbers, seed) : 0;
 }
 
 uint64_t content_config_hash(raft_index index, const struct members *members)

@@ -6,8 +6,8 @@
 
 #include "raft/raft.h"
 #include "wire/history.h"
-#include "wire/marks.h"
 #include "wire/members.h"
+#include "wire/metadata.h"
 #include "wire/record.h"
 
 /* XXH3 of the value, seeded with that of the key, seeded with the index of the key's last
@@ -15,11 +15,11 @@
 uint64_t content_record_hash(const struct record *r);
 /* XXH3 of the configuration, seeded with its index; 0 without a configuration (index 0). */
 uint64_t content_config_hash(raft_index index, const struct members *members);
-/* Of a row of the history with its old record (all zero: none). marks.kept has their sum. */
+/* Of a row of the history with its old record (all zero: none). metadata.kept has their sum. */
 uint64_t content_row_hash(const struct history_row *row, const struct record *old);
 /* Covers the floor and the history from there on, however far a member has deleted older rows. 0
  * before FORMAT_HISTORY. */
-uint64_t content_marks_hash(const struct marks *m);
+uint64_t content_metadata_hash(const struct metadata *m);
 
 /* These hashes are sums, so two of them tell the hash of one record, and with it a value that can
  * be guessed. The HMAC-SHA256 under the cluster's key tells only whether members agree. It covers

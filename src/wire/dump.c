@@ -13,7 +13,7 @@
 
 #define PREFIX_SIZE   16u
 #define FORMAT_MAX    0xffffu /* the high bytes are 0 in all formats */
-#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX + MARKS_HISTORY_SIZE + HASH_KEY_SIZE)
+#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX + METADATA_HISTORY_SIZE + HASH_KEY_SIZE)
 #define ROW_SIZE_SIZE 4u
 #define ROW_MAX       (ENTRY_PAYLOAD_MAX + (64u << 10)) /* a value, and all else of a row */
 #define HEAD_SIZE     14u                               /* of a record, and of the trailer */
@@ -37,9 +37,9 @@ static void walk_prefix(struct codec *c, struct prefix *p)
 }
 
 /* The number of a dump's format is one less than that of its store's. */
-static uint32_t format_of(const struct marks *m)
+static uint32_t format_of(const struct metadata *m)
 {
-    return marks_format(m) - 1;
+    return metadata_format(m) - 1;
 }
 
 static void walk_header(struct codec *c, uint32_t format, struct dump_header *h, struct view *members)
@@ -51,15 +51,15 @@ static void walk_header(struct codec *c, uint32_t format, struct dump_header *h,
     codec_u64(c, &h->restoring);
     codec_view(c, members, MEMBERS_SIZE_MAX);
     if (format > DUMP_FORMAT_OLDEST)
-        codec_u64(c, &h->marks.store_revision);
+        codec_u64(c, &h->metadata.store_revision);
     if (format >= DUMP_FORMAT_HISTORY)
-        marks_walk_history(c, &h->marks);
+        metadata_walk_history(c, &h->metadata);
     if (format == DUMP_FORMAT)
-        hash_key_walk(c, &h->marks.hash_key);
+        hash_key_walk(c, &h->metadata.hash_key);
 
     codec_require(c, h->config_index <= h->position.index && h->restoring <= h->position.index);
-    codec_require(c, h->marks.store_revision <= h->position.index);
-    codec_require(c, format_of(&h->marks) == format);
+    codec_require(c, h->metadata.store_revision <= h->position.index);
+    codec_require(c, format_of(&h->metadata) == format);
 }
 
 static void walk_old_record(struct codec *c, struct view key, struct record *old)
@@ -134,7 +134,7 @@ struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes
 {
     struct dump_encoder e = {.out = out, .sum = checksum_stream_new(SEED)};
     struct dump_header copy = *h;
-    struct prefix prefix = {codec_get_u64(DUMP_MAGIC), format_of(&h->marks), 0};
+    struct prefix prefix = {codec_get_u64(DUMP_MAGIC), format_of(&h->metadata), 0};
     struct codec c = codec_encoder(out);
     size_t before = out->size;
     struct bytes members = {.limit = MEMBERS_SIZE_MAX};
@@ -317,7 +317,7 @@ static bool is_possible_before(const struct reader *r, const struct head *head, 
         return false;
     if (record->version == 1 && record->created != record->revision)
         return false;
-    return r->header.marks.store_revision != 0 || record_extension_size(head->revision) == 0;
+    return r->header.metadata.store_revision != 0 || record_extension_size(head->revision) == 0;
 }
 
 static bool is_possible(const struct reader *r, const struct head *head, const struct record *record)
@@ -326,11 +326,11 @@ static bool is_possible(const struct reader *r, const struct head *head, const s
         return false;
     if ((head->revision & RECORD_STARTED) != 0 && record->started_ms == 0)
         return false;
-    if (record->started_ms > r->header.marks.elapsed_ms) /* which is 0 before format 4 */
+    if (record->started_ms > r->header.metadata.elapsed_ms) /* which is 0 before format 4 */
         return false;
     if (record_extension_size(head->revision) != 0 && !is_extension(record))
         return false;
-    return marks_have_history(&r->header.marks) || is_possible_before(r, head, record);
+    return metadata_has_history(&r->header.metadata) || is_possible_before(r, head, record);
 }
 
 static bool take_record(struct reader *r, const struct head *head, struct record *out)
@@ -361,12 +361,12 @@ static bool take_record(struct reader *r, const struct head *head, struct record
 
 static bool has_more_rows(const struct reader *r)
 {
-    return r->rows_read.kept.bytes < r->header.marks.kept.bytes;
+    return r->rows_read.kept.bytes < r->header.metadata.kept.bytes;
 }
 
 static bool follows_last_row(const struct reader *r, struct history_place place)
 {
-    if (place.revision < r->header.marks.first || place.revision > r->header.marks.store_revision)
+    if (place.revision < r->header.metadata.first || place.revision > r->header.metadata.store_revision)
         return false;
     if (place.number == 0)
         return place.revision > r->next_row.revision;
@@ -375,7 +375,7 @@ static bool follows_last_row(const struct reader *r, struct history_place place)
 
 static bool count_row(struct reader *r, struct history_row *row, const struct record *old)
 {
-    const struct history_totals *read = &r->rows_read.kept, *named = &r->header.marks.kept;
+    const struct history_totals *read = &r->rows_read.kept, *named = &r->header.metadata.kept;
 
     if (!follows_last_row(r, row->place) || old->revision > row->place.revision)
         return corrupt(r, "the rows of the history are out of order");

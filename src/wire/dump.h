@@ -4,9 +4,9 @@
  *              and u64 term of the last entry applied, u64 index of the configuration entry, u64
  *              index of the begin of an unfinished restore (0: none), and the configuration (u32
  *              size, members.h); from format 3 on then u64 revision of the store, from format 4 on
- *              the marks of the history (marks.h), in format 5 the key for hashes. A backup has no
+ *              the metadata (metadata.h), in format 5 the key for hashes. A backup has no
  *              such key, and so is of format 4
- *     history  rows (history.h), until they have the bytes that the marks name; a backup has none.
+ *     history  rows (history.h), up to the bytes that the metadata names; a backup has none.
  *              u32 size of the rest; u64 revision, u64 number, u8 kind, the key (u32 size), the
  *              origin if the number is 0, u64 revision of the old record; unless that is 0, its
  *              extension and its value (u32 size)
@@ -27,8 +27,8 @@
 #define WIRE_DUMP_H
 
 #include "wire/history.h"
-#include "wire/marks.h"
 #include "wire/members.h"
+#include "wire/metadata.h"
 #include "wire/record.h"
 
 #define DUMP_MAGIC          "RFDDUMP1"
@@ -44,9 +44,9 @@
 struct dump_header {
     uint64_t cluster;
     struct raft_pos position;
-    raft_index config_index; /* 0: no configuration yet */
-    raft_index restoring;    /* index of the begin of an unfinished restore; 0: none */
-    struct marks marks;      /* without `dropped`; they tell the format */
+    raft_index config_index;  /* 0: no configuration yet */
+    raft_index restoring;     /* index of the begin of an unfinished restore; 0: none */
+    struct metadata metadata; /* without `dropped`; it tells the format */
     struct members members;
 };
 

@@ -48,12 +48,12 @@ uint64_t history_row_bytes(const struct history_row *row, const struct record *o
     return bytes;
 }
 
-struct history_totals history_totals_of_all(const struct marks *m)
+struct history_totals history_totals_of_all(const struct metadata *m)
 {
     return (struct history_totals){m->dropped.bytes + m->kept.bytes, m->dropped.sum + m->kept.sum};
 }
 
-void history_count_row(struct marks *m, struct history_row *row, const struct record *old)
+void history_count_row(struct metadata *m, struct history_row *row, const struct record *old)
 {
     row->before = history_totals_of_all(m);
     m->kept.bytes += history_row_bytes(row, old);

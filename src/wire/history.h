@@ -12,7 +12,7 @@
 #include "base/codec.h"
 #include "raft/raft.h"
 #include "wire/changes.h"
-#include "wire/marks.h"
+#include "wire/metadata.h"
 #include "wire/record.h"
 
 #define ORIGIN_TEXT_MAX 255u /* bytes of a user, and of a client */
@@ -48,12 +48,12 @@ struct history_row {
 
     /* Only in the first row of a revision. */
     struct origin origin;
-    struct history_totals before; /* of all earlier rows: marks.dropped and marks.kept by then */
+    struct history_totals before; /* of all earlier rows: dropped and kept by then */
 };
 
-struct history_totals history_totals_of_all(const struct marks *m); /* dropped and kept */
+struct history_totals history_totals_of_all(const struct metadata *m); /* dropped and kept */
 /* Counts a row, whose old record is `old` (all zero: none), as kept, and sets row->before. */
-void history_count_row(struct marks *m, struct history_row *row, const struct record *old);
+void history_count_row(struct metadata *m, struct history_row *row, const struct record *old);
 /* The cost of a row: about its bytes in the store, but equal on all members. */
 uint64_t history_row_bytes(const struct history_row *row, const struct record *old);
 

@@ -36,7 +36,7 @@ struct reader {
     struct checksum_stream *sum, *trimmed_sum;
     struct evp_md_ctx_st *seal;    /* SHA-256 of the bytes taken; NULL: no seal may follow */
     uint64_t hash;                 /* of the content so far */
-    struct marks rows_read;        /* only `kept` */
+    struct metadata rows_read;     /* only `kept` */
     struct history_place next_row; /* if the revision of the last row has another */
     bool staged;                   /* the records that follow are staged ... */
     uint64_t before_staged;        /* ... and so many were not */

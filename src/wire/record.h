@@ -26,8 +26,8 @@ struct record {
     uint64_t version;  /* 1 at its creation, and one more with each set; 0 counts as 1 */
     uint64_t lease;    /* it is deleted with the lease of this id; 0: none */
     uint64_t ttl_ms;   /* its own time to live; 0: none */
-    /* With a time to live: marks.elapsed_ms at its set or its last logged renewal. Until the store
-     * has committed that entry, a list of changes or the read of one key may show less. */
+    /* With a time to live: metadata.elapsed_ms at its set or its last logged renewal. Until the
+     * store has committed that entry, a list of changes or the read of one key may show less. */
     uint64_t started_ms;
     bool is_lease; /* it is a lease, not a key of clients */
     bool staged;   /* in a dump: of an unfinished restore, not of the store */

@@ -4,7 +4,7 @@
 
 static void walk_report(struct codec *c, struct space_report *r)
 {
-    codec_u64(c, &r->affords);
+    codec_u64(c, &r->capacity);
     codec_u64(c, &r->growth);
 }
 CODEC_DEFINE(space_report, walk_report)

@@ -11,7 +11,7 @@ static void note_moment(struct service_moment at, struct service_result *r)
 {
     fake_history.at = at;
     r->at = at.kind == MOMENT_TIME ? FAKE_REVISION_OF_TIME : at.revision;
-    r->marks = fake_history.marks;
+    r->metadata = fake_history.metadata;
 }
 
 void service_get_at(struct node *n, struct view key, struct service_moment at, enum service_consistency c,
@@ -43,7 +43,7 @@ void service_changes_open(struct node *n, const struct service_changes_query *qu
 {
     fake_history.query = *query;
     service_scan_barrier(n, query->consistency, SERVICE_DEADLINE_MS, r);
-    r->marks = fake_history.marks;
+    r->metadata = fake_history.metadata;
     if (r->code != SERVICE_OK)
         return;
     *out = xcalloc(1, sizeof **out);

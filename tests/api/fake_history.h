@@ -16,7 +16,7 @@ struct fake_undone_key {
 
 struct fake_history {
     /* Set by the test. */
-    struct marks marks;
+    struct metadata metadata;
     const struct history_change *changes; /* the newest first; only `shows` leaves any out */
     size_t change_count;
     const struct fake_undone_key *undone;

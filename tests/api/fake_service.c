@@ -560,7 +560,7 @@ struct feed_source service_feed(struct node *n)
     return (struct feed_source){.context = n, .changes = no_changes, .reach = no_reach};
 }
 
-bool service_read_excerpt(struct node *n, const atomic_bool *is_cancelled, struct excerpt *e)
+bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e)
 {
     (void)n, (void)is_cancelled, (void)e;
     return false;

@@ -136,7 +136,7 @@ START_TEST(gone_names_the_floor_and_its_time)
     begin();
     w->fake->answer = SERVICE_GONE;
     snprintf(w->fake->text, sizeof w->fake->text, "too old");
-    fake_history.marks = (struct marks){.floor = 50, .floor_ms = MOMENT_MS};
+    fake_history.metadata = (struct metadata){.floor = 50, .floor_ms = MOMENT_MS};
     for (size_t i = 0; i < COUNT(requests); i++) {
         a = send_request(w, requests[i][0], requests[i][1], JSON, NULL);
         ck_assert_int_eq(a->status, 410);
@@ -144,7 +144,7 @@ START_TEST(gone_names_the_floor_and_its_time)
         ck_assert_str_eq(a->body, "{\"error\":\"gone\",\"message\":\"raftd: too old\",\"floor\":50,"
                                   "\"floor_time\":\"2026-11-21T02:07:00.000Z\"}\n");
     }
-    fake_history.marks.floor_ms = 0;
+    fake_history.metadata.floor_ms = 0;
     expect_text(send_request(w, "GET", "/db/k?at=1", JSON, NULL), "\"floor\":50}");
     end_world(w);
 }
@@ -360,7 +360,7 @@ START_TEST(changed_keys_are_counted_and_the_first_are_named)
     expect_text(send_request(w, "POST", "/undo?revision=42", JSON, NULL), "],\"to\":41");
 
     /* No undo leads back to before the floor, so none is advised. */
-    fake_history.marks.floor = 42;
+    fake_history.metadata.floor = 42;
     a = send_request(w, "POST", "/undo?revision=42", JSON, NULL);
     expect_text(a, "the history begins there, and GET /history/?revision=42&previous has the values");
     ck_assert_ptr_null(strstr(a->body, "41"));

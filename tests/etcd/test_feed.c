@@ -7,7 +7,7 @@
 #include "../store/store_test.h"
 #include "api_common/feed.h"
 #include "base/check.h"
-#include "store/kv/kv_excerpt.h"
+#include "store/kv/kv_catch_up.h"
 
 #define ENTRIES_MAX 1000u
 #define STEPS_MAX   10000000u
@@ -20,7 +20,7 @@ static struct entry *entries[ENTRIES_MAX];
 static struct changes *lists[ENTRIES_MAX];
 static raft_index last, forgotten;
 static struct feed feed;
-static unsigned excerpts;
+static unsigned batches;
 
 struct client {
     struct watch watch;
@@ -45,10 +45,10 @@ static struct entry *give_entry(void *context, raft_index index)
 
 static struct feed_reach give_reach(void *context)
 {
-    const struct marks marks = kv_store_marks(store);
+    const struct metadata metadata = kv_store_metadata(store);
 
     (void)context;
-    return (struct feed_reach){.first = marks.first, .last = last, .marks = marks};
+    return (struct feed_reach){.first = metadata.first, .last = last, .metadata = metadata};
 }
 
 static raft_index apply(struct command c)
@@ -69,7 +69,7 @@ static void setup(void)
     ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &store, NULL), 0);
     last = 0;
     forgotten = 0;
-    excerpts = 0;
+    batches = 0;
     apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
     feed_init(&feed, (struct feed_source){NULL, give_list, give_entry, give_reach});
 }
@@ -151,22 +151,22 @@ static void serve_due(void)
         serve(w->owner);
 }
 
-static void fill(struct excerpt *e)
+static void fill(struct catch_up_batch *e)
 {
     struct budget budget = budget_unlimited();
     struct kv_read_txn *t = NULL;
 
     CHECK(kv_store_commit(store) == 0);
     CHECK(kv_read_txn_open(store, &t) == 0);
-    CHECK(kv_excerpt_read(t, &budget, e) == 0);
+    CHECK(kv_catch_up_read(t, &budget, e) == 0);
     kv_read_txn_close(t);
-    excerpts++;
+    batches++;
 }
 
-static void run_one_excerpt(void)
+static void run_one_batch(void)
 {
-    fill(feed_order_excerpt(&feed));
-    feed_take_excerpt(&feed);
+    fill(feed_order_batch(&feed));
+    feed_take_batch(&feed);
     serve_due();
     CHECK(feed.held_bytes <= feed.limits.held_bytes);
 }
@@ -175,9 +175,9 @@ static void run_one_excerpt(void)
 static void run(void)
 {
     serve_due();
-    while (feed_wants_excerpt(&feed)) {
-        CHECK(excerpts < 10000);
-        run_one_excerpt();
+    while (feed_wants_batch(&feed)) {
+        CHECK(batches < 10000);
+        run_one_batch();
     }
 }
 
@@ -186,19 +186,19 @@ static void run(void)
 /* They come with the latest first, which is the worst order for a queue. */
 START_TEST(quiet_watches_that_resume_share_two_walks)
 {
-    enum { WATCHES = 10000, REVISIONS = 200, KEYS = 100, ROWS_AN_EXCERPT = 500 };
+    enum { WATCHES = 10000, REVISIONS = 200, KEYS = 100, ROWS_A_BATCH = 500 };
     static struct client clients[WATCHES];
 
     for (unsigned i = 0; i < REVISIONS; i++)
         set_keys("busy/", KEYS, 0);
     forgotten = set_keys("7/", 1, 0);
-    feed.limits.excerpt_rows = ROWS_AN_EXCERPT;
+    feed.limits.batch_rows = ROWS_A_BATCH;
     for (unsigned i = 0; i < WATCHES; i++)
         begin(&clients[i], i, REVISIONS - i * REVISIONS / WATCHES);
     run();
     for (unsigned i = 0; i < WATCHES; i++)
         CHECK(clients[i].step == FEED_IDLE && clients[i].changes == (i == 7 ? 1 : 0));
-    ck_assert_uint_le(excerpts, 2 * (REVISIONS * KEYS / ROWS_AN_EXCERPT + 1));
+    ck_assert_uint_le(batches, 2 * (REVISIONS * KEYS / ROWS_A_BATCH + 1));
 }
 END_TEST
 
@@ -224,39 +224,39 @@ START_TEST(a_watch_near_the_present_does_not_wait_for_one_that_is_far_behind)
     for (unsigned i = 0; i < 100; i++)
         set_keys("busy/", 10, 0);
     forgotten = set_keys("1/", 1, 0);
-    feed.limits.excerpt_rows = 10;
+    feed.limits.batch_rows = 10;
     begin(&far, 0, 1);
     begin(&near, 1, last - 1);
     serve_due();
-    run_one_excerpt();
-    run_one_excerpt();
+    run_one_batch();
+    run_one_batch();
     ck_assert_uint_eq(near.changes, 1);
     ck_assert_int_eq(far.step, FEED_WAITING);
 }
 END_TEST
 
 /* Ranges without a common prefix are all compared with each key. */
-START_TEST(many_ranges_end_an_excerpt_early_and_lose_nothing)
+START_TEST(many_ranges_end_a_batch_early_and_lose_nothing)
 {
     enum { WATCHES = 100 };
     static struct client clients[WATCHES];
 
     set_keys("busy/", 100, 0);
     forgotten = set_keys("x/", 3, 0);
-    feed.limits.excerpt_rows = 200;
+    feed.limits.batch_rows = 200;
     for (unsigned i = 0; i < WATCHES; i++) {
         clients[i] = (struct client){.watch = {.owner = &clients[i], .index = 1}};
         clients[i].watch.keys.span = (struct key_span){view_of_text("c"), view_of_text("z")};
         feed_add(&feed, &clients[i].watch);
     }
     run();
-    ck_assert_uint_gt(excerpts, 1);
+    ck_assert_uint_gt(batches, 1);
     for (unsigned i = 0; i < WATCHES; i++)
         ck_assert_uint_eq(clients[i].changes, 3);
 }
 END_TEST
 
-/* run_one_excerpt checks the limit. With _i == 1 the values are in the log. */
+/* run_one_batch checks the limit. With _i == 1 the values are in the log. */
 START_TEST(stalled_watches_hold_little_together_and_lose_nothing)
 {
     enum { WATCHES = 40, VALUE_SIZE = 50000 };
@@ -269,7 +269,7 @@ START_TEST(stalled_watches_hold_little_together_and_lose_nothing)
         set_keys(prefix, 2, VALUE_SIZE);
     }
     forgotten = _i == 0 ? last : 0;
-    feed.limits.excerpt_bytes = VALUE_SIZE;
+    feed.limits.batch_bytes = VALUE_SIZE;
     feed.limits.held_bytes = UINT64_C(5) * VALUE_SIZE;
     for (unsigned i = 0; i < WATCHES; i++) {
         begin(&clients[i], i, 1);
@@ -291,21 +291,21 @@ START_TEST(stalled_watches_hold_little_together_and_lose_nothing)
 }
 END_TEST
 
-START_TEST(no_excerpt_is_ordered_in_the_place_of_one_that_is_not_yet_used)
+START_TEST(no_batch_is_ordered_in_the_place_of_one_that_is_not_yet_used)
 {
     static struct client first, second;
 
     set_keys("0/", 1, 1000);
     forgotten = set_keys("1/", 1, 1000);
-    feed.limits.excerpt_bytes = 1000;
+    feed.limits.batch_bytes = 1000;
     feed.limits.held_bytes = 2000;
     begin(&first, 0, 1);
     begin(&second, 1, 2);
     serve_due();
-    fill(feed_order_excerpt(&feed));
-    feed_take_excerpt(&feed);
-    ck_assert(feed_wants_excerpt(&feed));
-    ck_assert_ptr_null(feed_order_excerpt(&feed));
+    fill(feed_order_batch(&feed));
+    feed_take_batch(&feed);
+    ck_assert(feed_wants_batch(&feed));
+    ck_assert_ptr_null(feed_order_batch(&feed));
     run();
     ck_assert_uint_eq(first.changes + second.changes, 2);
 }
@@ -324,7 +324,7 @@ START_TEST(a_watch_that_is_up_to_date_loses_nothing_to_the_floor)
     run();
     ck_assert_uint_eq(c.changes, 4);
     ck_assert_int_eq(c.step, FEED_IDLE);
-    ck_assert_uint_eq(feed.store_revision, kv_store_marks(store).store_revision); /* an empty one */
+    ck_assert_uint_eq(feed.store_revision, kv_store_metadata(store).store_revision); /* empty */
     ck_assert(!feed_admits(&feed, 1));
 }
 END_TEST
@@ -332,17 +332,17 @@ END_TEST
 START_TEST(a_watch_that_is_behind_ends_only_when_the_floor_passes_it)
 {
     static struct client passed, at_floor;
-    struct excerpt *e = NULL;
+    struct catch_up_batch *e = NULL;
     const raft_index old = set_keys("0/", 1, 0), floor = set_keys("0/", 1, 0);
 
     begin(&passed, 0, old - 1);
     begin(&at_floor, 0, floor - 1);
     forgotten = last;
     serve_due();
-    e = feed_order_excerpt(&feed);
+    e = feed_order_batch(&feed);
     raise_floor(floor);
     fill(e);
-    feed_take_excerpt(&feed);
+    feed_take_batch(&feed);
     run();
     ck_assert_int_eq(passed.step, FEED_GONE);
     ck_assert_uint_eq(passed.changes, 0);
@@ -353,21 +353,21 @@ END_TEST
 
 /* ---- faults ---- */
 
-START_TEST(a_watch_may_end_while_its_excerpt_is_read)
+START_TEST(a_watch_may_end_while_its_batch_is_read)
 {
     struct client *leaving = xmalloc(sizeof *leaving);
     static struct client staying;
-    struct excerpt *e = NULL;
+    struct catch_up_batch *e = NULL;
 
     forgotten = set_keys("0/", 1, 0);
     begin(leaving, 0, 1);
     begin(&staying, 0, 1);
     serve_due();
-    e = feed_order_excerpt(&feed);
+    e = feed_order_batch(&feed);
     feed_remove(&feed, &leaving->watch);
     free(leaving);
     fill(e);
-    feed_take_excerpt(&feed);
+    feed_take_batch(&feed);
     run();
     ck_assert_uint_eq(staying.changes, 1);
 }
@@ -380,13 +380,13 @@ START_TEST(a_failed_read_is_tried_again_unless_the_store_is_damaged)
     forgotten = set_keys("0/", 1, 0);
     begin(&c, 0, 1);
     serve_due();
-    ck_assert_ptr_nonnull(feed_order_excerpt(&feed));
-    feed_take_excerpt(&feed);
+    ck_assert_ptr_nonnull(feed_order_batch(&feed));
+    feed_take_batch(&feed);
     serve_due();
     ck_assert_int_eq(c.step, FEED_WAITING);
 
-    feed_order_excerpt(&feed)->is_damaged = true;
-    feed_take_excerpt(&feed);
+    feed_order_batch(&feed)->is_damaged = true;
+    feed_take_batch(&feed);
     serve_due();
     ck_assert_int_eq(c.step, FEED_GONE);
 }
@@ -397,12 +397,12 @@ static void add(TCase *t)
     tcase_add_test(t, quiet_watches_that_resume_share_two_walks);
     tcase_add_test(t, a_new_watch_that_is_far_behind_reads_the_store_although_memory_has_its_changes);
     tcase_add_test(t, a_watch_near_the_present_does_not_wait_for_one_that_is_far_behind);
-    tcase_add_test(t, many_ranges_end_an_excerpt_early_and_lose_nothing);
+    tcase_add_test(t, many_ranges_end_a_batch_early_and_lose_nothing);
     tcase_add_loop_test(t, stalled_watches_hold_little_together_and_lose_nothing, 0, 2);
-    tcase_add_test(t, no_excerpt_is_ordered_in_the_place_of_one_that_is_not_yet_used);
+    tcase_add_test(t, no_batch_is_ordered_in_the_place_of_one_that_is_not_yet_used);
     tcase_add_test(t, a_watch_that_is_up_to_date_loses_nothing_to_the_floor);
     tcase_add_test(t, a_watch_that_is_behind_ends_only_when_the_floor_passes_it);
-    tcase_add_test(t, a_watch_may_end_while_its_excerpt_is_read);
+    tcase_add_test(t, a_watch_may_end_while_its_batch_is_read);
     tcase_add_test(t, a_failed_read_is_tried_again_unless_the_store_is_damaged);
 }
 

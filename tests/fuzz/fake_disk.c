@@ -176,10 +176,10 @@ uint64_t kv_store_used(const struct kv_store *s)
     return 0;
 }
 
-struct marks kv_store_marks(const struct kv_store *s)
+struct metadata kv_store_metadata(const struct kv_store *s)
 {
     (void)s;
-    return (struct marks){.store_revision = 0};
+    return (struct metadata){.store_revision = 0};
 }
 
 int kv_store_explain(const struct kv_store *s, int err, struct why *why)
@@ -188,7 +188,7 @@ int kv_store_explain(const struct kv_store *s, int err, struct why *why)
     return why_set(why, err, "the store cannot be written: %s", err_text(err));
 }
 
-bool kv_store_has_trash(const struct kv_store *s)
+bool kv_store_needs_trim(const struct kv_store *s)
 {
     (void)s;
     return false;

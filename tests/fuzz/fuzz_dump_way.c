@@ -59,7 +59,7 @@ static void make(struct made *m, struct choices *in)
         h.members = (struct members){.count = 1, .list = {{.id = 1, .role = RAFT_VOTER, .name = "a", .peer = "h:1"}}};
         h.restoring = choose(in, 2) * 500;
     }
-    h.marks.store_revision = m->changed = choose(in, 3) * 500;
+    h.metadata.store_revision = m->changed = choose(in, 3) * 500;
     e = dump_encode_header(&h, &m->bytes);
     for (; m->count < records; m->count++)
         add_record(&e, m, in);
@@ -99,7 +99,7 @@ static bool arrives(const struct made *m, struct view in, size_t piece, bool who
         if (whole)
             check_record(m, (unsigned)d->count - 1, &r);
     CHECK(!whole || d->count == m->count + m->staged);
-    CHECK(!whole || d->header.marks.store_revision == m->changed);
+    CHECK(!whole || d->header.metadata.store_revision == m->changed);
     ended = d->ended;
     CHECK(ended == (d->err == 0));
     reader_free(d);

@@ -63,14 +63,14 @@ START_TEST(the_leader_goes_to_the_highest_format_that_all_take)
     ck_assert_uint_eq(format(), 4);
     pass(WAIT_MS, 3);
     ck_assert_uint_eq(format(), 5);
-    ck_assert(!hash_key_is_set(m.s.store.marks.hash_key));
+    ck_assert(!hash_key_is_set(m.s.store.metadata.hash_key));
 
     tell(3, 6);
     pass(3 * WAIT_MS, 3);
     ck_assert_uint_eq(format(), 6);
     ck_assert_uint_eq(changeover_due(&m.s), RAFT_NEVER);
     member_reopen(&m);
-    ck_assert_uint_eq(m.s.store.marks.hash_key.high, 4);
+    ck_assert_uint_eq(m.s.store.metadata.hash_key.high, 4);
     member_destroy(&m);
 }
 END_TEST

@@ -376,7 +376,7 @@ START_TEST(a_time_of_a_minute_is_given_anew_and_logs_nothing)
     ck_assert(!countdowns_renewal_needs_entry(&m.s, &r));
     ck_assert_uint_eq(pass(50000), 0);
     write_command((struct command){.op = COMMAND_SET, .key = view_of_text("other")});
-    ck_assert_uint_eq(m.s.store.marks.elapsed_ms, 0);
+    ck_assert_uint_eq(m.s.store.metadata.elapsed_ms, 0);
     ck_assert_uint_eq(left_after_restart(), 60000);
     r = set(60001);
     ck_assert(countdowns_renewal_needs_entry(&m.s, &r));
@@ -408,20 +408,20 @@ END_TEST
 
 START_TEST(a_logged_renewal_changes_nothing_but_the_start)
 {
-    struct marks before;
+    struct metadata before;
     struct record r;
 
     begin();
     change_over();
     r = set(HOUR_MS);
     pass(100000);
-    before = m.s.store.marks;
+    before = m.s.store.metadata;
     ck_assert(renew(&r));
     write_command(countdowns_renewal_command(&r));
     ck_assert_uint_eq(stored().revision, r.revision);
     ck_assert_uint_eq(stored().version, 1);
-    ck_assert_uint_eq(m.s.store.marks.store_revision, before.store_revision);
-    ck_assert_uint_eq(m.s.store.marks.kept.bytes, before.kept.bytes);
+    ck_assert_uint_eq(m.s.store.metadata.store_revision, before.store_revision);
+    ck_assert_uint_eq(m.s.store.metadata.kept.bytes, before.kept.bytes);
     ck_assert_uint_eq(left_after_restart(), HOUR_MS);
     /* That of a former holder gives no time to the present one. */
     set(HOUR_MS);
@@ -536,10 +536,10 @@ static raft_index add_overwrites(unsigned count, bool are_read)
 START_TEST(the_lists_of_changes_take_little_with_a_history_and_less_without_watches)
 {
     member_open(&m, 1, 3, CLOSED_PORT);
-    m.s.store.marks = (struct marks){.store_revision = 1};
+    m.s.store.metadata = (struct metadata){.store_revision = 1};
     ck_assert_uint_eq(add_overwrites(200, false), 200);
 
-    marks_restart(&m.s.store.marks, 1, 0);
+    metadata_restart(&m.s.store.metadata, 1, 0);
     ck_assert_uint_eq(add_overwrites(200, true), 63 + 2);
     ck_assert_uint_eq(add_overwrites(200, false), 3 + 2);
     member_destroy(&m);
@@ -563,8 +563,8 @@ static void add_deletions(size_t bytes)
 START_TEST(a_long_list_of_changes_stays_until_another_comes)
 {
     member_open(&m, 1, 3, CLOSED_PORT);
-    m.s.store.marks = (struct marks){.store_revision = 1};
-    marks_restart(&m.s.store.marks, 1, 0);
+    m.s.store.metadata = (struct metadata){.store_revision = 1};
+    metadata_restart(&m.s.store.metadata, 1, 0);
     add_deletions(CHANGES_BYTES_MAX * 3 / 4);
     add_deletions(1);
     ck_assert_uint_eq(m.s.change_lists.base, 0);

@@ -772,14 +772,14 @@ static bool wakes(struct request *r, const struct command *c)
     struct entry *e = command_entry(c);
     struct changes *changes = changes_new(2);
     struct command_result result;
-    struct marks marks = {.store_revision = 1};
+    struct metadata metadata = {.store_revision = 1};
     bool woken;
 
     entry_stamp(e, (struct raft_pos){2, 1});
     if (command_is_restore(c))
         changes->unlisted = 2;
     else
-        ck_assert_int_eq(kv_command_apply(&tables, e, c, &marks, changes, &changes->outputs, &result), 0);
+        ck_assert_int_eq(kv_command_apply(&tables, e, c, &metadata, changes, &changes->outputs, &result), 0);
     requests_changed(&m.s, changes);
     changes_unref(changes);
     entry_unref(e);

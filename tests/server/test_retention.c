@@ -14,9 +14,9 @@
 static struct test_member m;
 static void *retainer;
 
-static const struct marks *marks(void)
+static const struct metadata *metadata(void)
 {
-    return &m.s.store.marks;
+    return &m.s.store.metadata;
 }
 
 static uint64_t read_wall_ms(const void *clock)
@@ -97,9 +97,9 @@ static unsigned overwrite(unsigned count)
     return floors;
 }
 
-static void report(raft_id from, uint64_t affords, uint64_t growth)
+static void report(raft_id from, uint64_t capacity, uint64_t growth)
 {
-    retention_reported(&m.s, m.now, from, &(struct space_report){.affords = affords, .growth = growth});
+    retention_reported(&m.s, m.now, from, &(struct space_report){.capacity = capacity, .growth = growth});
 }
 
 static struct kv_space disk_with(uint64_t room)
@@ -125,7 +125,7 @@ static void change_over(uint64_t time_ms, uint64_t size)
     ck_assert_uint_ne(shared_propose(&m.s, m.now, command_entry(&format), NULL), 0);
     settle();
     retain(100);
-    ck_assert(marks_have_history(marks()));
+    ck_assert(metadata_has_history(metadata()));
 }
 
 static void begin(uint64_t time_ms, uint64_t size)
@@ -159,8 +159,8 @@ START_TEST(what_is_too_old_is_dropped)
     old = set_aged("key", VALUE, 20 * MINUTE_MS);
     young = set_aged("key", VALUE, 5 * MINUTE_MS);
     ck_assert_uint_eq(retain(MINUTE_MS), 1);
-    ck_assert_uint_ge(marks()->floor, old);
-    ck_assert(marks_can_read(marks(), young - 1));
+    ck_assert_uint_ge(metadata()->floor, old);
+    ck_assert(metadata_can_read(metadata(), young - 1));
     ck_assert_uint_eq(retain(MINUTE_MS), 0);
     end();
 }
@@ -173,8 +173,8 @@ START_TEST(the_last_change_is_dropped_too)
     set_aged("secret", VALUE, 30 * MINUTE_MS);
     set_aged("secret", VALUE, 20 * MINUTE_MS);
     ck_assert_uint_eq(retain(MINUTE_MS), 1);
-    ck_assert_uint_eq(marks()->kept.bytes, 0);
-    ck_assert_uint_le(marks()->first, marks()->store_revision);
+    ck_assert_uint_eq(metadata()->kept.bytes, 0);
+    ck_assert_uint_le(metadata()->first, metadata()->store_revision);
     ck_assert_uint_eq(retain(MINUTE_MS), 0);
     end();
 }
@@ -188,9 +188,9 @@ START_TEST(the_history_stays_just_within_its_size_with_few_entries)
     ck_assert_uint_eq(overwrite(50), 0);
     for (unsigned i = 0; i < 100; i++) {
         floors += overwrite(1);
-        ck_assert_uint_le(marks()->kept.bytes, SIZE);
+        ck_assert_uint_le(metadata()->kept.bytes, SIZE);
     }
-    ck_assert_uint_ge(marks()->kept.bytes, SIZE - SIZE / 16);
+    ck_assert_uint_ge(metadata()->kept.bytes, SIZE - SIZE / 16);
     ck_assert_uint_le(floors, 100 / 3);
     end();
 }
@@ -205,7 +205,7 @@ START_TEST(a_revision_that_fits_is_not_dropped_in_advance)
     overwrite(10);
     large = set("large", 1);
     ck_assert_uint_eq(retain(100), 1);
-    ck_assert_uint_eq(marks()->first, large);
+    ck_assert_uint_eq(metadata()->first, large);
     end();
 }
 END_TEST
@@ -219,11 +219,11 @@ START_TEST(an_oversize_revision_outlasts_later_writes_but_not_want_of_space)
     overwrite(10);
     large = set_aged("large", 1, 50 * MINUTE_MS);
     overwrite(150); /* more than twice the size by themselves */
-    ck_assert_uint_eq(marks()->first, large);
+    ck_assert_uint_eq(metadata()->first, large);
     report(3, 3 * SIZE, PLENTY);
     ck_assert_uint_ge(retain(100), 1);
-    ck_assert_uint_gt(marks()->first, large);
-    ck_assert_uint_le(marks()->kept.bytes, SIZE);
+    ck_assert_uint_gt(metadata()->first, large);
+    ck_assert_uint_le(metadata()->kept.bytes, SIZE);
     end();
 }
 END_TEST
@@ -236,7 +236,7 @@ START_TEST(an_oversize_revision_goes_after_an_hour)
     set_aged("large", 2 * SIZE, 80 * MINUTE_MS);
     large = set_aged("large", 1, 61 * MINUTE_MS);
     ck_assert_uint_eq(retain(100), 1);
-    ck_assert_uint_gt(marks()->first, large);
+    ck_assert_uint_gt(metadata()->first, large);
     end();
 }
 END_TEST
@@ -249,14 +249,14 @@ START_TEST(the_member_with_least_space_decides_until_it_falls_silent)
     report(3, 20 * KIB, PLENTY);
     ck_assert(retention_frees_space(&m.s, m.now));
     ck_assert_uint_eq(retain(100), 1);
-    ck_assert_uint_le(marks()->kept.bytes, 20 * KIB);
-    ck_assert_uint_gt(marks()->kept.bytes, 15 * KIB);
+    ck_assert_uint_le(metadata()->kept.bytes, 20 * KIB);
+    ck_assert_uint_gt(metadata()->kept.bytes, 15 * KIB);
     ck_assert(retention_frees_space(&m.s, m.now)); /* pages are on their way */
 
     retain(4 * m.s.report_ms);
     ck_assert(!retention_frees_space(&m.s, m.now));
     report(2, 30 * KIB, PLENTY);
-    ck_assert_uint_eq(retention_affordable(&m.s), 30 * KIB);
+    ck_assert_uint_eq(retention_capacity(&m.s), 30 * KIB);
     end();
 }
 END_TEST
@@ -266,12 +266,12 @@ START_TEST(the_history_is_gone_before_a_member_is_full)
     begin(0, SIZE);
     m.s.space.largest = MIB;
     note_disk(10 * MIB);
-    ck_assert_uint_gt(retention_affordable(&m.s), SIZE);
+    ck_assert_uint_gt(retention_capacity(&m.s), SIZE);
     note_disk(MIB + MIB / 2); /* with less a full member stays so */
-    ck_assert_uint_eq(retention_affordable(&m.s), 0);
+    ck_assert_uint_eq(retention_capacity(&m.s), 0);
     ck_assert_uint_eq(retention_room(&m.s), 0);
     retention_note_space(&m.s, &(struct kv_space){.on_disk = PLENTY, .beside_data = KIB});
-    ck_assert_uint_eq(retention_affordable(&m.s), KIB);
+    ck_assert_uint_eq(retention_capacity(&m.s), KIB);
     ck_assert_uint_gt(retention_room(&m.s), MIB); /* a deletion in a full store has its history */
     end();
 }
@@ -284,11 +284,11 @@ START_TEST(entries_that_are_not_applied_yet_come_before_the_history)
     begin(0, SIZE);
     set("large", 4 * SIZE);
     note_disk(10 * MIB);
-    before = retention_affordable(&m.s);
+    before = retention_capacity(&m.s);
     propose_delete("large");
     note_disk(10 * MIB);
     ck_assert_uint_gt(space_of_entry(&m.s), 0);
-    ck_assert_uint_eq(retention_affordable(&m.s), before - space_of_entry(&m.s));
+    ck_assert_uint_eq(retention_capacity(&m.s), before - space_of_entry(&m.s));
     end();
 }
 END_TEST
@@ -305,15 +305,15 @@ START_TEST(entries_in_flight_share_the_growth_of_the_poorest_member)
     propose_delete("one");
     second = propose_delete("two");
     settle();
-    ck_assert_uint_eq(marks()->floor, second);
-    ck_assert_uint_eq(marks()->kept.bytes, 0);
+    ck_assert_uint_eq(metadata()->floor, second);
+    ck_assert_uint_eq(metadata()->kept.bytes, 0);
     ck_assert_uint_gt(m.s.retention.loss_logged_until, m.now);
 
     /* A watch must be able to begin at the revision of a read. */
-    ck_assert_uint_gt(marks()->first, marks()->store_revision);
+    ck_assert_uint_gt(metadata()->first, metadata()->store_revision);
     ck_assert_uint_eq(retain(100), 1);
-    ck_assert_uint_eq(marks()->floor, second);
-    ck_assert_uint_le(marks()->first, marks()->store_revision);
+    ck_assert_uint_eq(metadata()->floor, second);
+    ck_assert_uint_le(metadata()->first, metadata()->store_revision);
     end();
 }
 END_TEST
@@ -336,8 +336,8 @@ START_TEST(a_write_displaces_the_history_only_if_that_helps)
     ck_assert(space_take_from_history(&m.s, 10 * MIB + SIZE, &space));
     ck_assert(space_is_coming(&m.s, m.now, 10 * MIB + SIZE, &space));
     ck_assert_uint_eq(retain(100), 1);
-    ck_assert_uint_eq(marks()->kept.bytes, 0);
-    ck_assert_uint_gt(retention_affordable(&m.s), 0); /* once only */
+    ck_assert_uint_eq(metadata()->kept.bytes, 0);
+    ck_assert_uint_gt(retention_capacity(&m.s), 0); /* once only */
     end();
 }
 END_TEST
@@ -352,7 +352,7 @@ START_TEST(a_lone_voter_drops_a_damaged_history)
     damaged = set("key", VALUE);
     integrity_found_history_damage(&m.s, damaged);
     ck_assert_uint_eq(retain(100), 1);
-    ck_assert_uint_gt(marks()->first, damaged);
+    ck_assert_uint_gt(metadata()->first, damaged);
     ck_assert_uint_eq(overwrite(3), 0);
     end();
 }
@@ -370,7 +370,7 @@ START_TEST(a_member_reports_news_at_once_and_else_now_and_then)
     ck_assert_uint_eq(retention_report_due(&m.s, p), 0);
     retention_next_report(&m.s, m.now, p, &frame);
     ck_assert_int_eq(space_report_decode(bytes_view(&frame), &told), 0);
-    ck_assert_uint_eq(told.affords, m.s.retention.own.affords);
+    ck_assert_uint_eq(told.capacity, m.s.retention.own.capacity);
     ck_assert_uint_eq(told.growth, m.s.retention.own.growth);
     ck_assert_int_eq(space_report_decode(view_of(frame.data, frame.size - 1), &told), ERR_MALFORMED);
     note_disk(95 * MIB);

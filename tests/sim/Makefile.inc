@@ -34,7 +34,7 @@ libsim_a_SOURCES = \
 	src/store/kv/kv_count.c src/store/kv/kv_count.h \
 	src/store/kv/kv_replay.c src/store/kv/kv_undo.c src/store/kv/kv_undo.h \
 	src/store/kv/kv_recent.c src/store/kv/kv_recent.h \
-	src/store/kv/kv_excerpt.c src/store/kv/kv_excerpt.h \
+	src/store/kv/kv_catch_up.c src/store/kv/kv_catch_up.h \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_memory.c src/api_common/feed_store.c
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
 SIM_ADD = $(SIM_BELOW) libraft.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
@@ -83,7 +83,7 @@ SIM_TASKS = \
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
 	src/store/kv/kv_floor.c src/store/kv/kv_past.c src/store/kv/kv_replay.c src/store/kv/kv_undo.c \
 	src/store/kv/kv_applying.c src/store/kv/kv_command.c src/store/kv/kv_decide.c src/store/kv/kv_txn.c \
-	src/store/kv/kv_excerpt.c src/api_common/feed.c src/api_common/feed_store.c
+	src/store/kv/kv_catch_up.c src/api_common/feed.c src/api_common/feed_store.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(RAFT_MUTANT) $(SERVER_MUTANT)
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 

@@ -34,7 +34,7 @@ static void check_lifetime(struct world *w, unsigned key, const struct version *
 /* Whether its time goes on under a new leader. */
 static bool goes_on(const struct world *w, const struct version *v)
 {
-    return time_is_long(w, v->record.ttl_ms) && marks_have_history(&w->checker.model.marks);
+    return time_is_long(w, v->record.ttl_ms) && metadata_has_history(&w->checker.model.metadata);
 }
 
 void check_expiry(struct world *w, unsigned key, raft_term term)
@@ -174,7 +174,7 @@ void check_gone(const struct machine *m, raft_index revision)
     const raft_index log_base = MAX(m->log.base.index, raft_status(m->shared.raft).base.index);
     const bool is_in_memory = revision >= m->shared.change_lists.base && revision >= log_base;
 
-    if (is_in_memory || marks_can_follow(&m->shared.store.marks, revision))
+    if (is_in_memory || metadata_can_follow(&m->shared.store.metadata, revision))
         sim_fail(m->world, "changes", "m%u ends a watch at %" PRIu64 ", though it knows what follows", m->slot + 1,
                  revision);
 }
@@ -182,14 +182,14 @@ void check_gone(const struct machine *m, raft_index revision)
 /* With a history only its floor decides whether a watch may begin. */
 void check_admission(const struct machine *m, raft_index revision, bool admits)
 {
-    const struct marks *marks = &m->shared.store.marks;
+    const struct metadata *metadata = &m->shared.store.metadata;
 
-    if (!marks_have_history(marks)) {
+    if (!metadata_has_history(metadata)) {
         if (!admits)
             check_gone(m, revision);
-    } else if (admits != (revision + 1 >= marks->first)) {
+    } else if (admits != (revision + 1 >= metadata->first)) {
         sim_fail(m->world, "changes", "m%u %s a watch after %" PRIu64 "; its history begins at %" PRIu64, m->slot + 1,
-                 admits ? "admits" : "refuses", revision, marks->first);
+                 admits ? "admits" : "refuses", revision, metadata->first);
     }
 }
 

@@ -166,7 +166,7 @@ static void serve(struct world *w, const struct proposal *from, const struct pro
 /* Since any earlier command it has gained no more than the fastest clock, but for rounding. */
 static void check_counter(struct world *w, const struct proposal *p, const struct command *c)
 {
-    const uint64_t counter_ms = MAX(w->checker.model.marks.elapsed_ms, c->envelope.elapsed_ms);
+    const uint64_t counter_ms = MAX(w->checker.model.metadata.elapsed_ms, c->envelope.elapsed_ms);
     const int64_t uncounted = (int64_t)p->sent - (int64_t)(counter_ms * NS_PER_MS);
 
     if (uncounted + NS_PER_MS < w->checker.uncounted)

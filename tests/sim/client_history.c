@@ -43,8 +43,8 @@ static bool is_same(const struct record *r, struct store_record right)
 static void read_past(struct machine *m, struct kv_read_txn *t)
 {
     struct world *w = m->world;
-    const struct marks *marks = kv_read_txn_marks(t);
-    const raft_index revision = revision_draw(w, marks->floor, marks->store_revision);
+    const struct metadata *metadata = kv_read_txn_metadata(t);
+    const raft_index revision = revision_draw(w, metadata->floor, metadata->store_revision);
     uint8_t end[COMMAND_KEY_MAX];
     uint32_t keys = 0;
     struct kv_past *past = kv_past_open(t, NULL, revision, span_draw(w, end, &keys));
@@ -81,7 +81,7 @@ static bool is_change_of_model(const struct world *w, const struct history_chang
 static void read_changes(struct machine *m, struct kv_read_txn *t)
 {
     struct world *w = m->world;
-    const struct marks *marks = kv_read_txn_marks(t);
+    const struct metadata *metadata = kv_read_txn_metadata(t);
     struct history_query query = {.end = HISTORY_END, .with_values = true, .with_previous = true};
     struct kv_replay *replay = NULL;
     struct history_change change;
@@ -91,9 +91,9 @@ static void read_changes(struct machine *m, struct kv_read_txn *t)
     int err = 0;
 
     query.keys = span_draw(w, end, &keys);
-    query.begin.revision = revision_draw(w, marks->first, marks->store_revision + 1);
+    query.begin.revision = revision_draw(w, metadata->first, metadata->store_revision + 1);
     query.newest_first = sim_chance(w, 500);
-    for (raft_index i = query.begin.revision; i <= marks->store_revision; i++)
+    for (raft_index i = query.begin.revision; i <= metadata->store_revision; i++)
         all += (uint64_t)__builtin_popcount(w->checker.facts[i].changed & keys);
     replay = kv_replay_open(t, NULL, &query);
     while ((err = kv_replay_next(replay, &change)) == 0 && is_change_of_model(w, &change))
@@ -116,23 +116,23 @@ static void propose(struct machine *leader, const struct command *c)
 }
 
 /* Also some that are beyond the floor or the store. */
-static raft_index any_revision(struct world *w, const struct marks *marks)
+static raft_index any_revision(struct world *w, const struct metadata *metadata)
 {
-    return revision_draw(w, marks->floor > 2 ? marks->floor - 2 : 1, marks->store_revision + 1);
+    return revision_draw(w, metadata->floor > 2 ? metadata->floor - 2 : 1, metadata->store_revision + 1);
 }
 
 static void undo(struct machine *leader)
 {
     struct world *w = leader->world;
-    const struct marks *marks = &leader->shared.store.marks;
-    struct undo u = {.scope = UNDO_REVISION, .revision = any_revision(w, marks)};
+    const struct metadata *metadata = &leader->shared.store.metadata;
+    struct undo u = {.scope = UNDO_REVISION, .revision = any_revision(w, metadata)};
     uint32_t keys = 0;
 
     u.bytes_max = sim_chance(w, 900) ? UINT64_MAX : 0;
     if (sim_chance(w, 500)) {
         u.scope = UNDO_PREFIX;
         u.prefix = prefix_draw(w, &keys);
-        u.seen = sim_chance(w, 500) ? any_revision(w, marks) : 0;
+        u.seen = sim_chance(w, 500) ? any_revision(w, metadata) : 0;
     }
     propose(leader, &(struct command){.op = COMMAND_UNDO, .undo = u});
 }
@@ -149,7 +149,7 @@ void history_use(struct machine *m)
     struct world *w = m->world;
     const bool leads = raft_is_leader(m->shared.raft) && changeover_state(&m->shared, FORMAT_HISTORY) == SERVICE_OK;
 
-    if (marks_have_history(&m->kv.committed.marks) && disk_store_is_correct(&m->kv)) {
+    if (metadata_has_history(&m->kv.committed.metadata) && disk_store_is_correct(&m->kv)) {
         struct kv_read_txn *t = NULL;
 
         CHECK(kv_read_txn_open(&m->kv, &t) == 0);
@@ -157,10 +157,10 @@ void history_use(struct machine *m)
         read_changes(m, t);
         kv_read_txn_close(t);
     }
-    if (!leads || !marks_have_history(&m->shared.store.marks))
+    if (!leads || !metadata_has_history(&m->shared.store.metadata))
         return;
     if (sim_chance(w, 100))
-        propose(m, &(struct command){.op = COMMAND_COMPACT, .floor = any_revision(w, &m->shared.store.marks)});
+        propose(m, &(struct command){.op = COMMAND_COMPACT, .floor = any_revision(w, &m->shared.store.metadata)});
     else if (sim_chance(w, 500) && may_undo(w))
         undo(m);
 }

@@ -7,9 +7,9 @@
 #include "base/check.h"
 #include "base/codec.h"
 #include "sim.h"
-#include "store/kv/kv_excerpt.h"
+#include "store/kv/kv_catch_up.h"
 
-#define POLL_US 20000 /* while an excerpt cannot be read */
+#define POLL_US 20000 /* while a catch-up batch cannot be read */
 
 /* ---- the member ---- */
 
@@ -36,7 +36,8 @@ static struct feed_reach read_reach(void *machine)
     return change_lists_reach(&m->shared);
 }
 
-/* Small limits let excerpts end within revisions, and holds end before their watches are done. */
+/* Small limits let catch-up batches end within revisions, and holds end before their watches are
+ * done. */
 static void open_feed(struct machine *m)
 {
     struct world *w = m->world;
@@ -46,8 +47,8 @@ static void open_feed(struct machine *m)
     if (sim_chance(w, 200))
         return;
     m->feed->limits.held_bytes = sim_between(w, 1, 2000);
-    m->feed->limits.excerpt_bytes = sim_between(w, 1, 600);
-    m->feed->limits.excerpt_rows = sim_between(w, 1, 40);
+    m->feed->limits.batch_bytes = sim_between(w, 1, 600);
+    m->feed->limits.batch_rows = sim_between(w, 1, 40);
     m->feed->limits.entries_behind = sim_below(w, 20);
 }
 
@@ -64,37 +65,37 @@ static void schedule_turn(struct machine *m)
     schedule_turn_within(m, !m->world->healed && sim_chance(m->world, 100) ? 50000 : 1000);
 }
 
-/* As service_read_excerpt. It leaves the search for damage to the scrubber. */
-static bool read_excerpt(struct machine *m)
+/* As service_read_catch_up. It leaves the search for damage to the scrubber. */
+static bool read_batch(struct machine *m)
 {
     struct budget budget = {.work_max = BUDGET_NO_LIMIT, .until_ms = UINT64_MAX, .next_look_work = UINT64_MAX};
     struct kv_read_txn *t = NULL;
     int err = 0;
 
-    if (integrity_is_quarantined(&m->shared) || m->shared.store.published < m->excerpt->needed)
+    if (integrity_is_quarantined(&m->shared) || m->shared.store.published < m->batch->needed)
         return false;
     CHECK(kv_read_txn_open(&m->kv, &t) == 0);
-    err = kv_excerpt_read(t, &budget, m->excerpt);
+    err = kv_catch_up_read(t, &budget, m->batch);
     kv_read_txn_close(t);
-    m->world->tally.excerpts += m->excerpt->list != NULL;
+    m->world->tally.batches += m->batch->list != NULL;
     return err == 0;
 }
 
 /* Ordering, reading and taking are in three turns, so anything may happen between them. Returns
  * whether it has done one of them. */
-static bool advance_excerpt(struct machine *m)
+static bool advance_batch(struct machine *m)
 {
-    if (m->excerpt == NULL) {
-        m->excerpt = feed_order_excerpt(m->feed);
-        m->excerpt_is_read = false;
-        return m->excerpt != NULL;
+    if (m->batch == NULL) {
+        m->batch = feed_order_batch(m->feed);
+        m->batch_is_read = false;
+        return m->batch != NULL;
     }
-    if (!m->excerpt_is_read) {
-        m->excerpt_is_read = read_excerpt(m);
-        return m->excerpt_is_read;
+    if (!m->batch_is_read) {
+        m->batch_is_read = read_batch(m);
+        return m->batch_is_read;
     }
-    feed_take_excerpt(m->feed);
-    m->excerpt = NULL;
+    feed_take_batch(m->feed);
+    m->batch = NULL;
     return true;
 }
 
@@ -131,7 +132,7 @@ static bool lacks_previous(struct machine *m, const struct watch *watch)
     for (size_t at = 0; list != NULL && !lacks && changes_next(list, &at, &change);)
         lacks = change.record.revision == watch->index + 1 && change.lacks_previous;
     changes_unref(list);
-    return lacks && watch->wants_previous && !marks_can_follow(&m->shared.store.marks, watch->index);
+    return lacks && watch->wants_previous && !metadata_can_follow(&m->shared.store.metadata, watch->index);
 }
 
 /* A wrong value with the right checksum reaches watches, as it does reads, until members compare
@@ -212,9 +213,9 @@ void watchers_serve(struct machine *m)
         if (c != NULL && !c->blocked)
             serve(m, c);
     }
-    if (advance_excerpt(m) || c != NULL || m->notified)
+    if (advance_batch(m) || c != NULL || m->notified)
         schedule_turn(m);
-    else if (m->excerpt != NULL)
+    else if (m->batch != NULL)
         schedule_turn_within(m, POLL_US);
 }
 
@@ -223,9 +224,9 @@ void watchers_stopped(struct machine *m)
     for (unsigned i = 0; i < SIM_WATCHERS_MAX; i++)
         if (m->world->watchers[i].machine == m)
             disconnect(&m->world->watchers[i]);
-    if (m->excerpt != NULL)
-        feed_take_excerpt(m->feed);
-    m->excerpt = NULL;
+    if (m->batch != NULL)
+        feed_take_batch(m->feed);
+    m->batch = NULL;
     free(m->feed);
     m->feed = NULL;
     m->notified = m->turn_due = false;

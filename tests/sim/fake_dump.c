@@ -183,7 +183,7 @@ static void encode_rows(struct dump_encoder *e, const struct kv_store *s)
         const struct history_row row = sim_row_show(s, i);
         const struct record old = store_record_show(s->rows[i].key, &s->rows[i].old, value);
 
-        if (row.place.revision >= s->committed.marks.first)
+        if (row.place.revision >= s->committed.metadata.first)
             dump_encode_row(e, &row, &old);
     }
 }
@@ -197,7 +197,7 @@ static void encode(const struct kv_store *s, uint64_t cluster, struct bytes *out
     h->cluster = cluster;
     h->position = state->applied;
     h->config_index = state->config_index;
-    h->marks = state->marks;
+    h->metadata = state->metadata;
     h->restoring = state->staged.begin;
     if (state->config != NULL)
         CHECK(members_decode(entry_payload(state->config), &h->members) == 0);
@@ -218,7 +218,7 @@ static void encode(const struct kv_store *s, uint64_t cluster, struct bytes *out
  * a snapshot would take longer than the run. */
 static void fit_chunks(struct machine *m)
 {
-    const uint64_t times = 1 + m->kv.committed.marks.kept.bytes / 2048;
+    const uint64_t times = 1 + m->kv.committed.metadata.kept.bytes / 2048;
 
     m->shared.snapshot.chunk_size = (uint32_t)MIN(m->world->config.chunk * times, CHUNK_BYTES_MAX);
 }
@@ -280,7 +280,7 @@ static int decode(struct kv_store *s, struct view in, struct store_state *state)
         state->applied = h->position;
         state->installed = h->position.index;
         state->config_index = h->config_index;
-        state->marks = h->marks;
+        state->metadata = h->metadata;
         state->staged.begin = h->restoring;
         state->config = members_entry(&h->members);
     }

@@ -1,6 +1,6 @@
-/* fake_history.c -- the rows of a store's history (store/kv/kv_tables.h), in memory. A store has one
- * array of them, and each of its states knows how many are its own; so a rollback only takes that
- * number back. Rows below the floor stay until a snapshot is loaded. */
+/* fake_history.c -- the rows of a store's history (store/kv/kv_tables.h), in memory. A store has
+ * one array of them, and each of its states knows how many are its own; so a rollback only takes
+ * that number back. Rows below the floor stay until a snapshot is loaded. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -107,7 +107,7 @@ static int append(void *store, const struct history_row *row, const struct recor
     uint8_t value[8];
     const struct record truth = store_record_show(key, &slot, value);
 
-    s->now.marks.kept.sum += content_row_hash(row, &truth) - content_row_hash(row, old);
+    s->now.metadata.kept.sum += content_row_hash(row, &truth) - content_row_hash(row, old);
     sim_row_append(s, &s->now, row, &truth);
     return 0;
 }
@@ -135,13 +135,13 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
 }
 
 /* Nothing is ever deleted. */
-bool kv_store_has_trash(const struct kv_store *s)
+bool kv_store_needs_trim(const struct kv_store *s)
 {
     (void)s;
     return false;
 }
 
-struct marks kv_store_marks(const struct kv_store *s)
+struct metadata kv_store_metadata(const struct kv_store *s)
 {
-    return s->now.marks;
+    return s->now.metadata;
 }

@@ -82,7 +82,7 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
     out->quarantined = s->quarantined;
     memcpy(out->quarantine_reason, s->quarantine_reason, sizeof out->quarantine_reason);
     out->config_index = s->committed.config_index;
-    out->marks = s->committed.marks;
+    out->metadata = s->committed.metadata;
     out->restoring = s->committed.staged.begin;
     out->installed = s->committed.installed != 0 && s->committed.installed == s->committed.applied.index;
     if (s->committed.config != NULL)
@@ -224,7 +224,7 @@ static void stage(struct staged_restore *g, struct view records, raft_index inde
 
 static void install_staged(struct store_state *s, raft_index index)
 {
-    marks_note_restore(&s->marks, index);
+    metadata_note_restore(&s->metadata, index);
     memcpy(s->records, s->staged.records, sizeof s->records);
     s->damaged = s->wrong = 0;
     s->hash = 0;
@@ -236,7 +236,7 @@ static void apply_restore(struct kv_store *s, const struct command *c, raft_inde
 {
     struct staged_restore *g = &s->now.staged;
 
-    command_note_time(c, &s->now.marks);
+    command_note_time(c, &s->now.metadata);
     command_decide_restore(c, index, g->begin, g->count, result);
     if (result->outcome == COMMAND_FAILED_CONDITION)
         return;
@@ -261,7 +261,7 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
     if (c.op == COMMAND_UNDO)
         tables.find = find_true;
     if (!command_is_restore(&c))
-        return kv_command_apply(&tables, e, &c, &s->now.marks, changes, output, result);
+        return kv_command_apply(&tables, e, &c, &s->now.metadata, changes, output, result);
     apply_restore(s, &c, index, result);
     if (result->outcome == COMMAND_RESTORED)
         changes->unlisted = index;
@@ -371,7 +371,7 @@ int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
         return err;
     CHECK(s->now.applied.index == s->committed.applied.index);
     CHECK(command_decode(entry_payload(e), &c) == 0);
-    command_note_time(&c, &s->now.marks);
+    command_note_time(&c, &s->now.metadata);
     s->now.applied = (struct raft_pos){command_leap_of(e), entry_pos(e).term};
     s->now.installed = s->now.applied.index;
     check_leaped(s, e);
@@ -454,9 +454,9 @@ int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
     return (t->damaged & 1u << number) != 0 ? ERR_CORRUPT : 0;
 }
 
-const struct marks *kv_read_txn_marks(const struct kv_read_txn *t)
+const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t)
 {
-    return &t->store->committed.marks;
+    return &t->store->committed.metadata;
 }
 
 static int find_committed(void *context, struct view key, unsigned flags, struct record *out)
@@ -525,8 +525,8 @@ int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct reco
 int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of)
 {
     *as_of = kv_recent_as_of(s->recent);
-    if (s->committed.marks.store_revision > as_of->store_revision)
-        as_of->store_revision = s->committed.marks.store_revision;
+    if (s->committed.metadata.store_revision > as_of->store_revision)
+        as_of->store_revision = s->committed.metadata.store_revision;
     return 0;
 }
 
@@ -618,7 +618,7 @@ uint64_t store_right_hash(const struct store_state *s)
 
 uint64_t store_true_hash(const struct store_state *s)
 {
-    const struct marks *m = &s->marks;
+    const struct metadata *m = &s->metadata;
     const uint64_t of_history = sim_mix(sim_mix(m->floor, m->first), sim_mix(m->compacted, m->kept.bytes));
     uint64_t hash =
         store_right_hash(s) + 2 * m->store_revision + 2 * of_history + 2 * sim_mix(m->elapsed_ms, m->times_from_ms);

@@ -48,8 +48,8 @@ static void set(struct turn *t, const struct record *r)
 
     t->next[key] = first_version(t, r);
     if (r->ttl_ms != 0)
-        t->next[key].started_ms = t->model->marks.elapsed_ms;
-    if (old->revision != 0 && t->model->marks.store_revision != 0) {
+        t->next[key].started_ms = t->model->metadata.elapsed_ms;
+    if (old->revision != 0 && t->model->metadata.store_revision != 0) {
         t->next[key].created = old->created;
         t->next[key].version = old->version + 1;
     }
@@ -91,7 +91,7 @@ static void apply_renewal(struct turn *t, const struct command *c)
         return;
     }
     t->model->hash -= store_record_hash(key, r);
-    r->started_ms = t->model->marks.elapsed_ms;
+    r->started_ms = t->model->metadata.elapsed_ms;
     t->model->hash += store_record_hash(key, r);
     model_version(&t->world->checker.keys[key], t->index)->served_ms = 0;
     t->world->tally.logged_renewals++;
@@ -184,7 +184,7 @@ static void refuse(struct turn *t, enum command_absence why)
 
 static void move_floor(struct turn *t, raft_index floor, raft_index first)
 {
-    struct marks *m = &t->model->marks;
+    struct metadata *m = &t->model->metadata;
 
     m->floor = floor;
     m->first = first;
@@ -199,12 +199,12 @@ static void move_floor(struct turn *t, raft_index floor, raft_index first)
 
 static void change_over(struct turn *t, const struct command *c)
 {
-    struct marks *m = &t->model->marks;
+    struct metadata *m = &t->model->metadata;
     const raft_index last_change = m->store_revision != 0 ? m->store_revision : t->index - 1;
 
-    if (c->format <= marks_format(m))
+    if (c->format <= metadata_format(m))
         return;
-    if (c->format >= FORMAT_HISTORY && marks_format(m) < FORMAT_HISTORY)
+    if (c->format >= FORMAT_HISTORY && metadata_format(m) < FORMAT_HISTORY)
         move_floor(t, last_change, last_change == 1 ? 1 : last_change + 1);
     m->hash_key = c->hash_key;
     m->store_revision = t->index;
@@ -212,7 +212,7 @@ static void change_over(struct turn *t, const struct command *c)
 
 static void apply_floor(struct turn *t, raft_index floor)
 {
-    struct marks *m = &t->model->marks;
+    struct metadata *m = &t->model->metadata;
 
     if (floor > m->store_revision + 1)
         sim_fail(t->world, "floor", "entry %llu raises it beyond the store", (unsigned long long)t->index);
@@ -224,7 +224,7 @@ static void apply_floor(struct turn *t, raft_index floor)
 
 static void apply_compact(struct turn *t, raft_index floor)
 {
-    struct marks *m = &t->model->marks;
+    struct metadata *m = &t->model->metadata;
 
     if (floor <= m->compacted) {
         refuse(t, COMMAND_PAST_REVISION);
@@ -289,7 +289,7 @@ static void undo_keys(struct turn *t, const struct undo *u)
 /* The clients give an undo all room, or none. */
 static void apply_undo(struct turn *t, const struct undo *u)
 {
-    const struct marks *m = &t->model->marks;
+    const struct metadata *m = &t->model->metadata;
     const raft_index least = u->scope == UNDO_REVISION ? m->first : m->floor;
 
     if (u->revision > m->store_revision || u->seen > m->store_revision)
@@ -315,7 +315,7 @@ static void count_row(struct turn *t, const struct command *c, unsigned key, str
     const struct record shown = store_record_show(key, &old, value);
 
     k->versions[k->count - 1].history_bytes = history_row_bytes(&row, &shown);
-    t->model->marks.kept.bytes += history_row_bytes(&row, &shown);
+    t->model->metadata.kept.bytes += history_row_bytes(&row, &shown);
 }
 
 /* ---- entries ---- */
@@ -335,7 +335,7 @@ static void apply_restore(struct turn *t, const struct command *c)
     }
     if (c->op == COMMAND_RESTORE_END && c->records == g->count) {
         memcpy(t->next, g->records, sizeof t->next);
-        t->model->marks.times_from_ms = t->model->marks.elapsed_ms;
+        t->model->metadata.times_from_ms = t->model->metadata.elapsed_ms;
         t->result.outcome = COMMAND_RESTORED;
     }
     *g = (struct staged_restore){.begin = c->op == COMMAND_RESTORE_BEGIN ? t->index : 0};
@@ -352,14 +352,14 @@ static unsigned format_needed(const struct command *c)
 
 static void apply_command(struct turn *t, const struct command *c)
 {
-    struct tally *tally = &t->world->tally;
+    struct run_counts *tally = &t->world->tally;
     struct record r;
 
     t->result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = t->index};
-    if (c->op != COMMAND_FORMAT && format_needed(c) > marks_format(&t->model->marks))
+    if (c->op != COMMAND_FORMAT && format_needed(c) > metadata_format(&t->model->metadata))
         sim_fail(t->world, "changeover", "entry %llu needs a format that comes later", (unsigned long long)t->index);
-    if (c->envelope.elapsed_ms > t->model->marks.elapsed_ms)
-        t->model->marks.elapsed_ms = c->envelope.elapsed_ms;
+    if (c->envelope.elapsed_ms > t->model->metadata.elapsed_ms)
+        t->model->metadata.elapsed_ms = c->envelope.elapsed_ms;
     switch (c->op) {
     case COMMAND_RENEW:
         apply_renewal(t, c);
@@ -442,7 +442,7 @@ static bool keeps_no_history(const struct turn *t, const struct command *c, cons
 {
     if (t->result.outcome == COMMAND_RESTORED)
         return true;
-    return f->changed != 0 && c->has_envelope && t->model->marks.kept.bytes > c->envelope.history_room;
+    return f->changed != 0 && c->has_envelope && t->model->metadata.kept.bytes > c->envelope.history_room;
 }
 
 void model_apply(struct world *w, const struct entry *e, struct fact *f)
@@ -468,16 +468,16 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
             check_expiry(w, key, entry_pos(e).term);
         }
         note_version(&t, key, t.next[key].revision != 0 ? KEY_SET : c.op == COMMAND_EXPIRE ? KEY_EXPIRED : KEY_DELETED);
-        if (marks_have_history(&model->marks))
+        if (metadata_has_history(&model->metadata))
             count_row(&t, &c, key, old, (uint64_t)__builtin_popcount(f->changed));
         f->changed |= 1u << key;
     }
-    if (marks_have_history(&model->marks) && keeps_no_history(&t, &c, f))
+    if (metadata_has_history(&model->metadata) && keeps_no_history(&t, &c, f))
         move_floor(&t, t.index, t.index + 1);
-    if (model->marks.store_revision != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
-        model->marks.store_revision = t.index;
+    if (model->metadata.store_revision != 0 && (f->changed != 0 || t.result.outcome == COMMAND_RESTORED))
+        model->metadata.store_revision = t.index;
     f->result = t.result;
-    f->result.store_revision = command_is_restore(&c) ? 0 : model->marks.store_revision;
+    f->result.store_revision = command_is_restore(&c) ? 0 : model->metadata.store_revision;
     f->is_txn = c.op == COMMAND_TXN;
     f->store_hash = store_true_hash(model) | 1;
     f->reported = model->hash;

@@ -543,7 +543,8 @@ static const char *world_not_idle(struct world *w)
             why = "a request is forgotten";
         else if (watchers_lag(m))
             why = "a watch lacks a change";
-        else if (complete && w->config.changeover_ms != 0 && marks_format(&m->shared.store.marks) < KV_STORE_FORMAT)
+        else if (complete && w->config.changeover_ms != 0 &&
+                 metadata_format(&m->shared.store.metadata) < KV_STORE_FORMAT)
             why = "the changeover has not come";
         else if (complete)
             why = member_keeps_too_much(m);

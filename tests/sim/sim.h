@@ -205,7 +205,7 @@ struct staged_restore {
 struct store_state {
     struct raft_pos applied;
     raft_index config_index;
-    struct marks marks;
+    struct metadata metadata;
     uint64_t row_count;   /* of kv_store.rows */
     struct entry *config; /* a reference; NULL: none yet */
     struct store_record records[SIM_KEYS_MAX];
@@ -328,9 +328,9 @@ struct machine {
     uint32_t clients; /* bits of clients that wait for this machine */
     /* the highest index that the core has called durable and has not truncated */
     raft_index reported_durable;
-    unsigned snapshots_begun; /* snapshot transfers to it that began after the healing */
-    struct excerpt *excerpt;  /* that the feed has ordered; NULL: none */
-    bool excerpt_is_read;
+    unsigned snapshots_begun;     /* snapshot transfers to it that began after the healing */
+    struct catch_up_batch *batch; /* that the feed has ordered; NULL: none */
+    bool batch_is_read;
     struct feed *feed;       /* NULL: this process has had no watch */
     bool notified, turn_due; /* the feed has lists to look at; an EVENT_FEED is scheduled */
     /* the last state that the checkers saw */
@@ -615,8 +615,8 @@ struct watcher {
     X(undone_keys)                                                                                                     \
     X(expiries)                                                                                                        \
     X(expiries_void)                                                                                                   \
-    X(txns) X(txns_failed) X(range_deletions) X(listings) X(resumptions) X(changes_watched) X(watches_gone) X(excerpts)
-struct tally {
+    X(txns) X(txns_failed) X(range_deletions) X(listings) X(resumptions) X(changes_watched) X(watches_gone) X(batches)
+struct run_counts {
 #define TALLY_FIELD(name) uint64_t name;
     SIM_TALLIES(TALLY_FIELD)
 #undef TALLY_FIELD
@@ -639,7 +639,7 @@ struct world {
     uint64_t steps;
     uint64_t installs;  /* installed snapshots */
     uint64_t corrupted; /* corrupted stores */
-    struct tally tally;
+    struct run_counts tally;
     struct {
         uint64_t since, shown; /* when its rate last changed, and what it showed then */
         unsigned rate;

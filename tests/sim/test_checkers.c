@@ -864,7 +864,7 @@ START_TEST(a_watch_that_lags_or_ends_without_need)
     ck_assert(watchers_lag(m));
     w->watchers[0].machine = NULL;
     change_lists_reset(&m->shared, index);
-    m->shared.store.marks.first = index;
+    m->shared.store.metadata.first = index;
     check_gone(m, index - 2);
     check_admission(m, index - 2, false);
     check_admission(m, index - 1, true);
@@ -872,7 +872,7 @@ START_TEST(a_watch_that_lags_or_ends_without_need)
     if (_i == 0) {
         check_gone(m, index - 1); /* the history has what follows */
     } else if (_i == 1) {
-        m->shared.store.marks.first = index + 2;
+        m->shared.store.metadata.first = index + 2;
         check_gone(m, index); /* memory has */
     } else {
         check_admission(m, index - 1, false);
@@ -934,7 +934,7 @@ START_TEST(a_transaction_before_the_changeover)
 END_TEST
 
 /* The name of a count that is still 0; NULL: none. */
-static const char *add_tally(struct tally *sum, const struct tally *t)
+static const char *add_tally(struct run_counts *sum, const struct run_counts *t)
 {
     const char *missing = NULL;
 
@@ -947,7 +947,7 @@ static const char *add_tally(struct tally *sum, const struct tally *t)
 /* A checker proves nothing about operations that no run has. */
 START_TEST(drawn_runs_have_every_operation)
 {
-    struct tally sum = {0};
+    struct run_counts sum = {0};
     const char *missing = "";
 
     for (uint64_t seed = 1; seed <= 200 && missing != NULL; seed++) {

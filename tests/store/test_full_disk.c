@@ -217,7 +217,7 @@ START_TEST(a_dropped_history_returns_its_space_to_a_full_disk)
     fill_disk(0);
     index++;
     commit_command(s, index, (struct command){.op = COMMAND_FLOOR, .floor = index, .has_envelope = true});
-    for (unsigned commits = 0; kv_store_has_trash(s); commits++) {
+    for (unsigned commits = 0; kv_store_needs_trim(s); commits++) {
         const int err = kv_store_commit(s);
 
         ck_assert(err == 0 || err == ERR_NO_SPACE);

@@ -330,7 +330,7 @@ static raft_index random_from(raft_index least, raft_index most)
 static void compare_with_model(void)
 {
     struct kv_read_txn *t = read_txn();
-    const struct marks *m = kv_read_txn_marks(t);
+    const struct metadata *m = kv_read_txn_metadata(t);
     const unsigned first = random_below(KEYS);
     const unsigned last_key = random_below(3) == 0 ? first : (unsigned)random_from(first, KEYS - 1);
 
@@ -402,7 +402,7 @@ static unsigned undos_done, undos_failed;
 
 static void random_undo(struct state *next)
 {
-    const struct marks m = kv_store_marks(s);
+    const struct metadata m = kv_store_metadata(s);
     const raft_index recent = m.store_revision - MIN(m.store_revision - m.floor, random_below(12));
     struct undo u = {.scope = UNDO_PREFIX, .revision = random_from(m.floor, m.store_revision), .prefix = T("k/1")};
     uint64_t skipped = 0;
@@ -424,7 +424,7 @@ static void random_undo(struct state *next)
 static void random_entry(void)
 {
     struct state *next = model[last + 1];
-    const struct marks m = kv_store_marks(s);
+    const struct metadata m = kv_store_metadata(s);
     const unsigned choice = random_below(200);
 
     memcpy(next, model[last], sizeof model[last]);
@@ -502,9 +502,9 @@ END_TEST
 
 START_TEST(a_new_cluster_has_its_history_from_revision_1)
 {
-    const struct marks m = kv_store_marks(s);
+    const struct metadata m = kv_store_metadata(s);
 
-    ck_assert(marks_can_read(&m, 1) && marks_can_follow(&m, 0));
+    ck_assert(metadata_can_read(&m, 1) && metadata_can_follow(&m, 0));
     set("a", "1");
     ck_assert_str_eq(keys_at(1), "");
 }
@@ -512,7 +512,7 @@ END_TEST
 
 START_TEST(the_history_begins_after_the_last_change_before_the_changeover)
 {
-    struct marks m;
+    struct metadata m;
 
     teardown();
     temp_make();
@@ -521,13 +521,13 @@ START_TEST(the_history_begins_after_the_last_change_before_the_changeover)
     set("a", "with an envelope"); /* comes too early */
     ck_assert_int_eq(result.outcome, COMMAND_FAILED_CONDITION);
     apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
-    m = kv_store_marks(s);
+    m = kv_store_metadata(s);
     ck_assert(m.floor == 3 && m.store_revision == 5 && m.floor_ms == time_of(5));
-    ck_assert(marks_can_follow(&m, 3) && !marks_can_follow(&m, 2));
+    ck_assert(metadata_can_follow(&m, 3) && !metadata_can_follow(&m, 2));
 
     apply_entry(set_at(++last, 1, "a", "new", 3)); /* was made before the changeover */
     ck_assert_str_eq(keys_at(3), "a=old ");
-    ck_assert_uint_eq(kv_store_marks(s).changed_ms, time_of(5));
+    ck_assert_uint_eq(kv_store_metadata(s).changed_ms, time_of(5));
 }
 END_TEST
 
@@ -543,7 +543,7 @@ START_TEST(a_compaction_fails_only_at_or_below_an_earlier_one)
 
     raise_floor(two);
     ck_assert_int_eq(compact(one), COMMAND_DONE);
-    ck_assert_uint_eq(kv_store_marks(s).floor, two);
+    ck_assert_uint_eq(kv_store_metadata(s).floor, two);
     ck_assert(compact(one) == COMMAND_ABSENT && result.absent == COMMAND_PAST_REVISION);
     ck_assert(compact(three + 1) == COMMAND_ABSENT && result.absent == COMMAND_FUTURE_REVISION);
     ck_assert_int_eq(compact(three), COMMAND_DONE);
@@ -556,23 +556,23 @@ END_TEST
 START_TEST(an_entry_without_room_keeps_no_history)
 {
     raft_index deletion = 0;
-    struct marks m;
+    struct metadata m;
 
     set("a", "1");
     set("b", "1");
     set("c", "1");
-    envelope.history_room = kv_store_marks(s).kept.bytes + 200; /* for one of the two */
+    envelope.history_room = kv_store_metadata(s).kept.bytes + 200; /* for one of the two */
     deletion = erase_range("a", "c");
-    m = kv_store_marks(s);
+    m = kv_store_metadata(s);
     ck_assert(result.deleted == 2 && m.floor == deletion && m.kept.bytes == 0);
-    ck_assert(!marks_can_follow(&m, deletion - 1));
+    ck_assert(!metadata_can_follow(&m, deletion - 1));
     undo((struct undo){.scope = UNDO_REVISION, .revision = deletion});
     ck_assert(result.outcome == COMMAND_ABSENT && result.absent == COMMAND_PAST_REVISION);
 
     /* So that a watch can begin at the store's revision, the floor command makes an empty one. */
     raise_floor(deletion);
     ck_assert_uint_eq(result.store_revision, last);
-    ck_assert_uint_eq(kv_store_marks(s).floor, deletion);
+    ck_assert_uint_eq(kv_store_metadata(s).floor, deletion);
     raise_floor(deletion);
     ck_assert_uint_lt(result.store_revision, last);
     ck_assert_str_eq(keys_at(deletion), "c=1 ");
@@ -583,10 +583,10 @@ START_TEST(a_restore_is_the_floor)
 {
     const raft_index begin = (set("a", "1"), apply((struct command){.op = COMMAND_RESTORE_BEGIN}));
     const raft_index end = apply((struct command){.op = COMMAND_RESTORE_END, .restore_begin = begin});
-    const struct marks m = kv_store_marks(s);
+    const struct metadata m = kv_store_metadata(s);
 
     ck_assert(m.floor == end && m.floor_ms == time_of(end) && m.kept.bytes == 0);
-    ck_assert(marks_can_follow(&m, end) && !marks_can_follow(&m, end - 1));
+    ck_assert(metadata_can_follow(&m, end) && !metadata_can_follow(&m, end - 1));
 }
 END_TEST
 
@@ -621,7 +621,7 @@ START_TEST(times_and_sizes_lead_to_revisions)
     ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(two)), gap);
     ck_assert_uint_eq(found(kv_history_floor_for_time, time_of(four)), four + 1);
 
-    ck_assert_uint_eq(found(kv_history_floor_for_size, kv_store_marks(s).kept.bytes), 1);
+    ck_assert_uint_eq(found(kv_history_floor_for_size, kv_store_metadata(s).kept.bytes), 1);
     ck_assert_uint_eq(found(kv_history_floor_for_size, 2 * described.bytes), two);
     ck_assert_uint_eq(found(kv_history_floor_for_size, 2 * described.bytes - 1), gap);
     ck_assert_uint_eq(found(kv_history_floor_for_size, 0), four + 1);
@@ -630,7 +630,7 @@ START_TEST(times_and_sizes_lead_to_revisions)
     ck_assert_uint_eq(found(kv_history_revision_at, time_of(two)), gap);
     ck_assert_uint_eq(found(kv_history_revision_at, time_of(two) - 1), 0);
     raise_floor(four + 1);
-    ck_assert_uint_eq(kv_store_marks(s).floor_ms, time_of(four));
+    ck_assert_uint_eq(kv_store_metadata(s).floor_ms, time_of(four));
 }
 END_TEST
 
@@ -640,12 +640,12 @@ START_TEST(times_ascend_unless_a_clock_was_wrong)
 
     envelope.origin.time_ms = right - 500;
     set("a", "2");
-    ck_assert_uint_eq(kv_store_marks(s).changed_ms, right);
+    ck_assert_uint_eq(kv_store_metadata(s).changed_ms, right);
     envelope.origin.time_ms = 2 * right;
     set("a", "3");
     envelope.origin.time_ms = right + 1;
     set("a", "4");
-    ck_assert_uint_eq(kv_store_marks(s).changed_ms, right + 1);
+    ck_assert_uint_eq(kv_store_metadata(s).changed_ms, right + 1);
 }
 END_TEST
 
@@ -774,9 +774,9 @@ START_TEST(many_changes_are_read_undone_and_deleted_in_pieces)
     commit();
     ck_assert_uint_eq(count_at(s, last, "old"), keys);
 
-    ck_assert_uint_gt(kv_store_history_used(s), kv_store_marks(s).kept.bytes / 2);
+    ck_assert_uint_gt(kv_store_history_used(s), kv_store_metadata(s).kept.bytes / 2);
     raise_floor(last + 1);
-    for (commit(); kv_store_has_trash(s) && commits < 100; commits++)
+    for (commit(); kv_store_needs_trim(s) && commits < 100; commits++)
         restart();
     ck_assert_uint_ge(commits, 2);
     commit();
@@ -802,7 +802,7 @@ static void look_after_power_cut(void)
     ck_assert_int_eq(kv_store_position(cut, &position), 0);
     ck_assert_uint_eq(position.hash, hashes[position.applied.index]);
     /* Revision 3 has all keys, and after it each deletion is followed by its undo and a floor. */
-    ck_assert_uint_eq(count_at(cut, position.marks.floor, "v"), CUT_KEYS);
+    ck_assert_uint_eq(count_at(cut, position.metadata.floor, "v"), CUT_KEYS);
     kv_store_close(cut);
     ck_assert_str_eq(fault_of("cut"), "");
     cuts++;
@@ -912,8 +912,8 @@ START_TEST(the_hash_covers_the_history_from_the_floor_on)
 }
 END_TEST
 
-/* A large transaction writes its pages out and frees them (store/lmdb/env_spill.c). The value that is
- * going into the history at that moment may be on such pages. */
+/* A large transaction writes its pages out and frees them (store/lmdb/env_spill.c). The value that
+ * is going into the history at that moment may be on such pages. */
 START_TEST(a_value_outlasts_the_pages_that_it_is_read_from)
 {
     enum { ROUNDS = 3, VALUES = 40 };

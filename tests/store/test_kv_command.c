@@ -203,7 +203,7 @@ static const char *keys_with_ttl(void)
 /* Replaces s by a new store that has loaded its snapshot. Returns the format of that. */
 static unsigned transfer(void)
 {
-    uint64_t hash = position()->hash, changed = position()->marks.store_revision;
+    uint64_t hash = position()->hash, changed = position()->metadata.store_revision;
     struct dump_id id;
     uint8_t head[12];
     FILE *f;
@@ -214,7 +214,7 @@ static unsigned transfer(void)
     s = open_store("kv");
     ck_assert_int_eq(kv_store_load(s, 7, temp_path("dump"), NULL), 0);
     ck_assert_uint_eq(position()->hash, hash);
-    ck_assert_uint_eq(position()->marks.store_revision, changed);
+    ck_assert_uint_eq(position()->metadata.store_revision, changed);
     f = fopen(temp_path("dump"), "re");
     ck_assert_uint_eq(fread(head, sizeof head, 1, f), 1);
     fclose(f);
@@ -237,7 +237,7 @@ START_TEST(attributes_begin_with_the_changeover)
     set("a", 1500);
     expect("a", (struct record){.revision = 6, .created = 2, .version = 2, .ttl_ms = 1500});
     change_over();
-    ck_assert_uint_eq(position()->marks.store_revision, 6);
+    ck_assert_uint_eq(position()->metadata.store_revision, 6);
     ck_assert_uint_eq(transfer(), 3);
     expect("a", (struct record){.revision = 6, .created = 2, .version = 2, .ttl_ms = 1500});
     apply((struct command){.op = COMMAND_DELETE, .key = T("a")});
@@ -256,7 +256,7 @@ START_TEST(a_changeover_that_is_rolled_back_can_be_repeated)
     change_over();
     ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, NULL), ERR_NO_SPACE);
     entry_unref(e);
-    ck_assert_uint_eq(position()->marks.store_revision, 0);
+    ck_assert_uint_eq(position()->metadata.store_revision, 0);
     last = 0;
     change_over();
     set("a", 1000);
@@ -284,7 +284,7 @@ START_TEST(the_index_has_the_keys_with_a_time_to_live)
     ck_assert_str_eq(keys_with_ttl(), "ad");
     ck_assert_str_eq(apply((struct command){.op = COMMAND_RESTORE_END, .restore_begin = begin, .records = 2}), "?");
     ck_assert_str_eq(keys_with_ttl(), "e");
-    ck_assert_uint_eq(position()->marks.store_revision, last);
+    ck_assert_uint_eq(position()->metadata.store_revision, last);
 }
 END_TEST
 
@@ -298,7 +298,7 @@ START_TEST(comparisons_choose_the_steps_before_any_runs)
     ck_assert_str_eq(TXN(PUT("b", "1"), IF("b", 0, 1), PUT("c", "2")), "b=1 c=2 ");
     ck_assert_str_eq(TXN(IF("a", 1, 9), IF("b", 4, 9), IF("c", 0, 9), PUT("d", "")), "");
     ck_assert_uint_eq(result.failed.bits[0], 5);
-    ck_assert_uint_eq(position()->marks.store_revision, 4);
+    ck_assert_uint_eq(position()->metadata.store_revision, 4);
 }
 END_TEST
 
@@ -529,7 +529,7 @@ START_TEST(a_read_transaction_has_its_own_revision_and_the_keys_of_a_lease)
         {.kind = TXN_PUT, .key = T("c"), .lease = 77});
     v = begin_read();
     revoke_lease(77);
-    ck_assert_uint_eq(position()->marks.store_revision, 5);
+    ck_assert_uint_eq(position()->metadata.store_revision, 5);
     ck_assert_str_eq(read_leased(v, 77), "a=@4 c=@4 2@4 ");
     ck_assert_str_eq(read_leased(v, 76), "0@4 ");
     ck_assert_str_eq(read_steps(v, STEPS(IF("a", 0, 1), READ("a", "", 9), READ("c", "z", 9), READ("a", "c", 0))),
@@ -639,7 +639,7 @@ static void expect_revision(raft_index revision)
         struct record r;
 
         if (i == 2)
-            ck_assert_uint_eq(position()->marks.store_revision, revision);
+            ck_assert_uint_eq(position()->metadata.store_revision, revision);
         if (i % 2 == 0)
             (void)kv_store_get(s, T("a"), &value, &r, &as_of);
         else

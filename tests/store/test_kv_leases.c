@@ -291,7 +291,7 @@ START_TEST(after_it_a_lease_is_small_and_has_no_history)
     change_over();
     grant(7);
     ck_assert_uint_lt(payload_size, 120);
-    ck_assert_uint_eq(position()->marks.kept.bytes, 0);
+    ck_assert_uint_eq(position()->metadata.kept.bytes, 0);
     ck_assert_uint_eq(stats().keys, 0);
     ck_assert(kv_store_has_client_data(s));
     ck_assert_uint_lt(write_dump(), 300);
@@ -475,7 +475,7 @@ START_TEST(an_old_dump_is_loaded_into_the_table_of_leases)
     file = fopen(temp_path("dump"), "re");
     backup = dump_stream_reader(file);
     ck_assert(reader_begin_backup(backup));
-    marks_restart(&as.marks, as.applied.index, 0);
+    metadata_restart(&as.metadata, as.applied.index, 0);
     ck_assert_int_eq(kv_store_restore(s, backup, &as), 0);
     reader_free(backup);
     fclose(file);
@@ -496,10 +496,10 @@ START_TEST(the_raising_lease_is_like_any_other_after_the_changeover)
     ck_assert_uint_eq(result.store_revision, last);
     change_over();
     ck_assert_str_eq(content(), "| -1 ");
-    revision = position()->marks.store_revision;
+    revision = position()->metadata.store_revision;
     with_envelope = _i == 1;
     grant(OLD_LEASE_RAISING_ID);
-    ck_assert_uint_eq(position()->marks.store_revision, revision);
+    ck_assert_uint_eq(position()->metadata.store_revision, revision);
 }
 END_TEST
 

@@ -283,7 +283,7 @@ START_TEST(free_pages_take_a_bounded_part_of_the_disk)
         propose(0, VALUE_MAX);
     apply_batch();
     drop_history();
-    for (unsigned commits = 0; kv_store_has_trash(s); commits++) {
+    for (unsigned commits = 0; kv_store_needs_trim(s); commits++) {
         ck_assert_int_eq(kv_store_commit(s), 0);
         ck_assert_uint_lt(commits, 1000);
     }

@@ -1,6 +1,7 @@
-/* test_split.c -- mixes of tiny and large rows, whose pages LMDB cannot split (store/lmdb/env_split.c),
- * with each size of pages that Linux has. The tests also require that they have met such pages,
- * where this version of LMDB has the fault. SEED chooses other mixes, which may meet none. */
+/* test_split.c -- mixes of tiny and large rows, whose pages LMDB cannot split
+ * (store/lmdb/env_split.c), with each size of pages that Linux has. The tests also require that
+ * they have met such pages, where this version of LMDB has the fault. SEED chooses other mixes,
+ * which may meet none. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

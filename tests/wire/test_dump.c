@@ -155,8 +155,8 @@ static struct bytes a_dump_amid_a_restore(void)
     return out;
 }
 
-/* Whether a record with this start is read back from a dump with these marks. */
-static bool carries_start(struct marks marks, uint64_t started_ms)
+/* Whether a record with this start is read back from a dump with this metadata. */
+static bool carries_start(struct metadata metadata, uint64_t started_ms)
 {
     struct record r = {.key = view_of_text("k"), .revision = 1, .ttl_ms = 5, .started_ms = started_ms};
     struct bytes out = {.limit = 1 << 20};
@@ -165,7 +165,7 @@ static bool carries_start(struct marks marks, uint64_t started_ms)
     struct reader *in = NULL;
     bool is_read = false;
 
-    h.marks = marks;
+    h.metadata = metadata;
     e = dump_encode_header(&h, &out);
     dump_encode_record(&e, &r);
     dump_encode_end(&e);
@@ -183,14 +183,14 @@ START_TEST(the_start_of_a_time_to_live_is_hashed_and_not_after_the_counter)
 {
     const struct record first = {.key = view_of_text("k"), .revision = 1, .ttl_ms = 5, .started_ms = 1};
     struct record renewed = first;
-    struct marks marks = {.store_revision = 1};
+    struct metadata metadata = {.store_revision = 1};
 
-    ck_assert(carries_start(marks, 0));
-    ck_assert(!carries_start(marks, 1)); /* format 3 */
-    marks_restart(&marks, 1, 0);
-    marks.elapsed_ms = 700;
-    ck_assert(carries_start(marks, 700));
-    ck_assert(!carries_start(marks, 701));
+    ck_assert(carries_start(metadata, 0));
+    ck_assert(!carries_start(metadata, 1)); /* format 3 */
+    metadata_restart(&metadata, 1, 0);
+    metadata.elapsed_ms = 700;
+    ck_assert(carries_start(metadata, 700));
+    ck_assert(!carries_start(metadata, 701));
     renewed.started_ms++;
     ck_assert_uint_ne(content_record_hash(&first), content_record_hash(&renewed));
 }

@@ -18,7 +18,7 @@
 #define RESPONSE_MAX_BYTES INT32_MAX /* of any message of protobuf */
 
 /* How far a walk through the range has come. */
-struct tally {
+struct walk_progress {
     uint64_t records; /* that belong into the response */
     bool has_more;    /* another one would, but for the limit */
     bool has_ended;
@@ -27,8 +27,8 @@ struct tally {
 struct list {
     struct service_range *range; /* NULL: it is not open yet, or any more */
     enum { LIST_FIRST_PART, LIST_MEASURING, LIST_LATER_PARTS } stage;
-    struct tally appended;
-    struct tally measured;
+    struct walk_progress appended;
+    struct walk_progress measured;
     uint64_t rest_bytes; /* of the records that were measured */
 };
 
@@ -49,7 +49,7 @@ static uint64_t limit_of(const struct etcd_range_request *q)
 }
 
 /* Ends the walk if the count shows that no further record is needed. */
-static void end_by_count(const struct etcd_range_request *q, const struct list *l, struct tally *t)
+static void end_by_count(const struct etcd_range_request *q, const struct list *l, struct walk_progress *t)
 {
     if (q->count_only) {
         t->has_ended = true;
@@ -60,7 +60,7 @@ static void end_by_count(const struct etcd_range_request *q, const struct list *
 }
 
 /* False: the walk has ended, or else the read has failed. */
-static bool take_record(struct rpc *r, range_reader *read, struct tally *t, struct record *out)
+static bool take_record(struct rpc *r, range_reader *read, struct walk_progress *t, struct record *out)
 {
     const struct etcd_range_request *q = &r->request.range;
     const struct list *l = r->kept;
@@ -86,7 +86,7 @@ static bool take_record(struct rpc *r, range_reader *read, struct tally *t, stru
 }
 
 /* The fields that follow the records. */
-static struct etcd_range_response end_of(const struct list *l, const struct tally *t)
+static struct etcd_range_response end_of(const struct list *l, const struct walk_progress *t)
 {
     return (struct etcd_range_response){.more = t->has_more, .count = (int64_t)service_range_count(l->range)};
 }

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "etcd/lock/errand.h"
+#include "etcd/lock/internal_request.h"
 #include "etcd/lock/key_watch.h"
 #include "etcd/lock/recipe.h"
 #include "front/http.h"
@@ -40,7 +40,7 @@ struct candidate {
      * client holds already. */
     bool must_withdraw;
     bool keeps_place; /* its rpc has ended only because this member stops */
-    struct errand errand;
+    struct internal_request internal_request;
     struct key_watch own, ahead;
 };
 
@@ -48,14 +48,14 @@ struct candidate {
 
 static void free_candidate(struct candidate *c)
 {
-    errand_clear(&c->errand);
+    internal_request_clear(&c->internal_request);
     recipe_keys_clear(&c->keys);
     bytes_clear(&c->key);
     free(c);
 }
 
 /* If it has failed, the key goes with its lease. */
-static void after_withdrawal(void *candidate, const struct errand_outcome *outcome)
+static void after_withdrawal(void *candidate, const struct internal_request_outcome *outcome)
 {
     (void)outcome;
     free_candidate(candidate);
@@ -70,12 +70,12 @@ static void leave(struct candidate *c)
         free_candidate(c);
         return;
     }
-    errand_clear(&c->errand);
-    recipe_if(&c->errand.request,
+    internal_request_clear(&c->internal_request);
+    recipe_if(&c->internal_request.request,
               &(struct etcd_compare){.key = key, .target = ETCD_TARGET_MOD, .mod_revision = c->put_revision});
-    recipe_then(&c->errand.request, "request_delete_range", &(struct etcd_delete_request){.key = key});
-    errand_begin(&c->errand, PATH_OF_TXN, after_withdrawal);
-    c->errand.until_ms += WITHDRAWAL_PATIENCE_MS - ERRAND_PATIENCE_MS;
+    recipe_then(&c->internal_request.request, "request_delete_range", &(struct etcd_delete_request){.key = key});
+    internal_request_begin(&c->internal_request, PATH_OF_TXN, after_withdrawal);
+    c->internal_request.until_ms += WITHDRAWAL_PATIENCE_MS - INTERNAL_REQUEST_PATIENCE_MS;
 }
 
 static void on_rpc_ended(struct rpc *r)
@@ -88,7 +88,7 @@ static void on_rpc_ended(struct rpc *r)
     key_watch_close(&c->own);
     key_watch_close(&c->ahead);
     if (c->is_putting)
-        c->errand.until_ms = 0; /* after_put leaves, when it is known whether there is a key */
+        c->internal_request.until_ms = 0; /* after_put leaves, once it knows of the key */
     else
         leave(c);
 }
@@ -128,7 +128,7 @@ static void lose_key(struct candidate *c)
 
 static void look(struct candidate *c);
 
-static void after_look(void *candidate, const struct errand_outcome *outcome)
+static void after_look(void *candidate, const struct internal_request_outcome *outcome)
 {
     struct candidate *c = candidate;
     struct etcd_txn_response txn;
@@ -165,9 +165,9 @@ static void look(struct candidate *c)
                                              .limit = 1,
                                              .keys_only = true};
 
-    recipe_then(&c->errand.request, "request_range", &own);
-    recipe_then(&c->errand.request, "request_range", &ahead);
-    errand_begin(&c->errand, PATH_OF_TXN, after_look);
+    recipe_then(&c->internal_request.request, "request_range", &own);
+    recipe_then(&c->internal_request.request, "request_range", &ahead);
+    internal_request_begin(&c->internal_request, PATH_OF_TXN, after_look);
 }
 
 static void on_watch_due(struct key_watch *w)
@@ -186,7 +186,7 @@ static void on_watch_due(struct key_watch *w)
 /* ---- the key ---- */
 
 /* The response is the leader's. If it does not decode, the look finds the create_revision. */
-static void note_put(struct candidate *c, const struct errand_outcome *outcome)
+static void note_put(struct candidate *c, const struct internal_request_outcome *outcome)
 {
     struct etcd_put_response put;
 
@@ -196,7 +196,7 @@ static void note_put(struct candidate *c, const struct errand_outcome *outcome)
         c->must_withdraw = true;
 }
 
-static void after_put(void *candidate, const struct errand_outcome *outcome)
+static void after_put(void *candidate, const struct internal_request_outcome *outcome)
 {
     struct candidate *c = candidate;
 
@@ -222,14 +222,14 @@ static void put_key(struct candidate *c)
     else
         bytes_printf(&c->key, "%" PRIx64, (uint64_t)lease);
     put.key = bytes_view(&c->key);
-    pb_encode(&c->errand.request, etcd_put_request, &put);
+    pb_encode(&c->internal_request.request, etcd_put_request, &put);
     c->is_putting = true;
-    errand_begin(&c->errand, PATH_OF_PUT, after_put);
+    internal_request_begin(&c->internal_request, PATH_OF_PUT, after_put);
 }
 
 /* ---- the beginning ---- */
 
-static void after_grant(void *candidate, const struct errand_outcome *outcome)
+static void after_grant(void *candidate, const struct internal_request_outcome *outcome)
 {
     struct candidate *c = candidate;
     struct etcd_lease_response granted;
@@ -245,8 +245,8 @@ static void after_grant(void *candidate, const struct errand_outcome *outcome)
 
 static void grant_lease(struct candidate *c)
 {
-    pb_encode(&c->errand.request, etcd_grant_request, &(struct etcd_grant_request){.TTL = OWN_LEASE_S});
-    errand_begin(&c->errand, PATH_OF_GRANT, after_grant);
+    pb_encode(&c->internal_request.request, etcd_grant_request, &(struct etcd_grant_request){.TTL = OWN_LEASE_S});
+    internal_request_begin(&c->internal_request, PATH_OF_GRANT, after_grant);
 }
 
 /* A reload of -users can take the right away at any time. */
@@ -269,7 +269,7 @@ void candidate_begin(struct rpc *r, const struct candidacy *asked)
     *c = (struct candidate){.rpc = r, .asked = *asked, .keys = keys, .key.limit = BYTES_NO_LIMIT};
     c->own = (struct key_watch){.watches = &r->api->watches, .on_due = on_watch_due, .owner = c};
     c->ahead = c->own;
-    errand_init(&c->errand, r, c);
+    internal_request_init(&c->internal_request, r, c);
     rpc_keep(r, &hooks, c);
     rpc_suspend(r);
     if (asked->lease == 0)

@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "etcd/kv/kv_response.h"
 #include "etcd/lock/election.h"
-#include "etcd/lock/errand.h"
+#include "etcd/lock/internal_request.h"
 #include "etcd/lock/key_watch.h"
 #include "etcd/lock/recipe.h"
 #include "wire/protobuf.h"
@@ -16,13 +16,13 @@
 struct observer {
     struct rpc *rpc;
     struct recipe_keys keys;
-    struct errand errand;
+    struct internal_request internal_request;
     struct key_watch watch;
     /* The mod_revision of the last response. 0: there was none, or its key is deleted. */
     int64_t sent_revision;
 };
 
-static void after_read(void *observer, const struct errand_outcome *outcome)
+static void after_read(void *observer, const struct internal_request_outcome *outcome)
 {
     struct observer *o = observer;
     struct rpc *r = o->rpc;
@@ -51,8 +51,8 @@ static void after_read(void *observer, const struct errand_outcome *outcome)
 
 static void read_leader(struct observer *o)
 {
-    recipe_ask_for_first(&o->errand.request, &o->keys);
-    errand_begin(&o->errand, PATH_OF_RANGE, after_read);
+    recipe_ask_for_first(&o->internal_request.request, &o->keys);
+    internal_request_begin(&o->internal_request, PATH_OF_RANGE, after_read);
 }
 
 /* A reload of -users can take the right away at any time. */
@@ -121,7 +121,7 @@ static void free_observer(struct rpc *r)
     struct observer *o = r->kept;
 
     key_watch_close(&o->watch);
-    errand_clear(&o->errand);
+    internal_request_clear(&o->internal_request);
     recipe_keys_clear(&o->keys);
     free(o);
 }
@@ -137,7 +137,7 @@ void election_handle_observe(struct rpc *r)
     o = xmalloc(sizeof *o);
     *o = (struct observer){.rpc = r, .keys = keys};
     o->watch = (struct key_watch){.watches = &r->api->watches, .on_due = on_watch_due, .owner = o};
-    errand_init(&o->errand, r, o);
+    internal_request_init(&o->internal_request, r, o);
     rpc_keep(r, &hooks, o);
     rpc_suspend(r);
     read_leader(o);

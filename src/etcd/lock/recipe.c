@@ -79,7 +79,7 @@ static enum grpc_status status_for_client(enum grpc_status inner)
     return inner;
 }
 
-bool recipe_check_outcome(struct rpc *r, const struct errand_outcome *outcome)
+bool recipe_check_outcome(struct rpc *r, const struct internal_request_outcome *outcome)
 {
     if (outcome->status != GRPC_OK) {
         rpc_fail_without_prefix(r, status_for_client(outcome->status), outcome->error);
@@ -89,11 +89,11 @@ bool recipe_check_outcome(struct rpc *r, const struct errand_outcome *outcome)
     return true;
 }
 
-/* ---- a method that is a single errand ---- */
+/* ---- a method that is a single internal request ---- */
 
 struct relay {
     struct rpc *rpc;
-    struct errand errand;
+    struct internal_request internal_request;
     recipe_respond *respond;
 };
 
@@ -101,12 +101,12 @@ static void free_relay(struct rpc *r)
 {
     struct relay *relay = r->kept;
 
-    errand_clear(&relay->errand);
-    stopwatch_split(&r->report.stopwatch, TIME_QUEUE, &relay->errand.spent);
+    internal_request_clear(&relay->internal_request);
+    stopwatch_split(&r->report.stopwatch, TIME_QUEUE, &relay->internal_request.spent);
     free(relay);
 }
 
-static void after_relayed(void *owner, const struct errand_outcome *outcome)
+static void after_relayed(void *owner, const struct internal_request_outcome *outcome)
 {
     struct relay *relay = owner;
 
@@ -122,10 +122,10 @@ void recipe_relay(struct rpc *r, const char *grpc_path, struct bytes *request, r
 
     relay->rpc = r;
     relay->respond = respond;
-    errand_init(&relay->errand, r, relay);
-    relay->errand.request = bytes_move(request);
-    errand_begin(&relay->errand, grpc_path, after_relayed);
-    r->course.writes = true; /* only the errand can say that nothing was applied */
+    internal_request_init(&relay->internal_request, r, relay);
+    relay->internal_request.request = bytes_move(request);
+    internal_request_begin(&relay->internal_request, grpc_path, after_relayed);
+    r->course.writes = true; /* only the internal request can say that nothing was applied */
     rpc_keep(r, &hooks, relay);
     rpc_suspend(r);
 }

@@ -1,8 +1,9 @@
 /* recipe.h -- what the services Lock and Election share.
  *
- * Both follow the recipe of etcd's libraries, by errands (errand.h) on the same keys, so that they
- * and those libraries exclude each other. Each candidate for NAME has the key NAME/LEASE, with the
- * id of its lease in hexadecimal. The one whose key was created first holds the lock, or leads. */
+ * Both follow the recipe of etcd's libraries, by internal requests (internal_request.h) on the same
+ * keys, so that they and those libraries exclude each other. Each candidate for NAME has the key
+ * NAME/LEASE, with the id of its lease in hexadecimal. The one whose key was created first holds
+ * the lock, or leads. */
 #ifndef ETCD_LOCK_RECIPE_H
 #define ETCD_LOCK_RECIPE_H
 
@@ -10,7 +11,7 @@
 
 #include "api_common/users.h"
 #include "base/bytes.h"
-#include "etcd/lock/errand.h"
+#include "etcd/lock/internal_request.h"
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 
@@ -40,10 +41,10 @@ void recipe_if(struct bytes *txn, const struct etcd_compare *condition);
 void recipe_then(struct bytes *txn, const char *op, const void *request);
 
 /* Gives the rpc the header of the outcome. False: it has given it the error. */
-bool recipe_check_outcome(struct rpc *r, const struct errand_outcome *outcome);
+bool recipe_check_outcome(struct rpc *r, const struct internal_request_outcome *outcome);
 
-/* For a method that is a single errand: takes the bytes of its request, and suspends the rpc. If
- * the errand succeeds, `respond` answers or fails the rpc. */
+/* For a method that is a single internal request: takes the bytes of its request, and suspends the
+ * rpc. If the internal request succeeds, `respond` answers or fails the rpc. */
 typedef void recipe_respond(struct rpc *r, struct view response);
 void recipe_relay(struct rpc *r, const char *grpc_path, struct bytes *request, recipe_respond *respond);
 recipe_respond recipe_respond_with_header;

@@ -1,6 +1,6 @@
 /* transport.h -- an rpc (rpc.h) as the code sees it that brings its requests and takes its
- * responses: grpc.c, gateway.c, forward.c, pipeline.c and errand.c. Only the event loop's thread
- * may call these functions. */
+ * responses: grpc.c, gateway.c, forward.c, pipeline.c and internal_request.c. Only the event loop's
+ * thread may call these functions. */
 #ifndef ETCD_RPC_TRANSPORT_H
 #define ETCD_RPC_TRANSPORT_H
 
@@ -12,7 +12,7 @@
 
 #include "api_common/context.h"
 #include "base/bytes.h"
-#include "etcd/lock/errand.h"
+#include "etcd/lock/internal_request.h"
 #include "etcd/rpc/rpc.h"
 #include "etcd/rpc/rpc_counts.h"
 #include "front/pool.h"
@@ -33,7 +33,7 @@ struct etcd {
     size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
     size_t partial_bytes;                           /* of all watches (watch_stream.h) */
     uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
-    struct errands errands;
+    struct internal_requests internal_requests;
     struct rpc_counts counts;
     atomic_size_t held_bytes; /* of all rpcs; offloaded steps read it */
 };

@@ -70,8 +70,8 @@ bool long_read_open(struct long_read *l, struct node *n, enum service_consistenc
     l->budget = budget_unlimited();
     l->budget.until_ms = l->budget.asked_ms + SERVICE_SCAN_MS;
     r->stamp.index = kv_read_txn_applied(l->txn);
-    r->marks = *kv_read_txn_marks(l->txn);
-    r->store_revision = r->marks.store_revision;
+    r->metadata = *kv_read_txn_metadata(l->txn);
+    r->store_revision = r->metadata.store_revision;
     return true;
 }
 
@@ -88,7 +88,7 @@ void long_read_close(struct long_read *l)
 
 static bool has_history(struct service_result *r)
 {
-    if (marks_have_history(&r->marks))
+    if (metadata_has_history(&r->metadata))
         return true;
     r->code = SERVICE_OLD_FORMAT;
     r->needed_format = FORMAT_HISTORY;
@@ -101,7 +101,7 @@ bool long_read_has_reached(uint64_t index, struct service_result *r)
         return true;
     r->code = SERVICE_INVALID;
     snprintf(r->text, sizeof r->text, "this cluster has not reached revision %" PRIu64 ": its latest is %" PRIu64,
-             index, r->marks.store_revision);
+             index, r->metadata.store_revision);
     return false;
 }
 
@@ -125,18 +125,19 @@ bool long_read_open_history(struct long_read *l, struct node *n, enum service_co
 /* `lacks` begins the sentence. */
 static void refuse_as_gone(const char *lacks, struct service_result *r)
 {
-    const bool has_time = r->marks.floor_ms != 0;
+    const bool has_time = r->metadata.floor_ms != 0;
 
     r->code = SERVICE_GONE;
     snprintf(r->text, sizeof r->text,
              "%s: it begins with the keys as they were at revision %" PRIu64 "%s%s (see THE HISTORY in raftd-http(7))",
-             lacks, r->marks.floor, has_time ? ", of " : "", has_time ? timestamp_of(r->marks.floor_ms).text : "");
+             lacks, r->metadata.floor, has_time ? ", of " : "",
+             has_time ? timestamp_of(r->metadata.floor_ms).text : "");
 }
 
 bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
 {
     CHECK(revision > 0);
-    if (marks_can_follow(&r->marks, revision - 1))
+    if (metadata_can_follow(&r->metadata, revision - 1))
         return true;
     refuse_as_gone("the history does not have the changes of that revision", r);
     return false;
@@ -149,7 +150,7 @@ static int find_revision(struct long_read *l, struct service_moment at, struct s
     if (at.kind == MOMENT_TIME)
         return kv_history_revision_at(l->txn, at.time_ms, &r->at);
     r->at = at.revision;
-    return at.revision >= r->marks.floor ? 0 : ERR_NOT_FOUND;
+    return at.revision >= r->metadata.floor ? 0 : ERR_NOT_FOUND;
 }
 
 bool long_read_open_at(struct long_read *l, struct node *n, enum service_consistency c, struct service_moment at,

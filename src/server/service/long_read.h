@@ -20,7 +20,8 @@ struct long_read {
     unsigned slot;
 };
 
-/* Waits as service_scan_barrier does. Sets all of *r, with the index and the marks of the store. */
+/* Waits as service_scan_barrier does. Sets all of *r, with the index and the metadata of the
+ * store. */
 bool long_read_open(struct long_read *l, struct node *n, enum service_consistency c, unsigned deadline_ms,
                     struct service_result *r);
 /* The same for a store that has a history, and has reached that index. */

@@ -17,11 +17,11 @@
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "server/service/condition.h"
+#include "wire/catch_up.h"
 #include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/content.h"
 #include "wire/entry.h"
-#include "wire/excerpt.h"
 
 #define SERVICE_DEADLINE_MS 5000 /* of a request, unless the caller gives another */
 #define SERVICE_KEY_MAX     4096
@@ -47,7 +47,7 @@ enum service_code {
     SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
     SERVICE_RESTORED_APART,   /* a restored member beside another cluster refuses keys */
     SERVICE_OLD_FORMAT,       /* it needs a changeover, to `needed_format`; not applied */
-    SERVICE_GONE,             /* the history does not reach back so far: see text and marks */
+    SERVICE_GONE,             /* the history does not reach back so far: see text and metadata */
     SERVICE_FAILED            /* this server failed: text says what */
 };
 
@@ -80,7 +80,7 @@ struct service_result {
     uint64_t revision;
     uint64_t store_revision;        /* that the read saw, or after the write */
     uint64_t at;                    /* the revision as of which the past was read */
-    struct marks marks;             /* of the store that a scan reads */
+    struct metadata metadata;       /* of the store that a scan reads */
     uint64_t floor;                 /* of the history, as the read saw it; 0: there is none */
     bool created;                   /* the key is new, or the member was added by this call */
     struct record found;            /* the key that was read; revision 0: none */
@@ -247,7 +247,7 @@ enum service_code service_time_left(struct node *n, const struct record *found, 
 struct feed_reach {
     raft_index first; /* the least revision at which one may begin */
     raft_index last;  /* the last entry that is applied */
-    struct marks marks;
+    struct metadata metadata;
 };
 
 /* The feed of watches asks these without waiting. The first two return a reference, or NULL. */
@@ -260,9 +260,9 @@ struct feed_source {
 };
 /* After a call of its `changes`, service_notifier tells of the next ones. */
 struct feed_source service_feed(struct node *n);
-/* Waits until the store has published e->needed, and fills the excerpt. False: it has not, and a
- * later try may work. */
-bool service_read_excerpt(struct node *n, const atomic_bool *is_cancelled, struct excerpt *e);
+/* Waits until the store has published e->needed, and fills the catch-up batch. False: it has not,
+ * and a later try may work. */
+bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e);
 /* Whether it can apply changes: it knows a leader, is not stalled, and its store is neither
  * quarantined nor full. */
 bool service_follows(struct node *n);

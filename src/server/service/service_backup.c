@@ -99,7 +99,7 @@ bool service_backup_read(struct service_backup *b, size_t size, struct bytes *ou
 bool service_backup_has_long_key(const struct service_backup *b)
 {
     struct reader *r = dump_file_reader(b->file);
-    const bool may_have = dump_read_header(r) && marks_format(&r->header.marks) >= FORMAT_HISTORY;
+    const bool may_have = dump_read_header(r) && metadata_format(&r->header.metadata) >= FORMAT_HISTORY;
     struct record record;
     bool has = false;
 

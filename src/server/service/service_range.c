@@ -56,13 +56,13 @@ static int open_txn(struct node *n, raft_index index, const struct service_range
 
 static bool has_revision(const struct kv_read_txn *t, raft_index revision, struct command_result *result)
 {
-    const struct marks *marks = kv_read_txn_marks(t);
+    const struct metadata *metadata = kv_read_txn_metadata(t);
 
-    *result = (struct command_result){.outcome = COMMAND_DONE, .store_revision = marks->store_revision};
-    if (revision == marks->store_revision || marks_can_show(marks, revision))
+    *result = (struct command_result){.outcome = COMMAND_DONE, .store_revision = metadata->store_revision};
+    if (revision == metadata->store_revision || metadata_can_show(metadata, revision))
         return true;
     result->outcome = COMMAND_ABSENT;
-    result->absent = revision > marks->store_revision ? COMMAND_FUTURE_REVISION : COMMAND_PAST_REVISION;
+    result->absent = revision > metadata->store_revision ? COMMAND_FUTURE_REVISION : COMMAND_PAST_REVISION;
     return false;
 }
 

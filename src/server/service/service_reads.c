@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "server/service/service_private.h"
-#include "store/kv/kv_excerpt.h"
+#include "store/kv/kv_catch_up.h"
 #include "store/kv/kv_history.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
@@ -68,7 +68,7 @@ static bool reads_only_past(struct view steps, struct service_revisions *out)
 bool service_keeps_revision(struct node *n, raft_index revision)
 {
     struct shared *s = node_lock(n);
-    const bool is_kept = marks_have_history(&s->store.marks) && marks_can_read(&s->store.marks, revision);
+    const bool is_kept = metadata_has_history(&s->store.metadata) && metadata_can_read(&s->store.metadata, revision);
 
     node_unlock_unchanged(n, &s);
     return is_kept;
@@ -78,9 +78,9 @@ bool service_keeps_revision(struct node *n, raft_index revision)
  * published store may not know of the latest compaction. */
 static bool has_past(struct node *n, const struct kv_read_txn *t, const struct service_revisions *past)
 {
-    const struct marks *marks = kv_read_txn_marks(t);
+    const struct metadata *metadata = kv_read_txn_metadata(t);
 
-    return marks_have_history(marks) && marks->store_revision >= past->newest &&
+    return metadata_has_history(metadata) && metadata->store_revision >= past->newest &&
            service_keeps_revision(n, past->oldest);
 }
 
@@ -113,7 +113,7 @@ void service_note_read(struct node *n, const struct kv_read_txn *t, int err, str
 {
     if (t != NULL) {
         r->store_revision = kv_read_txn_store_revision(t);
-        r->floor = kv_read_txn_marks(t)->floor;
+        r->floor = kv_read_txn_metadata(t)->floor;
     }
     if (err == ERR_TIMEOUT)
         r->code = SERVICE_UNKNOWN;
@@ -180,12 +180,12 @@ static int hash_keys_at(struct kv_read_txn *t, struct budget *budget, raft_index
 
 static int hash_keys(struct kv_read_txn *t, struct budget *budget, struct service_keys_hash *keys)
 {
-    const struct marks *marks = kv_read_txn_marks(t);
-    const raft_index revision = keys->revision != 0 ? keys->revision : marks->store_revision;
+    const struct metadata *metadata = kv_read_txn_metadata(t);
+    const raft_index revision = keys->revision != 0 ? keys->revision : metadata->store_revision;
 
-    if (revision > marks->store_revision || !marks_can_read(marks, revision))
+    if (revision > metadata->store_revision || !metadata_can_read(metadata, revision))
         return ERR_NOT_FOUND;
-    if (marks_have_history(marks))
+    if (metadata_has_history(metadata))
         return hash_keys_at(t, budget, revision, &keys->hash);
     keys->hash = kv_read_txn_records_hash(t); /* as the members of 0.2.0 in its cluster answer */
     return 0;
@@ -205,7 +205,7 @@ void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budge
 bool service_hide_hash(struct node *n, struct content_hash *hash)
 {
     struct shared *s = node_lock(n);
-    const struct hash_key key = s->store.marks.hash_key;
+    const struct hash_key key = s->store.metadata.hash_key;
 
     node_unlock_unchanged(n, &s);
     hash->value = hash_key_is_set(key) ? content_hmac(key, *hash) : 0;
@@ -267,7 +267,7 @@ static bool is_quarantined(struct node *n)
     return quarantined;
 }
 
-bool service_read_excerpt(struct node *n, const atomic_bool *is_cancelled, struct excerpt *e)
+bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e)
 {
     struct budget budget = budget_unlimited();
     struct service_result result = {.code = SERVICE_OK};
@@ -279,7 +279,7 @@ bool service_read_excerpt(struct node *n, const atomic_bool *is_cancelled, struc
     budget.is_cancelled = is_cancelled;
     err = service_open_after(n, e->needed, &budget, &t);
     if (err == 0)
-        err = kv_excerpt_read(t, &budget, e);
+        err = kv_catch_up_read(t, &budget, e);
     end_read(n, t, err, &result);
     /* The only voter of a cluster goes on with a damaged store. */
     e->is_damaged = err == ERR_CORRUPT && !is_quarantined(n);

@@ -2,9 +2,10 @@
  *
  * First the backup is verified and written to a file without a name, as a dump. Then the leader
  * proposes it as ordinary entries: a begin, parts of about a megabyte, an end (wire/command.h;
- * store/kv/kv_restore.c applies them). Each one is committed and applied before the next is proposed,
- * so writes of other clients can come between them. Parts are gathered beside the store. Only the
- * end makes them visible, all at once, and it has no effect if a part was lost with a leader.
+ * store/kv/kv_restore.c applies them). Each one is committed and applied before the next is
+ * proposed, so writes of other clients can come between them. Parts are gathered beside the store.
+ * Only the end makes them visible, all at once, and it has no effect if a part was lost with a
+ * leader.
  *
  * If the backup is of another cluster, the log first leaps above its revisions (state/leap.h). So
  * from store format 5 on the keys can keep their version and the revision of their creation.
@@ -103,7 +104,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     struct record record;
     int err = dump_file_create_nameless(u->file);
 
-    marks_restart(&header.marks, FILE_REVISION, 0);
+    metadata_restart(&header.metadata, FILE_REVISION, 0);
     e = dump_encode_header(&header, &u->part);
     if (err == 0 && reader_begin_backup(in) && in->header.restoring != 0)
         reader_fail(in, ERR_FORMAT, DUMP_NO_BACKUP);
@@ -150,7 +151,7 @@ static uint64_t bytes_in_store(const struct upload *u)
  * that this one has not reached; 0: they cannot. */
 static raft_index leap_for(const struct dump_header *h, const struct service_stamp *here)
 {
-    const raft_index above = marks_index_above(h->position.index, clock_wall_ns() / NS_PER_MS);
+    const raft_index above = metadata_index_above(h->position.index, clock_wall_ns() / NS_PER_MS);
 
     if (h->cluster == 0 && h->position.index == 0)
         return 0; /* lines that come from no cluster */
@@ -162,7 +163,7 @@ static raft_index leap_for(const struct dump_header *h, const struct service_sta
 /* Whether the store has the format and the space for the file. */
 static bool store_takes(struct upload *u, const struct dump_header *h, struct service_result *r)
 {
-    r->needed_format = MAX(u->format, h->marks.store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST);
+    r->needed_format = MAX(u->format, h->metadata.store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST);
     service_stamp(u->node, &r->stamp);
     u->leap = leap_for(h, &r->stamp);
     if (u->leap != 0)

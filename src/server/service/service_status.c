@@ -55,9 +55,9 @@ void service_status(struct node *n, struct service_status *out)
     out->store_hash_index = s->integrity.last.index;
     out->store_quarantined = s->integrity.quarantined;
     out->full = s->space.full || s->space.exhausted;
-    out->history_floor = s->store.marks.floor;
-    out->history_floor_ms = s->store.marks.floor_ms;
-    out->history_bytes = s->store.marks.kept.bytes;
+    out->history_floor = s->store.metadata.floor;
+    out->history_floor_ms = s->store.metadata.floor_ms;
+    out->history_bytes = s->store.metadata.kept.bytes;
     out->records_scrubbed = s->integrity.scrubbed;
     out->scrub_passes = s->integrity.passes;
     out->records_damaged = s->integrity.damaged;

@@ -80,7 +80,7 @@ static bool are_too_many(const struct shared *s)
     if (oldest == newest)
         return false;
     bytes = l->bytes - size_of(oldest) - size_of(newest);
-    if (!marks_have_history(&s->store.marks))
+    if (!metadata_has_history(&s->store.metadata))
         return are_too_many_without_history(bytes, l->previous_bytes - oldest->previous_bytes - newest->previous_bytes);
     if (size_of(oldest) + size_of(newest) > CHANGES_BYTES_MAX)
         return true;
@@ -129,9 +129,9 @@ struct changes *change_lists_after(struct shared *s, raft_index index)
 
 struct feed_reach change_lists_reach(const struct shared *s)
 {
-    const struct marks *marks = &s->store.marks;
+    const struct metadata *metadata = &s->store.metadata;
 
-    return (struct feed_reach){.first = marks_have_history(marks) ? marks->first : first_without_history(s),
+    return (struct feed_reach){.first = metadata_has_history(metadata) ? metadata->first : first_without_history(s),
                                .last = s->change_lists.last,
-                               .marks = *marks};
+                               .metadata = *metadata};
 }

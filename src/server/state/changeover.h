@@ -15,7 +15,7 @@
 struct shared;
 
 struct changeover {
-    /* Of the cluster, as far as this member has applied. Unlike the store's marks it does not go
+    /* Of the cluster, as far as this member has applied. Unlike the store's metadata it does not go
      * back when a commit fails for want of space. */
     unsigned format;
     struct hash_key hash_key; /* random: the cluster's, if this member proposes FORMAT_LEAPS */

@@ -185,7 +185,7 @@ static void run_counter_if_needed(struct shared *s, raft_time now)
 /* Of a record that has no countdown yet. */
 static uint64_t stored_left_ms(const struct shared *s, raft_time now, const struct record *r)
 {
-    const uint64_t times_from_ms = BROKEN(RESTORED_TIME_GOES_ON) ? 0 : s->store.marks.times_from_ms;
+    const uint64_t times_from_ms = BROKEN(RESTORED_TIME_GOES_ON) ? 0 : s->store.metadata.times_from_ms;
     const uint64_t started_ms = MAX(r->started_ms, times_from_ms);
     const uint64_t counter_ms = elapsed_now_ms(s, now);
 

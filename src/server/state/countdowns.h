@@ -15,7 +15,7 @@
  * - The counter begins at 0 after the changeover, and so after all renewals that had no entry.
  *   Records from before it have the start 0.
  * - A backup, or the member of raftd recover, may lack renewals. So no time counts from
- *   before a restore (marks.times_from_ms).
+ *   before a restore (metadata.times_from_ms).
  * - A countdown ends before the deletion of its key is proposed, and a key without a countdown
  *   cannot be renewed. The store is searched only when it shows that deletion, so the countdown
  *   does not come back.

@@ -39,7 +39,7 @@ void elapsed_stop(struct shared *s)
 uint64_t elapsed_now_ms(const struct shared *s, raft_time now)
 {
     const struct elapsed *counter = &s->countdowns.elapsed;
-    const uint64_t stored_ms = s->store.marks.elapsed_ms;
+    const uint64_t stored_ms = s->store.metadata.elapsed_ms;
 
     if (!runs(s))
         return stored_ms;

@@ -129,7 +129,7 @@ void integrity_found_history_damage(struct shared *s, raft_index revision)
 {
     char text[KV_REASON_MAX];
 
-    s->integrity.damaged_history = s->store.marks.store_revision;
+    s->integrity.damaged_history = s->store.metadata.store_revision;
     snprintf(text, sizeof text, "the history is damaged: revision=%llu", (unsigned long long)revision);
     integrity_quarantine(s, text);
 }
@@ -171,7 +171,7 @@ enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *
 /* ---- deciding ---- */
 
 /* How the voters compare with a member that differs from this leader at some index. */
-struct tally {
+struct agreement {
     unsigned with_it;
     unsigned with_us;       /* they agreed with the leader there, or later where the difference was
                              * the same */
@@ -188,9 +188,9 @@ static bool is_majority(const struct shared *s, unsigned voters)
  * need not agree there: the leader's store may have been wrong until the key was written again. So
  * agreement counts only at an index at which the difference existed, too: it was reported there,
  * or the same one before and after. */
-static struct tally count_voters(const struct shared *s, const struct reported_hash *o)
+static struct agreement count_voters(const struct shared *s, const struct reported_hash *o)
 {
-    struct tally t = {0};
+    struct agreement t = {0};
 
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const struct member *m = &s->membership.latest.list[i];
@@ -239,7 +239,7 @@ static void judge(struct shared *s, struct peer *p)
 {
     struct reported_hash *o = &p->reported;
     char reason[KV_REASON_MAX];
-    struct tally t;
+    struct agreement t;
 
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++) {
         const struct reported_hash *other = &s->peers[i].reported;

@@ -15,7 +15,7 @@
 #define FREEING_MS     1000u /* for all members to apply a floor and return the first pages */
 #define LOSS_LOG_MS    60000u
 
-static const struct space_report unlimited = {.affords = UINT64_MAX, .growth = UINT64_MAX};
+static const struct space_report unlimited = {.capacity = UINT64_MAX, .growth = UINT64_MAX};
 
 static uint64_t minus(uint64_t a, uint64_t b)
 {
@@ -41,7 +41,7 @@ void retention_note_space(struct shared *s, const struct kv_space *space)
 {
     const uint64_t spare = minus(space->on_disk, SETS_RESERVED * s->space.largest + bytes_unapplied(s));
 
-    s->retention.own.affords = MIN(spare, space->beside_data);
+    s->retention.own.capacity = MIN(spare, space->beside_data);
     s->retention.own.growth = spare / PAGE_OVERHEAD;
 }
 
@@ -65,8 +65,8 @@ void retention_review_reports(struct shared *s, raft_time now)
     for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
         if (p->id == 0 || p->non_member || now >= p->space.counts_until)
             continue;
-        if (p->space.theirs.affords < r->others.affords) {
-            r->others.affords = p->space.theirs.affords;
+        if (p->space.theirs.capacity < r->others.capacity) {
+            r->others.capacity = p->space.theirs.capacity;
             r->poorest = p->id;
         }
         r->others.growth = MIN(r->others.growth, p->space.theirs.growth);
@@ -82,13 +82,13 @@ raft_time retention_report_due(const struct shared *s, const struct peer *p)
 {
     const struct space_report *own = &s->retention.own;
 
-    if (!marks_have_history(&s->store.marks) || p->non_member)
+    if (!metadata_has_history(&s->store.metadata) || p->non_member)
         return RAFT_NEVER;
     if (!raft_is_leader(s->raft) && raft_leader(s->raft) != p->id)
         return RAFT_NEVER;
     if (p->space.told_in != raft_current_term(s->raft))
         return 0;
-    if (is_news(own->affords, p->space.ours.affords) || is_news(own->growth, p->space.ours.growth))
+    if (is_news(own->capacity, p->space.ours.capacity) || is_news(own->growth, p->space.ours.growth))
         return 0;
     return p->space.repeat_at;
 }
@@ -103,11 +103,11 @@ void retention_next_report(struct shared *s, raft_time now, struct peer *p, stru
 
 /* ---- what a leader makes of it ---- */
 
-uint64_t retention_affordable(const struct shared *s)
+uint64_t retention_capacity(const struct shared *s)
 {
     const struct retention *r = &s->retention;
 
-    return retention_is_displaced(s) ? 0 : MIN(r->own.affords, r->others.affords);
+    return retention_is_displaced(s) ? 0 : MIN(r->own.capacity, r->others.capacity);
 }
 
 /* The bound is on the size of the history after the entry, so all entries in flight share one
@@ -115,7 +115,7 @@ uint64_t retention_affordable(const struct shared *s)
 uint64_t retention_room(const struct shared *s)
 {
     const uint64_t growth = MIN(s->retention.own.growth, s->retention.others.growth);
-    const uint64_t kept = s->store.marks.kept.bytes;
+    const uint64_t kept = s->store.metadata.kept.bytes;
 
     if (growth == 0)
         return 0; /* not even in place of what a floor in flight drops */
@@ -135,12 +135,12 @@ void retention_note_freeing(struct shared *s, raft_time now)
 
 bool retention_frees_space(const struct shared *s, raft_time now)
 {
-    return s->store.marks.kept.bytes > retention_affordable(s) || now < s->retention.freeing_until;
+    return s->store.metadata.kept.bytes > retention_capacity(s) || now < s->retention.freeing_until;
 }
 
 bool retention_displace(struct shared *s, uint64_t lacking)
 {
-    if (lacking == 0 || lacking > s->store.marks.kept.bytes)
+    if (lacking == 0 || lacking > s->store.metadata.kept.bytes)
         return false;
     s->retention.displaced_in = raft_current_term(s->raft);
     return true;

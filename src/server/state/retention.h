@@ -1,12 +1,12 @@
-/* retention.h -- how much history the members can afford. The task that raises the floor for that,
- * and for -history-time and -history-size, is tasks/retainer.c.
+/* retention.h -- how much history the members have room for. The task that raises the floor for
+ * that, and for -history-time and -history-size, is tasks/retainer.c.
  *
  * The history gives way to data. Each member works out from its free space how much history it
- * affords, and by how much that may grow at once (wire/space_report.h). Both figures reach 0 before
- * the member is full. Followers report them to their leader, and the leader its own to them, since
- * a leader that is full hands over. The leader goes by the least figures: it raises the floor to
- * the first, and puts a bound from the second into each entry. A member that has fallen silent does
- * not count. If it returns with too little space, it waits as it would for data. */
+ * has room for, and by how much that may grow at once (wire/space_report.h). Both figures reach 0
+ * before the member is full. Followers report them to their leader, and the leader its own to them,
+ * since a leader that is full hands over. The leader goes by the least figures: it raises the floor
+ * to the first, and puts a bound from the second into each entry. A member that has fallen silent
+ * does not count. If it returns with too little space, it waits as it would for data. */
 #ifndef SERVER_STATE_RETENTION_H
 #define SERVER_STATE_RETENTION_H
 
@@ -34,7 +34,7 @@ struct retention {
 
     struct space_report own;
     struct space_report others; /* the least figures of the reports that count */
-    raft_id poorest;            /* the other member that affords least; 0: none has reported */
+    raft_id poorest;            /* the other member with the least capacity; 0: none has reported */
     /* The term in which a write needs the history's space; cleared by the retainer. */
     raft_term displaced_in;
     /* Until then the pages of a dropped history may still be on their way back to a disk. */
@@ -44,10 +44,10 @@ struct retention {
     /* The retainer's. */
     raft_index proposed; /* its last entry */
     raft_term proposed_in;
-    raft_index looked;          /* store.published at its last look */
-    uint64_t looked_affordable; /* retention_affordable at that time */
-    raft_time next_at;          /* the earliest time of the next look */
-    raft_time ages_at;          /* when it looks for what has become too old */
+    raft_index looked;        /* store.published at its last look */
+    uint64_t looked_capacity; /* retention_capacity at that time */
+    raft_time next_at;        /* the earliest time of the next look */
+    raft_time ages_at;        /* when it looks for what has become too old */
     raft_time space_logged_until;
 };
 
@@ -65,8 +65,8 @@ void retention_next_report(struct shared *s, raft_time now, struct peer *p, stru
 
 /* ---- what a leader makes of it ---- */
 
-/* Bytes of history that all members afford. */
-uint64_t retention_affordable(const struct shared *s);
+/* Bytes of history that all members have room for. */
+uint64_t retention_capacity(const struct shared *s);
 /* For envelope.history_room of the next entry. */
 uint64_t retention_room(const struct shared *s);
 /* The history begins to give way, for want of space. */

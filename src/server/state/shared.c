@@ -91,8 +91,8 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     s->store.readable = p->applied.index;
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
-    s->store.marks = p->marks;
-    changeover_note_format(s, marks_format(&p->marks));
+    s->store.metadata = p->metadata;
+    changeover_note_format(s, metadata_format(&p->metadata));
     change_lists_reset(s, p->applied.index);
     requests_superseded(s, p->applied.index);
     if (p->config_index > s->self.joined && membership_find(&s->membership, s->self.id) == NULL)

@@ -118,9 +118,10 @@ struct shared {
 
     /* How far the store is. The applier, but for the last two. */
     struct {
-        raft_index applied; /* in the open transaction, or published */
-        struct marks marks; /* as of that entry */
-        /* When the applier next commits for kv_store_has_trash alone; RAFT_NEVER: there is none. */
+        raft_index applied;       /* in the open transaction, or published */
+        struct metadata metadata; /* as of that entry */
+        /* When the applier next commits for kv_store_needs_trim alone; RAFT_NEVER: there is
+         * none. */
         raft_time trim_at;
         /* Found by reads of one key (kv_store_readable). */
         raft_index readable;

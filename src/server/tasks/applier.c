@@ -72,8 +72,8 @@ struct applier_job {
     uint64_t hashes[APPLY_ENTRIES_MAX];
     struct changes *changes;
     uint64_t store_bytes, history_pending;
-    struct marks marks;
-    bool has_trash;
+    struct metadata metadata;
+    bool needs_trim;
     bool commits_early;
     struct kv_space space; /* after a commit */
     uint64_t commit_us;    /* that it took */
@@ -342,8 +342,8 @@ static void applier_work(void *job)
     }
     j->store_bytes = kv_store_used(j->c.kv);
     j->history_pending = kv_store_history_pending(j->c.kv);
-    j->marks = kv_store_marks(j->c.kv);
-    j->has_trash = kv_store_has_trash(j->c.kv);
+    j->metadata = kv_store_metadata(j->c.kv);
+    j->needs_trim = kv_store_needs_trim(j->c.kv);
     j->commits_early = kv_store_commits_early(j->c.kv);
     j->store_readable = kv_store_readable(j->c.kv);
 }
@@ -400,10 +400,10 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
  * changes are not known, which otherwise holds only for a restore and the changeover. */
 static bool has_lost_history(const struct applier_job *j)
 {
-    const raft_index floor = j->marks.floor;
+    const raft_index floor = j->metadata.floor;
     const struct entry *e = NULL;
 
-    if (j->marks.first == floor || floor < j->first || floor >= j->first + j->count)
+    if (j->metadata.first == floor || floor < j->first || floor >= j->first + j->count)
         return false;
     e = j->entries[floor - j->first];
     return entry_type(e) == RAFT_COMMAND && command_op_of(e) != COMMAND_RESTORE_END &&
@@ -437,7 +437,7 @@ static void applier_applied(struct shared *s, raft_time now, struct applier_job 
     s->store.has_backlog = s->store.applied < j->last;
     integrity_applied(s, j->first, j->count, j->hashes);
     if (has_lost_history(j))
-        retention_note_loss(s, now, j->marks.floor);
+        retention_note_loss(s, now, j->metadata.floor);
     if (!j->again)
         announce(s, now, j);
 }
@@ -499,7 +499,7 @@ static void applier_leaped(struct shared *s, raft_time now, struct applier_job *
     requests_superseded(s, to);
     j->changes = changes_new(entry.index);
     j->changes->last = to;
-    j->changes->store_revision = j->marks.store_revision;
+    j->changes->store_revision = j->metadata.store_revision;
     change_lists_add(s, j->changes);
 }
 
@@ -574,8 +574,8 @@ static void applier_done(struct shared *s, raft_time now, void *job)
     s->space.commits_early = j->commits_early;
     s->store.may_decide = false;
     s->store.unpublished_history = j->history_pending;
-    s->store.marks = j->marks;
-    s->store.trim_at = j->has_trash ? now + TRIM_PAUSE_MS : RAFT_NEVER;
+    s->store.metadata = j->metadata;
+    s->store.trim_at = j->needs_trim ? now + TRIM_PAUSE_MS : RAFT_NEVER;
     if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM) {
         retention_note_space(s, &j->space);
         histogram_count(&s->counters.store_commits, &histogram_disk_scale, j->commit_us);

@@ -1,5 +1,5 @@
 /* retainer.c -- the task of a leader that raises the floor of the history, by COMMAND_FLOOR: for
- * what is older than -history-time, beyond -history-size, or more than a member affords
+ * what is older than -history-time, beyond -history-size, or more than a member has room for
  * (state/retention.h).
  *
  * It has one entry in flight, and proposes none while there is nothing to drop. It asks the store
@@ -26,7 +26,7 @@
 struct retainer_job {
     struct task_context c;
     uint64_t time_ms, size; /* as in struct retention */
-    uint64_t affordable;
+    uint64_t capacity;
     raft_index floor; /* at first the present one */
     bool is_wanted;   /* an entry with that floor */
     bool for_space;   /* the options would have kept more */
@@ -43,7 +43,7 @@ static void retainer_clear(void *job)
 
 /* Whether the changes of the store's revision are not kept, so that no watch can begin there. An
  * entry with the present floor then makes an empty revision. */
-static bool lacks_last_revision(const struct marks *m)
+static bool lacks_last_revision(const struct metadata *m)
 {
     return m->first > m->store_revision;
 }
@@ -51,14 +51,14 @@ static bool lacks_last_revision(const struct marks *m)
 /* Other members get a new store from their leader. A lone voter can only drop its history. */
 static bool must_drop_damage(const struct shared *s)
 {
-    return s->integrity.damaged_history >= s->store.marks.first && !shared_has_other_voter(s);
+    return s->integrity.damaged_history >= s->store.metadata.first && !shared_has_other_voter(s);
 }
 
 static bool may_propose(const struct shared *s)
 {
     const struct retention *r = &s->retention;
 
-    if (!raft_is_leader(s->raft) || !marks_have_history(&s->store.marks))
+    if (!raft_is_leader(s->raft) || !metadata_has_history(&s->store.metadata))
         return false;
     if (shared_is_ending(s) || integrity_is_quarantined(s))
         return false;
@@ -67,23 +67,23 @@ static bool may_propose(const struct shared *s)
 
 static bool is_too_large(const struct shared *s)
 {
-    const uint64_t kept = s->store.marks.kept.bytes;
+    const uint64_t kept = s->store.metadata.kept.bytes;
 
     if (s->retention.size != 0 && kept > s->retention.size)
         return true;
-    return kept > retention_affordable(s);
+    return kept > retention_capacity(s);
 }
 
 /* Whether another look may find more to drop than the last one. */
 static bool may_find_more(const struct shared *s)
 {
-    return s->store.published != s->retention.looked || retention_affordable(s) < s->retention.looked_affordable;
+    return s->store.published != s->retention.looked || retention_capacity(s) < s->retention.looked_capacity;
 }
 
 static raft_time retainer_due(const struct shared *s, unsigned which)
 {
     const struct retention *r = &s->retention;
-    const struct marks *m = &s->store.marks;
+    const struct metadata *m = &s->store.metadata;
 
     (void)which;
     if (!may_propose(s))
@@ -105,16 +105,16 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     CHECK(j->entry == NULL);
     j->time_ms = r->time_ms;
     j->size = r->size;
-    j->affordable = retention_affordable(s);
-    j->floor = s->store.marks.floor;
-    j->is_wanted = lacks_last_revision(&s->store.marks);
+    j->capacity = retention_capacity(s);
+    j->floor = s->store.metadata.floor;
+    j->is_wanted = lacks_last_revision(&s->store.metadata);
     j->for_space = false;
     if (must_drop_damage(s)) {
         j->floor = FLOOR_OF_ALL;
         j->is_wanted = true;
     }
     r->looked = s->store.published;
-    r->looked_affordable = j->affordable;
+    r->looked_capacity = j->capacity;
     r->ages_at = now + (r->time_ms != 0 ? MIN(r->time_ms / AGE_LOOKS, AGE_LOOK_MS) : AGE_LOOK_MS);
     if (retention_is_displaced(s))
         retention_begin_freeing(s, now);
@@ -138,7 +138,7 @@ static int floor_within(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
     struct history_revision overhang;
     int err = kv_history_floor_for_size(t, bytes, out);
 
-    if (err != 0 || kv_read_txn_marks(t)->kept.bytes <= bytes)
+    if (err != 0 || kv_read_txn_metadata(t)->kept.bytes <= bytes)
         return err;
     err = find_overhang(t, bytes - bytes / SLACK_PART, &overhang);
     if (err == 0)
@@ -156,7 +156,7 @@ static bool is_recent(uint64_t time_ms, uint64_t now_ms)
  * lies across a multiple of the size, counted from the history's end. */
 static int find_oversize(struct kv_read_txn *t, uint64_t size, uint64_t now_ms, raft_index *out)
 {
-    for (uint64_t sizes = (kv_read_txn_marks(t)->kept.bytes - 1) / size; sizes > 0; sizes--) {
+    for (uint64_t sizes = (kv_read_txn_metadata(t)->kept.bytes - 1) / size; sizes > 0; sizes--) {
         struct history_revision overhang;
         int err = find_overhang(t, sizes * size, &overhang);
 
@@ -174,7 +174,7 @@ static int floor_for_size(struct kv_read_txn *t, uint64_t size, uint64_t now_ms,
 {
     int err = 0;
 
-    if (kv_read_txn_marks(t)->kept.bytes <= size)
+    if (kv_read_txn_metadata(t)->kept.bytes <= size)
         return 0;
     err = find_oversize(t, size, now_ms, out);
     return err == ERR_NOT_FOUND ? floor_within(t, size, out) : err;
@@ -183,7 +183,7 @@ static int floor_for_size(struct kv_read_txn *t, uint64_t size, uint64_t now_ms,
 static int choose_floor(struct retainer_job *j, struct kv_read_txn *t, uint64_t now_ms)
 {
     raft_index by_time = 0, by_size = 0, by_space = 0, by_options = 0;
-    int err = floor_within(t, j->affordable, &by_space);
+    int err = floor_within(t, j->capacity, &by_space);
 
     if (err == 0 && j->size != 0)
         err = floor_for_size(t, j->size, now_ms, &by_size);
@@ -206,7 +206,7 @@ static int look(struct retainer_job *j)
     int err = kv_read_txn_open(j->c.kv, &t);
 
     /* The changeover may be applied, but not published yet. */
-    if (err == 0 && marks_have_history(kv_read_txn_marks(t)))
+    if (err == 0 && metadata_has_history(kv_read_txn_metadata(t)))
         err = choose_floor(j, t, j->c.envelopes->wall_ms(j->c.envelopes->clock));
     kv_read_txn_close(t);
     return err;
@@ -226,7 +226,7 @@ static void retainer_work(void *job)
 static void log_want_of_space(struct shared *s, raft_time now, const struct retainer_job *j)
 {
     struct retention *r = &s->retention;
-    const bool is_other = r->others.affords < r->own.affords;
+    const bool is_other = r->others.capacity < r->own.capacity;
     const struct member *poorest = is_other ? membership_find(&s->membership, r->poorest) : NULL;
 
     if (now < r->space_logged_until)
@@ -234,7 +234,7 @@ static void log_want_of_space(struct shared *s, raft_time now, const struct reta
     r->space_logged_until = now + SPACE_LOG_MS;
     log_warn("the history is shortened for want of space: member=%s floor=%llu affordable-bytes=%llu",
              poorest != NULL ? poorest->name : s->self.name, (unsigned long long)j->floor,
-             (unsigned long long)j->affordable);
+             (unsigned long long)j->capacity);
 }
 
 /* False: not now. */
@@ -264,7 +264,7 @@ static void retainer_done(struct shared *s, raft_time now, void *job)
     bool must_repeat = j->err != 0 && j->err != ERR_CORRUPT;
 
     if (j->err == ERR_CORRUPT)
-        integrity_found_history_damage(s, s->store.marks.first);
+        integrity_found_history_damage(s, s->store.metadata.first);
     if (j->entry != NULL && !propose(s, now, j))
         must_repeat = true;
     entry_unref(j->entry);

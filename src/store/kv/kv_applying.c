@@ -13,7 +13,7 @@
 
 bool kv_applying_is_changed_over(const struct kv_applying *a)
 {
-    return marks_format(a->marks) >= FORMAT_ATTRIBUTES;
+    return metadata_format(a->metadata) >= FORMAT_ATTRIBUTES;
 }
 
 int kv_applying_lacks(struct kv_applying *a, enum command_absence what)
@@ -47,14 +47,14 @@ static bool raises_revision(const struct kv_applying *a, const struct record *ch
 {
     if (!changed->is_lease)
         return true;
-    return marks_format(a->marks) < FORMAT_HISTORY && record_lease_id(changed->key) == OLD_LEASE_RAISING_ID;
+    return metadata_format(a->metadata) < FORMAT_HISTORY && record_lease_id(changed->key) == OLD_LEASE_RAISING_ID;
 }
 
 static bool keeps_history(const struct kv_applying *a, const struct record *changed)
 {
-    if (!marks_have_history(a->marks) || a->tables->rows.append == NULL)
+    if (!metadata_has_history(a->metadata) || a->tables->rows.append == NULL)
         return false;
-    if (a->index < a->marks->first)
+    if (a->index < a->metadata->first)
         return false; /* an earlier change of this entry has found no room */
     return !changed->is_lease;
 }
@@ -68,12 +68,12 @@ static int append_row(struct kv_applying *a, const struct key_change *change, co
                               .old.revision = old->revision,
                               .origin = a->origin};
 
-    if (a->marks->kept.bytes + history_row_bytes(&row, old) > a->history_room && !BROKEN(ROOM_IGNORED)) {
-        marks_restart(a->marks, a->index, a->origin.time_ms);
+    if (a->metadata->kept.bytes + history_row_bytes(&row, old) > a->history_room && !BROKEN(ROOM_IGNORED)) {
+        metadata_restart(a->metadata, a->index, a->origin.time_ms);
         return 0;
     }
-    a->marks->changed_ms = a->origin.time_ms;
-    history_count_row(a->marks, &row, old);
+    a->metadata->changed_ms = a->origin.time_ms;
+    history_count_row(a->metadata, &row, old);
     return rows->append(rows->context, &row, old);
 }
 
@@ -85,7 +85,7 @@ static int write_change(struct kv_applying *a, enum key_event kind, const struct
     CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
     change.keeps_revision = !raises_revision(a, next);
     if (kv_applying_is_changed_over(a) && !change.keeps_revision)
-        a->marks->store_revision = a->index;
+        a->metadata->store_revision = a->index;
 
     if (!next->is_lease)
         change.number = a->changed_keys++;
@@ -113,7 +113,7 @@ static bool continues(const struct kv_applying *a, const struct record *old)
     /* A record that is older than the entry has smaller numbers, unless it is damaged. */
     if (old->created > a->index)
         return false;
-    if (marks_format(a->marks) < FORMAT_HISTORY)
+    if (metadata_format(a->metadata) < FORMAT_HISTORY)
         return old->version <= a->index;
     return old->version < RECORD_VERSION_MAX; /* a restore may have brought it from elsewhere */
 }
@@ -125,7 +125,7 @@ int kv_applying_set(struct kv_applying *a, const struct record *old, struct reco
         next.ttl_ms = 0;
     }
     next.revision = a->index;
-    next.started_ms = next.ttl_ms != 0 && !BROKEN(SET_WITHOUT_START) ? a->marks->elapsed_ms : 0;
+    next.started_ms = next.ttl_ms != 0 && !BROKEN(SET_WITHOUT_START) ? a->metadata->elapsed_ms : 0;
     if (continues(a, old)) {
         next.created = old->created;
         next.version = old->version + 1;
@@ -143,13 +143,13 @@ int kv_applying_renew(struct kv_applying *a, struct view key, const struct recor
     int err = 0;
 
     CHECK(old->ttl_ms != 0);
-    if (a->tables->renew == NULL || old->started_ms == a->marks->elapsed_ms)
+    if (a->tables->renew == NULL || old->started_ms == a->metadata->elapsed_ms)
         return 0;
     bytes_append(&value, old->value.data, old->value.size);
     next.key = key;
     next.value = bytes_view(&value);
     if (!BROKEN(RENEWAL_WITHOUT_START))
-        next.started_ms = a->marks->elapsed_ms;
+        next.started_ms = a->metadata->elapsed_ms;
     err = a->tables->renew(a->tables->context, &next);
     bytes_clear(&value);
     return err;

@@ -15,7 +15,7 @@
 
 struct kv_applying {
     const struct kv_tables *tables;
-    struct marks *marks; /* with the changes so far */
+    struct metadata *metadata; /* with the changes so far */
     struct command_result *result;
     struct bytes *output; /* of a transaction (wire/txn_output.h); NULL: no client waits */
 

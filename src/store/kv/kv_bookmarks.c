@@ -92,11 +92,11 @@ void kv_bookmarks_add(struct kv_bookmarks *all, struct key_span keys, struct boo
 }
 
 /* A file that a snapshot has replaced may have differed from those of the other members. */
-static bool is_usable(const struct bookmark *b, unsigned file, const struct marks *marks)
+static bool is_usable(const struct bookmark *b, unsigned file, const struct metadata *metadata)
 {
     if (file == 0 || b->made_in.file != file)
         return false;
-    return marks_can_show(marks, b->count.revision);
+    return metadata_can_show(metadata, b->count.revision);
 }
 
 static uint64_t distance(const struct item *item, raft_index revision)
@@ -107,14 +107,14 @@ static uint64_t distance(const struct item *item, raft_index revision)
 }
 
 bool kv_bookmarks_take(struct kv_bookmarks *all, struct key_span keys, raft_index revision, unsigned file,
-                       const struct marks *marks, struct bookmark *out)
+                       const struct metadata *metadata, struct bookmark *out)
 {
     struct items discarded = TAILQ_HEAD_INITIALIZER(discarded);
     struct item *best = NULL;
 
     pthread_mutex_lock(&all->lock);
     for (struct item *item = TAILQ_FIRST(&all->items); item != NULL; item = TAILQ_NEXT(item, link)) {
-        if (!is_for(item, keys) || !is_usable(&item->bookmark, file, marks))
+        if (!is_for(item, keys) || !is_usable(&item->bookmark, file, metadata))
             continue;
         if (best == NULL || distance(item, revision) <= distance(best, revision))
             best = item;

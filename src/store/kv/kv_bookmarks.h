@@ -10,7 +10,7 @@
 
 #include "store/kv/kv_count.h"
 #include "store/kv/kv_past.h"
-#include "wire/marks.h"
+#include "wire/metadata.h"
 
 /* One state of the store, as a read transaction has it. */
 struct kv_version {
@@ -32,9 +32,9 @@ void kv_bookmarks_free(struct kv_bookmarks *all); /* NULL is fine */
 
 /* Takes over the cursor. One without a cursor replaces others of its kind for these keys. */
 void kv_bookmarks_add(struct kv_bookmarks *all, struct key_span keys, struct bookmark b);
-/* Of those for exactly these keys whose revision can be read in that file with those marks, finds
+/* Of those for exactly these keys whose revision can be read in that file with that metadata, finds
  * the nearest to `revision`. If it has a cursor it is removed, and the caller owns the cursor. */
 bool kv_bookmarks_take(struct kv_bookmarks *all, struct key_span keys, raft_index revision, unsigned file,
-                       const struct marks *marks, struct bookmark *out);
+                       const struct metadata *metadata, struct bookmark *out);
 
 #endif

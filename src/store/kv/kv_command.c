@@ -86,8 +86,8 @@ static int apply(struct kv_applying *a, const struct command *c)
     case COMMAND_SET_MANY:
         return apply_many(a, c->value);
     case COMMAND_FORMAT:
-        if (c->format > marks_format(a->marks)) /* a second changeover has no effect */
-            marks_change_over(a->marks, (unsigned)c->format, a->index, c->envelope.origin.time_ms, c->hash_key);
+        if (c->format > metadata_format(a->metadata)) /* a second changeover has no effect */
+            metadata_change_over(a->metadata, (unsigned)c->format, a->index, c->envelope.origin.time_ms, c->hash_key);
         return 0;
     case COMMAND_TXN:
     case COMMAND_EXPIRE:
@@ -117,15 +117,16 @@ static int apply(struct kv_applying *a, const struct command *c)
  * same, it has no effect. */
 static bool comes_too_early(const struct kv_applying *a, const struct command *c)
 {
-    return c->op != COMMAND_FORMAT && command_format(a->entry) > marks_format(a->marks);
+    return c->op != COMMAND_FORMAT && command_format(a->entry) > metadata_format(a->metadata);
 }
 
 int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
-                     struct marks *marks, struct changes *changes, struct bytes *output, struct command_result *result)
+                     struct metadata *metadata, struct changes *changes, struct bytes *output,
+                     struct command_result *result)
 {
     struct kv_applying a = {
         .tables = tables,
-        .marks = marks,
+        .metadata = metadata,
         .result = result,
         .output = output,
         .entry = e,
@@ -139,13 +140,13 @@ int kv_command_apply(const struct kv_tables *tables, const struct entry *e, cons
 
     CHECK(!command_is_restore(c));
     *result = (struct command_result){.outcome = COMMAND_DONE, .key_revision = a.index};
-    command_note_time(c, marks);
-    a.origin.time_ms = marks->latest_ms;
+    command_note_time(c, metadata);
+    a.origin.time_ms = metadata->latest_ms;
     if (comes_too_early(&a, c))
         result->outcome = COMMAND_FAILED_CONDITION;
     else
         err = apply(&a, c);
-    changes->store_revision = marks->store_revision;
-    result->store_revision = marks->store_revision;
+    changes->store_revision = metadata->store_revision;
+    result->store_revision = metadata->store_revision;
     return err;
 }

@@ -10,12 +10,13 @@
 #include "wire/entry.h"
 
 /* Applies the command `c` of entry `e`, which is no part of a restore, and adds its changes to
- * `changes`. *marks move on with them. Errors are those of the tables, or ERR_CORRUPT for a command
- * that does not decode; some keys may have been written then.
+ * `changes`. *metadata moves on with them. Errors are those of the tables, or ERR_CORRUPT for a
+ * command that does not decode; some keys may have been written then.
  *
  * A transaction appends to *output. If no client waits for it, `output` is NULL: the effect is the
  * same, but its READs are not run, nor the comparisons that it skips. */
 int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
-                     struct marks *marks, struct changes *changes, struct bytes *output, struct command_result *result);
+                     struct metadata *metadata, struct changes *changes, struct bytes *output,
+                     struct command_result *result);
 
 #endif

@@ -18,9 +18,9 @@
 struct deciding {
     struct kv_store *store;
     struct entry *const *entries;
-    struct changes *changes; /* of the entries so far */
-    struct marks marks;      /* only the format, and the store's revision after them */
-    struct bytes value;      /* of the record that was found last */
+    struct changes *changes;  /* of the entries so far */
+    struct metadata metadata; /* only the format, and the store's revision after them */
+    struct bytes value;       /* of the record that was found last */
 };
 
 /* The recent changes have no order of keys, and no index of leases. So a range is an error, which
@@ -68,17 +68,17 @@ static bool is_about_single_keys(enum command_op op)
     return false;
 }
 
-/* Sets d->marks. False: reads do not show the store as of the entry before the first. */
+/* Sets d->metadata. False: reads do not show the store as of the entry before the first. */
 static bool begin(struct deciding *d, unsigned format)
 {
     struct kv_as_of as_of = {0};
     int err = kv_store_as_of(d->store, &as_of);
 
-    /* marks_format tells the formats apart by the numbers that are not 0. */
+    /* metadata_format tells the formats apart by the numbers that are not 0. */
     if (format >= FORMAT_ATTRIBUTES)
-        d->marks.store_revision = MAX(as_of.store_revision, 1);
+        d->metadata.store_revision = MAX(as_of.store_revision, 1);
     if (format >= FORMAT_HISTORY)
-        d->marks.first = 1;
+        d->metadata.first = 1;
     return err == 0 && kv_store_readable(d->store) == d->changes->first - 1;
 }
 
@@ -98,7 +98,7 @@ static bool decide_next(struct deciding *d, const struct entry *e, struct comman
         return false;
     if (!is_about_single_keys(c.op))
         return false;
-    if (kv_command_apply(&tables, e, &c, &d->marks, d->changes, &d->changes->outputs, result) != 0)
+    if (kv_command_apply(&tables, e, &c, &d->metadata, d->changes, &d->changes->outputs, result) != 0)
         return false;
     /* A client must not learn of a change that its next read would not show. */
     readable = kv_recent_add(kv_store_recent(d->store), d->entries, d->changes, offset);

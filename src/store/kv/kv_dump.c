@@ -105,10 +105,10 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     h->cluster = cluster;
     h->position = p.applied;
     h->config_index = p.config_index;
-    h->marks = p.marks;
+    h->metadata = p.metadata;
     if (kind == DUMP_OF_BACKUP) {
-        marks_note_restore(&h->marks, p.marks.store_revision);
-        h->marks.hash_key = (struct hash_key){0, 0}; /* it stays among the members */
+        metadata_note_restore(&h->metadata, p.metadata.store_revision);
+        h->metadata.hash_key = (struct hash_key){0, 0}; /* it stays among the members */
     }
     h->members = p.members;
     h->restoring = kind == DUMP_OF_SNAPSHOT ? t->state.restoring.begin : 0;
@@ -118,7 +118,7 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     if (err == 0)
         err = write_records(&d, t);
     /* A store whose content does not match its hash is not given to other members. */
-    if (err == 0 && d.encoder.hash + content_marks_hash(&p.marks) != p.hash)
+    if (err == 0 && d.encoder.hash + content_metadata_hash(&p.metadata) != p.hash)
         err = ERR_CORRUPT;
     /* With the records of a restore in progress, a member that gets the snapshot continues it. */
     if (err == 0 && h->restoring != 0) {
@@ -183,7 +183,7 @@ static int put_installed(struct kv_store *s, MDB_txn *txn, const struct kv_posit
     int err = 0;
 
     state->applied = p->applied;
-    state->marks = p->marks;
+    state->metadata = p->metadata;
     state->config = content_config_hash(p->config_index, &p->members);
     err = put_position(s, txn, state);
     members_encode(&p->members, &members);
@@ -208,7 +208,7 @@ static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cur
     const struct kv_leases leases = {.env = l->fresh,
                                      .txn = live->records.table.txn,
                                      .table = r->staged ? TABLE_2 : TABLE_1,
-                                     .format = marks_format(&l->as->marks)};
+                                     .format = metadata_format(&l->as->metadata)};
     uint64_t *sum = r->staged ? &l->state.restoring.sum : &l->state.records;
 
     if (r->staged)
@@ -228,7 +228,7 @@ static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
     struct record old;
     int err = 0;
 
-    if (l->as->marks.kept.bytes == 0)
+    if (l->as->metadata.kept.bytes == 0)
         return 0;
     while (l->r->offset < end && dump_read_row(l->r, &row, &old))
         kv_rows_hold(sink, &row, &old, content_record_hash(&old));
@@ -252,7 +252,7 @@ static int load_piece(struct loading *l)
     kv_cursors_open(&live, l->fresh, txn, TABLE_1);
     kv_cursors_open(&partial, l->fresh, txn, TABLE_2);
     if (l->r->count == 0)
-        err = env_put_format(l->fresh, txn, marks_format(&l->as->marks));
+        err = env_put_format(l->fresh, txn, metadata_format(&l->as->metadata));
     if (err == 0)
         err = load_rows(l, txn, end);
     while (err == 0 && !l->r->ended && l->r->offset < end) {
@@ -301,14 +301,14 @@ static int replace(struct loading *l)
     if (err == 0)
         err = load_all(l);
     if (err == 0) {
-        kv_note_floor(s, l->state.marks.floor);
+        kv_note_floor(s, l->state.metadata.floor);
         err = env_swap(s->env, l->fresh);
     }
     env_discard_shadow(s->env, l->fresh);
     if (err != 0)
         return err;
     s->state = l->state;
-    s->has_trash = false;
+    s->needs_trim = false;
     kv_note_committed(s, l->usage);
     kv_recent_restart(s->recent, s->state.applied.index);
     kv_update_free_space(s);
@@ -328,7 +328,7 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
         err = ERR_INVALID;
     if (err == 0) {
         const struct kv_position as = {
-            .applied = h->position, .config_index = h->config_index, .members = h->members, .marks = h->marks};
+            .applied = h->position, .config_index = h->config_index, .members = h->members, .metadata = h->metadata};
 
         err = replace(&(struct loading){.store = s, .r = r, .cancel = cancel, .as = &as});
     }
@@ -362,7 +362,7 @@ int kv_store_move(struct kv_store *s, const struct kv_position *as)
 {
     const int err = env_write(s->env, write_move, &(struct moving){s, as});
 
-    s->has_trash = marks_have_history(&as->marks);
+    s->needs_trim = metadata_has_history(&as->metadata);
     return err == 0 ? env_sync(s->env) : err;
 }
 
@@ -386,7 +386,7 @@ int kv_store_leap(struct kv_store *s, const struct entry *e, uint64_t *hash)
 
     CHECK(s->open.txn == NULL);
     CHECK(command_decode(entry_payload(e), &c) == 0);
-    command_note_time(&c, &state.marks);
+    command_note_time(&c, &state.metadata);
     state.applied = (struct raft_pos){.index = command_leap_of(e), .term = entry_pos(e).term};
     env_work_begin(s->env);
     err = env_write(s->env, write_leap, &(struct leaping){s, &state});

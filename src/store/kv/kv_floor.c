@@ -19,8 +19,8 @@ static int find_revision(const struct kv_rows *rows, raft_index revision, struct
     return err;
 }
 
-/* The totals of all rows before that revision, which is not below marks->first. */
-static int totals_before(const struct kv_rows *rows, const struct marks *marks, raft_index revision,
+/* The totals of all rows before that revision, which is not below metadata->first. */
+static int totals_before(const struct kv_rows *rows, const struct metadata *metadata, raft_index revision,
                          struct history_totals *out)
 {
     struct history_row row;
@@ -29,25 +29,25 @@ static int totals_before(const struct kv_rows *rows, const struct marks *marks, 
     if (err == 0)
         *out = row.before;
     else if (err == ERR_NOT_FOUND)
-        *out = history_totals_of_all(marks);
+        *out = history_totals_of_all(metadata);
     else
         return err;
     return 0;
 }
 
-static int describe(const struct kv_rows *rows, const struct marks *marks, raft_index revision,
+static int describe(const struct kv_rows *rows, const struct metadata *metadata, raft_index revision,
                     struct history_revision *out)
 {
     struct history_row last, first;
     struct history_totals after;
     int err = rows->find(rows->context, (struct history_place){revision, UINT64_MAX}, ROW_BEFORE, &last);
 
-    if (err == 0 && last.place.revision < marks->first)
+    if (err == 0 && last.place.revision < metadata->first)
         return ERR_NOT_FOUND;
     if (err == 0)
         err = find_revision(rows, last.place.revision, &first);
     if (err == 0)
-        err = totals_before(rows, marks, last.place.revision + 1, &after);
+        err = totals_before(rows, metadata, last.place.revision + 1, &after);
     if (err != 0)
         return err;
     *out = (struct history_revision){.revision = last.place.revision,
@@ -59,7 +59,7 @@ static int describe(const struct kv_rows *rows, const struct marks *marks, raft_
 
 /* ---- the commands ---- */
 
-static int raise_floor(const struct kv_rows *rows, struct marks *m, raft_index floor)
+static int raise_floor(const struct kv_rows *rows, struct metadata *m, raft_index floor)
 {
     struct history_revision last = {.time_ms = m->floor_ms};
     struct history_totals dropped;
@@ -84,7 +84,7 @@ static int raise_floor(const struct kv_rows *rows, struct marks *m, raft_index f
 }
 
 /* It reads no row, so it also rids a store of damaged ones. */
-static void drop_all(struct marks *m)
+static void drop_all(struct metadata *m)
 {
     m->dropped = history_totals_of_all(m);
     m->kept = (struct history_totals){0, 0};
@@ -95,7 +95,7 @@ static void drop_all(struct marks *m)
 
 int kv_floor_apply(struct kv_applying *a, raft_index floor)
 {
-    struct marks *m = a->marks;
+    struct metadata *m = a->metadata;
     int err = 0;
 
     if (floor > m->store_revision)
@@ -109,7 +109,7 @@ int kv_floor_apply(struct kv_applying *a, raft_index floor)
 
 int kv_floor_compact(struct kv_applying *a, raft_index floor)
 {
-    struct marks *m = a->marks;
+    struct metadata *m = a->metadata;
 
     if (floor <= m->compacted || (floor < m->floor && BROKEN(COMPACT_AT_ANY_FLOOR)))
         return kv_applying_lacks(a, COMMAND_PAST_REVISION);
@@ -130,8 +130,8 @@ static int find_border(struct kv_read_txn *t, bool (*is_old)(const struct histor
                        uint64_t limit, struct border *out)
 {
     const struct kv_rows *rows = &kv_read_txn_tables(t, NULL)->rows;
-    const struct marks *marks = kv_read_txn_marks(t);
-    raft_index begin = marks->first, end = marks->store_revision + 1;
+    const struct metadata *metadata = kv_read_txn_metadata(t);
+    raft_index begin = metadata->first, end = metadata->store_revision + 1;
     struct border border = {0, 0};
 
     while (begin < end) {
@@ -167,13 +167,13 @@ static bool begins_before(const struct history_row *first, uint64_t bytes)
 
 int kv_history_revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out)
 {
-    const struct marks *marks = kv_read_txn_marks(t);
+    const struct metadata *metadata = kv_read_txn_metadata(t);
     struct border border;
-    int err = time_ms < marks->floor_ms ? ERR_NOT_FOUND : find_border(t, was_made_by, time_ms, &border);
+    int err = time_ms < metadata->floor_ms ? ERR_NOT_FOUND : find_border(t, was_made_by, time_ms, &border);
 
     if (err != 0)
         return err;
-    *out = border.first_new == 0 ? marks->store_revision : MAX(border.last_old, marks->floor);
+    *out = border.first_new == 0 ? metadata->store_revision : MAX(border.last_old, metadata->floor);
     return 0;
 }
 
@@ -185,7 +185,7 @@ int kv_history_floor_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_inde
     if (err != 0)
         return err;
     if (border.last_old == 0)
-        *out = kv_read_txn_marks(t)->floor;
+        *out = kv_read_txn_metadata(t)->floor;
     else if (border.first_new == border.last_old + 1)
         *out = border.last_old; /* no other revision shows the keys as of that time */
     else
@@ -195,18 +195,18 @@ int kv_history_floor_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_inde
 
 int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
-    const struct marks *marks = kv_read_txn_marks(t);
+    const struct metadata *metadata = kv_read_txn_metadata(t);
     struct border border = {0, 0};
     int err = 0;
 
-    if (marks->kept.bytes > bytes)
-        err = find_border(t, begins_before, history_totals_of_all(marks).bytes - bytes, &border);
+    if (metadata->kept.bytes > bytes)
+        err = find_border(t, begins_before, history_totals_of_all(metadata).bytes - bytes, &border);
     if (err == 0)
-        *out = border.last_old != 0 ? border.last_old + 1 : marks->floor;
+        *out = border.last_old != 0 ? border.last_old + 1 : metadata->floor;
     return err;
 }
 
 int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out)
 {
-    return describe(&kv_read_txn_tables(t, NULL)->rows, kv_read_txn_marks(t), revision, out);
+    return describe(&kv_read_txn_tables(t, NULL)->rows, kv_read_txn_metadata(t), revision, out);
 }

@@ -1,5 +1,6 @@
 /* kv_floor.h -- the two commands that raise the floor of the history (wire/command.h). They only
- * move the marks; each member deletes the rows later, by itself. Errors are those of the tables. */
+ * move the metadata; each member deletes the rows later, by itself. Errors are those of the
+ * tables. */
 #ifndef STORE_KV_KV_FLOOR_H
 #define STORE_KV_KV_FLOOR_H
 

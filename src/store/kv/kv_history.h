@@ -19,27 +19,27 @@
 /* ---- times and sizes (kv_floor.c); each is a binary search, and needs no budget ---- */
 
 /* The last revision that was made by that time; the store's revision if no change came later.
- * ERR_NOT_FOUND: the time is before marks.floor_ms. */
+ * ERR_NOT_FOUND: the time is before metadata.floor_ms. */
 int kv_history_revision_at(struct kv_read_txn *t, uint64_t time_ms, raft_index *out);
 /* The highest floor that keeps all changes after that time, and reads as of it. The next two may
  * give the store's revision plus 1, which COMMAND_FLOOR takes. With nothing to drop they give
- * marks.floor. */
+ * metadata.floor. */
 int kv_history_floor_for_time(struct kv_read_txn *t, uint64_t time_ms, raft_index *out);
-/* The lowest floor with which marks.kept.bytes is at most `bytes`. */
+/* The lowest floor with which metadata.kept.bytes is at most `bytes`. */
 int kv_history_floor_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out);
 
 struct history_revision {
     raft_index revision;
     uint64_t time_ms;
-    uint64_t changes, bytes; /* its rows, and what they count in marks.kept.bytes */
+    uint64_t changes, bytes; /* its rows, and what they count in metadata.kept.bytes */
 };
 /* The last revision with changes that is not above `revision`. ERR_NOT_FOUND: none is kept. */
 int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct history_revision *out);
 
 /* ---- the keys as of a revision (kv_past.c) ---- */
 
-/* A cursor over the keys of `keys`, in their order. marks_can_read must hold for the revision. It
- * takes a few megabytes at most. */
+/* A cursor over the keys of `keys`, in their order. metadata_can_read must hold for the revision.
+ * It takes a few megabytes at most. */
 struct kv_past;
 struct kv_past *kv_past_open(struct kv_read_txn *t, struct budget *budget, raft_index revision, struct key_span keys);
 /* The record is valid until the next call. ERR_NOT_FOUND at the end. */
@@ -51,7 +51,7 @@ void kv_past_close(struct kv_past *p); /* NULL is fine */
 struct history_query {
     struct key_span keys; /* its bytes must outlive the cursor */
     /* The changes at the places begin..end, as far as they are kept: the caller checks
-     * marks_can_follow. */
+     * metadata_can_follow. */
     struct history_place begin, end;
     /* NULL, or a further choice among the changes of `keys`. It is asked once for each, in order,
      * but ahead of kv_replay_next, and also for changes that are then left to the rest. */

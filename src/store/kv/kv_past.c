@@ -406,8 +406,8 @@ struct kv_past *kv_past_new_descending(const struct kv_tables *tables, raft_inde
 
 struct kv_past *kv_past_open(struct kv_read_txn *t, struct budget *budget, raft_index revision, struct key_span keys)
 {
-    CHECK(marks_have_history(kv_read_txn_marks(t)));
-    CHECK(marks_can_read(kv_read_txn_marks(t), revision));
+    CHECK(metadata_has_history(kv_read_txn_metadata(t)));
+    CHECK(metadata_can_read(kv_read_txn_metadata(t), revision));
     return kv_past_new(kv_read_txn_tables(t, budget), revision, keys);
 }
 

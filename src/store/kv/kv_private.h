@@ -30,15 +30,15 @@ struct kv_restoring {
 /* The store as of one entry, besides its records and members. */
 struct kv_state {
     struct raft_pos applied;
-    uint64_t records, config; /* its hash is the sum of these two and that of the marks */
-    struct marks marks;
+    uint64_t records, config; /* its hash is the sum of these two and that of the metadata */
+    struct metadata metadata;
     struct kv_restoring restoring;
     uint64_t stream_end; /* of the history's old records (kv_rows.c) */
 };
 
 static inline uint64_t kv_state_hash(const struct kv_state *state)
 {
-    return state->records + state->config + content_marks_hash(&state->marks);
+    return state->records + state->config + content_metadata_hash(&state->metadata);
 }
 
 /* Reads the rows of the history in one transaction (kv_rows.c). All zero: it has not begun. */
@@ -60,7 +60,7 @@ struct kv_row_writer {
 /* Whether the store has format 4, in which records have attributes and each table has an index. */
 static inline bool kv_is_changed_over(const struct kv_state *state)
 {
-    return marks_format(&state->marks) >= FORMAT_ATTRIBUTES;
+    return metadata_format(&state->metadata) >= FORMAT_ATTRIBUTES;
 }
 
 /* A table of keys and its index of leases, in one transaction. */
@@ -113,7 +113,7 @@ struct kv_store {
     /* The same two for the history, which those leave out. */
     atomic_ullong history_used;
     uint64_t history_committed;
-    bool has_trash;          /* rows below the floor are left */
+    bool needs_trim;         /* rows below the floor are left */
     unsigned returns_left;   /* further commits that may return free pages to the disk */
     atomic_ullong floor;     /* the highest that an applied entry has set, for struct kv_as_of */
     atomic_ullong disk_free; /* bytes, at the time disk_looked_at (clock_now_ms) */
@@ -143,7 +143,7 @@ static inline void kv_note_floor(struct kv_store *s, raft_index floor)
 static inline struct kv_leases kv_open_leases(const struct kv_store *s, unsigned table)
 {
     return (struct kv_leases){
-        .env = s->env, .txn = s->open.txn, .table = table, .format = marks_format(&s->open.state.marks)};
+        .env = s->env, .txn = s->open.txn, .table = table, .format = metadata_format(&s->open.state.metadata)};
 }
 
 /* The same in a read transaction, for the table that it reads. */
@@ -153,7 +153,7 @@ static inline struct kv_leases kv_read_leases(const struct kv_read_txn *t)
                               .txn = t->reader->txn,
                               .reader = t->reader,
                               .table = t->table,
-                              .format = marks_format(&t->state.marks)};
+                              .format = metadata_format(&t->state.metadata)};
 }
 
 /* ---- kv_record.c ---- */
@@ -205,7 +205,7 @@ void kv_rows_clear(struct kv_row_writer *w);
  * others are left. */
 int kv_rows_finish(struct kv_store *s, bool *has_more);
 /* Shows each row from the floor on, with its old record, until `visit` returns an error.
- * ERR_CORRUPT: one is damaged, or they do not add up to the marks. */
+ * ERR_CORRUPT: one is damaged, or they do not add up to the metadata. */
 typedef int kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
 int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);
 uint64_t kv_rows_used(struct env *e, MDB_txn *txn); /* bytes of both tables */

@@ -181,10 +181,10 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
     if (err != 0)
         return err;
     if (pass->last == 0)
-        pass->last = t->state.marks.store_revision;
-    if (pass->next.revision < t->state.marks.first)
-        pass->next = (struct history_place){t->state.marks.first, 0};
-    if (!marks_have_history(&t->state.marks))
+        pass->last = t->state.metadata.store_revision;
+    if (pass->next.revision < t->state.metadata.first)
+        pass->next = (struct history_place){t->state.metadata.first, 0};
+    if (!metadata_has_history(&t->state.metadata))
         err = ERR_NOT_FOUND;
     while (err == 0 && *looked < most && size < bytes) {
         err = scrub_row(&kv_read_txn_tables(t, NULL)->rows, pass, &buffer);

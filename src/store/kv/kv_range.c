@@ -27,7 +27,7 @@ struct kv_range {
 
 static struct kv_version version_of(const struct kv_read_txn *t)
 {
-    return (struct kv_version){.file = t->file, .store_revision = t->state.marks.store_revision};
+    return (struct kv_version){.file = t->file, .store_revision = t->state.metadata.store_revision};
 }
 
 /* ---- the count ---- */
@@ -114,23 +114,23 @@ int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_
                   struct kv_range **out)
 {
     const struct kv_tables *tables = kv_read_txn_tables(t, budget);
-    const struct marks *marks = &t->state.marks;
+    const struct metadata *metadata = &t->state.metadata;
     struct kv_range *r = xcalloc(1, sizeof *r);
     struct bookmark b = {.cursor = NULL};
     bool has_bookmark = false, is_later_page = false;
     int err = 0;
 
-    CHECK(query->revision == marks->store_revision || marks_can_show(marks, query->revision));
+    CHECK(query->revision == metadata->store_revision || metadata_can_show(metadata, query->revision));
     r->bookmarks = t->store->bookmarks;
     bytes_init(&r->bounds, BYTES_NO_LIMIT);
     bytes_init(&r->marked_edge, BYTES_NO_LIMIT);
     r->query = *query;
     r->query.keys = key_span_copy(query->keys, &r->bounds);
-    has_bookmark = kv_bookmarks_take(r->bookmarks, query->keys, query->revision, t->file, marks, &b);
+    has_bookmark = kv_bookmarks_take(r->bookmarks, query->keys, query->revision, t->file, metadata, &b);
     is_later_page = b.cursor != NULL;
     if (is_later_page)
         take_cursor(r, &b);
-    err = count_keys(r, tables, marks->store_revision, has_bookmark ? &b.count : NULL);
+    err = count_keys(r, tables, metadata->store_revision, has_bookmark ? &b.count : NULL);
     if (err != 0) {
         kv_range_close(r);
         return err;
@@ -184,7 +184,7 @@ void kv_range_return(struct kv_range *r)
 
 bool kv_range_can_move(const struct kv_range *r, const struct kv_read_txn *t)
 {
-    return marks_can_show(&t->state.marks, r->query.revision);
+    return metadata_can_show(&t->state.metadata, r->query.revision);
 }
 
 /* Each file has the old records at other places, and an earlier state lacks some. */

@@ -19,7 +19,7 @@
 
 struct kv_range_query {
     struct key_span keys; /* not a single key */
-    raft_index revision;  /* the transaction's own, or one for which marks_can_show holds */
+    raft_index revision;  /* the transaction's own, or one for which metadata_can_show holds */
     bool descends;
 };
 

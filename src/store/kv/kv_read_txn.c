@@ -60,12 +60,12 @@ raft_index kv_read_txn_applied(const struct kv_read_txn *t)
 
 raft_index kv_read_txn_store_revision(const struct kv_read_txn *t)
 {
-    return t->state.marks.store_revision;
+    return t->state.metadata.store_revision;
 }
 
-const struct marks *kv_read_txn_marks(const struct kv_read_txn *t)
+const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t)
 {
-    return &t->state.marks;
+    return &t->state.metadata;
 }
 
 uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t)
@@ -292,7 +292,7 @@ const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget 
 int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
                     struct command_result *result)
 {
-    return kv_txn_read(kv_read_txn_tables(t, budget), steps, &t->state.marks, output, result);
+    return kv_txn_read(kv_read_txn_tables(t, budget), steps, &t->state.metadata, output, result);
 }
 
 int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
@@ -326,7 +326,7 @@ raft_index kv_store_readable(const struct kv_store *s)
 static void include_committed(const struct kv_read_txn *t, struct kv_as_of *as_of)
 {
     as_of->applied = MAX(as_of->applied, t->state.applied.index);
-    as_of->store_revision = MAX(as_of->store_revision, t->state.marks.store_revision);
+    as_of->store_revision = MAX(as_of->store_revision, t->state.metadata.store_revision);
     as_of->floor = atomic_load(&t->store->floor);
 }
 

@@ -305,11 +305,11 @@ bool kv_replay_rest(const struct kv_replay *r, struct history_place *rest)
 
 struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query)
 {
-    const struct history_place first = {kv_read_txn_marks(t)->first, 0};
+    const struct history_place first = {kv_read_txn_metadata(t)->first, 0};
     struct kv_replay *r = xcalloc(1, sizeof *r);
     struct record live;
 
-    CHECK(marks_have_history(kv_read_txn_marks(t)));
+    CHECK(metadata_has_history(kv_read_txn_metadata(t)));
     r->tables = kv_read_txn_tables(t, budget);
     r->query = *query;
     if (history_place_compare(query->begin, first) < 0)

@@ -426,7 +426,7 @@ static int find_in_read_txn(void *context, struct history_place place, enum row_
     const struct source from = source_of_read_txn(t);
     int err = 0;
 
-    CHECK(marks_have_history(&t->state.marks));
+    CHECK(metadata_has_history(&t->state.metadata));
     env_work_begin(from.env);
     err = find_row(&from, &t->rows, place, side, out);
     env_work_end(from.env);
@@ -483,7 +483,7 @@ static int find_first_piece(struct kv_store *s, uint64_t *number)
 {
     struct kv_state *state = &s->open.state;
     struct history_row row;
-    int err = find_in_store(s, (struct history_place){state->marks.first, 0}, ROW_FROM, &row);
+    int err = find_in_store(s, (struct history_place){state->metadata.first, 0}, ROW_FROM, &row);
 
     if (err == ERR_NOT_FOUND) {
         state->stream_end = roundup(state->stream_end, KV_PIECE_BYTES);
@@ -498,12 +498,12 @@ static int find_first_piece(struct kv_store *s, uint64_t *number)
 int kv_rows_finish(struct kv_store *s, bool *has_more)
 {
     const struct kv_row_writer *added = &s->open.row_writer;
-    const raft_index first = s->open.state.marks.first;
+    const raft_index first = s->open.state.metadata.first;
     uint64_t first_piece = 0;
     int err = kv_rows_flush(sink_of_store(s));
 
     *has_more = false;
-    if (err != 0 || (first == s->state.marks.first && !s->has_trash))
+    if (err != 0 || (first == s->state.metadata.first && !s->needs_trim))
         return err;
     err = find_first_piece(s, &first_piece);
     if (err == 0)
@@ -517,12 +517,12 @@ int kv_rows_finish(struct kv_store *s, bool *has_more)
 
 int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context)
 {
-    const struct marks *marks = &t->state.marks;
+    const struct metadata *metadata = &t->state.metadata;
     const struct kv_rows rows = kv_rows_of_read_txn(t);
-    struct marks counted = {.dropped = marks->dropped};
-    struct history_place next = {marks->first, 0};
+    struct metadata counted = {.dropped = metadata->dropped};
+    struct history_place next = {metadata->first, 0};
     struct bytes buffer = {.limit = BYTES_NO_LIMIT};
-    int err = marks_have_history(marks) ? 0 : ERR_NOT_FOUND;
+    int err = metadata_has_history(metadata) ? 0 : ERR_NOT_FOUND;
 
     while (err == 0) {
         struct history_row row;
@@ -539,5 +539,5 @@ int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *contex
     bytes_clear(&buffer);
     if (err != ERR_NOT_FOUND)
         return err;
-    return counted.kept.bytes == marks->kept.bytes && counted.kept.sum == marks->kept.sum ? 0 : ERR_CORRUPT;
+    return counted.kept.bytes == metadata->kept.bytes && counted.kept.sum == metadata->kept.sum ? 0 : ERR_CORRUPT;
 }

@@ -9,8 +9,8 @@
  * applied, u64 sum of the hashes of all records, from format 4 on u64 revision of the store;
  * "members" u64 index of the configuration entry, then its payload (wire/members.h); "installed"
  * u64 index of the snapshot loaded last; "restoring" see kv_restore.c. Format 5 adds the tables of
- * the history (kv_rows.c), and the record "history": the marks (wire/marks.h), u64 bytes and u64
- * sum of the dropped rows, u64 end of the stream of old records, in format 6 the hash key.
+ * the history (kv_rows.c), and the record "history": the metadata (wire/metadata.h), u64 bytes and
+ * u64 sum of the dropped rows, u64 end of the stream of old records, in format 6 the hash key.
  *
  * The address space is many times larger. A value of several pages needs adjacent pages; the end of
  * the file has some even if the free pages are scattered, so a committed entry can always be
@@ -74,16 +74,16 @@ const struct env_options kv_env_options = {
         },
 };
 
-#define HISTORY_STATE_SIZE (MARKS_HISTORY_SIZE + 3 * 8 + HASH_KEY_SIZE)
+#define HISTORY_STATE_SIZE (METADATA_HISTORY_SIZE + 3 * 8 + HASH_KEY_SIZE)
 
 static void walk_history_state(struct codec *c, struct kv_state *state)
 {
-    marks_walk_history(c, &state->marks);
-    codec_u64(c, &state->marks.dropped.bytes);
-    codec_u64(c, &state->marks.dropped.sum);
+    metadata_walk_history(c, &state->metadata);
+    codec_u64(c, &state->metadata.dropped.bytes);
+    codec_u64(c, &state->metadata.dropped.sum);
     codec_u64(c, &state->stream_end);
-    if (c->decoding ? c->in.size > 0 : hash_key_is_set(state->marks.hash_key))
-        hash_key_walk(c, &state->marks.hash_key);
+    if (c->decoding ? c->in.size > 0 : hash_key_is_set(state->metadata.hash_key))
+        hash_key_walk(c, &state->metadata.hash_key);
 }
 
 static int read_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state *state)
@@ -124,7 +124,7 @@ int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
     *out = (struct kv_state){
         .applied = {p[APPLIED_INDEX], p[APPLIED_TERM]},
         .records = p[RECORDS_HASH],
-        .marks.store_revision = p[STORE_REVISION],
+        .metadata.store_revision = p[STORE_REVISION],
         .restoring = {(unsigned)r[LIVE_TABLE], r[RESTORE_BEGIN], r[STAGED_COUNT], r[STAGED_HASH]},
     };
     if (err == 0)
@@ -164,8 +164,8 @@ static int load(struct kv_store *s)
         s->state = t->state;
         s->state.config = content_config_hash(position.config_index, &position.members);
         kv_note_committed(s, kv_usage_of(s->env, t->reader->txn));
-        kv_note_floor(s, s->state.marks.floor);
-        s->has_trash = s->state.marks.dropped.bytes > 0; /* the first commit finds out */
+        kv_note_floor(s, s->state.metadata.floor);
+        s->needs_trim = s->state.metadata.dropped.bytes > 0; /* the first commit finds out */
     }
     kv_read_txn_close(t);
     kv_update_free_space(s);
@@ -238,7 +238,8 @@ int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out)
     raft_index installed = 0;
     int err = kv_read_state(s, txn, &state);
 
-    *out = (struct kv_position){.applied = state.applied, .marks = state.marks, .restoring = state.restoring.begin};
+    *out =
+        (struct kv_position){.applied = state.applied, .metadata = state.metadata, .restoring = state.restoring.begin};
     if (err == 0)
         err = env_numbers_get(s->env, txn, "installed", &installed, 1);
     if (err == 0)
@@ -283,7 +284,7 @@ static int change_tables(struct kv_store *s, unsigned format)
 {
     const int err = env_put_format(s->env, s->open.txn, format);
 
-    if (err != 0 || format < FORMAT_HISTORY || marks_have_history(&s->open.state.marks))
+    if (err != 0 || format < FORMAT_HISTORY || metadata_has_history(&s->open.state.metadata))
         return err;
     return kv_leases_change_over(s);
 }
@@ -305,11 +306,11 @@ static int apply_command(struct kv_store *s, struct entry *e, struct changes *ch
             changes->unlisted = entry_pos(e).index;
         return err;
     }
-    if (c.op == COMMAND_FORMAT && c.format > marks_format(&s->open.state.marks))
+    if (c.op == COMMAND_FORMAT && c.format > metadata_format(&s->open.state.metadata))
         err = change_tables(s, (unsigned)c.format);
     if (err != 0)
         return err;
-    return kv_command_apply(&tables, e, &c, &s->open.state.marks, changes, output, result);
+    return kv_command_apply(&tables, e, &c, &s->open.state.metadata, changes, output, result);
 }
 
 static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
@@ -326,7 +327,7 @@ int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
     const struct kv_restoring *r = &state->restoring, *was = &s->state.restoring;
     const uint64_t position[POSITION_NUMBERS] = {state->applied.index, state->applied.term, state->records,
-                                                 state->marks.store_revision};
+                                                 state->metadata.store_revision};
     const uint64_t restoring[RESTORING_NUMBERS] = {r->live, r->begin, r->count, r->sum};
     /* Outside a restore the record "restoring" stays as it is, and need not be written. */
     const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
@@ -335,7 +336,7 @@ int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 
     if (err == 0 && restores)
         err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);
-    if (err == 0 && marks_have_history(&state->marks))
+    if (err == 0 && metadata_has_history(&state->metadata))
         err = put_history_state(s, txn, *state);
     return err;
 }
@@ -383,8 +384,8 @@ static int open_begin(struct kv_store *s)
 static int commit(struct kv_store *s)
 {
     const raft_index last = s->open.state.applied.index;
-    bool has_trash = false;
-    int err = kv_rows_finish(s, &has_trash);
+    bool needs_trim = false;
+    int err = kv_rows_finish(s, &needs_trim);
     struct kv_usage usage;
 
     if (err == 0)
@@ -399,7 +400,7 @@ static int commit(struct kv_store *s)
     }
     if (err != 0)
         return err;
-    s->has_trash = has_trash;
+    s->needs_trim = needs_trim;
     kv_note_committed(s, usage);
     kv_recent_committed(s->recent, s->state.applied.index);
     return 0;
@@ -476,7 +477,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
     }
     if (err == 0) {
         note_used(s, usage);
-        kv_note_floor(s, s->open.state.marks.floor);
+        kv_note_floor(s, s->open.state.metadata.floor);
         list->last = s->open.state.applied.index;
         kv_recent_add(s->recent, entries, list, 0);
         if (changes != NULL)
@@ -519,14 +520,14 @@ static void plan_flush(struct kv_store *s)
     }
 }
 
-struct marks kv_store_marks(const struct kv_store *s)
+struct metadata kv_store_metadata(const struct kv_store *s)
 {
-    return s->open.txn != NULL ? s->open.state.marks : s->state.marks;
+    return s->open.txn != NULL ? s->open.state.metadata : s->state.metadata;
 }
 
-bool kv_store_has_trash(const struct kv_store *s)
+bool kv_store_needs_trim(const struct kv_store *s)
 {
-    return s->has_trash || s->returns_left > 0;
+    return s->needs_trim || s->returns_left > 0;
 }
 
 static uint64_t all_committed(const struct kv_store *s)
@@ -559,7 +560,7 @@ int kv_store_commit(struct kv_store *s)
 {
     int err = 0;
 
-    if (s->open.txn == NULL && kv_store_has_trash(s))
+    if (s->open.txn == NULL && kv_store_needs_trim(s))
         err = open_begin(s);
     if (s->open.txn != NULL)
         err = commit_and_return_pages(s);

@@ -17,8 +17,8 @@
 #include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/entry.h"
-#include "wire/marks.h"
 #include "wire/members.h"
+#include "wire/metadata.h"
 #include "wire/snapshot_transfer.h"
 
 /* The format of a new store, until it applies COMMAND_FORMAT. */
@@ -42,7 +42,7 @@ struct kv_position {
     struct raft_pos applied;
     raft_index config_index; /* 0: no configuration yet */
     struct members members;
-    struct marks marks;
+    struct metadata metadata;
     raft_index restoring; /* index at which a restore in progress began; 0: none */
     /* loaded from a snapshot, and nothing applied since: the log may not include that position
      * yet */
@@ -75,7 +75,7 @@ static inline int kv_store_apply(struct kv_store *s, struct entry *const *entrie
 {
     return kv_store_apply_for(s, entries, count, NULL, results, hashes, changes);
 }
-struct marks kv_store_marks(const struct kv_store *s); /* after the last entry; same thread */
+struct metadata kv_store_metadata(const struct kv_store *s); /* after the last entry; same thread */
 /* Commits what was applied, with position and configuration, so that read transactions show it; 0
  * if there is nothing to commit. It also deletes some of the rows below the history's floor, even
  * if nothing was applied. Errors as for kv_store_apply; same thread. */
@@ -84,7 +84,7 @@ int kv_store_commit(struct kv_store *s);
  * error in LMDB's or the system's own words. Returns err; same thread. */
 int kv_store_explain(const struct kv_store *s, int err, struct why *why);
 /* Whether such rows are left, or free pages that the disk needs; same thread. */
-bool kv_store_has_trash(const struct kv_store *s);
+bool kv_store_needs_trim(const struct kv_store *s);
 /* Bytes of the pages that the open transaction has added to the history; same thread. */
 uint64_t kv_store_history_pending(const struct kv_store *s);
 /* For another thread, during kv_store_commit or while entries are applied that readers see already:
@@ -241,7 +241,7 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out);
 void kv_read_txn_close(struct kv_read_txn *t); /* NULL is fine */
 raft_index kv_read_txn_applied(const struct kv_read_txn *t);
 raft_index kv_read_txn_store_revision(const struct kv_read_txn *t);
-const struct marks *kv_read_txn_marks(const struct kv_read_txn *t); /* kv_history.h has the past */
+const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t); /* see kv_history.h */
 /* The sum of the hashes of all records. */
 uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t);
 /* Reads one key; its value is valid until kv_read_txn_close. ERR_NOT_FOUND; ERR_CORRUPT: the record

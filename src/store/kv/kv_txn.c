@@ -94,11 +94,11 @@ static int check_read(struct kv_applying *a, const struct txn_step *step)
 {
     if (step->store_revision == 0)
         return 0;
-    if (marks_have_history(a->marks) && a->tables->rows.find == NULL)
+    if (metadata_has_history(a->metadata) && a->tables->rows.find == NULL)
         return ERR_INVALID;
-    if (!marks_can_read(a->marks, step->store_revision))
+    if (!metadata_can_read(a->metadata, step->store_revision))
         return kv_applying_lacks(a, COMMAND_PAST_REVISION);
-    if (step->store_revision > a->marks->store_revision)
+    if (step->store_revision > a->metadata->store_revision)
         return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
     return 0;
 }
@@ -248,7 +248,7 @@ static int run_delete(struct kv_applying *a, const struct txn_step *step)
 /* Whether an earlier step has changed a key in tables that only list their changes. */
 static bool tables_are_outdated(const struct kv_applying *a)
 {
-    return a->entry != NULL && a->tables->write == NULL && a->marks->store_revision == a->index;
+    return a->entry != NULL && a->tables->write == NULL && a->metadata->store_revision == a->index;
 }
 
 /* Counts a record of a READ in *count, and adds it to the output up to the step's limit. */
@@ -270,7 +270,7 @@ static bool only_counts(const struct txn_step *step, uint64_t taken)
 static int count_range(struct kv_applying *a, const struct txn_step *step, raft_index revision, uint64_t *out)
 {
     const struct key_span keys = {step->key, step->end};
-    struct key_count count = {.revision = a->marks->store_revision};
+    struct key_count count = {.revision = a->metadata->store_revision};
     int err = kv_count_live(a->tables, keys, &count.keys);
 
     if (err == 0)
@@ -286,7 +286,7 @@ static int read_present(struct kv_applying *a, const struct txn_step *step, uint
 
     while (record_exists(&r) && !a->output->overflow) {
         if (only_counts(step, *count))
-            return count_range(a, step, a->marks->store_revision, count);
+            return count_range(a, step, a->metadata->store_revision, count);
         take_record(a, step, r, count);
         err = find_next(a, step, &r);
     }
@@ -300,7 +300,7 @@ static int read_past(struct kv_applying *a, const struct txn_step *step, uint64_
 
     /* An earlier step has found no room for its history. The transaction stands, without an
      * answer. */
-    if (!marks_can_read(a->marks, step->store_revision)) {
+    if (!metadata_can_read(a->metadata, step->store_revision)) {
         a->output->overflow = true;
         return 0;
     }
@@ -322,14 +322,14 @@ static int read_past(struct kv_applying *a, const struct txn_step *step, uint64_
 /* In format 4 a READ can name only the revision before its entry, and sees the earlier steps. */
 static bool reads_past(const struct kv_applying *a, const struct txn_step *step)
 {
-    if (step->store_revision == 0 || !marks_have_history(a->marks))
+    if (step->store_revision == 0 || !metadata_has_history(a->metadata))
         return false;
-    return step->store_revision < a->marks->store_revision;
+    return step->store_revision < a->metadata->store_revision;
 }
 
 static int run_read(struct kv_applying *a, const struct txn_step *step)
 {
-    struct txn_item end = {.kind = TXN_ITEM_RANGE_END, .store_revision = a->marks->store_revision};
+    struct txn_item end = {.kind = TXN_ITEM_RANGE_END, .store_revision = a->metadata->store_revision};
     int err = 0;
 
     if (tables_are_outdated(a))
@@ -408,12 +408,12 @@ int kv_txn_apply(struct kv_applying *a, struct view steps)
     return err;
 }
 
-int kv_txn_read(const struct kv_tables *tables, struct view steps, const struct marks *marks, struct bytes *output,
-                struct command_result *result)
+int kv_txn_read(const struct kv_tables *tables, struct view steps, const struct metadata *metadata,
+                struct bytes *output, struct command_result *result)
 {
-    struct marks unchanged = *marks;
-    struct kv_applying a = {.tables = tables, .marks = &unchanged, .result = result, .output = output};
+    struct metadata unchanged = *metadata;
+    struct kv_applying a = {.tables = tables, .metadata = &unchanged, .result = result, .output = output};
 
-    *result = (struct command_result){.outcome = COMMAND_DONE, .store_revision = marks->store_revision};
+    *result = (struct command_result){.outcome = COMMAND_DONE, .store_revision = metadata->store_revision};
     return kv_txn_apply(&a, steps);
 }

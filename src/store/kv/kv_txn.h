@@ -16,8 +16,8 @@ struct kv_applying;
 int kv_txn_apply(struct kv_applying *a, struct view steps);
 
 /* The same for steps without PUT and DELETE, which need no entry, on tables of a store that has
- * these marks. Sets all of *result. */
-int kv_txn_read(const struct kv_tables *tables, struct view steps, const struct marks *marks, struct bytes *output,
-                struct command_result *result);
+ * this metadata. Sets all of *result. */
+int kv_txn_read(const struct kv_tables *tables, struct view steps, const struct metadata *metadata,
+                struct bytes *output, struct command_result *result);
 
 #endif

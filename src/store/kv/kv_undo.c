@@ -348,29 +348,29 @@ static int run_pass(struct undoing *u)
     return err;
 }
 
-static bool is_in_future(const struct marks *m, const struct undo *undo)
+static bool is_in_future(const struct metadata *m, const struct undo *undo)
 {
     return undo->revision > m->store_revision || undo->seen > m->store_revision;
 }
 
-static bool is_below_floor(const struct marks *m, const struct undo *undo)
+static bool is_below_floor(const struct metadata *m, const struct undo *undo)
 {
     if (BROKEN(UNDO_BELOW_FLOOR))
         return false;
     if (undo->scope == UNDO_REVISION)
         return undo->revision < m->first;
-    return !marks_can_read(m, undo->revision) || (undo->seen != 0 && !marks_can_follow(m, undo->seen));
+    return !metadata_can_read(m, undo->revision) || (undo->seen != 0 && !metadata_can_follow(m, undo->seen));
 }
 
 int kv_undo_apply(struct kv_applying *a, const struct undo *undo)
 {
-    struct undoing first = {.tables = a->tables, .undo = undo, .store_revision = a->marks->store_revision};
+    struct undoing first = {.tables = a->tables, .undo = undo, .store_revision = a->metadata->store_revision};
     int err = 0;
 
     CHECK(a->result->outcome == COMMAND_DONE);
-    if (is_in_future(a->marks, undo))
+    if (is_in_future(a->metadata, undo))
         return kv_applying_lacks(a, COMMAND_FUTURE_REVISION);
-    if (is_below_floor(a->marks, undo))
+    if (is_below_floor(a->metadata, undo))
         return kv_applying_lacks(a, COMMAND_PAST_REVISION);
     err = kv_rows_settle(&a->tables->rows);
     if (err == 0)
@@ -397,15 +397,15 @@ int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const str
 {
     struct undoing u = {.tables = kv_read_txn_tables(t, budget),
                         .undo = undo,
-                        .store_revision = kv_read_txn_marks(t)->store_revision,
+                        .store_revision = kv_read_txn_metadata(t)->store_revision,
                         .visit = visit,
                         .context = context};
     int err = 0;
 
-    CHECK(marks_have_history(kv_read_txn_marks(t)));
-    if (is_in_future(kv_read_txn_marks(t), undo))
+    CHECK(metadata_has_history(kv_read_txn_metadata(t)));
+    if (is_in_future(kv_read_txn_metadata(t), undo))
         return ERR_INVALID;
-    if (is_below_floor(kv_read_txn_marks(t), undo))
+    if (is_below_floor(kv_read_txn_metadata(t), undo))
         return ERR_NOT_FOUND;
     err = run_pass(&u);
     if (err == 0)

@@ -58,15 +58,15 @@ struct env_table {
 };
 
 struct env_options {
-    const char *kind;        /* 8 characters: the kind of content, written into the environment */
-    uint64_t format;         /* of a new environment */
-    uint64_t oldest, newest; /* the formats that this version reads */
-    uint64_t map_size;       /* bytes of address space, rounded up to pages */
-    uint64_t map_least;      /* if so much cannot be reserved, this much; 0: map_size or nothing */
-    uint64_t headroom;       /* at least this much beyond the present size of the file */
-    unsigned flags;          /* of mdb_env_open, besides MDB_NOTLS; MDB_RDONLY makes no file */
-    unsigned readers;        /* how many env_readers there may be at once */
-    struct guard guard;      /* its note, text and advice */
+    const char *kind;          /* 8 characters: the kind of content, written into the environment */
+    uint64_t format;           /* of a new environment */
+    uint64_t oldest, newest;   /* the formats that this version reads */
+    uint64_t map_size;         /* bytes of address space, rounded up to pages */
+    uint64_t map_least;        /* if so much cannot be reserved; 0: map_size or nothing */
+    uint64_t headroom;         /* at least this much beyond the present size of the file */
+    unsigned flags;            /* of mdb_env_open, besides MDB_NOTLS; MDB_RDONLY makes no file */
+    unsigned readers;          /* how many env_readers there may be at once */
+    struct guarded_file guard; /* its note, text and advice */
     unsigned table_count;
     struct env_table tables[ENV_TABLES_MAX];
 };
@@ -89,11 +89,11 @@ struct env_reader {
 /* One open file of an environment. env_swap replaces it; readers that began in it keep it open. */
 struct env_file {
     MDB_env *mdb;
-    int fd;             /* LMDB's own */
-    int sync_fd;        /* for env_sync only: each descriptor gets a write error once; -1: none */
-    struct guard guard; /* finds it by its addresses */
-    atomic_ullong end;  /* the file has at least so many bytes */
-    atomic_uint users;  /* the environment, readers and syncs; the last one closes it */
+    int fd;                    /* LMDB's own */
+    int sync_fd;               /* env_sync's: each descriptor gets a write error once; -1: none */
+    struct guarded_file guard; /* finds it by its addresses */
+    atomic_ullong end;         /* the file has at least so many bytes */
+    atomic_uint users;         /* the environment, readers and syncs; the last one closes it */
 };
 
 /* The precautions of the writer after failed splits (env_split.c). */

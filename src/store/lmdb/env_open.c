@@ -227,7 +227,7 @@ static bool is_of_kind(struct view format_record, const char *kind)
 /* Finds the mapping that has the address `within` in /proc/self/maps, because LMDB does not tell
  * where its file is. Inode and device would not do: on btrfs and overlayfs they may differ from
  * those of stat, and a file may be mapped twice. If this fails, addresses are not checked. */
-static void find_mapping(struct guard *g, const void *within)
+static void find_mapping(struct guarded_file *g, const void *within)
 {
     FILE *maps = fopen("/proc/self/maps", "re");
     unsigned long long begin, end;
@@ -293,7 +293,7 @@ static int open_tables(struct env *e, struct env_file *f, struct why *why)
 
 void env_adopt(struct env *e, struct env_file *f)
 {
-    struct guard guard = e->options.guard;
+    struct guarded_file guard = e->options.guard;
     struct stat st;
 
     guard.base = f->guard.base; /* that of a shadow is known */

@@ -227,24 +227,24 @@ uint64_t env_free_run(struct env *e, uint64_t size)
     size_t run = 0, longest = 0, newest;
     MDB_val key, pages;
     struct env_reader *r;
-    uint8_t *marks;
+    uint8_t *metadata;
 
     if (env_read_begin(e, &r) != 0)
         return 0;
-    marks = xcalloc(end + 1, 1);
+    metadata = xcalloc(end + 1, 1);
     env_work_begin(e);
     newest = newest_to_trim(e, r);
     while (env_step(e, r, ENV_FREE_PAGES, MDB_NEXT, &key, &pages) == 0 && number_at(&key, 0) <= newest)
         for (size_t i = number_at(&pages, 0); i > 0; i--)
             if (number_at(&pages, i) < end)
-                marks[number_at(&pages, i)] = 1;
+                metadata[number_at(&pages, i)] = 1;
     env_work_end(e);
     env_read_end(e, r);
     for (size_t i = 0; i < end; i++) {
-        run = marks[i] != 0 ? run + 1 : 0;
+        run = metadata[i] != 0 ? run + 1 : 0;
         longest = MAX(longest, run);
     }
-    free(marks);
+    free(metadata);
     return longest * e->page_size;
 }
 

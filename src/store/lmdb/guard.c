@@ -10,8 +10,8 @@
 
 #include "base/check.h"
 
-static _Atomic(struct guard *) watched[GUARDS_MAX];
-_Thread_local struct guard *guard_at_work;
+static _Atomic(struct guarded_file *) watched[GUARDS_MAX];
+_Thread_local struct guarded_file *guard_at_work;
 
 /* Everything below may run in a signal handler, so it makes only system calls. */
 
@@ -22,7 +22,7 @@ static void put(int fd, const char *text)
     (void)written; /* an error cannot be reported */
 }
 
-void guard_end(const struct guard *g, const char *what)
+void guard_end(const struct guarded_file *g, const char *what)
 {
     const char *const line[] = {"raftd: ", g->path, " cannot be used: ", what, "; ", g->advice, "\n"};
     int fd = g->note != NULL ? open(g->note, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600) : -1;
@@ -37,10 +37,10 @@ void guard_end(const struct guard *g, const char *what)
     _exit(EXIT_FAILURE);
 }
 
-static const struct guard *guard_of(const void *address)
+static const struct guarded_file *guard_of(const void *address)
 {
     for (unsigned i = 0; i < GUARDS_MAX; i++) {
-        const struct guard *g = atomic_load(&watched[i]);
+        const struct guarded_file *g = atomic_load(&watched[i]);
 
         if (g != NULL && g->base != NULL && (uintptr_t)address - (uintptr_t)g->base < g->size)
             return g;
@@ -50,7 +50,7 @@ static const struct guard *guard_of(const void *address)
 
 static void on_fault(int number, siginfo_t *info, void *context)
 {
-    const struct guard *g = guard_at_work != NULL ? guard_at_work : guard_of(info->si_addr);
+    const struct guarded_file *g = guard_at_work != NULL ? guard_at_work : guard_of(info->si_addr);
 
     (void)context;
     if (number != SIGBUS) {
@@ -77,10 +77,10 @@ void guard_install(void)
     (void)sigaction(SIGFPE, &action, NULL); /* LMDB divides by the page size in the file */
 }
 
-void guard_replace(struct guard *old, struct guard *fresh)
+void guard_replace(struct guarded_file *old, struct guarded_file *fresh)
 {
     for (unsigned i = 0; i < GUARDS_MAX; i++) {
-        struct guard *expected = old;
+        struct guarded_file *expected = old;
 
         if (atomic_compare_exchange_strong(&watched[i], &expected, fresh))
             return;

@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 /* One memory-mapped file. The strings must live as long as it is watched. */
-struct guard {
+struct guarded_file {
     const char *path;
     const char *note; /* file to write `text` to; NULL: none */
     const char *text;
@@ -26,9 +26,9 @@ struct guard {
 void guard_install(void);
 /* Watches `fresh` in the place of `old`; NULL is no file. Any thread; at most GUARDS_MAX files,
  * further ones are ignored. */
-void guard_replace(struct guard *old, struct guard *fresh);
-extern _Thread_local struct guard *guard_at_work; /* whose pages this thread works on, or NULL */
+void guard_replace(struct guarded_file *old, struct guarded_file *fresh);
+extern _Thread_local struct guarded_file *guard_at_work; /* that this thread uses, or NULL */
 /* Writes the note and the line, and ends the process with status 1. */
-_Noreturn void guard_end(const struct guard *g, const char *what);
+_Noreturn void guard_end(const struct guarded_file *g, const char *what);
 
 #endif

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Writes after which LMDB cannot split a page (store/lmdb/env_split.c). Each member takes back its open
-# transaction and applies the entries again, also at a start that finds them only in its log.
+# Writes after which LMDB cannot split a page (store/lmdb/env_split.c). Each member takes back its
+# open transaction and applies the entries again, also at a start that finds them only in its log.
 . "$(dirname "$0")/../lib.sh"
 begin 5
 

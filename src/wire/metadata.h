@@ -1,8 +1,8 @@
-/* marks.h -- the numbers that a store has besides its records: its revision, the extent of its
+/* metadata.h -- the numbers that a store has besides its records: its revision, the extent of its
  * history, the leaders' counter of time, and the cluster's key for hashes. Those that its format
  * does not have are 0. Entries move them, so they are equal on all members at each index. */
-#ifndef WIRE_MARKS_H
-#define WIRE_MARKS_H
+#ifndef WIRE_METADATA_H
+#define WIRE_METADATA_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,7 +18,7 @@
 
 /* The index after which a cluster goes on that takes the place of another, whose data end at
  * `last`: that one may have given out later revisions, which clients use as fencing tokens. */
-raft_index marks_index_above(raft_index last, uint64_t wall_ms);
+raft_index metadata_index_above(raft_index last, uint64_t wall_ms);
 /* Of `last`: half of the numbers that every parser of JSON keeps exact. */
 #define MARKS_ABOVE_MAX (UINT64_C(1) << 52)
 
@@ -36,7 +36,7 @@ struct history_totals {
     uint64_t sum;   /* content_row_hash, modulo 2^64 */
 };
 
-struct marks {
+struct metadata {
     raft_index store_revision; /* of the last change of any key, or a later empty revision */
     uint64_t elapsed_ms;       /* the greatest that an envelope had (command.h) */
     /* Its value at the last restore. No time to live counts from before it, since the restored keys
@@ -61,28 +61,28 @@ struct marks {
     struct history_totals dropped;
 };
 
-unsigned marks_format(const struct marks *m);
-bool marks_have_history(const struct marks *m);
+unsigned metadata_format(const struct metadata *m);
+bool metadata_has_history(const struct metadata *m);
 /* Whether the keys can be read as of that revision, which is not above the store's. */
-bool marks_can_read(const struct marks *m, raft_index revision);
+bool metadata_can_read(const struct metadata *m, raft_index revision);
 /* The same for any revision. Format 3 has none. */
-bool marks_can_show(const struct marks *m, raft_index revision);
+bool metadata_can_show(const struct metadata *m, raft_index revision);
 /* Whether the history has all changes after that index, so that a watch can go on from there. */
-bool marks_can_follow(const struct marks *m, raft_index index);
+bool metadata_can_follow(const struct metadata *m, raft_index index);
 
 /* Empties the history, and makes `revision` the floor and the store's revision. Its own changes are
  * not known. This makes a store one of FORMAT_HISTORY. */
-void marks_restart(struct marks *m, raft_index revision, uint64_t time_ms);
+void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms);
 /* All keys have been replaced at this index, in a store of any format. */
-void marks_note_restore(struct marks *m, raft_index index);
+void metadata_note_restore(struct metadata *m, raft_index index);
 /* The changeover to a higher format is the entry `index`, which becomes an empty revision. `key`
  * is set from FORMAT_LEAPS on. */
-void marks_change_over(struct marks *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key);
+void metadata_change_over(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key);
 /* Notes what the envelope of an entry says about the time; 0: it does not say. */
-void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms);
+void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms);
 
 /* Encodes or decodes the numbers that format 5 has added, but `dropped`. */
-#define MARKS_HISTORY_SIZE 80u
-void marks_walk_history(struct codec *c, struct marks *m);
+#define METADATA_HISTORY_SIZE 80u
+void metadata_walk_history(struct codec *c, struct metadata *m);
 
 #endif

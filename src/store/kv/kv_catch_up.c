@@ -2,7 +2,7 @@
  * the walk reaches its place, and moves to a second table with its first change. There the walk
  * asks only whether any reader wants a key, so a thousand watches of one prefix cost as much as
  * one. */
-#include "store/kv/kv_excerpt.h"
+#include "store/kv/kv_catch_up.h"
 
 #include <stdlib.h>
 
@@ -18,7 +18,7 @@
 
 struct walker {
     struct prefix_item item; /* its owner is this struct */
-    struct excerpt_reader *reader;
+    struct catch_up_reader *reader;
 };
 
 struct walk {
@@ -37,7 +37,7 @@ static int compare_walkers(const void *first, const void *second)
     return history_place_compare(a->reader->from, b->reader->from);
 }
 
-static struct walk *walk_new(const struct excerpt *e)
+static struct walk *walk_new(const struct catch_up_batch *e)
 {
     struct walk *w = xcalloc(1, sizeof *w);
 
@@ -132,14 +132,14 @@ static bool is_wanted(void *walk, struct history_place place, struct view key)
     admit_readers(w, place);
     if (serve_first_change(w, place, key))
         return true;
-    if (BROKEN(EXCERPT_FIRST_ONLY))
+    if (BROKEN(CATCH_UP_FIRST_ONLY))
         return false;
     return find_reader(w, &w->served, prefix_table_find(&w->served, key, 0), key) != NULL;
 }
 
 /* ---- the list ---- */
 
-static void add_change(struct excerpt *e, const struct history_change *from)
+static void add_change(struct catch_up_batch *e, const struct history_change *from)
 {
     struct key_change change = {.kind = from->kind, .record = from->record, .number = from->place.number};
 
@@ -152,7 +152,7 @@ static void add_change(struct excerpt *e, const struct history_change *from)
 }
 
 /* Sets e->end, which stays HISTORY_END if no row is left. */
-static int fill_list(struct excerpt *e, struct kv_replay *replay)
+static int fill_list(struct catch_up_batch *e, struct kv_replay *replay)
 {
     struct history_change change;
     struct history_place rest;
@@ -172,7 +172,7 @@ static int fill_list(struct excerpt *e, struct kv_replay *replay)
     return 0;
 }
 
-static int walk_rows(struct kv_read_txn *t, struct budget *budget, struct excerpt *e)
+static int walk_rows(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e)
 {
     struct walk *w = walk_new(e);
     const struct history_query query = {.keys = KEY_SPAN_ALL,
@@ -193,15 +193,15 @@ static int walk_rows(struct kv_read_txn *t, struct budget *budget, struct excerp
     return err;
 }
 
-int kv_excerpt_read(struct kv_read_txn *t, struct budget *budget, struct excerpt *e)
+int kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e)
 {
-    const struct marks *marks = kv_read_txn_marks(t);
+    const struct metadata *metadata = kv_read_txn_metadata(t);
     int err = 0;
 
     CHECK(e->list == NULL);
     CHECK(e->bytes_max <= CHANGES_BYTES_MAX);
-    e->first = marks->first;
-    if (!marks_can_follow(marks, e->begin.revision - 1) && !BROKEN(EXCERPT_BELOW_FLOOR))
+    e->first = metadata->first;
+    if (!metadata_can_follow(metadata, e->begin.revision - 1) && !BROKEN(CATCH_UP_BELOW_FLOOR))
         return 0;
     e->list = changes_new(e->begin.revision);
     err = walk_rows(t, budget, e);

@@ -1,4 +1,4 @@
-#include "etcd/lock/errand.h"
+#include "etcd/lock/internal_request.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -9,49 +9,50 @@
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
 
-#define TURN_ERRANDS_MAX 256 /* then other clients have their turn */
-#define TIMED_OUT        "etcdserver: request timed out"
+#define TURN_INTERNAL_REQUESTS_MAX 256 /* then other clients have their turn */
+#define TIMED_OUT                  "etcdserver: request timed out"
 
-static void set_state(struct errand *e, enum errand_state state)
+static void set_state(struct internal_request *e, enum internal_request_state state)
 {
-    struct errands *all = &e->etcd->errands;
+    struct internal_requests *all = &e->etcd->internal_requests;
 
-    if (e->state != ERRAND_IDLE)
+    if (e->state != INTERNAL_REQUEST_IDLE)
         TAILQ_REMOVE(&all->by_state[e->state], e, link);
     e->state = state;
-    if (state != ERRAND_IDLE)
+    if (state != INTERNAL_REQUEST_IDLE)
         TAILQ_INSERT_TAIL(&all->by_state[state], e, link);
 }
 
 /* ---- for the owner ---- */
 
-void errand_init(struct errand *e, const struct rpc *client, void *owner)
+void internal_request_init(struct internal_request *e, const struct rpc *client, void *owner)
 {
-    *e = (struct errand){.etcd = client->etcd, .caller = client->caller, .owner = owner, .state = ERRAND_IDLE};
+    *e = (struct internal_request){
+        .etcd = client->etcd, .caller = client->caller, .owner = owner, .state = INTERNAL_REQUEST_IDLE};
     bytes_init(&e->request, BYTES_NO_LIMIT);
     snprintf(e->address, sizeof e->address, "%s", client->caller.address);
     e->caller.address = e->address;
 }
 
-void errand_begin(struct errand *e, const char *grpc_path, errand_ended *ended)
+void internal_request_begin(struct internal_request *e, const char *grpc_path, internal_request_ended *ended)
 {
-    CHECK(e->state == ERRAND_IDLE);
+    CHECK(e->state == INTERNAL_REQUEST_IDLE);
     e->method = method_of_grpc_path(view_of_text(grpc_path));
     CHECK(e->method != NULL);
     e->ended = ended;
-    e->until_ms = e->etcd->api->loop->now_ms + ERRAND_PATIENCE_MS;
+    e->until_ms = e->etcd->api->loop->now_ms + INTERNAL_REQUEST_PATIENCE_MS;
     e->may_be_applied = false;
     atomic_fetch_add(&e->etcd->api->http->in_flight, 1); /* a stopping server waits for it */
-    set_state(e, ERRAND_DUE);
+    set_state(e, INTERNAL_REQUEST_DUE);
 }
 
-static void add_time(struct errand *e, const struct rpc *try)
+static void add_time(struct internal_request *e, const struct rpc *try)
 {
     for (unsigned use = 0; use < TIME_USES; use++)
         e->spent.us[use] += try->report.stopwatch.spent.us[use];
 }
 
-static void close_try(struct errand *e)
+static void close_try(struct internal_request *e)
 {
     if (e->rpc == NULL)
         return;
@@ -61,11 +62,11 @@ static void close_try(struct errand *e)
     e->rpc = NULL;
 }
 
-void errand_clear(struct errand *e)
+void internal_request_clear(struct internal_request *e)
 {
-    if (e->state != ERRAND_IDLE)
+    if (e->state != INTERNAL_REQUEST_IDLE)
         atomic_fetch_sub(&e->etcd->api->http->in_flight, 1);
-    set_state(e, ERRAND_IDLE);
+    set_state(e, INTERNAL_REQUEST_IDLE);
     close_try(e);
     bytes_clear(&e->request);
 }
@@ -74,17 +75,17 @@ void errand_clear(struct errand *e)
 
 static void on_try_ended(struct rpc *r)
 {
-    set_state(r->caller.connection, ERRAND_DUE);
+    set_state(r->caller.connection, INTERNAL_REQUEST_DUE);
 }
 
-static void begin_try(struct errand *e)
+static void begin_try(struct internal_request *e)
 {
     static const struct rpc_transport transport = {.wake = on_try_ended};
 
     e->rpc = rpc_new(e->etcd, &transport, e);
     e->rpc->method = e->method;
     rpc_act_for(e->rpc, &e->caller);
-    set_state(e, ERRAND_RUNNING);
+    set_state(e, INTERNAL_REQUEST_RUNNING);
     rpc_submit(e->rpc, bytes_view(&e->request));
 }
 
@@ -105,47 +106,48 @@ static bool may_work_later(const struct rpc *r)
     return false;
 }
 
-static struct errand_outcome outcome_of(const struct errand *e, const struct rpc *r)
+static struct internal_request_outcome outcome_of(const struct internal_request *e, const struct rpc *r)
 {
-    struct errand_outcome outcome = {.status = r->status, .error = r->error, .response = bytes_view(&r->answer)};
+    struct internal_request_outcome outcome = {
+        .status = r->status, .error = r->error, .response = bytes_view(&r->answer)};
     struct etcd_empty response;
 
     /* The other two statuses would tell the client that nothing was applied. */
     if (e->may_be_applied && (r->status == GRPC_UNAVAILABLE || r->status == GRPC_EXHAUSTED))
-        return (struct errand_outcome){.status = GRPC_UNAVAILABLE, .error = TIMED_OUT};
+        return (struct internal_request_outcome){.status = GRPC_UNAVAILABLE, .error = TIMED_OUT};
     if (r->status != GRPC_OK)
         return outcome;
     if (!pb_decode(etcd_empty, outcome.response, &response) ||
         !pb_decode(etcd_header, response.header, &outcome.header))
-        return (struct errand_outcome){.status = GRPC_INTERNAL,
-                                       .error = "etcdserver: the leader's answer is not valid"};
+        return (struct internal_request_outcome){.status = GRPC_INTERNAL,
+                                                 .error = "etcdserver: the leader's answer is not valid"};
     outcome.index = MAX(r->read_index, (raft_index)outcome.header.revision);
     return outcome;
 }
 
-/* The errand may be gone afterwards. */
-static void end_with(struct errand *e, const struct errand_outcome *outcome)
+/* The internal request may be gone afterwards. */
+static void end_with(struct internal_request *e, const struct internal_request_outcome *outcome)
 {
     struct rpc *last_try = e->rpc; /* it has the bytes of the outcome */
 
     if (last_try != NULL && rpc_has_ended(last_try))
         add_time(e, last_try);
     e->rpc = NULL;
-    errand_clear(e);
+    internal_request_clear(e);
     e->ended(e->owner, outcome);
     if (last_try != NULL)
         rpc_close(last_try);
 }
 
-static void end_try(struct errand *e)
+static void end_try(struct internal_request *e)
 {
-    struct errand_outcome outcome;
+    struct internal_request_outcome outcome;
 
     if (e->rpc->course.writes && has_error(e->rpc, TIMED_OUT))
         e->may_be_applied = true;
     if (may_work_later(e->rpc) && e->etcd->api->loop->now_ms < e->until_ms) {
         close_try(e);
-        set_state(e, ERRAND_PAUSED);
+        set_state(e, INTERNAL_REQUEST_PAUSED);
         return;
     }
     outcome = outcome_of(e, e->rpc);
@@ -154,26 +156,26 @@ static void end_try(struct errand *e)
 
 /* ---- as a part of the event loop ---- */
 
-void errands_init(struct errands *all)
+void internal_requests_init(struct internal_requests *all)
 {
-    for (unsigned state = 0; state < ERRAND_IDLE; state++)
+    for (unsigned state = 0; state < INTERNAL_REQUEST_IDLE; state++)
         TAILQ_INIT(&all->by_state[state]);
 }
 
-bool errands_are_due(const struct errands *all)
+bool internal_requests_are_due(const struct internal_requests *all)
 {
-    return !TAILQ_EMPTY(&all->by_state[ERRAND_DUE]);
+    return !TAILQ_EMPTY(&all->by_state[INTERNAL_REQUEST_DUE]);
 }
 
-bool errands_need_tick(const struct errands *all)
+bool internal_requests_need_tick(const struct internal_requests *all)
 {
-    return !TAILQ_EMPTY(&all->by_state[ERRAND_PAUSED]);
+    return !TAILQ_EMPTY(&all->by_state[INTERNAL_REQUEST_PAUSED]);
 }
 
-void errands_serve(struct errands *all)
+void internal_requests_serve(struct internal_requests *all)
 {
-    for (unsigned count = 0; count < TURN_ERRANDS_MAX && errands_are_due(all); count++) {
-        struct errand *e = TAILQ_FIRST(&all->by_state[ERRAND_DUE]);
+    for (unsigned count = 0; count < TURN_INTERNAL_REQUESTS_MAX && internal_requests_are_due(all); count++) {
+        struct internal_request *e = TAILQ_FIRST(&all->by_state[INTERNAL_REQUEST_DUE]);
 
         if (e->rpc == NULL)
             begin_try(e);
@@ -182,17 +184,18 @@ void errands_serve(struct errands *all)
     }
 }
 
-void errands_tick(struct errands *all)
+void internal_requests_tick(struct internal_requests *all)
 {
-    while (errands_need_tick(all))
-        set_state(TAILQ_FIRST(&all->by_state[ERRAND_PAUSED]), ERRAND_DUE);
+    while (internal_requests_need_tick(all))
+        set_state(TAILQ_FIRST(&all->by_state[INTERNAL_REQUEST_PAUSED]), INTERNAL_REQUEST_DUE);
 }
 
-void errands_stop(struct errands *all)
+void internal_requests_stop(struct internal_requests *all)
 {
-    static const struct errand_outcome stopped = {.status = GRPC_UNAVAILABLE, .error = "etcdserver: server stopped"};
+    static const struct internal_request_outcome stopped = {.status = GRPC_UNAVAILABLE,
+                                                            .error = "etcdserver: server stopped"};
 
-    for (unsigned state = 0; state < ERRAND_IDLE; state++)
+    for (unsigned state = 0; state < INTERNAL_REQUEST_IDLE; state++)
         while (!TAILQ_EMPTY(&all->by_state[state]))
             end_with(TAILQ_FIRST(&all->by_state[state]), &stopped);
 }

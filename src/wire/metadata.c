@@ -1,4 +1,4 @@
-#include "wire/marks.h"
+#include "wire/metadata.h"
 
 #include <sys/param.h>
 
@@ -13,7 +13,7 @@
 
 /* The same data may have made a cluster before, of which they have no trace. The clock puts this
  * cluster above that one, unless that has written more than one entry a millisecond since. */
-raft_index marks_index_above(raft_index last, uint64_t wall_ms)
+raft_index metadata_index_above(raft_index last, uint64_t wall_ms)
 {
     return last + INDEX_LEAP + wall_ms;
 }
@@ -31,36 +31,36 @@ void hash_key_walk(struct codec *c, struct hash_key *key)
     codec_require(c, hash_key_is_set(*key));
 }
 
-unsigned marks_format(const struct marks *m)
+unsigned metadata_format(const struct metadata *m)
 {
     if (hash_key_is_set(m->hash_key))
         return FORMAT_LEAPS;
-    if (marks_have_history(m))
+    if (metadata_has_history(m))
         return FORMAT_HISTORY;
     return m->store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
 }
 
-bool marks_have_history(const struct marks *m)
+bool metadata_has_history(const struct metadata *m)
 {
     return m->first != 0;
 }
 
-bool marks_can_read(const struct marks *m, raft_index revision)
+bool metadata_can_read(const struct metadata *m, raft_index revision)
 {
-    return revision >= (marks_have_history(m) ? m->floor : m->store_revision);
+    return revision >= (metadata_has_history(m) ? m->floor : m->store_revision);
 }
 
-bool marks_can_show(const struct marks *m, raft_index revision)
+bool metadata_can_show(const struct metadata *m, raft_index revision)
 {
-    return revision != 0 && revision <= m->store_revision && marks_can_read(m, revision);
+    return revision != 0 && revision <= m->store_revision && metadata_can_read(m, revision);
 }
 
-bool marks_can_follow(const struct marks *m, raft_index index)
+bool metadata_can_follow(const struct metadata *m, raft_index index)
 {
-    return marks_have_history(m) && index >= m->first - 1;
+    return metadata_has_history(m) && index >= m->first - 1;
 }
 
-void marks_restart(struct marks *m, raft_index revision, uint64_t time_ms)
+void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms)
 {
     m->store_revision = revision;
     m->floor = revision;
@@ -73,32 +73,32 @@ void marks_restart(struct marks *m, raft_index revision, uint64_t time_ms)
     m->kept = (struct history_totals){0, 0};
 }
 
-void marks_note_restore(struct marks *m, raft_index index)
+void metadata_note_restore(struct metadata *m, raft_index index)
 {
     m->times_from_ms = m->elapsed_ms;
-    if (marks_have_history(m))
-        marks_restart(m, index, m->latest_ms);
-    else if (marks_format(m) == FORMAT_ATTRIBUTES)
+    if (metadata_has_history(m))
+        metadata_restart(m, index, m->latest_ms);
+    else if (metadata_format(m) == FORMAT_ATTRIBUTES)
         m->store_revision = index;
 }
 
-void marks_change_over(struct marks *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key)
+void metadata_change_over(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms, struct hash_key key)
 {
     /* Format 3 does not know when a key was last changed, so that may be the entry before. */
     const raft_index last_change = m->store_revision != 0 ? m->store_revision : MAX(index, 2) - 1;
 
-    CHECK(format > marks_format(m));
-    if (format >= FORMAT_HISTORY && !marks_have_history(m)) {
-        marks_restart(m, last_change, time_ms);
+    CHECK(format > metadata_format(m));
+    if (format >= FORMAT_HISTORY && !metadata_has_history(m)) {
+        metadata_restart(m, last_change, time_ms);
         if (last_change == 1) /* a new cluster, whose first entry changes no key */
             m->first = 1;
     }
     m->store_revision = index;
     m->hash_key = key;
-    CHECK(marks_format(m) == format);
+    CHECK(metadata_format(m) == format);
 }
 
-void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms)
+void metadata_note_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms)
 {
     const bool is_out_of_order = time_ms < m->latest_ms && m->latest_ms - time_ms <= DISORDER_MAX_MS;
 
@@ -107,7 +107,7 @@ void marks_note_time(struct marks *m, uint64_t time_ms, uint64_t elapsed_ms)
     m->elapsed_ms = MAX(m->elapsed_ms, elapsed_ms);
 }
 
-void marks_walk_history(struct codec *c, struct marks *m)
+void metadata_walk_history(struct codec *c, struct metadata *m)
 {
     codec_u64(c, &m->elapsed_ms);
     codec_u64(c, &m->times_from_ms);
