@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares the catalogue of faults in tests/README with the tests: it must be complete, and each
+# Compares the faults of tests/CATALOGUE with the tests: it must be complete, and each
 # test that it names must exist and be run. Run by make check.
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/..}"
@@ -42,11 +42,11 @@ done < <(awk -v test="(^|[ (])($layers)/[a-z_/-]+([.]sh)?(:[A-Za-z0-9_]+)?" '
     /^[A-H][0-9]+ / { end_row(); id = $1; row = $0; next }
     id != "" && /^ / { row = row " " $0; next }
     { end_row() }
-    END { end_row() }' tests/README)
+    END { end_row() }' tests/CATALOGUE)
 
 bad=0
 wrong() {
-    echo "tests/README: $1"
+    echo "tests/CATALOGUE: $1"
     bad=1
 }
 for range in $lines; do

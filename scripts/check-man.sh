@@ -10,9 +10,12 @@ if ! command -v mandoc >/dev/null; then
 fi
 
 # "referenced manual not found" and an outdated mandoc.db only say which pages this machine has
-# installed.
+# installed. One page at a time: in a long output, a line of stderr would cut one of stdout in two.
 lint() {
-    mandoc -Tlint -Wstyle man/*.[178] 2>&1 | grep -vE 'referenced manual not found|mandoc\.db' || true
+    local page
+    for page in man/*.[178]; do
+        mandoc -Tlint -Wstyle "$page" 2>&1 | grep -vE 'referenced manual not found|mandoc\.db' || true
+    done
 }
 
 # On a line that begins with a macro, mdoc takes each word that is the name of a macro for that
@@ -40,13 +43,13 @@ altered_headings() {
     done
 }
 
-# Each block of raftd-operations(7) has a name, by which a test takes it.
+# Each block of the pages for operators has a name, by which a test takes it.
 untyped_examples() {
-    local page=man/raftd-operations.7 name
+    local name
     awk '/^\.Bd/ && before !~ /^\.\\" (example: |output)/ { print FILENAME ":" FNR ": this block has no name" }
-        { before = $0 }' $page
-    sed -n 's/^\.\\" example: //p' $page | while read -r name; do
-        grep -rqE "example $name( |\)|\$)" tests/e2e || echo "$page: no test takes the example $name"
+        { before = $0 }' man/raftd-{containers,history,operations,security,upgrading}.7
+    sed -n 's/^\.\\" example: //p' man/*.7 | while read -r name; do
+        grep -rqE "example $name( |\)|\$)" tests/e2e || echo "no test takes the example $name"
     done
 }
 

@@ -1,5 +1,5 @@
 # Three members with TLS, a secret and users. This file belongs beside the folders that
-# "raftctl init alpha beta gamma" writes; raftd-operations(7), CONTAINERS, has the commands.
+# "raftctl init alpha beta gamma" writes; raftd-containers(7) has the commands.
 name: raftd
 
 x-confined: &confined

@@ -1,5 +1,5 @@
 # Three members with TLS, a secret and users, in any namespace. They need the Secrets raftd and
-# raftd-admin; raftd-operations(7), CONTAINERS, has the commands.
+# raftd-admin; raftd-containers(7) has the commands.
 
 # For clients: the members that are ready.
 apiVersion: v1

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The recipes of raftd-http(7), as the rendered page has them, in shell and in Python: with
+# The recipes of raftd-recipes(7), as the rendered page has them, in shell and in Python: with
 # competing copies, lost answers, a killed leader, a killed holder of a lock, and no majority.
 # shellcheck disable=SC2016,SC2317 # commands for other shells; functions that `eventually` calls
 . "$(dirname "$0")/../lib.sh"
@@ -12,7 +12,7 @@ python=$(python3 -c 'import sys; print(sys.executable)')
 languages=(sh py)
 
 # A file begins with a comment that names it, and ends where the text is indented less.
-mandoc -Tutf8 "$top/man/raftd-http.7" | awk -v dir="$dir" '
+mandoc -Tutf8 "$top/man/raftd-recipes.7" | awk -v dir="$dir" '
     /^ +# [a-z]+\.(sh|py)( |$)/ { file = dir "/" $2; margin = index($0, "#") }
     match($0, /[^ ]/) && RSTART < margin { file = "" }
     file != "" { print substr($0, margin) >file }'

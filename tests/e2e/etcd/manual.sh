@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The examples in shell of raftd-etcd(7), from the page, with the move from a real etcd and back.
-# The others run in python.sh and patroni.sh. Also the copy in raftd-http(7), which makes no key
+# The others run in python.sh and patroni.sh. Also the copy in raftd-recipes(7), which makes no key
 # with a lease permanent.
 . "$(dirname "$0")/lib.sh"
 need_programs etcd etcdctl jq
@@ -50,11 +50,11 @@ kill_own "${helpers[-1]}"
 matches "etcdctl" $'^OK\nblueonly one at a time(\nlocalhost:[0-9]+, [0-9a-f]+, 3.5.30, [^\n]*){3}$' "$(run_example etcdctl)"
 equals "the gateway with curl" blue "$(run_example 'The gateway with curl' | jq -r '.kvs[0].value | @base64d')"
 
-# copy_example N: runs that block of the EXAMPLES of raftd-http(7).
+# copy_example N: runs that block of COPYING AND IMPORTING KEYS in raftd-recipes(7).
 copy_example() {
     local script
-    script=$(awk -v n="$1" '/^\.Sh/ { inside = $2 == "EXAMPLES" } /^\.Ed/ { on = 0 } on
-            inside && /^\.Bd/ { on = ++block == n }' "$top/man/raftd-http.7" |
+    script=$(awk -v n="$1" '/^\.Sh/ { inside = $2 == "COPYING" } /^\.Ed/ { on = 0 } on
+            inside && /^\.Bd/ { on = ++block == n }' "$top/man/raftd-recipes.7" |
         sed -e 's/\\e/\\/g' -e "s/localhost:4001/localhost:$(port 1)/; s/other:4001/localhost:$(port 4)/")
     timeout "$patience" bash -e -o pipefail -c "$script" >"$dir/example.out" 2>&1 || cat "$dir/example.out"
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The compose file, with the commands of raftd-operations(7): docker-compose reads it, and docker.py
+# The compose file, with the commands of raftd-containers(7): docker-compose reads it, and docker.py
 # runs its containers.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"

@@ -1,4 +1,4 @@
-"""Stands in for the docker commands of raftd-operations(7), with engine.py.
+"""Stands in for the docker commands of raftd-containers(7), with engine.py.
 
 The real docker-compose reads the compose file. Ports are not published, and a container that ends
 is not started again.

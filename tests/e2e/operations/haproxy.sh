@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The recipe for HAProxy in raftd-operations(7): writes without redirections, and a killed leader.
+# The recipe for HAProxy in raftd-recipes(7): writes without redirections, and a killed leader.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 need_tools haproxy

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The Containerfile, built by buildah as raftd-operations(7) builds it with docker. No registry is
+# The Containerfile, built by buildah as raftd-containers(7) builds it with docker. No registry is
 # asked: the base is a Debian 12 that debootstrap makes from this machine's archive, or the root in
 # RAFTD_TEST_BASE. It takes some minutes.
 . "$(dirname "$0")/../lib.sh"

@@ -1,4 +1,4 @@
-# lib.sh -- types the examples of raftd-operations(7). Source it after machines.sh or ../lib.sh.
+# lib.sh -- types the examples of the manual. Source it after machines.sh or ../lib.sh.
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # variables of ../lib.sh, and for the tests
 operations=$top/tests/e2e/operations
@@ -13,9 +13,9 @@ need_tools() {
     done
 }
 
-# example NAME: prints the block of the page that has this name.
+# example NAME: prints the block of the manual that has this name.
 example() {
-    sed -n "/^\.\\\\\" example: $1\$/,/^\.Ed/{ /^\./d; s/^\\\\&//; s/\\\\e/\\\\/g; p; }" "$top/man/raftd-operations.7"
+    sed -n "/^\.\\\\\" example: $1\$/,/^\.Ed/{ /^\./d; s/^\\\\&//; s/\\\\e/\\\\/g; p; }" "$top"/man/*.7
 }
 
 # save_example NAME [SED-SCRIPT]: as a file of that name.

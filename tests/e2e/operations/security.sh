@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# SECURITY in raftd-operations(7): a plain cluster is secured, and gets other users, another secret
+# raftd-security(7): a plain cluster is secured, and gets other users, another secret
 # and an authority that raftctl init has not made.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The manifests for Kubernetes, with the commands of raftd-operations(7). A real API server takes
+# The manifests for Kubernetes, with the commands of raftd-containers(7). A real API server takes
 # them, real controllers make and replace the pods, and kubelet.py runs those.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The recipe for OpenTofu in raftd-operations(7), where it is installed: Debian does not have it.
+# The recipe for OpenTofu in raftd-recipes(7), where it is installed: Debian does not have it.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 need_tools tofu
