@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/address.h"
 #include "base/check.h"
@@ -54,6 +53,7 @@ static const struct refusal {
     [SERVICE_CONFLICT] = {409, "conflict", FINAL, NULL, NULL},
     [SERVICE_QUARANTINED] = {503, "map_doubted", MAY_RETRY, NULL, NULL},
     [SERVICE_RESTORED_APART] = {503, "restored_apart", MAY_RETRY, APART_TEXT, APART_TEXT},
+    [SERVICE_NOT_READY] = {503, "not_ready", MAY_RETRY, NULL, NULL},
     [SERVICE_OLD_FORMAT] = {503, "old_format", MAY_RETRY, NULL, NULL},
     [SERVICE_GONE] = {410, "gone", FINAL, NULL, NULL},
     [SERVICE_FAILED] = {500, "failed", FINAL, NULL, NULL},
@@ -169,28 +169,20 @@ static void explain_quorum(struct exchange *x, struct draft *d)
 
 /* ---- an old format ---- */
 
-static const char *purpose_of_format(unsigned format)
-{
-    if (format == FORMAT_HISTORY)
-        return " (for the history, and for keys of more than 480 bytes)";
-    return format == FORMAT_LEAPS ? " (to go on above the revisions of another cluster's backup)" : "";
-}
-
 /* Names the members that the changeover waits for. */
 static void explain_format(struct exchange *x, struct draft *d)
 {
     struct service_cluster *c = xmalloc(sizeof *c);
-    unsigned needed = 0, named = 0;
+    unsigned named = 0;
 
     service_cluster(x->api->node, c);
-    needed = MAX(x->scratch->result.needed_format, c->format + 1);
     set_text(d, PREFIX);
     bytes_printf(&d->text,
-                 "this needs store format %u%s, which a cluster takes a minute after all its members run a version "
-                 "that knows it: ",
-                 needed, purpose_of_format(needed));
+                 "this needs store format %u (to go on above the revisions of another cluster's backup), which a "
+                 "cluster takes a minute after all its members run a version that knows it: ",
+                 FORMAT_LEAPS);
     for (unsigned i = 0; i < c->count; i++) {
-        if (c->members[i].delays_format == 0 || c->members[i].delays_format > needed)
+        if (c->members[i].delays_format == 0)
             continue;
         bytes_printf(&d->text, "%s%s", named == 0 ? "upgrade, start or remove " : ", ", c->members[i].name);
         named++;
@@ -255,6 +247,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_CONFLICT:
     case SERVICE_QUARANTINED:
     case SERVICE_RESTORED_APART:
+    case SERVICE_NOT_READY:
     case SERVICE_FAILED:
         break;
     }

@@ -70,13 +70,6 @@ static void refuse_as_gone(struct exchange *x)
     struct service_result *result = &x->scratch->result;
 
     result->metadata = feed_reach(&x->api->watches.feed).metadata;
-    if (!metadata_has_history(&result->metadata)) {
-        answer_error(x->request, 410, "gone",
-                     "this member does not know the changes after revision %" PRIu64
-                     ": ask another member, or again without since",
-                     x->watch_since);
-        return;
-    }
     result->code = SERVICE_GONE;
     snprintf(result->text, sizeof result->text,
              "the history does not have all changes after revision %" PRIu64 ", since its floor is revision %" PRIu64

@@ -101,10 +101,7 @@ static void append_gone(struct watcher *w, struct bytes *out)
 
     w->has_ended = true;
     w->is_broken = is_within_line(w);
-    bytes_append_text(out, "{\"gone\":true");
-    if (metadata_has_history(&metadata))
-        bytes_printf(out, ",\"floor\":%" PRIu64, metadata.floor);
-    bytes_append_text(out, "}\n");
+    bytes_printf(out, "{\"gone\":true,\"floor\":%" PRIu64 "}\n", metadata.floor);
 }
 
 static void note_waiting(struct watcher *w, struct bytes *out)

@@ -136,6 +136,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     log_store_used(log, &s->log.bytes, &s->log.entries);
     s->store.applied = position->applied.index;
     s->store.published = position->applied.index;
+    s->store.published_format = metadata_format(&position->metadata);
     s->store.readable = position->applied.index;
     s->store.restoring = position->restoring;
     s->store.metadata = position->metadata;

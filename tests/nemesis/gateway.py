@@ -8,7 +8,7 @@ import json
 from clients import Answer, Client, NotSent
 
 NOT_APPLIED = ("no leader", "leader changed", "server stopped", "too many requests", "database space exceeded",
-               "is quarantined", "this member is not ready", "all members are upgraded")
+               "is quarantined", "this member is not ready")
 
 
 def encode(request):

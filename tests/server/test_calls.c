@@ -397,30 +397,90 @@ START_TEST(calls_wait_for_a_leader)
 }
 END_TEST
 
-/* The entry of the first try is made before the member has applied the changeover. */
-START_TEST(a_write_that_meets_the_changeover_keeps_its_origin)
+/* The next commit of the store notes its true format again. */
+static void pretend_format(struct node *n, unsigned format)
+{
+    struct shared *s = node_lock(n);
+
+    s->store.published_format = format;
+    node_unlock(n, &s);
+}
+
+/* Returns a leader that is alone, idle, and seems to have a store of format 4. */
+static struct node *start_with_old_store(void)
+{
+    begin_test();
+    bootstrap(new_server(0));
+    set_until_accepted(&servers[0], "k", "v");
+    ck_assert(node_await_published(servers[0].node, result.stamp.index, clock_now_ms() + TIMEOUT_MS));
+    pretend_format(servers[0].node, 4);
+    return servers[0].node;
+}
+
+START_TEST(no_key_is_served_on_an_old_store)
+{
+    static const enum service_consistency all[] = {SERVICE_LINEARIZABLE, SERVICE_SERIALIZABLE, SERVICE_STALE};
+    const struct service_write w = {.op = SERVICE_DELETE, .key = view_of_text("k")};
+    const unsigned deadline_ms = 30;
+    struct node *n = start_with_old_store();
+    struct bytes value = {.limit = 100};
+    struct service_bulk *bulk = NULL;
+    struct service_scan *scan = NULL;
+    struct why why;
+
+    service_write(n, &w, deadline_ms, &result);
+    ck_assert_int_eq(result.code, SERVICE_NO_LEADER);
+    service_bulk_open(n, (struct origin){0}, deadline_ms, &bulk, &result);
+    ck_assert_int_eq(result.code, SERVICE_NO_LEADER);
+    service_scan_open(n, w.key, view_of(NULL, 0), SERVICE_STALE, deadline_ms, &scan, &result);
+    ck_assert_int_eq(result.code, SERVICE_NOT_READY);
+    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+        service_get(n, w.key, all[i], deadline_ms, &value, &result);
+        ck_assert_int_eq(result.code, SERVICE_NOT_READY);
+        ck_assert_ptr_nonnull(strstr(result.text, "the store has format 4"));
+    }
+    ck_assert(!service_ready(n, why.text, sizeof why.text));
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
+START_TEST(an_empty_store_is_not_read)
+{
+    char value[16];
+
+    begin_test();
+    open_node(new_server(0));
+    ck_assert_int_eq(get(&servers[0], "k", SERVICE_STALE, value, sizeof value), SERVICE_NOT_READY);
+    ck_assert_str_eq(result.text, "this member is not ready: not yet a member of a cluster");
+    close_server(&servers[0]);
+    end_test();
+}
+END_TEST
+
+/* The write gets a new entry for its second try, which must have the same origin. */
+START_TEST(calls_wait_for_the_changeover)
 {
     const struct service_write w = {.op = SERVICE_SET,
-                                    .key = view_of_text("k"),
+                                    .key = view_of_text("other"),
                                     .origin = {.user = view_of_text("ann"), .client = view_of_text("10.1.2.3")}};
     const uint64_t began_ms = clock_wall_ns() / 1000000;
-    struct node *n = NULL;
+    struct node *n = start_with_old_store();
     struct entry *e = NULL;
     struct command written;
     unsigned count = 0;
 
-    begin_test();
-    bootstrap(new_server(0));
-    n = servers[0].node;
-    set_until_accepted(&servers[0], "k", "v");
     calls[0] = service_call_new(&calls[0]);
-    atomic_store(&n->shared.envelopes.in_use, false);
     service_call_write(n, calls[0], &w);
-    atomic_store(&n->shared.envelopes.in_use, true);
-    await_all(n, 1);
-
+    read_from(1, "k");
+    service_calls_begin(n, calls, 2, &result.stamp);
+    pretend_format(n, FORMAT_HISTORY);
+    await_open(n, 2);
     ck_assert_int_eq(codes[0], SERVICE_OK);
-    ck_assert_int_eq(log_store_read(n->log, result.stamp.index, result.stamp.index, UINT64_MAX, 1, &e, &count), 0);
+    ck_assert_int_eq(codes[1], SERVICE_OK);
+
+    ck_assert_value(&servers[0], "other", "");
+    ck_assert_int_eq(log_store_read(n->log, result.revision, result.revision, UINT64_MAX, 1, &e, &count), 0);
     ck_assert_int_eq(command_decode(entry_payload(e), &written), 0);
     ck_assert(view_equal(written.envelope.origin.user, w.origin.user));
     ck_assert(view_equal(written.envelope.origin.client, w.origin.client));
@@ -678,7 +738,8 @@ TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_
           a_renewal_that_loses_against_a_deletion_says_so, a_full_store_renews_all_but_large_values,
           a_serializable_read_sees_a_bulk_write, a_serializable_read_waits_for_a_write_that_was_passed_on,
           a_follower_refuses_calls_at_once, calls_without_a_quorum_end, calls_wait_for_a_leader,
-          a_write_that_meets_the_changeover_keeps_its_origin, a_call_says_why_the_store_is_not_read,
-          a_limit_shortens_the_deadline_of_a_call, an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes,
-          a_wait_ends_like_a_read, a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
+          no_key_is_served_on_an_old_store, an_empty_store_is_not_read, calls_wait_for_the_changeover,
+          a_call_says_why_the_store_is_not_read, a_limit_shortens_the_deadline_of_a_call, an_abandoned_write_goes_on,
+          a_wait_ends_when_its_key_changes, a_wait_ends_like_a_read,
+          a_member_without_a_quorum_ends_waits_when_their_time_is_over, a_stop_ends_waits,
           waits_cost_nothing_while_other_keys_change)

@@ -76,7 +76,7 @@ static bool key_answers_request(const struct rpc *r, const struct etcd_range_req
         return false;
     /* This is more than a matter of the right error: a restore brings records with revisions at
      * which the store did not have them, and the floor then moves to it. */
-    if (read->floor == 0 || revision < read->floor)
+    if (revision < read->floor)
         return false;
     /* Only the history knows whether a key that is absent was there then. */
     return record_exists(&read->found) && read->found.revision <= revision;
@@ -167,9 +167,7 @@ void kv_handle_put(struct rpc *r)
 {
     const struct etcd_put_request *q = &r->request.put;
 
-    /* Before store format 4 etcd's API is not served. The service would take a set then,
-     * but it refuses a transaction. */
-    if (!has_options(q) && !rpc_has_old_format(r)) {
+    if (!has_options(q)) {
         put_as_set(r, q);
         return;
     }
@@ -250,9 +248,7 @@ static void after_compact(struct rpc *r)
  * So a request that may have no effect is not refused. */
 static bool compact_takes_effect(const struct rpc *r)
 {
-    const bool has_history = r->result->floor != 0;
-
-    if (!has_history || r->request.at.revision <= 0)
+    if (r->request.at.revision <= 0)
         return false;
     return users_may(&r->caller.user, RIGHT_WRITE, ALL_KEYS);
 }

@@ -319,8 +319,6 @@ void rpc_suspend(struct rpc *r);
 void rpc_resume(struct rpc *r);
 /* Whether rpc_get would probably wait for the disk, and hold all clients up (calls.h). */
 bool rpc_reads_are_cold(const struct rpc *r);
-/* Before any wait: whether this member had a store of format 3 when it last looked. */
-bool rpc_has_old_format(const struct rpc *r);
 
 /* ---- steps that may block (offload.c) ---- */
 

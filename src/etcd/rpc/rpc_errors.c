@@ -14,8 +14,6 @@
 #define HELD_MAX_BYTES   (1024u << 20)
 #define SMALL_RPC_BYTES  16384
 
-#define NOT_READY_TEXT_SIZE 200
-
 void rpc_fail_without_prefix(struct rpc *r, enum grpc_status status, const char *text)
 {
     CHECK(status != GRPC_OK);
@@ -87,39 +85,6 @@ static const struct {
                                 "this member was restored beside another cluster: see raftctl status"},
 };
 
-/* A member that joins has not applied the changeover either, however long ago its cluster has. Only
- * one that keeps up with a leader knows that the cluster still waits for an upgrade. */
-static void refuse_before_changeover(struct rpc *r)
-{
-    char why[NOT_READY_TEXT_SIZE];
-    char text[RPC_ERROR_SIZE];
-
-    if (!service_ready(r->api->node, why, sizeof why))
-        snprintf(text, sizeof text, "this member is not ready: %s", why);
-    else if (r->result->stamp.format < FORMAT_ATTRIBUTES)
-        snprintf(text, sizeof text, "raftd serves this API a minute after all members are upgraded");
-    else
-        snprintf(text, sizeof text,
-                 "this needs store format 5 (for the history, and for keys of more than 480 bytes), which raftd takes "
-                 "a minute after all members are upgraded");
-    rpc_fail(r, GRPC_UNAVAILABLE, text);
-}
-
-/* Certificates came with store format 5. An older leader would not know the user of one. */
-static void forward_if_understood(struct rpc *r)
-{
-    const struct service_stamp *stamp = &r->result->stamp;
-    const bool leader_is_old =
-        stamp->leader_id != 0 && stamp->format < FORMAT_HISTORY && stamp->leader_format < FORMAT_HISTORY;
-
-    if (r->caller.user.is_certified && leader_is_old)
-        rpc_fail(r, GRPC_UNAVAILABLE,
-                 "the leader is too old for client certificates: upgrade it to raftd 0.3.0 or "
-                 "later, or move the lead to a member that has been upgraded");
-    else
-        forward_request(r, stamp->leader_id);
-}
-
 bool rpc_check_result(struct rpc *r)
 {
     const enum service_code code = r->result->code;
@@ -132,9 +97,9 @@ bool rpc_check_result(struct rpc *r)
     if (came_from_member && (code == SERVICE_NOT_LEADER || code == SERVICE_STOPPING))
         rpc_fail(r, GRPC_NOT_LEADER, "not leader");
     else if (code == SERVICE_NOT_LEADER)
-        forward_if_understood(r);
-    else if (code == SERVICE_OLD_FORMAT)
-        refuse_before_changeover(r);
+        forward_request(r, r->result->stamp.leader_id);
+    else if (code == SERVICE_NOT_READY)
+        rpc_fail(r, GRPC_UNAVAILABLE, r->result->text);
     else if (errors[code].text != NULL)
         rpc_fail(r, errors[code].status, errors[code].text);
     else

@@ -69,24 +69,6 @@ bool rpc_reads_are_cold(const struct rpc *r)
     return calls_store_is_cold(&r->api->calls);
 }
 
-bool rpc_has_old_format(const struct rpc *r)
-{
-    return r->result->stamp.format < FORMAT_ATTRIBUTES;
-}
-
-/* Before store format 4 the records lack what etcd's API shows of them. The service refuses the
- * writes that need it, but reads have to be refused here. */
-static void refuse_read_of_old_format(struct rpc *r)
-{
-    struct service_stamp *stamp = &r->result->stamp;
-
-    /* The stamp is from the beginning of the call, and the changeover may have come since. */
-    if (stamp->format < FORMAT_ATTRIBUTES)
-        service_stamp(r->api->node, stamp);
-    if (stamp->format < FORMAT_ATTRIBUTES && !r->course.writes)
-        r->result->code = SERVICE_OLD_FORMAT;
-}
-
 /* The client of a forwarded request is to see the member that it has asked. */
 static void fill_header(struct rpc *r)
 {
@@ -107,7 +89,6 @@ void rpc_call_ended(void *rpc)
 
     CHECK(r->course.state == RPC_CALLING);
     r->read_index = r->result->stamp.index;
-    refuse_read_of_old_format(r);
     fill_header(r);
     r->course.state = RPC_IDLE;
     r->course.next = NULL;

@@ -182,6 +182,7 @@ static void answer_result(struct answer *a, const struct service_result *r)
     case SERVICE_STOPPING:
     case SERVICE_QUARANTINED:
     case SERVICE_RESTORED_APART:
+    case SERVICE_NOT_READY:
     case SERVICE_OLD_FORMAT:
         answer_not_possible(a);
         break;

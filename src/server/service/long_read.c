@@ -86,15 +86,6 @@ void long_read_close(struct long_read *l)
 
 /* ---- the history ---- */
 
-static bool has_history(struct service_result *r)
-{
-    if (metadata_has_history(&r->metadata))
-        return true;
-    r->code = SERVICE_OLD_FORMAT;
-    r->needed_format = FORMAT_HISTORY;
-    return false;
-}
-
 bool long_read_has_reached(uint64_t index, struct service_result *r)
 {
     if (index <= r->stamp.index)
@@ -116,7 +107,7 @@ bool long_read_open_history(struct long_read *l, struct node *n, enum service_co
         if (!long_read_open(l, n, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, r))
             return false;
     }
-    if (has_history(r) && long_read_has_reached(index, r))
+    if (long_read_has_reached(index, r))
         return true;
     long_read_close(l);
     return false;

@@ -24,7 +24,7 @@ struct long_read {
  * store. */
 bool long_read_open(struct long_read *l, struct node *n, enum service_consistency c, unsigned deadline_ms,
                     struct service_result *r);
-/* The same for a store that has a history, and has reached that index. */
+/* The same for a store that has reached that index. */
 bool long_read_open_history(struct long_read *l, struct node *n, enum service_consistency c, uint64_t index,
                             struct service_result *r);
 /* The same for a store that can be read as of that moment. Sets r->at. */

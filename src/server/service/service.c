@@ -11,7 +11,6 @@
 #include "server/service/service_private.h"
 #include "server/state/space.h"
 #include "store/kv/kv_store.h"
-#include "wire/old_lease.h"
 
 _Static_assert(SERVICE_KEY_MAX == COMMAND_KEY_MAX, "one limit");
 _Static_assert(SERVICE_NAME_MAX == MEMBER_NAME_MAX, "one limit");
@@ -26,7 +25,6 @@ void service_fill_stamp(const struct shared *s, struct service_stamp *out)
     out->cluster = s->self.cluster;
     out->id = s->self.id;
     out->leader_id = raft_leader(s->raft);
-    out->format = s->changeover.format;
     out->term = raft_current_term(s->raft);
     out->index = raft_applied_index(s->raft);
     memcpy(out->node, s->self.name, sizeof out->node);
@@ -37,7 +35,6 @@ void service_fill_stamp(const struct shared *s, struct service_stamp *out)
     memcpy(out->leader_client, leader->client, sizeof out->leader_client);
     peer = leader->id != s->self.id ? peer_find(s, leader->id) : NULL;
     out->leader_tls = peer != NULL ? peer->about.tls : s->self.about.tls;
-    out->leader_format = peer != NULL ? peer->about.store_format : s->self.about.store_format;
     out->leader_profile = leader->profile;
     memcpy(out->leader_peer, leader->peer, sizeof out->leader_peer);
 }
@@ -65,6 +62,12 @@ enum service_code service_leads(const struct shared *s)
     return raft_is_transferring(s->raft) ? SERVICE_NO_LEADER : SERVICE_OK;
 }
 
+/* A scan reads the published store, and a failed commit falls back to it. */
+bool service_serves_keys(const struct shared *s)
+{
+    return s->store.published_format >= FORMAT_HISTORY;
+}
+
 enum service_code service_may_begin(const struct shared *s)
 {
     enum service_code code = service_leads(s);
@@ -75,28 +78,9 @@ enum service_code service_may_begin(const struct shared *s)
         return SERVICE_RESTORED_APART;
     if (s->lifecycle.hands_over || seeds_delay_keys(s))
         return SERVICE_NO_LEADER;
+    if (!service_serves_keys(s))
+        return SERVICE_NO_LEADER; /* a leader changes over at once */
     return SERVICE_OK;
-}
-
-static bool leader_lacks_format(const struct shared *s, unsigned format)
-{
-    const unsigned delayed = changeover_delayed_by(s, 0, raft_leader(s->raft));
-
-    return delayed != 0 && delayed <= format;
-}
-
-enum service_code service_may_begin_in_format(const struct shared *s, unsigned format)
-{
-    const enum service_code code = service_may_begin(s);
-
-    /* The client is not sent to an older leader, which would ignore a time to live. */
-    if (code == SERVICE_NOT_LEADER && leader_lacks_format(s, format))
-        return SERVICE_OLD_FORMAT;
-    if (code != SERVICE_OK)
-        return code;
-    if (changeover_state(s, KV_STORE_FORMAT) == SERVICE_NO_LEADER)
-        return SERVICE_NO_LEADER;
-    return changeover_state(s, format);
 }
 
 enum service_code service_request_code(const struct request *q)
@@ -162,27 +146,6 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
     return serves;
 }
 
-enum service_code service_await_format(struct node *n, unsigned format)
-{
-    raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
-    enum service_code code = SERVICE_OK;
-
-    do {
-        struct shared *s = node_lock(n);
-
-        code = changeover_state(s, format);
-        node_unlock(n, &s);
-    } while (service_try_again(n, code, until));
-    return code;
-}
-
-unsigned service_format_of_pair(const struct record *pair)
-{
-    if (pair->key.size > OLD_KEY_MAX)
-        return FORMAT_HISTORY;
-    return pair->is_lease || pair->ttl_ms != 0 || pair->lease != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;
-}
-
 /* Returns how many tries are left. */
 static unsigned look_for_room(struct shared *s, uint64_t size, const struct kv_space *space, unsigned tries)
 {
@@ -233,7 +196,7 @@ void service_note_answer(struct node *n, uint64_t store_revision)
 bool service_send(struct node *n, uint64_t member, struct bytes *message)
 {
     struct shared *s = node_lock(n);
-    const struct peer *p = member != 0 && s->changeover.format >= FORMAT_ATTRIBUTES ? peer_find(s, member) : NULL;
+    const struct peer *p = member != 0 ? peer_find(s, member) : NULL;
     bool queued = false;
 
     if (p != NULL && p->connected && !p->stale_link)

@@ -46,7 +46,8 @@ enum service_code {
     SERVICE_CONFLICT,         /* the state forbids it, e.g. a reconfiguration: text says what */
     SERVICE_QUARANTINED,      /* this member's store is quarantined and not read: text says why */
     SERVICE_RESTORED_APART,   /* a restored member beside another cluster refuses keys */
-    SERVICE_OLD_FORMAT,       /* it needs a changeover, to `needed_format`; not applied */
+    SERVICE_NOT_READY,        /* its store is empty or awaits its changeover: text says which */
+    SERVICE_OLD_FORMAT,       /* it needs the changeover to the newest format; not applied */
     SERVICE_GONE,             /* the history does not reach back so far: see text and metadata */
     SERVICE_FAILED            /* this server failed: text says what */
 };
@@ -59,10 +60,8 @@ struct service_stamp {
     bool leader_tls;                 /* spoken at leader_client */
     enum profile leader_profile;     /* spoken at leader_client */
     char leader_peer[ADDRESS_MAX];   /* HOST:PORT for members, "" if none is known */
-    unsigned leader_format;          /* the highest store format that it reads; 0: not known */
     uint64_t cluster, id, leader_id, term;
-    unsigned format; /* of the store, as far as this member has applied */
-    uint64_t index;  /* of a write: its log index; else the applied index of this member */
+    uint64_t index; /* of a write: its log index; else the applied index of this member */
 };
 
 /* The cluster after a reconfiguration. */
@@ -81,11 +80,10 @@ struct service_result {
     uint64_t store_revision;        /* that the read saw, or after the write */
     uint64_t at;                    /* the revision as of which the past was read */
     struct metadata metadata;       /* of the store that a scan reads */
-    uint64_t floor;                 /* of the history, as the read saw it; 0: there is none */
+    uint64_t floor;                 /* of the history, as the read saw it */
     bool created;                   /* the key is new, or the member was added by this call */
     struct record found;            /* the key that was read; revision 0: none */
     struct command_result applied;  /* of a write, or of service_read_steps */
-    unsigned needed_format;         /* for OLD_FORMAT: of the store */
     struct service_outlook outlook; /* of a reconfiguration */
     char text[800];                 /* for INVALID, CONFLICT, FAILED, dry run: a sentence */
 };
@@ -227,9 +225,9 @@ void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct 
 /* Reads the sum of the hashes of all records. */
 void service_read_hash(struct node *n, uint64_t index, const struct budget *budget, uint64_t *hash,
                        struct service_result *r);
-/* Reads a hash of the keys as of `revision` (0: the present). With a history it reads all keys, and
- * leaves out what changes without a revision: leases, and renewals. Without one it is the hash
- * above. NOT_FOUND: the revision is above the store's, or cannot be read. */
+/* Reads a hash of the keys as of `revision` (0: the present). It reads all keys, and leaves out
+ * what changes without a revision: leases, and renewals. NOT_FOUND: the revision is above the
+ * store's, or cannot be read. */
 struct service_keys_hash {
     uint64_t revision;
     uint64_t hash; /* the result */
@@ -267,7 +265,7 @@ bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, stru
  * quarantined nor full. */
 bool service_follows(struct node *n);
 
-/* ---- messages between the event loops of members, from store format 4 on ---- */
+/* ---- messages between the event loops of members ---- */
 
 /* A message arrives whole and once, or not at all. False: it was not sent. Clear it after. */
 bool service_send(struct node *n, uint64_t member, struct bytes *message);
@@ -452,7 +450,7 @@ struct service_status {
     uint64_t keys, store_used, store_file, store_max, log_file;
     uint64_t disk_free, disk_size; /* of the file system of DATADIR; size 0: not known */
     uint64_t store_quota;          /* the store_used at which sets are refused */
-    /* The history, which store_used does not count. The floor is 0 before the changeover, its time
+    /* The history, which store_used does not count. The floor is 0 while there is none, its time
      * if the history reaches back to the beginning of the cluster. */
     uint64_t history_floor, history_floor_ms, history_bytes;
     uint64_t uptime_ms;

@@ -99,11 +99,11 @@ bool service_backup_read(struct service_backup *b, size_t size, struct bytes *ou
 bool service_backup_has_long_key(const struct service_backup *b)
 {
     struct reader *r = dump_file_reader(b->file);
-    const bool may_have = dump_read_header(r) && metadata_format(&r->header.metadata) >= FORMAT_HISTORY;
+    const bool is_open = dump_read_header(r);
     struct record record;
     bool has = false;
 
-    while (may_have && !has && reader_next(r, &record))
+    while (is_open && !has && reader_next(r, &record))
         has = record.key.size > OLD_KEY_MAX;
     reader_free(r);
     return has;

@@ -44,7 +44,6 @@ struct service_bulk {
     uint64_t last_line;        /* of the next batch */
     uint64_t written;          /* the last line that took effect */
     struct service_stamp stamp;
-    unsigned format;        /* that the store is known to have, or that was asked for last */
     bool gap;               /* a batch in flight failed, so those after it do not count */
     enum service_code code; /* OK, or the first failure in the order of the batches */
 };
@@ -68,7 +67,7 @@ void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_m
     do {
         struct shared *s = node_lock(n);
 
-        r->code = service_may_begin_in_format(s, FORMAT_OLDEST);
+        r->code = service_may_begin(s);
         if (r->code == SERVICE_OK)
             s->lifecycle.bulks++;
         service_fill_stamp(s, &r->stamp);
@@ -79,7 +78,6 @@ void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_m
     b = xcalloc(1, sizeof *b);
     b->node = n;
     b->origin = origin;
-    b->format = r->stamp.format;
     b->deadline_ms = deadline_ms;
     b->stamp = r->stamp;
     bytes_init(&b->gathered, COMMAND_PART_MAX);
@@ -203,19 +201,13 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
 {
     size_t size = COMMAND_PART_OVERHEAD + pair->key.size + pair->value.size;
     struct place place = {.key_size = (uint32_t)pair->key.size};
-    /* A pair that needs a newer format may be refused. All before it are written first. */
-    bool needs_format = service_format_of_pair(pair) > b->format;
     bool is_full = false;
 
     if (pair->ttl_ms != 0 && b->most > TTL_KEYS)
         b->most = TTL_KEYS;
     is_full = b->gathered.size + size > BATCH_BYTES || b->count >= b->most;
-    if (b->count > 0 && (is_full || needs_format))
+    if (b->count > 0 && is_full)
         send_batch(b);
-    if (b->code == SERVICE_OK && needs_format) {
-        b->format = service_format_of_pair(pair);
-        set_code(b, service_await_format(b->node, b->format));
-    }
     if (b->code != SERVICE_OK)
         return false;
     place.at = (uint32_t)b->gathered.size;
@@ -239,7 +231,7 @@ void service_bulk_close(struct service_bulk *b, uint64_t *written, struct servic
     s = node_lock(b->node);
     s->lifecycle.bulks--;
     node_unlock(b->node, &s);
-    *r = (struct service_result){.code = b->code, .stamp = b->stamp, .needed_format = b->format};
+    *r = (struct service_result){.code = b->code, .stamp = b->stamp};
     *written = b->written;
     bytes_clear(&b->gathered);
     bytes_clear(&b->sorted);

@@ -16,7 +16,6 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/codec.h"
 #include "base/failpoint.h"
 #include "server/service/service_private.h"
 #include "server/state/space.h"
@@ -63,8 +62,6 @@ struct service_call {
 
     struct entry *entry; /* CALL_WRITE: until the call has ended */
     uint64_t space;      /* bytes that its entry needs in the store; 0: the reserve takes it */
-    struct bytes origin; /* CALL_WRITE: encoded, while the entry has no envelope to keep it */
-    struct bytes steps;  /* of a transaction, likewise: such an entry has no long bounds */
 
     /* All kinds but CALL_WRITE. */
     enum service_consistency consistency;
@@ -168,24 +165,12 @@ static void prepare_write(struct node *n, struct service_call *c, const struct c
     prepare(c, CALL_WRITE, SERVICE_LINEARIZABLE);
     c->entry = envelopes_entry(&n->shared.envelopes, command);
     c->space = space;
-    if (command_format(c->entry) < FORMAT_HISTORY) {
-        struct origin origin = command->envelope.origin;
-        struct codec encoder = codec_encoder(&c->origin);
-
-        bytes_init(&c->origin, BYTES_NO_LIMIT);
-        origin_walk(&encoder, &origin);
-        bytes_init(&c->steps, BYTES_NO_LIMIT);
-        if (command->op == COMMAND_TXN)
-            bytes_append(&c->steps, command->value.data, command->value.size);
-    }
 }
 
 static void drop_entry(struct service_call *c)
 {
     entry_unref(c->entry);
     c->entry = NULL;
-    bytes_clear(&c->origin);
-    bytes_clear(&c->steps);
 }
 
 void service_call_write(struct node *n, struct service_call *c, const struct service_write *w)
@@ -194,6 +179,7 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
                               .expected = w->expected,
                               .key = w->key,
                               .value = w->value,
+                              .has_envelope = true,
                               .envelope.origin = w->origin};
 
     switch (w->op) {
@@ -287,15 +273,45 @@ static enum service_code begin_write(struct shared *s, struct service_call *c, c
     CHECK(c->entry != NULL);
     if (s->lifecycle.phase == PHASE_JOINING)
         c->may_pause = false; /* it may take long until this server has a leader */
-    code = service_may_begin_in_format(s, command_format(c->entry));
+    code = service_may_begin(s);
     if (code != SERVICE_OK)
         return code;
-    if (s->changeover.format >= FORMAT_HISTORY && command_format(c->entry) < FORMAT_HISTORY)
-        return SERVICE_NO_LEADER; /* the changeover has just come: the next try has an envelope */
     if (!space_allows(s, c->space, space))
         return SERVICE_NO_SPACE;
     request_begin_batched_write(s, &c->request, entry_ref(c->entry));
     return SERVICE_OK;
+}
+
+/* A stale or serializable read. */
+static enum service_code begin_local_read(struct shared *s, struct service_call *c)
+{
+    if (!service_serves_keys(s)) {
+        /* It waits for no other member, only for the commit of a changeover that is applied. */
+        c->may_pause = s->changeover.format > s->store.published_format;
+        return SERVICE_NOT_READY;
+    }
+    if (c->consistency == SERVICE_STALE) {
+        request_end(s, &c->request, REQUEST_DONE);
+        return SERVICE_OK;
+    }
+    CHECK(c->request.of_key);
+    request_begin_local_read(s, &c->request);
+    return SERVICE_OK;
+}
+
+static enum service_code begin_linearizable_read(struct shared *s, struct service_call *c)
+{
+    if (seeds_delay_keys(s))
+        return SERVICE_NO_QUORUM;
+    if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.failure != 0)
+        return SERVICE_STOPPING;
+    if (!service_serves_keys(s))
+        return raft_leader(s->raft) != 0 ? SERVICE_NOT_READY : SERVICE_NO_QUORUM;
+    if (c->wait_until != 0) /* before the read, so that no change falls between the two */
+        request_wait(s, &c->request, key_of(c));
+    if (s->lifecycle.phase != PHASE_SERVING)
+        return SERVICE_NO_QUORUM;
+    return request_begin_read(s, &c->request) ? SERVICE_OK : SERVICE_NO_QUORUM;
 }
 
 static enum service_code begin_read(struct shared *s, struct service_call *c)
@@ -311,24 +327,9 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
         return SERVICE_QUARANTINED;
     if (seeds_refuse_keys(s))
         return SERVICE_RESTORED_APART;
-    if (c->consistency == SERVICE_LINEARIZABLE && seeds_delay_keys(s))
-        return SERVICE_NO_QUORUM;
-    if (c->consistency == SERVICE_STALE) {
-        request_end(s, &c->request, REQUEST_DONE);
-        return SERVICE_OK;
-    }
-    if (c->consistency == SERVICE_SERIALIZABLE) {
-        CHECK(c->request.of_key);
-        request_begin_local_read(s, &c->request);
-        return SERVICE_OK;
-    }
-    if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.failure != 0)
-        return SERVICE_STOPPING;
-    if (c->wait_until != 0) /* before the read, so that no change falls between the two */
-        request_wait(s, &c->request, key_of(c));
-    if (s->lifecycle.phase != PHASE_SERVING)
-        return SERVICE_NO_QUORUM;
-    return request_begin_read(s, &c->request) ? SERVICE_OK : SERVICE_NO_QUORUM;
+    if (c->consistency == SERVICE_LINEARIZABLE)
+        return begin_linearizable_read(s, c);
+    return begin_local_read(s, c);
 }
 
 static void begin_try(struct shared *s, struct service_call *c, raft_time now, const struct kv_space *space)
@@ -367,12 +368,13 @@ static bool lacks_leader(enum service_code code)
     return code == SERVICE_NO_LEADER || code == SERVICE_LOST || code == SERVICE_NO_QUORUM;
 }
 
-/* The time after which a call begins no more pauses. A read gives up sooner than a write, since its
- * client may ask another member, or for a stale value. */
+/* The time after which a call begins no more pauses. A read gives up on a leader sooner than a
+ * write, since its client may ask another member, or for a stale value. */
 static raft_time pauses_until(const struct node *n, const struct service_call *c)
 {
-    bool needs_this_leader = c->kind == CALL_WRITE || c->kind == CALL_RENEW;
-    raft_time most = needs_this_leader ? SERVICE_DEADLINE_MS : READ_ELECTIONS * n->options.election_ms;
+    const bool needs_this_leader = c->kind == CALL_WRITE || c->kind == CALL_RENEW;
+    const bool is_patient = needs_this_leader || c->code == SERVICE_NOT_READY;
+    const raft_time most = is_patient ? SERVICE_DEADLINE_MS : READ_ELECTIONS * n->options.election_ms;
 
     return c->began + MIN(most, c->deadline_ms);
 }
@@ -385,7 +387,7 @@ static bool begin_pause(const struct node *n, struct service_call *c)
     CHECK(c->code != SERVICE_OK);
     if (!c->may_pause || clock_now_ms() >= pauses_until(n, c))
         return false;
-    if (lacks_leader(c->code))
+    if (lacks_leader(c->code) || c->code == SERVICE_NOT_READY)
         pause_us = LEADERLESS_PAUSE_US;
     else if (c->code == SERVICE_NO_SPACE && c->room_tries > 0)
         pause_us = ROOM_PAUSE_US;
@@ -393,25 +395,18 @@ static bool begin_pause(const struct node *n, struct service_call *c)
         return false;
     c->phase = CALL_PAUSED;
     c->resume_at_us = clock_now_us() + pause_us;
-    time_from_now(c, lacks_leader(c->code) ? TIME_MAJORITY : TIME_DISK);
+    time_from_now(c, c->code == SERVICE_NO_SPACE ? TIME_DISK : TIME_MAJORITY);
     return true;
 }
 
-/* Each try has an entry of its own. The log may still have the last one, with its position; the
- * envelope is to have the time of this try; and the changeover may have come meanwhile. */
+/* Each try has an entry of its own. The log may still have the last one, with its position; and
+ * the envelope is to have the time of this try. */
 static void remake_entry(struct node *n, struct service_call *c)
 {
     struct entry *last = c->entry;
     struct command command;
 
     CHECK(command_decode(entry_payload(last), &command) == 0);
-    if (!command.has_envelope) {
-        struct codec decoder = codec_decoder(bytes_view(&c->origin));
-
-        origin_walk(&decoder, &command.envelope.origin);
-        if (command.op == COMMAND_TXN)
-            command.value = bytes_view(&c->steps);
-    }
     c->entry = envelopes_entry(&n->shared.envelopes, &command);
     entry_unref(last);
 }
@@ -481,6 +476,14 @@ struct service_call *service_calls_take(struct node *n)
     return (struct service_call *)requests_take(&n->shared.requests);
 }
 
+static void explain_closed_gate(struct node *n, struct service_result *r)
+{
+    struct why why = {"its store has only just caught up: try again"};
+
+    (void)service_ready(n, why.text, sizeof why.text);
+    snprintf(r->text, sizeof r->text, "this member is not ready: %s", why.text);
+}
+
 /* Fills stamp and text. */
 static void explain(struct node *n, struct service_result *r)
 {
@@ -493,6 +496,8 @@ static void explain(struct node *n, struct service_result *r)
                  "member",
                  integrity_public_reason(s).text);
     node_unlock(n, &s);
+    if (r->code == SERVICE_NOT_READY)
+        explain_closed_gate(n, r);
 }
 
 /* A write that is refused, or sent on to the leader, is no failure of the consensus. */
@@ -527,11 +532,10 @@ static void take_outcome(struct request *q, struct bytes *output, struct service
         r->code = SERVICE_CONDITION_FAILED;
 }
 
-/* The revision is 0 in store format 3, but clients take 0 for none. */
 static void note_as_of(struct service_result *r, struct kv_as_of as_of)
 {
     r->stamp.index = as_of.applied;
-    r->store_revision = MAX(as_of.store_revision, 1);
+    r->store_revision = as_of.store_revision;
     r->floor = as_of.floor;
     r->applied = (struct command_result){.deleted = 0};
 }
@@ -745,7 +749,6 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     r->revision = 0;
     r->created = false;
     r->text[0] = '\0';
-    r->needed_format = c->code == SERVICE_OLD_FORMAT && c->entry != NULL ? command_format(c->entry) : 0;
     if (c->code != SERVICE_OK || c->retried)
         explain(n, r);
     if (c->code == SERVICE_OK && !complete(n, c, value, r))

@@ -1,8 +1,8 @@
 /* service_history.h -- what HTTP may ask about the past: former keys, their changes, and undo.
  *
  * All of these block, so they are not for the event loop. Each reads as a scan does (service.h): it
- * counts as one, and ends after SERVICE_SCAN_MS. Besides the errors of a read they have OLD_FORMAT,
- * GONE, and INVALID for a revision that the cluster has not reached. */
+ * counts as one, and ends after SERVICE_SCAN_MS. Besides the errors of a read they have GONE, and
+ * INVALID for a revision that the cluster has not reached. */
 #ifndef SERVER_SERVICE_SERVICE_HISTORY_H
 #define SERVER_SERVICE_SERVICE_HISTORY_H
 

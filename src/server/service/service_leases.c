@@ -63,8 +63,8 @@ static bool has_all_countdowns(const struct shared *s)
 {
     if (!raft_is_leader(s->raft))
         return false;
-    if (s->changeover.format < FORMAT_ATTRIBUTES) /* no key has a time to live */
-        return true;
+    if (!service_serves_keys(s))
+        return false;
     return s->countdowns.term == raft_current_term(s->raft) && s->countdowns.search_at == 0;
 }
 

@@ -181,17 +181,9 @@ static bool fill_list(struct node *n, struct search *s, struct service_locks *ou
 
 bool service_list_locks(struct node *n, struct service_locks *out)
 {
-    struct search *s = NULL;
-    struct service_stamp stamp;
+    struct search *s = xcalloc(1, sizeof *s);
     bool is_listed = false;
 
-    service_stamp(n, &stamp);
-    if (stamp.format < FORMAT_ATTRIBUTES) { /* there is no index, and no key has a time to live */
-        out->total = 0;
-        out->count = 0;
-        return true;
-    }
-    s = xcalloc(1, sizeof *s);
     if (kv_read_txn_open(n->kv, &s->txn) == 0)
         is_listed = fill_list(n, s, out);
     kv_read_txn_close(s->txn);

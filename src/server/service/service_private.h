@@ -14,15 +14,12 @@ struct kv_read_txn;
 void service_fill_stamp(const struct shared *s, struct service_stamp *out);
 /* OK if this member leads and takes proposals, else the reason. */
 enum service_code service_leads(const struct shared *s);
-/* The same for new requests: while this member hands over, they wait for the next leader. */
+/* The same for new writes of keys: while this member hands over, they wait for the next leader. */
 enum service_code service_may_begin(const struct shared *s);
-/* The same for a request whose entry has this store format (command_format). NO_LEADER also while
- * a changeover may be in the log: the entry, made again a moment later, then has its envelope. */
-enum service_code service_may_begin_in_format(const struct shared *s, unsigned format);
-/* OK if the cluster has that store format, else the reason. Waits for a changeover in flight. */
-enum service_code service_await_format(struct node *n, unsigned format);
-/* The least store format that can keep the record. */
-unsigned service_format_of_pair(const struct record *pair);
+/* The gate before all requests for keys. It is closed while the store is empty, or has the format
+ * of a release before 0.3.0. So all code that serves clients may take for granted that there is a
+ * history, and that commands have envelopes. */
+bool service_serves_keys(const struct shared *s);
 /* For a write that failed or was lost for want of a leader: pauses and returns true if it may be
  * tried again. False: `until` has passed, or this server does not serve. */
 bool service_try_again(struct node *n, enum service_code code, raft_time until);

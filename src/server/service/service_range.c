@@ -59,7 +59,7 @@ static bool has_revision(const struct kv_read_txn *t, raft_index revision, struc
     const struct metadata *metadata = kv_read_txn_metadata(t);
 
     *result = (struct command_result){.outcome = COMMAND_DONE, .store_revision = metadata->store_revision};
-    if (revision == metadata->store_revision || metadata_can_show(metadata, revision))
+    if (metadata_can_show(metadata, revision))
         return true;
     result->outcome = COMMAND_ABSENT;
     result->absent = revision > metadata->store_revision ? COMMAND_FUTURE_REVISION : COMMAND_PAST_REVISION;

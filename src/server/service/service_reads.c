@@ -68,7 +68,7 @@ static bool reads_only_past(struct view steps, struct service_revisions *out)
 bool service_keeps_revision(struct node *n, raft_index revision)
 {
     struct shared *s = node_lock(n);
-    const bool is_kept = metadata_has_history(&s->store.metadata) && metadata_can_read(&s->store.metadata, revision);
+    const bool is_kept = metadata_can_read(&s->store.metadata, revision);
 
     node_unlock_unchanged(n, &s);
     return is_kept;
@@ -80,8 +80,7 @@ static bool has_past(struct node *n, const struct kv_read_txn *t, const struct s
 {
     const struct metadata *metadata = kv_read_txn_metadata(t);
 
-    return metadata_has_history(metadata) && metadata->store_revision >= past->newest &&
-           service_keeps_revision(n, past->oldest);
+    return metadata->store_revision >= past->newest && service_keeps_revision(n, past->oldest);
 }
 
 int service_open_published(struct node *n, raft_index index, const struct service_revisions *past,
@@ -185,10 +184,7 @@ static int hash_keys(struct kv_read_txn *t, struct budget *budget, struct servic
 
     if (revision > metadata->store_revision || !metadata_can_read(metadata, revision))
         return ERR_NOT_FOUND;
-    if (metadata_has_history(metadata))
-        return hash_keys_at(t, budget, revision, &keys->hash);
-    keys->hash = kv_read_txn_records_hash(t); /* as the members of 0.2.0 in its cluster answer */
-    return 0;
+    return hash_keys_at(t, budget, revision, &keys->hash);
 }
 
 void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,

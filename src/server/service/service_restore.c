@@ -8,7 +8,7 @@
  * leader.
  *
  * If the backup is of another cluster, the log first leaps above its revisions (state/leap.h). So
- * from store format 5 on the keys can keep their version and the revision of their creation.
+ * the keys can keep their version and the revision of their creation.
  *
  * If the restore breaks off, the gathered parts are useless, and the timer of the leader
  * abandons it (shared.store.restoring). */
@@ -26,7 +26,6 @@
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
 #include "wire/dump.h"
-#include "wire/old_lease.h"
 #include "wire/reader.h"
 
 #define PART_BYTES    (1u << 20) /* bytes of records in one entry, unless one record is larger */
@@ -40,13 +39,10 @@ struct upload {
     struct node *node;
     struct origin origin;
     struct dump_file *file;
-    unsigned format;  /* of the store, that the records need */
     uint64_t indexed; /* bytes that the index of leases and times to live takes */
-    uint64_t leased;  /* keys that have a lease */
     uint64_t leases;
 
-    raft_index leap;      /* the index to which the log leaps first; 0: it need not */
-    bool keeps_creations; /* the store has format 5 */
+    raft_index leap; /* the index to which the log leaps first; 0: it need not */
 
     raft_index begin; /* the entry that began the restore */
     uint64_t count;   /* records proposed before the current part */
@@ -63,7 +59,7 @@ static bool claim(struct node *n, struct service_result *r)
 {
     struct shared *s = node_lock(n);
 
-    r->code = service_may_begin_in_format(s, FORMAT_OLDEST);
+    r->code = service_may_begin(s);
     if (r->code == SERVICE_OK && s->store.client_restores) {
         r->code = SERVICE_CONFLICT;
         snprintf(r->text, sizeof r->text, "another backup is being restored at this moment");
@@ -87,13 +83,10 @@ static bool next_record(struct reader *in, struct record *out)
 
 static void count_record(struct upload *u, const struct record *r)
 {
-    u->format = MAX(u->format, service_format_of_pair(r));
     if (r->is_lease)
         u->leases++;
     else if (r->lease != 0 || r->ttl_ms != 0)
         u->indexed += r->key.size + INDEX_BYTES;
-    if (r->lease != 0)
-        u->leased++;
 }
 
 /* Writes the file. r->stamp has the index that this member has applied. */
@@ -140,11 +133,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
 /* About how many bytes the records take in the store, with their pages filled. */
 static uint64_t bytes_in_store(const struct upload *u)
 {
-    const uint64_t bytes = dump_file_size(u->file) + u->indexed;
-
-    if (u->keeps_creations)
-        return bytes;
-    return bytes + u->leases * (2 * OLD_LEASE_KEY_SIZE + INDEX_BYTES);
+    return dump_file_size(u->file) + u->indexed;
 }
 
 /* The index to which the log must leap, since clients may know revisions of the backup's cluster
@@ -160,17 +149,27 @@ static raft_index leap_for(const struct dump_header *h, const struct service_sta
     return above > here->index ? above : 0;
 }
 
+/* OK if the store has the format for a leap. It waits for a changeover in flight. */
+static enum service_code await_leaps(struct node *n)
+{
+    const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
+    enum service_code code = SERVICE_OK;
+
+    do {
+        struct shared *s = node_lock(n);
+
+        code = changeover_state(s, FORMAT_LEAPS);
+        node_unlock(n, &s);
+    } while (service_try_again(n, code, until));
+    return code;
+}
+
 /* Whether the store has the format and the space for the file. */
 static bool store_takes(struct upload *u, const struct dump_header *h, struct service_result *r)
 {
-    r->needed_format = MAX(u->format, h->metadata.store_revision != 0 ? FORMAT_ATTRIBUTES : FORMAT_OLDEST);
     service_stamp(u->node, &r->stamp);
     u->leap = leap_for(h, &r->stamp);
-    if (u->leap != 0)
-        r->needed_format = FORMAT_LEAPS;
-    r->code = service_await_format(u->node, r->needed_format);
-    service_stamp(u->node, &r->stamp);
-    u->keeps_creations = r->stamp.format >= FORMAT_HISTORY;
+    r->code = u->leap != 0 ? await_leaps(u->node) : SERVICE_OK;
     /* All records must fit beside the present store, in pages that they do not fill. */
     if (r->code == SERVICE_OK && !service_await_room(u->node, bytes_in_store(u) * 3 / 2))
         r->code = SERVICE_NO_SPACE;
@@ -252,25 +251,9 @@ static bool put_leap(struct upload *u, struct service_result *r)
 
 static void append_to_part(struct upload *u, struct record record)
 {
-    if (!u->keeps_creations) {
-        command_part_append(&u->part, &record);
-        return;
-    }
     if (record.is_lease)
         record.created = 0; /* no client sees it */
     command_part_append_whole(&u->part, &record);
-}
-
-/* Before store format 5 each key counts as created by its part. The locks and elections of etcd's
- * clients go by that revision, and have leases. */
-static void log_restored(const struct upload *u, raft_index index)
-{
-    log_info("the store was replaced by a backup: index=%" PRIu64 " keys=%" PRIu64, index, u->count - u->leases);
-    if (u->leased > 0 && !u->keeps_creations)
-        log_warn("the upgrade of the cluster is not complete, so restored keys with leases have a new create_revision, "
-                 "and a lock or election of etcd's clients may "
-                 "have two holders; restart those programs (raftd-etcd(7), Restores): keys=%" PRIu64,
-                 u->leased);
 }
 
 /* The end is proposed only if the file's checksum shows that the disk gave back what it got. */
@@ -290,7 +273,8 @@ static void put_all(struct upload *u, struct service_result *r)
         good = false;
     }
     if (good && put_part(u, in->count, r) && put_entry(u, COMMAND_RESTORE_END, r))
-        log_restored(u, r->stamp.index);
+        log_info("the store was replaced by a backup: index=%" PRIu64 " keys=%" PRIu64, r->stamp.index,
+                 u->count - u->leases);
     else
         log_limited(LOG_LEVEL_WARN, "failed restores", "a backup was not restored: keys-gathered=%" PRIu64, u->count);
     reader_free(in);

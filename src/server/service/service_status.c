@@ -102,6 +102,12 @@ static bool awaits_vote(const struct shared *s)
     return self == NULL || !self->stays_learner;
 }
 
+/* An empty store is not served either, but its cluster need not be old. */
+static bool has_old_store(const struct shared *s)
+{
+    return !service_serves_keys(s) && s->store.published > 0;
+}
+
 void service_note_turn(struct node *n)
 {
     atomic_store_explicit(&n->shared.stall.loop_has_turned, true, memory_order_relaxed);
@@ -130,6 +136,11 @@ bool service_ready(struct node *n, char *why, unsigned size)
         snprintf(why, size, "stalled: %s", s->stall.reason);
     else if (s->space.exhausted)
         snprintf(why, size, "no space on the disk or in the store");
+    else if (status.leader == 0 && has_old_store(s))
+        snprintf(why, size,
+                 "no leader is known, and the store has format %u, on which no keys are served: start a majority of "
+                 "the members with this version, which then changes over",
+                 s->store.published_format);
     else if (status.leader == 0)
         snprintf(why, size, "no leader is known");
     else if (snapshot->state != SNAPSHOT_IDLE && snapshot_is_news(s, &status))
@@ -138,6 +149,8 @@ bool service_ready(struct node *n, char *why, unsigned size)
     else if (!deliver_caught_up(s))
         snprintf(why, size, "committed entries are still to be applied: applied=%llu",
                  (unsigned long long)status.applied);
+    else if (!service_serves_keys(s))
+        snprintf(why, size, "the store has format %u, and is about to change over", s->store.published_format);
     else if (awaits_vote(s))
         snprintf(why, size, "it has caught up and waits for its vote");
     else

@@ -23,11 +23,11 @@ static bool leads(struct node *n, struct service_result *r)
 {
     const raft_time until = clock_now_ms() + SERVICE_DEADLINE_MS;
 
-    *r = (struct service_result){.needed_format = FORMAT_HISTORY};
+    *r = (struct service_result){.code = SERVICE_OK};
     do {
         struct shared *s = node_lock(n);
 
-        r->code = service_may_begin_in_format(s, FORMAT_HISTORY);
+        r->code = service_may_begin(s);
         service_fill_stamp(s, &r->stamp);
         node_unlock(n, &s);
     } while (service_try_again(n, r->code, until));

@@ -17,7 +17,7 @@ struct entry *envelopes_entry(const struct envelopes *e, const struct command *c
 {
     struct command command = *c;
 
-    command.has_envelope = atomic_load(&e->in_use) || needs_envelope(c);
+    command.has_envelope = c->has_envelope || atomic_load(&e->in_use) || needs_envelope(c);
     if (command.has_envelope) {
         command.envelope.origin.time_ms = e->wall_ms(e->clock);
         command.envelope.history_room = UINT64_MAX; /* until shared_propose amends it */

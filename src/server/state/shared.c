@@ -88,6 +88,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     peers_assign(s);
     s->store.applied = p->applied.index;
     s->store.published = p->applied.index;
+    s->store.published_format = metadata_format(&p->metadata);
     s->store.readable = p->applied.index;
     integrity_installed(s, p);
     s->store.restoring = p->restoring;

@@ -127,6 +127,8 @@ struct shared {
         raft_index readable;
         /* The applier has committed its LMDB transaction, so scans and backups show it. */
         raft_index published;
+        /* As of that entry. */
+        unsigned published_format;
         raft_index wanted; /* a reader waits until this entry is published */
         bool may_decide;   /* the applier commits or catches up, so the decider may answer */
         bool deciding;     /* the decider does; the applier waits */
