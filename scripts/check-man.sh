@@ -43,6 +43,16 @@ altered_headings() {
     done
 }
 
+# A section of another page, as in ".Xr raftd 8 , No REJOINING", must be there.
+missing_sections() {
+    local page section heading
+    sed -nE 's/^\.(Pq )?Xr (raft[a-z-]+) ([178]) , No (.*[^ .,;:])( [.,;:])?$/\2 \3 \4/p' man/*.[178] | sort -u |
+        while read -r page section heading; do
+            grep -qxF -e ".Sh $heading" -e ".Ss $heading" "man/$page.$section" ||
+                echo "$page($section) has no section \"$heading\", to which a page refers"
+        done
+}
+
 # Each block of the pages for operators has a name, by which a test takes it.
 untyped_examples() {
     local name
@@ -53,7 +63,7 @@ untyped_examples() {
     done
 }
 
-complaints=$(lint; words_as_macros; nested_quotes; altered_headings; untyped_examples)
+complaints=$(lint; words_as_macros; nested_quotes; altered_headings; missing_sections; untyped_examples)
 if [ -n "$complaints" ]; then
     echo "$complaints"
     exit 1

@@ -37,12 +37,12 @@ groups:
         expr: raftd_map_trusted == 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "the store of {{ $labels.instance }} is quarantined: raftd(8), INTEGRITY"}
+        annotations: {summary: "the store of {{ $labels.instance }} is quarantined: raftd-operations(7), DAMAGED AND DIVERGED STORES"}
       - alert: RaftdStoresDiffer
         expr: raftd_member_map_agrees == 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "the store of {{ $labels.member }} differs: raftd(8), INTEGRITY"}
+        annotations: {summary: "the store of {{ $labels.member }} differs: raftd-operations(7), DAMAGED AND DIVERGED STORES"}
       - alert: RaftdStoreNearlyFull
         expr: raftd_store_used_bytes / raftd_store_max_bytes > 0.8
         for: 5m
