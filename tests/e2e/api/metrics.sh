@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # The metrics of a cluster count what happens, and a leader has each one that an alert rule names.
+# raftd-metrics(7) has all of them, with their types and labels, and no others.
 . "$(dirname "$0")/../lib.sh"
 begin 22
 use_memory
@@ -23,6 +24,7 @@ check "and its bytes, as sent" has 1 raftd_peer_sent_bytes_total 'v > 300000'
 check "and as received" has 2 raftd_peer_received_bytes_total 'v > 300000'
 kill9 2
 eventually "its last contact ages" 10 has 1 'last_contact_seconds.*"two"' 'v > 0.5'
+cp "$dir/body" "$dir/metrics-with-peer"
 
 # Some metrics exist only with -tls-cert and -users.
 (umask 077 && openssl req -x509 -newkey ed25519 -nodes -subj /CN=localhost -keyout "$dir/key" -out "$dir/cert" 2>/dev/null)
@@ -38,4 +40,22 @@ for name in "${names[@]}"; do
     eventually "$name exists" 10 exports "$name"
 done
 check "the text is well formed" metrics_are_well_formed "$dir/metrics"
+
+# These two print each metric as "NAME TYPE LABEL...". One without any sample is not exported.
+exported() { # FILE...
+    awk '/^# TYPE / { name = $3; type = $4 }
+        /^[a-z]/ {
+            line = name " " type
+            for (rest = $1; match(rest, /[{,][A-Za-z_]+="/); rest = substr(rest, RSTART + RLENGTH))
+                line = line " " substr(rest, RSTART + 1, RLENGTH - 3)
+            sub(/ le$/, "", line)
+            print line
+        }' "$@" | sort -u
+}
+documented() {
+    sed -nE '/^\.It /{ s/^\.It Li //; s/ Pq / /; s/ by / /; s/,//g; p; }' "$top/man/raftd-metrics.7" | sort
+}
+exported "$dir/metrics" "$dir/metrics-with-peer" >"$dir/exported"
+equals "raftd-metrics(7) has each metric" "" "$(comm -23 "$dir/exported" <(documented))"
+equals "and no other" "" "$(comm -13 "$dir/exported" <(documented))"
 finish
