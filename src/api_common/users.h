@@ -1,4 +1,4 @@
-/* users.h -- the users of this process and their rights: the file of -users (raftd(8), USERS),
+/* users.h -- the users of this process and their rights: the file of -users (raftd-security(7)),
  * and the certificates of -tls-client-ca.
  *
  * Any thread may call these functions. Without either option every client has every right. With

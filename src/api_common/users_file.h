@@ -1,5 +1,5 @@
-/* users_file.h -- reads the file of -users (raftd(8), USERS) into a sorted list of permissions. It
- * keeps no state; users.c keeps the list, and answers for rights. */
+/* users_file.h -- reads the file of -users (raftd-security(7)) into a sorted list of permissions.
+ * It keeps no state; users.c keeps the list, and answers for rights. */
 #ifndef API_COMMON_USERS_FILE_H
 #define API_COMMON_USERS_FILE_H
 

@@ -44,7 +44,7 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
 
 #define JSON_LINE_FOREIGN                                                                                              \
     "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, "         \
-    "and raftd-http(7), EXAMPLES, has the jq line for consul"
+    "and raftd-recipes(7) has the jq line for consul"
 
 #define JSON_LINE_ETCD                                                                                                 \
     "it is a snapshot of etcd, which only a new cluster takes: raftd restore FILE DATADIR makes one "                  \

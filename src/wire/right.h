@@ -1,5 +1,5 @@
-/* right.h -- a right as the file of -users spells it (raftd(8), USERS): "RIGHT" or "RIGHT:PREFIX".
- * Members read it, and raftctl writes no line that they would refuse. */
+/* right.h -- a right as the file of -users spells it (raftd-security(7)): "RIGHT" or
+ * "RIGHT:PREFIX". Members read it, and raftctl writes no line that they would refuse. */
 #ifndef WIRE_RIGHT_H
 #define WIRE_RIGHT_H
 

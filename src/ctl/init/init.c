@@ -352,7 +352,7 @@ static struct common new_common(const struct setup *s, const struct token *admin
         bytes_init(&common.files[i], BYTES_NO_LIMIT);
     authority_write_certificate(&s->authority, &common.files[COMMON_AUTHORITY]);
     bytes_printf(&common.files[COMMON_SECRET], "%s\n", token_new().text);
-    bytes_printf(&common.files[COMMON_USERS], "# NAME RIGHTS TOKENS: see raftd(8), USERS.\n%s admin sha256:%s\n",
+    bytes_printf(&common.files[COMMON_USERS], "# NAME RIGHTS TOKENS: see raftd-security(7).\n%s admin sha256:%s\n",
                  LAYOUT_ADMIN, admin->hash);
     return common;
 }

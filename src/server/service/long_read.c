@@ -120,7 +120,7 @@ static void refuse_as_gone(const char *lacks, struct service_result *r)
 
     r->code = SERVICE_GONE;
     snprintf(r->text, sizeof r->text,
-             "%s: it begins with the keys as they were at revision %" PRIu64 "%s%s (see THE HISTORY in raftd-http(7))",
+             "%s: it begins with the keys as they were at revision %" PRIu64 "%s%s (see raftd-history(7))",
              lacks, r->metadata.floor, has_time ? ", of " : "",
              has_time ? timestamp_of(r->metadata.floor_ms).text : "");
 }
