@@ -1,4 +1,5 @@
-/* env.c -- the transactions of an open environment, and the records of raftd itself. */
+/* env.c -- errors, files and read transactions of an open environment, and
+ * the records of raftd itself. */
 #include "store/lmdb/env.h"
 
 #include <errno.h>
@@ -15,7 +16,6 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "store/disk/file.h"
-#include "store/disk/whole_write.h"
 #include "store/lmdb/env_private.h"
 #include "store/lmdb/guard.h"
 
@@ -178,7 +178,7 @@ MDB_val env_val(struct view v)
     return val;
 }
 
-/* ---- writing ---- */
+/* ---- the state of the writer (env_write.c) ---- */
 
 int env_write_failed(struct env *e, int err)
 {
@@ -187,99 +187,9 @@ int env_write_failed(struct env *e, int err)
     return err;
 }
 
-int env_write_begin(struct env *e, MDB_txn **out)
-{
-    int err = atomic_load(&e->failed);
-
-    if (err == 0)
-        err = env_stay_ahead(e);
-    if (err == 0)
-        err = env_error(e, mdb_txn_begin(e->file->mdb, NULL, 0, out));
-    if (err == 0)
-        whole_write_ballast = e->ballast;
-    return env_write_failed(e, err);
-}
-
-/* After a commit that failed for lack of space the environment is usable, unless writing the meta
- * page failed: then LMDB refuses every further transaction. */
-static bool is_unusable(struct env *e)
-{
-    MDB_txn *txn;
-    int rc = mdb_txn_begin(e->file->mdb, NULL, MDB_RDONLY, &txn);
-
-    if (rc == 0)
-        mdb_txn_abort(txn);
-    return rc == MDB_PANIC;
-}
-
-static int commit(struct env *e, MDB_txn *txn)
-{
-    int err = 0;
-
-    env_work_begin(e); /* a commit reads the list of free pages and may change others */
-    err = env_error(e, env_split_commit(e, txn));
-    env_work_end(e);
-    if (err == ERR_NO_SPACE && is_unusable(e))
-        return ERR_IO;
-    return err;
-}
-
 bool env_format_is_changing(struct env *e)
 {
     return atomic_load(&e->format_changes) % 2 != 0;
-}
-
-int env_write_end(struct env *e, MDB_txn *txn, int err)
-{
-    env_spill_end(txn);
-    if (err == 0)
-        err = commit(e, txn);
-    else
-        mdb_txn_abort(txn);
-    if (err == 0)
-        e->committed_changes += e->writing.changes;
-    memset(&e->writing, 0, sizeof e->writing);
-    whole_write_ballast = NULL;
-    ballast_fill(e->ballast); /* with what the writes have left of its blocks */
-    if (env_format_is_changing(e))
-        atomic_fetch_add(&e->format_changes, 1);
-    return env_write_failed(e, err);
-}
-
-int env_write(struct env *e, env_writer *write, void *context)
-{
-    int err = ERR_AGAIN;
-
-    while (err == ERR_AGAIN) {
-        MDB_txn *txn = NULL;
-
-        err = env_write_begin(e, &txn);
-        if (err == 0)
-            err = env_write_end(e, txn, write(context, txn));
-    }
-    return err;
-}
-
-int env_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags)
-{
-    int rc = (flags & MDB_APPEND) == 0 ? env_spill_delete_longer(e, c, *key, value->mv_size) : 0;
-
-    if (rc == 0)
-        rc = env_spill(e, mdb_cursor_txn(c), value->mv_size);
-    if (rc == 0)
-        rc = env_split_put(e, c, key, value, flags);
-    e->writing.changes++;
-    return rc;
-}
-
-int env_delete(struct env *e, MDB_cursor *c)
-{
-    int rc = env_spill(e, mdb_cursor_txn(c), 0);
-
-    if (rc == 0)
-        rc = env_split_delete(e, c);
-    e->writing.changes++;
-    return rc;
 }
 
 /* ---- reading ---- */

@@ -36,8 +36,6 @@ int env_stay_ahead(struct env *e);
 /* env_spill.c */
 /* Before each change; returns LMDB's code. Views of the transaction's pages end with it. */
 int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size);
-/* Before a put that may replace a value; returns LMDB's code. */
-int env_spill_delete_longer(struct env *e, MDB_cursor *c, MDB_val key, size_t value_size);
 void env_spill_end(MDB_txn *txn); /* before the commit or abort */
 
 /* env_split.c: as the functions of LMDB, but with ENV_REPEAT where a repetition gets past

@@ -48,17 +48,6 @@ int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size)
     return rc;
 }
 
-/* LMDB would read a spilled value back, and write the shorter one into its pages. */
-int env_spill_delete_longer(struct env *e, MDB_cursor *c, MDB_val key, size_t value_size)
-{
-    MDB_val old = {.mv_size = 0};
-    const int rc = e->writing.spilled_long ? mdb_cursor_get(c, &key, &old, MDB_SET) : MDB_NOTFOUND;
-
-    if (rc != 0)
-        return rc == MDB_NOTFOUND ? 0 : rc;
-    return old.mv_size / e->page_size > value_size / e->page_size ? env_delete(e, c) : 0;
-}
-
 /* ---- a leak of LMDB before 0.9.25 (its issue 9155), which Debian 12 has ---- */
 
 /* The beginning of MDB_txn in those versions. */
