@@ -440,6 +440,7 @@ raftctl_SOURCES = \
 	src/ctl/ctl.h \
 	src/ctl/raftctl.c \
 	src/ctl/args/command_line.c src/ctl/args/command_line.h \
+	src/ctl/args/confirm.c src/ctl/args/confirm.h \
 	src/ctl/args/help.c src/ctl/args/help.h \
 	src/ctl/args/meant.c src/ctl/args/meant.h \
 	src/ctl/args/operand.c src/ctl/args/operand.h \
@@ -471,7 +472,7 @@ raftctl_SOURCES = \
 	src/ctl/init/init_machines.c src/ctl/init/init_machines.h \
 	src/ctl/init/init_steps.c src/ctl/init/init_steps.h \
 	src/ctl/init/init_users.c src/ctl/init/init_users.h \
-	src/ctl/io/confirm.c src/ctl/io/confirm.h \
+	src/ctl/init/new_token.c \
 	src/ctl/io/diff.c src/ctl/io/diff.h \
 	src/ctl/io/exit_status.h \
 	src/ctl/io/output.c src/ctl/io/output.h \

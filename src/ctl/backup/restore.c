@@ -5,9 +5,9 @@
 #include <stdio.h>
 
 #include "base/options.h"
+#include "ctl/args/confirm.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
-#include "ctl/io/confirm.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"

@@ -1,8 +1,7 @@
-/* Tokens: the file of -token-file, and the subcommand token, which makes one. */
+/* Tokens: a new one, and the file of -token-file. */
 #include "ctl/client/token.h"
 
 #include <err.h>
-#include <fcntl.h>
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +9,6 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 
 #define USER_NAME_SIGNS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.@"
@@ -48,22 +46,6 @@ void token_read(const char *path, char token[TOKEN_SIZE])
     memcpy(token, word, TOKEN_SIZE);
 }
 
-/* The file has no line end, since some programs put all of it into their header. An existing file
- * stays, because it may have the only copy of a token that is in use. */
-static void save_token(const char *path, const char *token)
-{
-    int fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
-
-    if (fd < 0)
-        err(EXIT_LOCAL_ERROR, "-out %s", path);
-    if (dprintf(fd, "%s", token) != TOKEN_DIGITS || fsync(fd) != 0) {
-        warn("-out %s", path);
-        unlink(path);
-        exit(EXIT_LOCAL_ERROR);
-    }
-    close(fd);
-}
-
 struct token token_new(void)
 {
     uint8_t random[TOKEN_DIGITS / 2];
@@ -81,25 +63,4 @@ struct token token_new(void)
 bool token_is_user_name(const char *name)
 {
     return strlen(name) <= USER_NAME_MAX && text_consists_of(name, USER_NAME_SIGNS);
-}
-
-int run_token(struct ctl *ctl)
-{
-    const char *name = ctl->args.operands[0];
-    const struct token token = token_new();
-
-    if (ctl->args.out != NULL && strcmp(ctl->args.out, "-") == 0)
-        errx(EXIT_USAGE, "-out takes a file; without it the token is printed");
-    if (!token_is_user_name(name))
-        errx(EXIT_USAGE, "a name has up to %d letters, digits and -_.@", USER_NAME_MAX);
-    if (ctl->args.out != NULL) {
-        save_token(ctl->args.out, token.text);
-        printf(ctl->args.json ? "{\"line\":\"%s - sha256:%s\"}\n" : "%s - sha256:%s\n", name, token.hash);
-        return EXIT_DONE;
-    }
-    if (ctl->args.json)
-        printf("{\"token\":\"%s\",\"line\":\"%s - sha256:%s\"}\n", token.text, name, token.hash);
-    else
-        printf("%s\n%s - sha256:%s\n", token.text, name, token.hash);
-    return EXIT_DONE;
 }

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
-#include "ctl/io/confirm.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 

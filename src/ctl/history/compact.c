@@ -6,9 +6,9 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "ctl/args/confirm.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
-#include "ctl/io/confirm.h"
 #include "ctl/io/exit_status.h"
 
 #define PAUSE_US 100000

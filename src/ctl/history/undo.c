@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/history/history_table.h"
-#include "ctl/io/confirm.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"

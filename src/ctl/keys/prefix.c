@@ -6,10 +6,10 @@
 #include <sys/param.h>
 
 #include "base/options.h"
+#include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
-#include "ctl/io/confirm.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/spool.h"

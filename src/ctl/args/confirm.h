@@ -1,6 +1,6 @@
 /* confirm.h -- the question before a change that has been shown to the user. */
-#ifndef CTL_IO_CONFIRM_H
-#define CTL_IO_CONFIRM_H
+#ifndef CTL_ARGS_CONFIRM_H
+#define CTL_ARGS_CONFIRM_H
 
 #include "ctl/args/command_line.h"
 

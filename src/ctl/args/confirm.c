@@ -1,5 +1,5 @@
 /* Asks the user on the terminal. */
-#include "ctl/io/confirm.h"
+#include "ctl/args/confirm.h"
 
 #include <err.h>
 #include <stdarg.h>
