@@ -2,8 +2,9 @@
 #ifndef TESTS_SUITE_H
 #define TESTS_SUITE_H
 
-#include <check.h>
 #include <stdlib.h>
+
+#include "cases.h"
 
 static inline int run_suite(const char *name, const TTest *const *tests, size_t count)
 {

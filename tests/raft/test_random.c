@@ -5,12 +5,12 @@
  *     test_random                  one bounded run over many seeds (make check)
  *     test_random SEED [COUNT]     COUNT seeds from SEED on; a failing seed is printed before it
  *     stops */
-#include <check.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "../cases.h"
 #include "raft/raft.h"
 
 #define NODES       5

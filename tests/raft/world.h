@@ -7,10 +7,10 @@
 #ifndef TESTS_RAFT_WORLD_H
 #define TESTS_RAFT_WORLD_H
 
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "../cases.h"
 #include "raft/raft.h"
 
 #define ELECTION  100

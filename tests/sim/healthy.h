@@ -2,8 +2,7 @@
 #ifndef SIM_HEALTHY_H
 #define SIM_HEALTHY_H
 
-#include <check.h>
-
+#include "../cases.h"
 #include "sim.h"
 
 #define ELECTION_MS 150u

@@ -1,9 +1,9 @@
 /* test_checkers.c -- each checker gets a broken state, which it must report, and a correct one,
  * which it must accept. */
-#include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "../cases.h"
 #include "sim.h"
 #include "wire/txn.h"
 

@@ -1,11 +1,11 @@
 /* test_story.c -- compares the events of the cores in a few short runs with the expected
  * transcript, in the words of the server's log. A different transcript is a change of behaviour:
  * review it before you accept it. */
-#include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "../cases.h"
 #include "sim.h"
 
 static struct bytes transcript;

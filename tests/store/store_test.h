@@ -2,10 +2,10 @@
 #ifndef STORE_TEST_H
 #define STORE_TEST_H
 
-#include <check.h>
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "../cases.h"
 #include "raft/raft.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
