@@ -5,23 +5,57 @@
 #   scripts/lint.sh [PART...]     format flake8 eslint tsc tidy cppcheck analyzer shell man comments
 #                                 paths (all)
 #   scripts/lint.sh fast          all but paths, which takes minutes
+#   scripts/lint.sh changed [COMMIT]
+#                                 the same for the files that differ from COMMIT, and the subjects
+#                                 of the commits after it; by default the branch's upstream
 set -eu
 . "$(dirname "$0")/lib.sh"
 cd "$top"
 
-mapfile -t sources < <(find src tests -name '*.c' | sort)
-mapfile -t headers < <(find src tests -name '*.h' | sort)
-mapfile -t shells < <(grep -rlE '^#!.*(bash|/bin/sh)|^# shellcheck shell=' scripts tests .ci | sort)
 folders=(src tests scripts man .ci)
+base= # with "changed": the commit to compare with
+if [ "${1:-}" = changed ]; then
+    base=$(git merge-base HEAD "${2:-@{upstream\}}") || die "name the commit to compare with: $0 changed COMMIT"
+fi
+
+# Prints the files to check, one in a line. A changed header stands for its .c file, too.
+files_to_check() {
+    local file
+    if [ -z "$base" ]; then
+        find README "${folders[@]}" -type f
+        return
+    fi
+    while read -r file; do
+        echo "$file"
+        [[ $file != *.h || ! -e ${file%.h}.c ]] || echo "${file%.h}.c"
+    done < <(git diff --name-only --diff-filter=d "$base" -- README "${folders[@]}"
+        git ls-files --others --exclude-standard -- "${folders[@]}")
+}
+mapfile -t files < <(files_to_check | grep -v '^tests/fuzz/corpus/' | sort -u)
+
+# named PATTERN, having PATTERN: those of the files whose path, or of which a line, matches.
+named() {
+    printf '%s\n' "${files[@]}" | grep -E "$1" || true
+}
+having() {
+    grep -lIE "$1" /dev/null "${files[@]}" || true
+}
+
+mapfile -t sources < <(named '^(src|tests)/.*\.c$')
+mapfile -t own_sources < <(named '^src/.*\.c$')
+mapfile -t headers < <(named '^(src|tests)/.*\.h$')
+mapfile -t shells < <(having '^#!.*(bash|/bin/sh)|^# shellcheck shell=' | grep -E '^(scripts|tests|\.ci)/')
+# Python is known by its name, or in a script without a suffix by its #! line.
+mapfile -t pythons < <(named '\.py$' && having '^#!.*python' | grep -vE '\.[^/]*$')
 flags=(-std=gnu11 -Isrc -Itests -D_GNU_SOURCE '-DPACKAGE_VERSION="lint"')
 
 bad=0 absent=
-# in_parallel COUNT COMMAND [ARGUMENT...]: runs it on all processors, with COUNT names from stdin at
+# in_parallel COUNT COMMAND [ARGUMENT...]: runs it on all processors, with COUNT lines from stdin at
 # a time.
 in_parallel() {
     local count=$1
     shift
-    xargs -0 -n "$count" -P "$(nproc)" "$@"
+    sed '/^$/d' | xargs -r -d '\n' -n "$count" -P "$(nproc)" "$@"
 }
 
 # has TOOL: whether it is installed; records it if not.
@@ -40,7 +74,7 @@ has_14() {
 
 lint_format() {
     has_14 clang-format || return 0
-    clang-format --dry-run --Werror "${sources[@]}" "${headers[@]}"
+    printf '%s\n' "${sources[@]}" "${headers[@]}" | in_parallel 100 clang-format --dry-run --Werror
 }
 
 # clang_tidy CHECKS: with those of .clang-tidy, changed by CHECKS.
@@ -49,7 +83,7 @@ clang_tidy() {
     has_14 clang-tidy || return 0
     # This file needs a header that only http-bench.sh -zookeeper installs.
     [ -e /usr/include/zookeeper/zookeeper.h ] || unreadable=tests/bench/zookeeper.c
-    printf '%s\0' "${sources[@]}" | grep -zvxF "$unreadable" |
+    printf '%s\n' "${sources[@]}" | grep -vxF "$unreadable" |
         in_parallel 4 sh -c 'clang-tidy --quiet "$@" -- '"$(printf '%q ' "${flags[@]}")"' 2>/dev/null' \
             clang-tidy --checks="$1"
 }
@@ -68,20 +102,21 @@ lint_paths() {
 lint_analyzer() {
     local said
     has gcc || return 0
-    said=$(find src -name '*.c' -print0 | in_parallel 1 gcc "${flags[@]}" -O1 -fanalyzer -S -o /dev/null 2>&1) || true
+    said=$(printf '%s\n' "${own_sources[@]}" | in_parallel 1 gcc "${flags[@]}" -O1 -fanalyzer -S -o /dev/null 2>&1) || true
     [ -z "$said" ] || { say "$said"; return 1; }
 }
 
 lint_cppcheck() {
     has cppcheck || return 0
+    [ ${#own_sources[@]} -gt 0 ] || return 0
     cppcheck --quiet --library=scripts/cppcheck.cfg --std=c11 --language=c --enable=warning,performance,portability \
         --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \
-        --suppress=normalCheckLevelMaxBranches -Isrc -Itests -D_GNU_SOURCE -j "$(nproc)" src
+        --suppress=normalCheckLevelMaxBranches -Isrc -Itests -D_GNU_SOURCE -j "$(nproc)" "${own_sources[@]}"
 }
 
 lint_shell() {
     has shellcheck || return 0
-    printf '%s\0' "${shells[@]}" | in_parallel 4 shellcheck
+    printf '%s\n' "${shells[@]}" | in_parallel 4 shellcheck
 }
 
 # debian_tool TOOL [ARGUMENT...]: runs Debian's build of it, even if pyenv or nvm have put another
@@ -90,29 +125,19 @@ debian_tool() {
     PATH=/usr/bin:$PATH NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs "$@"
 }
 
-# files_named PATTERN: the project's own files with such a name, each with a NUL after it.
-files_named() {
-    find "${folders[@]}" -type f -name "$1" -print0
-}
-
-# Python is known by its name, or in a script without a suffix by its #! line.
-python_files() {
-    files_named '*.py'
-    grep -rlIZ --exclude='*.*' '^#!.*python' "${folders[@]}" || true
-}
-
 lint_flake8() {
-    local files
     has flake8 || return 0
-    mapfile -d '' files < <(python_files)
-    debian_tool flake8 --config scripts/flake8.cfg "${files[@]}"
+    [ ${#pythons[@]} -gt 0 ] || return 0
+    debian_tool flake8 --config scripts/flake8.cfg "${pythons[@]}"
 }
 
-# on_javascript TOOL [ARGUMENT...]: runs it with the names of all JavaScript files.
+# on_javascript TOOL [ARGUMENT...]: runs it with the names of all JavaScript files, which import
+# each other, if any of them is to be checked.
 on_javascript() {
-    local files
-    mapfile -d '' files < <(files_named '*.js' | sort -z)
-    debian_tool "$@" "${files[@]}"
+    local modules
+    [ -n "$(named '\.js$')" ] || return 0
+    mapfile -t modules < <(find "${folders[@]}" -type f -name '*.js' | sort)
+    debian_tool "$@" "${modules[@]}"
 }
 
 # The default format of reports needs packages that eslint only recommends.
@@ -130,16 +155,37 @@ lint_tsc() {
 
 lint_man() {
     has mandoc || return 0
+    [ -n "$(named '^man/')" ] || return 0
     scripts/check-man.sh
 }
 
 lint_comments() {
-    scripts/check-comments.sh
+    local texts
+    mapfile -t texts < <(named '^(README|src/|tests/|scripts/|man/)' | grep -vE '\.(txt|pyc|cfg)$')
+    [ ${#texts[@]} -eq 0 ] || scripts/check-comments.sh "${texts[@]}"
+}
+
+# A subject begins with a folder, or a file at the top, that the commit changes (src/STYLE).
+lint_subjects() {
+    local commit subject paths status=0
+    while read -r commit subject; do
+        paths=$(git show --format= --name-only --no-renames "$commit" | sed 's,.*,/&/,')
+        if [[ $subject != *': '* || $paths != *"/${subject%%: *}/"* ]]; then
+            say "$commit: \"$subject\" does not begin with a folder that it changes, as in \"store: ...\""
+            status=1
+        fi
+        if [ ${#subject} -gt 72 ]; then
+            say "$commit: \"$subject\" is longer than 72 characters"
+            status=1
+        fi
+    done < <(git log --no-merges --format='%h %s' "$base..HEAD")
+    return $status
 }
 
 fast=(format flake8 eslint tsc tidy cppcheck analyzer shell man comments)
 [ $# -gt 0 ] || set -- "${fast[@]}" paths
 [ "$*" != fast ] || set -- "${fast[@]}"
+[ -z "$base" ] || set -- "${fast[@]}" subjects
 for part; do
     say "lint: $part"
     "lint_$part" || bad=1
