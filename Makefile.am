@@ -531,13 +531,22 @@ uninstall-hook:
 	-rmdir '$(DESTDIR)$(profiledir)'
 
 EXTRA_DIST += \
-	src/README src/STYLE src/raft/README \
+	src/README src/STYLE src/api/README src/ctl/README src/etcd/README src/front/README src/raft/README \
+	src/server/README src/store/README \
 	.clang-format .clang-tidy .shellcheckrc .ci/run \
-	scripts/lib.sh scripts/members.sh scripts/quickstart scripts/test scripts/tests-of.sh \
+	scripts/lib.sh scripts/members.sh scripts/quickstart scripts/test scripts/one-test.sh scripts/tests-of.sh \
 	scripts/alerts/test.yml scripts/cppcheck.cfg scripts/eslint.json scripts/flake8.cfg scripts/fuzz.sh \
 	scripts/package.sh scripts/debian scripts/containers \
 	scripts/bench.sh scripts/cluster.sh scripts/crash-loop.sh scripts/check-comments.sh scripts/history-bench.sh scripts/http-bench.sh scripts/install-bench.sh scripts/lint.sh scripts/soak.sh \
 	scripts/power-hunt.sh scripts/scale-bench.sh scripts/start-bench.sh scripts/valgrind.sh scripts/walkthroughs.sh
+
+# For editors. clangd finds it in build/. A new source file changes the Makefile.
+noinst_DATA = compile_commands.json
+CLEANFILES += compile_commands.json
+EXTRA_DIST += scripts/compile-commands.sh
+compile_commands.json: Makefile $(srcdir)/scripts/compile-commands.sh
+	$(AM_V_GEN)$(srcdir)/scripts/compile-commands.sh '$(abs_top_srcdir)' $(COMPILE) -I$(top_srcdir)/tests \
+		$(CURL_CFLAGS) $(FUSE_CFLAGS) >$@.new && mv $@.new $@
 
 lint:
 	$(top_srcdir)/scripts/lint.sh
