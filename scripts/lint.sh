@@ -179,7 +179,7 @@ lint_subjects() {
             status=1
         fi
     done < <(git log --no-merges --format='%h %s' "$base..HEAD")
-    return $status
+    return "$status"
 }
 
 fast=(format flake8 eslint tsc tidy cppcheck analyzer shell man comments)
