@@ -281,6 +281,7 @@ libapi_common_a_SOURCES = \
 	src/api_common/feed_memory.c \
 	src/api_common/feed_store.c \
 	src/api_common/metric.c src/api_common/metric.h \
+	src/api_common/request_begin.c src/api_common/request_begin.h \
 	src/api_common/request_end.c src/api_common/request_end.h \
 	src/api_common/request_line.c src/api_common/request_line.h \
 	src/api_common/screening.c src/api_common/screening.h \

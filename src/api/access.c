@@ -37,11 +37,6 @@ static void log_refusal(const struct exchange *x, const char *reason)
 
 /* ---- refusals ---- */
 
-static struct view credentials_of(const struct exchange *x)
-{
-    return x->head->fields.headers[HEADER_AUTHORIZATION];
-}
-
 static bool is_from_console(const struct exchange *x)
 {
     return view_equal(x->head->fields.headers[HEADER_REQUESTED_WITH], view_of_text("raftd-console"));
@@ -63,7 +58,7 @@ static void add_challenge(struct exchange *x)
 /* A certificate does not help a client that sends a wrong token. */
 static const char *alternative_to_token(const struct exchange *x)
 {
-    return users_have_certificates() && credentials_of(x).size == 0 ? "a client certificate, or " : "";
+    return users_have_certificates() && !x->user.has_token ? "a client certificate, or " : "";
 }
 
 /* False: certificates are not the reason, and nothing has been answered. */
@@ -80,7 +75,7 @@ static bool refuse_certificate(struct exchange *x, const char *addition)
     return true;
 }
 
-static void ask_for_credentials(struct exchange *x)
+void access_ask_for_credentials(struct exchange *x)
 {
     add_challenge(x);
     if (refuse_certificate(x, ""))
@@ -108,7 +103,7 @@ static void forbid(struct exchange *x, struct bytes *reason)
         answer_error(x->request, 403, "forbidden", "%.*s", (int)reason->size, (const char *)reason->data);
         log_refusal(x, NULL);
     } else { /* a reload has removed the user */
-        ask_for_credentials(x);
+        access_ask_for_credentials(x);
     }
     bytes_clear(reason);
 }
@@ -129,22 +124,27 @@ void access_forbid_unnamed(struct exchange *x, enum right right, const char *key
     forbid(x, &reason);
 }
 
+void access_note_right(struct exchange *x, enum right right)
+{
+    x->authority = right == RIGHT_ADMIN && users_are_checked() ? AUTHORITY_ADMIN : AUTHORITY_NONE;
+}
+
 bool access_may(struct exchange *x, enum right right, struct view key)
 {
     if (!users_may(&x->user, right, key)) {
         access_forbid(x, right, key);
         return false;
     }
-    x->authority = right == RIGHT_ADMIN && users_are_checked() ? AUTHORITY_ADMIN : AUTHORITY_NONE;
+    access_note_right(x, right);
     return true;
 }
 
-/* ---- admission ---- */
+/* ---- servers ---- */
 
 /* A server proves that it has -secret by a MAC of the request, with its body. */
 static bool find_mac(const struct exchange *x, struct view *mac)
 {
-    *mac = credentials_of(x);
+    *mac = x->head->fields.headers[HEADER_AUTHORIZATION];
     return text_skip(mac, "Raftd ");
 }
 
@@ -152,12 +152,10 @@ bool access_awaits_body(const struct exchange *x)
 {
     struct view mac;
 
-    if (x->action->access != FOR_ADMIN_OR_SERVER || !users_are_checked())
-        return false;
     return find_mac(x, &mac) && http_body_is_pending(x->request);
 }
 
-static bool admit_server(struct exchange *x)
+bool access_has_secret(struct exchange *x)
 {
     const struct view method = view_of_text(method_names[x->head->method]);
     const struct view path_and_query = view_of_text((const char *)x->head->path.data);
@@ -174,22 +172,7 @@ static bool admit_server(struct exchange *x)
     return false;
 }
 
-bool access_admit(struct exchange *x)
-{
-    const enum access access = x->action->access;
-
-    if (access == FOR_ANYBODY || !users_are_checked())
-        return true;
-    if (users_identify(credentials_of(x), http_request_certificate(x->request), &x->user)) {
-        if (access == FOR_USER)
-            return true;
-        return access_may(x, RIGHT_ADMIN, NO_KEY);
-    }
-    if (access == FOR_ADMIN_OR_SERVER)
-        return admit_server(x);
-    ask_for_credentials(x);
-    return false;
-}
+/* ---- administrators ---- */
 
 /* The method says nothing, since a GET changes the members in the profile balsa. */
 static bool may_have_changed_something(const struct exchange *x)

@@ -1,5 +1,5 @@
-/* access.h -- -users and -tls-client-ca for the plain API: finds the user who sends a request, and
- * answers 401 or 403. Without either option all is allowed.
+/* access.h -- -users and -tls-client-ca for the plain API: checks the rights of the user who sends
+ * a request, and answers 401 or 403. Without either option all is allowed.
  *
  * A function that returns false has answered the request, and logged the refusal. */
 #ifndef API_ACCESS_H
@@ -13,10 +13,14 @@
 
 /* ---- for dispatch.c ---- */
 
-/* Whether access_admit has to run in a worker: it needs a signed body that is still pending. */
+/* The answer to a stranger. */
+void access_ask_for_credentials(struct exchange *x);
+/* Whether a stranger is a server that has the members' -secret. The second has to run in a worker
+ * if the first is true: it needs a signed body that is still pending. */
 bool access_awaits_body(const struct exchange *x);
-/* Sets x->user, and checks what x->action->access demands. */
-bool access_admit(struct exchange *x);
+bool access_has_secret(struct exchange *x);
+/* Sets x->authority for a request that has been found to have this right. */
+void access_note_right(struct exchange *x, enum right right);
 /* After the handler: logs a request that was let in to administer the cluster. */
 void access_log_authority(const struct exchange *x);
 

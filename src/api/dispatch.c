@@ -11,6 +11,8 @@
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
 #include "front/body.h"
+#include "api_common/request_begin.h"
+#include "base/check.h"
 
 /* ---- the route ---- */
 
@@ -111,14 +113,67 @@ static void handle_in_worker(struct exchange *x)
     handle(x);
 }
 
-static void admit_and_handle(struct exchange *x)
+static void handle_admitted(struct exchange *x)
 {
-    if (!access_admit(x) || !check_parameters(x))
+    if (!check_parameters(x))
         return;
     if (needs_worker(x))
         exchange_in_worker(x, handle_in_worker);
     else
         handle(x);
+}
+
+/* ---- the beginning ---- */
+
+static void handle_if_server(struct exchange *x)
+{
+    if (access_has_secret(x))
+        handle_admitted(x);
+}
+
+static void meet_stranger(struct exchange *x)
+{
+    if (x->action->access != FOR_ADMIN_OR_SERVER)
+        access_ask_for_credentials(x);
+    else if (access_awaits_body(x))
+        exchange_in_worker(x, handle_if_server);
+    else
+        handle_if_server(x);
+}
+
+/* A route for anybody looks at no proof, so its requests are counted and logged without a user. */
+static struct new_request describe(const struct exchange *x)
+{
+    if (x->action->access == FOR_ANYBODY)
+        return (struct new_request){.access = FOR_ANYBODY};
+    return (struct new_request){.credentials = x->head->fields.headers[HEADER_AUTHORIZATION],
+                                .certificate = http_request_certificate(x->request),
+                                .access = x->action->access};
+}
+
+static void begin(struct exchange *x)
+{
+    const struct new_request request = describe(x);
+
+    switch (request_begin(x->api, &request, &x->user)) {
+    case ADMITTED:
+        if (access_needs_admin(request.access))
+            access_note_right(x, RIGHT_ADMIN);
+        handle_admitted(x);
+        break;
+    case REFUSED_STOPPING:
+        screen_refuse_stopping(x->request);
+        break;
+    case REFUSED_STRANGER:
+        meet_stranger(x);
+        break;
+    case REFUSED_NO_ADMIN:
+        access_forbid(x, RIGHT_ADMIN, NO_KEY);
+        break;
+    case REFUSED_OVERDUE:
+    case REFUSED_NO_LEADER:
+        DIE("a request of the plain API names no deadline, and requires no leader");
+    }
 }
 
 static bool is_safe(enum http_method method)
@@ -146,10 +201,7 @@ static void serve(struct http_request *request)
     x->family = x->action->call;
     if (!is_safe(x->head->method) && !is_of_member_page && !screen_site(request))
         return;
-    if (access_awaits_body(x))
-        exchange_in_worker(x, admit_and_handle);
-    else
-        admit_and_handle(x);
+    begin(x);
 }
 
 /* ---- the protocol ---- */

@@ -8,6 +8,7 @@
 
 #include "api/exchange.h"
 #include "front/request.h"
+#include "api_common/request_begin.h"
 
 #define METHOD_BIT(method) (1U << (method))
 #define ON_READ            (METHOD_BIT(METHOD_GET) | METHOD_BIT(METHOD_HEAD))
@@ -21,14 +22,6 @@
 
 #define ROUTE_ACTIONS_MAX 6
 
-/* The clients that may reach a handler if there is -users or -tls-client-ca. */
-enum access {
-    FOR_ADMIN,
-    FOR_ADMIN_OR_SERVER, /* a server that has the members' -secret counts as an administrator */
-    FOR_USER,            /* the handler checks the rights to keys, with access_may */
-    FOR_ANYBODY          /* x->user is not set */
-};
-
 enum place {
     IN_LOOP,  /* the handler never blocks; a worker runs it only if its body is pending */
     IN_WORKER /* it may block */
@@ -37,7 +30,7 @@ enum place {
 struct action {
     unsigned methods;
     exchange_step *handle;
-    enum access access;
+    enum access access; /* with FOR_ANYBODY x->user is not set */
     enum place place;
     enum plain_call call;
     /* The parameters that it takes, with commas between. Any other is refused, because a client

@@ -134,11 +134,16 @@ bool screen_head(struct http_request *r)
     return false;
 }
 
+void screen_refuse_stopping(struct http_request *r)
+{
+    r->reply.closes = true;
+    answer_error(r, 503, "stopping", "this server is stopping");
+}
+
 bool screen_stopping(struct http_request *r)
 {
     if (atomic_load(&r->http->stage) != HTTP_STOPPING)
         return true;
-    r->reply.closes = true;
-    answer_error(r, 503, "stopping", "this server is stopping");
+    screen_refuse_stopping(r);
     return false;
 }

@@ -11,8 +11,10 @@
 /* The first check of every request: its head is valid and means one thing, it uses TLS if the
  * server does, and it is no case of DNS rebinding. */
 bool screen_head(struct http_request *r);
-/* Refuses new requests while the server stops. */
+/* While the server stops, it refuses even the requests that never begin (request_begin.h): those
+ * without a handler, and etcd's probes. The second function is that answer. */
 bool screen_stopping(struct http_request *r);
+void screen_refuse_stopping(struct http_request *r);
 /* For a request that may change something: refuses it if a page of another site has sent it. */
 bool screen_site(struct http_request *r);
 

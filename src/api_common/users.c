@@ -170,10 +170,8 @@ bool users_find(struct view credentials, struct user *out)
     return g != NULL;
 }
 
-bool users_identify(struct view credentials, const struct certificate *certificate, struct user *out)
+static bool find_certified(const struct certificate *certificate, struct user *out)
 {
-    if (credentials.size > 0 && users_in_use())
-        return users_find(credentials, out);
     *out = (struct user){0};
     if (certificate != NULL) {
         memcpy(out->name, certificate->name, sizeof out->name);
@@ -181,6 +179,15 @@ bool users_identify(struct view credentials, const struct certificate *certifica
         out->fault = certificate->fault;
     }
     return users_may(out, RIGHT_STATUS, NO_KEY);
+}
+
+bool users_identify(struct view credentials, const struct certificate *certificate, struct user *out)
+{
+    const bool has_token = credentials.size > 0;
+    const bool is_known = has_token && users_in_use() ? users_find(credentials, out) : find_certified(certificate, out);
+
+    out->has_token = has_token;
+    return is_known;
 }
 
 const char *users_proven_name(const struct user *u)

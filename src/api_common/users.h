@@ -24,6 +24,7 @@
 struct user {
     uint8_t token[USERS_HASH_SIZE];   /* its hash; all zero: none */
     char name[CERTIFICATE_NAME_SIZE]; /* of a known token, or in the certificate; else "" */
+    bool has_token;                   /* its client has sent one, known or not */
     bool is_certified;                /* it is known by a valid certificate, not by a token */
     const char *fault;                /* of a refused certificate, unless a token counts */
 };

@@ -1,0 +1,61 @@
+/* request_begin.h -- the one place where a request begins, in either API and on any transport: it
+ * gets its user, and is admitted or refused. request_end.h is its counterpart.
+ *
+ * A request begins once, in the event loop, when its head has come and its API has looked up the
+ * handler. A stream of etcd's API is one request. Each API has its own words for a refusal:
+ * api/dispatch.c and etcd/rpc/rpc_begin.c have a case for each.
+ *
+ * Admission is no right to a key. Handlers ask for that (users.h), and ask again after a wait,
+ * because a reload of -users can take a right away at any time. */
+#ifndef API_COMMON_REQUEST_BEGIN_H
+#define API_COMMON_REQUEST_BEGIN_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "api_common/users.h"
+#include "base/bytes.h"
+#include "net/certificate.h"
+
+/* The clients that may reach a handler if there is -users or -tls-client-ca. */
+enum access {
+    FOR_ADMIN,
+    FOR_ADMIN_OR_SERVER, /* the plain API lets a stranger in that proves the members' -secret */
+    FOR_USER,            /* the handler checks the rights to keys */
+    FOR_ANYBODY
+};
+
+static inline bool access_needs_admin(enum access access)
+{
+    return access == FOR_ADMIN || access == FOR_ADMIN_OR_SERVER;
+}
+
+/* Its pointers and views have to last only within request_begin. */
+struct new_request {
+    /* The proofs of a client. It may have none. */
+    struct view credentials;
+    const struct certificate *certificate;
+    /* In their place, for a request that a member makes of a client's: a forwarded or an internal
+     * one, or a renewal of a stream. The client's own request has begun before it. */
+    const struct user *on_behalf_of;
+
+    enum access access;   /* of its handler */
+    uint64_t deadline_us; /* by clock_now_us; 0: the client has named none */
+    bool needs_leader;    /* the client wants no service from a member without a leader */
+};
+
+/* The first reason that applies counts, in this order. */
+enum admission {
+    ADMITTED,
+    REFUSED_OVERDUE,
+    REFUSED_STOPPING,
+    REFUSED_NO_LEADER,
+    REFUSED_STRANGER, /* no proof names a user with any right */
+    REFUSED_NO_ADMIN
+};
+
+struct api_context;
+/* Sets *user also for a request that is refused, since that is counted and logged, too. */
+enum admission request_begin(struct api_context *api, const struct new_request *request, struct user *user);
+
+#endif
