@@ -381,32 +381,39 @@ libetcd_a_SOURCES = \
 	src/etcd/kv/kv.c src/etcd/kv/kv.h \
 	src/etcd/kv/kv_check.c src/etcd/kv/kv_check.h \
 	src/etcd/kv/kv_list.c src/etcd/kv/kv_list.h \
-	src/etcd/kv/kv_op.c src/etcd/kv/kv_op.h \
 	src/etcd/kv/kv_plan.c src/etcd/kv/kv_plan.h \
 	src/etcd/kv/kv_response.c src/etcd/kv/kv_response.h \
 	src/etcd/lease/lease.c src/etcd/lease/lease.h \
 	src/etcd/lease/lease_rights.c src/etcd/lease/lease_rights.h \
 	src/etcd/lock/candidate.c src/etcd/lock/candidate.h \
 	src/etcd/lock/election.c src/etcd/lock/election.h \
-	src/etcd/lock/internal_request.c src/etcd/lock/internal_request.h \
 	src/etcd/lock/key_watch.c src/etcd/lock/key_watch.h \
 	src/etcd/lock/lock.c src/etcd/lock/lock.h \
 	src/etcd/lock/observer.c \
 	src/etcd/lock/recipe.c src/etcd/lock/recipe.h \
+	src/etcd/message/grpc_frame.c src/etcd/message/grpc_frame.h \
 	src/etcd/message/json_numbers.c src/etcd/message/json_numbers.h \
 	src/etcd/message/key_range.c src/etcd/message/key_range.h \
+	src/etcd/message/kv_op.c src/etcd/message/kv_op.h \
 	src/etcd/message/message_json.c src/etcd/message/message_json.h \
 	src/etcd/message/messages.c src/etcd/message/messages.h \
 	src/etcd/rpc/forward.c src/etcd/rpc/forward.h \
-	src/etcd/rpc/offload.c \
+	src/etcd/rpc/internal_request.c src/etcd/rpc/internal_request.h \
+	src/etcd/rpc/method_table.c src/etcd/rpc/method_table.h \
+	src/etcd/rpc/offload.c src/etcd/rpc/offload.h \
 	src/etcd/rpc/pipeline.c src/etcd/rpc/pipeline.h \
 	src/etcd/rpc/rpc.c src/etcd/rpc/rpc.h \
+	src/etcd/rpc/rpc_begin.c \
 	src/etcd/rpc/rpc_counts.c src/etcd/rpc/rpc_counts.h \
 	src/etcd/rpc/rpc_deadline.c \
-	src/etcd/rpc/rpc_errors.c \
+	src/etcd/rpc/rpc_errors.c src/etcd/rpc/rpc_errors.h \
+	src/etcd/rpc/rpc_fail.c src/etcd/rpc/rpc_fail.h \
+	src/etcd/rpc/rpc_output.c src/etcd/rpc/rpc_output.h \
 	src/etcd/rpc/rpc_private.h \
+	src/etcd/rpc/rpc_reads.c src/etcd/rpc/rpc_reads.h \
 	src/etcd/rpc/rpc_report.c src/etcd/rpc/rpc_report.h \
-	src/etcd/rpc/rpc_waits.c \
+	src/etcd/rpc/rpc_rights.c src/etcd/rpc/rpc_rights.h \
+	src/etcd/rpc/rpc_waits.c src/etcd/rpc/rpc_waits.h \
 	src/etcd/rpc/transport.h \
 	src/etcd/transport/gateway.c \
 	src/etcd/transport/grpc.c src/etcd/transport/grpc.h \

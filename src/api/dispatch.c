@@ -8,11 +8,11 @@
 #include "api/refusal.h"
 #include "api/routes.h"
 #include "api_common/answer_counts.h"
+#include "api_common/request_begin.h"
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
-#include "front/body.h"
-#include "api_common/request_begin.h"
 #include "base/check.h"
+#include "front/body.h"
 
 /* ---- the route ---- */
 

@@ -7,8 +7,8 @@
 #include <stddef.h>
 
 #include "api/exchange.h"
-#include "front/request.h"
 #include "api_common/request_begin.h"
+#include "front/request.h"
 
 #define METHOD_BIT(method) (1U << (method))
 #define ON_READ            (METHOD_BIT(METHOD_GET) | METHOD_BIT(METHOD_HEAD))

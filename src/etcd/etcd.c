@@ -4,11 +4,12 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "etcd/lock/internal_request.h"
+#include "etcd/methods.h"
 #include "etcd/metrics.h"
 #include "etcd/rpc/forward.h"
+#include "etcd/rpc/internal_request.h"
+#include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_counts.h"
-#include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/transport.h"
 #include "front/loop.h"
 
@@ -76,11 +77,12 @@ struct etcd *etcd_new(struct api_context *api)
     struct etcd *e = xcalloc(1, sizeof *e);
 
     e->api = api;
+    e->methods = &etcd_methods;
     /* The leader may still answer requests that the last process of this member has forwarded. */
     e->last_number = clock_random();
     offload_init(e);
     internal_requests_init(&e->internal_requests);
-    rpc_counts_init(&e->counts, &api->call_counts);
+    rpc_counts_init(&e->counts, e->methods, &api->call_counts);
     api->other_metrics = (struct metrics_part){.append = metrics_append, .context = e};
     loop_add_part(api->loop, &part, e);
     return e;

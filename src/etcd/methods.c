@@ -1,10 +1,5 @@
 #include "etcd/methods.h"
 
-#include <stdio.h>
-#include <string.h>
-
-#include "base/check.h"
-#include "base/text.h"
 #include "etcd/admin/auth.h"
 #include "etcd/admin/cluster.h"
 #include "etcd/admin/health.h"
@@ -14,12 +9,8 @@
 #include "etcd/lock/election.h"
 #include "etcd/lock/lock.h"
 #include "etcd/message/messages.h"
+#include "etcd/rpc/pipeline.h"
 #include "etcd/watch/watch.h"
-
-#define METHOD_COUNT    (sizeof methods / sizeof methods[0])
-#define PATH_SHOWN_SIZE 100 /* of a client's path in an error, with the NUL */
-#define ADD_ADVICE      "start the new server with -join, or invite it with raftctl members add"
-#define UPDATE_ADVICE   "restart the member with its new -host or port: see MOVING MEMBERS in raftd-operations(7)"
 
 /* A method without a `shape` has one request and one response. */
 static const struct rpc_method methods[] = {
@@ -81,7 +72,7 @@ static const struct rpc_method methods[] = {
      .response = etcd_lease_response,
      .handle = lease_handle_keep_alive,
      .shape = RPC_BOTH_WAYS,
-     .is_pipelined = true},
+     .pipeline = pipeline_add},
     {.grpc_path = "/etcdserverpb.Lease/LeaseTimeToLive",
      .gateway_path = "lease/timetolive",
      .request = etcd_lease_request,
@@ -218,74 +209,4 @@ static const struct rpc_method methods[] = {
      .needs_no_token = true},
 };
 
-const struct rpc_method *method_of_grpc_path(struct view path)
-{
-    for (size_t i = 0; i < METHOD_COUNT; i++)
-        if (view_equal(path, view_of_text(methods[i].grpc_path)))
-            return &methods[i];
-    return NULL;
-}
-
-/* etcd 3.2 had the methods for leases below kv/, and some clients still ask there. */
-static struct view without_old_prefix(struct view path)
-{
-    if (view_starts_with(path, view_of_text("kv/lease/")))
-        text_skip(&path, "kv/");
-    return path;
-}
-
-const struct rpc_method *method_of_gateway_path(struct view path)
-{
-    path = without_old_prefix(path);
-    for (size_t i = 0; i < METHOD_COUNT; i++)
-        if (view_equal(path, view_of_text(methods[i].gateway_path)))
-            return &methods[i];
-    return NULL;
-}
-
-size_t method_count(void)
-{
-    return METHOD_COUNT;
-}
-
-size_t method_number(const struct rpc_method *method)
-{
-    return (size_t)(method - methods);
-}
-
-const struct rpc_method *method_of_number(size_t number)
-{
-    CHECK(number < METHOD_COUNT);
-    return &methods[number];
-}
-
-/* The first row whose word is in the path counts. Case is ignored, so that a word finds the path of
- * gRPC as well as that of the gateway. */
-static const char *advice_for(const char *path)
-{
-    static const struct {
-        const char *word, *advice;
-    } rows[] = {
-        {"memberadd", ADD_ADVICE},
-        {"member/add", ADD_ADVICE},
-        {"memberupdate", UPDATE_ADVICE},
-        {"member/update", UPDATE_ADVICE},
-        {"member", "change members with raftctl members"},
-        {"auth/", "users and their rights are in the file of -users"},
-    };
-
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
-        if (strcasestr(path, rows[i].word) != NULL)
-            return rows[i].advice;
-    return "raftd-etcd(7) lists what it serves";
-}
-
-void method_explain_missing(struct view path, char *text, size_t size)
-{
-    char shown[PATH_SHOWN_SIZE] = "";
-
-    path = without_old_prefix(path);
-    if (path.size > 0)
-        snprintf(shown, sizeof shown, "%.*s", (int)path.size, (const char *)path.data);
-    snprintf(text, size, "raftd does not implement %s: %s", shown, advice_for(shown));
-}
+const struct method_table etcd_methods = {methods, sizeof methods / sizeof methods[0]};

@@ -9,7 +9,6 @@
 
 #include "api_common/metric.h"
 #include "base/check.h"
-#include "etcd/methods.h"
 #include "etcd/rpc/rpc_counts.h"
 #include "etcd/rpc/transport.h"
 
@@ -124,8 +123,8 @@ static void append_started(struct bytes *out, const struct rpc_counts *counts)
     char labels[LABELS_SIZE];
 
     metric_family(out, name, "counter", "Calls of etcd's API that have begun.");
-    for (size_t m = 0; m < method_count(); m++) {
-        label_method(labels, method_of_number(m));
+    for (size_t m = 0; m < counts->table->count; m++) {
+        label_method(labels, &counts->table->rows[m]);
         metric_sample(out, name, labels, counts->methods[m].started);
     }
 }
@@ -137,8 +136,8 @@ static void append_handled(struct bytes *out, const struct rpc_counts *counts)
     char labels[LABELS_SIZE];
 
     metric_family(out, name, "counter", "Calls of etcd's API that have ended, by their status.");
-    for (size_t m = 0; m < method_count(); m++) {
-        label_method(labels, method_of_number(m));
+    for (size_t m = 0; m < counts->table->count; m++) {
+        label_method(labels, &counts->table->rows[m]);
         for (unsigned code = 0; code < GRPC_CODES; code++)
             bytes_printf(out, "%s{grpc_code=\"%s\",%s} %" PRIu64 "\n", name, grpc_code_names[code], labels,
                          atomic_load(&counts->methods[m].handled[code]));
@@ -151,10 +150,10 @@ static void append_durations(struct bytes *out, const struct rpc_counts *counts)
     char labels[LABELS_SIZE];
 
     metric_family(out, name, "histogram", "Time from a request to its response.");
-    for (size_t m = 0; m < method_count(); m++) {
-        if (!rpc_counts_has_durations(method_of_number(m)))
+    for (size_t m = 0; m < counts->table->count; m++) {
+        if (!rpc_counts_has_durations(&counts->table->rows[m]))
             continue;
-        label_method(labels, method_of_number(m));
+        label_method(labels, &counts->table->rows[m]);
         metric_histogram(out, name, labels, &counts->methods[m].durations, &histogram_call_scale);
     }
 }

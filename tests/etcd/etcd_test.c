@@ -422,7 +422,7 @@ void require_leader(void)
 
 static void choose_messages(const char *grpc_path)
 {
-    const struct rpc_method *method = method_of_grpc_path(view_of_text(grpc_path));
+    const struct rpc_method *method = method_of_grpc_path(&etcd_methods, view_of_text(grpc_path));
 
     ck_assert_ptr_nonnull(method);
     stream.request = method->request;

@@ -4,6 +4,10 @@
 #include "etcd/admin/auth.h"
 
 #include "api_common/users.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_waits.h"
 
 static void answer_token(struct rpc *r)
 {

@@ -8,6 +8,12 @@
 #include "api_common/users.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "etcd/rpc/offload.h"
+#include "etcd/rpc/rpc_errors.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_waits.h"
 
 #define URL_SIZE  (sizeof "https://" + ADDRESS_MAX)
 #define NO_MEMBER 0

@@ -9,6 +9,13 @@
 
 #include "api_common/users.h"
 #include "base/check.h"
+#include "etcd/rpc/offload.h"
+#include "etcd/rpc/rpc_errors.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_reads.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_waits.h"
 #include "wire/dump.h"
 
 #define NOT_READY_TEXT_SIZE 300

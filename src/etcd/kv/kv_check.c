@@ -3,6 +3,8 @@
 #include "api_common/users.h"
 #include "base/check.h"
 #include "etcd/message/key_range.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_rights.h"
 
 _Static_assert(SERVICE_KEY_MAX == 4096, "the error of kv_check_sizes names the limit");
 

@@ -11,6 +11,10 @@
 #include "base/check.h"
 #include "etcd/kv/kv_response.h"
 #include "etcd/message/key_range.h"
+#include "etcd/rpc/offload.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_reads.h"
 #include "server/service/service_range.h"
 
 #define PART_BYTES         (256u << 10) /* a part ends with the record that reaches this size */

@@ -6,9 +6,10 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "etcd/kv/kv_check.h"
-#include "etcd/kv/kv_op.h"
 #include "etcd/kv/kv_response.h"
 #include "etcd/message/key_range.h"
+#include "etcd/message/kv_op.h"
+#include "etcd/rpc/rpc_fail.h"
 #include "wire/command.h"
 #include "wire/txn.h"
 

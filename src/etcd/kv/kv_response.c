@@ -9,8 +9,9 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "etcd/kv/kv_op.h"
 #include "etcd/lease/lease.h"
+#include "etcd/message/kv_op.h"
+#include "etcd/rpc/rpc_fail.h"
 #include "wire/command.h"
 #include "wire/txn_output.h"
 

@@ -11,6 +11,11 @@
 
 #include "api_common/users.h"
 #include "base/check.h"
+#include "etcd/rpc/offload.h"
+#include "etcd/rpc/rpc_errors.h"
+#include "etcd/rpc/rpc_reads.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_waits.h"
 #include "wire/txn.h"
 #include "wire/txn_output.h"
 

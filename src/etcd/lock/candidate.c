@@ -18,9 +18,12 @@
 #include <stdlib.h>
 
 #include "base/check.h"
-#include "etcd/lock/internal_request.h"
 #include "etcd/lock/key_watch.h"
 #include "etcd/lock/recipe.h"
+#include "etcd/rpc/internal_request.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_waits.h"
 #include "front/http.h"
 #include "wire/protobuf.h"
 

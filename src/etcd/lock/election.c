@@ -2,6 +2,8 @@
 
 #include "etcd/lock/candidate.h"
 #include "etcd/lock/recipe.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
 #include "wire/protobuf.h"
 
 #define NOT_LEADER "election: not leader"

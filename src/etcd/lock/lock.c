@@ -2,6 +2,7 @@
 
 #include "etcd/lock/candidate.h"
 #include "etcd/lock/recipe.h"
+#include "etcd/rpc/rpc_output.h"
 #include "wire/protobuf.h"
 
 static void respond_with_key(struct rpc *r, const struct etcd_leader_key *won)

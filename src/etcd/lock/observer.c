@@ -8,9 +8,12 @@
 #include "base/check.h"
 #include "etcd/kv/kv_response.h"
 #include "etcd/lock/election.h"
-#include "etcd/lock/internal_request.h"
 #include "etcd/lock/key_watch.h"
 #include "etcd/lock/recipe.h"
+#include "etcd/rpc/internal_request.h"
+#include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_waits.h"
 #include "wire/protobuf.h"
 
 struct observer {

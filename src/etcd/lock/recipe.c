@@ -4,6 +4,10 @@
 
 #include "base/check.h"
 #include "etcd/kv/kv_check.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_waits.h"
 #include "wire/protobuf.h"
 #include "wire/txn.h"
 

@@ -11,8 +11,8 @@
 
 #include "api_common/users.h"
 #include "base/bytes.h"
-#include "etcd/lock/internal_request.h"
 #include "etcd/message/messages.h"
+#include "etcd/rpc/internal_request.h"
 #include "etcd/rpc/rpc.h"
 
 #define PATH_OF_RANGE  "/etcdserverpb.KV/Range"

@@ -20,8 +20,13 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "etcd/message/messages.h"
-#include "etcd/methods.h"
+#include "etcd/rpc/method_table.h"
+#include "etcd/rpc/offload.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_waits.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
 
@@ -58,26 +63,27 @@ static bool send_message(struct rpc *r, uint64_t member, const struct etcd_envel
 /* A user travels as the hash of its token, followed by its name. The leader looks the rights up in
  * its own file of users. One that is known by its certificate has zeros for the hash, and a client
  * with neither has no bytes here. */
-static void encode_user(const struct rpc_caller *caller, struct bytes *out)
+static void encode_user(const struct user *user, struct bytes *out)
 {
-    if (!caller->has_token && !caller->user.is_certified)
+    if (!user->has_token && !user->is_certified)
         return;
-    bytes_append(out, caller->user.token, sizeof caller->user.token);
-    bytes_append_text(out, caller->user.name);
+    bytes_append(out, user->token, sizeof user->token);
+    bytes_append_text(out, user->name);
 }
 
-/* Leaves the caller unknown unless the bytes have the size of a user. */
-static void decode_user(const struct etcd_envelope *request, struct rpc_caller *caller)
+/* The user is a stranger unless the bytes have the size of one. */
+static struct user decode_user(const struct etcd_envelope *request)
 {
     const struct view in = request->user;
-    const size_t hash_size = sizeof caller->user.token;
+    struct user user = {.has_token = false};
 
-    if (in.size < hash_size || in.size - hash_size >= sizeof caller->user.name)
-        return;
-    caller->has_token = !request->is_certified;
-    caller->user.is_certified = request->is_certified;
-    memcpy(caller->user.token, in.data, hash_size);
-    memcpy(caller->user.name, in.data + hash_size, in.size - hash_size); /* zeroes follow it */
+    if (in.size < sizeof user.token || in.size - sizeof user.token >= sizeof user.name)
+        return user;
+    user.has_token = !request->is_certified;
+    user.is_certified = request->is_certified;
+    memcpy(user.token, in.data, sizeof user.token);
+    memcpy(user.name, in.data + sizeof user.token, in.size - sizeof user.token); /* zeroes follow */
+    return user;
 }
 
 /* ---- at the leader ---- */
@@ -107,16 +113,16 @@ static void serve_request(struct etcd *e, const struct etcd_envelope *request)
 {
     /* An rpc without a client keeps its answer, and wakes its transport when it has ended. */
     static const struct rpc_transport transport = {.wake = send_answer};
+    const struct user user = decode_user(request);
     struct rpc *r = rpc_new(e, &transport, NULL);
 
     r->caller.member = (uint64_t)request->from;
     r->caller.message_id = request->id;
-    decode_user(request, &r->caller);
     (void)text_copy(r->caller.ip, sizeof r->caller.ip, request->client); /* else it stays empty */
-    rpc_set_method(r, method_of_grpc_path(request->method), request->method);
+    rpc_set_method(r, method_of_grpc_path(e->methods, request->method), request->method);
     if (r->method != NULL && r->method->is_local) /* its many responses would not fit one answer */
         rpc_fail(r, GRPC_UNIMPLEMENTED, "each member answers this itself");
-    rpc_submit(r, request->message); /* for an rpc that has failed, this sends the error */
+    rpc_submit(r, &user, request->message); /* for an rpc that has failed, this sends the error */
 }
 
 /* ---- at the follower: sending ---- */
@@ -124,6 +130,22 @@ static void serve_request(struct etcd *e, const struct etcd_envelope *request)
 static struct rpc_list *bucket_of(struct etcd *e, uint64_t id)
 {
     return &e->unanswered[id % UNANSWERED_BUCKETS];
+}
+
+static void leave_bucket(struct rpc *r)
+{
+    LIST_REMOVE(r, forwarding.same_bucket);
+}
+
+static rpc_step check_on_leader, end_wait_for_leader;
+static const struct rpc_wait for_answer = {.tick = check_on_leader, .cancel = leave_bucket};
+static const struct rpc_wait for_leader = {.tick = end_wait_for_leader}; /* none has taken it */
+
+/* An answer that still comes is dropped. */
+static void end_wait_for_answer(struct rpc *r)
+{
+    rpc_end_wait(r, &for_answer);
+    leave_bucket(r);
 }
 
 /* Sends the present request with the id and to the leader of this try. False as of send_message. */
@@ -134,7 +156,7 @@ static bool send_request(struct rpc *r)
     struct etcd_envelope request;
     bool is_sent;
 
-    encode_user(&r->caller, &user);
+    encode_user(&r->caller.user, &user);
     request = (struct etcd_envelope){
         .id = (int64_t)f->id,
         .from = r->header.member_id, /* this member's id, from the wait that has led here */
@@ -157,55 +179,45 @@ void forward_request(struct rpc *r, uint64_t leader)
     CHECK(r->caller.member == 0);
     /* Each try has a new id, so a late answer of an earlier leader is dropped. */
     f->id = rpc_unique_number(r);
+    f->allowed_ms = DEADLINE_MS;
     f->leader = leader;
     f->leader_seen_ms = r->api->loop->now_ms;
     f->sent_ms = r->api->loop->now_ms;
     f->repeat_ms = FIRST_REPEAT_MS;
     if (send_request(r)) {
-        r->course.state = RPC_FORWARDED;
+        rpc_begin_wait(r, &for_answer);
         stopwatch_switch_from_last(&r->report.stopwatch, TIME_FORWARDING);
         LIST_INSERT_HEAD(bucket_of(r->etcd, f->id), r, forwarding.same_bucket);
     } else {
-        r->course.state = RPC_AWAITING_LEADER;
+        rpc_begin_wait(r, &for_leader);
         stopwatch_switch_from_last(&r->report.stopwatch, TIME_MAJORITY);
     }
 }
 
-void forward_cancel(struct rpc *r)
-{
-    CHECK(r->course.state == RPC_FORWARDED);
-    LIST_REMOVE(r, forwarding.same_bucket);
-}
-
 /* ---- at the follower: no answer, or not from a leader ---- */
-
-uint64_t forward_time_left(const struct rpc *r)
-{
-    const uint64_t deadline_ms = r->course.began_us / 1000 + DEADLINE_MS;
-    const uint64_t now_ms = r->api->loop->now_ms;
-
-    if (r->forwarding.id == 0)
-        return UINT64_MAX;
-    return deadline_ms > now_ms ? deadline_ms - now_ms : 0;
-}
 
 static bool is_past_deadline(const struct rpc *r)
 {
-    return forward_time_left(r) == 0;
+    return rpc_forwarded_time_left(r) == 0;
 }
 
 /* The request begins again with its handler, since this member may have become the leader. If it
  * has not, the handler's wait finds out who leads, and the request is forwarded there. */
 static void try_again(struct rpc *r)
 {
-    CHECK(r->course.state == RPC_AWAITING_LEADER);
+    CHECK(rpc_is_idle(r));
     if (is_past_deadline(r)) {
         rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
         return;
     }
-    r->course.state = RPC_IDLE;
     rpc_switch_time(r, TIME_STORE);
     rpc_handle(r);
+}
+
+static void end_wait_for_leader(struct rpc *r)
+{
+    rpc_end_wait(r, &for_leader);
+    try_again(r);
 }
 
 /* The request or its answer may have been lost with a link, but the leader may also be slow or far
@@ -232,8 +244,7 @@ static void check_on_repeatable(struct rpc *r)
 
     service_stamp(r->api->node, &present);
     if (present.leader_id != r->forwarding.leader) {
-        forward_cancel(r);
-        r->course.state = RPC_AWAITING_LEADER;
+        end_wait_for_answer(r);
         try_again(r);
     } else if (is_past_deadline(r)) {
         rpc_fail(r, GRPC_UNAVAILABLE, "request timed out");
@@ -259,13 +270,11 @@ static void check_on_write(struct rpc *r)
         rpc_fail(r, GRPC_UNAVAILABLE, "request timed out, possibly due to previous leader failure");
 }
 
-void forward_tick(struct rpc *r)
+static void check_on_leader(struct rpc *r)
 {
-    if (r->course.state == RPC_AWAITING_LEADER)
-        try_again(r);
-    else if (r->course.state == RPC_FORWARDED && r->course.writes)
+    if (r->course.writes)
         check_on_write(r);
-    else if (r->course.state == RPC_FORWARDED)
+    else
         check_on_repeatable(r);
 }
 
@@ -275,11 +284,12 @@ static void take_not_leader(struct rpc *r)
 {
     const bool is_first = !r->forwarding.has_met_non_leader;
 
-    r->course.state = RPC_AWAITING_LEADER;
     r->forwarding.has_met_non_leader = true;
     stopwatch_switch_from_last(&r->report.stopwatch, TIME_MAJORITY);
     if (is_first)
         try_again(r);
+    else
+        rpc_begin_wait(r, &for_leader);
 }
 
 /* ---- at the follower: the leader's answer ---- */
@@ -311,7 +321,6 @@ static void after_barrier(struct rpc *r)
 /* The error is complete with its prefix, so it is copied and not made by rpc_fail. */
 static void take_outcome(struct rpc *r, const struct etcd_envelope *answer)
 {
-    r->course.state = RPC_IDLE;
     r->status = (enum grpc_status)answer->status;
     if (answer->error.size > 0)
         (void)text_copy(r->error, sizeof r->error, answer->error);
@@ -352,7 +361,7 @@ static void take_answer(struct etcd *e, const struct etcd_envelope *answer)
 
     if (r == NULL)
         return;
-    forward_cancel(r); /* no other answer is awaited */
+    end_wait_for_answer(r);
     take_times(r, answer);
     if (answer->status == GRPC_NOT_LEADER)
         take_not_leader(r);

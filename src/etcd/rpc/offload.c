@@ -4,12 +4,15 @@
  * The length of a read is not known before it runs. So each begins in the pool for short ones, and
  * begins again in the next pool when it has done the work that its pool allows. A read thus waits
  * only for reads of about its own length, and a long one loses only a small part of its work. */
+#include "etcd/rpc/offload.h"
+
 #include <sys/param.h>
 
 #include "base/budget.h"
 #include "base/check.h"
 #include "base/clock.h"
-#include "etcd/rpc/rpc.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/transport.h"
 #include "front/pool.h"
@@ -45,11 +48,6 @@ void offload_stop(struct etcd *e)
 {
     for (unsigned i = 0; i < RPC_POOLS; i++)
         pool_stop(&e->pools[i]);
-}
-
-bool rpc_is_offloaded(const struct rpc *r)
-{
-    return r->course.state == RPC_OFFLOADED;
 }
 
 /* ---- the way to the pool and back ---- */
@@ -132,7 +130,8 @@ static void take_back(void *rpc)
     rpc_advance(r);
 }
 
-void offload_tick(struct rpc *r)
+/* Ends an rpc that is overdue and still waits for a thread. That may close it. */
+static void tick(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
     if (!rpc_is_overdue(r))
@@ -140,16 +139,20 @@ void offload_tick(struct rpc *r)
     if (!pool_withdraw(&r->etcd->pools[r->course.pool], &r->course.job))
         return;
     r->course.next = NULL;
-    (void)rpc_check_deadline(r);
+    rpc_fail_as_overdue(r);
     take_back(r);
 }
 
 void rpc_offload(struct rpc *r, rpc_step *step)
 {
+    static const struct rpc_wait for_pool = {.tick = tick};
+
     CHECK(r->course.state == RPC_IDLE);
     rpc_count_bytes(r);
     rpc_switch_time(r, TIME_QUEUE);
     r->course.state = RPC_OFFLOADED;
+    r->course.wait = &for_pool;
+    r->course.when_sent = NULL;
     r->course.next = step;
     r->course.job = (struct job){.owner = r, .work = run_step, .done = take_back};
     if (pool_add(&r->etcd->pools[r->course.pool], &r->course.job))
@@ -171,79 +174,20 @@ void rpc_offload_backup(struct rpc *r, rpc_step *step)
     rpc_offload(r, step);
 }
 
+static void offload_next(struct rpc *r)
+{
+    rpc_offload(r, r->course.next);
+}
+
 void rpc_offload_when_sent(struct rpc *r, rpc_step *step)
 {
-    CHECK(rpc_is_offloaded(r));
+    CHECK(rpc_is_offloaded(r) || rpc_is_idle(r));
     r->course.next = step;
+    r->course.when_sent = offload_next;
 }
 
 void rpc_continue_in_loop(struct rpc *r, rpc_step *step)
 {
     CHECK(rpc_is_offloaded(r));
     r->course.next_in_loop = step;
-}
-
-/* ---- reads of the store ---- */
-
-static void begin_read(struct rpc *r)
-{
-    CHECK(rpc_is_offloaded(r));
-    bytes_reset(&r->fetched);
-}
-
-struct budget *rpc_budget(struct rpc *r)
-{
-    CHECK(rpc_is_offloaded(r));
-    return &r->course.budget;
-}
-
-bool rpc_check_read(struct rpc *r)
-{
-    if (!rpc_check_deadline(r))
-        return false;
-    if (budget_is_exceeded(&r->course.budget)) {
-        r->course.outgrows_pool = true;
-        return false;
-    }
-    /* A read of the past may have used a store that is older than the barrier. */
-    r->header.revision = MAX(r->header.revision, (int64_t)r->result->store_revision);
-    if (r->result->code == SERVICE_OK && r->result->applied.output_too_long) {
-        rpc_fail(r, GRPC_EXHAUSTED, "raftd reads at most 256 MiB at once: read the range in parts, with a limit");
-        return false;
-    }
-    return rpc_check_result(r);
-}
-
-static bool end_read(struct rpc *r)
-{
-    return rpc_check_read(r) && rpc_has_room(r, r->fetched.size);
-}
-
-bool rpc_read_steps(struct rpc *r)
-{
-    begin_read(r);
-    service_read_steps(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->course.budget, &r->fetched,
-                       r->result);
-    return end_read(r);
-}
-
-bool rpc_read_leased(struct rpc *r, uint64_t lease)
-{
-    begin_read(r);
-    service_read_leased(r->api->node, r->read_index, lease, &r->course.budget, &r->fetched, r->result);
-    return end_read(r);
-}
-
-bool rpc_read_hash(struct rpc *r, uint64_t *hash)
-{
-    begin_read(r);
-    service_read_hash(r->api->node, r->read_index, &r->course.budget, hash, r->result);
-    return end_read(r);
-}
-
-bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys)
-{
-    begin_read(r);
-    service_read_keys_hash(r->api->node, r->read_index, &r->course.budget, keys, r->result);
-    return end_read(r);
 }

@@ -5,6 +5,7 @@
 #include <sys/queue.h>
 
 #include "base/check.h"
+#include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/transport.h"
 
 /* Of the parts that are under way. The first limit allows a stream some thousands of renewals. */
@@ -128,7 +129,7 @@ void pipeline_add(struct rpc *stream)
     CHECK(stream->course.state == RPC_IDLE);
     r->method = stream->method;
     r->report.is_part = true;
-    rpc_act_for(r, &stream->caller);
+    rpc_set_client(r, stream->caller.address, stream->caller.ip);
 
     *part = (struct part){.pipeline = p, .rpc = r, .bytes = sizeof *r + stream->request_bytes.size};
     STAILQ_INSERT_TAIL(&p->parts, part, link);
@@ -136,6 +137,6 @@ void pipeline_add(struct rpc *stream)
     stream->etcd->pipelined_bytes += part->bytes;
 
     p->is_adding = true;
-    rpc_submit(r, bytes_view(&stream->request_bytes));
+    rpc_submit(r, &stream->caller.user, bytes_view(&stream->request_bytes));
     p->is_adding = false;
 }

@@ -1,26 +1,23 @@
-/* The course of an rpc: its beginning, its requests in turn, its output, and its end. */
+/* The course of an rpc: its requests in turn, its output, and its end. The files that make it
+ * wait are above this one, which knows them only as a struct rpc_wait. */
 #include "etcd/rpc/rpc.h"
 
-#include <endian.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "etcd/message/grpc_frame.h"
 #include "etcd/message/message_json.h"
-#include "etcd/methods.h"
-#include "etcd/rpc/forward.h"
-#include "etcd/rpc/pipeline.h"
 #include "etcd/rpc/rpc_counts.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/rpc_report.h"
+#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/transport.h"
 #include "front/http2.h"
 #include "wire/protobuf.h"
 #include "wire/txn_output.h"
-
-#define NOT_COMPRESSED 0
 
 #define ETCD_REQUEST_BYTES (1536u << 10) /* the most that etcd takes by default */
 /* For a Txn that compares, puts and reads the longest key. */
@@ -28,14 +25,9 @@
 #define MARGIN_BYTES (512u << 10) /* beyond a value that is larger than etcd's request */
 #define UNREAD_BYTES (256u << 10) /* of output that a client may leave unread for ever */
 
-static bool has_client(const struct rpc *r)
-{
-    return r->caller.transport->encode != NULL;
-}
-
 static bool is_counted(const struct rpc *r)
 {
-    return has_client(r) && r->method != NULL;
+    return rpc_has_client(r) && r->method != NULL;
 }
 
 static uint64_t now_ms(const struct rpc *r)
@@ -48,20 +40,19 @@ static enum http_stage server_stage(const struct rpc *r)
     return atomic_load(&r->api->http->stage);
 }
 
-static bool takes_many_requests(const struct rpc *r)
+bool rpc_takes_many_requests(const struct rpc *r)
 {
     return r->method != NULL && r->method->shape == RPC_BOTH_WAYS;
 }
 
-/* Whether this member has been without a leader for longer than an election takes. */
-static bool is_cut_off(const struct rpc *r)
+bool rpc_is_cut_off(const struct rpc *r)
 {
     const uint64_t since_ms = r->etcd->leaderless_since_ms;
 
     return since_ms != 0 && now_ms(r) >= since_ms + r->api->http->limits.leaderless_ms;
 }
 
-/* ---- the beginning ---- */
+/* ---- a new rpc; rpc_begin.c goes on with it ---- */
 
 size_t rpc_request_max(const struct etcd *e)
 {
@@ -91,7 +82,6 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     bytes_init(&r->txn_steps, BYTES_NO_LIMIT);
     bytes_init(&r->fetched, TXN_OUTPUT_MAX);
     bytes_init(&r->answer, BYTES_NO_LIMIT);
-    r->course.call = call_new(&r->api->calls, rpc_call_ended, r, &r->fetched, &r->report.stopwatch);
     r->course.began_us = clock_now_us();
     stopwatch_start(&r->report.stopwatch, TIME_RECEIVING, r->course.began_us);
     bytes_init(&r->report.unknown_path, BYTES_NO_LIMIT);
@@ -99,74 +89,10 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     r->input.since_ms = now_ms(r);
     bytes_init(&r->output.queued, BYTES_NO_LIMIT);
     r->output.progress_ms = now_ms(r);
-    if (!has_client(r))
+    if (!rpc_has_client(r))
         LIST_INSERT_HEAD(&e->clientless, r, course.link);
     atomic_fetch_add(&r->api->http->in_flight, 1);
     return r;
-}
-
-void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path)
-{
-    char text[RPC_ERROR_SIZE];
-
-    CHECK(r->method == NULL);
-    r->method = method;
-    if (is_counted(r))
-        rpc_counts_note_start(r);
-    if (method != NULL)
-        return;
-    bytes_append(&r->report.unknown_path, path.data, MIN(path.size, RPC_ERROR_SIZE));
-    method_explain_missing(path, text, sizeof text);
-    rpc_fail(r, GRPC_UNIMPLEMENTED, text);
-}
-
-void rpc_set_client(struct rpc *r, const char *address, const char *ip)
-{
-    const size_t size = strlen(ip) + 1;
-
-    CHECK(size <= sizeof r->caller.ip);
-    memcpy(r->caller.ip, ip, size);
-    r->caller.address = address;
-}
-
-void rpc_act_for(struct rpc *r, const struct rpc_caller *client)
-{
-    rpc_set_client(r, client->address, client->ip);
-    r->caller.user = client->user;
-    r->caller.has_token = client->has_token;
-}
-
-void rpc_set_credentials(struct rpc *r, struct view credentials, const struct certificate *certificate)
-{
-    r->caller.has_token = credentials.size > 0;
-    (void)users_identify(credentials, certificate, &r->caller.user);
-}
-
-/* These checks are made once. An rpc that has begun is ended by rpc_tick, if at all. */
-static void refuse_if_unavailable(struct rpc *r)
-{
-    if (!rpc_check_deadline(r))
-        return;
-    if (has_client(r) && server_stage(r) == HTTP_STOPPING)
-        rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
-    if (!r->caller.needs_leader || service_follows(r->api->node))
-        return;
-    /* The clients of a leader that has died come here during the election, and "no leader" would
-     * end their watches for good. So a new stream has the time that an open one has. */
-    if (!takes_many_requests(r) || is_cut_off(r))
-        rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
-}
-
-bool rpc_admit(struct rpc *r)
-{
-    if (!r->course.is_admitted)
-        refuse_if_unavailable(r);
-    r->course.is_admitted = true;
-    if (r->status != GRPC_OK)
-        return false;
-    if (!r->method->needs_no_token && !rpc_may(r, RIGHT_STATUS, NO_KEY, NO_KEY))
-        return false;
-    return rpc_has_room(r, r->input.frames.size);
 }
 
 void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state)
@@ -204,10 +130,8 @@ static void end(struct rpc *r)
     const struct rpc_hooks *hooks = r->hooks;
 
     CHECK(!rpc_is_offloaded(r));
-    if (r->course.state == RPC_CALLING)
-        call_abandon(r->course.call);
-    if (r->course.state == RPC_FORWARDED)
-        forward_cancel(r);
+    if (r->course.state == RPC_WAITING && r->course.wait->cancel != NULL)
+        r->course.wait->cancel(r);
     if (!rpc_has_ended(r))
         note_end(r);
     r->course.state = RPC_ENDED;
@@ -217,11 +141,6 @@ static void end(struct rpc *r)
     r->kept = NULL;
     bytes_clear(&r->input.frames);
     r->input.taken = 0;
-}
-
-bool rpc_has_ended(const struct rpc *r)
-{
-    return r->course.state == RPC_ENDED;
 }
 
 static void keep_address(struct rpc *r)
@@ -235,7 +154,7 @@ void rpc_close(struct rpc *r)
 {
     const bool was_closed = atomic_exchange(&r->course.is_closed, true);
 
-    if (!was_closed && !has_client(r))
+    if (!was_closed && !rpc_has_client(r))
         LIST_REMOVE(r, course.link);
     if (rpc_is_offloaded(r)) {
         if (!was_closed)
@@ -260,38 +179,9 @@ void rpc_close(struct rpc *r)
 
 /* ---- input ---- */
 
-void rpc_begin_frame(struct bytes *out, uint64_t bytes)
-{
-    const uint32_t size = htobe32((uint32_t)bytes);
-
-    bytes_append_char(out, NOT_COMPRESSED);
-    bytes_append(out, &size, sizeof size);
-}
-
-void rpc_end_frame(struct bytes *out, size_t begin)
-{
-    const uint32_t size = htobe32((uint32_t)(out->size - begin - FRAME_BYTES));
-
-    memcpy(out->data + begin + FRAME_FLAG_BYTES, &size, sizeof size);
-}
-
-size_t rpc_frame_size(const uint8_t *frame)
-{
-    uint32_t size = 0;
-
-    memcpy(&size, frame + FRAME_FLAG_BYTES, sizeof size);
-    return be32toh(size);
-}
-
-void rpc_append_frame(struct bytes *out, struct view message)
-{
-    rpc_begin_frame(out, message.size);
-    bytes_append(out, message.data, message.size);
-}
-
 void rpc_add_input(struct rpc *r, struct view frames)
 {
-    if (rpc_has_ended(r) || (r->course.has_request && !takes_many_requests(r)))
+    if (rpc_has_ended(r) || (r->course.has_request && !rpc_takes_many_requests(r)))
         return;
     bytes_append(&r->input.frames, frames.data, frames.size);
 }
@@ -300,20 +190,13 @@ void rpc_add_input(struct rpc *r, struct view frames)
 void rpc_add_request(struct rpc *r, struct view request)
 {
     stopwatch_switch_from_last(&r->report.stopwatch, TIME_STORE);
-    rpc_append_frame(&r->input.frames, request);
-}
-
-void rpc_submit(struct rpc *r, struct view request)
-{
-    rpc_add_request(r, request);
-    r->input.has_ended = true;
-    rpc_advance(r);
+    grpc_frame_append(&r->input.frames, request);
 }
 
 /* Whether a request has come in part, is due, or waits for its turn. */
 static bool is_receiving(const struct rpc *r)
 {
-    if (takes_many_requests(r))
+    if (rpc_takes_many_requests(r))
         return r->input.frames.size > 0;
     return !r->course.has_request;
 }
@@ -327,7 +210,7 @@ static bool has_backlog(const struct rpc *r)
 
     if (left < FRAME_BYTES)
         return false;
-    size = rpc_frame_size(input->frames.data + input->taken);
+    size = grpc_frame_size(input->frames.data + input->taken);
     /* One that is too large will be refused, so the rest of it is not asked for. */
     return size > rpc_request_max(r->etcd) || left >= FRAME_BYTES + size;
 }
@@ -343,8 +226,8 @@ static bool take_request(struct rpc *r)
     if (left < FRAME_BYTES)
         return false;
     frame = input->frames.data + input->taken;
-    size = rpc_frame_size(frame);
-    if (frame[0] != NOT_COMPRESSED) {
+    size = grpc_frame_size(frame);
+    if (grpc_frame_is_compressed(frame)) {
         rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd takes no compressed messages");
         return false;
     }
@@ -378,82 +261,6 @@ bool rpc_request_is_marked(const struct rpc *r)
 }
 
 /* ---- output ---- */
-
-void rpc_answer(struct rpc *r, const void *response)
-{
-    /* The header is the first field of every response, also of the one that has no other. */
-    pb_nest(&r->answer, etcd_empty, &r->header);
-    if (response != NULL)
-        pb_encode(&r->answer, r->method->response, response);
-}
-
-bool rpc_can_send_parts(const struct rpc *r)
-{
-    return has_client(r) && r->method->shape == RPC_UNARY;
-}
-
-void rpc_begin_parts(struct rpc *r, uint64_t size)
-{
-    CHECK(rpc_can_send_parts(r));
-    r->parts = (struct rpc_parts){.size = size};
-}
-
-void rpc_end_parts(struct rpc *r)
-{
-    r->parts.is_last = true;
-}
-
-/* Records that were measured and then read may differ if the store is damaged, or was replaced. */
-static void check_part(struct rpc *r)
-{
-    const uint64_t end = r->parts.sent + r->answer.size;
-
-    if (end > r->parts.size || (r->parts.is_last && end < r->parts.size))
-        rpc_fail(r, GRPC_UNAVAILABLE, "the store of this member has changed during the answer: ask again");
-}
-
-void rpc_send(struct rpc *r)
-{
-    const size_t size = r->answer.size;
-
-    if (r->parts.size > 0)
-        check_part(r);
-    if (!has_client(r) || r->answer.size == 0 || r->status != GRPC_OK)
-        return;
-    rpc_counts_note_response(r);
-    r->caller.transport->encode(r, &r->output.queued);
-    if (r->parts.size > 0)
-        r->parts.sent += size;
-    bytes_clear(&r->answer);
-}
-
-void rpc_begin_encoded(struct rpc *r, uint64_t size)
-{
-    CHECK(has_client(r));
-    CHECK(size <= INT32_MAX);
-    rpc_counts_note_response(r);
-    rpc_begin_frame(&r->output.queued, size);
-}
-
-struct bytes *rpc_encoded_output(struct rpc *r)
-{
-    return &r->output.queued;
-}
-
-bool rpc_is_idle(const struct rpc *r)
-{
-    return r->course.state == RPC_IDLE;
-}
-
-static bool output_has_room(const struct rpc *r)
-{
-    return r->output.queued.size < RPC_UNSENT_MAX_BYTES;
-}
-
-bool rpc_may_send(const struct rpc *r)
-{
-    return output_has_room(r) && !rpc_memory_is_spent(r);
-}
 
 bool rpc_has_output(const struct rpc *r)
 {
@@ -515,19 +322,18 @@ void rpc_handle(struct rpc *r)
     r->method->handle(r);
 }
 
-static void begin_request(struct rpc *r)
+static void handle_taken(struct rpc *r)
 {
     r->course.has_request = true;
     r->course.began_us = clock_now_us();
     stopwatch_switch(&r->report.stopwatch, TIME_STORE, r->course.began_us);
     r->report.bytes_in += r->request_bytes.size;
     r->input.since_ms = now_ms(r);
-    r->forwarding.id = 0;
-    r->forwarding.has_met_non_leader = false;
+    r->forwarding = (struct rpc_forwarding){.allowed_ms = 0};
     if (is_counted(r))
         rpc_counts_note_request(r);
-    if (r->method->is_pipelined && has_client(r)) {
-        pipeline_add(r);
+    if (r->method->pipeline != NULL && rpc_has_client(r)) {
+        r->method->pipeline(r);
         return;
     }
     r->report.is_decoded = rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request);
@@ -548,7 +354,7 @@ static bool handler_is_full(const struct rpc *r)
 /* The client sends no more, and no whole request is left. */
 static void end_with_input(struct rpc *r)
 {
-    if (r->input.frames.size > 0 || !takes_many_requests(r))
+    if (r->input.frames.size > 0 || !rpc_takes_many_requests(r))
         rpc_fail(r, GRPC_INTERNAL, "the request is incomplete");
     end(r);
 }
@@ -557,20 +363,20 @@ static void end_with_input(struct rpc *r)
  * that was a request, after which there may be more to do. */
 static bool proceed(struct rpc *r)
 {
-    const bool had_room = output_has_room(r);
+    const bool had_room = rpc_output_has_room(r);
 
     rpc_send(r);
-    if (r->course.next != NULL) {
+    if (r->course.when_sent != NULL) {
         if (had_room)
-            rpc_offload(r, r->course.next);
+            r->course.when_sent(r);
         return false;
     }
-    if (r->course.has_request && !takes_many_requests(r)) {
+    if (r->course.has_request && !rpc_takes_many_requests(r)) {
         end(r);
         return false;
     }
     if (had_room && !handler_is_full(r) && take_request(r)) {
-        begin_request(r);
+        handle_taken(r);
         return true;
     }
     if (r->input.frames.overflow)
@@ -580,13 +386,22 @@ static bool proceed(struct rpc *r)
     return false;
 }
 
+/* Input may come long after the rpc was admitted. Meanwhile a reload of -users may have removed its
+ * user, and other rpcs may have taken the memory. */
+static void check_input(struct rpc *r)
+{
+    if (r->method->needs_no_token || rpc_may(r, RIGHT_STATUS, NO_KEY, NO_KEY))
+        (void)rpc_has_room(r, r->input.frames.size);
+}
+
 void rpc_advance(struct rpc *r)
 {
     bool has_more = true;
 
     CHECK(loop_is_this_thread(r->api->loop));
-    if (!r->course.is_admitted || is_receiving(r))
-        (void)rpc_admit(r);
+    CHECK(r->course.is_admitted || r->status != GRPC_OK);
+    if (r->status == GRPC_OK && is_receiving(r))
+        check_input(r);
     while (has_more && r->course.state == RPC_IDLE && r->status == GRPC_OK)
         has_more = proceed(r);
     if (rpc_is_offloaded(r))
@@ -600,13 +415,38 @@ void rpc_advance(struct rpc *r)
         r->caller.transport->wake(r);
 }
 
+/* ---- waits ---- */
+
+void rpc_begin_wait(struct rpc *r, const struct rpc_wait *wait)
+{
+    CHECK(r->course.state == RPC_IDLE);
+    r->course.state = RPC_WAITING;
+    r->course.wait = wait;
+}
+
+void rpc_end_wait(struct rpc *r, const struct rpc_wait *wait)
+{
+    CHECK(r->course.state == RPC_WAITING);
+    CHECK(r->course.wait == wait);
+    r->course.state = RPC_IDLE;
+}
+
 /* ---- time ---- */
+
+uint64_t rpc_forwarded_time_left(const struct rpc *r)
+{
+    const uint64_t deadline_ms = r->course.began_us / 1000 + r->forwarding.allowed_ms;
+
+    if (r->forwarding.allowed_ms == 0)
+        return UINT64_MAX;
+    return deadline_ms > now_ms(r) ? deadline_ms - now_ms(r) : 0;
+}
 
 static bool reads_too_slowly(struct rpc *r)
 {
     struct rpc_output *output = &r->output;
     const size_t unread = output->queued.size + output->sending.size - output->sent;
-    const bool holds_up_input = has_backlog(r) && !output_has_room(r);
+    const bool holds_up_input = has_backlog(r) && !rpc_output_has_room(r);
 
     if (unread < UNREAD_BYTES && !holds_up_input)
         output->progress_ms = now_ms(r);
@@ -625,15 +465,15 @@ static bool sends_too_slowly(struct rpc *r)
 /* A stream or a wait for a lock has no end of its own that a stopping server could wait for. */
 static bool must_yield_to_stop(const struct rpc *r)
 {
-    const bool is_endless = takes_many_requests(r) || r->method->may_wait_for_ever;
+    const bool is_endless = rpc_takes_many_requests(r) || r->method->may_wait_for_ever;
 
-    return is_endless && has_client(r) && server_stage(r) != HTTP_SERVING;
+    return is_endless && rpc_has_client(r) && server_stage(r) != HTTP_SERVING;
 }
 
 /* A write is left to its own deadline, because "no leader" would say that it was not applied. */
 static bool has_lost_leader(const struct rpc *r)
 {
-    return r->caller.needs_leader && !r->course.writes && is_cut_off(r);
+    return r->caller.needs_leader && !r->course.writes && rpc_is_cut_off(r);
 }
 
 static void tick_running(struct rpc *r)
@@ -646,8 +486,8 @@ static void tick_running(struct rpc *r)
         rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
     else if (has_lost_leader(r))
         rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
-    else
-        forward_tick(r);
+    else if (r->course.state == RPC_WAITING && r->course.wait->tick != NULL)
+        r->course.wait->tick(r);
     if (r->hooks != NULL && r->hooks->tick != NULL)
         r->hooks->tick(r);
     if (r->course.has_request || r->status != GRPC_OK)
@@ -659,7 +499,7 @@ bool rpc_tick(struct rpc *r)
     bool is_slow_reader, is_slow_sender;
 
     if (rpc_is_offloaded(r)) {
-        offload_tick(r);
+        r->course.wait->tick(r);
         return true;
     }
     is_slow_reader = reads_too_slowly(r);

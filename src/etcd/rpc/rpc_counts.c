@@ -4,8 +4,7 @@
 #include <string.h>
 
 #include "base/check.h"
-#include "etcd/methods.h"
-#include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/transport.h"
 
 const char *const grpc_code_names[GRPC_CODES] = {
@@ -22,11 +21,11 @@ static struct call_type *add_type(struct call_counts *common, const struct rpc_m
     return call_counts_type(common, "etcd", strrchr(method->grpc_path, '/') + 1, kind);
 }
 
-void rpc_counts_init(struct rpc_counts *counts, struct call_counts *common)
+void rpc_counts_init(struct rpc_counts *counts, const struct method_table *table, struct call_counts *common)
 {
-    *counts = (struct rpc_counts){.methods = xcalloc(method_count(), sizeof *counts->methods)};
-    for (size_t m = 0; m < method_count(); m++)
-        counts->methods[m].type = add_type(common, method_of_number(m));
+    *counts = (struct rpc_counts){.table = table, .methods = xcalloc(table->count, sizeof *counts->methods)};
+    for (size_t m = 0; m < table->count; m++)
+        counts->methods[m].type = add_type(common, &table->rows[m]);
     counts->unknown = call_counts_type(common, "etcd", "Other", CALL_KIND_OTHER);
 }
 
@@ -38,7 +37,7 @@ void rpc_counts_clear(struct rpc_counts *counts)
 
 static struct method_counts *counts_of(const struct rpc *r)
 {
-    return &r->etcd->counts.methods[method_number(r->method)];
+    return &r->etcd->counts.methods[r->method - r->etcd->methods->rows];
 }
 
 struct call_type *rpc_counts_type(const struct rpc *r)

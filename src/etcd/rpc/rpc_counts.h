@@ -11,6 +11,7 @@
 
 #include "api_common/call_counts.h"
 #include "base/histogram.h"
+#include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc.h"
 
 #define GRPC_CODES 17 /* gRPC has the status codes 0 to 16 */
@@ -25,13 +26,14 @@ struct method_counts {
 
 /* The event loop writes them, and threads of the pools add to sent_bytes. Any thread may read. */
 struct rpc_counts {
-    struct method_counts *methods;               /* by method_number (methods.h) */
+    const struct method_table *table;
+    struct method_counts *methods;               /* one for each row of the table */
     _Atomic uint64_t received_bytes, sent_bytes; /* of messages in protobuf, without frames */
     struct call_type *unknown;                   /* of rpcs whose path names no method */
 };
 
 /* Adds a type for each method to `common`. */
-void rpc_counts_init(struct rpc_counts *counts, struct call_counts *common);
+void rpc_counts_init(struct rpc_counts *counts, const struct method_table *table, struct call_counts *common);
 void rpc_counts_clear(struct rpc_counts *counts);
 bool rpc_counts_has_durations(const struct rpc_method *method);
 

@@ -1,9 +1,7 @@
 /* The time that a client gives its rpc, by the header grpc-timeout. */
 #include <ctype.h>
 
-#include "base/clock.h"
 #include "etcd/rpc/rpc.h"
-#include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/transport.h"
 
 #define DIGITS_MAX 8
@@ -50,17 +48,4 @@ void rpc_set_timeout(struct rpc *r, struct view text)
     }
     if (to_microseconds(amount, text.data[text.size - 1], &timeout_us))
         r->caller.deadline_us = r->course.began_us + timeout_us;
-}
-
-bool rpc_is_overdue(const struct rpc *r)
-{
-    return r->caller.deadline_us != 0 && clock_now_us() >= r->caller.deadline_us;
-}
-
-bool rpc_check_deadline(struct rpc *r)
-{
-    if (!rpc_is_overdue(r))
-        return true;
-    rpc_fail(r, GRPC_DEADLINE, "context deadline exceeded");
-    return false;
 }

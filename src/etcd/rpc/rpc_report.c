@@ -3,8 +3,9 @@
 #include "api_common/activity.h"
 #include "api_common/request_end.h"
 #include "base/clock.h"
-#include "etcd/kv/kv_op.h"
+#include "etcd/message/kv_op.h"
 #include "etcd/rpc/rpc_counts.h"
+#include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
 
@@ -95,9 +96,9 @@ static bool is_reported(const struct rpc *r)
 {
     if (r->report.is_part)
         return true;
-    if (r->caller.transport->encode == NULL) /* it has no client */
+    if (!rpc_has_client(r))
         return false;
-    return r->method == NULL || !r->method->is_pipelined || !r->course.has_request;
+    return r->method == NULL || r->method->pipeline == NULL || !r->course.has_request;
 }
 
 void rpc_report_end(struct rpc *r)

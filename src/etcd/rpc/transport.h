@@ -12,23 +12,22 @@
 
 #include "api_common/context.h"
 #include "base/bytes.h"
-#include "etcd/lock/internal_request.h"
+#include "etcd/rpc/internal_request.h"
+#include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc.h"
 #include "etcd/rpc/rpc_counts.h"
 #include "front/pool.h"
 
 #define UNANSWERED_BUCKETS 256
-/* Before each message gRPC has a byte that says whether it is compressed, and its size. */
-#define FRAME_FLAG_BYTES 1
-#define FRAME_BYTES      (FRAME_FLAG_BYTES + sizeof(uint32_t))
 
 /* The state that all rpcs share. */
 struct etcd {
     struct api_context *api;
+    const struct method_table *methods;
     struct pool pools[RPC_POOLS]; /* for rpc_offload */
     /* Those that no client's connection owns. etcd.c gives them their ticks. */
     LIST_HEAD(rpc_list, rpc) clientless;
-    struct rpc_list unanswered[UNANSWERED_BUCKETS]; /* those in RPC_FORWARDED, by their id */
+    struct rpc_list unanswered[UNANSWERED_BUCKETS]; /* those that are forwarded, by their id */
     uint64_t last_number;                           /* of rpc_unique_number */
     size_t pipelined_bytes;                         /* of the parts of all pipelines (pipeline.h) */
     size_t partial_bytes;                           /* of all watches (watch_stream.h) */
@@ -50,23 +49,26 @@ struct rpc_transport {
     bool has_json; /* its client reads JSON, not protobuf */
 };
 
+static inline bool rpc_has_client(const struct rpc *r)
+{
+    return r->caller.transport->encode != NULL;
+}
+
 /* ---- the beginning ---- */
 
 struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void *connection);
-/* `method`: the one that methods.h has found for the path. If it is NULL, the rpc fails. */
+/* `method`: the one that method_table.h has found for the path. If it is NULL, the rpc fails. */
 void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path);
 /* `address`, IP:PORT, has to last while the rpc has its client; `ip` is copied. */
 void rpc_set_client(struct rpc *r, const char *address, const char *ip);
-/* Finds the user, as users_identify does. An unknown one fails the rpc later, if its method needs a
- * user. */
-void rpc_set_credentials(struct rpc *r, struct view credentials, const struct certificate *certificate);
-/* For an rpc that this member makes for a client: takes the user and the addresses of that one. */
-void rpc_act_for(struct rpc *r, const struct rpc_caller *client);
 /* Sets the deadline by a value of grpc-timeout. One that is empty or malformed sets none. */
 void rpc_set_timeout(struct rpc *r, struct view text);
-/* Checks whether the rpc may take input: for the server's state, its user, and memory. False: it
- * has failed. rpc_advance does this, too. */
-bool rpc_admit(struct rpc *r);
+
+/* After those each rpc begins once, by one of these two, also if it has failed. It gets its user,
+ * and fails unless it is admitted. The first is for a client's, with the proofs of that client. */
+void rpc_begin(struct rpc *r, struct view credentials, const struct certificate *certificate);
+/* The second is for one without a client. It adds the only request, and advances. */
+void rpc_submit(struct rpc *r, const struct user *user, struct view request);
 
 /* ---- input: call rpc_advance after it ---- */
 
@@ -75,13 +77,6 @@ size_t rpc_request_max(const struct etcd *e); /* bytes of one request in protobu
 void rpc_add_input(struct rpc *r, struct view frames);
 /* Adds one request, without a frame. */
 void rpc_add_request(struct rpc *r, struct view request);
-/* Adds the only request, without a frame, and advances. */
-void rpc_submit(struct rpc *r, struct view request);
-/* Appends a message with the five bytes that gRPC puts before it. */
-void rpc_append_frame(struct bytes *out, struct view message);
-void rpc_begin_frame(struct bytes *out, uint64_t bytes); /* only those, for so long a message */
-void rpc_end_frame(struct bytes *out, size_t begin);     /* sets the size of that at `begin` */
-size_t rpc_frame_size(const uint8_t *frame);             /* of its message */
 
 /* ---- output ---- */
 
@@ -90,11 +85,6 @@ struct view rpc_peek_output(struct rpc *r);
 void rpc_consume_output(struct rpc *r, size_t size);
 /* Whether rpc_peek_output would give any bytes. */
 bool rpc_has_output(const struct rpc *r);
-bool rpc_has_ended(const struct rpc *r); /* r->status is final */
-/* Whether it has failed for the client's certificate. Only a new connection can bring another. */
-bool rpc_needs_new_connection(const struct rpc *r);
-/* The status of HTTP that stands for r->status at etcd's gateway. */
-int rpc_http_status(const struct rpc *r);
 
 /* ---- time, and the end ---- */
 

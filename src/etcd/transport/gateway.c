@@ -11,8 +11,13 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "etcd/etcd.h"
+#include "etcd/message/grpc_frame.h"
 #include "etcd/message/message_json.h"
-#include "etcd/methods.h"
+#include "etcd/rpc/method_table.h"
+#include "etcd/rpc/offload.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
+#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/transport.h"
 #include "etcd/transport/grpc.h"
 #include "front/body.h"
@@ -46,7 +51,7 @@ static void encode_part(struct rpc *r, struct bytes *out)
 static void continue_object(struct rpc *r)
 {
     if (!json_writer_write(r->parts.writer, PART_BYTES, &r->output.queued)) {
-        r->course.next = continue_object; /* in a pool, when the client has taken the part */
+        rpc_offload_when_sent(r, continue_object);
         return;
     }
     bytes_append_char(&r->output.queued, '\n');
@@ -66,11 +71,11 @@ static void encode_line(struct rpc *r, struct bytes *out)
 {
     const size_t frame = out->size;
 
-    rpc_begin_frame(out, 0);
+    grpc_frame_begin(out, 0);
     bytes_append_text(out, JSON_LINE_BEGIN);
     message_to_json(r->method->response, bytes_view(&r->answer), out);
     bytes_append_text(out, JSON_LINE_END);
-    rpc_end_frame(out, frame);
+    grpc_frame_end(out, frame);
 }
 
 static void encode(struct rpc *r, struct bytes *out)
@@ -140,7 +145,7 @@ static void begin_pieces(struct http_request *request, const struct rpc *r, stru
 static size_t send_piece_of_line(struct http_request *request, struct view output)
 {
     const size_t frame_bytes = request->reply.chunk_left == 0 ? FRAME_BYTES : 0;
-    const uint64_t left = frame_bytes > 0 ? rpc_frame_size(output.data) : request->reply.chunk_left;
+    const uint64_t left = frame_bytes > 0 ? grpc_frame_size(output.data) : request->reply.chunk_left;
     const size_t size = MIN(MIN(output.size - frame_bytes, REPLY_PIECE_BYTES), left);
 
     http_reply_write_part(request, view_of(output.data + frame_bytes, size), left);
@@ -283,12 +288,6 @@ static void convert_body(struct http_request *request, struct rpc *r)
     struct why why;
     int err = 0;
 
-    if (!request->body.is_whole) {
-        refuse_partial_body(request, r);
-        return;
-    }
-    if (!rpc_admit(r)) /* before the work of parsing */
-        return;
     if (r->method->shape == RPC_BOTH_WAYS)
         err = add_many_requests(r, request->body.received, &why);
     else
@@ -297,18 +296,24 @@ static void convert_body(struct http_request *request, struct rpc *r)
         rpc_fail(r, GRPC_INVALID, why.text);
 }
 
-static void read_metadata(const struct http_request *request, struct rpc *r)
+static struct view credentials_of(const struct http_request *request)
 {
     static const enum http_header with_token[] = {HEADER_AUTHORIZATION, HEADER_METADATA_TOKEN,
                                                   HEADER_METADATA_AUTHORIZATION};
-    const struct view *headers = request->head.fields.headers;
     struct view credentials = view_of_text("");
 
     for (size_t i = 0; i < sizeof with_token / sizeof with_token[0] && credentials.size == 0; i++)
-        credentials = headers[with_token[i]];
-    rpc_set_credentials(r, credentials, http_request_certificate(request));
+        credentials = request->head.fields.headers[with_token[i]];
+    return credentials;
+}
+
+static void begin(const struct http_request *request, struct rpc *r)
+{
+    const struct view *headers = request->head.fields.headers;
+
     r->caller.needs_leader = view_equal(headers[HEADER_METADATA_HASLEADER], view_of_text("true"));
     rpc_set_timeout(r, headers[HEADER_GRPC_TIMEOUT]);
+    rpc_begin(r, credentials_of(request), http_request_certificate(request));
 }
 
 static void start_rpc(struct http_request *request, struct view method_path)
@@ -322,9 +327,12 @@ static void start_rpc(struct http_request *request, struct view method_path)
 
     request->state = r;
     rpc_set_client(r, http_request_address(request), http_request_ip(request));
-    rpc_set_method(r, method_of_gateway_path(method_path), method_path);
-    read_metadata(request, r);
-    convert_body(request, r);
+    rpc_set_method(r, method_of_gateway_path(r->etcd->methods, method_path), method_path);
+    if (!request->body.is_whole)
+        refuse_partial_body(request, r);
+    begin(request, r);
+    if (r->status == GRPC_OK) /* a client that is refused causes no parsing */
+        convert_body(request, r);
     if (rpc_needs_new_connection(r))
         request->reply.closes = true;
     may_wait_for_ever = r->method != NULL && r->method->may_wait_for_ever;

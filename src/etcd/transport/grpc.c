@@ -14,7 +14,10 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "etcd/etcd.h"
-#include "etcd/methods.h"
+#include "etcd/message/grpc_frame.h"
+#include "etcd/rpc/method_table.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/transport.h"
 #include "front/http2.h"
 #include "front/reply.h"
@@ -25,6 +28,10 @@
 struct grpc_stream {
     struct http2_stream *stream;
     struct rpc *rpc;
+    bool has_begun; /* its head has come whole */
+
+    /* From the head. */
+    struct bytes credentials; /* the first that are not empty; kept until the rpc begins */
     bool is_post;
     bool has_content_type; /* that of gRPC */
 };
@@ -42,7 +49,7 @@ static bool is_content_type(struct view value)
 static void encode(struct rpc *r, struct bytes *out)
 {
     if (r->parts.sent == 0)
-        rpc_begin_frame(out, r->parts.size > 0 ? r->parts.size : r->answer.size);
+        grpc_frame_begin(out, r->parts.size > 0 ? r->parts.size : r->answer.size);
     if (out->size > 0) {
         bytes_append_and_discard(out, bytes_view(&r->answer));
         return;
@@ -154,7 +161,7 @@ static void *on_open(void *etcd, struct http2_stream *stream)
     s->stream = stream;
     s->rpc = rpc_new(etcd, &transport, s);
     rpc_set_client(s->rpc, http2_address(stream), http2_ip(stream));
-    rpc_set_credentials(s->rpc, view_of_text(""), http2_certificate(stream)); /* until a token */
+    bytes_init(&s->credentials, BYTES_NO_LIMIT);
     return s;
 }
 
@@ -172,13 +179,13 @@ static void on_header(void *state, const char *name, struct view value)
     const bool names_token = strcmp(name, "token") == 0 || strcmp(name, "authorization") == 0;
 
     if (strcmp(name, ":path") == 0 && !has_path(r))
-        rpc_set_method(r, method_of_grpc_path(value), value);
+        rpc_set_method(r, method_of_grpc_path(r->etcd->methods, value), value);
     else if (strcmp(name, ":method") == 0)
         s->is_post = view_equal(value, view_of_text("POST"));
     else if (strcmp(name, "content-type") == 0)
         s->has_content_type = is_content_type(value);
-    else if (names_token && !r->caller.has_token)
-        rpc_set_credentials(r, value, http2_certificate(s->stream));
+    else if (names_token && s->credentials.size == 0)
+        bytes_append(&s->credentials, value.data, value.size);
     else if (strcmp(name, "grpc-timeout") == 0)
         rpc_set_timeout(r, value);
     else if (strcmp(name, "hasleader") == 0)
@@ -192,16 +199,29 @@ static void on_data(void *state, struct view data)
     rpc_add_input(s->rpc, data);
 }
 
+/* False: it is no request of gRPC, and the stream is freed. */
+static bool begin(struct grpc_stream *s)
+{
+    const bool is_of_grpc = s->is_post && s->has_content_type && has_path(s->rpc);
+
+    if (!is_of_grpc)
+        rpc_fail(s->rpc, GRPC_UNIMPLEMENTED, "not a request of gRPC"); /* for its report */
+    rpc_begin(s->rpc, bytes_view(&s->credentials), http2_certificate(s->stream));
+    bytes_clear(&s->credentials);
+    s->has_begun = true;
+    if (is_of_grpc)
+        return true;
+    s->rpc->report.is_answered = true;
+    http2_refuse(s->stream);
+    return false;
+}
+
 static void on_received(void *state, bool request_has_ended)
 {
     struct grpc_stream *s = state;
 
-    if (!s->is_post || !s->has_content_type || !has_path(s->rpc)) {
-        rpc_fail(s->rpc, GRPC_UNIMPLEMENTED, "not a request of gRPC"); /* for its report */
-        s->rpc->report.is_answered = true;
-        http2_refuse(s->stream);
+    if (!s->has_begun && !begin(s))
         return;
-    }
     s->rpc->input.has_ended = request_has_ended;
     rpc_advance(s->rpc);
 }
@@ -218,6 +238,7 @@ static void on_close(void *state)
     struct grpc_stream *s = state;
 
     rpc_close(s->rpc);
+    bytes_clear(&s->credentials);
     free(s);
 }
 

@@ -2,17 +2,98 @@
  * a client asks up to which revision all its watches have had their events. */
 #include "etcd/watch/watch.h"
 
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "api_common/feed.h"
 #include "base/check.h"
 #include "etcd/message/key_range.h"
+#include "etcd/rpc/rpc_errors.h"
+#include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_report.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_waits.h"
 #include "etcd/watch/watch_events.h"
+#include "etcd/watch/watch_large.h"
 #include "etcd/watch/watch_stream.h"
 
 #define WATCHES_MAX 1000000 /* of both APIs on this member */
 #define NO_WATCH_ID (-1)    /* in a response that is about no single watch */
+
+/* ---- the hooks of the rpc ---- */
+
+/* The feed makes a watch due when a change for it comes, but knows neither of these reasons. */
+static bool needs_a_turn(const struct range_watch *w)
+{
+    if (!w->is_queued && w->stream->rpc->api->loop->now_ms >= w->notify_at_ms)
+        return true;
+    return !watch_stream_may_read(w->stream, &w->range);
+}
+
+static void wake_watches(struct rpc *r)
+{
+    struct watch_stream *s = r->kept;
+
+    for (struct range_watch *w = TAILQ_FIRST(&s->watches); w != NULL; w = TAILQ_NEXT(w, link))
+        if (needs_a_turn(w))
+            feed_make_due(watch_stream_feed(s), &w->in_feed);
+    watch_stream_wake_next(s); /* it may have waited for memory */
+}
+
+static void wake_for_room(struct rpc *r)
+{
+    watch_stream_wake_next(r->kept);
+}
+
+static bool has_watches(const struct rpc *r)
+{
+    const struct watch_stream *s = r->kept;
+
+    return !TAILQ_EMPTY(&s->watches);
+}
+
+static bool has_sender(const struct rpc *r)
+{
+    const struct watch_stream *s = r->kept;
+
+    return s->sender != NULL;
+}
+
+static void free_stream(struct rpc *r)
+{
+    struct watch_stream *s = r->kept;
+    struct range_watch *w = TAILQ_FIRST(&s->watches);
+
+    while (w != NULL) {
+        struct range_watch *next = TAILQ_NEXT(w, link);
+
+        watch_large_end(w);
+        watch_stream_remove(w);
+        w = next;
+    }
+    CHECK(s->by_id == NULL);
+    free(s);
+}
+
+/* It is made at the first request, and freed when the rpc ends. */
+static struct watch_stream *stream_of(struct rpc *r)
+{
+    static const struct rpc_hooks hooks = {.tick = wake_watches,
+                                           .drained = wake_for_room,
+                                           .goes_on = has_watches,
+                                           .is_full = has_sender,
+                                           .end = free_stream};
+    struct watch_stream *s = r->kept;
+
+    if (s != NULL)
+        return s;
+    s = xcalloc(1, sizeof *s);
+    s->rpc = r;
+    TAILQ_INIT(&s->watches);
+    TAILQ_INIT(&s->queue);
+    rpc_keep(r, &hooks, s);
+    return s;
+}
 
 /* ---- create ---- */
 
@@ -157,7 +238,7 @@ static void answer_as_of_barrier(struct watch_stream *s)
 
 static void after_barrier(struct rpc *r)
 {
-    struct watch_stream *s = watch_stream_of(r);
+    struct watch_stream *s = stream_of(r);
     struct feed *feed = watch_stream_feed(s);
 
     if (!rpc_check_result(r))
@@ -206,7 +287,7 @@ static void share_round(struct watch_stream *s)
 void watch_handle_request(struct rpc *r)
 {
     const struct etcd_watch_request *q = &r->request.watch;
-    struct watch_stream *s = watch_stream_of(r);
+    struct watch_stream *s = stream_of(r);
     struct etcd_watch_create to_create;
     struct etcd_watch_cancel to_cancel;
 

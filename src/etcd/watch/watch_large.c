@@ -5,6 +5,8 @@
 
 #include "api_common/feed.h"
 #include "base/check.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/transport.h"
 #include "etcd/watch/watch_encoding.h"
 

@@ -11,8 +11,8 @@
 #include "api_common/watches.h"
 #include "base/check.h"
 #include "etcd/message/key_range.h"
+#include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/transport.h"
-#include "etcd/watch/watch_large.h"
 
 #define NEVER UINT64_MAX
 
@@ -164,7 +164,7 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
     return w;
 }
 
-static void wake_next(struct watch_stream *s)
+void watch_stream_wake_next(struct watch_stream *s)
 {
     struct range_watch *next = s->sender != NULL ? s->sender : TAILQ_FIRST(&s->queue);
 
@@ -178,7 +178,7 @@ static void leave_queue(struct range_watch *w)
         return;
     TAILQ_REMOVE(&w->stream->queue, w, queue_link);
     w->is_queued = false;
-    wake_next(w->stream);
+    watch_stream_wake_next(w->stream);
 }
 
 bool watch_stream_take_turn(struct range_watch *w)
@@ -210,7 +210,7 @@ void watch_stream_release(struct range_watch *w)
     if (w->stream->sender != w)
         return;
     w->stream->sender = NULL;
-    wake_next(w->stream);
+    watch_stream_wake_next(w->stream);
 }
 
 void watch_stream_remove(struct range_watch *w)
@@ -218,8 +218,8 @@ void watch_stream_remove(struct range_watch *w)
     struct watch_stream *s = w->stream;
     struct bytes partial = watch_stream_take_partial(w);
 
+    CHECK(w->large == NULL);
     bytes_clear(&partial);
-    watch_large_end(w);
     leave_queue(w);
     watches_remove(&s->rpc->api->watches, &w->in_feed);
     TAILQ_REMOVE(&s->watches, w, link);
@@ -230,77 +230,4 @@ void watch_stream_remove(struct range_watch *w)
 void watch_stream_note_response(struct range_watch *w)
 {
     schedule_notification(w);
-}
-
-/* ---- the hooks of the rpc ---- */
-
-/* The feed makes a watch due when a change for it comes, but knows neither of these reasons. */
-static bool needs_a_turn(const struct range_watch *w)
-{
-    if (!w->is_queued && w->stream->rpc->api->loop->now_ms >= w->notify_at_ms)
-        return true;
-    return !watch_stream_may_read(w->stream, &w->range);
-}
-
-static void wake_watches(struct rpc *r)
-{
-    struct watch_stream *s = r->kept;
-
-    for (struct range_watch *w = TAILQ_FIRST(&s->watches); w != NULL; w = TAILQ_NEXT(w, link))
-        if (needs_a_turn(w))
-            feed_make_due(watch_stream_feed(s), &w->in_feed);
-    wake_next(s); /* it may have waited for memory */
-}
-
-static void wake_for_room(struct rpc *r)
-{
-    wake_next(r->kept);
-}
-
-static bool has_watches(const struct rpc *r)
-{
-    const struct watch_stream *s = r->kept;
-
-    return !TAILQ_EMPTY(&s->watches);
-}
-
-static bool has_sender(const struct rpc *r)
-{
-    const struct watch_stream *s = r->kept;
-
-    return s->sender != NULL;
-}
-
-static void free_stream(struct rpc *r)
-{
-    struct watch_stream *s = r->kept;
-    struct range_watch *w = TAILQ_FIRST(&s->watches);
-
-    while (w != NULL) {
-        struct range_watch *next = TAILQ_NEXT(w, link);
-
-        watch_stream_remove(w);
-        w = next;
-    }
-    CHECK(s->by_id == NULL);
-    free(s);
-}
-
-struct watch_stream *watch_stream_of(struct rpc *r)
-{
-    static const struct rpc_hooks hooks = {.tick = wake_watches,
-                                           .drained = wake_for_room,
-                                           .goes_on = has_watches,
-                                           .is_full = has_sender,
-                                           .end = free_stream};
-    struct watch_stream *s = r->kept;
-
-    if (s != NULL)
-        return s;
-    s = xcalloc(1, sizeof *s);
-    s->rpc = r;
-    TAILQ_INIT(&s->watches);
-    TAILQ_INIT(&s->queue);
-    rpc_keep(r, &hooks, s);
-    return s;
 }

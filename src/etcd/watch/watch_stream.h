@@ -60,21 +60,20 @@ struct watch_stream {
     uint64_t barrier_ms;       /* when it ended */
 };
 
-/* The stream of the rpc, which is made at the first call and freed when the rpc ends. */
-struct watch_stream *watch_stream_of(struct rpc *r);
-
 struct range_watch *watch_stream_find(const struct watch_stream *s, int64_t id); /* NULL: none */
 /* Adds a watch that has had all changes up to `index`. It copies the range. The id of the request
  * must be free, or 0 to have one chosen. */
 struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_watch_create *q,
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us));
-void watch_stream_remove(struct range_watch *w); /* frees it */
+void watch_stream_remove(struct range_watch *w); /* frees it; after watch_large_end */
 /* Whether the watch may send now: the rpc has room, and no other watch is its sender. If not, it is
  * made due in its turn. */
 bool watch_stream_take_turn(struct range_watch *w);
 void watch_stream_claim(struct range_watch *w);   /* in its turn: it becomes the sender */
 void watch_stream_release(struct range_watch *w); /* if it is the sender */
+/* Makes the sender due, or else the first watch that waits for room. */
+void watch_stream_wake_next(struct watch_stream *s);
 /* The bytes that a watch may make in one turn. They are few if the rpcs hold much memory. */
 size_t watch_stream_turn_bytes(const struct watch_stream *s);
 /* At the end of a turn: moves the events of the open revision to w->partial. False: all watches

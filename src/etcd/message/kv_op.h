@@ -1,6 +1,6 @@
 /* kv_op.h -- one operation in a branch of a Txn: a request of the service KV, or a nested Txn. */
-#ifndef ETCD_KV_KV_OP_H
-#define ETCD_KV_KV_OP_H
+#ifndef ETCD_MESSAGE_KV_OP_H
+#define ETCD_MESSAGE_KV_OP_H
 
 #include "base/bytes.h"
 #include "etcd/message/messages.h"

@@ -1,4 +1,4 @@
-#include "etcd/kv/kv_op.h"
+#include "etcd/message/kv_op.h"
 
 #include "base/err.h"
 #include "wire/protobuf.h"

@@ -1,11 +1,11 @@
-#include "etcd/lock/internal_request.h"
+#include "etcd/rpc/internal_request.h"
 
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "etcd/methods.h"
+#include "etcd/rpc/method_table.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
 
@@ -37,7 +37,7 @@ void internal_request_init(struct internal_request *e, const struct rpc *client,
 void internal_request_begin(struct internal_request *e, const char *grpc_path, internal_request_ended *ended)
 {
     CHECK(e->state == INTERNAL_REQUEST_IDLE);
-    e->method = method_of_grpc_path(view_of_text(grpc_path));
+    e->method = method_of_grpc_path(e->etcd->methods, view_of_text(grpc_path));
     CHECK(e->method != NULL);
     e->ended = ended;
     e->until_ms = e->etcd->api->loop->now_ms + INTERNAL_REQUEST_PATIENCE_MS;
@@ -84,9 +84,9 @@ static void begin_try(struct internal_request *e)
 
     e->rpc = rpc_new(e->etcd, &transport, e);
     e->rpc->method = e->method;
-    rpc_act_for(e->rpc, &e->caller);
+    rpc_set_client(e->rpc, e->caller.address, e->caller.ip);
     set_state(e, INTERNAL_REQUEST_RUNNING);
-    rpc_submit(e->rpc, bytes_view(&e->request));
+    rpc_submit(e->rpc, &e->caller.user, bytes_view(&e->request));
 }
 
 static bool has_error(const struct rpc *r, const char *beginning)

@@ -7,8 +7,8 @@
  *
  * An internal request begins and ends in a later turn of the event loop, never within a call of its
  * owner. Only the event loop's thread may call these functions. */
-#ifndef ETCD_LOCK_INTERNAL_REQUEST_H
-#define ETCD_LOCK_INTERNAL_REQUEST_H
+#ifndef ETCD_RPC_INTERNAL_REQUEST_H
+#define ETCD_RPC_INTERNAL_REQUEST_H
 
 #include <stdbool.h>
 #include <stdint.h>

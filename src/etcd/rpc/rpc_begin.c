@@ -1,0 +1,99 @@
+/* The beginning of an rpc: its transport says what the head of the request has, and request_begin
+ * (api_common/request_begin.h) admits it. */
+#include <string.h>
+#include <sys/param.h>
+
+#include "api_common/request_begin.h"
+#include "base/check.h"
+#include "etcd/rpc/method_table.h"
+#include "etcd/rpc/rpc_counts.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/transport.h"
+
+void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path)
+{
+    char text[RPC_ERROR_SIZE];
+
+    CHECK(r->method == NULL);
+    r->method = method;
+    if (method != NULL && rpc_has_client(r))
+        rpc_counts_note_start(r);
+    if (method != NULL)
+        return;
+    bytes_append(&r->report.unknown_path, path.data, MIN(path.size, RPC_ERROR_SIZE));
+    method_explain_missing(path, text, sizeof text);
+    rpc_fail(r, GRPC_UNIMPLEMENTED, text);
+}
+
+void rpc_set_client(struct rpc *r, const char *address, const char *ip)
+{
+    const size_t size = strlen(ip) + 1;
+
+    CHECK(size <= sizeof r->caller.ip);
+    memcpy(r->caller.ip, ip, size);
+    r->caller.address = address;
+}
+
+/* The clients of a leader that has died come here during the election, and "no leader" would end
+ * their watches for good. So a new stream has the time that an open one has. */
+static bool needs_leader_at_once(const struct rpc *r)
+{
+    if (!r->caller.needs_leader)
+        return false;
+    return !rpc_takes_many_requests(r) || rpc_is_cut_off(r);
+}
+
+static void take_verdict(struct rpc *r, enum admission admission)
+{
+    switch (admission) {
+    case ADMITTED:
+        r->course.is_admitted = rpc_has_room(r, r->input.frames.size);
+        break;
+    case REFUSED_OVERDUE:
+        rpc_fail_as_overdue(r);
+        break;
+    case REFUSED_STOPPING:
+        rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
+        break;
+    case REFUSED_NO_LEADER:
+        rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
+        break;
+    case REFUSED_STRANGER:
+        rpc_refuse_stranger(r);
+        break;
+    case REFUSED_NO_ADMIN:
+        rpc_deny(r);
+        break;
+    }
+}
+
+/* `request` has the sender. An rpc that has failed already keeps its error, but gets its user. */
+static void begin(struct rpc *r, struct new_request request)
+{
+    enum admission admission;
+
+    CHECK(!r->course.is_admitted);
+    request.access = r->method != NULL && r->method->needs_no_token ? FOR_ANYBODY : FOR_USER;
+    request.deadline_us = r->caller.deadline_us;
+    request.needs_leader = needs_leader_at_once(r);
+    admission = request_begin(r->api, &request, &r->caller.user);
+    if (r->status == GRPC_OK)
+        take_verdict(r, admission);
+}
+
+void rpc_begin(struct rpc *r, struct view credentials, const struct certificate *certificate)
+{
+    CHECK(rpc_has_client(r));
+    begin(r, (struct new_request){.credentials = credentials, .certificate = certificate});
+}
+
+void rpc_submit(struct rpc *r, const struct user *user, struct view request)
+{
+    CHECK(!rpc_has_client(r));
+    rpc_add_request(r, request);
+    r->input.has_ended = true;
+    begin(r, (struct new_request){.on_behalf_of = user});
+    rpc_advance(r);
+}

@@ -1,0 +1,70 @@
+#include "etcd/rpc/rpc_reads.h"
+
+#include <sys/param.h>
+
+#include "base/check.h"
+#include "etcd/rpc/rpc_errors.h"
+#include "etcd/rpc/rpc_fail.h"
+
+static void begin_read(struct rpc *r)
+{
+    CHECK(rpc_is_offloaded(r));
+    bytes_reset(&r->fetched);
+}
+
+struct budget *rpc_budget(struct rpc *r)
+{
+    CHECK(rpc_is_offloaded(r));
+    return &r->course.budget;
+}
+
+bool rpc_check_read(struct rpc *r)
+{
+    if (!rpc_check_deadline(r))
+        return false;
+    if (budget_is_exceeded(&r->course.budget)) {
+        r->course.outgrows_pool = true;
+        return false;
+    }
+    /* A read of the past may have used a store that is older than the barrier. */
+    r->header.revision = MAX(r->header.revision, (int64_t)r->result->store_revision);
+    if (r->result->code == SERVICE_OK && r->result->applied.output_too_long) {
+        rpc_fail(r, GRPC_EXHAUSTED, "raftd reads at most 256 MiB at once: read the range in parts, with a limit");
+        return false;
+    }
+    return rpc_check_result(r);
+}
+
+static bool end_read(struct rpc *r)
+{
+    return rpc_check_read(r) && rpc_has_room(r, r->fetched.size);
+}
+
+bool rpc_read_steps(struct rpc *r)
+{
+    begin_read(r);
+    service_read_steps(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->course.budget, &r->fetched,
+                       r->result);
+    return end_read(r);
+}
+
+bool rpc_read_leased(struct rpc *r, uint64_t lease)
+{
+    begin_read(r);
+    service_read_leased(r->api->node, r->read_index, lease, &r->course.budget, &r->fetched, r->result);
+    return end_read(r);
+}
+
+bool rpc_read_hash(struct rpc *r, uint64_t *hash)
+{
+    begin_read(r);
+    service_read_hash(r->api->node, r->read_index, &r->course.budget, hash, r->result);
+    return end_read(r);
+}
+
+bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys)
+{
+    begin_read(r);
+    service_read_keys_hash(r->api->node, r->read_index, &r->course.budget, keys, r->result);
+    return end_read(r);
+}

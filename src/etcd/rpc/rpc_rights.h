@@ -1,0 +1,23 @@
+/* rpc_rights.h -- checks the rights of an rpc's user, and refuses it with etcd's errors. Only the
+ * event loop's thread may call these functions. */
+#ifndef ETCD_RPC_RPC_RIGHTS_H
+#define ETCD_RPC_RPC_RIGHTS_H
+
+#include <stdbool.h>
+
+#include "api_common/users.h"
+#include "base/bytes.h"
+#include "etcd/rpc/rpc.h"
+
+/* Whether the user has the right to the key, or to the range if `range_end` is not empty. */
+bool rpc_may(struct rpc *r, enum right right, struct view key, struct view range_end);
+/* The log line of rpc_may, for a handler that refuses a user in another way. */
+void rpc_log_refusal(const struct rpc *r);
+/* Both log the refusal, and end the rpc: for a user that lacks a right, and for a client that has
+ * none at all. */
+void rpc_deny(struct rpc *r);
+void rpc_refuse_stranger(struct rpc *r);
+/* Whether it has failed for the client's certificate. Only a new connection can bring another. */
+bool rpc_needs_new_connection(const struct rpc *r);
+
+#endif
