@@ -273,17 +273,15 @@ noinst_LIBRARIES += libapi_common.a
 libapi_common_a_SOURCES = \
 	src/api_common/activity.c src/api_common/activity.h src/api_common/tally.c src/api_common/tally.h \
 	src/api_common/answer.c src/api_common/answer.h \
-	src/api_common/answer_counts.c src/api_common/answer_counts.h \
-	src/api_common/call_counts.c src/api_common/call_counts.h \
 	src/api_common/calls.c src/api_common/calls.h \
 	src/api_common/context.c src/api_common/context.h \
+	src/api_common/counts.c src/api_common/counts.h \
+	src/api_common/ended_request.c src/api_common/ended_request.h \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_private.h \
 	src/api_common/feed_memory.c \
 	src/api_common/feed_store.c \
-	src/api_common/metric.c src/api_common/metric.h \
 	src/api_common/request_begin.c src/api_common/request_begin.h \
 	src/api_common/request_end.c src/api_common/request_end.h \
-	src/api_common/request_line.c src/api_common/request_line.h \
 	src/api_common/screening.c src/api_common/screening.h \
 	src/api_common/slow_requests.c src/api_common/slow_requests.h \
 	src/api_common/users.c src/api_common/users.h \
@@ -315,6 +313,8 @@ libapi_a_SOURCES = \
 	src/api/listing.c src/api/listing.h \
 	src/api/members.c \
 	src/api/metrics.c \
+	src/api/metrics_requests.c src/api/metrics_requests.h \
+	src/api/metrics_text.c src/api/metrics_text.h \
 	src/api/page.c src/api/page.h \
 	src/api/past.c src/api/past.h \
 	src/api/pieces.c src/api/pieces.h \
@@ -373,7 +373,6 @@ noinst_LIBRARIES += libetcd.a
 libetcd_a_SOURCES = \
 	src/etcd/etcd.c src/etcd/etcd.h \
 	src/etcd/methods.c src/etcd/methods.h \
-	src/etcd/metrics.c src/etcd/metrics.h \
 	src/etcd/admin/auth.c src/etcd/admin/auth.h \
 	src/etcd/admin/cluster.c src/etcd/admin/cluster.h \
 	src/etcd/admin/health.c src/etcd/admin/health.h \
@@ -404,7 +403,6 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/pipeline.c src/etcd/rpc/pipeline.h \
 	src/etcd/rpc/rpc.c src/etcd/rpc/rpc.h \
 	src/etcd/rpc/rpc_begin.c \
-	src/etcd/rpc/rpc_counts.c src/etcd/rpc/rpc_counts.h \
 	src/etcd/rpc/rpc_deadline.c \
 	src/etcd/rpc/rpc_errors.c src/etcd/rpc/rpc_errors.h \
 	src/etcd/rpc/rpc_fail.c src/etcd/rpc/rpc_fail.h \

@@ -31,7 +31,7 @@ ctl:    base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h 
 
 # header outside libc: the only files that may include it.
 outside='
-pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c src/api_common/slow_requests.h
+pthread.h:  src/net/http_call.c src/server/node.h src/cmd/main.c src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/pool.h src/front/workers.c src/api_common/users.c
 civetweb.h: src/front/workers.c
 nghttp2/nghttp2.h: src/front/http2.c
 jansson.h:  src/ctl/* src/api_common/answer.h src/api/* src/etcd/* src/cmd/main.c src/server/join/join.c src/server/service/service_json.h

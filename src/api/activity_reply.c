@@ -10,8 +10,7 @@
 #include "api/activity_watches.h"
 #include "api/api.h"
 #include "api/json_body.h"
-#include "api_common/activity.h"
-#include "api_common/slow_requests.h"
+#include "api_common/counts.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "front/loop.h"
@@ -30,6 +29,7 @@ struct activity_replier {
     /* The job's, while it is pending; else NULL. */
     json_t *reply;
     struct activity_sums *sums;
+    struct slow_requests *slow;
 };
 
 /* ---- loads ---- */
@@ -100,10 +100,8 @@ static json_t *row_of_slow(const struct slow_request *slow, uint64_t now_us)
     if (slow->range_end.size > 0)
         row_add_key(row, "end", view_of(slow->range_end.data, slow->range_end.size));
     json_object_set_new(row, "outcome", json_string(outcome_names[slow->outcome]));
-    if (slow->status != NULL)
-        json_object_set_new(row, "status", json_string(slow->status));
-    else if (slow->http_status != 0)
-        json_object_set_new(row, "status", json_sprintf("%d", slow->http_status));
+    if (slow->status.text[0] != '\0')
+        json_object_set_new(row, "status", json_string(slow->status.text));
     json_add_number(row, "bytes_in", slow->bytes_in);
     json_add_number(row, "bytes_out", slow->bytes_out);
     json_add_number(row, "time_us", slow->duration_us);
@@ -113,17 +111,14 @@ static json_t *row_of_slow(const struct slow_request *slow, uint64_t now_us)
     return row;
 }
 
-static void add_slow(json_t *reply, struct slow_requests *all)
+static void add_slow(json_t *reply, const struct slow_requests *all)
 {
-    struct slow_request *last = xcalloc(SLOW_REQUESTS_KEPT, sizeof *last);
-    const unsigned count = slow_requests_copy(all, last);
     const uint64_t now_us = clock_now_us();
     json_t *rows = json_array();
 
-    for (unsigned i = 0; i < count; i++)
-        json_array_append_new(rows, row_of_slow(&last[i], now_us));
+    for (unsigned i = 0; i < slow_requests_count(all); i++)
+        json_array_append_new(rows, row_of_slow(slow_requests_get(all, i), now_us));
     json_object_set_new(reply, "slow", rows);
-    free(last);
 }
 
 /* ---- leases and locks ---- */
@@ -213,7 +208,7 @@ static void complete_and_send(void *replier)
     add_loads(r->reply, r->sums);
     if (leads_with_published_store(r->api->node))
         add_leases_and_locks(r->reply, r->api->node);
-    add_slow(r->reply, &r->api->slow);
+    add_slow(r->reply, r->slow);
     text = json_dumps(r->reply, JSON_COMPACT);
     if (text != NULL)
         service_survey_reply(r->api->node, view_of_text(text));
@@ -227,15 +222,19 @@ static void end_job(void *replier)
 
     json_decref(r->reply);
     free(r->sums);
+    free(r->slow);
     r->reply = NULL;
     r->sums = NULL;
+    r->slow = NULL;
 }
 
 static void begin_job(struct activity_replier *r)
 {
     r->reply = json_object();
     r->sums = xmalloc(sizeof *r->sums);
-    activity_sum_up(r->api->activity, clock_now_us(), r->sums);
+    activity_sum_up(r->api->counts->last_minute, clock_now_us(), r->sums);
+    r->slow = xmalloc(sizeof *r->slow);
+    *r->slow = r->api->counts->last_slow;
     activity_add_watches(r->reply, &r->api->watches.feed);
     if (!pool_add(&r->pool, &r->job)) /* the survey then says that this member gave no answer */
         end_job(r);

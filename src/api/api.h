@@ -13,7 +13,7 @@ struct api_port {
     struct api_context *api;
     enum profile profile;
     const struct route_table *routes;
-    struct call_type *call_types[PLAIN_CALLS];
+    const struct call_type *call_types[PLAIN_CALLS];
 };
 struct api_port api_client_port(struct api_context *api, enum profile profile);
 /* These two have no keys, and raftd's profile. */

@@ -15,8 +15,9 @@ static const struct {
     [PLAIN_ACTIVITY] = {"activity", CALL_KIND_WAIT},
 };
 
-void call_names_find_types(struct call_counts *counts, struct call_type *types[PLAIN_CALLS])
+void call_names_find_types(struct counts *counts, const struct call_type *types[PLAIN_CALLS])
 {
     for (unsigned call = 0; call < PLAIN_CALLS; call++)
-        types[call] = call_counts_type(counts, "plain", calls[call].name, calls[call].kind);
+        types[call] = counts_define(
+            counts, (struct call_type){.api = "plain", .name = calls[call].name, .kind = calls[call].kind});
 }

@@ -3,7 +3,7 @@
 #ifndef API_CALL_NAMES_H
 #define API_CALL_NAMES_H
 
-#include "api_common/call_counts.h"
+#include "api_common/counts.h"
 
 enum plain_call {
     PLAIN_OTHER, /* status, metrics, the page, and paths that do not exist */
@@ -27,6 +27,6 @@ enum plain_call {
 #define PLAIN_CALLS (PLAIN_WATCH + 1)
 
 /* Finds the type of each in `counts`, or adds it. */
-void call_names_find_types(struct call_counts *counts, struct call_type *types[PLAIN_CALLS]);
+void call_names_find_types(struct counts *counts, const struct call_type *types[PLAIN_CALLS]);
 
 #endif

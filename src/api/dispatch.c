@@ -7,7 +7,6 @@
 #include "api/query.h"
 #include "api/refusal.h"
 #include "api/routes.h"
-#include "api_common/answer_counts.h"
 #include "api_common/request_begin.h"
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
@@ -233,7 +232,7 @@ const struct http_protocol api_protocol = {
     .body_max = body_max,
     .serve = serve,
     .refuse_busy = refuse_busy,
-    .answered = answer_counts_note_http1,
+    .answered = scratch_trim,
     .ended = report_end,
     .release = exchange_free,
 };

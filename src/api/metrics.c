@@ -1,6 +1,7 @@
-/* /metrics: those with raftd's names and those of the process; etcd/metrics.c adds its own.
+/* GET /metrics. raftd-metrics(7) has each of them, and a test holds the two together.
  *
- * The label `code` is the first digit of the status with "xx". */
+ * A metric with a name of etcd has etcd's labels, type and buckets. It is here only if a rule that
+ * was written for etcd draws the right conclusion from it. */
 #include <dirent.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,12 +12,14 @@
 
 #include "api/access.h"
 #include "api/handlers.h"
-#include "api_common/answer_counts.h"
-#include "api_common/call_counts.h"
-#include "api_common/metric.h"
+#include "api/metrics_requests.h"
+#include "api/metrics_text.h"
 #include "base/check.h"
 #include "base/histogram.h"
 #include "base/logger.h"
+#include "front/loop.h"
+
+/* ---- this member ---- */
 
 static void append_raft(struct bytes *out, const struct service_status *s)
 {
@@ -27,53 +30,73 @@ static void append_raft(struct bytes *out, const struct service_status *s)
     metric_family(out, "raftd_role", "gauge", "The role of this member: 1 for its own, 0 for the others.");
     for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
         bytes_printf(out, "raftd_role{role=\"%s\"} %d\n", roles[i], strcmp(s->role, roles[i]) == 0);
+    metric_gauge(out, "etcd_server_is_leader", strcmp(s->role, "leader") == 0, "Whether this member leads.");
     metric_gauge(out, "raftd_has_leader", s->leader != 0, "Whether a leader is known.");
+    metric_gauge(out, "etcd_server_has_leader", s->leader != 0, "Whether a leader is known.");
     metric_gauge(out, "raftd_term", s->term, "The current term.");
-    metric_gauge(out, "raftd_commit_index", s->commit, "The last log index known to be committed.");
-    metric_gauge(out, "raftd_applied_index", s->applied, "The last log index applied to the store.");
-    metric_gauge(out, "raftd_durable_index", s->durable, "The last log index on this member's disk.");
-    metric_gauge(out, "raftd_log_first_index", s->log_first, "The first log index kept.");
-    metric_gauge(out, "raftd_log_last_index", s->log_last, "The last log index.");
-    metric_gauge(out, "raftd_requests_waiting", s->requests_waiting,
-                 "Requests that wait for an answer of the cluster.");
-    metric_gauge(out, "raftd_expiring_keys", s->countdowns, "Keys with a time to live; counted only by the leader.");
-    metric_gauge(out, "raftd_scans", s->scans, "Open listings; each prevents the reuse of old pages of the store.");
-    metric_family(out, "raftd_oldest_scan_seconds", "gauge", "Age of the oldest open listing.");
-    bytes_printf(out, "raftd_oldest_scan_seconds %.3f\n", (double)s->oldest_scan_ms / 1000);
     metric_counter(out, "raftd_elections_total", s->counters.elections, "Elections that this member started.");
     metric_counter(out, "raftd_leader_changes_total", s->counters.leader_changes, "Changes of the leader.");
+    metric_counter(out, "etcd_server_leader_changes_seen_total", s->counters.leader_changes, "Changes of the leader.");
+}
+
+static void append_proposals(struct bytes *out, const struct service_status *s)
+{
+    metric_gauge(out, "raftd_commit_index", s->commit, "The last log index known to be committed.");
+    metric_gauge(out, "etcd_server_proposals_committed_total", s->commit, "The last log index known to be committed.");
+    metric_gauge(out, "raftd_applied_index", s->applied, "The last log index applied to the store.");
+    metric_gauge(out, "etcd_server_proposals_applied_total", s->applied, "The last log index applied to the store.");
+    metric_gauge(out, "raftd_requests_waiting", s->requests_waiting,
+                 "Requests that wait for an answer of the cluster.");
+    metric_gauge(out, "etcd_server_proposals_pending", s->writes_waiting, "Writes that wait for their entries.");
     metric_counter(out, "raftd_proposals_total", s->counters.proposals, "Entries that clients proposed here.");
     metric_counter(out, "raftd_proposals_lost_total", s->counters.proposals_lost,
                    "Proposals replaced by an entry of another leader.");
+    metric_counter(out, "etcd_server_proposals_failed_total", s->counters.writes_failed,
+                   "Writes that found no leader, were lost, timed out, or were given up by their clients.");
     metric_counter(out, "raftd_reads_total", s->counters.reads, "Linearizable reads.");
+    metric_counter(out, "raftd_apply_batches_total", s->counters.batches_applied, "Batches applied to the store.");
+}
+
+static void append_log(struct bytes *out, const struct service_status *s)
+{
+    metric_gauge(out, "raftd_durable_index", s->durable, "The last log index on this member's disk.");
+    metric_gauge(out, "raftd_log_first_index", s->log_first, "The first log index kept.");
+    metric_gauge(out, "raftd_log_last_index", s->log_last, "The last log index.");
+    metric_gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
     metric_counter(out, "raftd_log_writes_total", s->counters.writes_to_disk, "Transactions written to the log.");
     metric_counter(out, "raftd_log_entries_written_total", s->counters.entries_written, "Entries written to the log.");
-    metric_counter(out, "raftd_apply_batches_total", s->counters.batches_applied, "Batches applied to the store.");
-    metric_counter(out, "raftd_messages_sent_total", s->counters.messages_sent, "Messages sent to other members.");
-    metric_counter(out, "raftd_messages_received_total", s->counters.messages_received,
-                   "Messages received from other members.");
-    metric_counter(out, "raftd_peers_refused_total", s->counters.peers_refused,
-                   "Connections refused on the peer port.");
-    metric_counter(out, "raftd_peer_sent_bytes_total", s->counters.bytes_sent, "Payload sent to other members.");
-    metric_counter(out, "raftd_peer_received_bytes_total", s->counters.bytes_received, "Payload received from them.");
-    metric_counter(out, "raftd_snapshots_sent_total", s->counters.snapshots_sent,
-                   "Snapshots that a member got completely.");
-    metric_counter(out, "raftd_log_lines_dropped_total", logger_dropped(), "Lines that stderr did not take in time.");
-    metric_family(out, "raftd_log_sync_duration_seconds", "histogram", "Time of a write to the log, with its flush.");
-    metric_histogram(out, "raftd_log_sync_duration_seconds", "", &s->counters.log_syncs, &histogram_own_scale);
+    metric_durations(out, "raftd_log_sync_duration_seconds", &s->counters.log_syncs, &histogram_own_scale,
+                     "Time of a write to the log, with its flush.");
+    metric_durations(out, "etcd_disk_wal_fsync_duration_seconds", &s->counters.log_syncs_for_etcd,
+                     &histogram_disk_scale, "Time of a write to the log, with its flush.");
 }
 
 static void append_store(struct bytes *out, const struct service_status *s)
 {
     metric_gauge(out, "raftd_store_keys", s->keys, "Keys in the store.");
+    metric_gauge(out, "raftd_expiring_keys", s->countdowns, "Keys with a time to live; counted only by the leader.");
+    metric_gauge(out, "raftd_scans", s->scans, "Open listings; each prevents the reuse of old pages of the store.");
+    metric_family(out, "raftd_oldest_scan_seconds", "gauge", "Age of the oldest open listing.");
+    bytes_printf(out, "raftd_oldest_scan_seconds %.3f\n", (double)s->oldest_scan_ms / 1000);
     metric_gauge(out, "raftd_store_used_bytes", s->store_used, "Bytes of the store in use, without the history.");
     metric_gauge(out, "raftd_store_file_bytes", s->store_file, "Size of the store's file.");
     metric_gauge(out, "raftd_store_max_bytes", s->store_max, "Maximum size of the store: -max-db-size.");
-    metric_gauge(out, "raftd_log_file_bytes", s->log_file, "Size of the log's file.");
+    /* etcd's rules divide the size by the quota to see how near the refusal of writes is. The
+     * history and free pages give way to keys, so with the file's size they would warn in vain. */
+    metric_gauge(out, "etcd_mvcc_db_total_size_in_bytes", s->store_used,
+                 "Bytes of the store that count against the quota: without the history and free pages.");
+    metric_gauge(out, "etcd_server_quota_backend_bytes", s->store_quota,
+                 "The size at which writes are refused: -max-db-size without its reserve.");
+    metric_durations(out, "etcd_disk_backend_commit_duration_seconds", &s->counters.store_commits,
+                     &histogram_disk_scale, "Time of a commit of the store, with its flushes.");
     if (s->disk_size != 0) {
         metric_gauge(out, "raftd_disk_free_bytes", s->disk_free, "Space that raftd can use on the disk of DATADIR.");
         metric_gauge(out, "raftd_disk_size_bytes", s->disk_size, "Size of that file system.");
     }
+}
+
+static void append_integrity(struct bytes *out, const struct service_status *s)
+{
     /* Prometheus stores floating-point numbers, which hold so many bits of the hash exactly. */
     metric_gauge(out, "raftd_map_hash", s->store_hash & ((UINT64_C(1) << 52) - 1),
                  "The lower 52 bits of the store's hash: equal on members that have applied the same entries.");
@@ -172,6 +195,67 @@ static void append_members(struct bytes *out, struct node *node)
     free(c);
 }
 
+/* ---- links to other members ---- */
+
+static void append_traffic(struct bytes *out, const struct counters *c)
+{
+    metric_counter(out, "raftd_messages_sent_total", c->messages_sent, "Messages sent to other members.");
+    metric_counter(out, "raftd_messages_received_total", c->messages_received, "Messages received from other members.");
+    metric_counter(out, "raftd_peers_refused_total", c->peers_refused, "Connections refused on the peer port.");
+    metric_counter(out, "raftd_peer_sent_bytes_total", c->bytes_sent, "Payload sent to other members.");
+    metric_counter(out, "raftd_peer_received_bytes_total", c->bytes_received, "Payload received from them.");
+    metric_counter(out, "raftd_snapshots_sent_total", c->snapshots_sent, "Snapshots that a member got completely.");
+}
+
+static uint64_t bytes_sent(const struct peer_counters *c)
+{
+    return c->bytes_sent;
+}
+
+static uint64_t bytes_received(const struct peer_counters *c)
+{
+    return c->bytes_received;
+}
+
+static uint64_t sends_failed(const struct peer_counters *c)
+{
+    return c->sends_failed;
+}
+
+/* etcd writes ids in hexadecimal. */
+static struct metric_labels peer_label(const char *label, uint64_t id)
+{
+    return metric_labels("%s=\"%" PRIx64 "\"", label, id);
+}
+
+static void append_peers(struct bytes *out, struct node *node)
+{
+    static const struct {
+        const char *name, *label;
+        uint64_t (*value_of)(const struct peer_counters *c);
+        const char *help;
+    } counters[] = {
+        {"etcd_network_peer_sent_bytes_total", "To", bytes_sent, "Payload sent to that member."},
+        {"etcd_network_peer_received_bytes_total", "From", bytes_received, "Payload received from that member."},
+        {"etcd_network_peer_sent_failures_total", "To", sends_failed, "Messages that could not be sent to it."},
+    };
+    static const char round_trips[] = "etcd_network_peer_round_trip_time_seconds";
+    struct service_peer *peers = xcalloc(SERVICE_MEMBERS_MAX, sizeof *peers);
+    const unsigned count = service_peers(node, peers);
+
+    for (size_t c = 0; c < sizeof counters / sizeof counters[0]; c++) {
+        metric_family(out, counters[c].name, "counter", counters[c].help);
+        for (unsigned i = 0; i < count; i++)
+            metric_sample(out, counters[c].name, peer_label(counters[c].label, peers[i].id).text,
+                          counters[c].value_of(&peers[i].counters));
+    }
+    metric_family(out, round_trips, "histogram", "Round trip to that member, as TCP has measured it.");
+    for (unsigned i = 0; i < count; i++)
+        metric_histogram(out, round_trips, peer_label("To", peers[i].id).text, &peers[i].counters.round_trips,
+                         &histogram_network_scale);
+    free(peers);
+}
+
 /* ---- clients ---- */
 
 static void append_connections(struct bytes *out, struct api_context *api)
@@ -189,33 +273,6 @@ static void append_connections(struct bytes *out, struct api_context *api)
     metric_gauge(out, "raftd_watches", atomic_load(&api->watches.count), "Open streams of changes.");
     metric_counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
                    "Connections closed because they were too slow, or idle while descriptors were short.");
-}
-
-static void append_requests(struct bytes *out, const struct api_context *api)
-{
-    struct answer_counts sum = {0};
-    struct histogram all = {0};
-
-    answer_counts_add_up(api, &sum);
-    metric_family(out, "raftd_http_requests_total", "counter", "Requests answered.");
-    for (unsigned method = 0; method < METHODS; method++)
-        for (unsigned status_class = 0; status_class < STATUS_CLASSES; status_class++)
-            if (sum.requests[method][status_class] > 0)
-                bytes_printf(out, "raftd_http_requests_total{method=\"%s\",code=\"%uxx\"} %" PRIu64 "\n",
-                             method_names[method], status_class, sum.requests[method][status_class]);
-    metric_family(out, "raftd_http_method_duration_seconds", "histogram", "Time of a request, by its method.");
-    for (unsigned method = 0; method < METHODS; method++) {
-        char label[32];
-
-        snprintf(label, sizeof label, "method=\"%s\"", method_names[method]);
-        histogram_add(&all, &sum.durations[method]);
-        if (sum.durations[method].sum_us > 0)
-            metric_histogram(out, "raftd_http_method_duration_seconds", label, &sum.durations[method],
-                             &histogram_own_scale);
-    }
-    metric_family(out, "raftd_http_request_duration_seconds", "histogram",
-                  "Time from a request's head to its answer's end.");
-    metric_histogram(out, "raftd_http_request_duration_seconds", "", &all, &histogram_own_scale);
 }
 
 /* ---- the process ---- */
@@ -261,29 +318,32 @@ static void append_process(struct bytes *out, int64_t started_s)
     metric_gauge(out, "process_open_fds", open_descriptors(), "Open file descriptors.");
     metric_gauge(out, "process_max_fds", (uint64_t)limit.rlim_cur, "Maximum number of open file descriptors.");
     metric_gauge(out, "process_start_time_seconds", (uint64_t)started_s, "When the HTTP server started, as Unix time.");
+    metric_counter(out, "raftd_log_lines_dropped_total", logger_dropped(), "Lines that stderr did not take in time.");
 }
 
 void api_metrics_get(struct exchange *x)
 {
-    const struct metrics_part *other = &x->api->other_metrics;
     struct bytes *out = &x->scratch->text;
     struct service_status status;
     struct answer a = {.status = 200, .type = "text/plain; version=0.0.4; charset=utf-8"};
 
+    CHECK(loop_is_this_thread(x->api->loop)); /* which owns the counts */
     service_status(x->api->node, &status);
     access_fit_hash(x, &status);
     bytes_reset(out);
     append_raft(out, &status);
+    append_proposals(out, &status);
+    append_log(out, &status);
     append_store(out, &status);
+    append_integrity(out, &status);
     append_history(out, &status);
     append_conditions(out, x->api->node);
     append_members(out, x->api->node);
+    append_traffic(out, &status.counters);
+    append_peers(out, x->api->node);
     append_connections(out, x->api);
-    append_requests(out, x->api);
-    call_counts_append_metrics(&x->api->call_counts, out);
+    metrics_append_requests(out, x->api->counts);
     append_process(out, x->api->started_s);
-    if (other->append != NULL)
-        other->append(other->context, &status, out);
     a.body = bytes_view(out);
     answer_send(x->request, &a);
 }

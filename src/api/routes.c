@@ -111,7 +111,7 @@ static struct api_port make_port(struct api_context *api, enum profile profile, 
 {
     struct api_port port = {.api = api, .profile = profile, .routes = routes};
 
-    call_names_find_types(&api->call_counts, port.call_types);
+    call_names_find_types(api->counts, port.call_types);
     return port;
 }
 

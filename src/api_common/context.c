@@ -3,9 +3,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "api_common/activity.h"
 #include "base/check.h"
-#include "base/clock.h"
 
 #define KEPT_MAX_BYTES 65536 /* of a buffer between two requests */
 
@@ -31,8 +29,7 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
     api->scratch = &api->scratches[0];
     calls_init(&api->calls, node, api->loop, &api->scratch->result);
     watches_init(&api->watches, node, api->loop);
-    slow_requests_init(&api->slow);
-    api->activity = activity_new(clock_now_us(), clock_random());
+    api->counts = counts_new(o->slow_request_ms);
     return api;
 }
 
@@ -44,8 +41,7 @@ void api_context_free(struct api_context *api)
         bytes_clear(&api->scratches[i].value);
         bytes_clear(&api->scratches[i].text);
     }
-    activity_free(api->activity);
-    slow_requests_clear(&api->slow);
+    counts_free(api->counts);
     calls_free_spares(&api->calls);
     free(api->scratches);
     free(api);
@@ -56,8 +52,10 @@ struct scratch *scratch_of(const struct http_request *request)
     return request->thread->state;
 }
 
-void scratch_trim(struct scratch *s)
+void scratch_trim(struct http_request *request)
 {
+    struct scratch *s = scratch_of(request);
+
     bytes_trim(&s->value, KEPT_MAX_BYTES);
     bytes_trim(&s->text, KEPT_MAX_BYTES);
 }

@@ -1,15 +1,14 @@
 /* context.h -- what the handlers of both APIs work with: the node, the HTTP server, the calls of
- * the service that the event loop has open, the feed of watches, and the buffers of each thread. */
+ * the service that the event loop has open, the feed of watches, the counts, and the buffers of
+ * each thread. */
 #ifndef API_COMMON_CONTEXT_H
 #define API_COMMON_CONTEXT_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "api_common/answer_counts.h"
-#include "api_common/call_counts.h"
 #include "api_common/calls.h"
-#include "api_common/slow_requests.h"
+#include "api_common/counts.h"
 #include "api_common/watches.h"
 #include "base/bytes.h"
 #include "front/http.h"
@@ -26,42 +25,32 @@ struct api_options {
     uint64_t slow_request_ms;   /* 0: no request counts as slow */
 };
 
-/* Metrics that the plain API shows but does not know. Any thread may call `append`. */
-struct metrics_part {
-    void (*append)(const void *context, const struct service_status *status, struct bytes *out);
-    const void *context;
-};
-
 struct api_context {
     /* These never change, so any thread may read them. */
     struct api_options options;
     struct node *node;
     struct http *http;
-    int64_t started_s;                 /* by the wall clock */
-    struct metrics_part other_metrics; /* of etcd's API; all zero: none */
+    int64_t started_s; /* by the wall clock */
 
     /* The event loop's thread alone uses these. */
     struct loop *loop;
     struct scratch *scratch;
     struct calls calls;
     struct watches watches;
-    struct call_counts call_counts;
-    struct activity *activity;
-    struct slow_requests slow; /* other threads may copy them */
+    struct counts *counts;
 
     /* One for each thread that runs handlers: first the event loop, then the workers. */
     unsigned scratch_count;
     struct scratch *scratches;
 };
 
-/* Buffers and counters of one thread that runs handlers. The event loop uses its buffers for all
- * requests, so their content lasts only until a step returns. */
+/* The buffers of one thread that runs handlers. The event loop uses its buffers for all requests,
+ * so their content lasts only until a step returns. */
 struct scratch {
     struct api_context *api;
     struct service_result result; /* of the last call of the service */
     struct bytes value;           /* of the key that was read */
     struct bytes text;            /* the body of an answer */
-    struct answer_counts counts;
 };
 
 /* Adds the calls and the watches to the event loop of `http`, which must not run yet. */
@@ -70,7 +59,7 @@ void api_context_free(struct api_context *api); /* after http_stop; NULL is fine
 
 /* That of the thread which runs the present step of the request. */
 struct scratch *scratch_of(const struct http_request *request);
-/* Frees the buffers that a large request has left. */
-void scratch_trim(struct scratch *s);
+/* The function `answered` of a protocol of HTTP/1.1: frees what a large request has left there. */
+void scratch_trim(struct http_request *request);
 
 #endif

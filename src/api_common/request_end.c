@@ -1,82 +1,75 @@
 #include "api_common/request_end.h"
 
-#include "api_common/activity.h"
-#include "api_common/context.h"
-#include "api_common/request_line.h"
-#include "api_common/slow_requests.h"
+#include <inttypes.h>
+
+#include "api_common/counts.h"
+#include "base/log_field.h"
+#include "base/log_limit.h"
 #include "base/logger.h"
-#include "front/reply.h"
 
-static bool is_slow(const struct api_context *api, const struct ended_request *request)
+#define SHOWN_MIN_US 50 /* a shorter part of the time would be shown as 0.0 */
+
+static void append_outcome(struct bytes *line, const struct ended_request *request)
 {
-    const uint64_t threshold_ms = api->options.slow_request_ms;
+    const struct shown_status status = ended_request_status(request);
 
-    return threshold_ms != 0 && request->duration_us >= 1000 * threshold_ms && ended_request_is_timed(request);
+    bytes_printf(line, " outcome=%s", outcome_names[request->outcome]);
+    if (status.text[0] != '\0')
+        bytes_printf(line, " status=%s", status.text);
+    bytes_printf(line, " bytes_in=%" PRIu64 " bytes_out=%" PRIu64, request->bytes_in, request->bytes_out);
 }
 
-/* A wait has no time that counts, and its client may leave without a fault. */
-static bool has_failed(const struct ended_request *request)
+static void append_times(struct bytes *line, const struct ended_request *request)
 {
-    if (request->outcome == OUTCOME_ABANDONED)
-        return ended_request_is_timed(request);
-    return request->outcome == OUTCOME_FAILED;
+    bytes_printf(line, " took=%.1fms", (double)request->duration_us / 1000);
+    if (!call_type_is_timed(request->type))
+        return;
+    for (unsigned use = 0; use < TIME_USES; use++)
+        if (request->spent->us[use] >= SHOWN_MIN_US)
+            bytes_printf(line, " %s=%.1fms", time_use_names[use], (double)request->spent->us[use] / 1000);
 }
 
-/* A missing key and a condition that does not hold are ordinary results. */
-static bool is_refused(const struct ended_request *request)
+static void append_subject(struct bytes *line, const struct ended_request *request)
 {
-    const int status = request->http_status;
-
-    return request->outcome == OUTCOME_REFUSED && status != 404 && status != 409 && status != 412;
+    if (request->lease != 0)
+        bytes_printf(line, " lease=\"%" PRIx64 "\"", request->lease);
+    if (request->key.size > 0)
+        log_field_append(line, "key", request->key);
+    else if (request->path.size > 0)
+        log_field_append(line, "path", request->path);
+    if (request->range_end.size > 0)
+        log_field_append(line, "range_end", request->range_end);
 }
 
-static void count_activity(struct activity *activity, const struct ended_request *request)
+static void log_request(enum log_level level, const char *event, const struct ended_request *request)
 {
-    const bool is_timed = ended_request_is_timed(request);
-    const struct counted_request counted = {
-        .client = view_of_text(request->ip),
-        .user = view_of_text(users_proven_name(request->user)),
-        .key = request->key,
-        .load = {.requests = 1,
-                 .failed = has_failed(request),
-                 .refused = is_refused(request),
-                 .bytes_in = request->bytes_in,
-                 .bytes_out = request->bytes_out,
-                 .time_us = is_timed ? request->duration_us : 0},
-    };
+    struct bytes line = {.limit = BYTES_NO_LIMIT};
 
-    activity_count(activity, request->ended_us, &counted);
+    bytes_printf(&line, "call=%s", request->type->name);
+    append_times(&line, request);
+    bytes_printf(&line, " address=%s user=%s", request->address, users_log_name(request->user).text);
+    append_outcome(&line, request);
+    append_subject(&line, request);
+    log_at(level, "%s: %.*s", event, (int)line.size, (const char *)line.data);
+    bytes_clear(&line);
+}
+
+/* A disk that hangs makes all requests slow. So their lines are limited. */
+static void log_slow_request(const struct ended_request *request)
+{
+    static struct log_limit limit = {.level = LOG_LEVEL_WARN, .subject = "slow requests"};
+
+    if (log_limit_admits(&limit, request->ended_us / 1000, request->duration_us))
+        log_request(limit.level, "slow request", request);
 }
 
 void request_ended(struct api_context *api, const struct ended_request *request)
 {
-    call_counts_note_end(request->type, request->outcome);
-    count_activity(api->activity, request);
-    if (ended_request_is_timed(request))
-        call_counts_note_time(request->type, request->duration_us, request->spent);
-    if (is_slow(api, request)) {
-        call_counts_note_slow(request->type);
-        slow_requests_add(&api->slow, request);
-    }
+    counts_add_end(api->counts, request);
+    if (request->unit == ENDED_STREAM_OF_REQUESTS)
+        return;
+    if (counts_deem_slow(api->counts, request))
+        log_slow_request(request);
     if (logger_enabled(LOG_LEVEL_TRACE))
-        request_line_log(LOG_LEVEL_TRACE, "request ended", request);
-}
-
-struct ended_request ended_request_of_http1(const struct http_request *request, struct call_type *type)
-{
-    const int status = http_reply_status(request);
-
-    return (struct ended_request){
-        .type = type,
-        .address = http_request_address(request),
-        .ip = http_request_ip(request),
-        .path = request->head.path,
-        .bytes_in = http_request_received_bytes(request),
-        .bytes_out = request->reply.bytes,
-        .outcome = http_request_has_client(request) ? outcome_of_status(status) : OUTCOME_ABANDONED,
-        .http_status = status,
-        .ended_us = request->stopwatch.since_us,
-        .duration_us = time_spent_total_us(&request->stopwatch.spent),
-        .spent = &request->stopwatch.spent,
-    };
+        log_request(LOG_LEVEL_TRACE, "request ended", request);
 }

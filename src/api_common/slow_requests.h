@@ -1,14 +1,11 @@
-/* slow_requests.h -- logs the requests that took at least -slow-request, and keeps the last ones.
- *
- * A disk that hangs makes all requests slow. So their lines are limited (base/log_limit.h). */
+/* slow_requests.h -- keeps the last requests that took at least -slow-request. */
 #ifndef API_COMMON_SLOW_REQUESTS_H
 #define API_COMMON_SLOW_REQUESTS_H
 
-#include <pthread.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "api_common/request_end.h"
+#include "api_common/ended_request.h"
 #include "base/address.h"
 
 #define SLOW_REQUESTS_KEPT 32
@@ -27,24 +24,20 @@ struct slow_request {
     struct slow_key key, range_end;
     uint64_t bytes_in, bytes_out;
     enum outcome outcome;
-    const char *status;
-    int http_status;
+    struct shown_status status;
     uint64_t ended_us, duration_us;
     struct time_spent spent;
 };
 
+/* All zero is empty. It may be copied. */
 struct slow_requests {
-    pthread_mutex_t lock; /* guards the next two; only a slow request takes it */
-    uint64_t count;       /* of all so far */
+    uint64_t added; /* so far */
     struct slow_request last[SLOW_REQUESTS_KEPT];
 };
 
-void slow_requests_init(struct slow_requests *all);
-void slow_requests_clear(struct slow_requests *all);
-
-/* In the event loop. */
 void slow_requests_add(struct slow_requests *all, const struct ended_request *request);
-/* For any thread. Returns how many there are; the newest comes first. */
-unsigned slow_requests_copy(struct slow_requests *all, struct slow_request out[SLOW_REQUESTS_KEPT]);
+unsigned slow_requests_count(const struct slow_requests *all); /* of those that are kept */
+/* The newest has the index 0. */
+const struct slow_request *slow_requests_get(const struct slow_requests *all, unsigned index);
 
 #endif

@@ -1,8 +1,7 @@
-/* histogram.h -- durations in buckets, for metrics. One thread at a time writes, any may read. */
+/* histogram.h -- durations in buckets, for metrics. */
 #ifndef BASE_HISTOGRAM_H
 #define BASE_HISTOGRAM_H
 
-#include <stdatomic.h>
 #include <stdint.h>
 
 #define HISTOGRAM_BOUNDS_MAX 16
@@ -19,14 +18,8 @@ extern const struct histogram_scale histogram_own_scale; /* of the metrics with 
 extern const struct histogram_scale histogram_call_scale, histogram_disk_scale, histogram_network_scale;
 
 struct histogram {
-    _Atomic uint64_t buckets[HISTOGRAM_BOUNDS_MAX + 1], sum_us;
+    uint64_t buckets[HISTOGRAM_BOUNDS_MAX + 1], sum_us;
 };
-
-/* With one writer, a load and a store are enough. */
-static inline void counter_add(_Atomic uint64_t *counter, uint64_t n)
-{
-    atomic_store_explicit(counter, atomic_load_explicit(counter, memory_order_relaxed) + n, memory_order_relaxed);
-}
 
 static inline void histogram_count(struct histogram *h, const struct histogram_scale *scale, uint64_t us)
 {
@@ -34,15 +27,15 @@ static inline void histogram_count(struct histogram *h, const struct histogram_s
 
     while (bucket < scale->count && us > scale->bounds_us[bucket])
         bucket++;
-    counter_add(&h->buckets[bucket], 1);
-    counter_add(&h->sum_us, us);
+    h->buckets[bucket]++;
+    h->sum_us += us;
 }
 
 static inline void histogram_add(struct histogram *sum, const struct histogram *one)
 {
     for (unsigned bucket = 0; bucket <= HISTOGRAM_BOUNDS_MAX; bucket++)
-        counter_add(&sum->buckets[bucket], one->buckets[bucket]);
-    counter_add(&sum->sum_us, one->sum_us);
+        sum->buckets[bucket] += one->buckets[bucket];
+    sum->sum_us += one->sum_us;
 }
 
 #endif

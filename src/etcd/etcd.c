@@ -1,15 +1,14 @@
 #include "etcd/etcd.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "etcd/methods.h"
-#include "etcd/metrics.h"
 #include "etcd/rpc/forward.h"
 #include "etcd/rpc/internal_request.h"
 #include "etcd/rpc/offload.h"
-#include "etcd/rpc/rpc_counts.h"
 #include "etcd/rpc/transport.h"
 #include "front/loop.h"
 
@@ -71,6 +70,30 @@ static void stop(void *etcd)
     offload_stop(e);
 }
 
+static struct call_type call_type_of(const struct rpc_method *method)
+{
+    static const char *const shapes[] = {
+        [RPC_UNARY] = "unary", [RPC_SERVER_STREAM] = "server_stream", [RPC_BOTH_WAYS] = "bidi_stream"};
+
+    return (struct call_type){
+        .api = "etcd",
+        .name = strrchr(method->grpc_path, '/') + 1,
+        .kind = method->may_wait_for_ever ? CALL_KIND_WAIT : method->kind,
+        .grpc_path = method->grpc_path,
+        .grpc_type = shapes[method->shape],
+        .is_stream = method->shape != RPC_UNARY,
+    };
+}
+
+static void define_call_types(struct etcd *e)
+{
+    CHECK(e->methods->count <= CALL_TYPES_MAX);
+    for (size_t m = 0; m < e->methods->count; m++)
+        e->call_types[m] = counts_define(e->api->counts, call_type_of(&e->methods->rows[m]));
+    e->other_call_type =
+        counts_define(e->api->counts, (struct call_type){.api = "etcd", .name = "Other", .kind = CALL_KIND_OTHER});
+}
+
 struct etcd *etcd_new(struct api_context *api)
 {
     static const struct loop_part part = {.turn = turn, .due_us = due_us, .tick = tick, .stop = stop};
@@ -82,16 +105,12 @@ struct etcd *etcd_new(struct api_context *api)
     e->last_number = clock_random();
     offload_init(e);
     internal_requests_init(&e->internal_requests);
-    rpc_counts_init(&e->counts, e->methods, &api->call_counts);
-    api->other_metrics = (struct metrics_part){.append = metrics_append, .context = e};
+    define_call_types(e);
     loop_add_part(api->loop, &part, e);
     return e;
 }
 
 void etcd_free(struct etcd *e)
 {
-    if (e == NULL)
-        return;
-    rpc_counts_clear(&e->counts);
     free(e);
 }

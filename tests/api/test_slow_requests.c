@@ -1,19 +1,19 @@
 /* The lines about slow requests, their limit, and the last ones that are kept. The times are those
  * that the test puts into the requests. */
-#include "api_common/slow_requests.h"
-
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "../suite.h"
+#include "api_common/request_end.h"
 #include "base/log_limit.h"
 #include "base/logger.h"
 
 #define SECOND_US UINT64_C(1000000)
+#define SLOW_MS   100
 
-static struct slow_requests slow;
+static struct api_context api;
 static uint64_t origin_us; /* of the times of a test, since the limit outlasts a test */
 static int log_file, real_stderr;
 static char logged[65536];
@@ -22,7 +22,7 @@ static void begin(enum log_format format)
 {
     log_limits_report(UINT64_MAX);
     origin_us += 100 * SECOND_US;
-    slow_requests_init(&slow);
+    api.counts = counts_new(SLOW_MS);
     logger_configure(LOG_LEVEL_INFO, format, "n1");
     log_file = memfd_create("log", MFD_CLOEXEC);
     real_stderr = dup(STDERR_FILENO);
@@ -37,7 +37,7 @@ static void end(void)
     dup2(real_stderr, STDERR_FILENO);
     close(real_stderr);
     close(log_file);
-    slow_requests_clear(&slow);
+    counts_free(api.counts);
     ck_assert_int_ge(size, 0);
     logged[size] = '\0';
 }
@@ -53,22 +53,22 @@ static unsigned count_in_log(const char *text)
 
 static void add(struct view key, uint64_t ended_us, uint64_t disk_us)
 {
-    static struct call_type type = {.api = "etcd", .name = "Range", .kind = CALL_KIND_READ};
+    static const struct call_type type = {.api = "etcd", .name = "Range", .kind = CALL_KIND_READ};
     static const struct user web = {.name = "web"};
     const struct time_spent spent = {.us = {[TIME_QUEUE] = 200, [TIME_DISK] = disk_us}};
 
-    slow_requests_add(&slow, &(struct ended_request){.type = &type,
-                                                     .address = "192.0.2.7:4000",
-                                                     .ip = "192.0.2.7",
-                                                     .user = &web,
-                                                     .key = key,
-                                                     .range_end = key,
-                                                     .bytes_in = 12,
-                                                     .bytes_out = 34,
-                                                     .status = "OK",
-                                                     .ended_us = origin_us + ended_us,
-                                                     .duration_us = time_spent_total_us(&spent),
-                                                     .spent = &spent});
+    request_ended(&api, &(struct ended_request){.type = counts_define(api.counts, type),
+                                                .address = "192.0.2.7:4000",
+                                                .ip = "192.0.2.7",
+                                                .user = &web,
+                                                .key = key,
+                                                .range_end = key,
+                                                .bytes_in = 12,
+                                                .bytes_out = 34,
+                                                .grpc_code = 0,
+                                                .ended_us = origin_us + ended_us,
+                                                .duration_us = time_spent_total_us(&spent),
+                                                .spent = &spent});
 }
 
 START_TEST(a_line_says_who_asked_for_what_and_where_the_time_went)
@@ -145,20 +145,21 @@ END_TEST
 START_TEST(the_last_ones_are_kept_also_without_a_line)
 {
     const unsigned added = 3 * SLOW_REQUESTS_KEPT + 5;
-    static struct slow_request last[SLOW_REQUESTS_KEPT];
+    static struct slow_requests last;
 
     begin(LOG_FORMAT_TEXT);
-    ck_assert_uint_eq(slow_requests_copy(&slow, last), 0);
+    ck_assert_uint_eq(slow_requests_count(&api.counts->last_slow), 0);
     for (unsigned i = 1; i <= added; i++)
         add(view_of_text("k"), i, 150000);
-    ck_assert_uint_eq(slow_requests_copy(&slow, last), SLOW_REQUESTS_KEPT);
+    last = api.counts->last_slow;
     end();
 
+    ck_assert_uint_eq(slow_requests_count(&last), SLOW_REQUESTS_KEPT);
     for (unsigned i = 0; i < SLOW_REQUESTS_KEPT; i++)
-        ck_assert_uint_eq(last[i].ended_us, origin_us + added - i);
-    ck_assert_str_eq(last[0].user, "web");
-    ck_assert_str_eq(last[0].ip, "192.0.2.7");
-    ck_assert_uint_eq(last[0].key.size, 1);
+        ck_assert_uint_eq(slow_requests_get(&last, i)->ended_us, origin_us + added - i);
+    ck_assert_str_eq(slow_requests_get(&last, 0)->user, "web");
+    ck_assert_str_eq(slow_requests_get(&last, 0)->ip, "192.0.2.7");
+    ck_assert_uint_eq(slow_requests_get(&last, 0)->key.size, 1);
 }
 END_TEST
 

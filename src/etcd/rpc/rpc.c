@@ -8,7 +8,6 @@
 #include "base/clock.h"
 #include "etcd/message/grpc_frame.h"
 #include "etcd/message/message_json.h"
-#include "etcd/rpc/rpc_counts.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
@@ -119,9 +118,7 @@ void rpc_switch_time(struct rpc *r, enum time_use use)
 static void note_end(struct rpc *r)
 {
     rpc_switch_time(r, TIME_SENDING);
-    r->report.status = rpc_counts_status(r);
-    if (is_counted(r))
-        rpc_counts_note_end(r);
+    rpc_report_status(r);
 }
 
 /* Gives up all that the rpc waits for or keeps, except for its output. */
@@ -331,7 +328,7 @@ static void handle_taken(struct rpc *r)
     r->input.since_ms = now_ms(r);
     r->forwarding = (struct rpc_forwarding){.allowed_ms = 0};
     if (is_counted(r))
-        rpc_counts_note_request(r);
+        rpc_report_request(r);
     if (r->method->pipeline != NULL && rpc_has_client(r)) {
         r->method->pipeline(r);
         return;

@@ -234,6 +234,7 @@ struct rpc_report {
     enum grpc_status status; /* as it is counted, also if the client has gone */
     bool is_decoded;         /* rpc.request is valid */
     bool is_answered;        /* the transport has sent all output, and the status */
+    bool is_reset;           /* the transport has refused it without a status */
     bool is_part;            /* of a pipeline, and so a request of its client */
     struct bytes unknown_path;
     /* For caller.address, if the client goes while a step is offloaded. */

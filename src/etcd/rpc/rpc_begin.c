@@ -6,9 +6,9 @@
 #include "api_common/request_begin.h"
 #include "base/check.h"
 #include "etcd/rpc/method_table.h"
-#include "etcd/rpc/rpc_counts.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_private.h"
+#include "etcd/rpc/rpc_report.h"
 #include "etcd/rpc/rpc_rights.h"
 #include "etcd/rpc/transport.h"
 
@@ -19,7 +19,7 @@ void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view 
     CHECK(r->method == NULL);
     r->method = method;
     if (method != NULL && rpc_has_client(r))
-        rpc_counts_note_start(r);
+        rpc_report_start(r);
     if (method != NULL)
         return;
     bytes_append(&r->report.unknown_path, path.data, MIN(path.size, RPC_ERROR_SIZE));

@@ -1,13 +1,35 @@
 #include "etcd/rpc/rpc_report.h"
 
-#include "api_common/activity.h"
+#include "api_common/counts.h"
 #include "api_common/request_end.h"
 #include "base/clock.h"
 #include "etcd/message/kv_op.h"
-#include "etcd/rpc/rpc_counts.h"
+#include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
+
+static const struct call_type *type_of(const struct rpc *r)
+{
+    return r->method != NULL ? r->etcd->call_types[r->method - r->etcd->methods->rows] : r->etcd->other_call_type;
+}
+
+/* ---- while it runs ---- */
+
+void rpc_report_start(const struct rpc *r)
+{
+    counts_add_start(r->api->counts, type_of(r));
+}
+
+void rpc_report_request(const struct rpc *r)
+{
+    r->api->counts->message_bytes_in += r->request_bytes.size;
+}
+
+void rpc_report_response(const struct rpc *r)
+{
+    atomic_fetch_add_explicit(&r->api->counts->message_bytes_out, r->answer.size, memory_order_relaxed);
+}
 
 /* ---- the key or the lease that a request is about ---- */
 
@@ -85,20 +107,34 @@ static void note_subject(struct ended_request *ended, const struct pb_field *mes
 
 /* ---- the end ---- */
 
+/* A client that goes away is no failure of the server, whatever status that gives a step which is
+ * cut short. Every watch ends in this way. */
+void rpc_report_status(struct rpc *r)
+{
+    if (atomic_load(&r->course.is_closed))
+        r->report.status = rpc_is_overdue(r) ? GRPC_DEADLINE : GRPC_CANCELLED;
+    else if (r->status < GRPC_OK || r->status >= GRPC_CODES) /* another member has sent it */
+        r->report.status = GRPC_UNKNOWN;
+    else
+        r->report.status = r->status;
+}
+
 static enum outcome outcome_of(const struct rpc *r)
 {
+    if (r->report.is_reset)
+        return OUTCOME_REFUSED;
     if (!r->report.is_answered || r->status == GRPC_DEADLINE)
         return OUTCOME_ABANDONED;
     return outcome_of_status(rpc_http_status(r));
 }
 
-static bool is_reported(const struct rpc *r)
+static enum ended_unit unit_of(const struct rpc *r)
 {
     if (r->report.is_part)
-        return true;
-    if (!rpc_has_client(r))
-        return false;
-    return r->method == NULL || r->method->pipeline == NULL || !r->course.has_request;
+        return ENDED_REQUEST_IN_STREAM;
+    if (r->course.has_request && r->method->pipeline != NULL)
+        return ENDED_STREAM_OF_REQUESTS;
+    return ENDED_REQUEST;
 }
 
 void rpc_report_end(struct rpc *r)
@@ -106,11 +142,13 @@ void rpc_report_end(struct rpc *r)
     struct stopwatch *stopwatch = &r->report.stopwatch;
     struct ended_request ended;
 
-    if (!is_reported(r))
+    if (!rpc_has_client(r) && !r->report.is_part)
         return;
     stopwatch_switch(stopwatch, stopwatch->use, clock_now_us());
     ended = (struct ended_request){
-        .type = rpc_counts_type(r),
+        .type = type_of(r),
+        .unit = unit_of(r),
+        .method = METHOD_POST,
         .address = r->caller.address,
         .ip = r->caller.ip,
         .user = &r->caller.user,
@@ -118,8 +156,8 @@ void rpc_report_end(struct rpc *r)
         .bytes_in = r->report.bytes_in,
         .bytes_out = r->report.bytes_out,
         .outcome = outcome_of(r),
-        .status = grpc_code_names[r->report.status],
-        .http_status = rpc_http_status(r),
+        .http_status = r->report.is_answered ? rpc_http_status(r) : 0,
+        .grpc_code = r->report.status,
         .ended_us = stopwatch->since_us,
         .duration_us = time_spent_total_us(&stopwatch->spent),
         .spent = &stopwatch->spent,
@@ -136,5 +174,5 @@ void rpc_report_refused_watch(const struct rpc *r, struct view key)
                                             .key = key,
                                             .load = {.requests = 1, .refused = 1}};
 
-    activity_count(r->api->activity, clock_now_us(), &refused);
+    activity_count(r->api->counts->last_minute, clock_now_us(), &refused);
 }

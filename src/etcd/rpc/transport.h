@@ -15,7 +15,6 @@
 #include "etcd/rpc/internal_request.h"
 #include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc.h"
-#include "etcd/rpc/rpc_counts.h"
 #include "front/pool.h"
 
 #define UNANSWERED_BUCKETS 256
@@ -33,8 +32,9 @@ struct etcd {
     size_t partial_bytes;                           /* of all watches (watch_stream.h) */
     uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
     struct internal_requests internal_requests;
-    struct rpc_counts counts;
-    atomic_size_t held_bytes; /* of all rpcs; offloaded steps read it */
+    const struct call_type *call_types[CALL_TYPES_MAX]; /* one for each row of `methods` */
+    const struct call_type *other_call_type;            /* for a path that names no method */
+    atomic_size_t held_bytes;                           /* of all rpcs; offloaded steps read it */
 };
 
 struct rpc_transport {

@@ -5,7 +5,6 @@
 #include <sys/param.h>
 
 #include "api_common/answer.h"
-#include "api_common/answer_counts.h"
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
 #include "base/check.h"
@@ -438,7 +437,7 @@ static void report_end(struct http_request *request)
     struct rpc *r = request->state;
 
     if (r == NULL) {
-        const struct ended_request ended = ended_request_of_http1(request, e->counts.unknown);
+        const struct ended_request ended = ended_request_of_http1(request, e->other_call_type);
 
         request_ended(e->api, &ended);
         return;
@@ -454,7 +453,7 @@ const struct http_protocol etcd_gateway_protocol = {
     .body_max = body_max,
     .needs_whole_bodies = true,
     .serve = serve,
-    .answered = answer_counts_note_http1,
+    .answered = scratch_trim,
     .ended = report_end,
 };
 
@@ -463,6 +462,6 @@ const struct http_protocol etcd_health_protocol = {
     .body_max = body_max,
     .needs_whole_bodies = true,
     .serve = serve,
-    .answered = answer_counts_note_http1,
+    .answered = scratch_trim,
     .ended = report_end,
 };

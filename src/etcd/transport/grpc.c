@@ -9,9 +9,7 @@
 #include <sys/param.h>
 
 #include "api_common/answer.h"
-#include "api_common/answer_counts.h"
 #include "base/check.h"
-#include "base/clock.h"
 #include "base/text.h"
 #include "etcd/etcd.h"
 #include "etcd/message/grpc_frame.h"
@@ -77,16 +75,6 @@ static struct view encode_error(const char *error, struct bytes *out)
     return bytes_view(out);
 }
 
-/* The duration of a stream or a wait says nothing about the server, so it counts as none. */
-static void count_answer(const struct rpc *r)
-{
-    uint64_t duration_us = 0;
-
-    if (r->method != NULL && rpc_counts_has_durations(r->method))
-        duration_us = clock_now_us() - r->course.began_us;
-    answer_counts_note(&r->api->scratch->counts, METHOD_POST, rpc_http_status(r), duration_us);
-}
-
 /* Sends the status, which closes the stream and the rpc. An rpc without a response has it in its
  * head, and any other in its trailers. */
 static void finish(struct grpc_stream *s)
@@ -105,7 +93,6 @@ static void finish(struct grpc_stream *s)
     fields[count++] = (struct http2_field){"grpc-status", view_of_text(status)};
     if (r->error[0] != '\0')
         fields[count++] = (struct http2_field){"grpc-message", encode_error(r->error, &r->api->scratch->text)};
-    count_answer(r);
     r->report.is_answered = true;
     if (rpc_needs_new_connection(r))
         http2_ask_to_reconnect(s->stream);
@@ -211,7 +198,7 @@ static bool begin(struct grpc_stream *s)
     s->has_begun = true;
     if (is_of_grpc)
         return true;
-    s->rpc->report.is_answered = true;
+    s->rpc->report.is_reset = true;
     http2_refuse(s->stream);
     return false;
 }

@@ -1,6 +1,19 @@
-#include "api_common/metric.h"
+#include "api/metrics_text.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+struct metric_labels metric_labels(const char *format, ...)
+{
+    struct metric_labels labels;
+    va_list args;
+
+    va_start(args, format);
+    vsnprintf(labels.text, sizeof labels.text, format, args);
+    va_end(args);
+    return labels;
+}
 
 void metric_family(struct bytes *out, const char *name, const char *type, const char *help)
 {
@@ -51,4 +64,11 @@ void metric_counter(struct bytes *out, const char *name, uint64_t value, const c
 {
     metric_family(out, name, "counter", help);
     metric_sample(out, name, "", value);
+}
+
+void metric_durations(struct bytes *out, const char *name, const struct histogram *h,
+                      const struct histogram_scale *scale, const char *help)
+{
+    metric_family(out, name, "histogram", help);
+    metric_histogram(out, name, "", h, scale);
 }

@@ -1,0 +1,74 @@
+/* counts.h -- the one table in which a member counts the requests of its clients, for both APIs.
+ * /metrics, with raftd's names and with etcd's, and /activity are views of it.
+ *
+ * Only the event loop uses it, so it has no lock. A request counts once, at the member that its
+ * client has asked. */
+#ifndef API_COMMON_COUNTS_H
+#define API_COMMON_COUNTS_H
+
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "api_common/activity.h"
+#include "api_common/ended_request.h"
+#include "api_common/slow_requests.h"
+#include "base/histogram.h"
+#include "base/stopwatch.h"
+#include "front/request.h"
+
+#define CALL_TYPES_MAX 80
+#define STATUS_CLASSES 6 /* 1xx to 5xx, by their first digit */
+
+struct call_counts {
+    struct call_type type;
+
+    /* Of each request. */
+    uint64_t outcomes[OUTCOMES];
+    uint64_t slow;
+    struct histogram durations; /* histogram_own_scale */
+    struct time_spent spent;
+
+    /* As etcd counts, if the type has a grpc_path: with the JSON gateway, and a stream as one. */
+    uint64_t started;
+    uint64_t handled[GRPC_CODES];
+    struct histogram handling; /* histogram_call_scale */
+};
+
+/* Of the requests and streams whose client got a status. */
+struct method_counts {
+    uint64_t answers[STATUS_CLASSES];
+    struct histogram durations; /* histogram_own_scale */
+};
+
+struct counts {
+    /* Since the start. */
+    unsigned call_count;
+    struct call_counts by_call[CALL_TYPES_MAX];
+    struct method_counts by_method[METHODS];
+    /* Of etcd's messages in protobuf. A watch lasts for days, so they are added as they pass. */
+    uint64_t message_bytes_in;
+    _Atomic uint64_t message_bytes_out; /* threads of the pools add to it, too */
+
+    struct activity *last_minute; /* by client, user and prefix */
+    struct slow_requests last_slow;
+    uint64_t slow_us; /* a request that takes so long is slow; 0: none is */
+};
+
+struct counts *counts_new(uint64_t slow_ms);
+void counts_free(struct counts *counts);
+
+/* Before the event loop runs: returns the type with this name, and gives it a row if it is new. The
+ * texts have to last. */
+const struct call_type *counts_define(struct counts *counts, struct call_type type);
+
+/* A request or stream of a type with a grpc_path has begun. */
+void counts_add_start(struct counts *counts, const struct call_type *type);
+/* For request_ended. */
+void counts_add_end(struct counts *counts, const struct ended_request *request);
+
+bool counts_deem_slow(const struct counts *counts, const struct ended_request *request);
+/* Whether call_counts.handling is kept for this type. */
+bool counts_have_handling(const struct call_type *type);
+
+#endif

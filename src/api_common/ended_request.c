@@ -1,0 +1,67 @@
+#include "api_common/ended_request.h"
+
+#include <stdio.h>
+
+#include "front/reply.h"
+
+const char *const outcome_names[OUTCOMES] = {
+    [OUTCOME_OK] = "ok",         [OUTCOME_REDIRECTED] = "redirected", [OUTCOME_REFUSED] = "refused",
+    [OUTCOME_FAILED] = "failed", [OUTCOME_ABANDONED] = "abandoned",
+};
+
+const char *const grpc_code_names[GRPC_CODES] = {
+    "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+    "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+    "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+    "DataLoss", "Unauthenticated"};
+
+enum outcome outcome_of_status(int http_status)
+{
+    switch (http_status) {
+    case 307:
+        return OUTCOME_REDIRECTED;
+    case 429: /* the server is busy, or full */
+        return OUTCOME_FAILED;
+    case 501: /* the client asks for something that raftd does not have */
+    case 505:
+        return OUTCOME_REFUSED;
+    default:
+        break;
+    }
+    if (http_status >= 500)
+        return OUTCOME_FAILED;
+    return http_status >= 400 ? OUTCOME_REFUSED : OUTCOME_OK;
+}
+
+struct ended_request ended_request_of_http1(const struct http_request *request, const struct call_type *type)
+{
+    const int status = http_reply_status(request);
+
+    return (struct ended_request){
+        .type = type,
+        .unit = ENDED_REQUEST,
+        .method = request->head.method,
+        .address = http_request_address(request),
+        .ip = http_request_ip(request),
+        .path = request->head.path,
+        .bytes_in = http_request_received_bytes(request),
+        .bytes_out = request->reply.bytes,
+        .outcome = http_request_has_client(request) ? outcome_of_status(status) : OUTCOME_ABANDONED,
+        .http_status = status,
+        .grpc_code = NO_GRPC_CODE,
+        .ended_us = request->stopwatch.since_us,
+        .duration_us = time_spent_total_us(&request->stopwatch.spent),
+        .spent = &request->stopwatch.spent,
+    };
+}
+
+struct shown_status ended_request_status(const struct ended_request *request)
+{
+    struct shown_status status = {.text = ""};
+
+    if (request->grpc_code != NO_GRPC_CODE)
+        snprintf(status.text, sizeof status.text, "%s", grpc_code_names[request->grpc_code]);
+    else if (request->http_status != 0)
+        snprintf(status.text, sizeof status.text, "%d", request->http_status);
+    return status;
+}
