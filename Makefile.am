@@ -20,6 +20,7 @@ CLEANFILES = $(EXTRA_PROGRAMS)
 # ---- src/base ----
 noinst_LIBRARIES += libbase.a
 libbase_a_SOURCES = \
+	src/base/limits.h \
 	src/base/address.c src/base/address.h \
 	src/base/budget.c src/base/budget.h \
 	src/base/bytes.c src/base/bytes.h \
@@ -57,6 +58,7 @@ libbase_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/raft ----
 noinst_LIBRARIES += libraft.a
 libraft_a_SOURCES = \
+	src/raft/limits.h \
 	src/raft/check.c \
 	src/raft/config.c \
 	src/raft/core.c src/raft/core.h \
@@ -80,6 +82,7 @@ libraft_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/wire ----
 noinst_LIBRARIES += libwire.a
 libwire_a_SOURCES = \
+	src/wire/limits.h \
 	src/wire/base64.c src/wire/base64.h \
 	src/wire/changes.c src/wire/changes.h src/wire/catch_up.h \
 	src/wire/command.c src/wire/command.h \
@@ -110,20 +113,24 @@ libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/store ----
 noinst_LIBRARIES += libstore.a
 libstore_a_SOURCES = \
+	src/store/limits.h \
 	src/store/datadir.c src/store/datadir.h \
 	src/store/datadir_copy.c \
 	src/store/datadir_identity.c \
 	src/store/datadir_owner.c \
 	src/store/datadir_private.h \
 	src/store/verify.c src/store/verify.h \
+	src/store/disk/limits.h \
 	src/store/disk/ballast.c src/store/disk/ballast.h \
 	src/store/disk/dump_file.c src/store/disk/dump_file.h \
 	src/store/disk/file.c src/store/disk/file.h \
 	src/store/disk/flush.c \
 	src/store/disk/whole_write.c src/store/disk/whole_write.h \
+	src/store/import/limits.h \
 	src/store/import/bbolt.c src/store/import/bbolt.h \
 	src/store/import/import.c src/store/import/import.h \
 	src/store/import/sorter.c src/store/import/sorter.h \
+	src/store/kv/limits.h \
 	src/store/kv/key_table.c src/store/kv/key_table.h \
 	src/store/kv/kv_applying.c src/store/kv/kv_applying.h \
 	src/store/kv/kv_bookmarks.c src/store/kv/kv_bookmarks.h \
@@ -150,6 +157,7 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_tables.h \
 	src/store/kv/kv_txn.c src/store/kv/kv_txn.h \
 	src/store/kv/kv_undo.c src/store/kv/kv_undo.h \
+	src/store/lmdb/limits.h \
 	src/store/lmdb/env.c src/store/lmdb/env.h \
 	src/store/lmdb/env_open.c \
 	src/store/lmdb/env_private.h \
@@ -159,6 +167,7 @@ libstore_a_SOURCES = \
 	src/store/lmdb/env_split.c \
 	src/store/lmdb/env_write.c \
 	src/store/lmdb/guard.c src/store/lmdb/guard.h \
+	src/store/log/limits.h \
 	src/store/log/log_journal.c src/store/log/log_journal.h \
 	src/store/log/log_state.c src/store/log/log_state.h \
 	src/store/log/log_store.c src/store/log/log_store.h \
@@ -168,6 +177,7 @@ libstore_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/net ----
 noinst_LIBRARIES += libnet.a
 libnet_a_SOURCES = \
+	src/net/limits.h \
 	src/net/accept_queue.c src/net/accept_queue.h \
 	src/net/certificate.c src/net/certificate.h \
 	src/net/http_call.c src/net/http_call.h \
@@ -247,6 +257,7 @@ libserver_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
 # ---- src/front ----
 noinst_LIBRARIES += libfront.a
 libfront_a_SOURCES = \
+	src/front/limits.h \
 	src/front/acceptors.c src/front/acceptors.h \
 	src/front/body.c src/front/body.h \
 	src/front/client.c src/front/client.h \

@@ -9,7 +9,7 @@ cd "${top_srcdir:-$(dirname "$0")/..}"
 of_front='front/body.h front/http.h front/http2.h front/loop.h front/pool.h front/reply.h front/request.h front/stream.h'
 
 # layer: the headers it may include besides its own. Headers that are not named here are private to
-# their layer.
+# their layer, except its limits.h: that goes with any of them. raftctl knows the limits of all.
 edges='
 raft:
 base:
@@ -26,7 +26,7 @@ api_common: base/* wire/* net/certificate.h net/http_list.h server/service/servi
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_survey.h api_common/* '"$of_front"'
 etcd:   base/* wire/* server/service/service.h server/service/service_range.h api_common/* '"$of_front"'
 cmd:    base/* raft/raft.h raft/input.h wire/* store/* net/secret.h net/socket.h net/tls.h net/http_call.h front/http.h api_common/context.h api_common/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/join/join.h
-ctl:    base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/reader.h wire/record.h wire/members.h wire/right.h
+ctl:    */limits.h base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/pairs.h wire/reader.h wire/record.h wire/members.h wire/right.h
 '
 
 # header outside libc: the only files that may include it.
@@ -101,13 +101,28 @@ find_layer() {
     esac
 }
 
+# Whether one of the headers that follow belongs to the layer $1.
+any_in_layer() {
+    local wanted=$1 header
+    shift
+    for header; do
+        find_layer "$header"
+        [ "$folder" != "$wanted" ] || return 0
+    done
+    return 1
+}
+
 check_own() { # file line layer header
+    if [[ $1 == */limits.h && $4 != */limits.h ]]; then
+        refuse "$1:$2: a limits.h has only numbers, and must not include \"$4\""
+    fi
     find_layer "$4"
     [ "$3" = "$folder" ] && return
     find_row "$edges" "$3"
     set -f
     # shellcheck disable=SC2086 # words are patterns
-    matches "$4" $row || refuse "$1:$2: $3 must not include \"$4\" (scripts/check-layers.sh has the table)"
+    matches "$4" $row || { [[ $4 == */limits.h ]] && any_in_layer "$folder" $row; } ||
+        refuse "$1:$2: $3 must not include \"$4\" (scripts/check-layers.sh has the table)"
     set +f
 }
 

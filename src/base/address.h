@@ -6,12 +6,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/limits.h"
+
 #define CLIENT_PORT      4001
 #define PEER_PORT_OFFSET 10000 /* the default peer port is so far above the client port */
 
+#define ADDRESS_IP_MAX 46 /* an IP address in numbers, with the NUL */
+
 /* The address of a member: a host (DNS name, IPv4, or IPv6 in brackets) and a port. */
-#define ADDRESS_MAX    270 /* with the NUL: "https://", a DNS name of 255, colon, port */
-#define ADDRESS_IP_MAX 46  /* an IP address in numbers, with the NUL */
 struct address {
     char host[256]; /* without brackets */
     uint16_t port;

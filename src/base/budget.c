@@ -3,8 +3,7 @@
 #include <stddef.h>
 
 #include "base/clock.h"
-
-#define WORK_PER_LOOK (256u << 10)
+#include "base/limits.h"
 
 struct budget budget_unlimited(void)
 {
@@ -30,6 +29,6 @@ bool budget_spend(struct budget *b, uint64_t work)
         return false;
     if (b->work < b->next_look_work)
         return true;
-    b->next_look_work = b->work + WORK_PER_LOOK;
+    b->next_look_work = b->work + BUDGET_WORK_PER_LOOK;
     return !budget_has_ended(b);
 }

@@ -9,9 +9,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
-
-#define CAPACITY_MIN        64
-#define DISCARDED_MIN_BYTES (256u << 10) /* fewer are not worth a system call */
+#include "base/limits.h"
 
 int view_compare(struct view a, struct view b)
 {
@@ -43,7 +41,7 @@ void bytes_reset(struct bytes *b)
 /* Doubling keeps many small appends linear; `need` is within the limit. */
 static void grow(struct bytes *b, size_t need)
 {
-    size_t capacity = b->capacity < CAPACITY_MIN ? CAPACITY_MIN : b->capacity;
+    size_t capacity = b->capacity < BYTES_CAPACITY_MIN ? BYTES_CAPACITY_MIN : b->capacity;
 
     while (capacity < need)
         capacity = capacity > SIZE_MAX / 2 ? need : capacity * 2;
@@ -117,7 +115,7 @@ const uint8_t *bytes_discard(const uint8_t *begin, const uint8_t *end)
 {
     uintptr_t page_bytes = 0;
 
-    if (end - begin < DISCARDED_MIN_BYTES)
+    if (end - begin < BYTES_DISCARDED_MIN)
         return begin;
     page_bytes = (uintptr_t)sysconf(_SC_PAGESIZE);
     begin += (page_bytes - (uintptr_t)begin % page_bytes) % page_bytes;
@@ -133,7 +131,7 @@ void bytes_append_and_discard(struct bytes *b, struct view from)
     if (from.size == 0 || bytes_reserve(b, from.size) == NULL)
         return;
     for (size_t done = 0; done < from.size;) {
-        const size_t size = MIN(from.size - done, 4 * DISCARDED_MIN_BYTES);
+        const size_t size = MIN(from.size - done, 4 * BYTES_DISCARDED_MIN);
 
         bytes_append(b, from.data + done, size);
         done += size;

@@ -10,8 +10,7 @@
 #include <stdbool.h>
 
 #include "base/check.h"
-
-#define SIGNATURES_MAX 32 /* that one search checks; the paths after them are not tried */
+#include "base/limits.h"
 
 struct search {
     X509_STORE_CTX *context; /* of the handshake; it gets the verdict */
@@ -55,7 +54,7 @@ static bool continues_path(struct search *s, X509 *x)
 {
     X509 *issuer = last_of(s->path);
 
-    if (s->signatures == SIGNATURES_MAX)
+    if (s->signatures == CHAIN_SIGNATURES_MAX)
         return false;
     if (X509_check_ca(issuer) == 0 || X509_check_issued(issuer, x) != X509_V_OK)
         return false;

@@ -2,10 +2,8 @@
 
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/text.h"
-
-#define DIGITS_MAX 13    /* of a size: below 2^52 */
-#define EXTRA_MAX  16384 /* bytes of all extensions and trailers */
 
 /* Counts a byte that is ignored, and returns `next` unless there are too many of them. */
 static enum chunks_state skip(struct chunks *c, uint8_t byte, enum chunks_state next)
@@ -13,7 +11,7 @@ static enum chunks_state skip(struct chunks *c, uint8_t byte, enum chunks_state 
     if (byte < ' ' && byte != '\t')
         return CHUNKS_MALFORMED;
     c->extra++;
-    return c->extra <= EXTRA_MAX ? next : CHUNKS_MALFORMED;
+    return c->extra <= CHUNKS_EXTRA_MAX ? next : CHUNKS_MALFORMED;
 }
 
 static enum chunks_state after_size(struct chunks *c, uint8_t byte)
@@ -31,7 +29,7 @@ static enum chunks_state in_size(struct chunks *c, uint8_t byte)
 {
     const int digit = text_hex_value(byte);
 
-    if (digit >= 0 && c->digits < DIGITS_MAX) {
+    if (digit >= 0 && c->digits < CHUNKS_SIZE_DIGITS_MAX) {
         c->left = 16 * c->left + (uint64_t)digit;
         c->digits++;
         return CHUNKS_SIZE;

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#define HISTOGRAM_BOUNDS_MAX 16
+#include "base/limits.h"
 
 /* The upper bounds of the buckets. One more bucket counts all longer durations. A histogram is
  * counted and shown with the same scale. */

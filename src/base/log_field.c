@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/text.h"
 
 #define ESCAPE_SIZE 4 /* \xNN */

@@ -4,8 +4,6 @@
 
 #include "base/bytes.h"
 
-#define LOG_FIELD_MAX 200 /* bytes between the quotes: two such fields leave room in a line */
-
 /* Appends a space and NAME="TEXT". Text in UTF-8 stays as it is. A byte that could end the field or
  * the line, act on a terminal, or change the direction of writing becomes \xNN, and so does the
  * backslash. A longer text is cut, and ends with "\...". */

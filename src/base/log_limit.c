@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <sys/param.h>
 
+#include "base/limits.h"
 #include "base/thread.h"
 
 /* It guards all limits. Only the logger's lock is taken under it. */

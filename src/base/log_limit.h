@@ -12,9 +12,6 @@
 #include "base/clock.h"
 #include "base/logger.h"
 
-#define LOG_LIMIT_LINES     20
-#define LOG_LIMIT_PERIOD_MS 5000
-
 /* It must be static. Its user sets the first two fields. */
 struct log_limit {
     enum log_level level;

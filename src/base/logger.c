@@ -14,19 +14,14 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "base/limits.h"
 #include "base/logger_message.h"
 #include "base/text.h"
 #include "base/thread.h"
 #include "base/timestamp.h"
 
-#define QUEUE_SIZE   (64 * 1024) /* bytes of lines that wait */
-#define MESSAGE_SIZE 1024        /* bytes of one message before escaping; longer ones are cut */
-#define LINE_LIMIT   (16 * 1024) /* bytes of one line: a message with everything escaped fits */
 /* Bytes at a time: a pipe that polls writable takes PIPE_BUF without blocking. */
-#define CHUNK_SIZE    4096
-#define STACK_SIZE    (64 * 1024) /* bytes */
-#define POLL_MS       100         /* how often a blocked output is polled */
-#define FINAL_WAIT_MS 500         /* ms to wait for a blocked output when there is no thread */
+#define CHUNK_SIZE 4096
 
 static _Atomic int threshold = LOG_LEVEL_INFO; /* read without the lock by every log_* */
 
@@ -39,7 +34,7 @@ static struct {
     enum log_format format;
     bool journal; /* stderr is connected to the systemd journal */
     char name[64];
-    uint8_t queue[QUEUE_SIZE]; /* others only append, so the thread reads it without the lock */
+    uint8_t queue[LOG_QUEUE_BYTES]; /* others only append: the thread reads it without the lock */
     size_t used;
     uint64_t dropped; /* lines lost since the last report */
     _Atomic uint64_t dropped_total;
@@ -106,7 +101,8 @@ static void make_line(struct bytes *out, enum log_level level, const char *messa
 /* Makes a line in the free part of the queue; false: it does not fit. Needs the lock. */
 static bool enqueue(enum log_level level, const char *message)
 {
-    struct bytes queue = {.data = logger.queue, .size = logger.used, .capacity = QUEUE_SIZE, .limit = QUEUE_SIZE};
+    struct bytes queue = {
+        .data = logger.queue, .size = logger.used, .capacity = LOG_QUEUE_BYTES, .limit = LOG_QUEUE_BYTES};
 
     make_line(&queue, level, message);
     if (!queue.overflow)
@@ -125,8 +121,8 @@ static void report_dropped(void)
 
 /* ---- the writing thread ---- */
 
-/* Writes as much as the output accepts, waiting at most POLL_MS for it. Returns how much of `lines`
- * is done: all if the output is broken, since there is no place to report it. */
+/* Writes as much as the output accepts, waiting at most LOGGER_POLL_MS for it. Returns how much of
+ * `lines` is done: all if the output is broken, since there is no place to report it. */
 static size_t write_some(struct view lines)
 {
     struct pollfd output = {.fd = STDERR_FILENO, .events = POLLOUT};
@@ -134,7 +130,7 @@ static size_t write_some(struct view lines)
     const uint8_t *newline = memrchr(lines.data, '\n', size); /* whole lines, if one fits */
     ssize_t written;
 
-    if (poll(&output, 1, POLL_MS) <= 0)
+    if (poll(&output, 1, LOGGER_POLL_MS) <= 0)
         return 0;
     written = write(STDERR_FILENO, lines.data, newline == NULL ? size : (size_t)(newline - lines.data) + 1);
     if (written >= 0)
@@ -197,7 +193,7 @@ int logger_start(void)
     pthread_mutex_lock(&logger.lock);
     if (!logger.running) {
         logger.stopping = false;
-        err = thread_start(&logger.thread, "logger", STACK_SIZE, write_lines, NULL);
+        err = thread_start(&logger.thread, "logger", LOGGER_STACK_BYTES, write_lines, NULL);
         logger.running = err == 0;
     }
     pthread_mutex_unlock(&logger.lock);
@@ -211,7 +207,7 @@ void logger_stop(void)
     pthread_mutex_lock(&logger.lock);
     running = logger.running;
     logger.stopping = true;
-    logger.give_up_at = clock_now_ms() + FINAL_WAIT_MS;
+    logger.give_up_at = clock_now_ms() + LOGGER_FINAL_WAIT_MS;
     pthread_cond_signal(&logger.wake);
     pthread_mutex_unlock(&logger.lock);
     if (running)
@@ -232,7 +228,7 @@ bool logger_enabled(enum log_level level)
  * the end. */
 static void write_at_once(struct view line)
 {
-    uint64_t give_up_at = clock_now_ms() + FINAL_WAIT_MS;
+    uint64_t give_up_at = clock_now_ms() + LOGGER_FINAL_WAIT_MS;
 
     while (line.size > 0 && clock_now_ms() < give_up_at) {
         size_t written = write_some(line);
@@ -244,8 +240,8 @@ static void write_at_once(struct view line)
 void logger_write(enum log_level level, const char *format, ...)
 {
     int saved_errno = errno;
-    char message[MESSAGE_SIZE];
-    struct bytes line = {.limit = LINE_LIMIT};
+    char message[LOG_MESSAGE_SIZE];
+    struct bytes line = {.limit = LOG_LINE_BYTES};
     va_list args;
 
     va_start(args, format);

@@ -3,14 +3,10 @@
 #define BASE_OPTIONS_H
 
 #include "base/address.h"
+#include "base/limits.h"
 #include "base/logger.h"
 #include "base/profile.h"
 #include "base/text.h"
-
-#define OPTIONS_VALUE_SIZE_DEFAULT (3u << 19) /* 1.5 MiB, as in etcd */
-#define OPTIONS_VALUE_SIZE_MAX     (32u << 20)
-/* For the largest cluster, with the NUL. */
-#define OPTIONS_JOIN_MAX (16 * (ADDRESS_MAX + 16))
 
 struct options {
     enum profile profile;

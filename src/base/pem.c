@@ -9,11 +9,11 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/limits.h"
 #include "base/text.h"
 
-#define FILE_BYTES_MAX (16 << 20) /* a larger file is not searched */
-#define BEGIN          "-----BEGIN"
-#define END            "-----END"
+#define BEGIN "-----BEGIN"
+#define END   "-----END"
 
 static bool is_certificate(const unsigned char *der, long size)
 {
@@ -91,7 +91,7 @@ bool pem_find_damage(const char *path, struct why *why)
     uint8_t *text = NULL;
     bool is_damaged;
 
-    if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size > FILE_BYTES_MAX)
+    if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size > PEM_SEARCHED_BYTES_MAX)
         return false;
     file = fopen(path, "re");
     if (file == NULL)

@@ -10,8 +10,7 @@
 #include <sys/queue.h>
 
 #include "base/bytes.h"
-
-#define PREFIX_TABLE_BUCKETS 4096u
+#include "base/limits.h"
 
 struct prefix_item {
     struct view prefix;

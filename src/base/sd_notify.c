@@ -11,8 +11,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define MESSAGE_SIZE 512
-#define SEND_MS      500 /* limit for a manager that does not read its socket */
+#include "base/limits.h"
 
 /* The socket is a path, or "@NAME" in the abstract namespace, where a zero byte replaces the "@"
  * and the length ends the name [unix(7)]. Returns the length of the address; 0: there is none. */
@@ -40,9 +39,9 @@ bool sd_notify_wanted(void)
 
 void sd_notify_send(const char *format, ...)
 {
-    const struct timeval patience = {.tv_usec = SEND_MS * 1000};
+    const struct timeval patience = {.tv_usec = SD_NOTIFY_SEND_MS * 1000};
     int saved_errno = errno, fd = -1;
-    char message[MESSAGE_SIZE];
+    char message[SD_NOTIFY_MESSAGE_SIZE];
     struct sockaddr_un address;
     socklen_t size = manager_address(&address);
     va_list args;

@@ -7,9 +7,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "front/client.h"
-
-#define ACCEPTED_MAX 64 /* from one listener in one turn */
-#define VICTIMS_MAX  8  /* idle connections that are closed together */
+#include "front/limits.h"
 
 struct acceptor {
     struct event_source source;
@@ -67,7 +65,7 @@ static void make_room(struct acceptors *all)
     struct client *c = TAILQ_FIRST(&all->loop->clients->all);
     unsigned closed = 0;
 
-    while (c != NULL && closed < VICTIMS_MAX) {
+    while (c != NULL && closed < HTTP_VICTIMS_MAX) {
         struct client *next = TAILQ_NEXT(c, link);
 
         if (client_is_dispensable(c)) {
@@ -103,7 +101,7 @@ void acceptors_accept(struct acceptors *all)
     for (unsigned i = 0; i < all->count; i++) {
         struct acceptor *a = &all->each[i];
 
-        for (unsigned tries = 0; tries < ACCEPTED_MAX && a->has_pending && !all->paused; tries++)
+        for (unsigned tries = 0; tries < LOOP_ACCEPTED_MAX && a->has_pending && !all->paused; tries++)
             accept_one(all, a);
     }
 }

@@ -6,9 +6,8 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "front/http1.h"
+#include "front/limits.h"
 #include "front/workers.h"
-
-#define PIECE_BYTES 65536 /* read at a time, of a body in chunks */
 
 bool http_body_is_pending(const struct http_request *r)
 {
@@ -50,7 +49,7 @@ static int receive_rest(struct http_request *r, uint64_t limit)
     bytes_append(body, r->body.received.data, r->body.received.size);
     while (!r->body.is_whole) {
         /* One byte more than is missing, since a read of none could not find the end. */
-        size_t size = r->head.fields.is_chunked ? PIECE_BYTES : r->head.fields.content_length - body->size + 1;
+        size_t size = r->head.fields.is_chunked ? BODY_PIECE_BYTES : r->head.fields.content_length - body->size + 1;
         size_t got = 0;
         int err = read_relayed(r, bytes_reserve(body, size), size, &got);
 

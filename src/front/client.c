@@ -8,13 +8,12 @@
 #include "base/text.h"
 #include "front/http1.h"
 #include "front/http2_private.h"
+#include "front/limits.h"
 #include "front/relay.h"
 #include "front/stream_private.h"
 #include "net/certificate.h"
 #include "net/socket.h"
 #include "net/tls.h"
-
-#define STEPS_MAX 100 /* two or three for a request; then other clients have their turn */
 
 struct clients *clients_new(void)
 {
@@ -312,7 +311,7 @@ static bool go_on(struct client *c)
 
 void client_advance(struct client *c)
 {
-    for (unsigned step = 0; step < STEPS_MAX; step++)
+    for (unsigned step = 0; step < LOOP_CLIENT_STEPS_MAX; step++)
         if (!go_on(c))
             return;
     (void)loop_poll(c->loop, c->socket.fd, &c->source); /* it goes on in the next turn */

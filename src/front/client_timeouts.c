@@ -6,6 +6,7 @@
 #include "front/client.h"
 #include "front/http1.h"
 #include "front/http2_private.h"
+#include "front/limits.h"
 #include "front/relay.h"
 #include "front/stream_private.h"
 

@@ -17,35 +17,30 @@
 #include "front/workers.h"
 #include "net/socket.h"
 
-#define DRAIN_STEP_MS 2
-#define OTHER_FILES   112 /* descriptors for the stores, 2 links for each of 15 peers ... */
-#define WORKER_FILES  2   /* both ends of the connection from the event loop to a worker */
-#define CLIENTS_MIN   16
-
 const struct http_limits http_limits_default = {
-    .stall_ms = 10000,
-    .pressed_ms = 2000,
-    .stream_stall_ms = 30000,
-    .keep_alive_ms = 75000,
-    .body_ms = 30000,
-    .leaderless_ms = 5000,
-    .linger_ms = 1000,
-    .tick_ms = 250,
+    .stall_ms = HTTP_STALL_MS,
+    .pressed_ms = HTTP_PRESSED_MS,
+    .stream_stall_ms = HTTP_STREAM_STALL_MS,
+    .keep_alive_ms = HTTP_KEEP_ALIVE_MS,
+    .body_ms = HTTP_BODY_MS,
+    .leaderless_ms = HTTP_LEADERLESS_MS,
+    .linger_ms = HTTP_LINGER_MS,
+    .tick_ms = HTTP_TICK_MS,
 };
 
 /* ---- start ---- */
 
 int http_clients_max(unsigned workers, unsigned *out, struct why *why)
 {
-    unsigned others = OTHER_FILES + WORKER_FILES * workers;
+    unsigned others = HTTP_OTHER_FILES + HTTP_WORKER_FILES * workers;
     struct rlimit limit;
 
     *out = UINT32_MAX;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur >= UINT32_MAX)
         return 0;
-    if (limit.rlim_cur < others + CLIENTS_MIN)
+    if (limit.rlim_cur < others + HTTP_CLIENTS_MIN)
         return why_set(why, ERR_NO_RESOURCES, "%llu open files are too few: allow %u or more with ulimit -n",
-                       (unsigned long long)limit.rlim_cur, others + CLIENTS_MIN);
+                       (unsigned long long)limit.rlim_cur, others + HTTP_CLIENTS_MIN);
     *out = (unsigned)limit.rlim_cur - others;
     return 0;
 }
@@ -145,7 +140,7 @@ static void await_quiet(struct http *h, unsigned quiet_ms, unsigned timeout_ms)
     uint64_t until = clock_now_ms() + timeout_ms;
 
     while (!is_quiet(h, quiet_ms) && clock_now_ms() < until)
-        usleep(1000 * DRAIN_STEP_MS);
+        usleep(1000 * HTTP_DRAIN_LOOK_MS);
 }
 
 void http_retire(struct http *h, unsigned quiet_ms, unsigned timeout_ms)

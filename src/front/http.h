@@ -19,11 +19,10 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/notifier.h"
+#include "front/limits.h"
 #include "net/tls.h"
 
-#define HTTP_LISTENERS_MAX 3 /* -port, -admin and -metrics */
-#define HTTP_PROTOCOLS_MAX 2 /* of HTTP/1.1 on one port */
-#define HTTP_DATE_SIZE     32
+#define HTTP_DATE_SIZE 32
 
 /* The times after which a slow or silent client is cut off. */
 struct http_limits {
@@ -36,7 +35,6 @@ struct http_limits {
     unsigned linger_ms;       /* without a byte after the last answer; in all, body_ms */
     unsigned tick_ms;         /* how often the event loop checks all these */
 };
-#define HTTP_BYTES_A_MS 64
 extern const struct http_limits http_limits_default;
 
 struct http_options {

@@ -9,14 +9,11 @@
 #include "base/check.h"
 #include "base/chunks.h"
 #include "front/http1.h"
+#include "front/limits.h"
 #include "net/http_head.h"
 
-#define FIRST_READ_BYTES   1000       /* most requests fit */
-#define GATHERED_MAX_BYTES 65536      /* of one body */
-#define GATHERED_ALL_BYTES (1U << 28) /* of the bodies of all clients together, about */
-#define WHOLE_BODY_SHARES  16         /* few clients send large bodies at the same time */
-#define HTTP2_PREFACE      "PRI * HTTP/2.0\r\n"
-#define EMPTY_LINE         "\r\n"
+#define HTTP2_PREFACE "PRI * HTTP/2.0\r\n"
+#define EMPTY_LINE    "\r\n"
 
 _Static_assert(HTTP_HEAD_MAX_BYTES == 40960, "the error of take_head names the limit");
 
@@ -101,12 +98,12 @@ static void take_head(struct client *c)
 /* How much of this body the event loop keeps in memory. */
 static uint64_t gather_limit(const struct http_request *r)
 {
-    const uint64_t share = GATHERED_ALL_BYTES / atomic_load(&r->http->clients);
+    const uint64_t share = BODY_GATHERED_ALL_BYTES / atomic_load(&r->http->clients);
     const uint64_t wanted = r->protocol->body_max(r);
 
     if (r->protocol->needs_whole_bodies)
-        return MIN(wanted, WHOLE_BODY_SHARES * share);
-    return MIN(wanted, MIN(share, GATHERED_MAX_BYTES));
+        return MIN(wanted, BODY_WHOLE_SHARES * share);
+    return MIN(wanted, MIN(share, BODY_GATHERED_MAX_BYTES));
 }
 
 /* Decodes in place: the input is then the body so far, followed by bytes of the next request. */
@@ -185,7 +182,7 @@ static size_t next_read_size(const struct client *c)
         return (size_t)c->request->head.fields.content_length - input->size;
     if (input->capacity > input->size)
         return input->capacity - input->size;
-    return FIRST_READ_BYTES;
+    return HTTP_FIRST_READ_BYTES;
 }
 
 /* As client_receive. */

@@ -7,13 +7,9 @@
 #include "base/check.h"
 #include "front/client.h"
 #include "front/http2_private.h"
+#include "front/limits.h"
 
-#define UNUSED          __attribute__((unused))
-#define STREAMS_MAX     4096
-#define RESETS_A_SECOND 10000 /* programs cancel thousands of requests when they shut down */
-/* So much goes each way, and then other clients have their turn. */
-#define PIECES_MAX     4 /* of 64 KB, received */
-#define SENT_BYTES_MAX (256u << 10)
+#define UNUSED __attribute__((unused))
 
 struct http2 {
     struct client *client;
@@ -241,7 +237,7 @@ static nghttp2_session *session_new(struct http2 *h)
     nghttp2_option_set_no_auto_window_update(options, 1);
     nghttp2_option_set_no_closed_streams(options, 1);
     nghttp2_option_set_no_http_messaging(options, 1); /* etcdctl sends a URL as its :authority */
-    nghttp2_option_set_stream_reset_rate_limit(options, RESETS_A_SECOND, RESETS_A_SECOND);
+    nghttp2_option_set_stream_reset_rate_limit(options, HTTP2_RESETS_A_SECOND, HTTP2_RESETS_A_SECOND);
     if (nghttp2_session_server_new2(&session, callbacks, h, options) != 0)
         DIE("out of memory");
     nghttp2_session_callbacks_del(callbacks);
@@ -251,7 +247,7 @@ static nghttp2_session *session_new(struct http2 *h)
 
 bool http2_begin(struct client *c, struct view input)
 {
-    const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, STREAMS_MAX},
+    const nghttp2_settings_entry settings[] = {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, HTTP2_STREAMS_MAX},
                                                {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, HTTP2_WINDOW_BYTES}};
     const int32_t whole_connection = 0; /* in the place of a stream's id */
     struct http2 *h = xcalloc(1, sizeof *h);
@@ -273,7 +269,7 @@ static bool receive_frames(struct client *c)
     struct clients *all = c->loop->clients;
 
     /* While the socket takes no output, more input would only queue more frames. */
-    for (unsigned piece = 0; piece < PIECES_MAX && client_flush(c); piece++) {
+    for (unsigned piece = 0; piece < HTTP2_RECEIVED_PIECES_MAX && client_flush(c); piece++) {
         int received = client_receive(c, all->room, sizeof all->room);
 
         if (received == 0)
@@ -293,7 +289,7 @@ static bool send_frames(struct client *c)
     if (c->socket.output.size > 0)
         return true;
     bytes_reset(out);
-    while (out->size < SENT_BYTES_MAX) {
+    while (out->size < HTTP2_SENT_BYTES_MAX) {
         const uint8_t *frame = NULL;
 
         size = nghttp2_session_mem_send(c->http2->session, &frame);

@@ -12,10 +12,6 @@
 #include "base/bytes.h"
 #include "net/certificate.h"
 
-#define HTTP2_FIELDS_MAX 4 /* in the head or the trailers of an answer */
-/* A client may send so much of a request's body beyond what http2_ask_for_input has accepted. */
-#define HTTP2_WINDOW_BYTES (4 << 20)
-
 struct http2_stream;
 
 struct http2_field {

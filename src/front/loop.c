@@ -15,8 +15,6 @@
 #include "front/relay.h"
 #include "front/stream_private.h"
 
-#define EVENTS_MAX 256 /* of one wait */
-
 static _Thread_local const struct loop *loop_of_this_thread;
 
 bool loop_is_this_thread(const struct loop *l)
@@ -119,10 +117,10 @@ static bool may_sleep(struct loop *l)
     return notifier_arm(l->notifier, l->notified);
 }
 
-static void wait_for_events(struct loop *l, struct epoll_event events[EVENTS_MAX])
+static void wait_for_events(struct loop *l, struct epoll_event events[LOOP_EVENTS_MAX])
 {
     int timeout_ms = may_sleep(l) ? -1 : 0;
-    int count = epoll_wait(l->epoll, events, EVENTS_MAX, timeout_ms);
+    int count = epoll_wait(l->epoll, events, LOOP_EVENTS_MAX, timeout_ms);
 
     l->event_count = count > 0 ? (unsigned)count : 0;
 }
@@ -159,7 +157,7 @@ static void tick(struct loop *l)
 
 static void turn(struct loop *l)
 {
-    struct epoll_event events[EVENTS_MAX];
+    struct epoll_event events[LOOP_EVENTS_MAX];
 
     run_parts(l);
     clients_advance_woken(l->clients);

@@ -15,10 +15,10 @@
 
 #include "base/err.h"
 #include "front/http.h"
+#include "front/limits.h"
 
-#define LOOP_PARTS_MAX 8
-#define LOOP_AT_ONCE   0 /* as a time that is due */
-#define LOOP_NEVER     UINT64_MAX
+#define LOOP_AT_ONCE 0 /* as a time that is due */
+#define LOOP_NEVER   UINT64_MAX
 
 /* Work in the event loop that does not come from a client's socket. Each may be NULL. */
 struct loop_part {

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <sys/queue.h>
 
-#define POOL_THREADS_MAX 4
+#include "front/limits.h"
 
 struct notifier;
 

@@ -6,12 +6,12 @@
 
 #include "base/check.h"
 #include "front/client.h"
+#include "front/limits.h"
 #include "front/workers.h"
 #include "net/http_head.h"
 
-#define BUFFERED_MAX_BYTES (32U << 20) /* of answers that the event loop keeps for slow readers */
-#define DIGITS_SIZE        21          /* of a uint64_t, with the NUL */
-#define STATUS_LINE_START  "HTTP/1.1 "
+#define DIGITS_SIZE       21 /* of a uint64_t, with the NUL */
+#define STATUS_LINE_START "HTTP/1.1 "
 
 static const char *const reasons[] = {
     [200] = "OK",
@@ -276,5 +276,5 @@ bool http_reply_flush(struct http_request *r)
 bool http_reply_memory_is_short(const struct http_request *r)
 {
     CHECK(!http_request_is_in_worker(r));
-    return r->client->loop->clients->buffered_bytes > BUFFERED_MAX_BYTES;
+    return r->client->loop->clients->buffered_bytes > REPLY_BUFFERED_MAX_BYTES;
 }

@@ -12,11 +12,7 @@
 #include "base/bytes.h"
 #include "front/request.h"
 
-/* A body up to this size goes out with its head in one send. The kernel nearly always takes it at
- * once. */
-#define REPLY_SMALL_BYTES 16384
-#define REPLY_PIECE_BYTES 65536 /* a good size for the pieces of a long body */
-#define HTTP_LAST_CHUNK   "0\r\n\r\n"
+#define HTTP_LAST_CHUNK "0\r\n\r\n"
 
 /* ---- header lines, for whichever answer the request then gets ---- */
 

@@ -7,11 +7,8 @@
 #include "base/clock.h"
 #include "front/client.h"
 #include "front/http1.h"
+#include "front/limits.h"
 #include "front/relay.h"
-
-#define SPARES_MAX            256
-#define SPARE_INPUT_MAX_BYTES 16384 /* a request with a larger buffer is not kept */
-#define THREAD_BUFFER_BYTES   65536 /* a larger one is freed after the answer */
 
 /* ---- for protocols ---- */
 
@@ -106,8 +103,8 @@ static void end_answer(struct http_request *r)
     CHECK(atomic_load(&r->shared.status) != 0);
     stopwatch_switch(&r->stopwatch, TIME_SENDING, clock_now_us());
     r->protocol->answered(r);
-    bytes_trim(&r->thread->out, THREAD_BUFFER_BYTES);
-    bytes_trim(&r->thread->body, THREAD_BUFFER_BYTES);
+    bytes_trim(&r->thread->out, REPLY_THREAD_BUFFER_BYTES);
+    bytes_trim(&r->thread->body, REPLY_THREAD_BUFFER_BYTES);
 }
 
 static void close_unless_serving(struct http_request *r)
@@ -253,7 +250,7 @@ void request_release(struct client *c)
         return;
     c->request = NULL;
     release_state(r);
-    if (all->spare_count == SPARES_MAX || r->input.capacity > SPARE_INPUT_MAX_BYTES) {
+    if (all->spare_count == REQUEST_SPARES_MAX || r->input.capacity > REQUEST_SPARE_INPUT_BYTES) {
         free_request(r);
         return;
     }

@@ -12,17 +12,10 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "front/client.h"
+#include "front/limits.h"
 #include "front/pool.h"
 #include "front/reply.h"
 #include "front/stream_private.h"
-
-/* The kernel would take megabytes, and show progress only when a third of them is read. */
-#define UNSENT_MAX_BYTES 65536
-
-#define PUSHERS_MIN       2
-#define BATCH_CLIENTS     32
-#define BATCHES_A_PUSHER  4  /* so that none of them waits for the event loop */
-#define YIELD_INTERVAL_US 50 /* at least, between two yields of a pusher */
 
 struct stream {
     struct client *client;
@@ -38,7 +31,7 @@ struct batch {
     struct job job;
     uint64_t began_ms;
     unsigned count;
-    struct client *clients[BATCH_CLIENTS];
+    struct client *clients[PUSHER_BATCH_CLIENTS];
 };
 
 struct pushers {
@@ -61,7 +54,7 @@ static void yield_if_due(void)
         return;
     sched_yield();
     after_us = clock_now_us();
-    due_us = after_us + (after_us - before_us) + YIELD_INTERVAL_US;
+    due_us = after_us + (after_us - before_us) + PUSHER_YIELD_INTERVAL_US;
 }
 
 /* In a pusher. */
@@ -121,13 +114,13 @@ static void add_to_batch(struct client *c)
     }
     c->state = CLIENT_LENT;
     all->open->clients[all->open->count++] = c;
-    if (all->open->count == BATCH_CLIENTS)
+    if (all->open->count == PUSHER_BATCH_CLIENTS)
         pushers_send(all);
 }
 
 bool pushers_have_room(const struct pushers *all)
 {
-    return all->pool.pending < BATCHES_A_PUSHER * all->pool.threads_max;
+    return all->pool.pending < PUSHER_BATCHES * all->pool.threads_max;
 }
 
 struct pushers *pushers_new(struct loop *l)
@@ -167,7 +160,7 @@ void http_reply_continue(struct http_request *r, const struct stream_protocol *p
 void stream_begin(struct client *c)
 {
     struct stream *s = xcalloc(1, sizeof *s);
-    const int unsent_max = UNSENT_MAX_BYTES;
+    const int unsent_max = STREAM_UNSENT_MAX_BYTES;
 
     CHECK(c->state == CLIENT_ANSWERED);
     (void)setsockopt(c->socket.fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent_max, sizeof unsent_max);

@@ -17,12 +17,10 @@
 #include "base/log_limit.h"
 #include "base/text.h"
 #include "front/http1.h"
+#include "front/limits.h"
 
-#define SILENT_MS       1000         /* civetweb's timeout for one read or write */
-#define ENDLESS_BODY    (1ULL << 60) /* as a Content-Length: the body ends with the connection */
-#define SECRET_DIGITS   32
-#define WRITE_MAX_BYTES 16384 /* in one call of civetweb */
-#define LISTENER_FD_MAX 1024  /* civetweb opens its socket before clients can come */
+#define ENDLESS_BODY  (1ULL << 60) /* as a Content-Length: the body ends with the connection */
+#define SECRET_DIGITS 32
 
 /* The kinds of thread that civetweb announces. */
 enum { CIVETWEB_ACCEPTOR = 0, CIVETWEB_WORKER = 1 };
@@ -91,7 +89,8 @@ size_t worker_read(struct http_request *r, void *data, size_t size)
     const enum time_use before = stopwatch_switch_thread(TIME_RECEIVING);
     int received = 0;
 
-    /* 0 means that nothing came within SILENT_MS. The event loop decides when that is too long. */
+    /* 0 means that nothing came within WORKER_SILENT_MS. The event loop decides when that is too
+     * long. */
     while (received == 0 && !atomic_load(&r->shared.is_abandoned))
         received = mg_read(r->worker, data, size);
     (void)stopwatch_switch_thread(before);
@@ -105,7 +104,7 @@ bool worker_write(struct http_request *r, struct view data)
     /* civetweb fails in the same way for a slow reader and for one that has gone. So the worker
      * tries again until the event loop says that the client has gone. */
     while (data.size > 0 && !atomic_load(&r->shared.is_abandoned)) {
-        int sent = mg_write(r->worker, data.data, MIN(data.size, WRITE_MAX_BYTES));
+        int sent = mg_write(r->worker, data.data, MIN(data.size, WORKER_WRITE_MAX_BYTES));
 
         if (sent > 0)
             data = view_of(data.data + sent, data.size - (size_t)sent);
@@ -232,7 +231,7 @@ static struct mg_context *start_civetweb(struct workers *all)
     /* clang-format on */
 
     snprintf(threads, sizeof threads, "%u", all->http->worker_count);
-    snprintf(timeout, sizeof timeout, "%d", SILENT_MS);
+    snprintf(timeout, sizeof timeout, "%d", WORKER_SILENT_MS);
     mg_init_library(0);
     return mg_start(&callbacks, all, options);
 }
@@ -277,7 +276,7 @@ static bool listens_on(int fd, uint16_t port)
  * event. It does not tell which descriptor that is. */
 static void wake_acceptor(uint16_t port)
 {
-    for (int fd = 0; fd < LISTENER_FD_MAX; fd++)
+    for (int fd = 0; fd < WORKER_LISTENER_FD_MAX; fd++)
         if (listens_on(fd, port))
             shutdown(fd, SHUT_RDWR);
 }

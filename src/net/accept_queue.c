@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "base/clock.h"
+#include "net/limits.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "wire/frame.h"

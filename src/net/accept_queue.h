@@ -9,9 +9,6 @@
 
 #include "net/secret.h"
 
-#define ACCEPT_QUEUE_MAX        256  /* connections at a time */
-#define ACCEPT_QUEUE_TIMEOUT_MS 3000 /* until the greeting must be complete */
-
 enum accept_queue_mode {
     ACCEPT_QUEUE_PLAIN,     /* members send a hello at once */
     ACCEPT_QUEUE_CHALLENGES /* a member with a secret asks for a nonce first */

@@ -9,7 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define CERTIFICATE_NAME_SIZE  256 /* of a common name in UTF-8, with a NUL */
+#include "net/limits.h"
+
 #define CERTIFICATE_SHOWN_SIZE 84
 
 /* It never changes, so any thread may read it. */

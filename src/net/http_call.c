@@ -6,15 +6,13 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "net/limits.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
 
-#define HTTP_PORT     80
-#define HTTPS_PORT    443
-#define REDIRECTS_MAX 5
-/* including interim responses and chunk sizes */
-#define RAW_MAX (4 * HTTP_HEAD_MAX_BYTES + 4 * HTTP_ANSWER_BODY_MAX)
+#define HTTP_PORT  80
+#define HTTPS_PORT 443
 
 /* A request, the connection for it, and its response. */
 struct transfer {
@@ -166,7 +164,7 @@ static bool redirects(const struct transfer *c)
 /* Returns the last status, or an error. */
 static int exchange_redirected(struct transfer *c)
 {
-    for (unsigned hops = 0; hops <= REDIRECTS_MAX; hops++) {
+    for (unsigned hops = 0; hops <= HTTP_REDIRECTS_MAX; hops++) {
         const int err = exchange_authenticated(c);
 
         if (err != 0)
@@ -201,7 +199,7 @@ int http_call(struct http_call *asked, struct view request, struct bytes *body, 
         .asked = asked,
         .request = request,
         .wait = {.until_ms = asked->until_ms, .wake = -1},
-        .raw.limit = RAW_MAX,
+        .raw.limit = HTTP_ANSWER_RAW_MAX,
         .body = body,
     };
     int status = ERR_INVALID;

@@ -5,10 +5,9 @@
 
 #include "base/text.h"
 #include "net/http_list.h"
+#include "net/limits.h"
 
-#define HEADER_LINES_MAX   64
-#define CONTENT_LENGTH_MAX ((UINT64_C(1) << 53) - 1) /* leaves room for sums */
-#define ASCII_DELETE       0x7f
+#define ASCII_DELETE 0x7f
 
 /* Each begins with a capital, on which find_header relies. */
 static const char *const header_names[HEADERS] = {
@@ -190,7 +189,7 @@ static struct http_fault parse_framing(struct http_head *head, enum http_rules r
         return bad_request("Content-Length and Transfer-Encoding exclude each other");
     if (coding.data != NULL && !text_equals_in_any_case(coding, "chunked"))
         return bad_request("the only transfer coding is chunked, in HTTP/1.1");
-    if (length.data != NULL && !http_parse_number(length, CONTENT_LENGTH_MAX, &head->content_length))
+    if (length.data != NULL && !http_parse_number(length, HTTP_CONTENT_LENGTH_MAX, &head->content_length))
         return bad_request("Content-Length is not a number");
     head->is_chunked = coding.data != NULL;
     return no_fault;
@@ -223,7 +222,7 @@ struct http_fault http_head_parse(struct view text, enum http_rules rules, struc
             break;
         if (line.size == 0)
             return parse_framing(out, rules);
-        if (count > HEADER_LINES_MAX && rules == HTTP_STRICT)
+        if (count > HTTP_HEADER_LINES_MAX && rules == HTTP_STRICT)
             return (struct http_fault){431, "more than 64 header lines"};
         fault = parse_header_line(out, rules, line);
     }

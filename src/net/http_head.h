@@ -11,9 +11,6 @@
 
 #include "base/bytes.h"
 
-/* Room for two keys of which each byte is percent-encoded, and 16 KiB for the rest. */
-#define HTTP_HEAD_MAX_BYTES 40960
-
 /* The headers that raftd reads. It ignores all others. */
 enum http_header {
     HEADER_HOST,

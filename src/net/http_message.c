@@ -8,6 +8,7 @@
 #include "base/chunks.h"
 #include "base/err.h"
 #include "base/text.h"
+#include "net/limits.h"
 
 #define SWITCHING_PROTOCOLS 101
 

@@ -11,9 +11,7 @@
 #include "base/bytes.h"
 #include "net/http_head.h"
 
-#define HTTP_INCOMPLETE      1
-#define HTTP_ANSWER_BODY_MAX 65536
-#define HTTP_REQUEST_MAX     4096 /* with its head */
+#define HTTP_INCOMPLETE 1
 
 /* The views of these two point into the input; size 0: none. */
 struct http_peer_request {

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/checksum.h"
+#include "net/limits.h"
 #include "net/link_private.h"
 #include "net/secret.h"
 #include "net/socket.h"
@@ -18,7 +19,6 @@
 #include "wire/frame.h"
 
 #define BUFFER_GREETING (FRAME_MAC_HEADER_SIZE + FRAME_GREETING_MAX)
-#define BUFFER_MESSAGES 65536
 
 struct link *link_new(void)
 {
@@ -148,7 +148,7 @@ static void reserve(struct link *l, size_t size)
 {
     const size_t have = l->end - l->begin;
     /* A connection that has not been accepted yet may be anyone's, so it gets little memory. */
-    const size_t least = l->accepted ? BUFFER_MESSAGES : BUFFER_GREETING;
+    const size_t least = l->accepted ? LINK_BUFFER_BYTES : BUFFER_GREETING;
     const size_t wanted = MAX(size, least);
     const bool idle = have == 0 && l->drained;
 

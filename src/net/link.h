@@ -37,7 +37,6 @@ uint32_t link_round_trip_us(const struct link *l);
 /* Sends one frame with its payload in parts: at most LINK_PARTS_MAX, and FRAME_PAYLOAD_MAX bytes.
  * The time limit is timeout_ms plus the time for its size at LINK_RATE_MIN. ERR_REFUSED: the other
  * end has sent a refusal meanwhile (*refusal). Any error closes the link. */
-#define LINK_PARTS_MAX 600
 int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
               struct refusal *refusal);
 /* The same in two steps, of which the first does not wait. LINK_UNSENT: the socket did not accept
@@ -56,8 +55,6 @@ void link_refuse(struct link *l, const struct refusal *r, int timeout_ms); /* an
 /* Receives the next frame; *payload is valid until the next call. timeout_ms is for its beginning
  * (< 0: no limit). The rest must come within LINK_FRAME_TIMEOUT_MS plus the time for its size at
  * LINK_RATE_MIN. ERR_CORRUPT, ERR_MALFORMED, ERR_CLOSED, ERR_TIMEOUT; all close the link. */
-#define LINK_FRAME_TIMEOUT_MS 10000
-#define LINK_RATE_MIN         32 /* bytes a millisecond: a slower connection counts as dead */
 int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload);
 
 /* Any thread. The present wait and all later calls end with ERR_CLOSED, until link_reset. */

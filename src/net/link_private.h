@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/checksum.h"
+#include "net/limits.h"
 #include "net/link.h"
 #include "net/secret.h"
 #include "net/socket.h"

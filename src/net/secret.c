@@ -19,8 +19,6 @@
 #include "base/logger.h"
 #include "base/text.h"
 
-#define FILE_MAX 4096
-
 static const char mark[] = TEXT_BYTE_ORDER_MARK;
 
 static _Noreturn void hmac_failed(void)
@@ -62,7 +60,7 @@ static bool is_utf16(const char *text, size_t size)
 }
 
 /* Reads the open file as a text. */
-static int read_text(int fd, const char *path, char text[FILE_MAX], struct why *why)
+static int read_text(int fd, const char *path, char text[SECRET_FILE_MAX_BYTES], struct why *why)
 {
     struct stat stat;
     ssize_t size;
@@ -75,8 +73,8 @@ static int read_text(int fd, const char *path, char text[FILE_MAX], struct why *
     /* The group may read, since Kubernetes and systemd hand a secret over with mode 0440. */
     if ((stat.st_mode & (S_IWGRP | S_IRWXO)) != 0)
         return why_set(why, ERR_PERMISSION, "other users can read or change the secret %s: chmod 600 %s", path, path);
-    size = read(fd, text, FILE_MAX);
-    if (size < 0 || size == FILE_MAX)
+    size = read(fd, text, SECRET_FILE_MAX_BYTES);
+    if (size < 0 || size == SECRET_FILE_MAX_BYTES)
         return why_set(why, size < 0 ? ERR_IO : ERR_INVALID,
                        "the secret %s cannot be read, or is not a text of a few lines", path);
     text[size] = '\0';
@@ -145,7 +143,7 @@ static int take_lines(const char *path, char *text, struct secret *out, struct w
 
 int secret_load(const char *path, struct secret *out, struct why *why)
 {
-    char text[FILE_MAX] = "";
+    char text[SECRET_FILE_MAX_BYTES] = "";
     struct secret found = {.count = 0};
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
     int err = read_text(fd, path, text, why);

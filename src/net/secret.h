@@ -12,11 +12,9 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "net/limits.h"
 
-#define SECRET_KEYS_MAX 4
 #define SECRET_KEY_SIZE 32
-#define SECRET_TEXT_MIN 16 /* characters; shorter secrets can be guessed */
-#define SECRET_TEXT_MAX 256
 #define NONCE_SIZE      16
 #define MAC_SIZE        16 /* half of the output of HMAC-SHA256 [RFC 2104, 5] */
 

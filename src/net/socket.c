@@ -17,13 +17,9 @@
 #include "base/address.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "net/limits.h"
 
-#define BACKLOG            INT_MAX /* net.core.somaxconn: thousands reconnect at once */
-#define KEEPALIVE_IDLE_S   10
-#define KEEPALIVE_PERIOD_S 2
-#define KEEPALIVE_PROBES   3
-#define DRAIN_MS           500 /* limits in time and bytes for reading on before a close */
-#define DRAIN_BYTES        (1u << 20)
+#define BACKLOG INT_MAX /* net.core.somaxconn: thousands reconnect at once */
 
 /* ---- waiting ---- */
 
@@ -68,9 +64,9 @@ static void set_connection_options(int fd)
     set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
     set_option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, SOCKET_UNACKED_MS);
     set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_IDLE_S);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_PERIOD_S);
-    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, KEEPALIVE_PROBES);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, SOCKET_KEEPALIVE_IDLE_S);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, SOCKET_KEEPALIVE_PERIOD_S);
+    set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, SOCKET_KEEPALIVE_PROBES);
 }
 
 /* ---- name resolution ---- */
@@ -375,12 +371,12 @@ void socket_find_peer(int fd, struct socket_peer *out)
 
 void socket_drain(int fd, int wake)
 {
-    const struct socket_wait w = socket_wait_for(DRAIN_MS, wake);
+    const struct socket_wait w = socket_wait_for(SOCKET_DRAIN_MS, wake);
     uint8_t unread[4096];
     size_t total = 0, got = 0;
 
     (void)shutdown(fd, SHUT_WR);
-    while (total < DRAIN_BYTES && socket_read_some(fd, unread, sizeof unread, w, &got) == 0)
+    while (total < SOCKET_DRAIN_BYTES && socket_read_some(fd, unread, sizeof unread, w, &got) == 0)
         total += got;
 }
 

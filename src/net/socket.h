@@ -37,8 +37,6 @@ int socket_accept(int listener, int *fd);
  * ERR_UNREACHABLE, ERR_TIMEOUT, ERR_NO_RESOURCES. */
 int socket_connect(const struct address *to, struct socket_wait w, int *fd);
 
-#define SOCKET_UNACKED_MS 2000
-
 /* Reads what has arrived, at least one byte. ERR_TIMEOUT, ERR_CLOSED, ERR_IO. */
 int socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got);
 /* Writes without waiting. ERR_TIMEOUT: *parts and *count are what is left. */

@@ -14,12 +14,11 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/pem.h"
+#include "net/limits.h"
 #include "net/socket.h"
 #include "net/validity.h"
 
-#define RECORD_SIZE     16384      /* the largest */
-#define READ_AHEAD_SIZE 65536      /* between members, whose large frames have several records */
-#define RECORDS_PER_KEY (1u << 24) /* AES-GCM protects no more [RFC 8446, 5.5] */
+#define RECORD_SIZE 16384 /* the largest */
 
 struct tls {
     SSL *ssl;
@@ -283,7 +282,7 @@ struct tls_context *tls_context_psk(struct tls_psk *psk)
     if (SSL_CTX_set_ciphersuites(ssl, "TLS_AES_128_GCM_SHA256") != 1 || SSL_CTX_set1_groups_list(ssl, x25519) != 1)
         DIE("libssl has no AES-GCM or no X25519: a faulty configuration");
     SSL_CTX_set_num_tickets(ssl, 0);
-    SSL_CTX_set_default_read_buffer_len(ssl, READ_AHEAD_SIZE);
+    SSL_CTX_set_default_read_buffer_len(ssl, TLS_READ_AHEAD_BYTES);
     SSL_CTX_set_app_data(ssl, psk);
     SSL_CTX_set_psk_use_session_callback(ssl, use_psk);
     SSL_CTX_set_psk_find_session_callback(ssl, find_psk);
@@ -406,7 +405,7 @@ int tls_write(struct tls *t, const void *data, size_t size)
     if (result <= 0)
         return result;
     t->written++;
-    if (t->written % RECORDS_PER_KEY == 0)
+    if (t->written % TLS_RECORDS_PER_KEY == 0)
         SSL_key_update(t->ssl, SSL_KEY_UPDATE_NOT_REQUESTED);
     return result;
 }

@@ -2,16 +2,17 @@
  * with --enable-invariants, at each unlock of a server. One fact for each assertion: its text is
  * the error message. */
 #include "raft/core.h"
+#include "raft/limits.h"
 
 static void check_terms(const struct terms *t)
 {
     raft_term before = t->base.term;
 
     assert(t->last >= t->base.index);
-    assert(t->count <= TERMS_MAX);
+    assert(t->count <= RAFT_TERM_RUNS_MAX);
     assert(t->count > 0 || t->last == t->base.index);
     for (unsigned i = 0; i < t->count; i++) {
-        const struct raft_pos *run = &t->runs[(t->head + i) % TERMS_MAX];
+        const struct raft_pos *run = &t->runs[(t->head + i) % RAFT_TERM_RUNS_MAX];
 
         assert(run->index <= t->last);
         if (i == 0) {
@@ -19,7 +20,7 @@ static void check_terms(const struct terms *t)
             assert(run->term >= before);
         } else {
             assert(run->index > t->base.index + 1);
-            assert(run->index > t->runs[(t->head + i - 1) % TERMS_MAX].index);
+            assert(run->index > t->runs[(t->head + i - 1) % RAFT_TERM_RUNS_MAX].index);
             assert(run->term > before);
         }
         before = run->term;
@@ -86,7 +87,7 @@ static void check_configs(const struct raft *r)
 
 static void check_reads(const struct raft *r)
 {
-    assert(r->ready_count <= READY_MAX);
+    assert(r->ready_count <= RAFT_READY_MAX);
     for (unsigned i = 0; i < r->ready_count; i++) {
         const struct ready *b = &r->ready[i];
 
@@ -123,17 +124,17 @@ static void check_peer(const struct raft *r, const struct progress *p)
     assert(p->commit_sent <= r->commit);
     assert(p->snapshot.index == 0 || p->state == RAFT_NEEDS_SNAPSHOT);
     assert(!p->recovering || p->state != RAFT_NEEDS_SNAPSHOT);
-    assert(p->window.count <= WINDOW_MESSAGES_MAX);
+    assert(p->window.count <= RAFT_WINDOW_MESSAGES_MAX);
     for (unsigned i = 0; i < p->window.count; i++) {
-        const struct in_flight *f = &p->window.ring[(p->window.head + i) % WINDOW_MESSAGES_MAX];
+        const struct in_flight *f = &p->window.ring[(p->window.head + i) % RAFT_WINDOW_MESSAGES_MAX];
 
         assert(f->last > p->match);
         bytes += f->bytes;
     }
     assert(p->window.bytes == bytes);
     if (p->window.count > 0) /* the newest one was sent while the window was open */
-        assert(bytes - p->window.ring[(p->window.head + p->window.count - 1) % WINDOW_MESSAGES_MAX].bytes <
-               WINDOW_BYTES_MAX);
+        assert(bytes - p->window.ring[(p->window.head + p->window.count - 1) % RAFT_WINDOW_MESSAGES_MAX].bytes <
+               RAFT_WINDOW_BYTES_MAX);
     if (p->state == RAFT_PROBE)
         assert(p->window.count <= 1);
     if (p->state == RAFT_NEEDS_SNAPSHOT)
@@ -164,8 +165,8 @@ void raft_check(const struct raft *r)
     check_role(r);
     check_configs(r);
     check_reads(r);
-    assert(r->event_count <= EVENTS_MAX);
-    assert(r->peer_count <= PEERS_MAX);
+    assert(r->event_count <= RAFT_EVENTS_MAX);
+    assert(r->peer_count <= RAFT_PEERS_MAX);
     for (unsigned i = 0; i < r->peer_count; i++) {
         check_peer(r, &r->peers[i]);
         members += r->peers[i].member;

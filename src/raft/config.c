@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "raft/core.h"
+#include "raft/limits.h"
 
 const struct raft_member *config_find(const struct raft_config *c, raft_id id)
 {
@@ -145,8 +146,8 @@ struct progress *progress_find(struct raft *r, raft_id id)
     return (struct progress *)(uintptr_t)progress_look(r, id);
 }
 
-/* A full table has at least PEERS_MAX - RAFT_MEMBERS_MAX non-members, so one slot can always be
- * reused. */
+/* A full table has at least RAFT_PEERS_MAX - RAFT_MEMBERS_MAX non-members, so one slot can always
+ * be reused. */
 static struct progress *peer_to_forget(struct raft *r)
 {
     struct progress *oldest = NULL;
@@ -168,7 +169,7 @@ struct progress *progress_slot(struct raft *r, raft_id id)
     assert(id != 0);
     assert(id != r->self);
     if (p == NULL) {
-        if (r->peer_count < PEERS_MAX)
+        if (r->peer_count < RAFT_PEERS_MAX)
             p = &r->peers[r->peer_count++];
         else
             p = peer_to_forget(r);
@@ -187,7 +188,7 @@ static void peer_leaves(struct raft *r, struct progress *p)
     if (r->role != RAFT_LEADER)
         return;
     p->removed_at = r->latest.index;
-    p->removed_until = r->now + REMOVED_TIMEOUTS * r->election_ms;
+    p->removed_until = r->now + RAFT_REMOVED_TIMEOUTS * r->election_ms;
     p->read_ticket = 0;
     if (r->transfer_to == p->id)
         r->transfer_to = 0;

@@ -49,7 +49,7 @@ void timer_in_turn(struct raft *r, raft_time first, raft_id loser)
 
     for (unsigned i = 0; i < c->count; i++)
         if (has_earlier_turn(r, &c->members[i], loser))
-            at += 1 + r->election_ms / TURN_PART;
+            at += 1 + r->election_ms / RAFT_TURN_PART;
     r->election_at = least(r->election_at, at);
 }
 
@@ -142,9 +142,9 @@ void raft_start(struct raft *r, raft_time now, raft_index last, raft_index appli
 /* A full ring loses its oldest event. */
 static void push_event(struct raft *r, struct raft_event e)
 {
-    r->events[(r->event_head + r->event_count) % EVENTS_MAX] = e;
-    if (r->event_count == EVENTS_MAX)
-        r->event_head = (r->event_head + 1) % EVENTS_MAX;
+    r->events[(r->event_head + r->event_count) % RAFT_EVENTS_MAX] = e;
+    if (r->event_count == RAFT_EVENTS_MAX)
+        r->event_head = (r->event_head + 1) % RAFT_EVENTS_MAX;
     else
         r->event_count++;
 }
@@ -164,7 +164,7 @@ bool raft_next_event(struct raft *r, struct raft_event *e)
     if (r->event_count == 0)
         return false;
     *e = r->events[r->event_head];
-    r->event_head = (r->event_head + 1) % EVENTS_MAX;
+    r->event_head = (r->event_head + 1) % RAFT_EVENTS_MAX;
     r->event_count--;
     return true;
 }

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "raft/input.h"
+#include "raft/limits.h"
 #include "raft/raft.h"
 
 #ifdef NDEBUG
@@ -21,30 +22,6 @@
 #define MUTANT(name) false
 #endif
 
-#define TERMS_MAX 1024 /* runs of entries of the same term */
-/* Members, and non-members that must get a reply. */
-#define PEERS_MAX           (2 * RAFT_MEMBERS_MAX)
-#define WINDOW_MESSAGES_MAX 64 /* appends in flight to one peer */
-/* Bytes of entries in flight to one peer; one message may exceed it. */
-#define WINDOW_BYTES_MAX     (4U << 20)
-#define EVENTS_MAX           64
-#define READY_MAX            16 /* batches of confirmed reads with different indexes */
-#define THRIFTY_MS           5  /* between appends to a voter that a quorum does not need */
-#define THRIFTY_BUSY_MS      10 /* the same while the other voters get large batches: */
-#define THRIFTY_BUSY_ENTRIES 8  /* of at least so many entries */
-/* A commit index without entries is delayed so long, for entries to join it. */
-#define COMMIT_DELAY_MS 2
-#define HANG_TIMEOUTS   3 /* election timeouts after which a disk write counts as hung */
-/* After the leader's process has ended, each voter's turn lasts election_ms / TURN_PART. */
-#define TURN_PART        20
-#define REMOVED_TIMEOUTS 4 /* election timeouts during which a removed member gets appends */
-
-/* Entries that log compaction keeps although the store has them (store.c, log_begin). */
-#define KEEP_TAIL       32    /* entries; a peer that is slightly behind needs no snapshot */
-#define KEEP_BEHIND_MAX 65536 /* entries kept for a slow peer that answers */
-/* Election timeouts that entries are kept for a silent receiver of a snapshot. */
-#define SNAPSHOT_TIMEOUTS 100
-
 /* ---- terms.c: the log as the core knows it ---- */
 
 /* Entries base.index + 1 .. last. A run is a sequence of entries of one term, stored as the
@@ -54,7 +31,7 @@ struct terms {
     struct raft_pos base;
     raft_index last;
     unsigned head, count;
-    struct raft_pos runs[TERMS_MAX];
+    struct raft_pos runs[RAFT_TERM_RUNS_MAX];
 };
 
 void terms_reset(struct terms *t, struct raft_pos base);
@@ -83,7 +60,7 @@ struct in_flight {
 struct window {
     unsigned head, count;
     uint64_t bytes;
-    struct in_flight ring[WINDOW_MESSAGES_MAX];
+    struct in_flight ring[RAFT_WINDOW_MESSAGES_MAX];
 };
 
 /* The state of another server as this member knows it, and the messages that it must get. Each kind
@@ -217,8 +194,8 @@ struct raft {
     uint64_t confirmed; /* leader: the newest ticket that a quorum has returned */
     uint64_t lost;      /* tickets up to here are lost, unless they are ready */
     unsigned ready_count;
-    struct ready ready[READY_MAX]; /* oldest first */
-    uint64_t expire_ticket;        /* tickets up to here are lost if they still wait at expire_at */
+    struct ready ready[RAFT_READY_MAX]; /* oldest first */
+    uint64_t expire_ticket;             /* tickets up to here are lost if they wait at expire_at */
     raft_time expire_at;
     uint64_t asked; /* follower: the ticket of the ReadIndex request in flight */
     raft_time ask_at;
@@ -226,10 +203,10 @@ struct raft {
     bool busy; /* leader: the voters that its quorum needs get large batches */
     bool late; /* leader: its own disk is slower than their responses */
     unsigned peer_count;
-    struct progress peers[PEERS_MAX];
+    struct progress peers[RAFT_PEERS_MAX];
 
     unsigned event_head, event_count;
-    struct raft_event events[EVENTS_MAX];
+    struct raft_event events[RAFT_EVENTS_MAX];
     unsigned tries; /* elections since there was a leader: limits events only */
 
     raft_tap *tap; /* NULL: none */

@@ -1,6 +1,7 @@
 /* disk.c -- what the writer has to make durable next, and what follows when it has (D1 to D4 in
  * raft.h) [thesis 3.8]. */
 #include "raft/core.h"
+#include "raft/limits.h"
 
 bool hard_state_saved(const struct raft *r)
 {
@@ -9,7 +10,7 @@ bool hard_state_saved(const struct raft *r)
 
 bool disk_hangs(const struct raft *r)
 {
-    return r->write_in_flight && r->now >= r->write_since + HANG_TIMEOUTS * r->election_ms;
+    return r->write_in_flight && r->now >= r->write_since + RAFT_HANG_TIMEOUTS * r->election_ms;
 }
 
 bool raft_is_saved(const struct raft *r)

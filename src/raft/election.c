@@ -5,6 +5,7 @@
  * A pre-vote changes no state on disk: a member that cannot win raises no term and disturbs no
  * leader. */
 #include "raft/core.h"
+#include "raft/limits.h"
 
 /* ---- the candidate begins ---- */
 
@@ -247,7 +248,7 @@ void election_answered(struct raft *r, const struct raft_message *m)
         p->refused = true;
         /* Split votes: if no other candidate announces soon that it has won, none has. */
         if (r->role == RAFT_CANDIDATE && !may_win(r))
-            timer_in_turn(r, r->now + r->election_ms / TURN_PART, 0);
+            timer_in_turn(r, r->now + r->election_ms / RAFT_TURN_PART, 0);
         return;
     }
     if (m->term != term_asked_for(r))

@@ -1,8 +1,6 @@
 /* follower.c -- the follower: takes the leader's entries, and acknowledges what is durable. */
 #include "raft/core.h"
-
-/* No log gets so long, and no sum of a lower index and a count overflows. */
-#define INDEX_MAX (UINT64_MAX / 2)
+#include "raft/limits.h"
 
 /* `from` leads the current term: follow it. False: another leader of this term is known, which is
  * impossible. */
@@ -84,7 +82,7 @@ static bool is_valid(const struct raft_message *m)
 {
     raft_term term = m->append.prev.term;
 
-    if (m->append.count > RAFT_APPEND_MAX || m->append.prev.index > INDEX_MAX || term > m->term)
+    if (m->append.count > RAFT_APPEND_MAX || m->append.prev.index > RAFT_INDEX_MAX || term > m->term)
         return false;
     for (unsigned i = 0; i < m->append.count; i++) {
         const struct raft_head *h = &m->append.heads[i];

@@ -78,10 +78,8 @@ void raft_listen(struct raft *r, raft_tap *tap, void *context);
 void raft_repeat(struct raft *r, const struct raft_input *in);
 
 /* The state as numbers: all that decides the future behaviour, so neither the tap nor the
- * events. */
-#define RAFT_STATE_MAX 8192
-
-/* Fills out[RAFT_STATE_MAX] and returns how many there are. names[i] (`names` may be NULL) is the
+ * events.
+ * Fills out[RAFT_STATE_MAX] and returns how many there are. names[i] (`names` may be NULL) is the
  * field of out[i]. */
 size_t raft_save(const struct raft *r, uint64_t *out, const char **names);
 /* Sets the state of r, which is new from raft_new. False: the numbers are invalid; r can then only

@@ -1,5 +1,6 @@
 /* leader.c -- the leader: proposals, commit, checking its quorum, leadership transfer. */
 #include "raft/core.h"
+#include "raft/limits.h"
 
 void leader_begin(struct raft *r)
 {
@@ -193,7 +194,7 @@ static raft_time disk_hangs_at(const struct raft *r)
 {
     if (!r->write_in_flight || !has_other_voters(r))
         return RAFT_NEVER;
-    return r->write_since + HANG_TIMEOUTS * r->election_ms;
+    return r->write_since + RAFT_HANG_TIMEOUTS * r->election_ms;
 }
 
 raft_time leader_due(const struct raft *r)

@@ -9,12 +9,13 @@
  * Every append, also an empty one, names the entry before `next`. So a peer that lost an append
  * refuses the next heartbeat: this is how losses are detected. */
 #include "raft/core.h"
+#include "raft/limits.h"
 
 /* ---- the window of appends in flight ---- */
 
 static bool window_open(const struct window *w)
 {
-    return w->count < WINDOW_MESSAGES_MAX && w->bytes < WINDOW_BYTES_MAX;
+    return w->count < RAFT_WINDOW_MESSAGES_MAX && w->bytes < RAFT_WINDOW_BYTES_MAX;
 }
 
 static void window_clear(struct window *w)
@@ -27,13 +28,13 @@ static void window_clear(struct window *w)
 static void window_push(struct window *w, raft_index last, uint32_t bytes)
 {
     /* A retry when the window is full joins its newest message. */
-    if (w->count == WINDOW_MESSAGES_MAX) {
-        struct in_flight *newest = &w->ring[(w->head + w->count - 1) % WINDOW_MESSAGES_MAX];
+    if (w->count == RAFT_WINDOW_MESSAGES_MAX) {
+        struct in_flight *newest = &w->ring[(w->head + w->count - 1) % RAFT_WINDOW_MESSAGES_MAX];
 
         newest->last = most(newest->last, last);
         return;
     }
-    w->ring[(w->head + w->count) % WINDOW_MESSAGES_MAX] = (struct in_flight){.last = last, .bytes = bytes};
+    w->ring[(w->head + w->count) % RAFT_WINDOW_MESSAGES_MAX] = (struct in_flight){.last = last, .bytes = bytes};
     w->count++;
     w->bytes += bytes;
 }
@@ -42,7 +43,7 @@ static void window_pop(struct window *w, raft_index acked)
 {
     while (w->count > 0 && w->ring[w->head].last <= acked) {
         w->bytes -= w->ring[w->head].bytes;
-        w->head = (w->head + 1) % WINDOW_MESSAGES_MAX;
+        w->head = (w->head + 1) % RAFT_WINDOW_MESSAGES_MAX;
         w->count--;
     }
 }
@@ -244,7 +245,7 @@ bool progress_sending(struct raft *r, struct progress *p, const struct raft_mess
     if (p->state == RAFT_NEEDS_SNAPSHOT && m->append.count > 0)
         return false;
     p->append_at = r->now + r->heartbeat_ms;
-    p->commit_at = r->now + COMMIT_DELAY_MS;
+    p->commit_at = r->now + RAFT_COMMIT_DELAY_MS;
     p->commit_sent = most(p->commit_sent, least(m->append.commit, last));
     p->round_sent = most(p->round_sent, m->append.round);
     if (p->state == RAFT_PROBE) {

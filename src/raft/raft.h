@@ -30,22 +30,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "raft/limits.h"
+
 typedef uint64_t raft_index; /* 1-based; 0 is before the first entry */
 typedef uint64_t raft_term;
 typedef uint64_t raft_id;   /* never reused, below 2^53; 0: none */
 typedef uint64_t raft_time; /* milliseconds on the caller's monotonic clock */
 
-#define RAFT_NEVER       UINT64_MAX
-#define RAFT_MEMBERS_MAX 16  /* voters and learners together */
-#define RAFT_APPEND_MAX  512 /* entries in one append message */
-/* A message whose term is further ahead is ignored. */
-#define RAFT_TERM_JUMP_MAX ((raft_term)1 << 32)
-/* A leader takes so many entries past its commit index, a follower past its durable index; then
- * they refuse more. */
-#define RAFT_UNFINISHED_MAX 8192
-/* A leap (raft_leaped) passes at least so many indexes. A log cannot have half as many uncommitted
- * entries, so voters tell by its length that a log has leaped. */
-#define RAFT_LEAP_MIN ((raft_index)4 * RAFT_UNFINISHED_MAX)
+#define RAFT_NEVER UINT64_MAX
 
 struct raft; /* opaque; one allocation, in raft_new */
 

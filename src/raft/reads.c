@@ -15,6 +15,7 @@
  * Appends that are due anyway carry the newest ticket; an append only for reads is sent when no
  * round is in flight. */
 #include "raft/core.h"
+#include "raft/limits.h"
 
 static uint64_t ready_until(const struct raft *r)
 {
@@ -75,7 +76,7 @@ static void ready(struct raft *r, uint64_t until, raft_index index)
         struct ready *newest = &r->ready[r->ready_count - 1];
 
         batch.index = most(index, newest->index);
-        if (r->ready_count == READY_MAX || continues(&batch, newest)) {
+        if (r->ready_count == RAFT_READY_MAX || continues(&batch, newest)) {
             newest->until = until;
             newest->index = batch.index;
             return;

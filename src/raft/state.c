@@ -6,6 +6,7 @@
  * on, so that equal members give equal numbers. */
 #include "raft/core.h"
 #include "raft/field.h"
+#include "raft/limits.h"
 
 #define R(f)         FIELD(raft, f)
 #define P(f)         FIELD(progress, f)
@@ -25,7 +26,7 @@ static const struct raft_field changing_fields[] =
            R(committed.index), R(latest.index), R(transfer_to), R(transfer_by), R(ticket), R(round), R(confirmed),
            R(lost), R(expire_ticket), R(expire_at), R(asked), R(ask_at));
 static const struct raft_field count_fields[] =
-    FIELDS(FIELD_UP_TO(raft, ready_count, READY_MAX), FIELD_UP_TO(raft, peer_count, PEERS_MAX));
+    FIELDS(FIELD_UP_TO(raft, ready_count, RAFT_READY_MAX), FIELD_UP_TO(raft, peer_count, RAFT_PEERS_MAX));
 
 static const struct raft_field peer_fields[] =
     FIELDS(P(id), P(member), P(used), P(not_before), P(voted.pending), P(voted.pre), P(voted.granted), P(voted.term),
@@ -40,22 +41,22 @@ static const struct raft_field question_fields[] = FIELDS(P(question), P(forgot)
 
 static const struct raft_field config_fields[] = FIELDS(FIELD_UP_TO(raft_config, count, RAFT_MEMBERS_MAX));
 static const struct raft_field member_fields[] = FIELDS(FIELD(raft_member, id), FIELD(raft_member, role));
-static const struct raft_field terms_fields[] = FIELDS(FIELD_UP_TO(terms, count, TERMS_MAX));
+static const struct raft_field terms_fields[] = FIELDS(FIELD_UP_TO(terms, count, RAFT_TERM_RUNS_MAX));
 static const struct raft_field run_fields[] = FIELDS(FIELD(raft_pos, index), FIELD(raft_pos, term));
 static const struct raft_field ready_fields[] = FIELDS(FIELD(ready, after), FIELD(ready, until), FIELD(ready, index));
 static const struct raft_field window_fields[] =
-    FIELDS(FIELD_UP_TO(window, count, WINDOW_MESSAGES_MAX), FIELD(window, bytes));
+    FIELDS(FIELD_UP_TO(window, count, RAFT_WINDOW_MESSAGES_MAX), FIELD(window, bytes));
 static const struct raft_field flight_fields[] = FIELDS(FIELD(in_flight, last), FIELD(in_flight, bytes));
 
 /* How many numbers each part of the state has at most. */
 #define OWN_NUMBERS    (COUNT(constant_fields) + COUNT(changing_fields) + COUNT(count_fields))
 #define CONFIG_NUMBERS (COUNT(config_fields) + RAFT_MEMBERS_MAX * COUNT(member_fields))
-#define TERMS_NUMBERS  (COUNT(terms_fields) + TERMS_MAX * COUNT(run_fields))
-#define READS_NUMBERS  (READY_MAX * COUNT(ready_fields))
-#define WINDOW_NUMBERS (COUNT(window_fields) + WINDOW_MESSAGES_MAX * COUNT(flight_fields))
+#define TERMS_NUMBERS  (COUNT(terms_fields) + RAFT_TERM_RUNS_MAX * COUNT(run_fields))
+#define READS_NUMBERS  (RAFT_READY_MAX * COUNT(ready_fields))
+#define WINDOW_NUMBERS (COUNT(window_fields) + RAFT_WINDOW_MESSAGES_MAX * COUNT(flight_fields))
 #define PEER_NUMBERS   (COUNT(peer_fields) + WINDOW_NUMBERS + COUNT(question_fields))
 
-_Static_assert(OWN_NUMBERS + 2 * CONFIG_NUMBERS + TERMS_NUMBERS + READS_NUMBERS + PEERS_MAX * PEER_NUMBERS <=
+_Static_assert(OWN_NUMBERS + 2 * CONFIG_NUMBERS + TERMS_NUMBERS + READS_NUMBERS + RAFT_PEERS_MAX * PEER_NUMBERS <=
                    RAFT_STATE_MAX,
                "RAFT_STATE_MAX holds the state of any member");
 
@@ -120,7 +121,7 @@ static void walk(struct row *w, struct raft *r)
     walk_config(w, &r->latest.config);
     walk_fields(w, &r->terms, terms_fields);
     for (unsigned i = 0; i < r->terms.count; i++)
-        walk_fields(w, &r->terms.runs[(r->terms.head + i) % TERMS_MAX], run_fields);
+        walk_fields(w, &r->terms.runs[(r->terms.head + i) % RAFT_TERM_RUNS_MAX], run_fields);
     for (unsigned i = 0; i < r->ready_count; i++)
         walk_fields(w, &r->ready[i], ready_fields);
     for (unsigned n = 0; n < r->peer_count; n++) {
@@ -129,7 +130,7 @@ static void walk(struct row *w, struct raft *r)
         walk_fields(w, p, peer_fields);
         walk_fields(w, &p->window, window_fields);
         for (unsigned i = 0; i < p->window.count; i++)
-            walk_fields(w, &p->window.ring[(p->window.head + i) % WINDOW_MESSAGES_MAX], flight_fields);
+            walk_fields(w, &p->window.ring[(p->window.head + i) % RAFT_WINDOW_MESSAGES_MAX], flight_fields);
     }
     if (!has_questions(w, r))
         return;
@@ -150,7 +151,7 @@ bool raft_load(struct raft *r, const uint64_t *in, size_t count)
     struct row w = {.in = in, .end = in + count};
 
     r->terms.head = 0;
-    for (unsigned i = 0; i < PEERS_MAX; i++) {
+    for (unsigned i = 0; i < RAFT_PEERS_MAX; i++) {
         r->peers[i].window.head = 0;
         r->peers[i].question = 0;
         r->peers[i].forgot = false;

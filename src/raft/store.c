@@ -1,6 +1,7 @@
 /* store.c -- the store as the core knows it: which entries it applies, a snapshot that replaces it,
  * a leap, and the compaction of the log that it allows. */
 #include "raft/core.h"
+#include "raft/limits.h"
 
 /* ---- applying entries ---- */
 
@@ -133,18 +134,18 @@ static uint64_t entries_kept_for(const struct raft *r, const struct progress *p,
     if (p->snapshot.index != 0 || p->recovering) {
         const raft_time silent_ms = r->now - most(p->heard, p->since);
 
-        return silent_ms < SNAPSHOT_TIMEOUTS * r->election_ms ? keep_max : 0;
+        return silent_ms < RAFT_SNAPSHOT_TIMEOUTS * r->election_ms ? keep_max : 0;
     }
     if (p->state == RAFT_NEEDS_SNAPSHOT || !leader_heard(r, p))
         return 0;
-    return least(keep_max, KEEP_BEHIND_MAX);
+    return least(keep_max, RAFT_KEEP_BEHIND_MAX);
 }
 
 /* The first entry to keep: after what the store has on disk, but early enough that a peer which is
  * slightly behind or receives a snapshot needs no other one. */
 static raft_index log_begin(const struct raft *r, uint64_t keep_max)
 {
-    const uint64_t tail = least(KEEP_TAIL, keep_max);
+    const uint64_t tail = least(RAFT_KEEP_TAIL, keep_max);
     raft_index from = r->store_durable + 1 > tail ? r->store_durable + 1 - tail : 1;
 
     if (r->role != RAFT_LEADER)

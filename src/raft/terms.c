@@ -1,10 +1,11 @@
 /* terms.c -- the log as a short list of runs of one term: index -> term by binary search. Terms
  * never decrease along a log, so the first position of a run is enough [paper 5.3]. */
 #include "raft/core.h"
+#include "raft/limits.h"
 
 static const struct raft_pos *run_at(const struct terms *t, unsigned i)
 {
-    return &t->runs[(t->head + i) % TERMS_MAX];
+    return &t->runs[(t->head + i) % RAFT_TERM_RUNS_MAX];
 }
 
 void terms_reset(struct terms *t, struct raft_pos base)
@@ -55,7 +56,7 @@ bool terms_match(const struct terms *t, struct raft_pos pos)
 
 bool terms_full(const struct terms *t, raft_term term)
 {
-    return t->count == TERMS_MAX && run_at(t, t->count - 1)->term != term;
+    return t->count == RAFT_TERM_RUNS_MAX && run_at(t, t->count - 1)->term != term;
 }
 
 raft_index terms_oldest_run_last(const struct terms *t)
@@ -75,7 +76,7 @@ void terms_append(struct terms *t, raft_term term)
     assert(term >= terms_last(t).term);
     t->last++;
     if (t->count == 0 || run_at(t, t->count - 1)->term != term) {
-        t->runs[(t->head + t->count) % TERMS_MAX] = (struct raft_pos){.index = t->last, .term = term};
+        t->runs[(t->head + t->count) % RAFT_TERM_RUNS_MAX] = (struct raft_pos){.index = t->last, .term = term};
         t->count++;
     }
 }
@@ -101,7 +102,7 @@ void terms_forget(struct terms *t, raft_index index)
     if (index == t->last)
         t->count = 0; /* the next entry may begin a term */
     while (t->count > 1 && run_at(t, 1)->index <= index + 1) {
-        t->head = (t->head + 1) % TERMS_MAX;
+        t->head = (t->head + 1) % RAFT_TERM_RUNS_MAX;
         t->count--;
     }
 }

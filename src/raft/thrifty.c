@@ -14,6 +14,7 @@
  * This changes when messages are sent, never which acknowledgements count. ("Thrifty" is the word
  * of the papers on EPaxos and its successors.) */
 #include "raft/core.h"
+#include "raft/limits.h"
 
 /* A learner is always thrifty: no quorum needs it. */
 static bool is_needed(const struct raft *r, const struct progress *p)
@@ -24,7 +25,7 @@ static bool is_needed(const struct raft *r, const struct progress *p)
 /* The leader's own disk write, in flight or the last one, is slow. */
 static bool takes_long(const struct raft *r)
 {
-    return r->now > r->write_since + COMMIT_DELAY_MS;
+    return r->now > r->write_since + RAFT_COMMIT_DELAY_MS;
 }
 
 /* How many other voters the quorum needs: one more if the leader's own disk is slow. */

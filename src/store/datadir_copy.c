@@ -10,13 +10,12 @@
 #include "store/datadir.h"
 #include "store/datadir_private.h"
 #include "store/disk/file.h"
+#include "store/limits.h"
 #include "store/lmdb/env.h"
-
-#define COPY_BLOCK (64u << 10)
 
 static int copy_file(const char *from, const char *to, struct why *why)
 {
-    static char block[COPY_BLOCK];
+    static char block[DATADIR_COPY_BYTES];
     const int in = open(from, O_RDONLY | O_CLOEXEC);
     const char *failed = "write";
     uint64_t at = 0;

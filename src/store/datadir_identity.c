@@ -12,17 +12,17 @@
 #include "store/datadir.h"
 #include "store/datadir_private.h"
 #include "store/disk/file.h"
+#include "store/limits.h"
 #include "wire/members.h"
 
-#define IDENTITY_MAX  4096u
 #define CHECKSUM_LINE 26 /* bytes */
 
 /* The file "raftd" has lines of key=value. The first is "format=N", the last "checksum=" and 16
  * hexadecimal digits over all bytes before it. "wipe=1" means that log and store are to be removed;
  * the next open finishes that. Lines that a release does not know follow those that it does. */
-static size_t print_fields(char text[IDENTITY_MAX], const struct identity *i, bool wipe)
+static size_t print_fields(char text[DATADIR_IDENTITY_MAX], const struct identity *i, bool wipe)
 {
-    return (size_t)snprintf(text, IDENTITY_MAX,
+    return (size_t)snprintf(text, DATADIR_IDENTITY_MAX,
                             "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64
                             "\nremoved=%d\nwipe=%d\n%s%s",
                             DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe,
@@ -47,7 +47,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
 {
     struct identity *i = &d->identity;
     const char *name = after(text, "\nname=");
-    char expected[IDENTITY_MAX] = "";
+    char expected[DATADIR_IDENTITY_MAX] = "";
     size_t printed;
 
     i->cluster = strtoull(after(text, "\ncluster="), NULL, 10);
@@ -69,7 +69,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
 int datadir_read_identity(struct datadir *d, struct why *why)
 {
     const char *file = d->paths[DATADIR_IDENTITY];
-    char text[IDENTITY_MAX] = "", end;
+    char text[DATADIR_IDENTITY_MAX] = "", end;
     const int size = file_load(file, text, sizeof text - 1);
     uint64_t format;
 
@@ -92,7 +92,7 @@ int datadir_write_identity(struct datadir *d, const struct identity *identity, e
 {
     const bool wipe = fate == DATA_IS_WIPED;
     const char *fresh = d->paths[DATADIR_IDENTITY_FRESH];
-    char text[IDENTITY_MAX];
+    char text[DATADIR_IDENTITY_MAX];
     const size_t size = print_fields(text, identity, wipe);
     int err;
 

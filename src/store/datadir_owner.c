@@ -14,9 +14,9 @@
 #include "store/datadir.h"
 #include "store/datadir_private.h"
 #include "store/disk/file.h"
+#include "store/limits.h"
 
-#define ROOT      0
-#define DEPTH_MAX 3 /* as in recover-TIME/log/journal */
+#define ROOT 0
 
 static bool may_be_given(const struct stat *file)
 {
@@ -39,7 +39,7 @@ static int give_open_file(int fd, const struct stat *top, unsigned depth)
         if (fchown(fd, top->st_uid, top->st_gid) != 0 || fsync(fd) != 0)
             return err_from_errno(errno);
     }
-    if (S_ISDIR(file.st_mode) && depth < DEPTH_MAX)
+    if (S_ISDIR(file.st_mode) && depth < DATADIR_DEPTH_MAX)
         return give_contents(fd, top, depth + 1);
     return 0;
 }

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
+#include "store/limits.h"
 #include "store/lmdb/env.h"
 #include "store/log/log_journal.h"
 #include "store/log/log_state.h"
@@ -18,21 +19,17 @@
 #include "wire/members.h"
 #include "wire/record.h"
 
-#define READERS 2u
-/* So many faults of a file are listed: more would tell an operator nothing. */
-#define FAULTS_MAX 100u
-
 void verify_fault(struct verify *v, const char *format, ...)
 {
     char line[400];
     va_list args;
 
-    if (v->faults++ > FAULTS_MAX)
+    if (v->faults++ > VERIFY_FAULTS_MAX)
         return;
     va_start(args, format);
     vsnprintf(line, sizeof line, format, args);
     va_end(args);
-    v->on_fault(v->context, v->faults > FAULTS_MAX ? "there are more faults, which are not listed" : line);
+    v->on_fault(v->context, v->faults > VERIFY_FAULTS_MAX ? "there are more faults, which are not listed" : line);
 }
 
 /* The state of a walk through the store or the log. */
@@ -56,7 +53,7 @@ static bool open_env(struct walk *w, const char *path, struct env_options o)
     int err;
 
     o.flags |= MDB_RDONLY | MDB_NOLOCK; /* the caller makes sure that nothing writes */
-    o.readers = READERS;
+    o.readers = VERIFY_READERS;
     err = env_open(path, &o, &w->env, &why);
     if (err == 0) {
         err = env_read_begin(w->env, &w->r);

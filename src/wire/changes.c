@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "wire/limits.h"
 
 /* A change is these numbers, with seven bits in a byte, then the key, the previous value, and a
  * value that its entry does not have. The list never leaves the process. */
@@ -201,9 +202,6 @@ void changes_find_value(struct key_change *change, const struct entry *e)
 
 /* ---- the search for some keys ---- */
 
-#define RUN_CHANGES      16384u /* sorting so many takes a few milliseconds */
-#define PASSES_UNINDEXED 4u     /* over the whole list; they cost about as much as the index */
-
 struct keyed_offset {
     struct view key;
     uint32_t offset;
@@ -219,12 +217,12 @@ static int compare_keys(const void *first, const void *second)
 
 static void index_next_run(struct changes *c)
 {
-    struct keyed_offset *run = xmalloc(RUN_CHANGES * sizeof *run);
+    struct keyed_offset *run = xmalloc(CHANGES_INDEX_RUN * sizeof *run);
     struct changes_search *search = &c->search;
     size_t count = 0;
 
     CHECK(c->list.size <= UINT32_MAX);
-    while (count < RUN_CHANGES && search->indexed_bytes < c->list.size) {
+    while (count < CHANGES_INDEX_RUN && search->indexed_bytes < c->list.size) {
         const uint32_t offset = (uint32_t)search->indexed_bytes;
         struct key_change change;
 
@@ -281,8 +279,8 @@ static size_t search_index(const struct changes *c, size_t from, const struct ke
     const size_t count = c->search.index.size / sizeof *offsets;
     size_t found = c->search.indexed_bytes;
 
-    for (size_t begin = 0; begin < count && found == c->search.indexed_bytes; begin += RUN_CHANGES) {
-        const size_t end = MIN(begin + RUN_CHANGES, count);
+    for (size_t begin = 0; begin < count && found == c->search.indexed_bytes; begin += CHANGES_INDEX_RUN) {
+        const size_t end = MIN(begin + CHANGES_INDEX_RUN, count);
         struct run matches;
 
         if (end < count && offsets[end] <= from) /* a later run begins before `from` */
@@ -301,7 +299,7 @@ size_t changes_skip(struct changes *c, size_t begin, size_t end, const struct ke
     CHECK(begin <= end);
     CHECK(end <= c->list.size);
     c->search.skipped_bytes += end - begin;
-    if (c->search.skipped_bytes < PASSES_UNINDEXED * (uint64_t)c->list.size)
+    if (c->search.skipped_bytes < CHANGES_PASSES_UNINDEXED * (uint64_t)c->list.size)
         return end;
     if (c->search.indexed_bytes <= end)
         index_next_run(c);

@@ -15,9 +15,6 @@
 #include "wire/entry.h"
 #include "wire/record.h"
 
-#define CHANGES_BYTES_MAX   (32u << 20)
-#define CHANGES_OUTPUTS_MAX (64u << 20) /* they are copied under the lock */
-
 enum key_event { KEY_SET, KEY_DELETED, KEY_EXPIRED };
 
 struct key_change {

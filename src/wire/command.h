@@ -14,12 +14,11 @@
 #include "raft/raft.h"
 #include "wire/entry.h"
 #include "wire/history.h"
+#include "wire/limits.h"
 #include "wire/metadata.h"
 #include "wire/record.h"
 
 #define COMMAND_FORMAT_NEWEST FORMAT_LEAPS /* of the store */
-/* A result tells of so many comparisons whether they held. */
-#define COMMAND_COMPARES_TOLD 128u
 
 enum command_op {
     COMMAND_SET = 1,
@@ -168,7 +167,6 @@ int command_verify(struct view payload);
 
 #define COMMAND_PART_OVERHEAD     6u                                  /* before a record's key */
 #define COMMAND_PART_OVERHEAD_MAX (COMMAND_PART_OVERHEAD + 17u + 16u) /* all but key and value */
-#define COMMAND_PART_MAX          (ENTRY_PAYLOAD_MAX - (64u << 10))   /* bytes of all records */
 /* Appends key, value, lease and time to live to the value of a RESTORE_PART or a SET_MANY, and
  * takes the first record from it (*rest moves on). ERR_MALFORMED. */
 void command_part_append(struct bytes *out, const struct record *r);

@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "wire/content.h"
 #include "wire/entry.h"
+#include "wire/limits.h"
 #include "wire/old_lease.h"
 #include "wire/reader.h"
 

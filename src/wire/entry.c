@@ -8,6 +8,7 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/limits.h"
 
 /* Offsets of the header fields (entry.h). */
 enum { AT_CHECKSUM = 0, AT_INDEX = 8, AT_TERM = 16, AT_SIZE = 24, AT_TYPE = 28, AT_RESERVED = 29 };

@@ -24,9 +24,7 @@
 #include "raft/raft.h"
 
 #define ENTRY_HEADER_SIZE 32
-#define ENTRY_PAYLOAD_MAX (64u << 20)
 /* Decoders reject larger indexes and terms, so additions cannot overflow. */
-#define ENTRY_POSITION_LIMIT (UINT64_C(1) << 62)
 void entry_position_walk(struct codec *c, uint64_t *index_or_term); /* encodes or decodes one */
 
 struct entry {

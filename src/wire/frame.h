@@ -25,15 +25,12 @@
 #include "base/bytes.h"
 #include "base/text.h"
 #include "raft/raft.h"
+#include "wire/limits.h"
 #include "wire/members.h"
 
-#define FRAME_HEADER_SIZE     24
-#define FRAME_FIELDS_SIZE     16 /* the part of the header that checksum or MAC cover */
-#define FRAME_MAC_HEADER_SIZE 32 /* a header that ends with a MAC */
-/* The largest entry and the fixed part of its message. */
-#define FRAME_PAYLOAD_MAX (66u << 20)
-/* Limit before the handshake: unknown peers cannot cause large allocations. */
-#define FRAME_GREETING_MAX        4096
+#define FRAME_HEADER_SIZE         24
+#define FRAME_FIELDS_SIZE         16 /* the part of the header that checksum or MAC cover */
+#define FRAME_MAC_HEADER_SIZE     32 /* a header that ends with a MAC */
 #define PROTOCOL_VERSION_MIN      1
 #define PROTOCOL_VERSION_MAX      5
 #define PROTOCOL_VERSION_HASHES   2 /* the first with FRAME_HASH and FRAME_HASH_MISMATCH */
@@ -83,8 +80,6 @@ bool frame_has_magic(const uint8_t in[4]); /* whether a frame can begin with thi
 int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, struct frame_header *out);
 /* 0 or ERR_CORRUPT. */
 int frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload);
-
-#define FRAME_QUEUE_MAX (256u << 20) /* bytes; buffers for a queue have no lower limit */
 
 /* Appends *more to the forwarded bytes that wait at an end of a link. False: too many do. */
 bool frame_queue(struct bytes *queue, struct bytes *more);

@@ -1,6 +1,7 @@
 #include "wire/history.h"
 
 #include "wire/content.h"
+#include "wire/limits.h"
 #include "wire/txn.h"
 
 /* The store takes these besides keys, values and texts. Entries name bounds in these bytes, so the

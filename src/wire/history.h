@@ -15,8 +15,6 @@
 #include "wire/metadata.h"
 #include "wire/record.h"
 
-#define ORIGIN_TEXT_MAX 255u /* bytes of a user, and of a client */
-
 /* When a revision was made, and by whom. */
 struct origin {
     uint64_t time_ms;   /* by the leader's wall clock, since 1970; 0: not known */

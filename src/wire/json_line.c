@@ -4,8 +4,7 @@
 #include <sys/param.h>
 
 #include "base/text.h"
-
-#define DEPTH_MAX 64 /* of arrays and objects in a field */
+#include "wire/limits.h"
 
 static bool take(struct json_line *c, uint8_t wanted)
 {
@@ -213,7 +212,7 @@ static bool take_members(struct json_line *c, uint8_t closing, unsigned depth);
 
 static enum json_line_kind take_nested(struct json_line *c, uint8_t closing, unsigned depth)
 {
-    if (depth >= DEPTH_MAX)
+    if (depth >= JSON_LINE_DEPTH_MAX)
         return LINE_ABSENT;
     return take_members(c, closing, depth + 1) ? LINE_NESTED : LINE_ABSENT;
 }
@@ -299,8 +298,6 @@ bool json_line_parse(struct json_line *c, struct view line)
 
 /* ---- error messages for invalid lines ---- */
 
-#define SNIFFED 4096 /* bytes of a document that are searched for the mark of another program */
-
 #define UTF_16(mark, order)                                                                                            \
     "it is UTF-16" mark ", as Windows writes it: convert it with iconv -f UTF-16" order " -t UTF-8 FILE"
 #define CSV_OF(codepage, encoding, delimiter)                                                                          \
@@ -378,7 +375,7 @@ static bool has(struct view text, const char *part)
 /* Recognises the output of `etcdctl get -w json`, `consul kv export` and Consul's API. */
 static bool is_foreign(struct view text)
 {
-    struct view begin = view_of(text.data, text.size < SNIFFED ? text.size : SNIFFED);
+    struct view begin = view_of(text.data, text.size < JSON_LINE_SNIFFED_BYTES ? text.size : JSON_LINE_SNIFFED_BYTES);
 
     return has(begin, "\"create_revision\"") || has(begin, "\"flags\"") || has(begin, "\"LockIndex\"");
 }
@@ -396,7 +393,7 @@ static bool is_utf8(struct view text)
 static const char *csv_fault(struct view line, struct view text)
 {
     /* A file of random bytes may have a short first line, without a zero. */
-    if (memchr(text.data, '\0', MAX(line.size, MIN(text.size, SNIFFED))) != NULL)
+    if (memchr(text.data, '\0', MAX(line.size, MIN(text.size, JSON_LINE_SNIFFED_BYTES))) != NULL)
         return "it is no text, and has no format that raftd knows: file FILE may name it";
     if (has(line, "\":"))
         return NULL;

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "wire/command.h"
+#include "wire/limits.h"
 
 /* Percent-decodes a key into `out`; *key is a view of it. 0, ERR_MALFORMED, ERR_TOO_LONG. */
 int key_decode(struct view raw, uint8_t out[COMMAND_KEY_MAX], struct view *key);

@@ -11,11 +11,9 @@
 #include "base/text.h"
 #include "raft/raft.h"
 #include "wire/entry.h"
+#include "wire/limits.h"
 
-#define MEMBER_NAME_MAX  64 /* with the NUL; letters, digits, "-", "_" and "." */
-#define MEMBERS_GONE_MAX 16
-#define MEMBERS_SIZE_MAX 16384               /* of an encoded list */
-#define MEMBER_ID_LIMIT  (UINT64_C(1) << 53) /* ids are numbers in JSON, which are doubles */
+#define MEMBER_ID_LIMIT (UINT64_C(1) << 53) /* ids are numbers in JSON, which are doubles */
 
 struct member {
     raft_id id;

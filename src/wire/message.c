@@ -7,6 +7,7 @@
 #include "base/err.h"
 #include "raft/field.h"
 #include "wire/command.h"
+#include "wire/limits.h"
 #include "wire/members.h"
 
 #define ANY(f)      FIELD(raft_message, f)

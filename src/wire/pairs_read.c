@@ -10,17 +10,9 @@
 #include "wire/base64.h"
 #include "wire/entry.h"
 #include "wire/json_line.h"
+#include "wire/limits.h"
 #include "wire/old_lease.h"
 #include "wire/pairs.h"
-
-#define LINE_MAX_BYTES   (256u << 20) /* in a backup: the largest value, with each byte escaped */
-#define HEADER_MAX_BYTES (1u << 20)   /* of the first line of a backup */
-#define SCANNED_BYTES    (64u << 10)  /* of a line, before it is asked whether it can be valid */
-#define BEGIN_BYTES      64           /* in which its opening brace is looked for then */
-#define ESCAPED_MAX      6            /* bytes that a byte of a value takes */
-#define QUOTED_MAX       40           /* bytes of an unknown name that an error repeats */
-/* Bytes of a line without its value: the key, and all else. */
-#define LINE_REST (ESCAPED_MAX * COMMAND_KEY_MAX + 4096)
 
 #define NO_HEADER "it does not begin with {\"raftd_backup\":1}, as a backup does"
 #define CUT_OFF   "it ends before the last line of a backup, {\"count\":..}: the file is cut off, so fetch it again"
@@ -174,11 +166,11 @@ static bool is_hopeless(struct view so_far, struct view piece)
 {
     struct view begin;
 
-    if (so_far.size < SCANNED_BYTES)
+    if (so_far.size < JSON_LINE_SCANNED_BYTES)
         return false;
     if (memchr(piece.data, '\0', piece.size) != NULL)
         return true;
-    begin = text_trim(trim(view_of(so_far.data, BEGIN_BYTES)), " \t\r");
+    begin = text_trim(trim(view_of(so_far.data, JSON_LINE_BEGIN_BYTES)), " \t\r");
     return begin.size > 0 && begin.data[0] != '{';
 }
 
@@ -190,7 +182,7 @@ static void take_line(struct reader *r, size_t most, struct line *l)
     size_t size = 0;
 
     while (newline == NULL && size <= most && reader_has(r, size + 1)) {
-        const struct view piece = view_of(r->rest.data + size, MIN(r->rest.size - size, SCANNED_BYTES));
+        const struct view piece = view_of(r->rest.data + size, MIN(r->rest.size - size, JSON_LINE_SCANNED_BYTES));
 
         newline = memchr(piece.data, '\n', piece.size);
         size = newline != NULL ? (size_t)(newline - r->rest.data) : size + piece.size;
@@ -312,7 +304,7 @@ bool pairs_read_header(struct reader *r)
 
     r->sum = checksum_stream_new(0);
     r->trimmed_sum = checksum_stream_new(0);
-    if (!read_line(r, HEADER_MAX_BYTES, &l))
+    if (!read_line(r, JSON_LINE_HEADER_MAX_BYTES, &l))
         return fail(&l, CUT_OFF);
     if (!take_number(&l, RAFTD_BACKUP, &format))
         return false;
@@ -348,7 +340,7 @@ static bool take_trailer(struct reader *r, struct line *l)
         return fail(
             l, "\"xxh3\" is not the checksum of the lines before it: leave it out if they were changed on purpose");
     r->ended = true;
-    if (read_line(r, LINE_MAX_BYTES, l))
+    if (read_line(r, JSON_LINE_MAX_BYTES, l))
         return fail(l, "there is something after the last line of a backup");
     return false;
 }
@@ -398,7 +390,7 @@ bool pairs_read_record(struct reader *r, struct record *out)
 {
     struct line l;
 
-    if (!read_line(r, LINE_MAX_BYTES, &l))
+    if (!read_line(r, JSON_LINE_MAX_BYTES, &l))
         return fail(&l, CUT_OFF);
     if (has(&l, COUNT))
         return take_trailer(r, &l);
@@ -445,8 +437,8 @@ bool pairs_read_bulk(struct reader *r, size_t value_max, struct record *out)
 {
     struct line l;
 
-    if (!read_line(r, ESCAPED_MAX * value_max + LINE_REST, &l) || !check_no_backup(&l) || !take_head(&l, out) ||
-        !take_value(&l, &out->value))
+    if (!read_line(r, JSON_ESCAPED_MAX * value_max + JSON_PAIR_REST_BYTES, &l) || !check_no_backup(&l) ||
+        !take_head(&l, out) || !take_value(&l, &out->value))
         return false;
     if (!take_lease_ttl(&l, out) || !check_no_lease_is_lost(&l, out))
         return false;
@@ -462,7 +454,7 @@ static bool fail_at_unknown_field(const struct line *l)
     char fault[160];
 
     bytes_reset(name);
-    text_json_escape(name, view_of(l->unknown.data, MIN(l->unknown.size, QUOTED_MAX)));
+    text_json_escape(name, view_of(l->unknown.data, MIN(l->unknown.size, QUOTED_NAME_MAX)));
     bytes_append_char(name, '\0');
     snprintf(fault, sizeof fault,
              "unknown field \"%.60s\": a line takes key, etag, value, value_base64, ttl, lease_ttl, delete",
@@ -480,7 +472,7 @@ bool pairs_read_step(struct reader *r, struct pairs_item *out)
 {
     struct line l;
 
-    if (!read_line(r, LINE_MAX_BYTES, &l) || !check_no_backup(&l))
+    if (!read_line(r, JSON_LINE_MAX_BYTES, &l) || !check_no_backup(&l))
         return false;
     if (l.unknown.data != NULL)
         return fail_at_unknown_field(&l);

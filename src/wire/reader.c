@@ -12,9 +12,9 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "wire/json_line.h"
+#include "wire/limits.h"
 #include "wire/pairs.h"
 
-#define PIECE_BYTES    (64u << 10) /* received at once */
 #define BBOLT_MAGIC_AT 16u
 
 struct reader *reader_new(reader_source *source, void *context, uint64_t size)
@@ -99,7 +99,7 @@ bool reader_has(struct reader *r, size_t size)
         size_t got = 0;
 
         bytes_consume(&r->buffer, r->buffer.size - r->rest.size);
-        got = r->source(r, bytes_reserve(&r->buffer, PIECE_BYTES), PIECE_BYTES);
+        got = r->source(r, bytes_reserve(&r->buffer, READER_PIECE_BYTES), READER_PIECE_BYTES);
         r->received += got;
         r->buffer.size += got;
         r->rest = bytes_view(&r->buffer);

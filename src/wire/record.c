@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/codec.h"
+#include "wire/limits.h"
 
 #define ATTRIBUTES_SIZE 32u /* of an extension, before started_ms */
 

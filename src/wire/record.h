@@ -12,12 +12,8 @@
 
 #include "base/bytes.h"
 
-#define COMMAND_KEY_MAX       4096                  /* of clients; before format 5: old_lease.h */
-#define RECORD_KEY_MAX        (COMMAND_KEY_MAX + 1) /* room for any key, and any bound of a range */
 #define RECORD_LEASE_KEY_SIZE 8u
 #define RECORD_VERSION_MAX    (UINT64_C(1) << 62)
-#define RECORD_TTL_MIN_MS     1000                    /* that a client may ask for */
-#define RECORD_TTL_MAX_MS     UINT64_C(9000000000000) /* as in etcd */
 
 struct record {
     struct view key, value;

@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "raft/field.h"
+#include "wire/limits.h"
 #include "wire/members.h"
 #include "wire/message.h"
 

@@ -22,10 +22,8 @@
 #define RECORDING_MAGIC       UINT32_C(0x31424652) /* "RFB1" */
 #define RECORDING_OLDER       ".1"                 /* added to the name of a file that is full */
 #define RECORDING_HEADER_SIZE 16
-/* Bytes of a block: the largest state and the largest input after it. */
-#define RECORDING_BLOCK_MAX (384u << 10)
-#define RECORDING_PLACES    16 /* numbers of an input with a difference of their own */
-#define RECORDING_KINDS     (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
+#define RECORDING_PLACES      16 /* numbers of an input with a difference of their own */
+#define RECORDING_KINDS       (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
 
 struct recording_head {
     uint64_t run; /* random number of the process that wrote it */

@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "wire/limits.h"
 #include "wire/record.h"
 
 /* Each right includes those before it. Every user has RIGHT_STATUS. */

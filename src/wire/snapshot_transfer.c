@@ -4,6 +4,7 @@
 #include "base/err.h"
 #include "wire/dump.h"
 #include "wire/entry.h"
+#include "wire/limits.h"
 #include "wire/members.h"
 
 bool dump_id_equal(const struct dump_id *a, const struct dump_id *b)
@@ -43,7 +44,7 @@ int chunk_decode(struct view payload, struct chunk *out)
     if (codec.err != 0)
         return codec.err;
     c.bytes = codec.in; /* the rest of the payload */
-    if (c.bytes.size > CHUNK_BYTES_MAX || c.bytes.size > c.dump.size - c.offset)
+    if (c.bytes.size > SNAPSHOT_CHUNK_BYTES_MAX || c.bytes.size > c.dump.size - c.offset)
         return ERR_MALFORMED;
     *out = c;
     return 0;

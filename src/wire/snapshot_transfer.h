@@ -12,8 +12,6 @@
 #include "base/bytes.h"
 #include "raft/raft.h"
 
-#define CHUNK_BYTES_MAX (256u << 10)
-
 /* Identifies a dump: equal ids mean equal bytes. */
 struct dump_id {
     struct raft_pos pos; /* the last applied entry */
@@ -27,7 +25,7 @@ struct chunk {
     raft_term term; /* of the leader that sends it */
     struct dump_id dump;
     uint64_t offset;
-    struct view bytes; /* at most CHUNK_BYTES_MAX, within the size of the dump */
+    struct view bytes; /* at most SNAPSHOT_CHUNK_BYTES_MAX, within the size of the dump */
 };
 /* Without the bytes, which follow unchanged. */
 void chunk_encode(const struct chunk *in, struct bytes *out);

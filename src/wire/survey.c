@@ -2,6 +2,7 @@
 
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/limits.h"
 
 #define NUMBER_SIZE 8u
 

@@ -6,8 +6,6 @@
 
 #include "base/bytes.h"
 
-#define SURVEY_REPLY_MAX_BYTES (1u << 20)
-
 /* Of the question to one member. */
 enum survey_outcome {
     SURVEY_NO_ANSWER, /* in time */

@@ -12,9 +12,9 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "wire/limits.h"
 #include "wire/record.h"
 
-#define TXN_STEPS_MAX 16384u
 #define TXN_SKIP_REST TXN_STEPS_MAX /* as `skip`: all steps that follow */
 /* As `limit`: all records. It is the greatest limit that members accept in an entry. */
 #define TXN_NO_LIMIT    UINT64_C(9000000000000)

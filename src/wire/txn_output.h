@@ -11,8 +11,6 @@
 #include "base/bytes.h"
 #include "wire/record.h"
 
-#define TXN_OUTPUT_MAX (256u << 20) /* bytes */
-
 enum txn_item_kind { TXN_ITEM_RECORD, TXN_ITEM_RANGE_END, TXN_ITEM_BRANCH };
 
 /* The fields of the other kinds are 0. */

@@ -16,6 +16,7 @@
 #include "base/err.h"
 #include "base/text.h"
 #include "net/http_message.h"
+#include "net/limits.h"
 #include "net/socket.h"
 #include "report.h"
 

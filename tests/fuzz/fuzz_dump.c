@@ -50,7 +50,7 @@ static void try_frames(struct view in)
     struct hash_mismatch mismatch;
 
     if (chunk_decode(in, &c) == 0) {
-        CHECK(c.bytes.size <= CHUNK_BYTES_MAX);
+        CHECK(c.bytes.size <= SNAPSHOT_CHUNK_BYTES_MAX);
         CHECK(c.offset + c.bytes.size <= c.dump.size);
     }
     if (chunk_taken_decode(in, &t) == 0)

@@ -5,6 +5,7 @@
 #include "base/err.h"
 #include "fuzz.h"
 #include "net/http_message.h"
+#include "net/limits.h"
 
 /* The same bytes as a request at the port for members. */
 static void check_request(struct view raw)

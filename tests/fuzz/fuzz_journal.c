@@ -6,6 +6,7 @@
 #include "choices.h"
 #include "fuzz.h"
 #include "scratch.h"
+#include "store/log/limits.h"
 #include "store/log/log_journal.h"
 
 #define BLOCK          4096u

@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "fuzz.h"
+#include "wire/limits.h"
 #include "wire/recording.h"
 
 static uint64_t state[RAFT_STATE_MAX], again[RAFT_STATE_MAX];

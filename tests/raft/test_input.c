@@ -12,12 +12,12 @@ static uint64_t numbers[RAFT_STATE_MAX], others[RAFT_STATE_MAX];
 /* All ring buffers and lists are full. */
 static void fill(struct raft *r)
 {
-    r->terms.count = TERMS_MAX;
-    r->ready_count = READY_MAX;
-    r->peer_count = PEERS_MAX;
+    r->terms.count = RAFT_TERM_RUNS_MAX;
+    r->ready_count = RAFT_READY_MAX;
+    r->peer_count = RAFT_PEERS_MAX;
     r->committed.config.count = r->latest.config.count = RAFT_MEMBERS_MAX;
-    for (unsigned i = 0; i < PEERS_MAX; i++)
-        r->peers[i].window.count = WINDOW_MESSAGES_MAX;
+    for (unsigned i = 0; i < RAFT_PEERS_MAX; i++)
+        r->peers[i].window.count = RAFT_WINDOW_MESSAGES_MAX;
     r->peers[0].question = 1;
 }
 

@@ -132,16 +132,16 @@ START_TEST(oldest_run_is_compacted)
     static struct terms t;
 
     terms_reset(&t, (struct raft_pos){.index = 0});
-    for (raft_term term = 1; term <= 3 * TERMS_MAX; term++) {
+    for (raft_term term = 1; term <= 3 * RAFT_TERM_RUNS_MAX; term++) {
         if (terms_full(&t, term))
             terms_forget_run(&t);
         terms_append(&t, term);
         terms_append(&t, term);
     }
 
-    ck_assert_uint_eq(t.last, 6 * TERMS_MAX);
-    ck_assert_uint_eq(t.base.index, 4 * TERMS_MAX);
-    ck_assert_uint_eq(t.base.term, 2 * TERMS_MAX);
+    ck_assert_uint_eq(t.last, 6 * RAFT_TERM_RUNS_MAX);
+    ck_assert_uint_eq(t.base.index, 4 * RAFT_TERM_RUNS_MAX);
+    ck_assert_uint_eq(t.base.term, 2 * RAFT_TERM_RUNS_MAX);
     for (raft_index i = t.base.index; i <= t.last; i++)
         ck_assert_uint_eq(terms_at(&t, i), (i + 1) / 2);
 }

@@ -148,7 +148,7 @@ START_TEST(no_more_is_in_flight_than_the_window)
 
     begin_sending();
     m.s.snapshot.dump.id.size = 1u << 30; /* the file is not read here */
-    m.s.snapshot.chunk_size = CHUNK_BYTES_MAX;
+    m.s.snapshot.chunk_size = SNAPSHOT_CHUNK_BYTES_MAX;
     ck_assert(next(&offset, &size));
     answer_from(3, 0);
     for (unsigned i = 0; i < 100; i++, m.now++)
@@ -191,7 +191,7 @@ START_TEST(the_window_follows_the_link)
 
     begin_sending();
     m.s.snapshot.dump.id.size = 1u << 30;
-    m.s.snapshot.chunk_size = CHUNK_BYTES_MAX;
+    m.s.snapshot.chunk_size = SNAPSHOT_CHUNK_BYTES_MAX;
     /* So that half a second is slow, and the time that this takes is nothing. */
     m.s.snapshot.answer_ms = 4000;
     ck_assert(next(&offset, &size));

@@ -220,7 +220,7 @@ static void fit_chunks(struct machine *m)
 {
     const uint64_t times = 1 + m->kv.committed.metadata.kept.bytes / 2048;
 
-    m->shared.snapshot.chunk_size = (uint32_t)MIN(m->world->config.chunk * times, CHUNK_BYTES_MAX);
+    m->shared.snapshot.chunk_size = (uint32_t)MIN(m->world->config.chunk * times, SNAPSHOT_CHUNK_BYTES_MAX);
 }
 
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,

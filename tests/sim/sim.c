@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 
-#define LOG_TAIL 33u /* entries that compaction leaves in the log (raft/core.h: KEEP_TAIL) */
+#define LOG_TAIL 33u /* entries that compaction leaves in the log (raft/core.h: RAFT_KEEP_TAIL) */
 
 static struct world *the_world;
 

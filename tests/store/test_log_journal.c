@@ -19,6 +19,7 @@
 #include "base/codec.h"
 #include "history.h"
 #include "store/lmdb/env.h"
+#include "store/log/limits.h"
 #include "store/log/log_journal.h"
 #include "store/log/log_state.h"
 #include "store/log/log_table.h"

@@ -4,6 +4,7 @@
 
 #include "base/codec.h"
 #include "base/err.h"
+#include "store/import/limits.h"
 #include "store/import/sorter.h"
 #include "store_test.h"
 

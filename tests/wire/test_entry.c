@@ -7,6 +7,7 @@
 #include "../suite.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/limits.h"
 
 static struct entry *an_entry(enum raft_entry_type type, const char *payload, struct raft_pos pos)
 {

@@ -5,6 +5,7 @@
 
 #include "../suite.h"
 #include "base/err.h"
+#include "wire/limits.h"
 
 static uint8_t buffer[RECORDING_BLOCK_MAX];
 static struct recording_block block = {.data = buffer};

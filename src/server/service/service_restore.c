@@ -24,6 +24,7 @@
 #include "base/logger.h"
 #include "server/service/service_private.h"
 #include "store/disk/dump_file.h"
+#include "store/disk/limits.h"
 #include "store/kv/kv_store.h"
 #include "wire/dump.h"
 #include "wire/reader.h"

@@ -172,7 +172,7 @@ struct shared {
     /* Snapshot transfers (snapshot_transfer.h). */
     struct {
         raft_time answer_ms;         /* how long an answer to a chunk may take */
-        uint32_t chunk_size;         /* CHUNK_BYTES_MAX; in simulations less */
+        uint32_t chunk_size;         /* SNAPSHOT_CHUNK_BYTES_MAX; in simulations less */
         struct dump dump;            /* this member's own file; the snapshotter */
         struct snapshot_in incoming; /* receivers, and from SNAPSHOT_COMPLETE on the applier */
     } snapshot;

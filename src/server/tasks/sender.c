@@ -81,7 +81,7 @@ static void sender_init(void *job)
     struct sender_job *j = job;
 
     j->link = link_new();
-    bytes_init(&j->frame, HEAD_BYTES_MAX + MAX(CHUNK_BYTES_MAX, SURVEY_REPLY_MAX_BYTES));
+    bytes_init(&j->frame, HEAD_BYTES_MAX + MAX(SNAPSHOT_CHUNK_BYTES_MAX, SURVEY_REPLY_MAX_BYTES));
 }
 
 static void sender_clear(void *job)

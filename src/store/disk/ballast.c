@@ -14,12 +14,7 @@
 
 #include "base/check.h"
 #include "store/disk/file.h"
-
-#define SIZE_MOST  (16u << 20)  /* bytes: one transaction of the applier, with its history */
-#define DISK_PART  16u          /* it takes no more of a small disk */
-#define SIZE_LEAST (256u << 10) /* for a few commits of deletions */
-#define STEP_MOST  (1u << 20)   /* bytes that one call allocates */
-#define STEP_LEAST (4u << 10)
+#include "store/disk/limits.h"
 
 struct ballast {
     struct path path;
@@ -32,12 +27,12 @@ struct ballast {
 
 static uint64_t size_for_disk(const char *directory)
 {
-    uint64_t size = MIN(SIZE_MOST, file_growth(0));
+    uint64_t size = MIN(BALLAST_BYTES_MAX, file_growth(0));
     struct statvfs fs;
 
     if (statvfs(directory, &fs) == 0 && fs.f_blocks != 0)
-        size = MIN(size, (uint64_t)fs.f_blocks * fs.f_frsize / DISK_PART);
-    return size / STEP_LEAST * STEP_LEAST;
+        size = MIN(size, (uint64_t)fs.f_blocks * fs.f_frsize / BALLAST_DISK_PART);
+    return size / BALLAST_STEP_MIN * BALLAST_STEP_MIN;
 }
 
 /* Bytes that root has taken from its reserve on ext4. Freed blocks refill that first, and until
@@ -89,15 +84,15 @@ static void open_file(struct ballast *b)
     if (b->fd < 0 || fstat(b->fd, &st) != 0)
         return;
     if (st.st_blocks * FILE_STAT_BLOCK >= st.st_size)
-        atomic_store(&b->size, (uint64_t)st.st_size / STEP_LEAST * STEP_LEAST);
+        atomic_store(&b->size, (uint64_t)st.st_size / BALLAST_STEP_MIN * BALLAST_STEP_MIN);
 }
 
 /* A call that asks for more than the disk has may get nothing, so the steps become smaller. */
 static void grow(struct ballast *b)
 {
-    uint64_t step = STEP_MOST;
+    uint64_t step = BALLAST_STEP_MAX;
 
-    while (b->size < b->wanted && step >= STEP_LEAST) {
+    while (b->size < b->wanted && step >= BALLAST_STEP_MIN) {
         const uint64_t bytes = MIN(step, b->wanted - b->size);
 
         if (bytes <= file_growth(b->size) && posix_fallocate(b->fd, (off_t)b->size, (off_t)bytes) == 0)
@@ -127,7 +122,7 @@ bool ballast_release(struct ballast *b, uint64_t bytes)
     if (b == NULL)
         return false;
     pthread_mutex_lock(&b->lock);
-    kept = b->size - MIN(b->size, roundup(bytes, STEP_LEAST));
+    kept = b->size - MIN(b->size, roundup(bytes, BALLAST_STEP_MIN));
     has_freed = kept < b->size && ftruncate(b->fd, (off_t)kept) == 0;
     if (has_freed)
         b->size = kept;
@@ -144,5 +139,5 @@ enum ballast_level ballast_level(struct ballast *b)
     owed = owed_to_root(b);
     if (b->size >= owed + b->wanted / 2)
         return BALLAST_AMPLE;
-    return b->size >= owed + SIZE_LEAST ? BALLAST_LOW : BALLAST_SPENT;
+    return b->size >= owed + BALLAST_BYTES_MIN ? BALLAST_LOW : BALLAST_SPENT;
 }

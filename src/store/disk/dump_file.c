@@ -17,6 +17,7 @@
 #include "base/err.h"
 #include "base/failpoint.h"
 #include "store/disk/file.h"
+#include "store/disk/limits.h"
 #include "wire/dump.h"
 #include "wire/reader.h"
 

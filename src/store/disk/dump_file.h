@@ -12,9 +12,6 @@
 #include "wire/reader.h"
 #include "wire/snapshot_transfer.h"
 
-#define DUMP_FILE_PIECE   (1u << 20) /* bytes that are written, or loaded, at once */
-#define DUMP_FILE_RESERVE (8u << 20) /* of the disk, left to log and store, which matter more */
-
 struct dump_file;
 
 struct dump_file *dump_file_new(const char *path); /* opens nothing yet */

@@ -14,9 +14,7 @@
 
 #include "base/clock.h"
 #include "base/err.h"
-
-#define WORK_US  250 /* between two pauses */
-#define PAUSE_US 1500
+#include "store/disk/limits.h"
 
 _Thread_local struct file_flush file_flush;
 
@@ -187,8 +185,8 @@ void file_pace(void)
 {
     if (file_flush.urgent == NULL || atomic_load(file_flush.urgent))
         return;
-    if (clock_now_us() < file_flush.resumed_us + WORK_US)
+    if (clock_now_us() < file_flush.resumed_us + FILE_PACE_WORK_US)
         return;
-    (void)usleep(PAUSE_US);
+    (void)usleep(FILE_PACE_PAUSE_US);
     file_flush.resumed_us = clock_now_us();
 }

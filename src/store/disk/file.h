@@ -56,7 +56,6 @@ int file_write_out(int fd, uint64_t offset, uint64_t size);
  * before a commit, and clears it afterwards: its calls of fdatasync then first write the file out
  * up to `size`, `piece` bytes at a time. A piece should have about FILE_FLUSH_BYTES of changed
  * pages if they are scattered. */
-#define FILE_FLUSH_BYTES (128u << 10)
 extern _Thread_local struct file_flush {
     uint64_t size; /* 0: fdatasync only calls that of libc */
     uint64_t piece;

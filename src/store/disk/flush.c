@@ -17,8 +17,7 @@
 
 #include "base/check.h"
 #include "store/disk/file.h"
-
-#define PIECES_MAX 4096u /* of a large file; one without changed pages takes a microsecond */
+#include "store/disk/limits.h"
 
 /* Calls the next function of that name in the order of the dynamic linker: libc's, or that of a
  * library which a test has preloaded. */
@@ -34,7 +33,7 @@ static int real_fdatasync(int fd)
 
 int fdatasync(int fildes)
 {
-    const uint64_t piece = MAX(file_flush.piece, file_flush.size / PIECES_MAX);
+    const uint64_t piece = MAX(file_flush.piece, file_flush.size / FILE_FLUSH_PIECES_MAX);
 
     for (uint64_t at = 0; at < file_flush.size; at += piece) {
         file_pace();

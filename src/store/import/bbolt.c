@@ -7,6 +7,7 @@
 
 #include "base/codec.h"
 #include "store/disk/file.h"
+#include "store/import/limits.h"
 #include "wire/reader.h"
 
 #define FORMAT         2u
@@ -19,7 +20,6 @@
 #define HEAD_SIZE      (PAGE_HEAD_SIZE + HEAD_SUMMED + 8u)
 #define HEADS          2u
 #define KEY_MAX        32768u
-#define DEPTH_MAX      40u /* a branch has two children at least */
 #define KIND_BRANCH    1u
 #define KIND_LEAF      2u
 #define FLAG_BUCKET    1u
@@ -282,7 +282,7 @@ static bool descend(struct bbolt *b, struct bbolt_bucket tree, struct view key, 
 {
     struct view found;
 
-    for (unsigned depth = 0; depth < DEPTH_MAX; depth++) {
+    for (unsigned depth = 0; depth < BBOLT_DEPTH_MAX; depth++) {
         if (!read_node(b, tree, n) || n->count == 0 || !search_node(b, n, key, out))
             return false;
         if (n->is_leaf)
@@ -339,7 +339,7 @@ struct walk {
     struct level {
         struct tree_node node;
         unsigned next; /* element */
-    } levels[DEPTH_MAX];
+    } levels[BBOLT_DEPTH_MAX];
 };
 
 /* No leaf below a branch is empty, and keys ascend. So a walk that meets a page twice ends. */
@@ -348,7 +348,7 @@ static bool enter(struct walk *w, struct bbolt_bucket tree)
     const struct bbolt_extent parent = w->depth > 0 ? w->levels[w->depth - 1].node.extent : tree.leaf;
     struct level *l = NULL;
 
-    if (w->depth == DEPTH_MAX)
+    if (w->depth == BBOLT_DEPTH_MAX)
         return bbolt_damaged(w->file, parent.offset, "its pages form a circle");
     l = &w->levels[w->depth];
     l->next = 0;
@@ -398,12 +398,12 @@ bool bbolt_walk(struct bbolt *b, struct bbolt_bucket bucket, bbolt_visitor *visi
     struct walk w = {.file = b, .visit = visit, .context = context, .last_key.limit = BYTES_NO_LIMIT};
     bool good = false;
 
-    for (unsigned i = 0; i < DEPTH_MAX; i++)
+    for (unsigned i = 0; i < BBOLT_DEPTH_MAX; i++)
         w.levels[i].node = empty_node();
     good = enter(&w, bucket);
     while (good && w.depth > 0)
         good = take_step(&w);
-    for (unsigned i = 0; i < DEPTH_MAX; i++)
+    for (unsigned i = 0; i < BBOLT_DEPTH_MAX; i++)
         clear_node(&w.levels[i].node);
     bytes_clear(&w.last_key);
     return good;

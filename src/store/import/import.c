@@ -13,15 +13,14 @@
 #include "base/options.h"
 #include "store/disk/file.h"
 #include "store/import/bbolt.h"
+#include "store/import/limits.h"
 #include "store/import/sorter.h"
 #include "wire/entry.h"
 #include "wire/protobuf.h"
 
-#define PIECE_BYTES    (256u << 10) /* read at once for the checksum */
-#define REVISION_SIZE  17u
-#define CHANGE_AT      9u /* in a revision: the number of the change in it */
-#define REVISION_LIMIT (ENTRY_POSITION_LIMIT / 2)
-#define MS_PER_S       1000
+#define REVISION_SIZE 17u
+#define CHANGE_AT     9u /* in a revision: the number of the change in it */
+#define MS_PER_S      1000
 
 /* The first byte of a key of the sorter, so that leases follow all keys. The value of a key is a
  * struct bbolt_extent, or empty if it is deleted; that of a lease is its time in milliseconds. */
@@ -95,8 +94,8 @@ static bool sum_up(struct import *i, uint64_t size, uint8_t digest[DUMP_SEAL_SIZ
 
     CHECK(sum != NULL);
     CHECK(EVP_DigestInit(sum, EVP_sha256()) == 1);
-    for (uint64_t at = 0; at < size; at += PIECE_BYTES) {
-        if (!bbolt_read(&i->file, (struct bbolt_extent){at, MIN(PIECE_BYTES, size - at)}, &i->read))
+    for (uint64_t at = 0; at < size; at += IMPORT_PIECE_BYTES) {
+        if (!bbolt_read(&i->file, (struct bbolt_extent){at, MIN(IMPORT_PIECE_BYTES, size - at)}, &i->read))
             break;
         CHECK(EVP_DigestUpdate(sum, i->read.data, i->read.size) == 1);
         report(i, IMPORT_CHECKSUM, at, size);
@@ -132,7 +131,7 @@ static bool check_checksum(struct import *i)
 /* Raises the store's revision to the one in these bytes. */
 static bool note_revision(struct import *i, struct view bytes, uint64_t offset)
 {
-    if (bytes.size < REVISION_SIZE || bytes.data[8] != '_' || get_big_endian(bytes.data) >= REVISION_LIMIT)
+    if (bytes.size < REVISION_SIZE || bytes.data[8] != '_' || get_big_endian(bytes.data) >= RESTORED_POSITION_LIMIT)
         return bbolt_damaged(&i->file, offset, "a revision is impossible");
     i->facts.revision = MAX(i->facts.revision, get_big_endian(bytes.data));
     return true;

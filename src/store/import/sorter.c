@@ -11,21 +11,20 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "store/disk/file.h"
+#include "store/import/limits.h"
 
-#define MERGED_MAX    64u /* runs at once */
-#define PIECE_BYTES   (12u << 10)
 #define RUN_HEAD_SIZE 8u
 /* An item is u64 count of the pairs that were added before it, u16 key size, u16 value size, key,
  * value. */
 #define ITEM_HEAD_SIZE 12u
 #define ITEM_MAX       (ITEM_HEAD_SIZE + SORTER_PAIR_MAX)
 
-_Static_assert(ITEM_MAX <= PIECE_BYTES, "a piece holds any item");
+_Static_assert(ITEM_MAX <= SORTER_PIECE_BYTES, "a piece holds any item");
 
 struct run {
     uint64_t offset, end; /* in the file, of what is not yet read */
     struct view rest;     /* of `piece`; it begins with a whole item, or the run has ended */
-    uint8_t piece[PIECE_BYTES];
+    uint8_t piece[SORTER_PIECE_BYTES];
 };
 
 struct sorter {
@@ -39,7 +38,7 @@ struct sorter {
     uint64_t written;     /* end of the run that is being written */
     struct bytes writing; /* its bytes after that */
 
-    struct run *merged[MERGED_MAX]; /* those that have not ended, by their first items */
+    struct run *merged[SORTER_MERGED_MAX]; /* those that have not ended, by their first items */
     unsigned merged_count;
     uint64_t merge_size, merge_taken; /* bytes */
     struct bytes taken;               /* the last item of the merge */
@@ -120,7 +119,7 @@ static int write_piece(struct sorter *s)
 static int write_item(struct sorter *s, const uint8_t *item)
 {
     bytes_append(&s->writing, item, size_of(item));
-    return s->writing.size >= PIECE_BYTES ? write_piece(s) : 0;
+    return s->writing.size >= SORTER_PIECE_BYTES ? write_piece(s) : 0;
 }
 
 static int end_run(struct sorter *s)
@@ -245,7 +244,7 @@ static int begin_merge(struct sorter *s)
 
     s->merge_size = 0;
     s->merge_taken = 0;
-    while (err == 0 && s->queue_runs > 0 && s->merged_count < MERGED_MAX)
+    while (err == 0 && s->queue_runs > 0 && s->merged_count < SORTER_MERGED_MAX)
         err = merge_first_run(s);
     return err;
 }

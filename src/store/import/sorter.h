@@ -7,8 +7,6 @@
 
 #include "base/bytes.h"
 
-#define SORTER_PAIR_MAX (8u << 10) /* bytes of a key and its value */
-
 struct sorter_pair {
     struct view key, value;
 };

@@ -27,23 +27,23 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "base/err.h"
+#include "wire/limits.h"
 #include "wire/old_lease.h"
 #include "wire/record.h"
 
-#define ROW_MAX       511u /* of a key of LMDB, and the size of a link in the tails */
 #define ID_SIZE       8u
 #define CHECKSUM_SIZE 8u
 #define LINK_SIZE     (CHECKSUM_SIZE + ID_SIZE) /* of its value */
 #define HEAD_SEGMENT  (OLD_KEY_MAX + 1u)        /* of a link, besides the table's prefix */
-#define TAIL_SEGMENT  (ROW_MAX - ID_SIZE)
+#define TAIL_SEGMENT  (ENV_KEY_MAX - ID_SIZE)
 #define DEPTH_MAX     (1 + (COMMAND_KEY_MAX - HEAD_SEGMENT) / TAIL_SEGMENT)
 
-static_assert(KEY_TABLE_PREFIX_MAX + HEAD_SEGMENT <= ROW_MAX, "a head must fit into LMDB's key");
+static_assert(KEY_TABLE_PREFIX_MAX + HEAD_SEGMENT <= ENV_KEY_MAX, "a head must fit into LMDB's key");
 
 struct key_path {
     MDB_cursor *tails;
-    uint64_t ids[DEPTH_MAX]; /* of the links that lead to the row, from the head on */
-    uint8_t wanted[ROW_MAX]; /* the key of a row that is looked for */
+    uint64_t ids[DEPTH_MAX];     /* of the links that lead to the row, from the head on */
+    uint8_t wanted[ENV_KEY_MAX]; /* the key of a row that is looked for */
     /* the segments of those links, and that of the row */
     uint8_t key[KEY_TABLE_PREFIX_MAX + HEAD_SEGMENT + DEPTH_MAX * TAIL_SEGMENT];
 };
@@ -73,7 +73,7 @@ static size_t segment_at(const struct key_cursor *c)
 
 static size_t link_size(const struct key_cursor *c)
 {
-    return c->depth == 0 ? head_size(&c->table) : ROW_MAX;
+    return c->depth == 0 ? head_size(&c->table) : ENV_KEY_MAX;
 }
 
 static bool is_link(const struct key_cursor *c, struct view row_key)
@@ -466,7 +466,7 @@ static int check_neighbour(struct absence *a, MDB_cursor_op op)
 
     if (err != 0)
         return err;
-    if (r.key.size > ROW_MAX)
+    if (r.key.size > ENV_KEY_MAX)
         return ERR_CORRUPT;
     if (op == MDB_SET_RANGE && view_compare(r.key, a->wanted) <= 0)
         return ERR_CORRUPT;

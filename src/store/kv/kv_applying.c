@@ -5,11 +5,8 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/mutants.h"
+#include "store/kv/limits.h"
 #include "wire/old_lease.h"
-
-/* Previous records take the first part of a list of changes at most, so that the rest is left for
- * the changes themselves. */
-#define PREVIOUS_BYTES_MAX (CHANGES_BYTES_MAX / 4)
 
 bool kv_applying_is_changed_over(const struct kv_applying *a)
 {
@@ -37,7 +34,7 @@ static void note_previous(const struct kv_applying *a, const struct record *old,
 {
     if (!record_exists(old) || old->is_lease)
         return;
-    if (kv_applying_is_changed_over(a) && a->changes->list.size + old->value.size <= PREVIOUS_BYTES_MAX)
+    if (kv_applying_is_changed_over(a) && a->changes->list.size + old->value.size <= KV_PREVIOUS_BYTES_MAX)
         change->previous = *old;
     else
         change->lacks_previous = true;

@@ -6,10 +6,7 @@
 #include <sys/queue.h>
 
 #include "base/check.h"
-
-/* Each list that is being read in pages needs two. */
-#define COUNT_MAX 256u
-#define BYTES_MAX (3 * KV_PAST_MOVED_BYTES)
+#include "store/kv/limits.h"
 
 struct item {
     TAILQ_ENTRY(item) link;
@@ -85,7 +82,7 @@ void kv_bookmarks_add(struct kv_bookmarks *all, struct key_span keys, struct boo
     TAILQ_INSERT_TAIL(&all->items, item, link);
     all->count++;
     all->bytes += item->bytes;
-    while (all->count > COUNT_MAX || all->bytes > BYTES_MAX)
+    while (all->count > KV_BOOKMARKS_MAX || all->bytes > KV_BOOKMARKS_BYTES_MAX)
         discard(all, TAILQ_FIRST(&all->items), &discarded);
     pthread_mutex_unlock(&all->lock);
     free_items(&discarded);

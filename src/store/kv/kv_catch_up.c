@@ -11,10 +11,7 @@
 #include "base/mutants.h"
 #include "base/prefix_table.h"
 #include "store/kv/kv_history.h"
-
-/* Ranges that have no prefix of their own are compared with each key. So many comparisons count as
- * one row. */
-#define COMPARISONS_A_ROW 8u
+#include "store/kv/limits.h"
 
 struct walker {
     struct prefix_item item; /* its owner is this struct */
@@ -48,7 +45,7 @@ static struct walk *walk_new(const struct catch_up_batch *e)
             w->walkers[w->count++].reader = &e->readers[i];
     }
     qsort(w->walkers, w->count, sizeof *w->walkers, compare_walkers);
-    w->comparisons_max = COMPARISONS_A_ROW * e->rows_max;
+    w->comparisons_max = KV_COMPARISONS_A_ROW * e->rows_max;
     w->given_up_at = HISTORY_END;
     return w;
 }

@@ -8,17 +8,16 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "store/disk/dump_file.h"
+#include "store/disk/limits.h"
 #include "store/kv/kv_private.h"
-
-#define REST_FACTOR 2u
-#define REST_MS     200u /* at most */
+#include "store/kv/limits.h"
 
 void kv_dump_rest(uint64_t began, const atomic_bool *cancel)
 {
-    uint64_t rest = REST_FACTOR * (clock_now_ms() - began);
+    uint64_t rest = KV_DUMP_REST_FACTOR * (clock_now_ms() - began);
 
     if (rest > 0 && cancel != NULL)
-        nanosleep(&(struct timespec){.tv_nsec = (long)MIN(rest, REST_MS) * 1000000L}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = (long)MIN(rest, KV_DUMP_REST_MS) * 1000000L}, NULL);
 }
 
 /* ---- to a file ---- */

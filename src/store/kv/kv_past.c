@@ -14,13 +14,10 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/mutants.h"
+#include "store/kv/limits.h"
 #include "wire/txn.h"
 
-/* Memory for former keys. The first walk takes little, since most readers want only a page. */
-#define FIRST_WALK_BYTES  (512u << 10)
-#define LATER_WALK_BYTES  (16u << 20)
-#define ALLOCATOR_BYTES   16u
-#define BUFFER_KEPT_BYTES (64u << 10) /* by a cursor that moves */
+#define ALLOCATOR_BYTES 16u
 
 struct former {
     struct history_old old;
@@ -359,7 +356,7 @@ void kv_past_move(struct kv_past *p, const struct kv_tables *tables, raft_index 
     p->has_rows_left = !p->is_present;
     p->later_walk_bytes = KV_PAST_MOVED_BYTES;
     forget_live(p);
-    bytes_trim(&p->buffer, BUFFER_KEPT_BYTES);
+    bytes_trim(&p->buffer, KV_PAST_BUFFER_KEPT_BYTES);
 }
 
 size_t kv_past_bytes(const struct kv_past *p)
@@ -377,8 +374,8 @@ static struct kv_past *new_at(const struct kv_tables *tables, raft_index revisio
 
     p->tables = tables;
     p->revision = revision;
-    p->formers.bytes_max = FIRST_WALK_BYTES;
-    p->later_walk_bytes = LATER_WALK_BYTES;
+    p->formers.bytes_max = KV_PAST_FIRST_WALK_BYTES;
+    p->later_walk_bytes = KV_PAST_LATER_WALK_BYTES;
     bytes_init(&p->bounds, BYTES_NO_LIMIT);
     bytes_init(&p->edge, BYTES_NO_LIMIT);
     bytes_init(&p->formers.edge, BYTES_NO_LIMIT);

@@ -24,7 +24,6 @@ void kv_past_return(struct kv_past *p, struct view edge);
 /* Goes on in other tables, which have reached `store_revision` and can be read as of the cursor's
  * revision. If they are a later state of the same file, it walks only the rows that are new. From
  * then on it keeps at most KV_PAST_MOVED_BYTES of former keys. */
-#define KV_PAST_MOVED_BYTES (2u << 20)
 void kv_past_move(struct kv_past *p, const struct kv_tables *tables, raft_index store_revision);
 /* Forgets the rows that it has walked. This must precede a move to any other tables. */
 void kv_past_forget(struct kv_past *p);

@@ -7,6 +7,7 @@
 #include "store/kv/kv_recent.h"
 #include "store/kv/kv_store.h"
 #include "store/kv/kv_tables.h"
+#include "store/kv/limits.h"
 #include "store/lmdb/env.h"
 #include "wire/content.h"
 

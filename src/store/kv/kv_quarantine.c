@@ -12,6 +12,7 @@
 
 #include "base/err.h"
 #include "store/kv/kv_private.h"
+#include "store/kv/limits.h"
 
 #define UNREADABLE  "unreadable"
 #define QUARANTINED "doubted"

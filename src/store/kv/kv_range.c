@@ -9,8 +9,7 @@
 #include "store/kv/kv_count.h"
 #include "store/kv/kv_past.h"
 #include "store/kv/kv_private.h"
-
-#define BOOKMARK_KEYS_MIN 256u /* fewer are counted so fast that a bookmark would be in the way */
+#include "store/kv/limits.h"
 
 struct kv_range {
     struct kv_bookmarks *bookmarks;
@@ -73,7 +72,7 @@ static void take_cursor(struct kv_range *r, const struct bookmark *b)
 
 static void leave_count(const struct kv_range *r)
 {
-    if (r->count < BOOKMARK_KEYS_MIN)
+    if (r->count < KV_BOOKMARK_KEYS_MIN)
         return;
     kv_bookmarks_add(r->bookmarks, r->query.keys,
                      (struct bookmark){.count = {r->query.revision, r->count}, .made_in = r->version});

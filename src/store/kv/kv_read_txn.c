@@ -6,6 +6,7 @@
 #include "base/err.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/kv_txn.h"
+#include "store/kv/limits.h"
 #include "wire/txn.h"
 
 /* A number for the file of a reader that has begun since env.moves was `before`. */
@@ -240,9 +241,6 @@ int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct reco
 
 /* ---- struct kv_tables, for transactions that only read ---- */
 
-#define FIND_WORK 512u /* finding a record takes as long as checking some hundred bytes of it */
-#define KEY_WORK  64u  /* the same for the next key alone */
-
 static int find_record(struct kv_read_txn *t, struct view key, unsigned flags, struct record *out)
 {
     if ((flags & KV_FIND_LEASE) != 0)
@@ -264,10 +262,10 @@ static int find_record(struct kv_read_txn *t, struct view key, unsigned flags, s
 static uint64_t work_of(unsigned flags, const struct record *found)
 {
     if ((flags & KV_FIND_KEY) != 0)
-        return KEY_WORK;
+        return KV_KEY_WORK;
     if ((flags & KV_FIND_HEAD) != 0 || found == NULL)
-        return FIND_WORK;
-    return FIND_WORK + found->value.size;
+        return KV_FIND_WORK;
+    return KV_FIND_WORK + found->value.size;
 }
 
 static int find(void *context, struct view key, unsigned flags, struct record *out)

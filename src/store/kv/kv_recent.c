@@ -7,11 +7,8 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "store/kv/kv_store.h"
+#include "store/kv/limits.h"
 #include "wire/command.h"
-
-#define BYTES_MAX      (6u << 20) /* of the open transaction, and all that is decided meanwhile */
-#define ENTRY_KEYS_MAX 1024u      /* more would keep readers from the lock */
-#define BUCKETS        16384u     /* as many as small items fit */
 
 struct item {
     struct item *next; /* in the same bucket */
@@ -25,14 +22,14 @@ struct kv_recent {
     raft_index upto;           /* index of the last entry that is listed or committed */
     raft_index store_revision; /* after the last change that was listed */
     uint64_t bytes;
-    struct item *buckets[BUCKETS];
+    struct item *buckets[KV_RECENT_BUCKETS];
 };
 
 /* The link to the key's item, or to where it belongs. The hash seed is a private address, so that
  * clients cannot choose keys that share a bucket. */
 static struct item **place_of(struct kv_recent *r, struct record_name name)
 {
-    struct item **at = &r->buckets[checksum(name.key.data, name.key.size, (uintptr_t)r) % BUCKETS];
+    struct item **at = &r->buckets[checksum(name.key.data, name.key.size, (uintptr_t)r) % KV_RECENT_BUCKETS];
 
     while (*at != NULL && record_name_compare(record_name_of(&(*at)->record), name) != 0)
         at = &(*at)->next;
@@ -78,11 +75,11 @@ static bool fits(const struct kv_recent *r, const struct entry *e, const struct 
     if (op == COMMAND_SET_MANY)
         return false;
     if (op != COMMAND_TXN && op != COMMAND_EXPIRE && op != COMMAND_UNDO)
-        return bytes + e->size <= BYTES_MAX; /* it changes one key */
+        return bytes + e->size <= KV_RECENT_BYTES_MAX; /* it changes one key */
     while (changes_next(changes, &offset, &change) && change.record.revision == entry_pos(e).index) {
         bytes += size_of(&change.record);
         count++;
-        if (bytes > BYTES_MAX || count > ENTRY_KEYS_MAX)
+        if (bytes > KV_RECENT_BYTES_MAX || count > KV_RECENT_ENTRY_KEYS_MAX)
             return false;
     }
     return true;
@@ -141,7 +138,7 @@ raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, cons
 
 static void drop_up_to(struct kv_recent *r, raft_index index)
 {
-    for (unsigned i = 0; i < BUCKETS && r->bytes > 0; i++) {
+    for (unsigned i = 0; i < KV_RECENT_BUCKETS && r->bytes > 0; i++) {
         for (struct item **at = &r->buckets[i]; *at != NULL;) {
             struct item *item = *at;
 
@@ -222,7 +219,7 @@ bool kv_recent_touches(struct kv_recent *r, struct key_span keys, struct kv_as_o
     bool touches = false;
 
     pthread_mutex_lock(&r->lock);
-    for (unsigned i = 0; i < BUCKETS && !touches; i++)
+    for (unsigned i = 0; i < KV_RECENT_BUCKETS && !touches; i++)
         touches = has_key_of(r->buckets[i], keys);
     *as_of = (struct kv_as_of){.applied = r->upto, .store_revision = r->store_revision};
     pthread_mutex_unlock(&r->lock);

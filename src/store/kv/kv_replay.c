@@ -12,12 +12,7 @@
 #include "base/mutants.h"
 #include "store/kv/kv_history.h"
 #include "store/kv/kv_tables.h"
-
-/* The first window is small, since many readers want only a few changes. */
-#define FIRST_WINDOW_ROWS 128u
-#define WINDOW_GROWTH     16u
-#define WINDOW_ROWS_MAX   32768u
-#define WINDOW_KEY_BYTES  (2u << 20)
+#include "store/kv/limits.h"
 
 struct item {
     struct history_place place;
@@ -128,7 +123,7 @@ static int fill_window(struct kv_replay *r)
 
     clear_window(r);
     r->items = xmalloc(r->count_max * sizeof(struct item *));
-    while (r->count < r->count_max && key_bytes < WINDOW_KEY_BYTES && !is_out_of_rows(r)) {
+    while (r->count < r->count_max && key_bytes < KV_REPLAY_KEY_BYTES && !is_out_of_rows(r)) {
         struct history_row row;
         int err = take_row(r, &row);
 
@@ -147,7 +142,7 @@ static int fill_window(struct kv_replay *r)
         if (follows_one_key_back(r))
             jump_back_to(r, row.old.revision);
     }
-    r->count_max = MIN(r->count_max * WINDOW_GROWTH, WINDOW_ROWS_MAX);
+    r->count_max = MIN(r->count_max * KV_REPLAY_GROWTH, KV_REPLAY_ROWS_MAX);
     return 0;
 }
 
@@ -314,7 +309,7 @@ struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, c
     r->query = *query;
     if (history_place_compare(query->begin, first) < 0)
         r->query.begin = first;
-    r->count_max = FIRST_WINDOW_ROWS;
+    r->count_max = KV_REPLAY_FIRST_ROWS;
     bytes_init(&r->value, BYTES_NO_LIMIT);
     bytes_init(&r->previous, BYTES_NO_LIMIT);
     /* This only saves work, so it does not matter why a key is not found. */

@@ -16,22 +16,17 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
+#include "store/kv/limits.h"
 
 #define NUMBER_SIZE   8u
 #define PLACE_SIZE    (2 * NUMBER_SIZE)
 #define CHECKSUM_SIZE 8u
-#define ROW_WORK      128u /* of a budget: reading a row takes as long as so many bytes */
 
 /* New rows are held in memory, and go to the tables together. One by one, their pages would lie
  * between those of the keys. Since they are freed much later, the free pages would soon be single
  * ones, and each commit would take several times as many writes to the disk. A held row is its key
  * in the table, u32 size, and its bytes. */
-#define HELD_BYTES_MAX (1u << 20)
 #define HELD_HEAD_SIZE (PLACE_SIZE + 4)
-
-/* A commit deletes so many, and twice what its transaction has added. That takes some 10 ms. */
-#define TRIM_ROWS   16384u
-#define TRIM_PIECES 2048u
 
 /* ---- bytes ---- */
 
@@ -400,7 +395,7 @@ static int flush_in_store(void *context)
 
 int kv_rows_flush_if_many(struct kv_store *s)
 {
-    return kv_rows_held_bytes(&s->open.row_writer) >= HELD_BYTES_MAX ? flush_in_store(s) : 0;
+    return kv_rows_held_bytes(&s->open.row_writer) >= KV_ROWS_HELD_BYTES_MAX ? flush_in_store(s) : 0;
 }
 
 struct kv_rows kv_rows_of_store(struct kv_store *s)
@@ -430,7 +425,7 @@ static int find_in_read_txn(void *context, struct history_place place, enum row_
     env_work_begin(from.env);
     err = find_row(&from, &t->rows, place, side, out);
     env_work_end(from.env);
-    return err == 0 ? spend(t, ROW_WORK) : err;
+    return err == 0 ? spend(t, KV_ROW_WORK) : err;
 }
 
 static int read_old_in_read_txn(void *context, struct view key, struct history_old old, struct bytes *buffer,
@@ -443,7 +438,7 @@ static int read_old_in_read_txn(void *context, struct view key, struct history_o
     env_work_begin(from.env);
     err = read_old(&from, key, old, buffer, out);
     env_work_end(from.env);
-    return err == 0 ? spend(t, ROW_WORK + old.size) : err;
+    return err == 0 ? spend(t, KV_ROW_WORK + old.size) : err;
 }
 
 struct kv_rows kv_rows_of_read_txn(struct kv_read_txn *t)
@@ -507,9 +502,9 @@ int kv_rows_finish(struct kv_store *s, bool *has_more)
         return err;
     err = find_first_piece(s, &first_piece);
     if (err == 0)
-        err = trim_table(s, HISTORY_RECORDS, first_piece, TRIM_PIECES + 2 * added->pieces, has_more);
+        err = trim_table(s, HISTORY_RECORDS, first_piece, KV_TRIM_PIECES + 2 * added->pieces, has_more);
     if (err == 0)
-        err = trim_table(s, HISTORY_ROWS, first, TRIM_ROWS + 2 * added->rows, has_more);
+        err = trim_table(s, HISTORY_ROWS, first, KV_TRIM_ROWS + 2 * added->rows, has_more);
     return err;
 }
 

@@ -1,7 +1,7 @@
 /* kv_space.c -- how much the store can still take.
  *
  * Keys and values may take max_size bytes; the history is kept within the rest by the leader
- * (server/state/retention.h). The last sixteenth of it (RESERVE_MIN .. RESERVE_MAX
+ * (server/state/retention.h). The last sixteenth of it (KV_RESERVE_MIN .. KV_RESERVE_MAX
  * bytes) is a reserve, which kv_store_space does not offer for new sets, so that sets proposed
  * before the store filled up can still be applied. A quarter of the reserve is for deletes only,
  * and a store that already exceeds the limit gets a reserve on top. A nearly full disk is treated
@@ -13,17 +13,7 @@
 
 #include "base/clock.h"
 #include "store/kv/kv_private.h"
-
-#define SET_PAGES 8u /* of a set, besides the pages of its value: a path of the tree, split */
-/* for entries in flight, for deletes, and for extending files ahead */
-#define DISK_RESERVE (4u << 20)
-#define DISK_NEAR    (256u << 20) /* with less free space every set checks it again */
-#define DISK_LOOK_MS 100u         /* otherwise it is checked so often */
-#define SPACE_LEAST  (4u << 10)
-#define RETURN_LEAST (64u << 10) /* bytes that a commit must free for further ones to follow */
-#define RETURN_TRIES 10u         /* of these that return nothing */
-#define FREE_PART    2u          /* of the pages in use: more free ones are always returned */
-#define EARLY_PART   16u         /* of the space left: a larger transaction is committed early */
+#include "store/kv/limits.h"
 
 static uint64_t minus(uint64_t a, uint64_t b)
 {
@@ -32,7 +22,7 @@ static uint64_t minus(uint64_t a, uint64_t b)
 
 static uint64_t space_in_run(const struct kv_store *s)
 {
-    return minus(atomic_load(&s->file_run), atomic_load(&s->pending) + SET_PAGES * s->env->page_size);
+    return minus(atomic_load(&s->file_run), atomic_load(&s->pending) + KV_SET_PAGES * s->env->page_size);
 }
 
 /* Space under a limit on the size of files. New values can take the place of deleted ones, but the
@@ -40,9 +30,9 @@ static uint64_t space_in_run(const struct kv_store *s)
 static uint64_t space_in_file(const struct kv_store *s)
 {
     const uint64_t growth = atomic_load(&s->file_growth), pending = atomic_load(&s->pending);
-    const uint64_t at_end = minus(growth, pending + DISK_RESERVE / 4);
+    const uint64_t at_end = minus(growth, pending + KV_DISK_RESERVE / 4);
     const uint64_t taken = kv_store_used(s) + kv_store_history_used(s);
-    const uint64_t in_all = minus(atomic_load(&s->file_size) + growth, taken + DISK_RESERVE);
+    const uint64_t in_all = minus(atomic_load(&s->file_size) + growth, taken + KV_DISK_RESERVE);
 
     return growth == UINT64_MAX ? UINT64_MAX : MIN(MAX(at_end, space_in_run(s)), in_all);
 }
@@ -57,14 +47,14 @@ static uint64_t space_in_kept_pages(const struct kv_store *s)
         return 0;
     if (ballast_level(s->env->ballast) != BALLAST_AMPLE)
         return 0;
-    return MIN(space_in_run(s), minus(env_disk_size(s->env), taken + DISK_RESERVE));
+    return MIN(space_in_run(s), minus(env_disk_size(s->env), taken + KV_DISK_RESERVE));
 }
 
 bool kv_file_ends(const struct kv_store *s)
 {
-    if (s->env->no_holes && atomic_load(&s->disk_free) < DISK_NEAR)
+    if (s->env->no_holes && atomic_load(&s->disk_free) < KV_DISK_NEAR_BYTES)
         return true;
-    return atomic_load(&s->file_growth) < 2 * DISK_RESERVE;
+    return atomic_load(&s->file_growth) < 2 * KV_DISK_RESERVE;
 }
 
 void kv_store_use_ballast(struct kv_store *s, struct ballast *b)
@@ -112,13 +102,13 @@ void kv_return_pages(struct kv_store *s, uint64_t used_before)
 {
     const uint64_t used = s->committed + s->history_committed;
     /* The history's single pages break up runs of free ones, so the file creeps up for long. */
-    const uint64_t most = MIN(s->max_size, used + used / FREE_PART);
+    const uint64_t most = MIN(s->max_size, used + used / KV_FREE_PART);
     const enum env_trimmed trimmed = env_trim(s->env, used, most);
 
     if (trimmed == ENV_TRIM_NEEDLESS)
         s->returns_left = 0;
-    else if (used + RETURN_LEAST <= used_before)
-        s->returns_left = RETURN_TRIES;
+    else if (used + KV_RETURN_MIN_BYTES <= used_before)
+        s->returns_left = KV_RETURN_TRIES;
     else if (trimmed == ENV_TRIM_IN_VAIN && s->returns_left > 0)
         s->returns_left--;
     if (ballast_level(s->env->ballast) != BALLAST_AMPLE)
@@ -130,13 +120,14 @@ bool kv_store_commits_early(const struct kv_store *s)
     const uint64_t growth = atomic_load(&s->file_growth), run = atomic_load(&s->file_run);
     const uint64_t in_file = MAX(growth, run), disk = atomic_load(&s->disk_free);
 
-    return atomic_load(&s->pending) > MIN(disk, in_file) / EARLY_PART;
+    return atomic_load(&s->pending) > MIN(disk, in_file) / KV_EARLY_PART;
 }
 
 /* The free space of the disk, which other programs may also use, as of a moment ago. */
 static uint64_t disk_left(struct kv_store *s)
 {
-    if (atomic_load(&s->disk_free) < DISK_NEAR || clock_now_ms() - atomic_load(&s->disk_looked_at) > DISK_LOOK_MS)
+    if (atomic_load(&s->disk_free) < KV_DISK_NEAR_BYTES ||
+        clock_now_ms() - atomic_load(&s->disk_looked_at) > KV_DISK_LOOK_MS)
         look_at_disk(s);
     return atomic_load(&s->disk_free);
 }
@@ -144,7 +135,7 @@ static uint64_t disk_left(struct kv_store *s)
 /* Without holes a deletion finds free pages that have blocks. */
 static bool lacks_ballast(const struct kv_store *s)
 {
-    if (s->env->no_holes || atomic_load(&s->disk_free) >= DISK_RESERVE)
+    if (s->env->no_holes || atomic_load(&s->disk_free) >= KV_DISK_RESERVE)
         return false;
     return ballast_level(s->env->ballast) == BALLAST_SPENT;
 }
@@ -153,12 +144,12 @@ static bool lacks_ballast(const struct kv_store *s)
  * wait for it for ever, so the disk counts as full while some space is left. */
 struct kv_space kv_store_space(struct kv_store *s)
 {
-    const uint64_t fixed = SET_PAGES * s->env->page_size;
+    const uint64_t fixed = KV_SET_PAGES * s->env->page_size;
     const uint64_t taken = kv_store_used(s);
     const uint64_t in_map = minus(s->max_size - s->reserve, taken + fixed);
     const uint64_t free = minus(disk_left(s), atomic_load(&s->pending));
     const uint64_t in_file = space_in_file(s);
-    const uint64_t in_free = minus(free / 2, DISK_RESERVE / 2 + fixed);
+    const uint64_t in_free = minus(free / 2, KV_DISK_RESERVE / 2 + fixed);
     const uint64_t on_disk = MIN(MAX(in_free, space_in_kept_pages(s)), in_file);
 
     return (struct kv_space){
@@ -181,12 +172,12 @@ uint64_t kv_store_disk_left(struct kv_store *s)
 
 uint64_t kv_store_sets_in_space(struct kv_store *s, uint64_t space)
 {
-    return space / (SET_PAGES * s->env->page_size);
+    return space / (KV_SET_PAGES * s->env->page_size);
 }
 
 bool kv_store_is_full(struct kv_store *s, uint64_t largest, bool was_full)
 {
-    const uint64_t wanted = MAX(MIN(largest, (s->max_size - s->reserve) / 8), SPACE_LEAST);
+    const uint64_t wanted = MAX(MIN(largest, (s->max_size - s->reserve) / 8), KV_SPACE_MIN_BYTES);
 
     kv_update_free_space(s);
     return kv_store_space(s).for_set < (was_full ? wanted + wanted / 2 : wanted);

@@ -29,19 +29,10 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "base/failpoint.h"
+#include "store/disk/limits.h"
 #include "store/kv/kv_bookmarks.h"
 #include "store/kv/kv_command.h"
 #include "store/kv/kv_private.h"
-
-#define SIZE_MIN       (1u << 20)
-#define RESERVE_MIN    (512u << 10)
-#define RESERVE_MAX    (64u << 20)
-#define ADDRESS_FACTOR 16u
-#define ADDRESS_MORE   ((uint64_t)256 << 30)
-/* bytes: a transaction that frees so much is followed by an empty one */
-#define EMPTY_COMMIT_MIN (16u << 20)
-#define LONG_FLUSH_PIECE (16u << 20) /* bytes: even a slow disk writes them in a few seconds */
-#define OWN_READERS      7u          /* for raftd itself: positions, statistics, tasks */
 
 /* The numbers of the records "position" and "restoring". Format 3 has no revision. */
 enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
@@ -185,9 +176,9 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     s->note = path_add(path, KV_NOTE);
     atomic_store(&s->quarantined, note.there);
     options.headroom = s->reserve;
-    options.map_size = s->max_size * ADDRESS_FACTOR + ADDRESS_MORE;
+    options.map_size = s->max_size * KV_ADDRESS_FACTOR + KV_ADDRESS_MORE;
     options.map_least = s->max_size + s->reserve;
-    options.readers = readers + OWN_READERS;
+    options.readers = readers + KV_OWN_READERS;
     options.guard.note = s->note.text;
     options.guard.text = "unreadable\nit has an invalid page\n";
     options.guard.advice = "the next start replaces it by a copy of the leader's";
@@ -206,8 +197,8 @@ int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct 
     struct kv_store *s = xcalloc(1, sizeof *s);
     int err;
 
-    s->max_size = MAX(max_size, SIZE_MIN);
-    s->reserve = MIN(MAX(s->max_size / 16, RESERVE_MIN), RESERVE_MAX);
+    s->max_size = MAX(max_size, KV_SIZE_MIN);
+    s->reserve = MIN(MAX(s->max_size / 16, KV_RESERVE_MIN), KV_RESERVE_MAX);
     err = open_env(s, path, readers, why);
     s->recent = kv_recent_new(s->state.applied.index);
     s->bookmarks = kv_bookmarks_new();
@@ -514,9 +505,9 @@ static void plan_flush(struct kv_store *s)
          * rarer. */
         file_flush = (struct file_flush){
             .size = file_size + dirty, .piece = used / dirty * FILE_FLUSH_BYTES, .steps = &s->steps};
-    } else if (dirty_at_most > 2 * (uint64_t)LONG_FLUSH_PIECE) {
+    } else if (dirty_at_most > 2 * (uint64_t)KV_LONG_FLUSH_PIECE) {
         file_flush =
-            (struct file_flush){.size = file_size + dirty_at_most, .piece = LONG_FLUSH_PIECE, .steps = &s->steps};
+            (struct file_flush){.size = file_size + dirty_at_most, .piece = KV_LONG_FLUSH_PIECE, .steps = &s->steps};
     }
 }
 
@@ -544,7 +535,7 @@ static int commit_and_return_pages(struct kv_store *s)
     plan_flush(s);
     err = commit(s);
     file_flush = (struct file_flush){.size = 0};
-    if (err == 0 && (all_committed(s) + EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
+    if (err == 0 && (all_committed(s) + KV_EMPTY_COMMIT_MIN < before || kv_file_ends(s)))
         (void)commit_empty(s); /* the commit is valid in any case */
     /* also after ERR_NO_SPACE: LMDB may next take free pages that are holes, not those that have
      * blocks */

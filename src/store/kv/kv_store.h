@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "raft/raft.h"
+#include "store/kv/limits.h"
 #include "wire/changes.h"
 #include "wire/command.h"
 #include "wire/entry.h"
@@ -24,7 +25,6 @@
 /* The format of a new store, until it applies COMMAND_FORMAT. */
 #define KV_STORE_OLDEST FORMAT_OLDEST
 #define KV_STORE_FORMAT COMMAND_FORMAT_NEWEST
-#define KV_REASON_MAX   200
 
 struct kv_store;
 struct dump_file;

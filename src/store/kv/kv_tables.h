@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "wire/changes.h"
 #include "wire/history.h"
+#include "wire/limits.h"
 #include "wire/record.h"
 
 /* Flags of `find`. */

@@ -12,14 +12,13 @@
 #include "base/mutants.h"
 #include "base/options.h"
 #include "store/kv/kv_history.h"
+#include "store/kv/limits.h"
 
 /* The space that a record may take. Pages that are filled in the middle stay half empty, and a long
  * value takes whole pages. Entries name bounds in these bytes, so they belong to the format. */
 #define RECORD_BYTES     32u
 #define LONG_VALUE_BYTES 2000u
 #define PAGE_BYTES       4096u
-
-#define WINDOW_ROWS (512u << 10) /* 17 bytes of memory each, while they are sorted */
 
 /* The keys of those rows after a revision that meet a condition. They may be too many for memory.
  * So the set has answers only for the keys of a window of the undo's rows, and one walk fills it
@@ -121,7 +120,7 @@ static int open_window(const struct undoing *u, struct key_set *set)
     bytes_reset(&set->hashes);
     bytes_reset(&set->is_in_set);
     set->window_end = u->place;
-    while (err == 0 && set->is_in_set.size < WINDOW_ROWS) {
+    while (err == 0 && set->is_in_set.size < KV_UNDO_WINDOW_ROWS) {
         struct history_row row;
 
         err = take_row(u, &set->window_end, last_revision(u), &row);

@@ -44,12 +44,11 @@
 #include "store/disk/ballast.h"
 #include "store/disk/file.h"
 #include "store/lmdb/guard.h"
+#include "store/lmdb/limits.h"
 
-#define ENV_TABLES_MAX  16
-#define ENV_NUMBERS_MAX 4              /* in a record of env_numbers_put */
-#define ENV_FREE_PAGES  ENV_TABLES_MAX /* as a table: LMDB's list of free pages */
-#define ENV_DATA        "/data.mdb"
-#define ENV_SHADOW      ".next" /* the suffix of a shadow's directory, which a crash may leave */
+#define ENV_FREE_PAGES ENV_TABLES_MAX /* as a table: LMDB's list of free pages */
+#define ENV_DATA       "/data.mdb"
+#define ENV_SHADOW     ".next" /* the suffix of a shadow's directory, which a crash may leave */
 
 struct env_table {
     const char *name;

@@ -17,12 +17,11 @@
 #include "store/lmdb/env.h"
 #include "store/lmdb/env_private.h"
 #include "store/lmdb/guard.h"
+#include "store/lmdb/limits.h"
 
-#define RESERVED_SLOTS   8u           /* reader slots beyond env.readers, for mdb_stat etc. */
-#define SLOT_BYTES       64u          /* of a reader in LMDB's lock file */
-#define LOCK_HEAD_BYTES  1024u        /* more than precedes them */
-#define DISK_START_BYTES (256u << 10) /* for a new environment */
-#define KIND_SIZE        8u           /* the record "format" has the kind, then the format */
+#define SLOT_BYTES      64u   /* of a reader in LMDB's lock file */
+#define LOCK_HEAD_BYTES 1024u /* more than precedes them */
+#define KIND_SIZE       8u    /* the record "format" has the kind, then the format */
 
 int env_remove(const char *path)
 {
@@ -81,7 +80,7 @@ static int mdb_start_with(const char *path, const struct env_options *o, uint64_
     if (rc == 0)
         rc = mdb_env_set_mapsize(mdb, (size_t)((map_size + unit - 1) / unit * unit));
     if (rc == 0)
-        rc = mdb_env_set_maxreaders(mdb, o->readers + RESERVED_SLOTS);
+        rc = mdb_env_set_maxreaders(mdb, o->readers + ENV_RESERVED_READERS);
     if (rc == 0)
         rc = mdb_env_set_maxdbs(mdb, ENV_TABLES_MAX);
     if (rc == 0)
@@ -97,7 +96,7 @@ static int mdb_start_with(const char *path, const struct env_options *o, uint64_
  * an errno. */
 static int allocate_lock_file(const char *path, const struct env_options *o)
 {
-    const off_t size = LOCK_HEAD_BYTES + (off_t)(o->readers + RESERVED_SLOTS) * SLOT_BYTES;
+    const off_t size = LOCK_HEAD_BYTES + (off_t)(o->readers + ENV_RESERVED_READERS) * SLOT_BYTES;
     const struct path lock = path_add(path, ENV_LOCK);
     struct stat st;
     int fd = -1, rc = 0;
@@ -213,9 +212,9 @@ static int make_if_missing(struct env *e, const char *data, struct why *why)
         return file_failed(why, "open", data);
     if ((e->options.flags & MDB_RDONLY) != 0)
         return why_set(why, ERR_NOT_FOUND, "%s is not there", data);
-    if (space < DISK_START_BYTES)
+    if (space < ENV_DISK_START_BYTES)
         return why_set(why, ERR_NO_SPACE, "the disk of %s is full: raftd needs at least %u KiB free to start", e->path,
-                       DISK_START_BYTES >> 10);
+                       ENV_DISK_START_BYTES >> 10);
     return make(e->path, &e->options, why);
 }
 

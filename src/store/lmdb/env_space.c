@@ -23,15 +23,10 @@
 #include "store/disk/file.h"
 #include "store/lmdb/env.h"
 #include "store/lmdb/env_private.h"
+#include "store/lmdb/limits.h"
 
-#define AHEAD_MIN     (64u << 10) /* of zeros: the file grows in multiples of this */
-#define AHEAD_MAX     (1u << 20)
-#define AHEAD_PART    8           /* between these, the file grows by an eighth */
-#define FIRST_PAGE_AT 1           /* in a record of free pages, after their count */
-#define TRIM_LEAST    (1u << 20)  /* bytes; less is not worth the work */
-#define TRIM_MS       20u         /* longest time at once, because the writer has other work */
-#define SLACK         (32u << 20) /* beyond `most`: pages move, and are free for a while */
-#define NO_SIZE_LIMIT (UINT64_MAX - SLACK)
+#define FIRST_PAGE_AT 1 /* in a record of free pages, after their count */
+#define NO_SIZE_LIMIT (UINT64_MAX - ENV_TRIM_SLACK_BYTES)
 
 /* ---- the disk ---- */
 
@@ -48,9 +43,9 @@ static bool can_allocate(int fd, uint64_t size, uint64_t bytes)
  * good, and can still use its free pages. */
 static bool disk_refuses_growth(int fd, uint64_t size)
 {
-    if (file_growth(size) < AHEAD_MAX)
+    if (file_growth(size) < ENV_AHEAD_MAX)
         return false;
-    return !can_allocate(fd, size, AHEAD_MAX);
+    return !can_allocate(fd, size, ENV_AHEAD_MAX);
 }
 
 void env_use_ballast(struct env *e, struct ballast *b)
@@ -95,7 +90,7 @@ uint64_t env_disk_size(struct env *e)
  * space for that, it may still have enough for LMDB. */
 int env_stay_ahead(struct env *e)
 {
-    static const uint8_t zeros[AHEAD_MIN];
+    static const uint8_t zeros[ENV_AHEAD_MIN];
     MDB_envinfo info;
     uint64_t used, chunk, end;
 
@@ -103,7 +98,7 @@ int env_stay_ahead(struct env *e)
         return 0;
     used = (info.me_last_pgno + 1) * e->page_size;
     e->ready = MAX(e->ready, used);
-    chunk = MIN(MAX(used / AHEAD_PART, AHEAD_MIN), AHEAD_MAX) / AHEAD_MIN * AHEAD_MIN;
+    chunk = MIN(MAX(used / ENV_AHEAD_PART, ENV_AHEAD_MIN), ENV_AHEAD_MAX) / ENV_AHEAD_MIN * ENV_AHEAD_MIN;
     end = e->ready + chunk;
     if (e->ready - used > chunk / 2)
         return 0; /* enough zeros are left */
@@ -193,7 +188,7 @@ static size_t punch(struct env *e, const MDB_val *pages, size_t i)
  * last call stopped. */
 static void trim(struct env *e, struct env_reader *r, uint64_t bytes)
 {
-    const uint64_t until = clock_now_ms() + TRIM_MS;
+    const uint64_t until = clock_now_ms() + ENV_TRIM_MS;
     const size_t newest = newest_to_trim(e, r);
     size_t from = e->trim_next != 0 && e->trim_next < newest ? e->trim_next : newest;
     size_t at = from == e->trim_next ? e->trim_at : FIRST_PAGE_AT;
@@ -250,12 +245,12 @@ uint64_t env_free_run(struct env *e, uint64_t size)
 
 enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most)
 {
-    const uint64_t size = env_disk_size(e), kept = used + TRIM_LEAST;
+    const uint64_t size = env_disk_size(e), kept = used + ENV_TRIM_MIN_BYTES;
     struct env_reader *r;
 
     if (size <= kept)
         return ENV_TRIM_NEEDLESS;
-    if (size - kept < env_disk_free(e) / 2 && size < most + SLACK)
+    if (size - kept < env_disk_free(e) / 2 && size < most + ENV_TRIM_SLACK_BYTES)
         return ENV_TRIM_NEEDLESS; /* neither the disk nor the limit needs the space */
     if (e->trim_next == 0)        /* once in a pass over the free pages */
         free_blocks_beyond_end(e);
@@ -267,12 +262,12 @@ enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t most)
     trim(e, r, MAX(env_disk_size(e), kept) - kept);
     env_work_end(e);
     env_read_end(e, r);
-    return env_disk_size(e) + TRIM_LEAST <= size ? ENV_TRIM_GAINED : ENV_TRIM_IN_VAIN;
+    return env_disk_size(e) + ENV_TRIM_MIN_BYTES <= size ? ENV_TRIM_GAINED : ENV_TRIM_IN_VAIN;
 }
 
 void env_trim_all(struct env *e, uint64_t used)
 {
-    const uint64_t until = clock_now_ms() + TRIM_MS;
+    const uint64_t until = clock_now_ms() + ENV_TRIM_MS;
     /* A pass that is under way has missed the pages that were freed since it began. */
     unsigned passes = e->trim_next == 0 ? 1 : 2;
 

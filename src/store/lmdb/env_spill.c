@@ -14,12 +14,10 @@
 #include "base/check.h"
 #include "store/lmdb/env.h"
 #include "store/lmdb/env_private.h"
+#include "store/lmdb/limits.h"
 
-#define DIRTY_BYTES_MAX (16u << 20) /* of single pages; the applier commits usual writes earlier */
-#define LONG_BYTES_MAX  (8u << 20)  /* of values of several pages, which LMDB counts as one each */
-#define LOOK_EVERY      64u         /* changes; each may add a path of pages */
-#define LMDB_DIRTY_MAX  131071u     /* its MDB_IDL_UM_MAX */
-#define LMDB_ESTIMATE   2u          /* it expects a put to change twice the pages of the value */
+#define LMDB_DIRTY_MAX 131071u /* its MDB_IDL_UM_MAX */
+#define LMDB_ESTIMATE  2u      /* it expects a put to change twice the pages of the value */
 
 /* Spills all pages that no cursor is at, if more than `allowed` are dirty. Returns LMDB's code. */
 static int spill_beyond(struct env *e, MDB_txn *txn, uint64_t allowed)
@@ -36,12 +34,12 @@ int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size)
 {
     int rc = 0;
 
-    if (e->writing.long_bytes >= LONG_BYTES_MAX) {
+    if (e->writing.long_bytes >= ENV_LONG_BYTES_MAX) {
         rc = spill_beyond(e, txn, 0);
         e->writing.long_bytes = 0;
         e->writing.spilled_long = true;
-    } else if (e->writing.changes % LOOK_EVERY == LOOK_EVERY - 1) {
-        rc = spill_beyond(e, txn, DIRTY_BYTES_MAX / e->page_size);
+    } else if (e->writing.changes % ENV_SPILL_LOOK_CHANGES == ENV_SPILL_LOOK_CHANGES - 1) {
+        rc = spill_beyond(e, txn, ENV_DIRTY_BYTES_MAX / e->page_size);
     }
     if (next_value_size > e->page_size)
         e->writing.long_bytes += next_value_size;

@@ -21,14 +21,10 @@
 #include "base/checksum.h"
 #include "store/lmdb/env.h"
 #include "store/lmdb/env_private.h"
+#include "store/lmdb/limits.h"
 
-#define ROW_KEY_MAX       511u
-#define FILLER_BYTES_MAX  (16u << 20) /* of its pages */
-#define VALUE_PART        4u          /* a row of filler takes a quarter of a page, in the leaf */
-#define TRIALS_MAX        65536u      /* for one change */
-#define TRIALS_A_SCALE    4u          /* after so many, the filler may be twice as far and large */
+#define VALUE_PART        4u /* a row of filler takes a quarter of a page, in the leaf */
 #define DISTANCE_BITS_MAX 32u
-#define COMMIT_TRIES_MAX  3u
 #define FREE_RECORD_PART  64u /* a record of page_size / 64 page numbers is an eighth of a page */
 
 /* ---- which changes get trials ---- */
@@ -61,7 +57,7 @@ void env_split_never_repeat(struct env *e)
 /* A change, with a copy of its key. */
 struct trial {
     MDB_dbi table;
-    uint8_t key[ROW_KEY_MAX];
+    uint8_t key[ENV_KEY_MAX];
     size_t key_size;
     bool deletes;
     size_t value_size;
@@ -90,9 +86,9 @@ static uint64_t of_any_size(uint64_t random, unsigned bits)
 /* The first trial has none, and early ones have a few rows nearby. */
 static struct filler filler_of_trial(const struct env *e, uint64_t trial, uint64_t table_rows)
 {
-    const unsigned scale = (unsigned)MIN(trial / TRIALS_A_SCALE, DISTANCE_BITS_MAX);
+    const unsigned scale = (unsigned)MIN(trial / SPLIT_TRIALS_A_SCALE, DISTANCE_BITS_MAX);
     const unsigned table_bits = 64 - (unsigned)__builtin_clzll(table_rows | 1);
-    const unsigned most_bits = (unsigned)__builtin_ctzll(FILLER_BYTES_MAX / e->page_size) - 1;
+    const unsigned most_bits = (unsigned)__builtin_ctzll(SPLIT_FILLER_BYTES_MAX / e->page_size) - 1;
 
     if (trial == 0)
         return (struct filler){.rows = 0};
@@ -105,7 +101,7 @@ static struct filler filler_of_trial(const struct env *e, uint64_t trial, uint64
 }
 
 /* Fills `key` with that of the row at the filler's distance, or at that end of the table. */
-static int find_place(MDB_txn *txn, const struct trial *t, const struct filler *b, uint8_t key[ROW_KEY_MAX])
+static int find_place(MDB_txn *txn, const struct trial *t, const struct filler *b, uint8_t key[ENV_KEY_MAX])
 {
     MDB_val row = key_of(t);
     MDB_cursor *c = NULL;
@@ -119,25 +115,25 @@ static int find_place(MDB_txn *txn, const struct trial *t, const struct filler *
         rc = mdb_cursor_get(c, &row, NULL, b->step);
     if (rc == MDB_NOTFOUND)
         rc = 0;
-    memset(key, 0, ROW_KEY_MAX);
+    memset(key, 0, ENV_KEY_MAX);
     if (rc == 0)
-        memcpy(key, row.mv_data, MIN(row.mv_size, ROW_KEY_MAX));
+        memcpy(key, row.mv_data, MIN(row.mv_size, ENV_KEY_MAX));
     mdb_cursor_close(c);
     return rc;
 }
 
-static MDB_val filler_key(uint8_t place[ROW_KEY_MAX], uint64_t tag)
+static MDB_val filler_key(uint8_t place[ENV_KEY_MAX], uint64_t tag)
 {
     const uint64_t big_endian = htobe64(tag);
 
-    memcpy(place + ROW_KEY_MAX - sizeof tag, &big_endian, sizeof tag);
-    return (MDB_val){ROW_KEY_MAX, place};
+    memcpy(place + ENV_KEY_MAX - sizeof tag, &big_endian, sizeof tag);
+    return (MDB_val){ENV_KEY_MAX, place};
 }
 
 /* MDB_KEYEXIST: a client has chosen one of its keys. */
 static int add_and_remove(const struct env *e, MDB_txn *txn, const struct trial *t, const struct filler *b)
 {
-    uint8_t place[ROW_KEY_MAX];
+    uint8_t place[ENV_KEY_MAX];
     int rc = b->rows > 0 ? find_place(txn, t, b, place) : 0;
 
     for (uint64_t i = 0; rc == 0 && i < b->rows; i++) {
@@ -180,7 +176,7 @@ static int make_way(const struct env *e, MDB_txn *txn, const struct trial *t)
 
     if (rc != 0)
         return rc;
-    for (uint64_t trial = 0; trial < TRIALS_MAX; trial++) {
+    for (uint64_t trial = 0; trial < SPLIT_TRIALS_MAX; trial++) {
         const struct filler b = filler_of_trial(e, trial, table.ms_entries);
 
         rc = try_with(e, txn, t, &b);
@@ -282,7 +278,7 @@ int env_split_commit(struct env *e, MDB_txn *txn)
         mdb_txn_abort(txn);
     if (rc == 0)
         e->splits.failed_commits = 0;
-    if (rc != MDB_PAGE_FULL || e->splits.failed_commits == COMMIT_TRIES_MAX)
+    if (rc != MDB_PAGE_FULL || e->splits.failed_commits == SPLIT_COMMIT_TRIES_MAX)
         return rc;
     e->splits.failed_commits++;
     return ENV_REPEAT;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "store/lmdb/limits.h"
 
 static _Atomic(struct guarded_file *) watched[GUARDS_MAX];
 _Thread_local struct guarded_file *guard_at_work;

@@ -19,8 +19,6 @@ struct guarded_file {
     size_t size;
 };
 
-#define GUARDS_MAX 8
-
 /* Installs handlers for SIGBUS, and for SIGSEGV and SIGFPE caused by work on a guarded file; once a
  * process. */
 void guard_install(void);

@@ -14,6 +14,7 @@
 #include "base/err.h"
 #include "base/failpoint.h"
 #include "store/disk/file.h"
+#include "store/log/limits.h"
 #include "wire/entry.h"
 
 #define FILE_NAME      "/journal"

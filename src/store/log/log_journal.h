@@ -38,12 +38,6 @@
 
 #include "store/log/log_store.h"
 
-#ifndef JOURNAL_HALF_SIZE /* smaller in a fuzzer that reads it thousands of times */
-#define JOURNAL_HALF_SIZE (1u << 20)
-/* bytes of entries in one record; a larger write takes several, or bypasses the journal */
-#define JOURNAL_RECORD_MAX (256u << 10)
-#endif
-
 /* Only log_journal.c changes it. */
 struct log_journal {
     uint64_t salt;

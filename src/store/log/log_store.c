@@ -11,27 +11,12 @@
 #include "store/disk/file.h"
 #include "store/disk/whole_write.h"
 #include "store/lmdb/env.h"
+#include "store/log/limits.h"
 #include "store/log/log_journal.h"
 #include "store/log/log_state.h"
 #include "store/log/log_table.h"
 #include "wire/command.h"
 #include "wire/entry.h"
-
-/* One write deletes so many compacted entries, plus twice the number that it writes: few enough to
- * be fast, and enough to keep up. */
-#define PREFIX_AT_MOST 1000u
-/* So many entries may be deleted in the journal but not yet in LMDB. Beyond that a checkpoint is
- * made at once, while it is still fast. */
-#define PREFIX_DEFERRED_MAX 16000u
-#define BYTES_DEFERRED_MAX  (8u << 20) /* the same in bytes */
-/* Fewer entries are not deleted: each single deletion would change another path of pages. */
-#define PREFIX_AT_LEAST 32u
-#define LARGE_BYTES     (64u << 10) /* for larger entries the path of pages does not matter */
-/* Larger writes go to LMDB at once: writing them twice costs more than flushes. */
-#define JOURNALED_MAX (JOURNAL_HALF_SIZE / 2)
-/* The pages of a checkpoint are adjacent, so a disk takes so many nearly as fast as a few, and
- * each piece costs a wait. */
-#define CHECKPOINT_PIECE_BYTES (512u << 10)
 
 /* A generation of the journal that is not checkpointed, merged into one write. */
 struct generation {
@@ -119,7 +104,7 @@ static void note_use(struct log_store *s)
     const uint64_t in_table = deleted > 0 ? entry_bytes * (table->entries - deleted) : table->bytes;
 
     s->used = in_table + s->generations[0].bytes + s->generations[1].bytes;
-    s->deletions_pending = deferred > PREFIX_DEFERRED_MAX || entry_bytes * deleted > BYTES_DEFERRED_MAX;
+    s->deletions_pending = deferred > LOG_DEFERRED_MAX || entry_bytes * deleted > LOG_DEFERRED_BYTES_MAX;
 }
 
 /* Adds a write that is durable in this generation of the journal. */
@@ -305,16 +290,16 @@ static raft_index deletable_until(const struct log_state *s, const struct log_wr
 
 static uint64_t deletions_at_least(const struct log_store *s)
 {
-    const bool entries_are_large = s->used / LARGE_BYTES > s->state.last - s->state.base.index;
+    const bool entries_are_large = s->used / LOG_LARGE_ENTRY_BYTES > s->state.last - s->state.base.index;
 
-    return entries_are_large ? 1 : PREFIX_AT_LEAST;
+    return entries_are_large ? 1 : LOG_DELETED_MIN;
 }
 
 static uint64_t deletions_at_most(const struct log_write *w)
 {
     const uint64_t written = log_write_has_entries(w) ? w->last - w->first + 1 : 0;
 
-    return w->paced ? PREFIX_AT_LEAST + written : PREFIX_AT_MOST + 2 * written;
+    return w->paced ? LOG_DELETED_MIN + written : LOG_DELETED_MAX + 2 * written;
 }
 
 /* The new base for this write: as far as keep_from permits, and not more than one write should
@@ -474,7 +459,7 @@ static bool suits_journal(const struct log_store *s, const struct log_write *w, 
         uint32_t size = w->entries[i - w->first]->size;
 
         bytes += size;
-        if (size > JOURNAL_RECORD_MAX || bytes > JOURNALED_MAX)
+        if (size > JOURNAL_RECORD_MAX || bytes > JOURNAL_WRITE_MAX)
             return false;
     }
     return true;

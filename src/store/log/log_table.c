@@ -15,17 +15,11 @@
 #include "base/failpoint.h"
 #include "store/disk/file.h"
 #include "store/lmdb/env.h"
+#include "store/log/limits.h"
 #include "store/log/log_journal.h"
 #include "store/log/log_state.h"
 #include "store/log/log_store.h"
 #include "wire/entry.h"
-
-/* for senders, the applier and a snapshot transfer; a further reader gets ERR_NO_RESOURCES */
-#define LOG_READERS   32u
-#define PACED_ENTRIES 64u /* between two calls of file_pace, which reads the clock */
-/* Bytes of free pages that an idle log keeps, unless they adjoin others. A disk without a byte
- * would gain little by them, and the next deletion of entries needs pages that have blocks. */
-#define IDLE_KEPT (3u << 20)
 
 static_assert(sizeof(size_t) == sizeof(raft_index), "MDB_INTEGERKEY takes a size_t");
 
@@ -212,7 +206,7 @@ static int delete_range(MDB_cursor *c, raft_index from, raft_index to, MDB_curso
         index = log_index_of(&key);
         if (index < from || index > to)
             break;
-        if (index % PACED_ENTRIES == 0)
+        if (index % CHECKPOINT_PACED_ENTRIES == 0)
             file_pace();
         rc = mdb_cursor_del(c, 0);
     }
@@ -245,7 +239,7 @@ static int put_entries(MDB_cursor *const c[LOG_TABLES], const struct log_write *
         if (rc == 0 && entry_type(e) == RAFT_CONFIG)
             rc = mdb_cursor_put(c[CONFIGS], &key, &(MDB_val){0, term}, MDB_APPEND);
         before = pos.term;
-        if (i % PACED_ENTRIES == 0)
+        if (i % CHECKPOINT_PACED_ENTRIES == 0)
             file_pace();
     }
     return rc;
@@ -272,7 +266,7 @@ static int change_tables(struct log_table *t, MDB_txn *txn, const struct log_wri
 
 void log_table_return_pages(struct log_table *t)
 {
-    env_trim_all(t->env, t->use.bytes + IDLE_KEPT);
+    env_trim_all(t->env, t->use.bytes + LOG_IDLE_KEPT_BYTES);
 }
 
 struct writing {
