@@ -310,7 +310,7 @@ libapi_a_SOURCES = \
 	src/api/backup.c \
 	src/api/body.c src/api/body.h \
 	src/api/bulk.c src/api/bulk.h \
-	src/api/call_names.c src/api/call_names.h \
+	src/api/plain_types.c src/api/plain_types.h \
 	src/api/cluster.c \
 	src/api/dispatch.c \
 	src/api/etag.c src/api/etag.h \
@@ -420,7 +420,7 @@ libetcd_a_SOURCES = \
 	src/etcd/rpc/rpc_output.c src/etcd/rpc/rpc_output.h \
 	src/etcd/rpc/rpc_private.h \
 	src/etcd/rpc/rpc_reads.c src/etcd/rpc/rpc_reads.h \
-	src/etcd/rpc/rpc_report.c src/etcd/rpc/rpc_report.h \
+	src/etcd/rpc/rpc_stats.c src/etcd/rpc/rpc_stats.h \
 	src/etcd/rpc/rpc_rights.c src/etcd/rpc/rpc_rights.h \
 	src/etcd/rpc/rpc_waits.c src/etcd/rpc/rpc_waits.h \
 	src/etcd/rpc/transport.h \

@@ -194,7 +194,7 @@ void access_log_authority(const struct exchange *x)
 
     if (x->authority != AUTHORITY_NONE && !may_have_changed_something(x))
         limit = &without_change;
-    if (x->action->call == PLAIN_ACTIVITY) /* it changes nothing, and comes every two seconds */
+    if (x->action->type == PLAIN_ACTIVITY) /* it changes nothing, and comes every two seconds */
         return;
     switch (x->authority) {
     case AUTHORITY_NONE:

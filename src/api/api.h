@@ -3,7 +3,7 @@
 #ifndef API_API_H
 #define API_API_H
 
-#include "api/call_names.h"
+#include "api/plain_types.h"
 #include "api_common/context.h"
 #include "base/profile.h"
 #include "front/request.h"
@@ -13,7 +13,7 @@ struct api_port {
     struct api_context *api;
     enum profile profile;
     const struct route_table *routes;
-    const struct call_type *call_types[PLAIN_CALLS];
+    const struct request_type *request_types[PLAIN_TYPES];
 };
 struct api_port api_client_port(struct api_context *api, enum profile profile);
 /* These two have no keys, and raftd's profile. */

@@ -97,7 +97,7 @@ static bool needs_worker(const struct exchange *x)
 
 static void handle(struct exchange *x)
 {
-    if (x->family == PLAIN_MEMBERS) /* its time is that of other members */
+    if (x->type == PLAIN_MEMBERS) /* its time is that of other members */
         (void)stopwatch_switch_thread(TIME_MAJORITY);
     x->action->handle(x);
     access_log_authority(x);
@@ -197,7 +197,7 @@ static void serve(struct http_request *request)
         answer_other_method(request, route->allow);
         return;
     }
-    x->family = x->action->call;
+    x->type = x->action->type;
     if (!is_safe(x->head->method) && !is_of_member_page && !screen_site(request))
         return;
     begin(x);
@@ -218,10 +218,10 @@ static void refuse_busy(struct http_request *request)
     answer_error(request, 503, "busy", "no descriptor is left for this request (ulimit -n)");
 }
 
-static void report_end(struct http_request *request)
+static void end_request(struct http_request *request)
 {
     const struct exchange *x = request->state;
-    struct ended_request ended = ended_request_of_http1(request, x->port->call_types[x->family]);
+    struct ended_request ended = ended_request_of_http1(request, x->port->request_types[x->type]);
 
     ended.user = &x->user;
     ended.key = x->key;
@@ -233,6 +233,6 @@ const struct http_protocol api_protocol = {
     .serve = serve,
     .refuse_busy = refuse_busy,
     .answered = scratch_trim,
-    .ended = report_end,
+    .ended = end_request,
     .release = exchange_free,
 };

@@ -40,8 +40,8 @@ struct exchange {
 
     /* Set before the handler runs (dispatch.c, access.c). */
     const struct action *action;
-    enum plain_call family; /* that of the action, unless the handler knows better */
-    struct view rest;       /* of the path, after that of the route, as received */
+    enum plain_type type; /* that of the action, unless the handler knows better */
+    struct view rest;     /* of the path, after that of the route, as received */
     struct user user;
     enum authority authority;
 

@@ -10,15 +10,17 @@
 
 /* ---- by call, with raftd's names ---- */
 
-static struct metric_labels call_labels(const struct call_type *type)
+static struct metric_labels call_labels(const struct request_type *type)
 {
-    static const char *const kinds[] = {
-        [CALL_KIND_OTHER] = "other", [CALL_KIND_READ] = "read", [CALL_KIND_WRITE] = "write", [CALL_KIND_WAIT] = "wait"};
+    static const char *const kinds[] = {[REQUEST_KIND_OTHER] = "other",
+                                        [REQUEST_KIND_READ] = "read",
+                                        [REQUEST_KIND_WRITE] = "write",
+                                        [REQUEST_KIND_WAIT] = "wait"};
 
     return metric_labels("api=\"%s\",call=\"%s\",kind=\"%s\"", type->api, type->name, kinds[type->kind]);
 }
 
-static void append_outcomes(struct bytes *out, const char *name, const struct call_counts *row)
+static void append_outcomes(struct bytes *out, const char *name, const struct type_counts *row)
 {
     const struct metric_labels labels = call_labels(&row->type);
 
@@ -27,19 +29,19 @@ static void append_outcomes(struct bytes *out, const char *name, const struct ca
                      row->outcomes[outcome]);
 }
 
-static void append_slow(struct bytes *out, const char *name, const struct call_counts *row)
+static void append_slow(struct bytes *out, const char *name, const struct type_counts *row)
 {
-    if (call_type_is_timed(&row->type))
+    if (request_type_is_timed(&row->type))
         metric_sample(out, name, call_labels(&row->type).text, row->slow);
 }
 
-static void append_durations(struct bytes *out, const char *name, const struct call_counts *row)
+static void append_durations(struct bytes *out, const char *name, const struct type_counts *row)
 {
     if (row->durations.sum_us > 0)
         metric_histogram(out, name, call_labels(&row->type).text, &row->durations, &histogram_own_scale);
 }
 
-static void append_phases(struct bytes *out, const char *name, const struct call_counts *row)
+static void append_phases(struct bytes *out, const char *name, const struct type_counts *row)
 {
     if (row->durations.sum_us == 0)
         return;
@@ -50,7 +52,7 @@ static void append_phases(struct bytes *out, const char *name, const struct call
 
 /* ---- by call, with etcd's names ---- */
 
-static struct metric_labels grpc_labels(const struct call_type *type)
+static struct metric_labels grpc_labels(const struct request_type *type)
 {
     const char *service = type->grpc_path + 1;
 
@@ -58,13 +60,13 @@ static struct metric_labels grpc_labels(const struct call_type *type)
                          (int)strcspn(service, "/"), service, type->grpc_type);
 }
 
-static void append_started(struct bytes *out, const char *name, const struct call_counts *row)
+static void append_started(struct bytes *out, const char *name, const struct type_counts *row)
 {
     if (row->type.grpc_path != NULL)
         metric_sample(out, name, grpc_labels(&row->type).text, row->started);
 }
 
-static void append_handled(struct bytes *out, const char *name, const struct call_counts *row)
+static void append_handled(struct bytes *out, const char *name, const struct type_counts *row)
 {
     if (row->type.grpc_path == NULL)
         return;
@@ -75,7 +77,7 @@ static void append_handled(struct bytes *out, const char *name, const struct cal
                      row->handled[code]);
 }
 
-static void append_handling(struct bytes *out, const char *name, const struct call_counts *row)
+static void append_handling(struct bytes *out, const char *name, const struct type_counts *row)
 {
     if (counts_have_handling(&row->type))
         metric_histogram(out, name, grpc_labels(&row->type).text, &row->handling, &histogram_call_scale);
@@ -83,11 +85,11 @@ static void append_handling(struct bytes *out, const char *name, const struct ca
 
 /* ---- all ---- */
 
-static void append_by_call(struct bytes *out, const struct counts *counts)
+static void append_by_type(struct bytes *out, const struct counts *counts)
 {
     static const struct {
         const char *name, *type;
-        void (*append_row)(struct bytes *out, const char *name, const struct call_counts *row);
+        void (*append_row)(struct bytes *out, const char *name, const struct type_counts *row);
         const char *help;
     } families[] = {
         {"raftd_calls_total", "counter", append_outcomes,
@@ -104,8 +106,8 @@ static void append_by_call(struct bytes *out, const struct counts *counts)
 
     for (size_t f = 0; f < sizeof families / sizeof families[0]; f++) {
         metric_family(out, families[f].name, families[f].type, families[f].help);
-        for (unsigned row = 0; row < counts->call_count; row++)
-            families[f].append_row(out, families[f].name, &counts->by_call[row]);
+        for (unsigned row = 0; row < counts->type_count; row++)
+            families[f].append_row(out, families[f].name, &counts->by_type[row]);
     }
 }
 
@@ -139,7 +141,7 @@ static void append_method_durations(struct bytes *out, const struct method_count
 
 void metrics_append_requests(struct bytes *out, const struct counts *counts)
 {
-    append_by_call(out, counts);
+    append_by_type(out, counts);
     append_answers(out, counts->by_method);
     append_method_durations(out, counts->by_method);
     metric_counter(out, "etcd_network_client_grpc_received_bytes_total", counts->message_bytes_in,

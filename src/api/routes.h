@@ -32,7 +32,7 @@ struct action {
     exchange_step *handle;
     enum access access; /* with FOR_ANYBODY x->user is not set */
     enum place place;
-    enum plain_call call;
+    enum plain_type type;
     /* The parameters that it takes, with commas between. Any other is refused, because a client
      * that sends another system's condition would believe that it was checked. NULL: unknown
      * parameters are ignored. */

@@ -116,13 +116,13 @@ static void note_waiting(struct watcher *w, struct bytes *out)
     }
 }
 
-/* Appends the line for the next step of the feed, if it has one. */
-static enum feed_step append_next(struct watcher *w, struct bytes *out)
+/* Appends the line for the next result of the feed, if it has one. */
+static enum feed_result append_next(struct watcher *w, struct bytes *out)
 {
     struct key_change change;
-    const enum feed_step step = feed_next(feed_of(w), &w->watch, &change);
+    const enum feed_result result = feed_next(feed_of(w), &w->watch, &change);
 
-    switch (step) {
+    switch (result) {
     case FEED_CHANGE:
         append_change(w, &change, out);
         break;
@@ -141,7 +141,7 @@ static enum feed_step append_next(struct watcher *w, struct bytes *out)
         append_gone(w, out);
         break;
     }
-    return step;
+    return result;
 }
 
 /* ---- pieces ---- */
@@ -153,16 +153,16 @@ static bool make_piece(struct watcher *w, uint64_t until_us, struct bytes *out)
 
     /* A line that does not fit fills the piece, so no other follows it. */
     while (out->size < PIECE_BYTES && !w->has_ended) {
-        enum feed_step step;
+        enum feed_result result;
 
         if (!may_read && !is_within_line(w)) {
             w->has_ended = true;
             break;
         }
-        step = append_next(w, out);
-        if (step == FEED_IDLE || step == FEED_WAITING)
+        result = append_next(w, out);
+        if (result == FEED_IDLE || result == FEED_WAITING)
             return false;
-        if (step != FEED_CHANGE && clock_now_us() >= until_us)
+        if (result != FEED_CHANGE && clock_now_us() >= until_us)
             break;
     }
     return true;

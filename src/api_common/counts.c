@@ -21,28 +21,28 @@ void counts_free(struct counts *counts)
     free(counts);
 }
 
-const struct call_type *counts_define(struct counts *counts, struct call_type type)
+const struct request_type *counts_define(struct counts *counts, struct request_type type)
 {
-    for (unsigned row = 0; row < counts->call_count; row++)
-        if (strcmp(counts->by_call[row].type.name, type.name) == 0)
-            return &counts->by_call[row].type;
-    CHECK(counts->call_count < CALL_TYPES_MAX);
-    type.row = counts->call_count++;
-    counts->by_call[type.row].type = type;
-    return &counts->by_call[type.row].type;
+    for (unsigned row = 0; row < counts->type_count; row++)
+        if (strcmp(counts->by_type[row].type.name, type.name) == 0)
+            return &counts->by_type[row].type;
+    CHECK(counts->type_count < REQUEST_TYPES_MAX);
+    type.row = counts->type_count++;
+    counts->by_type[type.row].type = type;
+    return &counts->by_type[type.row].type;
 }
 
 /* ---- as HTTP and gRPC count: a stream is one ---- */
 
-void counts_add_start(struct counts *counts, const struct call_type *type)
+void counts_add_start(struct counts *counts, const struct request_type *type)
 {
-    counts->by_call[type->row].started++;
+    counts->by_type[type->row].started++;
 }
 
 /* How long a stream lasts, or a wait for a lock, says nothing about the server. */
-bool counts_have_handling(const struct call_type *type)
+bool counts_have_handling(const struct request_type *type)
 {
-    return type->grpc_path != NULL && !type->is_stream && call_type_is_timed(type);
+    return type->grpc_path != NULL && !type->is_stream && request_type_is_timed(type);
 }
 
 /* As in etcd, whose alerts read it, the time of a slow client is left out. */
@@ -51,7 +51,7 @@ static uint64_t handling_us(const struct ended_request *request)
     return request->duration_us - request->spent->us[TIME_RECEIVING] - request->spent->us[TIME_SENDING];
 }
 
-static void add_grpc_code(struct call_counts *row, const struct ended_request *request)
+static void add_grpc_code(struct type_counts *row, const struct ended_request *request)
 {
     CHECK(request->grpc_code >= 0);
     CHECK(request->grpc_code < GRPC_CODES);
@@ -75,7 +75,7 @@ static void add_http_status(struct method_counts *row, const struct ended_reques
 static void add_status(struct counts *counts, const struct ended_request *request)
 {
     if (request->type->grpc_path != NULL)
-        add_grpc_code(&counts->by_call[request->type->row], request);
+        add_grpc_code(&counts->by_type[request->type->row], request);
     if (request->http_status != 0)
         add_http_status(&counts->by_method[request->method], request);
 }
@@ -84,14 +84,14 @@ static void add_status(struct counts *counts, const struct ended_request *reques
 
 bool counts_deem_slow(const struct counts *counts, const struct ended_request *request)
 {
-    return counts->slow_us != 0 && request->duration_us >= counts->slow_us && call_type_is_timed(request->type);
+    return counts->slow_us != 0 && request->duration_us >= counts->slow_us && request_type_is_timed(request->type);
 }
 
 /* The client of a wait may leave without a fault. */
 static bool has_failed(const struct ended_request *request)
 {
     if (request->outcome == OUTCOME_ABANDONED)
-        return call_type_is_timed(request->type);
+        return request_type_is_timed(request->type);
     return request->outcome == OUTCOME_FAILED;
 }
 
@@ -114,13 +114,13 @@ static void add_load(struct activity *last_minute, const struct ended_request *r
                  .refused = is_refused(request),
                  .bytes_in = request->bytes_in,
                  .bytes_out = request->bytes_out,
-                 .time_us = call_type_is_timed(request->type) ? request->duration_us : 0},
+                 .time_us = request_type_is_timed(request->type) ? request->duration_us : 0},
     };
 
     activity_count(last_minute, request->ended_us, &counted);
 }
 
-static void add_times(struct call_counts *row, const struct ended_request *request)
+static void add_times(struct type_counts *row, const struct ended_request *request)
 {
     histogram_count(&row->durations, &histogram_own_scale, request->duration_us);
     for (unsigned use = 0; use < TIME_USES; use++)
@@ -129,11 +129,11 @@ static void add_times(struct call_counts *row, const struct ended_request *reque
 
 static void add_request(struct counts *counts, const struct ended_request *request)
 {
-    struct call_counts *row = &counts->by_call[request->type->row];
+    struct type_counts *row = &counts->by_type[request->type->row];
 
     row->outcomes[request->outcome]++;
     add_load(counts->last_minute, request);
-    if (call_type_is_timed(request->type))
+    if (request_type_is_timed(request->type))
         add_times(row, request);
     if (counts_deem_slow(counts, request)) {
         row->slow++;

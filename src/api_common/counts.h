@@ -17,11 +17,11 @@
 #include "base/stopwatch.h"
 #include "front/request.h"
 
-#define CALL_TYPES_MAX 80
-#define STATUS_CLASSES 6 /* 1xx to 5xx, by their first digit */
+#define REQUEST_TYPES_MAX 80
+#define STATUS_CLASSES    6 /* 1xx to 5xx, by their first digit */
 
-struct call_counts {
-    struct call_type type;
+struct type_counts {
+    struct request_type type;
 
     /* Of each request. */
     uint64_t outcomes[OUTCOMES];
@@ -43,8 +43,8 @@ struct method_counts {
 
 struct counts {
     /* Since the start. */
-    unsigned call_count;
-    struct call_counts by_call[CALL_TYPES_MAX];
+    unsigned type_count;
+    struct type_counts by_type[REQUEST_TYPES_MAX];
     struct method_counts by_method[METHODS];
     /* Of etcd's messages in protobuf. A watch lasts for days, so they are added as they pass. */
     uint64_t message_bytes_in;
@@ -60,15 +60,15 @@ void counts_free(struct counts *counts);
 
 /* Before the event loop runs: returns the type with this name, and gives it a row if it is new. The
  * texts have to last. */
-const struct call_type *counts_define(struct counts *counts, struct call_type type);
+const struct request_type *counts_define(struct counts *counts, struct request_type type);
 
 /* A request or stream of a type with a grpc_path has begun. */
-void counts_add_start(struct counts *counts, const struct call_type *type);
+void counts_add_start(struct counts *counts, const struct request_type *type);
 /* For request_ended. */
 void counts_add_end(struct counts *counts, const struct ended_request *request);
 
 bool counts_deem_slow(const struct counts *counts, const struct ended_request *request);
-/* Whether call_counts.handling is kept for this type. */
-bool counts_have_handling(const struct call_type *type);
+/* Whether type_counts.handling is kept for this type. */
+bool counts_have_handling(const struct request_type *type);
 
 #endif

@@ -33,7 +33,7 @@ enum outcome outcome_of_status(int http_status)
     return http_status >= 400 ? OUTCOME_REFUSED : OUTCOME_OK;
 }
 
-struct ended_request ended_request_of_http1(const struct http_request *request, const struct call_type *type)
+struct ended_request ended_request_of_http1(const struct http_request *request, const struct request_type *type)
 {
     const int status = http_reply_status(request);
 

@@ -13,18 +13,19 @@
 
 /* ---- what was asked ---- */
 
-enum call_type_kind {
-    CALL_KIND_OTHER,
-    CALL_KIND_READ,  /* of keys */
-    CALL_KIND_WRITE, /* it may change keys or leases */
-    CALL_KIND_WAIT   /* it lasts for as long as its client likes, or until an event */
+enum request_kind {
+    REQUEST_KIND_OTHER,
+    REQUEST_KIND_READ,  /* of keys */
+    REQUEST_KIND_WRITE, /* it may change keys or leases */
+    REQUEST_KIND_WAIT   /* it lasts for as long as its client likes, or until an event */
 };
 
-/* A method of etcd's API, or a family of requests of the plain API. */
-struct call_type {
+/* A method of etcd's API, or a family of requests of the plain API. Users see its name as `call`,
+ * in the log and in /metrics. In the code a call is one of the service (calls.h). */
+struct request_type {
     const char *api;
     const char *name; /* no two types have the same */
-    enum call_type_kind kind;
+    enum request_kind kind;
     const char *grpc_path; /* /SERVICE/METHOD; NULL: it is no method of etcd's API */
     const char *grpc_type; /* as etcd's metrics name it */
     bool is_stream;        /* of gRPC, in either direction */
@@ -32,9 +33,9 @@ struct call_type {
 };
 
 /* The time of a wait or a watch says nothing about the server. */
-static inline bool call_type_is_timed(const struct call_type *type)
+static inline bool request_type_is_timed(const struct request_type *type)
 {
-    return type->kind != CALL_KIND_WAIT;
+    return type->kind != REQUEST_KIND_WAIT;
 }
 
 /* ---- how it has ended ---- */
@@ -60,7 +61,7 @@ enum ended_unit { ENDED_REQUEST, ENDED_REQUEST_IN_STREAM, ENDED_STREAM_OF_REQUES
 
 /* Its pointers and views are valid only within request_ended. It never has a value or a token. */
 struct ended_request {
-    const struct call_type *type;
+    const struct request_type *type;
     enum ended_unit unit;
     enum http_method method; /* POST for gRPC */
     const char *address;     /* IP:PORT of the client */
@@ -80,7 +81,7 @@ struct ended_request {
 };
 
 /* For the function `ended` of a protocol of HTTP/1.1: all that src/front knows of a request. */
-struct ended_request ended_request_of_http1(const struct http_request *request, const struct call_type *type);
+struct ended_request ended_request_of_http1(const struct http_request *request, const struct request_type *type);
 
 /* For people: the name of its code of gRPC, or else its status of HTTP, or else "". */
 struct shown_status {

@@ -242,20 +242,20 @@ static struct history_place end_of(const struct changes *list)
 }
 
 /* Memory does not have all of the watch's next change. */
-static enum feed_step turn_to_store(struct feed *f, struct watch *w)
+static enum feed_result turn_to_store(struct feed *f, struct watch *w)
 {
     feed_release(f, w);
     return feed_await_batch(f, w) ? FEED_WAITING : FEED_GONE;
 }
 
-static enum feed_step end_revision(struct watch *w)
+static enum feed_result end_revision(struct watch *w)
 {
     w->index = w->open;
     w->open = 0;
     return FEED_REVISION;
 }
 
-static enum feed_step end_list(struct feed *f, struct watch *w, struct history_place end)
+static enum feed_result end_list(struct feed *f, struct watch *w, struct history_place end)
 {
     const bool ends_revision = w->open < end.revision || BROKEN(WATCH_SPLITS_REVISION);
 
@@ -267,7 +267,7 @@ static enum feed_step end_list(struct feed *f, struct watch *w, struct history_p
 }
 
 /* The change is at w->offset, and the one after it at `next_offset`. */
-static enum feed_step give_change(struct feed *f, struct watch *w, size_t next_offset, struct key_change *change)
+static enum feed_result give_change(struct feed *f, struct watch *w, size_t next_offset, struct key_change *change)
 {
     struct entry *e = NULL;
 
@@ -288,8 +288,8 @@ static enum feed_step give_change(struct feed *f, struct watch *w, size_t next_o
     return FEED_CHANGE;
 }
 
-static enum feed_step next_of_list(struct feed *f, struct watch *w, struct changes *list, struct history_place end,
-                                   struct key_change *out)
+static enum feed_result next_of_list(struct feed *f, struct watch *w, struct changes *list, struct history_place end,
+                                     struct key_change *out)
 {
     const size_t first_offset = w->offset;
     struct key_interval keys;
@@ -310,7 +310,7 @@ static enum feed_step next_of_list(struct feed *f, struct watch *w, struct chang
     return FEED_SKIPPED;
 }
 
-enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out)
+enum feed_result feed_next(struct feed *f, struct watch *w, struct key_change *out)
 {
     if (w->is_waiting)
         return FEED_WAITING;

@@ -117,7 +117,7 @@ bool feed_has_due(const struct feed *f);
 uint64_t watch_lag(const struct watch *w);
 struct watch *feed_take_due(struct feed *f); /* NULL: none is due */
 
-enum feed_step {
+enum feed_result {
     FEED_CHANGE,   /* *out, with its whole value, until the next call of any function here */
     FEED_REVISION, /* all changes of entry w->index have come */
     FEED_SKIPPED,  /* it has passed changes of other keys */
@@ -125,7 +125,7 @@ enum feed_step {
     FEED_WAITING,  /* a catch-up batch makes the watch due; that may be within a revision */
     FEED_GONE      /* the next changes are not known */
 };
-enum feed_step feed_next(struct feed *f, struct watch *w, struct key_change *out);
+enum feed_result feed_next(struct feed *f, struct watch *w, struct key_change *out);
 /* Right after a FEED_CHANGE: the watch is to get that change again, as when its client has taken
  * only a part of the value. It stays in memory if there is room, and else is read again. */
 void feed_put_back(struct feed *f, struct watch *w);

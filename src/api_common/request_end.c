@@ -22,7 +22,7 @@ static void append_outcome(struct bytes *line, const struct ended_request *reque
 static void append_times(struct bytes *line, const struct ended_request *request)
 {
     bytes_printf(line, " took=%.1fms", (double)request->duration_us / 1000);
-    if (!call_type_is_timed(request->type))
+    if (!request_type_is_timed(request->type))
         return;
     for (unsigned use = 0; use < TIME_USES; use++)
         if (request->spent->us[use] >= SHOWN_MIN_US)

@@ -18,7 +18,7 @@ struct slow_key {
 
 /* A copy of a struct ended_request. */
 struct slow_request {
-    const char *api, *call; /* of its struct call_type */
+    const char *api, *call; /* api and name of its struct request_type */
     char ip[ADDRESS_IP_MAX];
     char user[CERTIFICATE_NAME_SIZE]; /* "": not known */
     struct slow_key key, range_end;

@@ -70,28 +70,28 @@ static void stop(void *etcd)
     offload_stop(e);
 }
 
-static struct call_type call_type_of(const struct rpc_method *method)
+static struct request_type request_type_of(const struct rpc_method *method)
 {
     static const char *const shapes[] = {
         [RPC_UNARY] = "unary", [RPC_SERVER_STREAM] = "server_stream", [RPC_BOTH_WAYS] = "bidi_stream"};
 
-    return (struct call_type){
+    return (struct request_type){
         .api = "etcd",
         .name = strrchr(method->grpc_path, '/') + 1,
-        .kind = method->may_wait_for_ever ? CALL_KIND_WAIT : method->kind,
+        .kind = method->may_wait_for_ever ? REQUEST_KIND_WAIT : method->kind,
         .grpc_path = method->grpc_path,
         .grpc_type = shapes[method->shape],
         .is_stream = method->shape != RPC_UNARY,
     };
 }
 
-static void define_call_types(struct etcd *e)
+static void define_request_types(struct etcd *e)
 {
-    CHECK(e->methods->count <= CALL_TYPES_MAX);
+    CHECK(e->methods->count <= REQUEST_TYPES_MAX);
     for (size_t m = 0; m < e->methods->count; m++)
-        e->call_types[m] = counts_define(e->api->counts, call_type_of(&e->methods->rows[m]));
-    e->other_call_type =
-        counts_define(e->api->counts, (struct call_type){.api = "etcd", .name = "Other", .kind = CALL_KIND_OTHER});
+        e->request_types[m] = counts_define(e->api->counts, request_type_of(&e->methods->rows[m]));
+    e->other_request_type = counts_define(
+        e->api->counts, (struct request_type){.api = "etcd", .name = "Other", .kind = REQUEST_KIND_OTHER});
 }
 
 struct etcd *etcd_new(struct api_context *api)
@@ -105,7 +105,7 @@ struct etcd *etcd_new(struct api_context *api)
     e->last_number = clock_random();
     offload_init(e);
     internal_requests_init(&e->internal_requests);
-    define_call_types(e);
+    define_request_types(e);
     loop_add_part(api->loop, &part, e);
     return e;
 }

@@ -15,17 +15,20 @@
 #define RENEW      "{api=\"etcd\",call=\"LeaseKeepAlive\",kind=\"other\""
 #define GRPC_RENEW "grpc_method=\"LeaseKeepAlive\",grpc_service=\"etcdserverpb.Lease\",grpc_type=\"bidi_stream\"}"
 
-static const struct call_type put = {
-    .api = "etcd", .name = "Put", .kind = CALL_KIND_WRITE, .grpc_path = "/etcdserverpb.KV/Put", .grpc_type = "unary"};
-static const struct call_type renew = {.api = "etcd",
-                                       .name = "LeaseKeepAlive",
-                                       .grpc_path = "/etcdserverpb.Lease/LeaseKeepAlive",
-                                       .grpc_type = "bidi_stream",
-                                       .is_stream = true};
+static const struct request_type put = {.api = "etcd",
+                                        .name = "Put",
+                                        .kind = REQUEST_KIND_WRITE,
+                                        .grpc_path = "/etcdserverpb.KV/Put",
+                                        .grpc_type = "unary"};
+static const struct request_type renew = {.api = "etcd",
+                                          .name = "LeaseKeepAlive",
+                                          .grpc_path = "/etcdserverpb.Lease/LeaseKeepAlive",
+                                          .grpc_type = "bidi_stream",
+                                          .is_stream = true};
 static const struct time_spent slow_client = {
     .us = {[TIME_RECEIVING] = 100000, [TIME_DISK] = 2000, [TIME_SENDING] = 400000}};
 
-static struct ended_request answered(struct counts *counts, struct call_type type, enum ended_unit unit)
+static struct ended_request answered(struct counts *counts, struct request_type type, enum ended_unit unit)
 {
     return (struct ended_request){.type = counts_define(counts, type),
                                   .unit = unit,

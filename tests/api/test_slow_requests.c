@@ -53,7 +53,7 @@ static unsigned count_in_log(const char *text)
 
 static void add(struct view key, uint64_t ended_us, uint64_t disk_us)
 {
-    static const struct call_type type = {.api = "etcd", .name = "Range", .kind = CALL_KIND_READ};
+    static const struct request_type type = {.api = "etcd", .name = "Range", .kind = REQUEST_KIND_READ};
     static const struct user web = {.name = "web"};
     const struct time_spent spent = {.us = {[TIME_QUEUE] = 200, [TIME_DISK] = disk_us}};
 

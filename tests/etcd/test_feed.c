@@ -26,8 +26,8 @@ struct client {
     struct watch watch;
     char prefix[KEY_SIZE];
     unsigned changes;
-    enum feed_step step; /* the last */
-    bool is_stalled;     /* it takes one change in a turn, and puts that back */
+    enum feed_result step; /* the last */
+    bool is_stalled;       /* it takes one change in a turn, and puts that back */
 };
 
 static struct changes *give_list(void *context, raft_index index, raft_index *applied)

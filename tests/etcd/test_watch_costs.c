@@ -74,7 +74,7 @@ static unsigned next_place(const struct counted_watch *w, unsigned stride, unsig
 static void check_changes(struct feed *feed, struct counted_watch *w, unsigned stride)
 {
     unsigned place = next_place(w, stride, 0);
-    enum feed_step step = FEED_SKIPPED;
+    enum feed_result step = FEED_SKIPPED;
     raft_index open = 0;
 
     feed_add(feed, &w->watch);

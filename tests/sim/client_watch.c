@@ -166,7 +166,7 @@ static void take_change(struct machine *m, struct watcher *c, struct key_change 
         check_previous(w, change);
 }
 
-static bool has_more(enum feed_step step)
+static bool has_more(enum feed_result step)
 {
     return step != FEED_IDLE && step != FEED_WAITING && step != FEED_GONE;
 }
@@ -175,7 +175,7 @@ static bool has_more(enum feed_step step)
 static void serve(struct machine *m, struct watcher *c)
 {
     struct world *w = m->world;
-    enum feed_step step = FEED_SKIPPED;
+    enum feed_result step = FEED_SKIPPED;
     struct key_change change;
 
     if (c->watch.open != 0 && !w->healed && sim_chance(w, 100)) {

@@ -21,7 +21,7 @@
 
 _Static_assert(STEPS_MAX <= TXN_STEPS_MAX, "the store takes every plan");
 
-struct planned_step {
+struct planned_txn_step {
     struct txn_step step;
     /* For each Txn whose branch of failure is being planned, and whose other branch has this step,
      * one. While this is not 0, the step cannot run together with those that are added. */
@@ -32,7 +32,7 @@ struct planned_step {
  * steps that it leaves out are known. */
 struct plan {
     struct rpc *rpc;
-    struct bytes steps; /* an array of struct planned_step */
+    struct bytes steps; /* an array of struct planned_txn_step */
     unsigned count;
     struct kv_needs needs;
 };
@@ -41,13 +41,13 @@ struct plan {
 
 static struct plan plan_begin(struct rpc *r)
 {
-    return (struct plan){.rpc = r, .steps.limit = STEPS_MAX * sizeof(struct planned_step)};
+    return (struct plan){.rpc = r, .steps.limit = STEPS_MAX * sizeof(struct planned_txn_step)};
 }
 
 /* Valid until the next step is added. */
-static struct planned_step *step_at(const struct plan *p, unsigned position)
+static struct planned_txn_step *step_at(const struct plan *p, unsigned position)
 {
-    struct planned_step *steps = (void *)p->steps.data;
+    struct planned_txn_step *steps = (void *)p->steps.data;
 
     CHECK(position < p->count);
     return &steps[position];
@@ -92,7 +92,7 @@ static bool puts_key_of(const struct txn_step *step, const struct txn_step *writ
 static bool collides_with_earlier_write(const struct plan *p, const struct txn_step *write)
 {
     for (unsigned i = 0; i < p->count; i++) {
-        const struct planned_step *earlier = step_at(p, i);
+        const struct planned_txn_step *earlier = step_at(p, i);
 
         if (earlier->exclusions > 0 || !is_write(&earlier->step))
             continue;
@@ -104,7 +104,7 @@ static bool collides_with_earlier_write(const struct plan *p, const struct txn_s
 
 static bool append_step(struct plan *p, const struct txn_step *step)
 {
-    const struct planned_step planned = {.step = *step};
+    const struct planned_txn_step planned = {.step = *step};
 
     if (p->count == STEPS_MAX) {
         rpc_fail(p->rpc, GRPC_INVALID, TOO_MANY);

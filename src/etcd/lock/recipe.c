@@ -106,7 +106,7 @@ static void free_relay(struct rpc *r)
     struct relay *relay = r->kept;
 
     internal_request_clear(&relay->internal_request);
-    stopwatch_split(&r->report.stopwatch, TIME_QUEUE, &relay->internal_request.spent);
+    stopwatch_split(&r->stats.stopwatch, TIME_QUEUE, &relay->internal_request.spent);
     free(relay);
 }
 

@@ -92,7 +92,7 @@ static struct user decode_user(const struct etcd_envelope *request)
  * with both. */
 static void send_answer(struct rpc *r)
 {
-    const struct time_spent *spent = &r->report.stopwatch.spent;
+    const struct time_spent *spent = &r->stats.stopwatch.spent;
     const struct etcd_envelope answer = {
         .id = r->caller.message_id,
         .message = bytes_view(&r->answer),
@@ -186,11 +186,11 @@ void forward_request(struct rpc *r, uint64_t leader)
     f->repeat_ms = FIRST_REPEAT_MS;
     if (send_request(r)) {
         rpc_begin_wait(r, &for_answer);
-        stopwatch_switch_from_last(&r->report.stopwatch, TIME_FORWARDING);
+        stopwatch_switch_from_last(&r->stats.stopwatch, TIME_FORWARDING);
         LIST_INSERT_HEAD(bucket_of(r->etcd, f->id), r, forwarding.same_bucket);
     } else {
         rpc_begin_wait(r, &for_leader);
-        stopwatch_switch_from_last(&r->report.stopwatch, TIME_MAJORITY);
+        stopwatch_switch_from_last(&r->stats.stopwatch, TIME_MAJORITY);
     }
 }
 
@@ -285,7 +285,7 @@ static void take_not_leader(struct rpc *r)
     const bool is_first = !r->forwarding.has_met_non_leader;
 
     r->forwarding.has_met_non_leader = true;
-    stopwatch_switch_from_last(&r->report.stopwatch, TIME_MAJORITY);
+    stopwatch_switch_from_last(&r->stats.stopwatch, TIME_MAJORITY);
     if (is_first)
         try_again(r);
     else
@@ -352,7 +352,7 @@ static void take_times(struct rpc *r, const struct etcd_envelope *answer)
                                                 [TIME_STORE] = (uint64_t)answer->store_us}};
 
     rpc_switch_time(r, TIME_STORE);
-    stopwatch_split(&r->report.stopwatch, TIME_FORWARDING, &at_leader);
+    stopwatch_split(&r->stats.stopwatch, TIME_FORWARDING, &at_leader);
 }
 
 static void take_answer(struct etcd *e, const struct etcd_envelope *answer)

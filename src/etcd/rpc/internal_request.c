@@ -49,7 +49,7 @@ void internal_request_begin(struct internal_request *e, const char *grpc_path, i
 static void add_time(struct internal_request *e, const struct rpc *try)
 {
     for (unsigned use = 0; use < TIME_USES; use++)
-        e->spent.us[use] += try->report.stopwatch.spent.us[use];
+        e->spent.us[use] += try->stats.stopwatch.spent.us[use];
 }
 
 static void close_try(struct internal_request *e)

@@ -77,7 +77,7 @@ static void run_step(void *rpc)
     r->course.budget = budget_of(r);
     r->result = &result;
     rpc_switch_time(r, r->course.pool == RPC_POOL_MEMBERS ? TIME_MAJORITY : TIME_STORE);
-    stopwatch_set_for_thread(&r->report.stopwatch);
+    stopwatch_set_for_thread(&r->stats.stopwatch);
     if (!atomic_load(&r->course.is_closed))
         step(r);
     r->result = &r->api->scratch->result;

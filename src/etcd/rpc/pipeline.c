@@ -72,8 +72,8 @@ static void free_pipeline(struct rpc *stream)
 static void pass_on(struct rpc *stream, struct rpc *ended)
 {
     CHECK(stream->status == GRPC_OK);
-    ended->report.is_answered = true;
-    ended->report.bytes_out = ended->answer.size;
+    ended->stats.is_answered = true;
+    ended->stats.bytes_out = ended->answer.size;
     stream->status = ended->status;
     memcpy(stream->error, ended->error, sizeof stream->error);
     bytes_append(&stream->answer, ended->answer.data, ended->answer.size);
@@ -128,7 +128,7 @@ void pipeline_add(struct rpc *stream)
 
     CHECK(stream->course.state == RPC_IDLE);
     r->method = stream->method;
-    r->report.is_part = true;
+    r->stats.is_part = true;
     rpc_set_client(r, stream->caller.address, stream->caller.ip);
 
     *part = (struct part){.pipeline = p, .rpc = r, .bytes = sizeof *r + stream->request_bytes.size};

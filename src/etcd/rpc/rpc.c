@@ -11,8 +11,8 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/rpc_private.h"
-#include "etcd/rpc/rpc_report.h"
 #include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/transport.h"
 #include "front/http2.h"
 #include "wire/protobuf.h"
@@ -82,8 +82,8 @@ struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void 
     bytes_init(&r->fetched, TXN_OUTPUT_MAX);
     bytes_init(&r->answer, BYTES_NO_LIMIT);
     r->course.began_us = clock_now_us();
-    stopwatch_start(&r->report.stopwatch, TIME_RECEIVING, r->course.began_us);
-    bytes_init(&r->report.unknown_path, BYTES_NO_LIMIT);
+    stopwatch_start(&r->stats.stopwatch, TIME_RECEIVING, r->course.began_us);
+    bytes_init(&r->stats.unknown_path, BYTES_NO_LIMIT);
     bytes_init(&r->input.frames, input_max(e));
     r->input.since_ms = now_ms(r);
     bytes_init(&r->output.queued, BYTES_NO_LIMIT);
@@ -112,13 +112,13 @@ uint64_t rpc_unique_number(struct rpc *r)
 
 void rpc_switch_time(struct rpc *r, enum time_use use)
 {
-    stopwatch_switch(&r->report.stopwatch, use, clock_now_us());
+    stopwatch_switch(&r->stats.stopwatch, use, clock_now_us());
 }
 
 static void note_end(struct rpc *r)
 {
     rpc_switch_time(r, TIME_SENDING);
-    rpc_report_status(r);
+    rpc_stats_note_status(r);
 }
 
 /* Gives up all that the rpc waits for or keeps, except for its output. */
@@ -142,8 +142,8 @@ static void end(struct rpc *r)
 
 static void keep_address(struct rpc *r)
 {
-    snprintf(r->report.address, sizeof r->report.address, "%s", r->caller.address);
-    r->caller.address = r->report.address;
+    snprintf(r->stats.address, sizeof r->stats.address, "%s", r->caller.address);
+    r->caller.address = r->stats.address;
 }
 
 /* If a step is offloaded, offload.c closes the rpc once more when that has returned. */
@@ -159,8 +159,8 @@ void rpc_close(struct rpc *r)
         return;
     }
     end(r);
-    rpc_report_end(r);
-    bytes_clear(&r->report.unknown_path);
+    rpc_stats_note_end(r);
+    bytes_clear(&r->stats.unknown_path);
     bytes_clear(&r->request_bytes);
     bytes_clear(&r->txn_steps);
     bytes_clear(&r->fetched);
@@ -186,7 +186,7 @@ void rpc_add_input(struct rpc *r, struct view frames)
 /* Such a request is there at once, so none of its time is for receiving. */
 void rpc_add_request(struct rpc *r, struct view request)
 {
-    stopwatch_switch_from_last(&r->report.stopwatch, TIME_STORE);
+    stopwatch_switch_from_last(&r->stats.stopwatch, TIME_STORE);
     grpc_frame_append(&r->input.frames, request);
 }
 
@@ -294,7 +294,7 @@ void rpc_consume_output(struct rpc *r, size_t size)
 {
     CHECK(size <= r->output.sending.size - r->output.sent);
     r->output.sent += size;
-    r->report.bytes_out += size;
+    r->stats.bytes_out += size;
 }
 
 void rpc_count_bytes(struct rpc *r)
@@ -323,18 +323,18 @@ static void handle_taken(struct rpc *r)
 {
     r->course.has_request = true;
     r->course.began_us = clock_now_us();
-    stopwatch_switch(&r->report.stopwatch, TIME_STORE, r->course.began_us);
-    r->report.bytes_in += r->request_bytes.size;
+    stopwatch_switch(&r->stats.stopwatch, TIME_STORE, r->course.began_us);
+    r->stats.bytes_in += r->request_bytes.size;
     r->input.since_ms = now_ms(r);
     r->forwarding = (struct rpc_forwarding){.allowed_ms = 0};
     if (is_counted(r))
-        rpc_report_request(r);
+        rpc_stats_note_request(r);
     if (r->method->pipeline != NULL && rpc_has_client(r)) {
         r->method->pipeline(r);
         return;
     }
-    r->report.is_decoded = rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request);
-    if (r->report.is_decoded)
+    r->stats.is_decoded = rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request);
+    if (r->stats.is_decoded)
         rpc_handle(r);
 }
 

@@ -83,9 +83,9 @@ struct rpc_method {
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
-    enum call_type_kind kind; /* for /metrics; may_wait_for_ever implies CALL_KIND_WAIT */
-    bool needs_no_token;      /* even with -users */
-    bool is_local;            /* each member answers it itself: a forwarded one is refused */
+    enum request_kind kind; /* for /metrics; may_wait_for_ever implies REQUEST_KIND_WAIT */
+    bool needs_no_token;    /* even with -users */
+    bool is_local;          /* each member answers it itself: a forwarded one is refused */
     /* It may wait without end. So the gateway ends it with its input, and a server that stops does
      * not wait for it. */
     bool may_wait_for_ever;
@@ -227,8 +227,8 @@ struct rpc_lease_check {
     rpc_step *next; /* when all leases of the request have passed */
 };
 
-/* For the log and the metrics, when the rpc is closed (rpc_report.h). */
-struct rpc_report {
+/* For the log and the metrics, when the rpc is closed (rpc_stats.h). */
+struct rpc_stats {
     struct stopwatch stopwatch; /* while a step is offloaded, its thread owns this */
     uint64_t bytes_in, bytes_out;
     enum grpc_status status; /* as it is counted, also if the client has gone */
@@ -269,7 +269,7 @@ struct rpc {
     struct rpc_parts parts;
     struct rpc_forwarding forwarding;
     struct rpc_lease_check lease_check;
-    struct rpc_report report;
+    struct rpc_stats stats;
     struct garbage garbage;
 };
 

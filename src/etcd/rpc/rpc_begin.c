@@ -8,8 +8,8 @@
 #include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_private.h"
-#include "etcd/rpc/rpc_report.h"
 #include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/transport.h"
 
 void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path)
@@ -19,10 +19,10 @@ void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view 
     CHECK(r->method == NULL);
     r->method = method;
     if (method != NULL && rpc_has_client(r))
-        rpc_report_start(r);
+        rpc_stats_note_start(r);
     if (method != NULL)
         return;
-    bytes_append(&r->report.unknown_path, path.data, MIN(path.size, RPC_ERROR_SIZE));
+    bytes_append(&r->stats.unknown_path, path.data, MIN(path.size, RPC_ERROR_SIZE));
     method_explain_missing(path, text, sizeof text);
     rpc_fail(r, GRPC_UNIMPLEMENTED, text);
 }

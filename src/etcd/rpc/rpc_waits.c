@@ -42,7 +42,7 @@ static void on_call_ended(void *rpc)
 static struct service_call *call_of(struct rpc *r)
 {
     if (r->course.call == NULL)
-        r->course.call = call_new(&r->api->calls, on_call_ended, r, &r->fetched, &r->report.stopwatch);
+        r->course.call = call_new(&r->api->calls, on_call_ended, r, &r->fetched, &r->stats.stopwatch);
     return r->course.call->service;
 }
 
@@ -98,7 +98,7 @@ void rpc_suspend(struct rpc *r)
 {
     CHECK(r->hooks != NULL);
     rpc_begin_wait(r, &for_handler);
-    stopwatch_switch_from_last(&r->report.stopwatch, TIME_QUEUE);
+    stopwatch_switch_from_last(&r->stats.stopwatch, TIME_QUEUE);
 }
 
 void rpc_resume(struct rpc *r)

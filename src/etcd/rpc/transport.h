@@ -32,9 +32,9 @@ struct etcd {
     size_t partial_bytes;                           /* of all watches (watch_stream.h) */
     uint64_t leaderless_since_ms;                   /* as ticks have seen it; 0: it has one */
     struct internal_requests internal_requests;
-    const struct call_type *call_types[CALL_TYPES_MAX]; /* one for each row of `methods` */
-    const struct call_type *other_call_type;            /* for a path that names no method */
-    atomic_size_t held_bytes;                           /* of all rpcs; offloaded steps read it */
+    const struct request_type *request_types[REQUEST_TYPES_MAX]; /* one for each row of `methods` */
+    const struct request_type *other_request_type;               /* for a path without a method */
+    atomic_size_t held_bytes;                                    /* of all rpcs; pools read it */
 };
 
 struct rpc_transport {

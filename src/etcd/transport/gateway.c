@@ -430,21 +430,21 @@ static void serve(struct http_request *request)
         serve_probe(request);
 }
 
-/* An rpc reports itself when it is closed, which also ends all that it waits for. */
-static void report_end(struct http_request *request)
+/* An rpc is counted when it is closed, which also ends all that it waits for. */
+static void end_request(struct http_request *request)
 {
     const struct etcd *e = request->context;
     struct rpc *r = request->state;
 
     if (r == NULL) {
-        const struct ended_request ended = ended_request_of_http1(request, e->other_call_type);
+        const struct ended_request ended = ended_request_of_http1(request, e->other_request_type);
 
         request_ended(e->api, &ended);
         return;
     }
-    r->report.is_answered = http_request_has_client(request);
-    r->report.bytes_in = http_request_received_bytes(request);
-    r->report.bytes_out = request->reply.bytes;
+    r->stats.is_answered = http_request_has_client(request);
+    r->stats.bytes_in = http_request_received_bytes(request);
+    r->stats.bytes_out = request->reply.bytes;
     close_rpc(request);
 }
 
@@ -454,7 +454,7 @@ const struct http_protocol etcd_gateway_protocol = {
     .needs_whole_bodies = true,
     .serve = serve,
     .answered = scratch_trim,
-    .ended = report_end,
+    .ended = end_request,
 };
 
 const struct http_protocol etcd_health_protocol = {
@@ -463,5 +463,5 @@ const struct http_protocol etcd_health_protocol = {
     .needs_whole_bodies = true,
     .serve = serve,
     .answered = scratch_trim,
-    .ended = report_end,
+    .ended = end_request,
 };

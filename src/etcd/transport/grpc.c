@@ -93,7 +93,7 @@ static void finish(struct grpc_stream *s)
     fields[count++] = (struct http2_field){"grpc-status", view_of_text(status)};
     if (r->error[0] != '\0')
         fields[count++] = (struct http2_field){"grpc-message", encode_error(r->error, &r->api->scratch->text)};
-    r->report.is_answered = true;
+    r->stats.is_answered = true;
     if (rpc_needs_new_connection(r))
         http2_ask_to_reconnect(s->stream);
     http2_finish(s->stream, fields, count);
@@ -192,13 +192,13 @@ static bool begin(struct grpc_stream *s)
     const bool is_of_grpc = s->is_post && s->has_content_type && has_path(s->rpc);
 
     if (!is_of_grpc)
-        rpc_fail(s->rpc, GRPC_UNIMPLEMENTED, "not a request of gRPC"); /* for its report */
+        rpc_fail(s->rpc, GRPC_UNIMPLEMENTED, "not a request of gRPC"); /* for the counts */
     rpc_begin(s->rpc, bytes_view(&s->credentials), http2_certificate(s->stream));
     bytes_clear(&s->credentials);
     s->has_begun = true;
     if (is_of_grpc)
         return true;
-    s->rpc->report.is_reset = true;
+    s->rpc->stats.is_reset = true;
     http2_refuse(s->stream);
     return false;
 }

@@ -10,8 +10,8 @@
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
-#include "etcd/rpc/rpc_report.h"
 #include "etcd/rpc/rpc_rights.h"
+#include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "etcd/watch/watch_events.h"
 #include "etcd/watch/watch_large.h"
@@ -125,7 +125,7 @@ static void refuse(struct watch_stream *s, struct view key, const char *reason)
     const struct etcd_watch_response refusal = {
         .watch_id = NO_WATCH_ID, .created = true, .canceled = true, .cancel_reason = view_of_text(reason)};
 
-    rpc_report_refused_watch(s->rpc, key);
+    rpc_stats_note_refused_watch(s->rpc, key);
     watch_stream_respond(s, (uint64_t)s->rpc->header.revision, &refusal);
 }
 

@@ -54,7 +54,7 @@ void watch_events_cancel_as_compacted(struct range_watch *w)
 /* ---- turns ---- */
 
 struct turn {
-    enum feed_step last_step;
+    enum feed_result last_result;
     unsigned steps, changes;
     size_t whole_bytes; /* of the answer, up to the end of its last revision */
     bool is_overfull;   /* the open revision has an event that does not fit */
@@ -62,7 +62,7 @@ struct turn {
 
 static bool turn_is_over(const struct range_watch *w, const struct turn *t)
 {
-    if (t->last_step == FEED_IDLE || t->last_step == FEED_WAITING || t->last_step == FEED_GONE)
+    if (t->last_result == FEED_IDLE || t->last_result == FEED_WAITING || t->last_result == FEED_GONE)
         return true;
     if (w->in_feed.open == 0)
         return t->steps >= TURN_STEPS_MAX || w->stream->rpc->answer.size >= RPC_UNSENT_MAX_BYTES;
@@ -88,7 +88,7 @@ static struct turn gather_events(struct range_watch *w)
 {
     struct bytes *answer = &w->stream->rpc->answer;
     struct feed *feed = watch_stream_feed(w->stream);
-    struct turn t = {.last_step = FEED_SKIPPED};
+    struct turn t = {.last_result = FEED_SKIPPED};
 
     CHECK(answer->size == 0);
     bytes_clear(answer);
@@ -96,8 +96,8 @@ static struct turn gather_events(struct range_watch *w)
     while (!turn_is_over(w, &t)) {
         struct key_change change;
 
-        t.last_step = feed_next(feed, &w->in_feed, &change);
-        if (t.last_step == FEED_CHANGE) {
+        t.last_result = feed_next(feed, &w->in_feed, &change);
+        if (t.last_result == FEED_CHANGE) {
             /* The watch may be ahead of the feed. */
             feed->store_revision = MAX(feed->store_revision, change.record.revision);
             gather_event(w, &change, &t);
@@ -105,7 +105,7 @@ static struct turn gather_events(struct range_watch *w)
         } else {
             t.steps++;
         }
-        if (t.last_step == FEED_REVISION)
+        if (t.last_result == FEED_REVISION)
             t.whole_bytes = answer->size;
     }
     return t;
@@ -187,13 +187,13 @@ static bool gather_and_send(struct range_watch *w)
     struct rpc *r = w->stream->rpc;
     struct feed *feed = watch_stream_feed(w->stream);
     const struct turn turn = gather_events(w);
-    const bool is_current = turn.last_step == FEED_IDLE && may_be_told_progress(w, feed);
+    const bool is_current = turn.last_result == FEED_IDLE && may_be_told_progress(w, feed);
     struct bytes partial = take_partial(&r->answer, turn.whole_bytes);
-    bool has_more = turn.last_step != FEED_IDLE && turn.last_step != FEED_WAITING;
+    bool has_more = turn.last_result != FEED_IDLE && turn.last_result != FEED_WAITING;
 
     if (r->answer.size > 0 || (is_current && is_due_a_notification(w)))
         send_gathered(w);
-    if (turn.last_step == FEED_GONE) {
+    if (turn.last_result == FEED_GONE) {
         bytes_clear(&partial);
         watch_events_cancel_as_compacted(w);
         return false;

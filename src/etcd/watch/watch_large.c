@@ -87,7 +87,7 @@ static bool measure_event(struct range_watch *w, const struct watch_event *event
     return *size <= EVENTS_BYTES_MAX;
 }
 
-static enum large_step measure(struct range_watch *w)
+static enum large_result measure(struct range_watch *w)
 {
     struct feed *feed = watch_stream_feed(w->stream);
     unsigned steps = 0, changes = 0;
@@ -175,7 +175,7 @@ static bool has_sent_all(const struct large_revision *l)
 }
 
 /* A turn that has had enough puts its last change back, which keeps that in memory. */
-static enum large_step send_part(struct range_watch *w)
+static enum large_result send_part(struct range_watch *w)
 {
     struct feed *feed = watch_stream_feed(w->stream);
     const struct bytes *out = rpc_encoded_output(w->stream->rpc);
@@ -185,16 +185,16 @@ static enum large_step send_part(struct range_watch *w)
     while (steps < TURN_STEPS_MAX && !has_sent_all(w->large)) {
         struct key_change change;
         struct watch_event event;
-        const enum feed_step step = feed_next(feed, &w->in_feed, &change);
+        const enum feed_result result = feed_next(feed, &w->in_feed, &change);
         const bool has_room = out->size < full_size && changes < TURN_CHANGES_MAX;
 
-        if (step == FEED_WAITING)
+        if (result == FEED_WAITING)
             return LARGE_WAITING;
-        if (step == FEED_SKIPPED) {
+        if (result == FEED_SKIPPED) {
             steps++;
             continue;
         }
-        if (step != FEED_CHANGE)
+        if (result != FEED_CHANGE)
             return LARGE_GONE;
         changes++;
         if (has_room && watch_stream_event(w, &change, &event) && !send_event(w, &event, full_size - out->size))
@@ -209,7 +209,7 @@ static enum large_step send_part(struct range_watch *w)
     return LARGE_GOES_ON;
 }
 
-enum large_step watch_large_continue(struct range_watch *w)
+enum large_result watch_large_continue(struct range_watch *w)
 {
     return w->stream->sender == w ? send_part(w) : measure(w);
 }

@@ -12,7 +12,7 @@
 
 #include "etcd/watch/watch_stream.h"
 
-enum large_step {
+enum large_result {
     LARGE_GOES_ON,  /* the watch needs another turn, also after the last byte */
     LARGE_WAITING,  /* the feed makes it due */
     LARGE_GONE,     /* the feed does not have the rest of the revision */
@@ -22,7 +22,7 @@ enum large_step {
 /* Makes w->large for the open revision, of which the watch has sent nothing. */
 void watch_large_begin(struct range_watch *w);
 /* One turn, if the rpc has room. After the last byte w->large is NULL. */
-enum large_step watch_large_continue(struct range_watch *w);
+enum large_result watch_large_continue(struct range_watch *w);
 /* Frees w->large, if there is one. Within a response that fails the rpc. */
 void watch_large_end(struct range_watch *w);
 

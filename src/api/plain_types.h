@@ -1,11 +1,11 @@
-/* call_names.h -- the families of requests of the plain API, by which /metrics counts them and the
+/* plain_types.h -- the families of requests of the plain API, by which /metrics counts them and the
  * log names them. A row of a table of routes says to which one its requests belong. */
-#ifndef API_CALL_NAMES_H
-#define API_CALL_NAMES_H
+#ifndef API_PLAIN_TYPES_H
+#define API_PLAIN_TYPES_H
 
 #include "api_common/counts.h"
 
-enum plain_call {
+enum plain_type {
     PLAIN_OTHER, /* status, metrics, the page, and paths that do not exist */
     PLAIN_GET,
     PLAIN_LIST,
@@ -24,9 +24,9 @@ enum plain_call {
     PLAIN_WAIT,
     PLAIN_WATCH
 };
-#define PLAIN_CALLS (PLAIN_WATCH + 1)
+#define PLAIN_TYPES (PLAIN_WATCH + 1)
 
 /* Finds the type of each in `counts`, or adds it. */
-void call_names_find_types(struct counts *counts, const struct call_type *types[PLAIN_CALLS]);
+void plain_types_define(struct counts *counts, const struct request_type *types[PLAIN_TYPES]);
 
 #endif

@@ -1,4 +1,4 @@
-#include "etcd/rpc/rpc_report.h"
+#include "etcd/rpc/rpc_stats.h"
 
 #include "api_common/counts.h"
 #include "api_common/request_end.h"
@@ -9,24 +9,24 @@
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"
 
-static const struct call_type *type_of(const struct rpc *r)
+static const struct request_type *type_of(const struct rpc *r)
 {
-    return r->method != NULL ? r->etcd->call_types[r->method - r->etcd->methods->rows] : r->etcd->other_call_type;
+    return r->method != NULL ? r->etcd->request_types[r->method - r->etcd->methods->rows] : r->etcd->other_request_type;
 }
 
 /* ---- while it runs ---- */
 
-void rpc_report_start(const struct rpc *r)
+void rpc_stats_note_start(const struct rpc *r)
 {
     counts_add_start(r->api->counts, type_of(r));
 }
 
-void rpc_report_request(const struct rpc *r)
+void rpc_stats_note_request(const struct rpc *r)
 {
     r->api->counts->message_bytes_in += r->request_bytes.size;
 }
 
-void rpc_report_response(const struct rpc *r)
+void rpc_stats_note_response(const struct rpc *r)
 {
     atomic_fetch_add_explicit(&r->api->counts->message_bytes_out, r->answer.size, memory_order_relaxed);
 }
@@ -109,40 +109,40 @@ static void note_subject(struct ended_request *ended, const struct pb_field *mes
 
 /* A client that goes away is no failure of the server, whatever status that gives a step which is
  * cut short. Every watch ends in this way. */
-void rpc_report_status(struct rpc *r)
+void rpc_stats_note_status(struct rpc *r)
 {
     if (atomic_load(&r->course.is_closed))
-        r->report.status = rpc_is_overdue(r) ? GRPC_DEADLINE : GRPC_CANCELLED;
+        r->stats.status = rpc_is_overdue(r) ? GRPC_DEADLINE : GRPC_CANCELLED;
     else if (r->status < GRPC_OK || r->status >= GRPC_CODES) /* another member has sent it */
-        r->report.status = GRPC_UNKNOWN;
+        r->stats.status = GRPC_UNKNOWN;
     else
-        r->report.status = r->status;
+        r->stats.status = r->status;
 }
 
 static enum outcome outcome_of(const struct rpc *r)
 {
-    if (r->report.is_reset)
+    if (r->stats.is_reset)
         return OUTCOME_REFUSED;
-    if (!r->report.is_answered || r->status == GRPC_DEADLINE)
+    if (!r->stats.is_answered || r->status == GRPC_DEADLINE)
         return OUTCOME_ABANDONED;
     return outcome_of_status(rpc_http_status(r));
 }
 
 static enum ended_unit unit_of(const struct rpc *r)
 {
-    if (r->report.is_part)
+    if (r->stats.is_part)
         return ENDED_REQUEST_IN_STREAM;
     if (r->course.has_request && r->method->pipeline != NULL)
         return ENDED_STREAM_OF_REQUESTS;
     return ENDED_REQUEST;
 }
 
-void rpc_report_end(struct rpc *r)
+void rpc_stats_note_end(struct rpc *r)
 {
-    struct stopwatch *stopwatch = &r->report.stopwatch;
+    struct stopwatch *stopwatch = &r->stats.stopwatch;
     struct ended_request ended;
 
-    if (!rpc_has_client(r) && !r->report.is_part)
+    if (!rpc_has_client(r) && !r->stats.is_part)
         return;
     stopwatch_switch(stopwatch, stopwatch->use, clock_now_us());
     ended = (struct ended_request){
@@ -152,22 +152,22 @@ void rpc_report_end(struct rpc *r)
         .address = r->caller.address,
         .ip = r->caller.ip,
         .user = &r->caller.user,
-        .path = bytes_view(&r->report.unknown_path),
-        .bytes_in = r->report.bytes_in,
-        .bytes_out = r->report.bytes_out,
+        .path = bytes_view(&r->stats.unknown_path),
+        .bytes_in = r->stats.bytes_in,
+        .bytes_out = r->stats.bytes_out,
         .outcome = outcome_of(r),
-        .http_status = r->report.is_answered ? rpc_http_status(r) : 0,
-        .grpc_code = r->report.status,
+        .http_status = r->stats.is_answered ? rpc_http_status(r) : 0,
+        .grpc_code = r->stats.status,
         .ended_us = stopwatch->since_us,
         .duration_us = time_spent_total_us(&stopwatch->spent),
         .spent = &stopwatch->spent,
     };
-    if (r->report.is_decoded)
+    if (r->stats.is_decoded)
         note_subject(&ended, r->method->request, &r->request);
     request_ended(r->api, &ended);
 }
 
-void rpc_report_refused_watch(const struct rpc *r, struct view key)
+void rpc_stats_note_refused_watch(const struct rpc *r, struct view key)
 {
     const struct counted_request refused = {.client = view_of_text(r->caller.ip),
                                             .user = view_of_text(users_proven_name(&r->caller.user)),
