@@ -42,6 +42,21 @@ static bool is_from_console(const struct exchange *x)
     return view_equal(x->head->fields.headers[HEADER_REQUESTED_WITH], view_of_text("raftd-console"));
 }
 
+/* A certificate does not help a client that sends a wrong token. */
+static bool certificate_would_do(const struct exchange *x)
+{
+    return users_have_certificates() && !x->user.has_token;
+}
+
+static const char *cause_of_challenge(const struct exchange *x)
+{
+    if (x->user.fault != NULL || x->user.is_certified)
+        return "bad_certificate";
+    if (!users_in_use())
+        return "needs_certificate";
+    return certificate_would_do(x) ? "needs_token_or_certificate" : "needs_token";
+}
+
 /* A 401 needs a challenge, and HTTP has none for certificates. Basic makes a browser ask for a
  * password: in vain where none counts, and on top of the console's own form. */
 static void add_challenge(struct exchange *x)
@@ -53,12 +68,12 @@ static void add_challenge(struct exchange *x)
     else if (is_from_console(x))
         challenge = "Bearer realm=\"raftd\"";
     http_reply_header(x->request, "WWW-Authenticate", challenge);
+    answer_add_cause(x->request, cause_of_challenge(x));
 }
 
-/* A certificate does not help a client that sends a wrong token. */
 static const char *alternative_to_token(const struct exchange *x)
 {
-    return users_have_certificates() && !x->user.has_token ? "a client certificate, or " : "";
+    return certificate_would_do(x) ? "a client certificate, or " : "";
 }
 
 /* False: certificates are not the reason, and nothing has been answered. */

@@ -11,7 +11,6 @@
  *   path. */
 #include "api/bulk.h"
 
-#include <inttypes.h>
 #include <jansson.h>
 #include <string.h>
 
@@ -58,10 +57,7 @@ static void write_lines(struct exchange *x, struct service_bulk *bulk)
     } else if (!is_allowed) {
         access_forbid(x, RIGHT_WRITE, last_pair.key);
     } else if (in->err == ERR_TOO_LONG) {
-        answer_error(x->request, 413, "too_large",
-                     "line %" PRIu64 ": the value is longer than %" PRIu64
-                     " bytes, the limit set by -max-value-size; the lines before it were written",
-                     in->line, x->api->options.max_value_size);
+        refuse_value_of_line(x, in->line);
     } else if (in->err != 0) {
         answer_invalid(x->request, "%s%s", in->fault.text, written > 0 ? "; the lines before it were written" : "");
     } else {

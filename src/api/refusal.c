@@ -63,6 +63,7 @@ static const struct refusal {
 struct draft {
     int status;
     const char *code;
+    const char *cause; /* NULL: the code says all */
     enum retry retry;
     struct bytes text;
     struct bytes fields; /* as in struct error_answer */
@@ -72,6 +73,18 @@ static void set_text(struct draft *d, const char *text)
 {
     bytes_reset(&d->text);
     bytes_append_text(&d->text, text);
+}
+
+/* For a client that passes the error on, in other terms than those of this request: the field
+ * "fault" keeps the text as it is, before a line or a parameter is named in it. */
+static void keep_fault(struct draft *d)
+{
+    struct view fault = bytes_view(&d->text);
+
+    (void)text_skip(&fault, PREFIX);
+    bytes_append_text(&d->fields, ",\"fault\":\"");
+    text_json_escape(&d->fields, fault);
+    bytes_append_char(&d->fields, '"');
 }
 
 /* ---- another member leads ---- */
@@ -107,6 +120,7 @@ static void explain_other_profile(const struct service_stamp *stamp, struct draf
     struct address peer;
     const char *host = address_parse(stamp->leader_peer, &peer) == 0 ? peer.host : "its machine";
 
+    d->cause = "other_profile";
     d->retry = FINAL;
     bytes_reset(&d->text);
     bytes_printf(&d->text, PREFIX "member %s leads, and speaks %s to clients: ask for this at its -admin port (on %s)",
@@ -192,6 +206,24 @@ static void explain_format(struct exchange *x, struct draft *d)
     free(c);
 }
 
+/* ---- a reconfiguration that the cluster refuses ---- */
+
+static void explain_conflict(enum service_conflict conflict, struct draft *d)
+{
+    switch (conflict) {
+    case SERVICE_CONFLICT_OTHER:
+        break;
+    case SERVICE_CONFLICT_WOULD_STOP:
+        d->cause = "would_stop";
+        keep_fault(d);
+        bytes_append_text(&d->text, ", or add force=1 to the query");
+        break;
+    case SERVICE_CONFLICT_ADDRESS_TAKEN:
+        d->cause = "address_taken";
+        break;
+    }
+}
+
 /* ---- the floor of the history ---- */
 
 static void describe_floor(const struct metadata *metadata, struct draft *d)
@@ -228,11 +260,17 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
         if (x->port->profile != PROFILE_RAFTD)
             break;
         explain_quorum(x, d);
-        if (result->code == SERVICE_NO_LEADER && operation == OPERATION_MEMBERS)
+        if (result->code == SERVICE_NO_LEADER && operation == OPERATION_MEMBERS) {
+            d->cause = "needs_majority";
             set_text(d, NO_RECONFIG_TEXT);
+        }
         break;
     case SERVICE_STOPPING:
         x->request->reply.closes = true;
+        break;
+    case SERVICE_CONFLICT:
+        if (operation == OPERATION_MEMBERS)
+            explain_conflict(result->conflict, d);
         break;
     case SERVICE_OLD_FORMAT:
         explain_format(x, d);
@@ -244,7 +282,6 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_BUSY:
     case SERVICE_NO_SPACE:
     case SERVICE_INVALID:
-    case SERVICE_CONFLICT:
     case SERVICE_QUARANTINED:
     case SERVICE_RESTORED_APART:
     case SERVICE_NOT_READY:
@@ -273,6 +310,8 @@ static struct draft make_draft(struct exchange *x, enum operation operation)
 static void send_draft(struct exchange *x, struct draft *d)
 {
     bytes_append_char(&d->text, '\0');
+    if (d->cause != NULL)
+        answer_add_cause(x->request, d->cause);
     answer_error_as(x->request, &(struct error_answer){.status = d->status,
                                                        .code = d->code,
                                                        .text = (const char *)d->text.data,
@@ -290,16 +329,37 @@ void refuse_result(struct exchange *x, enum operation operation)
     send_draft(x, &d);
 }
 
+/* Puts the line before the text. */
+static void name_line(struct draft *d, const char *before, uint64_t line, const char *after)
+{
+    keep_fault(d);
+
+    struct bytes whole = bytes_move(&d->text);
+    struct view fault = bytes_view(&whole);
+
+    (void)text_skip(&fault, PREFIX);
+    bytes_printf(&d->text, PREFIX "%s%" PRIu64 "%s: ", before, line, after);
+    bytes_append(&d->text, fault.data, fault.size);
+    bytes_clear(&whole);
+}
+
 void refuse_from_line(struct exchange *x, uint64_t line)
 {
     struct draft d = make_draft(x, OPERATION_WRITE);
-    struct bytes whole = bytes_move(&d.text);
-    struct view reason = bytes_view(&whole);
 
-    (void)text_skip(&reason, PREFIX);
-    bytes_printf(&d.text, PREFIX "from line %" PRIu64 " on: ", line);
-    bytes_append(&d.text, reason.data, reason.size);
-    bytes_clear(&whole);
+    name_line(&d, "from line ", line, " on");
+    send_draft(x, &d);
+}
+
+void refuse_value_of_line(struct exchange *x, uint64_t line)
+{
+    struct draft d = {.status = 413, .code = "too_large", .text.limit = BYTES_NO_LIMIT, .fields.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&d.text,
+                 "the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size; the lines before it "
+                 "were written",
+                 x->api->options.max_value_size);
+    name_line(&d, "line ", line, "");
     send_draft(x, &d);
 }
 

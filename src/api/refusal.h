@@ -14,6 +14,7 @@ enum operation { OPERATION_READ, OPERATION_WRITE, OPERATION_MEMBERS };
 void refuse_result(struct exchange *x, enum operation operation);
 /* For a bulk write: the lines before `line` are written. */
 void refuse_from_line(struct exchange *x, uint64_t line);
+void refuse_value_of_line(struct exchange *x, uint64_t line); /* 413 */
 /* Whether the result is SERVICE_OK. If not, the request is answered. */
 bool result_is_ok(struct exchange *x, enum operation operation);
 /* Answers with the error or, if there is none, with that status and no body. */

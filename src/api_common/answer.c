@@ -94,6 +94,11 @@ void answer_json(struct http_request *r, int status, json_t *value, const struct
 
 /* ---- errors ---- */
 
+void answer_add_cause(struct http_request *r, const char *cause)
+{
+    http_reply_header(r, "Raftd-Cause", cause);
+}
+
 void answer_error_as(struct http_request *r, const struct error_answer *e)
 {
     struct bytes *body = &scratch_of(r)->text;
@@ -111,6 +116,7 @@ void answer_error_as(struct http_request *r, const struct error_answer *e)
         a.type = TYPE_TEXT;
         bytes_printf(body, "%s\n", e->text);
     }
+    http_reply_header(r, "Raftd-Error", e->code);
     if (e->may_retry)
         http_reply_number(r, "Retry-After", RETRY_AFTER_S);
     a.body = bytes_view(body);

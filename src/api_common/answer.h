@@ -45,6 +45,10 @@ bool client_prefers(const struct http_request *r, const char *type, const char *
 
 /* ---- errors: a line of text, or JSON if the client prefers that ---- */
 
+/* Programs go by codes, so a text may change at any time, and a code never. If a program has to
+ * tell errors with the same code apart, they get a cause: an item in raftd-http(7), RESPONSES. */
+void answer_add_cause(struct http_request *r, const char *cause);
+
 struct error_answer {
     int status;
     const char *code;   /* for programs */

@@ -287,6 +287,9 @@ START_TEST(a_change_can_be_tried_and_forced)
     ck_assert_uint_eq(w->fake->removed.count, 2);
     w->fake->answer = SERVICE_CONFLICT;
     ck_assert_int_eq(request_status(w, "DELETE", "/cluster/members/2?dry-run=1"), 409);
+    w->fake->answer = SERVICE_NO_LEADER;
+    ck_assert_str_eq(field(send_request(w, "DELETE", "/cluster/members/2", NULL, NULL), "Raftd-Cause"),
+                     "needs_majority");
     end_world(w);
 }
 END_TEST

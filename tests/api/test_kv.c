@@ -463,6 +463,7 @@ START_TEST(another_member_redirects_to_the_leader)
     ck_assert_int_eq(a->status, 307);
     ck_assert_str_eq(field(a, "Location"), "http://two.example:4002/db/a%2Fb//%00?x=%20y&z");
     ck_assert_str_eq(a->body, "raft.Server: Not current leader\n");
+    ck_assert_str_eq(field(a, "Raftd-Error"), "not_leader");
     ck_assert_str_eq(field(a, "Raftd-Leader"), "two");
     a = send_request(w, "DELETE", "/db/k?", NULL, NULL);
     ck_assert_str_eq(field(a, "Location"), "http://two.example:4002/db/k?");
@@ -489,6 +490,7 @@ START_TEST(each_refusal_has_its_status)
         {SERVICE_STOPPING, 503, 503, "1", "stopping"}, {SERVICE_INVALID, 400, 400, "", "because"},
         {SERVICE_CONFLICT, 409, 409, "", "because"},   {SERVICE_FAILED, 500, 500, "", "because"},
         {SERVICE_NOT_FOUND, 404, 404, "", "no such"},  {SERVICE_QUARANTINED, 503, 503, "1", "because"},
+        {SERVICE_NOT_READY, 503, 503, "1", "because"},
     };
     struct world *w = start_world(4, &patient);
 

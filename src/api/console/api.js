@@ -23,11 +23,13 @@ export class Failure extends Error {
    * @param {number} status
    * @param {string} message
    * @param {Record<string, any>} [fields] Of an error in JSON.
+   * @param {string} [causeCode] The header Raftd-Cause.
    */
-  constructor(status, message, fields = {}) {
+  constructor(status, message, fields = {}, causeCode = '') {
     super(message);
     this.status = status;
     this.fields = fields;
+    this.causeCode = causeCode;
   }
 }
 
@@ -37,11 +39,11 @@ export function asFailure(error) {
   throw error;
 }
 
-/** @type {(status: number, text: string) => Failure} */
-function refusal(status, text) {
+/** @type {(response: Response, text: string) => Failure} */
+function refusal({status, headers}, text) {
   try {
-    const fields = JSON.parse(text);
-    return new Failure(status, `The cluster answers: ${fields.message.replace(/^(raftd|etcdserver): /, '')}.`, fields);
+    const fields = JSON.parse(text), message = fields.message.replace(/^(raftd|etcdserver): /, '');
+    return new Failure(status, `The cluster answers: ${message}.`, fields, headers.get('Raftd-Cause') ?? '');
   } catch {
     return new Failure(status, `The answer has the status ${status}.`);
   }
@@ -70,7 +72,7 @@ export async function exchange(url, options, read) {
       redirect: 'manual', credentials: 'include',
     });
     if (response.type === 'opaqueredirect') throw new Failure(NOT_LEADER, 'The server redirects to another one.');
-    if (!response.ok) throw refusal(response.status, await response.text());
+    if (!response.ok) throw refusal(response, await response.text());
     return await read(response);
   } catch (error) {
     throw error instanceof Failure ? error : new Failure(NO_ANSWER, `${new URL(url).host} has not answered.`);

@@ -14,6 +14,7 @@ import {takeSamples} from './samples.js';
 import {setToken, setUser, token, user} from './session.js';
 
 const UNAUTHORIZED = 401;
+const CAUSES_OF_TOKENS = ['needs_token', 'needs_token_or_certificate'];
 const RETRY_MS = 2000;
 
 /** @type {{name: string, title: string, make: import('./route.js').Tab}[]} */
@@ -33,7 +34,7 @@ const main = byId('main');
 const askForToken = failure => new Promise(resolve => {
   const field = el('input', {id: 'token', type: 'password', required: true, pattern: '\\s*[!-~]+\\s*',
     title: 'A token has only letters, digits and signs of ASCII.', autocomplete: 'current-password'});
-  const isAboutCertificate = !/valid token/.test(failure.message);
+  const isAboutCertificate = !CAUSES_OF_TOKENS.includes(failure.causeCode);
   /** @param {Event} event */
   const onsubmit = event => {
     event.preventDefault();

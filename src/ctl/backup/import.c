@@ -4,10 +4,8 @@
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/options.h"
-#include "base/text.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
@@ -77,25 +75,13 @@ static struct part take_part(struct reader *lines, struct view content)
     return part;
 }
 
-/* A member begins its message with a line of the part, which is not that of the file. */
-static const char *without_line_number(const char *message)
-{
-    struct view rest = view_of_text(message);
-    const char *colon = strstr(message, ": ");
-
-    if (colon != NULL && (text_skip(&rest, "line ") || text_skip(&rest, "from line ")))
-        return colon + strlen(": ");
-    return message;
-}
-
 static _Noreturn void exit_in_part(struct client *client, enum outcome outcome, const struct spool *file,
                                    const struct part *part)
 {
     const uint64_t written = part->lines_before + client->answer.lines_written;
     const struct why cause = client->answer.why;
 
-    why_set(&client->answer.why, 0, "%s, from line %" PRIu64 " on: %s", file->name, written + 1,
-            without_line_number(cause.text));
+    why_set(&client->answer.why, 0, "%s, from line %" PRIu64 " on: %s", file->name, written + 1, cause.text);
     if (written > 0)
         warnx("the import is incomplete: the lines up to %" PRIu64 " are written", written);
     client_exit(client, outcome);

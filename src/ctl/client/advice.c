@@ -1,97 +1,64 @@
-/* The sentences of raftctl for the error codes of raftd-http(7). Any other code is reported in the
- * member's words. */
+/* The sentences of raftctl for the codes and causes of errors in raftd-http(7). Any other error is
+ * reported in the member's words, which nothing here looks at. */
 #include "ctl/client/advice.h"
 
 #include <string.h>
 
-#define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
-
 #define NO_LEADER "no leader is known"
 
-/* The reads that fail for want of a majority, so that a stale read would succeed. */
-static const struct {
-    const char *code, *sentence;
-} failed_reads[] = {
+/* A table ends with a code of NULL. */
+struct phrase {
+    const char *code, *text;
+};
+
+/* By code: the reads that fail for want of a majority, so that a stale read would succeed. */
+static const struct phrase failed_reads[] = {
     {"no_leader", NO_LEADER},
     {"no_quorum", "no quorum answers"},
     {"unknown", "no answer from a quorum in time"},
     {"lost", "the leader changed during the read: try again"},
+    {NULL, NULL},
 };
 
-/* All reconfigurations that a cluster refuses have the code "conflict", and only the message has
- * the cause. So it is kept, and if it recommends a part of the HTTP API, raftctl adds its own way
- * to do that. */
-static const struct {
-    const char *recommended, *hint;
-} conflict_hints[] = {
-    {"force=1", "with raftctl, add -force"},
-    {"-X DELETE", "with raftctl, the removal is: raftctl members remove NAME"},
+/* By cause. Only the member knows what is wrong with a "bad_certificate". */
+static const struct phrase missing_credentials[] = {
+    {"needs_token", "a valid token in -token-file"},
+    {"needs_certificate", "a certificate in -cert, with its -key"},
+    {"needs_token_or_certificate", "a certificate in -cert, with its -key, or a valid token in -token-file"},
+    {NULL, NULL},
 };
 
-/* An error in plain text has no code, and ls asks for plain text. Its status and headers tell
- * nearly as much: only the three 503 of failed_reads look alike, and a member that is cut off
- * answers "no_quorum". */
-static const char *code_of(const struct http_answer *answer)
-{
-    bool lacks_majority = answer->reason.text[0] != '\0';
+/* By cause, or else by code: raftctl's own next step, which follows the member's message. */
+static const struct phrase hints[] = {
+    {"would_stop", "with raftctl, add -force"},
+    {"address_taken", "with raftctl, the removal is: raftctl members remove NAME"},
+    {"gone", "older keys and values are only in backups"},
+    {"old_format", "raftctl status shows the version of each member"},
+    {"no_space", "raftctl status shows what is full"},
+    {"no_such_member", "raftctl members list shows their names"},
+    {NULL, NULL},
+};
 
-    if (answer->code[0] != '\0')
-        return answer->code;
-    if (answer->status == HTTP_UNAUTHORIZED)
-        return "unauthorized";
-    if (answer->status == HTTP_GATEWAY_TIMEOUT && lacks_majority)
-        return "unknown";
-    if (answer->status == HTTP_UNAVAILABLE && lacks_majority)
-        return "no_quorum";
-    return "";
+/* NULL: the table lacks the code. */
+static const char *look_up(const struct phrase *table, const char *code)
+{
+    while (table->code != NULL && strcmp(table->code, code) != 0)
+        table++;
+    return table->text;
 }
 
-static bool has_code(const struct http_answer *answer, const char *code)
+static bool has_cause(const struct http_answer *answer)
 {
-    return strcmp(code_of(answer), code) == 0;
-}
-
-/* NULL: a stale read would not help. */
-static const char *sentence_of_failed_read(const struct http_answer *answer)
-{
-    for (size_t i = 0; i < COUNT_OF(failed_reads); i++)
-        if (has_code(answer, failed_reads[i].code))
-            return failed_reads[i].sentence;
-    return NULL;
-}
-
-/* NULL: the message needs none. */
-static const char *hint_for_conflict(const struct http_answer *answer)
-{
-    for (size_t i = 0; i < COUNT_OF(conflict_hints); i++)
-        if (strstr(answer->why.text, conflict_hints[i].recommended) != NULL)
-            return conflict_hints[i].hint;
-    return NULL;
+    return answer->cause[0] != '\0';
 }
 
 /* A member that does not lead answers in goraft's words, for the sake of old scripts, unless it has
  * more to say. */
 static bool says_only_not_leader(const struct http_answer *answer)
 {
-    bool sends_away = answer->status == HTTP_TEMPORARY_REDIRECT || answer->status == HTTP_UNAVAILABLE;
-
-    return sends_away && !answer->has_own_message;
-}
-
-/* Only the member knows what is wrong with a certificate, and only its message says so. */
-static bool faults_certificate(const struct http_answer *answer)
-{
-    return view_starts_with(view_of_text(answer->why.text), view_of_text("the client certificate "));
-}
-
-/* The member names the credentials that it takes. */
-static const char *missing_credentials(const struct http_answer *answer)
-{
-    if (strstr(answer->why.text, "client certificate") == NULL)
-        return "a valid token in -token-file";
-    if (strstr(answer->why.text, "token") == NULL)
-        return "a certificate in -cert, with its -key";
-    return "a certificate in -cert, with its -key, or a valid token in -token-file";
+    if (has_cause(answer))
+        return false;
+    return strcmp(answer->code, "not_leader") == 0 || strcmp(answer->code, "no_leader") == 0;
 }
 
 static void append(struct why *why, const char *separator, const char *text)
@@ -103,9 +70,9 @@ static void append(struct why *why, const char *separator, const char *text)
 
 struct why advice_for(const struct http_answer *answer, struct advice_context context)
 {
-    const char *failed_read = context.is_read ? sentence_of_failed_read(answer) : NULL;
-    const char *hint = has_code(answer, "conflict") ? hint_for_conflict(answer) : NULL;
-    const bool lacks_credentials = has_code(answer, "unauthorized") && !faults_certificate(answer);
+    const char *failed_read = context.is_read ? look_up(failed_reads, answer->code) : NULL;
+    const char *credentials = look_up(missing_credentials, answer->cause);
+    const char *hint = look_up(hints, has_cause(answer) ? answer->cause : answer->code);
     struct why why = answer->why;
 
     if (failed_read != NULL) {
@@ -114,18 +81,10 @@ struct why advice_for(const struct http_answer *answer, struct advice_context co
             append(&why, " ", "(-stale reads what one member has)");
     } else if (says_only_not_leader(answer)) {
         why_set(&why, 0, NO_LEADER);
-    } else if (lacks_credentials && answer->offers_secret) {
-        why_set(&why, 0, "a server that joins needs the members' -secret, a client %s", missing_credentials(answer));
-    } else if (lacks_credentials) {
-        why_set(&why, 0, "this needs %s", missing_credentials(answer));
-    } else if (has_code(answer, "gone")) {
-        append(&why, "; ", "older keys and values are only in backups");
-    } else if (has_code(answer, "old_format")) {
-        append(&why, "; ", "raftctl status shows the version of each member");
-    } else if (has_code(answer, "no_space")) {
-        append(&why, "; ", "raftctl status shows what is full");
-    } else if (has_code(answer, "no_such_member")) {
-        append(&why, "; ", "raftctl members list shows their names");
+    } else if (credentials != NULL && answer->offers_secret) {
+        why_set(&why, 0, "a server that joins needs the members' -secret, a client %s", credentials);
+    } else if (credentials != NULL) {
+        why_set(&why, 0, "this needs %s", credentials);
     } else if (hint != NULL) {
         append(&why, "; ", hint);
     }

@@ -101,15 +101,12 @@ static bool is_about_keys(const struct request *r)
     return view_starts_with(view_of_text(r->http.path), view_of_text("/db/"));
 }
 
-/* A server of 0.2.0 lacks the paths of the history. It also ignores the parameter "at", so that its
- * answer for a key is about the present; only for a listing it refuses that. */
-static bool shows_lack_of_history(const struct request *r, const struct http_answer *answer)
+/* Releases before 0.3.0 ignore the parameter "at" of a key, and answer about the present. */
+static bool ignores_past(const struct request *r, const struct http_answer *answer)
 {
-    if (!is_about_keys(r))
-        return answer->status == HTTP_NOT_FOUND;
-    if (answer->status == HTTP_BAD_REQUEST)
-        return strstr(answer->why.text, "unknown parameter \"at\"") != NULL;
-    return answer->at == 0 && (answer->status == HTTP_OK || answer->status == HTTP_NOT_FOUND);
+    if (!r->reads_past || answer->at != 0)
+        return false;
+    return answer->status == HTTP_OK || answer->status == HTTP_NOT_FOUND;
 }
 
 /* The probe comes first, because a member that hangs would take all the time, and would leave the
@@ -122,7 +119,7 @@ static void attempt(struct client *c, struct member_address member, const struct
     if (!probe(c, member, http.limit_ms))
         return;
     client_ask_member(c, member, &http);
-    if (r->needs_history && shows_lack_of_history(r, &c->answer))
+    if (ignores_past(r, &c->answer))
         http_fail(&c->answer, CONTACT_UNFIT, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
                   member.address);
 }
@@ -144,12 +141,6 @@ static bool is_unmet(const struct request *r, const struct http_answer *answer)
     if (answer->status == HTTP_NOT_FOUND)
         return is_about_keys(r) || strcmp(answer->code, "no_such_key") == 0;
     return answer->status == HTTP_PRECONDITION_FAILED;
-}
-
-/* The changeover may be days away, and the history then has nothing from before it. */
-static bool precedes_history(const struct request *r, const struct http_answer *answer)
-{
-    return r->needs_history && strcmp(answer->code, "old_format") == 0;
 }
 
 /* With 503 and 507 a member promises that it has written nothing. */
@@ -188,8 +179,6 @@ enum outcome client_ask(struct client *c, const struct request *r)
             return OUTCOME_REFUSED;
         if (http_is_client_error(answer) && answer->status != HTTP_TOO_MANY_REQUESTS)
             return OUTCOME_REFUSED;
-        if (precedes_history(r, answer))
-            return OUTCOME_NOT_APPLIED;
         if (answer->status == HTTP_INSUFFICIENT_STORAGE)
             return OUTCOME_NOT_APPLIED;
         if (r->at_most_once && may_have_been_applied(answer))

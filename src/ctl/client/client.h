@@ -40,7 +40,7 @@ struct request {
     struct http_request http; /* its limit_ms is that of one attempt */
     bool at_most_once;        /* it is not sent again if it may have been applied */
     bool is_repeatable_write; /* it is sent again even then, since that has the same result */
-    bool needs_history;       /* a server of 0.2.0 or before is unfit for it */
+    bool reads_past;          /* it has "at", so an answer without Raftd-At is unfit */
     uint64_t answer_ms;       /* an attempt gets at least so long, despite the deadline */
     uint64_t deadline_ms;     /* of clock_now_ms, for all attempts; 0: -timeout from now */
 };

@@ -172,18 +172,22 @@ static void read_location(const char *url, struct http_answer *answer)
         text_copy(answer->leader, sizeof answer->leader, text_cut(&rest, '/'));
 }
 
-/* The body of an error is {"error":CODE,"message":TEXT}, or the text alone. */
-static void read_error(const struct bytes *body, struct http_answer *answer)
+/* The body of an error is {"error":CODE,"message":TEXT}, or the text alone. Release 0.3.0 has the
+ * code only there, and no cause. A "fault" is the message without a line or parameter. */
+static void read_error(const struct transfer *t, struct http_answer *answer)
 {
-    json_auto_t *error = fields_parse(body);
-    struct view message = body->size > 0 ? bytes_view(body) : view_of_text("");
+    json_auto_t *error = fields_parse(t->body);
+    const char *code = header(t->curl, "Raftd-Error");
+    struct view message = t->body->size > 0 ? bytes_view(t->body) : view_of_text("");
 
     if (field_has_text(error, "error") && field_has_text(error, "message")) {
-        snprintf(answer->code, sizeof answer->code, "%s", field_text(error, "error"));
-        message = view_of_text(field_text(error, "message"));
+        code = field_text(error, "error");
+        message = view_of_text(field_text(error, field_has_text(error, "fault") ? "fault" : "message"));
     }
+    snprintf(answer->code, sizeof answer->code, "%s", code);
+    snprintf(answer->cause, sizeof answer->cause, "%s", header(t->curl, "Raftd-Cause"));
     struct view line = text_cut(&message, '\n');
-    answer->has_own_message = text_skip(&line, "raftd: ");
+    (void)text_skip(&line, "raftd: ");
     why_set(&answer->why, 0, "%.*s", (int)line.size, (const char *)line.data);
 }
 
@@ -209,7 +213,7 @@ static void read_answer(const struct transfer *t, const char *address, struct ht
     why_set(&answer->reason, 0, "%s", header(t->curl, "Raftd-Reason"));
     read_location(header(t->curl, "Location"), answer);
     if (!http_is_success(answer))
-        read_error(t->body, answer);
+        read_error(t, answer);
 }
 
 static enum contact contact_after(CURLcode failure)

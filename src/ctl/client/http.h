@@ -44,7 +44,7 @@ struct http_server {
 
 enum http_wish {
     WANTS_JSON,
-    WANTS_TEXT, /* an error then comes without its code */
+    WANTS_TEXT,
     WANTS_LINES /* of JSON */
 };
 
@@ -80,14 +80,14 @@ struct http_answer {
     /* The rest is zero unless the contact is CONTACT_ANSWERED. */
     long status;
     uint64_t etag;
-    uint64_t at;              /* Raftd-At: the revision of a read of the past */
-    uint64_t lines_written;   /* Raftd-Written, of a bulk write */
-    bool has_broken_off;      /* a stream has ended before its last byte */
-    char code[HTTP_CODE_MAX]; /* of an error in JSON, such as "no_leader" */
-    bool has_own_message;     /* `why` began with "raftd: ", which has been removed */
-    struct why reason;        /* Raftd-Reason: which voters cannot be reached */
-    bool offers_secret;       /* a 401 says that the members' secret would do, too */
-    char leader[ADDRESS_MAX]; /* of a 307: HOST:PORT */
+    uint64_t at;               /* Raftd-At: the revision of a read of the past */
+    uint64_t lines_written;    /* Raftd-Written, of a bulk write */
+    bool has_broken_off;       /* a stream has ended before its last byte */
+    char code[HTTP_CODE_MAX];  /* of an error, such as "no_leader" */
+    char cause[HTTP_CODE_MAX]; /* Raftd-Cause; "": the code says all */
+    struct why reason;         /* Raftd-Reason: which voters cannot be reached */
+    bool offers_secret;        /* a 401 says that the members' secret would do, too */
+    char leader[ADDRESS_MAX];  /* of a 307: HOST:PORT */
     bool leader_speaks_tls;
 };
 

@@ -46,7 +46,7 @@ static void print_history(const json_t *history)
 {
     printf(LABEL, "history");
     if (!json_is_object(history)) {
-        puts("none, until all members are upgraded");
+        puts("none yet");
         return;
     }
     printf("%s, from ", output_size((uint64_t)field_number(history, "bytes")).text);

@@ -197,9 +197,9 @@ static const char *find_obstacle(const json_t *member)
     for (size_t i = 0; i < json_array_size(conditions); i++)
         if (field_is_true(json_array_get(conditions, i), "stops_writes"))
             return field_text(json_array_get(conditions, i), "message");
-    /* Members up to 0.3.0 have no conditions. */
-    if (conditions == NULL && strstr(field_text(status, "reason"), "no space") != NULL)
-        return "no space on the disk or in the store; see journalctl -u raftd";
+    /* Release 0.3.0 has no conditions. If it has no space, it is not ready. */
+    if (conditions == NULL && field_has_text(status, "reason"))
+        return field_text(status, "reason");
     return NULL;
 }
 

@@ -20,7 +20,7 @@ static uint64_t ask_for_floor(struct client *client)
     const json_t *history = json_object_get(status, "history");
 
     if (!json_is_object(history))
-        errx(EXIT_REFUSED, "this cluster keeps no history until all members run raftd 0.3.0 or later");
+        errx(EXIT_REFUSED, "this member has no history: raftctl status shows its version, and whether it is ready");
     return (uint64_t)field_number(history, "floor");
 }
 

@@ -83,7 +83,7 @@ static void print_as_json(const json_t *rows)
 /* Returns whether there are older changes. */
 static bool print_page(struct history *h, struct client *client, uint64_t rows)
 {
-    struct request r = {.needs_history = true};
+    struct request r = {.at_most_once = false};
 
     set_path(h, rows, &r.http);
     client_ask_or_exit(client, &r);

@@ -59,7 +59,7 @@ static void print_group(const json_t *answer, const struct group *group)
 /* The revision's row of the history lets the user notice a mistyped number. */
 static void print_revision(struct client *client, uint64_t revision)
 {
-    struct request r = {.needs_history = true};
+    struct request r = {.at_most_once = false};
     struct history_table table = {.rows = HISTORY_SUMMARIES};
 
     http_set_path(&r.http, "/history/?revision=%" PRIu64 "&summary", revision);
@@ -136,7 +136,7 @@ static _Noreturn void exit_without_work(const struct ctl *ctl, const struct undo
 
 static struct request request_of(const struct undoing *u)
 {
-    struct request r = {.http.method = "POST", .needs_history = true, .answer_ms = ANSWER_MS};
+    struct request r = {.http.method = "POST", .answer_ms = ANSWER_MS};
 
     if (u->revision != 0)
         http_set_path(&r.http, "/undo?revision=%" PRIu64, u->revision);

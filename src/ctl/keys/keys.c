@@ -50,10 +50,10 @@ static void print_value(const struct client *client)
 int run_get(struct ctl *ctl)
 {
     struct operand key = operand_parse(ctl->args.operands[0]);
-    struct request get = {.needs_history = asks_for_past(&ctl->args)};
+    struct request get = {.reads_past = asks_for_past(&ctl->args)};
 
     http_set_path(&get.http, "/db/%s?stale=%d", key.encoded, ctl->args.stale);
-    if (get.needs_history)
+    if (get.reads_past)
         http_add_to_path(&get.http, "&at=%s", ctl->args.at.text);
     client_ask_or_exit(&ctl->client, &get);
     http_request_clear(&get.http);
@@ -84,7 +84,7 @@ static void list_past(struct ctl *ctl, const struct operand *prefix)
     size_t count = 0;
 
     do {
-        struct request list = {.needs_history = true};
+        struct request list = {.reads_past = true};
 
         http_set_path(&list.http, "/db/?prefix=%s&stale=%d&at=%s&limit=%d&after=%s", prefix->encoded, ctl->args.stale,
                       at.text, PAGE_KEYS, after.encoded);

@@ -38,13 +38,13 @@ static void fetch_listing(struct ctl *ctl, const struct operand *prefix, struct 
 {
     struct request r = {
         .http = {.wants = WANTS_LINES, .take = spool_append, .context = listing},
-        .needs_history = ctl->args.at.text[0] != '\0',
+        .reads_past = ctl->args.at.text[0] != '\0',
     };
 
     spool_open(listing);
     r.http.limit_ms = MAX(ctl->client.options.timeout_ms, LISTING_SILENCE_MS);
     http_set_path(&r.http, "/db/?prefix=%s&stale=%d", prefix->encoded, ctl->args.stale);
-    if (r.needs_history)
+    if (r.reads_past)
         http_add_to_path(&r.http, "&at=%s", ctl->args.at.text);
     client_ask_or_exit(&ctl->client, &r);
     http_request_clear(&r.http);
@@ -129,8 +129,8 @@ static void show_dry_run(struct ctl *ctl, const struct operand *prefix)
         printf("This will delete all that the cluster has: %s\n", output_keys(count).text);
 }
 
-/* There is no history during an upgrade from 0.2.0, and a full disk moves its floor up to the
- * deletion. The deletion is done, so a lack of an answer is no error. */
+/* A full disk moves the floor of the history up to the deletion. The deletion is done, so a lack of
+ * an answer is no error. */
 static bool can_be_undone(struct client *client, long revision)
 {
     if (client_ask(client, &(struct request){.http.path = "/status"}) != OUTCOME_DONE)

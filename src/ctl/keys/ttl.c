@@ -1,8 +1,6 @@
 /* The subcommand ttl: the time that a key has left. */
-#include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
@@ -35,8 +33,6 @@ int run_ttl(struct ctl *ctl)
     operand_clear(&key);
     const enum outcome outcome = client_ask(client, &r);
     http_request_clear(&r.http);
-    if (strcmp(client->answer.code, "no_such_path") == 0)
-        errx(EXIT_REFUSED, "only raftd 0.3.0 or later tells the time that is left: upgrade all members");
     if (outcome != OUTCOME_DONE)
         client_exit(client, outcome);
     if (ctl->args.json) {

@@ -38,23 +38,13 @@ static enum top_order parse_order(const char *name)
 
 /* ---- asking ---- */
 
-/* A member of an older release does not know the path, but another server may. */
 static enum outcome ask(struct client *client, uint64_t deadline_ms)
 {
     const struct request get = {.http = {.path = "/activity", .limit_ms = CLIENT_ANSWER_MS},
                                 .answer_ms = CLIENT_ANSWER_MS,
                                 .deadline_ms = deadline_ms};
 
-    for (unsigned asked = 0; asked < client->options.server_count; asked++) {
-        const enum outcome outcome = client_ask(client, &get);
-
-        if (client->answer.status != HTTP_NOT_FOUND)
-            return outcome;
-        client_next_server(client);
-    }
-    http_fail(&client->answer, CONTACT_UNFIT,
-              "the servers that answer run an older release: top needs one with raftd 0.3.0 or later in -servers");
-    return OUTCOME_REFUSED;
+    return client_ask(client, &get);
 }
 
 static void take_answer(struct top *top)

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "api_common/users.h"
 #include "base/check.h"
@@ -117,16 +116,6 @@ static void begin_change(struct rpc *r, rpc_step *next)
         rpc_barrier(r, SERVICE_LINEARIZABLE, next);
 }
 
-/* The service's advice may end with a parameter of the plain API, which etcd's requests lack. */
-static void refuse_as_unsafe(struct rpc *r)
-{
-    char *parameter = strstr(r->result->text, ", or add force=1");
-
-    if (parameter != NULL)
-        *parameter = '\0';
-    rpc_fail(r, GRPC_PRECONDITION, r->result->text);
-}
-
 /* Within the offloaded step. False: the rpc has failed. */
 static bool change_is_made(struct rpc *r)
 {
@@ -136,7 +125,7 @@ static bool change_is_made(struct rpc *r)
     if (r->result->code == SERVICE_NOT_FOUND)
         rpc_fail(r, GRPC_NOT_FOUND, MEMBER_NOT_FOUND);
     else if (r->result->code == SERVICE_CONFLICT)
-        refuse_as_unsafe(r);
+        rpc_fail(r, GRPC_PRECONDITION, r->result->text);
     else
         return rpc_check_result(r);
     return false;

@@ -39,12 +39,15 @@ static const char *json_text(json_t *root, const char *name)
     return text != NULL ? text : "";
 }
 
-/* The text of an answer: the "message" of its JSON, or else all of its body. */
+/* The text of an answer: the "fault" or "message" of its JSON, or else all of its body. */
 static const char *message_of(json_t *answer, const char *body)
 {
     static const char lead[] = "raftd: ";
     const char *message = json_string_value(json_object_get(answer, "message"));
+    const char *fault = json_string_value(json_object_get(answer, "fault"));
 
+    if (fault != NULL)
+        return fault;
     if (message == NULL)
         return body;
     return strncmp(message, lead, strlen(lead)) == 0 ? message + strlen(lead) : message;

@@ -72,6 +72,13 @@ struct service_outlook {
     unsigned quorum, can_lose; /* how many of the reachable may fail before there is no quorum */
 };
 
+/* Why a reconfiguration is a CONFLICT, where each API has its own advice. */
+enum service_conflict {
+    SERVICE_CONFLICT_OTHER,
+    SERVICE_CONFLICT_WOULD_STOP, /* the reachable voters would be no quorum; `force` allows it */
+    SERVICE_CONFLICT_ADDRESS_TAKEN
+};
+
 struct service_result {
     enum service_code code;
     struct service_stamp stamp;
@@ -85,6 +92,7 @@ struct service_result {
     struct record found;            /* the key that was read; revision 0: none */
     struct command_result applied;  /* of a write, or of service_read_steps */
     struct service_outlook outlook; /* of a reconfiguration */
+    enum service_conflict conflict; /* likewise */
     char text[800];                 /* for INVALID, CONFLICT, FAILED, dry run: a sentence */
 };
 

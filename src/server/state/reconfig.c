@@ -51,6 +51,7 @@ static enum service_code check_unused(const struct shared *s, const struct membe
 
     if (!same_peer && (!same_client || member_is_expected(wants)))
         return SERVICE_OK;
+    r->conflict = SERVICE_CONFLICT_ADDRESS_TAKEN;
     return reconfig_refuse(
         r, SERVICE_CONFLICT,
         "the address %s belongs to member %s (id %llu); if that one is gone for good, or has lost its "
@@ -417,10 +418,11 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
         return SERVICE_BUSY;
     if (c->asked->rejoins) /* a refusal would end the server, and no operator is there */
         return SERVICE_BUSY;
+    r->conflict = SERVICE_CONFLICT_WOULD_STOP;
     return reconfig_refuse(
         r, SERVICE_CONFLICT,
         "after this: %u voter%s, only %u of them reachable now, which is no majority: the cluster would stop; "
-        "wait for the others, or add force=1 to the query",
+        "wait for the others",
         o->voters, text_plural(o->voters), o->reachable);
 }
 

@@ -201,7 +201,7 @@ eventually "a server with the same name is ready" 10 ready 4
 gives 2 "raftctl members replace kv$first $(at "$first")," members add "$(at 4)"
 kill9 4
 gives 2 "/members/kv$second,.*: raftctl members remove NAME$" members move "kv$first" "$(at "$second")"
-gives 2 'add -force$' members remove "kv$second"
+gives 2 'for the others; with raftctl, add -force$' members remove "kv$second"
 gives 3 'after this' members remove "kv$second" -force </dev/null
 
 # ---- no majority ----

@@ -170,7 +170,7 @@ gives 0 $'^\\{"revision":[^\n]*"restored_keys":\\["web/changed"\\][^\n]*\n\\{"re
 # ---- an old server, and an answer that is lost ----
 
 # Passes requests on to the leader, and lists them in `relayed`. It acts as `fault` says: like
-# 0.2.0, like a member before the changeover, or it drops the answer to an undo.
+# 0.2.0, or it drops the answer to an undo.
 python3 - "$(port 8)" "$leader" <<'EOF' &
 import http.client, http.server, pathlib, re, sys
 
@@ -179,7 +179,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
         fault = "" if self.path == "/livez" else pathlib.Path("fault").read_text().strip()
         path = self.path
         if fault == "old":
-            path = re.sub("&at=[^&]*", "", path) if path.startswith("/db/") else "/no-such-path"
+            path = re.sub("&at=[^&]*", "", path)
         member = http.client.HTTPConnection(sys.argv[2])
         member.request(self.command, path, None, self.headers)
         got = member.getresponse()
@@ -188,10 +188,6 @@ class Relay(http.server.BaseHTTPRequestHandler):
             print(self.command, self.path, file=relayed)
         if fault == "drop" and self.command == "POST" and "dry-run" not in path:
             return
-        if fault == "old" and path.startswith("/db/?"):
-            status, body = 400, b'raftd: bad request: unknown parameter "at": this request takes prefix'
-        if fault == "early":
-            status, body = 503, b'{"error":"old_format","message":"raftd: not yet"}'
         self.send_response_only(status)
         for name in "Raftd-Term", "Raftd-At":
             if got.getheader(name):
@@ -205,13 +201,10 @@ http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Relay).serve_fo
 EOF
 helpers+=($!)
 eventually "the relay listens" 10 port_is_taken "$(port 8)"
-for words in "get other -at $first" "get app/config -at $first" "ls -at $first" 'history other' "undo $first -yes"; do
-    echo old >fault
+echo old >fault
+for words in "get other -at $first" "get app/config -at $first" "ls -at $first"; do
     # shellcheck disable=SC2086 # a list of words
     gives 2 '^raftctl: [^ ]* keeps no history: upgrade' -servers "$(at 8)" $words
-    echo early >fault
-    # shellcheck disable=SC2086 # a list of words
-    gives 3 'not yet; raftctl status shows' -servers "$(at 8)" $words
 done
 echo drop >fault
 set_key other mistake

@@ -1,0 +1,42 @@
+/* raftctl's sentences for errors (advice.c) follow from code and cause alone. */
+#include <stdio.h>
+
+#include "../suite.h"
+#include "ctl/client/advice.h"
+
+/* The member's message has the words of all other errors, which must not matter. */
+#define MESSAGE "the client certificate or a valid token, force=1, -X DELETE"
+
+static void expect(const char *code, const char *cause, const char *expected)
+{
+    struct http_answer answer = {.contact = CONTACT_ANSWERED, .why = {MESSAGE}};
+    struct why advice;
+
+    snprintf(answer.code, sizeof answer.code, "%s", code);
+    snprintf(answer.cause, sizeof answer.cause, "%s", cause);
+    advice = advice_for(&answer, (struct advice_context){.is_read = false});
+    ck_assert_str_eq(advice.text, expected);
+}
+
+START_TEST(a_cause_chooses_the_advice)
+{
+    expect("unauthorized", "needs_token", "this needs a valid token in -token-file");
+    expect("unauthorized", "needs_certificate", "this needs a certificate in -cert, with its -key");
+    expect("conflict", "would_stop", MESSAGE "; with raftctl, add -force");
+    expect("conflict", "address_taken", MESSAGE "; with raftctl, the removal is: raftctl members remove NAME");
+    expect("not_leader", "", "no leader is known");
+}
+END_TEST
+
+START_TEST(other_errors_keep_the_words_of_the_member)
+{
+    expect("unauthorized", "bad_certificate", MESSAGE);
+    expect("not_leader", "other_profile", MESSAGE);
+    expect("no_leader", "needs_majority", MESSAGE);
+    expect("conflict", "of_a_later_release", MESSAGE);
+    expect("conflict", "", MESSAGE);
+    expect("", "", MESSAGE);
+}
+END_TEST
+
+TEST_MAIN("advice", a_cause_chooses_the_advice, other_errors_keep_the_words_of_the_member)
